@@ -12,6 +12,7 @@
 #include "checker/explain.h"
 #include "harness/campaign/run_facts.h"
 #include "harness/files/files.h"
+#include "harness/files/folders.h"
 #include "harness/plan/plan_file.h"
 #include "harness/report/html_report.h"
 
@@ -153,12 +154,7 @@ std::string artifact_name(std::string_view backend, std::uint64_t seed) {
 Attempt<std::string> write_artifact(const std::string& out, const std::string& name,
                                     const Artifact& artifact) {
   const std::filesystem::path folder = std::filesystem::path(out) / name;
-  std::error_code error;
-  std::filesystem::create_directories(folder, error);
-  if (error) {
-    return Refusal::because(
-        fmt::format("the folder {} could not be made: {}", folder.string(), error.message()));
-  }
+  if (const auto made = make_folders(folder); !made) return made.error();
   struct File {
     const char* name;
     const std::string& bytes;
@@ -176,12 +172,7 @@ Attempt<std::string> write_artifact(const std::string& out, const std::string& n
 Attempt<void> write_server_logs(const std::string& folder, const std::vector<ServerLog>& servers) {
   if (servers.empty()) return {};
   const std::filesystem::path place = std::filesystem::path(folder) / "servers";
-  std::error_code error;
-  std::filesystem::create_directories(place, error);
-  if (error) {
-    return Refusal::because(
-        fmt::format("the folder {} could not be made: {}", place.string(), error.message()));
-  }
+  if (const auto made = make_folders(place); !made) return made.error();
   for (const ServerLog& server : servers) {
     const Attempt<std::string> said = end_of_log(server.log);
     if (!said) return said.error();

@@ -13,6 +13,7 @@
 
 #include "harness/campaign/campaign_shrink.h"
 #include "harness/files/files.h"
+#include "harness/files/folders.h"
 
 namespace causalcheck {
 namespace {
@@ -112,16 +113,12 @@ Attempt<SavedRun> save_run(
     const std::string& out, const std::string& name,
     const std::function<Artifact(const std::string& folder)>& make,
     const std::function<std::vector<std::string>(const std::string& folder)>& add) {
-  std::error_code error;
-  fs::create_directories(out, error);
-  if (error) {
-    return Refusal::because(
-        fmt::format("the folder {} could not be made: {}", out, error.message()));
-  }
+  if (const auto made = make_folders(out); !made) return made.error();
   const std::string plain = (fs::path(out) / name).string();
   std::string folder = plain;
   Artifact artifact = make(folder);
   for (int i = 2;; ++i) {
+    std::error_code error;
     if (!fs::exists(fs::symlink_status(folder, error))) {
       if (folder != plain) artifact = make(folder);
       Attempt<std::optional<SavedRun>> saved = save_new(folder, artifact, add);

@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "harness/campaign/again/classes.h"
 #include "harness/campaign/run_again.h"
 #include "harness/campaign/shrinker.h"
 
@@ -31,16 +32,6 @@ std::uint64_t events_until(const Violation& violation, const History& history) {
   };
   return static_cast<std::uint64_t>(
       std::count_if(history.operations.begin(), history.operations.end(), is_event));
-}
-
-// The violation of class `kind`, if there is one, else `otherwise`.
-const Violation* broken_as(std::string_view kind, const Report& report,
-                           const Violation* otherwise) {
-  for (const Judgement& judgement : report.guarantees) {
-    if (judgement.answer != Answer::kBreaks || !judgement.violation) continue;
-    if (fingerprint(*judgement.violation) == kind) return &*judgement.violation;
-  }
-  return otherwise;
 }
 
 // On threads a run that failed is worth keeping: the plan alone need not fail again.

@@ -4,6 +4,7 @@
 
 #include <iterator>
 
+#include "checker/history.h"
 #include "harness/plan/choices.h"
 
 namespace causalcheck::documents {
@@ -139,7 +140,8 @@ Attempt<void> expect_runnable(const Plan& plan, const Abilities& can) {
 
 std::vector<std::string> replica_names(std::size_t count) {
   std::vector<std::string> names;
-  for (char letter = 'A'; names.size() < count; ++letter) names.emplace_back(1, letter);
+  names.reserve(count);
+  for (ClientId index = 0; index < count; ++index) names.push_back(client_label(index));
   return names;
 }
 

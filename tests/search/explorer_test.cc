@@ -107,7 +107,9 @@ TEST(Explorer, FindsEveryBehaviourThatRandomRunsShow) {
 
 TEST(Explorer, FindsThemWhereClientsWaitForALock) {
   const char* const sqlite = "sqlite?synchronous=off";
-  if (const auto made = make_backend("sqlite"); !made) GTEST_SKIP() << made.error().text;
+  const auto made = make_backend("sqlite");
+  if (!made && std::getenv("CAUSALCHECK_CI") == nullptr) GTEST_SKIP() << made.error().text;
+  ASSERT_TRUE(made) << made.error().text;
   expect_random_runs_among(sqlite,
                            {parse_program("ww,wr").value(), parse_program("w,w,r").value()});
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 #include <string>
+#include <string_view>
 
 #include "checker/explain.h"
 #include "checker/verdict.h"
@@ -14,6 +15,16 @@ namespace causalcheck {
   std::set<std::string> classes;
   for (const Violation* broken : by_cause(report)) classes.insert(fingerprint(*broken));
   return classes;
+}
+
+/// The violation of class `kind`, if there is one, else `otherwise`.
+[[nodiscard]] inline const Violation* broken_as(std::string_view kind, const Report& report,
+                                                const Violation* otherwise) {
+  for (const Judgement& judgement : report.guarantees) {
+    if (judgement.answer != Answer::kBreaks || !judgement.violation) continue;
+    if (fingerprint(*judgement.violation) == kind) return &*judgement.violation;
+  }
+  return otherwise;
 }
 
 /// Whether a run made again shows what was recorded: something breaks in one of the same classes.

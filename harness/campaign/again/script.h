@@ -49,7 +49,7 @@ struct Recording {
 /// with none, with all, and after one more read, which opens a connection or takes a node's turn.
 [[nodiscard]] std::vector<Script> cores_of(const Script& script);
 
-/// Without the calls that begin after all of those.
+/// Without the calls that begin after the last one of `conflict_of`.
 [[nodiscard]] Script up_to_conflict(Script script);
 
 /// The same calls, each after the one before has returned.

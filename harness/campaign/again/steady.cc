@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "checker/explain.h"
+#include "harness/campaign/again/classes.h"
 #include "harness/campaign/again/delays.h"
 #include "harness/campaign/again/script.h"
 
@@ -75,10 +75,7 @@ class Search {
   }
 
   [[nodiscard]] Script script_in(const SteadyRun& run) const {
-    const Violation* violation = first_broken(run.report);
-    for (const Violation* broken : by_cause(run.report)) {
-      if (fingerprint(*broken) == kind_) violation = broken;
-    }
+    const Violation* violation = broken_as(kind_, run.report, first_broken(run.report));
     return script_of(run.plan, run.history.history, *violation);
   }
 

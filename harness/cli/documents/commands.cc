@@ -14,6 +14,7 @@
 #include "harness/cli/options/backend_of.h"
 #include "harness/cli/output.h"
 #include "harness/cli/print/json/json_object.h"
+#include "harness/cli/print/replay_text.h"
 #include "harness/cli/run_files.h"
 #include "harness/documents/explain.h"
 #include "harness/documents/files.h"
@@ -90,11 +91,7 @@ Attempt<documents::Run> run_to_replay(const std::string& path, const std::string
 }
 
 /// What came of running a plan again.
-struct Repetitions {
-  std::uint64_t tries = 0;
-  std::uint64_t identical = 0;
-  std::uint64_t same_violation = 0;
-  std::uint64_t other_violation = 0;
+struct Repetitions : ReplayTally {
   /// The first that fails as recorded, else the first that breaks, else the last.
   documents::Run shown{};
 
@@ -104,14 +101,6 @@ struct Repetitions {
     ++tries;
     if (run.history == then.history) ++identical;
     if (!run.report.findings.empty()) ++(same ? same_violation : other_violation);
-  }
-
-  [[nodiscard]] std::string grade(const documents::Run& then) const {
-    if (then.history.replicas.empty()) return "nothing to compare with";
-    if (identical == tries) return "identical history";
-    if (same_violation > 0) return "same violation";
-    return then.report.findings.empty() && other_violation == 0 ? "nothing broke"
-                                                                : "not reproduced";
   }
 };
 
@@ -125,6 +114,8 @@ ExitCode replay_document(const CLI::App& command) {
   const documents::Abilities& can = (*engine)->abilities();
   if (const auto fits = expect_runnable(then->plan, can); !fits) return refuse(fits.error().text);
   Repetitions made;
+  if (!then->history.replicas.empty()) made.against = ReplayTally::Against::kHistory;
+  made.broke_then = !then->report.findings.empty();
   const std::uint64_t times = given.number("--times", can.deterministic ? 1 : kReplaysOnThreads);
   while (made.tries < times && made.shown.error.empty() && !interrupt.requested()) {
     made.add(run_plan(**engine, then->plan), *then);
@@ -133,21 +124,21 @@ ExitCode replay_document(const CLI::App& command) {
   if (report.verdict != Verdict::kBreaks) {
     if (interrupt.requested()) return refuse(interrupted_by(), exit_code_of_interrupt());
     if (!made.shown.error.empty()) return refuse(made.shown.error, ExitCode::kBackend);
-    if (!then->report.findings.empty()) {
+    if (made.broke_then) {
       report.verdict = Verdict::kUnknown;
       report.why = "what broke then did not break now. That alone proves nothing: fuzz again";
     }
   }
   nlohmann::ordered_json json = document_json(made.shown);
   json["interrupted"] = interrupt.requested().load();
-  json["replay"] = {{"grade", made.grade(*then)},
+  json["replay"] = {{"grade", grade(made)},
                     {"tries", made.tries},
                     {"identical", made.identical},
                     {"same_violation", made.same_violation},
                     {"other_violation", made.other_violation}};
   print(given.has("--json")
             ? json_object(json)
-            : fmt::format("{}: {} of {} broke\n{}", made.grade(*then),
+            : fmt::format("{}: {} of {} broke\n{}", grade(made),
                           made.same_violation + made.other_violation, counted(made.tries, "run"),
                           explain(made.shown.history, report, true)));
   return exit_code_of(report.verdict);

@@ -20,17 +20,6 @@ using Against = ReplayTally::Against;
 // What comes back once in thirty runs does so in a hundred.
 constexpr std::uint32_t kTimesLeast = 100;
 
-/// Tools read it: these words stay.
-std::string_view grade(const ReplayTally& tally) {
-  if (tally.against == Against::kNothing) return "nothing to compare with";
-  if (tally.against == Against::kHistory && tally.identical == tally.tries) {
-    return "identical history";
-  }
-  if (tally.same_violation > 0) return "same violation";
-  if (!tally.broke_then && tally.other_violation == 0) return "nothing broke";
-  return "not reproduced";
-}
-
 std::string compared(const ReplayTally& t) {
   if (t.against == Against::kViolation) {
     return fmt::format("the saved violation showed in {} of {} runs", t.same_violation, t.tries);
@@ -52,6 +41,16 @@ std::string compared(const ReplayTally& t) {
 }
 
 }  // namespace
+
+std::string_view grade(const ReplayTally& tally) {
+  if (tally.against == Against::kNothing) return "nothing to compare with";
+  if (tally.against == Against::kHistory && tally.identical == tally.tries) {
+    return "identical history";
+  }
+  if (tally.same_violation > 0) return "same violation";
+  if (!tally.broke_then && tally.other_violation == 0) return "nothing broke";
+  return "not reproduced";
+}
 
 std::string replay_to_text(const ReplayTally& t) {
   if (t.against == Against::kNothing) {

@@ -40,6 +40,9 @@ struct ReplayTally {
   }
 };
 
+/// How much came back, in a few words. Tools read it: these words stay.
+[[nodiscard]] std::string_view grade(const ReplayTally& tally);
+
 /// Why there is no verdict where the recorded violation is missed in `tries` runs of `backend`, and
 /// what to do next. `chance`: it does not come out the same each time.
 [[nodiscard]] std::string why_missed(std::uint32_t tries, std::string_view backend, bool chance);
