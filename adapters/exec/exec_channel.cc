@@ -177,7 +177,10 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
     // Part of a line may be under way, so that no other can follow.
     waiting_.erase(call.id);
     if (children_ == asked) lose_child();
-    return Error(ErrorCode::kConnectionLost, "the child takes no more requests" + last_words());
+    // Whether it exits before this request or after it is chance: both are told in the same words.
+    const bool has_exited = children_ == asked && how_.starts_with("ended with");
+    return Error(ErrorCode::kConnectionLost,
+                 "the child " + (has_exited ? how_ : "takes no more requests") + last_words());
   }
   const auto mine = waiting_.find(call.id);
   const auto done = [&] { return mine->second.answered || mine->second.lost; };

@@ -88,5 +88,15 @@ TEST(ExecInput, OneThatReadsNoMoreEndsNobodyElse) {
   EXPECT_TRUE(has(answer.error().text, "the child takes no more requests")) << answer.error().text;
 }
 
+TEST(ExecInput, OneThatExitedBeforeARequestIsToldWithItsExitCode) {
+  ExecChannel channel("exec:it",
+                      R"(read l; exec <&-; echo '{"id":1,"outcome":"ok","protocol":1}'; exit 3)");
+  ASSERT_TRUE(channel.start().has_value());
+  ASSERT_TRUE(channel.ask(0, std::chrono::minutes(1), &hello_line).has_value());
+  const Result<ExecFrame> answer = channel.ask(0, std::chrono::minutes(1), &hello_line);
+  ASSERT_TRUE(answer.has_error());
+  EXPECT_TRUE(has(answer.error().text, "the child ended with exit code 3")) << answer.error().text;
+}
+
 }  // namespace
 }  // namespace causalcheck
