@@ -64,7 +64,7 @@ class Manual : public testing::TestWithParam<std::string> {
   void expect(const ManualCommand& said) {
     const Ran ran = run(said.command);
     const std::string place = GetParam() + ":" + std::to_string(said.line) + ": ";
-    EXPECT_EQ(ran.exit_code, said.exit_code) << place << said.command << "\n" << ran.output;
+    ASSERT_EQ(ran.exit_code, said.exit_code) << place << said.command << "\n" << ran.output;
     if (said.output.empty()) return;
     std::vector<std::string> expected = said.output;
     while (!expected.empty() && expected.back().empty()) expected.pop_back();
@@ -124,7 +124,8 @@ TEST_P(Manual, SaysWhatHappens) {
       std::ofstream(path, std::ios::binary) << block.text;
     } else if (block.language == "console") {
       for (const ManualCommand& command : commands_of(block)) {
-        expect(command);
+        // After a `cd` that failed, the next commands would run somewhere else.
+        ASSERT_NO_FATAL_FAILURE(expect(command));
         ++commands;
       }
     } else if (block.language == "yaml") {
