@@ -48,3 +48,8 @@ causalcheck_add_program(NAME protocols_bench
     protocols/vsync_contender.cc
   DEPS causalcheck::adapter_bolt_on causalcheck::adapter_broadcast causalcheck::adapter_cops
        causalcheck::adapter_replicated causalcheck::adapter_vsync causalcheck::harness causalcheck::sites fmt::fmt)
+if(TARGET causalcheck::adapter_redis)
+  causalcheck_add_program(NAME redis_bench SOURCES redis_bench.cc DEPS causalcheck::adapter_redis causalcheck::servers)
+else()
+  _causalcheck_name_files(redis_bench.cc)
+endif()

@@ -43,20 +43,21 @@ void print_search() {
   }
 }
 
-void print_speed() {
+std::string runs_a_second(std::optional<StrategyKind> strategy) {
   constexpr std::uint64_t kRuns = 3000;
+  const PlanOptions plans{.backend = "memory", .strategy = strategy};
   Runner runner(make_memory().value());
   double least = std::numeric_limits<double>::max();
   for (int round = 0; round < 10; ++round) {
     const double began = processor_seconds();
     for (std::uint64_t seed = 1; seed <= kRuns; ++seed) {
-      if (runner.run(draw_plan({.backend = "memory"}, seed)).report.verdict != Verdict::kHolds) {
+      if (runner.run(draw_plan(plans, seed)).report.verdict != Verdict::kHolds) {
         throw std::runtime_error("memory does not hold");
       }
     }
     least = std::min(least, processor_seconds() - began);
   }
-  fmt::print("{}\n", grouped(static_cast<std::uint64_t>(kRuns / least)));
+  return grouped(static_cast<std::uint64_t>(kRuns / least));
 }
 
 /// Plans that are guided by new orders of calls: a run that shows four calls and returns in an
@@ -180,7 +181,8 @@ void print_bugs(const std::vector<PlantedBug>& bugs, const std::vector<Contestan
     fmt::print("\n");
   }
   fmt::print(
-      "\n| deep bug | depth | mean runs, plain | swarm | what happens |\n| --- | --- | --- | --- | "
+      "\n| deep bug | depth | mean runs, plain | rare-paths | what happens |\n| --- | --- | --- | "
+      "--- | "
       "--- |\n");
   for (std::size_t i = 0; i < bugs.size(); ++i) {
     fmt::print("| `{}` | {} | {} | {} | {} |\n", bugs[i].name, bugs[i].depth,
@@ -193,9 +195,10 @@ void print_bugs(const std::vector<PlantedBug>& bugs, const std::vector<Contestan
 void print_deep(double seconds_max) {
   using enum StrategyKind;
   constexpr double kNoLimit = std::numeric_limits<double>::max();
-  std::vector<Contestant> ways{{},       {kSwarm},  {kUniform},      {kPriorities},
-                               {kStall}, {kStay},   {kPartialOrder}, {kDetours},
-                               {{}, 25}, {{}, 400}, {kSwarm, 25},    {kSwarm, 400}};
+  std::vector<Contestant> ways{
+      {},        {kRarePaths},     {kSwarm},         {kUniform}, {kPriorities},
+      {kStall},  {kStay},          {kPartialOrder},  {kDetours}, {{}, 25},
+      {{}, 400}, {kRarePaths, 25}, {kRarePaths, 400}};
   for (const PlantedBug& bug : planted_bugs()) {
     if (bug.depth > 0) fmt::print(stderr, "{}\n", bug.name);
     for (std::size_t i = 0; i < ways.size(); ++i) {
@@ -228,7 +231,7 @@ int main(int count, char** words) {
   if (table == "search") {
     print_search();
   } else if (table == "speed") {
-    print_speed();
+    fmt::print("{} | {}\n", runs_a_second(std::nullopt), runs_a_second(StrategyKind::kRarePaths));
   } else if (table == "deep" && limit) {
     print_deep(seconds_of(*limit));
   } else {

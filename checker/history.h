@@ -70,7 +70,7 @@ struct Operation {
 
   [[nodiscard]] bool is_drain() const { return client == kDrainClient; }
   [[nodiscard]] bool is_write() const { return kind == OperationKind::kWrite; }
-  [[nodiscard]] bool is_conditional() const { return is_write() && expected != kNoCondition; }
+  [[nodiscard]] bool is_conditional() const { return expected != kNoCondition && is_write(); }
   bool operator==(const Operation&) const = default;
 };
 

@@ -204,6 +204,7 @@ causalcheck_add_library(
     schedule/id_set.h
     schedule/manual_runtime.h
     schedule/picker.cc schedule/picker.h
+    schedule/rare_paths.cc schedule/rare_paths.h
     schedule/scheduler.cc schedule/scheduler.h
     schedule/scheduler_impl.h
     schedule/status_board.cc schedule/status_board.h
@@ -213,6 +214,7 @@ causalcheck_add_library(
     schedule/threads_scheduler_impl.h
     schedule/turn_queue.cc schedule/turn_queue.h
     schedule/watchdog.cc schedule/watchdog.h
+    schedule/loop/event_loop.cc schedule/loop/event_loop.h
     text/base64.cc text/base64.h
     text/nearest_word.cc text/nearest_word.h
     text/path_escape.cc text/path_escape.h

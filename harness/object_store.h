@@ -54,6 +54,12 @@ class ObjectStore {
   /// How long after its creation an object may still be missing from `get` and `list`: what is not
   /// there by then is lost. Constant. Readers who miss it before are judged all the same.
   [[nodiscard]] virtual Time lag_max() const { return {}; }
+
+  /// How many objects there are below `folder`, where it is certain that they are the slots from 0
+  /// on and nothing else. Then the log is read at the end of a run without `list`.
+  [[nodiscard]] virtual std::optional<std::size_t> dense_slots(std::string_view /*folder*/) {
+    return std::nullopt;
+  }
 };
 
 /// Optional power of a Backend: it is made of an object store, and takes another in its place for

@@ -159,6 +159,18 @@ Result<std::vector<std::string>> MemoryStore::list(std::string_view prefix, Runt
   return keys;
 }
 
+std::optional<std::size_t> MemoryStore::dense_slots(std::string_view folder) {
+  const auto lock = lock_.take();
+  if (!others_.empty()) return std::nullopt;
+  std::size_t slots = 0;
+  for (std::size_t i = 0; i < folders_used_; ++i) {
+    if (!starts_with(folders_[i].prefix, folder)) continue;
+    if (folders_[i].prefix != folder) return std::nullopt;
+    slots = folders_[i].size;
+  }
+  return slots;
+}
+
 Result<void> MemoryStore::forget(std::string_view prefix) {
   const auto lock = lock_.take();
   for (std::size_t i = folders_used_; i-- > 0;) {

@@ -36,6 +36,7 @@ class MemoryStore final : public ObjectStore {
   [[nodiscard]] Result<std::vector<std::string>> list(std::string_view prefix, Runtime& runtime,
                                                       Time deadline) override;
   [[nodiscard]] Result<void> forget(std::string_view prefix) override;
+  [[nodiscard]] std::optional<std::size_t> dense_slots(std::string_view folder) override;
 
  private:
   // The objects `<prefix><0, 20 digits>`, `<prefix><1, 20 digits>`, ... The strings past `size` are

@@ -82,7 +82,7 @@ RedisConnection& RedisBackend::admin(std::size_t node) {
 Result<RedisReply> RedisBackend::ask(std::size_t node, const RedisConnection::Words& request,
                                      Clock::time_point until) {
   // A connection that lay idle may have been closed by the server: that is no news of it.
-  if (admin(node).is_open()) {
+  if (admin(node).is_open() && !admin(node).is_fresh()) {
     const Result<RedisReply> pong = admin(node).ask_one({"PING"}, until);
     if (pong.has_error() && pong.error().code == ErrorCode::kDeadline) return pong.error();
     if (pong.has_error()) admin(node).close();
@@ -165,7 +165,10 @@ Result<RedisClient> RedisBackend::connect(const ClientInfo& client, Runtime& run
       address.at = *way;
     }
   }
-  return RedisClient(*nodes_, std::move(addresses), settings_, client.id, runtime);
+  // Only there is one connection as good as another. The user's address may be that of a proxy.
+  const bool is_plain = own_nodes_ == nullptr && routes_ == nullptr && shares_one_thread();
+  return RedisClient(*nodes_, std::move(addresses), settings_, client.id, runtime,
+                     is_plain ? pool_ : nullptr);
 }
 
 Result<std::unique_ptr<Session>> RedisBackend::open(const ClientInfo& client, Runtime& runtime,
@@ -211,8 +214,10 @@ Result<std::vector<Entry>> RedisBackend::drain(std::string_view topic, std::stri
   const Result<std::size_t> number = find(node);
   if (number.has_error()) return number.error();
   const Clock::time_point until = Clock::now() + kDrainLimit;
-  if (const Result<void> settled = settle(*number, until); settled.has_error()) {
-    return settled.error();
+  if (nodes_->size() > 1) {
+    if (const Result<void> settled = settle(*number, until); settled.has_error()) {
+      return settled.error();
+    }
   }
   if (settings_.keeps == Keeps::kLatest)
     return drain_value(*number, *run_.values.find(topic), until);

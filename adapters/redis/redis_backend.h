@@ -12,6 +12,7 @@
 #include "adapters/redis/redis_values.h"
 #include "harness/backend.h"
 #include "harness/faults/proxied.h"
+#include "harness/schedule/loop/event_loop.h"
 
 namespace causalcheck {
 
@@ -20,7 +21,7 @@ namespace causalcheck {
 ///
 /// Each run has keys of its own (RedisRun), and the next one removes them; on servers of others,
 /// nothing else is touched.
-class RedisBackend : public Backend, public Proxied {
+class RedisBackend : public Backend, public Proxied, public SharesOneThread {
  public:
   /// On the servers of `nodes`, the first of which is the primary; null: `use` says which.
   RedisBackend(const RedisSettings& settings, std::unique_ptr<RedisNodes> nodes);
@@ -36,6 +37,10 @@ class RedisBackend : public Backend, public Proxied {
   [[nodiscard]] Result<std::vector<Entry>> drain(std::string_view topic, std::string_view node,
                                                  Runtime& runtime) override;
   void use_routes(Routes* routes) override { routes_ = routes; }
+  /// A log on one server, which takes one request after the other anyway.
+  [[nodiscard]] bool shares_one_thread() const override {
+    return settings_.replicas == 0 && settings_.keeps != Keeps::kLatest;
+  }
 
   /// Removes what programs left that are gone (is_abandoned).
   [[nodiscard]] Result<void> forget_abandoned();
@@ -70,6 +75,7 @@ class RedisBackend : public Backend, public Proxied {
   const std::unique_ptr<RedisNodes> own_nodes_;  // or null
   const RedisNodes* nodes_;
   std::vector<std::unique_ptr<RedisConnection>> admins_{};
+  const std::shared_ptr<RedisConnectionPool> pool_ = std::make_shared<RedisConnectionPool>();
   RedisRun run_{};
   RedisExpiry expiry_;
   Routes* routes_ = nullptr;

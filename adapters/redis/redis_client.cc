@@ -9,13 +9,26 @@
 namespace causalcheck {
 
 RedisClient::RedisClient(const RedisNodes& nodes, std::vector<RedisAddress> addresses,
-                         const RedisSettings& settings, ClientId client, Runtime& runtime)
+                         const RedisSettings& settings, ClientId client, Runtime& runtime,
+                         std::shared_ptr<RedisConnectionPool> pool)
     : nodes_(nodes),
       addresses_(std::move(addresses)),
       settings_(settings),
       client_(client),
       runtime_(runtime),
+      pool_(std::move(pool)),
       readers_(nodes.size()) {}
+
+RedisClient::~RedisClient() {
+  if (pool_ == nullptr) return;
+  pool_->give_back(std::move(writer_));
+  for (auto& one : readers_) pool_->give_back(std::move(one));
+}
+
+std::unique_ptr<RedisConnection> RedisClient::connection_to(std::size_t node) {
+  if (pool_ != nullptr) return pool_->take(addresses_[node]);
+  return std::make_unique<RedisConnection>(addresses_[node]);
+}
 
 RedisClient::Clock::time_point RedisClient::real(Time deadline) {
   constexpr Time kLongest = std::chrono::hours(1);
@@ -25,7 +38,7 @@ RedisClient::Clock::time_point RedisClient::real(Time deadline) {
 // Whoever is connected stays there, as long as the server lets him.
 RedisConnection& RedisClient::writer() {
   if (writer_ == nullptr || !writer_->is_open()) {
-    writer_ = std::make_unique<RedisConnection>(addresses_[nodes_.primary()]);
+    writer_ = connection_to(nodes_.primary());
   }
   return *writer_;
 }
@@ -39,7 +52,7 @@ RedisConnection& RedisClient::reader() {
         settings_.read == RedisRead::kPrimary ? nodes_.primary() : nodes_.replica(client_);
   }
   if (readers_[node] == nullptr) {
-    readers_[node] = std::make_unique<RedisConnection>(addresses_[node]);
+    readers_[node] = connection_to(node);
   }
   return *readers_[node];
 }

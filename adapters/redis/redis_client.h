@@ -20,9 +20,12 @@ class RedisClient {
   using Clock = RedisConnection::Clock;
 
   /// `nodes`, `settings` and `runtime` outlive this object. `addresses` is where it finds the
-  /// nodes.
+  /// nodes. With a `pool` its connections come from there, and go back there.
   RedisClient(const RedisNodes& nodes, std::vector<RedisAddress> addresses,
-              const RedisSettings& settings, ClientId client, Runtime& runtime);
+              const RedisSettings& settings, ClientId client, Runtime& runtime,
+              std::shared_ptr<RedisConnectionPool> pool = nullptr);
+  RedisClient(RedisClient&&) = default;
+  ~RedisClient();
 
   [[nodiscard]] Clock::time_point real(Time deadline);
 
@@ -50,11 +53,14 @@ class RedisClient {
   [[nodiscard]] const RedisSettings& settings() const { return settings_; }
 
  private:
+  [[nodiscard]] std::unique_ptr<RedisConnection> connection_to(std::size_t node);
+
   const RedisNodes& nodes_;
   const std::vector<RedisAddress> addresses_;
   const RedisSettings& settings_;
   const ClientId client_;
   Runtime& runtime_;
+  std::shared_ptr<RedisConnectionPool> pool_;
   std::unique_ptr<RedisConnection> writer_{};
   std::vector<std::unique_ptr<RedisConnection>> readers_;  // by node
   std::size_t home_ = 0;                                   // the reader of one that stays

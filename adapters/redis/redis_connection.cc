@@ -13,22 +13,13 @@
 #include <system_error>
 #include <utility>
 
+#include "harness/schedule/loop/event_loop.h"
+
 namespace causalcheck {
 namespace {
 
-using Clock = RedisConnection::Clock;
-
-// Waits until the descriptor can be read or written; false when it is too late.
-bool wait_for(int descriptor, short events, Clock::time_point until) {
-  while (true) {
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - Clock::now()).count();
-    if (left <= 0) return false;
-    pollfd waiting{descriptor, events, 0};
-    const int ready = ::poll(&waiting, 1, static_cast<int>(std::min<std::int64_t>(left, 60'000)));
-    if (ready > 0) return true;
-    if (ready < 0 && errno != EINTR) return true;  // the next call says what it is
-  }
-}
+// Well below a second, the shortest `timeout` after which a server closes an idle connection.
+constexpr std::chrono::milliseconds kFreshFor{200};
 
 }  // namespace
 
@@ -54,6 +45,12 @@ void RedisConnection::Freed::operator()(redisReply* reply) const { freeReplyObje
 RedisConnection::RedisConnection(RedisAddress address) : address_(std::move(address)) {}
 RedisConnection::~RedisConnection() = default;
 
+bool RedisConnection::is_fresh() const {
+  if (!is_open() || Clock::now() - answered_at_ > kFreshFor) return false;
+  pollfd news{context_->fd, POLLIN, 0};
+  return ::poll(&news, 1, 0) == 0;
+}
+
 void RedisConnection::close() {
   replies_.clear();
   context_.reset();
@@ -74,7 +71,7 @@ Result<void> RedisConnection::connect(Clock::time_point until) {
   if (context_ == nullptr || context_->err != 0) {
     return lost(ErrorCode::kUnavailable, "cannot connect: " + complaint());
   }
-  if (!wait_for(context_->fd, POLLOUT, until)) {
+  if (!wait_for_descriptor(context_->fd, POLLOUT, until)) {
     return lost(ErrorCode::kUnavailable, "not connected by the deadline");
   }
   int error = 0;
@@ -105,7 +102,7 @@ Result<void> RedisConnection::send(std::string_view bytes, Clock::time_point unt
       begun = true;
       bytes.remove_prefix(static_cast<std::size_t>(sent));
     } else if (errno == EAGAIN || errno == EWOULDBLOCK) {
-      if (!wait_for(context_->fd, POLLOUT, until)) {
+      if (!wait_for_descriptor(context_->fd, POLLOUT, until)) {
         return lost(ErrorCode::kDeadline, "could not be sent by the deadline");
       }
     } else if (errno != EINTR) {
@@ -127,7 +124,7 @@ Result<void> RedisConnection::receive(std::size_t count, Clock::time_point until
       if (replies_.size() == count) return {};
       continue;
     }
-    if (!wait_for(context_->fd, POLLIN, until)) {
+    if (!wait_for_descriptor(context_->fd, POLLIN, until)) {
       return lost(ErrorCode::kDeadline, "no answer by the deadline");
     }
     if (redisBufferRead(context_.get()) != REDIS_OK) {
@@ -167,6 +164,7 @@ Result<std::vector<RedisReply>> RedisConnection::ask(const std::vector<Words>& r
   if (const Result<void> came = receive(requests.size(), until); came.has_error()) {
     return came.error();
   }
+  answered_at_ = Clock::now();
   std::vector<RedisReply> answers;
   answers.reserve(replies_.size());
   for (const Reply& reply : replies_) answers.emplace_back(reply.get());
@@ -177,6 +175,21 @@ Result<RedisReply> RedisConnection::ask_one(const Words& request, Clock::time_po
   const Result<std::vector<RedisReply>> answers = ask({request}, until);
   if (answers.has_error()) return answers.error();
   return answers->front();
+}
+
+std::unique_ptr<RedisConnection> RedisConnectionPool::take(const RedisAddress& address) {
+  const std::lock_guard lock(mutex_);
+  while (!idle_.empty()) {
+    std::unique_ptr<RedisConnection> last = std::move(idle_.back());
+    idle_.pop_back();
+    if (last->is_fresh()) return last;
+  }
+  return std::make_unique<RedisConnection>(address);
+}
+
+void RedisConnectionPool::give_back(std::unique_ptr<RedisConnection> connection) {
+  const std::lock_guard lock(mutex_);
+  if (connection != nullptr) idle_.push_back(std::move(connection));
 }
 
 Error error_of(const RedisReply& reply) {

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -51,6 +52,8 @@ class RedisConnection {
 
   [[nodiscard]] const RedisAddress& address() const { return address_; }
   [[nodiscard]] bool is_open() const { return context_ != nullptr; }
+  /// Open, answered a moment ago, and not closed by the server since.
+  [[nodiscard]] bool is_fresh() const;
   void close();
 
   /// Sends `requests` in one go, having connected before if need be, and returns their answers, as
@@ -77,6 +80,21 @@ class RedisConnection {
   const RedisAddress address_;
   std::unique_ptr<redisContext, Freed> context_{};
   std::vector<Reply> replies_{};
+  Clock::time_point answered_at_{};
+};
+
+/// Connections that sessions have left to later ones: to connect takes as long as several calls.
+/// For many threads.
+class RedisConnectionPool {
+ public:
+  /// A fresh one that was given back, or a new one. `address` is always the same.
+  [[nodiscard]] std::unique_ptr<RedisConnection> take(const RedisAddress& address);
+  /// `connection` has no state on the server, such as a WATCH. May be null.
+  void give_back(std::unique_ptr<RedisConnection> connection);
+
+ private:
+  std::mutex mutex_{};
+  std::vector<std::unique_ptr<RedisConnection>> idle_{};
 };
 
 /// What an answer that says no means for a request that would change something: kRejected when it

@@ -13,14 +13,6 @@
 namespace causalcheck {
 namespace {
 
-// Redis runs one script at a time, so nobody comes between the length and the push. Replicas and
-// the append-only file get all of it as one transaction. KEYS: of all names, the topic, the log.
-constexpr std::string_view kAppend =
-    "local slot = redis.call('LLEN', KEYS[2]) "
-    "if slot == 0 then for i = 2, #KEYS do redis.call('SADD', KEYS[1], KEYS[i]) end end "
-    "redis.call('RPUSH', KEYS[2], slot .. ':' .. ARGV[1]) "
-    "if KEYS[3] then redis.call('RPUSH', KEYS[3], ARGV[2] .. ':' .. slot .. ':' .. ARGV[1]) end "
-    "return slot";
 constexpr std::string_view kPrefix = "causalcheck:{run}:";
 constexpr std::int64_t kBatch = 64;
 // A look that began in time may end so much later: a feed that has nothing is no error.
@@ -84,9 +76,9 @@ Result<Ack> RedisSession::commit(const Message& message, Time deadline) {
   const std::string log = run_.log_key();
   const std::string entry = fmt::format("{}:{}", message.is_delete ? 1 : 0, message.payload);
   const std::string index = std::to_string(*topic);
-  RedisConnection::Words append = {"EVAL", kAppend, "2", kRedisKeys, key, entry};
+  RedisConnection::Words append = {"EVAL", kRedisAppend, "2", kRedisKeys, key, entry};
   if (settings_.reads == Reads::kFeed) {
-    append = {"EVAL", kAppend, "3", kRedisKeys, key, log, entry, index};
+    append = {"EVAL", kRedisAppend, "3", kRedisKeys, key, log, entry, index};
   }
   const Result<RedisReply> appended = client_.write(append, client_.real(deadline));
   if (appended.has_error()) return appended.error();

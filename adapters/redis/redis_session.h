@@ -14,6 +14,15 @@
 
 namespace causalcheck {
 
+/// Redis runs one script at a time, so nobody comes between the length and the push. Replicas and
+/// the append-only file get all of it as one transaction. KEYS: of all names, the topic, the log.
+inline constexpr std::string_view kRedisAppend =
+    "local slot = redis.call('LLEN', KEYS[2]) "
+    "if slot == 0 then for i = 2, #KEYS do redis.call('SADD', KEYS[1], KEYS[i]) end end "
+    "redis.call('RPUSH', KEYS[2], slot .. ':' .. ARGV[1]) "
+    "if KEYS[3] then redis.call('RPUSH', KEYS[3], ARGV[2] .. ':' .. slot .. ':' .. ARGV[1]) end "
+    "return slot";
+
 /// What the sessions of one run share: the names of its keys.
 ///
 /// None of them expires unless it is asked for: a server that is full removes those that do first

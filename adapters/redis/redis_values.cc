@@ -34,7 +34,7 @@ Error may_have_expired(ErrorCode code) {
   return Error(code, "nothing is there, and what was may have expired");
 }
 
-Error undecodable(std::string_view request) {
+Error undecodable_answer(std::string_view request) {
   return Error(ErrorCode::kUndecodable, fmt::format("the answer to {} is none", request));
 }
 
@@ -52,7 +52,7 @@ bool is_ok(const RedisReply& answer) { return answer.is_text() && answer.text() 
 Result<std::optional<Entry>> entry_of(std::string_view request, const RedisReply& answer,
                                       Clock::time_point certain_until, ErrorCode expired) {
   if (answer.is_text()) return std::optional<Entry>({std::string(answer.text()), {}, false});
-  if (!answer.is_nil()) return undecodable(request);
+  if (!answer.is_nil()) return undecodable_answer(request);
   if (Clock::now() >= certain_until) return may_have_expired(expired);
   return std::optional<Entry>();
 }
@@ -119,7 +119,7 @@ Result<Ack> RedisValues::put(std::string_view key, std::string_view value, Runti
   const Result<RedisReply> done =
       client_.write(words_of_set(name, value, life), client_.real(deadline));
   if (done.has_error()) return done.error();
-  if (!is_ok(*done)) return undecodable("SET");
+  if (!is_ok(*done)) return undecodable_answer("SET");
   expiry_.taken(key, sent);
   return Ack{};
 }
@@ -136,7 +136,7 @@ Result<Ack> RedisValues::remove(std::string_view key, Runtime&, Time deadline) {
   const std::string name = name_of(key);
   const Result<RedisReply> done = client_.write({"DEL", name}, client_.real(deadline));
   if (done.has_error()) return done.error();
-  if (!done->is_number()) return undecodable("DEL");
+  if (!done->is_number()) return undecodable_answer("DEL");
   return Ack{};
 }
 
@@ -155,7 +155,7 @@ Result<Ack> RedisValues::compare_and_set(std::string_view key, const Entry* expe
   if (value != nullptr) expiry_.sending(key, sent);
   const Result<RedisReply> done = client_.write(words, client_.real(deadline));
   if (done.has_error()) return done.error();
-  if (!done->is_number()) return undecodable("the script");
+  if (!done->is_number()) return undecodable_answer("the script");
   if (done->number() == 0) return Error(ErrorCode::kRejected, "the key holds something else");
   if (value != nullptr) expiry_.taken(key, sent);
   // It happened; that it replaced nothing is what nobody can say.
@@ -177,7 +177,7 @@ Result<std::vector<std::optional<Entry>>> RedisValues::get_all(
   words.insert(words.end(), names.begin(), names.end());
   const Result<RedisReply> answer = client_.read(words, client_.real(deadline));
   if (answer.has_error()) return answer.error();
-  if (!answer->is_list() || answer->size() != keys.size()) return undecodable("MGET");
+  if (!answer->is_list() || answer->size() != keys.size()) return undecodable_answer("MGET");
   std::vector<std::optional<Entry>> entries;
   for (std::size_t i = 0; i < keys.size(); ++i) {
     Result<std::optional<Entry>> one =
@@ -244,14 +244,16 @@ Result<std::vector<StepAnswer>> RedisValues::transact(const std::vector<KeyStep>
   if (done.has_error()) return done.error();
   if (watched > 0 && done->is_nil())
     return Error(ErrorCode::kRejected, "a key that it read was written meanwhile");
-  if (!done->is_list() || done->size() != requests.size()) return undecodable("the transaction");
+  if (!done->is_list() || done->size() != requests.size())
+    return undecodable_answer("the transaction");
   answers.resize(steps.size());
   std::optional<Error> problem;
   for (std::size_t i = watched; i < steps.size(); ++i) {
     const RedisReply one = done->at(i - watched);
-    if (steps[i].does == KeyStep::Does::kRemove && !one.is_number()) problem = undecodable("DEL");
+    if (steps[i].does == KeyStep::Does::kRemove && !one.is_number())
+      problem = undecodable_answer("DEL");
     if (steps[i].does == KeyStep::Does::kPut) {
-      if (!is_ok(one)) problem = undecodable("SET");
+      if (!is_ok(one)) problem = undecodable_answer("SET");
       if (is_ok(one)) expiry_.taken(steps[i].key, sent);
     }
     if (steps[i].does != KeyStep::Does::kGet) continue;

@@ -88,8 +88,9 @@ std::optional<Numbers> parse(std::string_view mark) {
 std::string make_owner_mark() {
   static std::atomic<std::uint64_t> made{0};
   const auto process = static_cast<std::uint64_t>(::getpid());
-  return to_string({this_machine(), process, start_of(process).value_or(0),
-                    static_cast<std::uint64_t>(seconds_now()), made++});
+  thread_local Numbers own{};  // read once, and again after a fork
+  if (own[1] != process) own = {this_machine(), process, start_of(process).value_or(0)};
+  return to_string({own[0], process, own[2], static_cast<std::uint64_t>(seconds_now()), made++});
 }
 
 bool is_abandoned(std::string_view mark) {

@@ -362,7 +362,7 @@ void Checker::Impl::judge_integrity() {
   // The digests that the write lines of an id told; any of them will do.
   std::map<MessageId, std::vector<std::uint32_t>> written;
   for (const Operation& o : history_->operations) {
-    if (o.is_write() && !o.is_drain() && o.payload != 0) written[o.message].push_back(o.payload);
+    if (o.payload != 0 && o.is_write() && !o.is_drain()) written[o.message].push_back(o.payload);
   }
   for (OperationIndex i = 0; i < history_->operations.size(); ++i) {
     const Operation& o = op(i);
@@ -385,6 +385,7 @@ void Checker::Impl::judge_integrity() {
 
 /// Conditional writes: whoever replaced a message is the only one who did.
 void Checker::Impl::judge_lost_updates() {
+  if (std::ranges::none_of(history_->operations, &Operation::is_conditional)) return;
   // A message is replaced twice by right when it may have landed twice, and nothing when something
   // was deleted in between.
   std::vector<bool> emptied(topics_, false);

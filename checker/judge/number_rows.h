@@ -50,7 +50,7 @@ class NumberRows {
     if (one_piece_) {
       if (row.root == 0) row.root = new_piece(0);
       std::uint32_t& number = numbers_[index(row.root, entry)];
-      if (number < value) number = value;
+      number = number < value ? value : number;
     } else if (at(row, entry) < value) {
       put(row, entry, value, row_level_);
     }
@@ -166,13 +166,19 @@ class NumberRows {
   }
   /// `piece`, or a copy of it, that `owner` may change.
   std::uint32_t writable(std::uint32_t piece, std::uint32_t owner);
+  /// The four entries of a usual run cost no loop.
+  template <class Visit>
+  static void for_entries(std::uint32_t width, Visit visit) {
+    if (width == 4) return visit(0U), visit(1U), visit(2U), visit(3U);
+    for (std::uint32_t i = 0; i < width; ++i) visit(i);
+  }
   void copy_piece(Row& to, Row from);
   void merge_piece(Row& into, Row from) {
     if (into.root == 0) into.root = new_piece(0);
     std::uint32_t* const own = &numbers_[index(into.root, 0)];
     const std::uint32_t* const other = &numbers_[index(from.root, 0)];
     const std::uint32_t width = piece_;
-    for (std::uint32_t i = 0; i < width; ++i) own[i] = own[i] < other[i] ? other[i] : own[i];
+    for_entries(width, [&](std::uint32_t i) { own[i] = own[i] < other[i] ? other[i] : own[i]; });
   }
   void put(Row& row, std::uint32_t entry, std::uint32_t value, std::uint32_t level);
   template <class LargerOf>
@@ -192,7 +198,7 @@ class NumberRows {
     unsigned found = 0;  // a number, and no branches: vector instructions do the rest
     const std::uint32_t width = piece_;
     if (level == 0) {
-      for (std::uint32_t i = 0; i < width; ++i) found |= holds(own[i], mark[i]);
+      for_entries(width, [&](std::uint32_t i) { found |= holds(own[i], mark[i]); });
       return found != 0;
     }
     for (std::uint32_t i = 0; i < width && found == 0; ++i) {

@@ -137,10 +137,15 @@ Result<std::vector<Entry>> ObjectLog::drain(std::string_view topic, std::string_
     return not_a_topic(topic);
   }
   const std::string& folder = folders_[index];
-  const Result<std::vector<std::string>> listed = store_->list(folder, runtime, kNoDeadline);
+  const std::optional<std::size_t> dense = store_->dense_slots(folder);
+  const Result<std::vector<std::string>> listed =
+      dense ? std::vector<std::string>() : store_->list(folder, runtime, kNoDeadline);
   if (listed.has_error()) return listed.error();
   Drainer drainer(*store_, runtime, folder);
-  drainer.entries().reserve(listed->size());
+  drainer.entries().reserve(dense.value_or(listed->size()) + 1);
+  for (std::size_t slot = 0; slot < dense.value_or(0); ++slot) {
+    if (const Result<bool> looked = drainer.look(); looked.has_error()) return looked.error();
+  }
   std::size_t strangers = 0;
   for (const std::string& key : *listed) {
     const std::optional<std::uint64_t> slot =

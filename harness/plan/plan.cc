@@ -42,12 +42,16 @@ constexpr std::uint32_t kYieldsPerEvent = 4;
 
 constexpr std::array kMixture{StrategyKind::kPriorities, StrategyKind::kStall,
                               StrategyKind::kUniform, StrategyKind::kUniform};
+constexpr std::array kBesideRarePaths{StrategyKind::kPriorities, StrategyKind::kStall,
+                                      StrategyKind::kSwarm, StrategyKind::kSwarm};
 
 Strategy draw_strategy(ShapeDraws& draws, const PlanOptions& options) {
   Strategy strategy;
   const std::uint32_t yields = std::max(1U, options.events * kYieldsPerEvent);
   strategy.kind = options.strategy.value_or(kMixture[draws.between(0, kMixture.size() - 1)]);
-  if (strategy.kind == StrategyKind::kSwarm && draws.one_in(4)) {
+  if (strategy.kind == StrategyKind::kRarePaths && draws.one_in(4)) {
+    strategy.kind = kBesideRarePaths[draws.between(0, kBesideRarePaths.size() - 1)];
+  } else if (strategy.kind == StrategyKind::kSwarm && draws.one_in(4)) {
     strategy.kind = draws.one_in(2) ? StrategyKind::kPriorities : StrategyKind::kStall;
   }
   switch (strategy.kind) {
@@ -251,7 +255,13 @@ Plan draw_plan(const PlanOptions& options, std::uint64_t seed) {
     plan.clock_offsets_ms.push_back(static_cast<std::int32_t>(draws.between(0, 2000)) - 1000);
   }
   plan.strategy = draw_strategy(draws, options);
-  plan.workload = options.workload ? *options.workload : draw_workload(draws, options);
+  // Deep bugs need all clients in their calls at once, and most knobs take one away.
+  const bool all_busy = plan.strategy.kind == StrategyKind::kRarePaths && draws.one_in(2);
+  if (options.workload) {
+    plan.workload = *options.workload;
+  } else if (!all_busy) {
+    plan.workload = draw_workload(draws, options);
+  }
   if (!options.deletes) plan.workload.delete_permille = 0;
   // Last, so that a seed has one shape with faults and without.
   plan.faults = arm_faults(draws, options.faults);
@@ -374,6 +384,8 @@ std::string_view to_string(StrategyKind kind) {
       return "partial-order";
     case StrategyKind::kSwarm:
       return "swarm";
+    case StrategyKind::kRarePaths:
+      return "rare-paths";
     case StrategyKind::kDetours:
       return "detours";
     case StrategyKind::kSearch:

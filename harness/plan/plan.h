@@ -22,13 +22,14 @@ enum class StrategyKind : std::uint8_t {
   kStay,          // uniform, but half of the time the running fiber simply goes on
   kPartialOrder,  // each step draws a priority and waits until that is the highest (basic POS)
   kSwarm,         // each run its own way, and for a while the rare draws of a backend are frequent
-  kDetours,  // uniform, with other luck from each change point on: a run near one that is known
-  kSearch,   // of a program, all of whose interleavings are gone through
+  kDetours,    // uniform, with other luck from each change point on: a run near one that is known
+  kSearch,     // of a program, all of whose interleavings are gone through
+  kRarePaths,  // sends calls down the paths that they rarely take, and delays them there
 };
-inline constexpr std::array kStrategyKinds{StrategyKind::kUniform,      StrategyKind::kPriorities,
-                                           StrategyKind::kStall,        StrategyKind::kStay,
-                                           StrategyKind::kPartialOrder, StrategyKind::kSwarm,
-                                           StrategyKind::kDetours,      StrategyKind::kSearch};
+inline constexpr std::array kStrategyKinds{
+    StrategyKind::kUniform, StrategyKind::kPriorities,   StrategyKind::kStall,
+    StrategyKind::kStay,    StrategyKind::kPartialOrder, StrategyKind::kSwarm,
+    StrategyKind::kDetours, StrategyKind::kSearch,       StrategyKind::kRarePaths};
 
 struct Strategy {
   StrategyKind kind = StrategyKind::kUniform;
@@ -104,8 +105,8 @@ struct PlanOptions {
   std::optional<Workload> workload{};
   bool deletes = true;  // false: no plan has any
   Environment environment{};
-  /// When set, every plan has a strategy of this kind; else each draws its own. kSwarm is a mixture
-  /// in itself: one of its plans in four has priorities or a stall.
+  /// When set, every plan has a strategy of this kind; else each draws its own. kSwarm and
+  /// kRarePaths are mixtures in themselves: one of their plans in four has another kind.
   std::optional<StrategyKind> strategy{};
   bool operator==(const PlanOptions&) const = default;
 };

@@ -21,7 +21,7 @@ std::string describe_payload(std::string_view payload) {
   return fmt::format("'{}'{}", shown, payload.size() > kPayloadShown ? "..." : "");
 }
 
-std::string milliseconds(Time time) {
+std::string in_milliseconds(Time time) {
   return fmt::format("{} ms", std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
 }
 
@@ -51,7 +51,7 @@ void Problems::check_slot(const std::optional<Slot>& slot, Slots declared, std::
 void Problems::check_time(Time answered, Time deadline) {
   // Written so that a deadline of Time::max() does not overflow.
   if (answered - CheckedBackend::kGrace <= deadline) return;
-  add(fmt::format("the answer came {} after the deadline", milliseconds(answered - deadline)));
+  add(fmt::format("the answer came {} after the deadline", in_milliseconds(answered - deadline)));
 }
 
 std::string Problems::text(std::string_view call, std::string_view answer) const {

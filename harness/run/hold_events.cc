@@ -30,7 +30,7 @@ void add_member(std::string& line, std::string_view key, std::string_view value)
   append_json_string(line, value);
 }
 
-std::optional<std::string> text_of(const Json& line, const char* key) {
+std::optional<std::string> text_member(const Json& line, const char* key) {
   const auto found = line.find(key);
   if (found == line.end() || !found->is_string()) return std::nullopt;
   return found->get<std::string>();
@@ -76,11 +76,11 @@ std::optional<Position> delivered_at(const History& history, const std::string& 
 std::optional<std::string> held_text(
     const Json& line, const History& history,
     const std::map<std::string, std::vector<MessageId>>& broadcasts) {
-  const auto message = text_of(line, "held");
-  const auto at = text_of(line, "at");
+  const auto message = text_member(line, "held");
+  const auto at = text_member(line, "at");
   const auto blocked = line.find("blocked_by");
   if (!message || !at || blocked == line.end() || !blocked->is_object()) return std::nullopt;
-  const auto process = text_of(*blocked, "process");
+  const auto process = text_member(*blocked, "process");
   const auto needs = number_of(*blocked, "needs");
   const auto has = number_of(*blocked, "has");
   if (!process || !needs || !has) return std::nullopt;
@@ -158,17 +158,17 @@ std::string explain_holds(const std::vector<std::string>& lines, const History& 
     const Json line = Json::parse(text, nullptr, false);
     if (!line.is_object()) continue;
     if (const auto held = held_text(line, history, broadcasts)) {
-      open[{*text_of(line, "held"), *text_of(line, "at")}] = texts.size();
+      open[{*text_member(line, "held"), *text_member(line, "at")}] = texts.size();
       texts.push_back(*held);
       continue;
     }
-    const auto message = text_of(line, "released");
-    const auto at = text_of(line, "at");
+    const auto message = text_member(line, "released");
+    const auto at = text_member(line, "at");
     const auto start = number_of(line, "start");
     if (!message || !at || !start) continue;
     const auto found = open.find({*message, *at});
     if (found == open.end()) continue;
-    if (const auto by = text_of(line, "by")) {
+    if (const auto by = text_member(line, "by")) {
       // The line stands after the whole batch that brought them both.
       const Position event = delivered_at(history, *at, *by).value_or(*start);
       texts[found->second] += "; released by event " + std::to_string(event);

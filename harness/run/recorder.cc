@@ -200,8 +200,12 @@ OperationIndex Recorder::write(ClientId client, TopicId topic, bool is_delete,
 void Recorder::complete_write(OperationIndex index, const Result<Ack>& answer) {
   const auto lock = guard();
   collect_views(history_.operations[index].client);
-  const Error error = answer.error();
-  written(index, answer.has_error() ? &error : nullptr, answer.has_value() ? &*answer : nullptr);
+  if (answer.has_value()) {
+    written(index, nullptr, &*answer);
+  } else {
+    const Error error = answer.error();
+    written(index, &error, nullptr);
+  }
   collect_holds();
 }
 

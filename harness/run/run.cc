@@ -17,6 +17,7 @@
 #include "harness/run/hold_events.h"
 #include "harness/run/recorder.h"
 #include "harness/run/replayer.h"
+#include "harness/schedule/loop/event_loop.h"
 #include "harness/schedule/watchdog.h"
 
 namespace causalcheck {
@@ -92,7 +93,7 @@ class Runner::Parts {
 
  private:
   std::optional<RunFailure> drive(const Plan& plan, const History* recorded, Guide* guide);
-  void begin(const Plan& plan);
+  void begin(const Plan& plan, bool is_replay);
   std::optional<std::string> drive_clients(const Plan& plan, const History* recorded);
   std::optional<std::string> replay(const Plan& plan, const History& recorded,
                                     FaultInjector* faults);
@@ -182,8 +183,15 @@ RunResult Runner::Parts::run(const Plan& plan, const History* recorded, Guide* g
 }
 
 // Starts the scheduler with the plan's choices.
-void Runner::Parts::begin(const Plan& plan) {
-  if (on_threads_) return threads_->begin(plan);
+void Runner::Parts::begin(const Plan& plan, bool is_replay) {
+  if (on_threads_) {
+    threads_->begin(plan);
+    const auto* const sharing = dynamic_cast<const SharesOneThread*>(&user_backend_);
+    const bool shares =
+        !is_replay && plan.faults.empty() && sharing != nullptr && sharing->shares_one_thread();
+    if (shares) threads_->share_one_thread();
+    return cascade_.hurry(shares);
+  }
   if (!plan.program.empty()) {
     fibers_.begin_program(choices_);
     return fibers_.limit_steps(kStepsOfAProgramMax);
@@ -220,7 +228,7 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     recorded_.faults_asked = !plan.faults.empty();
     recorded_.filler_bytes = plan.workload.filler_bytes;
     recorder_.begin(recorded_, &checker_, holds_, views_);
-    begin(plan);
+    begin(plan, recorded != nullptr);
     if (ready.has_error()) return std::nullopt;  // a run in which nothing happened
     std::optional<std::string> failed = drive_clients(plan, recorded);
     if (failed && !died_at_start()) return RunFailure{Kind::kBackend, std::move(*failed)};

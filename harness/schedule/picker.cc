@@ -32,6 +32,7 @@ void Picker::begin(const Strategy& strategy, Choices& choices) {
     storm_.answers = kStormAnswers;
     storm_.quarters = 1 + Choices::bounded(choices.unrecorded_bits(), 3);
   }
+  if (way_ == StrategyKind::kRarePaths) rare_paths_.begin(choices);
   strategy_ = &strategy;
   ready_.clear();
   ready_clients_.clear();
@@ -78,7 +79,7 @@ void Picker::add(std::uint32_t fiber, std::uint32_t client) {
 void Picker::add_candidate(std::uint32_t fiber, std::uint32_t client) {
   ready_.insert(fiber);
   IdSet& of_client = clients_[client].ready;
-  if (of_client.empty()) ready_clients_.insert(client);
+  ready_clients_.insert_if(of_client.empty(), client);
   of_client.insert(fiber);
 }
 
@@ -89,11 +90,10 @@ void Picker::remove(std::uint32_t fiber, std::uint32_t client) {
   }
   ready_.erase(fiber);
   clients_[client].ready.erase(fiber);
-  if (clients_[client].ready.empty()) ready_clients_.erase(client);
+  ready_clients_.erase_if(clients_[client].ready.empty(), client);
 }
 
 void Picker::strategy_step(std::uint32_t client, Time now) {
-  ++steps_;
   while (next_change_ < change_points_.size() && change_points_[next_change_] <= steps_) {
     clients_[client].rank = kDroppedRank + next_change_;
     ++next_change_;
@@ -129,16 +129,16 @@ std::uint32_t Picker::pick(Choices& choices, std::uint32_t current) {
   const std::uint32_t n = ready_.size();
   if (n == 0) return kNobody;
   if (n == 1) return ready_.nth(0);
-  if (current == kNobody) {
-    return ready_.nth(choices.next_by(n, [&] { return ready_.rank(decide(choices, current)); }));
-  }
   // Between places in the order of ids and candidates, the first of which is the current fiber.
-  const std::uint32_t own = ready_.rank(current);
+  const std::uint32_t own = current == kNobody ? 0 : ready_.rank(current);
+  std::uint32_t decided = kNobody;
   const std::uint32_t index = choices.next_by(n, [&] {
-    const std::uint32_t place = ready_.rank(decide(choices, current));
-    return place == own ? 0 : place + (place < own ? 1 : 0);
+    decided = decide(choices, current);
+    const std::uint32_t place = ready_.rank(decided);
+    return std::uint32_t{place != own} * (place + std::uint32_t{place < own});
   });
-  return index == 0 ? current : ready_.nth(index - (index <= own ? 1 : 0));
+  if (decided != kNobody) return decided;
+  return ready_.nth(index == 0 ? own : index - (index <= own ? 1 : 0));
 }
 
 std::uint32_t Picker::decide(Choices& choices, std::uint32_t current) {
@@ -147,6 +147,8 @@ std::uint32_t Picker::decide(Choices& choices, std::uint32_t current) {
       return highest_lot(choices);
     case StrategyKind::kSwarm:
       return one_awake(choices, current);
+    case StrategyKind::kRarePaths:
+      return rare_paths_.pick(ready_, current == kNobody ? std::nullopt : std::optional(current));
     case StrategyKind::kStay:
       if (current != kNobody && Choices::bounded(choices.unrecorded_bits(), 2) == 0) return current;
       break;

@@ -8,6 +8,7 @@
 #include "harness/plan/plan.h"
 #include "harness/runtime.h"
 #include "harness/schedule/id_set.h"
+#include "harness/schedule/rare_paths.h"
 
 namespace causalcheck {
 
@@ -34,7 +35,13 @@ class Picker {
   /// Counts one scheduling step that a fiber of `client` made, `now` being the time after it. The
   /// change points and the stall of the strategy happen here.
   void step(std::uint32_t client, Time now) {
-    if (strategy_->kind != StrategyKind::kUniform) strategy_step(client, now);
+    ++steps_;
+    if (next_change_ < change_points_.size() || stall_ != Stall::kOver) strategy_step(client, now);
+  }
+
+  /// Who has to be told what the fibers do; null unless the strategy is kRarePaths.
+  [[nodiscard]] RarePaths* rare_paths() {
+    return way_ == StrategyKind::kRarePaths ? &rare_paths_ : nullptr;
   }
 
   [[nodiscard]] bool stalling() const { return stall_ == Stall::kOn; }
@@ -80,6 +87,7 @@ class Picker {
   const Strategy* strategy_ = nullptr;
   StrategyKind way_ = StrategyKind::kUniform;  // its kind, or what a swarm run drew
   Storm storm_{};
+  RarePaths rare_paths_{};
   IdSet ready_{};
   IdSet ready_clients_{};
   std::vector<Client> clients_{};  // by number; those beyond known_ are left over from other runs

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <cassert>
 #include <functional>
-#include <iterator>
 #include <utility>
 
 #include "harness/schedule/scheduler_impl.h"
@@ -174,7 +173,9 @@ void DeterministicScheduler::Impl::step() {
     throw FiberCancelled();
   }
   if (now_ >= next_due_) wake_sleepers();
-  if (running_ != nullptr) picker_.step(running_->client, now_);
+  if (running_ == nullptr) return;
+  picker_.step(running_->client, now_);
+  if (RarePaths* const paths = picker_.rare_paths()) paths->step(running_->id);
 }
 
 void DeterministicScheduler::Impl::yield() {
@@ -331,13 +332,12 @@ std::exception_ptr DeterministicScheduler::Impl::stuck(const char* how) const {
 
 void DeterministicScheduler::Impl::describe(const Task& task, std::string& out) const {
   if (task.state == State::kEnded) return;
-  const auto end = std::back_inserter(out);
-  fmt::format_to(end, "\n  fiber {} \"{}\" of client {}: ", task.id, task.name, task.client);
+  out += fmt::format("\n  fiber {} \"{}\" of client {}: ", task.id, task.name, task.client);
   if (task.state == State::kParked) {
-    fmt::format_to(end, "waits for {} since {}", task.waits_for, virtual_time(task.since));
+    out += fmt::format("waits for {} since {}", task.waits_for, virtual_time(task.since));
   } else if (task.state == State::kSleeping) {
-    fmt::format_to(end, "sleeps until {} since {}", virtual_time(task.until),
-                   virtual_time(task.since));
+    out +=
+        fmt::format("sleeps until {} since {}", virtual_time(task.until), virtual_time(task.since));
   } else if (&task == running_) {
     out += "runs";
   } else if (picker_.stalls(task.client)) {

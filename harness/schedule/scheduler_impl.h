@@ -39,7 +39,11 @@ class DeterministicScheduler::Impl {
   void sleep_until(Time time);
   void park(const char* waits_for);
   void wake(FiberId id);
-  std::uint32_t choose(std::uint32_t n) { return picker_.draw(*choices_, n); }
+  std::uint32_t choose(std::uint32_t n) {
+    RarePaths* const paths = picker_.rare_paths();
+    if (paths == nullptr || running_ == nullptr) return picker_.draw(*choices_, n);
+    return choices_->next_by(n, [&] { return paths->draw(running_->id, n); });
+  }
   [[nodiscard]] Choices& choices() { return *choices_; }
 
   void change_depth(std::int32_t by) {
@@ -47,6 +51,9 @@ class DeterministicScheduler::Impl {
     running_->depth += by;
     assert(running_->depth >= 0);
     if (guide_ != nullptr) by > 0 ? guide_->call_begins() : guide_->call_ends();
+    if (RarePaths* const paths = picker_.rare_paths()) {
+      by > 0 ? paths->call_begins(running_->id) : paths->call_ends(running_->id);
+    }
   }
   [[nodiscard]] FiberId current() const {
     assert(running_ != nullptr);

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cstring>
-#include <iterator>
 
 namespace causalcheck {
 
@@ -48,14 +47,14 @@ std::string StatusBoard::text() const {
       const std::uint64_t bytes = place.name[word].load(std::memory_order_relaxed);
       std::memcpy(name.data() + word * sizeof(bytes), &bytes, sizeof(bytes));
     }
-    fmt::format_to(std::back_inserter(out), "\n  fiber {} \"{}\" of client {}: ",
-                   place.fiber.load(std::memory_order_relaxed), name.data(),
-                   place.client.load(std::memory_order_relaxed));
+    out += fmt::format(
+        "\n  fiber {} \"{}\" of client {}: ", place.fiber.load(std::memory_order_relaxed),
+        name.data(), place.client.load(std::memory_order_relaxed));
     const char* what = place.waits_for.load(std::memory_order_relaxed);
     if (i == running) {
       out += "runs";
     } else if (what != nullptr) {
-      fmt::format_to(std::back_inserter(out), "waits for {}", what);
+      out += fmt::format("waits for {}", what);
     } else {
       out += "could go on";
     }

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cassert>
-#include <iterator>
 #include <utility>
 
 #include "harness/schedule/status_board.h"
@@ -54,6 +53,7 @@ void ThreadsScheduler::Impl::begin(const Plan& plan) {
   excused_ = Time::zero();
   count_ = live_ = parked_ = 0;
   cancelling_ = false;
+  on_loop_ = false;
   error_ = nullptr;
   began_ = Clock::now();
 }
@@ -125,13 +125,42 @@ void ThreadsScheduler::Impl::run() {
   Lock lock(mutex_);
   running_ = true;
   for (FiberId id = 0; id < count_; ++id) hand_out(id);
-  supervise(lock);
+  on_loop_ ? run_loop(lock) : supervise(lock);
   running_ = false;
   if (error_) std::rethrow_exception(std::exchange(error_, nullptr));
 }
 
-// Gives a fiber to a thread.
+void ThreadsScheduler::Impl::run_loop(Lock& lock) {
+  lock.unlock();
+  loop_.run([this](std::size_t id) {
+    const std::lock_guard held(mutex_);
+    check_run_limit();
+    self_ = &loop_workers_[id];
+  });
+  self_ = nullptr;
+  lock.lock();
+}
+
+void ThreadsScheduler::Impl::wait_on_loop(EventLoop::Wait wait) {
+  Lock& lock = *self_->held;
+  const bool held = lock.owns_lock();
+  if (held) lock.unlock();
+  loop_.wait(std::move(wait));
+  if (held) lock.lock();
+}
+
+// Gives a fiber to a thread, or to the loop.
 void ThreadsScheduler::Impl::hand_out(FiberId id) {
+  if (on_loop_) {
+    if (loop_workers_.size() <= id) loop_workers_.emplace_back();
+    return loop_.spawn([this, id] {
+      Lock lock(mutex_);
+      self_->held = &lock;
+      self_->running = &tasks_[id];
+      run_body(tasks_[id]);
+      self_->held = nullptr;
+    });
+  }
   while (workers_.size() <= id) {
     workers_.push_back(std::make_unique<Worker>());
     Worker& worker = *workers_.back();
@@ -179,17 +208,20 @@ void ThreadsScheduler::Impl::supervise(Lock& lock) {
     if (at_work_ > 0) excused_ = excused() + looked_at - looked_before;
     if (live_ == 0) return;
     look_for_stuck();
-    if (!cancelling_ && now() - excused() > limits_.run) {
-      std::string text = fmt::format("the run did not end within {}", virtual_time(limits_.run));
-      if (excused() > Time::zero()) {
-        text += fmt::format(", and {} in which the harness was at work on servers",
-                            virtual_time(excused()));
-      }
-      text += "; its threads:";
-      describe(text);
-      fail(std::make_exception_ptr(RunOverdue(text)));
-    }
+    check_run_limit();
   }
+}
+
+void ThreadsScheduler::Impl::check_run_limit() {
+  if (cancelling_ || now() - excused() <= limits_.run) return;
+  std::string text = fmt::format("the run did not end within {}", virtual_time(limits_.run));
+  if (excused() > Time::zero()) {
+    text += fmt::format(", and {} in which the harness was at work on servers",
+                        virtual_time(excused()));
+  }
+  text += "; its threads:";
+  describe(text);
+  fail(std::make_exception_ptr(RunOverdue(text)));
 }
 
 // Gives the run up when somebody has been in a call for too long and nobody else is still on the
@@ -275,7 +307,8 @@ void ThreadsScheduler::Impl::park(const char* waits_for) {
   task.since = now();
   ++parked_;
   check_deadlock();
-  task.roused.wait(*self_->held, [&] { return task.state == State::kReady || cancelling_; });
+  const auto may_go_on = [&] { return task.state == State::kReady || cancelling_; };
+  on_loop_ ? wait_on_loop({.condition = may_go_on}) : task.roused.wait(*self_->held, may_go_on);
   if (task.state == State::kParked) {
     task.state = State::kReady;
     --parked_;
@@ -362,8 +395,10 @@ void ThreadsScheduler::Impl::yield() {
   if (drawn == kYieldsPerPause - 1) pause += 1 + runtime.choose(kPauseMaxMicros);
   if (pause > 0) return sleep_until(now() + std::chrono::microseconds(pause));
   const bool held = self->held->owns_lock();
+  const bool lets_go = held || drawn == kYieldsPerPause - 2;
+  if (lets_go && on_loop_) return sleep_until(now());
   if (held) self->held->unlock();
-  if (held || drawn == kYieldsPerPause - 2) std::this_thread::yield();
+  if (lets_go) std::this_thread::yield();
   if (held) self->held->lock();
   static_cast<void>(check_cancelled());
 }
@@ -382,7 +417,14 @@ void ThreadsScheduler::Impl::sleep_until(Time time) {
     task.waits_for = "a time";
     task.since = now();
   }
-  task.roused.wait_until(*self->held, until, [this] { return cancelling_.load(); });
+  const auto is_cancelled = [this] { return cancelling_.load(); };
+  if (on_loop_) {
+    // No supervisor ends a sleep that outlasts the run.
+    wait_on_loop({.until = time > limits_.run ? began_ + limits_.run + kLookInterval : until,
+                  .condition = is_cancelled});
+  } else {
+    task.roused.wait_until(*self->held, until, is_cancelled);
+  }
   if (!in_call) task.waits_for = "";
   if (!held) self->held->unlock();
   static_cast<void>(check_cancelled());
@@ -391,25 +433,24 @@ void ThreadsScheduler::Impl::sleep_until(Time time) {
 Time ThreadsScheduler::Impl::now() const { return Clock::now() - began_; }
 
 void ThreadsScheduler::Impl::describe(std::string& out) const {
-  const auto end = std::back_inserter(out);
   for (FiberId id = 0; id < count_; ++id) {
     const Task& task = tasks_[id];
     if (task.state == State::kEnded) continue;
-    fmt::format_to(end, "\n  thread {} \"{}\" of client {}: ", id, task.name, task.client);
+    out += fmt::format("\n  thread {} \"{}\" of client {}: ", id, task.name, task.client);
     const Wait& wait = task.around ? *task.around : task;
     if (task.state == State::kReady && *wait.waits_for == '\0') {
       out += "runs";
     } else {
-      fmt::format_to(end, "{} {}{}{} since {}", task.state == State::kCalling ? "in" : "waits for",
-                     wait.waits_for, *wait.topic == '\0' ? "" : " on ", wait.topic,
-                     virtual_time(wait.since));
+      out += fmt::format("{} {}{}{} since {}", task.state == State::kCalling ? "in" : "waits for",
+                         wait.waits_for, *wait.topic == '\0' ? "" : " on ", wait.topic,
+                         virtual_time(wait.since));
       if (task.state == State::kCalling) {
-        fmt::format_to(end, ", due at {}", virtual_time(wait.deadline));
+        out += fmt::format(", due at {}", virtual_time(wait.deadline));
       }
     }
     if (task.around) {
-      fmt::format_to(end, "; the harness has been {} {} since {}", task.waits_for, task.topic,
-                     virtual_time(task.since));
+      out += fmt::format("; the harness has been {} {} since {}", task.waits_for, task.topic,
+                         virtual_time(task.since));
     }
   }
 }
@@ -443,6 +484,7 @@ FiberId ThreadsScheduler::spawn(std::uint32_t client, std::string name,
                                 std::function<void()> body) {
   return impl_->spawn(client, std::move(name), std::move(body));
 }
+void ThreadsScheduler::share_one_thread() { impl_->share_one_thread(); }
 void ThreadsScheduler::run() { impl_->run(); }
 Runtime& ThreadsScheduler::runtime_of(std::uint32_t client, Time wall_offset) {
   return impl_->runtime_of(client, wall_offset);

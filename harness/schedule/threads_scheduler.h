@@ -49,6 +49,9 @@ class ThreadsScheduler final : public Scheduler {
   /// Forgets the run before and starts one: the clock counts from here. Clients 0 to plan.clients,
   /// the last one for what no client does.
   void begin(const Plan& plan);
+  /// After `begin`, for a backend that SharesOneThread: the fibers of this run take turns on the
+  /// thread that calls `run`. Nobody is left to notice a call that is stuck, but the watchdog.
+  void share_one_thread();
   /// The choices that the run consumed, as a saved plan holds them. Not while it goes on.
   [[nodiscard]] std::vector<std::uint32_t> consumed() const;
 

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "harness/plan/choice_streams.h"
+#include "harness/schedule/loop/event_loop.h"
 #include "harness/schedule/threads_scheduler.h"
 
 namespace causalcheck {
@@ -28,6 +29,7 @@ class ThreadsScheduler::Impl {
 
   void begin(const Plan& plan);
   FiberId spawn(std::uint32_t client, std::string name, std::function<void()> body);
+  void share_one_thread() { on_loop_ = true; }
   void run();
   Runtime& runtime_of(std::uint32_t client, Time wall_offset);
   Choices& choices_of(std::uint32_t client, ChoiceUse use);
@@ -123,6 +125,9 @@ class ThreadsScheduler::Impl {
   void run_body(Task& task);
   void hand_out(FiberId id);
   void supervise(Lock& lock);
+  void run_loop(Lock& lock);
+  void wait_on_loop(EventLoop::Wait wait);
+  void check_run_limit();
   void look_for_stuck();
   void give_up(std::exception_ptr error);
   void fail(std::exception_ptr error);
@@ -152,6 +157,9 @@ class ThreadsScheduler::Impl {
   std::atomic<bool> abandoned_{false};
 
   std::vector<std::unique_ptr<Worker>> workers_{};
+  bool on_loop_ = false;  // constant while a run is on
+  EventLoop loop_{};
+  std::deque<Worker> loop_workers_{};  // by fiber; they have no thread
   std::deque<ClientRuntime> runtimes_{};
 };
 

@@ -39,11 +39,11 @@ namespace {
 using namespace std::chrono_literals;
 using testing::HasSubstr;
 
-RedisSettings settings_of(const std::string& spec) {
+RedisSettings redis_settings_of(const std::string& spec) {
   return *read_redis_settings(*parse_backend_url(spec));
 }
 
-std::string refusal_of(const std::string& spec) {
+std::string redis_refusal(const std::string& spec) {
   const auto made = make_backend(spec);
   if (made.has_value()) return "it was taken";
   EXPECT_EQ(made.error().code, ErrorCode::kRejected);
@@ -51,19 +51,19 @@ std::string refusal_of(const std::string& spec) {
 }
 
 TEST(RedisSettings, RefuseWhatDoesNotFit) {
-  EXPECT_THAT(refusal_of("redis?replicas=6"), HasSubstr("replicas"));
-  EXPECT_THAT(refusal_of("redis?read=any"), HasSubstr("read=any needs more replicas"));
-  EXPECT_THAT(refusal_of("redis?wait=1"), HasSubstr("wait=1 needs more replicas"));
-  EXPECT_THAT(refusal_of("redis?failover=promote"), HasSubstr("needs more replicas"));
-  EXPECT_THAT(refusal_of("redis?lag=1"), HasSubstr("lag= needs more replicas"));
-  EXPECT_THAT(refusal_of("redis://127.0.0.1:port"), HasSubstr("127.0.0.1:port"));
-  EXPECT_THAT(refusal_of("redis://me:secret@there:1"), HasSubstr("REDISCLI_AUTH"));
-  EXPECT_THAT(refusal_of("redis://a:1,,b:2"), HasSubstr("the primary first"));
-  EXPECT_THAT(refusal_of("redis://6379?appendonly=no"), HasSubstr("servers that we start"));
+  EXPECT_THAT(redis_refusal("redis?replicas=6"), HasSubstr("replicas"));
+  EXPECT_THAT(redis_refusal("redis?read=any"), HasSubstr("read=any needs more replicas"));
+  EXPECT_THAT(redis_refusal("redis?wait=1"), HasSubstr("wait=1 needs more replicas"));
+  EXPECT_THAT(redis_refusal("redis?failover=promote"), HasSubstr("needs more replicas"));
+  EXPECT_THAT(redis_refusal("redis?lag=1"), HasSubstr("lag= needs more replicas"));
+  EXPECT_THAT(redis_refusal("redis://127.0.0.1:port"), HasSubstr("127.0.0.1:port"));
+  EXPECT_THAT(redis_refusal("redis://me:secret@there:1"), HasSubstr("REDISCLI_AUTH"));
+  EXPECT_THAT(redis_refusal("redis://a:1,,b:2"), HasSubstr("the primary first"));
+  EXPECT_THAT(redis_refusal("redis://6379?appendonly=no"), HasSubstr("servers that we start"));
 }
 
 TEST(RedisSettings, TakeAddresses) {
-  const RedisSettings settings = settings_of("redis://6379,two:7000?read=replica");
+  const RedisSettings settings = redis_settings_of("redis://6379,two:7000?read=replica");
   ASSERT_EQ(settings.running.size(), 2U);
   EXPECT_EQ(settings.running[0].at, (Endpoint{"127.0.0.1", 6379}));
   EXPECT_EQ(settings.running[1].at, (Endpoint{"two", 7000}));
@@ -71,10 +71,12 @@ TEST(RedisSettings, TakeAddresses) {
 }
 
 TEST(RedisSettings, OfferWhatTheyGiveAndClaimALog) {
-  const auto offers = [](const std::string& spec) { return promises_of(settings_of(spec)).offers; };
+  const auto offers = [](const std::string& spec) {
+    return promises_of(redis_settings_of(spec)).offers;
+  };
   for (const char* spec : {"redis", "redis?appendfsync=always", "redis?replicas=2&wait=1",
                            "redis://127.0.0.1:6379", "redis?reads=feed"}) {
-    EXPECT_EQ(offers(spec), all_judged(promises_of(settings_of(spec)))) << spec;
+    EXPECT_EQ(offers(spec), all_judged(promises_of(redis_settings_of(spec)))) << spec;
   }
   const GuaranteeSet least{Guarantee::kOutcome, Guarantee::kIntegrity};
   EXPECT_EQ(offers("redis?appendonly=no"), least);
@@ -87,8 +89,8 @@ TEST(RedisSettings, OfferWhatTheyGiveAndClaimALog) {
   EXPECT_TRUE(offers("redis?replicas=2&read=any").contains(Guarantee::kNoLostWrites));
   EXPECT_FALSE(offers("redis?replicas=1&read=replica&reads=feed").contains(Guarantee::kRealTime));
   EXPECT_TRUE(offers("redis?replicas=1&read=replica&reads=feed").contains(Guarantee::kCausal));
-  EXPECT_TRUE(
-      promises_of(settings_of("redis?appendonly=no")).claims.contains(Guarantee::kReadYourWrites));
+  EXPECT_TRUE(promises_of(redis_settings_of("redis?appendonly=no"))
+                  .claims.contains(Guarantee::kReadYourWrites));
 }
 
 TEST(RedisEntry, IsReadOnlyWhereItIsOurs) {
@@ -109,7 +111,7 @@ class RedisSessions : public testing::Test {
   void SetUp() override { CAUSALCHECK_NEEDS_PROGRAM("redis-server", "redis-server"); }
 
   void begin(const std::string& spec) {
-    redis = std::make_unique<StartedRedis>(settings_of(spec));
+    redis = std::make_unique<StartedRedis>(redis_settings_of(spec));
     const Result<void> ready = redis->reset({"test-run", {"t"}});
     ASSERT_TRUE(ready.has_value()) << ready.error().text;
   }
@@ -365,7 +367,7 @@ TEST_F(RedisSessions, GoOnAtTheReplicaThatTookOver) {
 }
 
 TEST_F(RedisSessions, AreBehindAtAReplicaThatIsCutOff) {
-  const auto replicated = std::make_unique<ReplicatedRedis>(settings_of("redis?replicas=1"));
+  const auto replicated = std::make_unique<ReplicatedRedis>(redis_settings_of("redis?replicas=1"));
   ASSERT_TRUE(replicated->reset({"test-run", {"t"}}).has_value());
   const auto writer = open(*replicated);
   const std::string start = replicated->server_logs().at(1).start_command;
@@ -390,7 +392,7 @@ TEST_F(RedisSessions, AreBehindAtAReplicaThatIsCutOff) {
 
 TEST_F(RedisSessions, AreBehindAtAReplicaWhoseLinkIsSlow) {
   const auto replicated =
-      std::make_unique<ReplicatedRedis>(settings_of("redis?replicas=1&read=replica"));
+      std::make_unique<ReplicatedRedis>(redis_settings_of("redis?replicas=1&read=replica"));
   ASSERT_TRUE(replicated->reset({"test-run", {"t"}}).has_value());
   const auto session = open(*replicated);
   ASSERT_TRUE(replicated->slow("n0", 1h).has_value());
@@ -466,6 +468,19 @@ TEST_F(RedisRuns, HoldAtThePrimary) {
   const CampaignResult result = run_campaign(options_of("redis", 30));
   EXPECT_FALSE(result.failure.has_value()) << result.failure->text;
   EXPECT_EQ(result.verdict.verdict, Verdict::kHolds) << result.verdict.why;
+}
+
+TEST_F(RedisRuns, UseNoConnectionToAServerThatIsGone) {
+  const auto backend = make_backend("redis").value();
+  Runner runner(*backend);
+  SteadyRuntime runtime;
+  for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+    const RunResult run = runner.run(Plan{.seed = seed});
+    ASSERT_FALSE(run.failure) << run.failure->text;
+    EXPECT_EQ(run.report.counts.info + run.report.counts.fail, 0U);
+    EXPECT_GT(run.report.counts.overlaps, 0U);
+    ASSERT_TRUE(dynamic_cast<StartedRedis&>(*backend).crash_and_restart("n0", runtime));
+  }
 }
 
 TEST_F(RedisRuns, GoBackWhenReadsGoToAnyOfThree) {

@@ -12,7 +12,7 @@
 namespace causalcheck {
 namespace {
 
-constexpr Time kFar = std::chrono::hours(1);
+constexpr Time kAnHour = std::chrono::hours(1);
 constexpr int kCommits = 50;
 
 // Two sessions, each with three threads that commit and one that reads: what a pipelined session of
@@ -34,14 +34,14 @@ TEST(ObjectLogOnThreads, TakesCommitsAndReadsOfManyThreads) {
     for (int writer = 0; writer < 3; ++writer) {
       threads.emplace_back([&session] {
         for (int i = 0; i < kCommits; ++i) {
-          EXPECT_TRUE(session.commit({i % 2 == 0 ? "x" : "y", "m", false}, kFar).has_value());
+          EXPECT_TRUE(session.commit({i % 2 == 0 ? "x" : "y", "m", false}, kAnHour).has_value());
         }
       });
     }
     threads.emplace_back([&session] {
       Slot last = -1;
       while (last < 3 * kCommits - 1) {
-        const auto answer = session.poll("x", kFar);
+        const auto answer = session.poll("x", kAnHour);
         ASSERT_TRUE(answer.has_value());
         if (!answer->has_value()) continue;
         EXPECT_GE(*(*answer)->slot, last);

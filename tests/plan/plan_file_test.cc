@@ -135,7 +135,7 @@ TEST(PlanFile, RefusesWhatDoesNotFitByName) {
             "\"workload.join_soon\" is not a member of a plan");
   EXPECT_EQ(problem_of(with(text, "\"priorities\"", "\"luck\"")),
             "\"strategy.kind\" must be \"uniform\", \"priorities\", \"stall\", \"stay\", "
-            "\"partial-order\", \"swarm\", \"detours\" or \"search\"");
+            "\"partial-order\", \"swarm\", \"detours\", \"search\" or \"rare-paths\"");
   EXPECT_EQ(problem_of(with(text, "\"choices\": [0,1", "\"choices\": [0,true")),
             "\"choices[1]\" must be a whole number from 0 to 4294967295");
   EXPECT_EQ(problem_of(with(text, "\"choices\": [", "\"choices\": [[],")),

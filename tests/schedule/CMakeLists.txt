@@ -1,5 +1,7 @@
 causalcheck_add_tests(NAME schedule_tests
+  SOURCES rare_paths_test.cc
   THREADS
+    event_loop_test.cc
     fiber_test.cc
     id_set_test.cc
     scheduler_failure_test.cc

@@ -222,7 +222,7 @@ TEST(Strategies, GiveTheSameHistoryFromASavedPlanAndEachAnotherOne) {
   std::set<std::vector<std::uint32_t>> seen;
   for (const StrategyKind kind :
        {StrategyKind::kUniform, StrategyKind::kStay, StrategyKind::kPartialOrder,
-        StrategyKind::kSwarm, StrategyKind::kDetours}) {
+        StrategyKind::kSwarm, StrategyKind::kDetours, StrategyKind::kRarePaths}) {
     for (std::uint64_t seed = 1; seed <= 5; ++seed) {
       const Plan plan{.seed = seed, .strategy = {kind, {10}}};
       ASSERT_EQ(runner.run(plan).report.verdict, Verdict::kHolds);
@@ -245,6 +245,17 @@ TEST(Strategies, ASwarmMeetsWhatABackendDrawsOnceInAMillionTimes) {
   const CampaignResult result = run_campaign(options);
   ASSERT_EQ(result.found.size(), 1U);
   EXPECT_THAT(result.found.front().command, HasSubstr("--strategy swarm"));
+}
+
+TEST(Strategies, RarePathsAccuseNoProtocolOfItsLossyLinks) {
+  for (const char* backend :
+       {"broadcast?loss=300", "replicated?loss=300", "vsync", "cops", "bolt-on"}) {
+    CampaignOptions options = on_named(backend);
+    options.plan.strategy = StrategyKind::kRarePaths;
+    options.runs = 100;
+    const CampaignResult result = run_campaign(options);
+    EXPECT_EQ(result.verdict.verdict, Verdict::kHolds) << backend << ": " << result.verdict.why;
+  }
 }
 
 TEST(SmallFirst, LeavesTheRunsThatWereAskedForAsTheyAre) {

@@ -108,7 +108,7 @@ ExitCode run_fuzz(const FuzzArguments& a) {
   options.plan.faults = *faults;
   const Execution execution = (*first)->declare().execution;
   if (execution == Execution::kDeterministic && a.strategy.empty() && has_fresh_seeds(a)) {
-    options.plan.strategy = StrategyKind::kSwarm;
+    options.plan.strategy = StrategyKind::kRarePaths;
   }
   options.make_backend = backends_after(*std::move(first), a.backend);
   options.tries_again = true;

@@ -10,6 +10,7 @@ namespace {
 // the first of them waits; each later one waits four times as long.
 constexpr std::uint32_t kSilentRoundsMax = 2;
 constexpr Time kSilence = std::chrono::milliseconds(1);
+constexpr std::uint64_t kPatientOneIn = 64;
 
 }  // namespace
 
@@ -134,14 +135,17 @@ void Cascade::go_on(Client& client) {
     }
     if (client.reads && client.may_call()) {
       // The topics take turns.
+      const auto next = [this](TopicId topic) {
+        return topic + 1 == plan_->topics ? 0 : topic + 1;
+      };
       std::uint32_t tried = 0;
       while (tried < plan_->topics && !client.views[client.next_topic].wants()) {
-        client.next_topic = (client.next_topic + 1) % plan_->topics;
+        client.next_topic = next(client.next_topic);
         ++tried;
       }
       if (tried < plan_->topics) {
         const TopicId topic = client.next_topic;
-        client.next_topic = (client.next_topic + 1) % plan_->topics;
+        client.next_topic = next(client.next_topic);
         observe(client, topic);
         continue;
       }
@@ -182,12 +186,21 @@ void Cascade::rouse_all(Client& client) {
   for (std::uint32_t k = 0; k < client.committers_used; ++k) rouse(client.committers[k]);
 }
 
+// Where a read has to show all that was acknowledged, nothing is on its way. A few runs wait all
+// the same, for the backend's timers.
+bool Cascade::waits_in_silence() const {
+  return !in_a_hurry_ || declared_.lag_max > Time::zero() ||
+         declared_.promises.reads != Reads::kLatest ||
+         !is_claimed(declared_.promises, Guarantee::kRealTime) || plan_->seed % kPatientOneIn == 0;
+}
+
 // Nobody has anything to do. For a while it may be that the backend lags; then somebody publishes.
 void Cascade::break_silence(Worker& worker) {
   Runtime& runtime = *worker.client->runtime;
   const auto active = clients_.begin() + plan_->clients;
   if (silent_rounds_ < kSilentRoundsMax) {
-    runtime.sleep_until(runtime.now() + kSilence * (1U << (2 * silent_rounds_)));
+    if (waits_in_silence())
+      runtime.sleep_until(runtime.now() + kSilence * (1U << (2 * silent_rounds_)));
     ++silent_rounds_;
     for (auto client = clients_.begin(); client != active; ++client) {
       if (!client->reads || !client->may_call()) continue;

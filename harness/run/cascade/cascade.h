@@ -86,6 +86,10 @@ class Cascade {
   [[nodiscard]] std::string unacknowledged() const { return calls_.unacknowledged(); }
   [[nodiscard]] const std::string& drain_problem() const { return calls_.drain_problem(); }
 
+  /// For a backend that answers within microseconds by the real clock: there the pauses in which
+  /// nobody has anything to do would be most of a run.
+  void hurry(bool in_a_hurry) { in_a_hurry_ = in_a_hurry; }
+
  private:
   using Client = CascadeClient;
   using Worker = CascadeWorker;
@@ -104,6 +108,7 @@ class Cascade {
   void idle(Worker& worker);
   void rouse(Worker& worker);
   void rouse_all(Client& client);
+  [[nodiscard]] bool waits_in_silence() const;
   void break_silence(Worker& worker);
   void stop();
   void arrive(Worker& worker);
@@ -167,6 +172,7 @@ class Cascade {
   std::uint32_t arrived_ = 0;        // of them, those that are through with the cascade
   std::uint32_t reading_last_ = 0;   // clients that have not made their last reads
   std::uint32_t silent_rounds_ = 0;  // looks at everything since something happened
+  bool in_a_hurry_ = false;
   bool stopping_ = false;
   bool late_ones_joined_ = false;
   std::string open_problem_{};  // of the last session that could not be opened

@@ -68,7 +68,8 @@ std::optional<Refusal> take_search(const FuzzArguments& a, CampaignOptions& opti
     const std::optional<StrategyKind> kind = parse_strategy_kind(a.strategy);
     if (!kind || kind == StrategyKind::kDetours || kind == StrategyKind::kSearch) {
       return Refusal::because(
-          "--strategy: say swarm, plain, uniform, priorities, stall, stay or partial-order");
+          "--strategy: say rare-paths, plain, swarm, uniform, priorities, stall, stay or "
+          "partial-order");
     }
     options.plan.strategy = kind;
   }

@@ -1,0 +1,124 @@
+#include "harness/schedule/loop/event_loop.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <span>
+#include <utility>
+
+#include "harness/schedule/fiber.h"
+
+namespace causalcheck {
+namespace {
+
+thread_local EventLoop* loop_of_thread = nullptr;
+
+// Sets `revents`; may return early. Where the system refuses, all count as ready.
+void poll_until(std::span<pollfd> descriptors, EventLoop::Clock::time_point until) {
+  const EventLoop::Clock::time_point now = EventLoop::Clock::now();
+  const std::chrono::nanoseconds left =
+      std::clamp(until, now, now + std::chrono::milliseconds(500)) - now;
+  const timespec limit{0, left.count()};
+  if (::ppoll(descriptors.data(), descriptors.size(), &limit, nullptr) >= 0 || errno == EINTR)
+    return;
+  for (pollfd& one : descriptors) one.revents = one.events;
+}
+
+}  // namespace
+
+// A pooled stack.
+struct EventLoop::Carrier {
+  explicit Carrier(EventLoop& owner) : loop(owner), fiber(&EventLoop::carry, this) {}
+  [[nodiscard]] bool is_due(Clock::time_point now) const {
+    return body && (wait.descriptor.revents != 0 || wait.until <= now ||
+                    (wait.condition && wait.condition()));
+  }
+
+  EventLoop& loop;
+  Fiber fiber;
+  std::function<void()> body{};
+  Wait wait{};
+};
+
+EventLoop::EventLoop() = default;
+
+EventLoop::~EventLoop() {
+  Fiber main;
+  main_ = &main;
+  for (const auto& carrier : carriers_) {
+    carrier->body = nullptr;
+    main.switch_to(carrier->fiber);
+  }
+  main_ = nullptr;
+}
+
+Fiber& EventLoop::carry(void* carrier) noexcept {
+  Carrier& self = *static_cast<Carrier*>(carrier);
+  while (self.body) {
+    self.body();
+    self.body = nullptr;
+    self.wait = {};
+    --self.loop.live_;
+    self.fiber.switch_to(*self.loop.main_);
+  }
+  return *self.loop.main_;
+}
+
+void EventLoop::spawn(std::function<void()> body) {
+  if (count_ == carriers_.size()) carriers_.push_back(std::make_unique<Carrier>(*this));
+  Carrier& carrier = *carriers_[count_++];
+  carrier.body = std::move(body);
+  carrier.wait = {.until = Clock::time_point::min()};
+  ++live_;
+}
+
+void EventLoop::run(const std::function<void(std::size_t)>& before_turn) {
+  Fiber main;
+  main_ = &main;
+  loop_of_thread = this;
+  // Each round begins with another fiber, so that no client is always ahead.
+  for (std::size_t round = 0; live_ > 0; ++round) {
+    await_news();
+    const Clock::time_point now = Clock::now();
+    for (std::size_t i = 0; i < count_; ++i) {
+      const std::size_t id = (round + i) % count_;
+      running_ = carriers_[id].get();
+      if (!running_->is_due(now)) continue;
+      before_turn(id);
+      main.switch_to(running_->fiber);
+    }
+  }
+  loop_of_thread = nullptr;
+  main_ = nullptr;
+  count_ = 0;
+}
+
+void EventLoop::await_news() {
+  const Clock::time_point now = Clock::now();
+  Clock::time_point until = Clock::time_point::max();
+  descriptors_.clear();
+  for (std::size_t i = 0; i < count_; ++i) {
+    const Carrier& carrier = *carriers_[i];
+    until = std::min(until, carrier.is_due(now) ? now : carrier.wait.until);
+    descriptors_.push_back(carrier.wait.descriptor);
+  }
+  poll_until(descriptors_, until);
+  for (std::size_t i = 0; i < count_; ++i) carriers_[i]->wait.descriptor = descriptors_[i];
+}
+
+bool EventLoop::wait(Wait what) {
+  Carrier& self = *running_;
+  self.wait = std::move(what);
+  self.fiber.switch_to(*main_);
+  return self.wait.descriptor.revents != 0;
+}
+
+bool wait_for_descriptor(int descriptor, short events, EventLoop::Clock::time_point until) {
+  pollfd one{descriptor, events, 0};
+  while (one.revents == 0 && EventLoop::Clock::now() < until) {
+    if (loop_of_thread != nullptr) return loop_of_thread->wait({until, one});
+    poll_until({&one, 1}, until);
+  }
+  return one.revents != 0;
+}
+
+}  // namespace causalcheck
