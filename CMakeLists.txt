@@ -13,6 +13,7 @@ option(CAUSALCHECK_MUTANTS "Build the mutants of the checker that the tests have
 option(CAUSALCHECK_BENCH "Build the benchmarks" ${PROJECT_IS_TOP_LEVEL})
 option(CAUSALCHECK_STRICT_FILES "Refuse source files that no target names" ON)
 set(CAUSALCHECK_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize takes them: address,undefined or thread")
+set(CAUSALCHECK_PROFILE "" CACHE STRING "For scripts/profile, with g++: generate or use")
 
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
 include(GNUInstallDirs)
@@ -106,7 +107,6 @@ if(CAUSALCHECK_ADAPTERS)
   add_subdirectory(adapters/sync)
   add_subdirectory(fixtures/sync)
   add_subdirectory(harness/cli)
-  add_subdirectory(harness/cli/documents)
   add_subdirectory(packaging)
 elseif(CAUSALCHECK_TESTS OR CAUSALCHECK_BENCH)
   message(FATAL_ERROR "Tests and benchmarks need the adapters: set CAUSALCHECK_TESTS and CAUSALCHECK_BENCH "

@@ -13,73 +13,16 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   list(APPEND CAUSALCHECK_WARNINGS -Wno-maybe-uninitialized -Wno-restrict)
 endif()
 
-# No run spends its time in these. Optimised less, they compile in half the time.
-set(CAUSALCHECK_COLD_TARGETS
-  causalcheck causalcheck_doctor causalcheck_documents causalcheck_live causalcheck_scenarios causalcheck_servers
-  causalcheck_shards causalcheck_sync_bugs causalcheck_testing conformance_test document_commands manual_test page_facts
-  released_store sample_server sample_suite)
+set(CAUSALCHECK_BUSY_TARGETS "causalcheck_checker;causalcheck_random_histories;causalcheck_reference_checker"
+    CACHE STRING "What is optimised under a sanitizer")
+
+include(UnityGroups)
 
 # Notes that `files` belong to a target, for causalcheck_refuse_unnamed_files.
 function(_causalcheck_name_files)
   foreach(file IN LISTS ARGN)
     cmake_path(ABSOLUTE_PATH file BASE_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} NORMALIZE)
     set_property(GLOBAL APPEND PROPERTY CAUSALCHECK_NAMED_FILES ${file})
-  endforeach()
-endfunction()
-
-# A unity build compiles several files as one, which saves most of the time that their headers take. Files that give
-# something of their own the same name go into different groups; a group is no longer than one processor should be busy
-# with it. A `using` has to mean the same wherever it stands.
-function(_causalcheck_group_sources target)
-  if(NOT CMAKE_UNITY_BUILD)
-    return()
-  endif()
-  set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
-  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-    # g++ takes the files of a group for headers, whose classes should have no member of a type of their own.
-    target_compile_options(${target} PRIVATE -Wno-subobject-linkage)
-  endif()
-  foreach(file IN LISTS ARGN)
-    cmake_path(ABSOLUTE_PATH file BASE_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} OUTPUT_VARIABLE path)
-    if(NOT file MATCHES "\\.cc$" OR NOT EXISTS ${path})
-      continue()
-    endif()
-    file(READ ${path} text)
-    string(LENGTH "${text}" size)
-    # Names taken from another namespace of ours would stand for all files behind it, too: those are by themselves.
-    string(REPLACE "\nusing testing::" "\n" text "${text}")
-    set(kind "")
-    if(text MATCHES "\nusing ([a-z_]+)::[A-Z]")
-      set(kind ${CMAKE_MATCH_1})
-    endif()
-    # What begins a line is no member of anything. Overloads of to_string go together.
-    string(REGEX MATCHALL "\n(class|struct|enum class|enum) [A-Za-z0-9_:]+" types "${text}")
-    string(REGEX MATCHALL "\n[A-Za-z][A-Za-z0-9_:<>,*& ]* [*&]*[A-Za-z0-9_]+( =|[({])" values "${text}")
-    list(FILTER types EXCLUDE REGEX "::")
-    list(FILTER values EXCLUDE REGEX "^\n(using|namespace) ")
-    set(names ${types} ${values})
-    list(TRANSFORM names REPLACE "^.*[ *&]([A-Za-z0-9_]+)( =|[({])?$" "\\1")
-    list(REMOVE_ITEM names to_string)
-    list(LENGTH names count)
-    set(number 0)
-    while(TRUE)
-      set(group ${kind}${number})
-      if(NOT DEFINED size_${group})
-        set(size_${group} 0)
-        break()
-      endif()
-      set(others ${names})
-      list(REMOVE_ITEM others ${names_${group}} "")
-      list(LENGTH others left)
-      math(EXPR total "${size_${group}} + ${size}")
-      if(left EQUAL count AND total LESS 80000)
-        break()
-      endif()
-      math(EXPR number "${number} + 1")
-    endwhile()
-    list(APPEND names_${group} ${names})
-    math(EXPR size_${group} "${size_${group}} + ${size}")
-    set_property(SOURCE ${file} PROPERTY UNITY_GROUP ${target}_${group})
   endforeach()
 endfunction()
 
@@ -93,18 +36,16 @@ function(_causalcheck_common target)
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_UNITY_BUILD)
     # The compiler collects no garbage below 1 GB. Where precompiled headers do not fit, it reads the plain ones.
     target_compile_options(${target} PRIVATE --param=ggc-min-heapsize=1000000 -Wno-error=invalid-pch)
-    if(target IN_LIST CAUSALCHECK_COLD_TARGETS AND CMAKE_CXX_FLAGS MATCHES -O2)
-      target_compile_options(${target} PRIVATE -Og)
-    endif()
+  endif()
+  if(CAUSALCHECK_PROFILE STREQUAL generate)
+    target_link_options(${target} PUBLIC -fprofile-generate)
   endif()
   if(CAUSALCHECK_SANITIZE)
     target_compile_options(${target} PUBLIC
       -fsanitize=${CAUSALCHECK_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)
     target_link_options(${target} PUBLIC -fsanitize=${CAUSALCHECK_SANITIZE})
     # Such a build is not optimised, which halves its time, but for what tests do thousands of times.
-    set(busy checker random_histories reference_checker)
-    list(TRANSFORM busy PREPEND causalcheck_)
-    if(target IN_LIST busy)
+    if(target IN_LIST CAUSALCHECK_BUSY_TARGETS)
       target_compile_options(${target} PRIVATE -O1)
     endif()
     if(CAUSALCHECK_SANITIZE MATCHES thread AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
@@ -216,16 +157,15 @@ endfunction()
 
 # causalcheck_add_tests(NAME <name> SOURCES <file>... [THREADS <file>...] [DEPS <target>...]
 #                       [LONG <file>...] [OPTIONAL <file> <target>...] [DEFINES <name=value>...]
-#                       [PROGRAMS <target>...])
+#                       [PROGRAMS <target>...] [SANITIZED])
 #
 # Makes the GoogleTest program of a folder, and a ctest entry for each of its files: `cascade_test` runs
 # what stands in cascade_test.cc. THREADS are files like SOURCES that the thread sanitizer has to see;
-# its build has no others. LONG names those of both that take long under a sanitizer: .ci/run leaves them to
-# scripts/nightly there. OPTIONAL names pairs: without the target, which a build may leave out, the
-# file is left out, too; `a+b` are two targets. PROGRAMS are what the tests start; those that start none
-# have the label `in-process` and the target in_process_tests.
+# its build has no others. OPTIONAL names pairs: without the target, which a build may leave out, the file is left
+# out, too; `a+b` are two targets. PROGRAMS are what the tests start.
+# .ci/run puts a SANITIZED folder under the address sanitizer, but for its LONG files; scripts/nightly all folders.
 function(causalcheck_add_tests)
-  cmake_parse_arguments(PARSE_ARGV 0 ARG "" "NAME" "SOURCES;THREADS;LONG;DEPS;OPTIONAL;DEFINES;PROGRAMS")
+  cmake_parse_arguments(PARSE_ARGV 0 ARG "SANITIZED" "NAME" "SOURCES;THREADS;LONG;DEPS;OPTIONAL;DEFINES;PROGRAMS")
   if(NOT ARG_NAME OR NOT (ARG_SOURCES OR ARG_THREADS) OR ARG_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "causalcheck_add_tests: needs NAME and SOURCES, got '${ARGV}'")
   endif()
@@ -274,19 +214,16 @@ function(causalcheck_add_tests)
     if(source IN_LIST ARG_THREADS)
       list(APPEND labels threads)
     endif()
-    if(source IN_LIST ARG_LONG)
-      list(APPEND labels long)
-    endif()
-    if(NOT ARG_PROGRAMS)
-      list(APPEND labels in-process)
+    if(ARG_SANITIZED AND NOT source IN_LIST ARG_LONG)
+      list(APPEND labels sanitized)
     endif()
     set_tests_properties(${test} PROPERTIES LABELS "${labels}")
   endforeach()
-  if(NOT ARG_PROGRAMS)
-    if(NOT TARGET in_process_tests)
-      add_custom_target(in_process_tests)
+  if(ARG_SANITIZED)
+    if(NOT TARGET sanitized_tests)
+      add_custom_target(sanitized_tests)
     endif()
-    add_dependencies(in_process_tests ${ARG_NAME})
+    add_dependencies(sanitized_tests ${ARG_NAME})
   endif()
   if(ARG_THREADS)
     if(NOT TARGET threaded_tests)

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <iterator>
 #include <utility>
 
 #include "checker/visible.h"
@@ -24,7 +23,7 @@ bool is_utf8(std::string_view text) {
 }  // namespace
 
 void append_member(std::string& line, std::string_view key, std::string_view value) {
-  fmt::format_to(std::back_inserter(line), ",\"{}\":", key);
+  line += fmt::format(",\"{}\":", key);
   append_json_string(line, value);
 }
 
@@ -34,7 +33,7 @@ void append_payload(std::string& line, std::string_view payload) {
 }
 
 void append_slot(std::string& line, const std::optional<Slot>& slot) {
-  if (slot) fmt::format_to(std::back_inserter(line), ",\"slot\":{}", *slot);
+  if (slot) line += fmt::format(",\"slot\":{}", *slot);
 }
 
 void append_entry(std::string& line, const Entry& entry) {

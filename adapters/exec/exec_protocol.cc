@@ -214,7 +214,7 @@ void take_powers(const json& line, ExecHello& hello) {
   hello.sessions = session_powers_of(line);
 }
 
-ExecHello hello_of(const json& line) {
+ExecHello hello_in_line(const json& line) {
   const std::uint64_t protocol = number_of(line, "protocol");
   if (protocol < kExecProtocol || protocol > kExecProtocolMax) {
     unfit(fmt::format("{} or {} as \"protocol\"", kExecProtocol, kExecProtocolMax),
@@ -279,7 +279,7 @@ ExecFrame frame_of(const json& line) {
   frame.has_entries = line.contains("entries") && line["entries"].is_array();
   frame.resume = string_of(line, "resume", "");
   frame.powers = session_powers_of(line);
-  if (!member(line, "protocol").is_null()) frame.hello = hello_of(line);
+  if (!member(line, "protocol").is_null()) frame.hello = hello_in_line(line);
   return frame;
 }
 
@@ -299,7 +299,7 @@ std::string reset_line(const ExecCall& call, const RunInfo& run) {
 std::string open_line(const ExecCall& call, const ClientInfo& client, const ResumeToken* resume) {
   std::string line = begin_line(call, "open");
   append_member(line, "client", client.label);
-  fmt::format_to(std::back_inserter(line), ",\"incarnation\":{}", client.incarnation);
+  line += fmt::format(",\"incarnation\":{}", client.incarnation);
   if (resume != nullptr) {
     append_member(line, "resume", resume->bytes);
   } else {

@@ -62,7 +62,7 @@ SparseClock::SparseClock(const VectorClock& dense) {
 
 namespace {
 
-auto place_of(auto& entries, ProcessId process) {
+auto entry_place(auto& entries, ProcessId process) {
   return std::lower_bound(entries.begin(), entries.end(), process,
                           [](const ClockEntry& entry, ProcessId p) { return entry.process < p; });
 }
@@ -70,7 +70,7 @@ auto place_of(auto& entries, ProcessId process) {
 }  // namespace
 
 Tick SparseClock::operator[](ProcessId process) const {
-  const auto place = place_of(entries_, process);
+  const auto place = entry_place(entries_, process);
   return place != entries_.end() && place->process == process ? place->tick : 0;
 }
 
@@ -87,7 +87,7 @@ VectorClock SparseClock::dense() const {
 ClockStatus SparseClock::set(ProcessId process, Tick value, std::size_t identities_max) {
   if (process >= identities_max) return ClockStatus::kTooManyIdentities;
   if (value > kTickMax) return ClockStatus::kNearLimit;
-  const auto place = place_of(entries_, process);
+  const auto place = entry_place(entries_, process);
   const bool there = place != entries_.end() && place->process == process;
   if (value == 0) {
     if (there) entries_.erase(place);

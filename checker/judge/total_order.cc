@@ -10,7 +10,7 @@ namespace causalcheck {
 namespace {
 
 /// Something that counts as w for one latest reader: a read, or an own acknowledged write.
-struct Item {
+struct OrderItem {
   Position start = 0;
   Position end = 0;
   OperationIndex operation = 0;
@@ -18,10 +18,10 @@ struct Item {
 };
 
 /// What came to count for each client, in order of `end`.
-std::vector<std::vector<Item>> items_of(const History& history,
-                                        const std::vector<MessageFacts>& facts) {
+std::vector<std::vector<OrderItem>> items_of(const History& history,
+                                             const std::vector<MessageFacts>& facts) {
   const bool feed = history.declared.reads == Reads::kFeed;
-  std::vector<std::vector<Item>> items(history.clients.size());
+  std::vector<std::vector<OrderItem>> items(history.clients.size());
   for (OperationIndex i = 0; i < history.operations.size(); ++i) {
     const Operation& o = history.operations[i];
     if (o.is_drain() || o.end == kNever) continue;
@@ -35,7 +35,7 @@ std::vector<std::vector<Item>> items_of(const History& history,
   }
   for (auto& list : items) {
     std::stable_sort(list.begin(), list.end(),
-                     [](const Item& a, const Item& b) { return a.end < b.end; });
+                     [](const OrderItem& a, const OrderItem& b) { return a.end < b.end; });
   }
   return items;
 }
@@ -59,7 +59,7 @@ void Checker::Impl::judge_slots_across_topics() {
   // What broke already is told by a shorter story.
   if (!cross_mode_ || broken(Guarantee::kCausal) || broken(Guarantee::kTotal)) return;
   const std::vector<MessageFacts> facts = message_facts(*history_);
-  const std::vector<std::vector<Item>> items = items_of(*history_, facts);
+  const std::vector<std::vector<OrderItem>> items = items_of(*history_, facts);
   // Each with one entry per topic.
   std::vector<KnownSlot> at_send(messages_.size() * topics_);
   std::vector<KnownSlot> known(clients_.size() * topics_);
@@ -70,7 +70,7 @@ void Checker::Impl::judge_slots_across_topics() {
     if (o.is_drain()) continue;
     KnownSlot* mine = &known[o.client * topics_];
     KnownSlot* elsewhere = &from_elsewhere[o.client * topics_];
-    const std::vector<Item>& own = items[o.client];
+    const std::vector<OrderItem>& own = items[o.client];
     for (std::size_t& next = counted[o.client]; next < own.size() && own[next].end < o.start;
          ++next) {
       const Operation& w = op(own[next].operation);
@@ -132,7 +132,7 @@ void Checker::Impl::judge_common_order() {
   if (grounding_ == Grounding::kInstrumentation) return;
   if (!feed_ && slots_) return judge_slots_across_topics();
   const Timeline line = timeline_of(*history_);
-  const std::vector<std::vector<Item>> items = items_of(*history_, line.messages);
+  const std::vector<std::vector<OrderItem>> items = items_of(*history_, line.messages);
 
   // Across topics: the newest messages of `topic` that happen before `w`, from which the clauses of
   // their senders' earlier ones follow.
@@ -177,7 +177,7 @@ void Checker::Impl::judge_common_order() {
         if (all && t > 0) continue;
         MessageId previous = kNothing;
         std::vector<bool> handed(messages_.size(), false);
-        for (const Item& item : items[c]) {
+        for (const OrderItem& item : items[c]) {
           const Operation& o = op(item.operation);
           if ((!all && o.topic != t) || handed[o.message]) continue;
           handed[o.message] = true;
@@ -194,12 +194,12 @@ void Checker::Impl::judge_common_order() {
       std::vector<std::size_t> behind(items[c].size(), 0);
       for (std::size_t i = 0; i < items[c].size(); ++i) {
         best_at[i] = best;
-        const Item& item = items[c][i];
+        const OrderItem& item = items[c][i];
         const Operation& o = op(item.operation);
         if (!item.is_read || o.topic != t) continue;
         const auto counts =
             std::lower_bound(items[c].begin(), items[c].end(), item.start,
-                             [](const Item& a, Position start) { return a.end < start; });
+                             [](const OrderItem& a, Position start) { return a.end < start; });
         behind[i] = static_cast<std::size_t>(counts - items[c].begin());
         std::size_t from = 0;
         if (const std::size_t before = best_at[behind[i]]; before != items[c].size()) {

@@ -19,7 +19,7 @@
 namespace causalcheck {
 namespace {
 
-constexpr std::size_t kNameBytesMax = 80;
+constexpr std::size_t kFolderNameBytesMax = 80;
 
 constexpr const char* kReplaysFile = "replays.json";
 
@@ -143,7 +143,7 @@ Artifact make_artifact(const Plan& plan, const HistoryFile& history, const Repor
 }
 
 std::string artifact_name(std::string_view backend, std::uint64_t seed) {
-  std::string name(backend.substr(0, kNameBytesMax));
+  std::string name(backend.substr(0, kFolderNameBytesMax));
   for (char& c : name) {
     if (!is_plain(c)) c = '_';
   }

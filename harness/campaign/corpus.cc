@@ -23,17 +23,17 @@ namespace causalcheck {
 namespace {
 
 namespace fs = std::filesystem;
-using Json = nlohmann::ordered_json;
+using OrderedJson = nlohmann::ordered_json;
 
 constexpr std::size_t kHashDigitsInName = 8;
 
-Json judged_to_json(const CorpusEntry& entry) {
+OrderedJson judged_to_json(const CorpusEntry& entry) {
   const Declaration& d = entry.judged_by;
-  Json json{{"reads", to_string(d.reads)},
-            {"slots", to_string(d.slots)},
-            {"level", to_string(d.level)},
-            {"scope", to_string(d.scope)},
-            {"claims", Json::array()}};
+  OrderedJson json{{"reads", to_string(d.reads)},
+                   {"slots", to_string(d.slots)},
+                   {"level", to_string(d.level)},
+                   {"scope", to_string(d.scope)},
+                   {"claims", OrderedJson::array()}};
   for (const Guarantee id : all_guarantees()) {
     if (d.claims.contains(id)) json["claims"].push_back(to_string(id));
   }
@@ -51,12 +51,13 @@ Json judged_to_json(const CorpusEntry& entry) {
 // Takes the members of one object one by one and keeps the first thing that is wrong.
 class Members {
  public:
-  Members(const Json& object, std::string where) : object_(object), where_(std::move(where)) {
+  Members(const OrderedJson& object, std::string where)
+      : object_(object), where_(std::move(where)) {
     if (!object.is_object()) note(where_ + " must be an object");
   }
 
   std::string text(const char* name) {
-    const Json* member = find(name);
+    const OrderedJson* member = find(name);
     if (member == nullptr) return {};
     if (member->is_string()) return member->get<std::string>();
     note(fmt::format("{}.{} must be a string", where_, name));
@@ -74,11 +75,11 @@ class Members {
   }
   GuaranteeSet guarantees(const char* name) {
     GuaranteeSet set;
-    const Json* member = find(name);
+    const OrderedJson* member = find(name);
     if (member != nullptr && !member->is_array()) {
       note(fmt::format("{}.{} must be a list", where_, name));
     } else if (member != nullptr) {
-      for (const Json& id : *member) {
+      for (const OrderedJson& id : *member) {
         const auto known = id.is_string() ? parse_guarantee(id.get<std::string>()) : std::nullopt;
         if (known) set.insert(*known);
         if (!known) note(fmt::format("{}.{} has something that is no guarantee", where_, name));
@@ -98,7 +99,7 @@ class Members {
     }
     return problem_;
   }
-  const Json* find(const char* name) {
+  const OrderedJson* find(const char* name) {
     asked_.insert(name);
     if (has(name)) return &object_.at(name);
     note(fmt::format("{} lacks \"{}\"", where_, name));
@@ -110,13 +111,13 @@ class Members {
   void note(std::string text) {
     if (!problem_) problem_ = std::move(text);
   }
-  const Json& object_;
+  const OrderedJson& object_;
   const std::string where_;
   std::set<std::string> asked_{};
   std::optional<std::string> problem_{};
 };
 
-std::optional<std::string> read_judged(const Json& json, CorpusEntry& entry) {
+std::optional<std::string> read_judged(const OrderedJson& json, CorpusEntry& entry) {
   Members members(json, "judged_by");
   members.word("reads", entry.judged_by.reads, &parse_reads);
   members.word("slots", entry.judged_by.slots, &parse_slots);
@@ -139,8 +140,8 @@ std::optional<std::string> read_judged(const Json& json, CorpusEntry& entry) {
 
 // Whether `text` names another backend than `backend`, whatever else it says.
 bool is_of_another_backend(std::string_view text, std::string_view backend) {
-  const Json json = Json::parse(text, nullptr, false);
-  const Json::json_pointer place("/plan/backend");
+  const OrderedJson json = OrderedJson::parse(text, nullptr, false);
+  const OrderedJson::json_pointer place("/plan/backend");
   return json.contains(place) && json.at(place) != backend;
 }
 
@@ -229,15 +230,15 @@ CorpusReplay replay_entry(const std::string& path, const CorpusEntry& entry,
 
 std::string corpus_entry_to_json(const CorpusEntry& entry) {
   // One member a line; the plan's own text is the one that plan files have.
-  const Json head{{"format", kCorpusFormat},
-                  {"version", kCorpusVersion},
-                  {"class", entry.fingerprint},
-                  {"sentence", entry.sentence},
-                  {"judged_by", judged_to_json(entry)}};
+  const OrderedJson head{{"format", kCorpusFormat},
+                         {"version", kCorpusVersion},
+                         {"class", entry.fingerprint},
+                         {"sentence", entry.sentence},
+                         {"judged_by", judged_to_json(entry)}};
   std::string text = "{";
   for (const auto& [name, value] : head.items()) {
     text += fmt::format("\n\"{}\": {},", name,
-                        value.dump(-1, ' ', false, Json::error_handler_t::replace));
+                        value.dump(-1, ' ', false, OrderedJson::error_handler_t::replace));
   }
   std::string plan = plan_to_json(entry.plan);
   while (!plan.empty() && plan.back() == '\n') plan.pop_back();
@@ -254,19 +255,19 @@ std::string corpus_entry_to_json(const CorpusEntry& entry) {
 }
 
 bool is_corpus_entry(std::string_view text) {
-  const Json json = Json::parse(text, nullptr, false);
+  const OrderedJson json = OrderedJson::parse(text, nullptr, false);
   return json.is_object() && json.contains("format") && json["format"] == kCorpusFormat;
 }
 
 Attempt<CorpusEntry> parse_corpus_entry(std::string_view text) {
-  const Json json = Json::parse(text, nullptr, false);
+  const OrderedJson json = OrderedJson::parse(text, nullptr, false);
   if (!json.is_object()) return Refusal::because("a corpus entry must be one JSON object");
   Members members(json, "the entry");
   const std::string format = members.text("format");
   if (format != kCorpusFormat) {
     return Refusal::because(fmt::format("its format is \"{}\", not \"{}\"", format, kCorpusFormat));
   }
-  const Json* version = members.find("version");
+  const OrderedJson* version = members.find("version");
   if (version == nullptr || *version != kCorpusVersion) {
     return Refusal::because(
         fmt::format("its version is {}; this program reads version {}",
@@ -276,10 +277,10 @@ Attempt<CorpusEntry> parse_corpus_entry(std::string_view text) {
   entry.fingerprint = members.text("class");
   entry.sentence = members.text("sentence");
   members.optional("plan");
-  if (const Json* judged = members.find("judged_by")) {
+  if (const OrderedJson* judged = members.find("judged_by")) {
     if (auto problem = read_judged(*judged, entry)) return Refusal::because(std::move(*problem));
   }
-  const Json* const run = members.has("run") ? members.find("run") : nullptr;
+  const OrderedJson* const run = members.has("run") ? members.find("run") : nullptr;
   if (auto problem = members.problem()) return Refusal::because(std::move(*problem));
   auto loaded = plan_of_config(text);
   if (!loaded) return Refusal::because("its plan: " + loaded.error().text);
@@ -292,7 +293,7 @@ Attempt<CorpusEntry> parse_corpus_entry(std::string_view text) {
   entry.plan = std::move(loaded->plan);
   if (run != nullptr) {
     std::string lines;
-    for (const Json& line : *run) lines += line.dump() + '\n';
+    for (const OrderedJson& line : *run) lines += line.dump() + '\n';
     auto file = parse_history(std::move(lines));
     if (!file) return Refusal::because("its run: " + file.error().text);
     if (file->header.plan_hash != loaded->hash || file->history.topics.size() > entry.plan.topics) {

@@ -18,7 +18,7 @@
 namespace causalcheck {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using OrderedJson = nlohmann::ordered_json;
 
 constexpr std::array<std::pair<const char*, std::string RunFacts::*>, 6> kMembers{{
     {"version", &RunFacts::version},
@@ -55,16 +55,17 @@ std::string to_string(const RunFacts& facts) {
 }
 
 Attempt<void> write_run_facts(const std::string& folder, const RunFacts& facts) {
-  Json json;
+  OrderedJson json;
   for (const auto& [name, member] : kMembers) json[name] = facts.*member;
-  return write_file_atomically(folder + '/' + kRunFactsFile,
-                               json.dump(2, ' ', false, Json::error_handler_t::replace) + '\n');
+  return write_file_atomically(
+      folder + '/' + kRunFactsFile,
+      json.dump(2, ' ', false, OrderedJson::error_handler_t::replace) + '\n');
 }
 
 std::optional<RunFacts> read_run_facts(const std::string& folder) {
   const Attempt<std::string> bytes = read_file(folder + '/' + kRunFactsFile);
   if (!bytes) return std::nullopt;
-  const Json json = Json::parse(*bytes, nullptr, false);
+  const OrderedJson json = OrderedJson::parse(*bytes, nullptr, false);
   if (!json.is_object()) return std::nullopt;
   RunFacts facts;
   for (const auto& [name, member] : kMembers) {

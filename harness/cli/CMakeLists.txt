@@ -10,6 +10,24 @@ foreach(example IN ITEMS PYTHON_LOG=skeletons/log.py PYTHON_KEYS=skeletons/keys.
   file(READ ${PROJECT_SOURCE_DIR}/libraries/${file} CAUSALCHECK_${name})
 endforeach()
 configure_file(example_stores.h.in generated/harness/cli/example_stores.h @ONLY)
+# What the commands print. A library, so that tests can call it.
+causalcheck_add_library(
+  NAME print FOR_TESTS
+  SOURCES
+    commands/replay/other_answer.cc commands/replay/other_answer.h
+    print/campaign_page.cc print/campaign_page.h
+    print/campaign_text.cc print/campaign_text.h
+    print/corpus_text.cc print/corpus_text.h
+    print/junit.cc print/junit.h
+    print/plots.cc print/plots.h
+    print/prometheus.cc print/prometheus.h
+    print/replay_text.cc print/replay_text.h
+    print/selftest_text.cc print/selftest_text.h
+    print/json/campaign_json.cc print/json/campaign_json.h
+    print/json/json_object.cc print/json/json_object.h
+    print/json/keyed_report_json.cc print/json/keyed_report_json.h
+    print/json/report_json.cc print/json/report_json.h
+  DEPS causalcheck::fixtures causalcheck::harness nlohmann_json::nlohmann_json pugixml::pugixml)
 causalcheck_add_program(
   NAME causalcheck
   SOURCES
@@ -47,8 +65,13 @@ causalcheck_add_program(
     commands/fuzz/fuzz_search.cc commands/fuzz/fuzz_search.h
     commands/fuzz/logbook.cc commands/fuzz/logbook.h
     commands/proxy/proxy_faults.cc commands/proxy/proxy_faults.h
-    commands/replay/other_answer.cc commands/replay/other_answer.h
     commands/replay/recorded.cc commands/replay/recorded.h
+    documents/commands.cc documents/commands.h
+    documents/engine_of.cc documents/engine_of.h
+    documents/fuzz.cc
+    documents/given.h
+    documents/results.cc documents/results.h
+    documents/selftest.cc
     options/backend_of.cc options/backend_of.h
     options/environment.cc options/environment.h
     options/corpus_place.cc options/corpus_place.h
@@ -57,21 +80,10 @@ causalcheck_add_program(
     options/own_place.cc options/own_place.h
     options/room_to_judge.cc options/room_to_judge.h
     options/values.cc options/values.h
-    print/campaign_page.cc print/campaign_page.h
-    print/campaign_text.cc print/campaign_text.h
-    print/corpus_text.cc print/corpus_text.h
-    print/junit.cc print/junit.h
-    print/plots.cc print/plots.h
-    print/prometheus.cc print/prometheus.h
-    print/replay_text.cc print/replay_text.h
-    print/selftest_text.cc print/selftest_text.h
-    print/json/campaign_json.cc print/json/campaign_json.h
-    print/json/json_object.cc print/json/json_object.h
-    print/json/keyed_report_json.cc print/json/keyed_report_json.h
-    print/json/report_json.cc print/json/report_json.h
   DEPS causalcheck::adapters causalcheck::adapter_broadcast causalcheck::adapter_exec causalcheck::doctor causalcheck::fixtures
        causalcheck::harness causalcheck::live causalcheck::servers causalcheck::checker CLI11::CLI11 fmt::fmt
-       nlohmann_json::nlohmann_json pugixml::pugixml causalcheck::scenarios causalcheck::search causalcheck::shards)
+       nlohmann_json::nlohmann_json pugixml::pugixml causalcheck::scenarios causalcheck::search causalcheck::shards
+       causalcheck::print causalcheck::sync_bugs)
 if(TARGET causalcheck::adapter_s3)
   target_link_libraries(causalcheck PRIVATE causalcheck::adapter_s3)
   target_compile_definitions(causalcheck PRIVATE CAUSALCHECK_HAS_S3)

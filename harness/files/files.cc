@@ -15,7 +15,7 @@ namespace causalcheck {
 namespace {
 
 constexpr std::size_t kPadding = 64;
-constexpr std::size_t kBlock = std::size_t{1} << 20;
+constexpr std::size_t kFileBlock = std::size_t{1} << 20;
 constexpr std::size_t kWriteMax = std::size_t{1}
                                   << 30;  // the system takes no more than 2 GiB a call
 
@@ -126,7 +126,7 @@ Attempt<std::string> read_file(const std::string& path) {
 
   // One byte more than the file has: its end is then found without growing the buffer.
   struct stat status {};
-  std::size_t expected = kBlock;
+  std::size_t expected = kFileBlock;
   if (::fstat(descriptor, &status) == 0 && S_ISREG(status.st_mode) && status.st_size > 0) {
     expected = static_cast<std::size_t>(status.st_size) + 1;
   }

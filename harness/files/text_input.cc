@@ -19,7 +19,7 @@ using namespace std::string_view_literals;
 
 static_assert(kLinePadding >= simdjson::SIMDJSON_PADDING);
 
-constexpr std::size_t kBlock = std::size_t{1} << 18U;
+constexpr std::size_t kTextBlock = std::size_t{1} << 18U;
 constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 
 /// UTF-16 to UTF-8, piece by piece.
@@ -73,7 +73,7 @@ std::size_t characters_in(std::string_view text) {
 class TextInput::Impl {
  public:
   explicit Impl(ByteInput bytes) : bytes_(std::move(bytes)) {
-    text_.reserve(kBlock + kLinePadding);
+    text_.reserve(kTextBlock + kLinePadding);
   }
 
   /// Finds out how the text is encoded.
@@ -190,9 +190,9 @@ class TextInput::Impl {
   /// Appends what the file has next.
   Attempt<std::size_t> read_bytes(std::string& to) {
     const std::size_t had = to.size();
-    to.reserve(had + kBlock + kLinePadding);
-    to.resize(had + kBlock);
-    const auto count = bytes_.read(to.data() + had, kBlock);
+    to.reserve(had + kTextBlock + kLinePadding);
+    to.resize(had + kTextBlock);
+    const auto count = bytes_.read(to.data() + had, kTextBlock);
     to.resize(had + (count ? *count : 0));
     return count;
   }

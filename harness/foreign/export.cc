@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <iterator>
 #include <limits>
 #include <numeric>
 #include <utility>
@@ -147,9 +146,9 @@ std::string to_plume(const std::vector<Settled>& operations, const Versions& ver
   std::string text;
   std::int64_t transaction = 0;
   for (const Settled& s : operations) {
-    fmt::format_to(std::back_inserter(text), "{}({},{},{},{})\n",
-                   s.operation->is_write() ? 'w' : 'r', s.operation->topic,
-                   versions[s.operation->message], s.session, s.committed ? transaction++ : -1);
+    text +=
+        fmt::format("{}({},{},{},{})\n", s.operation->is_write() ? 'w' : 'r', s.operation->topic,
+                    versions[s.operation->message], s.session, s.committed ? transaction++ : -1);
   }
   return text;
 }
@@ -170,8 +169,7 @@ std::string to_dbcop(const History& history, const std::vector<Settled>& operati
     if (begins) text += at == 0 ? "\n[" : "],\n[";
     if (!begins) text += ',';
     const std::uint64_t version = versions[s.operation->message];
-    fmt::format_to(
-        std::back_inserter(text),
+    text += fmt::format(
         "{{\"events\":[{{\"{}\":{{\"variable\":{},\"version\":{}}}}}],\"committed\":{}}}",
         s.operation->is_write() ? "Write" : "Read", s.operation->topic,
         version == kNoVersion ? "null" : std::to_string(version), s.committed);
@@ -263,10 +261,10 @@ std::string to_jepsen(const History& history, const Versions& versions) {
                                   : o.outcome == Outcome::kOk   ? "ok"
                                   : o.outcome == Outcome::kFail ? "fail"
                                                                 : "info";
-    fmt::format_to(std::back_inserter(text), "{{:index {}, :type :{}, :process {}, {}}}\n", index,
-                   type, lines[index].process,
-                   history.declared.reads == Reads::kFeed ? feed_step(o, type, versions)
-                                                          : registers.step(o, type));
+    text += fmt::format("{{:index {}, :type :{}, :process {}, {}}}\n", index, type,
+                        lines[index].process,
+                        history.declared.reads == Reads::kFeed ? feed_step(o, type, versions)
+                                                               : registers.step(o, type));
   }
   return text;
 }

@@ -20,9 +20,10 @@ Refusal must_be(std::string_view key, std::string_view expected, std::string_vie
 }
 
 /// Reads one member after another and remembers the first that does not fit.
-class Members {
+class HeaderMembers {
  public:
-  Members(JsonFieldReader& reader, const std::vector<JsonField>& fields, std::string_view prefix)
+  HeaderMembers(JsonFieldReader& reader, const std::vector<JsonField>& fields,
+                std::string_view prefix)
       : reader_(reader), fields_(fields), prefix_(prefix) {}
 
   enum class Need { kOptional, kRequired };
@@ -133,8 +134,8 @@ Attempt<ParsedBackend> parse_backend(JsonFieldReader& reader, std::string_view t
                                      std::uint64_t version) {
   const auto fields = reader.split(text);
   if (!fields) return Refusal::because("\"backend\" " + fields.error().text);
-  using Need = Members::Need;
-  Members members(reader, *fields, "backend.");
+  using Need = HeaderMembers::Need;
+  HeaderMembers members(reader, *fields, "backend.");
   ParsedBackend backend;
   Declaration& declared = backend.declared;
   declared.slots = members.word("slots", parse_slots, R"("none", "sparse" or "contiguous")",
@@ -279,7 +280,7 @@ void append_name(std::string& out, std::string_view key, const std::string& name
 Attempt<ParsedHeader> parse_header(JsonFieldReader& reader, const std::vector<JsonField>& fields) {
   const Attempt<std::uint64_t> version = version_of(reader, fields);
   if (!version) return version.error();
-  Members members(reader, fields, "");
+  HeaderMembers members(reader, fields, "");
   ParsedHeader parsed;
   parsed.version = *version;
   HistoryHeader& header = parsed.header;
@@ -290,7 +291,7 @@ Attempt<ParsedHeader> parse_header(JsonFieldReader& reader, const std::vector<Js
   const auto backend_text = members.text("backend",
                                          "what the backend declares, an object with "
                                          "slots, reads and level",
-                                         Members::Need::kRequired);
+                                         HeaderMembers::Need::kRequired);
   header.seed = members.number("seed");
   header.plan_hash = members.name("plan_hash");
   if (const auto payloads = members.text("payloads", "\"checked\"")) {

@@ -76,9 +76,9 @@ Refusal unfit(const std::vector<JsonField>& fields, std::string_view key, std::s
       fmt::format("\"{}\" must be {}, found {}", key, expected, shown(field->text)));
 }
 
-class Reader {
+class HistoryReader {
  public:
-  explicit Reader(TextInput input) : input_(std::move(input)) {}
+  explicit HistoryReader(TextInput input) : input_(std::move(input)) {}
 
   Attempt<HistoryFile> read() {
     while (true) {
@@ -409,7 +409,7 @@ class Reader {
 Attempt<HistoryFile> parse_history(std::string text) {
   auto input = TextInput::of(std::move(text));
   if (!input) return input.error();
-  return Reader(*std::move(input)).read();
+  return HistoryReader(*std::move(input)).read();
 }
 
 Attempt<HistoryFile> read_history(TextInput input) {
@@ -417,7 +417,7 @@ Attempt<HistoryFile> read_history(TextInput input) {
   if (first && !*first) {
     return input.refusal_of_file("is empty, and a history has a line for each operation");
   }
-  return Reader(std::move(input)).read();
+  return HistoryReader(std::move(input)).read();
 }
 
 Attempt<HistoryFile> read_history(const std::string& path) {

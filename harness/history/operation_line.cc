@@ -41,7 +41,7 @@ constexpr std::string_view name_of(Key key) {
   return kNames[static_cast<std::size_t>(key)];
 }
 
-Key key_of(std::string_view name) {
+Key key_named(std::string_view name) {
   switch (name.size()) {
     case 2:
       if (name == "if") return Key::kCondition;
@@ -291,7 +291,7 @@ class OperationLineReader::Impl {
       const char* const key_text = field.key().raw() - 1;
       std::string_view name;
       if (field.unescaped_key().get(name)) return LineProblem{};
-      Key key = key_of(name);
+      Key key = key_named(name);
       if (key == Key::kCondition && !knows_conditions_) key = Key::kUnknown;
       if (key == Key::kUnknown) {
         if (!keep(key_text, name, field.value(), document, line)) return LineProblem{};

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <iterator>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -48,7 +47,7 @@ class Writer {
   template <class Number>
   void number(Number value) {
     comma();
-    fmt::format_to(std::back_inserter(out_), "{}", value);
+    out_ += fmt::format("{}", value);
   }
   void truth(bool value) {
     comma();

@@ -53,9 +53,9 @@ std::string opening(std::string text, const History& history) {
 }
 
 /// Verdict and sentence of one run as HTML.
-class Page {
+class ReportPage {
  public:
-  explicit Page(const HtmlReport& report)
+  explicit ReportPage(const HtmlReport& report)
       : report_(report),
         file_(*report.runs.front().file),
         judged_(*report.runs.front().report),
@@ -452,7 +452,7 @@ std::string verdict_heading(Verdict verdict) {
 
 std::string page_script_element() { return "<script>" + joined(page_script()) + "</script>\n"; }
 
-std::string html_report(const HtmlReport& report) { return Page(report).write(); }
+std::string html_report(const HtmlReport& report) { return ReportPage(report).write(); }
 
 std::string conflict_svg_file(const Report& report, const History& history) {
   const std::optional<MainConflict> main = main_conflict(report, history);

@@ -18,7 +18,7 @@ void append_markup(std::string& out, std::string_view text);
 /// Appends what fmt::format makes of the rest.
 template <class... Args>
 void add(std::string& out, fmt::format_string<Args...> format, Args&&... args) {
-  fmt::format_to(std::back_inserter(out), format, std::forward<Args>(args)...);
+  out += fmt::format(format, std::forward<Args>(args)...);
 }
 
 /// `json`, one valid JSON value, so that it can stand inside a script element: no '<', '>' or '&',

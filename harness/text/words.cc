@@ -8,7 +8,7 @@
 namespace causalcheck {
 namespace {
 
-std::string quoted(std::string_view text) { return '"' + std::string(text) + '"'; }
+std::string in_double_quotes(std::string_view text) { return '"' + std::string(text) + '"'; }
 
 // None for what is no whole number that fits.
 std::optional<std::uint64_t> number_of(std::string_view text) {
@@ -23,13 +23,13 @@ std::optional<std::uint64_t> number_of(std::string_view text) {
 Attempt<std::uint64_t> parse_number(std::string_view text, std::string_view what) {
   if (const auto number = number_of(text)) return *number;
   return Refusal::because(std::string(what) + " takes a whole number from 0 to 2^64 - 1, not " +
-                          quoted(text));
+                          in_double_quotes(text));
 }
 
 Attempt<std::uint64_t> parse_count(std::string_view text, std::string_view what) {
   if (const auto number = number_of(text); number && *number > 0) return *number;
   return Refusal::because(std::string(what) + " takes a whole number from 1 to 2^64 - 1, not " +
-                          quoted(text));
+                          in_double_quotes(text));
 }
 
 std::string grouped(std::uint64_t number) {
@@ -74,7 +74,8 @@ Attempt<std::chrono::nanoseconds> parse_duration(std::string_view text) {
   if (unit == "h") ms = 3'600'000;
   if (!number || ms == 0 || *number == 0 || *number > kLongestSeconds * 1000 / ms) {
     return Refusal::because(
-        "a time is a number with a unit (500ms, 60s, 10m, 2h), up to a year; not " + quoted(text));
+        "a time is a number with a unit (500ms, 60s, 10m, 2h), up to a year; not " +
+        in_double_quotes(text));
   }
   return std::chrono::nanoseconds(std::chrono::milliseconds(*number * ms));
 }
@@ -87,7 +88,7 @@ Attempt<SeedRange> parse_seeds(std::string_view text) {
     if (first && last && *first <= *last) return SeedRange{*first, *last};
   }
   return Refusal::because("--seeds takes a range A..B with A not above B, as 1..500; not " +
-                          quoted(text));
+                          in_double_quotes(text));
 }
 
 Attempt<Shard> parse_shard(std::string_view text) {
@@ -97,7 +98,8 @@ Attempt<Shard> parse_shard(std::string_view text) {
     const Attempt<std::uint64_t> count = parse_number(text.substr(slash + 1), "--shard");
     if (index && count && *index >= 1 && *index <= *count) return Shard{*index - 1, *count};
   }
-  return Refusal::because("--shard takes I/N with I from 1 to N, as 2/5; not " + quoted(text));
+  return Refusal::because("--shard takes I/N with I from 1 to N, as 2/5; not " +
+                          in_double_quotes(text));
 }
 
 }  // namespace causalcheck

@@ -5,6 +5,7 @@ causalcheck_add_tests(NAME adapters_tests
     byte_server.h
     campaign_on.h
     embedded_test.cc
+    far_deadline.h
     fs_power_test.cc
     fs_test.cc
     killed_writer.h

@@ -9,6 +9,7 @@
 
 #include "adapters/adapters.h"
 #include "harness/campaign/campaign.h"
+#include "tests/adapters/far_deadline.h"
 #include "tests/adapters/loop_disk_here.h"
 #include "tests/plain_runtime.h"
 #include "tests/scratch_folder.h"
@@ -19,8 +20,6 @@ namespace {
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
-
-constexpr Time kFar = std::chrono::seconds(10);
 
 std::vector<std::string> stores() {
   std::vector<std::string> found;
@@ -163,7 +162,7 @@ TEST_P(EmbeddedLog, SaysWhichFolderItCannotUse) {
 INSTANTIATE_TEST_SUITE_P(Stores, EmbeddedLog, testing::ValuesIn(stores()),
                          [](const auto& store) { return store.param; });
 
-std::string refusal(const std::string& spec) {
+std::string embedded_refusal(const std::string& spec) {
   const auto made = make_backend(spec);
   if (made.has_value()) return "it was made";
   return made.error().text;
@@ -173,15 +172,16 @@ class EmbeddedStore : public testing::TestWithParam<std::string> {};
 
 TEST_P(EmbeddedStore, RefusesSettingsThatContradictEachOther) {
   const std::string& name = GetParam();
-  EXPECT_THAT(refusal(name + "?disk=loop&process=own"), HasSubstr("process=own"));
-  EXPECT_THAT(refusal(name + ":/tmp/x?disk=loop"), HasSubstr("address"));
-  EXPECT_THAT(refusal(name + "?process=child&execution=deterministic"),
+  EXPECT_THAT(embedded_refusal(name + "?disk=loop&process=own"), HasSubstr("process=own"));
+  EXPECT_THAT(embedded_refusal(name + ":/tmp/x?disk=loop"), HasSubstr("address"));
+  EXPECT_THAT(embedded_refusal(name + "?process=child&execution=deterministic"),
               HasSubstr("execution=deterministic"));
 }
 
 TEST(FileStoreInAChild, HasRealFilesAndItsOwnTime) {
-  EXPECT_THAT(refusal("fs?files=simulated&process=child"), HasSubstr("files=simulated"));
-  EXPECT_THAT(refusal("fs?files=simulated&execution=threads"), HasSubstr("files=simulated"));
+  EXPECT_THAT(embedded_refusal("fs?files=simulated&process=child"), HasSubstr("files=simulated"));
+  EXPECT_THAT(embedded_refusal("fs?files=simulated&execution=threads"),
+              HasSubstr("files=simulated"));
 }
 
 TEST_P(EmbeddedStore, IsCrashableInAChildOnly) {

@@ -32,6 +32,7 @@
 #include "harness/text/base64.h"
 #include "tests/adapters/byte_server.h"
 #include "tests/adapters/campaign_on.h"
+#include "tests/adapters/far_deadline.h"
 #include "tests/adapters/killed_writer.h"
 #include "tests/adapters/needs_program.h"
 
@@ -45,8 +46,6 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::Not;
-
-constexpr std::chrono::seconds kFar{10};
 
 std::string refusal_of(const std::string& spec) {
   const auto made = make_backend(spec);

@@ -12,6 +12,7 @@
 
 #include "adapters/adapters.h"
 #include "adapters/fs/fs_store.h"
+#include "tests/adapters/far_deadline.h"
 #include "tests/plain_runtime.h"
 #include "tests/scratch_folder.h"
 
@@ -25,8 +26,6 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::Not;
 using testing::SizeIs;
-
-constexpr Time kFar = std::chrono::seconds(10);
 
 class FsStoreTest : public testing::Test {
  protected:

@@ -6,6 +6,7 @@
 #include "adapters/http/http_client.h"
 #include "adapters/http/http_origin.h"
 #include "tests/adapters/byte_server.h"
+#include "tests/adapters/far_deadline.h"
 
 namespace causalcheck {
 namespace {
@@ -16,7 +17,6 @@ using testing::HasSubstr;
 using testing::Not;
 using testing::StartsWith;
 
-constexpr seconds kFar{10};
 // For an answer that never comes, and long enough to send the request.
 constexpr milliseconds kSoon{500};
 

@@ -12,6 +12,7 @@
 #include "harness/run/session_powers.h"
 #include "harness/schedule/steady_runtime.h"
 #include "tests/adapters/campaign_on.h"
+#include "tests/adapters/far_deadline.h"
 #include "tests/adapters/transacting.h"
 #include "tests/plain_runtime.h"
 
@@ -21,9 +22,7 @@ namespace {
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-constexpr Time kFar = std::chrono::seconds(10);
-
-std::vector<std::string> stores() {
+std::vector<std::string> key_stores() {
   std::vector<std::string> found;
   for (const AdapterKind& kind : adapters()) {
     for (const std::string_view name : {"fs", "leveldb", "lmdb", "memory", "rocksdb", "sqlite"}) {
@@ -33,8 +32,8 @@ std::vector<std::string> stores() {
   return found;
 }
 
-bool has(const std::string& name) {
-  const std::vector<std::string> all = stores();
+bool has_adapter(const std::string& name) {
+  const std::vector<std::string> all = key_stores();
   return std::find(all.begin(), all.end(), name) != all.end();
 }
 
@@ -229,7 +228,7 @@ TEST_P(PlainKeys, HoldUnderLightFaults) {
   EXPECT_THAT(result.found, IsEmpty()) << result.found[0].explanation;
 }
 
-INSTANTIATE_TEST_SUITE_P(Stores, PlainKeys, testing::ValuesIn(stores()),
+INSTANTIATE_TEST_SUITE_P(Stores, PlainKeys, testing::ValuesIn(key_stores()),
                          [](const auto& store) { return store.param; });
 
 CampaignResult after_losses(const std::string& spec, const std::string& fault, std::uint64_t runs) {
@@ -252,7 +251,7 @@ TEST(PlainFiles, AreLostWithThePowerWhereTheyWereNotSynced) {
 }
 
 TEST(PlainKeysOfRocksDb, AKeyThatChangesAfterItWasComparedIsNotSet) {
-  if (!has("rocksdb")) GTEST_SKIP() << "there is no rocksdb here; install librocksdb-dev";
+  if (!has_adapter("rocksdb")) GTEST_SKIP() << "there is no rocksdb here; install librocksdb-dev";
   PlainRuntime runtime;
   const auto backend = make_backend("rocksdb?keeps=latest").value();
   ASSERT_TRUE(backend->reset({"run", {"x"}}).has_value());
@@ -270,7 +269,7 @@ TEST(PlainKeysOfRocksDb, AKeyThatChangesAfterItWasComparedIsNotSet) {
 }
 
 TEST(PlainKeysOfRocksDb, AreLostWithTheirProcessWhereThereIsNoLog) {
-  if (!has("rocksdb")) GTEST_SKIP() << "there is no rocksdb here; install librocksdb-dev";
+  if (!has_adapter("rocksdb")) GTEST_SKIP() << "there is no rocksdb here; install librocksdb-dev";
   const std::string spec = "rocksdb?keeps=latest&process=child";
   const CampaignResult kept = after_losses(spec, "crash", 3);
   EXPECT_THAT(kept.found, IsEmpty()) << kept.found[0].explanation;

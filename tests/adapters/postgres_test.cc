@@ -25,6 +25,7 @@
 #include "harness/run/run.h"
 #include "harness/schedule/steady_runtime.h"
 #include "harness/server_logs.h"
+#include "tests/adapters/far_deadline.h"
 #include "tests/adapters/killed_writer.h"
 #include "tests/adapters/needs_program.h"
 #include "tests/plain_runtime.h"
@@ -38,29 +39,27 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::Not;
 
-constexpr Time kFar = std::chrono::seconds(10);
-
-std::string refusal(const std::string& spec) {
+std::string postgres_refusal(const std::string& spec) {
   const auto settings = read_postgres_settings(*parse_backend_url(spec));
   EXPECT_TRUE(settings.has_error()) << spec << " was taken";
   return settings.has_error() ? settings.error().text : "";
 }
 
-GuaranteeSet offers(const std::string& spec) {
+GuaranteeSet postgres_offers(const std::string& spec) {
   return promises_of(*read_postgres_settings(*parse_backend_url(spec))).offers;
 }
 
 TEST(PostgresSettings, RefusesWhatCannotBe) {
-  EXPECT_THAT(refusal("postgres:?read=any&standby=0"), HasSubstr("leave it out"));
-  EXPECT_THAT(refusal("postgres:?lag=5"), HasSubstr("add standby=1"));
-  EXPECT_THAT(refusal("postgres:?synchronous_commit=maybe"), HasSubstr("remote_apply"));
-  EXPECT_THAT(refusal("postgres://h:1/d?standby=1"),
+  EXPECT_THAT(postgres_refusal("postgres:?read=any&standby=0"), HasSubstr("leave it out"));
+  EXPECT_THAT(postgres_refusal("postgres:?lag=5"), HasSubstr("add standby=1"));
+  EXPECT_THAT(postgres_refusal("postgres:?synchronous_commit=maybe"), HasSubstr("remote_apply"));
+  EXPECT_THAT(postgres_refusal("postgres://h:1/d?standby=1"),
               HasSubstr("standby= is for servers that we start"));
-  EXPECT_THAT(refusal("postgres://h:1?read=standby"), HasSubstr("HOST:PORT,HOST:PORT"));
-  EXPECT_THAT(refusal("postgres://h:0"), HasSubstr("'0' is no port"));
-  EXPECT_THAT(refusal("postgres://h:x"), HasSubstr("'x' is no port"));
-  EXPECT_THAT(refusal("postgres://a:1,b:1,c:1"), HasSubstr("more than two"));
-  EXPECT_THAT(refusal("postgres://:1"), HasSubstr("no host"));
+  EXPECT_THAT(postgres_refusal("postgres://h:1?read=standby"), HasSubstr("HOST:PORT,HOST:PORT"));
+  EXPECT_THAT(postgres_refusal("postgres://h:0"), HasSubstr("'0' is no port"));
+  EXPECT_THAT(postgres_refusal("postgres://h:x"), HasSubstr("'x' is no port"));
+  EXPECT_THAT(postgres_refusal("postgres://a:1,b:1,c:1"), HasSubstr("more than two"));
+  EXPECT_THAT(postgres_refusal("postgres://:1"), HasSubstr("no host"));
 }
 
 TEST(PostgresSettings, AreTheSameByTheAddressOfServersThatWereStarted) {
@@ -75,7 +74,7 @@ TEST(PostgresSettings, AreTheSameByTheAddressOfServersThatWereStarted) {
 }
 
 TEST(PostgresSettings, APasswordInTheAddressIsRefusedAndNotRepeated) {
-  const std::string said = refusal("postgres://me:secret@h:1/d");
+  const std::string said = postgres_refusal("postgres://me:secret@h:1/d");
   EXPECT_THAT(said, HasSubstr("PGPASSWORD"));
   EXPECT_THAT(said, Not(HasSubstr("secret")));
 }
@@ -93,33 +92,34 @@ TEST(PostgresSettings, ReadsAnAddress) {
 
 // docs/postgres.md has the table.
 TEST(PostgresSettings, OffersWhatTheServersAreDocumentedToGive) {
-  const GuaranteeSet everything = offers("postgres");
+  const GuaranteeSet everything = postgres_offers("postgres");
   EXPECT_TRUE(everything.contains(Guarantee::kNoLostWrites));
   EXPECT_TRUE(everything.contains(Guarantee::kRealTime));
-  EXPECT_EQ(offers("postgres:?synchronous_commit=local"), everything);
-  EXPECT_EQ(offers("postgres:?read=standby&synchronous_commit=remote_apply"), everything);
-  EXPECT_EQ(offers("postgres:?failover=promote"), everything);
+  EXPECT_EQ(postgres_offers("postgres:?synchronous_commit=local"), everything);
+  EXPECT_EQ(postgres_offers("postgres:?read=standby&synchronous_commit=remote_apply"), everything);
+  EXPECT_EQ(postgres_offers("postgres:?failover=promote"), everything);
 
   const GuaranteeSet after_a_loss{Guarantee::kOutcome, Guarantee::kIntegrity};
-  EXPECT_EQ(offers("postgres:?synchronous_commit=off"), after_a_loss);
-  EXPECT_EQ(offers("postgres:?failover=promote&sync_state=async"), after_a_loss);
-  EXPECT_EQ(offers("postgres:?failover=promote&synchronous_commit=local"), after_a_loss);
-  EXPECT_EQ(offers("postgres:?fsync=off"), GuaranteeSet{Guarantee::kOutcome});
+  EXPECT_EQ(postgres_offers("postgres:?synchronous_commit=off"), after_a_loss);
+  EXPECT_EQ(postgres_offers("postgres:?failover=promote&sync_state=async"), after_a_loss);
+  EXPECT_EQ(postgres_offers("postgres:?failover=promote&synchronous_commit=local"), after_a_loss);
+  EXPECT_EQ(postgres_offers("postgres:?fsync=off"), GuaranteeSet{Guarantee::kOutcome});
   // What the standby has written outlives it, and not its system.
-  EXPECT_EQ(offers("postgres:?failover=promote&synchronous_commit=remote_write"), everything);
-  EXPECT_EQ(offers("postgres:?failover=promote&synchronous_commit=remote_write&disk=loop"),
+  EXPECT_EQ(postgres_offers("postgres:?failover=promote&synchronous_commit=remote_write"),
+            everything);
+  EXPECT_EQ(postgres_offers("postgres:?failover=promote&synchronous_commit=remote_write&disk=loop"),
             after_a_loss);
-  EXPECT_EQ(offers("postgres:?failover=promote&disk=loop"), everything);
+  EXPECT_EQ(postgres_offers("postgres:?failover=promote&disk=loop"), everything);
 
-  const GuaranteeSet standby = offers("postgres:?read=standby");
+  const GuaranteeSet standby = postgres_offers("postgres:?read=standby");
   EXPECT_FALSE(standby.contains(Guarantee::kReadYourWrites));
   EXPECT_TRUE(standby.contains(Guarantee::kMonotonicReads));
-  const GuaranteeSet both = offers("postgres:?read=any&synchronous_commit=remote_apply");
+  const GuaranteeSet both = postgres_offers("postgres:?read=any&synchronous_commit=remote_apply");
   EXPECT_TRUE(both.contains(Guarantee::kReadYourWrites));
   EXPECT_FALSE(both.contains(Guarantee::kMonotonicReads));
   EXPECT_FALSE(both.contains(Guarantee::kCausal));
   // A feed reads by position, wherever.
-  EXPECT_TRUE(offers("postgres:?read=any&reads=feed").contains(Guarantee::kTotal));
+  EXPECT_TRUE(postgres_offers("postgres:?read=any&reads=feed").contains(Guarantee::kTotal));
 }
 
 // A word of a command line that follows `key`.

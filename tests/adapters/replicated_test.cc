@@ -40,7 +40,7 @@ std::string letters(const testing::TestParamInfo<std::string>& info) {
   return name;
 }
 
-std::string names(const GuaranteeSet& set) {
+std::string guarantee_names(const GuaranteeSet& set) {
   std::string text;
   for (const Guarantee id : all_guarantees()) {
     if (set.contains(id))
@@ -92,7 +92,8 @@ TEST_P(ReplicatedSettingsTest, OfferWhatHoldsAndNothingElse) {
         << to_string(id) << " is offered and breaks at "
         << broken.first_of[static_cast<std::size_t>(id)];
     EXPECT_FALSE(!offers.contains(id) && broken.judged.contains(id) && !broken.ids.contains(id))
-        << to_string(id) << " always holds and is not offered; broken are " << names(broken.ids);
+        << to_string(id) << " always holds and is not offered; broken are "
+        << guarantee_names(broken.ids);
   }
 }
 

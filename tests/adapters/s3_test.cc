@@ -22,6 +22,7 @@
 #include "harness/server_logs.h"
 #include "tests/adapters/byte_server.h"
 #include "tests/adapters/campaign_on.h"
+#include "tests/adapters/far_deadline.h"
 #include "tests/adapters/killed_writer.h"
 #include "tests/adapters/needs_program.h"
 #include "tests/plain_runtime.h"
@@ -35,8 +36,6 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::Not;
-
-constexpr std::chrono::seconds kFar{10};
 
 // The examples of AWS's documentation, "Signature Calculations for the Authorization Header"; the
 // last one is ours. All were computed a second time with Python's hmac.
@@ -97,7 +96,7 @@ TEST(SigV4, ATimestampIsDateAndTimeInUtc) {
   EXPECT_THAT(sigv4_timestamp(), testing::MatchesRegex("20[0-9]{6}T[0-9]{6}Z"));
 }
 
-std::string created(int status) {
+std::string create_answered_with(int status) {
   const Result<Created> made = created_of({status, "<Error><Code>Reason</Code></Error>"}, "there");
   if (made.has_value()) return *made == Created::kCreated ? "created" : "taken";
   EXPECT_THAT(made.error().text, HasSubstr("there answered " + std::to_string(status)));
@@ -107,17 +106,18 @@ std::string created(int status) {
 // 412 is taken, 304 on a PUT is 412 in disguise, and 409 is neither taken nor
 // made.
 TEST(S3Store, EachAnswerToACreateMeansOneThing) {
-  for (const int status : {200, 201, 204}) EXPECT_EQ(created(status), "created") << status;
-  for (const int status : {304, 412}) EXPECT_EQ(created(status), "taken") << status;
+  for (const int status : {200, 201, 204})
+    EXPECT_EQ(create_answered_with(status), "created") << status;
+  for (const int status : {304, 412}) EXPECT_EQ(create_answered_with(status), "taken") << status;
   for (const int status : {400, 401, 403, 404, 405, 411, 413, 501, 301, 302, 307, 308}) {
-    EXPECT_EQ(created(status), "rejected") << status;
+    EXPECT_EQ(create_answered_with(status), "rejected") << status;
   }
   for (const int status : {409, 408, 429, 500, 502, 503, 504, 599, 299, 418}) {
-    EXPECT_EQ(created(status), "connection-lost") << status;
+    EXPECT_EQ(create_answered_with(status), "connection-lost") << status;
   }
 }
 
-std::string http(int status, const std::string& body) {
+std::string http_response(int status, const std::string& body) {
   return "HTTP/1.1 " + std::to_string(status) +
          " Said\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
 }
@@ -125,7 +125,7 @@ std::string http(int status, const std::string& body) {
 S3Bucket bucket_at(const ByteServer& server) { return {server.authority(), "bkt", {}}; }
 
 TEST(S3Store, ACreateIsOneConditionalPut) {
-  ByteServer server({{http(200, "")}});
+  ByteServer server({{http_response(200, "")}});
   S3Store store(bucket_at(server));
   SteadyRuntime runtime;
   EXPECT_EQ(*store.create_if_absent("run%2F1/log/0", "content", runtime, kFar), Created::kCreated);
@@ -147,19 +147,20 @@ std::string created_by(std::vector<std::string> answers) {
 // What stands in between may repeat a PUT whose answer was lost: nginx does, with
 // `proxy_next_upstream error timeout`, its default.
 TEST(S3Store, AKeyThatIsTakenByWhatWasSentIsCreated) {
-  EXPECT_EQ(created_by({http(412, ""), http(200, "mine")}), "created");
-  EXPECT_EQ(created_by({http(304, ""), http(200, "mine")}), "created");
-  EXPECT_EQ(created_by({http(412, ""), http(200, "another's")}), "taken");
-  EXPECT_EQ(created_by({http(412, ""), http(200, "")}), "taken");
-  EXPECT_EQ(created_by({http(412, ""), http(404, "")}), "taken");
+  EXPECT_EQ(created_by({http_response(412, ""), http_response(200, "mine")}), "created");
+  EXPECT_EQ(created_by({http_response(304, ""), http_response(200, "mine")}), "created");
+  EXPECT_EQ(created_by({http_response(412, ""), http_response(200, "another's")}), "taken");
+  EXPECT_EQ(created_by({http_response(412, ""), http_response(200, "")}), "taken");
+  EXPECT_EQ(created_by({http_response(412, ""), http_response(404, "")}), "taken");
   // Nobody knows whose it is.
-  EXPECT_EQ(created_by({http(412, ""), http(503, "")}), "connection-lost");
-  EXPECT_EQ(created_by({http(412, ""), ByteServer::kHangUp}), "connection-lost");
+  EXPECT_EQ(created_by({http_response(412, ""), http_response(503, "")}), "connection-lost");
+  EXPECT_EQ(created_by({http_response(412, ""), ByteServer::kHangUp}), "connection-lost");
 }
 
 TEST(S3Store, ASecondCreateWithTheSameContentIsNotTheFirstOneSentTwice) {
-  ByteServer server({{http(200, ""), http(412, ""), http(200, "mine"), http(412, ""),
-                      http(200, "mine"), http(412, ""), http(200, "mine")}});
+  ByteServer server({{http_response(200, ""), http_response(412, ""), http_response(200, "mine"),
+                      http_response(412, ""), http_response(200, "mine"), http_response(412, ""),
+                      http_response(200, "mine")}});
   S3Store store(bucket_at(server));
   SteadyRuntime runtime;
   const auto create = [&](std::string_view key) {
@@ -173,11 +174,13 @@ TEST(S3Store, ASecondCreateWithTheSameContentIsNotTheFirstOneSentTwice) {
 
 // "On a 409 failure you should retry the upload."
 TEST(S3Store, AConflictIsTriedAgainUntilTheDeadline) {
-  const std::string conflict = http(409, "<Error><Code>ConditionalRequestConflict</Code></Error>");
-  EXPECT_EQ(created_by({conflict, conflict, http(200, "")}), "created");
-  EXPECT_EQ(created_by({conflict, http(412, ""), http(200, "another's")}), "taken");
-  EXPECT_EQ(created_by({conflict, http(412, ""), http(200, "mine")}), "created");
-  EXPECT_EQ(created_by({conflict, http(403, "")}), "rejected");
+  const std::string conflict =
+      http_response(409, "<Error><Code>ConditionalRequestConflict</Code></Error>");
+  EXPECT_EQ(created_by({conflict, conflict, http_response(200, "")}), "created");
+  EXPECT_EQ(created_by({conflict, http_response(412, ""), http_response(200, "another's")}),
+            "taken");
+  EXPECT_EQ(created_by({conflict, http_response(412, ""), http_response(200, "mine")}), "created");
+  EXPECT_EQ(created_by({conflict, http_response(403, "")}), "rejected");
   EXPECT_EQ(created_by(std::vector<std::string>(5000, conflict)), "connection-lost");
 }
 
@@ -202,14 +205,14 @@ std::string got(std::vector<std::string> answers) {
 }
 
 TEST(S3Store, AGetFindsNothingOnlyWhereTheStoreSaysSo) {
-  EXPECT_EQ(got({http(200, "content")}), "'content'");
-  EXPECT_EQ(got({http(200, "")}), "''");
-  EXPECT_EQ(got({http(404, "<Error><Code>NoSuchKey</Code></Error>")}), "nothing");
-  EXPECT_EQ(got({http(404, "")}), "nothing");
-  EXPECT_EQ(got({http(404, "<Error><Code>NoSuchBucket</Code></Error>")}), "rejected");
-  EXPECT_EQ(got({http(403, "<Error><Code>AccessDenied</Code></Error>")}), "rejected");
-  EXPECT_EQ(got({http(412, "")}), "connection-lost");
-  EXPECT_EQ(got({http(503, "<Error><Code>SlowDown</Code></Error>")}), "connection-lost");
+  EXPECT_EQ(got({http_response(200, "content")}), "'content'");
+  EXPECT_EQ(got({http_response(200, "")}), "''");
+  EXPECT_EQ(got({http_response(404, "<Error><Code>NoSuchKey</Code></Error>")}), "nothing");
+  EXPECT_EQ(got({http_response(404, "")}), "nothing");
+  EXPECT_EQ(got({http_response(404, "<Error><Code>NoSuchBucket</Code></Error>")}), "rejected");
+  EXPECT_EQ(got({http_response(403, "<Error><Code>AccessDenied</Code></Error>")}), "rejected");
+  EXPECT_EQ(got({http_response(412, "")}), "connection-lost");
+  EXPECT_EQ(got({http_response(503, "<Error><Code>SlowDown</Code></Error>")}), "connection-lost");
   EXPECT_EQ(got({"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf", ByteServer::kHangUp}),
             "connection-lost");
 }
@@ -224,9 +227,10 @@ std::string page(const std::string& keys, const std::string& next) {
 
 TEST(S3Store, AListingHasAllPagesInByteOrder) {
   ByteServer server(
-      {{http(200, page("<Contents><Key>p/b&amp;c</Key></Contents>", "to ken/")),
-        http(200,
-             page("<Contents><Key>p/a</Key></Contents><Contents><Key>q</Key></Contents>", ""))}});
+      {{http_response(200, page("<Contents><Key>p/b&amp;c</Key></Contents>", "to ken/")),
+        http_response(
+            200,
+            page("<Contents><Key>p/a</Key></Contents><Contents><Key>q</Key></Contents>", ""))}});
   S3Store store(bucket_at(server));
   SteadyRuntime runtime;
   EXPECT_THAT(*store.list("p/", runtime, kFar), ElementsAre("p/a", "p/b&c"));
@@ -237,16 +241,16 @@ TEST(S3Store, AListingHasAllPagesInByteOrder) {
 
 TEST(S3Store, AnEmptyPageOfAListingIsNotItsLast) {
   const std::string one = "<Contents><Key>p/a</Key></Contents>";
-  ByteServer server({{http(200, page("", "first")), http(200, page("", "second")),
-                      http(200, page(one, "third")), http(200, page("", ""))}});
+  ByteServer server({{http_response(200, page("", "first")), http_response(200, page("", "second")),
+                      http_response(200, page(one, "third")), http_response(200, page("", ""))}});
   S3Store store(bucket_at(server));
   SteadyRuntime runtime;
   EXPECT_THAT(*store.list("p/", runtime, kFar), ElementsAre("p/a"));
 }
 
 TEST(S3Store, AListingThatGoesRoundIsNone) {
-  ByteServer server(
-      {{http(200, page("", "a")), http(200, page("", "b")), http(200, page("", "a"))}});
+  ByteServer server({{http_response(200, page("", "a")), http_response(200, page("", "b")),
+                      http_response(200, page("", "a"))}});
   S3Store store(bucket_at(server));
   SteadyRuntime runtime;
   EXPECT_EQ(store.list("p/", runtime, kFar).error().code, ErrorCode::kUndecodable);
@@ -257,7 +261,7 @@ TEST(S3Store, AListingThatIsNoneIsNotAnEmptyOne) {
        {std::string(), std::string("<html/>"), std::string("<ListBucketResult>"),
         page("<Contents><Size>1</Size></Contents>", ""),
         std::string("<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>")}) {
-    ByteServer server({{http(200, body)}});
+    ByteServer server({{http_response(200, body)}});
     S3Store store(bucket_at(server));
     SteadyRuntime runtime;
     const auto listed = store.list("p/", runtime, kFar);
@@ -278,8 +282,8 @@ TEST(S3Store, OfABucketThatKeepsVersionsItRemovesThemAll) {
   const std::string second =
       "<ListVersionsResult><DeleteMarker><Key>run/b</Key><VersionId>v2</VersionId></DeleteMarker>"
       "<IsTruncated>false</IsTruncated></ListVersionsResult>";
-  ByteServer server(
-      {{http(200, status), http(200, first), http(200, second), http(204, ""), http(204, "")}});
+  ByteServer server({{http_response(200, status), http_response(200, first),
+                      http_response(200, second), http_response(204, ""), http_response(204, "")}});
   S3Store store(bucket_at(server));
   const Result<void> gone = store.forget("run/");
   ASSERT_TRUE(gone.has_value()) << gone.error().text;
@@ -347,7 +351,7 @@ TEST(S3Settings, TakeTheRegionAsOtherToolsDo) {
 
 TEST(S3Settings, WithoutKeysRequestsGoOutUnsignedAndARefusalSaysSo) {
   const Environment profile(Variables{{"AWS_PROFILE", "work"}});
-  ByteServer server({{http(403, "<Error><Code>AccessDenied</Code></Error>")}});
+  ByteServer server({{http_response(403, "<Error><Code>AccessDenied</Code></Error>")}});
   const auto made = make_backend("s3://" + server.authority() + "/bkt");
   ASSERT_TRUE(made.has_error());
   EXPECT_THAT(made.error().text, HasSubstr("export-credentials"));
@@ -356,9 +360,9 @@ TEST(S3Settings, WithoutKeysRequestsGoOutUnsignedAndARefusalSaysSo) {
 
 TEST(S3Settings, AWrongRegionIsNamed) {
   const Environment keys(Variables{{"AWS_ACCESS_KEY_ID", "k"}, {"AWS_SECRET_ACCESS_KEY", "s"}});
-  ByteServer server({{http(400,
-                           "<Error><Code>AuthorizationHeaderMalformed</Code>"
-                           "<Region>eu-central-1</Region></Error>")}});
+  ByteServer server({{http_response(400,
+                                    "<Error><Code>AuthorizationHeaderMalformed</Code>"
+                                    "<Region>eu-central-1</Region></Error>")}});
   const auto made = make_backend("s3://" + server.authority() + "/bkt");
   ASSERT_TRUE(made.has_error());
   EXPECT_THAT(made.error().text, HasSubstr("in the region eu-central-1: set AWS_REGION"));
@@ -367,7 +371,7 @@ TEST(S3Settings, AWrongRegionIsNamed) {
 TEST(S3Settings, TakeTheCredentialsOfTheEnvironmentAndTellNobody) {
   const Environment both(
       Variables{{"AWS_ACCESS_KEY_ID", "an-access-key"}, {"AWS_SECRET_ACCESS_KEY", "a-secret-key"}});
-  ByteServer server({{http(403, "<Error><Code>AccessDenied</Code></Error>")}});
+  ByteServer server({{http_response(403, "<Error><Code>AccessDenied</Code></Error>")}});
   const auto made = make_backend("s3://" + server.authority() + "/bkt");
   ASSERT_TRUE(made.has_error());
   EXPECT_THAT(made.error().text, HasSubstr("403 AccessDenied"));

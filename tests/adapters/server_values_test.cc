@@ -31,7 +31,7 @@ namespace {
 using namespace std::chrono_literals;
 using testing::HasSubstr;
 
-constexpr Time kFar = 30s;
+constexpr Time kServerPatience = 30s;
 
 /// A store that `spec` starts; null where its program is missing and need not be here.
 std::unique_ptr<Backend> started(const std::string& spec) {
@@ -45,7 +45,7 @@ std::unique_ptr<Backend> started(const std::string& spec) {
 Entry entry(const std::string& payload) { return {payload, {}, false}; }
 
 std::string read(Session& session, SteadyRuntime& runtime, std::string_view topic = "x") {
-  const Result<std::optional<Entry>> found = session.poll(topic, runtime.now() + kFar);
+  const Result<std::optional<Entry>> found = session.poll(topic, runtime.now() + kServerPatience);
   if (found.has_error()) return "error: " + found.error().text;
   return *found ? (*found)->payload : "nothing";
 }
@@ -84,7 +84,7 @@ TEST_P(ServerValues, ChangeOnAConditionOrNotAtAll) {
   auto& conditional = *powers_of(*session).conditional_writes;
   const auto put_if = [&](const std::string& value, const std::optional<Entry>& expected) {
     const Result<Ack> done = conditional.commit_if(
-        {"x", value, false}, expected ? &*expected : nullptr, runtime.now() + kFar);
+        {"x", value, false}, expected ? &*expected : nullptr, runtime.now() + kServerPatience);
     return done.has_value() ? "done" : std::string(to_string(done.error().code));
   };
   EXPECT_EQ(put_if("1", entry("0")), "rejected");
@@ -95,7 +95,7 @@ TEST_P(ServerValues, ChangeOnAConditionOrNotAtAll) {
   EXPECT_EQ(put_if("2", entry("1")), "done");
   EXPECT_EQ(put_if("3", entry("1")), "rejected");
   EXPECT_EQ(read(*session, runtime), "2");
-  ASSERT_TRUE(session->commit({"x", "gone", true}, runtime.now() + kFar).has_value());
+  ASSERT_TRUE(session->commit({"x", "gone", true}, runtime.now() + kServerPatience).has_value());
   EXPECT_EQ(put_if("3", entry("2")), "rejected");
   EXPECT_EQ(read(*session, runtime), "nothing");
   EXPECT_EQ(put_if("3", {}), "done");
@@ -103,8 +103,8 @@ TEST_P(ServerValues, ChangeOnAConditionOrNotAtAll) {
 
   auto* const many = powers_of(*session).reads_many;
   if (many == nullptr) return;
-  ASSERT_TRUE(session->commit({"z", "", false}, runtime.now() + kFar).has_value());
-  const auto found = many->poll_all({"z", "y", "x"}, runtime.now() + kFar);
+  ASSERT_TRUE(session->commit({"z", "", false}, runtime.now() + kServerPatience).has_value());
+  const auto found = many->poll_all({"z", "y", "x"}, runtime.now() + kServerPatience);
   ASSERT_TRUE(found.has_value()) << found.error().text;
   ASSERT_EQ(found->size(), 3U);
   EXPECT_EQ(found->at(0).value().payload, "");
@@ -121,7 +121,7 @@ TEST_P(ServerValues, OfThoseWhoExpectTheSameOneWins) {
   for (ClientId id = 0; id < 4; ++id) {
     sessions.push_back(*backend->open({id, client_label(id), 1}, runtime, nullptr));
   }
-  ASSERT_TRUE(sessions[0]->commit({"x", "0", false}, runtime.now() + kFar).has_value());
+  ASSERT_TRUE(sessions[0]->commit({"x", "0", false}, runtime.now() + kServerPatience).has_value());
   std::string last = "0";
   for (int round = 1; round <= 5; ++round) {
     std::vector<std::string> won(sessions.size());
@@ -131,9 +131,10 @@ TEST_P(ServerValues, OfThoseWhoExpectTheSameOneWins) {
         threads.emplace_back([&, i] {
           const std::string value = std::to_string(round) + client_label(static_cast<ClientId>(i));
           const Entry expected = entry(last);
-          const Result<Ack> done = powers_of(*sessions[i])
-                                       .conditional_writes->commit_if(
-                                           {"x", value, false}, &expected, runtime.now() + kFar);
+          const Result<Ack> done =
+              powers_of(*sessions[i])
+                  .conditional_writes->commit_if({"x", value, false}, &expected,
+                                                 runtime.now() + kServerPatience);
           if (done.has_value()) won[i] = value;
         });
       }
@@ -177,7 +178,7 @@ TEST_P(ServerTransactions, AreSeenWholeOrNotAtAll) {
   SteadyRuntime runtime;
   const std::unique_ptr<Session> session = *backend->open({0, "A", 1}, runtime, nullptr);
   const auto transact = [&](const std::vector<TransactionStep>& steps) {
-    return powers_of(*session).transactions->transact(steps, runtime.now() + kFar);
+    return powers_of(*session).transactions->transact(steps, runtime.now() + kServerPatience);
   };
   const Message put{"x", "1", false};
   const Message removal{"x", "2", true};
@@ -220,22 +221,23 @@ TEST(PostgresTransactions, AreRefusedWhenTheyFitIntoNoOrder) {
   bool committed = false;
   runtime.on_yield = [&, yields = 0]() mutable {
     if (++yields != 5) return;
-    committed = powers_of(*b).transactions->transact({{"y"}, {"x", x}}, kFar).has_value();
+    committed =
+        powers_of(*b).transactions->transact({{"y"}, {"x", x}}, kServerPatience).has_value();
   };
-  const auto done = powers_of(*a).transactions->transact({{"x"}, {"y", y}}, kFar);
+  const auto done = powers_of(*a).transactions->transact({{"x"}, {"y", y}}, kServerPatience);
   EXPECT_TRUE(committed);
   ASSERT_TRUE(done.has_error());
   EXPECT_EQ(done.error().code, ErrorCode::kRejected);
   EXPECT_THAT(done.error().text, HasSubstr("could not serialize"));
-  EXPECT_FALSE(b->poll("y", kFar).value().has_value());
+  EXPECT_FALSE(b->poll("y", kServerPatience).value().has_value());
 }
 
-struct Broken {
+struct BrokenOnServer {
   std::string spec{};
   Guarantee guarantee{};
 };
 
-class WeakServerValues : public testing::TestWithParam<Broken> {};
+class WeakServerValues : public testing::TestWithParam<BrokenOnServer> {};
 
 TEST_P(WeakServerValues, Break) {
   if (started(GetParam().spec) == nullptr) GTEST_SKIP();
@@ -245,11 +247,12 @@ TEST_P(WeakServerValues, Break) {
 
 INSTANTIATE_TEST_SUITE_P(
     Started, WeakServerValues,
-    testing::Values(Broken{"redis?keeps=latest&replicas=2&read=any", Guarantee::kMonotonicReads},
-                    Broken{"etcd?keeps=latest&read=serializable", Guarantee::kReadYourWrites},
-                    Broken{"postgres?keeps=latest&read=standby&sync_state=async",
-                           Guarantee::kReadYourWrites},
-                    Broken{"postgres?keeps=latest&condition=select", Guarantee::kNoLostUpdates}),
+    testing::Values(
+        BrokenOnServer{"redis?keeps=latest&replicas=2&read=any", Guarantee::kMonotonicReads},
+        BrokenOnServer{"etcd?keeps=latest&read=serializable", Guarantee::kReadYourWrites},
+        BrokenOnServer{"postgres?keeps=latest&read=standby&sync_state=async",
+                       Guarantee::kReadYourWrites},
+        BrokenOnServer{"postgres?keeps=latest&condition=select", Guarantee::kNoLostUpdates}),
     [](const auto& tested) { return name_of(tested.param.spec); });
 
 /// What a client reads of a key that was deleted, once a replica has taken over that had heard of
@@ -258,10 +261,10 @@ std::string read_after_failover(Backend& backend) {
   EXPECT_TRUE(backend.reset({"failover", {"x"}}).has_value());
   SteadyRuntime runtime;
   const std::unique_ptr<Session> before = *backend.open({0, "A", 1}, runtime, nullptr);
-  EXPECT_TRUE(before->commit({"x", "1", false}, runtime.now() + kFar).has_value());
+  EXPECT_TRUE(before->commit({"x", "1", false}, runtime.now() + kServerPatience).has_value());
   EXPECT_EQ(backend.drain("x", "n1", runtime)->size(), 1U);
   EXPECT_TRUE(dynamic_cast<Laggable&>(backend).slow("n0", 500ms).has_value());
-  EXPECT_TRUE(before->commit({"x", "2", true}, runtime.now() + kFar).has_value());
+  EXPECT_TRUE(before->commit({"x", "2", true}, runtime.now() + kServerPatience).has_value());
   EXPECT_EQ(read(*before, runtime), "nothing");
   EXPECT_TRUE(dynamic_cast<Crashable&>(backend).crash_and_restart("n0", runtime).has_value());
   return read(**backend.open({0, "A", 1}, runtime, nullptr), runtime);
@@ -362,9 +365,9 @@ TEST(RedisExpiry, ExcusesNothingBeforeItsTime) {
     SteadyRuntime runtime;
     const std::unique_ptr<Session> session = *backend->open({0, "A", 1}, runtime, nullptr);
     EXPECT_EQ(read(*session, runtime), "nothing");
-    ASSERT_TRUE(session->commit({"x", "1", false}, runtime.now() + kFar).has_value());
+    ASSERT_TRUE(session->commit({"x", "1", false}, runtime.now() + kServerPatience).has_value());
     if (answer == std::string("nothing")) {
-      ASSERT_TRUE(session->commit({"x", "2", true}, runtime.now() + kFar).has_value());
+      ASSERT_TRUE(session->commit({"x", "2", true}, runtime.now() + kServerPatience).has_value());
     }
     while (read(*session, runtime) == "1") std::this_thread::sleep_for(1ms);
     EXPECT_EQ(read(*session, runtime), answer);

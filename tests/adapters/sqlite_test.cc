@@ -8,6 +8,7 @@
 
 #include "adapters/adapters.h"
 #include "harness/schedule/scheduler.h"
+#include "tests/adapters/far_deadline.h"
 #include "tests/plain_runtime.h"
 #include "tests/scratch_folder.h"
 
@@ -18,18 +19,16 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-constexpr Time kFar = std::chrono::seconds(10);
-
 // Another program on the same file.
-class Stranger {
+class OtherConnection {
  public:
-  explicit Stranger(const std::string& file) {
+  explicit OtherConnection(const std::string& file) {
     EXPECT_EQ(sqlite3_open(file.c_str(), &db_), SQLITE_OK);
     sqlite3_busy_timeout(db_, 5000);
   }
-  ~Stranger() { sqlite3_close(db_); }
-  Stranger(const Stranger&) = delete;
-  Stranger& operator=(const Stranger&) = delete;
+  ~OtherConnection() { sqlite3_close(db_); }
+  OtherConnection(const OtherConnection&) = delete;
+  OtherConnection& operator=(const OtherConnection&) = delete;
 
   void run(const std::string& sql) {
     EXPECT_EQ(sqlite3_exec(db_, sql.c_str(), nullptr, nullptr, nullptr), SQLITE_OK)
@@ -136,15 +135,15 @@ TEST_F(SqliteTest, SlotsAreThePlacesInTheTableOfAllTopics) {
 
 TEST_F(SqliteTest, TheSettingsReachTheDatabase) {
   make("?journal=delete");
-  EXPECT_EQ(Stranger(file_).ask("PRAGMA journal_mode"), "delete");
+  EXPECT_EQ(OtherConnection(file_).ask("PRAGMA journal_mode"), "delete");
   make("?journal=wal");
-  EXPECT_EQ(Stranger(file_).ask("PRAGMA journal_mode"), "wal");
+  EXPECT_EQ(OtherConnection(file_).ask("PRAGMA journal_mode"), "wal");
 }
 
 TEST_F(SqliteTest, RowsOfOthersStayAndAreNotSeen) {
   make();
   { commit(*open(), "A1").value(); }
-  Stranger stranger(file_);
+  OtherConnection stranger(file_);
   stranger.run(
       "INSERT INTO causalcheck_messages (run, topic, is_delete, payload)"
       " VALUES ('another', 'x', 0, x'41')");
@@ -190,7 +189,7 @@ TEST_F(SqliteTest, AFolderThatIsNotThereGivesOneClearError) {
 }
 
 TEST_F(SqliteTest, ATableOfThatNameWhichIsNotOursGivesOneClearError) {
-  Stranger(file_).run("CREATE TABLE causalcheck_messages (run, topic)");
+  OtherConnection(file_).run("CREATE TABLE causalcheck_messages (run, topic)");
   EXPECT_THAT(refusal(), HasSubstr("not ours"));
 }
 
@@ -211,7 +210,7 @@ TEST_F(SqliteTest, ACommitYieldsBetweenItsStatements) {
 TEST_F(SqliteTest, ACommitWaitsForALockInVirtualTime) {
   make();
   const auto a = open();
-  Stranger stranger(file_);
+  OtherConnection stranger(file_);
   stranger.run("BEGIN IMMEDIATE");
   runtime_.on_sleep = [&] {
     if (runtime_.sleeps == 5) stranger.run("ROLLBACK");
@@ -223,7 +222,7 @@ TEST_F(SqliteTest, ACommitWaitsForALockInVirtualTime) {
 TEST_F(SqliteTest, ALockThatLastsUntilTheDeadlineMeansThatNothingWasSent) {
   make();
   const auto a = open();
-  Stranger stranger(file_);
+  OtherConnection stranger(file_);
   stranger.run("BEGIN IMMEDIATE");
   const Result<Ack> answer = commit(*a, "A1");
   ASSERT_TRUE(answer.has_error());
@@ -252,7 +251,7 @@ TEST_F(SqliteTest, ACommitThatReadersKeepOutIsRolledBackAndCertainlyDidNotHappen
   make("?journal=delete");
   const auto a = open();
   commit(*a, "A1").value();
-  Stranger stranger(file_);
+  OtherConnection stranger(file_);
   stranger.run("BEGIN");
   EXPECT_EQ(stranger.ask("SELECT count(*) FROM causalcheck_messages"), "1");
   const Result<Ack> answer = commit(*a, "A2");
@@ -268,7 +267,7 @@ TEST_F(SqliteTest, ACommitGoesThroughOnceTheReadersAreGone) {
   make("?journal=delete");
   const auto a = open();
   commit(*a, "A1").value();
-  Stranger stranger(file_);
+  OtherConnection stranger(file_);
   stranger.run("BEGIN");
   EXPECT_EQ(stranger.ask("SELECT count(*) FROM causalcheck_messages"), "1");
   runtime_.on_sleep = [&] {
@@ -282,7 +281,7 @@ TEST_F(SqliteTest, AReaderWaitsForAWriterThatKeepsItOut) {
   make("?journal=delete");
   const auto a = open();
   commit(*a, "A1").value();
-  Stranger stranger(file_);
+  OtherConnection stranger(file_);
   stranger.run("BEGIN EXCLUSIVE");
   EXPECT_EQ(polled(*a, std::chrono::milliseconds(5)), "error deadline");
   runtime_.sleeps = 0;
@@ -362,7 +361,7 @@ TEST_F(SqliteTest, ARowThatIsNoneOfOursIsNoAnswerAndNoOlderValue) {
   make();
   const auto a = open();
   commit(*a, "A1").value();
-  Stranger(file_).run(
+  OtherConnection(file_).run(
       "INSERT INTO causalcheck_messages (run, topic, is_delete, payload)"
       " VALUES ('run', 'x', 0, 'text')");
   EXPECT_EQ(polled(*a), "error undecodable");
@@ -375,7 +374,7 @@ TEST_F(SqliteTest, AFeedStopsBeforeARowThatIsNoneOfOurs) {
   make("?reads=feed");
   const auto a = open();
   commit(*a, "A1").value();
-  Stranger(file_).run(
+  OtherConnection(file_).run(
       "INSERT INTO causalcheck_messages (run, topic, is_delete, payload)"
       " VALUES ('run', 'x', 2, x'41')");
   commit(*a, "A2").value();

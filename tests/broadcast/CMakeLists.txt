@@ -14,5 +14,4 @@ causalcheck_add_tests(NAME broadcast_tests
     holdback_test.cc
     random_group.h
     snapshot_links_test.cc
-  LONG broadcast_levels_test.cc
   DEPS causalcheck::adapter_broadcast causalcheck::adapters causalcheck::fixtures causalcheck::harness rapidcheck)

@@ -181,21 +181,21 @@ TEST(BroadcastDeclaration, OffersOnlyWhatItsSettingsGive) {
   EXPECT_FALSE(promises("broadcast?at_cap=deliver").offers.contains(Guarantee::kCausal));
 }
 
-std::string refusal(const std::string& spec) {
+std::string spec_refusal(const std::string& spec) {
   const auto made = make_broadcast_backend(parse_backend_url(spec).value());
   return made.has_error() ? made.error().text : "";
 }
 
 TEST(BroadcastSettings, RefusesWhatItDoesNotKnowByName) {
-  EXPECT_THAT(refusal("broadcast?order=random"), HasSubstr("order=random"));
-  EXPECT_THAT(refusal("broadcast?delay=9..3"), HasSubstr("delay=9..3"));
-  EXPECT_THAT(refusal("broadcast?delay=9.."), HasSubstr("delay=9.."));
-  EXPECT_THAT(refusal("broadcast?delay=9..x"), HasSubstr("delay=9..x"));
-  EXPECT_THAT(refusal("broadcast?loss=301"), HasSubstr("loss=301"));
-  EXPECT_THAT(refusal("broadcast?los=1"), HasSubstr("los"));
-  EXPECT_THAT(refusal("broadcast:here"), HasSubstr("here"));
-  EXPECT_EQ(refusal("broadcast?delay=7"), "");
-  EXPECT_EQ(refusal("broadcast?delay=0..3600000000"), "");
+  EXPECT_THAT(spec_refusal("broadcast?order=random"), HasSubstr("order=random"));
+  EXPECT_THAT(spec_refusal("broadcast?delay=9..3"), HasSubstr("delay=9..3"));
+  EXPECT_THAT(spec_refusal("broadcast?delay=9.."), HasSubstr("delay=9.."));
+  EXPECT_THAT(spec_refusal("broadcast?delay=9..x"), HasSubstr("delay=9..x"));
+  EXPECT_THAT(spec_refusal("broadcast?loss=301"), HasSubstr("loss=301"));
+  EXPECT_THAT(spec_refusal("broadcast?los=1"), HasSubstr("los"));
+  EXPECT_THAT(spec_refusal("broadcast:here"), HasSubstr("here"));
+  EXPECT_EQ(spec_refusal("broadcast?delay=7"), "");
+  EXPECT_EQ(spec_refusal("broadcast?delay=0..3600000000"), "");
 }
 
 }  // namespace

@@ -22,7 +22,7 @@ std::string payload(std::string_view label, std::uint32_t step) {
   return text;
 }
 
-HoldEvent held() {
+HoldEvent held_event() {
   HoldEvent event;
   event.payload = payload("C", 2);
   event.at = "A";
@@ -34,12 +34,12 @@ HoldEvent held() {
 
 TEST(HoldLine, NamesTheMessageAndWhatIsMissing) {
   EXPECT_EQ(
-      hold_line(held(), 7),
+      hold_line(held_event(), 7),
       R"({"held":"C2","at":"A","from":"C","blocked_by":{"process":"B","needs":1,"has":0},"start":7})");
 }
 
 TEST(HoldLine, NamesWhatReleasedItUnlessItWasGivenUp) {
-  HoldEvent event = held();
+  HoldEvent event = held_event();
   event.kind = HoldEvent::Kind::kReleased;
   EXPECT_EQ(hold_line(event, 9), R"({"released":"C2","at":"A","start":9})");
   event.released_by = payload("B~2", 1);
@@ -47,7 +47,7 @@ TEST(HoldLine, NamesWhatReleasedItUnlessItWasGivenUp) {
 }
 
 TEST(HoldLine, APayloadThatIsNotOursIsItsOwnName) {
-  HoldEvent event = held();
+  HoldEvent event = held_event();
   event.payload = "m\"1";
   EXPECT_THAT(hold_line(event, 1), HasSubstr(R"({"held":"m\"1",)"));
 }
@@ -60,8 +60,8 @@ TEST(ExplainHolds, PassesOverOtherLines) {
 }
 
 TEST(ExplainHolds, AMessageHeldInTwoPlacesWaitsInEach) {
-  const std::string at_a = hold_line(held(), 7);
-  HoldEvent other = held();
+  const std::string at_a = hold_line(held_event(), 7);
+  HoldEvent other = held_event();
   other.at = "D";
   EXPECT_EQ(explain_holds({at_a, hold_line(other, 8), R"({"released":"C2","at":"D","start":9})"},
                           History{}),

@@ -1,5 +1,4 @@
 causalcheck_add_tests(NAME bugs_tests
   SOURCES replica_bugs_test.cc
   THREADS selftest_test.cc
-  LONG replica_bugs_test.cc selftest_test.cc
   DEPS causalcheck::fixtures causalcheck::harness)

@@ -1,4 +1,4 @@
-causalcheck_add_tests(NAME checker_tests
+causalcheck_add_tests(NAME checker_tests SANITIZED
   SOURCES
     checker_test.cc
     clock_run.h

@@ -13,7 +13,7 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
-std::string error_of(std::string_view text) {
+std::string shorthand_error(std::string_view text) {
   const auto parsed = parse_shorthand(text);
   const auto* error = std::get_if<ShorthandError>(&parsed);
   return error == nullptr ? "no error" : error->text;
@@ -110,25 +110,25 @@ TEST(Shorthand, IdsBetweenHashesNeedNoPublish) {
 }
 
 TEST(Shorthand, NamesTheMalformedTokenAndWhatWasExpected) {
-  EXPECT_THAT(error_of("B! C<B2"), HasSubstr("'C<B2': expected the symbol of a publish"));
-  EXPECT_THAT(error_of("b!"), HasSubstr("'b!': expected a client"));
-  EXPECT_THAT(error_of("B"), HasSubstr("'B': expected '!', '<', ')' or '.'"));
-  EXPECT_THAT(error_of("B<"), HasSubstr("'B<': expected a symbol"));
-  EXPECT_THAT(error_of("B!@"), HasSubstr("'B!@': expected the number of a slot"));
-  EXPECT_THAT(error_of("B!@99999999999999999999"), HasSubstr("the number of a slot"));
-  EXPECT_THAT(error_of("B!y"), HasSubstr("at 'y'"));
-  EXPECT_THAT(error_of("B!(@3"), HasSubstr("nothing behind '('"));
-  EXPECT_THAT(error_of("B)"), HasSubstr("that '(' left open"));
-  EXPECT_THAT(error_of(":B!"), HasSubstr("the name of a topic"));
-  EXPECT_THAT(error_of("_!"), HasSubstr("'<' behind the drain's _"));
-  EXPECT_THAT(error_of("]delay"), HasSubstr("a fault that '[' opened"));
-  EXPECT_THAT(error_of("A~!"), HasSubstr("expected a client"));
-  EXPECT_THAT(error_of("A!#k"), HasSubstr("an id between two '#'"));
-  EXPECT_THAT(error_of("A!$p"), HasSubstr("digest between two '$'"));
-  EXPECT_THAT(error_of("A!="), HasSubstr("'-' behind '='"));
-  EXPECT_THAT(error_of("A!=B1"), HasSubstr("the symbol of a publish, which B1 is not"));
-  EXPECT_THAT(error_of("A! B<A1=A1"), HasSubstr("expected one of"));
-  EXPECT_EQ(error_of(" \n\t"), "no error");
+  EXPECT_THAT(shorthand_error("B! C<B2"), HasSubstr("'C<B2': expected the symbol of a publish"));
+  EXPECT_THAT(shorthand_error("b!"), HasSubstr("'b!': expected a client"));
+  EXPECT_THAT(shorthand_error("B"), HasSubstr("'B': expected '!', '<', ')' or '.'"));
+  EXPECT_THAT(shorthand_error("B<"), HasSubstr("'B<': expected a symbol"));
+  EXPECT_THAT(shorthand_error("B!@"), HasSubstr("'B!@': expected the number of a slot"));
+  EXPECT_THAT(shorthand_error("B!@99999999999999999999"), HasSubstr("the number of a slot"));
+  EXPECT_THAT(shorthand_error("B!y"), HasSubstr("at 'y'"));
+  EXPECT_THAT(shorthand_error("B!(@3"), HasSubstr("nothing behind '('"));
+  EXPECT_THAT(shorthand_error("B)"), HasSubstr("that '(' left open"));
+  EXPECT_THAT(shorthand_error(":B!"), HasSubstr("the name of a topic"));
+  EXPECT_THAT(shorthand_error("_!"), HasSubstr("'<' behind the drain's _"));
+  EXPECT_THAT(shorthand_error("]delay"), HasSubstr("a fault that '[' opened"));
+  EXPECT_THAT(shorthand_error("A~!"), HasSubstr("expected a client"));
+  EXPECT_THAT(shorthand_error("A!#k"), HasSubstr("an id between two '#'"));
+  EXPECT_THAT(shorthand_error("A!$p"), HasSubstr("digest between two '$'"));
+  EXPECT_THAT(shorthand_error("A!="), HasSubstr("'-' behind '='"));
+  EXPECT_THAT(shorthand_error("A!=B1"), HasSubstr("the symbol of a publish, which B1 is not"));
+  EXPECT_THAT(shorthand_error("A! B<A1=A1"), HasSubstr("expected one of"));
+  EXPECT_EQ(shorthand_error(" \n\t"), "no error");
 }
 
 TEST(Shorthand, WritesBackWhatItRead) {

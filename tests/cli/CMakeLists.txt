@@ -14,14 +14,8 @@ causalcheck_add_tests(NAME cli_tests
     proxy_cli_test.cc
     replay_text_test.cc
     saved_files_test.cc
-    ${PROJECT_SOURCE_DIR}/harness/cli/commands/replay/other_answer.cc
-    ${PROJECT_SOURCE_DIR}/harness/cli/print/campaign_page.cc
-    ${PROJECT_SOURCE_DIR}/harness/cli/print/campaign_text.cc
-    ${PROJECT_SOURCE_DIR}/harness/cli/print/json/campaign_json.cc
-    ${PROJECT_SOURCE_DIR}/harness/cli/print/json/json_object.cc
-    ${PROJECT_SOURCE_DIR}/harness/cli/print/json/report_json.cc
-    ${PROJECT_SOURCE_DIR}/harness/cli/print/junit.cc
-    ${PROJECT_SOURCE_DIR}/harness/cli/print/plots.cc
-    ${PROJECT_SOURCE_DIR}/harness/cli/print/replay_text.cc
-  DEPS causalcheck::harness fmt::fmt nlohmann_json::nlohmann_json pugixml::pugixml
+  DEPS causalcheck::print
   PROGRAMS causalcheck)
+if(TEST cli_test)
+  set_tests_properties(cli_test PROPERTIES COST 800)  # long, so it begins early
+endif()

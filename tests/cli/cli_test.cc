@@ -522,7 +522,7 @@ TEST_F(Program, KeepsWhatItFoundWhenInterrupted) {
   EXPECT_THAT(ran.output, HasSubstr("interrupted, what was found is kept"));
 }
 
-// The whole of it, with its bars, is a step of .ci/run.
+// The whole of it, with its bars, is a step of scripts/nightly.
 TEST_F(Program, ProvesItsPowerOnPlantedBugs) {
   const Ran ran = run("selftest --starts 2 --shrinks 1 --runs 50 --json", "2>/dev/null");
   const auto result = nlohmann::json::parse(ran.output);

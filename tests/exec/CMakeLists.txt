@@ -1,7 +1,9 @@
 causalcheck_add_tests(NAME exec_tests
   SOURCES fuzz_exec.h
   THREADS again_test.cc exec_input_test.cc exec_server_test.cc exec_test.cc
-  LONG again_test.cc exec_test.cc
   DEPS causalcheck::adapter_exec causalcheck::adapters causalcheck::harness
   DEFINES CAUSALCHECK_EXAMPLE="$<TARGET_FILE:example_store>"
   PROGRAMS causalcheck example_store)
+if(TEST exec_test)
+  set_tests_properties(again_test exec_test PROPERTIES COST 800)  # long, so they begin early
+endif()

@@ -18,9 +18,9 @@
 namespace causalcheck {
 namespace {
 
-constexpr std::uint64_t kSeeds = 6;
+constexpr std::uint64_t kWireSeeds = 6;
 
-struct Seen {
+struct SeenOnWire {
   FaultCount count{};
   std::uint64_t info = 0;
   std::uint64_t fail = 0;
@@ -29,11 +29,12 @@ struct Seen {
   std::uint64_t broken_runs = 0;
 };
 
-Seen see(TcpLog& log, const std::vector<std::string>& kinds, std::uint64_t seeds = kSeeds) {
+SeenOnWire see_on_wire(TcpLog& log, const std::vector<std::string>& kinds,
+                       std::uint64_t seeds = kWireSeeds) {
   PlanOptions options;
   options.faults = kinds;
   Runner runner(log);
-  Seen seen;
+  SeenOnWire seen;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     const RunResult result = runner.run(draw_plan(options, seed));
     EXPECT_FALSE(result.failure.has_value()) << result.failure->text;
@@ -69,11 +70,11 @@ Seen see(TcpLog& log, const std::vector<std::string>& kinds, std::uint64_t seeds
 
 TEST(WireFaults, AreThereOnlyWhereTheyWereAskedFor) {
   TcpLog log;
-  static_cast<void>(see(log, {}, 2));
-  static_cast<void>(see(log, {"offline"}, 2));
+  static_cast<void>(see_on_wire(log, {}, 2));
+  static_cast<void>(see_on_wire(log, {"offline"}, 2));
   EXPECT_EQ(log.routed, 0U);
   EXPECT_GT(log.straight, 0U);
-  static_cast<void>(see(log, {"delay"}, 1));
+  static_cast<void>(see_on_wire(log, {"delay"}, 1));
   EXPECT_GT(log.routed, 0U);
 }
 
@@ -81,8 +82,8 @@ TEST(WireFaults, OfOneRequestAreRecordedWhereTheyTookEffect) {
   for (const FaultKind kind :
        {FaultKind::kDropRequest, FaultKind::kDropAnswer, FaultKind::kReset, FaultKind::kTruncate}) {
     TcpLog log;
-    const Seen seen = see(log, {std::string(to_string(kind))});
-    EXPECT_GT(seen.on_one_call, kSeeds / 2) << to_string(kind);
+    const SeenOnWire seen = see_on_wire(log, {std::string(to_string(kind))});
+    EXPECT_GT(seen.on_one_call, kWireSeeds / 2) << to_string(kind);
     EXPECT_EQ(seen.and_it_was_ok, 0U) << to_string(kind) << ": it was asked for only";
     EXPECT_GT(seen.info, 0U) << to_string(kind);
     EXPECT_GT(seen.count.hit, 0U) << to_string(kind);
@@ -97,7 +98,7 @@ TEST(WireFaults, AreToldOfEachConnection) {
   EXPECT_EQ(runner.network_log(), "") << "it went straight";
   options.faults = {"reset"};
   std::string told;
-  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  for (std::uint64_t seed = 1; seed <= kWireSeeds; ++seed) {
     static_cast<void>(runner.run(draw_plan(options, seed)));
     told += runner.network_log();
   }
@@ -108,16 +109,16 @@ TEST(WireFaults, AreToldOfEachConnection) {
 
 TEST(WireFaults, DelaysHoldUpAndLoseNothingButByTheLimit) {
   TcpLog log;
-  const Seen seen = see(log, {"delay"});
-  EXPECT_GT(seen.on_one_call, kSeeds / 2);
+  const SeenOnWire seen = see_on_wire(log, {"delay"});
+  EXPECT_GT(seen.on_one_call, kWireSeeds / 2);
   EXPECT_GT(seen.and_it_was_ok, 0U);
 }
 
 TEST(WireFaults, CutAClientOffForAWhile) {
   for (const char* const kind : {"partition", "refuse", "flip"}) {
     TcpLog log;
-    const Seen seen = see(log, {kind}, kSeeds);
-    EXPECT_GT(seen.count.hit, kSeeds / 2) << kind;
+    const SeenOnWire seen = see_on_wire(log, {kind}, kWireSeeds);
+    EXPECT_GT(seen.count.hit, kWireSeeds / 2) << kind;
     EXPECT_GT(seen.info + seen.fail, 0U) << kind;
   }
 }
@@ -127,16 +128,16 @@ TEST(WireFaults, AllTogetherAccuseNobodyWhoIsRight) {
   Backend& backend = log;
   const FaultPowers powers = powers_of(backend);
   EXPECT_EQ(powers.proxied, &log);
-  const Seen seen = see(log, names_of(can_undergo(powers)), 3 * kSeeds);
+  const SeenOnWire seen = see_on_wire(log, names_of(can_undergo(powers)), 3 * kWireSeeds);
   EXPECT_EQ(seen.broken_runs, 0U);
-  EXPECT_GT(seen.count.hit, 3 * kSeeds);
+  EXPECT_GT(seen.count.hit, 3 * kWireSeeds);
 }
 
 TEST(WireFaults, CatchABackendThatTakesALostAnswerForSuccess) {
   for (const char* const kind : {"drop-request", "partition"}) {
     TcpLog log;
     log.believes = true;
-    EXPECT_GT(see(log, {kind}, 10 * kSeeds).broken_runs, 0U) << kind;
+    EXPECT_GT(see_on_wire(log, {kind}, 10 * kWireSeeds).broken_runs, 0U) << kind;
   }
 }
 

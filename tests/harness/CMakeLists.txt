@@ -1,4 +1,4 @@
-causalcheck_add_tests(NAME harness_tests
+causalcheck_add_tests(NAME harness_tests SANITIZED
   SOURCES
     backend_url_test.cc
     files_test.cc

@@ -1,4 +1,4 @@
-causalcheck_add_tests(NAME history_tests
+causalcheck_add_tests(NAME history_tests SANITIZED
   SOURCES
     doubts_test.cc
     histories_test.cc

@@ -39,7 +39,7 @@ std::string fixture(const std::string& name) {
   return content.str();
 }
 
-ShivizLog parsed(const std::string& text, const ShivizOptions& options = {}) {
+ShivizLog parsed_log(const std::string& text, const ShivizOptions& options = {}) {
   auto log = parse_shiviz(text, options);
   if (!log) {
     ADD_FAILURE() << log.error().text;
@@ -48,7 +48,7 @@ ShivizLog parsed(const std::string& text, const ShivizOptions& options = {}) {
   return *std::move(log);
 }
 
-std::string refusal(const std::string& text, const ShivizOptions& options = {}) {
+std::string log_refusal(const std::string& text, const ShivizOptions& options = {}) {
   const auto log = parse_shiviz(text, options);
   return log ? "no refusal" : log.error().text;
 }
@@ -67,7 +67,7 @@ ClockAnswer answer(const std::string& text, ClockQuestion question,
 }
 
 TEST(ShivizReader, ReadsTheDefaultFormatWithoutBeingTold) {
-  const ShivizLog log = parsed("A {\"A\": 1}\nstarts\nB {\"A\":1,\"B\":1}\nhears of A\n");
+  const ShivizLog log = parsed_log("A {\"A\": 1}\nstarts\nB {\"A\":1,\"B\":1}\nhears of A\n");
   ASSERT_THAT(log.executions, SizeIs(1));
   const StampedLog& events = log.executions[0].log;
   EXPECT_THAT(events.processes, ElementsAre("A", "B"));
@@ -80,12 +80,12 @@ TEST(ShivizReader, ReadsTheDefaultFormatWithoutBeingTold) {
 
 TEST(ShivizReader, TakesTheExpressionsFromTheFileAndPrefersThoseItIsGiven) {
   const std::string header = "(?<event>.*)\\|(?<host>\\w+) (?<clock>{.*})\n\n";
-  const ShivizLog log = parsed(header + "starts|A {\"A\":1}\n");
+  const ShivizLog log = parsed_log(header + "starts|A {\"A\":1}\n");
   EXPECT_EQ(log.executions.at(0).log.text(0), "starts");
   EXPECT_EQ(log.executions.at(0).log.events()[0].line, 3U);
   ShivizOptions options;
   options.parser = R"((?<host>\S*) (?<clock>{.*})\n(?<event>.*))";
-  EXPECT_EQ(parsed(header + "A {\"A\":1}\nstarts\n", options).executions.at(0).log.text(0),
+  EXPECT_EQ(parsed_log(header + "A {\"A\":1}\nstarts\n", options).executions.at(0).log.text(0),
             "starts");
 }
 
@@ -93,7 +93,7 @@ TEST(ShivizReader, ReadsEventsInTheMiddleOfALineAndOtherGroups) {
   ShivizOptions options;
   options.parser =
       R"(^(?<date>(\d{4})-\S+ \S+) \w+ +(?<host>\w+) (?<clock>{[^}]*}) (?<event>.*) \| key=(?<resource>\w+)$)";
-  const ShivizLog log = parsed(fixture("one-line-events.log"), options);
+  const ShivizLog log = parsed_log(fixture("one-line-events.log"), options);
   const StampedLog& events = log.executions.at(0).log;
   EXPECT_THAT(events.names, ElementsAre("a", "b"));
   EXPECT_EQ(events.text(3), "set b");
@@ -102,12 +102,12 @@ TEST(ShivizReader, ReadsEventsInTheMiddleOfALineAndOtherGroups) {
   EXPECT_EQ(races->pairs, 2U);
 
   options.parser = R"((?<host>\w+) (?<clock>{[^}]*}) (?<event>set \w+))";
-  EXPECT_THAT(parsed(fixture("one-line-events.log"), options).executions.at(0).log.events(),
+  EXPECT_THAT(parsed_log(fixture("one-line-events.log"), options).executions.at(0).log.events(),
               SizeIs(4));
 }
 
 TEST(ShivizReader, WindowsLineEndsAndByteOrderMarksAreNoMatter) {
-  const ShivizLog log = parsed(
+  const ShivizLog log = parsed_log(
       "\xEF\xBB\xBF"
       "A {\"A\":1}\r\nstarts\r\n\r\nA {\"A\":2}\r\nends");
   ASSERT_THAT(log.executions.at(0).log.events(), SizeIs(2));
@@ -116,7 +116,7 @@ TEST(ShivizReader, WindowsLineEndsAndByteOrderMarksAreNoMatter) {
 }
 
 TEST(ShivizReader, TheSeparatorSeparatesExecutionsAndNamesThem) {
-  const ShivizLog log = parsed(fixture("two-executions.log"));
+  const ShivizLog log = parsed_log(fixture("two-executions.log"));
   ASSERT_THAT(log.executions, SizeIs(2));
   EXPECT_EQ(log.executions[0].label, "first");
   EXPECT_EQ(log.executions[1].label, "second");
@@ -129,46 +129,46 @@ TEST(ShivizReader, TheSeparatorSeparatesExecutionsAndNamesThem) {
 
 TEST(ShivizReader, ReadsMarksInTheTextOrInGroupsButNotBoth) {
   const StampedLog words =
-      parsed("A {\"A\":1}\n#send=m1 asks #write=x #other=1 a#send=no\n").executions.at(0).log;
+      parsed_log("A {\"A\":1}\n#send=m1 asks #write=x #other=1 a#send=no\n").executions.at(0).log;
   EXPECT_EQ(words.names[words.events()[0].sends], "m1");
   EXPECT_EQ(words.names[words.events()[0].writes], "x");
   EXPECT_EQ(words.events()[0].receives, kNoName);
   ShivizOptions options;
   options.parser = R"((?<host>\S*) (?<clock>{.*}) (?<receive>\w*);(?<event>.*))";
   const StampedLog groups =
-      parsed("A {\"A\":1} m1;#send=m2\nA {\"A\":2} ;x\n", options).executions.at(0).log;
+      parsed_log("A {\"A\":1} m1;#send=m2\nA {\"A\":2} ;x\n", options).executions.at(0).log;
   EXPECT_EQ(groups.names[groups.events()[0].receives], "m1");
   EXPECT_EQ(groups.events()[0].sends, kNoName);
   EXPECT_EQ(groups.events()[1].receives, kNoName);
 }
 
 TEST(ShivizReader, ZeroEntriesAreNoKnowledge) {
-  const StampedLog log = parsed(fixture("zero-entries.log")).executions.at(0).log;
+  const StampedLog log = parsed_log(fixture("zero-entries.log")).executions.at(0).log;
   EXPECT_EQ(log.order(0, 1), ClockOrder::kConcurrent);
   EXPECT_EQ(log.entry_count(0), 1U);
   EXPECT_EQ(answer(fixture("zero-entries.log"), ClockQuestion::kRaces).verdict, Verdict::kBreaks);
 }
 
 TEST(ShivizReader, AnEmptyResultIsARefusal) {
-  EXPECT_EQ(refusal(""), "the log is empty");
-  EXPECT_EQ(refusal("\n \n"), "the log is empty");
-  EXPECT_EQ(refusal(std::string(kShivizParser) + "\n\n"), "the log is empty");
-  EXPECT_THAT(refusal("nothing like an event\n"),
+  EXPECT_EQ(log_refusal(""), "the log is empty");
+  EXPECT_EQ(log_refusal("\n \n"), "the log is empty");
+  EXPECT_EQ(log_refusal(std::string(kShivizParser) + "\n\n"), "the log is empty");
+  EXPECT_THAT(log_refusal("nothing like an event\n"),
               AllOf(StartsWith("line 1: "), HasSubstr("does not match")));
   ShivizOptions options;
   options.other_lines = OtherLines::kSkip;
-  EXPECT_THAT(refusal("nothing\nlike an event\n", options),
+  EXPECT_THAT(log_refusal("nothing\nlike an event\n", options),
               AllOf(StartsWith("line 1: "), HasSubstr("matches nothing from here")));
   options.separator = "^==$";
-  EXPECT_THAT(refusal("A {\"A\":1}\nstarts\n==\nnothing\n", options), StartsWith("line 3: "));
+  EXPECT_THAT(log_refusal("A {\"A\":1}\nstarts\n==\nnothing\n", options), StartsWith("line 3: "));
 }
 
 TEST(ShivizReader, ALineThatIsNoEventIsRefusedOrCounted) {
   const std::string text = "A {\"A\":1}\nstarts\nA {\"A\":2\nends\nA {\"A\":3}\nreally\n";
-  EXPECT_THAT(refusal(text), AllOf(StartsWith("line 3: "), HasSubstr("--skip-other-lines")));
+  EXPECT_THAT(log_refusal(text), AllOf(StartsWith("line 3: "), HasSubstr("--skip-other-lines")));
   ShivizOptions options;
   options.other_lines = OtherLines::kSkip;
-  const ShivizLog log = parsed(text, options);
+  const ShivizLog log = parsed_log(text, options);
   EXPECT_EQ(log.lines_skipped, 2U);
   EXPECT_EQ(log.first_skipped, 3U);
   EXPECT_THAT(answer(text, ClockQuestion::kCheck, options).text,
@@ -177,7 +177,7 @@ TEST(ShivizReader, ALineThatIsNoEventIsRefusedOrCounted) {
 
 TEST(ShivizReader, RefusesClocksThatAreNone) {
   const auto with_clock = [](const std::string& clock) {
-    return refusal("A {\"A\":1}\nstarts\nA " + clock + "\nends\n");
+    return log_refusal("A {\"A\":1}\nstarts\nA " + clock + "\nends\n");
   };
   for (const std::string clock : {"{\"A\":}",
                                   "{A:1}",
@@ -206,20 +206,20 @@ TEST(ShivizReader, RefusesClocksThatAreNone) {
 }
 
 TEST(ShivizReader, RefusesAnEventWhoseOwnHostIsNotInItsClock) {
-  EXPECT_THAT(refusal(fixture("own-host-missing.log")),
+  EXPECT_THAT(log_refusal(fixture("own-host-missing.log")),
               AllOf(StartsWith("line 5: "), HasSubstr("no entry above 0 for its own host")));
 }
 
 TEST(ShivizReader, RefusesAMisspeltHostWithTheLineThatFirstNamesIt) {
   EXPECT_THAT(
-      refusal(fixture("misspelt-host.log")),
+      log_refusal(fixture("misspelt-host.log")),
       AllOf(StartsWith("line 9: "), HasSubstr("nodel"), HasSubstr("node1"), HasSubstr("node2")));
 }
 
 TEST(ShivizReader, RefusesMoreHostsThanAllowed) {
   ShivizOptions options;
   options.hosts_max = 2;
-  EXPECT_THAT(refusal("A {\"A\":1}\nx\nB {\"B\":1}\nx\nC {\"C\":1}\nx\n", options),
+  EXPECT_THAT(log_refusal("A {\"A\":1}\nx\nB {\"B\":1}\nx\nC {\"C\":1}\nx\n", options),
               StartsWith("line 5: more than 2 hosts"));
 }
 
@@ -227,13 +227,14 @@ TEST(ShivizReader, FindsMarksAsPeopleWriteThem) {
   for (const std::string mark : {"(#write=price)", "#write=price.", "sets it (#Write=price), then",
                                  "#write = price", "[#write=price]!", "\"#write=price\"",
                                  "#write=\"price\"", "#WRITE=price;", "x: #write=price)."}) {
-    const StampedLog log = parsed("A {\"A\":1}\n" + mark + "\n").executions.at(0).log;
+    const StampedLog log = parsed_log("A {\"A\":1}\n" + mark + "\n").executions.at(0).log;
     ASSERT_NE(log.events()[0].writes, kNoName) << mark;
     EXPECT_EQ(log.names[log.events()[0].writes], "price") << mark;
   }
-  const StampedLog log = parsed("A {\"A\":1}\n#write=f(x) (#send=a,#receive='the \xC3\xA9 one')\n")
-                             .executions.at(0)
-                             .log;
+  const StampedLog log =
+      parsed_log("A {\"A\":1}\n#write=f(x) (#send=a,#receive='the \xC3\xA9 one')\n")
+          .executions.at(0)
+          .log;
   EXPECT_EQ(log.names[log.events()[0].writes], "f(x)");
   EXPECT_EQ(log.names[log.events()[0].sends], "a");
   EXPECT_EQ(log.names[log.events()[0].receives], "the \xC3\xA9 one");
@@ -242,7 +243,7 @@ TEST(ShivizReader, FindsMarksAsPeopleWriteThem) {
 TEST(ShivizReader, DoubtsWordsThatAreNearlyMarks) {
   const auto doubts = [](const std::string& text) {
     std::vector<std::string> found;
-    for (const MarkDoubt& doubt : parsed("A {\"A\":1}\n" + text + "\n").doubts) {
+    for (const MarkDoubt& doubt : parsed_log("A {\"A\":1}\n" + text + "\n").doubts) {
       found.push_back(doubt.text);
     }
     return found;
@@ -271,7 +272,8 @@ TEST(ClockReport, DoesNotHoldByWhatItDidNotUnderstand) {
 
 TEST(ShivizReader, ReadsThroughColoursAndNoBreakSpaces) {
   const StampedLog log =
-      parsed("A\xC2\xA0{\"A\":1}\nsets\xC2\xA0#write=x\nA {\"A\":2}\n\x1B[1;31m#write=x\x1B[0m\n")
+      parsed_log(
+          "A\xC2\xA0{\"A\":1}\nsets\xC2\xA0#write=x\nA {\"A\":2}\n\x1B[1;31m#write=x\x1B[0m\n")
           .executions.at(0)
           .log;
   ASSERT_EQ(log.events().size(), 2U);
@@ -281,16 +283,17 @@ TEST(ShivizReader, ReadsThroughColoursAndNoBreakSpaces) {
 }
 
 TEST(ShivizReader, TakesBlanksAtTheEndOfALine) {
-  const StampedLog log = parsed("A {\"A\":1} \nx \nA {\"A\":2}\t\ny\n").executions.at(0).log;
+  const StampedLog log = parsed_log("A {\"A\":1} \nx \nA {\"A\":2}\t\ny\n").executions.at(0).log;
   EXPECT_EQ(log.events().size(), 2U);
   ShivizOptions options;
   options.other_lines = OtherLines::kSkip;
-  EXPECT_EQ(parsed("A {\"A\":1} \nx\n", options).lines_skipped, 0U);
+  EXPECT_EQ(parsed_log("A {\"A\":1} \nx\n", options).lines_skipped, 0U);
   // Where the expression wants the blank it is there.
   options.parser = "^(?<host>\\w+) (?<clock>{.*}) (?<event>.*)$";
   options.other_lines = OtherLines::kRefuse;
-  EXPECT_EQ(parsed("A {\"A\":1} x\nA {\"A\":2} \n", options).executions.at(0).log.events().size(),
-            2U);
+  EXPECT_EQ(
+      parsed_log("A {\"A\":1} x\nA {\"A\":2} \n", options).executions.at(0).log.events().size(),
+      2U);
 }
 
 TEST(ShivizReader, TakesLinesInAnyOrder) {
@@ -313,11 +316,11 @@ TEST(ShivizReader, TakesAClockThatStandsInAJsonString) {
   options.parser =
       R"-(\{"node":"(?<host>[^"]*)","event":"(?<event>[^"]*)","clock":"(?<clock>\{.*\})"\})-";
   const StampedLog log =
-      parsed(R"-({"node":"a","event":"x","clock":"{\"a\":1,\"b\":0}"})-", options)
+      parsed_log(R"-({"node":"a","event":"x","clock":"{\"a\":1,\"b\":0}"})-", options)
           .executions.at(0)
           .log;
   EXPECT_EQ(log.events().at(0).own, 1U);
-  EXPECT_THAT(refusal(R"-({"node":"a","event":"x","clock":"{\"a\":x}"})-", options),
+  EXPECT_THAT(log_refusal(R"-({"node":"a","event":"x","clock":"{\"a\":x}"})-", options),
               StartsWith("line 1: the clock {\"a\":x} must have a whole number from 0 to 2^62"));
 }
 
@@ -328,15 +331,16 @@ TEST(ClockReport, KnowsAHistoryBehindBlankLinesAndAMark) {
 }
 
 TEST(ShivizReader, RefusesMarksThatNameNothingOrTwoThings) {
-  EXPECT_THAT(refusal("A {\"A\":1}\n#send=\n"), StartsWith("line 1: #send= names nothing"));
-  EXPECT_THAT(refusal("A {\"A\":1}\n#send=a #send=b\n"), StartsWith("line 1: two words #send="));
+  EXPECT_THAT(log_refusal("A {\"A\":1}\n#send=\n"), StartsWith("line 1: #send= names nothing"));
+  EXPECT_THAT(log_refusal("A {\"A\":1}\n#send=a #send=b\n"),
+              StartsWith("line 1: two words #send="));
 }
 
 TEST(ShivizReader, RefusesExpressionsThatCannotWork) {
   const auto with_parser = [](const std::string& parser) {
     ShivizOptions options;
     options.parser = parser;
-    return refusal("A {\"A\":1}\nstarts\n", options);
+    return log_refusal("A {\"A\":1}\nstarts\n", options);
   };
   EXPECT_THAT(with_parser("(?<host>.*) (?<clock>{.*})"), HasSubstr("no group (?<event>"));
   EXPECT_THAT(with_parser("(?<host>.*) (?<event>.*)"), HasSubstr("no group (?<clock>"));
@@ -346,13 +350,13 @@ TEST(ShivizReader, RefusesExpressionsThatCannotWork) {
               HasSubstr("matches nothing at all"));
   ShivizOptions options;
   options.separator = "[";
-  EXPECT_THAT(refusal("A {\"A\":1}\nstarts\n", options), HasSubstr("is not one"));
+  EXPECT_THAT(log_refusal("A {\"A\":1}\nstarts\n", options), HasSubstr("is not one"));
 }
 
 TEST(ShivizReader, GivesUpOnAnExpressionThatBacktracksForEver) {
   ShivizOptions options;
   options.parser = R"((?<host>(a+)+)(?<clock>b)(?<event>c))";
-  EXPECT_THAT(refusal(std::string(60, 'a') + "\n", options),
+  EXPECT_THAT(log_refusal(std::string(60, 'a') + "\n", options),
               AllOf(StartsWith("line 1: "), HasSubstr("given up")));
 }
 

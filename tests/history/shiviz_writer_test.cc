@@ -21,7 +21,7 @@
 namespace causalcheck {
 namespace {
 
-std::string fixture(const std::string& name) {
+std::string read_fixture(const std::string& name) {
   std::ifstream file(std::string(CAUSALCHECK_SOURCE_DIR) + "/fixtures/logs/" + name);
   EXPECT_TRUE(file.is_open()) << name;
   std::ostringstream content;
@@ -69,12 +69,12 @@ std::string against_shiviz(const std::string& file) {
 }
 
 TEST(ShivizRules, TellGoodLogsFromBad) {
-  EXPECT_EQ(against_shiviz(fixture("tails-consistent.log")), "");
-  EXPECT_EQ(against_shiviz(fixture("own-host-missing.log")), "own host missing: B");
-  EXPECT_EQ(against_shiviz(fixture("gap.log")), "own entry of A");
-  EXPECT_EQ(against_shiviz(fixture("zero-entries.log")), "a zero for B");
-  EXPECT_EQ(against_shiviz(fixture("misspelt-host.log")), "an unknown host nodel");
-  EXPECT_EQ(against_shiviz(fixture("truncated.log")), "too many events of B");
+  EXPECT_EQ(against_shiviz(read_fixture("tails-consistent.log")), "");
+  EXPECT_EQ(against_shiviz(read_fixture("own-host-missing.log")), "own host missing: B");
+  EXPECT_EQ(against_shiviz(read_fixture("gap.log")), "own entry of A");
+  EXPECT_EQ(against_shiviz(read_fixture("zero-entries.log")), "a zero for B");
+  EXPECT_EQ(against_shiviz(read_fixture("misspelt-host.log")), "an unknown host nodel");
+  EXPECT_EQ(against_shiviz(read_fixture("truncated.log")), "too many events of B");
 }
 
 TEST(ShivizWriter, WritesTheWorkedExample) {
@@ -159,7 +159,8 @@ TEST(ShivizExportLaw, EveryHistoryIsExportedAsShivizWantsIt) {
 
 RC_GTEST_PROP(ShivizReaderLaw, NothingInALogCrashesIt, ()) {
   // Bytes of a log replaced, doubled and cut out.
-  std::string text = fixture("two-executions.log") + fixture("answer-before-question.log");
+  std::string text =
+      read_fixture("two-executions.log") + read_fixture("answer-before-question.log");
   const auto edits = *any_below(1, 8);
   for (int i = 0; i < edits; ++i) {
     const auto at = *any_below<std::size_t>(0, text.size());

@@ -17,7 +17,7 @@
 namespace causalcheck {
 namespace {
 
-constexpr Time kFar = std::chrono::hours(1);
+constexpr Time kAnHour = std::chrono::hours(1);
 constexpr int kRounds = 50;
 
 /// Each client counts up its own key, deletes it now and then, and looks at all keys.
@@ -35,9 +35,9 @@ void work_on(std::unique_ptr<KeyValueStore> store) {
       for (int i = 0; i < kRounds; ++i) {
         const std::string value = own + std::to_string(i);
         const bool is_delete = i % 7 == 3;
-        EXPECT_TRUE((*session)->commit({own, value, is_delete}, kFar).has_value());
+        EXPECT_TRUE((*session)->commit({own, value, is_delete}, kAnHour).has_value());
         for (const std::string& topic : topics) {
-          const auto found = (*session)->poll(topic, kFar);
+          const auto found = (*session)->poll(topic, kAnHour);
           ASSERT_TRUE(found.has_value()) << found.error().text;
           if (topic == own) {
             EXPECT_EQ(found->has_value(), !is_delete);

@@ -13,7 +13,8 @@ causalcheck_add_library(NAME literal_judge FOR_TESTS
     random_keys.cc random_keys.h
   DEPS causalcheck::checker fmt::fmt rapidcheck)
 
-causalcheck_add_tests(NAME keys_tests
+causalcheck_add_tests(NAME keys_tests SANITIZED
   SOURCES corner_cases_test.cc correct_stores_test.cc history_builder_test.cc history_of.h judge_test.cc
     keys_agreement_test.cc levels_test.cc
+  LONG keys_agreement_test.cc
   DEPS causalcheck::literal_judge)

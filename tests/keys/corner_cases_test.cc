@@ -116,12 +116,6 @@ const std::vector<Case> kCases{
     {"A[w x 1] B[d x]", "", {Retries::kUndeclared, OwnWrites::kSeen, {{kNoValue, 0}}}},
 };
 
-GuaranteeSet everything() {
-  GuaranteeSet all = kJudgedUnasked;
-  all.insert(Guarantee::kCausalMemory);
-  return all;
-}
-
 class CornerCases : public testing::TestWithParam<Case> {};
 
 TEST_P(CornerCases, AreJudgedByThePage) {

@@ -9,7 +9,7 @@ namespace causalcheck::keys {
 
 namespace {
 
-constexpr std::array<std::string_view, 3> kKeys{"x", "y", "z"};
+constexpr std::array<std::string_view, 3> kDraftKeys{"x", "y", "z"};
 
 std::string value_word(Value value) { return value == kNoValue ? "-" : fmt::format("{}", value); }
 
@@ -30,7 +30,7 @@ std::string operation_text(const DraftOperation& draft) {
       text = "n ";
       break;
   }
-  text += kKeys.at(operation.key);
+  text += kDraftKeys.at(operation.key);
   if (operation.action != Action::kDelete) text += " " + value_word(operation.value);
   if (draft.expected != kUnconditional) {
     text += " if " + value_word(draft.expected);
@@ -74,7 +74,7 @@ std::string rules_text(const StoreRules& rules) {
 
 KeyedHistory build(const DraftHistory& draft) {
   HistoryBuilder builder;
-  for (const std::string_view key : kKeys) builder.key(key);
+  for (const std::string_view key : kDraftKeys) builder.key(key);
   for (const DraftTransaction& transaction : draft.transactions) {
     const auto t = builder.begin(builder.session(std::string_view(&transaction.session, 1)));
     builder.end(t, transaction.outcome);
@@ -107,8 +107,8 @@ std::string to_text(const DraftHistory& draft) {
     }
   }
   for (const FinalRead& found : draft.final_reads) {
-    more +=
-        fmt::format(" end{}:{}={}", found.replica, kKeys.at(found.key), value_word(found.value));
+    more += fmt::format(" end{}:{}={}", found.replica, kDraftKeys.at(found.key),
+                        value_word(found.value));
     if (found.revision != kNoSlot) more += fmt::format("@{}", found.revision);
   }
   more += rules_text(draft.rules);

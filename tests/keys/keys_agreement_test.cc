@@ -33,12 +33,6 @@ std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
   return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
 }
 
-GuaranteeSet everything() {
-  GuaranteeSet all = kJudgedUnasked;
-  all.insert(Guarantee::kCausalMemory);
-  return all;
-}
-
 /// A guarantee on which the judges differ, and what each says.
 struct Difference {
   std::size_t id = 0;

@@ -101,12 +101,6 @@ KeyedHistory with_end(const std::string& text, const Found& found) {
   return history;
 }
 
-GuaranteeSet everything() {
-  GuaranteeSet all = kJudgedUnasked;
-  all.insert(Guarantee::kCausalMemory);
-  return all;
-}
-
 void expect_both(const KeyedHistory& history, Guarantee id, Answer expected,
                  const std::string& text) {
   const auto index = static_cast<std::size_t>(id);

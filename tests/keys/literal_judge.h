@@ -15,4 +15,11 @@ using Answers = std::array<Answer, kGuaranteeCount>;
 [[nodiscard]] Answers literal_judge(const KeyedHistory& history,
                                     GuaranteeSet asked = kJudgedUnasked);
 
+/// What the two judges are compared on.
+inline GuaranteeSet everything() {
+  GuaranteeSet all = kJudgedUnasked;
+  all.insert(Guarantee::kCausalMemory);
+  return all;
+}
+
 }  // namespace causalcheck::keys

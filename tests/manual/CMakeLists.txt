@@ -1,5 +1,5 @@
 # The manual: each page's commands are run with the built program. The pages on adapters and on the
-# library need the installed package, so ../package/run.cmake runs them.
+# library need the installed package, so ../package/package_starts_test.cmake runs them.
 causalcheck_add_program(NAME manual_test
   SOURCES manual_page.h manual_test.cc
   DEPS causalcheck::harness GTest::gtest)

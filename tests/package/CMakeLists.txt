@@ -3,13 +3,17 @@
 _causalcheck_name_files(light/main.cc outside/main.cc outside/released_program.cc outside/released_suite_test.cc
                         outside/suite_test.cc)
 if(NOT CAUSALCHECK_SANITIZE)
-  add_test(NAME package_test
-    COMMAND ${CMAKE_COMMAND} -DBUILD=${PROJECT_BINARY_DIR} -DSOURCE=${CMAKE_CURRENT_SOURCE_DIR}
-            -DWORK=${CMAKE_CURRENT_BINARY_DIR}/work -DCOMPILER=${CMAKE_CXX_COMPILER}
-            -DFLAGS=${CMAKE_CXX_FLAGS} -DGENERATOR=${CMAKE_GENERATOR}
-            -DMANUAL_TEST=$<TARGET_FILE:manual_test>
-            -P ${CMAKE_CURRENT_SOURCE_DIR}/run.cmake)
-  set_tests_properties(package_test PROPERTIES LABELS release COST 900)  # long, so it begins early
+  foreach(test IN ITEMS package_test package_starts_test)
+    add_test(NAME ${test}
+      COMMAND ${CMAKE_COMMAND} -DBUILD=${PROJECT_BINARY_DIR} -DSOURCE=${CMAKE_CURRENT_SOURCE_DIR}
+              -DWORK=${CMAKE_CURRENT_BINARY_DIR}/${test} -DCOMPILER=${CMAKE_CXX_COMPILER}
+              "-DFLAGS=${CMAKE_CXX_FLAGS} -O0" -DGENERATOR=${CMAKE_GENERATOR}
+              -DMANUAL_TEST=$<TARGET_FILE:manual_test>
+              -P ${CMAKE_CURRENT_SOURCE_DIR}/${test}.cmake)
+    # Long, so they begin early. To install runs the build tool, of which a folder takes one at a time.
+    set_tests_properties(${test} PROPERTIES LABELS release COST 900 RESOURCE_LOCK build)
+  endforeach()
+  set_property(TEST package_starts_test APPEND PROPERTY LABELS slow)
 endif()
 
 # Tests in Python, of the program from outside. The script `nightly` runs the other ones of this folder.

@@ -45,7 +45,7 @@ bool has_all(const Json& now, const Json& old) {
   return now == old;
 }
 
-std::vector<Json> lines_of(const std::string& text) {
+std::vector<Json> json_lines_of(const std::string& text) {
   std::vector<Json> lines;
   std::istringstream all(text);
   for (std::string line; std::getline(all, line);) lines.push_back(Json::parse(line));
@@ -59,8 +59,8 @@ TEST(Released, HistoriesAreReadWhole) {
     SCOPED_TRACE(path);
     const Attempt<HistoryFile> file = read_history(path);
     ASSERT_TRUE(file) << file.error().text;
-    const std::vector<Json> now = lines_of(to_jsonl(*file));
-    for (const Json& old : lines_of(read_file(path).value())) {
+    const std::vector<Json> now = json_lines_of(to_jsonl(*file));
+    for (const Json& old : json_lines_of(read_file(path).value())) {
       EXPECT_TRUE(std::any_of(now.begin(), now.end(), [&](const Json& line) {
         return has_all(line, old);
       })) << old;

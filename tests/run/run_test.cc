@@ -14,7 +14,7 @@
 namespace causalcheck {
 namespace {
 
-Plan plan_of(std::uint64_t seed) {
+Plan seeded_plan(std::uint64_t seed) {
   PlanOptions options;
   options.backend = "toy";
   return draw_plan(options, seed);
@@ -23,7 +23,7 @@ Plan plan_of(std::uint64_t seed) {
 TEST(Runner, JudgesARunAndCountsWhatItExercised) {
   ToyBackend backend;
   Runner runner(backend);
-  const RunResult result = runner.run(plan_of(1));
+  const RunResult result = runner.run(seeded_plan(1));
   ASSERT_FALSE(result.failure.has_value()) << result.failure->text;
   EXPECT_EQ(result.report.verdict, Verdict::kHolds) << result.report.why;
   EXPECT_GE(result.events, 100U);
@@ -43,11 +43,11 @@ TEST(Runner, FindsAPlantedBugAndItsTwinDoesNot) {
   Runner lossy_runner(lossy);
   Runner right_runner(right);
   for (std::uint64_t seed = 1; seed < 20; ++seed) {
-    const RunResult broken = lossy_runner.run(plan_of(seed));
+    const RunResult broken = lossy_runner.run(seeded_plan(seed));
     ASSERT_FALSE(broken.failure.has_value()) << broken.failure->text;
     EXPECT_EQ(broken.report.verdict, Verdict::kBreaks);
     EXPECT_EQ(broken.report[Guarantee::kNoLostWrites].answer, Answer::kBreaks);
-    EXPECT_NE(right_runner.run(plan_of(seed)).report.verdict, Verdict::kBreaks);
+    EXPECT_NE(right_runner.run(seeded_plan(seed)).report.verdict, Verdict::kBreaks);
   }
 }
 
@@ -56,7 +56,7 @@ TEST(Runner, GivesNoVerdictWhereTheLogCannotBeListed) {
   ToyBackend backend;
   backend.refuse_drain = [](std::uint64_t) { return Error(ErrorCode::kRejected, "no such call"); };
   Runner runner(backend);
-  const RunResult result = runner.run(plan_of(1));
+  const RunResult result = runner.run(seeded_plan(1));
   EXPECT_EQ(result.report.verdict, Verdict::kUnknown);
   EXPECT_NE(result.report.why.find("no such call"), std::string::npos) << result.report.why;
   EXPECT_EQ(result.report[Guarantee::kNoLostWrites].judged, 0U);
@@ -65,7 +65,7 @@ TEST(Runner, GivesNoVerdictWhereTheLogCannotBeListed) {
 TEST(Runner, JudgesTheWholeAgainWhenAPayloadWasForged) {
   ToyBackend backend;
   Runner runner(backend);
-  const Plan plan = plan_of(1);
+  const Plan plan = seeded_plan(1);
   bool forged = false;
   backend.spoil_read = [&](std::uint64_t, std::optional<Entry>& answer) {
     if (!answer || forged || answer->slot < 5) return;
@@ -87,27 +87,28 @@ TEST(Runner, GivesEachRunANamespaceOfItsOwn) {
   RunnerOptions options;
   options.instance = "here";
   Runner runner(backend, options);
-  EXPECT_FALSE(runner.run(plan_of(1)).failure.has_value());
-  const std::string first = to_jsonl(runner.history_file(plan_of(1)));
-  EXPECT_FALSE(runner.run(plan_of(1)).failure.has_value());
+  EXPECT_FALSE(runner.run(seeded_plan(1)).failure.has_value());
+  const std::string first = to_jsonl(runner.history_file(seeded_plan(1)));
+  EXPECT_FALSE(runner.run(seeded_plan(1)).failure.has_value());
   ASSERT_EQ(backend.resets.size(), 2U);
   EXPECT_NE(backend.resets[0].id, backend.resets[1].id);
   EXPECT_EQ(backend.resets[0].id.rfind("here-", 0), 0U);
-  EXPECT_EQ(to_jsonl(runner.history_file(plan_of(1))), first) << "and none of it is in the history";
+  EXPECT_EQ(to_jsonl(runner.history_file(seeded_plan(1))), first)
+      << "and none of it is in the history";
 }
 
 TEST(Runner, ReplaysFromItsExplicitPlanByteForByte) {
   ToyBackend backend;
   Runner runner(backend);
   for (std::uint64_t seed = 1; seed < 30; ++seed) {
-    const Plan plan = plan_of(seed);
+    const Plan plan = seeded_plan(seed);
     ASSERT_FALSE(runner.run(plan).failure.has_value());
     const std::string bytes = to_jsonl(runner.history_file(plan));
     const Plan saved = runner.explicit_plan(plan);
     const auto loaded = parse_plan(plan_to_json(saved));
     ASSERT_TRUE(loaded.has_value()) << loaded.error().text;
     // Another plan in between, and another runner, change nothing.
-    ASSERT_FALSE(runner.run(plan_of(seed + 1000)).failure.has_value());
+    ASSERT_FALSE(runner.run(seeded_plan(seed + 1000)).failure.has_value());
     ToyBackend other_backend;
     Runner other(other_backend);
     ASSERT_FALSE(other.run(loaded->plan).failure.has_value());
@@ -118,7 +119,7 @@ TEST(Runner, ReplaysFromItsExplicitPlanByteForByte) {
 TEST(Runner, WritesAHeaderThatIsComplete) {
   ToyBackend backend;
   Runner runner(backend);
-  Plan plan = plan_of(5);
+  Plan plan = seeded_plan(5);
   plan.faults = {"delay"};
   ASSERT_FALSE(runner.run(plan).failure.has_value());
   const auto parsed = parse_history(to_jsonl(runner.history_file(plan)));
@@ -143,7 +144,7 @@ TEST(Runner, JudgesByTheSettingsItIsGiven) {
   options.settings.level = Level::kTotal;
   options.settings.claims = GuaranteeSet{Guarantee::kRealTime};
   Runner runner(backend, options);
-  ASSERT_FALSE(runner.run(plan_of(1)).failure.has_value());
+  ASSERT_FALSE(runner.run(seeded_plan(1)).failure.has_value());
   EXPECT_EQ(runner.history().declared.level, Level::kTotal);
   EXPECT_EQ(runner.history().declared.claims, GuaranteeSet{Guarantee::kRealTime});
 }
@@ -154,12 +155,12 @@ TEST(Runner, TellsAnAdapterThatMisusesTheInterface) {
     if (answer) answer->slot.reset();
   };
   Runner runner(backend);
-  const RunResult result = runner.run(plan_of(1));
+  const RunResult result = runner.run(seeded_plan(1));
   ASSERT_TRUE(result.failure.has_value());
   EXPECT_EQ(result.failure->kind, RunFailure::Kind::kMisuse);
   // The next run is judged for itself.
   backend.spoil_read = nullptr;
-  EXPECT_FALSE(runner.run(plan_of(2)).failure.has_value());
+  EXPECT_FALSE(runner.run(seeded_plan(2)).failure.has_value());
 }
 
 TEST(Runner, SurvivesAnAdapterThatThrows) {
@@ -169,12 +170,12 @@ TEST(Runner, SurvivesAnAdapterThatThrows) {
     return std::nullopt;
   };
   Runner runner(backend);
-  const RunResult result = runner.run(plan_of(1));
+  const RunResult result = runner.run(seeded_plan(1));
   ASSERT_TRUE(result.failure.has_value());
   EXPECT_EQ(result.failure->kind, RunFailure::Kind::kMisuse);
   EXPECT_NE(result.failure->text.find("out of luck"), std::string::npos);
   backend.lose_answer = nullptr;
-  EXPECT_FALSE(runner.run(plan_of(1)).failure.has_value());
+  EXPECT_FALSE(runner.run(seeded_plan(1)).failure.has_value());
 }
 
 TEST(Runner, SaysWhyABackendCannotBeOpened) {
@@ -183,7 +184,7 @@ TEST(Runner, SaysWhyABackendCannotBeOpened) {
     return Error(ErrorCode::kUnavailable, "no such host");
   };
   Runner runner(backend);
-  const RunResult result = runner.run(plan_of(1));
+  const RunResult result = runner.run(seeded_plan(1));
   ASSERT_TRUE(result.failure.has_value());
   EXPECT_EQ(result.failure->kind, RunFailure::Kind::kBackend);
   EXPECT_NE(result.failure->text.find("no such host"), std::string::npos);
@@ -197,9 +198,9 @@ struct CrashingBackend final : ToyBackend, ReportsCrashes {
 TEST(Runner, CutsOffARunWhoseBackendWentDownByItself) {
   CrashingBackend backend;
   Runner runner(backend);
-  EXPECT_EQ(runner.run(plan_of(1)).report.verdict, Verdict::kHolds);
+  EXPECT_EQ(runner.run(seeded_plan(1)).report.verdict, Verdict::kHolds);
   backend.why = "it ran out of luck";
-  const RunResult result = runner.run(plan_of(1));
+  const RunResult result = runner.run(seeded_plan(1));
   ASSERT_FALSE(result.failure.has_value()) << result.failure->text;
   EXPECT_EQ(result.report.verdict, Verdict::kUnknown);
   EXPECT_TRUE(result.report.cut_off);
@@ -213,7 +214,7 @@ TEST(Runner, KeepsWhatBrokeBeforeItsBackendWentDown) {
     if (number % 10 == 0 && !backend.logs[0].empty()) entry = backend.logs[0].back();
   };
   Runner runner(backend);
-  EXPECT_EQ(runner.run(plan_of(1)).report.verdict, Verdict::kBreaks);
+  EXPECT_EQ(runner.run(seeded_plan(1)).report.verdict, Verdict::kBreaks);
 }
 
 TEST(Runner, CountsAContaminatedRunOnceWhateverBecameOfItsBackend) {
@@ -225,7 +226,7 @@ TEST(Runner, CountsAContaminatedRunOnceWhateverBecameOfItsBackend) {
     append_payload(answer->payload, RunTag(0), {0, "A", 1, false}, 0);
   };
   Runner runner(backend);
-  const RunResult result = runner.run(plan_of(1));
+  const RunResult result = runner.run(seeded_plan(1));
   ASSERT_FALSE(result.failure.has_value()) << result.failure->text;
   EXPECT_TRUE(result.report.contaminated);
   EXPECT_FALSE(result.report.cut_off);
@@ -241,7 +242,7 @@ TEST(Runner, OwnsABackendThatItIsGiven) {
   bool ended = false;
   {
     Runner runner(std::make_unique<Ending>(ended));
-    EXPECT_EQ(runner.run(plan_of(1)).report.verdict, Verdict::kHolds);
+    EXPECT_EQ(runner.run(seeded_plan(1)).report.verdict, Verdict::kHolds);
     EXPECT_FALSE(ended);
   }
   EXPECT_TRUE(ended);

@@ -22,7 +22,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-Plan plan_of(std::uint64_t seed, PlanOptions options = {}) { return draw_plan(options, seed); }
+Plan threads_plan(std::uint64_t seed, PlanOptions options = {}) { return draw_plan(options, seed); }
 
 CampaignOptions options_of(std::uint64_t runs, std::function<void(ThreadedLog&)> prepare = {}) {
   CampaignOptions options;
@@ -55,7 +55,7 @@ TEST(RunsOnThreads, RecordExactlyAndHold) {
   Runner runner(log);
   std::uint64_t overlaps = 0;
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    const RunResult result = runner.run(plan_of(seed));
+    const RunResult result = runner.run(threads_plan(seed));
     ASSERT_FALSE(result.failure.has_value()) << result.failure->text;
     ASSERT_NE(result.report.verdict, Verdict::kBreaks) << "seed " << seed;
     EXPECT_FALSE(result.report.contaminated);
@@ -167,18 +167,18 @@ TEST(RunsOnThreads, SayHowLongCallsTook) {
   ThreadedLog log;
   log.before_commit = [](std::uint64_t) { std::this_thread::sleep_for(1ms); };
   Runner runner(log);
-  const RunResult result = runner.run(plan_of(1));
+  const RunResult result = runner.run(threads_plan(1));
   const auto& [commits, polls, receives] = result.latencies;
   EXPECT_EQ(commits.calls(), result.report.counts.publishes);
   EXPECT_GE(commits.quantile(0), 1ms);
   EXPECT_GE(polls.calls(), result.report.counts.observes);
   EXPECT_EQ(receives.calls(), 0U);
   // Of each run its own.
-  EXPECT_LT(runner.run(plan_of(2)).latencies[0].calls(), 2 * commits.calls());
+  EXPECT_LT(runner.run(threads_plan(2)).latencies[0].calls(), 2 * commits.calls());
   // The virtual clock says nothing.
   const auto memory = make_backend("memory").value();
   Runner virtual_runner(*memory);
-  EXPECT_EQ(virtual_runner.run(plan_of(1)).latencies, Latencies{});
+  EXPECT_EQ(virtual_runner.run(threads_plan(1)).latencies, Latencies{});
 }
 
 TEST(RunsOnThreads, FindAPlantedRaceAndShrinkIt) {
@@ -217,7 +217,7 @@ TEST(RunsOnThreads, DrawTheSameForAClientWhateverTheOthersDo) {
   for (int round = 0; round < 2; ++round) {
     ThreadedLog log;
     Runner runner(log);
-    ASSERT_FALSE(runner.run(plan_of(5, options)).failure.has_value());
+    ASSERT_FALSE(runner.run(threads_plan(5, options)).failure.has_value());
     std::vector<std::string> publishes;
     for (const Operation& operation : runner.history().operations) {
       if (!operation.is_write()) continue;
@@ -259,12 +259,12 @@ TEST(RunsOnThreads, TellAnAdapterThatThrows) {
     if (number == 7) throw std::runtime_error("out of luck");
   };
   Runner runner(log);
-  const RunResult result = runner.run(plan_of(1));
+  const RunResult result = runner.run(threads_plan(1));
   ASSERT_TRUE(result.failure.has_value());
   EXPECT_EQ(result.failure->kind, RunFailure::Kind::kMisuse);
   EXPECT_NE(result.failure->text.find("out of luck"), std::string::npos);
   log.before_commit = nullptr;
-  EXPECT_FALSE(runner.run(plan_of(1)).failure.has_value());
+  EXPECT_FALSE(runner.run(threads_plan(1)).failure.has_value());
 }
 
 TEST(RunsOnThreads, TakeEveryWorkload) {
@@ -283,7 +283,7 @@ TEST(RunsOnThreads, TakeEveryWorkload) {
     auto backend = make_backend("memory?execution=threads");
     Runner runner(**backend);
     for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-      const RunResult result = runner.run(plan_of(seed, options));
+      const RunResult result = runner.run(threads_plan(seed, options));
       ASSERT_FALSE(result.failure.has_value()) << "seed " << seed << ": " << result.failure->text;
       ASSERT_NE(result.report.verdict, Verdict::kBreaks)
           << "seed " << seed << '\n'
@@ -310,7 +310,7 @@ TEST(FaultsOnThreads, StrikeAndAreSeenThrough) {
     EXPECT_GT(options.faults.size(), 8U);
     Runner runner(**backend);
     for (std::uint64_t seed = 1; seed <= 60; ++seed) {
-      const RunResult result = runner.run(plan_of(seed, options));
+      const RunResult result = runner.run(threads_plan(seed, options));
       ASSERT_FALSE(result.failure.has_value()) << "seed " << seed << ": " << result.failure->text;
       ASSERT_NE(result.report.verdict, Verdict::kBreaks)
           << spec << ", seed " << seed << '\n'
@@ -347,7 +347,7 @@ TEST(ReplayOnThreads, MakesTheRecordedCallsInTheRecordedOrder) {
     // decides, so that about one history in six comes out the same to the last byte: more are made
     // until one does.
     for (std::uint64_t seed = 1; seed <= 10 || (!feed && identical == 0 && seed <= 100); ++seed) {
-      const Plan plan = plan_of(seed, options);
+      const Plan plan = threads_plan(seed, options);
       ASSERT_FALSE(runner.run(plan).failure.has_value());
       const Plan saved = runner.explicit_plan(plan);
       const History recorded = runner.history();
@@ -368,13 +368,13 @@ TEST(ReplayOnThreads, ShowsTheSameViolationAgain) {
   Runner runner(log);
   // The race that is left alone is rare; the recorded one comes again far more often.
   std::uint64_t seed = 1;
-  RunResult found = runner.run(plan_of(seed));
+  RunResult found = runner.run(threads_plan(seed));
   while (found.report.verdict != Verdict::kBreaks && seed < 1000) {
-    found = runner.run(plan_of(++seed));
+    found = runner.run(threads_plan(++seed));
     ASSERT_FALSE(found.failure.has_value()) << found.failure->text;
   }
   ASSERT_EQ(found.report.verdict, Verdict::kBreaks);
-  const Plan saved = runner.explicit_plan(plan_of(seed));
+  const Plan saved = runner.explicit_plan(threads_plan(seed));
   const History recorded = runner.history();
   int same = 0;
   for (int i = 0; i < 20; ++i) {
@@ -389,7 +389,7 @@ TEST(ReplayOnThreads, ShowsTheSameViolationAgain) {
 TEST(ReplayOnThreads, TakesCallsThatWereNeverAnswered) {
   auto backend = make_backend("memory?execution=threads");
   Runner runner(**backend);
-  const Plan plan = plan_of(3);
+  const Plan plan = threads_plan(3);
   ASSERT_FALSE(runner.run(plan).failure.has_value());
   History recorded = runner.history();
   // One call whose answer never came: the client's later calls are another thread's.
@@ -409,7 +409,7 @@ TEST(ReplayOnThreads, MakesConditionalWritesAndReadsOfSeveralTopicsAgain) {
   Runner runner(backend);
   PlanOptions options;
   options.topics = 3;
-  Plan plan = plan_of(9, options);
+  Plan plan = threads_plan(9, options);
   plan.workload = {};
   plan.workload.conditional_permille = 700;
   plan.workload.read_many_permille = 700;

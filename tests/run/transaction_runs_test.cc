@@ -18,7 +18,7 @@ namespace {
 constexpr const char* kRight = "memory?keeps=latest";
 constexpr const char* kApart = "memory?keeps=latest&transactions=apart";
 
-Plan plan_of(std::uint64_t seed, std::vector<std::string> faults = {}) {
+Plan transaction_plan(std::uint64_t seed, std::vector<std::string> faults = {}) {
   PlanOptions options;
   options.backend = "memory";
   options.topics = 2 + static_cast<std::uint32_t>(seed % 4);
@@ -40,9 +40,9 @@ TEST(Transactions, TouchTwoToFourRelatedTopicsAndEndAsOne) {
   Runner runner(make_backend(kRight).value());
   std::map<std::string, std::size_t> kinds;
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
-    const RunResult result =
-        runner.run(plan_of(seed, seed % 2 == 0 ? std::vector<std::string>()
-                                               : std::vector<std::string>{"drop-answer", "reset"}));
+    const RunResult result = runner.run(
+        transaction_plan(seed, seed % 2 == 0 ? std::vector<std::string>()
+                                             : std::vector<std::string>{"drop-answer", "reset"}));
     ASSERT_FALSE(result.failure.has_value()) << result.failure->text;
     EXPECT_NE(result.report.verdict, Verdict::kBreaks)
         << "seed " << seed << explain_violations(result.report, runner.history());
@@ -69,7 +69,7 @@ TEST(Transactions, ARecordedFileIsJudgedAsTheRunWas) {
   for (const char* backend : {kRight, kApart}) {
     Runner runner(make_backend(backend).value());
     for (std::uint64_t seed = 1; seed <= 25; ++seed) {
-      const Plan plan = plan_of(seed);
+      const Plan plan = transaction_plan(seed);
       const RunResult result = runner.run(plan);
       ASSERT_FALSE(result.failure.has_value()) << result.failure->text;
       const std::string bytes = to_jsonl(runner.history_file(plan));
@@ -94,7 +94,7 @@ TEST(Transactions, ARecordedFileIsJudgedAsTheRunWas) {
 TEST(Transactions, AFracturedReadShrinksToTheTwoThatMet) {
   Runner runner(make_backend(kApart).value());
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {
-    const Plan plan = plan_of(seed);
+    const Plan plan = transaction_plan(seed);
     const Report report = runner.run(plan).report;
     if (report[Guarantee::kReadAtomic].answer != Answer::kBreaks) continue;
     const std::string kind = fingerprint(*report[Guarantee::kReadAtomic].violation);
@@ -113,7 +113,7 @@ TEST(Transactions, AFracturedReadShrinksToTheTwoThatMet) {
 // With one topic there is nothing to write together: a saved plan, and a seed, run as ever.
 TEST(Transactions, OneTopicHasNone) {
   Runner runner(make_backend(kRight).value());
-  Plan plan = plan_of(3);
+  Plan plan = transaction_plan(3);
   plan.topics = 1;
   const RunResult result = runner.run(plan);
   EXPECT_TRUE(transactions_of(runner.history()).empty());

@@ -1,4 +1,4 @@
-causalcheck_add_tests(NAME schedule_tests
+causalcheck_add_tests(NAME schedule_tests SANITIZED
   SOURCES rare_paths_test.cc
   THREADS
     event_loop_test.cc

@@ -20,7 +20,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Time kPatience = 1s;
+constexpr Time kCopsPatience = 1s;
 
 /// A store, and a session at each of its sites: A at d0, B at d1, C at d2.
 class CopsTest : public testing::Test {
@@ -35,10 +35,11 @@ class CopsTest : public testing::Test {
     }
   }
   void write(ClientId client, std::string_view key, std::string_view value) {
-    ASSERT_TRUE(sessions_[client]->commit({key, value}, runtime_.now() + kPatience).has_value());
+    ASSERT_TRUE(
+        sessions_[client]->commit({key, value}, runtime_.now() + kCopsPatience).has_value());
   }
   std::string read(ClientId client, std::string_view key) {
-    return text(sessions_[client]->poll(key, runtime_.now() + kPatience).value());
+    return text(sessions_[client]->poll(key, runtime_.now() + kCopsPatience).value());
   }
   static std::string text(const std::optional<Entry>& entry) {
     return entry ? entry->payload : "nothing";
@@ -79,7 +80,7 @@ TEST_F(CopsTest, EveryConnectionOfAClientKnowsWhatItDependsOn) {
   runtime_.choices = {0, 999};
   write(0, "photo", "sunset");
   const auto another = backend_->open({0, "A", 1}, runtime_, nullptr).value();
-  ASSERT_TRUE(another->commit({"comment", "mine"}, runtime_.now() + kPatience).has_value());
+  ASSERT_TRUE(another->commit({"comment", "mine"}, runtime_.now() + kCopsPatience).has_value());
   runtime_.sleep_until(2ms);
   EXPECT_EQ(read(1, "comment"), "mine");
   EXPECT_EQ(read(2, "comment"), "nothing");
@@ -99,7 +100,8 @@ TEST_F(CopsTest, ReadsSeveralKeysAsOfOneMoment) {
     write(0, "comment", "on the new one");
   };
   auto& many = dynamic_cast<Transactions&>(*sessions_[0]);
-  const auto answers = many.transact({{"photo"}, {"comment"}}, runtime_.now() + kPatience).value();
+  const auto answers =
+      many.transact({{"photo"}, {"comment"}}, runtime_.now() + kCopsPatience).value();
   EXPECT_TRUE(acted);
   EXPECT_EQ(text(answers[0].entry), "new");
   EXPECT_EQ(text(answers[1].entry), "on the new one");
@@ -109,7 +111,7 @@ TEST_F(CopsTest, RefusesATransactionThatWrites) {
   open("local=0");
   auto& many = dynamic_cast<Transactions&>(*sessions_[0]);
   const Message message{"photo", "x"};
-  const auto answer = many.transact({{"photo", message}}, kPatience);
+  const auto answer = many.transact({{"photo", message}}, kCopsPatience);
   ASSERT_TRUE(answer.has_error());
   EXPECT_EQ(answer.error().code, ErrorCode::kRejected);
   EXPECT_EQ(read(0, "photo"), "nothing");

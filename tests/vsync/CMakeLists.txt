@@ -4,5 +4,4 @@ causalcheck_add_tests(NAME vsync_tests
     protocol_scenarios_test.cc
     views_test.cc
     vsync_test.cc
-  LONG vsync_test.cc
   DEPS causalcheck::adapter_vsync causalcheck::reference_checker causalcheck::scenarios)

@@ -11,7 +11,7 @@ namespace causalcheck::keys {
 namespace {
 
 // Pairs of a read and a write that may be looked at in one history.
-constexpr std::size_t kWorkMax = 200'000'000;
+constexpr std::size_t kCausalMemoryWorkMax = 200'000'000;
 // What it counts to try one source of a read, for each operation.
 constexpr std::size_t kWorkOfATry = 100;
 
@@ -234,7 +234,7 @@ class CausalMemory {
   const KeyedHistory& history_;
   Sources sources_;                                  // with what is tried
   std::vector<std::vector<OperationIndex>> writes_;  // by key
-  std::size_t work_left_ = kWorkMax;
+  std::size_t work_left_ = kCausalMemoryWorkMax;
   CommitOrder order_;
   View view_;
   OperationIndex first_several_ = kNoOperation;

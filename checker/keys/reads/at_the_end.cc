@@ -11,7 +11,7 @@ Judgement holds() { return {Answer::kHolds, "", std::nullopt}; }
 Judgement not_applicable(const char* why) { return {Answer::kNotApplicable, why, std::nullopt}; }
 
 // How often a version that may have been left is held against a write.
-constexpr std::size_t kWorkMax = 20'000'000;
+constexpr std::size_t kEndWorkMax = 20'000'000;
 
 /// Looks for acknowledged writes that nothing found at the end is as new as.
 class LostWrites {
@@ -100,7 +100,7 @@ class LostWrites {
   std::map<KeyIndex, Key> keys_{};
   std::vector<OperationIndex> chosen_{};  // for each replica so far
   OperationIndex lost_ = kNoOperation;
-  std::size_t work_left_ = kWorkMax;
+  std::size_t work_left_ = kEndWorkMax;
 };
 
 }  // namespace

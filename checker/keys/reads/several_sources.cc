@@ -12,14 +12,14 @@ namespace causalcheck::keys {
 namespace {
 
 // How many writes may be held against reads for one guarantee.
-constexpr std::size_t kWorkMax = 100'000'000;
+constexpr std::size_t kSourcesWorkMax = 100'000'000;
 // How many operations may be gone through to try sources in the whole history: some tenths of a
 // second for one guarantee.
 constexpr std::size_t kTriedMax = 2'000'000;
 
-constexpr GuaranteeSet kOfReads{Guarantee::kCausal, Guarantee::kReadYourWrites,
-                                Guarantee::kMonotonicReads, Guarantee::kMonotonicWrites,
-                                Guarantee::kWritesFollowReads};
+constexpr GuaranteeSet kDependOnSources{Guarantee::kCausal, Guarantee::kReadYourWrites,
+                                        Guarantee::kMonotonicReads, Guarantee::kMonotonicWrites,
+                                        Guarantee::kWritesFollowReads};
 
 /// What counts at a level; nothing for the guarantees that speak of single reads.
 std::optional<Visible> visible_at(Guarantee id, const StoreRules& rules) {
@@ -82,14 +82,14 @@ Judgement SeveralSources::judge(Guarantee id) {
   const Judgement too_large{Answer::kUnknown, "there are too many sessions for so long a history",
                             std::nullopt};
   if (is_too_large_) return too_large;
-  work_left_ = kWorkMax;
+  work_left_ = kSourcesWorkMax;
   tried_one_by_one_ = true;
   tried_ = 0;
   const bool of_reads = !visible_at(id, history_.rules);
   if (is_likely_whole_) {
     CommitOrder order(history_, likely_);
     if (of_reads && in_likely_.empty()) {
-      in_likely_ = violations_of_reads(kOfReads, likely_, order);
+      in_likely_ = violations_of_reads(kDependOnSources, likely_, order);
     }
     const bool breaks = of_reads ? in_likely_[static_cast<std::size_t>(id)].has_value()
                                  : violation(id, likely_, order).has_value();
@@ -97,7 +97,8 @@ Judgement SeveralSources::judge(Guarantee id) {
   }
   Sources bound = certain_;
   CommitOrder order(history_, bound);
-  if (of_reads && in_certain_.empty()) in_certain_ = violations_of_reads(kOfReads, bound, order);
+  if (of_reads && in_certain_.empty())
+    in_certain_ = violations_of_reads(kDependOnSources, bound, order);
   std::optional<Finding> finding =
       of_reads ? in_certain_[static_cast<std::size_t>(id)] : violation(id, bound, order);
   if (of_reads && !finding) order.exists(Visible::kNothing);

@@ -8,7 +8,7 @@
 namespace causalcheck::keys {
 namespace {
 
-constexpr OperationIndex kNone = source::kNobody;
+constexpr OperationIndex kNoSource = source::kNobody;
 constexpr std::uint8_t kTooLate = 4;  // above every lateness
 
 /// Finds the first write of a value to a key.
@@ -24,7 +24,7 @@ class WriteIndex {
       largest = std::max(largest, operation.value);
     }
     if (largest < 4 * writes_ + 1024) {
-      table_.assign(largest + 1, kNone);
+      table_.assign(largest + 1, kNoSource);
       by_value_ = true;
     }
   }
@@ -36,12 +36,12 @@ class WriteIndex {
     by_value_ = false;
     std::size_t size = 16;
     while (size < 2 * writes_) size *= 2;
-    table_.assign(size, kNone);
+    table_.assign(size, kNoSource);
     for (OperationIndex at = 0; at < operations_.size(); ++at) {
       const KeyedOperation& operation = operations_[at];
       if (!is_shown(operation)) continue;
       OperationIndex& place = table_[place_of(operation.key, operation.value)];
-      if (place == kNone) {
+      if (place == kNoSource) {
         place = at;
       } else {
         repeats(place, at);
@@ -52,9 +52,9 @@ class WriteIndex {
   /// kNone when there is none.
   [[nodiscard]] OperationIndex find(KeyIndex key, Value value) const {
     if (!by_value_) return table_[place_of(key, value)];
-    if (value >= table_.size()) return kNone;
+    if (value >= table_.size()) return kNoSource;
     const OperationIndex write = table_[value];
-    return write != kNone && operations_[write].key == key ? write : kNone;
+    return write != kNoSource && operations_[write].key == key ? write : kNoSource;
   }
 
  private:
@@ -70,7 +70,7 @@ class WriteIndex {
       const KeyedOperation& operation = operations_[at];
       if (!is_shown(operation)) continue;
       OperationIndex& place = table_[operation.value];
-      if (place == kNone) {
+      if (place == kNoSource) {
         place = at;
       } else if (operations_[place].key != operation.key) {
         return false;
@@ -93,7 +93,7 @@ class WriteIndex {
     std::uint64_t hash = (value ^ (std::uint64_t{key} << 40U) ^ key) * 0x9E3779B97F4A7C15U;
     hash ^= hash >> 32U;
     std::size_t at = hash & (table_.size() - 1);
-    while (table_[at] != kNone &&
+    while (table_[at] != kNoSource &&
            (operations_[table_[at]].value != value || operations_[table_[at]].key != key)) {
       at = (at + 1) & (table_.size() - 1);
     }
@@ -107,9 +107,9 @@ class WriteIndex {
 };
 
 /// Fills a Sources in two passes: all writes, then all reads.
-class Finder {
+class SourceFinder {
  public:
-  Finder(const KeyedHistory& history, Sources& sources)
+  SourceFinder(const KeyedHistory& history, Sources& sources)
       : history_(history), sources_(sources), own_(history.key_count(), 0), index_(history) {}
 
   void find() {
@@ -128,11 +128,11 @@ class Finder {
     std::vector<OperationIndex> last;
     index_.fill([&](OperationIndex first, OperationIndex next) {
       if (last.empty()) {
-        last.assign(history_.operations.size(), kNone);
-        sources_.next_same.assign(history_.operations.size(), kNone);
+        last.assign(history_.operations.size(), kNoSource);
+        sources_.next_same.assign(history_.operations.size(), kNoSource);
       }
       OperationIndex& newest = last[first];
-      sources_.next_same[newest == kNone ? first : newest] = next;
+      sources_.next_same[newest == kNoSource ? first : newest] = next;
       newest = next;
     });
   }
@@ -206,15 +206,15 @@ class Finder {
   OperationIndex source_of(OperationIndex read, const KeyedOperation& operation) {
     if (operation.value == kNoValue) return source_of_nothing(read);
     const OperationIndex first = index_.find(operation.key, operation.value);
-    if (first == kNone) {
+    if (first == kNoSource) {
       return history_.rules.unwritten == Unwritten::kNeverWas ? source::kNobody
                                                               : source::kInitialState;
     }
     OperationIndex found = source::kAborted;
     std::uint8_t lateness = kTooLate;
     bool is_one = true;
-    for (OperationIndex write = first; write != kNone;
-         write = sources_.next_same.empty() ? kNone : sources_.next_same[write]) {
+    for (OperationIndex write = first; write != kNoSource;
+         write = sources_.next_same.empty() ? kNoSource : sources_.next_same[write]) {
       if (history_.outcomes[sources_.transaction_of[write]] == Outcome::kFail) continue;
       const std::uint8_t late = sources_.lateness(history_, read, write);
       if (late > lateness) continue;
@@ -233,7 +233,7 @@ class Finder {
 
   OperationIndex source_of_nothing(OperationIndex read) {
     if (sources_.deletes.empty()) return source::kInitialState;
-    const Sources::Several one{read, kNone, 0};
+    const Sources::Several one{read, kNoSource, 0};
     bool is_alone = true;
     sources_.each_candidate(history_, one, [&](OperationIndex candidate) {
       is_alone = candidate == source::kInitialState;
@@ -250,6 +250,6 @@ class Finder {
 
 }  // namespace
 
-Sources::Sources(const KeyedHistory& history) { Finder(history, *this).find(); }
+Sources::Sources(const KeyedHistory& history) { SourceFinder(history, *this).find(); }
 
 }  // namespace causalcheck::keys

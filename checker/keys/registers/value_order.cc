@@ -10,7 +10,7 @@
 namespace causalcheck::keys {
 namespace {
 
-constexpr std::uint32_t kNone = ~std::uint32_t{0};
+constexpr std::uint32_t kNoIndex = ~std::uint32_t{0};
 
 /// All uses of one value. The initial state is a write in front of all.
 struct Group {
@@ -44,7 +44,7 @@ struct Change {
   OperationIndex after = 0;
 };
 
-Finding wrong(std::vector<OperationIndex> operations) {
+Finding wrong_order(std::vector<OperationIndex> operations) {
   std::erase(operations, kNoOperation);
   return Finding{Reason::kNotLinearizable, std::move(operations), {}};
 }
@@ -52,19 +52,19 @@ Finding wrong(std::vector<OperationIndex> operations) {
 class ValueOrder {
  public:
   explicit ValueOrder(const std::vector<RegisterUse>& uses)
-      : uses_(uses), group_of_(uses.size(), kNone) {}
+      : uses_(uses), group_of_(uses.size(), kNoIndex) {}
 
   std::optional<Finding> find_fault() {
     note_writes();
-    std::uint32_t before = kNone;  // the group that its transaction used last
+    std::uint32_t before = kNoIndex;  // the group that its transaction used last
     OperationIndex operation = 0;
     for (std::uint32_t at = 0; at < uses_.size(); ++at) {
-      if (!uses_[at].follows) before = kNone;
-      std::uint32_t group = kNone;
+      if (!uses_[at].follows) before = kNoIndex;
+      std::uint32_t group = kNoIndex;
       if (std::optional<Finding> finding = place(at, group)) return finding;
       group_of_[at] = group;
-      if (group == kNone) continue;
-      if (before != kNone && before != group) {
+      if (group == kNoIndex) continue;
+      if (before != kNoIndex && before != group) {
         changes_.push_back({before, group, operation, uses_[at].operation});
       }
       before = group;
@@ -72,14 +72,14 @@ class ValueOrder {
     }
     for (const Change& landing : landings_) {
       const std::uint32_t from = group_of_[landing.from];
-      if (from != kNone) changes_.push_back({from, landing.to, landing.before, landing.after});
+      if (from != kNoIndex) changes_.push_back({from, landing.to, landing.before, landing.after});
     }
     return order_groups();
   }
 
  private:
   struct Write {
-    std::uint32_t use = kNone;  // kNone: the initial state
+    std::uint32_t use = kNoIndex;  // kNone: the initial state
     std::uint32_t group = 0;
     std::uint32_t begin = 0;  // the first use of its transaction
   };
@@ -107,14 +107,14 @@ class ValueOrder {
     if (found == writes_.end()) return std::nullopt;
     group = found->second.group;
     const Write& by = found->second;
-    if (writes || by.use == kNone) {
+    if (writes || by.use == kNoIndex) {
       groups_[group].add(use);
       return std::nullopt;
     }
     const RegisterUse& write = uses_[by.use];
     const bool wrote_it_later = by.begin <= at && at < by.use;
     if (use.ended < write.called || wrote_it_later) {
-      return wrong({use.operation, write.operation});
+      return wrong_order({use.operation, write.operation});
     }
     if (!write.returns) {
       groups_[group].add(use);
@@ -224,7 +224,7 @@ class ValueOrder {
       operations.push_back(causes[at - 1].before);
       operations.push_back(causes[at - 1].after);
     }
-    return wrong(std::move(operations));
+    return wrong_order(std::move(operations));
   }
 
   const std::vector<RegisterUse>& uses_;

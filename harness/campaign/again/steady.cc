@@ -35,9 +35,9 @@ struct Candidate {
   [[nodiscard]] double share() const { return replays.fails / (replays.tries + 1.0); }
 };
 
-class Search {
+class DelaySearch {
  public:
-  Search(WatchedRunner& runner, const std::string& kind, const SteadyLimits& limits)
+  DelaySearch(WatchedRunner& runner, const std::string& kind, const SteadyLimits& limits)
       : runner_(runner), kind_(kind), limits_(limits) {}
 
   SteadyRun best_of(const std::vector<SteadyRun>& runs) {
@@ -223,7 +223,7 @@ class Search {
 
 SteadyRun make_steady(WatchedRunner& runner, const std::vector<SteadyRun>& runs,
                       const std::string& kind, const SteadyLimits& limits) {
-  return Search(runner, kind, limits).best_of(runs);
+  return DelaySearch(runner, kind, limits).best_of(runs);
 }
 
 }  // namespace causalcheck

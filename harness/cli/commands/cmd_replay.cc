@@ -36,8 +36,8 @@ struct ReplayArguments {
 };
 
 /// Says that nothing could be run: with --json as an object too.
-ExitCode refuse_backend(const ReplayArguments& a, const std::string& backend,
-                        const std::string& why, ExitCode code) {
+ExitCode refuse_recorded_backend(const ReplayArguments& a, const std::string& backend,
+                                 const std::string& why, ExitCode code) {
   if (a.json) print(failure_to_json(backend, why));
   return refuse(why, code);
 }
@@ -108,7 +108,7 @@ ExitCode run_replay(const ReplayArguments& a) {
   const std::string& spec = recorded->plan.backend;
   Result<std::unique_ptr<Backend>> backend = backend_of(spec);
   if (!backend) {
-    return refuse_backend(a, spec, backend.error().text, exit_code_of(backend.error()));
+    return refuse_recorded_backend(a, spec, backend.error().text, exit_code_of(backend.error()));
   }
   const RunnerOptions options = judged_alike(*recorded, *judging);
   Runner runner(*std::move(backend), options);
@@ -131,10 +131,11 @@ ExitCode run_replay(const ReplayArguments& a) {
     }
     RunResult made = run_again(runner, recorded->plan, recorded->calls());
     if (made.failure && interrupt.requested()) {
-      return refuse_backend(a, spec, std::string(interrupted_by()), exit_code_of_interrupt());
+      return refuse_recorded_backend(a, spec, std::string(interrupted_by()),
+                                     exit_code_of_interrupt());
     }
     if (made.failure) {
-      return refuse_backend(a, spec, made.failure->text, exit_code_of(*made.failure));
+      return refuse_recorded_backend(a, spec, made.failure->text, exit_code_of(*made.failure));
     }
     // The first one that shows what was recorded, else the first that breaks, else the last.
     const Worth worth = count(tally, made, runner, *recorded, classes_then);

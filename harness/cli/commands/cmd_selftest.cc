@@ -30,7 +30,7 @@ struct SelftestArguments {
 
 /// The bugs that are asked for; when none is, all but those that take long. Errors: one that is not
 /// known.
-Attempt<std::vector<PlantedBug>> chosen(const std::vector<std::string>& names) {
+Attempt<std::vector<PlantedBug>> bugs_named(const std::vector<std::string>& names) {
   std::vector<PlantedBug> all = planted_bugs();
   if (names.empty()) {
     std::erase_if(all, [](const PlantedBug& bug) { return bug.only_by_name; });
@@ -53,8 +53,8 @@ Attempt<std::vector<PlantedBug>> chosen(const std::vector<std::string>& names) {
   return bugs;
 }
 
-ExitCode run(const SelftestArguments& arguments) {
-  const Attempt<std::vector<PlantedBug>> bugs = chosen(arguments.only);
+ExitCode run_selftest(const SelftestArguments& arguments) {
+  const Attempt<std::vector<PlantedBug>> bugs = bugs_named(arguments.only);
   if (!bugs) return refuse(bugs.error().text);
   const InterruptGuard interrupt;
   SelftestOptions options;
@@ -125,7 +125,8 @@ void add_selftest(CLI::App& program, Action& action) {
       "or "
       "if a twin is accused; when interrupted before anything of that, 130 (SIGINT) or 143 "
       "(SIGTERM).");
-  command->callback([&action, arguments] { action = [arguments] { return run(*arguments); }; });
+  command->callback(
+      [&action, arguments] { action = [arguments] { return run_selftest(*arguments); }; });
 }
 
 }  // namespace causalcheck::cli

@@ -15,7 +15,7 @@ namespace causalcheck::cli {
 namespace {
 
 /// The bugs of these `names`; all, without any. Errors: one that is not known.
-Attempt<std::vector<documents::SyncBug>> bugs_named(const std::vector<std::string>& names) {
+Attempt<std::vector<documents::SyncBug>> sync_bugs_named(const std::vector<std::string>& names) {
   std::vector<documents::SyncBug> bugs;
   std::vector<std::string> known;
   for (const documents::SyncBug& bug : documents::sync_bugs()) {
@@ -33,7 +33,7 @@ Attempt<std::vector<documents::SyncBug>> bugs_named(const std::vector<std::strin
 
 ExitCode selftest_sync_engines(const CLI::App& command) {
   const Given given(command);
-  const auto bugs = bugs_named(given.all("--only"));
+  const auto bugs = sync_bugs_named(given.all("--only"));
   if (!bugs) return refuse(bugs.error().text);
   const InterruptGuard interrupt;
   documents::HuntOptions options{.stop = &interrupt.requested()};

@@ -15,9 +15,6 @@
 namespace causalcheck::cli {
 namespace {
 
-using keys::Guarantee;
-using keys::GuaranteeSet;
-
 /// Levels that people ask for and others judge.
 constexpr std::array<keys::OtherLevel, 4> kOtherLevels{{
     {"prefix", "dbcop judges it: dbcop verify --consistency prefix"},
@@ -28,7 +25,7 @@ constexpr std::array<keys::OtherLevel, 4> kOtherLevels{{
 
 /// What --levels names.
 struct Levels {
-  GuaranteeSet ours{};
+  keys::GuaranteeSet ours{};
   std::vector<keys::OtherLevel> others{};
   [[nodiscard]] bool empty() const { return ours.empty() && others.empty(); }
 };
@@ -37,7 +34,7 @@ std::string known_levels() {
   std::string ids;
   for (std::size_t at = 0; at < keys::kGuaranteeCount; ++at) {
     if (at > 0) ids += ", ";
-    ids += to_string(static_cast<Guarantee>(at));
+    ids += to_string(static_cast<keys::Guarantee>(at));
   }
   return ids;
 }
@@ -159,10 +156,10 @@ Attempt<AnyHistory> read_any_history(const std::string& path, const ForeignWords
 keys::KeyedReport judge_foreign(const foreign::ForeignHistory& file, const ForeignWords& words) {
   if (!file.other_model.empty()) return keys::not_applicable_report(file.other_model);
   const Levels asked = parse_levels(words.levels).value();
-  GuaranteeSet deciding = asked.empty() ? keys::kUsualGuarantees : asked.ours;
+  keys::GuaranteeSet deciding = asked.empty() ? keys::kUsualGuarantees : asked.ours;
   // Who comes from Porcupine asks whether the history is linearizable.
   if (asked.empty() && file.format == foreign::Format::kPorcupine) {
-    deciding.insert(Guarantee::kRealTime);
+    deciding.insert(keys::Guarantee::kRealTime);
   }
   keys::KeyedReport report = keys::keyed_report(
       file.history, keys::judge(file.history, asked.empty() ? keys::kJudgedUnasked : asked.ours),

@@ -16,7 +16,7 @@
 namespace causalcheck::cli {
 namespace {
 
-std::string joined(const std::vector<std::string>& parts) {
+std::string joined_parts(const std::vector<std::string>& parts) {
   return parts.empty() ? "none" : listed(parts);
 }
 
@@ -29,7 +29,7 @@ std::string reported(const PlantedBug& bug, const FormResult& form) {
     parts.push_back(
         fmt::format("{} {}", to_string(id), found == form.reported.end() ? 0 : found->second));
   }
-  return joined(parts);
+  return joined_parts(parts);
 }
 
 std::string found_by(const FormResult& form) {
@@ -38,7 +38,7 @@ std::string found_by(const FormResult& form) {
     const std::uint64_t times = form.strategies[static_cast<std::size_t>(kind)];
     if (times > 0) parts.push_back(fmt::format("{} {}", to_string(kind), times));
   }
-  return joined(parts);
+  return joined_parts(parts);
 }
 
 // "--faults crash": what `fuzz` needs to show the bug; empty when it needs nothing.

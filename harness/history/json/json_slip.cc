@@ -56,7 +56,7 @@ class SlipFinder final : public Json::json_sax_t {
   }
 };
 
-bool is_word(char c) {
+bool is_word_character(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
          c == '-' || c == '+' || c == '.' || c == '$';
 }
@@ -141,7 +141,7 @@ std::string slip_at(std::string_view text, std::size_t at, const SlipFinder& fin
     return fmt::format("found {} where a colon must stand", found(rest));
   }
   if (last == '{' || last == '\0' || last == '[' || last == ':' || last == ',') {
-    return is_word(next) ? wrong_word(found(rest)) : "found " + found(rest);
+    return is_word_character(next) ? wrong_word(found(rest)) : "found " + found(rest);
   }
   if (!closes && next != ';' && next != '=' && next != ':') {
     return fmt::format("a comma is missing before {}", found(rest));
@@ -178,8 +178,8 @@ std::optional<JsonSlip> find_json_slip(std::string_view text) {
   }
   // Back to where the word begins that is wrong, be it only at its end: `nul}`, `1.]`.
   std::size_t begin = at;
-  while (begin > 0 && is_word(text[begin - 1])) --begin;
-  const bool inside = at < text.size() && is_word(text[at]);
+  while (begin > 0 && is_word_character(text[begin - 1])) --begin;
+  const bool inside = at < text.size() && is_word_character(text[at]);
   if (inside || (begin < at && !Json::accept(text.substr(begin, at - begin)))) at = begin;
   while (at < text.size() && is_blank(text[at])) ++at;
   return placed(text, at, slip_at(text, at, finder));

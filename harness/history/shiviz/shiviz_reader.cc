@@ -16,7 +16,7 @@ namespace causalcheck {
 namespace {
 
 /// Blanks and line ends only.
-bool is_blank(std::string_view text) {
+bool is_all_blank(std::string_view text) {
   return text.find_first_not_of(" \t\r\n\f\v") == std::string_view::npos;
 }
 
@@ -142,7 +142,7 @@ class ExecutionReader {
     while (begin < end) {
       const std::size_t stop = std::min(text.find('\n', begin), end);
       const std::string_view line = text.substr(begin, stop - begin);
-      if (!is_blank(line)) {
+      if (!is_all_blank(line)) {
         const std::uint64_t number = lines.line_of(begin);
         if (options_.other_lines == OtherLines::kRefuse) {
           return at_line(number, "the parser's expression does not match " + shown(line) +
@@ -336,7 +336,7 @@ Format format_of(std::string_view text, const ShivizOptions& options) {
     if (format.parser.empty()) format.parser = first;
     if (format.separator.empty()) {
       format.separator = text.substr(second_begin, second_end - second_begin);
-      if (is_blank(format.separator)) format.separator.clear();
+      if (is_all_blank(format.separator)) format.separator.clear();
     }
     format.begin = std::min(second_end + 1, text.size());
   }
@@ -424,7 +424,7 @@ Attempt<ShivizLog> read_log(const std::string& text, const ShivizOptions& option
   ShivizLog result;
   LineCounter lines(text);
   for (const Part& part : *parts) {
-    if (is_blank(std::string_view(text).substr(part.begin, part.end - part.begin))) continue;
+    if (is_all_blank(std::string_view(text).substr(part.begin, part.end - part.begin))) continue;
     auto log =
         ExecutionReader(*parser, *groups, options, result).read(text, part.begin, part.end, lines);
     if (!log) return log.error();

@@ -1,3 +1,5 @@
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <set>
 
@@ -10,7 +12,7 @@ namespace {
 
 /// Whether `one`, a character outside of ASCII, is a blank to JavaScript: ShiViz ends a host's name
 /// there.
-bool is_blank(std::string_view one) {
+bool is_blank_character(std::string_view one) {
   return one == "\u00A0" || one == "\u1680" || (one >= "\u2000" && one <= "\u200A") ||
          one == "\u202F" || one == "\u205F" || one == "\u3000";
 }
@@ -25,7 +27,7 @@ std::string plain(std::string_view text, char other) {
     const std::string_view one = text.substr(0, std::max<std::size_t>(length, 1));
     text.remove_prefix(one.size());
     const bool is_ascii = one.size() == 1 && one.front() > 0x20 && one.front() < 0x7F;
-    if (is_ascii || (length > 1 && visible(one) == one && !is_blank(one))) {
+    if (is_ascii || (length > 1 && visible(one) == one && !is_blank_character(one))) {
       kept += one;
     } else {
       kept += other;
@@ -48,8 +50,8 @@ std::vector<std::string> words_of(const std::vector<std::string>& names) {
 }
 
 /// The text on one line, with its marks.
-std::string text_of(const StampedLog& log, StampedIndex index,
-                    const std::vector<std::string>& words) {
+std::string stamped_text(const StampedLog& log, StampedIndex index,
+                         const std::vector<std::string>& words) {
   std::string text = plain(log.text(index), ' ');
   const StampedEvent& event = log.events()[index];
   const auto mark = [&](std::string_view kind, NameId name) {
@@ -67,7 +69,7 @@ std::string text_of(const StampedLog& log, StampedIndex index,
 
 }  // namespace
 
-std::string shiviz_head() { return std::string(kShivizParser) + "\n\n"; }
+std::string shiviz_head() { return fmt::format("{}\n\n", kShivizParser); }
 
 std::string to_shiviz(const StampedLog& log) {
   const std::vector<std::string> hosts = words_of(log.processes);
@@ -87,7 +89,7 @@ std::string to_shiviz(const StampedLog& log) {
       out += std::to_string(entry.tick);
     }
     out += "}\n";
-    out += text_of(log, i, words);
+    out += stamped_text(log, i, words);
     out += '\n';
   }
   return out;

@@ -12,7 +12,7 @@ namespace {
 
 using nlohmann::ordered_json;
 
-ordered_json guarantees_json(const CampaignSummary& s, const GuaranteeSet& offers) {
+ordered_json tallies_json(const CampaignSummary& s, const GuaranteeSet& offers) {
   ordered_json json = ordered_json::object();
   for (const Guarantee id : all_guarantees()) {
     const GuaranteeTally& tally = s[id];
@@ -74,7 +74,7 @@ ordered_json again_json(const CampaignOptions& options, const FoundViolation& fo
   return json;
 }
 
-ordered_json violation_json(const CampaignOptions& options, const FoundViolation& found) {
+ordered_json found_json(const CampaignOptions& options, const FoundViolation& found) {
   ordered_json json{{"guarantee", to_string(found.guarantee)},
                     {"sentence", found.sentence},
                     {"fingerprint", found.fingerprint},
@@ -107,7 +107,7 @@ ordered_json known_json(const std::vector<KnownFailure>& known) {
   return json;
 }
 
-ordered_json summary_json(const CampaignSummary& s) {
+ordered_json campaign_summary_json(const CampaignSummary& s) {
   ordered_json json{{"runs", s.runs},
                     {"held", s.held},
                     {"broke", s.broke},
@@ -150,17 +150,17 @@ ordered_json campaign_members(const CampaignOptions& options, const CampaignResu
   if (result.failure) {
     json["error"] = {{"seed", result.failed_seed}, {"text", result.failure->text}};
   }
-  json["guarantees"] = guarantees_json(s, result.declared.promises.offers);
+  json["guarantees"] = tallies_json(s, result.declared.promises.offers);
   json["faults"] = faults_json(s.faults);
   if (ordered_json latency = latency_json(s.latencies); !latency.empty()) {
     json["latency"] = std::move(latency);
   }
   json["violations"] = ordered_json::array();
   for (const FoundViolation& found : result.found) {
-    json["violations"].push_back(violation_json(options, found));
+    json["violations"].push_back(found_json(options, found));
   }
   if (!options.known_file.empty()) json["known"] = known_json(result.known);
-  json["counts"] = summary_json(s);
+  json["counts"] = campaign_summary_json(s);
   if (s.holds.runs > 0) json["holds"] = holds_json(s.holds);
   json["seconds"] = seconds_of(result.elapsed);
   json["interrupted"] = result.interrupted;

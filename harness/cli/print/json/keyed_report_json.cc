@@ -7,11 +7,10 @@
 namespace causalcheck::cli {
 namespace {
 
-using keys::Guarantee;
 using keys::KeyedWords;
 using nlohmann::ordered_json;
 
-ordered_json finding_json(Guarantee guarantee, const keys::Finding& finding,
+ordered_json finding_json(keys::Guarantee guarantee, const keys::Finding& finding,
                           const KeyedWords& words) {
   ordered_json json{{"guarantee", to_string(guarantee)},
                     {"reason", to_string(finding.reason)},
@@ -40,7 +39,7 @@ ordered_json report_members(const keys::KeyedReport& report, const keys::KeyedHi
   json["guarantees"] = ordered_json::object();
   json["violations"] = ordered_json::array();
   for (std::size_t at = 0; at < keys::kGuaranteeCount; ++at) {
-    const auto id = static_cast<Guarantee>(at);
+    const auto id = static_cast<keys::Guarantee>(at);
     const keys::Judgement& judgement = report.verdicts[id];
     ordered_json entry{{"verdict", to_string(judgement.answer)},
                        {"decides", report.deciding.contains(id)}};

@@ -1,0 +1,24 @@
+# The ways to start a project in C++: with FetchContent, with `causalcheck new-adapter`, and by the manual.
+include(${CMAKE_CURRENT_LIST_DIR}/install.cmake)
+
+# As a part of somebody's project it installs nothing.
+must_build(${SOURCE}/light ${WORK}/fetched -DCOMPONENT=checker -DCAUSALCHECK=${SOURCE}/../..)
+must(${CMAKE_COMMAND} --install ${WORK}/fetched --prefix ${WORK}/theirs)
+file(GLOB_RECURSE installed RELATIVE ${WORK}/theirs ${WORK}/theirs/*)
+if(NOT installed STREQUAL "bin/light")
+  message(FATAL_ERROR "a project that fetches CausalCheck installed ${installed}")
+endif()
+
+# What new-adapter prints in the end is typed as it is.
+must(${program} new-adapter my-store --kind keys --dir ${WORK}/my-store)
+string(REGEX REPLACE "^.*\nNow:\n" "set -e\n" typed "${output}")
+file(WRITE ${WORK}/typed.sh "${typed}")
+must(${CMAKE_COMMAND} -E env CMAKE_GENERATOR=${GENERATOR} CXX=${COMPILER} "CXXFLAGS=${FLAGS}" sh ${WORK}/typed.sh)
+if(NOT output MATCHES "100% tests passed, 0 tests failed out of 3")
+  message(FATAL_ERROR "the skeleton did not run its three tests:\n${output}")
+endif()
+
+# The pages on adapters and on the library, followed as a user would.
+must(${CMAKE_COMMAND} -E env "PATH=${WORK}/prefix/bin:$ENV{PATH}" CMAKE_PREFIX_PATH=${WORK}/prefix
+     CMAKE_GENERATOR=${GENERATOR} CXX=${COMPILER} "CXXFLAGS=${FLAGS}"
+     ${MANUAL_TEST} ${SOURCE}/../../docs/manual/add-an-adapter.md ${SOURCE}/../../docs/library.md)
