@@ -201,10 +201,10 @@ causalcheck_add_library(
     run/cascade/payload.cc run/cascade/payload.h
     schedule/backoff.h
     schedule/fiber.cc schedule/fiber.h
-    schedule/id_set.h
+    schedule/picking/id_set.h
     schedule/manual_runtime.h
-    schedule/picker.cc schedule/picker.h
-    schedule/rare_paths.cc schedule/rare_paths.h
+    schedule/picking/picker.cc schedule/picking/picker.h
+    schedule/picking/rare_paths.cc schedule/picking/rare_paths.h
     schedule/scheduler.cc schedule/scheduler.h
     schedule/scheduler_impl.h
     schedule/status_board.cc schedule/status_board.h

@@ -13,7 +13,7 @@
 
 #include "harness/plan/guide.h"
 #include "harness/schedule/fiber.h"
-#include "harness/schedule/picker.h"
+#include "harness/schedule/picking/picker.h"
 #include "harness/schedule/scheduler.h"
 #include "harness/schedule/status_board.h"
 

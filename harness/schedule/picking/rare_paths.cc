@@ -1,4 +1,4 @@
-#include "harness/schedule/rare_paths.h"
+#include "harness/schedule/picking/rare_paths.h"
 
 #include <algorithm>
 #include <limits>

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "harness/plan/choices.h"
-#include "harness/schedule/id_set.h"
+#include "harness/schedule/picking/id_set.h"
 
 namespace causalcheck {
 

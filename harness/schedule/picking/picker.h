@@ -7,8 +7,8 @@
 #include "harness/plan/choices.h"
 #include "harness/plan/plan.h"
 #include "harness/runtime.h"
-#include "harness/schedule/id_set.h"
-#include "harness/schedule/rare_paths.h"
+#include "harness/schedule/picking/id_set.h"
+#include "harness/schedule/picking/rare_paths.h"
 
 namespace causalcheck {
 

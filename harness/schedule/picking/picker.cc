@@ -1,4 +1,4 @@
-#include "harness/schedule/picker.h"
+#include "harness/schedule/picking/picker.h"
 
 #include <algorithm>
 #include <array>
