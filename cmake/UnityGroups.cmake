@@ -5,12 +5,12 @@
 set(CAUSALCHECK_COLD_CODE
   "adapters/(adapters|child|etcd|http|leveldb|lmdb|postgres|rocksdb|s3|scenarios|servers)"
   "adapters/(broadcast/scenario|exec/child)"
-  "checker/(annotate|explain|holdback|shorthand|told)"
+  "checker/(annotate|explain|shorthand|told)"
   "fixtures/sync"
   "harness/(cli|doctor|documents|live|proxy|report|shards|testing)"
   "harness/campaign/(again|artifacts|corpus|known|run_facts|saved_run)"
   "harness/(backend_url|faults/wire|plan/plan_file|run/hold_events|run/replayer|settings)"
-  "harness/history/(doubts|history_header|json/json_document|json/json_slip|json/member_slips)"
+  "harness/history/(history_header|json/json_document|json/json_slip|json/member_slips)"
   "tests/(adapters|manual|page|release|testing)")
 list(JOIN CAUSALCHECK_COLD_CODE "|" CAUSALCHECK_COLD_CODE)
 

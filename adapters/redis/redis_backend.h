@@ -37,9 +37,11 @@ class RedisBackend : public Backend, public Proxied, public SharesOneThread {
   [[nodiscard]] Result<std::vector<Entry>> drain(std::string_view topic, std::string_view node,
                                                  Runtime& runtime) override;
   void use_routes(Routes* routes) override { routes_ = routes; }
-  /// A log on one server, which takes one request after the other anyway.
+  /// A log on one server, which takes one request after the other anyway. Of this machine: to look
+  /// up a name would stop all clients.
   [[nodiscard]] bool shares_one_thread() const override {
-    return settings_.replicas == 0 && settings_.keeps != Keeps::kLatest;
+    return settings_.replicas == 0 && settings_.keeps != Keeps::kLatest &&
+           (settings_.running.empty() || settings_.running.front().at.host == kLoopback);
   }
 
   /// Removes what programs left that are gone (is_abandoned).

@@ -1,4 +1,4 @@
-// A seed means the same run in every version and with every compiler: g++ and clang both run this.
+// A seed means the same run with g++ and clang, which both run this, and changes only on purpose.
 #include <gtest/gtest.h>
 
 #include "adapters/memory/memory_adapter.h"

@@ -45,6 +45,12 @@ TEST(RarePaths, LeavesTheFirstCallAndTheEndOfALongRunInPeace) {
   }
 }
 
+TEST(RarePaths, AnswersTheSameWithEveryCompiler) {
+  std::uint64_t digest = 0;
+  for (const std::uint32_t answer : answers_of_run(7, 1, 300)) digest = split_mix(digest + answer);
+  EXPECT_EQ(digest, 9681220713834171643U);
+}
+
 TEST(RarePaths, NobodyNapsForEver) {
   IdSet ready;
   for (const std::uint32_t fiber : {0U, 1U, 9U}) ready.insert(fiber);

@@ -1,6 +1,7 @@
 #include "harness/schedule/loop/event_loop.h"
 
 #include <algorithm>
+#include <cassert>
 #include <cerrno>
 #include <span>
 #include <utility>
@@ -106,6 +107,7 @@ void EventLoop::await_news() {
 }
 
 bool EventLoop::wait(Wait what) {
+  assert(!ExceptionProbe().unwinding() && !ExceptionProbe().handling());
   Carrier& self = *running_;
   self.wait = std::move(what);
   self.fiber.switch_to(*main_);

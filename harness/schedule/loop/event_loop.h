@@ -17,8 +17,9 @@ class Fiber;
 class SharesOneThread {
  public:
   virtual ~SharesOneThread() = default;
-  /// True promises that sessions wait only in their Runtime and in wait_for_descriptor, and hold no
-  /// mutex meanwhile. Runs with faults, and replays, have threads all the same.
+  /// True promises that sessions wait only in their Runtime and in wait_for_descriptor; and not
+  /// with a mutex held, in a catch handler or in a destructor. Runs with faults, and replays, have
+  /// threads all the same.
   [[nodiscard]] virtual bool shares_one_thread() const = 0;
 };
 
