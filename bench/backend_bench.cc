@@ -68,7 +68,7 @@ void one_run(Bench& bench, int commits) {
 
 void memory_run_of_35_commits_and_140_polls(benchmark::State& state) {
   Bench bench("memory");
-  for (auto _ : state) one_run(bench, 35);
+  for ([[maybe_unused]] auto _ : state) one_run(bench, 35);
 }
 BENCHMARK(memory_run_of_35_commits_and_140_polls);
 
@@ -76,7 +76,7 @@ void memory_commit(benchmark::State& state) {
   Bench bench("memory");
   auto session = bench.open(0);
   std::int64_t in_run = 0;
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     if (++in_run > 1000) {
       state.PauseTiming();
       session.reset();
@@ -94,7 +94,7 @@ void memory_poll_that_finds_nothing_new(benchmark::State& state) {
   Bench bench("memory");
   auto session = bench.open(0);
   session->commit({"chat", kPayload, false}, kDeadline).value();
-  for (auto _ : state) benchmark::DoNotOptimize(session->poll("chat", kDeadline));
+  for ([[maybe_unused]] auto _ : state) benchmark::DoNotOptimize(session->poll("chat", kDeadline));
 }
 BENCHMARK(memory_poll_that_finds_nothing_new);
 
@@ -103,7 +103,7 @@ void memory_commit_and_poll_that_finds_it(benchmark::State& state) {
   auto writer = bench.open(0);
   auto reader = bench.open(1);
   std::int64_t in_run = 0;
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     if (++in_run > 1000) {
       state.PauseTiming();
       writer.reset();
@@ -124,7 +124,7 @@ void memory_poll_that_finds_nothing_new_bare(benchmark::State& state) {
   Bench bench("memory");
   auto session = *bench.inner->open({0, "A", 1}, bench.runtime, nullptr);
   session->commit({"chat", kPayload, false}, kDeadline).value();
-  for (auto _ : state) benchmark::DoNotOptimize(session->poll("chat", kDeadline));
+  for ([[maybe_unused]] auto _ : state) benchmark::DoNotOptimize(session->poll("chat", kDeadline));
 }
 BENCHMARK(memory_poll_that_finds_nothing_new_bare);
 

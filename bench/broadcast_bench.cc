@@ -66,7 +66,7 @@ struct Traffic {
 void deliver_all(benchmark::State& state, const Traffic& traffic) {
   const CausalRule rule;
   std::uint64_t held = 0;
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     HoldBackQueue queue(rule);
     std::uint32_t delivered = 0;
     for (const Arrival& arrival : traffic.arrivals) {
@@ -109,7 +109,7 @@ void run_of_100_events(benchmark::State& state, const char* spec) {
   options.backend = spec;
   std::uint64_t seed = 0;
   std::uint64_t events = 0;
-  for (auto _ : state) events += runner.run(draw_plan(options, ++seed)).events;
+  for ([[maybe_unused]] auto _ : state) events += runner.run(draw_plan(options, ++seed)).events;
   state.counters["events"] =
       benchmark::Counter(static_cast<double>(events), benchmark::Counter::kIsRate);
 }

@@ -45,7 +45,7 @@ void compare_clocks(benchmark::State& state) {
   Numbers numbers;
   const VectorClock a = full_clock(static_cast<std::size_t>(state.range(0)), numbers);
   const VectorClock b = full_clock(static_cast<std::size_t>(state.range(0)), numbers);
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     ClockOrder order = compare(a, b);
     benchmark::DoNotOptimize(order);
   }
@@ -56,7 +56,7 @@ void merge_clocks(benchmark::State& state) {
   Numbers numbers;
   VectorClock a = full_clock(static_cast<std::size_t>(state.range(0)), numbers);
   const VectorClock b = full_clock(static_cast<std::size_t>(state.range(0)), numbers);
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     a.merge(b);
     benchmark::ClobberMemory();
   }
@@ -110,7 +110,7 @@ StampedLog gossip(std::uint64_t events, std::uint64_t resources) {
 void find_races_in_a_million_events(benchmark::State& state) {
   const StampedLog log = gossip(1'000'000, static_cast<std::uint64_t>(state.range(0)));
   std::uint64_t pairs = 0;
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     const auto races = find_races(log);
     if (!races) std::abort();
     pairs = races->pairs;
@@ -122,7 +122,7 @@ BENCHMARK(find_races_in_a_million_events)->Arg(1000)->Arg(1)->Unit(benchmark::kM
 
 void check_a_million_events(benchmark::State& state) {
   const StampedLog log = gossip(1'000'000, 1000);
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     if (check_log(log).found > 0) std::abort();
   }
 }
@@ -131,7 +131,7 @@ BENCHMARK(check_a_million_events)->Unit(benchmark::kMillisecond);
 void check_delivery_in_a_million_events(benchmark::State& state) {
   const StampedLog log = gossip(1'000'000, 1000);
   std::uint64_t judged = 0;
-  for (auto _ : state) judged = check_delivery(log).judged;
+  for ([[maybe_unused]] auto _ : state) judged = check_delivery(log).judged;
   state.counters["receives"] = static_cast<double>(judged);
 }
 BENCHMARK(check_delivery_in_a_million_events)->Unit(benchmark::kMillisecond);
@@ -142,7 +142,7 @@ void latest_cut_of_a_million_events(benchmark::State& state) {
   // The log of one process ends half way.
   Cut cut = cuts.tails();
   must(cut.set(0, cut[0] / 2));
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     LatestCut latest = cuts.latest_consistent(cut);
     benchmark::DoNotOptimize(latest);
   }
@@ -151,7 +151,7 @@ BENCHMARK(latest_cut_of_a_million_events)->Unit(benchmark::kMillisecond);
 
 void read_a_million_events(benchmark::State& state) {
   const std::string text = to_shiviz(gossip(1'000'000, 1000));
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     if (!parse_shiviz(text)) std::abort();
   }
   state.SetBytesProcessed(state.iterations() * static_cast<std::int64_t>(text.size()));

@@ -41,7 +41,7 @@ void operations(benchmark::State& state, const std::string& command) {
   const std::string payload = "causalcheck 0123456789abcdef 0000002a w C 2 89abcdef01234567";
   const Time far = std::chrono::hours(1);
   std::uint64_t done = 0;
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     const auto ack = (*session)->commit({"t0", payload, false}, far);
     const auto entry = (*session)->poll("t0", far);
     if (ack.has_error() || entry.has_error()) return state.SkipWithError("an operation failed");
@@ -60,7 +60,7 @@ void runs(benchmark::State& state, const std::string& command) {
   options.backend = "exec:" + command;
   std::uint64_t seed = 0;
   std::uint64_t done = 0;
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     const RunResult result = runner.run(draw_plan(options, ++seed));
     if (result.failure) return state.SkipWithError(result.failure->text.c_str());
     if (result.report.verdict != Verdict::kHolds) return state.SkipWithError("a run did not hold");

@@ -12,7 +12,7 @@ namespace {
 void round_trips(benchmark::State& state, const Endpoint& endpoint) {
   TcpPeer peer = TcpPeer::to(endpoint);
   const std::string request(static_cast<std::size_t>(state.range(0)), 'x');
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     if (!peer.send(request) || peer.receive(request.size()) != request) {
       return state.SkipWithError("no answer");
     }

@@ -37,7 +37,7 @@ void runs(benchmark::State& state, const std::string& spec, PlanOptions options)
   std::uint64_t others = 0;
   std::uint64_t others_min = std::numeric_limits<std::uint64_t>::max();
   std::uint64_t switches = 0;
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     const RunResult result = runner.run(draw_plan(options, ++seed));
     if (result.failure) return state.SkipWithError(result.failure->text.c_str());
     // Under faults a run may be vacuous: none of them hit an operation.
@@ -97,7 +97,7 @@ BENCHMARK(BM_TenThousandEventsOnMemory);
 void BM_DrawPlan(benchmark::State& state) {
   const PlanOptions options;
   std::uint64_t seed = 0;
-  for (auto _ : state) benchmark::DoNotOptimize(draw_plan(options, ++seed));
+  for ([[maybe_unused]] auto _ : state) benchmark::DoNotOptimize(draw_plan(options, ++seed));
 }
 BENCHMARK(BM_DrawPlan);
 
@@ -105,7 +105,7 @@ void BM_EncodePayload(benchmark::State& state) {
   const RunTag run(7);
   std::string payload;
   std::uint32_t number = 0;
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     payload.clear();
     ++number;
     append_payload(payload, run, {number, "C", number, false}, 0);
@@ -118,7 +118,7 @@ void BM_DecodePayload(benchmark::State& state) {
   const RunTag run(7);
   std::string payload;
   append_payload(payload, run, {42, "C", 12, false}, 0);
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     benchmark::DoNotOptimize(payload.data());
     benchmark::DoNotOptimize(decode_payload(payload, run));
   }
@@ -135,7 +135,7 @@ void BM_RecordPublishAndRead(benchmark::State& state) {
   run.declared.slots = Slots::kContiguous;
   std::uint32_t number = 0;
   Result<std::optional<Entry>> answer{std::optional<Entry>(Entry{})};
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     if (number++ % 100 == 0) recorder.begin(run, nullptr);
     const WriteCall call = recorder.begin_write(0, 0, false);
     recorder.complete_write(call.operation, Ack{Slot{number}});
@@ -162,7 +162,7 @@ void BM_RecordPublishAndReadOnThreads(benchmark::State& state) {
   const auto client = static_cast<ClientId>(state.thread_index());
   Slot slot = 0;
   Result<std::optional<Entry>> answer{std::optional<Entry>(Entry{})};
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     const WriteCall call = recorder->begin_write(client, 0, false);
     recorder->complete_write(call.operation, Ack{++slot});
     (*answer)->payload.assign(call.payload);

@@ -28,7 +28,7 @@ void BM_YieldAlone(benchmark::State& state) {
   DeterministicScheduler scheduler;
   const Strategy strategy;
   std::uint64_t yields = 0;
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     Choices choices(1);
     scheduler.begin(choices, strategy);
     spawn_yielding(scheduler, 1, kYields);
@@ -44,7 +44,7 @@ void BM_YieldThatStays(benchmark::State& state) {
   DeterministicScheduler scheduler;
   const Strategy strategy;
   std::uint64_t yields = 0;
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     Choices choices(std::vector<std::uint32_t>{});
     scheduler.begin(choices, strategy);
     spawn_yielding(scheduler, 6, kYields);
@@ -60,7 +60,7 @@ void BM_Switch(benchmark::State& state) {
   DeterministicScheduler scheduler;
   const Strategy strategy;
   std::uint64_t switches = 0;
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     Choices choices(1);
     scheduler.begin(choices, strategy);
     for (FiberId i = 0; i < 2; ++i) {
@@ -88,7 +88,7 @@ void BM_YieldOfSix(benchmark::State& state) {
   strategy.change_points = {200, 400};
   std::uint64_t yields = 0;
   std::uint64_t seed = 0;
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     Choices choices(++seed);
     scheduler.begin(choices, strategy);
     spawn_yielding(scheduler, 6, kYields);
@@ -107,7 +107,7 @@ void BM_Sleep(benchmark::State& state) {
   DeterministicScheduler scheduler;
   const Strategy strategy;
   std::uint64_t sleeps = 0;
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     Choices choices(1);
     scheduler.begin(choices, strategy);
     for (std::uint32_t i = 0; i < 6; ++i) {
@@ -130,7 +130,7 @@ void BM_SpawnAndFinish(benchmark::State& state) {
   DeterministicScheduler scheduler;
   const Strategy strategy;
   std::uint64_t fibers = 0;
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     Choices choices(1);
     scheduler.begin(choices, strategy);
     spawn_yielding(scheduler, 6, 0);
@@ -148,7 +148,7 @@ void BM_Run(benchmark::State& state) {
   Watch watch(watchdog.list(), [&] { return scheduler.status(); });
   const Strategy strategy;
   std::uint64_t seed = 0;
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     watch.arm();
     Choices choices(++seed);
     scheduler.begin(choices, strategy);

@@ -35,7 +35,7 @@ void shrink_planted(benchmark::State& state, std::string_view name) {
   std::uint64_t candidates = 0;
   std::uint64_t events = 0;
   std::size_t next = 0;
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     const ShrinkResult shrunk = shrink(runner, failing[next++ % failing.size()], "", {});
     candidates += shrunk.runs;
     events += shrunk.events;

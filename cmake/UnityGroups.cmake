@@ -86,8 +86,9 @@ function(_causalcheck_group_sources target)
     if(kind STREQUAL cold AND CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_FLAGS MATCHES -O2)
       set_property(SOURCE ${unit} PROPERTY COMPILE_OPTIONS -Og)
     elseif(kind STREQUAL run AND CAUSALCHECK_PROFILE)
+      # With a profile g++ 12 sees an overflow in the four bytes of fmt's fill character.
       set_property(SOURCE ${unit} PROPERTY COMPILE_OPTIONS
-                   -fprofile-${CAUSALCHECK_PROFILE} -fprofile-partial-training -fprofile-correction)
+                   -fprofile-${CAUSALCHECK_PROFILE} -fprofile-partial-training -fprofile-correction -Wno-stringop-overflow)
     endif()
   endforeach()
 endfunction()

@@ -19,8 +19,11 @@ Result<void> Examiner::begin() {
   const auto* owner = dynamic_cast<const OwnsServers*>(made->get());
   if (owner != nullptr) shared_ = owner->url();
   keeps_ = owner == nullptr && dynamic_cast<const ReportsCrashes*>(made->get()) != nullptr;
-  if (!shared_.empty()) started_ = *std::move(made);
-  if (keeps_) kept_ = *std::move(made);
+  if (!shared_.empty()) {
+    started_ = *std::move(made);
+  } else if (keeps_) {
+    kept_ = *std::move(made);
+  }
   return {};
 }
 

@@ -122,7 +122,7 @@ ObjectLogSession::Swept ObjectLogSession::sweep(Time deadline) {
       Entry entry;
       Result<bool> found = look(place.read, entry, deadline);
       // A feed has no gaps: what cannot be read holds up what comes after it, on its topic.
-      if (found.has_error() && !swept.problem) swept.problem = std::move(found).error();
+      if (found.has_error() && !swept.problem) swept.problem = found.error();
       if (found.has_error() || !*found) break;
       swept.batch.push_back({topics_[topic], std::move(entry)});
       place.read.move_on();

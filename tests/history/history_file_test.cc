@@ -444,7 +444,7 @@ TEST(ParseHistory, RefusesOrUnderstandsWhateverBytesItIsGiven) {
       R"({"fault":"delay","target":"C","start":6,"end":12,"x":[{"y":-0.5e-3}]})" + "\n" +
       R"({"leaves":"C","start":13})" + "\n" + R"({"held":"B1"})" + "\n" + kDrain;
   const std::string pieces =
-      "{}[]\":,0123456789-+.eE\\u\xFF\xC3\n\r \t\0nulltrue" + std::string(1, '\0');
+      "{}[]\":,0123456789-+.eE\\u\xFF\xC3\n\r \tnulltrue" + std::string(1, '\0');
   std::uint64_t state = 1;
   const auto draw = [&state](std::size_t n) {  // Knuth's 64-bit linear congruence, upper half
     state = state * 6364136223846793005ULL + 1442695040888963407ULL;

@@ -122,7 +122,7 @@ TEST(ExceptionProbe, KnowsThrowingFromHandling) {
   EXPECT_FALSE(probe.handling());
   bool unwinding = false;
   try {
-    const Observer observer{probe, unwinding};
+    [[maybe_unused]] const Observer observer{probe, unwinding};
     throw std::runtime_error("passes by");
   } catch (const std::runtime_error&) {
     EXPECT_FALSE(probe.unwinding());
