@@ -4,12 +4,19 @@
 #include <cassert>
 #include <cerrno>
 #include <span>
+#include <thread>
 #include <utility>
 
 #include "harness/schedule/fiber.h"
 
 namespace causalcheck {
 namespace {
+
+// A server on this machine answers sooner than a thread falls asleep and is woken again.
+constexpr std::chrono::microseconds kAwakeFor{100};
+// Not on a busy machine: there who yields waits for a whole time slice, and who sleeps does not.
+constexpr std::chrono::milliseconds kLongYield{1};
+constexpr std::chrono::milliseconds kBusyFor{100};
 
 thread_local EventLoop* loop_of_thread = nullptr;
 
@@ -102,8 +109,21 @@ void EventLoop::await_news() {
     until = std::min(until, carrier.is_due(now) ? now : carrier.wait.until);
     descriptors_.push_back(carrier.wait.descriptor);
   }
-  poll_until(descriptors_, until);
+  if (!polls_awake(now, until)) poll_until(descriptors_, until);
   for (std::size_t i = 0; i < count_; ++i) carriers_[i]->wait.descriptor = descriptors_[i];
+}
+
+// True when there is news, or it is `until`.
+bool EventLoop::polls_awake(Clock::time_point now, Clock::time_point until) {
+  const auto has_news = [](const pollfd& one) { return one.revents != 0; };
+  for (const Clock::time_point end = now + kAwakeFor; now < end && now >= busy_until_;) {
+    poll_until(descriptors_, now);
+    if (now >= until || std::ranges::any_of(descriptors_, has_news)) return true;
+    std::this_thread::yield();
+    const Clock::time_point before = std::exchange(now, Clock::now());
+    if (now - before > kLongYield) busy_until_ = now + kBusyFor;
+  }
+  return false;
 }
 
 bool EventLoop::wait(Wait what) {

@@ -51,6 +51,7 @@ class EventLoop {
   struct Carrier;
   static Fiber& carry(void* carrier) noexcept;
   void await_news();
+  [[nodiscard]] bool polls_awake(Clock::time_point now, Clock::time_point until);
 
   std::vector<std::unique_ptr<Carrier>> carriers_;  // those beyond count_ are idle
   std::size_t count_ = 0;
@@ -58,6 +59,7 @@ class EventLoop {
   Carrier* running_ = nullptr;
   Fiber* main_ = nullptr;
   std::vector<pollfd> descriptors_{};
+  Clock::time_point busy_until_{};  // the machine is taken to be
 };
 
 /// Waits until `descriptor` is ready for `events`, as of poll(2); false when it is too late. In a
