@@ -20,7 +20,7 @@ set(CAUSALCHECK_RUN_CODE
   "adapters/memory|checker/(checker|declaration|history|judge)|harness/(faults|key_value|object_log|plan|run|schedule)/")
 
 # Each group costs some seconds for its headers and templates, and a change costs its whole group.
-set(CAUSALCHECK_GROUP_BYTES 330000 CACHE STRING "The most source text that is compiled as one file")
+set(CAUSALCHECK_GROUP_BYTES 330000)
 
 # A unity build compiles several files as one, which saves most of the time that their headers take. Files that give
 # something of their own the same name go into different groups. A `using` has to mean the same wherever it stands.
