@@ -9,13 +9,13 @@ namespace {
 constexpr std::array<int, 3> kSignals{SIGINT, SIGTERM, SIGHUP};
 
 // A signal handler can reach nothing else.
-std::atomic<bool> interrupted{false};
+std::atomic<bool> signal_came{false};
 std::atomic<int> first_signal{0};
 static_assert(std::atomic<bool>::is_always_lock_free && std::atomic<int>::is_always_lock_free);
 
 void on_signal(int number) {
   first_signal.store(number);
-  interrupted.store(true);
+  signal_came.store(true);
   for (const int one : kSignals) std::signal(one, SIG_DFL);
 }
 
@@ -36,7 +36,7 @@ InterruptGuard::~InterruptGuard() {
   }
 }
 
-const std::atomic<bool>& InterruptGuard::requested() const { return interrupted; }
+const std::atomic<bool>& InterruptGuard::requested() const { return signal_came; }
 
 ExitCode exit_code_of_interrupt() { return static_cast<ExitCode>(128 + first_signal.load()); }
 
