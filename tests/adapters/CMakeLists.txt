@@ -2,6 +2,7 @@ causalcheck_add_program(NAME sample_server SOURCES sample_server.cc)
 causalcheck_add_tests(NAME adapters_tests
   SOURCES
     adapters_test.cc
+    by_spec.h
     byte_server.h
     campaign_on.h
     embedded_test.cc
@@ -18,6 +19,7 @@ causalcheck_add_tests(NAME adapters_tests
     servers_test.cc
     transacting.h
     troubled_store.h
+    watching.h
   OPTIONAL
     etcd_test.cc causalcheck::adapter_etcd
     http_test.cc causalcheck::http

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "adapters/servers/loop_disk.h"
+#include "tests/adapters/by_spec.h"
 
 namespace causalcheck {
 namespace {
@@ -20,16 +21,6 @@ using testing::HasSubstr;
 
 constexpr std::array<std::string_view, 6> kLocal = {"fs",     "leveldb", "lmdb",
                                                     "memory", "rocksdb", "sqlite"};
-
-std::string refusal(std::string_view spec) {
-  const auto made = make_backend(spec);
-  if (made.has_value()) {
-    ADD_FAILURE() << spec << " was made";
-    return "";
-  }
-  EXPECT_EQ(made.error().code, ErrorCode::kRejected) << made.error().text;
-  return made.error().text;
-}
 
 TEST(Adapters, AreListedInAlphabeticalOrderWithTheirHelp) {
   ASSERT_FALSE(adapters().empty());

@@ -9,6 +9,7 @@
 
 #include "adapters/adapters.h"
 #include "harness/campaign/campaign.h"
+#include "tests/adapters/by_spec.h"
 #include "tests/adapters/far_deadline.h"
 #include "tests/adapters/loop_disk_here.h"
 #include "tests/plain_runtime.h"
@@ -21,15 +22,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-std::vector<std::string> stores() {
-  std::vector<std::string> found;
-  for (const AdapterKind& kind : adapters()) {
-    for (const std::string_view name : {"leveldb", "lmdb", "rocksdb"}) {
-      if (kind.name == name) found.emplace_back(name);
-    }
-  }
-  return found;
-}
+std::vector<std::string> stores() { return built_adapters({"leveldb", "lmdb", "rocksdb"}); }
 
 class EmbeddedLog : public testing::TestWithParam<std::string> {
  protected:
@@ -162,26 +155,19 @@ TEST_P(EmbeddedLog, SaysWhichFolderItCannotUse) {
 INSTANTIATE_TEST_SUITE_P(Stores, EmbeddedLog, testing::ValuesIn(stores()),
                          [](const auto& store) { return store.param; });
 
-std::string embedded_refusal(const std::string& spec) {
-  const auto made = make_backend(spec);
-  if (made.has_value()) return "it was made";
-  return made.error().text;
-}
-
 class EmbeddedStore : public testing::TestWithParam<std::string> {};
 
 TEST_P(EmbeddedStore, RefusesSettingsThatContradictEachOther) {
   const std::string& name = GetParam();
-  EXPECT_THAT(embedded_refusal(name + "?disk=loop&process=own"), HasSubstr("process=own"));
-  EXPECT_THAT(embedded_refusal(name + ":/tmp/x?disk=loop"), HasSubstr("address"));
-  EXPECT_THAT(embedded_refusal(name + "?process=child&execution=deterministic"),
+  EXPECT_THAT(refusal(name + "?disk=loop&process=own"), HasSubstr("process=own"));
+  EXPECT_THAT(refusal(name + ":/tmp/x?disk=loop"), HasSubstr("address"));
+  EXPECT_THAT(refusal(name + "?process=child&execution=deterministic"),
               HasSubstr("execution=deterministic"));
 }
 
 TEST(FileStoreInAChild, HasRealFilesAndItsOwnTime) {
-  EXPECT_THAT(embedded_refusal("fs?files=simulated&process=child"), HasSubstr("files=simulated"));
-  EXPECT_THAT(embedded_refusal("fs?files=simulated&execution=threads"),
-              HasSubstr("files=simulated"));
+  EXPECT_THAT(refusal("fs?files=simulated&process=child"), HasSubstr("files=simulated"));
+  EXPECT_THAT(refusal("fs?files=simulated&execution=threads"), HasSubstr("files=simulated"));
 }
 
 TEST_P(EmbeddedStore, IsCrashableInAChildOnly) {
@@ -212,10 +198,6 @@ TEST_P(EmbeddedStore, ASessionEndsWithItsProcessAndTheRunGoesOn) {
 
 INSTANTIATE_TEST_SUITE_P(Stores, EmbeddedStore, testing::ValuesIn(stores()),
                          [](const auto& store) { return store.param; });
-
-GuaranteeSet offers(const std::string& spec) {
-  return make_backend(spec).value()->declare().promises.offers;
-}
 
 bool has(const std::string& name) {
   const std::vector<std::string> all = stores();

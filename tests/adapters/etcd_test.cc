@@ -30,6 +30,7 @@
 #include "harness/schedule/steady_runtime.h"
 #include "harness/server_logs.h"
 #include "harness/text/base64.h"
+#include "tests/adapters/by_spec.h"
 #include "tests/adapters/byte_server.h"
 #include "tests/adapters/campaign_on.h"
 #include "tests/adapters/far_deadline.h"
@@ -47,25 +48,18 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::Not;
 
-std::string refusal_of(const std::string& spec) {
-  const auto made = make_backend(spec);
-  if (made.has_value()) return "it was taken";
-  EXPECT_EQ(made.error().code, ErrorCode::kRejected);
-  return made.error().text;
-}
-
 EtcdSettings settings_of(const std::string& spec) {
   return *read_etcd_settings(*parse_backend_url(spec));
 }
 
 TEST(EtcdSettings, RefuseWhatDoesNotFit) {
-  EXPECT_THAT(refusal_of("etcd?nodes=2"), HasSubstr("nodes"));
-  EXPECT_THAT(refusal_of("etcd?read=stale"), HasSubstr("read"));
-  EXPECT_THAT(refusal_of("etcd://here"), HasSubstr("'here' is no HOST:PORT"));
-  EXPECT_THAT(refusal_of("etcd://a:1,,b:2"), HasSubstr("'' is no HOST:PORT"));
-  EXPECT_THAT(refusal_of("etcd://a:1?nodes=3"), HasSubstr("nodes= is for servers that we start"));
-  EXPECT_THAT(refusal_of("etcd?nodes=1&node=follower"), HasSubstr("needs more nodes"));
-  EXPECT_THAT(refusal_of("etcd://a:1?node=follower"), HasSubstr("needs more nodes"));
+  EXPECT_THAT(refusal("etcd?nodes=2"), HasSubstr("nodes"));
+  EXPECT_THAT(refusal("etcd?read=stale"), HasSubstr("read"));
+  EXPECT_THAT(refusal("etcd://here"), HasSubstr("'here' is no HOST:PORT"));
+  EXPECT_THAT(refusal("etcd://a:1,,b:2"), HasSubstr("'' is no HOST:PORT"));
+  EXPECT_THAT(refusal("etcd://a:1?nodes=3"), HasSubstr("nodes= is for servers that we start"));
+  EXPECT_THAT(refusal("etcd?nodes=1&node=follower"), HasSubstr("needs more nodes"));
+  EXPECT_THAT(refusal("etcd://a:1?node=follower"), HasSubstr("needs more nodes"));
 }
 
 TEST(EtcdSettings, TakeAddresses) {

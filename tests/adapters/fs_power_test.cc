@@ -22,6 +22,7 @@
 #include "harness/faults/fault_powers.h"
 #include "harness/plan/plan.h"
 #include "harness/run/run.h"
+#include "tests/adapters/by_spec.h"
 #include "tests/adapters/far_deadline.h"
 
 namespace causalcheck {
@@ -300,15 +301,11 @@ TEST_F(PowerTest, WithoutASyncOfTheFileAnAcknowledgedObjectIsTorn) {
   EXPECT_EQ(get("run/x/0"), "c");
 }
 
-GuaranteeSet fs_offers(const std::string& spec) {
-  return make_backend(spec).value()->declare().promises.offers;
-}
-
 TEST(FsSettings, OfferLessWithFewerSyncsAndClaimTheSame) {
   for (const std::string files : {"fs?", "fs?files=simulated&"}) {
-    EXPECT_TRUE(fs_offers(files + "sync=both").contains(Guarantee::kNoLostWrites));
+    EXPECT_TRUE(offers(files + "sync=both").contains(Guarantee::kNoLostWrites));
     for (const char* less : {"sync=file", "sync=folder", "sync=none"}) {
-      EXPECT_EQ(fs_offers(files + less), GuaranteeSet{Guarantee::kOutcome}) << files << less;
+      EXPECT_EQ(offers(files + less), GuaranteeSet{Guarantee::kOutcome}) << files << less;
       EXPECT_TRUE(make_backend(files + less)
                       .value()
                       ->declare()

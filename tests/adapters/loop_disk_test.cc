@@ -21,17 +21,13 @@
 #include <vector>
 
 #include "tests/adapters/loop_disk_here.h"
+#include "tests/adapters/watching.h"
 #include "tests/scratch_folder.h"
 
 namespace causalcheck {
 namespace {
 
 namespace fs = std::filesystem;
-
-std::string content_of(const fs::path& path) {
-  std::ifstream file(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(file), {}};
-}
 
 /// The arguments of a process; empty when it is no more, which may happen at any time.
 std::string arguments_of(const fs::path& process) {
@@ -74,15 +70,6 @@ std::string mounted_below(const fs::path& folder) {
 std::string file_of(const std::string& mount) {
   const fs::path device = mount.substr(0, mount.find(' '));
   return content_of("/sys/block/" + device.filename().string() + "/loop/backing_file");
-}
-
-bool eventually(const std::function<bool()>& holds) {
-  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(20);
-  while (!holds()) {
-    if (std::chrono::steady_clock::now() > until) return false;
-    ::poll(nullptr, 0, 5);
-  }
-  return true;
 }
 
 TEST(LoopDisk, KeepsWhatWasSyncedAndLosesTheRest) {

@@ -11,6 +11,7 @@
 #include "adapters/adapters.h"
 #include "harness/run/session_powers.h"
 #include "harness/schedule/steady_runtime.h"
+#include "tests/adapters/by_spec.h"
 #include "tests/adapters/campaign_on.h"
 #include "tests/adapters/far_deadline.h"
 #include "tests/adapters/transacting.h"
@@ -23,13 +24,7 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 
 std::vector<std::string> key_stores() {
-  std::vector<std::string> found;
-  for (const AdapterKind& kind : adapters()) {
-    for (const std::string_view name : {"fs", "leveldb", "lmdb", "memory", "rocksdb", "sqlite"}) {
-      if (kind.name == name) found.emplace_back(name);
-    }
-  }
-  return found;
+  return built_adapters({"fs", "leveldb", "lmdb", "memory", "rocksdb", "sqlite"});
 }
 
 bool has_adapter(const std::string& name) {

@@ -29,6 +29,7 @@
 #include "harness/proxy/tcp_proxy.h"
 #include "harness/run/run.h"
 #include "harness/schedule/steady_runtime.h"
+#include "tests/adapters/by_spec.h"
 #include "tests/adapters/campaign_on.h"
 #include "tests/adapters/killed_writer.h"
 #include "tests/adapters/needs_program.h"
@@ -43,23 +44,16 @@ RedisSettings redis_settings_of(const std::string& spec) {
   return *read_redis_settings(*parse_backend_url(spec));
 }
 
-std::string redis_refusal(const std::string& spec) {
-  const auto made = make_backend(spec);
-  if (made.has_value()) return "it was taken";
-  EXPECT_EQ(made.error().code, ErrorCode::kRejected);
-  return made.error().text;
-}
-
 TEST(RedisSettings, RefuseWhatDoesNotFit) {
-  EXPECT_THAT(redis_refusal("redis?replicas=6"), HasSubstr("replicas"));
-  EXPECT_THAT(redis_refusal("redis?read=any"), HasSubstr("read=any needs more replicas"));
-  EXPECT_THAT(redis_refusal("redis?wait=1"), HasSubstr("wait=1 needs more replicas"));
-  EXPECT_THAT(redis_refusal("redis?failover=promote"), HasSubstr("needs more replicas"));
-  EXPECT_THAT(redis_refusal("redis?lag=1"), HasSubstr("lag= needs more replicas"));
-  EXPECT_THAT(redis_refusal("redis://127.0.0.1:port"), HasSubstr("127.0.0.1:port"));
-  EXPECT_THAT(redis_refusal("redis://me:secret@there:1"), HasSubstr("REDISCLI_AUTH"));
-  EXPECT_THAT(redis_refusal("redis://a:1,,b:2"), HasSubstr("the primary first"));
-  EXPECT_THAT(redis_refusal("redis://6379?appendonly=no"), HasSubstr("servers that we start"));
+  EXPECT_THAT(refusal("redis?replicas=6"), HasSubstr("replicas"));
+  EXPECT_THAT(refusal("redis?read=any"), HasSubstr("read=any needs more replicas"));
+  EXPECT_THAT(refusal("redis?wait=1"), HasSubstr("wait=1 needs more replicas"));
+  EXPECT_THAT(refusal("redis?failover=promote"), HasSubstr("needs more replicas"));
+  EXPECT_THAT(refusal("redis?lag=1"), HasSubstr("lag= needs more replicas"));
+  EXPECT_THAT(refusal("redis://127.0.0.1:port"), HasSubstr("127.0.0.1:port"));
+  EXPECT_THAT(refusal("redis://me:secret@there:1"), HasSubstr("REDISCLI_AUTH"));
+  EXPECT_THAT(refusal("redis://a:1,,b:2"), HasSubstr("the primary first"));
+  EXPECT_THAT(refusal("redis://6379?appendonly=no"), HasSubstr("servers that we start"));
 }
 
 TEST(RedisSettings, TakeAddresses) {

@@ -22,6 +22,7 @@
 #include "adapters/servers/server.h"
 #include "adapters/servers/server_folder.h"
 #include "harness/files/temporary_folder.h"
+#include "tests/adapters/watching.h"
 
 namespace causalcheck {
 namespace {
@@ -30,22 +31,6 @@ using testing::HasSubstr;
 using testing::Not;
 
 constexpr std::chrono::seconds kLimit{20};
-
-std::string file_content(const std::filesystem::path& path) {
-  // In this way a process in /proc that ends meanwhile is no exception.
-  std::ostringstream text;
-  text << std::ifstream(path, std::ios::binary).rdbuf();
-  return text.str();
-}
-
-bool comes_true(const std::function<bool()>& holds) {
-  const auto until = std::chrono::steady_clock::now() + kLimit;
-  while (!holds()) {
-    if (std::chrono::steady_clock::now() > until) return false;
-    ::poll(nullptr, 0, 5);
-  }
-  return true;
-}
 
 bool answers(std::uint16_t port) {
   const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -61,7 +46,7 @@ bool answers(std::uint16_t port) {
 
 /// Its state in /proc: 'S', 'T' for stopped, 'Z' for a zombie; none when there is no such process.
 std::optional<char> state_of(pid_t pid) {
-  const std::string stat = file_content("/proc/" + std::to_string(pid) + "/stat");
+  const std::string stat = content_of("/proc/" + std::to_string(pid) + "/stat");
   const std::size_t end = stat.rfind(')');
   if (end == std::string::npos || end + 2 >= stat.size()) return std::nullopt;
   return stat[end + 2];
@@ -72,14 +57,14 @@ std::string states_of_threads(pid_t pid) {
   std::string states;
   for (const auto& task :
        std::filesystem::directory_iterator("/proc/" + std::to_string(pid) + "/task")) {
-    const std::string stat = file_content(task.path() / "stat");
+    const std::string stat = content_of(task.path() / "stat");
     states += stat.at(stat.rfind(')') + 2);
   }
   return states;
 }
 
 bool is_mounted(const std::string& path) {
-  return file_content("/proc/self/mounts").find(" " + path + " ") != std::string::npos;
+  return content_of("/proc/self/mounts").find(" " + path + " ") != std::string::npos;
 }
 
 /// A sample_server on two free ports, and what it says of itself.
@@ -90,7 +75,7 @@ struct Sample {
     if (!how.empty()) command.argv.push_back(std::move(how));
     command.folder = folder.path();
   }
-  [[nodiscard]] std::string said() const { return file_content(folder.path() + "/sample.log"); }
+  [[nodiscard]] std::string said() const { return content_of(folder.path() + "/sample.log"); }
   [[nodiscard]] Server::Ready ready() const {
     return [this] { return said().ends_with("\n"); };
   }
@@ -166,7 +151,7 @@ TEST(Server, StopsAsAWholeAndGoesOn) {
   EXPECT_TRUE(all_in('T')());
   EXPECT_TRUE((*server)->alive());
   ASSERT_TRUE((*server)->resume().has_value());
-  EXPECT_TRUE(comes_true(all_in('S')));
+  EXPECT_TRUE(eventually(all_in('S')));
   ASSERT_TRUE((*server)->pause().has_value());
   (*server)->kill();
   EXPECT_TRUE(sample.nothing_left());
@@ -283,7 +268,7 @@ TEST(Server, GoesWhenTheHarnessIsKilled) {
   ASSERT_TRUE(answers(sample.second));
   ASSERT_EQ(::kill(owner, SIGKILL), 0);
   ASSERT_EQ(::waitpid(owner, nullptr, 0), owner);
-  EXPECT_TRUE(comes_true([&] { return sample.nothing_left(); }));
+  EXPECT_TRUE(eventually([&] { return sample.nothing_left(); }));
 }
 
 TEST(Supervisor, UnmountsWhenTheHarnessIsKilled) {
@@ -302,15 +287,15 @@ TEST(Supervisor, UnmountsWhenTheHarnessIsKilled) {
     ServerCommand inside = sample.command;
     inside.folder = place;
     auto server = Server::start(
-        inside, [&] { return file_content(place + "/sample.log").ends_with("\n"); }, kLimit);
+        inside, [&] { return content_of(place + "/sample.log").ends_with("\n"); }, kLimit);
     return keeper->release() != nullptr && server.has_value() && server->release() != nullptr;
   });
   ASSERT_GT(owner, 0);
   ASSERT_TRUE(is_mounted(sample.folder.path() + "/a\\040place"));
   ASSERT_EQ(::kill(owner, SIGKILL), 0);
   ASSERT_EQ(::waitpid(owner, nullptr, 0), owner);
-  EXPECT_TRUE(comes_true([&] { return !is_mounted(sample.folder.path() + "/a\\040place"); }));
-  EXPECT_TRUE(comes_true([&] { return !answers(sample.first) && !answers(sample.second); }));
+  EXPECT_TRUE(eventually([&] { return !is_mounted(sample.folder.path() + "/a\\040place"); }));
+  EXPECT_TRUE(eventually([&] { return !answers(sample.first) && !answers(sample.second); }));
 }
 
 /// A file in a folder that its user alone may enter, as a server's data are.
@@ -344,16 +329,16 @@ TEST(ServerFolder, GoesWhenTheHarnessIsKilled) {
     sample.command.folder = folder->path();
     const std::string log = folder->path() + "/sample.log";
     auto server = Server::start(
-        sample.command, [&] { return file_content(log).ends_with("\n"); }, kLimit);
+        sample.command, [&] { return content_of(log).ends_with("\n"); }, kLimit);
     if (server.has_error() || server->release() == nullptr) return false;
     return new ServerFolder(*std::move(folder)) != nullptr;  // as above: nobody destroys it
   });
   ASSERT_GT(owner, 0);
-  const std::string path = file_content(told);
+  const std::string path = content_of(told);
   ASSERT_TRUE(std::filesystem::is_directory(path));
   ASSERT_EQ(::kill(owner, SIGKILL), 0);
   ASSERT_EQ(::waitpid(owner, nullptr, 0), owner);
-  EXPECT_TRUE(comes_true([&] { return !std::filesystem::exists(path); }));
+  EXPECT_TRUE(eventually([&] { return !std::filesystem::exists(path); }));
 }
 
 TEST(ServerFolder, IsTheOnlyOneThatGoes) {

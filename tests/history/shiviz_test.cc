@@ -18,6 +18,7 @@
 #include "harness/history/shiviz/shiviz_expression.h"
 #include "harness/report/clock_report.h"
 #include "tests/checker/clock_run.h"
+#include "tests/history/log_fixture.h"
 #include "tests/history_of.h"
 #include "tests/reference/random_history.h"
 
@@ -30,14 +31,6 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::SizeIs;
 using ::testing::StartsWith;
-
-std::string fixture(const std::string& name) {
-  std::ifstream file(std::string(CAUSALCHECK_SOURCE_DIR) + "/fixtures/logs/" + name);
-  EXPECT_TRUE(file.is_open()) << name;
-  std::ostringstream content;
-  content << file.rdbuf();
-  return content.str();
-}
 
 ShivizLog parsed_log(const std::string& text, const ShivizOptions& options = {}) {
   auto log = parse_shiviz(text, options);

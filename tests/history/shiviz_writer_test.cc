@@ -15,19 +15,12 @@
 #include "harness/history/shiviz/shiviz.h"
 #include "harness/report/clock_report.h"
 #include "tests/checker/clock_run.h"
+#include "tests/history/log_fixture.h"
 #include "tests/history_of.h"
 #include "tests/reference/random_history.h"
 
 namespace causalcheck {
 namespace {
-
-std::string read_fixture(const std::string& name) {
-  std::ifstream file(std::string(CAUSALCHECK_SOURCE_DIR) + "/fixtures/logs/" + name);
-  EXPECT_TRUE(file.is_open()) << name;
-  std::ostringstream content;
-  content << file.rdbuf();
-  return content.str();
-}
 
 /// ShiViz's own rules for a log, and its way to read one, written down anew: a parser with named
 /// groups and no other parentheses; every host in its own clock; own entries 1, 2, 3; no entry that
@@ -69,12 +62,12 @@ std::string against_shiviz(const std::string& file) {
 }
 
 TEST(ShivizRules, TellGoodLogsFromBad) {
-  EXPECT_EQ(against_shiviz(read_fixture("tails-consistent.log")), "");
-  EXPECT_EQ(against_shiviz(read_fixture("own-host-missing.log")), "own host missing: B");
-  EXPECT_EQ(against_shiviz(read_fixture("gap.log")), "own entry of A");
-  EXPECT_EQ(against_shiviz(read_fixture("zero-entries.log")), "a zero for B");
-  EXPECT_EQ(against_shiviz(read_fixture("misspelt-host.log")), "an unknown host nodel");
-  EXPECT_EQ(against_shiviz(read_fixture("truncated.log")), "too many events of B");
+  EXPECT_EQ(against_shiviz(fixture("tails-consistent.log")), "");
+  EXPECT_EQ(against_shiviz(fixture("own-host-missing.log")), "own host missing: B");
+  EXPECT_EQ(against_shiviz(fixture("gap.log")), "own entry of A");
+  EXPECT_EQ(against_shiviz(fixture("zero-entries.log")), "a zero for B");
+  EXPECT_EQ(against_shiviz(fixture("misspelt-host.log")), "an unknown host nodel");
+  EXPECT_EQ(against_shiviz(fixture("truncated.log")), "too many events of B");
 }
 
 TEST(ShivizWriter, WritesTheWorkedExample) {
@@ -159,8 +152,7 @@ TEST(ShivizExportLaw, EveryHistoryIsExportedAsShivizWantsIt) {
 
 RC_GTEST_PROP(ShivizReaderLaw, NothingInALogCrashesIt, ()) {
   // Bytes of a log replaced, doubled and cut out.
-  std::string text =
-      read_fixture("two-executions.log") + read_fixture("answer-before-question.log");
+  std::string text = fixture("two-executions.log") + fixture("answer-before-question.log");
   const auto edits = *any_below(1, 8);
   for (int i = 0; i < edits; ++i) {
     const auto at = *any_below<std::size_t>(0, text.size());
