@@ -57,6 +57,7 @@ class Runner::Parts {
         holds_(dynamic_cast<HoldReporter*>(&backend)),
         views_(dynamic_cast<ViewReporter*>(&backend)),
         reporter_(dynamic_cast<const ReportsCrashes*>(&backend)),
+        sharing_(dynamic_cast<const SharesOneThread*>(&backend)),
         options_(std::move(options)),
         declared_(backend_.declare()),
         on_threads_(declared_.execution == Execution::kThreads),
@@ -106,6 +107,7 @@ class Runner::Parts {
   HoldReporter* const holds_;  // the backend, if it has that power
   ViewReporter* const views_;
   const ReportsCrashes* const reporter_;
+  const SharesOneThread* const sharing_;
   RunnerOptions options_;
   const BackendDeclaration declared_;
   const bool on_threads_;
@@ -186,9 +188,8 @@ RunResult Runner::Parts::run(const Plan& plan, const History* recorded, Guide* g
 void Runner::Parts::begin(const Plan& plan, bool is_replay) {
   if (on_threads_) {
     threads_->begin(plan);
-    const auto* const sharing = dynamic_cast<const SharesOneThread*>(&user_backend_);
     const bool shares =
-        !is_replay && plan.faults.empty() && sharing != nullptr && sharing->shares_one_thread();
+        !is_replay && plan.faults.empty() && sharing_ != nullptr && sharing_->shares_one_thread();
     if (shares) threads_->share_one_thread();
     return cascade_.hurry(shares);
   }

@@ -141,12 +141,12 @@ void ThreadsScheduler::Impl::run_loop(Lock& lock) {
   lock.lock();
 }
 
+// With the lock held, as for a condition variable.
 void ThreadsScheduler::Impl::wait_on_loop(EventLoop::Wait wait) {
   Lock& lock = *self_->held;
-  const bool held = lock.owns_lock();
-  if (held) lock.unlock();
+  lock.unlock();
   loop_.wait(std::move(wait));
-  if (held) lock.lock();
+  lock.lock();
 }
 
 // Gives a fiber to a thread, or to the loop.

@@ -49,7 +49,7 @@ class WriteIndex {
     }
   }
 
-  /// kNone when there is none.
+  /// kNoSource when there is none.
   [[nodiscard]] OperationIndex find(KeyIndex key, Value value) const {
     if (!by_value_) return table_[place_of(key, value)];
     if (value >= table_.size()) return kNoSource;

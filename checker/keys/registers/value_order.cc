@@ -79,7 +79,7 @@ class ValueOrder {
 
  private:
   struct Write {
-    std::uint32_t use = kNoIndex;  // kNone: the initial state
+    std::uint32_t use = kNoIndex;  // kNoIndex: the initial state
     std::uint32_t group = 0;
     std::uint32_t begin = 0;  // the first use of its transaction
   };
