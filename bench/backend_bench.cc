@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "adapters/adapters.h"
-#include "harness/run/checked_backend.h"
+#include "harness/record/checked_backend.h"
 
 namespace causalcheck {
 namespace {

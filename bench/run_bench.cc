@@ -11,8 +11,8 @@
 #include "adapters/adapters.h"
 #include "harness/faults/fault_powers.h"
 #include "harness/plan/plan.h"
-#include "harness/run/cascade/payload.h"
-#include "harness/run/recorder.h"
+#include "harness/record/payload.h"
+#include "harness/record/recorder.h"
 #include "harness/run/run.h"
 
 namespace causalcheck {

@@ -37,9 +37,9 @@ causalcheck_add_library(
     judge/evidence.cc judge/evidence.h
     judge/fault_overlap.cc judge/fault_overlap.h
     judge/final.cc
-    judge/growing_array.h
+    rows/growing_array.h
     judge/known_topics.cc
-    judge/number_rows.cc judge/number_rows.h
+    rows/number_rows.cc rows/number_rows.h
     judge/observed_order.cc judge/observed_order.h
     judge/online.cc
     judge/reader_table.cc judge/reader_table.h

@@ -17,7 +17,7 @@ list(JOIN CAUSALCHECK_COLD_CODE "|" CAUSALCHECK_COLD_CODE)
 # What every run goes through stands together, so that the compiler can inline one file's functions in another.
 # scripts/profile compiles it with a profile.
 set(CAUSALCHECK_RUN_CODE
-  "adapters/memory|checker/(checker|declaration|history|judge)|harness/(faults|key_value|object_log|plan|run|schedule)/")
+  "adapters/memory|checker/(checker|declaration|history|judge|rows)|harness/(faults|key_value|object_log|plan|record|run|schedule)/")
 
 # Each group costs some seconds for its headers and templates, and a change costs its whole group.
 set(CAUSALCHECK_GROUP_BYTES 330000)

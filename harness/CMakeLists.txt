@@ -59,16 +59,8 @@ causalcheck_add_library(
     transactions.h
     version.cc version.h
     view_reporter.h
-    campaign/again/afresh.cc campaign/again/afresh.h
-    campaign/again/classes.h
-    campaign/again/delays.cc campaign/again/delays.h
-    campaign/again/look_again.cc campaign/again/look_again.h
-    campaign/again/script.cc campaign/again/script.h
-    campaign/again/series.cc campaign/again/series.h
-    campaign/again/steady.cc campaign/again/steady.h
-    campaign/again/watched_runner.h
-    campaign/known/known_failures.cc campaign/known/known_failures.h
     campaign/artifacts.cc campaign/artifacts.h
+    campaign/broken_text.cc campaign/broken_text.h
     campaign/campaign.cc campaign/campaign.h
     campaign/campaign_shrink.cc campaign/campaign_shrink.h
     campaign/campaign_summary.cc campaign/campaign_summary.h
@@ -80,9 +72,18 @@ causalcheck_add_library(
     campaign/shrink.cc campaign/shrink.h
     campaign/shrink_shape.cc
     campaign/shrinker.cc campaign/shrinker.h
+    campaign/again/afresh.cc campaign/again/afresh.h
+    campaign/again/classes.h
+    campaign/again/delays.cc campaign/again/delays.h
+    campaign/again/look_again.cc campaign/again/look_again.h
+    campaign/again/script.cc campaign/again/script.h
+    campaign/again/series.cc campaign/again/series.h
+    campaign/again/steady.cc campaign/again/steady.h
+    campaign/again/watched_runner.h
+    campaign/known/known_failures.cc campaign/known/known_failures.h
+
     faults/exchange.h
     faults/fault_injector.cc faults/fault_injector.h
-    faults/fault_kind.cc faults/fault_kind.h
     faults/fault_powers.cc faults/fault_powers.h
     faults/fault_tally.cc faults/fault_tally.h
     faults/faulted_client.h
@@ -96,6 +97,7 @@ causalcheck_add_library(
     faults/wire/client_links.cc faults/wire/client_links.h
     faults/wire/wire_fault.h
     faults/wire/wire_faults.cc
+
     files/byte_input.cc files/byte_input.h
     files/file_descriptor.h
     files/files.cc files/files.h
@@ -103,6 +105,7 @@ causalcheck_add_library(
     files/temporary_folder.cc files/temporary_folder.h
     files/text_input.cc files/text_input.h
     files/unpacker.cc files/unpacker.h
+
     foreign/appended_texts.cc foreign/appended_texts.h
     foreign/awdit_reader.cc
     foreign/dbcop_reader.cc
@@ -118,6 +121,7 @@ causalcheck_add_library(
     foreign/reading.h
     foreign/recognise.cc
     foreign/steps_reader.cc
+
     history/doubts.cc history/doubts.h
     history/event_clash.cc history/event_clash.h
     history/history_file.h
@@ -128,32 +132,38 @@ causalcheck_add_library(
     history/operation_line.cc history/operation_line.h
     history/string_table.h
     history/view_lines.cc history/view_lines.h
-    history/json/json_document.cc history/json/json_document.h
-    history/json/json_fields.cc history/json/json_fields.h
-    history/json/json_slip.cc history/json/json_slip.h
-    history/json/json_strict.cc history/json/json_strict.h
-    history/json/json_text.cc history/json/json_text.h
     history/json/member_slips.cc history/json/member_slips.h
     history/shiviz/shiviz.h
     history/shiviz/shiviz_expression.cc history/shiviz/shiviz_expression.h
     history/shiviz/shiviz_reader.cc
     history/shiviz/shiviz_writer.cc
+
+    json/json_document.cc json/json_document.h
+    json/json_fields.cc json/json_fields.h
+    json/json_slip.cc json/json_slip.h
+    json/json_strict.cc json/json_strict.h
+    json/json_text.cc json/json_text.h
+
     key_value/key_value_backend.cc key_value/key_value_backend.h
     key_value/key_value_session.cc key_value/key_value_session.h
     key_value/transaction_steps.cc key_value/transaction_steps.h
+
     object_log/object_format.cc object_log/object_format.h
     object_log/object_log.cc object_log/object_log.h
     object_log/object_log_session.cc object_log/object_log_session.h
     object_log/resume_position.cc object_log/resume_position.h
     object_log/slot_key.h
+
     plan/choice_streams.cc plan/choice_streams.h
     plan/choices.cc plan/choices.h
+    plan/fault_kind.cc plan/fault_kind.h
     plan/guide.h
     plan/plan.cc plan/plan.h
     plan/plan_file.cc plan/plan_file.h
     plan/planned_call.h
     plan/program.cc plan/program.h
     plan/split_mix.h
+
     proxy/effects_text.cc proxy/effects_text.h
     proxy/endpoint.cc proxy/endpoint.h
     proxy/lane.cc proxy/lane.h
@@ -162,9 +172,17 @@ causalcheck_add_library(
     proxy/tcp_connection.cc proxy/tcp_connection.h
     proxy/tcp_link.cc proxy/tcp_link.h
     proxy/tcp_proxy.cc proxy/tcp_proxy.h
+
+    record/checked_backend.cc record/checked_backend.h
+    record/checked_session.cc record/checked_session.h
+    record/hold_events.cc record/hold_events.h
+    record/payload.cc record/payload.h
+    record/recorder.cc record/recorder.h
+    record/recorder_transactions.cc
+    record/session_powers.h
+
     report/annotation.cc report/annotation.h
     report/broken_guarantee.cc report/broken_guarantee.h
-    report/broken_text.cc report/broken_text.h
     report/clock_report.cc report/clock_report.h
     report/data_block.cc report/data_block.h
     report/html_report.cc report/html_report.h
@@ -179,18 +197,13 @@ causalcheck_add_library(
     report/keys/keyed_picture.cc report/keys/keyed_picture.h
     report/keys/keyed_report.cc report/keys/keyed_report.h
     report/keys/keyed_words.cc report/keys/keyed_words.h
+
     run/backend_calls.h
     run/call_errors.h
-    run/checked_backend.cc run/checked_backend.h
-    run/checked_session.cc run/checked_session.h
     run/fresh_name.cc run/fresh_name.h
-    run/hold_events.cc run/hold_events.h
     run/late_listing.cc run/late_listing.h
-    run/recorder.cc run/recorder.h
-    run/recorder_transactions.cc
     run/replayer.cc run/replayer.h
     run/run.cc run/run.h
-    run/session_powers.h
     run/steering.cc run/steering.h
     run/cascade/cascade.cc run/cascade/cascade.h
     run/cascade/cascade_calls.cc
@@ -198,13 +211,10 @@ causalcheck_add_library(
     run/cascade/cascade_program.cc
     run/cascade/cascade_transactions.cc
     run/cascade/latency.cc run/cascade/latency.h
-    run/cascade/payload.cc run/cascade/payload.h
+
     schedule/backoff.h
     schedule/fiber.cc schedule/fiber.h
-    schedule/picking/id_set.h
     schedule/manual_runtime.h
-    schedule/picking/picker.cc schedule/picking/picker.h
-    schedule/picking/rare_paths.cc schedule/picking/rare_paths.h
     schedule/scheduler.cc schedule/scheduler.h
     schedule/scheduler_impl.h
     schedule/status_board.cc schedule/status_board.h
@@ -215,9 +225,15 @@ causalcheck_add_library(
     schedule/turn_queue.cc schedule/turn_queue.h
     schedule/watchdog.cc schedule/watchdog.h
     schedule/loop/event_loop.cc schedule/loop/event_loop.h
+    schedule/picking/id_set.h
+    schedule/picking/picker.cc schedule/picking/picker.h
+    schedule/picking/rare_paths.cc schedule/picking/rare_paths.h
+
     text/base64.cc text/base64.h
+    text/hex_hash.cc text/hex_hash.h
     text/nearest_word.cc text/nearest_word.h
     text/path_escape.cc text/path_escape.h
+    text/shell_word.cc text/shell_word.h
     text/slips.cc text/slips.h
     text/words.cc text/words.h
   DEPS

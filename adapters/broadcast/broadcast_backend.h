@@ -12,7 +12,7 @@
 #include "adapters/broadcast/protocol.h"
 #include "harness/backend.h"
 #include "harness/faults/link_faults.h"
-#include "harness/run/hold_events.h"
+#include "harness/record/hold_events.h"
 
 namespace causalcheck {
 

@@ -17,7 +17,7 @@
 #include "checker/holdback/delivery_queue.h"
 #include "harness/backend.h"
 #include "harness/faults/link_faults.h"
-#include "harness/run/hold_events.h"
+#include "harness/record/hold_events.h"
 #include "harness/runtime.h"
 
 namespace causalcheck {

@@ -9,8 +9,8 @@
 #include "adapters/broadcast/broadcast_settings.h"
 #include "checker/declaration.h"
 #include "harness/history/history_file.h"
+#include "harness/record/hold_events.h"
 #include "harness/refusal.h"
-#include "harness/run/hold_events.h"
 #include "harness/runtime.h"
 
 namespace causalcheck {

@@ -9,7 +9,7 @@
 #include "adapters/broadcast/scenario.h"
 #include "adapters/broadcast/scenario_record.h"
 #include "harness/files/text_input.h"
-#include "harness/history/json/json_document.h"
+#include "harness/json/json_document.h"
 
 namespace causalcheck {
 namespace {

@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "adapters/child/home.h"
-#include "harness/campaign/artifacts.h"
-#include "harness/run/session_powers.h"
+#include "harness/record/session_powers.h"
+#include "harness/text/shell_word.h"
 
 namespace causalcheck {
 namespace {

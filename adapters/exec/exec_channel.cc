@@ -6,7 +6,7 @@
 #include <cstdio>
 #include <utility>
 
-#include "harness/history/json/json_text.h"
+#include "harness/json/json_text.h"
 
 namespace causalcheck {
 namespace {

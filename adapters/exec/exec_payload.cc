@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "checker/visible.h"
-#include "harness/history/json/json_text.h"
+#include "harness/json/json_text.h"
 #include "harness/text/base64.h"
 
 namespace causalcheck {

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "adapters/exec/exec_payload.h"
-#include "harness/history/json/json_text.h"
+#include "harness/json/json_text.h"
 #include "harness/text/base64.h"
 
 namespace causalcheck {

@@ -18,7 +18,7 @@
 #include <utility>
 
 #include "adapters/exec/exec_requests.h"
-#include "harness/run/session_powers.h"
+#include "harness/record/session_powers.h"
 #include "harness/schedule/manual_runtime.h"
 #include "harness/schedule/steady_runtime.h"
 

@@ -8,7 +8,7 @@
 
 #include "adapters/exec/exec_channel.h"
 #include "harness/backend.h"
-#include "harness/run/session_powers.h"
+#include "harness/record/session_powers.h"
 
 namespace causalcheck {
 

@@ -13,7 +13,7 @@
 #include <system_error>
 #include <utility>
 
-#include "harness/campaign/artifacts.h"
+#include "harness/text/shell_word.h"
 
 namespace causalcheck {
 namespace {

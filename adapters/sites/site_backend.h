@@ -11,7 +11,7 @@
 #include "adapters/sites/site_store.h"
 #include "harness/backend.h"
 #include "harness/faults/laggable.h"
-#include "harness/run/hold_events.h"
+#include "harness/record/hold_events.h"
 
 namespace causalcheck {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "adapters/sites/site_writes.h"
-#include "harness/run/hold_events.h"
+#include "harness/record/hold_events.h"
 #include "harness/runtime.h"
 
 namespace causalcheck {

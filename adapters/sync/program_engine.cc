@@ -9,12 +9,12 @@
 
 #include "adapters/exec/child.h"
 #include "checker/visible.h"
-#include "harness/campaign/artifacts.h"
 #include "harness/documents/json_value.h"
 #include "harness/documents/plan.h"
 #include "harness/files/files.h"
 #include "harness/files/temporary_folder.h"
-#include "harness/history/json/json_text.h"
+#include "harness/json/json_text.h"
+#include "harness/text/shell_word.h"
 #include "node_host.h"
 
 namespace causalcheck::documents {

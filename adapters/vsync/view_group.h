@@ -14,7 +14,7 @@
 #include "checker/holdback/delivery_rules.h"
 #include "checker/holdback/holdback_queue.h"
 #include "harness/backend.h"
-#include "harness/run/hold_events.h"
+#include "harness/record/hold_events.h"
 
 namespace causalcheck {
 

@@ -10,7 +10,7 @@
 #include "adapters/vsync/view_group.h"
 #include "harness/backend.h"
 #include "harness/faults/link_faults.h"
-#include "harness/run/hold_events.h"
+#include "harness/record/hold_events.h"
 #include "harness/view_reporter.h"
 
 namespace causalcheck {

@@ -12,9 +12,9 @@
 
 #include "checker/checker.h"
 #include "checker/client_steps.h"
-#include "checker/judge/growing_array.h"
-#include "checker/judge/number_rows.h"
 #include "checker/judge/reader_table.h"
+#include "checker/rows/growing_array.h"
+#include "checker/rows/number_rows.h"
 #include "checker/timeline.h"
 
 // Inside of the checker; nothing outside this folder includes it.

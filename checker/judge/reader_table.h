@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "checker/history.h"
-#include "checker/judge/number_rows.h"
+#include "checker/rows/number_rows.h"
 #include "checker/timeline.h"
 
 namespace causalcheck {

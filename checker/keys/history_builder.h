@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "checker/judge/growing_array.h"
 #include "checker/keys/keyed_history.h"
+#include "checker/rows/growing_array.h"
 
 namespace causalcheck::keys {
 

@@ -62,24 +62,6 @@ Attempt<std::string> end_of_log(const std::filesystem::path& path) {
 
 }  // namespace
 
-std::string shell_word(std::string_view text) {
-  const auto plain = [](char c) {
-    return is_plain(c) || c == ':' || c == '/' || c == ',' || c == '=';
-  };
-  if (!text.empty() && text.front() != '=' && std::all_of(text.begin(), text.end(), plain)) {
-    return std::string(text);
-  }
-  std::string word = "'";
-  for (const char c : text) {
-    if (c == '\'') {
-      word += "'\\''";
-    } else {
-      word += c;
-    }
-  }
-  return word + "'";
-}
-
 std::string fuzz_command(const PlanOptions& plan, const SettingsOverride& settings,
                          Grounding grounding, const SeedFlags& seeds) {
   std::string command = "causalcheck fuzz " + shell_word(plan.backend);

@@ -12,11 +12,9 @@
 #include "harness/refusal.h"
 #include "harness/server_logs.h"
 #include "harness/settings.h"
+#include "harness/text/shell_word.h"
 
 namespace causalcheck {
-
-/// `text` as one word of a POSIX shell; as it is when nothing in it needs quoting.
-[[nodiscard]] std::string shell_word(std::string_view text);
 
 /// How a command line names the seeds of a campaign.
 struct SeedFlags {

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "harness/object_store.h"
-#include "harness/run/checked_session.h"
+#include "harness/record/checked_session.h"
 #include "harness/speaks_exec.h"
 
 namespace causalcheck {

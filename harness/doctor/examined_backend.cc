@@ -7,8 +7,8 @@
 #include <thread>
 #include <utility>
 
+#include "harness/record/checked_session.h"
 #include "harness/reports_crashes.h"
-#include "harness/run/checked_session.h"
 #include "harness/run/fresh_name.h"
 #include "harness/run/late_listing.h"
 #include "harness/view_reporter.h"

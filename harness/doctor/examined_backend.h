@@ -13,7 +13,7 @@
 #include "harness/doctor/advice.h"
 #include "harness/doctor/doctor.h"
 #include "harness/plan/choices.h"
-#include "harness/run/checked_backend.h"
+#include "harness/record/checked_backend.h"
 #include "harness/schedule/scheduler.h"
 #include "harness/schedule/steady_runtime.h"
 

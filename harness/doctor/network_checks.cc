@@ -8,7 +8,7 @@
 #include "harness/doctor/checks.h"
 #include "harness/doctor/examined_backend.h"
 #include "harness/faults/wire/client_links.h"
-#include "harness/run/checked_session.h"
+#include "harness/record/checked_session.h"
 
 namespace causalcheck {
 namespace {

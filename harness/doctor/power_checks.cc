@@ -9,7 +9,7 @@
 #include "harness/doctor/answered.h"
 #include "harness/doctor/checks.h"
 #include "harness/doctor/examined_backend.h"
-#include "harness/run/checked_session.h"
+#include "harness/record/checked_session.h"
 
 namespace causalcheck {
 namespace {

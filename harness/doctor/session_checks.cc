@@ -11,7 +11,7 @@
 
 #include "harness/doctor/checks.h"
 #include "harness/doctor/examined_backend.h"
-#include "harness/run/checked_session.h"
+#include "harness/record/checked_session.h"
 #include "harness/run/fresh_name.h"
 #include "harness/text/words.h"
 

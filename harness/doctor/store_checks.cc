@@ -7,7 +7,7 @@
 #include "harness/doctor/checks.h"
 #include "harness/doctor/examined_backend.h"
 #include "harness/object_store.h"
-#include "harness/run/checked_session.h"
+#include "harness/record/checked_session.h"
 #include "harness/schedule/backoff.h"
 
 namespace causalcheck {

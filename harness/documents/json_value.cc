@@ -6,8 +6,8 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "harness/history/json/json_document.h"
-#include "harness/history/json/json_text.h"
+#include "harness/json/json_document.h"
+#include "harness/json/json_text.h"
 #include "harness/text/nearest_word.h"
 #include "harness/text/words.h"
 

@@ -11,16 +11,16 @@
 #include <vector>
 
 #include "harness/backend.h"
-#include "harness/faults/fault_kind.h"
 #include "harness/faults/fault_powers.h"
 #include "harness/faults/faulted_client.h"
 #include "harness/faults/link_faults.h"
 #include "harness/faults/request_fate.h"
 #include "harness/faults/wire/client_links.h"
 #include "harness/plan/choices.h"
+#include "harness/plan/fault_kind.h"
 #include "harness/plan/plan.h"
-#include "harness/run/checked_backend.h"
-#include "harness/run/recorder.h"
+#include "harness/record/checked_backend.h"
+#include "harness/record/recorder.h"
 #include "harness/schedule/threads_scheduler.h"
 
 namespace causalcheck {

@@ -5,11 +5,11 @@
 #include <vector>
 
 #include "harness/backend.h"
-#include "harness/faults/fault_kind.h"
 #include "harness/faults/laggable.h"
 #include "harness/faults/link_faults.h"
 #include "harness/faults/proxied.h"
 #include "harness/object_store.h"
+#include "harness/plan/fault_kind.h"
 #include "harness/refusal.h"
 
 namespace causalcheck {

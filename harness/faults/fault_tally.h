@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "checker/history.h"
-#include "harness/faults/fault_kind.h"
+#include "harness/plan/fault_kind.h"
 
 namespace causalcheck {
 

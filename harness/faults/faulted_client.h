@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "harness/backend.h"
-#include "harness/faults/fault_kind.h"
+#include "harness/plan/fault_kind.h"
 #include "harness/runtime.h"
 
 namespace causalcheck {

@@ -8,7 +8,7 @@
 
 #include "harness/backend.h"
 #include "harness/faults/fault_injector.h"
-#include "harness/run/session_powers.h"
+#include "harness/record/session_powers.h"
 #include "harness/schedule/turn_queue.h"
 
 namespace causalcheck {

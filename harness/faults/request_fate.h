@@ -2,8 +2,8 @@
 
 #include <cstdint>
 
-#include "harness/faults/fault_kind.h"
 #include "harness/faults/faulted_client.h"
+#include "harness/plan/fault_kind.h"
 #include "harness/runtime.h"
 
 namespace causalcheck {

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "harness/history/json/json_text.h"
+#include "harness/json/json_text.h"
 
 namespace causalcheck::foreign {
 namespace {

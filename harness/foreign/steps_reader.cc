@@ -7,7 +7,7 @@
 #include "harness/foreign/forms.h"
 #include "harness/foreign/readers.h"
 #include "harness/foreign/reading.h"
-#include "harness/history/json/json_text.h"
+#include "harness/json/json_text.h"
 
 namespace causalcheck::foreign {
 namespace {

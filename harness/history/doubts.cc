@@ -7,8 +7,8 @@
 #include <unordered_map>
 #include <unordered_set>
 
-#include "harness/faults/fault_kind.h"
-#include "harness/history/json/json_text.h"
+#include "harness/json/json_text.h"
+#include "harness/plan/fault_kind.h"
 #include "harness/text/slips.h"
 
 namespace causalcheck {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "checker/history.h"
-#include "harness/history/json/json_fields.h"
 #include "harness/history/json/member_slips.h"
+#include "harness/json/json_fields.h"
 
 namespace causalcheck {
 

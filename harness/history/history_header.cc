@@ -6,8 +6,8 @@
 #include <optional>
 #include <string_view>
 
-#include "harness/history/json/json_text.h"
 #include "harness/history/operation_line.h"
+#include "harness/json/json_text.h"
 #include "harness/settings.h"
 
 namespace causalcheck {

@@ -6,7 +6,7 @@
 
 #include "checker/declaration.h"
 #include "harness/history/history_file.h"
-#include "harness/history/json/json_fields.h"
+#include "harness/json/json_fields.h"
 #include "harness/refusal.h"
 
 namespace causalcheck {

@@ -12,12 +12,12 @@
 #include "harness/history/event_clash.h"
 #include "harness/history/history_file.h"
 #include "harness/history/history_header.h"
-#include "harness/history/json/json_fields.h"
-#include "harness/history/json/json_slip.h"
-#include "harness/history/json/json_text.h"
 #include "harness/history/operation_line.h"
 #include "harness/history/string_table.h"
 #include "harness/history/view_lines.h"
+#include "harness/json/json_fields.h"
+#include "harness/json/json_slip.h"
+#include "harness/json/json_text.h"
 #include "harness/plan/plan_file.h"
 
 namespace causalcheck {

@@ -5,8 +5,8 @@
 
 #include "harness/history/history_file.h"
 #include "harness/history/history_header.h"
-#include "harness/history/json/json_text.h"
 #include "harness/history/operation_line.h"
+#include "harness/json/json_text.h"
 
 namespace causalcheck {
 namespace {

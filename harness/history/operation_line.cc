@@ -7,7 +7,7 @@
 #include <limits>
 #include <vector>
 
-#include "harness/history/json/json_strict.h"
+#include "harness/json/json_strict.h"
 
 namespace causalcheck {
 namespace ondemand = simdjson::ondemand;

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "checker/views/membership.h"
-#include "harness/history/json/json_fields.h"
-#include "harness/history/json/json_text.h"
+#include "harness/json/json_fields.h"
+#include "harness/json/json_text.h"
 
 namespace causalcheck {
 

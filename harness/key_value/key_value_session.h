@@ -11,7 +11,7 @@
 #include "harness/key_value/transaction_steps.h"
 #include "harness/key_value_store.h"
 #include "harness/key_value_transactions.h"
-#include "harness/run/session_powers.h"
+#include "harness/record/session_powers.h"
 
 namespace causalcheck {
 

@@ -4,7 +4,7 @@
 #include <span>
 #include <string_view>
 
-#include "harness/faults/fault_kind.h"
+#include "harness/plan/fault_kind.h"
 #include "harness/runtime.h"
 
 namespace causalcheck {

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "checker/visible.h"
-#include "harness/faults/fault_kind.h"
+#include "harness/plan/fault_kind.h"
 #include "harness/plan/split_mix.h"
 
 namespace causalcheck {

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "harness/files/text_input.h"
-#include "harness/history/json/json_document.h"
-#include "harness/run/cascade/payload.h"
+#include "harness/json/json_document.h"
+#include "harness/text/hex_hash.h"
 
 namespace causalcheck {
 namespace {

@@ -12,8 +12,8 @@
 #include "checker/explain.h"
 #include "checker/timeline.h"
 #include "checker/views/explain_views.h"
-#include "harness/history/json/json_text.h"
 #include "harness/history/shiviz/shiviz.h"
+#include "harness/json/json_text.h"
 #include "harness/report/conflict/conflict.h"
 #include "harness/report/conflict/window.h"
 

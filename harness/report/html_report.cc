@@ -11,13 +11,13 @@
 #include "checker/holdback/holdback.h"
 #include "checker/timeline.h"
 #include "harness/plan/plan_file.h"
+#include "harness/record/hold_events.h"
 #include "harness/report/conflict/conflict.h"
 #include "harness/report/conflict/conflict_svg.h"
 #include "harness/report/conflict/conflict_text.h"
 #include "harness/report/conflict/window.h"
 #include "harness/report/markup.h"
 #include "harness/report/page_assets.h"
-#include "harness/run/hold_events.h"
 #include "harness/text/words.h"
 
 namespace causalcheck {

@@ -10,10 +10,10 @@
 
 #include "harness/backend.h"
 #include "harness/faults/fault_injector.h"
+#include "harness/record/recorder.h"
+#include "harness/record/session_powers.h"
 #include "harness/run/cascade/latency.h"
 #include "harness/run/late_listing.h"
-#include "harness/run/recorder.h"
-#include "harness/run/session_powers.h"
 #include "harness/schedule/threads_scheduler.h"
 
 namespace causalcheck {

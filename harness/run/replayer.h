@@ -11,10 +11,10 @@
 #include "harness/backend.h"
 #include "harness/faults/fault_injector.h"
 #include "harness/plan/plan.h"
+#include "harness/record/recorder.h"
+#include "harness/record/session_powers.h"
 #include "harness/run/backend_calls.h"
 #include "harness/run/cascade/cascade.h"
-#include "harness/run/recorder.h"
-#include "harness/run/session_powers.h"
 #include "harness/run/steering.h"
 #include "harness/schedule/threads_scheduler.h"
 

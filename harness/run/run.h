@@ -12,9 +12,9 @@
 #include "harness/faults/fault_tally.h"
 #include "harness/history/history_file.h"
 #include "harness/plan/plan.h"
+#include "harness/record/hold_events.h"
 #include "harness/run/cascade/cascade.h"
 #include "harness/run/cascade/latency.h"
-#include "harness/run/hold_events.h"
 #include "harness/schedule/threads_scheduler.h"
 #include "harness/settings.h"
 

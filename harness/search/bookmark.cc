@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "harness/files/files.h"
-#include "harness/run/cascade/payload.h"
+#include "harness/record/payload.h"
 
 namespace causalcheck {
 

@@ -12,7 +12,7 @@
 
 #include "harness/key_value/key_value_backend.h"
 #include "harness/object_log/object_log.h"
-#include "harness/run/cascade/payload.h"
+#include "harness/record/payload.h"
 #include "harness/search/programs.h"
 #include "harness/text/words.h"
 

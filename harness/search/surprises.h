@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "harness/faults/fault_kind.h"
+#include "harness/plan/fault_kind.h"
 
 namespace causalcheck {
 

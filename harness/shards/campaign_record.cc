@@ -11,7 +11,7 @@
 #include "checker/visible.h"
 #include "harness/campaign/campaign_shrink.h"
 #include "harness/files/files.h"
-#include "harness/history/json/json_document.h"
+#include "harness/json/json_document.h"
 #include "harness/plan/plan_file.h"
 #include "harness/shards/members.h"
 #include "harness/version.h"

@@ -10,13 +10,13 @@
 
 #include "checker/explain.h"
 #include "harness/campaign/artifacts.h"
+#include "harness/campaign/broken_text.h"
 #include "harness/campaign/campaign.h"
 #include "harness/campaign/run_again.h"
 #include "harness/faults/fault_powers.h"
 #include "harness/files/files.h"
 #include "harness/history/history_file.h"
 #include "harness/plan/plan_file.h"
-#include "harness/report/broken_text.h"
 #include "harness/search/search_text.h"
 #include "harness/text/words.h"
 

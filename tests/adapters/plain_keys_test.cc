@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "adapters/adapters.h"
-#include "harness/run/session_powers.h"
+#include "harness/record/session_powers.h"
 #include "harness/schedule/steady_runtime.h"
 #include "tests/adapters/by_spec.h"
 #include "tests/adapters/campaign_on.h"

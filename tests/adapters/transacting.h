@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "harness/backend.h"
-#include "harness/run/session_powers.h"
+#include "harness/record/session_powers.h"
 #include "harness/schedule/steady_runtime.h"
 
 namespace causalcheck {

@@ -1,5 +1,5 @@
 // Rows that share pieces, held to plain vectors: whatever is done to one row shows in no other.
-#include "checker/judge/number_rows.h"
+#include "checker/rows/number_rows.h"
 
 #include <gtest/gtest.h>
 

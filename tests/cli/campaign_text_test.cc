@@ -7,9 +7,9 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
+#include "harness/campaign/broken_text.h"
 #include "harness/cli/print/campaign_page.h"
 #include "harness/cli/print/json/campaign_json.h"
-#include "harness/report/broken_text.h"
 
 namespace causalcheck::cli {
 namespace {

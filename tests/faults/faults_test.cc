@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "harness/campaign/campaign.h"
-#include "harness/faults/fault_kind.h"
 #include "harness/faults/fault_powers.h"
 #include "harness/faults/fault_tally.h"
 #include "harness/history/history_file.h"
+#include "harness/plan/fault_kind.h"
 #include "harness/run/run.h"
 #include "tests/toy_backend.h"
 

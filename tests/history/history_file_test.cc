@@ -9,7 +9,7 @@
 #include <sstream>
 #include <string>
 
-#include "harness/history/json/json_text.h"
+#include "harness/json/json_text.h"
 
 namespace causalcheck {
 namespace {

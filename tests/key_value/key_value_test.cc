@@ -13,7 +13,7 @@
 #include "harness/faults/fault_powers.h"
 #include "harness/key_value/key_value_backend.h"
 #include "harness/key_value_transactions.h"
-#include "harness/run/session_powers.h"
+#include "harness/record/session_powers.h"
 #include "harness/testing/backend_test.h"
 #include "tests/plain_runtime.h"
 

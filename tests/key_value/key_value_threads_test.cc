@@ -10,7 +10,7 @@
 #include "adapters/fs/fs_values.h"
 #include "adapters/memory/memory_values.h"
 #include "harness/key_value/key_value_backend.h"
-#include "harness/run/checked_backend.h"
+#include "harness/record/checked_backend.h"
 #include "harness/schedule/steady_runtime.h"
 #include "tests/scratch_folder.h"
 

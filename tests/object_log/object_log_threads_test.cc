@@ -6,7 +6,7 @@
 
 #include "adapters/memory/memory_store.h"
 #include "harness/object_log/object_log.h"
-#include "harness/run/checked_backend.h"
+#include "harness/record/checked_backend.h"
 #include "harness/schedule/steady_runtime.h"
 
 namespace causalcheck {

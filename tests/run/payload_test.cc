@@ -1,4 +1,4 @@
-#include "harness/run/cascade/payload.h"
+#include "harness/record/payload.h"
 
 #include <gtest/gtest.h>
 

@@ -10,7 +10,7 @@
 
 #include "adapters/adapters.h"
 #include "harness/backend.h"
-#include "harness/run/hold_events.h"
+#include "harness/record/hold_events.h"
 #include "tests/sites/scripted_runtime.h"
 
 namespace causalcheck {

@@ -4,9 +4,9 @@
 #include <utility>
 #include <vector>
 
-#include "checker/judge/number_rows.h"
 #include "checker/keys/keyed_history.h"
 #include "checker/keys/reads/sources.h"
+#include "checker/rows/number_rows.h"
 
 namespace causalcheck::keys {
 

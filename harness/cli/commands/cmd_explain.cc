@@ -17,8 +17,8 @@
 #include "harness/cli/print/json/keyed_report_json.h"
 #include "harness/cli/print/json/report_json.h"
 #include "harness/cli/run_files.h"
+#include "harness/record/hold_events.h"
 #include "harness/report/html_report.h"
-#include "harness/run/hold_events.h"
 
 namespace causalcheck::cli {
 namespace {

@@ -16,9 +16,9 @@
 #include "harness/cli/options/judging_options.h"
 #include "harness/cli/options/values.h"
 #include "harness/cli/output.h"
-#include "harness/faults/fault_kind.h"
 #include "harness/faults/fault_powers.h"
 #include "harness/live/live_server.h"
+#include "harness/plan/fault_kind.h"
 #include "harness/plan/plan_file.h"
 #include "harness/run/run.h"
 

@@ -14,7 +14,7 @@ namespace causalcheck::cli {
 namespace {
 
 /// What the checker needs at least, in bytes: a row of numbers for each message's past and for who
-/// saw it, with an entry for each client as long as there are few (checker/judge/number_rows.h).
+/// saw it, with an entry for each client as long as there are few (checker/rows/number_rows.h).
 std::uint64_t needed(const History& history) {
   constexpr std::uint64_t kMessage = 80;
   constexpr std::uint64_t kOperation = 8;

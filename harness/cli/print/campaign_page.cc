@@ -6,10 +6,10 @@
 #include <filesystem>
 #include <system_error>
 
+#include "harness/campaign/broken_text.h"
 #include "harness/campaign/run_facts.h"
 #include "harness/cli/print/campaign_text.h"
 #include "harness/cli/print/plots.h"
-#include "harness/report/broken_text.h"
 #include "harness/report/html_report.h"
 #include "harness/report/markup.h"
 #include "harness/text/words.h"

@@ -8,8 +8,8 @@
 #include <sstream>
 
 #include "harness/campaign/artifacts.h"
+#include "harness/campaign/broken_text.h"
 #include "harness/report/annotation.h"
-#include "harness/report/broken_text.h"
 #include "harness/text/words.h"
 
 namespace causalcheck::cli {

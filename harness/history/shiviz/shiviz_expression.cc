@@ -5,7 +5,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "harness/history/json/json_text.h"
+#include "harness/json/json_text.h"
 
 namespace causalcheck {
 

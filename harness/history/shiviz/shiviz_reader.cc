@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "harness/files/text_input.h"
-#include "harness/history/json/json_slip.h"
-#include "harness/history/json/json_strict.h"
-#include "harness/history/json/json_text.h"
 #include "harness/history/shiviz/shiviz.h"
 #include "harness/history/shiviz/shiviz_expression.h"
+#include "harness/json/json_slip.h"
+#include "harness/json/json_strict.h"
+#include "harness/json/json_text.h"
 
 namespace causalcheck {
 namespace {

@@ -4,8 +4,8 @@
 #include <set>
 
 #include "checker/visible.h"
-#include "harness/history/json/json_text.h"
 #include "harness/history/shiviz/shiviz.h"
+#include "harness/json/json_text.h"
 
 namespace causalcheck {
 namespace {

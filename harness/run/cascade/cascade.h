@@ -9,9 +9,9 @@
 #include "harness/backend.h"
 #include "harness/faults/fault_injector.h"
 #include "harness/plan/plan.h"
+#include "harness/record/recorder.h"
 #include "harness/run/backend_calls.h"
 #include "harness/run/cascade/cascade_client.h"
-#include "harness/run/recorder.h"
 #include "harness/schedule/scheduler.h"
 
 namespace causalcheck {

@@ -10,7 +10,7 @@
 #include "checker/history.h"
 #include "harness/backend.h"
 #include "harness/plan/choices.h"
-#include "harness/run/session_powers.h"
+#include "harness/record/session_powers.h"
 #include "harness/runtime.h"
 #include "harness/schedule/scheduler.h"
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "checker/judge/growing_array.h"
+#include "checker/rows/growing_array.h"
 
 namespace causalcheck {
 

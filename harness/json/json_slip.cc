@@ -1,11 +1,11 @@
-#include "harness/history/json/json_slip.h"
+#include "harness/json/json_slip.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "harness/history/json/json_text.h"
+#include "harness/json/json_text.h"
 
 namespace causalcheck {
 namespace {

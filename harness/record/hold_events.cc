@@ -1,4 +1,4 @@
-#include "harness/run/hold_events.h"
+#include "harness/record/hold_events.h"
 
 #include <fmt/format.h>
 
@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "checker/visible.h"
-#include "harness/history/json/json_text.h"
-#include "harness/run/cascade/payload.h"
+#include "harness/json/json_text.h"
+#include "harness/record/payload.h"
 
 namespace causalcheck {
 namespace {

@@ -13,9 +13,9 @@
 #include "checker/client_steps.h"
 #include "checker/history.h"
 #include "harness/backend.h"
+#include "harness/record/hold_events.h"
+#include "harness/record/payload.h"
 #include "harness/result.h"
-#include "harness/run/cascade/payload.h"
-#include "harness/run/hold_events.h"
 #include "harness/transactions.h"
 #include "harness/view_reporter.h"
 

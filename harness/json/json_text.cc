@@ -1,4 +1,4 @@
-#include "harness/history/json/json_text.h"
+#include "harness/json/json_text.h"
 
 #include <algorithm>
 

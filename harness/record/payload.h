@@ -7,6 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "harness/text/hex_hash.h"
+
 namespace causalcheck {
 
 /// Which run a payload was written in, as its 16 hex digits.
@@ -63,8 +65,5 @@ struct DecodedPayload {
 
 /// 16 hex digits that tell payloads apart, and a delete from a message with the same bytes.
 [[nodiscard]] std::string payload_digest(std::string_view payload, bool is_delete);
-
-/// XXH3 of `text` as 16 hex digits.
-[[nodiscard]] std::string hex_hash(std::string_view text);
 
 }  // namespace causalcheck

@@ -1,12 +1,12 @@
-#include "harness/history/json/json_strict.h"
+#include "harness/json/json_strict.h"
 
 #include <fmt/format.h>
 
 #include <cstddef>
 #include <optional>
 
-#include "harness/history/json/json_slip.h"
-#include "harness/history/json/json_text.h"
+#include "harness/json/json_slip.h"
+#include "harness/json/json_text.h"
 
 namespace causalcheck {
 namespace ondemand = simdjson::ondemand;

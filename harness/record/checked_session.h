@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/run/checked_backend.h"
-#include "harness/run/session_powers.h"
+#include "harness/record/checked_backend.h"
+#include "harness/record/session_powers.h"
 
 namespace causalcheck {
 

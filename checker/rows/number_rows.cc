@@ -1,4 +1,4 @@
-#include "checker/judge/number_rows.h"
+#include "checker/rows/number_rows.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "harness/history/json/json_document.h"
+#include "harness/json/json_document.h"
 
 #include <fmt/format.h>
 
@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/history/json/json_slip.h"
-#include "harness/history/json/json_text.h"
+#include "harness/json/json_slip.h"
+#include "harness/json/json_text.h"
 
 namespace causalcheck {
 namespace {

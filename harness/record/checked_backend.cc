@@ -1,4 +1,4 @@
-#include "harness/run/checked_backend.h"
+#include "harness/record/checked_backend.h"
 
 #include <fmt/format.h>
 
@@ -6,7 +6,7 @@
 #include <cassert>
 #include <utility>
 
-#include "harness/run/checked_session.h"
+#include "harness/record/checked_session.h"
 
 namespace causalcheck {
 namespace {

@@ -1,4 +1,4 @@
-#include "harness/history/json/json_fields.h"
+#include "harness/json/json_fields.h"
 
 #include <fmt/format.h>
 #include <simdjson.h>
@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <unordered_set>
 
-#include "harness/history/json/json_strict.h"
-#include "harness/history/json/json_text.h"
+#include "harness/json/json_strict.h"
+#include "harness/json/json_text.h"
 
 namespace causalcheck {
 namespace ondemand = simdjson::ondemand;

@@ -1,4 +1,4 @@
-#include "harness/report/broken_text.h"
+#include "harness/campaign/broken_text.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,4 +1,4 @@
-#include "harness/faults/fault_kind.h"
+#include "harness/plan/fault_kind.h"
 
 #include <array>
 

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "harness/run/recorder.h"
+#include "harness/record/recorder.h"
 
 namespace causalcheck {
 

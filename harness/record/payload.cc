@@ -1,4 +1,4 @@
-#include "harness/run/cascade/payload.h"
+#include "harness/record/payload.h"
 
 #define XXH_INLINE_ALL
 #include <xxhash.h>
@@ -119,12 +119,6 @@ std::optional<std::uint32_t> claimed_number(std::string_view payload) {
 std::string payload_digest(std::string_view payload, bool is_delete) {
   std::string digits(kHashDigits, '0');
   put_hex16(digits.data(), XXH3_64bits_withSeed(payload.data(), payload.size(), is_delete ? 1 : 0));
-  return digits;
-}
-
-std::string hex_hash(std::string_view text) {
-  std::string digits(kHashDigits, '0');
-  put_hex16(digits.data(), XXH3_64bits(text.data(), text.size()));
   return digits;
 }
 

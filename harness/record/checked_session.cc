@@ -1,4 +1,4 @@
-#include "harness/run/checked_session.h"
+#include "harness/record/checked_session.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
