@@ -18,6 +18,9 @@ set(CAUSALCHECK_BUSY_TARGETS "causalcheck_checker;causalcheck_random_histories;c
 
 include(UnityGroups)
 
+file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/installed_headers.txt CAUSALCHECK_INSTALLED_HEADERS REGEX "^[^#]")
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/installed_headers.txt)
+
 # Notes that `files` belong to a target, for causalcheck_refuse_unnamed_files.
 function(_causalcheck_name_files)
   foreach(file IN LISTS ARGN)
@@ -76,7 +79,7 @@ endfunction()
 #                         [FOR_TESTS])
 #
 # Makes the static library causalcheck_<name>, aliased as causalcheck::<name>. It is installed and
-# exported, unless it is FOR_TESTS alone.
+# exported, unless it is FOR_TESTS alone. Of its headers, only those in installed_headers.txt are installed.
 function(causalcheck_add_library)
   cmake_parse_arguments(PARSE_ARGV 0 ARG "FOR_TESTS" "NAME" "SOURCES;DEPS;PRIVATE_DEPS")
   if(NOT ARG_NAME OR NOT ARG_SOURCES OR ARG_UNPARSED_ARGUMENTS)
@@ -95,9 +98,9 @@ function(causalcheck_add_library)
   endif()
   causalcheck_install(causalcheck_${ARG_NAME} EXPORT causalcheckTargets)
   foreach(file IN LISTS ARG_SOURCES)
-    if(file MATCHES "\\.h$")
-      cmake_path(ABSOLUTE_PATH file BASE_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} NORMALIZE)
-      cmake_path(RELATIVE_PATH file BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
+    cmake_path(ABSOLUTE_PATH file BASE_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} NORMALIZE)
+    cmake_path(RELATIVE_PATH file BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
+    if(file IN_LIST CAUSALCHECK_INSTALLED_HEADERS)
       cmake_path(GET file PARENT_PATH folder)
       install(FILES ${PROJECT_SOURCE_DIR}/${file}
               DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/causalcheck/${folder})
@@ -231,6 +234,22 @@ function(causalcheck_add_tests)
     endif()
     add_dependencies(threaded_tests ${ARG_NAME})
   endif()
+endfunction()
+
+# causalcheck_add_python_test(<file below tests/> [LABELS <label>...])
+#
+# Makes a ctest entry of a unittest module. It runs in the top folder, with the built program in the PATH.
+function(causalcheck_add_python_test file)
+  cmake_parse_arguments(PARSE_ARGV 1 ARG "" "" "LABELS")
+  cmake_path(GET file STEM test)
+  find_program(PYTHON_PROGRAM python3)
+  if(NOT PYTHON_PROGRAM)
+    message(STATUS "The test ${test} is left out: it needs python3")
+    return()
+  endif()
+  add_test(NAME ${test} COMMAND ${PYTHON_PROGRAM} -B -m unittest tests/${file} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  set_tests_properties(${test} PROPERTIES TIMEOUT 900 LABELS "${ARG_LABELS}"
+    ENVIRONMENT_MODIFICATION "PATH=path_list_prepend:$<TARGET_FILE_DIR:causalcheck>")
 endfunction()
 
 # causalcheck_add_adapter(NAME <name> SOURCES <file>... [DEPS <target>...] SPEC <backend>...

@@ -17,14 +17,6 @@ if(NOT CAUSALCHECK_SANITIZE)
 endif()
 
 # Tests in Python, of the program from outside. The script `nightly` runs the other ones of this folder.
-find_program(PYTHON_PROGRAM python3)
-if(PYTHON_PROGRAM)
-  foreach(file IN ITEMS libraries/libraries_test.py package/described_test.py shards/shards_test.py)
-    cmake_path(GET file STEM test)
-    add_test(NAME ${test} COMMAND ${PYTHON_PROGRAM} -B -m unittest tests/${file} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-    set_tests_properties(${test} PROPERTIES TIMEOUT 900
-      ENVIRONMENT_MODIFICATION "PATH=path_list_prepend:$<TARGET_FILE_DIR:causalcheck>")
-  endforeach()
-else()
-  message(STATUS "Shards, completion and the libraries for other languages are not tested: that needs python3")
-endif()
+causalcheck_add_python_test(libraries/libraries_test.py)
+causalcheck_add_python_test(package/described_test.py)
+causalcheck_add_python_test(shards/shards_test.py)

@@ -1,6 +1,23 @@
 # Builds the projects outside/ and light/ against the installed package, and runs them.
 include(${CMAKE_CURRENT_LIST_DIR}/install.cmake)
 
+# Exactly the listed headers are installed, and the old paths of those that moved.
+set(root ${SOURCE}/../..)
+file(STRINGS ${root}/cmake/installed_headers.txt listed REGEX "^[^#]")
+file(GLOB moves ${root}/*/moved_headers.txt)
+foreach(list IN LISTS moves)
+  file(STRINGS ${list} old_paths)
+  list(TRANSFORM old_paths REPLACE " .*" "")
+  list(APPEND listed ${old_paths})
+endforeach()
+file(GLOB_RECURSE installed RELATIVE ${WORK}/prefix/include/causalcheck ${WORK}/prefix/include/*)
+set(unlisted ${installed})
+list(REMOVE_ITEM unlisted ${listed})
+list(REMOVE_ITEM listed ${installed})
+if(unlisted OR listed)
+  message(FATAL_ERROR "Installed but not listed: ${unlisted}\nListed but not installed: ${listed}")
+endif()
+
 must_build(${SOURCE}/outside ${WORK}/build)
 must(${WORK}/build/outside)
 must(${program} backends)

@@ -26,3 +26,13 @@ add_test(NAME released_program COMMAND released_program)
 add_executable(released_suite_test released_suite_test.cc)
 target_link_libraries(released_suite_test PRIVATE causalcheck::adapters causalcheck::rapidcheck GTest::gtest_main)
 gtest_discover_tests(released_suite_test)
+
+# Every target of e0d7f7b is there, and every header of it compiles under the path that it had.
+set(release ${CMAKE_CURRENT_SOURCE_DIR}/../../../fixtures/release/e0d7f7b)
+file(STRINGS ${release}/targets.txt targets REGEX "^[^#]")
+list(TRANSFORM targets PREPEND causalcheck::)
+file(STRINGS ${release}/headers.txt headers REGEX "^[^#]")
+list(TRANSFORM headers REPLACE ".+" "#include \"\\0\"\n")
+file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/every_header.cc ${headers} "int main() {}\n")
+add_executable(every_header ${CMAKE_CURRENT_BINARY_DIR}/every_header.cc)
+target_link_libraries(every_header PRIVATE ${targets} PkgConfig::LIBPQ)  # a header of the PostgreSQL client needs it

@@ -1,0 +1,51 @@
+"""What may include what. It reads the sources alone: python3 -m unittest tests/tidy/includes_test.py"""
+
+import pathlib
+import re
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+
+def lines_of(path):
+    return [line for line in (ROOT / path).read_text().splitlines() if line and not line.startswith("#")]
+
+
+def read_includes():
+    """The files of the product, each with the files of the product that it includes."""
+    files = {
+        str(path.relative_to(ROOT)): re.findall(r'^\s*#\s*include ["<](.+?)[">]', path.read_text(), re.MULTILINE)
+        for folder in ("checker", "harness", "adapters", "fixtures")
+        for path in (ROOT / folder).rglob("*")
+        if path.suffix in (".h", ".cc") and "node_modules" not in path.parts
+    }
+    return {file: [name for name in names if (ROOT / name).is_file()] for file, names in files.items()}
+
+
+INCLUDES = read_includes()
+INSTALLED = set(lines_of("cmake/installed_headers.txt"))
+MOVED = dict(line.split() for path in ROOT.glob("*/moved_headers.txt") for line in lines_of(path))
+
+
+def private_includes(includes):
+    return [(file, name) for file in sorted(INSTALLED) for name in includes[file] if name not in INSTALLED]
+
+
+class InstalledHeaders(unittest.TestCase):
+    def test_exist(self):
+        self.assertEqual(INSTALLED - INCLUDES.keys(), set())
+
+    def test_include_only_installed_headers(self):
+        self.assertEqual(private_includes(INCLUDES), [], "declare it ahead, or list it in cmake/installed_headers.txt")
+
+    def test_a_planted_private_include_is_found(self):
+        planted = {**INCLUDES, "harness/backend.h": ["harness/cli/output.h"]}
+        self.assertIn(("harness/backend.h", "harness/cli/output.h"), private_includes(planted))
+
+    def test_old_paths_lead_to_installed_headers(self):
+        self.assertEqual(set(MOVED.values()) - INSTALLED, set())
+
+    def test_every_released_path_is_installed(self):
+        released = set(lines_of("fixtures/release/e0d7f7b/headers.txt"))
+        self.assertEqual(len(released), 567)
+        self.assertEqual(released - INSTALLED - MOVED.keys(), set())
