@@ -65,7 +65,7 @@ bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; 
 
 /// What stands at the front of `text`: a word, or one character.
 std::string found(std::string_view text) {
-  const auto end = std::find_if_not(text.begin(), text.end(), is_word);
+  const auto end = std::find_if_not(text.begin(), text.end(), is_word_character);
   const auto length = static_cast<std::size_t>(end - text.begin());
   if (length > 0) return shown(text.substr(0, length));
   std::size_t bytes = 1;
