@@ -98,12 +98,6 @@ const std::vector<std::string_view>& order_names() {
   return kNames;
 }
 
-Level level_of(DeliveryOrder order) {
-  BroadcastSettings settings;
-  settings.order = order;
-  return promises_of(settings).level;
-}
-
 class ScenarioReader {
  public:
   Attempt<Scenario> read(const Json& json) {
@@ -153,7 +147,7 @@ class ScenarioReader {
       scenario_.until = members.milliseconds("until_ms").value_or(scenario_.until);
     }
     if (!is_of(ScenarioProtocol::kBroadcast)) return;
-    scenario_.level = level_of(scenario_.order);
+    scenario_.level = promises_of(BroadcastSettings{.order = scenario_.order}).level;
     if (members.choice("clocks", {"vector", "matrix"}) == 1) scenario_.clocks = ClockKind::kMatrix;
     if (scenario_.clocks == ClockKind::kMatrix && !can_forget(scenario_.order)) {
       members.complain("\"clocks\": \"matrix\" needs the order causal or fifo");

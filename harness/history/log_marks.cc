@@ -9,7 +9,7 @@
 namespace causalcheck {
 namespace {
 
-constexpr std::array<MarkKind, 3> kKinds{MarkKind::kSend, MarkKind::kReceive, MarkKind::kWrite};
+constexpr std::array<MarkKind, 3> kMarkKinds{MarkKind::kSend, MarkKind::kReceive, MarkKind::kWrite};
 
 /// Other forms and short forms, further from the word than a slip.
 constexpr std::pair<std::string_view, MarkKind> kForms[] = {
@@ -99,7 +99,7 @@ std::optional<MarkKind> nearest_mark(std::string_view given) {
   if (std::find(std::begin(kNoMarks), std::end(kNoMarks), word) != std::end(kNoMarks)) {
     return std::nullopt;
   }
-  for (const MarkKind kind : kKinds) {
+  for (const MarkKind kind : kMarkKinds) {
     const std::string_view known = to_string(kind);
     if (slips(word, known) <= (known.size() < 6 ? 1U : 2U)) return kind;
   }
@@ -123,13 +123,13 @@ std::vector<LogMark> marks_in(std::string_view text) {
     while (end < text.size() && is_blank(text[end])) ++end;
     const std::string_view name = name_at(text.substr(end));
     const std::string plain = lower(word);
-    const auto known = std::find_if(kKinds.begin(), kKinds.end(),
+    const auto known = std::find_if(kMarkKinds.begin(), kMarkKinds.end(),
                                     [&](MarkKind kind) { return to_string(kind) == plain; });
-    const std::optional<MarkKind> kind = known != kKinds.end() ? *known : nearest_mark(word);
+    const std::optional<MarkKind> kind = known != kMarkKinds.end() ? *known : nearest_mark(word);
     if (!kind) continue;
     next = std::max(end + name.size(), next);
-    marks.push_back(
-        {*kind, name, text.substr(at, end + name.size() - at), known == kKinds.end() || is_colon});
+    marks.push_back({*kind, name, text.substr(at, end + name.size() - at),
+                     known == kMarkKinds.end() || is_colon});
   }
   return marks;
 }

@@ -12,7 +12,7 @@ namespace causalcheck {
 namespace ondemand = simdjson::ondemand;
 namespace {
 
-constexpr int kDepthMax = 64;
+constexpr int kStrictDepthMax = 64;
 
 simdjson::error_code check_value(ondemand::value& value, int depth);
 
@@ -41,7 +41,7 @@ simdjson::error_code check_object(ondemand::value& value, int depth) {
 }
 
 simdjson::error_code check_value(ondemand::value& value, int depth) {
-  if (depth > kDepthMax) return simdjson::DEPTH_ERROR;
+  if (depth > kStrictDepthMax) return simdjson::DEPTH_ERROR;
   ondemand::json_type type{};
   if (const auto error = value.type().get(type)) return error;
   switch (type) {
@@ -90,7 +90,7 @@ std::string not_json(simdjson::error_code error, std::string_view text) {
     case simdjson::UTF8_ERROR:
       return "is not valid UTF-8";
     case simdjson::DEPTH_ERROR:
-      return fmt::format("is nested more than {} levels deep", kDepthMax);
+      return fmt::format("is nested more than {} levels deep", kStrictDepthMax);
     case simdjson::MEMALLOC:
     case simdjson::CAPACITY:
       return "is too long to be read";

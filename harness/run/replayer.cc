@@ -8,7 +8,7 @@ namespace causalcheck {
 namespace {
 
 // How often a client looks whether an operation of its own is over.
-constexpr Time kLookInterval = std::chrono::microseconds(50);
+constexpr Time kTurnPollInterval = std::chrono::microseconds(50);
 // And how often it is looked whether a turn has not come in time.
 constexpr Time kLateInterval = std::chrono::milliseconds(2);
 // A call that is slowed down at each step or message has about so many, at most.
@@ -348,7 +348,8 @@ bool Replayer::may_call(const Client& client, const Act& act) const {
 
 // Until the client may make this call, on the session it was made on. Counts the call as open.
 bool Replayer::be_ready(Client& client, const Act& act) {
-  while (!may_call(client, act)) client.runtime->sleep_until(client.runtime->now() + kLookInterval);
+  while (!may_call(client, act))
+    client.runtime->sleep_until(client.runtime->now() + kTurnPollInterval);
   if (act.session > client.number || client.session == nullptr) {
     connect(client, act.session);
     if (client.session == nullptr) return false;
@@ -485,7 +486,7 @@ void Replayer::drain() {
   if (faults_ != nullptr) {
     faults_->stop();
     Runtime& waiting = *clients_.front().runtime;
-    while (!faults_->settled()) waiting.sleep_until(waiting.now() + kLookInterval);
+    while (!faults_->settled()) waiting.sleep_until(waiting.now() + kTurnPollInterval);
   }
   Runtime& runtime = scheduler_.runtime_of(plan_clients_, Time::zero());
   calls_.drain(topics_, nodes_, runtime, times_.call_deadline, recorder_);

@@ -19,11 +19,10 @@ constexpr std::chrono::seconds kReplayTime{5};
 
 Attempt<FreshReplays> replay_afresh(const CampaignOptions& options, const Plan& plan,
                                     const History* recorded, std::string_view kind) {
-  using Clock = std::chrono::steady_clock;
   Result<std::unique_ptr<Backend>> backend = options.make_backend();
   if (!backend) return Refusal::because(backend.error().text);
   WatchedRunner fresh(*std::move(backend), options, "again");
-  const Clock::time_point began = Clock::now();
+  const auto began = std::chrono::steady_clock::now();
   // On threads it may show itself in another of the ways in which it showed itself then.
   std::set<std::string> classes{std::string(kind)};
   if (recorded != nullptr) classes.merge(classes_of(check(*recorded, options.grounding)));
@@ -32,7 +31,7 @@ Attempt<FreshReplays> replay_afresh(const CampaignOptions& options, const Plan& 
   Replays& replays = came.replays;
   while (replays.tries < times_again(fresh.runner()) && !fresh.runner().abandoned()) {
     if (options.stopped()) break;
-    if (replays.tries > 0 && Clock::now() - began > kReplayTime) break;
+    if (replays.tries > 0 && std::chrono::steady_clock::now() - began > kReplayTime) break;
     const RunResult run = fresh.again(plan, recorded);
     const bool fails = !run.failure && shows_any(classes, run.report);
     if (replays.tries == 0) came.at_once = fails;
