@@ -495,7 +495,8 @@ CampaignResult run_campaign(const CampaignOptions& options) { return Campaign(op
 
 std::string seeds_command(const CampaignOptions& options, const SeedFlags& seeds) {
   const std::string command =
-      fuzz_command(options.plan, options.settings, options.grounding, seeds);
+      fuzz_command(options.plan, options.settings, options.grounding, seeds) +
+      options.subject_flags;
   return options.known_file.empty() ? command
                                     : command + " --known " + shell_word(options.known_file);
 }

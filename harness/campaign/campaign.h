@@ -118,6 +118,9 @@ struct CampaignOptions {
   /// Where set, a seed stands for these runs and not for the plan that it draws; null: for none.
   /// Called on the job's thread. Does not go with `shrink` and `tries_again`.
   std::function<std::unique_ptr<GuidedRuns>(std::uint64_t seed)> guided{};
+  /// Flags that a command needs to repeat these runs and that the members above do not imply, each
+  /// after a space.
+  std::string subject_flags{};
 };
 
 /// A kind of violation that a campaign met, and the lowest seed that showed it.
@@ -204,6 +207,12 @@ inline constexpr std::uint64_t kCompareOneIn = 20;
 /// whose verdict is then unknown unless something broke before, and so does one with a call that
 /// never came back: the backend is left to leak then, for it is still in use.
 [[nodiscard]] CampaignResult run_campaign(const CampaignOptions& options);
+
+/// The strategy of a campaign that names none, however its seeds were chosen.
+[[nodiscard]] inline std::optional<StrategyKind> default_strategy(Execution execution) {
+  if (execution == Execution::kDeterministic) return StrategyKind::kRarePaths;
+  return std::nullopt;
+}
 
 /// The command that runs these seeds as the campaign does.
 [[nodiscard]] std::string seeds_command(const CampaignOptions& options, const SeedFlags& seeds);

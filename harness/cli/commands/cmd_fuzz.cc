@@ -107,8 +107,9 @@ ExitCode run_fuzz(const FuzzArguments& a) {
   if (!faults) return refuse("--faults: " + faults.error().text);
   options.plan.faults = *faults;
   const Execution execution = (*first)->declare().execution;
-  if (execution == Execution::kDeterministic && a.strategy.empty() && has_fresh_seeds(a)) {
-    options.plan.strategy = StrategyKind::kRarePaths;
+  if (execution == Execution::kDeterministic && !a.every_interleaving) {
+    if (a.strategy.empty()) options.plan.strategy = default_strategy(execution);
+    if (a.strategy == "plain") options.subject_flags = " --strategy plain";
   }
   options.make_backend = backends_after(*std::move(first), a.backend);
   options.tries_again = true;

@@ -9,6 +9,7 @@
 
 #include "adapters/scenarios/play.h"
 #include "harness/campaign/artifacts.h"
+#include "harness/campaign/campaign.h"
 #include "harness/campaign/run_facts.h"
 #include "harness/campaign/saved_run.h"
 #include "harness/cli/commands/commands.h"
@@ -111,6 +112,7 @@ class Maker {
     options.events = arguments_.events;
     options.topics = arguments_.topics;
     options.faults = request.faults;
+    options.strategy = default_strategy(runner_.declared().execution);
     return options;
   }
 

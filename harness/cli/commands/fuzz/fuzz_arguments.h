@@ -54,8 +54,7 @@ struct FuzzArguments {
 /// What --every-interleaving goes through. `options` are those of campaign_of.
 [[nodiscard]] SearchScope scope_of(const FuzzArguments& a, const CampaignOptions& options);
 
-/// Whether the seeds are this program's to choose. Then it also chooses how they are used; a seed
-/// that is named means what it always did.
+/// Whether the seeds are this program's to choose.
 [[nodiscard]] bool has_fresh_seeds(const FuzzArguments& a);
 
 /// Whether small programs and plans come before the seeds, where the backend allows it.

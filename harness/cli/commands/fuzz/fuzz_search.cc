@@ -22,10 +22,9 @@ nlohmann::ordered_json programs_json(const ProgramsTally& tally) {
 }  // namespace
 
 void add_search_options(CLI::App& fuzz, FuzzArguments& a) {
-  fuzz.add_option(
-          "--strategy", a.strategy,
-          "How runs in this process make their choices: rare-paths, or plain where seeds are "
-          "named; also swarm, uniform, priorities, stall, stay, partial-order; docs/power.md")
+  fuzz.add_option("--strategy", a.strategy,
+                  "How runs in this process make their choices: rare-paths (the default), plain, "
+                  "swarm, uniform, priorities, stall, stay, partial-order; docs/power.md")
       ->type_name("NAME");
   fuzz.add_option("--small-first", a.small_first,
                   "Begin with small programs and small plans, on backends in this process; yes "
