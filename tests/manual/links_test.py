@@ -1,0 +1,55 @@
+"""Links of the manual, and pages that the sources name, lead somewhere."""
+
+import pathlib
+import re
+import tempfile
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+SOURCES = ("adapters", "bench", "checker", "harness", "scripts")
+
+
+def prose(page: pathlib.Path) -> str:
+    """The text of a page without its fenced code."""
+    return re.sub(r"(?ms)^```.*?^```$", "", page.read_text())
+
+
+def anchors(page: pathlib.Path) -> set[str]:
+    """The fragments that GitHub gives the headings of a page."""
+    headings = re.findall(r"(?m)^#+ (.*)$", prose(page))
+    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
+
+
+def links(page: pathlib.Path) -> list[str]:
+    """The relative links of a page."""
+    return re.findall(r"\]\((?!https?:)([^)\s]+)\)", prose(page))
+
+
+def broken_links(page: pathlib.Path) -> list[str]:
+    broken = []
+    for link in links(page):
+        path, _, fragment = link.partition("#")
+        target = page.parent / path if path else page
+        if not target.exists() or (fragment and fragment not in anchors(target)):
+            broken.append(link)
+    return broken
+
+
+class Links(unittest.TestCase):
+    def test_a_missing_page_or_heading_is_found(self) -> None:
+        with tempfile.TemporaryDirectory() as folder:
+            page = pathlib.Path(folder, "a.md")
+            page.write_text("# A `--flag`, too\n[x](#a---flag-too) [x](a.md) [x](b.md) [x](a.md#b) [x](https://b)\n")
+            self.assertEqual(broken_links(page), ["b.md", "a.md#b"])
+
+    def test_links_lead_somewhere(self) -> None:
+        pages = [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")]
+        self.assertGreater(len(pages), 20)
+        self.assertEqual([f"{page.relative_to(ROOT)}: {link}" for page in pages for link in broken_links(page)], [])
+
+    def test_pages_that_the_sources_name_exist(self) -> None:
+        files = [file for folder in SOURCES for file in (ROOT / folder).rglob("*")
+                 if file.is_file() and "node_modules" not in file.parts]
+        named = {name for file in files for name in re.findall(rb"docs/[a-z/-]+\.md", file.read_bytes())}
+        self.assertGreater(len(named), 10)
+        self.assertEqual([name for name in named if not (ROOT / name.decode()).exists()], [])
