@@ -6,13 +6,13 @@ causalcheck_add_program(NAME manual_test
 find_program(PYTHON_PROGRAM python3)
 find_program(NODE_PROGRAM node)
 if(PYTHON_PROGRAM AND NODE_PROGRAM)
-  set(any_language docs/manual/add-an-adapter-in-any-language)
+  set(any_language README docs/manual/add-an-adapter-in-any-language)
 else()
-  message(STATUS "The manual's page on other languages is not run: it needs python3 and node")
+  message(STATUS "The README and the page on other languages are not run: they need python3 and node")
 endif()
 # The program itself is what the sanitizers see elsewhere.
 if(NOT CAUSALCHECK_SANITIZE)
-  foreach(page IN ITEMS README docs/adapters docs/json docs/unknown docs/manual/first-fuzz
+  foreach(page IN ITEMS docs/adapters docs/embedded docs/json docs/unknown docs/manual/first-fuzz
                         docs/manual/every-interleaving
                         docs/manual/fuzz-in-ci docs/manual/key-value-stores docs/manual/read-a-failure
                         docs/manual/long-campaigns docs/manual/many-machines

@@ -7,6 +7,19 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SOURCES = ("adapters", "bench", "checker", "harness", "scripts")
+# What a reader who knows the field searches for, by the page that has to turn up.
+TERMS = {
+    "exec-protocol.md": ("capabilities", "end of stderr", "response", "field"),
+    "faults.md": ("inject", "support"),
+    "glossary.md": ("offset", "revision", "subscription", "final read"),
+    "manual/every-interleaving.md": ("bounded model checking", "DPOR", "read and write set", "non-default random choice"),
+    "manual/first-fuzz.md": ("deterministic simulation",),
+    "manual/long-campaigns.md": ("checkpoint",),
+    "manual/replay-and-shrink.md": ("reproduces", "reproducible", "budget"),
+    "manual/what-is-checked.md": ("linearizability", "causal consistency"),
+    "power.md": ("PCT", "scheduling strategy", "which client runs next", "detection rate", "bug-free control",
+                 "false positive"),
+}
 
 
 def prose(page: pathlib.Path) -> str:
@@ -46,6 +59,16 @@ class Links(unittest.TestCase):
         pages = [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")]
         self.assertGreater(len(pages), 20)
         self.assertEqual([f"{page.relative_to(ROOT)}: {link}" for page in pages for link in broken_links(page)], [])
+
+    def test_the_contents_list_every_page(self) -> None:
+        contents = ROOT / "docs/README.md"
+        listed = {(contents.parent / link).resolve() for link in links(contents)}
+        self.assertEqual(set(ROOT.glob("docs/**/*.md")) - listed, {contents})
+
+    def test_the_usual_terms_find_their_pages(self) -> None:
+        for page, terms in TERMS.items():
+            text = " ".join(prose(ROOT / "docs" / page).lower().split())
+            self.assertEqual([term for term in terms if term.lower() not in text], [], page)
 
     def test_pages_that_the_sources_name_exist(self) -> None:
         files = [file for folder in SOURCES for file in (ROOT / folder).rglob("*")

@@ -110,10 +110,9 @@ class Manual : public testing::TestWithParam<std::string> {
 
 TEST_P(Manual, SaysWhatHappens) {
   const std::string page = read(GetParam());
-  const std::filesystem::path fixtures =
-      std::filesystem::absolute(GetParam()).parent_path() / "fixtures";
-  if (std::filesystem::exists(fixtures)) {
-    std::filesystem::create_symlink(fixtures, folder_ / "fixtures");
+  for (const char* name : {"fixtures", "libraries"}) {
+    const std::filesystem::path beside = std::filesystem::absolute(GetParam()).parent_path() / name;
+    if (std::filesystem::exists(beside)) std::filesystem::create_symlink(beside, folder_ / name);
   }
   ASSERT_FALSE(page.empty()) << GetParam() << " is not there";
   std::size_t commands = 0;

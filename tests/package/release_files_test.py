@@ -1,4 +1,4 @@
-"""What scripts/package makes, used as the README says. tests/package/nightly runs this, as root or in a namespace."""
+"""What scripts/package makes, used as docs/install.md says. tests/package/nightly runs this, as root or in a namespace."""
 
 import os
 import re
@@ -6,9 +6,9 @@ import re
 from tests.program import SOURCE, ProgramTest
 
 
-def start_of_readme(word: str) -> str:
-    """The commands of the start in which `word` stands."""
-    blocks: list[str] = re.findall(r"(?m)(?:^    .*\n)+", (SOURCE / "README.md").read_text())
+def install_commands(word: str) -> str:
+    """The block of commands that contains `word`."""
+    blocks: list[str] = re.findall(r"(?m)(?:^    .*\n)+", (SOURCE / "docs/install.md").read_text())
     return next(block for block in blocks if word in block)
 
 
@@ -42,7 +42,7 @@ class ReleaseFiles(ReleaseTest):
         self.sh("apt-get install --simulate ./*.deb; for deb in *.deb; do dpkg-deb -x $deb root; done")
         usr = self.folder / "root/usr"
         self.env["PATH"] = f"{usr}/bin:{self.env['PATH']}"
-        self.assertIn(": holds", self.sh(start_of_readme(".deb").split("\n", 1)[1]))
+        self.assertIn(": holds", self.sh(install_commands(".deb").split("\n", 1)[1]))
         self.assertIn("--shard I/N", self.sh(f"man -l {usr}/share/man/man1/causalcheck-fuzz.1.gz"))
         self.assertEqual(self.sh(f"for page in {usr}/share/man/man1/*; do man --warnings -l $page >page; done"), "")
         fish = f"source {usr}/share/fish/vendor_completions.d/*; complete -C 'causalcheck fuzz --resu'"
@@ -54,7 +54,7 @@ class ReleaseFiles(ReleaseTest):
 
     def test_a_project_in_node(self) -> None:
         self.write("package.json", '{"type": "module"}')
-        self.assertIn("pass 2", self.sh(start_of_readme("npm"), npm_config_offline="true"))
+        self.assertIn("pass 2", self.sh(install_commands("npm"), npm_config_offline="true"))
 
     def test_npm_pack_brings_types(self) -> None:
         self.write("package.json", '{"type": "module"}')

@@ -3,7 +3,7 @@
 import getpass
 import socket
 
-from tests.package.release_files_test import ReleaseTest, start_of_readme
+from tests.package.release_files_test import ReleaseTest, install_commands
 from tests.program import free_port
 
 
@@ -48,8 +48,8 @@ PartitionName=all Nodes=node Default=YES State=UP
         self.wait_until(lambda: self.sh("sinfo -h -o %t || true") == "idle\n")
         self.addCleanup(self.wait_until, lambda: not self.sh("scancel --quiet --partition=all; squeue -h"))
 
-    def test_the_start_of_the_readme(self) -> None:
-        said = self.sh(start_of_readme("slurm").replace(" 100 ", " 3 ").replace("--time 1m", "--runs 60"))
+    def test_the_commands_of_the_install_page(self) -> None:
+        said = self.sh(install_commands("slurm").replace(" 100 ", " 3 ").replace("--time 1m", "--runs 60"))
         self.assertRegex(said, "3 of 3 shards finished\n\nsqlite: holds")
         self.assertIn("sqlite", self.sh("causalcheck/bin/causalcheck-slurm 1 other sqlit", 3))
 
