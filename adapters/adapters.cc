@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "harness/text/secrets.h"
 #include "listed_adapters.h"
 
 namespace causalcheck {
@@ -26,12 +27,24 @@ std::string meaning_of(const SettingHelp& setting) {
 }
 
 Result<std::unique_ptr<Backend>> make_backend(std::string_view spec) {
-  const Result<BackendUrl> url = parse_backend_url(spec);
+  Result<BackendUrl> url = parse_backend_url(spec);
   if (url.has_error()) return url.error();
+  // A command gets its secrets when it is started. No adapter takes a password in front of its
+  // host, and a refusal quotes the address.
+  bool holds_secret = false;
+  if (url->name != "exec" && url->address.find("}@") == std::string::npos) {
+    Result<std::string> address = reveal_secrets(url->address);
+    if (address.has_error()) return address.error();
+    holds_secret = *address != url->address;
+    url->address = *std::move(address);
+  }
   std::vector<std::string_view> known;
   for (const AdapterKind& kind : adapters()) {
-    if (kind.name == url->name) return kind.make(*url);
     known.push_back(kind.name);
+    if (kind.name != url->name) continue;
+    Result<std::unique_ptr<Backend>> made = kind.make(*url);
+    if (made.has_value() || !holds_secret) return made;
+    return Error(made.error().code, scrub_secrets(made.error().text));
   }
   for (const LeftOut& left_out : left_out_adapters()) {
     if (left_out.name != url->name) continue;

@@ -57,6 +57,9 @@ std::string transaction_of(const Operation& o) {
 std::string asked(const Operation& o, const History& history) {
   const std::string topic = topic_name(o.topic, history);
   const std::string who = client(o.client, history);
+  if (o.is_drain() && o.node != 0) {
+    return who + " (" + visible(history.nodes[o.node - 1]) + ") found on " + topic;
+  }
   if (o.is_drain()) return who + " found on " + topic;
   if (!o.is_write()) return who + " read " + topic + transaction_of(o);
   return who + " published " + name(o.message, history) + (o.is_delete ? " (a delete)" : "") +
@@ -370,6 +373,18 @@ std::string restarted_among(const std::vector<OperationIndex>& shown, const Hist
   return lines;
 }
 
+/// A hint where a session guarantee breaks between two connections of one client.
+std::string reconnected_in(const Violation& v, const History& history) {
+  const bool is_of_session =
+      v.guarantee == Guarantee::kReadYourWrites || v.guarantee == Guarantee::kMonotonicReads;
+  if (!is_of_session || v.operations.size() != 2) return {};
+  const Involved ops{history, v};
+  if (ops[0].client != ops[1].client || ops[0].session == ops[1].session) return {};
+  return "  " + ops.who(0) +
+         " reconnected in between: if the store needs a session token, the adapter has to carry it "
+         "over\n";
+}
+
 /// The sentence, `others`, which are lines of their own, and the proof.
 std::string explain(const Violation& v, const History& history, const std::string& others) {
   const std::vector<OperationIndex> evidence = evidence_of(v, history, timeline_of(history));
@@ -393,7 +408,8 @@ std::string explain(const Violation& v, const History& history, const std::strin
   if (const OperationIndex i = decisive_of(v, history); i != kNoOperation) {
     text += "    " + describe(history.operations[i], history) + '\n';
   }
-  text += installations_of(v, history) + restarted_among(evidence, history);
+  text += installations_of(v, history) + restarted_among(evidence, history) +
+          reconnected_in(v, history);
   const std::vector<std::string> faults = faults_at_work(v, evidence, history);
   if (!faults.empty()) text += "  faults at work then:\n";
   for (const std::string& fault : faults) text += "    " + fault + '\n';

@@ -176,8 +176,10 @@ causalcheck_add_library(
     record/checked_backend.cc record/checked_backend.h
     record/checked_session.cc record/checked_session.h
     record/hold_events.cc record/hold_events.h
+    record/listed_entries.h
     record/payload.cc record/payload.h
     record/recorder.cc record/recorder.h
+    record/recorder_listed.cc
     record/recorder_transactions.cc
     record/session_powers.h
 
@@ -234,6 +236,7 @@ causalcheck_add_library(
     text/hex_hash.cc text/hex_hash.h
     text/nearest_word.cc text/nearest_word.h
     text/path_escape.cc text/path_escape.h
+    text/secrets.cc text/secrets.h
     text/shell_word.cc text/shell_word.h
     text/slips.cc text/slips.h
     text/words.cc text/words.h

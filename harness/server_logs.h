@@ -1,6 +1,7 @@
 #pragma once
 
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,8 @@ struct ServerLog {
   std::string name{};           // a file name: "redis-primary"
   std::string start_command{};  // for a shell
   std::filesystem::path log{};
+  /// What it printed in the last run, where that is known. It stands in for `log`.
+  std::optional<std::string> text{};
 };
 
 /// Optional power: a backend that started servers of its own.

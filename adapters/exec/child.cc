@@ -18,6 +18,8 @@
 #include <cstring>
 #include <utility>
 
+#include "harness/text/secrets.h"
+
 namespace causalcheck {
 namespace {
 
@@ -25,7 +27,7 @@ namespace process = boost::process::v2;
 
 constexpr std::size_t kReadBytes = 64U << 10U;
 constexpr off_t kWordsBytesMax = 1 << 20;
-constexpr std::size_t kLastWordsBytes = 2000;
+constexpr off_t kLastWordsBytes = 2000;
 constexpr int kLookMilliseconds = 2;
 // What the child need not have read before we can go on; as much as everybody may ask for.
 constexpr int kPipeBytes = 1 << 20;
@@ -167,6 +169,8 @@ Child::~Child() {
 }
 
 Result<std::unique_ptr<Child>> Child::start(const std::string& command) {
+  const Result<std::string> whole = reveal_secrets(command);
+  if (whole.has_error()) return whole.error();
   int input[2] = {-1, -1};
   int output[2] = {-1, -1};
   int life[2] = {-1, -1};
@@ -187,7 +191,7 @@ Result<std::unique_ptr<Child>> Child::start(const std::string& command) {
   ::fcntl(child->words_, F_SETFL, O_APPEND);
   try {
     child->process_ =
-        std::make_unique<Process>(command, input[0], output[1], child->words_, life[0]);
+        std::make_unique<Process>(*whole, input[0], output[1], child->words_, life[0]);
   } catch (const boost::system::system_error& error) {
     return failed(error.what());
   }
@@ -251,21 +255,33 @@ Child::Got Child::read_line(std::string& line, Clock::time_point deadline) {
   }
 }
 
-std::string Child::last_words() const {
+std::string Child::words_from(std::int64_t from, std::int64_t bytes) const {
   const off_t end = ::lseek(words_, 0, SEEK_END);
-  const off_t begin = std::max<off_t>(0, end - static_cast<off_t>(kLastWordsBytes));
+  const off_t begin = std::min(end, std::max<off_t>(from, end - bytes));
   std::string words(static_cast<std::size_t>(end - begin), '\0');
   const ssize_t got = ::pread(words_, words.data(), words.size(), begin);
   words.resize(static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
   // Whole lines, if there is more than one.
-  if (begin > 0 && words.find('\n') != std::string::npos) words.erase(0, words.find('\n') + 1);
+  if (begin > from && words.find('\n') != std::string::npos) words.erase(0, words.find('\n') + 1);
+  return scrub_secrets(words);
+}
+
+std::string Child::last_words() const {
+  std::string words = words_from(0, kLastWordsBytes);
   while (!words.empty() && words.back() == '\n') words.pop_back();
   return words;
 }
 
+std::string Child::log() const { return words_from(log_begin_, kWordsBytesMax); }
+
+void Child::begin_log() {
+  trim_words();
+  log_begin_ = ::lseek(words_, 0, SEEK_END);
+}
+
 void Child::trim_words() {
   if (::lseek(words_, 0, SEEK_END) <= kWordsBytesMax) return;
-  static_cast<void>(::ftruncate(words_, 0));
+  if (::ftruncate(words_, 0) == 0) log_begin_ = 0;
 }
 
 void Child::kill() {

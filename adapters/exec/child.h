@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -23,7 +24,8 @@ class Child {
   /// A longer line does not fit, so that a child that prints without end takes no memory.
   static constexpr std::size_t kLineBytesMax = 64U << 20U;
 
-  /// Runs `command` by /bin/sh. Errors: kUnavailable, with the system's reason.
+  /// Runs `command` by /bin/sh, with the secrets in the place of their placeholders.
+  /// Errors: kUnavailable, with the system's reason; kRejected when a secret is missing.
   [[nodiscard]] static Result<std::unique_ptr<Child>> start(const std::string& command);
   ~Child();
   Child(const Child&) = delete;
@@ -50,10 +52,16 @@ class Child {
   void kill();
   /// How much it may say on standard error before what came first is forgotten: call now and then.
   void trim_words();
+  /// Trims, and lets `log` begin here.
+  void begin_log();
+  /// Its standard error since `begin_log` or its start, without secrets. The last MiB at most.
+  [[nodiscard]] std::string log() const;
 
  private:
   class Process;
   Child();
+  /// The last `bytes` at most of its standard error from offset `from` on, without secrets.
+  [[nodiscard]] std::string words_from(std::int64_t from, std::int64_t bytes) const;
 
   std::unique_ptr<Process> process_;
   int input_ = -1;   // a pipe, so that the child can open /dev/stdin
@@ -63,7 +71,8 @@ class Child {
   std::string buffer_{};
   std::size_t scanned_ = 0;
   bool ended_ = false;
-  std::string how_{};  // once it was ended
+  std::string how_{};           // once it was ended
+  std::int64_t log_begin_ = 0;  // in `words_`
 };
 
 }  // namespace causalcheck

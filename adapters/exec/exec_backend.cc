@@ -88,7 +88,15 @@ Result<std::unique_ptr<ExecBackend>> ExecBackend::start(const std::string& spec,
 
 std::optional<std::string> ExecBackend::went_down() const { return channel_->ended(); }
 
+std::vector<ServerLog> ExecBackend::server_logs() const { return {channel_->log()}; }
+
+std::vector<ListedEntry> ExecBackend::take_listed() {
+  const std::lock_guard lock(listing_);
+  return std::exchange(listed_, {});
+}
+
 Result<void> ExecBackend::reset(const RunInfo& run) {
+  static_cast<void>(take_listed());
   hangs_in_a_row_ = channel_->hung() ? hangs_in_a_row_ + 1 : 0;
   if (hangs_in_a_row_ >= kHangsInARowMax) {
     throw AdapterMisuse(fmt::format("{} runs one after another came to nothing: {}",
@@ -107,7 +115,7 @@ Result<void> ExecBackend::reset(const RunInfo& run) {
       throw AdapterMisuse("the child declares something else than when it was first started");
     }
   }
-  channel_->trim_words();
+  if (has_served_) channel_->begin_log();  // the first run keeps what was printed at the start
   const Result<ExecFrame> answer =
       channel_->ask(0, kResetWait, [&](const ExecCall& call) { return reset_line(call, run); });
   // One that has not even begun with a run would only be started again for nothing.
@@ -126,6 +134,10 @@ Result<std::unique_ptr<Session>> ExecBackend::open(const ClientInfo& client, Run
       number, kOpenWait, [&](const ExecCall& call) { return open_line(call, client, resume); });
   if (answer.has_error()) return answer.error();
   session->add(answer->powers);
+  session->on_earlier([this, reader = client.label](std::string_view topic, Entry entry) {
+    const std::lock_guard lock(listing_);
+    listed_.push_back({reader, std::string(topic), std::move(entry)});
+  });
   return std::unique_ptr<Session>(std::move(session));
 }
 

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -9,7 +10,9 @@
 
 #include "adapters/exec/exec_channel.h"
 #include "harness/backend.h"
+#include "harness/record/listed_entries.h"
 #include "harness/reports_crashes.h"
+#include "harness/server_logs.h"
 #include "harness/speaks_exec.h"
 
 namespace causalcheck {
@@ -20,7 +23,11 @@ namespace causalcheck {
 /// it later `fail`, the run counts as cut off, and the next `reset` starts it again. One that hangs
 /// is killed, and then counts as one that ended by itself; after two such runs in a row `reset`
 /// throws AdapterMisuse.
-class ExecBackend : public Backend, public ReportsCrashes, public SpeaksExec {
+class ExecBackend : public Backend,
+                    public ReportsCrashes,
+                    public SpeaksExec,
+                    public OwnsServers,
+                    public ReadsWholeLogs {
  public:
   /// Starts `command` and has it say hello. `spec` names it in messages.
   /// Errors: kUnavailable when it cannot be run, ends, or says no hello in time.
@@ -37,6 +44,9 @@ class ExecBackend : public Backend, public ReportsCrashes, public SpeaksExec {
                                                  Runtime& runtime) override;
 
   [[nodiscard]] std::optional<std::string> went_down() const override;
+  /// What the program wrote to standard error in the last run.
+  [[nodiscard]] std::vector<ServerLog> server_logs() const override;
+  [[nodiscard]] std::vector<ListedEntry> take_listed() override;
 
   /// Ends the child at once by SIGKILL. The next `reset` starts it again, for the same run as well.
   void kill() {
@@ -58,6 +68,8 @@ class ExecBackend : public Backend, public ReportsCrashes, public SpeaksExec {
   bool has_served_ = false;  // this child was reset for a run
   int hangs_in_a_row_ = 0;   // runs
   std::atomic<std::uint64_t> sessions_{0};
+  std::mutex listing_{};
+  std::vector<ListedEntry> listed_{};  // guarded by `listing_`
 };
 
 }  // namespace causalcheck

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "harness/json/json_text.h"
+#include "harness/text/secrets.h"
 
 namespace causalcheck {
 namespace {
@@ -121,6 +122,15 @@ std::string ExecChannel::last_words() const {
   return words.empty() ? std::string() : "; the last it said on standard error:" + indented(words);
 }
 
+void ExecChannel::begin_log() {
+  if (child_ != nullptr) child_->begin_log();
+}
+
+ServerLog ExecChannel::log() const {
+  const std::lock_guard lock(mutex_);
+  return {"adapter", command_, {}, child_ == nullptr ? std::string() : child_->log()};
+}
+
 std::optional<std::string> ExecChannel::ended() const {
   const std::lock_guard lock(mutex_);
   if (child_ == nullptr || alive_) return std::nullopt;
@@ -143,7 +153,7 @@ std::string ExecChannel::why_no_answer() const {
   const std::string_view begun = reading_ ? std::string_view() : child_->unfinished();
   if (!begun.empty()) {
     why = "; it has begun a line and not ended it: each answer ends with a newline; the line: " +
-          shown(begun, kLineShownMax);
+          shown(scrub_secrets(begun), kLineShownMax);
   } else if (lines_ == 0) {
     why = kSilentHint;
   }
@@ -206,8 +216,8 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
     const ErrorCode code = frame.outcome == Outcome::kFail ? ErrorCode::kRejected
                            : frame.undecodable             ? ErrorCode::kUndecodable
                                                            : ErrorCode::kConnectionLost;
-    return Error(code,
-                 frame.text.empty() ? "the child says no more" : shown(frame.text, kWordsLineMax));
+    return Error(code, frame.text.empty() ? "the child says no more"
+                                          : shown(scrub_secrets(frame.text), kWordsLineMax));
   }
   throw_if_broken();
   if (waiting.lost) return Error(ErrorCode::kConnectionLost, "the child " + how_ + last_words());
@@ -304,7 +314,8 @@ void ExecChannel::break_off(const std::string& line, const std::string& why) {
   child_->end(Clock::now());
   how_ = "was ended for what it printed";
   broken_ = fmt::format("{}: line {} of what the child printed does not fit: {}; the line: {}{}",
-                        spec_, lines_, why, shown(line, kLineShownMax), last_words());
+                        spec_, lines_, scrub_secrets(why),
+                        shown(scrub_secrets(line), kLineShownMax), last_words());
 }
 
 // It ended, or has to: nothing can come from it any more.

@@ -12,6 +12,7 @@
 
 #include "adapters/exec/child.h"
 #include "adapters/exec/exec_protocol.h"
+#include "harness/server_logs.h"
 
 namespace causalcheck {
 
@@ -74,6 +75,10 @@ class ExecChannel {
   void trim_words() {
     if (child_ != nullptr) child_->trim_words();
   }
+  /// Between two runs: `log` leaves out what the child has printed until now.
+  void begin_log();
+  /// The child's command, and what it wrote to standard error since `begin_log` or its start.
+  [[nodiscard]] ServerLog log() const;
 
  private:
   struct Waiting {

@@ -133,6 +133,16 @@ void take_entries(const json& object, ExecFrame& frame) {
   }
 }
 
+void take_earlier(const json& object, ExecFrame& frame) {
+  const json& list = member(object, "earlier");
+  if (list.is_null()) return;
+  if (!list.is_array()) unfit("a list as \"earlier\"", list);
+  for (const json& item : list) {
+    const Entry& entry = frame.earlier.emplace_back(entry_of(item));
+    if (entry.slot.value_or(-1) < 0) unfit("entries with a slot in \"earlier\"", item);
+  }
+}
+
 Outcome outcome_of_answer(const json& object) {
   const json& value = member(object, "outcome");
   if (value == "ok") return Outcome::kOk;
@@ -274,6 +284,7 @@ ExecFrame frame_of(const json& line) {
   frame.slot = slot_of(line);
   if (!member(line, "entry").is_null()) frame.entry = entry_of(line["entry"]);
   take_entries(line, frame);
+  take_earlier(line, frame);
   take_slots(line, frame);
   frame.has_entry = line.contains("entry");
   frame.has_entries = line.contains("entries") && line["entries"].is_array();

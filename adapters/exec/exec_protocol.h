@@ -104,6 +104,7 @@ struct ExecFrame {
   bool has_entries = false;
   std::string resume{};
   std::optional<ExecHello> hello{};
+  std::vector<Entry> earlier{};  // what a poll that read a whole log found in front of `entry`
 };
 
 /// Takes a line apart. Unknown fields are ignored.

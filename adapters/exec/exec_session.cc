@@ -47,6 +47,9 @@ Result<std::optional<Entry>> ExecSession::poll(std::string_view topic, Time dead
       number_, left(deadline), [&](const ExecCall& call) { return poll_line(call, topic); },
       ExecBrings::kEntry);
   if (answer.has_error()) return std::move(answer).error();
+  for (Entry& entry : answer->earlier) {
+    if (on_earlier_) on_earlier_(topic, std::move(entry));
+  }
   return std::move(answer->entry);
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -44,6 +45,9 @@ class ExecSession final : public Session,
     kinds.writes = kinds.writes || powers.transactions.writes;
     kinds.both = kinds.both || powers.transactions.both;
   }
+  /// Called with each of the earlier entries in the answer to a poll.
+  using OnEarlier = std::function<void(std::string_view topic, Entry entry)>;
+  void on_earlier(OnEarlier call) { on_earlier_ = std::move(call); }
 
  private:
   [[nodiscard]] Result<Ack> commit_if(const Message& message, const Entry* expected,
@@ -62,6 +66,7 @@ class ExecSession final : public Session,
   const std::uint64_t number_;
   Runtime& runtime_;
   ExecSessionPowers offered_;
+  OnEarlier on_earlier_{};
 };
 
 }  // namespace causalcheck

@@ -14,6 +14,7 @@
 #include "harness/files/files.h"
 #include "harness/files/temporary_folder.h"
 #include "harness/json/json_text.h"
+#include "harness/text/secrets.h"
 #include "harness/text/shell_word.h"
 #include "node_host.h"
 
@@ -91,7 +92,7 @@ struct Process {
     const std::string words = child->last_words();
     if (!words.empty()) text += "\nIts last words:\n" + words;
     child.reset();
-    return Refusal::because(visible(text, LineFeeds::kKept));
+    return Refusal::because(visible(scrub_secrets(text), LineFeeds::kKept));
   }
 };
 

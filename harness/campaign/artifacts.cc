@@ -156,7 +156,7 @@ Attempt<void> write_server_logs(const std::string& folder, const std::vector<Ser
   const std::filesystem::path place = std::filesystem::path(folder) / "servers";
   if (const auto made = make_folders(place); !made) return made.error();
   for (const ServerLog& server : servers) {
-    const Attempt<std::string> said = end_of_log(server.log);
+    const Attempt<std::string> said = server.text ? *server.text : end_of_log(server.log);
     if (!said) return said.error();
     const auto written = write_file_atomically((place / (server.name + ".log")).string(),
                                                server.start_command + "\n" + *said);

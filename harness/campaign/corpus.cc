@@ -18,6 +18,7 @@
 #include "harness/files/folders.h"
 #include "harness/plan/plan_file.h"
 #include "harness/settings.h"
+#include "harness/text/secrets.h"
 
 namespace causalcheck {
 namespace {
@@ -142,7 +143,10 @@ std::optional<std::string> read_judged(const OrderedJson& json, CorpusEntry& ent
 bool is_of_another_backend(std::string_view text, std::string_view backend) {
   const OrderedJson json = OrderedJson::parse(text, nullptr, false);
   const OrderedJson::json_pointer place("/plan/backend");
-  return json.contains(place) && json.at(place) != backend;
+  if (!json.contains(place)) return false;
+  // An entry of an earlier version may hold a password.
+  const OrderedJson& saved = json.at(place);
+  return !saved.is_string() || mask_secrets(saved.get<std::string>()) != mask_secrets(backend);
 }
 
 // What counts where the runs of one plan come out differently.

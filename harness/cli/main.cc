@@ -13,6 +13,7 @@
 #include "harness/cli/help.h"
 #include "harness/cli/output.h"
 #include "harness/text/nearest_word.h"
+#include "harness/text/secrets.h"
 #include "harness/text/words.h"
 
 namespace causalcheck::cli {
@@ -61,7 +62,8 @@ std::string unexpected(const CLI::App& command, const std::vector<std::string>& 
     for (auto word = program + 1; word != line.end() && !word->starts_with("--"); ++word) {
       whole += ' ' + *word;
     }
-    return "'" + first + "' is a word too many. Quote the command: " + shell_word(whole) + ".";
+    return "'" + first +
+           "' is a word too many. Quote the command: " + shell_word(mask_secrets(whole)) + ".";
   }
   return "'" + first + "' is a word too many.";
 }
@@ -70,6 +72,21 @@ std::string unexpected(const CLI::App& command, const std::vector<std::string>& 
 std::string see_help(const CLI::App& program) {
   const std::vector<CLI::App*> chosen = program.get_subcommands();
   return "See causalcheck " + (chosen.empty() ? "" : chosen.front()->get_name() + " ") + "--help";
+}
+
+/// Takes the passwords out of every backend on the command line before a command sees it.
+void hide_secrets_of_backends(CLI::App& program) {
+  for (CLI::App* command : program.get_subcommands({})) {
+    for (CLI::Option* option : command->get_options()) {
+      if (option->check_name("--corpus")) {  // a folder, or the URL of a bucket
+        option->transform([](const std::string& place) {
+          return place.starts_with("s3://") ? mask_secrets(place) : place;
+        });
+      }
+      if (!option->check_name("backend") && !option->check_name("--backend")) continue;
+      option->transform([](const std::string& spec) { return hide_secrets(spec); });
+    }
+  }
 }
 
 int end_with(ExitCode code) { return static_cast<int>(finish_output(code)); }
@@ -110,6 +127,7 @@ int run(int argc, const char* const* argv) {
   add_selftest(program, action);
   add_serve(program, action);
   add_help_commands(program, action);
+  hide_secrets_of_backends(program);
   if (asks_for_json(argc, argv)) answer_in_json();
   if (const auto problem = unknown_command(program, argc, argv)) {
     return end_with(refuse(*problem));

@@ -8,6 +8,7 @@
 
 #include "harness/cli/print/json/json_object.h"
 #include "harness/files/files.h"
+#include "harness/text/secrets.h"
 
 namespace causalcheck::cli {
 namespace {
@@ -50,8 +51,10 @@ void complain(std::string_view text) {
 }
 
 ExitCode refuse(std::string_view text, ExitCode code) {
-  if (standard_output.json && !standard_output.used) print(error_to_json(text));
-  complain(text);
+  // It may quote a word of the command line that was never taken for a backend.
+  const std::string safe = mask_secrets(text);
+  if (standard_output.json && !standard_output.used) print(error_to_json(safe));
+  complain(safe);
   return code;
 }
 

@@ -5,6 +5,7 @@
 
 #include "harness/reports_crashes.h"
 #include "harness/server_logs.h"
+#include "harness/speaks_exec.h"
 
 namespace causalcheck {
 namespace {
@@ -18,7 +19,9 @@ Result<void> Examiner::begin() {
   if (made.has_error()) return made.error();
   const auto* owner = dynamic_cast<const OwnsServers*>(made->get());
   if (owner != nullptr) shared_ = owner->url();
-  keeps_ = owner == nullptr && dynamic_cast<const ReportsCrashes*>(made->get()) != nullptr;
+  const bool is_program = dynamic_cast<const SpeaksExec*>(made->get()) != nullptr;
+  keeps_ = (owner == nullptr || is_program) &&
+           dynamic_cast<const ReportsCrashes*>(made->get()) != nullptr;
   if (!shared_.empty()) {
     started_ = *std::move(made);
   } else if (keeps_) {

@@ -21,6 +21,8 @@
 
 namespace causalcheck {
 
+struct ListedEntry;
+
 /// What a recorder has to know of a run before it begins.
 struct RecordedRun {
   std::uint64_t id = 0;  // stands in every payload
@@ -162,6 +164,10 @@ class Recorder {
 
   /// Events so far: publishes, and observations other than repeats.
   [[nodiscard]] std::uint64_t events() const { return events_; }
+  /// After the drain. An entry that contradicts what the history has in its slot becomes a drain
+  /// line whose node names the reader. Entries that agree leave no trace.
+  void record_listed(const std::vector<ListedEntry>& listed);
+
   /// What was recorded so far. Not while others record.
   [[nodiscard]] const History& history() const { return history_; }
   /// What the backend said of messages that had to wait, as lines of a history file.

@@ -13,6 +13,7 @@
 #include "harness/plan/plan_file.h"
 #include "harness/record/checked_backend.h"
 #include "harness/record/hold_events.h"
+#include "harness/record/listed_entries.h"
 #include "harness/record/recorder.h"
 #include "harness/reports_crashes.h"
 #include "harness/run/fresh_name.h"
@@ -58,6 +59,7 @@ class Runner::Parts {
         views_(dynamic_cast<ViewReporter*>(&backend)),
         reporter_(dynamic_cast<const ReportsCrashes*>(&backend)),
         sharing_(dynamic_cast<const SharesOneThread*>(&backend)),
+        whole_logs_(dynamic_cast<ReadsWholeLogs*>(&backend)),
         options_(std::move(options)),
         declared_(backend_.declare()),
         on_threads_(declared_.execution == Execution::kThreads),
@@ -108,6 +110,7 @@ class Runner::Parts {
   ViewReporter* const views_;
   const ReportsCrashes* const reporter_;
   const SharesOneThread* const sharing_;
+  ReadsWholeLogs* const whole_logs_;
   RunnerOptions options_;
   const BackendDeclaration declared_;
   const bool on_threads_;
@@ -234,6 +237,7 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     std::optional<std::string> failed = drive_clients(plan, recorded);
     if (failed && !died_at_start()) return RunFailure{Kind::kBackend, std::move(*failed)};
     if (!failed) deaths_at_start_ = 0;
+    if (whole_logs_ != nullptr) recorder_.record_listed(whole_logs_->take_listed());
   } catch (const ClientStuck& error) {
     abandoned_ = true;
     return RunFailure{Kind::kOverdue, error.what()};

@@ -15,15 +15,18 @@ export interface Keys {
 /** A store in which every message stays. */
 export interface Log {
   /** Appends, and returns the place of the message in its topic, counted from 0. */
-  commit(topic: string, message: string): Soon<number>;
-  /** All messages of the topic, in order. */
+  commit(topic: string, message: string): Soon<number | bigint>;
+  /** All messages of the topic, in order. Every position is checked. */
   read(topic: string): Soon<ReadonlyArray<string | Uint8Array>>;
 }
 
 /** What either may have as well. */
 export interface Powers {
-  /** A connection for one client alone. Without it all clients call the store itself. */
-  connect?(client: string): Soon<Store>;
+  /**
+   * A connection for one client alone. Without it all clients call the store itself. It is called again for the same
+   * client after a call of unknown outcome, with what `close` of its last connection returned: a session token.
+   */
+  connect?(client: string, token?: unknown): Soon<Store>;
   close?(): unknown;
   /** Both for `--faults crash`: stop without a clean shutdown; start with what was durable. */
   crash?(node: string): unknown;
@@ -40,12 +43,17 @@ export interface Declaration {
   scope?: 'all' | 'topic';
   retries?: 'none' | 'at-least-once';
   nodes?: string[];
+  /** How many calls one connection takes at once. `--pipeline` needs 'pipelined'. */
+  concurrency?: 'none' | 'read-during-commit' | 'pipelined';
   /** How long an acknowledged write may take to show. */
   lag_ms?: number;
 }
 
 /** Throw it where a call certainly did not happen and never will. Any other error leaves that open. */
 export class Rejected extends Error {}
+
+/** Throw it where the store reports damaged data, such as a wrong checksum. It breaks `integrity`. */
+export class Undecodable extends Error {}
 
 /** Makes this process the adapter of `store`. From here on `console.log` goes to standard error. */
 export function serve(store: Store, declaration?: Declaration): void;

@@ -7,6 +7,7 @@ const readline = require('node:readline');
 
 /** @typedef {import('./causalcheck').Store} Store */
 /** @typedef {string | {base64: string}} Payload */
+/** @typedef {{payload: Payload, slot?: number}} Entry */
 /**
  * Each `op` has some of these members.
  * @typedef {{id: number, session: number, op: string, run: string, topics: string[], client: string, node: string,
@@ -14,6 +15,7 @@ const readline = require('node:readline');
  */
 
 class Rejected extends Error {}
+class Undecodable extends Error {}
 
 // A store is given strings only. Bytes that are no text stand behind this mark.
 const BYTES = 'causalcheck-base64:';
@@ -44,7 +46,10 @@ function declared(store) {
 /** @param {Store} store @param {string} key @param {Request} request */
 async function write(store, key, request) {
   const value = toValue(request.payload);
-  if (!('put' in store)) return {slot: await store.commit(key, value)};
+  if (!('put' in store)) {
+    const slot = await store.commit(key, value);
+    return {slot: typeof slot === 'bigint' ? Number(slot) : slot};
+  }
   if (request.op === 'commit_if') {
     const done = await store.putIf?.(key, request.delete ? null : value, request.if && toValue(request.if.payload));
     if (typeof done !== 'boolean') throw new TypeError('putIf has to return true or false');
@@ -58,16 +63,20 @@ async function write(store, key, request) {
   return {};
 }
 
-/** @param {Store} store @param {string} key */
+/** @param {Store} store @param {string} key @returns {Promise<Entry[]>} */
 async function entries(store, key) {
-  if (!('put' in store)) return (await store.read(key)).map((value, slot) => ({payload: toPayload(value), slot}));
+  if (!('put' in store)) return Array.from(await store.read(key), (value, slot) => ({payload: toPayload(value), slot}));
   const value = await store.get(key);
   return value === null || value === undefined ? [] : [{payload: toPayload(value)}];
 }
 
 class Adapter {
-  /** @type {Map<number, Store>} by session */
+  /** @type {Map<number, {connection: Store, client: string}>} by session */
   #connections = new Map();
+  /** @type {Map<string, unknown>} by client: what the `close` of its last connection returned */
+  #tokens = new Map();
+  /** @type {Map<string, string[]>} by key and slot: the value that was last reported there */
+  #reported = new Map();
   /** @type {Set<string>} */
   #written = new Set();
   #run = '';
@@ -78,20 +87,23 @@ class Adapter {
     this.hello = {...declared(store), ...declaration};
   }
 
-  /** @param {Request} request */
+  /** The line that answers `request`. @param {Request} request */
   async answer(request) {
+    const {id} = request;
     try {
-      return {id: request.id, outcome: 'ok', ...(await this.#perform(request))};
+      return JSON.stringify({id, outcome: 'ok', ...(await this.#perform(request))});
     } catch (error) {
-      if (error instanceof Rejected) return {id: request.id, outcome: 'fail', text: error.message};
+      if (error instanceof Rejected) return JSON.stringify({id, outcome: 'fail', text: error.message});
       console.error(error);
-      return {id: request.id, outcome: 'info', text: String(error)};
+      const undecodable = error instanceof Undecodable;
+      if (undecodable && request.op === 'drain') return JSON.stringify({id, outcome: 'ok', entries: [{unreadable: true}]});
+      return JSON.stringify({id, outcome: 'info', text: String(error), undecodable});
     }
   }
 
   /** @param {Request} request */
   async #perform(request) {
-    const store = this.#connections.get(request.session) ?? this.store;
+    const store = this.#connections.get(request.session)?.connection ?? this.store;
     const key = `${this.#run}-${request.topic}`;
     switch (request.op) {
       case 'hello':
@@ -99,16 +111,18 @@ class Adapter {
       case 'reset':
         await this.#endRun().catch(console.error);
         this.#run = request.run;
+        this.#tokens = new Map();
+        this.#reported.clear();
         return {};
       case 'open':
-        if (store.connect) this.#connections.set(request.session, await store.connect(request.client));
+        await this.#open(request);
         return {};
       case 'commit':
       case 'commit_if':
         this.#written.add(key);
         return write(store, key, request);
       case 'poll':
-        return {entry: (await entries(store, key)).at(-1) ?? null};
+        return this.#polled(key, await entries(store, key));
       case 'drain':
         return {entries: await entries(store, key)};
       case 'close':
@@ -127,11 +141,37 @@ class Adapter {
     }
   }
 
+  /**
+   * The newest entry, and those in front of it that differ from what was last reported in their slots.
+   * @param {string} key @param {Entry[]} found
+   */
+  #polled(key, found) {
+    const entry = found.pop() ?? null;
+    const reported = this.#reported.get(key) ?? [];
+    this.#reported.set(key, reported);
+    const earlier = found.filter(({payload}, slot) => {
+      const before = reported[slot];
+      reported[slot] = toValue(payload);
+      return reported[slot] !== before;
+    });
+    return earlier.length === 0 ? {entry} : {entry, earlier};
+  }
+
+  /** @param {Request} request */
+  async #open({session, client}) {
+    if (!this.store.connect) return;
+    const token = this.#tokens.get(client);
+    const connection = await (token === undefined ? this.store.connect(client) : this.store.connect(client, token));
+    this.#connections.set(session, {connection, client});
+  }
+
   /** @param {number} session */
   async #close(session) {
-    const connection = this.#connections.get(session);
+    const open = this.#connections.get(session), tokens = this.#tokens;
     this.#connections.delete(session);
-    if (connection !== this.store) await connection?.close?.();
+    if (!open || open.connection === this.store) return;
+    const token = await open.connection?.close?.();
+    if (token !== undefined && token !== null) tokens.set(open.client, token);
   }
 
   // The next run has other keys, so it can begin even if this fails.
@@ -153,7 +193,7 @@ function serve(store, declaration = {}) {
   lines.on('line', (line) => {
     /** @type {Request} */
     const request = JSON.parse(line);
-    last = adapter.answer(request).then((answer) => void send(JSON.stringify(answer) + '\n'));
+    last = adapter.answer(request).then((answer) => void send(answer + '\n'));
     if (request.op === 'shutdown') lines.close();
   });
   lines.on('close', () => last.then(() => send('', () => process.exit())));
@@ -201,8 +241,8 @@ async function told({sentence, artifact, again}) {
 async function assertHolds(adapter, ...flags) {
   const {code, out, errors} = await causalcheck('fuzz', backendOf(adapter), '--json', ...flags);
   if (code === 0) return;
-  const {verdict = 'no verdict', why, violations = [], corpus = [], latency = {}} = JSON.parse(out || '{}');
-  const lines = [`${backendOf(adapter)}: ${verdict}${why ? `, ${why}` : ''}`];
+  const {backend = 'the adapter', verdict = 'no verdict', why, violations = [], corpus = [], latency = {}} = JSON.parse(out || '{}');
+  const lines = [`${backend}: ${verdict}${why ? `, ${why}` : ''}`];
   for (const saved of corpus) {
     if (saved.outcome === 'not seen') continue;
     lines.push(`${saved.outcome}: ${saved.text}\nAgain: ${shellWord(program())} replay ${shellWord(saved.path)}`);
@@ -221,4 +261,4 @@ async function assertConforms(adapter, ...flags) {
   if (code !== 0) throw new Error(out + errors);
 }
 
-module.exports = {Rejected, serve, assertHolds, assertConforms};
+module.exports = {Rejected, Undecodable, serve, assertHolds, assertConforms};

@@ -4,6 +4,7 @@ causalcheck_add_tests(NAME harness_tests SANITIZED
     files_test.cc
     path_escape_test.cc
     result_test.cc
+    secrets_test.cc
     settings_test.cc
     temporary_folder_test.cc
     text_input_test.cc

@@ -179,7 +179,7 @@ void add_fuzz(CLI::App& program, Action& action) {
   command
       ->add_option("--env", a->environment,
                    "An environment variable that matters to the backend: plans and `Again:` lines "
-                   "carry its value, so name no secret")
+                   "carry its value, without passwords")
       ->type_name("NAME[=VALUE]")
       ->allow_extra_args(false)
       ->take_all();

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "checker/explain.h"
+#include "checker/visible.h"
 #include "harness/campaign/again/classes.h"
 #include "harness/campaign/again/delays.h"
 #include "harness/campaign/run_again.h"
@@ -22,13 +23,17 @@
 #include "harness/cli/print/json/campaign_json.h"
 #include "harness/cli/print/json/report_json.h"
 #include "harness/cli/print/replay_text.h"
+#include "harness/report/html_report.h"
 #include "harness/run/run.h"
+#include "harness/server_logs.h"
+#include "harness/text/secrets.h"
 
 namespace causalcheck::cli {
 namespace {
 
 struct ReplayArguments {
   std::string path{};
+  std::string backend{};  // empty: the recorded one
   JudgingWords words{};
   std::vector<std::string> environment{};
   std::uint32_t times = 0;  // 0: what suits the backend
@@ -94,7 +99,18 @@ struct Shown {
   Verdict verdict = Verdict::kUnknown;
   std::string text{};
   nlohmann::ordered_json json{};
+  std::vector<ServerLog> logs{};
 };
+
+/// Passes on what the adapter wrote to standard error in the run that is shown.
+void pass_on(const std::vector<ServerLog>& logs) {
+  for (const ServerLog& log : logs) {
+    if (!log.text || log.text->empty()) continue;
+    std::string text = "standard error of the " + log.name + " in this run:";
+    for (const std::string& line : lines_of(*log.text)) text += "\n  " + visible(line);
+    complain(text);
+  }
+}
 
 ExitCode run_replay(const ReplayArguments& a) {
   const Attempt<Judging> judging = understand(a.words);
@@ -105,12 +121,13 @@ ExitCode run_replay(const ReplayArguments& a) {
   const Attempt<Environment> environment =
       set_environment(a.environment, recorded->plan.environment);
   if (!environment) return refuse(environment.error().text);
-  const std::string& spec = recorded->plan.backend;
+  const std::string spec = a.backend.empty() ? hide_secrets(recorded->plan.backend) : a.backend;
   Result<std::unique_ptr<Backend>> backend = backend_of(spec);
   if (!backend) {
     return refuse_recorded_backend(a, spec, backend.error().text, exit_code_of(backend.error()));
   }
   const RunnerOptions options = judged_alike(*recorded, *judging);
+  const auto* owner = dynamic_cast<const OwnsServers*>(backend->get());
   Runner runner(*std::move(backend), options);
   const std::set<std::string> classes_then = recorded_classes(*recorded, options.grounding);
 
@@ -149,11 +166,13 @@ ExitCode run_replay(const ReplayArguments& a) {
       made.report.verdict = Verdict::kUnknown;
       made.report.why = why_missed(times, spec, times_again(runner) > 1);
     }
-    shown = {made.report.verdict, explain(made.report, runner.history()), {}};
+    shown = {made.report.verdict, explain(made.report, runner.history()), {}, {}};
+    if (owner != nullptr) shown.logs = owner->server_logs();
     // What holds in one run that came out well says nothing.
     if (tally.is_missed()) shown.text.resize(shown.text.find('\n') + 1);
     if (a.json) shown.json = report_members(made.report, runner.history());
   }
+  pass_on(shown.logs);
   print(a.json ? replay_to_json(std::move(shown.json), tally) : replay_to_text(tally) + shown.text);
   if (!tally.cut_short.empty() && shown.verdict != Verdict::kBreaks) {
     return exit_code_of_interrupt();
@@ -169,6 +188,11 @@ void add_replay(CLI::App& program, Action& action) {
   add_path(*command, "recorded", a->path,
            "A plan file, a history with a plan in its header, an artifact folder, an entry "
            "of a corpus, or -");
+  command
+      ->add_option("--backend", a->backend,
+                   "Run on this backend instead of the recorded one: another address, or the "
+                   "command with its password")
+      ->type_name("BACKEND");
   command
       ->add_option("--times", a->times,
                    "How often; by default once, or 10 times where threads race each other")

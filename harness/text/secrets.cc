@@ -1,0 +1,323 @@
+#include "harness/text/secrets.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <cstdlib>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <vector>
+
+namespace causalcheck {
+namespace {
+
+constexpr std::string_view kSecretVariable = "CAUSALCHECK_SECRET";
+constexpr std::string_view kPlaceholderStart = "${CAUSALCHECK_SECRET";
+constexpr std::string_view kBlanks = " \t\r\n";
+// A shorter secret is scrubbed only where it looks like one: it is part of too many other words.
+constexpr std::size_t kScrubbedLengthLeast = 4;
+
+/// The secrets that this process knows, by the variable that their placeholder names.
+struct Vault {
+  std::mutex mutex{};
+  std::map<std::string, std::string, std::less<>> secrets{};
+};
+
+Vault& vault() {
+  static Vault all;
+  return all;
+}
+
+void remember_secret(std::string variable, std::string_view secret) {
+  const std::lock_guard lock(vault().mutex);
+  vault().secrets.insert_or_assign(std::move(variable), std::string(secret));
+}
+
+std::optional<std::string> secret_named(const std::string& variable) {
+  const std::lock_guard lock(vault().mutex);
+  auto& secrets = vault().secrets;
+  if (const auto found = secrets.find(variable); found != secrets.end()) return found->second;
+  const char* const value = std::getenv(variable.c_str());
+  if (value == nullptr) return std::nullopt;
+  return secrets[variable] = value;
+}
+
+bool in_variable_name(char c) {
+  return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_';
+}
+bool in_setting_name(char c) { return in_variable_name(c) || c == '-' || c == '.'; }
+bool is_quote(char c) { return c == '\'' || c == '"'; }
+
+std::string lower_case(std::string_view text) {
+  std::string lower(text);
+  for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  return lower;
+}
+
+/// Whether a variable, parameter or flag of this name holds a secret.
+bool names_secret(std::string_view name) {
+  constexpr std::array<std::string_view, 14> kEndings = {
+      "password",   "passwd",      "passphrase",  "secret",    "token",
+      "credential", "credentials", "apikey",      "accesskey", "secretkey",
+      "accountkey", "privatekey",  "requirepass", "masterauth"};
+  if (name == "PWD" || name == "OLDPWD" || name.starts_with("--no-")) return false;
+  std::string lower = lower_case(name);
+  const std::string last = lower.substr(lower.find_last_of("_-.") + 1);
+  if (last == "pass" || last == "pwd" || last == "pw" || last == "auth") return true;
+  std::erase_if(lower, [](char c) { return c == '_' || c == '-' || c == '.'; });
+  return std::any_of(kEndings.begin(), kEndings.end(),
+                     [&](std::string_view ending) { return lower.ends_with(ending); });
+}
+
+/// Whether `value` gives nothing away: a switch, or what the shell replaces by the real value.
+bool is_harmless(std::string_view value) {
+  constexpr std::array<std::string_view, 12> kSwitches = {
+      "", "0", "1", "true", "false", "yes", "no", "on", "off", "none", "***", "VALUE"};
+  if (std::find(kSwitches.begin(), kSwitches.end(), value) != kSwitches.end()) return true;
+  if (value.starts_with(kPlaceholderStart)) return false;  // it keeps its number
+  if (value.starts_with("$(") || value.starts_with('`')) return true;
+  if (!value.starts_with('$')) return false;
+  std::string name(value.substr(1));
+  if (name.starts_with('{') && name.ends_with('}')) name = name.substr(1, name.size() - 2);
+  const bool is_upper_case = std::all_of(name.begin(), name.end(), [](char c) {
+    return in_variable_name(c) && std::islower(static_cast<unsigned char>(c)) == 0;
+  });
+  return is_upper_case || std::getenv(name.c_str()) != nullptr;
+}
+
+/// Finds the secrets in a URL, a connection string or a command line.
+class SecretFinder {
+ public:
+  struct Span {
+    std::size_t begin = 0;
+    std::size_t end = 0;
+  };
+
+  explicit SecretFinder(std::string_view text) : text_(text) {}
+
+  /// The next one; nullopt after the last.
+  std::optional<Span> next() {
+    while (at_ < text_.size()) {
+      const char c = text_[at_];
+      if (!in_setting_name(c)) {
+        if (c == quote_ || c == '\n') {
+          quote_ = '\0';
+        } else if (quote_ == '\0' && is_quote(c)) {
+          quote_ = c;
+        }
+        ++at_;
+        continue;
+      }
+      const std::size_t begin = at_;
+      at_ = name_end(begin);
+      std::optional<Span> found = password_in_address(begin);
+      if (!found) found = value_of_name(begin);
+      if (!found || is_harmless(slice(found->begin, found->end))) continue;
+      at_ = std::max(at_, resume_);
+      return found;
+    }
+    return std::nullopt;
+  }
+
+ private:
+  [[nodiscard]] std::string_view slice(std::size_t begin, std::size_t end) const {
+    return text_.substr(begin, end - begin);
+  }
+  [[nodiscard]] char char_at(std::size_t at) const { return at < text_.size() ? text_[at] : '\0'; }
+  [[nodiscard]] std::size_t name_end(std::size_t at) const {
+    while (in_setting_name(char_at(at))) ++at;
+    return at;
+  }
+  [[nodiscard]] std::size_t skip_spaces(std::size_t at) const {
+    while (char_at(at) == ' ') ++at;
+    return at;
+  }
+  /// The end of the shell word at `at`, or of the quotes around it.
+  [[nodiscard]] std::size_t word_end(std::size_t at) const {
+    for (; at < text_.size() && text_[at] != quote_; ++at) {
+      if (kBlanks.find(text_[at]) != std::string_view::npos) break;
+      if (text_[at] == '\\' && quote_ != '\'') ++at;
+    }
+    return std::min(at, text_.size());
+  }
+
+  /// The name from `begin` to `at_` is a scheme (x://user:secret@host, or x:user:secret@host as the
+  /// start of a spec) or a user (user:secret@tcp(host), as Go's MySQL driver has it).
+  std::optional<Span> password_in_address(std::size_t begin) {
+    if (char_at(at_) != ':') return std::nullopt;
+    const std::string scheme = lower_case(slice(begin, at_));
+    const bool has_slashes = text_.substr(at_).starts_with("://");
+    const std::size_t start = at_ + (has_slashes ? 3 : 1);
+    std::string_view rest = slice(start, word_end(start));
+    rest = rest.substr(0, rest.find("://"));
+    if (!has_slashes && (scheme == "exec" || scheme == "sync")) return std::nullopt;
+    const std::size_t first = rest.find('@');
+    if (first == std::string_view::npos) return std::nullopt;
+    // A password may have an @ in it, and so may a path or a parameter.
+    const std::size_t mark = rest.substr(0, rest.find_first_of("/?", first)).rfind('@');
+    resume_ = start + mark;
+    if (!has_slashes && rest.substr(mark).starts_with("@tcp(")) return Span{start, resume_};
+    if (!has_slashes && begin != 0) return std::nullopt;
+    const std::string_view login = rest.substr(0, mark);
+    const std::size_t colon = login.find(':');
+    if (login.substr(0, colon).find_first_of("/?") != std::string_view::npos) return std::nullopt;
+    if (colon == std::string_view::npos) {
+      // Clients of these take a lone user name for a token or a password.
+      const bool is_token = scheme.starts_with("http") || scheme.starts_with("redis") ||
+                            scheme.starts_with("ws") || scheme == "nats";
+      return is_token && has_slashes ? std::optional(Span{start, resume_}) : std::nullopt;
+    }
+    // host:5432/db?user=a@b
+    const std::size_t behind_port = login.find_first_not_of("0123456789", colon + 1);
+    const bool is_port = colon > 0 && behind_port > colon + 1 && behind_port < login.size() &&
+                         (login[behind_port] == '/' || login[behind_port] == '?') &&
+                         login.find('=') != std::string_view::npos;
+    return is_port ? std::nullopt : std::optional(Span{start + colon + 1, resume_});
+  }
+
+  /// NAME=secret, --name secret or "name": "secret", with the name from `begin` to `at_`.
+  std::optional<Span> value_of_name(std::size_t begin) {
+    const std::string_view name = slice(begin, at_);
+    const char before = begin == 0 ? '\0' : text_[begin - 1];
+    if (!names_secret(name) && !(name == "PWD" && before == ';')) return std::nullopt;
+    std::size_t value = at_ + 1;
+    if (name.starts_with('-') && char_at(at_) == ' ') {
+      value = skip_spaces(at_);
+      if (text_.substr(value).starts_with("--")) return std::nullopt;
+    } else if (const std::size_t colon = at_ + (before == '"' && char_at(at_) == '"' ? 1 : 0);
+               char_at(colon) == ':' && is_quote(char_at(skip_spaces(colon + 1)))) {
+      return quoted(skip_spaces(colon + 1), colon > at_ && quote_ == '"');
+    } else if (char_at(at_) != '=') {
+      return std::nullopt;
+    }
+    if (is_quote(char_at(value)) && char_at(value) != quote_) return quoted(value, false);
+    std::size_t end = word_end(value);
+    // '--password=two words'
+    if (quote_ != '\0' && before == quote_ && name.starts_with('-') && value == at_ + 1) {
+      end = std::min(text_.find(quote_, value), text_.size());
+    }
+    for (std::size_t at = value; at < end; ++at) {
+      if (text_[at] != '&' && text_[at] != ';') continue;
+      // Before another parameter, or at the end of a command.
+      const bool is_last = text_.find_first_not_of("&;", at) >= end;
+      if (is_last || char_at(name_end(at + 1)) == '=') end = at;
+    }
+    resume_ = end;
+    return Span{value, end};
+  }
+
+  /// What stands between the quote at `open` and its partner. `ends_name`: the name was in quotes
+  /// of its own, which have ended.
+  Span quoted(std::size_t open, bool ends_name) {
+    std::size_t end = open + 1;
+    for (; end < text_.size() && text_[end] != text_[open] && text_[end] != '\n'; ++end) {
+      if (text_[end] == '\\' && text_[open] == '"') ++end;
+    }
+    end = std::min(end, text_.size());
+    resume_ = end + 1;
+    if (ends_name && !is_harmless(slice(open + 1, end))) quote_ = '\0';
+    return {open + 1, end};
+  }
+
+  const std::string_view text_;
+  std::size_t at_ = 0;
+  std::size_t resume_ = 0;  // where to go on after the secret that was found
+  char quote_ = '\0';       // that is open at `at_`
+};
+
+/// `text` with `replace(secret, its number from 1)` in the place of each secret.
+template <class Replace>
+std::string replace_secrets(std::string_view text, const Replace& replace) {
+  std::string result;
+  std::size_t done = 0;
+  std::size_t count = 0;
+  SecretFinder finder(text);
+  while (const std::optional<SecretFinder::Span> span = finder.next()) {
+    const std::string_view secret = text.substr(span->begin, span->end - span->begin);
+    result += text.substr(done, span->begin - done);
+    ++count;
+    result += secret.starts_with(kPlaceholderStart) ? std::string(secret) : replace(secret, count);
+    done = span->end;
+  }
+  return result += text.substr(done);
+}
+
+std::string with_placeholders(std::string_view text, std::string_view stem, bool remembers) {
+  return replace_secrets(text, [&](std::string_view secret, std::size_t number) {
+    const std::string variable =
+        number == 1 ? std::string(stem) : fmt::format("{}_{}", stem, number);
+    if (remembers) remember_secret(variable, secret);
+    return "${" + variable + "}";
+  });
+}
+
+}  // namespace
+
+std::string mask_secrets(std::string_view spec) {
+  return with_placeholders(spec, kSecretVariable, false);
+}
+
+std::string hide_secrets(std::string_view spec) {
+  return with_placeholders(spec, kSecretVariable, true);
+}
+
+std::string hide_variable(std::string_view name, std::string_view value) {
+  const std::string stem = fmt::format("{}_{}", kSecretVariable, name);
+  if (!names_secret(name)) return with_placeholders(value, stem, true);
+  // No shell reads this value, so a $ in front of it refers to nothing.
+  const bool is_switch = !value.starts_with('$') && !value.starts_with('`') && is_harmless(value);
+  if (is_switch || value.starts_with(kPlaceholderStart)) return std::string(value);
+  remember_secret(stem, value);
+  return "${" + stem + "}";
+}
+
+Result<std::string> reveal_secrets(std::string_view text) {
+  std::string result;
+  while (true) {
+    const std::size_t begin = text.find(kPlaceholderStart);
+    const std::size_t end = text.find('}', begin);
+    if (end == std::string_view::npos) return result += text;
+    const std::string variable(text.substr(begin + 2, end - begin - 2));
+    const std::optional<std::string> secret = secret_named(variable);
+    if (!secret) {
+      return Error(ErrorCode::kRejected,
+                   fmt::format("${{{0}}} stands for a password, which is never saved. Set the "
+                               "environment variable {0} to it, or give replay the whole address "
+                               "or command with --backend",
+                               variable));
+    }
+    result.append(text.substr(0, begin)).append(*secret);
+    text.remove_prefix(end + 1);
+  }
+}
+
+std::string scrub_secrets(std::string_view text) {
+  std::string result(text);
+  std::vector<std::string> known;
+  {
+    const std::lock_guard lock(vault().mutex);
+    for (const auto& [variable, secret] : vault().secrets) known.push_back(secret);
+  }
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const std::string_view variable = *entry;
+    const std::size_t equals = variable.find('=');
+    const std::string_view value = variable.substr(equals + 1);
+    if (names_secret(variable.substr(0, equals)) && !is_harmless(value)) known.emplace_back(value);
+  }
+  // One secret may be part of another.
+  std::sort(known.begin(), known.end(),
+            [](const std::string& a, const std::string& b) { return a.size() > b.size(); });
+  for (const std::string& secret : known) {
+    if (secret.size() < kScrubbedLengthLeast) break;
+    for (std::size_t at = 0; (at = result.find(secret, at)) != std::string::npos; at += 3) {
+      result.replace(at, secret.size(), "***");
+    }
+  }
+  return replace_secrets(result, [](std::string_view, std::size_t) { return std::string("***"); });
+}
+
+}  // namespace causalcheck

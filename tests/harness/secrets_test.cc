@@ -1,0 +1,73 @@
+#include "harness/text/secrets.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <utility>
+
+namespace causalcheck {
+namespace {
+
+// # stands for the first placeholder, % for the second.
+std::string with_real_placeholders(const std::string& text) {
+  std::string result;
+  for (const char c : text) {
+    result += c == '#'   ? "${CAUSALCHECK_SECRET}"
+              : c == '%' ? "${CAUSALCHECK_SECRET_2}"
+                         : std::string(1, c);
+  }
+  return result;
+}
+
+TEST(Secrets, AreHiddenAndComeBack) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"redis://:PA?SS@h:1", "redis://:#@h:1"},
+      {"s3://ID:SEC/RET@h:1/b", "s3://ID:#@h:1/b"},
+      {"postgres:app:p@ss@h/db?x=a@b", "postgres:app:#@h/db?x=a@b"},
+      {"exec:URL=mongodb+srv://a:one@h,nats://two@k node a.js",
+       "exec:URL=mongodb+srv://a:#@h,nats://%@k node a.js"},
+      {"exec:a 'db://h?password=p&w&user=u' x", "exec:a 'db://h?password=#&user=u' x"},
+      {"exec:PGPASSWORD='a b' API_KEY=k;a", "exec:PGPASSWORD='#' API_KEY=%"},
+      {"exec:a --db-password \"x\\\"y\" --token=$ecret b",
+       "exec:a --db-password \"#\" --token=% b"},
+      {"exec:a '--password=two words' b", "exec:a '--password=#' b"},
+      {"exec:a \"host=h password=p dbname=d\"", "exec:a \"host=h password=# dbname=d\""},
+      {"exec:a '{\"password\": \"p\", \"token\":\"t\"}'",
+       "exec:a '{\"password\": \"#\", \"token\":\"%\"}'"},
+      {"exec:a 'root:p@tcp(h)/db' 'UID=u;PWD=q;X=1'",
+       "exec:a 'root:#@tcp(h)/db' 'UID=u;PWD=%;X=1'"},
+      {"exec:export TOKEN=t; a", "exec:export TOKEN=#; a"},
+  };
+  for (const auto& [spec, expected] : cases) {
+    const std::string hidden = hide_secrets(spec);
+    EXPECT_EQ(hidden, with_real_placeholders(expected));
+    EXPECT_EQ(mask_secrets(hidden), hidden);
+    EXPECT_EQ(reveal_secrets(hidden).value(), spec);
+  }
+}
+
+TEST(Secrets, WhatIsNoneStays) {
+  for (const char* spec :
+       {"postgres://app@h:5432,k:5433/db", "postgres://h:5432/db?user=a@b", "fs:/tmp/a:b@c",
+        "exec:docker run image:tag@sha256:0a",
+        "exec:BYPASS=x USE_TOKEN=1 PWD=/x a --password-file f",
+        "exec:a --no-password db --token --fast", "exec:PASSWORD=$DB_PASS a db://u:${PW}@h",
+        "exec:a --password \"$(cat f)\"", "sync:@scope/engine.mjs", "redis?reads=feed"}) {
+    EXPECT_EQ(mask_secrets(spec), spec);
+  }
+}
+
+TEST(Secrets, AMissingOneIsAskedFor) {
+  const Result<std::string> whole = reveal_secrets("a ${CAUSALCHECK_SECRET_NOT_SET}");
+  ASSERT_TRUE(whole.has_error());
+  EXPECT_NE(whole.error().text.find("variable CAUSALCHECK_SECRET_NOT_SET"), std::string::npos);
+}
+
+TEST(Secrets, AreScrubbedFromOutput) {
+  EXPECT_EQ(hide_variable("MY_TOKEN", "s3 cret"), "${CAUSALCHECK_SECRET_MY_TOKEN}");
+  EXPECT_EQ(hide_variable("MODE", "cached"), "cached");
+  EXPECT_EQ(scrub_secrets("denied: s3 cret at db://u:other@h"), "denied: *** at db://u:***@h");
+}
+
+}  // namespace
+}  // namespace causalcheck
