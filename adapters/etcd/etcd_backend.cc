@@ -7,6 +7,7 @@
 
 #include "adapters/etcd/etcd_values.h"
 #include "adapters/servers/owner_mark.h"
+#include "adapters/servers/retry.h"
 #include "harness/key_value/key_value_session.h"
 #include "harness/run/call_errors.h"
 #include "harness/schedule/backoff.h"
@@ -33,6 +34,10 @@ constexpr std::chrono::milliseconds kLagMax{1000};
 // All our keys are below it, in a folder that bears an owner's mark.
 constexpr std::string_view kOurs = "causalcheck/";
 
+Result<std::int64_t> remove_patiently(EtcdNode& node, std::string_view prefix) {
+  return with_retries([&] { return node.remove(prefix, kAskWait); }, Retry::kRefusalsToo);
+}
+
 }  // namespace
 
 EtcdBackend::EtcdBackend(const EtcdSettings& settings, EtcdNodes nodes,
@@ -48,7 +53,7 @@ Result<std::unique_ptr<EtcdBackend>> EtcdBackend::connect(const EtcdSettings& se
   EtcdNodes nodes;
   for (const std::string& authority : settings.authorities) {
     nodes.push_back(std::make_unique<EtcdNode>(HttpServer{authority, {}}));
-    const Result<bool> leads = nodes.back()->leads(kAskWait);
+    const Result<bool> leads = with_retries([&] { return nodes.back()->leads(kAskWait); });
     if (leads.has_error()) {
       return Error(ErrorCode::kUnavailable, fmt::format("etcd: {}", leads.error().text));
     }
@@ -94,7 +99,7 @@ Result<void> EtcdBackend::forget_run() {
   if (run_.id.empty()) return {};
   Error last;
   for (const std::unique_ptr<EtcdNode>& one : nodes_) {
-    const Result<std::int64_t> removed = one->remove(run_.prefix, kAskWait);
+    const Result<std::int64_t> removed = remove_patiently(*one, run_.folder);
     if (removed.has_value()) {
       run_.id.clear();
       return {};
@@ -106,12 +111,13 @@ Result<void> EtcdBackend::forget_run() {
 
 Result<void> EtcdBackend::forget_abandoned() {
   EtcdNode& asked = *nodes_.front();
-  const Result<std::vector<std::string>> folders = asked.folders(kOurs, kAskWait);
+  const Result<std::vector<std::string>> folders =
+      with_retries([&] { return asked.folders(kOurs, kAskWait); }, Retry::kRefusalsToo);
   if (folders.has_error()) return folders.error();
   for (const std::string& folder : *folders) {
     const std::string_view name = std::string_view(folder).substr(kOurs.size());
     if (!is_abandoned(name.substr(0, name.size() - 1))) continue;
-    const Result<std::int64_t> removed = asked.remove(folder, kAskWait);
+    const Result<std::int64_t> removed = remove_patiently(asked, folder);
     if (removed.has_error()) return removed.error();
   }
   return {};
@@ -139,7 +145,7 @@ Result<void> EtcdBackend::reset(const RunInfo& run) {
     run_.folders.push_back(fmt::format("{}{}/", run_.prefix, escape_component(topic)));
   }
   // Removes nothing, and says how far the store is.
-  const Result<std::int64_t> revision = nodes_.front()->remove(run_.prefix, kAskWait);
+  const Result<std::int64_t> revision = remove_patiently(*nodes_.front(), run_.prefix);
   if (revision.has_error()) return revision.error();
   run_.base = *revision;
   run_.messages = 0;

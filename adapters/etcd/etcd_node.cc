@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <charconv>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -91,16 +92,25 @@ std::optional<EtcdValue> value_in(const json& response) {
   return std::move(values.front());
 }
 
-std::int64_t created_at(const json& answer) {
+// Lets the transaction `question` create `receipt`, and do nothing but read it if it is there.
+void add_receipt(json& question, std::string_view receipt, std::string_view value) {
+  const std::string name = to_base64(receipt);
+  question["compare"].push_back(
+      {{"key", name}, {"target", "CREATE"}, {"result", "EQUAL"}, {"create_revision", "0"}});
+  question["success"].push_back(put_of(receipt, value));
+  question["failure"].push_back({{"request_range", {{"key", name}}}});
+}
+
+// The revision at which a transaction with a receipt was applied; nullopt if it never was.
+std::optional<std::int64_t> applied_at(const json& answer) {
   if (succeeded(answer)) return store_revision(answer);
-  // Nobody else makes our keys, so somebody on the way sent this one twice.
+  // Nobody else makes our keys: if it is there, somebody on the way sent the request twice.
   const json* responses = find(answer, "responses");
   if (responses == nullptr || !responses->is_array() || responses->size() != 1) {
     throw NoneOfEtcds{};
   }
   const std::optional<EtcdValue> there = value_in(responses->front());
-  if (!there) throw NoneOfEtcds{};
-  return there->revision;
+  return there ? std::optional(there->revision) : std::nullopt;
 }
 
 // What etcd says is wrong: in `message`, and before 3.6 in `error` as well. Empty: nothing.
@@ -156,6 +166,9 @@ auto ask(HttpOrigin& origin, std::string target, const json& question, nanosecon
   try {
     return take(parsed);
   } catch (const NoneOfEtcds&) {
+    if (const std::string reason = reason_in(*answer); !reason.empty()) {
+      return Error(ErrorCode::kConnectionLost, fmt::format("{}: {}", origin.authority(), reason));
+    }
     return Error(ErrorCode::kUndecodable,
                  fmt::format("{}: an answer that is none of etcd's", origin.authority()));
   }
@@ -172,15 +185,13 @@ std::string end_of(std::string_view prefix) {
 
 Result<std::int64_t> EtcdNode::create(std::string_view key, std::string_view value,
                                       nanoseconds limit) {
-  const std::string name = to_base64(key);
-  const json is_new = {
-      {"key", name}, {"target", "CREATE"}, {"result", "EQUAL"}, {"create_revision", "0"}};
-  const json put = put_of(key, value);
-  const json look = {{"request_range", {{"key", name}}}};
-  const json question = {{"compare", json::array({is_new})},
-                         {"success", json::array({put})},
-                         {"failure", json::array({look})}};
-  return ask(origin_, "/v3/kv/txn", question, limit, &created_at);
+  json question;
+  add_receipt(question, key, value);
+  return ask(origin_, "/v3/kv/txn", question, limit, [](const json& answer) {
+    const std::optional<std::int64_t> revision = applied_at(answer);
+    if (!revision) throw NoneOfEtcds{};
+    return *revision;
+  });
 }
 
 Result<std::optional<std::int64_t>> EtcdNode::change(const EtcdChange& change, nanoseconds limit) {
@@ -202,7 +213,11 @@ Result<std::optional<std::int64_t>> EtcdNode::change(const EtcdChange& change, n
     steps.push_back({{"request_delete_range", {{"key", name}}}});
     steps.push_back(put_of(change.along, {}));
   }
-  const json question = {{"compare", std::move(compare)}, {"success", std::move(steps)}};
+  json question = {{"compare", std::move(compare)}, {"success", std::move(steps)}};
+  if (!change.receipt.empty()) {
+    add_receipt(question, change.receipt, {});
+    return ask(origin_, "/v3/kv/txn", question, limit, &applied_at);
+  }
   return ask(origin_, "/v3/kv/txn", question, limit, [](const json& answer) {
     const std::int64_t revision = store_revision(answer);
     return succeeded(answer) ? std::optional(revision) : std::nullopt;
@@ -210,7 +225,8 @@ Result<std::optional<std::int64_t>> EtcdNode::change(const EtcdChange& change, n
 }
 
 Result<EtcdAnswers> EtcdNode::transact(const std::vector<EtcdStep>& steps, std::string_view along,
-                                       bool serializable, nanoseconds limit) {
+                                       bool serializable, nanoseconds limit,
+                                       std::string_view receipt) {
   json requests = json::array();
   bool deletes = false;
   for (const EtcdStep& step : steps) {
@@ -226,11 +242,19 @@ Result<EtcdAnswers> EtcdNode::transact(const std::vector<EtcdStep>& steps, std::
     }
   }
   if (deletes) requests.push_back(put_of(along, {}));
-  const json question = {{"compare", json::array()}, {"success", std::move(requests)}};
-  return ask(origin_, "/v3/kv/txn", question, limit, [&](const json& answer) {
+  json question = {{"compare", json::array()}, {"success", std::move(requests)}};
+  if (!receipt.empty()) add_receipt(question, receipt, {});
+  bool was_repeated = false;
+  Result<EtcdAnswers> done = ask(origin_, "/v3/kv/txn", question, limit, [&](const json& answer) {
     EtcdAnswers answers{store_revision(answer), {}};
+    was_repeated = !receipt.empty() && !succeeded(answer);
+    if (was_repeated) {
+      const std::optional<std::int64_t> revision = applied_at(answer);
+      if (!revision) throw NoneOfEtcds{};
+      return EtcdAnswers{*revision, std::vector<std::optional<EtcdValue>>(steps.size())};
+    }
     const json* responses = find(answer, "responses");
-    const std::size_t count = steps.size() + (deletes ? 1 : 0);
+    const std::size_t count = question["success"].size();
     if (!succeeded(answer) || responses == nullptr || !responses->is_array() ||
         responses->size() != count) {
       throw NoneOfEtcds{};
@@ -240,6 +264,12 @@ Result<EtcdAnswers> EtcdNode::transact(const std::vector<EtcdStep>& steps, std::
     }
     return answers;
   });
+  const auto reads = [](const EtcdStep& step) { return step.reads; };
+  if (was_repeated && std::any_of(steps.begin(), steps.end(), reads)) {
+    return Error(ErrorCode::kConnectionLost,
+                 "the transaction was sent twice on its way, and what it read is lost");
+  }
+  return done;
 }
 
 Result<std::vector<EtcdValue>> EtcdNode::range(const EtcdRange& range, nanoseconds limit) {

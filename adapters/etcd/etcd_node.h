@@ -40,6 +40,8 @@ struct EtcdChange {
   std::string_view along{};                 // a key that is put with a deletion
   EtcdCondition condition = EtcdCondition::kNone;
   std::string_view expected{};  // that the key `kHolds`
+  /// A key that no other request has. With it the change is made once, however often it is sent.
+  std::string_view receipt{};
 };
 
 /// One read or write of a transaction.
@@ -73,10 +75,12 @@ class EtcdNode {
   [[nodiscard]] Result<std::optional<std::int64_t>> change(const EtcdChange& change,
                                                            std::chrono::nanoseconds limit);
   /// Does all of `steps` in one transaction, and puts `along` with them when they delete.
-  /// `serializable` is for reads alone. Errors: see above.
+  /// `serializable` is for reads alone, `receipt` (see EtcdChange) for the others. Errors: see
+  /// above.
   [[nodiscard]] Result<EtcdAnswers> transact(const std::vector<EtcdStep>& steps,
                                              std::string_view along, bool serializable,
-                                             std::chrono::nanoseconds limit);
+                                             std::chrono::nanoseconds limit,
+                                             std::string_view receipt = {});
   /// Errors: see above.
   [[nodiscard]] Result<std::vector<EtcdValue>> range(const EtcdRange& range,
                                                      std::chrono::nanoseconds limit);

@@ -26,7 +26,10 @@ struct EtcdRun {
   std::int64_t base = 0;  // the run's revisions come after this one
   std::atomic<std::uint64_t> messages{0};
   std::atomic<std::uint32_t> leader{0};  // the index of the node that led when it was last asked
+  mutable std::atomic<std::uint64_t> receipts{0};
 
+  /// A new key for EtcdChange::receipt. It is outside of `prefix`, which reads list.
+  [[nodiscard]] std::string receipt() const { return folder + "%r/" + std::to_string(receipts++); }
   /// The slot of what was created at `revision`, which counts from where the run began.
   [[nodiscard]] Slot slot_of(std::int64_t revision) const { return revision - base - 1; }
 };

@@ -12,6 +12,8 @@ Result<Ack> EtcdValues::change(EtcdChange change, Runtime& runtime, Time deadlin
   const std::string name = run_.folder + std::string(change.key);
   change.key = name;
   change.along = run_.prefix;
+  const std::string receipt = run_.receipt();
+  change.receipt = receipt;
   const Result<std::optional<std::int64_t>> done =
       client_.writer().change(change, deadline - runtime.now());
   if (done.has_error()) return done.error();
@@ -88,8 +90,9 @@ Result<std::vector<StepAnswer>> EtcdValues::transact(const std::vector<KeyStep>&
   }
   const bool reads = only_reads(steps);
   EtcdNode& asked = reads ? client_.reader() : client_.writer();
-  Result<EtcdAnswers> done = asked.transact(work, run_.prefix, reads && client_.is_serializable(),
-                                            deadline - runtime.now());
+  Result<EtcdAnswers> done =
+      asked.transact(work, run_.prefix, reads && client_.is_serializable(),
+                     deadline - runtime.now(), reads ? std::string() : run_.receipt());
   if (done.has_error()) return std::move(done).error();
   std::vector<StepAnswer> answers(steps.size());
   for (std::size_t i = 0; i < steps.size(); ++i) {

@@ -12,6 +12,7 @@
 #include "adapters/postgres/postgres_found.h"
 #include "adapters/postgres/postgres_values.h"
 #include "adapters/servers/owner_mark.h"
+#include "adapters/servers/retry.h"
 #include "harness/key_value/key_value_session.h"
 #include "harness/run/call_errors.h"
 
@@ -144,19 +145,24 @@ Result<PostgresConnection> PostgresBackend::connect_to(PostgresRole role,
 Result<void> PostgresBackend::change(std::span<const std::string> statements,
                                      std::span<const PostgresValue> values,
                                      PostgresClock::time_point until) {
-  Result<PostgresConnection> primary = connect_to(PostgresRole::kPrimary, until);
-  if (primary.has_error()) return primary.error();
   std::vector<const char*> all = {"BEGIN", "SET LOCAL synchronous_commit = local"};
   for (const std::string& one : statements) all.push_back(one.c_str());
   all.push_back("COMMIT");
-  for (const char* sql : all) {
-    const bool is_ours = sql != all[0] && sql != all[1] && sql != all.back();
-    const Result<PostgresRows> done =
-        primary->run(sql, is_ours ? values : std::span<const PostgresValue>(), until);
-    // A transaction that is left open goes with the connection.
-    if (done.has_error()) return no_postgres(done.error().text);
-  }
-  nodes_.give_back(PostgresRole::kPrimary, *std::move(primary));
+  const auto once = [&]() -> Result<void> {
+    Result<PostgresConnection> primary = connect_to(PostgresRole::kPrimary, until);
+    if (primary.has_error()) return primary.error();
+    for (const char* sql : all) {
+      const bool is_ours = sql != all[0] && sql != all[1] && sql != all.back();
+      const Result<PostgresRows> done =
+          primary->run(sql, is_ours ? values : std::span<const PostgresValue>(), until);
+      // A transaction that is left open goes with the connection.
+      if (done.has_error()) return done.error();
+    }
+    nodes_.give_back(PostgresRole::kPrimary, *std::move(primary));
+    return {};
+  };
+  const Result<void> done = with_retries(once, Retry::kRefusalsToo);
+  if (done.has_error()) return no_postgres(done.error().text);
   return {};
 }
 
@@ -246,15 +252,19 @@ Result<std::vector<Entry>> PostgresBackend::drain(std::string_view topic, std::s
       return caught_up.error();
     }
   }
-  Result<PostgresConnection> server = connect_to(*role, until);
-  if (server.has_error()) return server.error();
   const bool is_log = settings_.keeps == Keeps::kLog;
   const std::array<PostgresValue, 2> of_topic = {{{run_.run.id}, {topic}}};
   const std::array<PostgresValue, 1> of_key = {{{*run_.values.find(topic)}}};
-  const Result<PostgresRows> rows = is_log ? server->run(run_.tables.all.c_str(), of_topic, until)
-                                           : server->run(run_.tables.value.c_str(), of_key, until);
+  const auto once = [&]() -> Result<PostgresRows> {
+    Result<PostgresConnection> server = connect_to(*role, until);
+    if (server.has_error()) return server.error();
+    Result<PostgresRows> found = is_log ? server->run(run_.tables.all.c_str(), of_topic, until)
+                                        : server->run(run_.tables.value.c_str(), of_key, until);
+    if (found.has_value()) nodes_.give_back(*role, *std::move(server));
+    return found;
+  };
+  const Result<PostgresRows> rows = with_retries(once, Retry::kRefusalsToo);
   if (rows.has_error()) return rows.error();
-  nodes_.give_back(*role, *std::move(server));
   std::vector<Entry> entries;
   for (int row = 0; row < rows->size(); ++row) {
     entries.push_back(is_log ? rows->message(row, 0) : entry_of_value(rows->bytes(row, 0)));

@@ -13,11 +13,13 @@ constexpr std::string_view kAfter = "_runs";
 PostgresTables::PostgresTables(std::string_view mark, Keeps keeps, PostgresCommit commit) {
   const std::string runs = fmt::format("{}{}{}", kBefore, mark, kAfter);
   const std::string messages = fmt::format("{}{}_messages", kBefore, mark);
-  make = {fmt::format("CREATE TABLE {} (run text PRIMARY KEY, next bigint NOT NULL)", runs)};
+  // Each of these lists may be run again after a COMMIT of unknown outcome.
   drop = {fmt::format("DROP TABLE IF EXISTS {}, {}", messages, runs)};
+  make = {drop.front(),
+          fmt::format("CREATE TABLE {} (run text PRIMARY KEY, next bigint NOT NULL)", runs)};
   forget = {fmt::format("DELETE FROM {} WHERE run = $1", messages),
             fmt::format("DELETE FROM {} WHERE run = $1", runs)};
-  begin = {fmt::format("INSERT INTO {} VALUES ($1, 0)", runs)};
+  begin = {fmt::format("INSERT INTO {} VALUES ($1, 0) ON CONFLICT DO NOTHING", runs)};
   touch = {fmt::format("UPDATE {} SET next = next WHERE run = $1", runs)};
   // The settings are those of the transaction: a pooler drops what a connection is started with, or
   // gives each transaction another one.

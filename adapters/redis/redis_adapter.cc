@@ -14,6 +14,7 @@
 #include "adapters/redis/started_redis.h"
 #include "adapters/servers/loop_disk.h"
 #include "adapters/servers/programs.h"
+#include "adapters/servers/retry.h"
 
 namespace causalcheck {
 namespace {
@@ -29,7 +30,14 @@ Result<std::optional<std::string>> greet(const RedisAddress& address, RedisKeys 
   constexpr std::chrono::seconds kLimit{5};
   const RedisConnection::Clock::time_point until = RedisConnection::Clock::now() + kLimit;
   RedisConnection connection(address);
-  const Result<RedisReply> answer = connection.ask_one({"PING"}, until);
+  const Result<RedisReply> answer = with_retries(
+      [&]() -> Result<RedisReply> {
+        Result<RedisReply> pong = connection.ask_one({"PING"}, until);
+        if (pong.has_error() || !pong->is_error() || pong->text().starts_with("NOAUTH"))
+          return pong;
+        return error_of(*pong);
+      },
+      Retry::kRefusalsToo);
   if (answer.has_error()) {
     return Error(ErrorCode::kUnavailable, "redis: no server answers: " + answer.error().text);
   }
@@ -38,13 +46,11 @@ Result<std::optional<std::string>> greet(const RedisAddress& address, RedisKeys 
     if (evicts.has_error()) return Error(evicts.error().code, "redis: " + evicts.error().text);
     return evicts;
   }
-  const bool locked = answer->text().starts_with("NOAUTH");
   return Error(
       ErrorCode::kUnavailable,
-      fmt::format("redis: the server at {} says: {}{}", to_string(address.at), answer->text(),
-                  locked ? " Its password belongs into the environment variable "
-                           "REDISCLI_AUTH"
-                         : ""));
+      fmt::format("redis: the server at {} says: {} Its password belongs into the environment "
+                  "variable REDISCLI_AUTH",
+                  to_string(address.at), answer->text()));
 }
 
 Result<std::unique_ptr<Backend>> connect(RedisSettings settings) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "adapters/servers/owner_mark.h"
+#include "adapters/servers/retry.h"
 #include "harness/key_value/key_value_session.h"
 #include "harness/run/call_errors.h"
 
@@ -81,16 +82,16 @@ RedisConnection& RedisBackend::admin(std::size_t node) {
 
 Result<RedisReply> RedisBackend::ask(std::size_t node, const RedisConnection::Words& request,
                                      Clock::time_point until) {
-  // A connection that lay idle may have been closed by the server: that is no news of it.
-  if (admin(node).is_open() && !admin(node).is_fresh()) {
-    const Result<RedisReply> pong = admin(node).ask_one({"PING"}, until);
-    if (pong.has_error() && pong.error().code == ErrorCode::kDeadline) return pong.error();
-    if (pong.has_error()) admin(node).close();
-  }
-  const Result<RedisReply> answer = admin(node).ask_one(request, until);
-  if (answer.has_error()) return answer;
-  if (answer->is_error()) return error_of(*answer);
-  return answer;
+  const auto once = [&]() -> Result<RedisReply> {
+    // A connection that lay idle may have been closed by the server: that is no news of it.
+    if (admin(node).is_open() && !admin(node).is_fresh()) {
+      const Result<RedisReply> pong = admin(node).ask_one({"PING"}, until);
+      if (pong.has_error() && pong.error().code == ErrorCode::kDeadline) return pong.error();
+      if (pong.has_error()) admin(node).close();
+    }
+    return last_answer(admin(node), {request}, until);
+  };
+  return with_retries(once, Retry::kRefusalsToo);
 }
 
 Result<void> RedisBackend::remove(const std::vector<std::string>& keys) {

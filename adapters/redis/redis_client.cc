@@ -75,6 +75,8 @@ Result<RedisReply> RedisClient::write_all(std::vector<RedisConnection::Words> re
   const RedisReply& done = (*answers)[last];
   if (done.is_error()) {
     Error refused = error_of(done);
+    // Without MULTI the commands behind it were not queued but run.
+    if (last > 0 && answers->front().is_error()) refused.code = ErrorCode::kConnectionLost;
     // One that is no primary any more would refuse for ever.
     writer_->close();
     return refused;

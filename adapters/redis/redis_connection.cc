@@ -203,7 +203,9 @@ Error error_of(const RedisReply& reply) {
       std::any_of(kRefusals.begin(), kRefusals.end(), [text](std::string_view word) {
         return text == word || text.starts_with(std::string(word) + " ");
       });
-  return Error(refused ? ErrorCode::kRejected : ErrorCode::kUndecodable,
+  // A script may have written before one of its commands was denied.
+  const bool in_script = text.starts_with("NOPERM") && text.find(" script: ") != text.npos;
+  return Error(refused && !in_script ? ErrorCode::kRejected : ErrorCode::kConnectionLost,
                fmt::format("the server says: {}", text));
 }
 

@@ -98,7 +98,7 @@ class RedisConnectionPool {
 };
 
 /// What an answer that says no means for a request that would change something: kRejected when it
-/// certainly changed nothing, else kUndecodable.
+/// certainly changed nothing, else kConnectionLost. It never says that data are damaged.
 [[nodiscard]] Error error_of(const RedisReply& reply);
 
 }  // namespace causalcheck

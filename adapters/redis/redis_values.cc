@@ -250,6 +250,8 @@ Result<std::vector<StepAnswer>> RedisValues::transact(const std::vector<KeyStep>
   std::optional<Error> problem;
   for (std::size_t i = watched; i < steps.size(); ++i) {
     const RedisReply one = done->at(i - watched);
+    // The other commands of the transaction have run all the same.
+    if (one.is_error()) return Error(ErrorCode::kConnectionLost, error_of(one).text);
     if (steps[i].does == KeyStep::Does::kRemove && !one.is_number())
       problem = undecodable_answer("DEL");
     if (steps[i].does == KeyStep::Does::kPut) {

@@ -5,6 +5,7 @@
 #include "adapters/s3/s3_probe.h"
 #include "adapters/s3/s3_values.h"
 #include "adapters/servers/owner_mark.h"
+#include "adapters/servers/retry.h"
 
 namespace causalcheck {
 namespace {
@@ -83,6 +84,12 @@ Result<std::unique_ptr<Session>> S3Backend<Made>::open(const ClientInfo& client,
     s3_.send_through(runtime, *std::move(way));
   }
   return Made::open(client, runtime, resume);
+}
+
+template <class Made>
+Result<std::vector<Entry>> S3Backend<Made>::drain(std::string_view topic, std::string_view node,
+                                                  Runtime& runtime) {
+  return with_retries([&] { return Made::drain(topic, node, runtime); });
 }
 
 template <class Made>

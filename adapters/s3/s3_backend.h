@@ -32,6 +32,8 @@ class S3Backend : public Made, public Proxied {
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
   [[nodiscard]] Result<std::unique_ptr<Session>> open(const ClientInfo& client, Runtime& runtime,
                                                       const ResumeToken* resume) override;
+  [[nodiscard]] Result<std::vector<Entry>> drain(std::string_view topic, std::string_view node,
+                                                 Runtime& runtime) override;
   void use_routes(Routes* routes) override;
 
  private:

@@ -9,6 +9,7 @@
 #include <thread>
 #include <vector>
 
+#include "adapters/servers/retry.h"
 #include "harness/schedule/steady_runtime.h"
 
 namespace causalcheck {
@@ -49,15 +50,16 @@ class Probe {
   Result<std::optional<std::string>> alone() {
     using Finding = std::optional<std::string>;
     const std::string key = prefix_ + "alone";
-    const Result<Created> first = create(key, "first");
+    const Result<Created> first = with_retries([&] { return create(key, "first"); });
     if (first.has_error()) return first.error();
     if (*first != Created::kCreated) {
       return Finding("a create of a key that nobody has is answered with 'taken'");
     }
-    const Result<std::optional<std::string>> read = store_.get(key, clock_, kLimit);
+    const Result<std::optional<std::string>> read =
+        with_retries([&] { return store_.get(key, clock_, kLimit); });
     if (read.has_error()) return read.error();
     if (*read != "first") return Finding("what was created is not what is read back");
-    const Result<Created> second = create(key, "second");
+    const Result<Created> second = with_retries([&] { return create(key, "second"); });
     if (second.has_error()) return second.error();
     if (*second == Created::kCreated) {
       return Finding(

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "adapters/servers/owner_mark.h"
+#include "adapters/servers/retry.h"
 #include "harness/schedule/backoff.h"
 #include "harness/schedule/steady_runtime.h"
 
@@ -253,7 +254,7 @@ Result<std::vector<S3Object>> S3Store::list_whole(std::string_view kind, std::st
         send({"GET", target, {}, {}}, runtime,
              std::min<nanoseconds>(deadline - runtime.now(), kLookMost));
     if (answer.has_error()) return answer.error();
-    if (answer->status != 200) return problem_of(*answer, where());
+    if (answer->status != 200 || !code_of(*answer).empty()) return problem_of(*answer, where());
     std::optional<S3Listing> page = parse_listing(answer->body);
     // A page may be empty and not the last one. One that was there before leads round and round.
     if (!page || (!page->next.empty() && !pages.insert(page->next).second)) {
@@ -270,15 +271,23 @@ Result<std::vector<S3Object>> S3Store::list_whole(std::string_view kind, std::st
 Result<void> S3Store::remove_whole(std::string_view prefix,
                                    const std::function<bool(std::string_view key)>& spares) {
   SteadyRuntime clock;
-  const auto left = [&] { return kForgetWait - clock.now(); };
+  // 501 is a refusal: a store that knows no versioning says so.
+  const auto ask = [&](const char* method, const std::string& target) {
+    return with_retries([&]() -> Result<HttpAnswer> {
+      Result<HttpAnswer> answer = send({method, target, {}, {}}, clock, kForgetWait);
+      if (answer.has_error() || answer->status < 300 || is_refusal(answer->status)) return answer;
+      return problem_of(*answer, where());
+    });
+  };
   if (!keeps_versions_) {
-    const Result<HttpAnswer> answer =
-        send({"GET", fmt::format("/{}?versioning", bucket_.name), {}, {}}, clock, left());
+    const Result<HttpAnswer> answer = ask("GET", fmt::format("/{}?versioning", bucket_.name));
     if (answer.has_error()) return answer.error();
     keeps_versions_ = answer->status == 200 && keeps_versions(answer->body);
   }
-  const Result<std::vector<S3Object>> objects =
-      list_whole(*keeps_versions_ ? "versions" : "list-type=2", prefix, clock, kForgetWait);
+  const Result<std::vector<S3Object>> objects = with_retries([&] {
+    return list_whole(*keeps_versions_ ? "versions" : "list-type=2", prefix, clock,
+                      clock.now() + kForgetWait);
+  });
   if (objects.has_error()) return objects.error();
   for (const S3Object& one : *objects) {
     if (spares(one.key)) continue;
@@ -287,7 +296,7 @@ Result<void> S3Store::remove_whole(std::string_view prefix,
     if (!one.version.empty()) {
       target += "?versionId=" + percent_encode(one.version, Slashes::kEncode);
     }
-    const Result<HttpAnswer> answer = send({"DELETE", std::move(target), {}, {}}, clock, left());
+    const Result<HttpAnswer> answer = ask("DELETE", target);
     if (answer.has_error()) return answer.error();
     if (!is_gone(*answer)) return problem_of(*answer, where());
   }

@@ -1,5 +1,9 @@
 #include "adapters/s3/s3_values.h"
 
+#include <algorithm>
+
+#include "harness/schedule/backoff.h"
+
 namespace causalcheck {
 
 void S3Values::note(std::string_view value, std::string tag) {
@@ -16,9 +20,40 @@ std::string S3Values::tag_of(std::string_view value) {
 Result<Ack> S3Values::put_when(std::string_view key, std::string_view value,
                                std::pair<std::string, std::string> condition, Runtime& runtime,
                                Time deadline) {
+  const bool has_condition = !condition.first.empty();
   Result<std::string> tag = store_->put(key, value, std::move(condition), runtime, deadline);
+  if (has_condition && tag.has_error() && tag.error().code == ErrorCode::kRejected) {
+    return refused(key, value, tag.error(), runtime, deadline);
+  }
   if (tag.has_error()) return std::move(tag).error();
   note(value, *std::move(tag));
+  return Ack{};
+}
+
+// A proxy that lost the first answer sends a PUT again, and the store refuses the copy because of
+// our own write. If the key holds `value`, that is what happened. If it does not, the write may
+// have been overwritten already, and then only a read that is still open can show it. Once those
+// have ended, nobody ever sees it.
+Result<Ack> S3Values::refused(std::string_view key, std::string_view value, Error refusal,
+                              Runtime& runtime, Time deadline) {
+  const auto unknown = [&](ErrorCode code, const std::string& why) {
+    return Error(code, refusal.text + ", perhaps because this very write was sent twice: " + why);
+  };
+  const Result<std::optional<Entry>> found = get(key, runtime, deadline);
+  if (found.has_error()) return unknown(ErrorCode::kConnectionLost, found.error().text);
+  std::unique_lock lock(mutex_);
+  const auto is_earlier = [key, begun = gets_](const auto& open) {
+    return open.first < begun && open.second == key;
+  };
+  Backoff backoff;
+  while (!tags_.contains(value)) {
+    if (std::none_of(open_gets_.begin(), open_gets_.end(), is_earlier)) return refusal;
+    lock.unlock();
+    if (!backoff.sleep(runtime, deadline)) {
+      return unknown(ErrorCode::kDeadline, "a read that could show it is still open");
+    }
+    lock.lock();
+  }
   return Ack{};
 }
 
@@ -28,10 +63,15 @@ Result<Ack> S3Values::put(std::string_view key, std::string_view value, Runtime&
 }
 
 Result<std::optional<Entry>> S3Values::get(std::string_view key, Runtime& runtime, Time deadline) {
+  std::unique_lock lock(mutex_);
+  const auto open = open_gets_.emplace(gets_++, key).first;
+  lock.unlock();
   Result<std::optional<S3Content>> found = store_->read(key, runtime, deadline);
+  lock.lock();
+  open_gets_.erase(open);
   if (found.has_error()) return std::move(found).error();
   if (!*found) return std::optional<Entry>();
-  note((*found)->body, std::move((*found)->tag));
+  tags_.insert_or_assign((*found)->body, std::move((*found)->tag));
   return std::optional<Entry>({std::move((*found)->body), {}, false});
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -38,6 +39,9 @@ class S3Values final : public KeyValueStore, public ComparesAndSets {
   [[nodiscard]] Result<Ack> put_when(std::string_view key, std::string_view value,
                                      std::pair<std::string, std::string> condition,
                                      Runtime& runtime, Time deadline);
+  /// What a conditional put of `value` comes to that was answered with `refusal`.
+  [[nodiscard]] Result<Ack> refused(std::string_view key, std::string_view value, Error refusal,
+                                    Runtime& runtime, Time deadline);
   /// `value` was put, or found, with this ETag.
   void note(std::string_view value, std::string tag);
   /// Empty: nobody was told any.
@@ -46,6 +50,8 @@ class S3Values final : public KeyValueStore, public ComparesAndSets {
   const std::unique_ptr<S3Store> store_;
   std::mutex mutex_{};
   std::map<std::string, std::string, std::less<>> tags_{};  // guarded: of the run's values
+  std::uint64_t gets_ = 0;                                  // guarded: how many have begun
+  std::map<std::uint64_t, std::string_view> open_gets_{};   // guarded: their keys, by number
 };
 
 }  // namespace causalcheck

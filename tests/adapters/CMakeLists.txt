@@ -36,6 +36,6 @@ causalcheck_add_tests(NAME adapters_tests
 
 # Its ctest entries are <adapter>_conformance; causalcheck_add_adapter makes them.
 causalcheck_add_program(NAME conformance_test
-  SOURCES conformance_test.cc
+  SOURCES conformance_test.cc erring_front.h
   DEPS causalcheck::adapters causalcheck::doctor GTest::gtest)
 add_dependencies(conformance_test causalcheck)  # which is what runs in a child

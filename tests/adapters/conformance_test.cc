@@ -3,6 +3,7 @@
 // one entry for each adapter.
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <cstdlib>
 #include <iostream>
 #include <map>
@@ -13,6 +14,10 @@
 #include "adapters/adapters.h"
 #include "harness/doctor/doctor.h"
 #include "harness/doctor/examiner.h"
+#include "harness/faults/fault_powers.h"
+#include "harness/record/session_powers.h"
+#include "harness/schedule/steady_runtime.h"
+#include "tests/adapters/erring_front.h"
 
 namespace causalcheck {
 namespace {
@@ -89,6 +94,56 @@ INSTANTIATE_TEST_SUITE_P(Adapter, Conformance,
                          testing::Combine(testing::ValuesIn(specs()),
                                           testing::ValuesIn(doctor_checks())),
                          test_name);
+
+class ServerErrors : public testing::TestWithParam<std::string> {};
+
+// The server applies every request here. So no write may end `fail`, and nothing is damaged.
+TEST_P(ServerErrors, AreNeitherCorruptionNorFailure) {
+  using Trouble = ErringFront::Trouble;
+  ErringFront front;
+  const std::unique_ptr<Backend> backend = make_backend(GetParam()).value();
+  Proxied* const proxied = powers_of(*backend).proxied;
+  if (proxied == nullptr) GTEST_SKIP() << "it has no server";
+  ASSERT_TRUE(backend->reset({"server-errors", {"x", "y"}}).has_value());
+  proxied->use_routes(&front);
+  SteadyRuntime runtime;
+  const auto soon = [&] { return runtime.now() + std::chrono::seconds(20); };
+  const auto after = [&](Trouble trouble) {
+    std::unique_ptr<Session> session = backend->open({0, "A", 1}, runtime, nullptr).value();
+    front.arm(trouble);
+    return session;
+  };
+  const auto expect_unknown = [&](const auto& answer) {
+    EXPECT_TRUE(front.has_struck());
+    ASSERT_TRUE(answer.has_error());
+    EXPECT_EQ(answer.error().code, ErrorCode::kConnectionLost) << answer.error().text;
+  };
+  EXPECT_TRUE(after(Trouble::kNone)->commit({"x", "first"}, soon()).has_value());
+  expect_unknown(after(Trouble::kErrorAtCommit)->commit({"y", "second"}, soon()));
+  EXPECT_EQ(backend->drain("y", backend->nodes().front(), runtime).value().back().payload,
+            "second");
+  if (backend->declare().promises.reads == Reads::kFeed) {
+    expect_unknown(after(Trouble::kError)->receive(soon()));
+    return;
+  }
+  expect_unknown(after(Trouble::kError)->poll("x", soon()));
+  if (powers_of(*after(Trouble::kNone)).conditional_writes == nullptr) return;
+  const auto replace = [&](Trouble trouble, std::string_view value) {
+    const std::optional<Entry> found = after(Trouble::kNone)->poll("x", soon()).value();
+    return powers_of(*after(trouble))
+        .conditional_writes->commit_if({"x", value}, &found.value(), soon());
+  };
+  expect_unknown(replace(Trouble::kErrorAtCommit, "third"));
+  if (!front.has_seen_http()) return;  // only proxies of HTTP repeat a request
+  const Result<Ack> repeated = replace(Trouble::kRepeat, "fourth");
+  EXPECT_TRUE(front.has_struck());
+  EXPECT_TRUE(repeated.has_value()) << repeated.error().text;
+  const Result<Ack> taken = powers_of(*after(Trouble::kRepeat))
+                                .conditional_writes->commit_if({"x", "fifth"}, nullptr, soon());
+  EXPECT_EQ(taken.error().code, ErrorCode::kRejected);
+}
+
+INSTANTIATE_TEST_SUITE_P(Adapter, ServerErrors, testing::ValuesIn(specs()));
 
 }  // namespace
 

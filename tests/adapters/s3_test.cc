@@ -134,6 +134,17 @@ TEST(S3Store, ACreateIsOneConditionalPut) {
   EXPECT_THAT(server.received(), testing::EndsWith("\r\n\r\ncontent"));
 }
 
+TEST(S3Store, CleaningUpGoesOnAfterServerErrors) {
+  const std::string busy = http_response(503, "<Error><Code>SlowDown</Code></Error>");
+  const std::string listing = http_response(
+      200, "<ListBucketResult><Contents><Key>p/a</Key></Contents></ListBucketResult>");
+  ByteServer server({{busy, http_response(200, "<VersioningConfiguration/>"), busy, listing, busy,
+                      busy, http_response(204, "")}});
+  S3Store store(bucket_at(server));
+  const Result<void> gone = store.forget("p/");
+  EXPECT_TRUE(gone.has_value()) << gone.error().text;
+}
+
 /// What becomes of a create that is answered so, one request after another.
 std::string created_by(std::vector<std::string> answers) {
   ByteServer server({std::move(answers)});

@@ -4,6 +4,7 @@
 #include <poll.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <charconv>
 #include <string_view>
@@ -54,6 +55,18 @@ std::string_view field(const PGresult* result, int name) {
 void keep_warning(void* warning, const PGresult* result) {
   if (field(result, PG_DIAG_SEVERITY_NONLOCALIZED) != "WARNING") return;
   *static_cast<std::string*>(warning) = one_line(PQresultErrorMessage(result));
+}
+
+// Whether an error with this SQLSTATE says that the statement, or the COMMIT, had no effect. The
+// other classes (08 connection, 53 resources, 57 intervention, 58 system, XX internal) also come
+// from poolers and distributed servers that lost track of a commit. So does 40003, "statement
+// completion unknown".
+bool is_rolled_back(std::string_view state) {
+  constexpr std::array<std::string_view, 17> kClasses = {"0A", "21", "22", "23", "25", "26",
+                                                         "27", "28", "2B", "3D", "3F", "40",
+                                                         "42", "44", "54", "55", "P0"};
+  return state != "40003" &&
+         std::find(kClasses.begin(), kClasses.end(), state.substr(0, 2)) != kClasses.end();
 }
 
 }  // namespace
@@ -196,7 +209,8 @@ Result<PostgresRows> PostgresConnection::run(const char* sql, std::span<const Po
     // What is no answer of a server that goes on leaves open how far it got.
     const bool goes_on = field(result, PG_DIAG_SEVERITY_NONLOCALIZED) == "ERROR";
     if (!goes_on) broken_ = true;
-    refused.emplace(goes_on ? ErrorCode::kRejected : ErrorCode::kConnectionLost,
+    const bool is_undone = goes_on && is_rolled_back(field(result, PG_DIAG_SQLSTATE));
+    refused.emplace(is_undone ? ErrorCode::kRejected : ErrorCode::kConnectionLost,
                     one_line(PQresultErrorMessage(result)));
   }
   if (refused) return *refused;
