@@ -57,12 +57,20 @@ causalcheck_add_library(
     keys/lists.cc keys/lists.h
     keys/name_table.cc keys/name_table.h
     keys/versions.cc keys/versions.h
+    keys/appends/appends.cc keys/appends/appends.h
+    keys/appends/whole_lists.cc keys/appends/whole_lists.h
+    keys/isolation/anomalies.cc keys/isolation/anomalies.h
+    keys/isolation/dependency_graph.cc keys/isolation/dependency_graph.h
+    keys/isolation/isolation.cc keys/isolation/isolation.h
+    keys/isolation/order_search.cc keys/isolation/order_search.h
+    keys/isolation/version_chains.cc keys/isolation/version_chains.h
     keys/levels/causal_memory.cc keys/levels/causal_memory.h
     keys/levels/commit_cycle.cc
     keys/levels/commit_order.cc keys/levels/commit_order.h
     keys/levels/happens_before.cc keys/levels/happens_before.h
     keys/levels/levels.cc keys/levels/levels.h
     keys/levels/likely.cc keys/levels/likely.h
+    keys/levels/nearby_pasts.cc keys/levels/nearby_pasts.h
     keys/levels/recent_pasts.cc keys/levels/recent_pasts.h
     keys/reads/at_the_end.cc keys/reads/at_the_end.h
     keys/reads/seen_versions.cc keys/reads/seen_versions.h
@@ -70,8 +78,10 @@ causalcheck_add_library(
     keys/reads/single_reads.cc keys/reads/single_reads.h
     keys/reads/sources.cc keys/reads/sources.h
     keys/reads/stale_reads.cc keys/reads/stale_reads.h
+    keys/reads/writes_by_value.cc keys/reads/writes_by_value.h
     keys/registers/real_time.cc keys/registers/real_time.h
     keys/registers/register_uses.cc keys/registers/register_uses.h
+    keys/registers/tried_states.cc keys/registers/tried_states.h
     keys/registers/value_order.cc keys/registers/value_order.h
     shorthand/shorthand.cc shorthand/shorthand.h
     shorthand/shorthand_steps.cc shorthand/shorthand_steps.h

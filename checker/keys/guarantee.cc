@@ -5,11 +5,28 @@
 namespace causalcheck::keys {
 namespace {
 
-constexpr std::array<std::string_view, kGuaranteeCount> kIds{
-    "integrity",           "outcome",   "read-your-writes", "monotonic-reads", "monotonic-writes",
-    "writes-follow-reads", "causal",    "read-committed",   "read-atomic",     "causal-convergence",
-    "causal-memory",       "real-time", "no-lost-writes",   "convergence",     "no-lost-updates",
-    "version-order"};
+constexpr std::array<std::string_view, kGuaranteeCount> kIds{"integrity",
+                                                             "outcome",
+                                                             "read-your-writes",
+                                                             "monotonic-reads",
+                                                             "monotonic-writes",
+                                                             "writes-follow-reads",
+                                                             "causal",
+                                                             "read-committed",
+                                                             "read-atomic",
+                                                             "causal-convergence",
+                                                             "causal-memory",
+                                                             "real-time",
+                                                             "no-lost-writes",
+                                                             "convergence",
+                                                             "no-lost-updates",
+                                                             "version-order",
+                                                             "snapshot-isolation",
+                                                             "serializable",
+                                                             "strong-session-snapshot-isolation",
+                                                             "strong-session-serializable",
+                                                             "strong-snapshot-isolation",
+                                                             "strict-serializable"};
 
 }  // namespace
 

@@ -28,8 +28,14 @@ enum class Guarantee : std::uint8_t {
   kConvergence,
   kNoLostUpdates,
   kVersionOrder,
+  kSnapshotIsolation,
+  kSerializable,
+  kStrongSessionSnapshotIsolation,  // with the order of each session
+  kStrongSessionSerializable,
+  kStrongSnapshotIsolation,  // with sessions and real time
+  kStrictSerializable,
 };
-inline constexpr std::size_t kGuaranteeCount = 16;
+inline constexpr std::size_t kGuaranteeCount = 22;
 
 using GuaranteeSet = EnumSet<Guarantee>;
 
@@ -39,7 +45,16 @@ inline constexpr GuaranteeSet kUsualGuarantees{
     Guarantee::kMonotonicReads, Guarantee::kMonotonicWrites, Guarantee::kWritesFollowReads,
     Guarantee::kCausal,         Guarantee::kReadCommitted};
 
-/// All but `causal-memory`, which has to be asked for: it takes much longer than the rest.
+/// Snapshot isolation and serializability, with their session and real-time variants.
+inline constexpr GuaranteeSet kIsolationLevels{Guarantee::kSnapshotIsolation,
+                                               Guarantee::kSerializable,
+                                               Guarantee::kStrongSessionSnapshotIsolation,
+                                               Guarantee::kStrongSessionSerializable,
+                                               Guarantee::kStrongSnapshotIsolation,
+                                               Guarantee::kStrictSerializable};
+
+/// All but `causal-memory` and kIsolationLevels, which can take much longer and have to be asked
+/// for.
 inline constexpr GuaranteeSet kJudgedUnasked{
     Guarantee::kIntegrity,       Guarantee::kOutcome,
     Guarantee::kReadYourWrites,  Guarantee::kMonotonicReads,

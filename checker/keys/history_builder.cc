@@ -35,6 +35,7 @@ void HistoryBuilder::add(Transaction transaction, const KeyedOperation& operatio
   tell(revisions_, at, details.revision, kNoSlot);
   tell(expected_, at, details.expected, kUnconditional);
   tell(lines_, at, details.line, 0U);
+  tell(appends_, at, static_cast<char>(details.appends), char{0});
 }
 
 void HistoryBuilder::add_list(Transaction transaction, KeyIndex key,
@@ -46,7 +47,9 @@ void HistoryBuilder::add_list(Transaction transaction, KeyIndex key,
     return;
   if (lists_of_.size() <= key) lists_of_.resize(key + 1);
   // Most lists begin another one, or go on where it ended: only the longest is kept.
-  for (const std::uint32_t index : lists_of_[key]) {
+  const auto length = static_cast<std::uint32_t>(elements.size());
+  for (auto newest = lists_of_[key].rbegin(); newest != lists_of_[key].rend(); ++newest) {
+    const std::uint32_t index = *newest;
     ListRead& known = history_.lists[index];
     const std::size_t common = std::min(known.elements.size(), elements.size());
     if (!std::equal(elements.begin(), elements.begin() + static_cast<std::ptrdiff_t>(common),
@@ -58,9 +61,11 @@ void HistoryBuilder::add_list(Transaction transaction, KeyIndex key,
                             elements.begin() + static_cast<std::ptrdiff_t>(common), elements.end());
       known.read = read;
     }
+    tell(prefixes_, read, {index, length}, {});
     return;
   }
   lists_of_[key].push_back(static_cast<std::uint32_t>(history_.lists.size()));
+  tell(prefixes_, read, {lists_of_[key].back(), length}, {});
   history_.lists.push_back({key, read, {elements.begin(), elements.end()}});
 }
 
@@ -111,6 +116,8 @@ KeyedHistory HistoryBuilder::build() && {
   history_.revisions = moved(revisions_, size, transaction_of_, kNoSlot);
   history_.expected = moved(expected_, size, transaction_of_, kUnconditional);
   history_.lines = moved(lines_, size, transaction_of_, 0U);
+  history_.appends = moved(appends_, size, transaction_of_, char{0});
+  history_.prefixes = moved(prefixes_, size, transaction_of_, ListPrefix{});
   for (ListRead& list : history_.lists) list.read = transaction_of_[list.read];
   if (!std::is_sorted(index.begin(), index.end())) history_.recorded = std::move(index);
   KeyedHistory history = std::move(history_);

@@ -15,6 +15,7 @@ struct Details {
   Slot revision = kNoSlot;
   Value expected = kUnconditional;
   std::uint32_t line = 0;
+  bool appends = false;  // the write adds an element to a list
 };
 
 /// Makes a KeyedHistory of operations in the order in which a file has them.
@@ -81,6 +82,8 @@ class HistoryBuilder {
   std::vector<Slot> revisions_{};
   std::vector<Value> expected_{};
   std::vector<std::uint32_t> lines_{};
+  std::vector<char> appends_{};
+  std::vector<ListPrefix> prefixes_{};
   std::vector<Position> called_{};
   std::vector<Position> ended_{};
   std::vector<std::vector<std::uint32_t>> lists_of_{};  // of each key, indices of `history_.lists`

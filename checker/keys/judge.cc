@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "checker/keys/appends/whole_lists.h"
+#include "checker/keys/isolation/isolation.h"
 #include "checker/keys/levels/causal_memory.h"
 #include "checker/keys/levels/commit_order.h"
 #include "checker/keys/levels/happens_before.h"
@@ -32,28 +34,28 @@ constexpr const char* kTooManySessions = "there are too many sessions for so lon
 
 class Judge {
  public:
-  Judge(const KeyedHistory& history, GuaranteeSet asked)
+  Judge(const KeyedHistory& history, GuaranteeSet asked, std::size_t search_steps)
       : history_(history),
         asked_(asked),
+        search_steps_(search_steps),
         sources_(history),
         lists_(history),
-        versions_(history, sources_, lists_) {}
+        versions_(history, sources_, lists_) {
+    if (!history.appends.empty()) appends_ = Appends(history, sources_, writes());
+  }
 
   Verdicts judge() {
     ReadFaults faults = find_read_faults(history_, sources_);
     if (!faults.integrity) faults.integrity = lists_.unwritten;
+    if (!faults.integrity) faults.integrity = appends_.doubled;
     if (!faults.outcome) faults.outcome = lists_.aborted;
     settle(Guarantee::kIntegrity, faults.integrity);
     settle(Guarantee::kOutcome, faults.outcome);
     const std::optional<Finding> made_up = faults.integrity ? faults.integrity : faults.outcome;
     if (!faults.read_committed) faults.read_committed = made_up;
-    if (sources_.several.empty()) {
-      judge_bound(faults);
-    } else if ((faults.read_committed || !is_explained_by_time()) && !explain_likely()) {
-      judge_several(faults);
-    }
-    judge_writers();
+    if (asks_of_reads()) judge_reads(faults);
     judge_the_rest();
+    judge_isolation_levels(made_up);
     // What nobody wrote has no place in any order.
     if (made_up && verdicts_[Guarantee::kRealTime].answer == Answer::kHolds) {
       settle(Guarantee::kRealTime, made_up);
@@ -70,6 +72,86 @@ class Judge {
   }
   void unknown(Guarantee id, const char* why) {
     if (asked_.contains(id)) verdicts_[id] = {Answer::kUnknown, why, std::nullopt};
+  }
+
+  const WritesByValue& writes() {
+    if (!writes_) writes_.emplace(history_);
+    return *writes_;
+  }
+  IndexedHistory indexed() { return {history_, sources_, writes(), appends_, versions_}; }
+
+  [[nodiscard]] bool asks_of_reads() const {
+    const auto is_asked = [&](Guarantee id) { return asked_.contains(id); };
+    return std::ranges::any_of(kOfReads, is_asked) || is_asked(Guarantee::kReadCommitted) ||
+           is_asked(Guarantee::kReadAtomic) || is_asked(Guarantee::kCausalConvergence);
+  }
+
+  void judge_reads(ReadFaults& faults) {
+    const bool has_appends = !history_.appends.empty();
+    // Snapshot isolation with sessions implies them all, and lists make it quick to prove.
+    if (has_appends && !faults.read_committed && !versions_.times_count() &&
+        has_quick_witness(indexed(), Guarantee::kStrongSessionSnapshotIsolation)) {
+      settle_all_of_reads();
+      return judge_writers();
+    }
+    if (sources_.several.empty()) {
+      judge_bound(faults);
+    } else if ((faults.read_committed || !is_explained_by_time()) && !explain_likely()) {
+      judge_several(faults);
+    }
+    if (has_appends) add_whole_lists();
+    judge_writers();
+  }
+
+  /// So far a list was judged by its last element.
+  void add_whole_lists() {
+    Verdicts whole = judge_whole_lists(history_, sources_, writes(), appends_);
+    for (std::size_t at = 0; at < kGuaranteeCount; ++at) {
+      const auto id = static_cast<Guarantee>(at);
+      Judgement& judgement = verdicts_[id];
+      if (!asked_.contains(id) || whole[id].answer == Answer::kNotApplicable ||
+          judgement.answer == Answer::kBreaks) {
+        continue;
+      }
+      if (whole[id].answer != Answer::kHolds) {
+        judgement = std::move(whole[id]);
+      } else if (appends_.repeats && judgement.answer == Answer::kHolds) {
+        judgement.why =
+            "lists with an element that was appended twice were judged by their last one";
+      }
+    }
+  }
+
+  void judge_isolation_levels(const std::optional<Finding>& made_up) {
+    for (std::size_t at = 0; at < kGuaranteeCount; ++at) {
+      const auto id = static_cast<Guarantee>(at);
+      if (!asked_.contains(id) || !kIsolationLevels.contains(id)) continue;
+      if (made_up) {
+        Finding finding = *made_up;
+        if (finding.reason == Reason::kAborted) finding.anomaly = Anomaly::kG1a;
+        settle(id, std::move(finding));
+        continue;
+      }
+      verdicts_[id] = judge_isolation(indexed(), id, search_steps_);
+      if (verdicts_[id].answer != Answer::kUnknown || !is_one_step_at_a_time_in_order()) continue;
+      // For single steps, strict serializability is linearizability.
+      if (real_time().answer == Answer::kHolds ||
+          (real_time().answer == Answer::kBreaks && id == Guarantee::kStrictSerializable)) {
+        verdicts_[id] = real_time();
+      }
+    }
+  }
+
+  const Judgement& real_time() {
+    if (!real_time_) real_time_ = judge_real_time(history_, appends_, search_steps_);
+    return *real_time_;
+  }
+
+  /// Whether one order of all operations that respects real time would explain everything.
+  [[nodiscard]] bool is_one_step_at_a_time_in_order() const {
+    // Of a value that nobody wrote it is only assumed that it was there before.
+    const bool may_be_older = history_.rules.unwritten == Unwritten::kWasThereBefore;
+    return !versions_.has_revisions() && !may_be_older && does_one_thing_at_a_time();
   }
 
   /// Every read has one source. An order at the strongest level is one for all of them, and then no
@@ -93,11 +175,7 @@ class Judge {
   /// Where every key is linearizable, there is one order of all operations in which each read shows
   /// the newest version; and then nothing that is said of reads can break.
   bool is_explained_by_time() {
-    // Of a value that nobody wrote it is only assumed that it was there before.
-    const bool may_be_older = history_.rules.unwritten == Unwritten::kWasThereBefore;
-    if (versions_.has_revisions() || may_be_older || !does_one_thing_at_a_time()) return false;
-    real_time_ = judge_real_time(history_);
-    if (real_time_->answer != Answer::kHolds) return false;
+    if (!is_one_step_at_a_time_in_order() || real_time().answer != Answer::kHolds) return false;
     settle_all_of_reads();
     return true;
   }
@@ -249,8 +327,7 @@ class Judge {
       if (lists_.gave_up) return {Answer::kUnknown, "too many lists differ", std::nullopt};
       return {Answer::kHolds, "", std::nullopt};
     });
-    answer(Guarantee::kRealTime,
-           [&] { return real_time_ ? *real_time_ : judge_real_time(history_); });
+    answer(Guarantee::kRealTime, [&] { return real_time(); });
     answer(Guarantee::kConvergence, [&] { return judge_replicas(history_); });
     answer(Guarantee::kNoLostUpdates, [&] { return judge_lost_updates(history_, sources_); });
     answer(Guarantee::kNoLostWrites, [&]() -> Judgement {
@@ -290,19 +367,26 @@ class Judge {
 
   const KeyedHistory& history_;
   GuaranteeSet asked_;
+  std::size_t search_steps_;
   Sources sources_;
   Lists lists_;
   Versions versions_;
+  std::optional<WritesByValue> writes_{};
+  Appends appends_{};
   std::optional<SeveralSources> several_{};
-  std::optional<Judgement> real_time_{};  // when it was needed for the others
+  std::optional<Judgement> real_time_{};
   Verdicts verdicts_{};
 };
 
 }  // namespace
 
 Verdicts judge(const KeyedHistory& history, GuaranteeSet asked) {
+  return judge(history, asked, kSearchSteps);
+}
+
+Verdicts judge(const KeyedHistory& history, GuaranteeSet asked, std::size_t search_steps) {
   if (asked.contains(Guarantee::kCausalMemory)) asked.insert(Guarantee::kCausal);
-  return Judge(history, asked).judge();
+  return Judge(history, asked, search_steps).judge();
 }
 
 }  // namespace causalcheck::keys

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "checker/keys/guarantee.h"
@@ -17,9 +18,12 @@ inline constexpr OperationIndex kNoOperation = std::numeric_limits<OperationInde
 
 /// Why one transaction comes before another.
 enum class Link : std::uint8_t {
-  kSession,   // their session ran them in this order
-  kReadFrom,  // the later one read what the earlier one wrote
-  kReplaced,  // a read that could see both versions returned the later one
+  kSession,     // their session ran them in this order
+  kReadFrom,    // the later one read what the earlier one wrote
+  kReplaced,    // a read that could see both versions returned the later one
+  kWriteWrite,  // ww: the version of `write` is before that of `read`, here a write of `to`
+  kReadWrite,   // rw: `read`, of `from`, shows a version before that of `write`, of `to`
+  kRealTime,    // the earlier one had ended when the later one was called
 };
 
 /// One step of a cycle: `from` comes before `to`.
@@ -33,6 +37,8 @@ struct Step {
   OperationIndex read = kNoOperation;
   /// What `read` refers to: the write in `from`; kNoOperation for kSession.
   OperationIndex write = kNoOperation;
+  /// The history does not show the order of the two versions; the step holds in the one assumed.
+  bool assumed = false;
   bool operator==(const Step&) const = default;
 };
 
@@ -53,7 +59,31 @@ enum class Reason : std::uint8_t {
   kReplicasDiffer,    // at the end two replicas show different versions
   kSameVersionTwice,  // two conditional writes succeeded on one version
   kOppositeOrders,    // two lists have two elements in opposite orders, or one has one twice
+  kDoubled,           // a list has an element twice that was appended once
+  kMissingAppend,     // a list lacks an append that counts for it
+  kDivergedLists,     // no single sequence of appends gives these lists
 };
+
+/// The name of a violation after Adya (1999) and Elle.
+enum class Anomaly : std::uint8_t {
+  kNone,
+  kG0,        // a cycle of ww edges
+  kG1a,       // an aborted write was read
+  kG1b,       // an intermediate write was read
+  kG1c,       // a cycle of ww and wr edges
+  kInternal,  // a transaction contradicts its own reads or writes
+  kDuplicateElements,
+  kIncompatibleOrder,
+  kLostUpdate,
+  kGSingle,  // a cycle with one rw edge
+  kLongFork,
+  kGNonadjacent,    // a cycle with several rw edges, no two of them in a row
+  kWriteSkew,       // G2-item: any other cycle; legal at snapshot isolation
+  kNoVersionOrder,  // every order of the versions has some cycle
+};
+
+/// The id in reports: "G-single", "write-skew". Empty for kNone.
+std::string_view to_string(Anomaly anomaly);
 
 /// One violation: what somebody has to look at to see it. A value; every text is a function of it.
 struct Finding {
@@ -64,6 +94,9 @@ struct Finding {
   std::vector<Step> steps{};
   /// What was found at the end, for kLost and kReplicasDiffer.
   std::vector<FinalRead> final_reads{};
+  Anomaly anomaly = Anomaly::kNone;
+  /// Where `steps` assumes an order of two versions: the cycle that the opposite order closes.
+  std::vector<Step> otherwise{};
   bool operator==(const Finding&) const = default;
 };
 

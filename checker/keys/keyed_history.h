@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -64,6 +65,13 @@ struct ListRead {
   bool operator==(const ListRead&) const = default;
 };
 
+/// The list that one read showed: the first `length` elements of `KeyedHistory::lists[list]`.
+struct ListPrefix {
+  std::uint32_t list = 0;
+  std::uint32_t length = 0;
+  bool operator==(const ListPrefix&) const = default;
+};
+
 /// For how long the revisions of a key ascend.
 enum class Revisions : std::uint8_t { kForEver, kUntilDeleted };
 /// Whether a transaction reads its own writes, or the snapshot with which it began.
@@ -123,6 +131,21 @@ struct KeyedHistory {
   NameTable texts{};
   StoreRules rules{};
 
+  /// One each operation, or none: whether a write appends to a list rather than replaces the value;
+  /// the list that a read showed. Without `appends` a list is judged by its last element.
+  std::vector<char> appends{};
+  std::vector<ListPrefix> prefixes{};
+  /// One each key, or none: the value that kNoValue stands for, where a key starts with one.
+  std::vector<Value> initial_values{};
+
+  [[nodiscard]] bool is_append(OperationIndex at) const {
+    return !appends.empty() && appends[at] != 0;
+  }
+  /// The elements that a read showed; none for any other operation.
+  [[nodiscard]] std::span<const Value> list_of(OperationIndex read) const {
+    if (prefixes.empty() || prefixes[read].length == 0) return {};
+    return {lists[prefixes[read].list].elements.data(), prefixes[read].length};
+  }
   /// Whether what a transaction wrote cannot land again, after others have replaced it.
   [[nodiscard]] bool settled(TransactionIndex writer) const {
     if (rules.retries == Retries::kUndeclared) return outcomes[writer] == Outcome::kOk;

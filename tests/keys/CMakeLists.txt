@@ -15,6 +15,7 @@ causalcheck_add_library(NAME literal_judge FOR_TESTS
 
 causalcheck_add_tests(NAME keys_tests SANITIZED
   SOURCES corner_cases_test.cc correct_stores_test.cc history_builder_test.cc history_of.h judge_test.cc
-    keys_agreement_test.cc levels_test.cc
-  LONG keys_agreement_test.cc
+    keys_agreement_test.cc levels_test.cc isolation_agreement_test.cc isolation_test.cc
+    whole_lists_test.cc
+  LONG isolation_agreement_test.cc keys_agreement_test.cc
   DEPS causalcheck::literal_judge)

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "checker/keys/history_builder.h"
 
@@ -17,7 +18,7 @@ namespace causalcheck::keys {
 ///
 /// `w x 1` writes, `d x` deletes, `r x 1` reads and `r x -` finds nothing, `w x 2 if 1` asked for
 /// version 1, `w x 1 @3` was told revision 3; `!` is aborted and `?` unknown. `A[...]4-7` was
-/// called at 4 and had ended at 7.
+/// called at 4 and had ended at 7. `a x 3` appends to a list, and `l x 1 2 3` reads one.
 class Shorthand {
  public:
   explicit Shorthand(std::string_view text) : text_(text) {}
@@ -59,12 +60,15 @@ class Shorthand {
   void read_transaction() {
     const auto transaction = builder_.begin(builder_.session(word()));
     if (!take('[')) throw std::runtime_error("'[' is missing: " + std::string(text_));
+    // The builder has to know the outcome before it is given a list.
+    const std::string_view end = text_.substr(text_.find(']', at_), 2);
+    if (end == "]!") builder_.end(transaction, Outcome::kFail);
+    if (end == "]?") builder_.end(transaction, Outcome::kInfo);
     while (!take(']')) {
       read_operation(transaction);
       take(',');
     }
-    if (take('!')) builder_.end(transaction, Outcome::kFail);
-    if (take('?')) builder_.end(transaction, Outcome::kInfo);
+    if (end == "]!" || end == "]?") ++at_;
     if (at_ == text_.size() || std::isdigit(text_[at_]) == 0) return;
     const Position called = number();
     ++at_;
@@ -75,11 +79,17 @@ class Shorthand {
   void read_operation(HistoryBuilder::Transaction transaction) {
     const char what = word().front();
     KeyedOperation operation{kNoValue, builder_.key(word()), Action::kDelete};
+    if (what == 'l') {
+      std::vector<Value> elements;
+      while (skip_spaces(), std::isdigit(text_[at_]) != 0) elements.push_back(number());
+      return builder_.add_list(transaction, operation.key, elements);
+    }
     if (what != 'd') operation.value = value();
-    if (what == 'w') operation.action = Action::kWrite;
+    if (what == 'w' || what == 'a') operation.action = Action::kWrite;
     if (what == 'r') operation.action = Action::kRead;
     if (what == 'n') operation.action = Action::kReadOther;
     Details details;
+    details.appends = what == 'a';
     if (take('i')) {
       word();
       details.expected = value();

@@ -334,7 +334,8 @@ TEST(Judge, RealTimeSaysWhenItGivesUp) {
   for (int i = 0; i < 30; ++i) {
     text += "S" + std::to_string(i) + "[w x " + std::to_string(i + 10) + "]5-6 ";
   }
-  const Judgement judgement = judge_real_time(history_of(text + "A[r x 1]7-8"), 100'000);
+  const Judgement judgement =
+      judge_real_time(history_of(text + "A[r x 1]7-8 Z[w x 1]9-10"), 100'000);
   EXPECT_EQ(judgement.answer, Answer::kUnknown);
   EXPECT_EQ(judgement.why, "too many orders were possible to try them all");
 }

@@ -81,6 +81,7 @@ TEST(KeysAgreement, FastAndLiteralJudgeEveryRandomHistoryAlike) {
   fmt::print("{:<22}{:>8}{:>8}{:>8}{:>8}\n", "% of all histories", "holds", "breaks", "unknown",
              "n/a");
   for (std::size_t i = 0; i < kGuaranteeCount; ++i) {
+    if (!everything().contains(static_cast<Guarantee>(i))) continue;
     fmt::print("{:<22}", to_string(static_cast<Guarantee>(i)));
     for (const std::uint64_t count : shares[i]) {
       fmt::print("{:>8.1f}", 100.0 * static_cast<double>(count) / static_cast<double>(runs));

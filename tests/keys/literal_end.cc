@@ -82,20 +82,37 @@ Answer convergence(const LiteralModel& model) {
 }
 
 Answer no_lost_updates(const LiteralModel& model) {
-  if (std::ranges::count(model.history.expected, kUnconditional) ==
-      std::ssize(model.history.expected)) {
+  const KeyedHistory& history = model.history;
+  // What each write replaces: what it asked for, or else what its transaction had read last.
+  std::vector<Value> replaces = history.expected;
+  replaces.resize(model.operation_count(), kUnconditional);
+  for (TransactionIndex t = 0; t < history.transaction_count(); ++t) {
+    if (history.outcomes[t] != Outcome::kOk) continue;
+    for (auto i = history.transaction_begin[t]; i < history.transaction_begin[t + 1]; ++i) {
+      if (!model.is_write(i) || replaces[i] != kUnconditional) continue;
+      for (auto before = history.transaction_begin[t]; before < i; ++before) {
+        if (model.operation(before).key != model.operation(i).key) continue;
+        if (model.operation(before).action == Action::kRead)
+          replaces[i] = model.operation(before).value;
+        if (!model.is_write(before)) continue;
+        replaces[i] = kUnconditional;
+        break;
+      }
+    }
+  }
+  if (std::ranges::count(replaces, kUnconditional) == std::ssize(replaces)) {
     return Answer::kNotApplicable;
   }
   std::vector<OperationIndex> conditional;
   for (OperationIndex i = 0; i < model.operation_count(); ++i) {
     const bool succeeded = model.is_write(i) && model.outcome(i) == Outcome::kOk;
-    if (succeeded && model.history.expected[i] != kUnconditional) conditional.push_back(i);
+    if (succeeded && replaces[i] != kUnconditional) conditional.push_back(i);
   }
   for (const OperationIndex first : conditional) {
     const KeyIndex key = model.operation(first).key;
-    const Value expected = model.history.expected[first];
+    const Value expected = replaces[first];
     const auto same = std::ranges::count_if(conditional, [&](OperationIndex i) {
-      return model.operation(i).key == key && model.history.expected[i] == expected;
+      return model.operation(i).key == key && replaces[i] == expected;
     });
     const std::size_t times = times_there(model, key, expected);
     if (same > 1 && static_cast<std::size_t>(same) > times) return Answer::kBreaks;

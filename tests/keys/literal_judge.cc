@@ -57,6 +57,8 @@ class LiteralJudge {
         return no_lost_updates(model_);
       case Guarantee::kVersionOrder:
         return version_order(model_);
+      default:  // the isolation levels have a brute force of their own
+        break;
     }
     return Answer::kNotApplicable;
   }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "checker/keys/levels/nearby_pasts.h"
+
 namespace causalcheck::keys {
 namespace {
 
@@ -17,7 +19,10 @@ constexpr std::size_t kStepsBack = 16;
 }  // namespace
 
 CommitOrder::CommitOrder(const KeyedHistory& history, const Sources& sources)
-    : history_(history), sources_(sources), likely_(likely_order(history)) {}
+    : history_(history),
+      sources_(sources),
+      likely_(likely_order(history)),
+      nearby_(std::make_shared<NearbyPasts>(history, sources)) {}
 
 bool CommitOrder::exists(Visible visible) {
   switch (visible) {
@@ -30,6 +35,12 @@ bool CommitOrder::exists(Visible visible) {
     case Visible::kSessionAndRead:
       return search<Visible::kSessionAndRead>();
     case Visible::kHappensBefore:
+      if (nearby_) {
+        const bool found = search<Visible::kHappensBefore>();
+        if (!nearby_->gave_up()) return found;
+        nearby_.reset();
+        pasts_.emplace(history_, sources_);
+      }
       return search<Visible::kHappensBefore>();
   }
   return false;
@@ -77,8 +88,8 @@ bool CommitOrder::pass() {
   order_.clear();
   order_.reserve(size);
   if constexpr (visible == Visible::kHappensBefore) {
-    if (!pasts_) pasts_.emplace(history_, sources_);
-    pasts_->start();
+    if (nearby_) nearby_->start();
+    if (pasts_) pasts_->start();
   } else {
     mark_.assign(size, kNone);
   }
@@ -129,6 +140,7 @@ bool CommitOrder::place(TransactionIndex transaction) {
       const TransactionIndex done = open_.back().transaction;
       open_.pop_back();
       finish<visible>(done);
+      if (visible == Visible::kHappensBefore && nearby_ && nearby_->gave_up()) return false;
       place_[done] = static_cast<std::uint32_t>(order_.size());
       order_.push_back(done);
     } else if (place_[next] == kOpen) {
@@ -144,7 +156,9 @@ bool CommitOrder::place(TransactionIndex transaction) {
 /// Whether what `writer` wrote counts for what `reader` reads.
 template <Visible visible>
 bool CommitOrder::counts(TransactionIndex writer, TransactionIndex reader) const {
-  if constexpr (visible == Visible::kHappensBefore) return pasts_->knows(reader, writer);
+  if constexpr (visible == Visible::kHappensBefore) {
+    return nearby_ ? nearby_->knows(writer) : pasts_->knows(reader, writer);
+  }
   return mark_[writer] == reader || (visible == Visible::kSessionAndRead && writer < reader &&
                                      sources_.session_of[writer] == sources_.session_of[reader] &&
                                      history_.outcomes[writer] == Outcome::kOk);
@@ -180,6 +194,7 @@ void CommitOrder::check_read(TransactionIndex transaction, OperationIndex read, 
 template <Visible visible>
 void CommitOrder::check_old_read(TransactionIndex transaction, OperationIndex read,
                                  TransactionIndex writer) {
+  if (visible == Visible::kHappensBefore && nearby_) return nearby_->give_up();
   if (!writes_) {
     writes_.emplace(history_, sources_, ByKey::What::kCommittedWrites);
     unknown_writes_.emplace(history_, sources_, ByKey::What::kUnknownWrites);
@@ -242,7 +257,9 @@ void CommitOrder::finish(TransactionIndex transaction) {
   if constexpr (visible == Visible::kNothing) return;
   const OperationIndex begin = history_.transaction_begin[transaction];
   const OperationIndex end = history_.transaction_begin[transaction + 1];
-  if constexpr (visible != Visible::kReadEarlier) {
+  if (visible == Visible::kHappensBefore && nearby_) {
+    nearby_->visit(transaction, before_in_session(transaction));
+  } else if constexpr (visible != Visible::kReadEarlier) {
     for (OperationIndex at = begin; at < end; ++at) {
       if (!sources_.is_write(sources_.of[at])) continue;
       const TransactionIndex writer = sources_.transaction_of[sources_.of[at]];
@@ -267,7 +284,7 @@ void CommitOrder::finish(TransactionIndex transaction) {
     previous_[at] = newest;
     newest = at;
   }
-  if constexpr (visible == Visible::kHappensBefore) pasts_->end(transaction);
+  if (visible == Visible::kHappensBefore && pasts_) pasts_->end(transaction);
 }
 
 }  // namespace causalcheck::keys

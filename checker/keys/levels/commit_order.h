@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <vector>
@@ -14,6 +15,8 @@
 #include "checker/keys/reads/sources.h"
 
 namespace causalcheck::keys {
+
+class NearbyPasts;
 
 /// Which other writers of a key count for a read of it (docs/keys.md, "Cycles").
 enum class Visible : std::uint8_t {
@@ -35,8 +38,9 @@ enum class Visible : std::uint8_t {
 /// It goes through the history in the likely order, as far as sessions and reads
 /// allow, and notes where a read shows an older version than one that counts. The two writers are
 /// then put in their right order, and it goes through the history again: until nothing is wrong, or
-/// the transactions wait for each other. Every read must have one source. One pass costs a number
-/// per session for each transaction at kHappensBefore, and is linear at the other levels.
+/// the transactions wait for each other. Every read must have one source. One pass is about linear.
+/// At kHappensBefore it costs a number per session for each transaction if many reads are very
+/// stale.
 class CommitOrder {
  public:
   CommitOrder(const KeyedHistory& history, const Sources& sources);
@@ -98,7 +102,8 @@ class CommitOrder {
   std::vector<OperationIndex> previous_{};   // by write: the one of its key before it
   std::vector<TransactionIndex> mark_{};     // by transaction: the last one that read from it
   std::vector<OperationIndex> noted_for_{};  // by session: the last read that was older than it
-  std::optional<RecentPasts> pasts_{};       // for kHappensBefore
+  std::shared_ptr<NearbyPasts> nearby_{};    // for kHappensBefore, until it gives up
+  std::optional<RecentPasts> pasts_{};       // from then on
   std::optional<ByKey> writes_{};            // of committed transactions; made when reads are old
   std::optional<ByKey> unknown_writes_{};
   std::vector<std::uint32_t> first_edge_{};  // by transaction

@@ -1,6 +1,7 @@
 #include "checker/keys/reads/at_the_end.h"
 
 #include <algorithm>
+#include <compare>
 #include <map>
 #include <utility>
 
@@ -103,6 +104,38 @@ class LostWrites {
   std::size_t work_left_ = kEndWorkMax;
 };
 
+/// A write that replaces a known value.
+struct Update {
+  KeyIndex key = 0;
+  Value replaced = 0;
+  OperationIndex write = 0;
+  auto operator<=>(const Update&) const = default;
+};
+
+/// The updates of committed transactions, sorted.
+std::vector<Update> updates_of(const KeyedHistory& history, const Sources& sources) {
+  std::vector<Update> updates;
+  // By key, the place after the last read, and after the last write.
+  std::vector<std::pair<OperationIndex, OperationIndex>> last(history.key_count(), {0, 0});
+  for (OperationIndex at = 0; at < history.operations.size(); ++at) {
+    const KeyedOperation& operation = history.operations[at];
+    const TransactionIndex t = sources.transaction_of[at];
+    if (history.outcomes[t] != Outcome::kOk) continue;
+    auto& [read, write] = last[operation.key];
+    if (operation.action == Action::kRead) read = at + 1;
+    if (operation.is_read()) continue;
+    const OperationIndex begin = history.transaction_begin[t];
+    if (!history.expected.empty() && history.expected[at] != kUnconditional) {
+      updates.push_back({operation.key, history.expected[at], at});
+    } else if (read > begin && write <= begin) {
+      updates.push_back({operation.key, history.operations[read - 1].value, at});
+    }
+    write = at + 1;
+  }
+  std::sort(updates.begin(), updates.end());
+  return updates;
+}
+
 }  // namespace
 
 Judgement judge_lost_writes(const KeyedHistory& history, const Sources& sources,
@@ -127,14 +160,16 @@ Judgement judge_replicas(const KeyedHistory& history) {
 }
 
 Judgement judge_lost_updates(const KeyedHistory& history, const Sources& sources) {
-  if (history.expected.empty()) return not_applicable("no write asked for a version");
+  const std::vector<Update> all = updates_of(history, sources);
+  if (all.empty() && history.expected.empty())
+    return not_applicable("no write asked for a version");
   // Each version can be replaced once, so there are no more updates of a value than writes of it.
   std::map<std::pair<KeyIndex, Value>, std::vector<OperationIndex>> updates;
-  for (OperationIndex at = 0; at < history.operations.size(); ++at) {
-    if (history.expected[at] != kUnconditional &&
-        history.outcomes[sources.transaction_of[at]] == Outcome::kOk) {
-      updates[{history.operations[at].key, history.expected[at]}].push_back(at);
-    }
+  for (std::size_t at = 1; at < all.size(); ++at) {
+    if (all[at].key != all[at - 1].key || all[at].replaced != all[at - 1].replaced) continue;
+    std::vector<OperationIndex>& writes = updates[{all[at].key, all[at].replaced}];
+    if (writes.empty()) writes.push_back(all[at - 1].write);
+    writes.push_back(all[at].write);
   }
   std::map<std::pair<KeyIndex, Value>, std::size_t> versions_of;
   for (OperationIndex at = 0; at < history.operations.size(); ++at) {

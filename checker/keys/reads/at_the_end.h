@@ -15,7 +15,8 @@ Judgement judge_lost_writes(const KeyedHistory& history, const Sources& sources,
 /// Judges `convergence`: at the end two replicas show different versions of a key.
 Judgement judge_replicas(const KeyedHistory& history);
 
-/// Judges `no-lost-updates`: more conditional writes succeeded on a version than there were of it.
+/// Judges `no-lost-updates`: more updates of a version succeeded than there were of it. An update
+/// is a conditional write, or a write of a key that its transaction has read.
 Judgement judge_lost_updates(const KeyedHistory& history, const Sources& sources);
 
 }  // namespace causalcheck::keys

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "checker/keys/appends/appends.h"
 #include "checker/keys/registers/register_uses.h"
 #include "checker/keys/registers/value_order.h"
 
@@ -23,8 +24,10 @@ struct KeyUses {
 /// it runs, so that others may commit between them. Of what it writes to a key others see the last.
 class Gathering {
  public:
-  explicit Gathering(const KeyedHistory& history)
+  Gathering(const KeyedHistory& history, const Appends& appends)
       : history_(history),
+        appends_(appends),
+        first_(history.key_count(), 0),
         keys_(history.key_count()),
         own_(history.key_count(), 0),
         final_(history.key_count(), 0) {}
@@ -56,6 +59,7 @@ class Gathering {
         if (history_.outcomes[t] == Outcome::kOk && !shows_own_write(at)) add(read(t, at));
         continue;
       }
+      if (own_[operation.key] <= begin_) first_[operation.key] = at;
       if (final_[operation.key] != at) {
         keys_[operation.key].replaced.push_back(operation.value);
       } else if (writes_last) {
@@ -99,6 +103,11 @@ class Gathering {
     // affair.
     const bool is_first = own_[history_.operations[at].key] <= begin_;
     if (is_first && !history_.expected.empty()) use.sees = history_.expected[at];
+    const Value before = appends_.appended_to(first_[history_.operations[at].key]);
+    if (before != kUnconditional) {
+      use.sees = before;
+      use.optional = false;  // a list shows that it happened
+    }
     return use;
   }
 
@@ -120,6 +129,8 @@ class Gathering {
   }
 
   const KeyedHistory& history_;
+  const Appends& appends_;
+  std::vector<OperationIndex> first_;  // by key: the first write of its transaction
   std::vector<KeyUses> keys_;
   std::vector<OperationIndex> own_;    // by key: the place after the last write so far
   std::vector<OperationIndex> final_;  // by key: the last write of its transaction
@@ -157,23 +168,42 @@ void allow_unwritten(std::vector<RegisterUse>& uses) {
 }  // namespace
 
 Judgement judge_real_time(const KeyedHistory& history, std::size_t steps_max) {
+  if (history.appends.empty()) return judge_real_time(history, Appends(), steps_max);
+  return judge_real_time(history, Appends(history, Sources(history), WritesByValue(history)),
+                         steps_max);
+}
+
+Judgement judge_real_time(const KeyedHistory& history, const Appends& appends,
+                          std::size_t steps_max) {
   if (history.called.empty()) {
     return {Answer::kNotApplicable, "the history has no times", std::nullopt};
   }
-  std::size_t steps_left = steps_max;
-  for (KeyUses& key : Gathering(history).gather()) {
+  if (appends.doubled) return {Answer::kBreaks, "", appends.doubled};
+  if (appends.internal) return {Answer::kBreaks, "", appends.internal};
+  if (appends.diverged) return {Answer::kBreaks, "", appends.diverged};
+  // Each key has steps of its own, so that a hard one does not hide what is wrong with the next.
+  constexpr std::size_t kSharesOfAUse = 200'000;
+  std::size_t shared_steps = steps_max;
+  bool gave_up = false;
+  for (KeyUses& key : Gathering(history, appends).gather()) {
     std::optional<Finding> finding = find_replaced(key);
     if (history.rules.unwritten == Unwritten::kWasThereBefore) allow_unwritten(key.uses);
     if (!finding && has_unique_values(key.uses)) {
       finding = find_forced_orders(key.uses);
     } else if (!finding) {
+      std::size_t steps_left = shared_steps + steps_max / kSharesOfAUse * key.uses.size();
       const OperationIndex use = find_impossible_use(key.uses, steps_left);
+      shared_steps = std::min(shared_steps, steps_left);
       if (use != kNoOperation && steps_left > 0) finding = wrong(use);
+      gave_up = gave_up || use != kNoOperation;
     }
     if (finding) return {Answer::kBreaks, "", std::move(finding)};
   }
-  if (steps_left > 0) return {Answer::kHolds, "", std::nullopt};
-  return {Answer::kUnknown, "too many orders were possible to try them all", std::nullopt};
+  if (gave_up) {
+    return {Answer::kUnknown, "too many orders were possible to try them all", std::nullopt};
+  }
+  if (appends.repeats) return {Answer::kUnknown, kRepeatedElements, std::nullopt};
+  return {Answer::kHolds, "", std::nullopt};
 }
 
 }  // namespace causalcheck::keys

@@ -2,187 +2,365 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <string>
+#include <map>
+#include <tuple>
 #include <unordered_map>
-#include <unordered_set>
 #include <utility>
+
+#include "checker/keys/registers/tried_states.h"
 
 namespace causalcheck::keys {
 namespace {
 
-/// A call or a return, in a list from which what is ordered already is taken out.
-struct Event {
-  Position at = 0;
-  std::uint32_t use = 0;
-  bool is_call = true;
-  std::uint32_t before = 0;
-  std::uint32_t after = 0;
-};
-
-class Search {
+/// A depth-first search that branches only on writes. Values are numbered from 0, which is nothing.
+class RegisterSearch {
  public:
-  Search(const std::vector<RegisterUse>& uses, std::size_t& steps_left)
-      : uses_(uses),
-        steps_left_(steps_left),
-        call_of_(uses.size()),
-        return_of_(uses.size(), 0),
-        taken_(uses.size(), 0) {
+  RegisterSearch(const std::vector<RegisterUse>& uses, std::size_t& steps_left)
+      : uses_(uses), steps_left_(steps_left), states_(uses.size()), tried_(uses.size()) {
+    number_values();
+    std::map<std::pair<std::uint32_t, std::uint32_t>, std::uint32_t> pool_of;
     for (std::uint32_t use = 0; use < uses.size(); ++use) {
-      if (uses[use].returns) returning_[uses[use].leaves].push_back(use);
+      const UseState& state = states_[use];
+      count(use, 1);
+      if (uses[use].returns) returning_[state.leaves].push_back(use);
       // One that can land whenever somebody needs it has no place of its own.
       if (lands_by_itself(uses[use])) continue;
-      events_.push_back({uses[use].called, use, true, 0, 0});
-      if (uses[use].optional) continue;
-      events_.push_back({uses[use].ended, use, false, 0, 0});
-      ++to_order_;
+      if (is_spare(uses[use])) {
+        const auto [pool, is_new] = pool_of.try_emplace({state.sees, state.leaves},
+                                                        static_cast<std::uint32_t>(pools_.size()));
+        if (is_new) values_[state.leaves].pools.push_back(pool->second);
+        if (is_new) pools_.emplace_back();
+        pools_[pool->second].uses.push_back(use);
+        states_[use].pool = pool->second;
+        continue;
+      }
+      events_.push_back({uses[use].called, use, true});
+      if (!uses[use].optional) events_.push_back({uses[use].ended, use, false});
     }
-    // What ends when another begins does not precede it.
-    std::stable_sort(events_.begin(), events_.end(), [](const Event& a, const Event& b) {
-      return a.at != b.at ? a.at < b.at : a.is_call > b.is_call;
-    });
-    events_.insert(events_.begin(), Event{});
-    for (std::uint32_t at = 0; at < events_.size(); ++at) {
-      events_[at].before = at - 1;
-      events_[at].after = at + 1;
-      if (at != 0) (events_[at].is_call ? call_of_ : return_of_)[events_[at].use] = at;
+    for (Pool& pool : pools_) {
+      std::stable_sort(pool.uses.begin(), pool.uses.end(), [&](std::uint32_t a, std::uint32_t b) {
+        return uses[a].called < uses[b].called;
+      });
     }
+    link_events();
   }
 
   OperationIndex run() {
-    std::uint32_t at = events_[0].after;
-    std::uint32_t furthest = 0;  // the last return that was waited for
-    while (to_order_ > 0) {
-      if (steps_left_ == 0) break;
-      --steps_left_;
-      if (at < events_.size() && events_[at].is_call) {
-        if (try_next(events_[at].use)) {
-          at = events_[0].after;
-        } else {
-          at = events_[at].after;
-        }
+    take_reads();
+    if (to_order_ > 0) branch();
+    while (to_order_ > 0 && !branches_.empty() && steps_left_ > 0) {
+      const Branch& top = branches_.back();
+      while (taken_.size() > top.taken) put_back();
+      if (moves_.size() == top.first_move) {
+        branches_.pop_back();
         continue;
       }
-      // Something that has returned must come now, and cannot: undo the last step.
-      furthest = std::max(furthest, at);
-      if (chosen_.empty()) break;
-      const Chosen last = chosen_.back();
-      chosen_.pop_back();
-      put_back(last.use);
-      value_ = last.value_before;
-      at = events_[call_of_[last.use]].after;
+      const Move move = moves_.back();
+      moves_.pop_back();
+      take(move.use, move.value);
+      take_reads();
+      TriedStates::Hash hash = hash_;
+      hash.toggle(uses_.size() + value_);
+      if (tried_.insert(hash, steps_) && to_order_ > 0) branch();
+      steps_left_ -= std::min(steps_left_, 1 + steps_ / kLooksOfAStep);
+      steps_ %= kLooksOfAStep;
     }
-    return to_order_ == 0 ? kNoOperation : uses_[events_[furthest].use].operation;
+    return to_order_ == 0 ? kNoOperation : uses_[blamed()].operation;
   }
 
  private:
-  struct Chosen {
+  static constexpr std::uint32_t kNone = ~std::uint32_t{0};
+  static constexpr std::size_t kLooksOfAStep = 32;
+  static constexpr std::size_t kLooksOfAState = 64;  // for the memory that it takes
+
+  /// A call or a return, in a list from which what is ordered already is taken out.
+  struct Event {
+    Position at = 0;
     std::uint32_t use = 0;
-    Value value_before = 0;
+    bool is_call = false;
+    std::uint32_t before = 0;
+    std::uint32_t after = 0;
+  };
+  struct UseState {
+    std::uint32_t sees = kNone;
+    std::uint32_t leaves = kNone;
+    std::uint32_t call = 0;  // events; 0: none
+    std::uint32_t end = 0;
+    std::uint32_t pool = kNone;
+    bool is_taken = false;
+  };
+  struct ValueState {
+    int readers = 0;  // uses left that must see it
+    int writers = 0;  // uses left that can write it
+    std::size_t wanted_in = 0;
+    std::vector<std::uint32_t> pools{};  // that write it
+  };
+  /// Spare writes that do the same, by their calls. Only the first one left is worth trying.
+  struct Pool {
+    std::vector<std::uint32_t> uses{};
+    std::uint32_t taken = 0;
+  };
+  struct Move {
+    std::uint32_t use = 0;
+    std::uint32_t value = 0;  // after it; in `taken_`, before it
+  };
+  struct Branch {
+    std::size_t taken = 0;
+    std::size_t first_move = 0;
   };
 
   static bool lands_by_itself(const RegisterUse& use) {
     return use.returns && use.optional && use.sees == RegisterUse::kAny;
   }
-
-  /// Whether the register can have one of the values that `use` may see; `value` becomes that one.
-  [[nodiscard]] bool fits(const RegisterUse& use, Value& value) const {
-    if (use.sees == RegisterUse::kAny || (use.sees == value) != use.sees_other) return true;
-    if (!use.sees_other) {
-      const auto writes = returning_.find(use.sees);
-      if (writes == returning_.end() || !can_land(writes->second)) return false;
-      value = use.sees;
-      return true;
-    }
-    for (const auto& [other, writes] : returning_) {
-      if (other == use.sees || !can_land(writes)) continue;
-      value = other;
-      return true;
-    }
-    return false;
+  static bool is_spare(const RegisterUse& use) {
+    return use.optional && !use.returns && !use.follows && !use.sees_other &&
+           use.leaves != RegisterUse::kAny;
   }
 
-  /// Whether one of these writes can take effect now, beside the one time that it has to.
-  [[nodiscard]] bool can_land(const std::vector<std::uint32_t>& writes) const {
-    std::uint32_t at = events_[0].after;
-    while (at < events_.size() && events_[at].is_call) at = events_[at].after;
-    const Position now = at < events_.size() ? events_[at].at : kNever;
-    return std::any_of(writes.begin(), writes.end(), [&](std::uint32_t write) {
-      const RegisterUse& use = uses_[write];
-      if (!lands_by_itself(use)) return taken_[write] != 0;
-      return use.called <= now && (!use.follows || taken_[write - 1] != 0);
+  void number_values() {
+    std::unordered_map<Value, std::uint32_t> numbers{{kNoValue, 0}};
+    const auto number = [&](Value value) {
+      if (value == RegisterUse::kAny) return kNone;
+      return numbers.try_emplace(value, static_cast<std::uint32_t>(numbers.size())).first->second;
+    };
+    for (std::size_t use = 0; use < uses_.size(); ++use) {
+      states_[use].sees = number(uses_[use].sees);
+      states_[use].leaves = number(uses_[use].leaves);
+    }
+    values_.resize(numbers.size());
+  }
+
+  /// Event 0 is the head of a ring, and stops every walk over calls.
+  void link_events() {
+    // What ends when another begins does not precede it.
+    std::stable_sort(events_.begin(), events_.end(), [](const Event& a, const Event& b) {
+      return a.at != b.at ? a.at < b.at : a.is_call > b.is_call;
     });
-  }
-
-  bool try_next(std::uint32_t index) {
-    const RegisterUse& use = uses_[index];
-    if (use.follows && taken_[index - 1] == 0) return false;
-    const Value before = value_;
-    if (!fits(use, value_)) return false;
-    if (use.leaves != RegisterUse::kAny) value_ = use.leaves;
-    take_out(index);
-    std::string now = state();
-    steps_left_ -= std::min(steps_left_, now.size() / 16);
-    if (!seen_.insert(std::move(now)).second) {
-      put_back(index);
-      value_ = before;
-      return false;
+    events_.insert(events_.begin(), Event{kNever});
+    const auto size = static_cast<std::uint32_t>(events_.size());
+    for (std::uint32_t at = 0; at < size; ++at) {
+      Event& event = events_[at];
+      event.before = (at + size - 1) % size;
+      event.after = (at + 1) % size;
+      if (at != 0) (event.is_call ? states_[event.use].call : states_[event.use].end) = at;
     }
-    chosen_.push_back({index, before});
-    return true;
   }
 
-  void take_out(std::uint32_t use) {
-    taken_[use] = 1;
-    if (!uses_[use].optional) --to_order_;
-    for (const std::uint32_t at : {call_of_[use], return_of_[use]}) {
+  /// Adds a use to those that are left, or with -1 removes it.
+  void count(std::uint32_t index, int change) {
+    const RegisterUse& use = uses_[index];
+    const UseState& state = states_[index];
+    if (!use.optional) to_order_ += change;
+    if (!use.optional && !use.sees_other && state.sees != kNone)
+      values_[state.sees].readers += change;
+    if (state.leaves != kNone) values_[state.leaves].writers += change;
+  }
+
+  void take(std::uint32_t use, std::uint32_t value) {
+    taken_.push_back({use, std::exchange(value_, value)});
+    UseState& state = states_[use];
+    state.is_taken = true;
+    count(use, -1);
+    if (state.pool != kNone) {
+      ++pools_[state.pool].taken;
+      return tried_.spend(use);
+    }
+    hash_.toggle(use);
+    for (const std::uint32_t at : {state.call, state.end}) {
       if (at == 0) continue;
       events_[events_[at].before].after = events_[at].after;
-      if (events_[at].after < events_.size())
-        events_[events_[at].after].before = events_[at].before;
+      events_[events_[at].after].before = events_[at].before;
     }
   }
 
-  void put_back(std::uint32_t use) {
-    taken_[use] = 0;
-    if (!uses_[use].optional) ++to_order_;
-    for (const std::uint32_t at : {return_of_[use], call_of_[use]}) {
+  void put_back() {
+    const auto [use, value] = taken_.back();
+    taken_.pop_back();
+    value_ = value;
+    UseState& state = states_[use];
+    state.is_taken = false;
+    count(use, 1);
+    if (state.pool != kNone) {
+      --pools_[state.pool].taken;
+      return tried_.refund();
+    }
+    hash_.toggle(use);
+    for (const std::uint32_t at : {state.end, state.call}) {
       if (at == 0) continue;
       events_[events_[at].before].after = at;
-      if (events_[at].after < events_.size()) events_[events_[at].after].before = at;
+      events_[events_[at].after].before = at;
     }
   }
 
-  /// What is still to come up to the first return, and the value. Nothing beyond that return can
-  /// have been ordered, so this says all.
-  [[nodiscard]] std::string state() const {
-    std::string text;
-    const auto add = [&](const auto& number) {
-      text.append(reinterpret_cast<const char*>(&number), sizeof number);
+  [[nodiscard]] bool is_ready(std::uint32_t use) const {
+    return !uses_[use].follows || states_[use - 1].is_taken;
+  }
+  [[nodiscard]] bool fits_now(std::uint32_t use) const {
+    return states_[use].sees == kNone || (states_[use].sees == value_) != uses_[use].sees_other;
+  }
+
+  /// What changes nothing and fits now loses nothing by coming now.
+  void take_reads() {
+    for (std::uint32_t at = events_[0].after; events_[at].is_call; ++steps_) {
+      const std::uint32_t use = events_[at].use;
+      if (states_[use].leaves == kNone && fits_now(use) && is_ready(use)) {
+        take(use, value_);
+        const bool frees_another = use + 1 < uses_.size() && uses_[use + 1].follows;
+        at = frees_another ? 0 : events_[at].before;
+      }
+      at = events_[at].after;
+    }
+  }
+
+  /// Lists the moves from the current state, the most promising one last.
+  void branch() {
+    const std::size_t first_move = moves_.size();
+    branches_.push_back({taken_.size(), first_move});
+    steps_ += kLooksOfAState;
+    std::uint32_t first_end = events_[0].after;
+    for (; events_[first_end].is_call; ++steps_) first_end = events_[first_end].after;
+    const Position now = events_[first_end].at;
+    // A value that is still to be read and cannot be written again must stay.
+    const ValueState& current = values_[value_];
+    const int owed = current.writers == 0 && !returning_.contains(value_) ? current.readers : 0;
+    if (first_end >= furthest_) {
+      furthest_ = first_end;
+      owed_value_ = owed > 0 ? value_ : kNone;
+    }
+    const auto offer = [&](std::uint32_t use, std::uint32_t seen) {
+      const UseState& state = states_[use];
+      const bool is_reader = state.sees == value_ && !uses_[use].optional && !uses_[use].sees_other;
+      if (owed > (is_reader ? 1 : 0)) return;
+      moves_.push_back({use, state.leaves == kNone ? seen : state.leaves});
     };
-    std::uint32_t at = events_[0].after;
-    for (; at < events_.size() && events_[at].is_call; at = events_[at].after) add(at);
-    add(at);
-    add(value_);
-    return text;
+    wanted_.clear();
+    bool any_is_wanted = false;
+    for (std::uint32_t at = events_[0].after; at != first_end; at = events_[at].after) {
+      const std::uint32_t use = events_[at].use;
+      if (!is_ready(use)) continue;
+      if (fits_now(use)) {
+        offer(use, value_);
+        continue;
+      }
+      any_is_wanted = any_is_wanted || uses_[use].sees_other;
+      wanted_.push_back(states_[use].sees);
+      if (const std::uint32_t landed = landing_for(use, now); landed != kNone) offer(use, landed);
+    }
+    for (std::uint32_t pool = 0; any_is_wanted && pool < pools_.size(); ++pool) {
+      wanted_.push_back(states_[pools_[pool].uses.front()].leaves);
+    }
+    each_wanted_spare(now, [&](std::uint32_t use) { offer(use, value_); });
+    sort_moves(first_move);
+  }
+
+  /// A spare write is worth taking only just before a use that needs its value.
+  template <class Visit>
+  void each_wanted_spare(Position now, const Visit& visit) {
+    ++branch_number_;
+    for (std::size_t next = 0; next < wanted_.size() && !pools_.empty(); ++next, ++steps_) {
+      const std::uint32_t value = wanted_[next];
+      if (value == value_) continue;
+      if (std::exchange(values_[value].wanted_in, branch_number_) == branch_number_) continue;
+      for (const std::uint32_t index : values_[value].pools) {
+        const Pool& pool = pools_[index];
+        if (pool.taken == pool.uses.size() || uses_[pool.uses[pool.taken]].called > now) continue;
+        const std::uint32_t use = pool.uses[pool.taken];
+        if (fits_now(use)) {
+          visit(use);
+        } else {
+          wanted_.push_back(states_[use].sees);
+          if (landing_for(use, now) != kNone) visit(use);
+        }
+      }
+    }
+  }
+
+  /// Tries first the write that ends first, and of writes that do the same only that one.
+  void sort_moves(std::size_t first_move) {
+    const auto first = moves_.begin() + static_cast<std::ptrdiff_t>(first_move);
+    // Of the spare writes a conditional one goes first, since it can serve less often.
+    const auto rank = [&](const Move& move) {
+      return std::tuple(uses_[move.use].ended, states_[move.use].sees, move.use);
+    };
+    std::sort(first, moves_.end(), [&](const Move& a, const Move& b) { return rank(a) < rank(b); });
+    const auto is_plain = [&](std::uint32_t use) {
+      return !uses_[use].optional && !uses_[use].returns && !uses_[use].sees_other &&
+             (use + 1 == uses_.size() || !uses_[use + 1].follows);
+    };
+    auto kept = first;
+    for (auto move = first; move != moves_.end(); ++move) {
+      const UseState& state = states_[move->use];
+      const auto is_twin = [&](const Move& other) {
+        return states_[other.use].leaves == state.leaves && states_[other.use].sees == state.sees &&
+               is_plain(other.use) && is_plain(move->use);
+      };
+      if (std::none_of(first, kept, is_twin)) *kept++ = *move;
+      steps_ += static_cast<std::size_t>(kept - first) / 4;
+    }
+    moves_.erase(kept, moves_.end());
+    std::reverse(moves_.begin() + static_cast<std::ptrdiff_t>(first_move), moves_.end());
+  }
+
+  /// A value that fits `use`, and that a write can leave by landing once more; or kNone.
+  [[nodiscard]] std::uint32_t landing_for(std::uint32_t use, Position now) const {
+    const auto can_land = [&](std::uint32_t write) {
+      if (!lands_by_itself(uses_[write])) return states_[write].is_taken;
+      return uses_[write].called <= now && is_ready(write);
+    };
+    const std::uint32_t sees = states_[use].sees;
+    if (!uses_[use].sees_other) {
+      const auto writes = returning_.find(sees);
+      return writes != returning_.end() && std::ranges::any_of(writes->second, can_land) ? sees
+                                                                                         : kNone;
+    }
+    for (const auto& [value, writes] : returning_) {
+      if (value != sees && std::ranges::any_of(writes, can_land)) return value;
+    }
+    return kNone;
+  }
+
+  /// The use that no order gets past, or the late read for which a value had to stay.
+  [[nodiscard]] std::uint32_t blamed() const {
+    std::uint32_t blamed = events_[furthest_].use;
+    const UseState& stuck = states_[blamed];
+    if (owed_value_ == kNone || stuck.leaves == kNone ||
+        (stuck.sees != kNone && stuck.sees != owed_value_)) {
+      return blamed;
+    }
+    for (std::uint32_t use = 0; use < uses_.size(); ++use) {
+      if (states_[use].sees == owed_value_ && !uses_[use].optional && !uses_[use].sees_other &&
+          uses_[use].called > uses_[blamed].called) {
+        blamed = use;
+      }
+    }
+    return blamed;
   }
 
   const std::vector<RegisterUse>& uses_;
   std::size_t& steps_left_;
+  std::size_t steps_ = 0;  // uses and states that were looked at, and not yet charged
+  std::vector<UseState> states_;
+  std::vector<ValueState> values_{};
   std::vector<Event> events_{};
-  std::vector<std::uint32_t> call_of_;
-  std::vector<std::uint32_t> return_of_;
-  std::vector<char> taken_;
-  std::unordered_map<Value, std::vector<std::uint32_t>> returning_{};  // by what they leave
-  std::vector<Chosen> chosen_{};
-  std::unordered_set<std::string> seen_{};
-  std::size_t to_order_ = 0;
-  Value value_ = kNoValue;
+  std::vector<Pool> pools_{};
+  std::map<std::uint32_t, std::vector<std::uint32_t>> returning_{};  // by what they leave
+  std::vector<Move> taken_{};
+  std::vector<Move> moves_{};  // still to try, branch after branch
+  std::vector<Branch> branches_{};
+  std::vector<std::uint32_t> wanted_{};
+  std::size_t branch_number_ = 0;
+  TriedStates tried_;
+  TriedStates::Hash hash_{};
+  std::int64_t to_order_ = 0;
+  std::uint32_t value_ = 0;
+  std::uint32_t furthest_ = 0;        // the last return that was waited for
+  std::uint32_t owed_value_ = kNone;  // the value that had to stay there
 };
 
 }  // namespace
 
 OperationIndex find_impossible_use(const std::vector<RegisterUse>& uses, std::size_t& steps_left) {
-  return Search(uses, steps_left).run();
+  return RegisterSearch(uses, steps_left).run();
 }
 
 }  // namespace causalcheck::keys

@@ -11,6 +11,17 @@
 namespace causalcheck::keys {
 namespace {
 
+void add_step_list(std::string& out, const std::vector<Step>& steps, const KeyedWords& words) {
+  if (steps.empty()) return;
+  out += "<ol class=\"clauses\">\n";
+  for (const Step& step : steps) {
+    add(out, "<li class=\"chain\"><code>{} &lt; {}</code> because {}</li>\n",
+        markup(words.transaction(step.from)), markup(words.transaction(step.to)),
+        markup(words.because(step)));
+  }
+  out += "</ol>\n";
+}
+
 void add_finding(std::string& out, const FindingGroup& group, const KeyedHistory& history,
                  std::size_t number) {
   const KeyedWords words(history);
@@ -18,19 +29,15 @@ void add_finding(std::string& out, const FindingGroup& group, const KeyedHistory
   add(out, "<section class=\"conflict\" id=\"v{}\">\n<h2>{}</h2>\n<p class=\"breaks\">{}.</p>\n",
       number, markup(listed(group.names())),
       markup(words.sentence(group.guarantees.front(), finding)));
-  if (!finding.steps.empty()) out += "<ol class=\"clauses\">\n";
-  for (const Step& step : finding.steps) {
-    add(out, "<li class=\"chain\"><code>{} &lt; {}</code> because {}</li>\n",
-        markup(words.transaction(step.from)), markup(words.transaction(step.to)),
-        markup(words.because(step)));
-  }
-  if (!finding.steps.empty()) out += "</ol>\n";
+  add_step_list(out, finding.steps, words);
   add(out, "<figure>\n{}</figure>\n",
       finding_svg(group.guarantees.front(), finding, history, SvgUse::kInline,
                   fmt::format("c{}", number)));
   out +=
       "<p class=\"legend\"><span>box: a transaction, with its number in the session</span> "
       "<span>arrow: comes before, numbered as above</span></p>\n";
+  if (!finding.otherwise.empty()) out += "<p>With two of these writes in the other order:</p>\n";
+  add_step_list(out, finding.otherwise, words);
   if (!finding.operations.empty()) {
     out += "<details class=\"operations\"><summary>The operations involved</summary>\n<ul>\n";
     for (const OperationIndex operation : finding.operations) {
@@ -48,7 +55,8 @@ std::string keyed_page(const KeyedReport& report, const KeyedHistory& history,
   const std::vector<FindingGroup> groups = finding_groups(report);
   std::string out = page_head(title);
   out += "<main id=\"report\">\n" + verdict_heading(report.verdict);
-  if (!report.why.empty()) add(out, "<p class=\"why\">{}</p>\n", markup(report.why));
+  add(out, "<p class=\"why\">{}</p>\n", markup(headline(report)));
+  if (!report.hint.empty()) add(out, "<p class=\"why\">{}</p>\n", markup(report.hint));
   if (!groups.empty()) {
     add(out, "<p class=\"sentence\">{}.</p>\n",
         markup(KeyedWords(history).sentence(groups.front().guarantees.front(),

@@ -155,7 +155,7 @@ class Drawing {
     const Point to = at(step.to);
     if (step.from == step.to) return;
     const Point end = edge_of_box(from, to);
-    const bool replaced = step.why == Link::kReplaced;
+    const bool replaced = step.why == Link::kReplaced || step.why == Link::kReadWrite;
     line(edge_of_box(to, from), end, "cycle", "#0a5fb4", 2.5,
          replaced ? R"( stroke-dasharray="6 4")" : "");
     const double length = std::hypot(to.x - from.x, to.y - from.y);

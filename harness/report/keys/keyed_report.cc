@@ -27,8 +27,9 @@ void explain_findings(const KeyedHistory& history, Verdicts& verdicts) {
   for (Judgement& judgement : verdicts.judgements) {
     if (!judgement.finding) continue;
     Finding& finding = *judgement.finding;
-    const bool shows_older =
-        finding.reason == Reason::kOlder || finding.reason == Reason::kCameBack;
+    const bool shows_older = finding.reason == Reason::kOlder ||
+                             finding.reason == Reason::kCameBack ||
+                             finding.reason == Reason::kMissingAppend;
     if (shows_older && finding.steps.empty() && finding.operations.size() > 1) {
       if (!chains) chains.emplace(history);
       const TransactionIndex newer = words.transaction_of(finding.operations.back());
@@ -62,15 +63,15 @@ bool was_tested(const KeyedHistory& history, const Verdicts& verdicts, Guarantee
 }
 
 /// "transaction 2 of session A < transaction 1 of session B", then the reason below one another.
-void add_steps(std::string& text, const Finding& finding, const KeyedWords& words) {
+void add_steps(std::string& text, const std::vector<Step>& steps, const KeyedWords& words) {
   std::vector<std::string> orders;
   std::size_t width = 0;
-  for (const Step& step : finding.steps) {
+  for (const Step& step : steps) {
     orders.push_back(words.transaction(step.from) + " < " + words.transaction(step.to));
     width = std::max(width, orders.back().size());
   }
   for (std::size_t at = 0; at < orders.size(); ++at) {
-    text += fmt::format("    {:<{}}  {}\n", orders[at], width, words.because(finding.steps[at]));
+    text += fmt::format("    {:<{}}  {}\n", orders[at], width, words.because(steps[at]));
   }
 }
 
@@ -137,6 +138,27 @@ std::vector<FindingGroup> finding_groups(const KeyedReport& report) {
   return groups;
 }
 
+std::string headline(const KeyedReport& report) {
+  if (report.verdict == Verdict::kUnknown) return report.why;
+  const Answer verdict = report.verdict == Verdict::kHolds ? Answer::kHolds : Answer::kBreaks;
+  const bool causal_holds =
+      verdict == Answer::kHolds && report.deciding.contains(Guarantee::kCausal);
+  std::vector<std::string> decided;
+  std::vector<std::string> broken;
+  for (std::size_t at = 0; at < kGuaranteeCount; ++at) {
+    const Guarantee id = guarantee_at(at);
+    const Answer answer = report.verdicts[id].answer;
+    if (!report.deciding.contains(id)) {
+      if (answer == Answer::kBreaks) broken.emplace_back(to_string(id));
+    } else if (answer == verdict && !(causal_holds && id < Guarantee::kCausal)) {
+      decided.emplace_back(to_string(id));
+    }
+  }
+  if (broken.empty() || verdict == Answer::kBreaks) return listed(decided);
+  return fmt::format("{}; but {} {} (to make that decide, use --levels)", listed(decided),
+                     listed(broken), broken.size() == 1 ? "breaks" : "break");
+}
+
 std::string remark_on(const KeyedReport& report, Guarantee guarantee) {
   const Judgement& judgement = report.verdicts[guarantee];
   if (judgement.answer == Answer::kBreaks && !report.deciding.contains(guarantee)) {
@@ -152,7 +174,7 @@ std::string_view to_string(Answer answer) {
 }
 
 std::string_view to_string(Reason reason) {
-  constexpr std::array<std::string_view, 15> kWords{"nobody-wrote",
+  constexpr std::array<std::string_view, 18> kWords{"nobody-wrote",
                                                     "aborted",
                                                     "older",
                                                     "came-back",
@@ -166,16 +188,24 @@ std::string_view to_string(Reason reason) {
                                                     "lost",
                                                     "replicas-differ",
                                                     "same-version-twice",
-                                                    "opposite-orders"};
+                                                    "opposite-orders",
+                                                    "doubled",
+                                                    "missing-append",
+                                                    "diverged-lists"};
   return kWords[static_cast<std::size_t>(reason)];
 }
 
 std::string_view to_string(Link link) {
-  constexpr std::array<std::string_view, 3> kWords{"session", "reads-from", "replaced"};
+  constexpr std::array<std::string_view, 6> kWords{"session",     "reads-from", "replaced",
+                                                   "write-write", "read-write", "real-time"};
   return kWords[static_cast<std::size_t>(link)];
 }
 
 std::string fingerprint(Guarantee guarantee, const Finding& finding) {
+  if (kIsolationLevels.contains(guarantee)) {
+    return causalcheck::fingerprint(
+        {to_string(guarantee), to_string(finding.reason), to_string(finding.anomaly)});
+  }
   return causalcheck::fingerprint({to_string(guarantee), to_string(finding.reason)});
 }
 
@@ -186,7 +216,11 @@ std::string explain(Guarantee guarantee, const Finding& finding, const KeyedHist
   if (!finding.steps.empty()) {
     text += finding.reason == Reason::kCycle ? "  each comes before the next:\n"
                                              : "  this order is known:\n";
-    add_steps(text, finding, words);
+    add_steps(text, finding.steps, words);
+  }
+  if (!finding.otherwise.empty()) {
+    text += "  and with two of these writes in the other order:\n";
+    add_steps(text, finding.otherwise, words);
   }
   if (!finding.operations.empty()) text += "  operations:\n";
   for (const OperationIndex operation : finding.operations) {
@@ -197,14 +231,18 @@ std::string explain(Guarantee guarantee, const Finding& finding, const KeyedHist
 }
 
 std::string explain(const KeyedReport& report, const KeyedHistory& history) {
-  std::string text(to_string(report.verdict));
-  if (!report.why.empty()) text += ": " + report.why;
-  text += "\n\n";
+  std::string text = fmt::format("{}: {}\n", to_string(report.verdict), headline(report));
+  if (!report.hint.empty()) text += report.hint + '\n';
+  text += '\n';
   for (std::size_t at = 0; at < kGuaranteeCount; ++at) {
     const Guarantee id = guarantee_at(at);
+    const bool is_variant = id > Guarantee::kSerializable && id < Guarantee::kStrictSerializable;
+    if (is_variant && !report.deciding.contains(id) &&
+        report.verdicts[id].answer == Answer::kNotApplicable)
+      continue;
     const std::string remark = remark_on(report, id);
     std::string line =
-        fmt::format("  {:<22}{:<8}{}", to_string(id), to_string(report.verdicts[id].answer),
+        fmt::format("  {:<21} {:<8}{}", to_string(id), to_string(report.verdicts[id].answer),
                     remark == report.why ? std::string() : remark);
     line.erase(line.find_last_not_of(' ') + 1);
     text += line + '\n';

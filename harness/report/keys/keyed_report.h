@@ -23,6 +23,7 @@ struct KeyedReport {
   GuaranteeSet deciding{};  // what the verdict is about
   Verdicts verdicts{};
   std::vector<OtherLevel> others{};  // listed as not applicable
+  std::string hint{};                // an option that may change the answer, as a sentence
 };
 
 /// The verdict over `deciding`: breaks when one of them does; else unknown when one is, or when
@@ -43,13 +44,18 @@ struct FindingGroup {
 /// What broke, each once: first what the verdict is about.
 [[nodiscard]] std::vector<FindingGroup> finding_groups(const KeyedReport& report);
 
+/// What follows the verdict in the first line: why it is unknown, what breaks, or which models hold
+/// and which stronger ones break without deciding.
+[[nodiscard]] std::string headline(const KeyedReport& report);
+
 /// What there is to say beside the answer: why there is none, or that it does not count.
 [[nodiscard]] std::string remark_on(const KeyedReport& report, Guarantee guarantee);
 
 std::string_view to_string(Answer answer);
 /// A word for the reason, as JSON has it: "older".
 std::string_view to_string(Reason reason);
-/// Why a step leads from one transaction to the next: "session", "reads-from" or "replaced".
+/// Why a step leads from one transaction to the next: "session", "reads-from", "replaced",
+/// "write-write", "read-write" or "real-time".
 std::string_view to_string(Link link);
 
 /// Eight hex digits, equal for findings of one kind.

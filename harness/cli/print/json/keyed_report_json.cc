@@ -10,19 +10,26 @@ namespace {
 using keys::KeyedWords;
 using nlohmann::ordered_json;
 
+ordered_json steps_json(const std::vector<keys::Step>& steps, const KeyedWords& words) {
+  ordered_json json = ordered_json::array();
+  for (const keys::Step& step : steps) {
+    json.push_back({{"principle", to_string(step.why)},
+                    {"before", words.transaction(step.from)},
+                    {"after", words.transaction(step.to)},
+                    {"because", words.because(step)}});
+  }
+  return json;
+}
+
 ordered_json finding_json(keys::Guarantee guarantee, const keys::Finding& finding,
                           const KeyedWords& words) {
   ordered_json json{{"guarantee", to_string(guarantee)},
                     {"reason", to_string(finding.reason)},
                     {"sentence", words.sentence(guarantee, finding)},
                     {"fingerprint", fingerprint(guarantee, finding)}};
-  json["chain"] = ordered_json::array();
-  for (const keys::Step& step : finding.steps) {
-    json["chain"].push_back({{"principle", to_string(step.why)},
-                             {"before", words.transaction(step.from)},
-                             {"after", words.transaction(step.to)},
-                             {"because", words.because(step)}});
-  }
+  if (finding.anomaly != keys::Anomaly::kNone) json["anomaly"] = to_string(finding.anomaly);
+  json["chain"] = steps_json(finding.steps, words);
+  if (!finding.otherwise.empty()) json["otherwise"] = steps_json(finding.otherwise, words);
   json["operations"] = ordered_json::array();
   for (const OperationIndex operation : finding.operations) {
     json["operations"].push_back(words.operation(operation));
@@ -36,6 +43,7 @@ ordered_json report_members(const keys::KeyedReport& report, const keys::KeyedHi
   const KeyedWords words(history);
   ordered_json json{{"verdict", to_string(report.verdict)}};
   if (!report.why.empty()) json["why"] = report.why;
+  if (!report.hint.empty()) json["hint"] = report.hint;
   json["guarantees"] = ordered_json::object();
   json["violations"] = ordered_json::array();
   for (std::size_t at = 0; at < keys::kGuaranteeCount; ++at) {
