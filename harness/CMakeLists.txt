@@ -113,6 +113,7 @@ causalcheck_add_library(
     foreign/foreign_history.cc foreign/foreign_history.h
     foreign/forms.cc foreign/forms.h
     foreign/hist_reader.cc
+    foreign/initial_values.cc foreign/initial_values.h
     foreign/jepsen_history.cc foreign/jepsen_history.h
     foreign/jepsen_reader.cc
     foreign/own_reader.cc

@@ -23,7 +23,15 @@ bool is_folder(const std::string& path) {
 }  // namespace
 
 std::string recorded_history(const std::string& path) {
-  return is_folder(path) ? (fs::path(path) / kHistory).string() : path;
+  if (!is_folder(path)) return path;
+  const fs::path ours = fs::path(path) / kHistory;
+  // Jepsen's store folders have the other two.
+  for (const fs::path& file :
+       {ours, fs::path(path) / "history.edn", fs::path(path) / "history.txt"}) {
+    std::error_code ignored;
+    if (fs::exists(file, ignored)) return file.string();
+  }
+  return ours.string();
 }
 
 std::vector<RunFile> run_files(const std::string& path) {

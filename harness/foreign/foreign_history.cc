@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "harness/foreign/initial_values.h"
 #include "harness/foreign/readers.h"
 #include "harness/foreign/reading.h"
 
@@ -38,23 +39,14 @@ constexpr std::array<Reader, 8> kReaders{{
     {Format::kCausalcheck, "causalcheck", read_own},
 }};
 
-/// A register that starts with 0 shows that until somebody writes to it: 0 that nobody wrote is the
-/// initial state.
-void name_initial_state(KeyedHistory& history) {
-  std::vector<bool> wrote_zero(history.key_count(), false);
-  for (const KeyedOperation& operation : history.operations) {
-    if (!operation.is_read() && operation.value == 0) wrote_zero[operation.key] = true;
+/// The value that a person wrote as `text`, in the notation of EDN or JSON.
+Attempt<keys::Value> value_from(std::string_view text, keys::HistoryBuilder& builder) {
+  FormReader reader(text);
+  if (!reader.next() || !reader.at_end()) {
+    return Refusal::because(fmt::format(
+        "--initial knows unknown or one value, such as 0, nil or '\"text\"', not {}", text));
   }
-  for (KeyedOperation& operation : history.operations) {
-    const bool shows_zero = operation.is_read() && operation.value == 0;
-    if (shows_zero && !wrote_zero[operation.key]) operation.value = keys::kNoValue;
-  }
-  for (std::size_t at = 0; at < history.expected.size(); ++at) {
-    const bool asks_for_zero = history.expected[at] == 0;
-    if (asks_for_zero && !wrote_zero[history.operations[at].key]) {
-      history.expected[at] = keys::kNoValue;
-    }
-  }
+  return value_of(builder, reader.forms(), 0);
 }
 
 /// Makes the values themselves the numbers of their versions. Errors: a value is no number.
@@ -63,12 +55,19 @@ Attempt<void> number_versions(KeyedHistory& history) {
   for (std::size_t at = 0; at < history.operations.size(); ++at) {
     const KeyedOperation& operation = history.operations[at];
     if (operation.value == keys::kNoValue || operation.action == Action::kReadOther) continue;
+    std::optional<std::uint64_t> number = operation.value;
     if (operation.value >= keys::kFirstText) {
+      const std::string text = value_text(history, operation.value);
+      number = text.starts_with('"')
+                   ? whole_number(std::string_view(text).substr(1, text.size() - 2))
+                   : std::nullopt;
+    }
+    if (!number) {
       const std::size_t line = history.lines.empty() ? 0 : history.lines[at];
       return at_line(line, "versions can only ascend where all values are whole numbers, found " +
                                value_text(history, operation.value));
     }
-    history.revisions[at] = static_cast<Slot>(operation.value);
+    history.revisions[at] = static_cast<Slot>(*number);
   }
   return {};
 }
@@ -104,16 +103,26 @@ Attempt<ForeignHistory> parse_foreign(std::string_view text, Format format,
   foreign.format = format;
   foreign.other_model = std::move(recording.other_model);
   if (!foreign.other_model.empty()) return foreign;
+  const Attempt<keys::Value> initial =
+      options.initial.empty() ? keys::kNoValue : value_from(options.initial, recording.builder);
+  if (!initial) return initial.error();
+  // Porcupine's users ask for linearizability, and so does every test of a compare-and-set.
+  foreign.is_linearizability_test = !recording.has_transactions &&
+                                    (recording.has_compare_and_set || format == Format::kPorcupine);
   foreign.history = std::move(recording.builder).build();
   foreign.history.rules = recording.rules;
   foreign.history.final_reads = std::move(recording.final_reads);
-  if (format != Format::kSteps) name_initial_state(foreign.history);
-  if (options.begins_in_the_middle) {
-    foreign.history.rules.unwritten = keys::Unwritten::kWasThereBefore;
-  }
+  if (format != Format::kSteps && options.initial.empty()) start_unwritten_zero(foreign.history);
   if (options.versions_ascend || recording.versions_ascend) {
     if (const auto numbered = number_versions(foreign.history); !numbered) return numbered.error();
   }
+  if (options.begins_in_the_middle) infer_initial_values(foreign.history);
+  if (*initial == keys::kNoValue) return foreign;
+  if (!foreign.history.appends.empty()) {
+    return Refusal::because(
+        "--initial VALUE is for registers, and this history appends to lists, which start empty");
+  }
+  start_with(foreign.history, *initial, format == Format::kJepsen || format == Format::kPorcupine);
   return foreign;
 }
 

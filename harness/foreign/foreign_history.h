@@ -40,6 +40,7 @@ bool is_of_keys_alone(std::string_view line);
 struct ReadingOptions {
   bool versions_ascend = false;       // of two versions of a key the larger one is later
   bool begins_in_the_middle = false;  // a value that nobody wrote was there before
+  std::string initial{};  // the value with which every key starts, as EDN or JSON; empty: not told
 };
 
 /// A history of another tool.
@@ -48,6 +49,8 @@ struct ForeignHistory {
   keys::KeyedHistory history{};
   /// When it is no history of keys, what it is and who judges it; `history` is then empty.
   std::string other_model{};
+  /// The workload is one that is run to test linearizability.
+  bool is_linearizability_test = false;
 };
 
 /// Reads `text`. One pass, no memory a line beyond what the history holds. Errors: the first line

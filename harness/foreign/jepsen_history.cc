@@ -47,19 +47,37 @@ struct Model {
   std::string_view what{};
   std::string_view judge{};
 };
-constexpr std::array<Model, 11> kOtherModels{{
+constexpr std::array<Model, 17> kOtherModels{{
     {"add", "a set or a counter", "elle-cli --model set-full, or counter"},
+    {"incr", "a counter", "elle-cli --model counter"},
+    {"broadcast", "Maelstrom's broadcast workload", "Maelstrom's own checker"},
+    {"echo", "Maelstrom's echo workload", "Maelstrom's own checker"},
     {"transfer", "bank accounts", "elle-cli --model bank"},
     {"enqueue", "a queue", "Jepsen's checker total-queue"},
     {"dequeue", "a queue", "Jepsen's checker total-queue"},
     {"drain", "a queue", "Jepsen's checker total-queue"},
     {"acquire", "a lock", "elle-cli --model mutex"},
     {"release", "a lock", "elle-cli --model mutex"},
-    {"send", "a log of messages", "the checker of jepsen.tests.kafka"},
-    {"poll", "a log of messages", "the checker of jepsen.tests.kafka"},
+    {"send", "a log of messages (the kafka workload)", "the checker of jepsen.tests.kafka"},
+    {"poll", "a log of messages (the kafka workload)", "the checker of jepsen.tests.kafka"},
+    {"assign", "a log of messages (the kafka workload)", "the checker of jepsen.tests.kafka"},
+    {"subscribe", "a log of messages (the kafka workload)", "the checker of jepsen.tests.kafka"},
+    {"debug-topic-partitions", "a log of messages (the kafka workload)",
+     "the checker of jepsen.tests.kafka"},
     {"generate", "unique ids", "Jepsen's checker unique-ids"},
     {"insert", "rows that are inserted", "elle-cli --model comments, or sequential"},
 }};
+
+/// What a history with this function is, and who judges it; empty if that is not known.
+std::string other_model_of(std::string_view function) {
+  for (const Model& model : kOtherModels) {
+    if (model.function != function) continue;
+    return fmt::format(
+        "this is a history of {}, not of keys that are read and written; {} judges it", model.what,
+        model.judge);
+  }
+  return {};
+}
 
 /// Whether the value at `at` is a list of reads and writes: [[:r 1 nil] [:append 2 3]].
 bool is_transaction(const std::vector<Form>& forms, std::size_t at) {
@@ -67,6 +85,11 @@ bool is_transaction(const std::vector<Form>& forms, std::size_t at) {
   const std::size_t first = at + 1;
   return forms[first].is_list() && forms[first].next > first + 1 && forms[first + 1].is_atom() &&
          action_of(forms[first + 1].text).has_value();
+}
+
+/// Whether `word` can name a function.
+bool is_name(std::string_view word) {
+  return !word.empty() && word.front() >= 'a' && word.front() <= 'z';
 }
 
 /// Whether the value at `at` is a list of two; the second is then at seconds_place().
@@ -111,12 +134,17 @@ bool JepsenHistory::add(const JepsenLine& line) {
     return fail(fmt::format("the :type of an operation is invoke, ok, fail or info, found {}",
                             shown(line.type)));
   }
+  if (!suspected_.empty()) {
+    recording_.other_model = other_model_of(line.function);
+    return recording_.other_model.empty();
+  }
   Process& process = process_of(line.process);
-  const bool found_other = failed && rules_.fails_tell && line.function == "cas" &&
+  const bool found_other = failed && rules_.fails_tell && !line.is_bare && line.function == "cas" &&
                            !line.has_error && is_pair(*line.forms, line.value);
   // What did not succeed may show an error in place of its value.
   const bool shows_value = calls || ok || found_other || process.called == 0;
   if (shows_value && !understand(line)) return false;
+  if (!suspected_.empty()) return true;
   if (calls) return call(process, line);
   process.line = static_cast<std::uint32_t>(line.number);
   if (line.process.empty()) ++nameless_;
@@ -158,7 +186,9 @@ void JepsenHistory::finish() {
     if (process.called != 0) write_down(process, process.writes, Outcome::kInfo, kNever);
     process.called = 0;
   }
-  if (reads_transactions_ && !has_writes_) {
+  if (!suspected_.empty()) {
+    recording_.other_model = suspected_;
+  } else if (reads_transactions_ && !has_writes_) {
     recording_.other_model =
         "this is the history of a long-fork test without its writes; elle-cli --model long-fork "
         "judges it";
@@ -172,7 +202,8 @@ void JepsenHistory::write_down(Process& process, const std::vector<Step>& steps,
   const auto transaction = builder.begin(process.session);
   builder.end(transaction, outcome);
   for (const Step& step : steps) {
-    const keys::Details details{.expected = step.expected, .line = process.line};
+    const keys::Details details{
+        .expected = step.expected, .line = process.line, .appends = step.appends};
     has_writes_ = has_writes_ || !step.operation.is_read();
     if (step.is_list) {
       const std::span<const Value> all(elements_);
@@ -193,12 +224,17 @@ bool JepsenHistory::understand(const JepsenLine& line) {
     reads_transactions_ = reads_transactions_ || line.function == "read";
     return understand_transaction(forms, line.value);
   }
+  if (is_pair(forms, line.value) && forms[line.value + 1].is_atom() &&
+      is_transaction(forms, second_of(forms, line.value))) {
+    // One of many independent tests: [name transaction].
+    return understand_transaction(forms, second_of(forms, line.value), forms[line.value + 1].text);
+  }
   if (line.function.empty() || line.function == "txn") {
     const Form& value = forms[line.value];
     const bool has_steps =
         value.is_list() && value.next > line.value + 2 && forms[line.value + 1].is_list();
     const std::string_view step = has_steps ? forms[line.value + 2].text : std::string_view();
-    if (step == "send" || step == "poll") return understand_unknown(step);
+    if (is_name(step)) return understand_unknown(step);
     const bool is_empty =
         value.kind == Form::Kind::kNil || (value.is_list() && value.next == line.value + 1);
     return is_empty || fail(fmt::format("expected a transaction like [[:r 1 nil] [:append 2 3]], "
@@ -208,12 +244,18 @@ bool JepsenHistory::understand(const JepsenLine& line) {
   return understand_single(line);
 }
 
-bool JepsenHistory::understand_transaction(const std::vector<Form>& forms, std::size_t at) {
+bool JepsenHistory::understand_transaction(const std::vector<Form>& forms, std::size_t at,
+                                           std::string_view group) {
+  recording_.has_transactions = true;
   for (std::size_t step = at + 1; step < forms[at].next; step = forms[step].next) {
     const std::size_t key = step + 2;
     const auto action = forms[step].is_list() && forms[step].next > key
                             ? action_of(forms[step + 1].text)
                             : std::nullopt;
+    if (!action && forms[step].is_list() && forms[step].next > key &&
+        is_name(forms[step + 1].text) && !action_of(forms[step + 1].text)) {
+      return understand_unknown(forms[step + 1].text);
+    }
     const std::size_t value = action ? forms[key].next : 0;
     const bool has_value = action && value < forms[step].next;
     if (!action || (!has_value && *action != Action::kDelete)) {
@@ -221,12 +263,15 @@ bool JepsenHistory::understand_transaction(const std::vector<Form>& forms, std::
           fmt::format("expected a step like [:r 1 nil], [:w 1 2] or [:append 1 2], found {}",
                       shown(text_of(forms, step))));
     }
-    const KeyIndex index = key_of(recording_.builder, text_of(forms, key));
+    const KeyIndex index = key_of(
+        recording_.builder,
+        group.empty() ? text_of(forms, key) : fmt::format("{}/{}", group, text_of(forms, key)));
     if (*action == Action::kRead && rules_.has_lists && forms[value].is_list()) {
       add_list(index, forms, value);
     } else {
       add_step(*action, index,
                *action == Action::kDelete ? keys::kNoValue : value_at(forms, value));
+      steps_.back().appends = forms[step + 1].text == "append";
     }
   }
   return true;
@@ -237,6 +282,7 @@ bool JepsenHistory::understand_single(const JepsenLine& line) {
   const bool compares = line.function == "cas";
   const auto action = compares ? Action::kWrite : action_of(line.function);
   if (!action) return understand_unknown(line.function);
+  recording_.has_compare_and_set = recording_.has_compare_and_set || compares;
   std::size_t value = line.value;
   KeyIndex key = 0;
   if (!line.key.empty()) {
@@ -250,11 +296,17 @@ bool JepsenHistory::understand_single(const JepsenLine& line) {
   }
   if (compares) return understand_set(forms, value, key);
   const Form::Kind kind = forms[value].kind;
-  if (kind == Form::Kind::kMap) return understand_unknown("transfer");  // all accounts at once
+  if (kind == Form::Kind::kMap) return suspect(other_model_of("transfer"));  // all accounts at once
   if (kind == Form::Kind::kSet || (kind == Form::Kind::kList && *action == Action::kRead)) {
-    return understand_unknown("add");  // all elements at once
+    return suspect(other_model_of("add"));  // all elements at once
   }
-  if (!line.key.empty() && rules_.has_lists) return understand_text(line, key);
+  if (!line.key.empty() && kind == Form::Kind::kText && forms[value].text.empty()) {
+    // A key that is not there reads as the empty text, and to append that changes nothing.
+    if (line.function != "append") add_step(*action, key, keys::kNoValue);
+    return true;
+  }
+  if (!line.key.empty() && rules_.has_lists && *action != Action::kDelete)
+    return understand_text(line, key);
   add_step(*action, key, *action == Action::kDelete ? keys::kNoValue : value_at(forms, value));
   return true;
 }
@@ -281,6 +333,7 @@ bool JepsenHistory::understand_text(const JepsenLine& line, KeyIndex key) {
     const Value piece = value_at(*line.forms, line.value);
     texts.add(value.text, piece);
     add_step(Action::kWrite, key, piece);
+    steps_.back().appends = line.function == "append";
     return true;
   }
   if (value.text.empty()) {
@@ -307,16 +360,17 @@ bool JepsenHistory::understand_text(const JepsenLine& line, KeyIndex key) {
 }
 
 bool JepsenHistory::understand_unknown(std::string_view function) {
-  for (const Model& model : kOtherModels) {
-    if (model.function != function) continue;
-    recording_.other_model =
-        fmt::format("this is a history of {}, not of keys that are read and written; {} judges it",
-                    model.what, model.judge);
-    return false;
-  }
-  return fail(fmt::format(
-      "the :f of an operation is txn, read, write, cas, get, put, append or delete, found {}",
+  recording_.other_model = other_model_of(function);
+  if (!recording_.other_model.empty()) return false;
+  return suspect(fmt::format(
+      "this is a history of a workload with the operation {}, which is not checked here; the "
+      "operations that are: txn, read, write, cas, get, put, append and delete",
       shown(function)));
+}
+
+bool JepsenHistory::suspect(std::string description) {
+  suspected_ = std::move(description);
+  return true;
 }
 
 void JepsenHistory::add_list(KeyIndex key, const std::vector<Form>& forms, std::size_t list) {
@@ -330,10 +384,7 @@ void JepsenHistory::add_list(KeyIndex key, const std::vector<Form>& forms, std::
 }
 
 Value JepsenHistory::value_at(const std::vector<Form>& forms, std::size_t at) {
-  const Form& form = forms[at];
-  if (form.kind == Form::Kind::kNil) return keys::kNoValue;
-  return form.is_atom() ? value_of(recording_.builder, form.text)
-                        : value_of(recording_.builder, text_of(forms, at));
+  return value_of(recording_.builder, forms, at);
 }
 
 }  // namespace causalcheck::foreign

@@ -22,6 +22,7 @@ struct JepsenLine {
   /// The value is at `value` in `forms`.
   const std::vector<Form>* forms = nullptr;
   std::size_t value = 0;
+  bool is_bare = false;  // a line of history.txt, which has nothing in front of the process
 };
 
 /// Makes transactions of the lines of a Jepsen history, whoever wrote them down.
@@ -31,7 +32,8 @@ struct JepsenLine {
 class JepsenHistory {
  public:
   struct Rules {
-    /// A compare-and-set fails because it found another value, and for no other reason.
+    /// A compare-and-set fails because it found another value, and for no other reason. Not
+    /// so in a bare line, which means the same as its map in history.edn.
     bool fails_tell = false;
     /// What a transaction reads in brackets is a list to which others append, and no value.
     bool has_lists = false;
@@ -56,6 +58,7 @@ class JepsenHistory {
     bool is_list = false;
     std::uint32_t begin = 0;
     std::uint32_t end = 0;
+    bool appends = false;
   };
   /// A process and what it has called and not completed.
   struct Process {
@@ -69,11 +72,14 @@ class JepsenHistory {
   bool call(Process& process, const JepsenLine& line);
   /// Makes `steps_` of what the line says was done.
   bool understand(const JepsenLine& line);
-  bool understand_transaction(const std::vector<Form>& forms, std::size_t at);
+  bool understand_transaction(const std::vector<Form>& forms, std::size_t at,
+                              std::string_view group = {});
   bool understand_single(const JepsenLine& line);
   bool understand_set(const std::vector<Form>& forms, std::size_t pair, keys::KeyIndex key);
   bool understand_text(const JepsenLine& line, keys::KeyIndex key);
   bool understand_unknown(std::string_view function);
+  /// The history is of another workload, which a later line may name better than `description`.
+  bool suspect(std::string description);
   void add_step(keys::Action action, keys::KeyIndex key, keys::Value value) {
     steps_.push_back({{value, key, action}, keys::kUnconditional, false, 0, 0});
   }
@@ -94,6 +100,7 @@ class JepsenHistory {
   bool has_writes_ = false;
   bool reads_transactions_ = false;  // with the function "read", as a long-fork test does
   std::string problem_{};
+  std::string suspected_{};
 };
 
 }  // namespace causalcheck::foreign

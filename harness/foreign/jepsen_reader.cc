@@ -36,7 +36,13 @@ class JepsenReader {
     FormReader reader(text_);
     if (reader.comes('[') || reader.comes('(')) reader.enter();
     std::uint64_t last = 0;
-    while (reader.next()) {
+    for (bool is_first = true; reader.next(); is_first = false) {
+      if (is_first && member(reader.forms(), 0, "ClientId") != nullptr) {
+        recording_.other_model =
+            "this is a report of etcd's robustness tests (ClientId, Input, Call), which is not "
+            "read here; those tests judge it with Porcupine";
+        return {};
+      }
       const std::uint64_t index = index_of(reader.forms(), last);
       if (index < last) return read_in_order();
       last = index;
@@ -117,7 +123,8 @@ Attempt<void> read_jepsen(std::string_view text, Recording& recording) {
 }
 
 Attempt<void> read_jepsen_log(std::string_view text, Recording& recording) {
-  JepsenHistory history(recording, {.fails_tell = true});
+  JepsenHistory history(
+      recording, {.fails_tell = true, .has_lists = text.find("append") != std::string_view::npos});
   Lines lines(text);
   while (lines.next()) {
     const std::string_view line = lines.line();
@@ -127,6 +134,11 @@ Attempt<void> read_jepsen_log(std::string_view text, Recording& recording) {
     FormReader reader(line.substr(type));
     JepsenLine operation{.number = lines.number(), .forms = &kNil};
     operation.process = before.substr(before.find_last_of(" \t") + 1);
+    // The nemesis is no client, and a map that a log prints is no operation.
+    if (operation.process.starts_with(':') || operation.process.starts_with('{') ||
+        operation.process == "nemesis")
+      continue;
+    operation.is_bare = operation.process.size() == before.size();
     if (reader.next()) operation.type = reader.forms().front().text;
     if (reader.next()) operation.function = reader.forms().front().text;
     std::vector<Form> value;

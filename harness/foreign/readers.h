@@ -20,6 +20,9 @@ struct Recording {
   std::string other_model{};
   /// Larger values are later, says the file.
   bool versions_ascend = false;
+  /// What kind of workload a Jepsen history has, whether its operations succeeded or not.
+  bool has_transactions = false;
+  bool has_compare_and_set = false;
 };
 
 // One reader a format (docs/formats.md), each in a file of its own. Errors: the first line that

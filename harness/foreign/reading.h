@@ -7,8 +7,10 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "checker/keys/history_builder.h"
+#include "harness/foreign/forms.h"
 #include "harness/refusal.h"
 
 namespace causalcheck::foreign {
@@ -29,6 +31,18 @@ inline std::optional<std::uint64_t> whole_number(std::string_view text) {
 inline keys::Value value_of(keys::HistoryBuilder& builder, std::string_view word) {
   const auto number = whole_number(word);
   return number ? *number : builder.text(word);
+}
+/// The value at `at`. A string of digits keeps its quotes: "4" is not 4.
+inline keys::Value value_of(keys::HistoryBuilder& builder, const std::vector<Form>& forms,
+                            std::size_t at) {
+  const Form& form = forms[at];
+  if (form.kind == Form::Kind::kNil) return keys::kNoValue;
+  if (!form.is_atom()) return value_of(builder, text_of(forms, at));
+  if (form.kind == Form::Kind::kText &&
+      whole_number(form.text.substr(form.text.starts_with('-') ? 1 : 0))) {
+    return builder.text(fmt::format("\"{}\"", form.text));
+  }
+  return value_of(builder, form.text);
 }
 inline keys::KeyIndex key_of(keys::HistoryBuilder& builder, std::string_view word) {
   const auto number = whole_number(word);

@@ -11,7 +11,7 @@ namespace causalcheck::foreign {
 namespace {
 
 /// Members of JSON objects and EDN maps that only one format has.
-constexpr std::array<std::pair<std::string_view, Format>, 11> kMembers{{
+constexpr std::array<std::pair<std::string_view, Format>, 12> kMembers{{
     {"data", Format::kDbcop},
     {"params", Format::kDbcop},
     {"ops", Format::kSteps},
@@ -23,6 +23,7 @@ constexpr std::array<std::pair<std::string_view, Format>, 11> kMembers{{
     {"index", Format::kJepsen},
     {"time", Format::kJepsen},
     {"key", Format::kPorcupine},
+    {"ClientId", Format::kPorcupine},
 }};
 /// Lines of our own, which have an "index" or a "key" only as members to keep, and plans.
 constexpr std::array<std::string_view, 10> kOwnMembers{

@@ -134,9 +134,44 @@ TEST(Jepsen, NamesWhoJudgesOtherModels) {
               HasSubstr("a set or a counter"));
   EXPECT_THAT(told("{:type :ok, :f :read, :value [[:r 0 1] [:r 1 nil]], :process 0}\n"),
               HasSubstr("a long-fork test without its writes"));
-  EXPECT_EQ(told("{:type :ok, :f :jump, :value 0, :process 0}\n"),
-            "line 1: the :f of an operation is txn, read, write, cas, get, put, append or delete, "
-            "found jump");
+  EXPECT_THAT(told("{:type :ok, :f :jump, :value 0, :process 0}\n"),
+              HasSubstr("a workload with the operation jump, which is not checked here"));
+  EXPECT_THAT(told("{:type :ok, :f :txn, :value [[:r 1 2] [:merge 1 2]], :process 0}\n"),
+              HasSubstr("merge"));
+  EXPECT_THAT(told(R"({"ClientId":1,"Input":{"Type":"range"},"Call":5,"Return":9})"),
+              HasSubstr("etcd's robustness tests"));
+}
+
+TEST(Jepsen, NamesAWorkloadWhateverItsFirstOperationIs) {
+  EXPECT_THAT(told("{:type :ok, :f :read, :value [], :process 0}\n"
+                   "{:type :ok, :f :broadcast, :value 3, :process 1}\n"),
+              HasSubstr("broadcast"));
+  EXPECT_THAT(told("0\t:invoke\t:crash\tnil\n1\t:invoke\t:poll\t[[:poll]]\n"), HasSubstr("kafka"));
+}
+
+TEST(Jepsen, AStringOfDigitsIsNoNumber) {
+  EXPECT_EQ(told("{:type :ok, :f :write, :process 0, :value 4}\n"
+                 "{:type :ok, :f :read, :process 0, :value \"4\"}\n"),
+            "jepsen\n0: [w register=4] [r register=\"4\"]\n");
+}
+
+TEST(Jepsen, KeepsIndependentTransactionsApart) {
+  EXPECT_EQ(told("{:type :ok, :f :txn, :process 0, :value [7 [[:w :x 1] [:r :y nil]]]}\n"),
+            "jepsen\n0: [w 7/x=1, r 7/y=-]\n");
+}
+
+TEST(Jepsen, ReadsHistoryTxtLikeHistoryEdn) {
+  EXPECT_EQ(told(":nemesis\t:info\t:start\t\"cut off [n1\n"
+                 "0\t:invoke\t:txn\t[[:append 1 5]]\n0\t:ok\t:txn\t[[:append 1 5]]\n"
+                 "1\t:invoke\t:txn\t[[:r 1 nil]]\n1\t:ok\t:txn\t[[:r 1 [5]]]\n"),
+            "porcupine\n0: [w 1=5]\n1: [r 1=5]\n");
+  EXPECT_EQ(told("0\t:invoke\t:cas\t[1 2]\n0\t:fail\t:cas\t[1 2]\n"),
+            "porcupine\n0: [w register=2]!\n");
+}
+
+TEST(Porcupine, TakesTheEmptyTextForNothing) {
+  EXPECT_EQ(told("{:process 1, :type :ok, :f :get, :key \"k\", :value \"\"}\n"),
+            "porcupine\n1: [r k=-]\n");
 }
 
 TEST(Porcupine, ReadsTheLinesOfALog) {

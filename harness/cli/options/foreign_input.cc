@@ -11,16 +11,15 @@
 #include "harness/cli/options/room_to_judge.h"
 #include "harness/cli/run_files.h"
 #include "harness/files/text_input.h"
+#include "harness/foreign/initial_values.h"
+#include "harness/report/keys/keyed_words.h"
 
 namespace causalcheck::cli {
 namespace {
 
 /// Levels that people ask for and others judge.
-constexpr std::array<keys::OtherLevel, 4> kOtherLevels{{
+constexpr std::array<keys::OtherLevel, 1> kOtherLevels{{
     {"prefix", "dbcop judges it: dbcop verify --consistency prefix"},
-    {"snapshot-isolation", "Elle judges it: elle-cli --consistency-models snapshot-isolation"},
-    {"serializable", "Elle judges it: elle-cli --consistency-models serializable"},
-    {"strict-serializable", "Elle judges it: elle-cli --consistency-models strict-serializable"},
 }};
 
 /// What --levels names.
@@ -73,6 +72,17 @@ Refusal in_file(const std::string& path, const Refusal& refusal) {
   return Refusal::because((path == "-" ? "standard input" : path) + ": " + refusal.text);
 }
 
+/// Suggests --initial where a value is read before any write of it began.
+std::string initial_value_hint(const keys::KeyedHistory& history) {
+  const std::optional<OperationIndex> read = foreign::find_read_of_initial_value(history);
+  if (!read) return {};
+  const keys::Value value = history.operations[*read].value;
+  return "hint: " + keys::KeyedWords(history).operation(*read) +
+         " before any write of that value began. If the keys start with it, add --initial " +
+         (value < keys::kFirstText ? std::to_string(value) : "VALUE") +
+         "; or use --initial unknown";
+}
+
 }  // namespace
 
 void add_foreign_options(CLI::App& command, ForeignWords& words) {
@@ -94,9 +104,17 @@ void add_foreign_options(CLI::App& command, ForeignWords& words) {
       ->group(group);
   command
       .add_option("--initial", words.initial,
-                  "unknown: the history begins in the middle, and a value that nobody wrote was "
-                  "there before")
-      ->type_name("STATE")
+                  "The value with which every key starts, such as 0. Or unknown: each key starts "
+                  "with what its first reads show, and a value that nobody wrote was there before")
+      ->type_name("VALUE")
+      ->group(group);
+  command
+      .add_option("--search-steps", words.search_steps,
+                  "How long the search for real-time or an isolation level may go on before the "
+                  "answer is unknown (default " +
+                      std::to_string(keys::kSearchSteps) + ")")
+      ->type_name("N")
+      ->check(CLI::Range(std::size_t{1}, std::size_t{1'000'000'000'000}).description(""))
       ->group(group);
 }
 
@@ -104,9 +122,6 @@ Attempt<AnyHistory> read_any_history(const std::string& path, const ForeignWords
   if (const auto levels = parse_levels(words.levels); !levels) return levels.error();
   if (const auto order = expect_word("--versions", words.versions, "ascending"); !order) {
     return order.error();
-  }
-  if (const auto state = expect_word("--initial", words.initial, "unknown"); !state) {
-    return state.error();
   }
   std::optional<foreign::Format> format = foreign::parse_format(words.format);
   if (!words.format.empty() && !format) {
@@ -122,7 +137,8 @@ Attempt<AnyHistory> read_any_history(const std::string& path, const ForeignWords
     format = foreign::Format::kCausalcheck;
   }
   if (is_ours && !format) {
-    if (!words.levels.empty() || !words.versions.empty() || !words.initial.empty()) {
+    if (!words.levels.empty() || !words.versions.empty() || !words.initial.empty() ||
+        words.search_steps != 0) {
       return input->refusal_of_file(
           "is a history of ours: --claim names what to judge of it. --levels, --versions and "
           "--initial are for other tools, or for --format causalcheck, which judges topics as "
@@ -146,8 +162,9 @@ Attempt<AnyHistory> read_any_history(const std::string& path, const ForeignWords
     any.own = *std::move(own);
     return any;
   }
-  auto file =
-      foreign::parse_foreign(*text, *format, {!words.versions.empty(), !words.initial.empty()});
+  const bool is_unknown = words.initial == "unknown";
+  auto file = foreign::parse_foreign(
+      *text, *format, {!words.versions.empty(), is_unknown, is_unknown ? "" : words.initial});
   if (!file) return in_file(path, file.error());
   any.foreign = *std::move(file);
   return any;
@@ -157,13 +174,15 @@ keys::KeyedReport judge_foreign(const foreign::ForeignHistory& file, const Forei
   if (!file.other_model.empty()) return keys::not_applicable_report(file.other_model);
   const Levels asked = parse_levels(words.levels).value();
   keys::GuaranteeSet deciding = asked.empty() ? keys::kUsualGuarantees : asked.ours;
-  // Who comes from Porcupine asks whether the history is linearizable.
-  if (asked.empty() && file.format == foreign::Format::kPorcupine) {
-    deciding.insert(keys::Guarantee::kRealTime);
-  }
+  if (asked.empty() && file.is_linearizability_test) deciding.insert(keys::Guarantee::kRealTime);
   keys::KeyedReport report = keys::keyed_report(
-      file.history, keys::judge(file.history, asked.empty() ? keys::kJudgedUnasked : asked.ours),
+      file.history,
+      keys::judge(file.history, asked.empty() ? keys::kJudgedUnasked : asked.ours,
+                  words.search_steps == 0 ? keys::kSearchSteps : words.search_steps),
       deciding, asked.ours);
+  if (report.verdict == Verdict::kBreaks && words.initial.empty()) {
+    report.hint = initial_value_hint(file.history);
+  }
   report.others.assign(kOtherLevels.begin(), kOtherLevels.end());
   if (!asked.others.empty() && report.verdict != Verdict::kBreaks) {
     report.verdict = Verdict::kUnknown;

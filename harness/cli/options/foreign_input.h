@@ -1,6 +1,7 @@
 #pragma once
 
 #include <CLI/App.hpp>
+#include <cstddef>
 #include <optional>
 #include <string>
 
@@ -17,9 +18,10 @@ struct ForeignWords {
   std::string levels{};
   std::string versions{};
   std::string initial{};
+  std::size_t search_steps = 0;  // 0: not given
 };
 
-/// Adds --format, --levels, --versions and --initial to `command`.
+/// Adds --format, --levels, --versions, --initial and --search-steps to `command`.
 void add_foreign_options(CLI::App& command, ForeignWords& words);
 
 /// What a file turned out to be.
