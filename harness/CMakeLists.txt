@@ -141,9 +141,11 @@ causalcheck_add_library(
 
     json/json_document.cc json/json_document.h
     json/json_fields.cc json/json_fields.h
+    json/json_node.cc json/json_node.h
     json/json_slip.cc json/json_slip.h
     json/json_strict.cc json/json_strict.h
     json/json_text.cc json/json_text.h
+    json/json_writer.h
 
     key_value/key_value_backend.cc key_value/key_value_backend.h
     key_value/key_value_session.cc key_value/key_value_session.h

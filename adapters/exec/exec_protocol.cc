@@ -1,7 +1,6 @@
 #include "adapters/exec/exec_protocol.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -9,6 +8,7 @@
 #include <utility>
 
 #include "adapters/exec/exec_payload.h"
+#include "harness/json/json_node.h"
 #include "harness/json/json_text.h"
 #include "harness/text/base64.h"
 
@@ -39,258 +39,138 @@ void append_topics(std::string& line, const Names& topics) {
   line += ']';
 }
 
-/// What is wrong with a line; thrown inside this file only.
-struct Unfit {
-  std::string text{};
-};
-
-[[noreturn]] void unfit(std::string_view expected, const json& got) {
-  std::string shown_value = got.dump(-1, ' ', true, json::error_handler_t::replace);
-  throw Unfit{fmt::format("expected {}, got {}", expected, shown(shown_value))};
-}
-
-const json& member(const json& object, const char* key) {
-  static const json kNull;
-  const auto found = object.find(key);
-  return found == object.end() ? kNull : *found;
-}
-
-std::uint64_t number_of(const json& object, const char* key) {
-  const json& value = member(object, key);
-  if (!value.is_number_unsigned()) unfit(fmt::format("a whole number as \"{}\"", key), value);
-  return value.get<std::uint64_t>();
-}
-
-std::string string_of(const json& object, const char* key, std::string_view absent) {
-  const json& value = member(object, key);
-  if (value.is_null()) return std::string(absent);
-  if (!value.is_string()) unfit(fmt::format("a string as \"{}\"", key), value);
-  return value.get<std::string>();
-}
-
-bool bool_of(const json& object, const char* key) {
-  const json& value = member(object, key);
-  if (value.is_null()) return false;
-  if (!value.is_boolean()) unfit(fmt::format("true or false as \"{}\"", key), value);
-  return value.get<bool>();
-}
-
-std::optional<Slot> slot_of(const json& object) {
-  const json& value = member(object, "slot");
-  if (value.is_null()) return std::nullopt;
-  if (!value.is_number_integer() ||
-      (value.is_number_unsigned() &&
-       value.get<std::uint64_t>() > static_cast<std::uint64_t>(std::numeric_limits<Slot>::max()))) {
-    unfit("a whole number or null as \"slot\"", value);
-  }
-  return value.get<Slot>();
-}
-
 constexpr std::string_view kEntryExpected = "an object with a \"payload\" as an entry";
 
-Entry entry_of(const json& value) {
-  if (!value.is_object()) unfit(kEntryExpected, value);
+Entry entry_of(const JsonNode& node) {
   Entry entry;
-  const json& payload = member(value, "payload");
-  entry.unreadable = bool_of(value, "unreadable");
-  if (payload.is_string()) {
-    entry.payload = payload.get<std::string>();
-  } else if (payload.is_object() && member(payload, "base64").is_string()) {
-    auto bytes = from_base64(payload["base64"].get<std::string>());
-    if (!bytes) unfit("base64 digits as \"base64\"", payload);
-    entry.payload = *std::move(bytes);
+  const JsonNode payload = node["payload"];
+  entry.unreadable = node.given("unreadable").flag();
+  if (payload.parsed().is_string()) {
+    entry.payload = payload.text();
+  } else if (payload.parsed().is_object() && payload["base64"].parsed().is_string()) {
+    const auto bytes = from_base64(payload["base64"].text());
+    if (!bytes) payload["base64"].refuse("base64 digits");
+    entry.payload = bytes.value_or("");
   } else if (!entry.unreadable) {
-    unfit("a string, or an object with \"base64\", as \"payload\"", payload);
+    payload.refuse("a string, or an object with \"base64\"");
   }
-  entry.slot = slot_of(value);
-  entry.is_delete = bool_of(value, "delete");
+  node.given("slot").read(entry.slot);
+  entry.is_delete = node.given("delete").flag();
   return entry;
 }
 
-void take_slots(const json& object, ExecFrame& frame) {
-  const json& list = member(object, "slots");
-  // In the answer to hello it is a word.
-  if (list.is_null() || object.contains("protocol")) return;
-  if (!list.is_array()) unfit("a list as \"slots\"", list);
-  for (const json& item : list) {
-    if (!item.is_number_integer()) unfit("whole numbers in \"slots\"", item);
-    frame.slots.push_back(item.get<Slot>());
-  }
-}
-
-void take_entries(const json& object, ExecFrame& frame) {
-  const json& list = member(object, "entries");
-  if (list.is_null()) return;
-  if (!list.is_array()) unfit("a list as \"entries\"", list);
-  for (const json& item : list) {
-    if (item.is_null()) {
-      frame.nothing_at.push_back(frame.delivered.size());
-      frame.delivered.emplace_back();
-      continue;
+void take_entries(const JsonNode& line, ExecFrame& frame) {
+  if (!line.given("entries")) return;
+  for (const JsonNode& item : line["entries"].list()) {
+    Delivered& delivered = frame.delivered.emplace_back();
+    if (item.parsed().is_null()) {
+      frame.nothing_at.push_back(frame.delivered.size() - 1);
+    } else {
+      delivered.entry = entry_of(item);
+      item.given("topic").read(delivered.topic);
     }
-    Entry entry = entry_of(item);
-    frame.delivered.push_back({string_of(item, "topic", ""), std::move(entry)});
   }
 }
 
-void take_earlier(const json& object, ExecFrame& frame) {
-  const json& list = member(object, "earlier");
-  if (list.is_null()) return;
-  if (!list.is_array()) unfit("a list as \"earlier\"", list);
-  for (const json& item : list) {
+void take_earlier(const JsonNode& line, ExecFrame& frame) {
+  if (!line.given("earlier")) return;
+  for (const JsonNode& item : line["earlier"].list()) {
     const Entry& entry = frame.earlier.emplace_back(entry_of(item));
-    if (entry.slot.value_or(-1) < 0) unfit("entries with a slot in \"earlier\"", item);
+    if (entry.slot.value_or(-1) < 0) item.refuse("an entry with a slot");
   }
-}
-
-Outcome outcome_of_answer(const json& object) {
-  const json& value = member(object, "outcome");
-  if (value == "ok") return Outcome::kOk;
-  if (value == "fail") return Outcome::kFail;
-  if (value == "info") return Outcome::kInfo;
-  unfit(R"("ok", "fail" or "info" as "outcome")", value);
-}
-
-// The value of `key` by `parse`; untouched when it is absent.
-template <class T>
-void take(const json& hello, const char* key, std::string_view words,
-          std::optional<T> (*parse)(std::string_view), T& into) {
-  const std::string text = string_of(hello, key, to_string(into));
-  const std::optional<T> value = parse(text);
-  if (!value) unfit(fmt::format("{} as \"{}\"", words, key), member(hello, key));
-  into = *value;
-}
-
-void take_guarantees(const json& hello, const char* key, GuaranteeSet& into) {
-  const json& list = member(hello, key);
-  if (list.is_null()) return;
-  if (!list.is_array()) unfit(fmt::format("a list of guarantees as \"{}\"", key), list);
-  into = {};
-  for (const json& item : list) {
-    const auto id = item.is_string() ? parse_guarantee(item.get<std::string>()) : std::nullopt;
-    if (!id) unfit(fmt::format("the ids of guarantees in \"{}\"", key), item);
-    into.insert(*id);
-  }
-}
-
-Concurrency concurrency_of(const json& hello) {
-  const std::string text = string_of(hello, "concurrency", "none");
-  if (text == "none") return Concurrency::kNone;
-  if (text == "read-during-commit") return Concurrency::kReadDuringCommit;
-  if (text == "pipelined") return Concurrency::kPipelined;
-  unfit(R"("none", "read-during-commit" or "pipelined" as "concurrency")",
-        member(hello, "concurrency"));
-}
-
-std::vector<std::string> nodes_of(const json& hello) {
-  const json& list = member(hello, "nodes");
-  if (list.is_null()) return {std::string()};
-  std::vector<std::string> nodes;
-  if (!list.is_array() || list.empty()) unfit("a list of names as \"nodes\"", list);
-  for (const json& item : list) {
-    if (!item.is_string()) unfit("names in \"nodes\"", item);
-    nodes.push_back(item.get<std::string>());
-  }
-  return nodes;
 }
 
 constexpr std::array<std::string_view, 7> kPowers{
     "crash", "pause", kCommitIf, kPollAll, kTransact, kTransactReads, kTransactWrites};
 
-bool has_power(const json& line, std::string_view name) {
-  const json& list = member(line, "powers");
+bool has_power(const JsonNode& line, std::string_view name) {
+  const JsonNode powers = line["powers"];
+  const json& list = powers.parsed();
   return list.is_array() && std::find(list.begin(), list.end(), json(name)) != list.end();
 }
 
-ExecSessionPowers session_powers_of(const json& line) {
+ExecSessionPowers session_powers_of(const JsonNode& line) {
   const bool all = has_power(line, kTransact);
   return {has_power(line, kCommitIf),
           has_power(line, kPollAll),
           {all || has_power(line, kTransactReads), all || has_power(line, kTransactWrites), all}};
 }
 
-void take_powers(const json& line, ExecHello& hello) {
-  const json& list = member(line, "powers");
-  if (!list.is_null() && !list.is_array()) unfit("a list as \"powers\"", list);
-  for (const json& power : list) {
-    const bool is_known = std::any_of(kPowers.begin(), kPowers.end(),
-                                      [&](std::string_view name) { return power == json(name); });
-    if (!is_known) {
-      unfit(fmt::format("\"{}\" in \"powers\"", fmt::join(kPowers, "\", \"")), power);
-    }
+void take_powers(const JsonNode& line, ExecHello& hello) {
+  if (const JsonNode powers = line.given("powers")) {
+    const std::vector<std::string> known(kPowers.begin(), kPowers.end());
+    for (const JsonNode& power : powers.list()) static_cast<void>(power.index_in(known));
   }
   hello.crashes = has_power(line, "crash");
   hello.pauses = has_power(line, "pause");
   hello.sessions = session_powers_of(line);
 }
 
-ExecHello hello_in_line(const json& line) {
-  const std::uint64_t protocol = number_of(line, "protocol");
-  if (protocol < kExecProtocol || protocol > kExecProtocolMax) {
-    unfit(fmt::format("{} or {} as \"protocol\"", kExecProtocol, kExecProtocolMax),
-          member(line, "protocol"));
-  }
-  ExecHello hello;
-  Declaration& promises = hello.declared.promises;
-  take(line, "slots", R"("none", "sparse" or "contiguous")", &parse_slots, promises.slots);
-  take(line, "reads", R"("latest" or "feed")", &parse_reads, promises.reads);
-  take(line, "level", R"("fifo", "causal" or "total")", &parse_level, promises.level);
-  take(line, "scope", R"("topic" or "all")", &parse_scope, promises.scope);
-  if (!member(line, "retries").is_null()) {
-    take(line, "retries", R"("none" or "at-least-once")", &parse_retries, promises.retries);
-  }
-  if (!member(line, "keeps").is_null()) {
-    take(line, "keeps", R"("log" or "latest")", &parse_keeps, promises.keeps);
-  }
-  if (!member(line, "deletes").is_null()) {
-    take(line, "deletes", R"("marked", "nothing" or "none")", &parse_deletes, promises.deletes);
-  }
-  if (!member(line, "revisions").is_null()) {
-    take(line, "revisions", R"("for-ever", "until-deleted" or "none")", &parse_revisions,
-         promises.revisions);
-  }
+Declaration promises_in(const JsonNode& line, Declaration d) {
+  line.given("slots").read(d.slots, &parse_slots, "none, sparse or contiguous");
+  line.given("reads").read(d.reads, &parse_reads, "latest or feed");
+  line.given("level").read(d.level, &parse_level, "fifo, causal or total");
+  line.given("scope").read(d.scope, &parse_scope, "topic or all");
+  line.given("retries").read(d.retries, &parse_retries, "none or at-least-once");
+  line.given("keeps").read(d.keeps, &parse_keeps, "log or latest");
+  line.given("deletes").read(d.deletes, &parse_deletes, "marked, nothing or none");
+  line.given("revisions").read(d.revisions, &parse_revisions, "for-ever, until-deleted or none");
   // Of a write that was replaced nothing shows any more, and not its place either.
-  const bool is_register = promises.slots == Slots::kNone && promises.reads == Reads::kLatest;
-  if (is_register) promises.claims = {Guarantee::kReadYourWrites, Guarantee::kMonotonicReads};
-  take_guarantees(line, "claims", promises.claims);
-  take_guarantees(line, "waived", promises.waived);
-  promises.offers = all_judged(promises);
-  take_guarantees(line, "offers", promises.offers);
+  const bool is_register = d.slots == Slots::kNone && d.reads == Reads::kLatest;
+  if (is_register) d.claims = {Guarantee::kReadYourWrites, Guarantee::kMonotonicReads};
+  line.given("claims").read_set(d.claims, &parse_guarantee, "the id of a guarantee");
+  line.given("waived").read_set(d.waived, &parse_guarantee, "the id of a guarantee");
+  d.offers = all_judged(d);
+  line.given("offers").read_set(d.offers, &parse_guarantee, "the id of a guarantee");
+  return d;
+}
+
+ExecHello hello_in_line(const JsonNode& line) {
+  constexpr std::array kConcurrencies{Concurrency::kNone, Concurrency::kReadDuringCommit,
+                                      Concurrency::kPipelined};
+  static_cast<void>(line["protocol"].number(kExecProtocol, kExecProtocolMax));
+  ExecHello hello;
+  hello.declared.promises = promises_in(line, hello.declared.promises);
   hello.declared.execution = Execution::kThreads;
-  hello.declared.concurrency = concurrency_of(line);
-  if (!member(line, "lag_ms").is_null()) {
+  const JsonNode concurrency = line.given("concurrency");
+  hello.declared.concurrency = kConcurrencies.at(
+      concurrency ? concurrency.index_in({"none", "read-during-commit", "pipelined"}) : 0);
+  if (const JsonNode lag = line.given("lag_ms")) {
     hello.declared.lag_max =
-        std::chrono::milliseconds(std::min<std::uint64_t>(number_of(line, "lag_ms"), 60'000));
+        std::chrono::milliseconds(std::min<std::uint64_t>(lag.number(0, UINT64_MAX), 60'000));
   }
-  hello.nodes = nodes_of(line);
-  hello.pushes = bool_of(line, "push");
-  hello.in_turn = bool_of(line, "in_turn");
+  hello.nodes = {std::string()};
+  line.given("nodes").read(hello.nodes);
+  if (hello.nodes.empty()) line["nodes"].refuse("a list of one name or more");
+  hello.pushes = line.given("push").flag();
+  hello.in_turn = line.given("in_turn").flag();
   take_powers(line, hello);
   return hello;
 }
 
-ExecFrame frame_of(const json& line) {
+ExecFrame frame_of(const JsonNode& line) {
+  constexpr std::array kOutcomes{Outcome::kOk, Outcome::kFail, Outcome::kInfo};
   ExecFrame frame;
-  if (!member(line, "deliver").is_null()) {
-    frame.session = number_of(line, "deliver");
+  if (const JsonNode session = line.given("deliver")) {
+    frame.session = session.number(0, UINT64_MAX);
     take_entries(line, frame);
-    if (!frame.nothing_at.empty()) unfit(kEntryExpected, member(line, "entries"));
+    if (!frame.nothing_at.empty()) line["entries"].refuse("a list of entries without null");
     return frame;
   }
-  frame.id = number_of(line, "id");
-  frame.outcome = outcome_of_answer(line);
-  frame.text = string_of(line, "text", "");
-  frame.undecodable = bool_of(line, "undecodable");
-  frame.slot = slot_of(line);
-  if (!member(line, "entry").is_null()) frame.entry = entry_of(line["entry"]);
+  frame.id = line["id"].number(0, UINT64_MAX);
+  frame.outcome = kOutcomes.at(line["outcome"].index_in({"ok", "fail", "info"}));
+  line.given("text").read(frame.text);
+  frame.undecodable = line.given("undecodable").flag();
+  line.given("slot").read(frame.slot);
+  if (const JsonNode entry = line.given("entry")) frame.entry = entry_of(entry);
   take_entries(line, frame);
   take_earlier(line, frame);
-  take_slots(line, frame);
-  frame.has_entry = line.contains("entry");
-  frame.has_entries = line.contains("entries") && line["entries"].is_array();
-  frame.resume = string_of(line, "resume", "");
+  if (!line["protocol"]) line.given("slots").read(frame.slots);  // in hello it is a word
+  frame.has_entry = line.parsed().contains("entry");
+  frame.has_entries = line["entries"].parsed().is_array();
+  line.given("resume").read(frame.resume);
   frame.powers = session_powers_of(line);
-  if (!member(line, "protocol").is_null()) frame.hello = hello_in_line(line);
+  if (line.given("protocol")) frame.hello = hello_in_line(line);
   return frame;
 }
 
@@ -372,15 +252,12 @@ std::string node_line(const ExecCall& call, std::string_view op, std::string_vie
 }
 
 Attempt<ExecFrame> parse_frame(std::string_view line) {
-  try {
-    const json parsed = json::parse(line, nullptr, false);
-    if (!parsed.is_object()) {
-      return Refusal::because("expected one JSON object on a line of its own");
-    }
-    return frame_of(parsed);
-  } catch (const Unfit& problem) {
-    return Refusal::because(problem.text);
-  }
+  const json parsed = json::parse(line, nullptr, false);
+  if (!parsed.is_object()) return Refusal::because("expected one JSON object on a line of its own");
+  ExecFrame frame;
+  const auto read = read_json_node(parsed, [&](const JsonNode& node) { frame = frame_of(node); });
+  if (!read) return read.error();
+  return frame;
 }
 
 std::optional<std::string> lacks(const ExecFrame& answer, ExecBrings brings) {

@@ -6,7 +6,6 @@
 #include <filesystem>
 #include <memory>
 #include <nlohmann/json.hpp>
-#include <set>
 #include <system_error>
 #include <utility>
 
@@ -16,6 +15,7 @@
 #include "harness/campaign/shrink.h"
 #include "harness/files/files.h"
 #include "harness/files/folders.h"
+#include "harness/json/json_node.h"
 #include "harness/plan/plan_file.h"
 #include "harness/settings.h"
 #include "harness/text/secrets.h"
@@ -49,94 +49,39 @@ OrderedJson judged_to_json(const CorpusEntry& entry) {
   return json;
 }
 
-// Takes the members of one object one by one and keeps the first thing that is wrong.
-class Members {
- public:
-  Members(const OrderedJson& object, std::string where)
-      : object_(object), where_(std::move(where)) {
-    if (!object.is_object()) note(where_ + " must be an object");
-  }
-
-  std::string text(const char* name) {
-    const OrderedJson* member = find(name);
-    if (member == nullptr) return {};
-    if (member->is_string()) return member->get<std::string>();
-    note(fmt::format("{}.{} must be a string", where_, name));
-    return {};
-  }
-  template <class T>
-  void word(const char* name, T& value, std::optional<T> (*parse)(std::string_view)) {
-    if (!has(name)) return;
-    const std::string said = text(name);
-    if (const std::optional<T> known = parse(said)) {
-      value = *known;
-    } else {
-      note(fmt::format("{}.{} is \"{}\", which is none of its words", where_, name, said));
-    }
-  }
-  GuaranteeSet guarantees(const char* name) {
-    GuaranteeSet set;
-    const OrderedJson* member = find(name);
-    if (member != nullptr && !member->is_array()) {
-      note(fmt::format("{}.{} must be a list", where_, name));
-    } else if (member != nullptr) {
-      for (const OrderedJson& id : *member) {
-        const auto known = id.is_string() ? parse_guarantee(id.get<std::string>()) : std::nullopt;
-        if (known) set.insert(*known);
-        if (!known) note(fmt::format("{}.{} has something that is no guarantee", where_, name));
-      }
-    }
-    return set;
-  }
-  [[nodiscard]] bool has(const char* name) const {
-    return object_.is_object() && object_.contains(name);
-  }
-  // Refuses members that nobody asked for.
-  std::optional<std::string> problem() {
-    for (const auto& [name, value] : object_.items()) {
-      if (object_.is_object() && asked_.count(name) == 0) {
-        note(fmt::format("{} has an unknown member \"{}\"", where_, name));
-      }
-    }
-    return problem_;
-  }
-  const OrderedJson* find(const char* name) {
-    asked_.insert(name);
-    if (has(name)) return &object_.at(name);
-    note(fmt::format("{} lacks \"{}\"", where_, name));
-    return nullptr;
-  }
-  void optional(const char* name) { asked_.insert(name); }
-
- private:
-  void note(std::string text) {
-    if (!problem_) problem_ = std::move(text);
-  }
-  const OrderedJson& object_;
-  const std::string where_;
-  std::set<std::string> asked_{};
-  std::optional<std::string> problem_{};
-};
-
-std::optional<std::string> read_judged(const OrderedJson& json, CorpusEntry& entry) {
-  Members members(json, "judged_by");
-  members.word("reads", entry.judged_by.reads, &parse_reads);
-  members.word("slots", entry.judged_by.slots, &parse_slots);
-  members.word("level", entry.judged_by.level, &parse_level);
-  members.word("scope", entry.judged_by.scope, &parse_scope);
-  members.word("retries", entry.judged_by.retries, &parse_retries);
-  members.word("keeps", entry.judged_by.keeps, &parse_keeps);
-  members.word("deletes", entry.judged_by.deletes, &parse_deletes);
-  members.word("revisions", entry.judged_by.revisions, &parse_revisions);
-  entry.judged_by.claims = members.guarantees("claims");
-  if (members.has("waived")) entry.judged_by.waived = members.guarantees("waived");
-  if (members.has("grounding")) {
-    if (members.text("grounding") != "instrumentation") {
-      return "judged_by.grounding can only be \"instrumentation\"";
-    }
+void read_judged(JsonMembers<> json, CorpusEntry& entry) {
+  Declaration& d = entry.judged_by;
+  json["reads"].read(d.reads, &parse_reads, "a value of --reads");
+  json["slots"].read(d.slots, &parse_slots, "a value of --slots");
+  json["level"].read(d.level, &parse_level, "a value of --level");
+  json["scope"].read(d.scope, &parse_scope, "a value of --scope");
+  json["retries"].read(d.retries, &parse_retries, "a value of --retries");
+  json["keeps"].read(d.keeps, &parse_keeps, "a value of --keeps");
+  json["deletes"].read(d.deletes, &parse_deletes, "a value of --deletes");
+  json["revisions"].read(d.revisions, &parse_revisions, "a value of --revisions");
+  if (!json["claims"]) json["claims"].refuse("a list");
+  json["claims"].read_set(d.claims, &parse_guarantee, "the id of a guarantee");
+  json["waived"].read_set(d.waived, &parse_guarantee, "the id of a guarantee");
+  if (json["grounding"] && json["grounding"].index_in({"instrumentation"}) == 0) {
     entry.grounding = Grounding::kInstrumentation;
   }
-  return members.problem();
+  json.expect_no_more();
+}
+
+// Reads all of an entry but its plan and its run, which have readers of their own.
+void read_entry_head(JsonMembers<> json, CorpusEntry& entry) {
+  if (json["format"].parsed() != kCorpusFormat) {
+    json["format"].refuse(fmt::format("\"{}\"", kCorpusFormat));
+  }
+  if (json["version"].parsed() != kCorpusVersion) {
+    json["version"].refuse(fmt::format("{}, the only one this program reads", kCorpusVersion));
+  }
+  entry.fingerprint = json["class"].text();
+  entry.sentence = json["sentence"].text();
+  read_judged(JsonMembers(json["judged_by"]), entry);
+  if (!json["plan"]) json["plan"].refuse("an object");
+  if (json["run"] && !json["run"].parsed().is_array()) json["run"].refuse("a list");
+  json.expect_no_more();
 }
 
 // Whether `text` names another backend than `backend`, whatever else it says.
@@ -266,26 +211,9 @@ bool is_corpus_entry(std::string_view text) {
 Attempt<CorpusEntry> parse_corpus_entry(std::string_view text) {
   const OrderedJson json = OrderedJson::parse(text, nullptr, false);
   if (!json.is_object()) return Refusal::because("a corpus entry must be one JSON object");
-  Members members(json, "the entry");
-  const std::string format = members.text("format");
-  if (format != kCorpusFormat) {
-    return Refusal::because(fmt::format("its format is \"{}\", not \"{}\"", format, kCorpusFormat));
-  }
-  const OrderedJson* version = members.find("version");
-  if (version == nullptr || *version != kCorpusVersion) {
-    return Refusal::because(
-        fmt::format("its version is {}; this program reads version {}",
-                    version == nullptr ? std::string("missing") : version->dump(), kCorpusVersion));
-  }
   CorpusEntry entry;
-  entry.fingerprint = members.text("class");
-  entry.sentence = members.text("sentence");
-  members.optional("plan");
-  if (const OrderedJson* judged = members.find("judged_by")) {
-    if (auto problem = read_judged(*judged, entry)) return Refusal::because(std::move(*problem));
-  }
-  const OrderedJson* const run = members.has("run") ? members.find("run") : nullptr;
-  if (auto problem = members.problem()) return Refusal::because(std::move(*problem));
+  const auto read = [&](const JsonNode& node) { read_entry_head(JsonMembers(node), entry); };
+  if (const auto ok = read_json_node(nlohmann::json::parse(text), read); !ok) return ok.error();
   auto loaded = plan_of_config(text);
   if (!loaded) return Refusal::because("its plan: " + loaded.error().text);
   if (loaded->stored_hash != loaded->hash) {
@@ -295,9 +223,9 @@ Attempt<CorpusEntry> parse_corpus_entry(std::string_view text) {
         loaded->hash, loaded->stored_hash));
   }
   entry.plan = std::move(loaded->plan);
-  if (run != nullptr) {
+  if (json.contains("run")) {
     std::string lines;
-    for (const OrderedJson& line : *run) lines += line.dump() + '\n';
+    for (const OrderedJson& line : json["run"]) lines += line.dump() + '\n';
     auto file = parse_history(std::move(lines));
     if (!file) return Refusal::because("its run: " + file.error().text);
     if (file->header.plan_hash != loaded->hash || file->history.topics.size() > entry.plan.topics) {

@@ -34,22 +34,9 @@ JsonObject deed_json(const Deed& deed, const Names& replicas) {
   return json;
 }
 
-/// An object whose members have a meaning only if they are asked for.
-class Members {
- public:
-  explicit Members(const JsonValue& object) : object_(object) {}
-  JsonValue operator[](const std::string& name) {
-    if (std::find(asked_.begin(), asked_.end(), name) == asked_.end()) asked_.push_back(name);
-    return object_[name];
-  }
-  void expect_no_more() const { object_.expect_only(asked_); }
+using Members = JsonMembers<JsonValue>;
 
- private:
-  const JsonValue& object_;
-  Names asked_{};
-};
-
-/// The same, read.
+/// What a Step and an Event have in common, read.
 template <class Deed>
 Deed deed_in(Members& json, Shape shape, const Names& replicas) {
   Deed deed;

@@ -2,40 +2,30 @@
 
 #include <cstdint>
 #include <functional>
-#include <nlohmann/json_fwd.hpp>
 #include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "checker/documents/history.h"
-#include "harness/refusal.h"
+#include "harness/json/json_node.h"
+#include "harness/json/json_writer.h"
 
 namespace causalcheck::documents {
 
 /// More keys than this are read neither in a view nor in a history.
 inline constexpr std::size_t kKeysMax = 2 * kEventsMax;
 
-/// A part of a JSON text that is being read (read_json). Whoever asks it for what it is not gets a
-/// harmless value, and the first such problem becomes the result of the reading.
-class JsonValue {
+/// A JsonNode that can also be read as the types of documents.
+class JsonValue : public JsonNode {
  public:
-  JsonValue(const nlohmann::json* value, std::string name, std::string& problem);
+  using JsonNode::JsonNode;
+  JsonValue(JsonNode node) : JsonNode(std::move(node)) {}
 
-  /// Whether it is there.
-  explicit operator bool() const { return value_ != nullptr; }
-  [[nodiscard]] JsonValue operator[](const std::string& member) const;
+  [[nodiscard]] JsonValue operator[](const std::string& member) const {
+    return JsonNode::operator[](member);
+  }
   [[nodiscard]] std::vector<JsonValue> list(std::size_t size_max) const;
-  /// An object, whose members are all among `known`.
-  void expect_only(const std::vector<std::string>& known) const;
-  /// Notes that it "must be `what`".
-  void refuse(const std::string& what) const;
-
-  [[nodiscard]] std::string text() const;
-  [[nodiscard]] std::uint64_t number(std::uint64_t low, std::uint64_t high) const;
-  /// False when it is not there.
-  [[nodiscard]] bool flag() const;
-  [[nodiscard]] std::size_t index_in(const std::vector<std::string>& words) const;
   [[nodiscard]] View view(Shape shape) const;
 
   template <class Enum>
@@ -50,11 +40,6 @@ class JsonValue {
     for (const JsonValue& one : list(kEventsMax)) values.insert(one.word<Enum>());
     return values;
   }
-
- private:
-  const nlohmann::json* value_;
-  std::string name_;
-  std::string* problem_;
 };
 
 /// Hands the value that `text` is to `read`. Errors: it is no JSON, or not what `read` asked for.
@@ -64,15 +49,26 @@ class JsonValue {
 /// Writes an object on one line, its members in the order given.
 class JsonObject {
  public:
-  JsonObject& json(std::string_view name, std::string_view json);
-  JsonObject& text(std::string_view name, std::string_view text);
-  JsonObject& texts(std::string_view name, const std::vector<std::string>& texts);
-  JsonObject& number(std::string_view name, std::uint64_t number);
-  JsonObject& flag(std::string_view name, bool flag);
-  [[nodiscard]] std::string str() const { return '{' + members_ + '}'; }
+  JsonObject& json(std::string_view name, std::string_view json) {
+    members_.key(name).raw(json);
+    return *this;
+  }
+  JsonObject& text(std::string_view name, std::string_view text) {
+    members_.key(name).text(text);
+    return *this;
+  }
+  JsonObject& texts(std::string_view name, const std::vector<std::string>& texts) {
+    members_.texts(name, texts);
+    return *this;
+  }
+  JsonObject& number(std::string_view name, std::uint64_t number) {
+    return json(name, std::to_string(number));
+  }
+  JsonObject& flag(std::string_view name, bool flag) { return json(name, flag ? "true" : "false"); }
+  [[nodiscard]] std::string str() const { return '{' + members_.str() + '}'; }
 
  private:
-  std::string members_{};
+  JsonWriter members_{};
 };
 
 /// The list of `values`, each of which is JSON already.

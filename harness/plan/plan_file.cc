@@ -2,16 +2,15 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <limits>
 #include <nlohmann/json.hpp>
 #include <optional>
-#include <set>
 #include <utility>
 #include <vector>
 
 #include "harness/files/text_input.h"
 #include "harness/json/json_document.h"
+#include "harness/json/json_node.h"
+#include "harness/json/json_text.h"
 #include "harness/text/hex_hash.h"
 
 namespace causalcheck {
@@ -111,204 +110,75 @@ Json plan_and_hash(const Plan& plan) {
   return json;
 }
 
-// Takes the members of one object out of it, one by one, and keeps the first thing that is wrong.
-class MemberReader {
- public:
-  MemberReader(const Json& object, std::string where, std::optional<std::string>& problem)
-      : object_(object), where_(std::move(where)), problem_(problem) {}
-
-  template <class Number>
-  void number(const char* name, Number& value) {
-    if (const Json* member = find(name)) read_number(*member, where_ + name, value);
-  }
-  template <class Number>
-  void numbers(const char* name, std::vector<Number>& values) {
-    const Json* member = find(name);
-    if (member == nullptr) return;
-    if (!member->is_array()) return refuse(name, "a list of whole numbers");
-    values.resize(member->size());
-    for (std::size_t i = 0; i < values.size(); ++i) {
-      read_number((*member)[i], fmt::format("{}{}[{}]", where_, name, i), values[i]);
-    }
-  }
-  void text(const char* name, std::string& value) {
-    const Json* member = find(name);
-    if (member == nullptr) return;
-    if (!member->is_string()) return refuse(name, "a string");
-    value = member->get<std::string>();
-  }
-  void texts(const char* name, std::vector<std::string>& values) {
-    const Json* member = find(name);
-    if (member == nullptr) return;
-    if (!member->is_array()) return refuse(name, "a list of strings");
-    for (const Json& item : *member) {
-      if (!item.is_string()) return refuse(name, "a list of strings");
-      values.push_back(item.get<std::string>());
-    }
-  }
-  /// The object called `name`, or null.
-  const Json* object(const char* name) {
-    const Json* member = find(name);
-    if (member != nullptr && !member->is_object()) {
-      refuse(name, "an object");
-      return nullptr;
-    }
-    return member;
-  }
-  /// The list of objects called `name`, or null.
-  const Json* objects(const char* name) {
-    const Json* member = find(name);
-    const auto is_object = [](const Json& item) { return item.is_object(); };
-    if (member == nullptr ||
-        (member->is_array() && std::all_of(member->begin(), member->end(), is_object))) {
-      return member;
-    }
-    refuse(name, "a list of objects");
-    return nullptr;
-  }
-  void refuse(const char* name, std::string_view expected) {
-    note(fmt::format("\"{}{}\" must be {}", where_, name, expected));
-  }
-  void refuse_unknown() {
-    for (const auto& [name, value] : object_.items()) {
-      if (known_.find(name) == known_.end()) {
-        note(fmt::format("\"{}{}\" is not a member of a plan", where_, shortened(name)));
-      }
-    }
-  }
-  [[nodiscard]] bool has(const char* name) const { return object_.contains(name); }
-
- private:
-  const Json* find(const char* name) {
-    known_.insert(name);
-    const auto at = object_.find(name);
-    return at == object_.end() ? nullptr : &*at;
-  }
-  template <class Number>
-  void read_number(const Json& json, const std::string& name, Number& value) {
-    constexpr Number kLow = std::numeric_limits<Number>::min();
-    constexpr Number kHigh = std::numeric_limits<Number>::max();
-    if (json.is_number_unsigned() && json.get<std::uint64_t>() <= std::uint64_t{kHigh}) {
-      value = static_cast<Number>(json.get<std::uint64_t>());
-    } else if (kLow < 0 && json.is_number_integer() && !json.is_number_unsigned() &&
-               json.get<std::int64_t>() >= static_cast<std::int64_t>(kLow)) {
-      value = static_cast<Number>(json.get<std::int64_t>());
-    } else {
-      note(fmt::format("\"{}\" must be a whole number from {} to {}", name, kLow, kHigh));
-    }
-  }
-  void note(std::string text) {
-    if (!problem_) problem_ = std::move(text);
-  }
-  static std::string shortened(std::string_view name) {
-    std::string text;
-    for (const char c : name.substr(0, 40)) {
-      text += static_cast<unsigned char>(c) < 0x20 || c == 0x7F ? '?' : c;
-    }
-    return name.size() > 40 ? text + "..." : text;
-  }
-
-  const Json& object_;
-  std::string where_;
-  std::optional<std::string>& problem_;
-  std::set<std::string> known_{};
-};
-
-PlannedCall read_call(MemberReader members) {
+PlannedCall read_call(JsonMembers<> json) {
   PlannedCall call;
-  members.number("at", call.at);
-  members.numbers("draws", call.draws);
-  members.numbers("faults", call.faults);
-  for (const DelayKnob& knob : kDelayKnobs) members.number(knob.name, call.delays.*knob.value);
-  members.text("lag_node", call.delays.lag_node);
-  members.refuse_unknown();
+  json["at"].read(call.at);
+  json["draws"].read(call.draws);
+  json["faults"].read(call.faults);
+  for (const DelayKnob& knob : kDelayKnobs) json[knob.name].read(call.delays.*knob.value);
+  json["lag_node"].read(call.delays.lag_node);
+  json.expect_no_more();
   return call;
 }
 
-LoadedPlan read_members(const Json& json, std::optional<std::string>& problem) {
-  LoadedPlan loaded;
+void read_workload(JsonMembers<> json, Workload& workload) {
+  for (const Knob& knob : kKnobs) json[knob.name].read(workload.*knob.value);
+  for (const PowerKnob& knob : kPowerKnobs) json[knob.name].read(workload.*knob.value);
+  json.expect_no_more();
+}
+
+void read_strategy(JsonMembers<> json, Strategy& strategy) {
+  std::vector<std::string> kinds;
+  for (const StrategyKind kind : kStrategyKinds) kinds.emplace_back(to_string(kind));
+  if (const JsonNode kind = json["kind"]) strategy.kind = kStrategyKinds[kind.index_in(kinds)];
+  json["change_points"].read(strategy.change_points);
+  json["order"].read(strategy.order);
+  json["stalled_client"].read(strategy.stalled_client);
+  json["stall_at"].read(strategy.stall_at);
+  json["stall_length"].read(strategy.stall_length);
+  json.expect_no_more();
+}
+
+void read_members(JsonMembers<> json, LoadedPlan& loaded) {
   Plan& plan = loaded.plan;
-  MemberReader top(json, "", problem);
-  std::string format;
-  std::uint64_t version = 0;
-  top.text("format", format);
-  if (format != kPlanFormat) top.refuse("format", fmt::format("\"{}\"", kPlanFormat));
-  top.number("version", version);
-  if (version != kPlanVersion) {
-    top.refuse("version",
-               fmt::format("{}, the only one this program reads, found {}", kPlanVersion, version));
+  if (json["format"].parsed() != kPlanFormat)
+    json["format"].refuse(causalcheck::quoted(kPlanFormat));
+  if (json["version"].number(0, UINT64_MAX) != kPlanVersion) {
+    json["version"].refuse(fmt::format("{}, the only one this program reads", kPlanVersion));
   }
-  top.text("hash", loaded.stored_hash);
-  top.number("seed", plan.seed);
-  top.text("backend", plan.backend);
-  top.number("clients", plan.clients);
-  top.number("topics", plan.topics);
-  top.number("events", plan.events);
-  top.number("pipeline", plan.pipeline);
-  top.numbers("clock_offsets_ms", plan.clock_offsets_ms);
-  top.texts("faults", plan.faults);
-  if (top.has("choices")) top.numbers("choices", plan.choices.emplace());
-  if (const Json* calls = top.objects("calls")) {
-    for (const Json& call : *calls) {
-      plan.calls.push_back(
-          read_call({call, fmt::format("calls[{}].", plan.calls.size()), problem}));
+  json["hash"].read(loaded.stored_hash);
+  json["seed"].read(plan.seed);
+  json["backend"].read(plan.backend);
+  json["clients"].read(plan.clients);
+  json["topics"].read(plan.topics);
+  json["events"].read(plan.events);
+  json["pipeline"].read(plan.pipeline);
+  json["clock_offsets_ms"].read(plan.clock_offsets_ms);
+  json["faults"].read(plan.faults);
+  json["choices"].read(plan.choices);
+  if (const JsonNode calls = json["calls"]) {
+    for (const JsonNode& call : calls.list()) plan.calls.push_back(read_call(JsonMembers(call)));
+  }
+  if (const JsonNode variables = json["environment"]) {
+    for (const std::string& name : variables.member_names()) {
+      plan.environment[name] = variables[name].text();
     }
   }
-  if (const Json* object = top.object("environment")) {
-    for (const auto& [name, value] : object->items()) {
-      if (value.is_string()) {
-        plan.environment[name] = value.get<std::string>();
-      } else {
-        top.refuse("environment", "an object of strings");
-      }
-    }
-  }
-  if (top.has("program")) {
-    std::string text;
-    top.text("program", text);
-    const Attempt<CallProgram> program = parse_program(text);
+  if (const JsonNode text = json["program"]) {
+    const Attempt<CallProgram> program = parse_program(text.text());
     if (program) plan.program = *program;
-    if (!program) top.refuse("program", "the calls of each client: " + program.error().text);
+    if (!program) text.refuse("the calls of each client (" + program.error().text + ")");
   }
-  if (const Json* object = top.object("workload")) {
-    MemberReader workload(*object, "workload.", problem);
-    for (const Knob& knob : kKnobs) workload.number(knob.name, plan.workload.*knob.value);
-    for (const PowerKnob& knob : kPowerKnobs) {
-      if (workload.has(knob.name))
-        workload.number(knob.name, (plan.workload.*knob.value).emplace());
-    }
-    workload.refuse_unknown();
-  }
-  if (const Json* object = top.object("strategy")) {
-    MemberReader strategy(*object, "strategy.", problem);
-    std::string kind(to_string(plan.strategy.kind));
-    strategy.text("kind", kind);
-    if (const auto parsed = parse_strategy_kind(kind)) {
-      plan.strategy.kind = *parsed;
-    } else {
-      std::string kinds;
-      for (const StrategyKind one : kStrategyKinds) {
-        if (!kinds.empty()) kinds += one == kStrategyKinds.back() ? " or " : ", ";
-        kinds += fmt::format("\"{}\"", to_string(one));
-      }
-      strategy.refuse("kind", kinds);
-    }
-    strategy.numbers("change_points", plan.strategy.change_points);
-    strategy.numbers("order", plan.strategy.order);
-    strategy.number("stalled_client", plan.strategy.stalled_client);
-    strategy.number("stall_at", plan.strategy.stall_at);
-    strategy.number("stall_length", plan.strategy.stall_length);
-    strategy.refuse_unknown();
-  }
-  top.refuse_unknown();
-  return loaded;
+  if (json["workload"]) read_workload(JsonMembers(json["workload"]), plan.workload);
+  if (json["strategy"]) read_strategy(JsonMembers(json["strategy"]), plan.strategy);
+  json.expect_no_more();
 }
 
 Attempt<LoadedPlan> plan_of(const Json& json) {
   if (!json.is_object()) return Refusal::because("a plan must be a JSON object");
-  std::optional<std::string> problem;
-  LoadedPlan loaded = read_members(json, problem);
-  if (problem) return Refusal::because(std::move(*problem));
+  LoadedPlan loaded;
+  const auto read = [&](const JsonNode& node) { read_members(JsonMembers(node), loaded); };
+  if (const auto ok = read_json_node(json, read); !ok) return ok.error();
   if (const auto ok = validate(loaded.plan); !ok) return ok.error();
   loaded.hash = plan_hash(loaded.plan);
   return loaded;

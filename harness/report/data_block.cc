@@ -14,6 +14,7 @@
 #include "checker/views/explain_views.h"
 #include "harness/history/shiviz/shiviz.h"
 #include "harness/json/json_text.h"
+#include "harness/json/json_writer.h"
 #include "harness/report/conflict/conflict.h"
 #include "harness/report/conflict/window.h"
 
@@ -21,59 +22,6 @@ namespace causalcheck {
 namespace {
 
 constexpr std::uint64_t kExactMax = (std::uint64_t{1} << 53U) - 1;
-
-/// JSON, written front to back.
-class Writer {
- public:
-  void open(char bracket) {
-    comma();
-    out_ += bracket;
-    fresh_ = true;
-  }
-  void close(char bracket) {
-    out_ += bracket;
-    fresh_ = false;
-  }
-  void key(std::string_view name) {
-    comma();
-    append_json_string(out_, name);
-    out_ += ':';
-    fresh_ = true;
-  }
-  void text(std::string_view value) {
-    comma();
-    append_json_string(out_, value);
-  }
-  template <class Number>
-  void number(Number value) {
-    comma();
-    out_ += fmt::format("{}", value);
-  }
-  void truth(bool value) {
-    comma();
-    out_ += value ? "true" : "false";
-  }
-  void null() {
-    comma();
-    out_ += "null";
-  }
-  void texts(std::string_view name, const std::vector<std::string>& values) {
-    key(name);
-    open('[');
-    for (const std::string& value : values) text(value);
-    close(']');
-  }
-  [[nodiscard]] std::string take() { return std::move(out_); }
-
- private:
-  void comma() {
-    if (!fresh_) out_ += ',';
-    fresh_ = false;
-  }
-
-  std::string out_{};
-  bool fresh_ = true;
-};
 
 /// The positions of a history as a page can hold them.
 class Positions {
@@ -154,7 +102,7 @@ class Part {
 };
 
 template <class Value>
-void column(Writer& w, std::string_view name, const History& history, const Part& part,
+void column(JsonWriter& w, std::string_view name, const History& history, const Part& part,
             Value value) {
   w.key(name);
   w.open('[');
@@ -163,7 +111,7 @@ void column(Writer& w, std::string_view name, const History& history, const Part
 }
 
 template <class Has>
-void index_list(Writer& w, std::string_view name, const History& history, const Part& part,
+void index_list(JsonWriter& w, std::string_view name, const History& history, const Part& part,
                 Has has) {
   w.key(name);
   w.open('[');
@@ -174,7 +122,7 @@ void index_list(Writer& w, std::string_view name, const History& history, const 
 }
 
 /// Steps and clocks of a part: what is left out counts in them.
-void clocks(Writer& w, const History& history, const Timeline& timeline, const Part& part) {
+void clocks(JsonWriter& w, const History& history, const Timeline& timeline, const Part& part) {
   const EventClocks all(history, timeline);
   const auto event = [&](OperationIndex i) {
     const std::uint32_t e = timeline.event_of[i];
@@ -200,7 +148,7 @@ void clocks(Writer& w, const History& history, const Timeline& timeline, const P
   w.close(']');
 }
 
-void columns(Writer& w, const History& history, const Timeline& timeline, const Part& part,
+void columns(JsonWriter& w, const History& history, const Timeline& timeline, const Part& part,
              const Positions& positions) {
   w.key("columns");
   w.open('{');
@@ -263,7 +211,7 @@ void columns(Writer& w, const History& history, const Timeline& timeline, const 
   w.close('}');
 }
 
-void clause(Writer& w, const Clause& c, const Part& part) {
+void clause(JsonWriter& w, const Clause& c, const Part& part) {
   w.open('[');
   w.number(static_cast<int>(c.why));
   w.number(c.before.client);
@@ -274,7 +222,7 @@ void clause(Writer& w, const Clause& c, const Part& part) {
   w.close(']');
 }
 
-void violation(Writer& w, const ViolationGroup& group, const History& shown,
+void violation(JsonWriter& w, const ViolationGroup& group, const History& shown,
                const Timeline& timeline, const Part& part) {
   const Violation& v = *group.violation;
   w.open('{');
@@ -313,7 +261,7 @@ void violation(Writer& w, const ViolationGroup& group, const History& shown,
   w.close('}');
 }
 
-void declared(Writer& w, const Declaration& d) {
+void declared(JsonWriter& w, const Declaration& d) {
   w.key("declared");
   w.open('{');
   const auto word = [&](std::string_view name, std::string_view value) {
@@ -328,7 +276,7 @@ void declared(Writer& w, const Declaration& d) {
   w.close('}');
 }
 
-void run(Writer& w, const ReportedRun& reported) {
+void run(JsonWriter& w, const ReportedRun& reported) {
   const History& history = reported.file->history;
   const Report& report = *reported.report;
   const Positions positions(history);
@@ -413,7 +361,7 @@ void run(Writer& w, const ReportedRun& reported) {
 }  // namespace
 
 std::string data_block(const std::vector<ReportedRun>& runs, Grounding grounding) {
-  Writer w;
+  JsonWriter w;
   w.open('{');
   w.key("version");
   w.number(1);

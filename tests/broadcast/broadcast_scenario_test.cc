@@ -130,28 +130,30 @@ TEST(Scenario, RefusesWhatDoesNotFitAndSaysWhere) {
             "line 2, column 15: not JSON: a comment, which JSON does not have");
   EXPECT_EQ(refusal("{\"steps\":[],\"steps\":[]}"), "\"steps\" stands twice in one object");
   EXPECT_THAT(refusal("[]"), HasSubstr("object"));
-  EXPECT_THAT(refusal(R"({"steps":[]})"), HasSubstr("\"processes\" is missing"));
-  EXPECT_THAT(refusal(R"({"processes":["A","A"],"steps":[]})"), HasSubstr("different names"));
+  EXPECT_THAT(refusal(R"({"steps":[]})"),
+              HasSubstr("\"processes\" must be a list, and is missing"));
+  EXPECT_THAT(refusal(R"({"processes":["A","A"],"steps":[]})"),
+              HasSubstr("\"processes[1]\" must be a new name"));
   EXPECT_THAT(refusal(R"({"processes":["A"],"steps":[],"ordr":"fifo"})"), HasSubstr("\"ordr\""));
   EXPECT_THAT(refusal(R"({"processes":["A"],"steps":[],"order":"random"})"), HasSubstr("random"));
   EXPECT_THAT(refusal(R"({"processes":["A"],"steps":[],"level":"some"})"), HasSubstr("level"));
   EXPECT_THAT(refusal(R"({"processes":["A"],"steps":[{"process":"C","broadcast":"m","at_ms":0}]})"),
-              HasSubstr("step 1: there is no process \"C\""));
+              HasSubstr(R"("steps[0].process" must be one of the processes, found "C")"));
   EXPECT_THAT(refusal(R"({"processes":["A"],"steps":[{"process":"A","broadcast":"m"}]})"),
               HasSubstr("says when"));
   EXPECT_THAT(
       refusal(R"({"processes":["A"],"steps":[{"process":"A","broadcast":"m","after":"x"}]})"),
-      HasSubstr("nobody broadcasts \"x\""));
+      HasSubstr(R"(must be a message that a step broadcasts, found "x")"));
   EXPECT_THAT(
       refusal(R"({"processes":["A"],"steps":[{"process":"A","broadcast":"m","at_ms":-1}]})"),
       HasSubstr("milliseconds"));
   EXPECT_THAT(refusal(R"({"processes":["A"],"steps":[{"process":"A","broadcast":"m","at_ms":0},
                           {"process":"A","broadcast":"m","at_ms":1}]})"),
-              HasSubstr("twice"));
+              HasSubstr(R"("steps[1].broadcast" must be used only once)"));
   EXPECT_THAT(refusal(R"({"processes":["A","B"],"steps":[],"links":[{"from":"A","to":"B"}]})"),
-              HasSubstr("link 1"));
+              HasSubstr("links[0].delay_ms"));
   EXPECT_THAT(refusal(R"({"processes":["A","B"],"steps":[],"lost":[{"message":"m","to":"B"}]})"),
-              HasSubstr("loss 1"));
+              HasSubstr("lost[0].message"));
 }
 
 }  // namespace

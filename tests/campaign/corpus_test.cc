@@ -307,13 +307,14 @@ TEST_F(CorpusTest, WhatCannotBeReplayedIsSaidWithItsReason) {
   };
   EXPECT_THAT(reason("not JSON"), HasSubstr("one JSON object"));
   EXPECT_THAT(reason("[]"), HasSubstr("one JSON object"));
-  EXPECT_THAT(reason("{}"), HasSubstr("its format is"));
+  EXPECT_THAT(reason("{}"), HasSubstr(R"("format" must be "causalcheck-corpus", and is missing)"));
   EXPECT_THAT(reason(replaced(good, "causalcheck-corpus", "other")), HasSubstr("\"other\""));
   EXPECT_THAT(reason(replaced(good, "\"version\": 1", "\"version\": 2")),
-              HasSubstr("its version is 2; this program reads version 1"));
-  EXPECT_THAT(reason(replaced(good, "\"class\"", "\"klass\"")), HasSubstr("lacks \"class\""));
+              HasSubstr(R"("version" must be 1, the only one this program reads, found 2)"));
+  EXPECT_THAT(reason(replaced(good, "\"class\"", "\"klass\"")),
+              HasSubstr(R"("class" must be a string, and is missing)"));
   EXPECT_THAT(reason(replaced(good, "\"sentence\"", "\"x\": 1,\n\"sentence\"")),
-              HasSubstr("unknown member \"x\""));
+              HasSubstr(R"("x" has no meaning here)"));
   EXPECT_THAT(reason(replaced(good, "\"total\"", "\"most\"")), HasSubstr("\"most\""));
   EXPECT_THAT(reason(replaced(good, "\"clients\": ", "\"clients\": 1")), HasSubstr("its plan"));
   EXPECT_THAT(reason(replaced(good, "\"hash\"", "\"hush\"")), HasSubstr("its plan"));

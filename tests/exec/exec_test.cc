@@ -108,7 +108,7 @@ TEST_F(Misbehaving, ALineThatDoesNotFitEndsTheRunAndIsShown) {
 TEST_F(Misbehaving, AFieldOfTheWrongTypeSaysWhatWasExpectedAndWhatCame) {
   const Ran ran = fuzz(child(R"(echo "{\"id\":3,\"outcome\":\"yes\"}"; sleep 100)"), "--runs 3");
   EXPECT_EQ(ran.exit_code, 4) << ran.output;
-  EXPECT_TRUE(has(ran.output, R"(expected "ok", "fail" or "info" as "outcome", got "yes")"))
+  EXPECT_TRUE(has(ran.output, R"("outcome" must be one of ok, fail, info, found "yes")"))
       << ran.output;
 }
 

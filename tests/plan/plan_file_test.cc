@@ -1,5 +1,6 @@
 #include "harness/plan/plan_file.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <array>
@@ -122,27 +123,28 @@ TEST(PlanFile, MayBeWrittenByAPerson) {
 TEST(PlanFile, RefusesWhatDoesNotFitByName) {
   const std::string text = plan_to_json(full_plan());
   EXPECT_EQ(problem_of(with(text, "\"events\": 77", "\"events\": -77")),
-            "\"events\" must be a whole number from 0 to 4294967295");
+            "\"events\" must be a whole number from 0 to 4,294,967,295, found -77");
   EXPECT_EQ(problem_of(with(text, "\"events\": 77", "\"events\": 77.0")),
-            "\"events\" must be a whole number from 0 to 4294967295");
+            "\"events\" must be a whole number from 0 to 4,294,967,295, found 77.0");
   EXPECT_EQ(problem_of(with(text, "\"events\": 77", "\"events\": 4294967296")),
-            "\"events\" must be a whole number from 0 to 4294967295");
+            "\"events\" must be a whole number from 0 to 4,294,967,295, found 4294967296");
   EXPECT_EQ(problem_of(with(text, "\"events\": 77", "\"events\": 0")),
             "events must be from 1 to 10000000, not 0");
-  EXPECT_EQ(problem_of(with(text, "\"events\": 77", "\"evnts\": 77")),
-            "\"evnts\" is not a member of a plan");
-  EXPECT_EQ(problem_of(with(text, "\"join_late\"", "\"join_soon\"")),
-            "\"workload.join_soon\" is not a member of a plan");
+  EXPECT_THAT(problem_of(with(text, "\"events\": 77", "\"evnts\": 77")),
+              testing::AllOf(testing::StartsWith("\"evnts\" has no meaning here"),
+                             testing::EndsWith("did you mean \"events\"?")));
+  EXPECT_THAT(problem_of(with(text, "\"join_late\"", "\"join_soon\"")),
+              testing::StartsWith("\"workload.join_soon\" has no meaning here"));
   EXPECT_EQ(problem_of(with(text, "\"priorities\"", "\"luck\"")),
-            "\"strategy.kind\" must be \"uniform\", \"priorities\", \"stall\", \"stay\", "
-            "\"partial-order\", \"swarm\", \"detours\", \"search\" or \"rare-paths\"");
+            "\"strategy.kind\" must be one of uniform, priorities, stall, stay, partial-order, "
+            "swarm, detours, search, rare-paths, found \"luck\"");
   EXPECT_EQ(problem_of(with(text, "\"choices\": [0,1", "\"choices\": [0,true")),
-            "\"choices[1]\" must be a whole number from 0 to 4294967295");
+            "\"choices[1]\" must be a whole number from 0 to 4,294,967,295, found true");
   EXPECT_EQ(problem_of(with(text, "\"choices\": [", "\"choices\": [[],")),
-            "\"choices[0]\" must be a whole number from 0 to 4294967295");
-  EXPECT_EQ(problem_of(with(text, "\"delay\"", "7")), "\"faults\" must be a list of strings");
+            "\"choices[0]\" must be a whole number from 0 to 4,294,967,295, found []");
+  EXPECT_EQ(problem_of(with(text, "\"delay\"", "7")), "\"faults[0]\" must be a string, found 7");
   EXPECT_EQ(problem_of(with(text, "causalcheck-plan", "causalcheck-history")),
-            "\"format\" must be \"causalcheck-plan\"");
+            "\"format\" must be \"causalcheck-plan\", found \"causalcheck-history\"");
   EXPECT_EQ(problem_of(with(text, "\"version\": 1", "\"version\": 2")),
             "\"version\" must be 1, the only one this program reads, found 2");
 }
@@ -197,9 +199,9 @@ TEST(PlanFile, KeepsCallsAndEnvironmentAndRefusesWhatDoesNotFit) {
   for (const auto& [from, to, problem] : std::vector<std::array<std::string, 3>>{
            {R"("at":8)", R"("at":3)", "calls[1].at must be larger"},
            {R"("hold_us":20)", R"("hold_us":1000001)", "the delays of calls[1]"},
-           {R"("hold_us")", R"("hold")", R"("calls[1].hold" is not a member)"},
-           {R"("calls": [)", R"("calls": [1,)", "a list of objects"},
-           {R"("EMPTY":"")", R"("EMPTY":1)", "an object of strings"},
+           {R"("hold_us")", R"("hold")", R"("calls[1].hold" has no meaning here)"},
+           {R"("calls": [)", R"("calls": [1,)", R"("calls[0]" must be an object)"},
+           {R"("EMPTY":"")", R"("EMPTY":1)", R"("environment.EMPTY" must be a string)"},
            {R"("EMPTY":"")", R"("EMPTY":"\u0000")", "one line of plain text"},
            {"EMPTY", "A=B", "no name of an environment variable"}}) {
     EXPECT_NE(problem_of(with(text, from, to)).find(problem), std::string::npos) << to;

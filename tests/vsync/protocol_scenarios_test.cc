@@ -92,9 +92,10 @@ TEST(ProtocolScenario, RefusesWhatItsProtocolCannotDo) {
   };
   EXPECT_THAT(refusal("raft", R"("does":"cut")"), HasSubstr("one of broadcast, vsync"));
   EXPECT_THAT(refusal("cops", R"("does":"join")"), HasSubstr("must be one of cut, heal"));
-  EXPECT_THAT(refusal("cops", R"("write":"k")"), HasSubstr(R"(step 1: "value" is missing)"));
+  EXPECT_THAT(refusal("cops", R"("write":"k")"),
+              HasSubstr(R"("steps[0].value" must be a string, and is missing)"));
   EXPECT_THAT(refusal("vsync", R"("broadcast":"m"},{"process":"A","at_ms":1,"does":"join")"),
-              HasSubstr("A joins after another step"));
+              HasSubstr("A joins before its other steps"));
 }
 
 }  // namespace
