@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "harness/text/secrets.h"
+#include "harness/secrets.h"
 #include "listed_adapters.h"
 
 namespace causalcheck {

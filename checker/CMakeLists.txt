@@ -2,12 +2,12 @@
 causalcheck_add_library(
   NAME checker
   SOURCES
-    annotate.cc annotate.h
-    checker.cc checker.h
+    explain/annotate.cc annotate.h
+    judge/checker.cc checker.h
     client_steps.h
     declaration.cc declaration.h
     enum_set.h
-    explain.cc explain.h
+    explain/explain.cc explain.h
     explain_transactions.cc explain_transactions.h
     history.cc history.h
     timeline.cc timeline.h

@@ -13,7 +13,7 @@ list(JOIN CAUSALCHECK_COLD_CODE "|" CAUSALCHECK_COLD_CODE)
 # What every run goes through is one unit, so that the compiler can inline across its files. scripts/profile compiles
 # it with a profile.
 set(CAUSALCHECK_RUN_CODE
-  "adapters/memory|checker/(checker|declaration|history|judge|rows)|harness/(faults|key_value|object_log|plan|record|run|schedule)/")
+  "adapters/memory|checker/(declaration|history|judge|rows)|harness/(faults|key_value|object_log|plan|record|run|schedule)/")
 
 function(_causalcheck_group_sources target)
   if(NOT CMAKE_UNITY_BUILD)

@@ -49,10 +49,11 @@ causalcheck_add_library(
     key_value_transactions.h
     object_store.cc object_store.h
     reads_many.h
-    refusal.cc refusal.h
+    refusal.h
     reports_crashes.h
     result.cc result.h
     runtime.h
+    secrets.cc secrets.h
     server_logs.h
     settings.cc settings.h
     speaks_exec.h
@@ -239,7 +240,7 @@ causalcheck_add_library(
     text/hex_hash.cc text/hex_hash.h
     text/nearest_word.cc text/nearest_word.h
     text/path_escape.cc text/path_escape.h
-    text/secrets.cc text/secrets.h
+    text/refusal.cc text/refusal.h
     text/shell_word.cc text/shell_word.h
     text/slips.cc text/slips.h
     text/words.cc text/words.h

@@ -18,7 +18,7 @@
 #include <cstring>
 #include <utility>
 
-#include "harness/text/secrets.h"
+#include "harness/secrets.h"
 
 namespace causalcheck {
 namespace {

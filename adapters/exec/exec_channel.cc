@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "harness/json/json_text.h"
-#include "harness/text/secrets.h"
+#include "harness/secrets.h"
 
 namespace causalcheck {
 namespace {

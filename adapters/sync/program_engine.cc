@@ -14,7 +14,7 @@
 #include "harness/files/files.h"
 #include "harness/files/temporary_folder.h"
 #include "harness/json/json_text.h"
-#include "harness/text/secrets.h"
+#include "harness/secrets.h"
 #include "harness/text/shell_word.h"
 #include "node_host.h"
 

@@ -17,8 +17,8 @@
 #include "harness/files/folders.h"
 #include "harness/json/json_node.h"
 #include "harness/plan/plan_file.h"
+#include "harness/secrets.h"
 #include "harness/settings.h"
-#include "harness/text/secrets.h"
 
 namespace causalcheck {
 namespace {

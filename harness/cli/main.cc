@@ -12,8 +12,8 @@
 #include "harness/cli/documents/commands.h"
 #include "harness/cli/help.h"
 #include "harness/cli/output.h"
+#include "harness/secrets.h"
 #include "harness/text/nearest_word.h"
-#include "harness/text/secrets.h"
 #include "harness/text/words.h"
 
 namespace causalcheck::cli {

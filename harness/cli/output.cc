@@ -8,7 +8,7 @@
 
 #include "harness/cli/print/json/json_object.h"
 #include "harness/files/files.h"
-#include "harness/text/secrets.h"
+#include "harness/secrets.h"
 
 namespace causalcheck::cli {
 namespace {

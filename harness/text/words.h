@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "checker/declaration.h"
-#include "harness/refusal.h"
+#include "harness/text/refusal.h"
 
 namespace causalcheck {
 

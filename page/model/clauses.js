@@ -1,4 +1,4 @@
-// The clauses each event adds, as the live annotation lists them (checker/annotate.cc). Made for the
+// The clauses each event adds, as the live annotation lists them (checker/annotate.h). Made for the
 // rows that are looked at, and not before.
 import { NONE, isDrain, isObservation } from './run.js';
 import { happensBefore } from './clocks.js';

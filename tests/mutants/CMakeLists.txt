@@ -121,10 +121,10 @@ causalcheck_add_mutant(cycles_unseen FILE judge/total_order.cc
 causalcheck_add_mutant(second_copy_is_never_hidden FILE judge/final.cc
   FROM "    m.lost = !m.durable && !may_be_elsewhere;"
   TO "    m.lost = !m.durable;")
-causalcheck_add_mutant(every_payload_binds FILE checker.cc
+causalcheck_add_mutant(every_payload_binds FILE judge/checker.cc
   FROM "if (outcome_known(i) ? tells_payload(*history_, o) : is_write && o.payload != 0) {"
   TO "if (o.payload != 0) {")
-causalcheck_add_mutant(retry_excuses_the_attempt FILE checker.cc
+causalcheck_add_mutant(retry_excuses_the_attempt FILE judge/checker.cc
   FROM "if (m.failed || (!m.conflicted && here.first_failed < o.end)) {"
   TO "if (m.failed) {"
   RUNS 20000)

@@ -25,6 +25,20 @@ def read_includes():
 INCLUDES = read_includes()
 INSTALLED = set(lines_of("cmake/installed_headers.txt"))
 MOVED = dict(line.split() for path in ROOT.glob("*/moved_headers.txt") for line in lines_of(path))
+LAYERS = {folder: rank for rank, line in enumerate(lines_of("tests/tidy/layers.txt")) for folder in line.split()}
+
+
+def layer_of(file):
+    return next(str(folder) for folder in pathlib.PurePath(file).parents if str(folder) in LAYERS)
+
+
+def upward_includes(includes):
+    return [
+        (file, name)
+        for file, names in sorted(includes.items())
+        for name in names
+        if layer_of(name) != layer_of(file) and LAYERS[layer_of(name)] >= LAYERS[layer_of(file)]
+    ]
 
 
 def private_includes(includes):
@@ -49,3 +63,22 @@ class InstalledHeaders(unittest.TestCase):
         released = set(lines_of("fixtures/release/e0d7f7b/headers.txt"))
         self.assertEqual(len(released), 567)
         self.assertEqual(released - INSTALLED - MOVED.keys(), set())
+
+
+class Layers(unittest.TestCase):
+    def test_no_include_points_upward(self):
+        self.assertEqual(upward_includes(INCLUDES), [], "tests/tidy/layers.txt has the order of the folders")
+
+    def test_every_folder_has_a_layer(self):
+        folders = {"/".join(pathlib.PurePath(file).parent.parts[:2]) for file in INCLUDES}
+        self.assertEqual(folders ^ LAYERS.keys(), set(), "update tests/tidy/layers.txt")
+
+    def test_a_planted_upward_include_is_found(self):
+        for file, name in [
+            ("harness/plan/plan.cc", "harness/run/run.h"),
+            ("harness/run/cascade/cascade.cc", "harness/campaign/again/series.h"),
+            ("harness/campaign/campaign.cc", "adapters/adapters.h"),
+            ("checker/keys/judge.cc", "checker/judge/checker_impl.h"),
+            ("adapters/redis/redis_adapter.cc", "adapters/etcd/etcd_adapter.h"),
+        ]:
+            self.assertIn((file, name), upward_includes({**INCLUDES, file: [name]}))

@@ -25,8 +25,8 @@
 #include "harness/cli/print/replay_text.h"
 #include "harness/report/html_report.h"
 #include "harness/run/run.h"
+#include "harness/secrets.h"
 #include "harness/server_logs.h"
-#include "harness/text/secrets.h"
 
 namespace causalcheck::cli {
 namespace {

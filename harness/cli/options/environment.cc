@@ -2,7 +2,7 @@
 
 #include <cstdlib>
 
-#include "harness/text/secrets.h"
+#include "harness/secrets.h"
 
 namespace causalcheck::cli {
 

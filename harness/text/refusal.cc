@@ -1,4 +1,4 @@
-#include "harness/refusal.h"
+#include "harness/text/refusal.h"
 
 #include <stdexcept>
 

@@ -1,4 +1,4 @@
-#include "harness/text/secrets.h"
+#include "harness/secrets.h"
 
 #include <fmt/format.h>
 #include <unistd.h>
