@@ -5,7 +5,7 @@ if(NOT CAUSALCHECK_SANITIZE)
   causalcheck_add_program(NAME released_store SOURCES exec_store.cc)
   causalcheck_add_tests(NAME release_tests
     SOURCES released_commands_test.cc released_files_test.cc
-    DEPS causalcheck::harness nlohmann_json::nlohmann_json
+    DEPS causalcheck::documents causalcheck::harness nlohmann_json::nlohmann_json
     DEFINES CAUSALCHECK_CPP_STORE="$<TARGET_FILE:released_store>"
     PROGRAMS causalcheck released_store)
   set_tests_properties(released_commands_test released_files_test PROPERTIES LABELS release)

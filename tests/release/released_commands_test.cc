@@ -1,6 +1,6 @@
-// Every command that users of the released version type goes on to work:
-// fixtures/release/commands.txt has them, with what they exit with and show, and members.txt what
-// their JSON is made of.
+// Every command that users of a released version type goes on to work. The folder of each release
+// has them in commands.txt, with what they exit with and show, and in members.txt what their JSON
+// is made of.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -24,12 +24,13 @@ using testing::HasSubstr;
 using Json = nlohmann::json;
 namespace fs = std::filesystem;
 
-const std::string kReleased = CAUSALCHECK_SOURCE_DIR "/fixtures/release";
+const std::string kFirstRelease = CAUSALCHECK_SOURCE_DIR "/fixtures/release";
+const std::string kSecondRelease = kFirstRelease + "/e0d7f7b";
 
 /// The lines of one of its tables, without comments.
-std::vector<std::string> lines_of(const std::string& table) {
+std::vector<std::string> lines_of(const std::string& release, const std::string& table) {
   std::vector<std::string> lines;
-  std::ifstream file(kReleased + "/" + table);
+  std::ifstream file(release + "/" + table);
   for (std::string line; std::getline(file, line);) {
     if (!line.empty() && line[0] != '#') lines.push_back(line);
   }
@@ -59,13 +60,18 @@ Typed typed_in(const std::string& line) {
   return {std::stoi(cells.at(0)), cells.at(1), {cells.begin() + 2, cells.end()}};
 }
 
-/// The lines of each subcommand, and of none.
-std::map<std::string, std::vector<Typed>> typed_by_subcommand() {
+/// The lines of each [section]; in a file without sections, of each subcommand.
+std::map<std::string, std::vector<Typed>> typed_by_section(const std::string& release) {
   std::map<std::string, std::vector<Typed>> typed;
-  for (const std::string& line : lines_of("commands.txt")) {
+  std::string section;
+  for (const std::string& line : lines_of(release, "commands.txt")) {
+    if (line[0] == '[') {
+      section = line.substr(1, line.size() - 2);
+      continue;
+    }
     const Typed one = typed_in(line);
     const std::string word = one.command.substr(0, one.command.find(' '));
-    typed[word.starts_with("-") ? "causalcheck" : word].push_back(one);
+    typed[!section.empty() ? section : word.starts_with("-") ? "causalcheck" : word].push_back(one);
   }
   return typed;
 }
@@ -76,8 +82,10 @@ bool is_json(const Typed& typed) { return typed.command.find("--json") != std::s
 /// file.
 Ran run(const Typed& typed, const std::string& folder) {
   const bool goes_on = typed.command.starts_with("serve ") || typed.command.starts_with("proxy ");
-  const std::string command = "'" CAUSALCHECK_PROGRAM "' " + typed.command;
+  const std::string command = "causalcheck " + typed.command;
   std::string script = "cd '" + folder + "'; CPP_STORE='" CAUSALCHECK_CPP_STORE "'; ";
+  script += "LIBRARIES='" CAUSALCHECK_SOURCE_DIR "/libraries'; ";
+  script += "PATH='" + fs::path(CAUSALCHECK_PROGRAM).parent_path().string() + "':$PATH; ";
   if (goes_on) {
     script += command + " >said 2>&1 & until [ -s said ]; do sleep 0.02; done; " +
               "kill $!; wait $!; code=$?; cat said; exit $code";
@@ -117,10 +125,11 @@ void note_members(const Json& value, const std::string& place, std::set<std::str
 }
 
 /// Expects `members` to have all that members.txt has of `subcommand`.
-void expect_members(const std::string& subcommand, const std::set<std::string>& members) {
+void expect_members(const std::string& release, const std::string& subcommand,
+                    const std::set<std::string>& members) {
   std::string section;
   std::string place;
-  for (const std::string& line : lines_of("members.txt")) {
+  for (const std::string& line : lines_of(release, "members.txt")) {
     if (line[0] != ' ') section = line;
     if (line[0] != ' ' || section != subcommand) continue;
     std::istringstream words(line);
@@ -159,15 +168,19 @@ void expect_documented(const std::set<std::string>& members) {
   }
 }
 
-class Released : public testing::TestWithParam<std::string> {};
+/// The folder of a release, and a section of its commands.txt.
+using Section = std::pair<std::string, std::string>;
+
+class Released : public testing::TestWithParam<Section> {};
 
 TEST_P(Released, IsUnderstoodAsItWas) {
+  const std::string& release = GetParam().first;
   std::set<std::string> members;
-  const std::vector<Typed> lines = typed_by_subcommand().at(GetParam());
+  const std::vector<Typed> lines = typed_by_section(release).at(GetParam().second);
   for (const Typed& typed : lines) {
     SCOPED_TRACE("causalcheck " + typed.command);
     const ScratchFolder folder;
-    fs::copy(kReleased, folder.path(), fs::copy_options::recursive);
+    fs::copy(release, folder.path(), fs::copy_options::recursive);
     const Ran ran = run(typed, folder.path());
     EXPECT_EQ(ran.exit_code, typed.exit_code) << ran.output << folder.read("errors");
     for (const std::string& shown : typed.shows) expect_shown(shown, ran.output, folder);
@@ -176,26 +189,31 @@ TEST_P(Released, IsUnderstoodAsItWas) {
     EXPECT_FALSE(answer.is_discarded()) << "no JSON: " << ran.output;
     note_members(answer, "", members);
   }
-  expect_members(GetParam(), members);
+  expect_members(release, GetParam().second, members);
   expect_documented(members);
 }
 
-std::vector<std::string> subcommands() {
-  std::vector<std::string> names;
-  for (const auto& [name, typed] : typed_by_subcommand()) names.push_back(name);
-  return names;
+auto sections_of(const std::string& release) {
+  std::vector<Section> sections;
+  for (const auto& [name, typed] : typed_by_section(release)) sections.emplace_back(release, name);
+  return testing::ValuesIn(sections);
 }
-INSTANTIATE_TEST_SUITE_P(Command, Released, testing::ValuesIn(subcommands()), [](const auto& name) {
-  std::string word = name.param;
+std::string section_name(const testing::TestParamInfo<Section>& section) {
+  std::string word = section.param.second;
   std::replace(word.begin(), word.end(), '-', '_');
   return word;
-});
+}
+INSTANTIATE_TEST_SUITE_P(First, Released, sections_of(kFirstRelease), section_name);
+INSTANTIATE_TEST_SUITE_P(Second, Released, sections_of(kSecondRelease), section_name);
 
-TEST(ReleasedBackends, AreThereWithTheirSettings) {
+class ReleasedBackends : public testing::TestWithParam<std::string> {};
+INSTANTIATE_TEST_SUITE_P(Each, ReleasedBackends, testing::Values(kFirstRelease, kSecondRelease));
+
+TEST_P(ReleasedBackends, AreThereWithTheirSettings) {
   const Json answer = Json::parse(run_in_shell("'" CAUSALCHECK_PROGRAM "' backends --json").output);
   std::set<std::string> members;
   note_members(answer, "", members);
-  expect_members("backends", members);
+  expect_members(GetParam(), "backends", members);
   expect_documented(members);
 
   std::map<std::string, std::string> settings;  // "memory?reads": "latest|feed"
@@ -207,7 +225,7 @@ TEST(ReleasedBackends, AreThereWithTheirSettings) {
     }
   }
   std::string backend;
-  for (const std::string& line : lines_of("backends.txt")) {
+  for (const std::string& line : lines_of(GetParam(), "backends.txt")) {
     std::istringstream words(line);
     if (line[0] != ' ') words >> backend;
     EXPECT_TRUE(settings.contains(backend)) << backend;

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "harness/campaign/corpus.h"
+#include "harness/documents/files.h"
 #include "harness/files/files.h"
 #include "harness/history/history_file.h"
 #include "harness/plan/plan_file.h"
@@ -55,6 +56,7 @@ std::vector<Json> json_lines_of(const std::string& text) {
 TEST(Released, HistoriesAreReadWhole) {
   std::vector<std::string> paths = stored("histories", ".jsonl");
   for (const std::string& path : stored("runs", ".jsonl")) paths.push_back(path);
+  for (const std::string& path : stored("e0d7f7b/runs", ".jsonl")) paths.push_back(path);
   for (const std::string& path : paths) {
     SCOPED_TRACE(path);
     const Attempt<HistoryFile> file = read_history(path);
@@ -81,12 +83,36 @@ TEST(Released, PlansAreReadWhole) {
 }
 
 TEST(Released, EntriesOfACorpusAreReadWhole) {
-  for (const std::string& path : stored("corpus", ".json")) {
+  std::vector<std::string> paths = stored("corpus", ".json");
+  for (const std::string& path : stored("e0d7f7b/corpus", ".json")) paths.push_back(path);
+  for (const std::string& path : paths) {
     SCOPED_TRACE(path);
     const std::string text = read_file(path).value();
     const Attempt<CorpusEntry> entry = parse_corpus_entry(text);
     ASSERT_TRUE(entry) << entry.error().text;
     EXPECT_TRUE(has_all(Json::parse(corpus_entry_to_json(*entry)), Json::parse(text)));
+  }
+}
+
+TEST(Released, PlansKeepTheirBytes) {
+  for (const std::string& path : stored("e0d7f7b/runs", "plan.json")) {
+    const Attempt<LoadedPlan> plan = read_plan(path);
+    ASSERT_TRUE(plan) << plan.error().text;
+    EXPECT_TRUE(plan->as_saved()) << path;
+    EXPECT_EQ(plan_to_json(plan->plan), read_file(path).value());
+  }
+}
+
+TEST(Released, FilesOfSyncEnginesKeepTheirBytes) {
+  for (const std::string& path : stored("e0d7f7b/sync", "/plan.json")) {
+    const Attempt<documents::Plan> plan = documents::load_plan(path);
+    ASSERT_TRUE(plan) << plan.error().text;
+    EXPECT_EQ(documents::plan_text(*plan), read_file(path).value());
+  }
+  for (const std::string& path : stored("e0d7f7b/sync", "/history.jsonl")) {
+    const Attempt<documents::History> history = documents::load_history(path);
+    ASSERT_TRUE(history) << history.error().text;
+    EXPECT_EQ(documents::history_text(*history), read_file(path).value());
   }
 }
 
