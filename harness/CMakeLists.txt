@@ -43,6 +43,7 @@ causalcheck_add_library(
   SOURCES
     adapter_kind.h
     backend.h
+    backend_powers.h
     backend_url.cc backend_url.h
     conditional_writes.h
     key_value_store.h

@@ -119,17 +119,6 @@ class ChildSession final : public Session,
 
 }  // namespace
 
-/// One whose data lie on a disk that can lose its power.
-class PoweredChild final : public ChildBackend, public PowerLosable {
- public:
-  using ChildBackend::ChildBackend;
-
-  Result<void> lose_power(std::string_view, Runtime&) override {
-    // The machine stops as a whole: nobody is left to be told by the disk that it fails.
-    return restart([this] { return disk()->lose_power(); });
-  }
-};
-
 ChildBackend::ChildBackend(ChildOptions options) : options_(std::move(options)) {
   // There it is what it is here.
   options_.url.settings.erase("disk");
@@ -140,9 +129,7 @@ ChildBackend::ChildBackend(ChildOptions options) : options_(std::move(options)) 
 ChildBackend::~ChildBackend() = default;
 
 Result<std::unique_ptr<Backend>> ChildBackend::start(ChildOptions options) {
-  const bool loses_power = options.housing.loop_disk;
-  std::unique_ptr<ChildBackend> backend(loses_power ? new PoweredChild(std::move(options))
-                                                    : new ChildBackend(std::move(options)));
+  std::unique_ptr<ChildBackend> backend(new ChildBackend(std::move(options)));
   if (const Result<void> found = backend->find_place(); found.has_error()) return found.error();
   if (const Result<void> started = backend->start_child(); started.has_error()) {
     return started.error();
@@ -241,6 +228,17 @@ Result<void> ChildBackend::restart(const std::function<Result<void>()>& meanwhil
   }
   comes_up_.notify_all();
   return done;
+}
+
+FaultPowers ChildBackend::fault_powers(FaultPowers own) {
+  if (disk_ == nullptr) own.power = nullptr;
+  return own;
+}
+
+Result<void> ChildBackend::lose_power(std::string_view, Runtime&) {
+  if (disk_ == nullptr) return Error(ErrorCode::kRejected, "a loss of power needs disk=loop");
+  // The machine stops as a whole: nobody is left to be told by the disk that it fails.
+  return restart([this] { return disk_->lose_power(); });
 }
 
 Result<void> ChildBackend::crash_and_restart(std::string_view, Runtime&) {

@@ -44,10 +44,14 @@ struct ChildOptions {
 ///
 /// While it is down sessions wait. Those that were open then are not any more: they answer
 /// kConnectionLost, and their clients open new ones.
-class ChildBackend : public Backend, public ReportsCrashes, public Crashable {
+class ChildBackend : public Backend,
+                     public ReportsCrashes,
+                     public Crashable,
+                     public PowerLosable,
+                     public LendsFaultPowers {
  public:
-  /// It is PowerLosable when its disk is. Errors: kUnavailable when the child cannot be started, or
-  /// cannot open its data, or there can be no such disk here.
+  /// It offers a loss of power with disk=loop. Errors: kUnavailable when the child cannot be
+  /// started, or cannot open its data, or there can be no such disk here.
   [[nodiscard]] static Result<std::unique_ptr<Backend>> start(ChildOptions options);
   ~ChildBackend() override;
 
@@ -59,6 +63,8 @@ class ChildBackend : public Backend, public ReportsCrashes, public Crashable {
                                                  Runtime& runtime) override;
   [[nodiscard]] std::optional<std::string> went_down() const override;
   [[nodiscard]] Result<void> crash_and_restart(std::string_view node, Runtime& runtime) override;
+  [[nodiscard]] Result<void> lose_power(std::string_view node, Runtime& runtime) override;
+  [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override;
 
   /// Waits until the child is up, no longer than `wait`. Which one it is: they are counted.
   [[nodiscard]] Result<std::uint64_t> when_up(std::chrono::nanoseconds wait);

@@ -7,9 +7,7 @@
 #include <filesystem>
 #include <utility>
 
-#include "adapters/etcd/loopback_cuts.h"
 #include "adapters/servers/programs.h"
-#include "harness/faults/laggable.h"
 
 namespace causalcheck {
 namespace {
@@ -26,58 +24,22 @@ std::string http(const Port& port) { return fmt::format("http://127.0.0.1:{}", p
 
 std::string http(const ProxyLink& link) { return "http://" + to_string(link.listens_on()); }
 
-/// Several nodes. A node is sent its messages over connections that it opens to the others, and
-/// nobody can tell whose a connection is: so all links lag, whichever node is named.
-class EtcdCluster : public StartedEtcd, public Laggable {
- public:
-  EtcdCluster(const EtcdSettings& settings, EtcdNodes nodes, EtcdProcesses processes)
-      : StartedEtcd(settings, std::move(nodes), std::move(processes)) {}
-
-  Result<void> slow(std::string_view node, Time delay) override {
-    if (const Result<std::size_t> index = find(node); index.has_error()) return index.error();
-    for (ProxyLink* link : processes().peer_links) {
-      for (const Direction direction : kDirections) link->treat(direction, {.delay = delay});
-    }
-    return {};
-  }
-  Result<void> catch_up(std::string_view node) override { return slow(node, Time::zero()); }
-};
-
-class Cuttable final : public EtcdCluster, public Partitionable {
- public:
-  Cuttable(const EtcdSettings& settings, EtcdNodes nodes, EtcdProcesses processes,
-           std::unique_ptr<LoopbackCuts> cuts)
-      : EtcdCluster(settings, std::move(nodes), std::move(processes)), cuts_(std::move(cuts)) {}
-
-  Result<void> cut(std::string_view node) override { return change(node, &LoopbackCuts::cut); }
-  Result<void> heal(std::string_view node) override { return change(node, &LoopbackCuts::heal); }
-
- private:
-  Result<void> change(std::string_view node, Result<void> (LoopbackCuts::*how)(std::size_t)) {
-    const Result<std::size_t> index = find(node);
-    if (index.has_error()) return index.error();
-    return ((*cuts_).*how)(*index);
-  }
-
-  const std::unique_ptr<LoopbackCuts> cuts_;
-};
-
 /// What is needed to start a cluster, before anything runs.
 Result<EtcdProcesses> prepare(std::uint32_t nodes) {
-  Result<ServerFolder> folder = ServerFolder::make("etcd");
-  if (folder.has_error()) return folder.error();
+  // Two ports for each node: one for clients, and one for its peers.
+  Result<ServerNodes> set = ServerNodes::make("etcd", std::size_t{2} * nodes, false);
+  if (set.has_error()) return set.error();
+  EtcdProcesses processes{*std::move(set)};
   // The nodes' users have to get through.
-  fs::permissions(folder->path(),
+  fs::permissions(processes.folder.path(),
                   fs::perms::owner_all | fs::perms::group_exec | fs::perms::others_exec);
-  EtcdProcesses processes{*std::move(folder)};
+  processes.servers.resize(nodes);
   for (std::uint32_t i = 0; i < nodes; ++i) {
     processes.names.push_back(fmt::format("n{}", i + 1));
-    for (std::vector<Port>* ports : {&processes.client_ports, &processes.peer_ports}) {
-      Result<Port> port = free_port();
-      if (port.has_error()) return port.error();
-      ports->push_back(*std::move(port));
-    }
+    processes.client_ports.push_back(std::move(processes.ports[i]));
+    processes.peer_ports.push_back(std::move(processes.ports[nodes + i]));
   }
+  processes.ports.clear();
   processes.proxy = std::make_unique<TcpProxy>();
   for (const Port& port : processes.peer_ports) {
     const std::string host(kLoopback);
@@ -136,7 +98,9 @@ std::vector<LoopbackPeer> peers_of(const EtcdProcesses& processes) {
 }  // namespace
 
 StartedEtcd::StartedEtcd(const EtcdSettings& settings, EtcdNodes nodes, EtcdProcesses processes)
-    : EtcdBackend(settings, std::move(nodes), processes.names), processes_(std::move(processes)) {}
+    : EtcdBackend(settings, std::move(nodes), processes.names),
+      NodeFaults({false, processes.cuts != nullptr, settings.nodes > 1}),
+      processes_(std::move(processes)) {}
 
 StartedEtcd::~StartedEtcd() = default;
 
@@ -159,32 +123,20 @@ Result<std::unique_ptr<StartedEtcd>> StartedEtcd::start(const EtcdSettings& sett
     Result<std::unique_ptr<Server>> server = Server::start(
         *std::move(command), [] { return true; }, kStartWait);
     if (server.has_error()) return server.error();
-    processes->servers.push_back(*std::move(server));
+    processes->servers[i] = *std::move(server);
     nodes.push_back(std::make_unique<EtcdNode>(
         HttpServer{fmt::format("127.0.0.1:{}", processes->client_ports[i].number()), {}}));
   }
-  std::unique_ptr<StartedEtcd> backend;
   if (settings.nodes > 1) {
     Result<std::unique_ptr<LoopbackCuts>> cuts = LoopbackCuts::make(peers_of(*processes));
-    if (cuts.has_value()) {
-      backend = std::make_unique<Cuttable>(settings, std::move(nodes), *std::move(processes),
-                                           *std::move(cuts));
-    } else {
-      processes->no_cuts = cuts.error().text;
-      backend = std::make_unique<EtcdCluster>(settings, std::move(nodes), *std::move(processes));
-    }
-  } else {
-    backend.reset(new StartedEtcd(settings, std::move(nodes), *std::move(processes)));
+    if (cuts.has_error()) processes->no_cuts = cuts.error().text;
+    if (cuts.has_value()) processes->cuts = *std::move(cuts);
   }
+  std::unique_ptr<StartedEtcd> backend(
+      new StartedEtcd(settings, std::move(nodes), *std::move(processes)));
   if (const Result<void> healthy = backend->wait_until_healthy(kStartWait); healthy.has_error()) {
-    std::string why = healthy.error().text;
-    for (const std::unique_ptr<Server>& server : backend->processes_.servers) {
-      if (!server->alive()) {
-        why += fmt::format("; {} {}: {}", server->command().name, server->state(),
-                           server->last_words());
-      }
-    }
-    return Error(ErrorCode::kUnavailable, std::move(why));
+    const std::optional<std::string> died = backend->went_down();
+    return Error(ErrorCode::kUnavailable, healthy.error().text + (died ? "; " + *died : ""));
   }
   return backend;
 }
@@ -224,40 +176,23 @@ Result<void> StartedEtcd::reset(const RunInfo& run) {
   return EtcdBackend::reset(run);
 }
 
-Result<void> StartedEtcd::crash_and_restart(std::string_view node, Runtime&) {
+Result<void> StartedEtcd::inject(NodeFault fault, std::string_view node, Time delay) {
   const Result<std::size_t> index = find(node);
   if (index.has_error()) return index.error();
-  processes_.servers[*index]->kill();
-  return start_again(*index);
-}
-
-Result<void> StartedEtcd::pause(std::string_view node) {
-  const Result<std::size_t> index = find(node);
-  if (index.has_error()) return index.error();
-  return processes_.servers[*index]->pause();
-}
-
-Result<void> StartedEtcd::resume(std::string_view node) {
-  const Result<std::size_t> index = find(node);
-  if (index.has_error()) return index.error();
-  return processes_.servers[*index]->resume();
-}
-
-std::vector<ServerLog> StartedEtcd::server_logs() const {
-  std::vector<ServerLog> logs;
-  for (const std::unique_ptr<Server>& server : processes_.servers) {
-    logs.push_back(server->server_log());
+  if (fault == NodeFault::kPause) return processes_.servers[*index]->pause();
+  if (fault == NodeFault::kResume) return processes_.servers[*index]->resume();
+  if (fault == NodeFault::kCut) return processes_.cuts->cut(*index);
+  if (fault == NodeFault::kHeal) return processes_.cuts->heal(*index);
+  if (fault == NodeFault::kCrash) {
+    processes_.kill(*index);
+    return start_again(*index);
   }
-  return logs;
-}
-
-std::optional<std::string> StartedEtcd::went_down() const {
-  for (const std::unique_ptr<Server>& server : processes_.servers) {
-    if (server->alive()) continue;
-    return fmt::format("etcd's {} {}; the end of its log:\n{}", server->command().name,
-                       server->state(), server->last_words());
+  // A node is sent its messages over connections that it opens to the others, and nobody can tell
+  // whose a connection is: so all links lag, whichever node is named.
+  for (ProxyLink* link : processes_.peer_links) {
+    for (const Direction direction : kDirections) link->treat(direction, {.delay = delay});
   }
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace causalcheck

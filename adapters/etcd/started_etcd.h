@@ -8,40 +8,32 @@
 #include <vector>
 
 #include "adapters/etcd/etcd_backend.h"
-#include "adapters/servers/programs.h"
-#include "adapters/servers/server.h"
-#include "adapters/servers/server_folder.h"
+#include "adapters/etcd/loopback_cuts.h"
+#include "adapters/servers/server_nodes.h"
 #include "harness/backend.h"
 #include "harness/backend_url.h"
 #include "harness/proxy/tcp_proxy.h"
-#include "harness/reports_crashes.h"
-#include "harness/server_logs.h"
 
 namespace causalcheck {
 
 /// The processes of an etcd cluster on free ports of 127.0.0.1, in a temporary folder. They go with
 /// it. As root each node has a user of its own, so that it can be told from the others.
-struct EtcdProcesses {
-  ServerFolder folder;
+struct EtcdProcesses : ServerNodes {
   std::string url{};                 // "etcd://127.0.0.1:2379,..."
   std::vector<std::string> names{};  // "n1", "n2", ...
   std::vector<Port> client_ports{};
   std::vector<Port> peer_ports{};
   std::unique_ptr<TcpProxy> proxy{};
   std::vector<ProxyLink*> peer_links{};  // by which the others reach each peer port
-  std::vector<std::unique_ptr<Server>> servers{};
   /// Why they cannot be cut off from each other; empty when they can, or one is alone.
   std::string no_cuts{};
+  std::unique_ptr<LoopbackCuts> cuts{};  // or null
 };
 
 /// A log in an etcd cluster that was started for it: EtcdBackend with power over the nodes. It is
 /// Laggable as well where there are several nodes, and Partitionable where besides this process is
 /// root and nft is there.
-class StartedEtcd : public EtcdBackend,
-                    public Crashable,
-                    public Pausable,
-                    public OwnsServers,
-                    public ReportsCrashes {
+class StartedEtcd : public EtcdBackend, public NodeFaults {
  public:
   /// Starts `settings.nodes` nodes and waits until they take writes. Errors: kUnavailable when
   /// there is no etcd, with the package that brings it, or a node does not start, with its last
@@ -53,18 +45,16 @@ class StartedEtcd : public EtcdBackend,
 
   [[nodiscard]] BackendDeclaration declare() const override;
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
-  [[nodiscard]] Result<void> crash_and_restart(std::string_view node, Runtime& runtime) override;
-  [[nodiscard]] Result<void> pause(std::string_view node) override;
-  [[nodiscard]] Result<void> resume(std::string_view node) override;
-  [[nodiscard]] std::vector<ServerLog> server_logs() const override;
+  [[nodiscard]] std::vector<ServerLog> server_logs() const override { return processes_.logs(); }
   [[nodiscard]] std::string url() const override { return processes_.url; }
-  [[nodiscard]] std::optional<std::string> went_down() const override;
+  [[nodiscard]] std::optional<std::string> went_down() const override { return processes_.died(); }
 
  protected:
   StartedEtcd(const EtcdSettings& settings, EtcdNodes nodes, EtcdProcesses processes);
   [[nodiscard]] const EtcdProcesses& processes() const { return processes_; }
 
  private:
+  [[nodiscard]] Result<void> inject(NodeFault fault, std::string_view node, Time delay) override;
   [[nodiscard]] Result<void> start_again(std::size_t index);
   void let_the_first_lead();
 

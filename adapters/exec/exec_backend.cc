@@ -41,32 +41,6 @@ Result<ExecHello> hello_of(ExecChannel& channel, seconds wait) {
   return *std::move(answer->hello);
 }
 
-class Crashes : public Crashable {
- public:
-  virtual Result<void> ask_node(std::string_view op, std::string_view node) = 0;
-  Result<void> crash_and_restart(std::string_view node, Runtime&) override {
-    if (const Result<void> crashed = ask_node("crash", node); crashed.has_error()) return crashed;
-    return ask_node("restart", node);
-  }
-};
-
-class Pauses : public Pausable {
- public:
-  virtual Result<void> ask_node(std::string_view op, std::string_view node) = 0;
-  Result<void> pause(std::string_view node) override { return ask_node("pause", node); }
-  Result<void> resume(std::string_view node) override { return ask_node("resume", node); }
-};
-
-/// An ExecBackend with the powers that its child offers.
-template <class... Powers>
-class Powerful final : public ExecBackend, public Powers... {
- public:
-  using ExecBackend::ExecBackend;
-  Result<void> ask_node(std::string_view op, std::string_view node) override {
-    return ask_of_node(op, node);
-  }
-};
-
 }  // namespace
 
 Result<std::unique_ptr<ExecBackend>> ExecBackend::start(const std::string& spec,
@@ -75,15 +49,18 @@ Result<std::unique_ptr<ExecBackend>> ExecBackend::start(const std::string& spec,
   if (const Result<bool> started = channel->start(); started.has_error()) return started.error();
   Result<ExecHello> hello = hello_of(*channel, kHelloWait);
   if (hello.has_error()) return hello.error();
-  const bool crashes = hello->crashes;
-  const bool pauses = hello->pauses;
-  const auto made = [&]<class Made>() -> std::unique_ptr<ExecBackend> {
-    return std::make_unique<Made>(std::move(channel), *std::move(hello));
-  };
-  if (crashes && pauses) return made.template operator()<Powerful<Crashes, Pauses>>();
-  if (crashes) return made.template operator()<Powerful<Crashes>>();
-  if (pauses) return made.template operator()<Powerful<Pauses>>();
-  return made.template operator()<ExecBackend>();
+  return std::make_unique<ExecBackend>(std::move(channel), *std::move(hello));
+}
+
+FaultPowers ExecBackend::fault_powers(FaultPowers own) {
+  if (!hello_.crashes) own.crash = nullptr;
+  if (!hello_.pauses) own.pause = nullptr;
+  return own;
+}
+
+Result<void> ExecBackend::crash_and_restart(std::string_view node, Runtime&) {
+  if (const Result<void> crashed = ask_of_node("crash", node); crashed.has_error()) return crashed;
+  return ask_of_node("restart", node);
 }
 
 std::optional<std::string> ExecBackend::went_down() const { return channel_->ended(); }

@@ -10,6 +10,7 @@
 
 #include "adapters/exec/exec_channel.h"
 #include "harness/backend.h"
+#include "harness/backend_powers.h"
 #include "harness/record/listed_entries.h"
 #include "harness/reports_crashes.h"
 #include "harness/server_logs.h"
@@ -27,7 +28,10 @@ class ExecBackend : public Backend,
                     public ReportsCrashes,
                     public SpeaksExec,
                     public OwnsServers,
-                    public ReadsWholeLogs {
+                    public ReadsWholeLogs,
+                    public Crashable,
+                    public Pausable,
+                    public LendsFaultPowers {
  public:
   /// Starts `command` and has it say hello. `spec` names it in messages.
   /// Errors: kUnavailable when it cannot be run, ends, or says no hello in time.
@@ -47,6 +51,15 @@ class ExecBackend : public Backend,
   /// What the program wrote to standard error in the last run.
   [[nodiscard]] std::vector<ServerLog> server_logs() const override;
   [[nodiscard]] std::vector<ListedEntry> take_listed() override;
+  /// Crash and pause only where the program offers them.
+  [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override;
+  [[nodiscard]] Result<void> crash_and_restart(std::string_view node, Runtime& runtime) override;
+  [[nodiscard]] Result<void> pause(std::string_view node) override {
+    return ask_of_node("pause", node);
+  }
+  [[nodiscard]] Result<void> resume(std::string_view node) override {
+    return ask_of_node("resume", node);
+  }
 
   /// Ends the child at once by SIGKILL. The next `reset` starts it again, for the same run as well.
   void kill() {

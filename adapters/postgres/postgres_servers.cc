@@ -94,25 +94,18 @@ Result<std::unique_ptr<PostgresServers>> PostgresServers::start(const PostgresSe
                                                                 PostgresNodes& nodes) {
   const Result<fs::path> programs = find_postgres_programs();
   if (programs.has_error()) return programs.error();
-  Result<ServerFolder> folder = ServerFolder::make("postgres");
-  if (folder.has_error()) return folder.error();
+  Result<ServerNodes> set =
+      ServerNodes::make("postgres", settings.standby ? 2 : 1, settings.loop_disk);
+  if (set.has_error()) return set.error();
+  if (Result<void> linked = set->link(settings.lag_low, settings.lag_high); linked.has_error()) {
+    return linked.error();
+  }
   std::unique_ptr<PostgresServers> servers(
-      new PostgresServers(*std::move(folder), settings, nodes, *programs));
+      new PostgresServers(*std::move(set), settings, nodes, *programs));
   for (std::uint32_t i = 0; i < (settings.standby ? 2U : 1U); ++i) {
     if (const Result<void> added = servers->add_member(); added.has_error()) return added.error();
   }
-  if (settings.standby) {
-    std::vector<Endpoint> places;
-    for (const Member& one : servers->members_) {
-      places.push_back(
-          {one.address.host, static_cast<std::uint16_t>(std::stoul(one.address.port))});
-    }
-    Result<std::unique_ptr<NodeLinks>> links =
-        NodeLinks::make(places, settings.lag_low, settings.lag_high);
-    if (links.has_error()) return links.error();
-    servers->links_ = *std::move(links);
-  }
-  const Result<void> given = give_to(servers->folder_.path(), user());
+  const Result<void> given = give_to(servers->set_.folder.path(), user());
   if (given.has_error()) return given.error();
   const std::scoped_lock lock(servers->mutex_);
   if (const Result<void> up = servers->launch_primary(); up.has_error()) return up.error();
@@ -125,23 +118,18 @@ Result<std::unique_ptr<PostgresServers>> PostgresServers::start(const PostgresSe
 }
 
 Result<void> PostgresServers::add_member() {
-  Result<Port> port = free_port();
-  if (port.has_error()) return port.error();
+  const std::size_t index = members_.size();
   Member& made = members_.emplace_back();
-  made.port = *std::move(port);
   made.name = fmt::format("postgres-{}", members_.size());
-  made.address = {"127.0.0.1", std::to_string(made.port->number()), kUser, "postgres", true};
-  made.folder = fs::path(folder_.path()) / made.name;
+  made.address = {"127.0.0.1", std::to_string(set_.ports[index].number()), kUser, "postgres", true};
+  made.folder = fs::path(set_.folder.path()) / made.name;
   std::error_code error;
   if (fs::create_directory(made.folder, error); error) {
     return no_postgres(fmt::format("cannot make {}: {}", made.folder.string(), error.message()));
   }
   made.data = made.folder / "data";
   if (!settings_.loop_disk) return {};
-  Result<std::unique_ptr<LoopDisk>> disk = LoopDisk::make();
-  if (disk.has_error()) return disk.error();
-  made.disk = *std::move(disk);
-  made.data = made.disk->folder() / "data";
+  made.data = set_.disks[index]->folder() / "data";
   if (fs::create_directory(made.data, error); error) {
     return no_postgres(fmt::format("cannot make {}: {}", made.data.string(), error.message()));
   }
@@ -156,11 +144,11 @@ Result<void> PostgresServers::launch(Member& member, const std::string& make) {
       shell_word(member.data.string()), make, shell_word(programs_.string()), member.address.port,
       settings_.fsync ? "on" : "off", kOptions);
   ServerCommand command{member.name, {"/bin/sh", "-c", line}, member.folder, user()};
-  member.server.reset();
+  set_.servers[index_of(member)].reset();
   Result<std::unique_ptr<Server>> started =
       Server::start(std::move(command), is_ready(member.data), kFirstStartLimit);
   if (started.has_error()) return started.error();
-  member.server = *std::move(started);
+  set_.servers[index_of(member)] = *std::move(started);
   let_memory_go_with_it(member.data);
   return {};
 }
@@ -176,7 +164,7 @@ Result<void> PostgresServers::launch_primary() {
 Result<void> PostgresServers::launch_standby(Member& member) {
   Member& primary = members_[primary_];
   // Where it copies from is where it streams from.
-  const Endpoint& there = links_->between(index_of(member), primary_);
+  const Endpoint& there = set_.links->between(index_of(member), primary_);
   std::error_code ignored;  // what is in the way stops pg_basebackup, which says so
   // Its folder stays: on a disk of its own the server could not make it.
   for (fs::directory_iterator entry(member.data, ignored), end; entry != end; ++entry) {
@@ -224,14 +212,6 @@ Result<void> PostgresServers::wait_for(const Member& member, const char* sql) co
       fmt::format("{} did not get where it should be ({}): {}", member.name, sql, last));
 }
 
-Result<void> PostgresServers::sync_disks() {
-  for (const Member& one : members_) {
-    if (one.disk == nullptr) continue;
-    if (Result<void> synced = one.disk->sync(); synced.has_error()) return synced;
-  }
-  return {};
-}
-
 void PostgresServers::tell_nodes() {
   nodes_.move(member(PostgresRole::kPrimary).address, member(PostgresRole::kStandby).address);
 }
@@ -244,12 +224,12 @@ PostgresServers::Member& PostgresServers::member(PostgresRole role) {
 Result<void> PostgresServers::start_again(Member& member) {
   std::error_code ignored;  // the server copes with one that was left, most of the time
   fs::remove(member.data / "postmaster.pid", ignored);
-  const Result<void> up = member.server->start_again(is_ready(member.data), kStartLimit);
+  const Result<void> up = server_of(member).start_again(is_ready(member.data), kStartLimit);
   if (up.has_value()) let_memory_go_with_it(member.data);
   return up;
 }
 
-Result<void> PostgresServers::go_down(PostgresRole role, Result<void> (*meanwhile)(Member&)) {
+Result<void> PostgresServers::go_down(PostgresRole role, bool loses_power) {
   const std::scoped_lock lock(mutex_);
   Member& struck = member(role);
   const bool takes_over = settings_.failover == PostgresFailover::kPromote && has_standby_ &&
@@ -257,28 +237,17 @@ Result<void> PostgresServers::go_down(PostgresRole role, Result<void> (*meanwhil
   for (const PostgresRole one : {PostgresRole::kPrimary, PostgresRole::kStandby}) {
     if (&member(one) == &struck) nodes_.down(one);
   }
-  // What it has sent and the network still has is lost with it, however long it takes to die.
-  if (links_ != nullptr) links_->lose(index_of(struck));
-  struck.server->kill();
-  if (links_ != nullptr) links_->lose(index_of(struck));
-  Result<void> back = meanwhile(struck);
+  set_.kill(index_of(struck));
+  Result<void> back = loses_power ? set_.disks[index_of(struck)]->lose_power() : Result<void>();
   if (back.has_value()) back = takes_over ? promote() : start_again(struck);
   tell_nodes();
   return back;
 }
 
-Result<void> PostgresServers::crash(PostgresRole role) {
-  return go_down(role, [](Member&) -> Result<void> { return {}; });
-}
-
-Result<void> PostgresServers::lose_power(PostgresRole role) {
-  return go_down(role, [](Member& struck) { return struck.disk->lose_power(); });
-}
-
 Result<void> PostgresServers::promote() {
   Member& heir = members_[1 - primary_];
   // One that is paused cannot take over, and whoever promotes it would see to that first.
-  if (const Result<void> runs = heir.server->resume(); runs.has_error()) return runs;
+  if (const Result<void> runs = server_of(heir).resume(); runs.has_error()) return runs;
   Result<PostgresConnection> admin = PostgresConnection::open(heir.address, from_now(kStartLimit));
   if (admin.has_error()) return admin.error();
   const Result<PostgresRows> told =
@@ -291,31 +260,31 @@ Result<void> PostgresServers::promote() {
 
 Result<void> PostgresServers::pause(PostgresRole role) {
   const std::scoped_lock lock(mutex_);
-  return member(role).server->pause();
+  return server_of(member(role)).pause();
 }
 
 Result<void> PostgresServers::resume(PostgresRole role) {
   const std::scoped_lock lock(mutex_);
-  return member(role).server->resume();
+  return server_of(member(role)).resume();
 }
 
 Result<void> PostgresServers::cut(PostgresRole role) {
   const std::scoped_lock lock(mutex_);
-  return links_->cut(index_of(member(role)));
+  return set_.links->cut(index_of(member(role)));
 }
 
 // Whichever was cut, there is one link between the two; and who has which role may have changed.
 Result<void> PostgresServers::heal() {
   const std::scoped_lock lock(mutex_);
   for (std::size_t i = 0; i < members_.size(); ++i) {
-    if (const Result<void> healed = links_->heal(i); healed.has_error()) return healed;
+    if (const Result<void> healed = set_.links->heal(i); healed.has_error()) return healed;
   }
   return {};
 }
 
 Result<void> PostgresServers::slow(Time more) {
   const std::scoped_lock lock(mutex_);
-  links_->slow(0, more);
+  set_.links->slow(0, more);
   return {};
 }
 
@@ -324,7 +293,7 @@ Result<void> PostgresServers::repair() {
   bool moved = false;
   for (Member& one : members_) {
     const bool was_replaced = &one != &members_[primary_] && !has_standby_;
-    if (was_replaced || one.server->alive()) continue;
+    if (was_replaced || server_of(one).alive()) continue;
     if (const Result<void> up = start_again(one); up.has_error()) return up;
     moved = true;
   }
@@ -342,20 +311,12 @@ Result<void> PostgresServers::repair() {
 
 std::optional<std::string> PostgresServers::dead() const {
   const std::scoped_lock lock(mutex_);
-  for (const Member& one : members_) {
-    const bool was_replaced = &one != &members_[primary_] && !has_standby_;
-    if (was_replaced || one.server->alive()) continue;
-    return fmt::format("{} {}; the end of its log:\n{}", one.name, one.server->state(),
-                       one.server->last_words());
-  }
-  return std::nullopt;
+  return set_.died(has_standby_ ? std::nullopt : std::optional(1 - primary_));
 }
 
 std::vector<ServerLog> PostgresServers::logs() const {
   const std::scoped_lock lock(mutex_);
-  std::vector<ServerLog> logs;
-  for (const Member& one : members_) logs.push_back(one.server->server_log());
-  return logs;
+  return set_.logs();
 }
 
 }  // namespace causalcheck

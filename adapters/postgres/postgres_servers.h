@@ -13,12 +13,7 @@
 
 #include "adapters/postgres/client/postgres_nodes.h"
 #include "adapters/postgres/postgres_settings.h"
-#include "adapters/servers/loop_disk.h"
-#include "adapters/servers/programs.h"
-#include "adapters/servers/server.h"
-#include "adapters/servers/server_folder.h"
-#include "harness/proxy/node_links.h"
-#include "harness/server_logs.h"
+#include "adapters/servers/server_nodes.h"
 
 namespace causalcheck {
 
@@ -40,9 +35,9 @@ class PostgresServers {
 
   /// SIGKILL to all processes of the server in `role`. It comes back; or, where a primary's standby
   /// is to take over, that does. Errors: kUnavailable.
-  [[nodiscard]] Result<void> crash(PostgresRole role);
+  [[nodiscard]] Result<void> crash(PostgresRole role) { return go_down(role, false); }
   /// The same with what it had synced. For disk=loop.
-  [[nodiscard]] Result<void> lose_power(PostgresRole role);
+  [[nodiscard]] Result<void> lose_power(PostgresRole role) { return go_down(role, true); }
   [[nodiscard]] Result<void> pause(PostgresRole role);
   [[nodiscard]] Result<void> resume(PostgresRole role);
   /// Nothing passes between the two, while clients still reach them. There has to be a standby by
@@ -54,7 +49,7 @@ class PostgresServers {
   [[nodiscard]] Result<void> slow(Time more);
   /// All that is on the disks of disk=loop now is there after a loss of power. Errors:
   /// kUnavailable.
-  [[nodiscard]] Result<void> sync_disks();
+  [[nodiscard]] Result<void> sync_disks() { return set_.sync_disks(); }
   /// All that was asked for runs in its place again. Errors: kUnavailable.
   [[nodiscard]] Result<void> repair();
   /// The one that died without being told to, if one did.
@@ -64,20 +59,14 @@ class PostgresServers {
  private:
   /// One server: a folder with its data and its log.
   struct Member {
-    std::string name{};          // "postgres-1"
-    std::optional<Port> port{};  // goes after the server
+    std::string name{};  // "postgres-1"
     PostgresAddress address{};
     std::filesystem::path folder{};
     std::filesystem::path data{};
-    std::unique_ptr<LoopDisk> disk{};  // of its data; goes after the server
-    std::unique_ptr<Server> server{};
   };
-  PostgresServers(ServerFolder folder, const PostgresSettings& settings, PostgresNodes& nodes,
+  PostgresServers(ServerNodes set, const PostgresSettings& settings, PostgresNodes& nodes,
                   std::filesystem::path programs)
-      : folder_(std::move(folder)),
-        settings_(settings),
-        nodes_(nodes),
-        programs_(std::move(programs)) {}
+      : set_(std::move(set)), settings_(settings), nodes_(nodes), programs_(std::move(programs)) {}
 
   [[nodiscard]] Result<void> add_member();
   /// Starts `member` with the data that `make` makes, a line for a shell, unless it has some.
@@ -85,8 +74,8 @@ class PostgresServers {
   [[nodiscard]] Result<void> launch_primary();
   /// Copies the primary into `member` and has it stream from there.
   [[nodiscard]] Result<void> launch_standby(Member& member);
-  /// Kills it, does `meanwhile`, and starts it or has its standby take over.
-  [[nodiscard]] Result<void> go_down(PostgresRole role, Result<void> (*meanwhile)(Member&));
+  /// Kills it, and starts it or has its standby take over.
+  [[nodiscard]] Result<void> go_down(PostgresRole role, bool loses_power);
   [[nodiscard]] Result<void> start_again(Member& member);
   [[nodiscard]] Result<void> promote();
   void tell_nodes();
@@ -94,18 +83,18 @@ class PostgresServers {
   [[nodiscard]] std::size_t index_of(const Member& member) const {
     return static_cast<std::size_t>(&member - members_.data());
   }
+  [[nodiscard]] Server& server_of(const Member& member) { return *set_.servers[index_of(member)]; }
   /// Asks a server until it answers "t".
   [[nodiscard]] Result<void> wait_for(const Member& member, const char* sql) const;
 
-  const ServerFolder folder_;  // goes after the servers
+  ServerNodes set_;
   const PostgresSettings settings_;
   PostgresNodes& nodes_;
   const std::filesystem::path programs_;  // the folder of initdb, postgres and pg_basebackup
   mutable std::mutex mutex_{};
   std::vector<Member> members_{};
-  std::unique_ptr<NodeLinks> links_{};  // between them; null without a standby
-  std::size_t primary_ = 0;             // its index
-  bool has_standby_ = false;            // the other one is a standby
+  std::size_t primary_ = 0;   // its index
+  bool has_standby_ = false;  // the other one is a standby
 };
 
 }  // namespace causalcheck

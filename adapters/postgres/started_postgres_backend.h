@@ -8,17 +8,11 @@
 
 #include "adapters/postgres/postgres_backend.h"
 #include "adapters/postgres/postgres_servers.h"
-#include "harness/reports_crashes.h"
-#include "harness/server_logs.h"
 
 namespace causalcheck {
 
 /// A PostgresBackend on servers that it starts, which can be killed and paused, and go with it.
-class StartedPostgresBackend : public PostgresBackend,
-                               public Crashable,
-                               public Pausable,
-                               public ReportsCrashes,
-                               public OwnsServers {
+class StartedPostgresBackend : public PostgresBackend, public NodeFaults {
  public:
   /// `settings` has no addresses. With a standby the two can be cut off from each other, too.
   /// Errors: kUnavailable, with what is missing or the server said.
@@ -26,21 +20,19 @@ class StartedPostgresBackend : public PostgresBackend,
       const PostgresSettings& settings);
 
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
-  [[nodiscard]] Result<void> crash_and_restart(std::string_view node, Runtime& runtime) override;
-  [[nodiscard]] Result<void> pause(std::string_view node) override;
-  [[nodiscard]] Result<void> resume(std::string_view node) override;
+  using NodeFaults::catch_up;
   [[nodiscard]] std::optional<std::string> went_down() const override { return servers_->dead(); }
   [[nodiscard]] std::vector<ServerLog> server_logs() const override { return servers_->logs(); }
   [[nodiscard]] std::string url() const override;
 
  protected:
-  explicit StartedPostgresBackend(const PostgresSettings& settings) : PostgresBackend(settings) {}
-  using Action = Result<void> (PostgresServers::*)(PostgresRole role);
-  [[nodiscard]] Result<void> act(std::string_view node, Action action);
-  [[nodiscard]] Result<void> heal_servers() { return servers_->heal(); }
-  [[nodiscard]] Result<void> slow_servers(Time more) { return servers_->slow(more); }
+  explicit StartedPostgresBackend(const PostgresSettings& settings)
+      : PostgresBackend(settings),
+        NodeFaults({settings.loop_disk, settings.standby, settings.standby}) {}
 
  private:
+  [[nodiscard]] Result<void> inject(NodeFault fault, std::string_view node, Time delay) override;
+
   std::unique_ptr<PostgresServers> servers_{};
 };
 

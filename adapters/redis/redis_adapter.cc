@@ -19,12 +19,6 @@
 namespace causalcheck {
 namespace {
 
-template <class Alone, class Replicated>
-std::unique_ptr<Backend> started(const RedisSettings& settings) {
-  if (settings.replicas > 0) return std::make_unique<Replicated>(settings);
-  return std::make_unique<Alone>(settings);
-}
-
 // Whether somebody answers there, and would go on answering; and what is not known of it.
 Result<std::optional<std::string>> greet(const RedisAddress& address, RedisKeys keys) {
   constexpr std::chrono::seconds kLimit{5};
@@ -102,11 +96,10 @@ Result<std::unique_ptr<Backend>> make_redis_backend(const BackendUrl& url) {
   if (!settings->running.empty()) return connect(*settings);
   const Result<std::filesystem::path> program = find_program("redis-server", "redis-server");
   if (program.has_error()) return program.error();
-  if (!settings->loop_disk) return started<StartedRedis, ReplicatedRedis>(*settings);
-  if (const std::optional<std::string> lacks = LoopDisk::lacks()) {
+  if (const auto lacks = settings->loop_disk ? LoopDisk::lacks() : std::nullopt) {
     return Error(ErrorCode::kUnavailable, "redis: disk=loop is not possible here: " + *lacks);
   }
-  return started<PoweredRedis<StartedRedis>, PoweredRedis<ReplicatedRedis>>(*settings);
+  return std::unique_ptr<Backend>(std::make_unique<StartedRedis>(*settings));
 }
 
 }  // namespace causalcheck

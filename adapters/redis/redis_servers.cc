@@ -45,62 +45,41 @@ bool answers(RedisConnection& connection) {
 std::string redis_node_name(std::size_t node) { return fmt::format("n{}", node); }
 
 Result<std::unique_ptr<RedisServers>> RedisServers::start(const RedisSettings& settings) {
-  Result<ServerFolder> folder = ServerFolder::make("redis");
-  if (folder.has_error()) return folder.error();
-  std::unique_ptr<RedisServers> servers(new RedisServers(settings, *std::move(folder)));
+  Result<ServerNodes> set = ServerNodes::make("redis", settings.replicas + 1, settings.loop_disk);
+  if (set.has_error()) return set.error();
+  std::unique_ptr<RedisServers> servers(new RedisServers(settings, *std::move(set)));
   std::vector<RedisAddress> addresses(settings.replicas + 1);
-  servers->all_.resize(addresses.size());
   for (std::size_t i = 0; i < addresses.size(); ++i) {
-    Result<std::unique_ptr<Server>> server = servers->start_one(i, addresses[i]);
-    if (server.has_error()) return server.error();
-    servers->all_[i].server = *std::move(server);
+    if (Result<void> up = servers->start_one(i, addresses[i]); up.has_error()) return up.error();
     servers->all_[i].admin = std::make_unique<RedisConnection>(addresses[i]);
   }
-  if (settings.replicas > 0) {
-    std::vector<Endpoint> places;
-    for (const RedisAddress& address : addresses) places.push_back(address.at);
-    Result<std::unique_ptr<NodeLinks>> links =
-        NodeLinks::make(places, settings.lag_low, settings.lag_high);
-    if (links.has_error()) return links.error();
-    servers->links_ = *std::move(links);
-  }
+  const Result<void> linked = servers->set_.link(settings.lag_low, settings.lag_high);
+  if (linked.has_error()) return linked.error();
   servers->nodes_ = std::make_unique<RedisNodes>(std::move(addresses));
   for (std::size_t i = 1; i < servers->all_.size(); ++i) {
     if (const Result<void> told = servers->follow(i); told.has_error()) return told.error();
   }
   if (const Result<void> up = servers->wait_for_links(); up.has_error()) return up.error();
-  for (const Node& node : servers->all_) {
-    if (node.disk == nullptr) continue;
-    // The server was set up long ago, as it were: its folders are there after a loss of power.
-    if (const Result<void> synced = node.disk->sync(); synced.has_error()) return synced.error();
-  }
+  // The server was set up long ago, as it were: its folders are there after a loss of power.
+  if (Result<void> synced = servers->set_.sync_disks(); synced.has_error()) return synced.error();
   return servers;
 }
 
-Result<std::unique_ptr<Server>> RedisServers::start_one(std::size_t node, RedisAddress& address) {
+Result<void> RedisServers::start_one(std::size_t node, RedisAddress& address) {
   const Result<std::filesystem::path> program = find_program("redis-server", "redis-server");
   if (program.has_error()) return program.error();
   ServerCommand command;
   command.name = "redis-" + redis_node_name(node);
-  command.folder = std::filesystem::path(folder_.path()) / redis_node_name(node);
+  command.folder = std::filesystem::path(set_.folder.path()) / redis_node_name(node);
   std::error_code error;
   std::filesystem::create_directory(command.folder, error);
   if (error) {
     return Error(ErrorCode::kUnavailable, fmt::format("cannot make the folder {}: {}",
                                                       command.folder.string(), error.message()));
   }
-  std::filesystem::path data = command.folder;
-  if (settings_.loop_disk) {
-    Result<std::unique_ptr<LoopDisk>> disk = LoopDisk::make();
-    if (disk.has_error()) return disk.error();
-    all_[node].disk = *std::move(disk);
-    data = all_[node].disk->folder();
-  }
+  const auto data = settings_.loop_disk ? set_.disks[node]->folder() : command.folder;
   for (int tries = 1;; ++tries) {
-    Result<Port> port = free_port();
-    if (port.has_error()) return port.error();
-    all_[node].port = *std::move(port);
-    const std::uint16_t number = all_[node].port->number();
+    const std::uint16_t number = set_.ports[node].number();
     address = {{std::string(kLoopback), number}, {}};
     command.argv = {program->string(), "--port", std::to_string(number), "--bind", "127.0.0.1",
                     "--dir", data.string(), "--save", "", "--appendonly",
@@ -111,7 +90,13 @@ Result<std::unique_ptr<Server>> RedisServers::start_one(std::size_t node, RedisA
     RedisConnection probe(address);
     Result<std::unique_ptr<Server>> server = Server::start(
         command, [&probe] { return answers(probe); }, kStartLimit);
-    if (server.has_value() || tries == kPortTries) return server;
+    if (server.has_value()) {
+      set_.servers[node] = *std::move(server);
+      return {};
+    }
+    Result<Port> port = free_port();
+    if (tries == kPortTries || port.has_error()) return server.error();
+    set_.ports[node] = *std::move(port);
   }
 }
 
@@ -119,7 +104,7 @@ Result<void> RedisServers::restart(std::size_t node) {
   RedisConnection& admin = *all_[node].admin;
   admin.close();
   all_[node].follows.reset();
-  return all_[node].server->start_again([&admin] { return answers(admin); }, kStartLimit);
+  return set_.servers[node]->start_again([&admin] { return answers(admin); }, kStartLimit);
 }
 
 std::optional<std::string> RedisServers::replication(std::size_t node) {
@@ -150,7 +135,7 @@ Result<void> RedisServers::tell(std::size_t node, std::string_view host, std::st
 Result<void> RedisServers::follow(std::size_t node) {
   const std::size_t primary = nodes_->primary();
   if (node == primary || all_[node].follows == primary) return {};
-  const Endpoint& there = links_->between(node, primary);
+  const Endpoint& there = set_.links->between(node, primary);
   if (Result<void> told = tell(node, there.host, std::to_string(there.port)); told.has_error()) {
     return told;
   }
@@ -170,7 +155,7 @@ Result<void> RedisServers::wait_for_links() {
       if (Clock::now() >= until) {
         return Error(ErrorCode::kUnavailable,
                      fmt::format("redis-{} did not link to its primary; the end of its log:\n{}",
-                                 redis_node_name(i), all_[i].server->last_words()));
+                                 redis_node_name(i), set_.servers[i]->last_words()));
       }
       ::poll(nullptr, 0, kSyncLookMs);
     }
@@ -209,59 +194,49 @@ Result<void> RedisServers::rejoin(std::size_t node) {
   return wait_for_links();
 }
 
-Result<void> RedisServers::go_down(std::size_t node,
-                                   const std::function<Result<void>()>& meanwhile) {
+Result<void> RedisServers::go_down(std::size_t node, bool loses_power) {
   const std::lock_guard lock(mutex_);
-  // What is on its way is lost now, however long the server takes to die.
-  if (links_ != nullptr) links_->lose(node);
-  all_[node].server->kill();
-  if (links_ != nullptr) links_->lose(node);
+  set_.kill(node);
   if (node == nodes_->primary()) {
     if (const Result<void> done = promote_another(); done.has_error()) return done;
   }
-  if (const Result<void> done = meanwhile(); done.has_error()) return done;
+  if (loses_power) {
+    if (const Result<void> done = set_.disks[node]->lose_power(); done.has_error()) return done;
+  }
   if (const Result<void> up = restart(node); up.has_error()) return up;
   if (const Result<void> told = follow(node); told.has_error()) return told;
   return wait_for_links();
 }
 
-Result<void> RedisServers::crash(std::size_t node) {
-  return go_down(node, []() -> Result<void> { return {}; });
-}
-
-Result<void> RedisServers::lose_power(std::size_t node) {
-  return go_down(node, [this, node] { return all_[node].disk->lose_power(); });
-}
-
 Result<void> RedisServers::pause(std::size_t node) {
   const std::lock_guard lock(mutex_);
-  if (const Result<void> done = all_[node].server->pause(); done.has_error()) return done;
+  if (const Result<void> done = set_.servers[node]->pause(); done.has_error()) return done;
   all_[node].paused = true;
   return node == nodes_->primary() ? promote_another() : Result<void>();
 }
 
 Result<void> RedisServers::resume(std::size_t node) {
   const std::lock_guard lock(mutex_);
-  if (const Result<void> done = all_[node].server->resume(); done.has_error()) return done;
+  if (const Result<void> done = set_.servers[node]->resume(); done.has_error()) return done;
   all_[node].paused = false;
   return rejoin(node);
 }
 
 Result<void> RedisServers::cut(std::size_t node) {
   const std::lock_guard lock(mutex_);
-  if (const Result<void> done = links_->cut(node); done.has_error()) return done;
+  if (const Result<void> done = set_.links->cut(node); done.has_error()) return done;
   return node == nodes_->primary() ? promote_another() : Result<void>();
 }
 
 Result<void> RedisServers::heal(std::size_t node) {
   const std::lock_guard lock(mutex_);
-  if (const Result<void> done = links_->heal(node); done.has_error()) return done;
+  if (const Result<void> done = set_.links->heal(node); done.has_error()) return done;
   return rejoin(node);
 }
 
 Result<void> RedisServers::slow(std::size_t node, Time more) {
   const std::lock_guard lock(mutex_);
-  links_->slow(node, more);
+  set_.links->slow(node, more);
   return {};
 }
 
@@ -269,7 +244,7 @@ Result<void> RedisServers::set_up() {
   const std::lock_guard lock(mutex_);
   bool changed = false;
   for (std::size_t i = 0; i < all_.size(); ++i) {
-    if (all_[i].server->alive()) continue;
+    if (set_.servers[i]->alive()) continue;
     if (const Result<void> up = restart(i); up.has_error()) return up;
     changed = true;
   }
@@ -284,21 +259,6 @@ Result<void> RedisServers::set_up() {
     if (const Result<void> told = follow(i); told.has_error()) return told;
   }
   return wait_for_links();
-}
-
-std::optional<std::string> RedisServers::died() const {
-  for (const Node& node : all_) {
-    if (const std::string state = node.server->state(); state != "alive") {
-      return fmt::format("{} {}", node.server->command().name, state);
-    }
-  }
-  return std::nullopt;
-}
-
-std::vector<ServerLog> RedisServers::logs() const {
-  std::vector<ServerLog> logs;
-  for (const Node& node : all_) logs.push_back(node.server->server_log());
-  return logs;
 }
 
 }  // namespace causalcheck

@@ -2,7 +2,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -11,11 +10,7 @@
 
 #include "adapters/redis/redis_connection.h"
 #include "adapters/redis/redis_settings.h"
-#include "adapters/servers/loop_disk.h"
-#include "adapters/servers/programs.h"
-#include "adapters/servers/server.h"
-#include "adapters/servers/server_folder.h"
-#include "harness/proxy/node_links.h"
+#include "adapters/servers/server_nodes.h"
 
 namespace causalcheck {
 
@@ -57,9 +52,9 @@ class RedisServers {
   /// SIGKILL, and a new start with what it had written. With failover=promote the best replica
   /// takes the place of a primary, which then follows it. Returns when the replicas are linked
   /// again.
-  [[nodiscard]] Result<void> crash(std::size_t node);
+  [[nodiscard]] Result<void> crash(std::size_t node) { return go_down(node, false); }
   /// The same with what it had synced. For servers with disk=loop.
-  [[nodiscard]] Result<void> lose_power(std::size_t node);
+  [[nodiscard]] Result<void> lose_power(std::size_t node) { return go_down(node, true); }
   /// SIGSTOP. With failover=promote a replica takes the place of a primary.
   [[nodiscard]] Result<void> pause(std::size_t node);
   /// SIGCONT. One whose place was taken is told to follow the new primary: what it acknowledged in
@@ -75,29 +70,24 @@ class RedisServers {
   /// one the primary again, so that a run does not depend on those before it.
   [[nodiscard]] Result<void> set_up();
   /// Who ended by itself, and how.
-  [[nodiscard]] std::optional<std::string> died() const;
-  [[nodiscard]] std::vector<ServerLog> logs() const;
+  [[nodiscard]] std::optional<std::string> died() const { return set_.died(); }
+  [[nodiscard]] std::vector<ServerLog> logs() const { return set_.logs(); }
 
  private:
   struct Node {
-    std::optional<Port> port{};        // goes after the server
-    std::unique_ptr<LoopDisk> disk{};  // and so does this
-    std::unique_ptr<Server> server{};
     std::unique_ptr<RedisConnection> admin{};
     bool paused = false;
     std::optional<std::size_t> follows{};  // none: it is a primary, or takes itself for one
   };
 
-  RedisServers(const RedisSettings& settings, ServerFolder folder)
-      : settings_(settings), folder_(std::move(folder)) {}
+  RedisServers(const RedisSettings& settings, ServerNodes set)
+      : settings_(settings), set_(std::move(set)), all_(set_.servers.size()) {}
 
-  [[nodiscard]] Result<std::unique_ptr<Server>> start_one(std::size_t node, RedisAddress& address);
+  [[nodiscard]] Result<void> start_one(std::size_t node, RedisAddress& address);
   [[nodiscard]] Result<void> restart(std::size_t node);
-  /// Kills it, does `meanwhile`, and starts it.
-  [[nodiscard]] Result<void> go_down(std::size_t node,
-                                     const std::function<Result<void>()>& meanwhile);
+  [[nodiscard]] Result<void> go_down(std::size_t node, bool loses_power);
   [[nodiscard]] bool in_reach(std::size_t node) const {
-    return !all_[node].paused && !(links_ != nullptr && links_->is_cut(node));
+    return !all_[node].paused && !(set_.links != nullptr && set_.links->is_cut(node));
   }
   /// The primary is out of reach: with failover=promote another takes its place, if one can.
   [[nodiscard]] Result<void> promote_another();
@@ -111,11 +101,10 @@ class RedisServers {
   [[nodiscard]] std::optional<std::int64_t> offset(std::size_t node);
 
   const RedisSettings settings_;
-  const ServerFolder folder_;  // goes after the servers
+  ServerNodes set_;
   std::mutex mutex_{};
-  std::vector<Node> all_{};
+  std::vector<Node> all_;
   std::unique_ptr<RedisNodes> nodes_{};
-  std::unique_ptr<NodeLinks> links_{};  // null without replicas
 };
 
 }  // namespace causalcheck

@@ -15,29 +15,17 @@ Result<void> StartedRedis::reset(const RunInfo& run) {
   return RedisBackend::reset(run);
 }
 
-Result<void> StartedRedis::crash_and_restart(std::string_view node, Runtime&) {
-  return change(node, &RedisServers::crash);
+Result<void> StartedRedis::inject(NodeFault fault, std::string_view node, Time delay) {
+  const Result<std::size_t> index = find(node);
+  if (index.has_error()) return index.error();
+  if (servers_ == nullptr) return Error(ErrorCode::kRejected, "no run has begun");
+  if (fault == NodeFault::kCrash) return servers_->crash(*index);
+  if (fault == NodeFault::kPowerLoss) return servers_->lose_power(*index);
+  if (fault == NodeFault::kPause) return servers_->pause(*index);
+  if (fault == NodeFault::kResume) return servers_->resume(*index);
+  if (fault == NodeFault::kCut) return servers_->cut(*index);
+  return fault == NodeFault::kHeal ? servers_->heal(*index) : servers_->slow(*index, delay);
 }
-Result<void> StartedRedis::pause(std::string_view node) {
-  return change(node, &RedisServers::pause);
-}
-Result<void> StartedRedis::resume(std::string_view node) {
-  return change(node, &RedisServers::resume);
-}
-
-Result<void> ReplicatedRedis::cut(std::string_view node) {
-  return change(node, &RedisServers::cut);
-}
-Result<void> ReplicatedRedis::heal(std::string_view node) {
-  return change(node, &RedisServers::heal);
-}
-
-Result<void> ReplicatedRedis::slow(std::string_view node, Time delay) {
-  return change(node, [delay](RedisServers& servers, std::size_t number) {
-    return servers.slow(number, delay);
-  });
-}
-Result<void> ReplicatedRedis::catch_up(std::string_view node) { return slow(node, Time::zero()); }
 
 std::optional<std::string> StartedRedis::went_down() const {
   return servers_ == nullptr ? std::nullopt : servers_->died();

@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "harness/backend_powers.h"
 #include "harness/doctor/answered.h"
 #include "harness/doctor/checks.h"
 #include "harness/doctor/examined_backend.h"
@@ -133,7 +134,7 @@ std::string_view name_of(Outcome outcome) {
 }
 
 void injected_errors(ExaminedBackend& examined) {
-  auto* backed = dynamic_cast<StoreBacked*>(&examined.inner());
+  auto* backed = powers_of(examined.inner()).store;
   if (backed == nullptr) {
     throw CheckSkipped{"it is not made of an object store, so that no error can be put below it"};
   }

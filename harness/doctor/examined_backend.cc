@@ -7,6 +7,7 @@
 #include <thread>
 #include <utility>
 
+#include "harness/backend_powers.h"
 #include "harness/record/checked_session.h"
 #include "harness/reports_crashes.h"
 #include "harness/run/fresh_name.h"
@@ -190,7 +191,7 @@ void ExaminedBackend::replace() {
 }
 
 std::optional<std::string> ExaminedBackend::went_down() const {
-  const auto* reporter = dynamic_cast<const ReportsCrashes*>(inner_.get());
+  const auto* reporter = powers_of(*inner_).reports_crashes;
   return reporter == nullptr ? std::nullopt : reporter->went_down();
 }
 

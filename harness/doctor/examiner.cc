@@ -3,6 +3,7 @@
 #include <string_view>
 #include <utility>
 
+#include "harness/backend_powers.h"
 #include "harness/reports_crashes.h"
 #include "harness/server_logs.h"
 #include "harness/speaks_exec.h"
@@ -17,11 +18,10 @@ constexpr std::string_view kResetCheck = "reset-isolates";
 Result<void> Examiner::begin() {
   Result<std::unique_ptr<Backend>> made = make_(name_);
   if (made.has_error()) return made.error();
-  const auto* owner = dynamic_cast<const OwnsServers*>(made->get());
+  const auto* owner = powers_of(**made).servers;
   if (owner != nullptr) shared_ = owner->url();
   const bool is_program = dynamic_cast<const SpeaksExec*>(made->get()) != nullptr;
-  keeps_ = (owner == nullptr || is_program) &&
-           dynamic_cast<const ReportsCrashes*>(made->get()) != nullptr;
+  keeps_ = (owner == nullptr || is_program) && powers_of(**made).reports_crashes != nullptr;
   if (!shared_.empty()) {
     started_ = *std::move(made);
   } else if (keeps_) {

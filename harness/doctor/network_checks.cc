@@ -4,6 +4,7 @@
 
 #include <chrono>
 
+#include "harness/backend_powers.h"
 #include "harness/doctor/answered.h"
 #include "harness/doctor/checks.h"
 #include "harness/doctor/examined_backend.h"
@@ -125,7 +126,7 @@ class Routed {
 };
 
 void network_errors(ExaminedBackend& examined) {
-  auto* proxied = dynamic_cast<Proxied*>(&examined.inner());
+  auto* proxied = powers_of(examined.inner()).proxied;
   if (proxied == nullptr || !examined.on_threads()) {
     throw CheckSkipped{
         examined.advice().speaks_exec()

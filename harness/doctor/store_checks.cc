@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "harness/backend_powers.h"
 #include "harness/doctor/checks.h"
 #include "harness/doctor/examined_backend.h"
 #include "harness/object_store.h"
@@ -24,7 +25,7 @@ class Store {
       : runtime_(runtime),
         folder_(examined.run() + "/"),
         patience_(examined.declared().lag_max + ExaminedBackend::kLate) {
-    auto* backed = dynamic_cast<StoreBacked*>(&examined.inner());
+    auto* backed = powers_of(examined.inner()).store;
     if (backed == nullptr) throw CheckSkipped{"it is not made of an object store"};
     store_ = &backed->store();
   }

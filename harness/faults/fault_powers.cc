@@ -3,7 +3,13 @@
 #include <fmt/format.h>
 
 #include <optional>
+#include <tuple>
+#include <utility>
 
+#include "harness/key_value_store.h"
+#include "harness/record/listed_entries.h"
+#include "harness/reports_crashes.h"
+#include "harness/server_logs.h"
 #include "harness/text/nearest_word.h"
 
 namespace causalcheck {
@@ -42,21 +48,33 @@ Attempt<void> add_kind(std::string_view word, const FaultPowers& powers, FaultSe
   return {};
 }
 
+template <class Object>
+FaultPowers with_interfaces(Object& object, FaultPowers powers) {
+  const auto add = [&object]<class Power>(Power*& power) {
+    if (power == nullptr) power = dynamic_cast<Power*>(&object);
+  };
+  std::apply([&](auto&... power) { (add(power), ...); },
+             std::tie(powers.crash, powers.power, powers.pause, powers.partition, powers.lag,
+                      powers.store, powers.links, powers.proxied, powers.reports_crashes,
+                      powers.servers, powers.whole_logs));
+  return powers;
+}
+
 }  // namespace
 
+FaultPowers with_powers_of(KeyValueStore& store, FaultPowers own) {
+  return with_interfaces(store, std::move(own));
+}
+
+FaultPowers with_powers_of(ObjectStore& store, FaultPowers own) {
+  return with_interfaces(store, std::move(own));
+}
+
 FaultPowers powers_of(Backend& backend) {
-  FaultPowers powers;
-  powers.crash = dynamic_cast<Crashable*>(&backend);
-  powers.power = dynamic_cast<PowerLosable*>(&backend);
-  powers.pause = dynamic_cast<Pausable*>(&backend);
-  powers.partition = dynamic_cast<Partitionable*>(&backend);
-  powers.lag = dynamic_cast<Laggable*>(&backend);
-  powers.store = dynamic_cast<StoreBacked*>(&backend);
-  powers.links = dynamic_cast<Linked*>(&backend);
+  FaultPowers powers = with_interfaces(backend, {});
+  if (auto* lends = dynamic_cast<LendsFaultPowers*>(&backend)) powers = lends->fault_powers(powers);
   powers.declared = backend.declare();
-  if (powers.declared.execution == Execution::kThreads) {
-    powers.proxied = dynamic_cast<Proxied*>(&backend);
-  }
+  if (powers.declared.execution != Execution::kThreads) powers.proxied = nullptr;
   return powers;
 }
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "harness/backend.h"
+#include "harness/backend_powers.h"
 #include "harness/faults/laggable.h"
 #include "harness/faults/link_faults.h"
 #include "harness/faults/proxied.h"
@@ -13,22 +14,6 @@
 #include "harness/refusal.h"
 
 namespace causalcheck {
-
-/// What a backend offers to those who want to be unkind to it. Null where it lacks a power.
-struct FaultPowers {
-  Crashable* crash = nullptr;
-  PowerLosable* power = nullptr;
-  Pausable* pause = nullptr;
-  Partitionable* partition = nullptr;
-  Laggable* lag = nullptr;
-  StoreBacked* store = nullptr;
-  Linked* links = nullptr;
-  Proxied* proxied = nullptr;  // of backends on threads only: a network takes real time
-  BackendDeclaration declared{};
-};
-
-/// The powers of `backend`, which must outlive the answer.
-[[nodiscard]] FaultPowers powers_of(Backend& backend);
 
 /// The kinds that a backend with these powers can undergo.
 [[nodiscard]] FaultSet can_undergo(const FaultPowers& powers);

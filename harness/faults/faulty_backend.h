@@ -14,7 +14,7 @@
 namespace causalcheck {
 
 /// A backend whose sessions meet the faults of a run. Forwards everything.
-class FaultyBackend final : public Backend {
+class FaultyBackend final : public Backend, public LendsFaultPowers {
  public:
   explicit FaultyBackend(FaultInjector& faults) : faults_(faults) {}
 
@@ -30,6 +30,9 @@ class FaultyBackend final : public Backend {
   [[nodiscard]] Result<std::vector<Entry>> drain(std::string_view topic, std::string_view node,
                                                  Runtime& runtime) override {
     return faults_.checked().drain(topic, node, runtime);
+  }
+  [[nodiscard]] FaultPowers fault_powers(FaultPowers) override {
+    return powers_of(faults_.checked());
   }
 
  private:

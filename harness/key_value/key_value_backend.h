@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "harness/backend.h"
+#include "harness/backend_powers.h"
 #include "harness/key_value/transaction_steps.h"
 #include "harness/key_value_store.h"
 
@@ -54,7 +55,7 @@ class KeyValueKeys {
 /// that order, and are the slots. Without them only answers that contradict each other show it, so
 /// that neither `real-time` nor the order of writes can be put to the test, and they are not
 /// claimed.
-class KeyValueBackend : public Backend {
+class KeyValueBackend : public Backend, public LendsFaultPowers {
  public:
   explicit KeyValueBackend(std::unique_ptr<KeyValueStore> store, KeyValueOptions options = {});
   ~KeyValueBackend() override;
@@ -67,6 +68,9 @@ class KeyValueBackend : public Backend {
   /// What is under the topic's key: one entry or none.
   [[nodiscard]] Result<std::vector<Entry>> drain(std::string_view topic, std::string_view node,
                                                  Runtime& runtime) override;
+  [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override {
+    return with_powers_of(*store_, own);
+  }
 
  protected:
   [[nodiscard]] KeyValueStore& store() { return *store_; }

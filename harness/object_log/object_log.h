@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "harness/backend.h"
+#include "harness/backend_powers.h"
 #include "harness/object_store.h"
 
 namespace causalcheck {
@@ -31,7 +32,7 @@ struct ObjectLogOptions {
 /// linearizable logs compose (Herlihy and Wing 1990), so the order holds across topics for polls. A
 /// feed reads its topics one after another, and what it hands over of two topics has no order:
 /// there the scope is the topic.
-class ObjectLog : public Backend, public StoreBacked {
+class ObjectLog : public Backend, public StoreBacked, public LendsFaultPowers {
  public:
   ObjectLog(std::unique_ptr<ObjectStore> store, ObjectLogOptions options);
   ~ObjectLog() override;
@@ -47,6 +48,9 @@ class ObjectLog : public Backend, public StoreBacked {
 
   [[nodiscard]] ObjectStore& store() override { return *store_; }
   void use_store(ObjectStore* store) override { used_ = store == nullptr ? store_.get() : store; }
+  [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override {
+    return with_powers_of(*store_, own);
+  }
 
  protected:
   /// What sessions call: the store below, or what stands in for it.

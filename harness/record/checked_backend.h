@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "harness/backend.h"
+#include "harness/backend_powers.h"
 
 namespace causalcheck {
 
@@ -29,7 +30,7 @@ struct Misuse {
 ///
 /// Answers are passed on as they came. Calls that the *harness* may not make (more at once than
 /// declared, after close, a reset with sessions open) are its own bugs and assert.
-class CheckedBackend final : public Backend {
+class CheckedBackend final : public Backend, public LendsFaultPowers {
  public:
   /// `inner` must outlive this object.
   explicit CheckedBackend(Backend& inner);
@@ -56,7 +57,7 @@ class CheckedBackend final : public Backend {
   /// All that was excused so far.
   [[nodiscard]] Time excused() const { return Time(excused_.load(std::memory_order_relaxed)); }
 
-  /// What is wrapped; the optional powers are asked of it.
+  [[nodiscard]] FaultPowers fault_powers(FaultPowers) override { return powers_of(inner_); }
   [[nodiscard]] Backend& inner() { return inner_; }
 
  private:

@@ -8,6 +8,7 @@
 #include <exception>
 #include <utility>
 
+#include "harness/backend_powers.h"
 #include "harness/faults/fault_injector.h"
 #include "harness/plan/guide.h"
 #include "harness/plan/plan_file.h"
@@ -57,9 +58,9 @@ class Runner::Parts {
         backend_(backend),
         holds_(dynamic_cast<HoldReporter*>(&backend)),
         views_(dynamic_cast<ViewReporter*>(&backend)),
-        reporter_(dynamic_cast<const ReportsCrashes*>(&backend)),
+        reporter_(powers_of(backend).reports_crashes),
         sharing_(dynamic_cast<const SharesOneThread*>(&backend)),
-        whole_logs_(dynamic_cast<ReadsWholeLogs*>(&backend)),
+        whole_logs_(powers_of(backend).whole_logs),
         options_(std::move(options)),
         declared_(backend_.declare()),
         on_threads_(declared_.execution == Execution::kThreads),

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "adapters/adapters.h"
+#include "harness/backend_powers.h"
 #include "harness/campaign/campaign.h"
 #include "tests/adapters/by_spec.h"
 #include "tests/adapters/far_deadline.h"
@@ -175,7 +176,7 @@ TEST_P(EmbeddedStore, IsCrashableInAChildOnly) {
   EXPECT_EQ(dynamic_cast<Crashable*>(own.get()), nullptr);
   const auto child = make_backend(GetParam() + "?process=child").value();
   EXPECT_NE(dynamic_cast<Crashable*>(child.get()), nullptr);
-  EXPECT_EQ(dynamic_cast<PowerLosable*>(child.get()), nullptr);
+  EXPECT_EQ(powers_of(*child).power, nullptr);
   EXPECT_EQ(child->declare().execution, Execution::kThreads);
   EXPECT_TRUE(child->declare().promises.claims == own->declare().promises.claims);
 }

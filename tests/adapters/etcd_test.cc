@@ -24,6 +24,7 @@
 #include "adapters/servers/programs.h"
 #include "adapters/servers/server.h"
 #include "checker/explain.h"
+#include "harness/backend_powers.h"
 #include "harness/files/temporary_folder.h"
 #include "harness/reports_crashes.h"
 #include "harness/run/run.h"
@@ -394,7 +395,7 @@ TEST_F(EtcdCluster, ANodeThatDiesLosesNothingAndIsStartedAgain) {
 }
 
 TEST_F(EtcdCluster, ANodeThatIsCutOffAcknowledgesNothingAndAnswersStaleOnlyWhenAskedTo) {
-  auto* const power = dynamic_cast<Partitionable*>(started_);
+  auto* const power = powers_of(*started_).partition;
   if (power == nullptr) {
     ASSERT_EQ(std::getenv("CAUSALCHECK_CI"), nullptr) << "no partition although this is CI";
     GTEST_SKIP() << "no partition here: it needs root, nft (package nftables) and its kernel";

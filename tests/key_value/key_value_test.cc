@@ -13,6 +13,7 @@
 #include "harness/faults/fault_powers.h"
 #include "harness/key_value/key_value_backend.h"
 #include "harness/key_value_transactions.h"
+#include "harness/record/checked_backend.h"
 #include "harness/record/session_powers.h"
 #include "harness/testing/backend_test.h"
 #include "tests/plain_runtime.h"
@@ -312,9 +313,26 @@ CampaignResult campaign(const MakeBackend& make, std::string_view faults = "none
   return result;
 }
 
+template <bool kIsDurable>
+class CrashingStore : public PlainStore, public Crashable {
+ public:
+  Result<void> crash_and_restart(std::string_view, Runtime&) override {
+    return kIsDurable ? Result<void>() : forget("");
+  }
+};
+
+TEST(WrongStore, IsCrashedThroughItsWrappers) {
+  const CampaignResult result = campaign(&backend_of<CrashingStore<false>>, "crash");
+  EXPECT_FALSE(result.found.empty());
+  const std::unique_ptr<Backend> backend = backend_of<CrashingStore<false>>().value();
+  CheckedBackend checked(*backend);
+  EXPECT_NE(powers_of(checked).crash, nullptr);
+  EXPECT_EQ(powers_of(checked).pause, nullptr);
+}
+
 template <class Store>
 class CorrectStore : public testing::Test {};
-using CorrectStores = testing::Types<PlainStore, CountingStore, MemoryValues>;
+using CorrectStores = testing::Types<PlainStore, CountingStore, MemoryValues, CrashingStore<true>>;
 TYPED_TEST_SUITE(CorrectStore, CorrectStores);
 
 TYPED_TEST(CorrectStore, IsNeverAccused) {
