@@ -88,7 +88,7 @@ std::string cut_text(const Cut& cut, const Cuts& cuts, const StampedLog& log) {
   for (ProcessId p = 0; p < log.processes.size(); ++p) {
     const StampedIndex last = cuts.last_in(cut, p);
     if (!text.empty()) text += ", ";
-    text += fmt::format("{} {}", log.processes[p], cut[p]);
+    text += fmt::format("{} {}", process_in_words(p, log), cut[p]);
     if (last != kNoStamped && log.events()[last].line != 0)
       text += " (" + place_of(last, log) + ")";
   }
@@ -165,9 +165,9 @@ Verdict races(const StampedLog& log, std::uint64_t window_events, Page& page) {
                           counted(resource.pairs, "concurrent pair")));
     for (const Race& race : resource.examples) {
       page.line(fmt::format("  {} ({}) and {} ({})", place_of(race.first, log),
-                            log.processes[log.events()[race.first].process],
+                            process_in_words(log.events()[race.first].process, log),
                             place_of(race.second, log),
-                            log.processes[log.events()[race.second].process]));
+                            process_in_words(log.events()[race.second].process, log)));
     }
     if (resource.pairs > resource.examples.size()) {
       page.line(fmt::format("  and {} more", resource.pairs - resource.examples.size()));

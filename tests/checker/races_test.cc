@@ -242,6 +242,14 @@ TEST(LogCheck, FindsAMarkedMessageWhoseClockWasLost) {
   EXPECT_THAT(findings_of(log_of_lines(kept)), IsEmpty());
 }
 
+TEST(LogCheck, SaysWhatANumberNames) {
+  StampedLog log = log_of_lines({{0, {1}, kNoName, 2}, {1, {0, 1}, kNoName, 2}});
+  log.processes[1] = "4";
+  log.names[2] = "7";
+  EXPECT_THAT(findings_of(log),
+              ElementsAre("line 2: process 4 sends message 7, which was sent in line 1"));
+}
+
 TEST(LogCheck, FindsTwoMessagesOfOneName) {
   EXPECT_THAT(findings_of(log_of_lines({{0, {1}, kNoName, 2}, {1, {0, 1}, kNoName, 2}})),
               ElementsAre("line 2: B sends m1, which was sent in line 1"));

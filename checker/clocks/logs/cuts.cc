@@ -74,19 +74,20 @@ namespace {
 
 std::string knows(const StampedLog& log, ProcessId about, Tick known, Tick in_cut) {
   return "knows " + std::to_string(known) + (known == 1 ? " event of " : " events of ") +
-         log.processes[about] + "; " + std::to_string(in_cut) +
+         process_in_words(about, log) + "; " + std::to_string(in_cut) +
          (in_cut == 1 ? " is in the cut" : " are in the cut");
 }
 
 }  // namespace
 
 std::string to_string(const CutProblem& problem, const StampedLog& log) {
-  return place_of(problem.knows, log) + ": " + log.processes[log.events()[problem.knows].process] +
-         " " + knows(log, problem.about, problem.known, problem.in_cut);
+  return place_of(problem.knows, log) + ": " +
+         process_in_words(log.events()[problem.knows].process, log) + " " +
+         knows(log, problem.about, problem.known, problem.in_cut);
 }
 
 std::string to_string(const PullBack& step, const StampedLog& log) {
-  return log.processes[log.events()[step.dropped].process] + " goes back before " +
+  return process_in_words(log.events()[step.dropped].process, log) + " goes back before " +
          place_of(step.dropped, log) + ", which " + knows(log, step.about, step.known, step.in_cut);
 }
 

@@ -72,10 +72,10 @@ DeliveryCheck check_delivery(const StampedLog& log) {
 }
 
 std::string to_string(const DeliveryFinding& finding, const StampedLog& log) {
-  const std::string& cause = log.names[log.events()[finding.send].sends];
-  const std::string& effect = log.names[log.events()[finding.later_send].sends];
+  const std::string cause = message_in_words(log.events()[finding.send].sends, log);
+  const std::string effect = message_in_words(log.events()[finding.later_send].sends, log);
   return place_of(finding.receive, log) + ": " +
-         log.processes[log.events()[finding.receive].process] + " receives " + cause +
+         process_in_words(log.events()[finding.receive].process, log) + " receives " + cause +
          " (sent in " + place_of(finding.send, log) + ") after " + effect + " (received in " +
          place_of(finding.earlier_receive, log) + "), whose sender knew " + cause +
          " when it sent " + effect + " in " + place_of(finding.later_send, log);

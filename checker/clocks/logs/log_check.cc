@@ -148,8 +148,8 @@ std::string place_of(StampedIndex event, const StampedLog& log) {
 
 std::string to_string(const LogFinding& finding, const StampedLog& log) {
   const StampedEvent& event = log.events()[finding.event];
-  const std::string& who = log.processes[event.process];
-  const std::string& about = log.processes[finding.about];
+  const std::string who = process_in_words(event.process, log);
+  const std::string about = process_in_words(finding.about, log);
   const std::string other = finding.other == kNoStamped ? "" : place_of(finding.other, log);
   std::string text = place_of(finding.event, log) + ": ";
   switch (finding.fault) {
@@ -171,10 +171,11 @@ std::string to_string(const LogFinding& finding, const StampedLog& log) {
              events_of(finding.found) + " of " + about + ", of which that one knew " +
              std::to_string(finding.expected);
     case LogFault::kSentTwice:
-      return text + who + " sends " + log.names[event.sends] + ", which was sent in " + other;
+      return text + who + " sends " + message_in_words(event.sends, log) + ", which was sent in " +
+             other;
     case LogFault::kReceivedUnknown:
-      return text + who + " receives " + log.names[event.receives] + ", sent in " + other +
-             " as event " + std::to_string(finding.expected) + " of " + about +
+      return text + who + " receives " + message_in_words(event.receives, log) + ", sent in " +
+             other + " as event " + std::to_string(finding.expected) + " of " + about +
              ", but knows only " + events_of(finding.found) + " of " + about +
              ": the clock was lost on the way";
   }

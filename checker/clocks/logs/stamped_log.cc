@@ -196,4 +196,21 @@ std::optional<std::vector<StampedIndex>> causal_order(const StampedLog& log) {
   return order;
 }
 
+namespace {
+
+std::string with_kind_if_number(const char* kind, const std::string& name) {
+  const bool is_number = !name.empty() && name.find_first_not_of("0123456789") == name.npos;
+  return is_number ? kind + (' ' + name) : name;
+}
+
+}  // namespace
+
+std::string process_in_words(ProcessId process, const StampedLog& log) {
+  return with_kind_if_number("process", log.processes[process]);
+}
+
+std::string message_in_words(NameId message, const StampedLog& log) {
+  return with_kind_if_number("message", log.names[message]);
+}
+
 }  // namespace causalcheck

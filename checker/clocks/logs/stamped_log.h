@@ -83,4 +83,8 @@ StampedIndex last_until(const StampedLog& log, const std::vector<StampedIndex>& 
 /// logarithm.
 [[nodiscard]] std::optional<std::vector<StampedIndex>> causal_order(const StampedLog& log);
 
+/// Names as they stand in a sentence. A number says what it names: "process 4", "message 7".
+std::string process_in_words(ProcessId process, const StampedLog& log);
+std::string message_in_words(NameId message, const StampedLog& log);
+
 }  // namespace causalcheck
