@@ -189,7 +189,7 @@ class Checker::Impl {
   void judge_orphans();
   [[nodiscard]] std::string written_elsewhere(const Operation& read) const;
   void judge_drain();
-  [[nodiscard]] bool may_be_deleted(MessageId message) const;
+  [[nodiscard]] bool may_be_deleted(MessageId message, Slot slot) const;
   void judge_first_slots();
   void judge_effects_at_readers();
   void judge_effects_at_drain();

@@ -46,17 +46,17 @@ Unreadable unreadable_of(const History& history, const std::vector<OperationInde
 }  // namespace
 
 /// Whether a delete may be why `id` is not there any more, or why it is not, being one itself.
-bool Checker::Impl::may_be_deleted(MessageId id) const {
+bool Checker::Impl::may_be_deleted(MessageId id, Slot slot) const {
   const MessageState& m = messages_[id];
   if (deletes_.empty()) return false;
   const TopicDeletes& deletes = deletes_[m.topic];
   if (deletes.called > deletes.settled) return true;
   if (deletes.settled == 0) return false;
-  const Slot slot = op(m.send).slot;
   return slots_ && slot != kNoSlot ? deletes.newest >= slot : !rows_.covers(m.past, deletes.steps);
 }
 
-/// Marks what is lost, and judges no-lost-writes.
+/// Marks what is lost, and judges no-lost-writes. A write of unknown outcome is owed to nobody, but
+/// once it was read it is a cause like any other, and is marked when it was rolled back.
 void Checker::Impl::judge_drain() {
   const auto empty = [](const std::vector<OperationIndex>& lines) { return lines.empty(); };
   if (std::all_of(drained_.begin(), drained_.end(), empty)) return;
@@ -104,14 +104,15 @@ void Checker::Impl::judge_drain() {
 
   for (MessageId id = 0; id < messages_.size(); ++id) {
     MessageState& m = messages_[id];
-    if (!m.sent || !m.ok || m.conflicted || drained_[m.topic].empty()) continue;
-    const Slot slot = op(m.send).slot;
+    if (!m.sent || m.conflicted || drained_[m.topic].empty()) continue;
+    if (!m.ok && (!m.observed || m.durable || !hidden[m.topic].none())) continue;
+    const Slot slot = m.ok ? op(m.send).slot : m.first_slot;
     const Unreadable& dark = hidden[m.topic];
     const bool has_place = slots_ && slot != kNoSlot && !latest_;
     const bool found_there = has_place ? at_own_slot[id] : m.durable;
     const bool may_be_hidden = has_place ? dark.may_hide(slot) : !dark.none();
     if (!found_there && may_be_hidden) continue;  // nobody can say
-    judged(Guarantee::kNoLostWrites);
+    if (m.ok) judged(Guarantee::kNoLostWrites);
     bool lost = !found_there;
     if (lost && latest_) {
       const Survivors& s = survivors[m.topic];
@@ -126,11 +127,12 @@ void Checker::Impl::judge_drain() {
       }
     }
     const bool may_have_gone = !latest_ || !survivors[m.topic].any;
-    if (!lost || (may_have_gone && may_be_deleted(id))) continue;
+    if (!lost || (may_have_gone && may_be_deleted(id, slot))) continue;
     // Its own slot does not hold it; where a second copy is possible, an unreadable one may.
     const bool may_be_elsewhere = history_->declared.retries != Retries::kNone && !dark.none();
     m.lost = !m.durable && !may_be_elsewhere;
     some_lost_ = some_lost_ || m.lost;
+    if (!m.ok) continue;
     found(Guarantee::kNoLostWrites,
           {.reason = Reason::kMissingAtDrain, .operation = m.send, .effect = id, .topic = m.topic});
   }
@@ -264,7 +266,7 @@ void Checker::Impl::judge_effects_at_drain() {
     if (in_past(id, s.implied)) found(Guarantee::kCausal, lost_cause);
     if (fifo_behind(id, s.counted)) found(Guarantee::kMonotonicWrites, lost_cause);
     if (reads_behind(id, s.counted)) found(Guarantee::kWritesFollowReads, lost_cause);
-    if (slots_ || !latest_) continue;
+    if (slots_ || !latest_ || !m.ok) continue;
     // Lost here means that all that survived of the topic happens before it.
     const Durable& d = there[m.topic];
     const Finding lost_effect{

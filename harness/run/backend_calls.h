@@ -197,7 +197,10 @@ class BackendCalls {
           return backend_.drain(topics[topic], nodes[node], runtime);
         };
         const auto is_whole = [&](const std::vector<Entry>& listed) {
-          return topic >= awaited_.size() || awaited_[topic].are_in(listed);
+          if (topic < awaited_.size() && !awaited_[topic].are_in(listed)) return false;
+          // Of several nodes, the one that answered the read has such a write.
+          return lag_ == Time::zero() || nodes.size() > 1 ||
+                 has_what_was_read(listed, recorder.history(), topic);
         };
         const Result<std::vector<Entry>> listed =
             list_until(runtime, acknowledged_at_ + lag_, list, is_whole);

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "checker/timeline.h"
+#include "harness/record/payload.h"
+
 namespace causalcheck {
 
 bool AwaitedWrites::are_in(const std::vector<Entry>& listed) const {
@@ -25,6 +28,29 @@ bool AwaitedWrites::are_in(const std::vector<Entry>& listed) const {
     if (replaced) there.erase(write.payload);
   }
   return !there.empty() || (may_be_empty && listed.empty());
+}
+
+bool has_what_was_read(const std::vector<Entry>& listed, const History& history, TopicId topic) {
+  std::unordered_set<MessageId> unknown;
+  std::unordered_set<MessageId> awaited;
+  const bool overwrites = keeps_only_latest(history.declared);
+  for (const Operation& o : history.operations) {  // in the order of their calls
+    if (o.topic != topic || o.is_drain()) continue;
+    const Outcome outcome = final_outcome(o);
+    if (!o.is_write()) {
+      if (outcome == Outcome::kOk && unknown.contains(o.message)) awaited.insert(o.message);
+    } else if (outcome == Outcome::kInfo) {
+      unknown.insert(o.message);
+    } else if (outcome == Outcome::kOk && overwrites) {
+      awaited.clear();  // AwaitedWrites waits for this one
+    }
+  }
+  for (const Entry& entry : listed) {
+    const std::optional<std::uint32_t> message = claimed_number(entry.payload);
+    if (entry.unreadable || (overwrites && message && awaited.contains(*message))) return true;
+    if (message) awaited.erase(*message);
+  }
+  return awaited.empty();
 }
 
 }  // namespace causalcheck

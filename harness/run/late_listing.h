@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "checker/history.h"
 #include "harness/backend.h"
 #include "harness/schedule/backoff.h"
 
@@ -42,6 +43,11 @@ class AwaitedWrites {
   bool deletes_vanish_;
   std::vector<Write> writes_{};
 };
+
+/// Whether `listed` has the writes of unknown outcome to `topic` that some client has read, as far
+/// as no later write can have replaced them. One that is missing would count as rolled back.
+[[nodiscard]] bool has_what_was_read(const std::vector<Entry>& listed, const History& history,
+                                     TopicId topic);
 
 /// What `list` answers once that `is_whole`, or when `until` has come, or the first error.
 template <class List, class IsWhole>

@@ -285,6 +285,16 @@ bool Model::lost_altogether(MessageId message) const {
   return send.outcome == Outcome::kOk && lost(send) && !is_durable(message) && !copy_may_be_hidden;
 }
 
+bool Model::rolled_back(MessageId message) const {
+  Operation as_if_acknowledged = messages[message].send;
+  if (as_if_acknowledged.outcome != Outcome::kInfo || is_durable(message)) return false;
+  as_if_acknowledged.slot = smallest_slot_shown(message).value_or(kNoSlot);
+  const bool may_be_hidden = std::any_of(lines.begin(), lines.end(), [&](const Operation& line) {
+    return line.is_drain() && line.topic == topic_of(message) && line.outcome == Outcome::kInfo;
+  });
+  return !may_be_hidden && lost(as_if_acknowledged);
+}
+
 std::optional<Slot> Model::smallest_slot_shown(MessageId message) const {
   std::optional<Slot> smallest;
   for (const Operation& line : lines) {

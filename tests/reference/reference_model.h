@@ -99,6 +99,8 @@ class Model {
   [[nodiscard]] bool lost(const Operation& ack) const;
   /// Lost, and in the drain at no slot at all, not even one that could not be read.
   [[nodiscard]] bool lost_altogether(MessageId message) const;
+  /// Of unknown outcome, and gone as a lost write is, from the first slot at which it was shown.
+  [[nodiscard]] bool rolled_back(MessageId message) const;
   [[nodiscard]] std::optional<Slot> smallest_slot_shown(MessageId message) const;
   /// Whether this read of nothing, or the end of the run, may show some delete of `topic`: one that
   /// is not `too_old`, or whose place nobody knew when the read was called.

@@ -60,7 +60,7 @@ bool effect_without_cause(const Model& model, MessageId k, MessageId w) {
       if (reads_topic && !own && model.handed(r, w) && !model.handed(r, k)) return true;
     }
   }
-  if (model.is_durable(w) && model.lost_altogether(k)) return true;
+  if (model.is_durable(w) && (model.lost_altogether(k) || model.rolled_back(k))) return true;
   return !model.slots && model.latest && model.topic_of(k) == model.topic_of(w) &&
          model.is_durable(k) && model.lost_altogether(w);
 }
