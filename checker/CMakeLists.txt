@@ -28,6 +28,7 @@ causalcheck_add_library(
     clocks/logs/races.cc clocks/logs/races.h
     clocks/logs/snapshot.cc clocks/logs/snapshot.h
     clocks/logs/stamped_log.cc clocks/logs/stamped_log.h
+    explain/explain_keys.cc explain/explain_keys.h
     holdback/delivery_queue.h
     holdback/delivery_rules.cc holdback/delivery_rules.h
     holdback/holdback.cc holdback/holdback.h
@@ -38,11 +39,14 @@ causalcheck_add_library(
     judge/fault_overlap.cc judge/fault_overlap.h
     judge/final.cc
     rows/growing_array.h
+    judge/key_guarantees.cc judge/key_guarantees.h
+    judge/keyed_view.cc judge/keyed_view.h
     judge/known_topics.cc
     rows/number_rows.cc rows/number_rows.h
     judge/observed_order.cc judge/observed_order.h
     judge/online.cc
     judge/reader_table.cc judge/reader_table.h
+    judge/register_witness.cc judge/register_witness.h
     judge/report.cc
     judge/total_order.cc
     judge/transactions.cc judge/transactions.h

@@ -1,5 +1,6 @@
 #include "checker/declaration.h"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <utility>
@@ -29,6 +30,19 @@ constexpr Names<Guarantee, kGuaranteeCount> kGuarantees{{
     {Guarantee::kReadAtomic, "read-atomic"},
     {Guarantee::kCausalConvergence, "causal-convergence"},
     {Guarantee::kVirtualSynchrony, "virtual-synchrony"},
+    {Guarantee::kCausalMemory, "causal-memory"},
+    {Guarantee::kConvergence, "convergence"},
+    {Guarantee::kVersionOrder, "version-order"},
+    {Guarantee::kSnapshotIsolation, "snapshot-isolation"},
+    {Guarantee::kSerializable, "serializable"},
+    {Guarantee::kStrongSessionSnapshotIsolation, "strong-session-snapshot-isolation"},
+    {Guarantee::kStrongSessionSerializable, "strong-session-serializable"},
+    {Guarantee::kStrongSnapshotIsolation, "strong-snapshot-isolation"},
+    {Guarantee::kStrictSerializable, "strict-serializable"},
+    {Guarantee::kNoDuplicates, "no-duplicates"},
+    {Guarantee::kOrder, "order"},
+    {Guarantee::kAddWins, "add-wins"},
+    {Guarantee::kMoves, "moves"},
 }};
 constexpr Names<Slots, 3> kSlots{
     {{Slots::kNone, "none"}, {Slots::kSparse, "sparse"}, {Slots::kContiguous, "contiguous"}}};
@@ -90,6 +104,12 @@ bool is_claimed(const Declaration& declared, Guarantee id) {
   }
 }
 
+bool claims_isolation(const Declaration& declared) {
+  return std::any_of(kGuarantees.begin(), kGuarantees.end(), [&](const auto& entry) {
+    return is_isolation_level(entry.first) && is_claimed(declared, entry.first);
+  });
+}
+
 bool keeps_only_latest(const Declaration& declared) {
   if (declared.reads == Reads::kFeed) return false;
   if (declared.keeps != Keeps::kUndeclared) return declared.keeps == Keeps::kLatest;
@@ -117,6 +137,7 @@ std::string_view to_string(Deletes value) { return name_of(kDeletes, value); }
 std::string_view to_string(Revisions value) { return name_of(kRevisions, value); }
 
 std::optional<Guarantee> parse_guarantee(std::string_view text) {
+  if (text == "linearizable" || text == "linearizability") return Guarantee::kRealTime;
   return value_of(kGuarantees, text);
 }
 std::optional<Slots> parse_slots(std::string_view text) { return value_of(kSlots, text); }

@@ -30,12 +30,40 @@ enum class Guarantee : std::uint8_t {
   kReadAtomic,
   kCausalConvergence,
   kVirtualSynchrony,  // of a group: who goes on together has delivered the same
+  // The rest are opt-in, and defined in docs/keys.md.
+  kCausalMemory,
+  kConvergence,
+  kVersionOrder,
+  kSnapshotIsolation,
+  kSerializable,
+  kStrongSessionSnapshotIsolation,
+  kStrongSessionSerializable,
+  kStrongSnapshotIsolation,
+  kStrictSerializable,
+  // Of sync engines alone: docs/semantics.md, "Documents".
+  kNoDuplicates,
+  kOrder,
+  kAddWins,
+  kMoves,
 };
-inline constexpr std::size_t kGuaranteeCount = 18;
+inline constexpr std::size_t kGuaranteeCount = 31;
+static_assert(kGuaranteeCount <= 32, "an EnumSet has 32 bits");
+
+/// Whether only the checker of documents knows `id`.
+constexpr bool is_of_documents(Guarantee id) { return id >= Guarantee::kNoDuplicates; }
+
+/// Whether `id` is checked, and has a line in reports, only when it is claimed by name.
+constexpr bool is_opt_in(Guarantee id) { return id >= Guarantee::kCausalMemory; }
+
+/// Whether `id` is snapshot isolation, serializability, or a variant of them.
+constexpr bool is_isolation_level(Guarantee id) {
+  return id >= Guarantee::kSnapshotIsolation && id <= Guarantee::kStrictSerializable;
+}
 
 /// Whether `id` speaks of transactions, and so of nothing in a run without any.
 constexpr bool is_of_transactions(Guarantee id) {
-  return id >= Guarantee::kReadCommitted && id <= Guarantee::kCausalConvergence;
+  return (id >= Guarantee::kReadCommitted && id <= Guarantee::kCausalConvergence) ||
+         is_isolation_level(id);
 }
 
 using GuaranteeSet = EnumSet<Guarantee>;
@@ -101,8 +129,11 @@ bool deletes_read_as_nothing(const Declaration& declared);
 /// (docs/semantics.md, "Guarantees").
 bool is_claimed(const Declaration& declared, Guarantee id);
 
+/// Whether `declared` claims any isolation level.
+bool claims_isolation(const Declaration& declared);
+
 /// The ids used in files, on the command line and in reports, and back. Parsing knows exactly
-/// these.
+/// these, and "linearizable" and "linearizability" for real-time.
 std::string_view to_string(Guarantee id);
 std::string_view to_string(Slots value);
 std::string_view to_string(Reads value);

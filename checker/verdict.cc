@@ -74,8 +74,25 @@ std::string_view to_string(Reason reason) {
       return "delivered-in-other-view";
     case Reason::kDeliveredWithoutView:
       return "delivered-without-view";
+    case Reason::kStaleRead:
+      return "stale-read";
+    case Reason::kNotLinearizable:
+      return "not-linearizable";
+    case Reason::kReplicasDiffer:
+      return "replicas-differ";
+    case Reason::kOppositeOrders:
+      return "opposite-orders";
+    case Reason::kNoOrderForClient:
+      return "no-order-for-client";
+    case Reason::kDependencyCycle:
+      return "dependency-cycle";
   }
   return "unknown";
+}
+
+std::string_view to_string(DependencyKind kind) {
+  constexpr std::array<std::string_view, 5> kKinds{"session", "wr", "ww", "rw", "real-time"};
+  return kKinds[static_cast<std::size_t>(kind)];
 }
 
 std::string_view to_string(Answer answer) {
@@ -103,6 +120,10 @@ std::string_view to_string(Verdict verdict) {
 }
 
 std::string fingerprint(const Violation& violation) {
+  if (!violation.anomaly.empty()) {
+    return fingerprint(
+        {to_string(violation.guarantee), to_string(violation.reason), violation.anomaly});
+  }
   return fingerprint({to_string(violation.guarantee), to_string(violation.reason),
                       violation.contradiction ? "contradiction" : "recorded order"});
 }

@@ -68,6 +68,30 @@ enum class Reason : std::uint8_t {
   kDifferentDeliveries,   // of two members that go on together, one lacks a message
   kDeliveredInOtherView,  // than the one in which it was sent
   kDeliveredWithoutView,  // by somebody who had installed none
+  kStaleRead,             // a read shows a value that was replaced before the read was called
+  kNotLinearizable,       // no order that respects real time explains the operations on a key
+  kReplicasDiffer,        // two final reads of a key show different values
+  kOppositeOrders,        // two final reads of a log disagree on its order, or one has a repeat
+  kNoOrderForClient,      // no one order of the writes explains all reads of a client
+  kDependencyCycle,       // transactions each of which has to come before the next
+};
+
+/// Why one transaction has to come before another, after Adya 1999.
+enum class DependencyKind : std::uint8_t {
+  kSession,     // one client ran them in this order
+  kWriteRead,   // the later one read what the earlier one wrote
+  kWriteWrite,  // the later one overwrote what the earlier one wrote
+  kReadWrite,   // the later one overwrote what the earlier one read
+  kRealTime,    // the earlier one had ended when the later one was called
+};
+
+/// One edge of a cycle of transactions, between an operation of each.
+struct TransactionEdge {
+  DependencyKind kind = DependencyKind::kSession;
+  OperationIndex from = 0;
+  OperationIndex to = 0;
+  bool assumed = false;  // it rests on an order of two writes that the history does not show
+  bool operator==(const TransactionEdge&) const = default;
 };
 
 /// One way in which a history breaks a guarantee. A value; every text and picture is a function of
@@ -88,6 +112,11 @@ struct Violation {
   bool pending = false;
   /// The entries of History::views that the sentence speaks of, in its order.
   std::vector<ViewIndex> views{};
+  /// For kDependencyCycle: the name of the anomaly, such as "write-skew", and the cycle.
+  std::string anomaly{};
+  std::vector<TransactionEdge> cycle{};
+  /// Where `cycle` assumes an order of two writes: the cycle that the opposite order has.
+  std::vector<TransactionEdge> other_cycle{};
   bool operator==(const Violation&) const = default;
 };
 
@@ -97,9 +126,12 @@ enum class Answer : std::uint8_t { kHolds, kBreaks, kNotApplicable };
 inline constexpr std::string_view kNoConditionalWrites = "there are no conditional writes";
 inline constexpr std::string_view kNoTransactions = "there are no transactions";
 inline constexpr std::string_view kNoViews = "there are no views";
+/// Why an opt-in guarantee was not checked.
+inline constexpr std::string_view kNotAskedFor = "not asked for";
 /// Whether `why` is one of these: pages and texts for people leave out a line that says so.
 constexpr bool goes_without_saying(std::string_view why) {
-  return why == kNoConditionalWrites || why == kNoTransactions || why == kNoViews;
+  return why == kNoConditionalWrites || why == kNoTransactions || why == kNoViews ||
+         why == kNotAskedFor;
 }
 
 /// How one guarantee came out.
@@ -115,6 +147,8 @@ struct Judgement {
   std::string why{};
   /// False when the backend does not claim it; the answer is then kNotApplicable, unless asked for.
   bool claimed = false;
+  /// For kNotApplicable: it applies, and the checker could not decide it. The run is then unknown.
+  bool undecided = false;
   bool operator==(const Judgement&) const = default;
 };
 
@@ -168,10 +202,11 @@ enum class Grounding : std::uint8_t { kHappenedBefore, kInstrumentation };
 
 std::string_view to_string(Principle why);
 std::string_view to_string(Reason reason);
+std::string_view to_string(DependencyKind kind);
 std::string_view to_string(Answer answer);
 std::string_view to_string(Verdict verdict);
 
-/// Eight hex digits, equal for violations of one kind: same guarantee, same reason, same class.
+/// Eight hex digits, equal for violations of one kind: same guarantee, reason, class and anomaly.
 std::string fingerprint(const Violation& violation);
 /// The same of the words that tell a kind.
 std::string fingerprint(std::initializer_list<std::string_view> words);

@@ -56,6 +56,7 @@ causalcheck_add_library(
     runtime.h
     secrets.cc secrets.h
     server_logs.h
+    guarantee_ids.cc guarantee_ids.h
     settings.cc settings.h
     speaks_exec.h
     transactions.h

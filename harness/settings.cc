@@ -1,21 +1,12 @@
 #include "harness/settings.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <string>
-#include <vector>
 
-#include "harness/text/nearest_word.h"
+#include "harness/guarantee_ids.h"
 
 namespace causalcheck {
 namespace {
-
-std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && text.front() == ' ') text.remove_prefix(1);
-  while (!text.empty() && text.back() == ' ') text.remove_suffix(1);
-  return text;
-}
 
 std::optional<Level> highest_level(const GuaranteeSet& set) {
   std::optional<Level> highest;
@@ -55,14 +46,7 @@ std::optional<Level> level_of(Guarantee id) {
   }
 }
 
-std::string known_guarantees() {
-  std::string known;
-  for (const Guarantee id : all_guarantees()) {
-    if (!known.empty()) known += ", ";
-    known += to_string(id);
-  }
-  return known;
-}
+std::string known_guarantees() { return guarantee_ids_of(CheckerKind::kLogs); }
 
 namespace {
 
@@ -107,6 +91,9 @@ Declaration apply(const SettingsOverride& settings, Declaration declared) {
     }
   }
   if (settings.waived) declared.waived = *settings.waived;
+  for (const Guarantee id : all_guarantees()) {
+    if (settings.named.contains(id)) declared.waived.erase(id);
+  }
   if (settings.level) declared.level = *settings.level;
   if (settings.level_at_least) declared.level = std::max(declared.level, *settings.level_at_least);
   if (settings.claim_offered && !declared.offers.empty())
@@ -130,35 +117,41 @@ SettingsOverride settings_of(const Declaration& declared) {
 }
 
 Attempt<SettingsOverride> with_claims(SettingsOverride settings, std::string_view list) {
+  const Attempt<GuaranteeList> parsed = parse_guarantee_list(list, CheckerKind::kLogs);
+  if (!parsed) return parsed.error();
   settings.claims.emplace();
-  settings.claim_offered = false;
+  settings.claim_offered = parsed->offered;
+  settings.claim_all = parsed->all;
   settings.level_at_least.reset();
-  const auto claim = [&settings](Guarantee id) {
+  settings.named = {};
+  for (const GuaranteeId& entry : parsed->named) settings.named.insert(*entry.of_logs);
+  for (const Guarantee id : all_guarantees()) {
+    if (!settings.named.contains(id) && (!parsed->all || is_opt_in(id))) continue;
     if (const std::optional<Level> level = level_of(id)) {
       settings.level_at_least = std::max(settings.level_at_least, level);
     } else {
       settings.claims->insert(id);
     }
-  };
-  while (true) {
-    const std::size_t comma = list.find(',');
-    const std::string_view word = trimmed(list.substr(0, comma));
-    if (word == "offered") {
-      settings.claim_offered = true;
-    } else if (word == "all") {
-      for (const Guarantee id : all_guarantees()) claim(id);
-    } else if (const std::optional<Guarantee> id = parse_guarantee(word)) {
-      claim(*id);
-    } else {
-      std::vector<std::string> known{"offered", "all"};
-      for (const Guarantee one : all_guarantees()) known.emplace_back(to_string(one));
-      return Refusal::because(
-          fmt::format("no guarantee is called \"{}\"; known are {}, and \"offered\" and \"all\"{}",
-                      word, known_guarantees(), did_you_mean(word, known, '"')));
-    }
-    if (comma == std::string_view::npos) return settings;
-    list.remove_prefix(comma + 1);
   }
+  return settings;
+}
+
+std::string claim_list(const SettingsOverride& settings) {
+  std::string list;
+  const auto add = [&list](std::string_view word) {
+    if (!list.empty()) list += ',';
+    list += word;
+  };
+  if (settings.claim_offered) add("offered");
+  if (settings.claim_all) add("all");
+  if (settings.claims) {
+    for (const Guarantee id : all_guarantees()) {
+      const bool is_implied = settings.claim_all && !settings.named.contains(id);
+      if (settings.claims->contains(id) && !is_implied) add(to_string(id));
+    }
+  }
+  if (settings.level_at_least && !settings.claim_all) add(to_string(*settings.level_at_least));
+  return list;
 }
 
 }  // namespace causalcheck

@@ -30,6 +30,11 @@ struct SettingsOverride {
   std::optional<Keeps> keeps{};
   std::optional<Deletes> deletes{};
   std::optional<Revisions> revisions{};
+  /// The guarantees that the user named one by one, levels included. Each has to be checked, or
+  /// the verdict is unknown. `all` and `offered` name none: they ask for whatever applies.
+  GuaranteeSet named{};
+  /// `--claim all` was given; `claims` and `level_at_least` have what it stands for.
+  bool claim_all = false;
   bool operator==(const SettingsOverride&) const = default;
 };
 
@@ -40,10 +45,13 @@ struct SettingsOverride {
 [[nodiscard]] SettingsOverride settings_of(const Declaration& declared);
 
 /// Adds what `--claim LIST` says to `settings`: ids of guarantees separated by commas, "all", or
-/// "offered". An id of a level raises the level. Replaces an earlier `--claim`.
-/// Errors: an empty list, an id that is not known (with the known ones).
+/// "offered". "all" leaves out the opt-in guarantees. An id of a level raises the level. Replaces
+/// an earlier `--claim`. Errors: an empty list, an id that is not known (with the known ones).
 [[nodiscard]] Attempt<SettingsOverride> with_claims(SettingsOverride settings,
                                                     std::string_view list);
+
+/// The value of `--claim` that with_claims reads back into `settings`; empty when there is none.
+[[nodiscard]] std::string claim_list(const SettingsOverride& settings);
 
 /// The level that an id stands for: fifo, causal or total.
 [[nodiscard]] std::optional<Level> level_of(Guarantee id);

@@ -11,7 +11,9 @@ namespace {
 // What one log gives, read where it is written.
 GuaranteeSet all_of_a_log(Reads reads) {
   GuaranteeSet set;
-  for (const Guarantee id : all_guarantees()) set.insert(id);
+  for (const Guarantee id : all_guarantees()) {
+    if (!is_opt_in(id)) set.insert(id);
+  }
   set.erase(Guarantee::kVirtualSynchrony);
   set.erase(reads == Reads::kFeed ? Guarantee::kReadYourWrites : Guarantee::kDelivery);
   return set;

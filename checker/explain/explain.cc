@@ -4,7 +4,9 @@
 #include <array>
 #include <map>
 #include <set>
+#include <utility>
 
+#include "checker/explain/explain_keys.h"
 #include "checker/explain_transactions.h"
 #include "checker/judge/evidence.h"
 #include "checker/judge/fault_overlap.h"
@@ -17,15 +19,37 @@ namespace {
 
 /// Those that a single answer shows to be broken come first, and what promises most comes last.
 constexpr std::array kBySpecificity{
-    Guarantee::kIntegrity,         Guarantee::kOutcome,
-    Guarantee::kNoLostUpdates,     Guarantee::kNoLostWrites,
-    Guarantee::kVirtualSynchrony,  Guarantee::kDelivery,
-    Guarantee::kReadYourWrites,    Guarantee::kMonotonicReads,
-    Guarantee::kReadAtomic,        Guarantee::kReadCommitted,
-    Guarantee::kIdentity,          Guarantee::kMonotonicWrites,
-    Guarantee::kWritesFollowReads, Guarantee::kFifo,
-    Guarantee::kRealTime,          Guarantee::kCausal,
-    Guarantee::kCausalConvergence, Guarantee::kTotal,
+    Guarantee::kIntegrity,
+    Guarantee::kOutcome,
+    Guarantee::kNoLostUpdates,
+    Guarantee::kNoLostWrites,
+    Guarantee::kVirtualSynchrony,
+    Guarantee::kDelivery,
+    Guarantee::kReadYourWrites,
+    Guarantee::kMonotonicReads,
+    Guarantee::kReadAtomic,
+    Guarantee::kReadCommitted,
+    Guarantee::kIdentity,
+    Guarantee::kMonotonicWrites,
+    Guarantee::kWritesFollowReads,
+    Guarantee::kFifo,
+    Guarantee::kRealTime,
+    Guarantee::kCausal,
+    Guarantee::kCausalConvergence,
+    Guarantee::kTotal,
+    Guarantee::kConvergence,
+    Guarantee::kVersionOrder,
+    Guarantee::kCausalMemory,
+    Guarantee::kSnapshotIsolation,
+    Guarantee::kSerializable,
+    Guarantee::kStrongSessionSnapshotIsolation,
+    Guarantee::kStrongSessionSerializable,
+    Guarantee::kStrongSnapshotIsolation,
+    Guarantee::kStrictSerializable,
+    Guarantee::kNoDuplicates,
+    Guarantee::kOrder,
+    Guarantee::kAddWins,
+    Guarantee::kMoves,
 };
 static_assert(kBySpecificity.size() == kGuaranteeCount);
 constexpr std::size_t kShownByAnAnswer = 10;  // so many of them
@@ -115,11 +139,17 @@ std::string against_order(const Violation& v, const Involved& ops) {
 std::string effect_without_cause(const Violation& v, const Involved& ops) {
   const Operation& cause = ops[0];
   const Operation& effect = ops[1];
-  const std::string where = effect.is_drain() ? "the durable log" : ops.who(1);
+  const char* const store =
+      keeps_only_latest(ops.history.declared) ? "the store" : "the durable log";
+  const std::string where = effect.is_drain() ? store : ops.who(1);
   if (effect.is_drain() && !v.chain.empty() &&
       ops.history.operations[v.chain.back().learned_from].message == cause.message) {
     return ops.message(1) + " survived, but not the acknowledged " +
            tie(v, ops.message(0), ops.message(1));
+  }
+  if (effect.is_drain() && final_outcome(cause) == Outcome::kInfo) {
+    return where + " holds " + tie(v, ops.message(1), ops.message(0)) + ", but " + ops.message(0) +
+           " was rolled back after it had been read";
   }
   return where + (effect.is_drain() ? " holds " : " was given ") +
          tie(v, ops.message(1), ops.message(0)) + ", but never " + ops.message(0) + " itself";
@@ -188,6 +218,10 @@ std::string sentence(const Violation& v, const History& history) {
         return ops.who(2) + " found nothing on " + ops.topic(2) + " after it knew " +
                tie(v, ops.message(1), ops.message(0)) + " there";
       }
+      if (ops.size() < 2) {
+        return ops.who(0) + " found nothing on " + ops.topic(0) +
+               ", though it knew of a later write for every delete there";
+      }
       return ops.who(1) + " found nothing on " + ops.topic(1) + " after " +
              (ops[0].is_write() ? "its own " + ops.message(0) + " was acknowledged there"
                                 : "it had observed " + ops.message(0) + " there");
@@ -201,9 +235,17 @@ std::string sentence(const Violation& v, const History& history) {
       return ops.who(1) + " observed " + ops.message(0) + " before " + ops.message(1) +
              ", which was published earlier in the recorded order";
     case Reason::kMissingAtDrain:
+      if (keeps_only_latest(history.declared)) {
+        return "the final read of " + ops.topic(0) + " found nothing, though " + ops.message(0) +
+               " was acknowledged" + at_slot(ops[0]) + " and no delete explains that";
+      }
       return "the acknowledged " + ops.message(0) + at_slot(ops[0]) +
              " is not in the durable log of " + ops.topic(0);
     case Reason::kReplacedAtDrain:
+      if (keeps_only_latest(history.declared)) {
+        return "the final read of " + ops.topic(0) + " found " + ops.message(1) + at_slot(ops[1]) +
+               ", which is older than the acknowledged " + ops.message(0) + at_slot(ops[0]);
+      }
       return "the acknowledged " + ops.message(0) + at_slot(ops[0]) +
              " is not in the durable log of " + ops.topic(0) + ", which holds " + ops.message(1) +
              (ops[1].slot == ops[0].slot && ops[0].slot != kNoSlot ? " there"
@@ -225,6 +267,10 @@ std::string sentence(const Violation& v, const History& history) {
     case Reason::kFailedIsVisible:
       return ops.message(0) + " was reported as failed, yet " + ops.who(1) + " found it";
     case Reason::kNobodyWrote:
+      if (const OperationIndex write = decisive_of(v, history); write != kNoOperation) {
+        return ops.who(0) + " read " + ops.topic(0) + " and was given " + ops.message(0) +
+               ", which was written to " + topic_name(history.operations[write].topic, history);
+      }
       return ops.who(0) + " was given " + ops.message(0) + ", which no client of this run wrote";
     case Reason::kPayloadDiffers:
       return ops.who(1) + " was given " + ops.message(1) +
@@ -258,6 +304,13 @@ std::string sentence(const Violation& v, const History& history) {
     case Reason::kDeliveredInOtherView:
     case Reason::kDeliveredWithoutView:
       return view_sentence(v, history);
+    case Reason::kStaleRead:
+    case Reason::kNotLinearizable:
+    case Reason::kReplicasDiffer:
+    case Reason::kOppositeOrders:
+    case Reason::kNoOrderForClient:
+    case Reason::kDependencyCycle:
+      return key_sentence(v, history);
   }
   return std::string(to_string(v.reason));
 }
@@ -373,16 +426,22 @@ std::string restarted_among(const std::vector<OperationIndex>& shown, const Hist
   return lines;
 }
 
-/// A hint where a session guarantee breaks between two connections of one client.
-std::string reconnected_in(const Violation& v, const History& history) {
-  const bool is_of_session =
-      v.guarantee == Guarantee::kReadYourWrites || v.guarantee == Guarantee::kMonotonicReads;
-  if (!is_of_session || v.operations.size() != 2) return {};
-  const Involved ops{history, v};
-  if (ops[0].client != ops[1].client || ops[0].session == ops[1].session) return {};
-  return "  " + ops.who(0) +
-         " reconnected in between: if the store needs a session token, the adapter has to carry it "
-         "over\n";
+/// A line for each client that made two of these operations on different connections.
+std::string reconnected_among(std::vector<OperationIndex> shown, const History& history) {
+  std::ranges::stable_sort(shown, {},
+                           [&](OperationIndex i) { return history.operations[i].start; });
+  std::map<ClientId, const Operation*> previous;
+  std::string lines;
+  for (const OperationIndex i : shown) {
+    const Operation& o = history.operations[i];
+    if (o.is_drain()) continue;
+    const Operation* const before = std::exchange(previous[o.client], &o);
+    if (before == nullptr || before->session == o.session) continue;
+    lines += "  " + client(o.client, history) + " reconnected in between " +
+             span(before->start, before->end) + " and " + span(o.start, o.end) +
+             ": if the store needs a session token, the adapter has to carry it over\n";
+  }
+  return lines;
 }
 
 /// The sentence, `others`, which are lines of their own, and the proof.
@@ -401,6 +460,7 @@ std::string explain(const Violation& v, const History& history, const std::strin
     text += "  the one happens before the other:\n";
   }
   for (const Clause& clause : v.chain) add_clause(text, clause, history);
+  text += cycle_lines(v, history);
   if (!v.operations.empty()) text += "  operations:\n";
   for (const OperationIndex i : v.operations) {
     text += "    " + describe(history.operations[i], history) + '\n';
@@ -409,7 +469,7 @@ std::string explain(const Violation& v, const History& history, const std::strin
     text += "    " + describe(history.operations[i], history) + '\n';
   }
   text += installations_of(v, history) + restarted_among(evidence, history) +
-          reconnected_in(v, history);
+          reconnected_among(evidence, history);
   const std::vector<std::string> faults = faults_at_work(v, evidence, history);
   if (!faults.empty()) text += "  faults at work then:\n";
   for (const std::string& fault : faults) text += "    " + fault + '\n';
@@ -483,9 +543,10 @@ std::string explain(const Report& report, const History& history) {
     const Judgement& j = report[id];
     if (goes_without_saying(j.why)) continue;
     std::string line = "  " + std::string(to_string(id));
-    line.resize(24, ' ');
+    const std::size_t column = std::max<std::size_t>(24, line.size() + 2);
+    line.resize(column, ' ');
     line += to_string(j.answer);
-    line.resize(32, ' ');
+    line.resize(column + 8, ' ');
     if (j.answer == Answer::kNotApplicable) {
       line += j.why;
       if (!j.claimed && j.judged > 0 && j.broken == 0 && !report.contaminated &&

@@ -68,9 +68,21 @@ std::vector<OperationIndex> came_to_know(const Clause& clause, OperationIndex pu
   return {effect, first_read(wanted, later, history)};
 }
 
+/// The write of what `read` shows, to another topic.
+OperationIndex written_to_other_topic(const Operation& read, const History& history) {
+  for (OperationIndex i = 0; i < history.operations.size(); ++i) {
+    const Operation& o = history.operations[i];
+    if (o.is_write() && o.message == read.message && o.topic != read.topic) return i;
+  }
+  return kNoOperation;
+}
+
 }  // namespace
 
 OperationIndex decisive_of(const Violation& v, const History& history) {
+  if (v.reason == Reason::kNobodyWrote && !v.operations.empty()) {
+    return written_to_other_topic(history.operations[v.operations.back()], history);
+  }
   const bool never_came = v.reason == Reason::kNeverDelivered && v.operations.size() > 1;
   if ((!never_came && v.reason != Reason::kMissingAtDrain) || v.operations.empty()) {
     return kNoOperation;

@@ -1,8 +1,11 @@
 // From what was counted and found to the Report.
 #include <algorithm>
+#include <utility>
 
 #include "checker/judge/checker_impl.h"
 #include "checker/judge/fault_overlap.h"
+#include "checker/judge/key_guarantees.h"
+#include "checker/judge/keyed_view.h"
 #include "checker/judge/transactions.h"
 #include "checker/views/judge_views.h"
 #include "checker/visible.h"
@@ -11,6 +14,22 @@ namespace causalcheck {
 namespace {
 
 constexpr std::array kOrders{Guarantee::kFifo, Guarantee::kCausal, Guarantee::kTotal};
+
+/// Says which final read failed, if one did.
+std::string failed_final_read(const History& history,
+                              const std::vector<std::vector<OperationIndex>>& drained) {
+  for (const std::vector<OperationIndex>& lines : drained) {
+    for (const OperationIndex i : lines) {
+      const Operation& line = history.operations[i];
+      if (!is_failed_listing(line)) continue;
+      const std::string node =
+          line.node == 0 ? "" : " at node " + visible(history.nodes[line.node - 1]);
+      return "the final read of " + visible(history.topics[line.topic]) + node +
+             " failed, so nobody knows what was lost there";
+    }
+  }
+  return {};
+}
 
 }  // namespace
 
@@ -22,7 +41,8 @@ Report Checker::Impl::contaminated_report(std::string why) const {
   report.counts = counts_;
   for (const Guarantee id : all_guarantees()) {
     report[id].claimed = is_claimed(history_->declared, id);
-    report[id].why = "the run was contaminated";
+    const bool is_asked_for = report[id].claimed || !is_opt_in(id);
+    report[id].why = is_asked_for ? "the run was contaminated" : kNotAskedFor;
   }
   return report;
 }
@@ -34,6 +54,7 @@ std::string Checker::Impl::inapplicable(Guarantee id) const {
     return std::find(kOrders.begin(), kOrders.end(), g) != kOrders.end();
   };
   if (is_order(id) && some_conflicted_) return "one id stood for two messages";
+  if (is_of_documents(id)) return "it is a guarantee of sync engines";
   switch (id) {
     case Guarantee::kNoLostWrites:
       if (std::all_of(drained_.begin(), drained_.end(), [](const auto& d) { return d.empty(); })) {
@@ -50,7 +71,7 @@ std::string Checker::Impl::inapplicable(Guarantee id) const {
     case Guarantee::kIntegrity:
       return history_->payloads_checked ? "" : "the payloads carry no checksum of this run";
     case Guarantee::kRealTime:
-      return slots_ ? "" : "no slots to order by";
+      return slots_ || !feed_ ? "" : "no slots to order by";
     case Guarantee::kTotal:
       if (!feed_ && !slots_ && declared.retries == Retries::kAtLeastOnce) {
         return "a second copy cannot be told from a step back";
@@ -85,10 +106,15 @@ void Checker::Impl::fill(Report& report) {
 
   const Declaration& declared = history_->declared;
   const bool is_group = is_of_a_group(*history_);
+  GuaranteeSet of_keys;
   for (const Guarantee id : all_guarantees()) {
     Judgement& judgement = judgements_[static_cast<std::size_t>(id)];
     if (is_group && kInsideViews.contains(id)) judgement = {};
     judgement.claimed = is_claimed(declared, id);
+    if (is_opt_in(id) && !judgement.claimed) {
+      judgement.why = kNotAskedFor;
+      continue;
+    }
     if (id == Guarantee::kVirtualSynchrony) {
       if (history_->views.empty()) {
         judgement.why = kNoViews;
@@ -104,18 +130,24 @@ void Checker::Impl::fill(Report& report) {
                     : declared.waived.contains(id) ? "not offered by these settings"
                                                    : "not claimed by the backend";
     if (!judgement.why.empty() || is_of_transactions(id)) continue;
+    if (is_opt_in(id) || (id == Guarantee::kRealTime && !slots_)) {
+      of_keys.insert(id);
+      continue;
+    }
     judgement.answer = judgement.broken > 0 ? Answer::kBreaks : Answer::kHolds;
     const std::optional<Undecided>& undecided = undecided_[static_cast<std::size_t>(id)];
     if (judgement.broken > 0 || !undecided) continue;
     judgement.answer = Answer::kNotApplicable;
+    judgement.undecided = true;
     judgement.why = "undecided: " + tell(*undecided);
     if (report.why.empty()) report.why = judgement.why;
   }
   describe_all();
-  report.guarantees = judgements_;
+  report.guarantees = std::move(judgements_);
+  report.counts = counts_;
+  if (!of_keys.empty()) judge_as_keys(*history_, of_keys, report);
   if (has_transactions_) judge_transactions(*history_, report);
   if (is_group) judge_views(*history_, grounding_, report);
-  report.counts = counts_;
   judge_exercise(report);
 }
 
@@ -126,6 +158,10 @@ void Checker::Impl::judge_exercise(Report& report) const {
   const bool drained =
       std::any_of(drained_.begin(), drained_.end(), [](const auto& d) { return !d.empty(); });
   if (history_->has_header && !drained) report.cut_off = true;
+  if (std::string why = failed_final_read(*history_, drained_); !why.empty()) {
+    report.cut_off = true;
+    report.why = std::move(why);
+  }
   bool fault_hit = !history_->faults_asked;
   if (!fault_hit) {
     const FaultOverlap faults(*history_);

@@ -7,76 +7,18 @@
 #include <utility>
 #include <vector>
 
-#include "checker/keys/client_sessions.h"
-#include "checker/keys/history_builder.h"
+#include "checker/judge/key_guarantees.h"
+#include "checker/judge/keyed_view.h"
 #include "checker/keys/judge.h"
 #include "checker/timeline.h"
 
 namespace causalcheck {
 namespace {
 
-using keys::HistoryBuilder;
-
 constexpr std::array kOfTransactions{
     std::pair{Guarantee::kReadCommitted, keys::Guarantee::kReadCommitted},
     std::pair{Guarantee::kReadAtomic, keys::Guarantee::kReadAtomic},
     std::pair{Guarantee::kCausalConvergence, keys::Guarantee::kCausalConvergence}};
-
-/// A history as reads and writes of keys: a topic is a key, and a message a value.
-class AsKeys {
- public:
-  explicit AsKeys(const History& history) : from_(history), sessions_(history.clients.size()) {
-    for (const OperationIndex i : by_start(history)) {
-      const Operation& o = history.operations[i];
-      // A read without an answer tells nothing, unless others were made with it.
-      const bool tells = o.is_write() || o.transaction != 0 || final_outcome(o) == Outcome::kOk;
-      if (!o.is_drain() && tells) add(i);
-    }
-    for (const auto& [number, open] : open_) open.end(builder_);
-    keyed_ = std::move(builder_).build();
-    keyed_.rules.retries = history.declared.retries;
-    keyed_.rules.snapshots = keys::Snapshots::kMayBeOld;
-  }
-
-  [[nodiscard]] const keys::KeyedHistory& keyed() const { return keyed_; }
-  [[nodiscard]] OperationIndex original(OperationIndex operation) const {
-    return keyed_.lines[operation] - 1;
-  }
-
- private:
-  void add(OperationIndex index) {
-    const Operation& o = from_.operations[index];
-    keys::OpenTransaction alone;
-    keys::OpenTransaction& open = o.transaction == 0 ? alone : open_[o.transaction];
-    if (open.called == kNever) begin(open, o);
-    sessions_[o.client].add(open, o.start, o.end, final_outcome(o));
-
-    // Whether a delete leaves a mark or nothing is no matter here: the key has no value.
-    const bool is_empty = o.message == kNothing || o.is_delete;
-    const keys::Action action = !o.is_write() ? keys::Action::kRead
-                                : o.is_delete ? keys::Action::kDelete
-                                              : keys::Action::kWrite;
-    keys::Details details;
-    details.line = index + 1;
-    builder_.add(open.transaction,
-                 {is_empty ? keys::kNoValue : keys::Value{o.message},
-                  builder_.key(std::uint64_t{o.topic}), action},
-                 details);
-    if (&open == &alone) open.end(builder_);
-  }
-
-  void begin(keys::OpenTransaction& open, const Operation& o) {
-    open.session = sessions_[o.client].free_at(o.start);
-    open.transaction =
-        builder_.begin(builder_.session(open.session * from_.clients.size() + o.client));
-  }
-
-  const History& from_;
-  std::vector<keys::ClientSessions> sessions_;  // by client
-  std::unordered_map<std::uint32_t, keys::OpenTransaction> open_{};
-  HistoryBuilder builder_{};
-  keys::KeyedHistory keyed_{};
-};
 
 /// How often a guarantee of transactions could have been broken.
 struct Exercise {
@@ -87,7 +29,7 @@ struct Exercise {
 /// Finds and tells what broke.
 class TransactionWitness {
  public:
-  explicit TransactionWitness(const AsKeys& view) : view_(view), keyed_(view.keyed()) {
+  explicit TransactionWitness(const KeyedView& view) : view_(view), keyed_(view.keyed) {
     const std::size_t count = keyed_.transaction_count();
     transaction_of_.reserve(keyed_.operations.size());
     for (keys::TransactionIndex t = 0; t < count; ++t) {
@@ -222,7 +164,7 @@ class TransactionWitness {
     }
   }
 
-  const AsKeys& view_;
+  const KeyedView& view_;
   const keys::KeyedHistory& keyed_;
   std::vector<keys::TransactionIndex> transaction_of_{};
   std::unordered_map<keys::Value, OperationIndex> writer_of_{};
@@ -236,15 +178,12 @@ void fill(Judgement& judgement, Guarantee id, const keys::Judgement& found,
     judgement.answer = Answer::kBreaks;
     judgement.broken = 1;
     judgement.violation = witness.tell(id, *found.finding);
-  } else if (found.answer != keys::Answer::kHolds) {
-    judgement.why = "undecided: " + found.why;
-    if (report.why.empty()) report.why = judgement.why;
-  } else if (judgement.judged == 0) {
-    judgement.why = needs_both ? "no transaction read two topics that another one wrote together"
-                               : "no transaction read what another one wrote";
-  } else {
-    judgement.answer = Answer::kHolds;
+    return;
   }
+  take_answer(found,
+              needs_both ? "no transaction read two topics that another one wrote together"
+                         : "no transaction read what another one wrote",
+              judgement, report);
 }
 
 }  // namespace
@@ -255,9 +194,16 @@ void judge_transactions(const History& history, Report& report) {
     if (report[id].why.empty()) asked.insert(of_keys);
   }
   if (asked.empty()) return;
-  const AsKeys view(history);
-  const keys::Verdicts verdicts = keys::judge(view.keyed(), asked);
-  const TransactionWitness witness(view);
+  std::optional<KeyedView> view = keyed_view(history, {});
+  if (!view) {
+    for (const auto& [id, of_keys] : kOfTransactions) {
+      if (asked.contains(of_keys)) report[id].why = kFeedHasNoKeys;
+    }
+    return;
+  }
+  view->keyed.rules.snapshots = keys::Snapshots::kMayBeOld;
+  const keys::Verdicts verdicts = keys::judge(view->keyed, asked);
+  const TransactionWitness witness(*view);
   const Exercise exercise = witness.exercise();
   for (const auto& [id, of_keys] : kOfTransactions) {
     if (!asked.contains(of_keys)) continue;

@@ -55,7 +55,10 @@ class Checker::Impl::Witness {
   void attach(Violation& violation, MessageId cause, std::vector<Clause> chain,
               OperationIndex learned_from) const;
   [[nodiscard]] MessageId end_of(const std::vector<Clause>& chain) const;
-  [[nodiscard]] OperationIndex shown_to(ClientId client, MessageId message) const;
+  enum class Known : std::uint8_t { kAnyWay, kByReading };
+  [[nodiscard]] OperationIndex shown_to(ClientId client, MessageId message,
+                                        Known how = Known::kAnyWay) const;
+  [[nodiscard]] Flags after_deletes(const Operation& read) const;
   [[nodiscard]] OperationIndex drain_line(TopicId topic, MessageId message) const;
 
   void against_order(Violation& v, const Finding& f) const;
@@ -103,11 +106,13 @@ MessageId Checker::Impl::Witness::end_of(const std::vector<Clause>& chain) const
 }
 
 /// The first operation by which `client` came to know `message`: an observation or an own ack.
-OperationIndex Checker::Impl::Witness::shown_to(ClientId client, MessageId message) const {
+OperationIndex Checker::Impl::Witness::shown_to(ClientId client, MessageId message,
+                                                Known how) const {
   OperationIndex first = kNoOperation;
   for (OperationIndex i = 0; i < history_.operations.size(); ++i) {
     const Operation& o = op(i);
-    if (o.client != client || o.message != message || !(observed(i) || acked(i))) continue;
+    if (o.client != client || o.message != message) continue;
+    if (!observed(i) && (how == Known::kByReading || !acked(i))) continue;
     if (first == kNoOperation || o.end < op(first).end) first = i;
   }
   return first;
@@ -184,10 +189,36 @@ void Checker::Impl::Witness::read_older(Violation& v, const Finding& f) const {
   const MessageId newer = end_of(chain);
   if (newer != kNothing) {
     v.operations.push_back(own ? line_.messages[newer].send
-                               : shown_to(op(f.operation).client, newer));
+                               : shown_to(op(f.operation).client, newer, Known::kByReading));
   }
   v.operations.push_back(f.operation);
   attach(v, older, std::move(chain), f.operation);
+}
+
+/// The messages on the topic of `read` that it should not have missed by a delete: they are no
+/// deletes, and follow all that were acknowledged by then. Where no one message follows all of
+/// them, those that follow the last.
+Checker::Impl::Witness::Flags Checker::Impl::Witness::after_deletes(const Operation& read) const {
+  std::vector<MessageId> deletes;
+  for (OperationIndex i = 0; !checker_.deletes_.empty() && i < history_.operations.size(); ++i) {
+    const Operation& o = op(i);
+    if (o.is_delete && o.topic == read.topic && acked(i) && o.end < read.start) {
+      deletes.push_back(o.message);
+    }
+  }
+  Flags after(history_.messages.size(), false);
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    bool any = false;
+    for (MessageId k = 0; k < after.size(); ++k) {
+      after[k] = checker_.usable(k, read.topic) && std::ranges::all_of(deletes, [&](MessageId d) {
+                   return d != k && checker_.in_past(d, checker_.messages_[k].past);
+                 });
+      any = any || after[k];
+    }
+    if (any || deletes.size() < 2) break;
+    deletes.erase(deletes.begin(), deletes.end() - 1);
+  }
+  return after;
 }
 
 void Checker::Impl::Witness::read_nothing(Violation& v, const Finding& f) const {
@@ -200,10 +231,11 @@ void Checker::Impl::Witness::read_nothing(Violation& v, const Finding& f) const 
   // What breaks causal order breaks the total one too, with the same witness.
   const bool of_a_level = v.guarantee == Guarantee::kCausal || v.guarantee == Guarantee::kTotal;
   Flags effects(history_.messages.size(), false);
+  const Flags missed = after_deletes(op(f.operation));
   OperationIndex here = kNoOperation;
   for_each_counted(f.operation, [&](OperationIndex i) {
     if (op(i).topic == topic) {
-      if (here == kNoOperation) here = i;
+      if (here == kNoOperation && missed[op(i).message]) here = i;
     } else if (of_a_level || !op(i).is_write()) {
       effects[op(i).message] = true;
     }
@@ -213,7 +245,7 @@ void Checker::Impl::Witness::read_nothing(Violation& v, const Finding& f) const 
     return;
   }
   for (MessageId k = 0; k < history_.messages.size(); ++k) {
-    if (!checker_.usable(k, topic)) continue;
+    if (!missed[k]) continue;
     Flags targets = effects;
     keep_pairs(v.guarantee, k, targets);
     std::vector<Clause> chain = graph_.chain(k, targets);
@@ -452,7 +484,13 @@ Violation Checker::Impl::Witness::describe(Guarantee guarantee, const Finding& f
     case Reason::kUnfinishedRead:
     case Reason::kTransactionCycle:
     case Reason::kNothingFits:
-      break;  // judge_views and judge_transactions tell them
+    case Reason::kStaleRead:
+    case Reason::kNotLinearizable:
+    case Reason::kReplicasDiffer:
+    case Reason::kOppositeOrders:
+    case Reason::kNoOrderForClient:
+    case Reason::kDependencyCycle:
+      break;  // judge_views, judge_transactions and judge_as_keys tell them
   }
   std::erase(v.operations, kNoOperation);
   return v;

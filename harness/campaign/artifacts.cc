@@ -28,23 +28,6 @@ bool is_plain(char c) {
          c == '_' || c == '-';
 }
 
-// The value of --claim that with_claims would read back; empty when it was not given.
-std::string claim_list(const SettingsOverride& settings) {
-  std::string list;
-  const auto add = [&list](std::string_view word) {
-    if (!list.empty()) list += ',';
-    list += word;
-  };
-  if (settings.claim_offered) add("offered");
-  if (settings.claims) {
-    for (const Guarantee id : all_guarantees()) {
-      if (settings.claims->contains(id)) add(to_string(id));
-    }
-  }
-  if (settings.level_at_least) add(to_string(*settings.level_at_least));
-  return list;
-}
-
 Attempt<std::string> end_of_log(const std::filesystem::path& path) {
   std::ifstream file(path, std::ios::binary | std::ios::ate);
   const std::streamoff size = file ? static_cast<std::streamoff>(file.tellg()) : -1;

@@ -32,6 +32,7 @@ void CampaignSummary::ask_faults(const std::vector<std::string>& names) {
 std::string CampaignSummary::why_not(Guarantee id) const {
   const GuaranteeTally& tally = (*this)[id];
   if (tally.answer() != Answer::kNotApplicable) return {};
+  if (is_opt_in(id) && !tally.claimed) return std::string(kNotAskedFor);
   if (runs == 0) return "nothing was judged";
   return tally.why_not.empty() ? "not claimed by the backend" : tally.why_not;
 }

@@ -74,6 +74,7 @@ causalcheck_add_program(
     documents/selftest.cc
     options/backend_of.cc options/backend_of.h
     options/environment.cc options/environment.h
+    options/checked_file.cc options/checked_file.h
     options/corpus_place.cc options/corpus_place.h
     options/foreign_input.cc options/foreign_input.h
     options/judging_options.cc options/judging_options.h

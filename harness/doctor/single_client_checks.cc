@@ -33,7 +33,7 @@ void declaration(ExaminedBackend& examined) {
   for (const Guarantee id : all_guarantees()) {
     // Who lowers the level of a log that is linearizable need not think of transactions, nor who
     // offers all_guarantees() of views.
-    if (is_of_transactions(id) || id == Guarantee::kVirtualSynchrony) continue;
+    if (is_of_transactions(id) || is_opt_in(id) || id == Guarantee::kVirtualSynchrony) continue;
     expect(!promises.offers.contains(id) || judged.contains(id),
            fmt::format("it offers {} and does not claim it", to_string(id)));
   }

@@ -103,15 +103,23 @@ Attempt<ForeignHistory> parse_foreign(std::string_view text, Format format,
   foreign.format = format;
   foreign.other_model = std::move(recording.other_model);
   if (!foreign.other_model.empty()) return foreign;
-  const Attempt<keys::Value> initial =
+  Attempt<keys::Value> initial =
       options.initial.empty() ? keys::kNoValue : value_from(options.initial, recording.builder);
   if (!initial) return initial.error();
   // Porcupine's users ask for linearizability, and so does every test of a compare-and-set.
   foreign.is_linearizability_test = !recording.has_transactions &&
                                     (recording.has_compare_and_set || format == Format::kPorcupine);
+  foreign.incomplete = std::move(recording.incomplete);
   foreign.history = std::move(recording.builder).build();
   foreign.history.rules = recording.rules;
   foreign.history.final_reads = std::move(recording.final_reads);
+  if (recording.converted) {
+    if (*initial >= keys::kFirstText && *initial != keys::kNoValue) {  // it has its own texts
+      *initial =
+          keys::kFirstText + recording.converted->texts.index_of(foreign.history.texts.name(0));
+    }
+    foreign.history = *std::move(recording.converted);
+  }
   if (format != Format::kSteps && options.initial.empty()) start_unwritten_zero(foreign.history);
   if (options.versions_ascend || recording.versions_ascend) {
     if (const auto numbered = number_versions(foreign.history); !numbered) return numbered.error();

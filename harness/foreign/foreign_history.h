@@ -51,6 +51,8 @@ struct ForeignHistory {
   std::string other_model{};
   /// The workload is one that is run to test linearizability.
   bool is_linearizability_test = false;
+  /// What the recording lacks, so that it cannot be said to hold; empty when nothing.
+  std::string incomplete{};
 };
 
 /// Reads `text`. One pass, no memory a line beyond what the history holds. Errors: the first line

@@ -1,15 +1,18 @@
 // Our own history file as reads and writes of keys: topics are keys, messages are values, and "txn"
-// groups operations of one client to a transaction.
+// groups operations of one client to a transaction. A file with a header is read as a History and
+// converted. OwnReader is for the files that History has no reader for: those of keys alone.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <string>
 #include <unordered_map>
 
+#include "checker/judge/keyed_view.h"
 #include "checker/keys/client_sessions.h"
 #include "harness/foreign/forms.h"
 #include "harness/foreign/readers.h"
 #include "harness/foreign/reading.h"
+#include "harness/history/history_file.h"
 #include "harness/json/json_text.h"
 
 namespace causalcheck::foreign {
@@ -20,6 +23,16 @@ using keys::HistoryBuilder;
 using keys::OpenTransaction;
 
 constexpr std::string_view kDrain = "_drain";
+
+std::string feed_problem() {
+  return fmt::format("this is the history of a feed, and {}; check it without --format",
+                     kFeedHasNoKeys);
+}
+
+std::string failed_read_problem(std::string_view topic) {
+  return fmt::format("a final read of {} failed, so nobody knows what was lost there",
+                     shown(topic));
+}
 
 class OwnReader {
  public:
@@ -61,6 +74,8 @@ class OwnReader {
     const Form* const backend = member(forms, 0, "backend");
     if (backend == nullptr) return true;
     const auto at = static_cast<std::size_t>(backend - forms.data());
+    const Form* const reads = member(forms, at, "reads");
+    if (reads != nullptr && reads->text == "feed") return fail(feed_problem());
     const Form* const retries = member(forms, at, "retries");
     if (retries != nullptr) {
       recording_.rules.retries = parse_retries(retries->text).value_or(Retries::kUndeclared);
@@ -103,6 +118,7 @@ class OwnReader {
     const Slot version = revision ? static_cast<Slot>(*revision) : kNoSlot;
     if (client == kDrain) {
       if (outcome == "ok") recording_.final_reads.push_back({value, key, 0, version});
+      if (outcome != "ok") recording_.incomplete = failed_read_problem(topic);
       return true;
     }
     Client& who = clients_[std::string(client)];
@@ -156,6 +172,31 @@ class OwnReader {
   std::string problem_{};
 };
 
+/// Converts `file`, which was read from `text`. False when `text` has transactions that are not in
+/// `file`: its version has none, and it is one of keys alone.
+Attempt<bool> convert_own(const HistoryFile& file, std::string_view text, Recording& recording) {
+  const History& history = file.history;
+  std::vector<std::uint32_t> lines;  // of each operation
+  for (FormReader reader(text); reader.next();) {
+    if (member(reader.forms(), 0, "op") == nullptr) continue;
+    if (lines.size() == history.operations.size()) return false;
+    const Form* const name = member(reader.forms(), 0, "txn");
+    if (name != nullptr && name->is_atom() && history.operations[lines.size()].transaction == 0) {
+      return false;
+    }
+    lines.push_back(static_cast<std::uint32_t>(reader.line()));
+  }
+  if (lines.size() != history.operations.size()) return false;
+  std::optional<KeyedView> view = keyed_view(history, {.versions = true, .names = true});
+  if (!view) return Refusal::because(feed_problem());
+  for (std::uint32_t& line : view->keyed.lines) line = lines[line - 1];
+  recording.converted = std::move(view->keyed);
+  for (const Operation& o : history.operations) {
+    if (is_failed_listing(o)) recording.incomplete = failed_read_problem(history.topics[o.topic]);
+  }
+  return true;
+}
+
 }  // namespace
 
 bool says_what_is_kept(const std::vector<Form>& header) {
@@ -165,6 +206,12 @@ bool says_what_is_kept(const std::vector<Form>& header) {
 }
 
 Attempt<void> read_own(std::string_view text, Recording& recording) {
+  const Attempt<HistoryFile> file = parse_history(std::string(text));
+  if (file && file->history.has_header) {
+    const Attempt<bool> converted = convert_own(*file, text, recording);
+    if (!converted) return converted.error();
+    if (*converted) return {};
+  }
   return OwnReader(text, recording).read();
 }
 

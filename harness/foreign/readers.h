@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,6 +24,9 @@ struct Recording {
   /// What kind of workload a Jepsen history has, whether its operations succeeded or not.
   bool has_transactions = false;
   bool has_compare_and_set = false;
+  /// The whole history, where the reader converted one of ours; the members above are then unused.
+  std::optional<keys::KeyedHistory> converted{};
+  std::string incomplete{};  // as of ForeignHistory
 };
 
 // One reader a format (docs/formats.md), each in a file of its own. Errors: the first line that
@@ -40,7 +44,7 @@ struct Recording {
 [[nodiscard]] std::size_t jepsen_type_in(std::string_view line);
 /// Whether the header of a history of ours says what is kept of a topic.
 [[nodiscard]] bool says_what_is_kept(const std::vector<Form>& header);
-/// Our own lines, of which "txn" groups some to transactions.
+/// Our own lines, of which "txn" groups some to transactions. Errors: also a history of a feed.
 [[nodiscard]] Attempt<void> read_own(std::string_view text, Recording& recording);
 /// Reads and writes of a step in an object each: {"ops":[{"session":0,"reads":{},"writes":{}}]}
 [[nodiscard]] Attempt<void> read_steps(std::string_view text, Recording& recording);

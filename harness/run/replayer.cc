@@ -66,6 +66,11 @@ void Replayer::prepare(const Plan& plan, const History& recorded) {
     client.index = base;
     client.runtime = &scheduler_.runtime_of(base, std::chrono::milliseconds(offset));
   }
+  writes_end_ = 0;
+  for (const Operation& o : recorded.operations) {
+    if (o.is_write()) writes_end_ = std::max(writes_end_, o.end == kNever ? o.start : o.end);
+  }
+  caught_up_at_.reset();
   read_acts(recorded);
   read_plan(plan);
   find_effects();
@@ -248,6 +253,7 @@ void Replayer::work(Lane& lane) {
 // The call has begun: waits until it is to be sent.
 void Replayer::hold_back(Client& client, const Act& act) {
   await(act.calls);
+  if (act.start > writes_end_) let_replicas_catch_up(*client.runtime);
   if (const std::uint32_t hold = act.planned.delays.hold_us; hold > 0) {
     client.runtime->sleep_until(client.runtime->now() + std::chrono::microseconds(hold));
   }
@@ -481,6 +487,14 @@ void Replayer::after_event() {
   if (faults_ != nullptr && recorder_.events() >= events_) faults_->stop();
 }
 
+// As in the cascade: final reads that are compared come after the lag that the backend declares.
+void Replayer::let_replicas_catch_up(Runtime& runtime) {
+  if (declared_.lag_max == Time::zero()) return;
+  if (!is_claimed(recorder_.history().declared, Guarantee::kConvergence)) return;
+  if (!caught_up_at_) caught_up_at_ = runtime.now() + declared_.lag_max;
+  runtime.sleep_until(*caught_up_at_);
+}
+
 void Replayer::drain() {
   if (steering_ != nullptr) steering_->catch_up();
   if (faults_ != nullptr) {
@@ -489,6 +503,7 @@ void Replayer::drain() {
     while (!faults_->settled()) waiting.sleep_until(waiting.now() + kTurnPollInterval);
   }
   Runtime& runtime = scheduler_.runtime_of(plan_clients_, Time::zero());
+  let_replicas_catch_up(runtime);
   calls_.drain(topics_, nodes_, runtime, times_.call_deadline, recorder_);
 }
 

@@ -128,6 +128,7 @@ class Replayer {
   void connect(Client& client, std::uint32_t number);
   [[nodiscard]] bool may_call(const Client& client, const Act& act) const;
   void after_event();
+  void let_replicas_catch_up(Runtime& runtime);
   void drain();
   void end_sessions();
 
@@ -145,6 +146,8 @@ class Replayer {
   Time patience_{};  // with a turn: the step limit, and what the delays of the plan may add
   BackendDeclaration declared_{};
   std::uint64_t events_ = 0;  // of the plan
+  Position writes_end_ = 0;   // of the recording
+  std::optional<Time> caught_up_at_{};
   std::uint32_t plan_clients_ = 0;
   std::vector<std::string> topics_{};
   std::vector<std::string> nodes_{};

@@ -196,9 +196,13 @@ std::uint32_t Explorer::one_of(const std::vector<std::uint32_t>& values) {
 
 Equivalence Explorer::needed_by(const History& history) const {
   if (run_.slept || fork_of_step_.size() > kTracedStepsMax) return Equivalence::kNone;
+  // Only slots that never start over can show that no equivalent run breaks real time.
+  const bool slots_decide =
+      slots_tell_order(history.declared) && history.declared.revisions != Revisions::kUntilDeleted;
+  const bool is_blind = !slots_decide && history.declared.reads == Reads::kLatest;
   const bool at_stake = options_.equivalence == Equivalence::kConflicts && !run_.redundant &&
                         is_claimed(history.declared, Guarantee::kRealTime) &&
-                        trace_.may_break_real_time(history);
+                        (is_blind || trace_.may_break_real_time(history));
   return at_stake ? Equivalence::kCalls : options_.equivalence;
 }
 

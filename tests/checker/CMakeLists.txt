@@ -7,6 +7,7 @@ causalcheck_add_tests(NAME checker_tests SANITIZED
     explain_test.cc
     fractured_reads_test.cc
     history_clocks_test.cc
+    key_guarantees_test.cc
     key_store_test.cc
     lost_updates_test.cc
     number_rows_test.cc

@@ -144,7 +144,7 @@ TEST(Junit, ABrokenGuaranteeIsAFailureThatSaysEverything) {
 }
 
 // But for no-lost-updates and what speaks of transactions or views: these backends have none.
-constexpr std::size_t kCases = kGuaranteeCount - 5;
+constexpr std::size_t kCases = 13;
 
 TEST(Junit, HasOneCaseForEachGuaranteeAndOneForTheCampaign) {
   const CampaignOptions options = toy_options(0);

@@ -122,8 +122,23 @@ TEST(Claims, AllStandsForEveryOne) {
   const Declaration declared = apply(claiming("all"), fifo_log());
   EXPECT_EQ(declared.level, Level::kTotal);
   for (const Guarantee id : all_guarantees()) {
-    EXPECT_EQ(declared.claims.contains(id), !level_of(id)) << to_string(id);
+    EXPECT_EQ(declared.claims.contains(id), !level_of(id) && !is_opt_in(id)) << to_string(id);
   }
+}
+
+TEST(Claims, NameOnlyWhatIsListedAndReadBackAlike) {
+  EXPECT_EQ(claiming("linearizable,causal").named,
+            (GuaranteeSet{Guarantee::kRealTime, Guarantee::kCausal}));
+  EXPECT_EQ(claiming("all,offered,serializable").named, GuaranteeSet{Guarantee::kSerializable});
+  for (const char* list : {"all", "offered,all,serializable", "real-time,total"}) {
+    EXPECT_EQ(claim_list(claiming(list)), list);
+  }
+}
+
+TEST(Claims, ThatAreNamedAreNotWaived) {
+  Declaration declared;
+  declared.waived = {Guarantee::kIdentity, Guarantee::kOutcome};
+  EXPECT_EQ(apply(claiming("identity"), declared).waived, GuaranteeSet{Guarantee::kOutcome});
 }
 
 TEST(Claims, ReplaceAnEarlierList) {
@@ -137,6 +152,7 @@ TEST(Claims, RefuseAnIdNobodyKnowsAndListTheKnownOnes) {
   ASSERT_FALSE(settings.has_value());
   EXPECT_THAT(settings.error().text, HasSubstr("\"sg1\""));
   for (const Guarantee id : all_guarantees()) {
+    if (is_of_documents(id)) continue;
     EXPECT_THAT(settings.error().text, HasSubstr(std::string(to_string(id))));
   }
 }

@@ -12,6 +12,7 @@ causalcheck_add_library(NAME reference_checker FOR_TESTS
     reference_checker.cc reference_checker.h
     reference_model.cc reference_model.h
     reference_order.cc reference_order.h
+    reference_register.cc reference_register.h
     reference_rows.cc reference_rows.h
     reference_views.cc reference_views.h
   DEPS causalcheck::checker)

@@ -164,6 +164,7 @@ struct Shares {
   void print() const {
     fmt::print("{:<20} {:>8} {:>10} {:>8}\n", "of all histories, %", "breaks", "holds*", "n/a");
     for (const Guarantee id : all_guarantees()) {
+      if (is_opt_in(id)) continue;
       const auto i = static_cast<std::size_t>(id);
       fmt::print("{:<20} {:>8.1f} {:>10.1f} {:>8.1f}\n", to_string(id), percent(breaks[i]),
                  percent(holds_nontrivially[i]), percent(not_applicable[i]));
@@ -196,7 +197,8 @@ TEST(Agreement, FastAndSlowJudgeEveryRandomHistoryAlike) {
   shares.print();
   if (runs < kRunsDefault) return;  // too few for shares
   for (const Guarantee id : all_guarantees()) {
-    if (is_of_transactions(id) || id == Guarantee::kVirtualSynchrony) continue;  // there are none
+    if (is_of_transactions(id) || is_opt_in(id) || id == Guarantee::kVirtualSynchrony)
+      continue;  // there are none
     const auto i = static_cast<std::size_t>(id);
     EXPECT_GE(shares.percent(shares.breaks[i]), 4.5) << to_string(id);
     EXPECT_GE(shares.percent(shares.holds_nontrivially[i]), 20.0) << to_string(id);

@@ -4,6 +4,7 @@
 
 #include "tests/reference/reference_model.h"
 #include "tests/reference/reference_order.h"
+#include "tests/reference/reference_register.h"
 #include "tests/reference/reference_rows.h"
 #include "tests/reference/reference_views.h"
 
@@ -48,17 +49,15 @@ bool applies(const Model& model, Guarantee id) {
     case Guarantee::kIntegrity:
       return model.history.payloads_checked;
     case Guarantee::kRealTime:
-      return declared.claims.contains(id) && model.slots;
+      return declared.claims.contains(id) &&
+             (model.slots || (!model.feed && can_tell_linearizability(model.history)));
     case Guarantee::kNoLostUpdates:
       return !updates(model).empty();
     case Guarantee::kVirtualSynchrony:
       return model.feed && !model.history.views.empty();
-    case Guarantee::kReadCommitted:
-    case Guarantee::kReadAtomic:
-    case Guarantee::kCausalConvergence:
-      return false;  // tests/keys has the slow judge of transactions, and there are none here
+    default:
+      return false;  // tests/keys has the slow judge of transactions and of what is opt-in
   }
-  return false;
 }
 
 bool breaks(const Model& model, Guarantee id, Grounding grounding) {
@@ -88,16 +87,12 @@ bool breaks(const Model& model, Guarantee id, Grounding grounding) {
     case Guarantee::kIntegrity:
       return breaks_integrity(model);
     case Guarantee::kRealTime:
-      return breaks_real_time(model);
+      return model.slots ? breaks_real_time(model) : !is_linearizable(model.history);
     case Guarantee::kNoLostUpdates:
       return breaks_no_lost_updates(model);
-    case Guarantee::kVirtualSynchrony:
-    case Guarantee::kReadCommitted:
-    case Guarantee::kReadAtomic:
-    case Guarantee::kCausalConvergence:
+    default:
       return false;
   }
-  return false;
 }
 
 bool group_breaks(const Model& model, const GroupFacts& group, Guarantee id, Grounding grounding) {
@@ -120,7 +115,12 @@ Verdict verdict_of(const Model& model, const ReferenceReport& report, bool undec
       report.answers.end()) {
     return Verdict::kBreaks;
   }
-  const bool cut_off = model.history.has_header && !has_drain(model);
+  const auto& recorded = model.history.operations;
+  const bool listing_failed = std::any_of(recorded.begin(), recorded.end(), [](const auto& line) {
+    return line.is_drain() && line.outcome != Outcome::kOk && !line.undecodable &&
+           line.slot == kNoSlot;
+  });
+  const bool cut_off = (model.history.has_header && !has_drain(model)) || listing_failed;
   const bool vacuous = !is_contended(model) || (model.history.faults_asked && !met_a_fault(model));
   return cut_off || vacuous || undecided ? Verdict::kUnknown : Verdict::kHolds;
 }

@@ -9,12 +9,10 @@
 #include <utility>
 #include <vector>
 
-#include "checker/checker.h"
 #include "checker/explain.h"
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/documents/commands.h"
-#include "harness/cli/options/foreign_input.h"
-#include "harness/cli/options/judging_options.h"
+#include "harness/cli/options/checked_file.h"
 #include "harness/cli/output.h"
 #include "harness/cli/print/json/json_object.h"
 #include "harness/cli/print/json/keyed_report_json.h"
@@ -39,8 +37,7 @@ struct Checked {
   nlohmann::ordered_json json{};
 };
 
-Attempt<Checked> check_one(const std::string& path, const CheckArguments& arguments,
-                           const Judging& judging) {
+Attempt<Checked> check_one(const std::string& path, const CheckArguments& arguments) {
   if (has_document_history(path)) {
     Checked checked;
     const auto code = check_document(path, arguments.words.claim, checked.text, checked.json);
@@ -48,37 +45,26 @@ Attempt<Checked> check_one(const std::string& path, const CheckArguments& argume
     checked.code = *code;
     return checked;
   }
-  Attempt<AnyHistory> file = read_any_history(recorded_history(path), arguments.foreign);
+  const Attempt<CheckedFile> file =
+      check_file(recorded_history(path), arguments.words, arguments.foreign);
   if (!file) return file.error();
-  if (file->foreign) {
-    const keys::KeyedReport report = judge_foreign(*file->foreign, arguments.foreign);
-    const keys::KeyedHistory& keyed = file->foreign->history;
-    Checked checked{exit_code_of(report.verdict), {}, {}};
-    if (arguments.json) {
-      checked.json = report_members(report, keyed);
-    } else {
-      checked.text = explain(report, keyed);
-    }
-    return checked;
-  }
-  History& history = file->own.history;
-  history.declared = apply(judging.settings, history.declared);
-  const Report report = check(history, judging.grounding);
-  Checked checked{exit_code_of(report.verdict), {}, {}};
+  Checked checked{exit_code_of(file->verdict()), {}, {}};
   if (arguments.json) {
-    checked.json = report_members(report, history);
+    checked.json = file->foreign ? report_members(file->keyed, file->foreign->history)
+                                 : report_members(file->report, file->own.history);
   } else {
-    checked.text = explain(report, history);
+    checked.text = file->foreign ? explain(file->keyed, file->foreign->history)
+                                 : explain(file->report, file->own.history);
   }
   return checked;
 }
 
 /// Each under its name; the worst of them counts: breaks before what cannot be read before unknown.
-ExitCode check_all(const CheckArguments& arguments, const Judging& judging) {
+ExitCode check_all(const CheckArguments& arguments) {
   std::vector<ExitCode> codes;
   auto files = nlohmann::ordered_json::array();
   for (const std::string& path : arguments.paths) {
-    const Attempt<Checked> checked = check_one(path, arguments, judging);
+    const Attempt<Checked> checked = check_one(path, arguments);
     codes.push_back(checked ? checked->code : ExitCode::kBadArguments);
     nlohmann::ordered_json entry{{"path", path}};
     if (checked) {
@@ -118,8 +104,8 @@ ExitCode run_check(const CheckArguments& arguments) {
       std::all_of(arguments.paths.begin(), arguments.paths.end(), has_document_history);
   const Attempt<Judging> judging = understand(of_documents ? JudgingWords() : arguments.words);
   if (!judging) return refuse(judging.error().text);
-  if (arguments.paths.size() > 1) return check_all(arguments, *judging);
-  Attempt<Checked> checked = check_one(arguments.paths.front(), arguments, *judging);
+  if (arguments.paths.size() > 1) return check_all(arguments);
+  Attempt<Checked> checked = check_one(arguments.paths.front(), arguments);
   if (!checked) return refuse(checked.error().text);
   print(arguments.json ? json_object(std::move(checked->json)) : checked->text);
   return checked->code;

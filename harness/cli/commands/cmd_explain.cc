@@ -9,8 +9,7 @@
 #include "checker/explain.h"
 #include "checker/holdback/holdback.h"
 #include "harness/cli/commands/commands.h"
-#include "harness/cli/options/foreign_input.h"
-#include "harness/cli/options/judging_options.h"
+#include "harness/cli/options/checked_file.h"
 #include "harness/cli/options/values.h"
 #include "harness/cli/output.h"
 #include "harness/cli/print/json/json_object.h"
@@ -62,6 +61,10 @@ void print_text(const ExplainArguments& arguments, const HistoryFile& file, cons
   if (arguments.annotate || arguments.full) {
     annotate(file.history, arguments.full ? Annotation::kAllClauses : Annotation::kNewClauses,
              grounding, print_on);
+    // The annotation knows the history alone, and not what the command line asked for.
+    if (report.verdict == Verdict::kUnknown && check(file.history, grounding).why != report.why) {
+      print("as asked for, unknown: " + report.why + '\n');
+    }
   } else {
     print(explain(report, file.history));
     print_part("the conflict", conflict_text_of(report, file.history));
@@ -77,21 +80,26 @@ ExitCode run_explain(const ExplainArguments& arguments) {
   const Attempt<Judging> judging = understand(arguments.words);
   if (!judging) return refuse(judging.error().text);
   const std::vector<RunFile> runs = run_files(arguments.path);
-  Attempt<AnyHistory> file = read_any_history(runs.front().path, arguments.foreign);
+  const Attempt<CheckedFile> file =
+      check_file(runs.front().path, arguments.words, arguments.foreign);
   if (!file) return refuse(file.error().text);
   if (file->foreign) {
-    const keys::KeyedReport report = judge_foreign(*file->foreign, arguments.foreign);
+    if (arguments.annotate || arguments.full || arguments.waits) {
+      const char* const flag = arguments.annotate ? "--annotate"
+                               : arguments.full   ? "--full"
+                                                  : "--waits";
+      return refuse(only_for_our_histories(flag, runs.front().path).text);
+    }
     const keys::KeyedHistory& history = file->foreign->history;
-    print(arguments.json ? json_object(report_members(report, history)) : explain(report, history));
-    return exit_code_of(report.verdict);
+    print(arguments.json ? json_object(report_members(file->keyed, history))
+                         : explain(file->keyed, history));
+    return exit_code_of(file->verdict());
   }
   if (runs.size() > 1 && !arguments.json) {
     print(runs.front().path + ", " + runs.front().name + " (" + runs.back().name + ": " +
           runs.back().path + ")\n\n");
   }
-  History& history = file->own.history;
-  history.declared = apply(judging->settings, history.declared);
-  const Report report = check(history, judging->grounding);
+  const Report& report = file->report;
   if (arguments.json) {
     print_json(arguments, runs.front(), file->own, report);
   } else {

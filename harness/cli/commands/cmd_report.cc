@@ -6,12 +6,10 @@
 #include <utility>
 #include <vector>
 
-#include "checker/checker.h"
 #include "harness/campaign/artifacts.h"
 #include "harness/campaign/run_facts.h"
 #include "harness/cli/commands/commands.h"
-#include "harness/cli/options/foreign_input.h"
-#include "harness/cli/options/judging_options.h"
+#include "harness/cli/options/checked_file.h"
 #include "harness/cli/options/values.h"
 #include "harness/cli/output.h"
 #include "harness/cli/run_files.h"
@@ -36,33 +34,18 @@ struct ReportArguments {
 };
 
 /// A history that was read and judged.
-struct JudgedRun {
+struct JudgedRun : CheckedFile {
   std::string path{};
   std::string name{};
-  HistoryFile file{};
-  Report report{};
-  std::optional<foreign::ForeignHistory> foreign{};  // of another tool; `report` is then empty
 };
 
-Attempt<JudgedRun> judged_at(const std::string& path, const Judging& judging,
-                             const ForeignWords& words, std::string name) {
-  Attempt<AnyHistory> file = read_any_history(path, words);
-  if (!file) return file.error();
-  JudgedRun run{path, std::move(name), std::move(file->own), {}, std::move(file->foreign)};
-  if (run.foreign) return run;
-  run.file.history.declared = apply(judging.settings, run.file.history.declared);
-  run.report = check(run.file.history, judging.grounding);
-  return run;
-}
-
 /// The runs behind `path`, the one to open with first.
-Attempt<std::vector<JudgedRun>> judged_runs(const std::string& path, const Judging& judging,
-                                            const ForeignWords& words) {
+Attempt<std::vector<JudgedRun>> judged_runs(const std::string& path, const ReportArguments& a) {
   std::vector<JudgedRun> runs;
   for (const RunFile& file : run_files(path)) {
-    Attempt<JudgedRun> run = judged_at(file.path, judging, words, file.name);
-    if (!run) return run.error();
-    runs.push_back(std::move(*run));
+    Attempt<CheckedFile> checked = check_file(file.path, a.words, a.foreign);
+    if (!checked) return checked.error();
+    runs.push_back({*std::move(checked), file.path, file.name});
   }
   return runs;
 }
@@ -93,11 +76,12 @@ std::optional<ExitCode> write_out(const std::string& path, const std::string& te
   return std::nullopt;
 }
 
-ExitCode report_foreign(const ReportArguments& a, const foreign::ForeignHistory& file) {
+ExitCode report_foreign(const ReportArguments& a, const CheckedFile& checked) {
   if (!a.compare.empty()) {
     return refuse("--compare sets two runs of ours side by side, not histories of other tools");
   }
-  const keys::KeyedReport report = judge_foreign(file, a.foreign);
+  const keys::KeyedReport& report = checked.keyed;
+  const foreign::ForeignHistory& file = *checked.foreign;
   if (!a.svg.empty()) {
     const std::string svg = keyed_svg_file(report, file.history);
     if (svg.empty()) {
@@ -125,20 +109,20 @@ ExitCode run_report(const ReportArguments& a) {
   if (const Attempt<void> can = expect_writable("--svg", a.svg); !can) {
     return refuse(can.error().text);
   }
-  Attempt<std::vector<JudgedRun>> runs = judged_runs(a.path, *judging, a.foreign);
+  Attempt<std::vector<JudgedRun>> runs = judged_runs(a.path, a);
   if (!runs) return refuse(runs.error().text);
-  if (runs->front().foreign) return report_foreign(a, *runs->front().foreign);
+  if (runs->front().foreign) return report_foreign(a, runs->front());
   if (!a.compare.empty()) {
-    Attempt<std::vector<JudgedRun>> others = judged_runs(a.compare, *judging, a.foreign);
+    Attempt<std::vector<JudgedRun>> others = judged_runs(a.compare, a);
     if (!others) return refuse(others.error().text);
-    if (others->front().foreign) return report_foreign(a, *others->front().foreign);
+    if (others->front().foreign) return report_foreign(a, others->front());
     others->front().name = title_of(a.compare);
     runs->resize(1);
     runs->push_back(std::move(others->front()));
   }
   const JudgedRun& first = runs->front();
   if (!a.svg.empty()) {
-    const std::string svg = conflict_svg_file(first.report, first.file.history);
+    const std::string svg = conflict_svg_file(first.report, first.own.history);
     if (svg.empty()) {
       complain("nothing is violated in " + a.path + ", so there is no conflict to draw");
     } else if (const auto failed = write_out(a.svg, svg)) {
@@ -149,12 +133,12 @@ ExitCode run_report(const ReportArguments& a) {
     HtmlReport html;
     html.title = title_of(a.path);
     html.grounding = judging->grounding;
-    for (const JudgedRun& run : *runs) html.runs.push_back({run.name, &run.file, &run.report});
+    for (const JudgedRun& run : *runs) html.runs.push_back({run.name, &run.own, &run.report});
     if (const auto facts = read_run_facts(fs::path(first.path).parent_path().string())) {
       html.made_by = to_string(*facts);
     }
     if (a.path != "-") {
-      const bool replays = plan_of_config(first.file.header.config).has_value();
+      const bool replays = plan_of_config(first.own.header.config).has_value();
       html.commands.push_back(replays ? replay_command(a.path)
                                       : "causalcheck explain " + shell_word(a.path));
     }

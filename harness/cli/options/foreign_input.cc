@@ -12,6 +12,7 @@
 #include "harness/cli/run_files.h"
 #include "harness/files/text_input.h"
 #include "harness/foreign/initial_values.h"
+#include "harness/guarantee_ids.h"
 #include "harness/report/keys/keyed_words.h"
 
 namespace causalcheck::cli {
@@ -26,36 +27,26 @@ constexpr std::array<keys::OtherLevel, 1> kOtherLevels{{
 struct Levels {
   keys::GuaranteeSet ours{};
   std::vector<keys::OtherLevel> others{};
-  [[nodiscard]] bool empty() const { return ours.empty() && others.empty(); }
+  bool all = false;  // whatever applies of what is judged unasked decides, too
+  [[nodiscard]] bool empty() const { return ours.empty() && others.empty() && !all; }
 };
-
-std::string known_levels() {
-  std::string ids;
-  for (std::size_t at = 0; at < keys::kGuaranteeCount; ++at) {
-    if (at > 0) ids += ", ";
-    ids += to_string(static_cast<keys::Guarantee>(at));
-  }
-  return ids;
-}
 
 /// The levels in a list with commas between.
 Attempt<Levels> parse_levels(std::string_view list) {
   Levels levels;
   while (!list.empty()) {
     const std::size_t comma = std::min(list.find(','), list.size());
-    const std::string word(list.substr(0, comma));
+    const std::string_view word = list.substr(0, comma);
     list.remove_prefix(std::min(comma + 1, list.size()));
-    const auto other =
-        std::find_if(kOtherLevels.begin(), kOtherLevels.end(),
-                     [&](const keys::OtherLevel& level) { return level.id == word; });
-    if (const auto level = keys::parse_guarantee(word)) {
-      levels.ours.insert(*level);
+    const auto other = std::ranges::find(kOtherLevels, word, &keys::OtherLevel::id);
+    const Attempt<GuaranteeList> parsed = parse_guarantee_list(word, CheckerKind::kKeys);
+    if (parsed) {
+      levels.all = levels.all || parsed->all;
+      for (const GuaranteeId& entry : parsed->named) levels.ours.insert(*entry.of_keys);
     } else if (other != kOtherLevels.end()) {
       levels.others.push_back(*other);
-    } else if (word.starts_with("linearizab")) {
-      return Refusal::because("--levels: " + word + " is called real-time here");
     } else {
-      return Refusal::because("--levels knows " + known_levels() + ", not \"" + word + "\"");
+      return Refusal::because("--levels: " + parsed.error().text);
     }
   }
   return levels;
@@ -136,14 +127,16 @@ Attempt<AnyHistory> read_any_history(const std::string& path, const ForeignWords
   if (is_ours && first && *first && foreign::is_of_keys_alone(**first)) {
     format = foreign::Format::kCausalcheck;
   }
+  const bool has_foreign_words = !words.levels.empty() || !words.versions.empty() ||
+                                 !words.initial.empty() || words.search_steps != 0;
+  const auto is_not_foreign = [&input] {
+    return input->refusal_of_file(
+        "is a history of ours: --claim names what to judge of it. --levels, --versions, "
+        "--initial and --search-steps are for other tools, or for --format causalcheck, which "
+        "judges topics as keys");
+  };
   if (is_ours && !format) {
-    if (!words.levels.empty() || !words.versions.empty() || !words.initial.empty() ||
-        words.search_steps != 0) {
-      return input->refusal_of_file(
-          "is a history of ours: --claim names what to judge of it. --levels, --versions and "
-          "--initial are for other tools, or for --format causalcheck, which judges topics as "
-          "keys");
-    }
+    if (has_foreign_words) return is_not_foreign();
     auto own = read_history(*std::move(input));
     if (!own) return own.error();
     tell_doubts(own->history, path);
@@ -157,6 +150,7 @@ Attempt<AnyHistory> read_any_history(const std::string& path, const ForeignWords
   if (!format) {
     auto own = parse_history(*std::move(text));
     if (!own) return in_file(path, own.error());
+    if (has_foreign_words) return is_not_foreign();
     tell_doubts(own->history, path);
     if (const auto refusal = no_room_to_judge(own->history)) return in_file(path, *refusal);
     any.own = *std::move(own);
@@ -174,10 +168,14 @@ keys::KeyedReport judge_foreign(const foreign::ForeignHistory& file, const Forei
   if (!file.other_model.empty()) return keys::not_applicable_report(file.other_model);
   const Levels asked = parse_levels(words.levels).value();
   keys::GuaranteeSet deciding = asked.empty() ? keys::kUsualGuarantees : asked.ours;
+  for (std::size_t at = 0; asked.all && at < keys::kGuaranteeCount; ++at) {
+    const auto id = static_cast<keys::Guarantee>(at);
+    if (keys::kJudgedUnasked.contains(id)) deciding.insert(id);
+  }
   if (asked.empty() && file.is_linearizability_test) deciding.insert(keys::Guarantee::kRealTime);
   keys::KeyedReport report = keys::keyed_report(
       file.history,
-      keys::judge(file.history, asked.empty() ? keys::kJudgedUnasked : asked.ours,
+      keys::judge(file.history, asked.empty() ? keys::kJudgedUnasked : deciding,
                   words.search_steps == 0 ? keys::kSearchSteps : words.search_steps),
       deciding, asked.ours);
   if (report.verdict == Verdict::kBreaks && words.initial.empty()) {

@@ -22,7 +22,9 @@ void add_claim_options(CLI::App& command, JudgingWords& words) {
   add_word(command, "--level", words.level, "Judge this order: fifo, causal or total", "LEVEL");
   add_word(command, "--claim", words.claim,
            "Judge these guarantees instead of the claimed ones: ids with commas between, "
-           "'offered' for what the settings are documented to give, or 'all'",
+           "'offered' for what the settings are documented to give, or 'all' for all but the "
+           "opt-in ones "
+           "(causal-memory, convergence, version-order, isolation levels)",
            "LIST")
       ->check([](const std::string& list) {
         return list.empty() ? std::string("name a guarantee, 'offered' or 'all'") : std::string();
@@ -90,6 +92,7 @@ Attempt<Judging> understand(const JudgingWords& words) {
     if (!claimed) return Refusal::because("--claim: " + claimed.error().text);
     s = *claimed;
   }
+  if (s.level) s.named.insert(*parse_guarantee(to_string(*s.level)));
   if (words.grounding == "instrumentation") {
     judging.grounding = Grounding::kInstrumentation;
   } else if (!words.grounding.empty() && words.grounding != "happened-before") {

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "checker/explain.h"
+#include "checker/judge/evidence.h"
 #include "checker/judge/fault_overlap.h"
 #include "harness/report/markup.h"
 
@@ -101,6 +102,7 @@ std::string refutation_of(const Violation& violation, const History& history) {
     case Reason::kRefutedByRecordedOrder:
       return "out of order";
     case Reason::kReadNothing:
+      if (count < 2) return "no delete explains it";
       return message(count > 2 ? 1 : 0) + " was known there";
     case Reason::kReadOlder:
     case Reason::kReadSmallerSlot:
@@ -126,6 +128,9 @@ std::string refutation_of(const Violation& violation, const History& history) {
     case Reason::kFailedIsVisible:
       return "it had failed";
     case Reason::kNobodyWrote:
+      if (const OperationIndex write = decisive_of(violation, history); write != kNoOperation) {
+        return "it was written to " + visible(history.topics[history.operations[write].topic]);
+      }
       return "nobody wrote it";
     case Reason::kPayloadDiffers:
       return "not the payload that was written";
@@ -153,6 +158,17 @@ std::string refutation_of(const Violation& violation, const History& history) {
       return "it was sent in another view";
     case Reason::kDeliveredWithoutView:
       return "no view was installed";
+    case Reason::kStaleRead:
+      return "stale since " + message(count - 2);
+    case Reason::kNotLinearizable:
+    case Reason::kNoOrderForClient:
+      return "no order explains it";
+    case Reason::kReplicasDiffer:
+      return "another final read has " + message(0);
+    case Reason::kOppositeOrders:
+      return "another node has another order";
+    case Reason::kDependencyCycle:
+      return "it closes the cycle";
   }
   return {};
 }

@@ -50,6 +50,7 @@ void Cascade::prepare(const Plan& plan) {
   declared_ = backend_.declare();
   nodes_ = backend_.nodes();
   topics_ = recorder_.history().topics;
+  checks_isolation_ = claims_isolation(recorder_.history().declared);
   workers_ = busy_ = arrived_ = silent_rounds_ = 0;
   reading_last_ = plan.clients;
   stopping_ = late_ones_joined_ = false;
@@ -123,6 +124,7 @@ void Cascade::timeline(Client& client) {
   go_on(client);
   arrive(client.main);
   wait_for_all(client);
+  let_replicas_catch_up(*client.runtime);
   if (client.reads && !failure_) last_reads(client);
   if (--reading_last_ == 0 && !failure_) drain();
 }
@@ -262,6 +264,13 @@ void Cascade::wait_for_all(Client& client) {
   if (all_quiet()) return;
   client.waits_for_all = true;
   scheduler_.park("the end of all publishes");
+}
+
+// Final reads that are compared with each other come after the lag that the backend declares.
+void Cascade::let_replicas_catch_up(Runtime& runtime) {
+  if (declared_.lag_max == Time::zero() || failure_) return;
+  if (!is_claimed(recorder_.history().declared, Guarantee::kConvergence)) return;
+  runtime.sleep_until(runtime.now() + declared_.lag_max);
 }
 
 void Cascade::drain() {

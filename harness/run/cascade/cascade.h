@@ -51,7 +51,8 @@ struct CascadeTimes {
 /// the client was last told that the topic holds, or the first message there. One that is refused
 /// has failed, and its client looks at the topic again. And some reads ask for several topics. Some
 /// publishes and reads are transactions of up to four related topics: clients write them together,
-/// and read them together.
+/// and read them together. A run that is checked for an isolation level has more transactions,
+/// most of which read before they write, and no deletes.
 ///
 /// A client whose operation ended info closes its session when its other calls have returned, and
 /// opens a new one that goes on where the old one was.
@@ -104,6 +105,7 @@ class Cascade {
   void last_reads(Client& client);
   void last_receives(Client& client);
   void last_poll(Client& client, TopicId topic);
+  void let_replicas_catch_up(Runtime& runtime);
   void drain();
   void idle(Worker& worker);
   void rouse(Worker& worker);
@@ -140,6 +142,8 @@ class Cascade {
   // cascade_transactions.cc
   [[nodiscard]] bool begins_transaction(Client& client, bool is_publish);
   [[nodiscard]] std::vector<TopicId> draw_related(Client& client, TopicId first) const;
+  [[nodiscard]] bool draws_delete(Client& client) const;
+  [[nodiscard]] std::vector<TransactionCall::Step> draw_steps(Client& client) const;
   void publish_together(Worker& worker);
   Observed read_together(Client& client, TopicId first);
   void announce(Client& client, TopicId topic, const Result<Ack>& answer);
@@ -172,6 +176,7 @@ class Cascade {
   std::uint32_t arrived_ = 0;        // of them, those that are through with the cascade
   std::uint32_t reading_last_ = 0;   // clients that have not made their last reads
   std::uint32_t silent_rounds_ = 0;  // looks at everything since something happened
+  bool checks_isolation_ = false;    // the run is checked for an isolation level
   bool in_a_hurry_ = false;
   bool stopping_ = false;
   bool late_ones_joined_ = false;

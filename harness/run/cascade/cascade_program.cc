@@ -33,6 +33,7 @@ void Cascade::conduct() {
   }
   if (guide != nullptr) guide->program_begins();
   wait_for_all(clients_.front());
+  let_replicas_catch_up(*clients_.front().runtime);
   for (auto client = clients_.begin(); client != active; ++client) last_reads(*client);
   drain();
 }

@@ -16,6 +16,7 @@ ordered_json tallies_json(const CampaignSummary& s, const GuaranteeSet& offers) 
   ordered_json json = ordered_json::object();
   for (const Guarantee id : all_guarantees()) {
     const GuaranteeTally& tally = s[id];
+    if (is_opt_in(id) && !tally.claimed) continue;
     ordered_json entry{{"verdict", to_string(tally.answer())}};
     if (tally.answer() == Answer::kNotApplicable) {
       entry["why"] = s.why_not(id);

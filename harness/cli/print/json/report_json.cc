@@ -54,6 +54,17 @@ ordered_json violation_json(const Violation& v, const History& history) {
   json["broken"] = v.broken ? clause_json(*v.broken, history) : ordered_json();
   json["chain"] = ordered_json::array();
   for (const Clause& clause : v.chain) json["chain"].push_back(clause_json(clause, history));
+  if (!v.anomaly.empty()) json["anomaly"] = v.anomaly;
+  const auto add_cycle = [&](const char* name, const std::vector<TransactionEdge>& cycle) {
+    for (const TransactionEdge& edge : cycle) {
+      json[name].push_back({{"kind", to_string(edge.kind)},
+                            {"from", describe(history.operations[edge.from], history)},
+                            {"to", describe(history.operations[edge.to], history)},
+                            {"assumed", edge.assumed}});
+    }
+  };
+  add_cycle("cycle", v.cycle);
+  add_cycle("other_cycle", v.other_cycle);
   json["operations"] = ordered_json::array();
   json["history"] = ordered_json::array();
   for (const OperationIndex i : v.operations) {
@@ -73,6 +84,7 @@ ordered_json report_members(const Report& report, const History& history) {
   json["violations"] = ordered_json::array();
   for (const Guarantee id : all_guarantees()) {
     const Judgement& j = report[id];
+    if (j.why == kNotAskedFor) continue;
     ordered_json entry{{"verdict", to_string(j.answer)}};
     if (j.answer == Answer::kNotApplicable) {
       entry["why"] = j.why;

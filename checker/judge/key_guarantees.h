@@ -1,0 +1,19 @@
+#pragma once
+
+#include "checker/history.h"
+#include "checker/keys/judgement.h"
+#include "checker/verdict.h"
+
+namespace causalcheck {
+
+/// Checks with the key checker those of `ids` that `report` has no reason against yet: real-time
+/// where slots do not order versions, causal-memory, convergence and version-order. What could not
+/// be decided goes into `report.why`.
+void judge_as_keys(const History& history, GuaranteeSet ids, Report& report);
+
+/// Takes over an answer of the key checker other than kBreaks. `judgement.judged` says how often
+/// the guarantee could have broken; where that is 0 it does not hold, for the reason `idle`.
+void take_answer(const keys::Judgement& found, std::string_view idle, Judgement& judgement,
+                 Report& report);
+
+}  // namespace causalcheck
