@@ -39,6 +39,7 @@ causalcheck_add_library(
     judge/fault_overlap.cc judge/fault_overlap.h
     judge/final.cc
     rows/growing_array.h
+    judge/isolation_levels.cc judge/isolation_levels.h
     judge/key_guarantees.cc judge/key_guarantees.h
     judge/keyed_view.cc judge/keyed_view.h
     judge/known_topics.cc

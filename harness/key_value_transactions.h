@@ -31,9 +31,10 @@ class TransactsKeys {
   virtual ~TransactsKeys() = default;
   /// Which it can run. Constant.
   [[nodiscard]] virtual TransactionKinds kinds() const { return {}; }
-  /// Runs `steps` in their order, each key in at most one of them, and answers each, as
-  /// KeyValues::get, put and remove do. Errors hold for all steps together: kRejected, kUnavailable
-  /// (nothing happened); all others (all of it may have).
+  /// Runs `steps` in their order and answers each, as KeyValues::get, put and remove do. A key is
+  /// in at most one of them, or with `read_then_write` in a get and a later put. Errors hold for
+  /// all steps together: kRejected, kUnavailable (nothing happened); all others (all of it may
+  /// have).
   [[nodiscard]] virtual Result<std::vector<StepAnswer>> transact(const std::vector<KeyStep>& steps,
                                                                  Runtime& runtime,
                                                                  Time deadline) = 0;

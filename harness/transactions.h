@@ -35,6 +35,9 @@ struct TransactionKinds {
   bool reads = true;   // several reads, of one moment
   bool writes = true;  // several writes, which others see together or not at all
   bool both = true;    // reads and writes in one
+  /// With `both`: a transaction may read a topic and write it in a later step. Used only in runs
+  /// that check an isolation level.
+  bool read_then_write = false;
 };
 
 /// Optional power of a Session with latest reads: several reads and writes of several topics as one
@@ -44,9 +47,9 @@ class Transactions {
  public:
   virtual ~Transactions() = default;
   [[nodiscard]] virtual TransactionKinds kinds() const { return {}; }
-  /// Runs `steps` in their order, each topic in at most one of them, and answers each. Errors hold
-  /// for all steps together: kRejected, kUnavailable (nothing happened); all others (all of it may
-  /// have).
+  /// Runs `steps` in their order and answers each. A topic is in at most one of them, or with
+  /// `read_then_write` in a read and a later write. Errors hold for all steps together: kRejected,
+  /// kUnavailable (nothing happened); all others (all of it may have).
   [[nodiscard]] virtual Result<std::vector<StepAnswer>> transact(
       const std::vector<TransactionStep>& steps, Time deadline) = 0;
 };

@@ -80,8 +80,9 @@ void take_earlier(const JsonNode& line, ExecFrame& frame) {
   }
 }
 
-constexpr std::array<std::string_view, 7> kPowers{
-    "crash", "pause", kCommitIf, kPollAll, kTransact, kTransactReads, kTransactWrites};
+constexpr std::array<std::string_view, 8> kPowers{
+    "crash",   "pause",        kCommitIf,       kPollAll,
+    kTransact, kTransactReads, kTransactWrites, kTransactReadThenWrite};
 
 bool has_power(const JsonNode& line, std::string_view name) {
   const JsonNode powers = line["powers"];
@@ -90,10 +91,12 @@ bool has_power(const JsonNode& line, std::string_view name) {
 }
 
 ExecSessionPowers session_powers_of(const JsonNode& line) {
-  const bool all = has_power(line, kTransact);
+  const bool read_then_write = has_power(line, kTransactReadThenWrite);
+  const bool all = read_then_write || has_power(line, kTransact);
   return {has_power(line, kCommitIf),
           has_power(line, kPollAll),
-          {all || has_power(line, kTransactReads), all || has_power(line, kTransactWrites), all}};
+          {all || has_power(line, kTransactReads), all || has_power(line, kTransactWrites), all,
+           read_then_write}};
 }
 
 void take_powers(const JsonNode& line, ExecHello& hello) {

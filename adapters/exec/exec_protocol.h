@@ -26,6 +26,8 @@ inline constexpr std::string_view kPollAll = "poll_all";
 inline constexpr std::string_view kTransact = "transact";
 inline constexpr std::string_view kTransactReads = "transact_reads";
 inline constexpr std::string_view kTransactWrites = "transact_writes";
+/// `transact`, and a transaction may read a topic and write it in a later step.
+inline constexpr std::string_view kTransactReadThenWrite = "transact_read_then_write";
 
 /// Which of them a session takes.
 struct ExecSessionPowers {

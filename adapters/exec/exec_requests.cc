@@ -217,6 +217,7 @@ std::string open_answer(std::uint64_t id, const ExecSessionPowers& powers) {
   if (powers.poll_all) names += fmt::format(",\"{}\"", kPollAll);
   const TransactionKinds& kinds = powers.transactions;
   if (kinds.both) names += fmt::format(",\"{}\"", kTransact);
+  if (kinds.both && kinds.read_then_write) names += fmt::format(",\"{}\"", kTransactReadThenWrite);
   if (kinds.reads && !kinds.both) names += fmt::format(",\"{}\"", kTransactReads);
   if (kinds.writes && !kinds.both) names += fmt::format(",\"{}\"", kTransactWrites);
   if (names.empty()) return plain_answer(id);

@@ -44,6 +44,7 @@ class ExecSession final : public Session,
     kinds.reads = kinds.reads || powers.transactions.reads;
     kinds.writes = kinds.writes || powers.transactions.writes;
     kinds.both = kinds.both || powers.transactions.both;
+    kinds.read_then_write = kinds.read_then_write || powers.transactions.read_then_write;
   }
   /// Called with each of the earlier entries in the answer to a poll.
   using OnEarlier = std::function<void(std::string_view topic, Entry entry)>;

@@ -43,6 +43,7 @@ class PostgresValues final : public KeyValues,
                                             Time deadline) override;
   [[nodiscard]] Result<std::vector<std::optional<Entry>>> get_all(
       const std::vector<std::string_view>& keys, Runtime& runtime, Time deadline) override;
+  [[nodiscard]] TransactionKinds kinds() const override { return {.read_then_write = true}; }
   [[nodiscard]] Result<std::vector<StepAnswer>> transact(const std::vector<KeyStep>& steps,
                                                          Runtime& runtime, Time deadline) override;
 

@@ -22,13 +22,6 @@ keys::Judgement ask_key_checker(const KeyedView& view, keys::Guarantee id) {
   return keys::judge(view.keyed, {id})[id];
 }
 
-void record_break(Judgement& judgement, Guarantee id, Violation violation) {
-  violation.guarantee = id;
-  judgement.answer = Answer::kBreaks;
-  judgement.broken = 1;
-  judgement.violation = std::move(violation);
-}
-
 /// The operations of `finding` in the History, with the one that cannot be explained last.
 std::vector<OperationIndex> operations_of(const keys::Finding& finding, const KeyedView& view) {
   std::vector<OperationIndex> operations;
@@ -173,6 +166,13 @@ void judge_version_order(const KeyedView& view, Report& report) {
 }
 
 }  // namespace
+
+void record_break(Judgement& judgement, Guarantee id, Violation violation) {
+  violation.guarantee = id;
+  judgement.answer = Answer::kBreaks;
+  judgement.broken = 1;
+  judgement.violation = std::move(violation);
+}
 
 void take_answer(const keys::Judgement& found, std::string_view idle, Judgement& judgement,
                  Report& report) {

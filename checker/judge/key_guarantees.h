@@ -11,6 +11,9 @@ namespace causalcheck {
 /// be decided goes into `report.why`.
 void judge_as_keys(const History& history, GuaranteeSet ids, Report& report);
 
+/// Records that `id` breaks by `violation`.
+void record_break(Judgement& judgement, Guarantee id, Violation violation);
+
 /// Takes over an answer of the key checker other than kBreaks. `judgement.judged` says how often
 /// the guarantee could have broken; where that is 0 it does not hold, for the reason `idle`.
 void take_answer(const keys::Judgement& found, std::string_view idle, Judgement& judgement,

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "checker/judge/isolation_levels.h"
 #include "checker/judge/key_guarantees.h"
 #include "checker/judge/keyed_view.h"
 #include "checker/keys/judge.h"
@@ -175,10 +176,7 @@ void fill(Judgement& judgement, Guarantee id, const keys::Judgement& found,
   const bool needs_both = id != Guarantee::kCausalConvergence;
   judgement.judged = needs_both ? exercise.together : exercise.several;
   if (found.answer == keys::Answer::kBreaks) {
-    judgement.answer = Answer::kBreaks;
-    judgement.broken = 1;
-    judgement.violation = witness.tell(id, *found.finding);
-    return;
+    return record_break(judgement, id, witness.tell(id, *found.finding));
   }
   take_answer(found,
               needs_both ? "no transaction read two topics that another one wrote together"
@@ -186,29 +184,66 @@ void fill(Judgement& judgement, Guarantee id, const keys::Judgement& found,
               judgement, report);
 }
 
-}  // namespace
+/// The guarantees among `ids` that `report` has no reason against, as the key checker calls them.
+keys::GuaranteeSet open_among(bool (*ids)(Guarantee), const Report& report) {
+  keys::GuaranteeSet open;
+  for (const Guarantee id : all_guarantees()) {
+    if (ids(id) && report[id].why.empty()) open.insert(*keys::parse_guarantee(to_string(id)));
+  }
+  return open;
+}
 
-void judge_transactions(const History& history, Report& report) {
-  keys::GuaranteeSet asked;
-  for (const auto& [id, of_keys] : kOfTransactions) {
-    if (report[id].why.empty()) asked.insert(of_keys);
-  }
+bool is_weak_level(Guarantee id) { return is_of_transactions(id) && !is_isolation_level(id); }
+
+void judge_weak_levels(const History& history, Report& report) {
+  const keys::GuaranteeSet asked = open_among(is_weak_level, report);
   if (asked.empty()) return;
-  std::optional<KeyedView> view = keyed_view(history, {});
-  if (!view) {
-    for (const auto& [id, of_keys] : kOfTransactions) {
-      if (asked.contains(of_keys)) report[id].why = kFeedHasNoKeys;
-    }
-    return;
-  }
-  view->keyed.rules.snapshots = keys::Snapshots::kMayBeOld;
-  const keys::Verdicts verdicts = keys::judge(view->keyed, asked);
-  const TransactionWitness witness(*view);
+  KeyedView view = *keyed_view(history, {});
+  view.keyed.rules.snapshots = keys::Snapshots::kMayBeOld;
+  const keys::Verdicts verdicts = keys::judge(view.keyed, asked);
+  const TransactionWitness witness(view);
   const Exercise exercise = witness.exercise();
   for (const auto& [id, of_keys] : kOfTransactions) {
     if (!asked.contains(of_keys)) continue;
     fill(report[id], id, verdicts[of_keys], witness, exercise, report);
   }
+}
+
+/// Unlike the weak levels, these take the order of versions from slots and conditions.
+void judge_isolation_levels(const History& history, Report& report) {
+  const keys::GuaranteeSet asked = open_among(is_isolation_level, report);
+  if (asked.empty()) return;
+  KeyedView view = *keyed_view(history, {.versions = true});
+  view.keyed.rules.snapshots = keys::Snapshots::kMayBeOld;
+  const keys::Verdicts verdicts = keys::judge(view.keyed, asked);
+  const std::uint64_t contended = contended_transactions(view.keyed);
+  for (const Guarantee id : all_guarantees()) {
+    Judgement& judgement = report[id];
+    if (!is_isolation_level(id) || !judgement.why.empty()) continue;
+    const keys::Judgement& found = verdicts[*keys::parse_guarantee(to_string(id))];
+    judgement.judged = contended;
+    if (found.answer != keys::Answer::kBreaks) {
+      take_answer(found, "no transactions that conflict overlapped and committed", judgement,
+                  report);
+      continue;
+    }
+    std::optional<Violation> cycle = dependency_cycle(*found.finding, view);
+    record_break(judgement, id,
+                 cycle ? *std::move(cycle) : TransactionWitness(view).tell(id, *found.finding));
+  }
+}
+
+}  // namespace
+
+void judge_transactions(const History& history, Report& report) {
+  if (history.declared.reads == Reads::kFeed) {
+    for (const Guarantee id : all_guarantees()) {
+      if (is_of_transactions(id) && report[id].why.empty()) report[id].why = kFeedHasNoKeys;
+    }
+    return;
+  }
+  judge_weak_levels(history, report);
+  judge_isolation_levels(history, report);
 }
 
 }  // namespace causalcheck

@@ -100,6 +100,7 @@ Result<std::vector<std::optional<Entry>>> KeyValueSession::poll_all(
 TransactionKinds KeyValueSession::kinds() const {
   TransactionKinds kinds = transacts_->kinds();
   kinds.both = kinds.both && steps_ == TransactionSteps::kWhole;
+  kinds.read_then_write = kinds.read_then_write && kinds.both;
   return kinds;
 }
 

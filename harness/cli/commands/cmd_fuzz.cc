@@ -166,7 +166,10 @@ void add_fuzz(CLI::App& program, Action& action) {
   command->add_option("--clients", a->clients, "Clients in a run")->capture_default_str();
   command->add_option("--events", a->events, "Publishes and observations in a run")
       ->capture_default_str();
-  command->add_option("--topics", a->topics, "Topics in a run")->capture_default_str();
+  command
+      ->add_option("--topics", a->topics, "Topics in a run; 3 if --claim names an isolation level")
+      ->capture_default_str()
+      ->each([given = &a->topics_given](const std::string&) { *given = true; });
   command
       ->add_option("--pipeline", a->pipeline,
                    "Commits in flight per client, at most; where the backend allows it")

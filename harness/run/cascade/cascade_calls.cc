@@ -44,8 +44,7 @@ void Cascade::owe(Client& client, std::uint32_t publishes) {
 
 WriteCall Cascade::begin_write(Client& client) {
   const TopicId topic = client.choices->next(plan_->topics);
-  const bool is_delete = client.choices->chance(plan_->workload.delete_permille) &&
-                         deletes_of(declared_) != Deletes::kNone;
+  const bool is_delete = draws_delete(client);
   const Held condition = draw_condition(client, topic, is_delete);
   WriteCall call = recorder_.begin_write(client.id, topic, is_delete, condition);
   silent_rounds_ = 0;

@@ -21,6 +21,7 @@ struct FuzzArguments {
   std::uint32_t clients = 3;
   std::uint32_t events = 100;
   std::uint32_t topics = 1;
+  bool topics_given = false;
   std::uint32_t pipeline = 1;
   std::uint32_t jobs = 1;
   std::string shard{};
