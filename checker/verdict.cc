@@ -1,6 +1,8 @@
 #include "checker/verdict.h"
 
+#include <algorithm>
 #include <array>
+#include <utility>
 
 namespace causalcheck {
 
@@ -138,6 +140,28 @@ std::string fingerprint(std::initializer_list<std::string_view> words) {
   std::string text;
   for (int shift = 28; shift >= 0; shift -= 4) text += "0123456789abcdef"[hash >> shift & 15U];
   return text;
+}
+
+void add_violation(Judgement& judgement, Violation violation) {
+  if (!judgement.violation) {
+    judgement.violation = std::move(violation);
+    return;
+  }
+  const auto is_alike = [kind = fingerprint(violation)](const Violation& other) {
+    return fingerprint(other) == kind;
+  };
+  if (is_alike(*judgement.violation) || std::ranges::any_of(judgement.others, is_alike)) return;
+  judgement.others.push_back(std::move(violation));
+}
+
+std::vector<const Violation*> all_violations(const Report& report) {
+  std::vector<const Violation*> all;
+  for (const Judgement& judgement : report.guarantees) {
+    if (judgement.answer != Answer::kBreaks || !judgement.violation) continue;
+    all.push_back(&*judgement.violation);
+    for (const Violation& other : judgement.others) all.push_back(&other);
+  }
+  return all;
 }
 
 const Violation* first_broken(const Report& report) {

@@ -149,8 +149,15 @@ struct Judgement {
   bool claimed = false;
   /// For kNotApplicable: it applies, and the checker could not decide it. The run is then unknown.
   bool undecided = false;
+  /// One violation for each further fingerprint that broke it, in the order they were found.
+  std::vector<Violation> others{};
+  /// It broke in a way that the user has accepted as a known failure.
+  bool known = false;
   bool operator==(const Judgement&) const = default;
 };
+
+/// Records `violation` as the first one, or among `others` if its fingerprint is new.
+void add_violation(Judgement& judgement, Violation violation);
 
 /// What the run exercised.
 struct Counts {
@@ -195,6 +202,9 @@ struct Report {
 /// The violation that a failing run is filed under: of the first broken guarantee, in the order of
 /// reports. Null when none is.
 [[nodiscard]] const Violation* first_broken(const Report& report);
+
+/// One violation for each fingerprint in `report`, in the order of reports.
+[[nodiscard]] std::vector<const Violation*> all_violations(const Report& report);
 
 /// How P3 is read at level `total`: by happened-before, or literally by event number as the
 /// prototypes did (`send(previous) < send(m)`).

@@ -99,7 +99,7 @@ void Checker::Impl::clear() {
   dirty_ = false;
   counts_ = {};
   judgements_.fill({});
-  findings_.fill(std::nullopt);
+  for (std::vector<Finding>& kept : findings_) kept.clear();
   undecided_.fill(std::nullopt);
   found_order_.clear();
   first_.reset();
@@ -254,11 +254,15 @@ Report Checker::Impl::check_whole() {
 }
 
 void Checker::Impl::found(Guarantee guarantee, Finding finding) {
-  const auto index = static_cast<std::size_t>(guarantee);
-  ++judgements_[index].broken;
-  if (findings_[index]) return;
-  findings_[index] = std::move(finding);
-  found_order_.push_back(guarantee);
+  ++judgements_[static_cast<std::size_t>(guarantee)].broken;
+  keep_finding(guarantee, std::move(finding));
+}
+
+void Checker::Impl::keep_finding(Guarantee guarantee, Finding finding) {
+  std::vector<Finding>& kept = findings_[static_cast<std::size_t>(guarantee)];
+  if (kept.empty()) found_order_.push_back(guarantee);
+  if (std::ranges::any_of(kept, [&](const Finding& one) { return one.is_like(finding); })) return;
+  kept.push_back(std::move(finding));
 }
 
 /// The publishes that `violation` speaks of: those of its clauses and of its operations.
@@ -287,7 +291,7 @@ const Violation* Checker::Impl::first_violation() {
   for (const Guarantee guarantee : found_order_) {
     if (!is_claimed(declared, guarantee)) continue;
     if (!first_ || first_->guarantee != guarantee) {
-      first_ = describe(guarantee, *findings_[static_cast<std::size_t>(guarantee)]);
+      first_ = describe(guarantee, findings_[static_cast<std::size_t>(guarantee)].front());
       rests_on_ = publishes_of(*first_);
     }
     // Only the end shows whether slots decide, where they start over after a delete, and in

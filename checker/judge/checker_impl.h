@@ -30,7 +30,7 @@ namespace causalcheck {
 
 class ClauseGraph;
 
-/// The first failure of one guarantee, as little as is needed to describe it later (witness.cc).
+/// A failure of one guarantee, as little as is needed to describe it later (witness.cc).
 struct Finding {
   Reason reason = Reason::kObservedAgainstOrder;
   OperationIndex operation = kNoOperation;  // that showed it
@@ -40,6 +40,13 @@ struct Finding {
   ClientId client = kDrainClient;           // the reader, where no operation shows it
   TopicId topic = 0;
   std::vector<Clause> cycle{};  // kNoCommonOrder: broken clause first, then the chain
+  bool replaced = false;        // kMissingAtDrain: another message is in its place
+
+  /// Whether the two are described by violations of one fingerprint.
+  [[nodiscard]] bool is_like(const Finding& that) const {
+    return reason == that.reason && replaced == that.replaced &&
+           (other == kNoOperation) == (that.other == kNoOperation);
+  }
 };
 
 class Checker::Impl {
@@ -224,6 +231,7 @@ class Checker::Impl {
   [[nodiscard]] static bool shows_failed(const MessageState& m, const Operation& answer);
 
   void found(Guarantee guarantee, Finding finding);
+  void keep_finding(Guarantee guarantee, Finding finding);
   void judged(Guarantee guarantee, std::uint64_t times = 1) {
     judgements_[static_cast<std::size_t>(guarantee)].judged += times;
   }
@@ -295,7 +303,7 @@ class Checker::Impl {
 
   Counts counts_{};
   std::array<Judgement, kGuaranteeCount> judgements_{};
-  std::array<std::optional<Finding>, kGuaranteeCount> findings_{};
+  std::array<std::vector<Finding>, kGuaranteeCount> findings_{};  // the first of each kind
   std::array<std::optional<Undecided>, kGuaranteeCount> undecided_{};
   std::vector<Guarantee> found_order_{};
   std::optional<Violation> first_{};

@@ -1,6 +1,7 @@
 // What can only be judged at the end: the durable log, what readers were owed, identity.
 #include <algorithm>
 #include <map>
+#include <set>
 #include <unordered_map>
 
 #include "checker/judge/checker_impl.h"
@@ -41,6 +42,15 @@ Unreadable unreadable_of(const History& history, const std::vector<OperationInde
   }
   std::sort(hidden.slots.begin(), hidden.slots.end());
   return hidden;
+}
+
+/// The slots in which the drain shows a message.
+std::set<std::pair<TopicId, Slot>> occupied_slots(const History& history) {
+  std::set<std::pair<TopicId, Slot>> occupied;
+  for (const Operation& line : history.operations) {
+    if (line.is_drain() && line.message != kNothing) occupied.emplace(line.topic, line.slot);
+  }
+  return occupied;
 }
 
 }  // namespace
@@ -102,6 +112,13 @@ void Checker::Impl::judge_drain() {
     });
   }
 
+  std::optional<std::set<std::pair<TopicId, Slot>>> occupied;  // filled at the first loss
+  const auto is_replaced = [&](TopicId topic, Slot slot) {
+    if (latest_) return survivors[topic].any;
+    if (!slots_ || slot == kNoSlot) return false;
+    if (!occupied) occupied = occupied_slots(*history_);
+    return occupied->contains({topic, slot});
+  };
   for (MessageId id = 0; id < messages_.size(); ++id) {
     MessageState& m = messages_[id];
     if (!m.sent || m.conflicted || drained_[m.topic].empty()) continue;
@@ -133,8 +150,11 @@ void Checker::Impl::judge_drain() {
     m.lost = !m.durable && !may_be_elsewhere;
     some_lost_ = some_lost_ || m.lost;
     if (!m.ok) continue;
-    found(Guarantee::kNoLostWrites,
-          {.reason = Reason::kMissingAtDrain, .operation = m.send, .effect = id, .topic = m.topic});
+    found(Guarantee::kNoLostWrites, {.reason = Reason::kMissingAtDrain,
+                                     .operation = m.send,
+                                     .effect = id,
+                                     .topic = m.topic,
+                                     .replaced = is_replaced(m.topic, slot)});
   }
 }
 

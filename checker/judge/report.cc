@@ -94,8 +94,12 @@ void Checker::Impl::fill(Report& report) {
   // What breaks a session guarantee about writes breaks causal order; what breaks a level breaks
   // those above it.
   const auto carry = [&](Guarantee from, Guarantee to) {
-    const auto at = static_cast<std::size_t>(from);
-    if (judgements_[at].broken > 0 && !broken(to)) found(to, *findings_[at]);
+    if (!broken(from)) return;
+    const std::vector<Finding>& findings = findings_[static_cast<std::size_t>(from)];
+    if (!broken(to)) found(to, findings.front());
+    // A guarantee that is not claimed reports nothing itself.
+    if (is_claimed(history_->declared, from)) return;
+    for (const Finding& finding : findings) keep_finding(to, finding);
   };
   carry(Guarantee::kMonotonicWrites, Guarantee::kCausal);
   carry(Guarantee::kWritesFollowReads, Guarantee::kCausal);

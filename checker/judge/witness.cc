@@ -1,5 +1,5 @@
 // From a Finding to the Violation that people read: which messages, which chain, which operations.
-// Runs once per broken guarantee, over the whole history.
+// Runs once per kind of finding, over the whole history.
 #include <algorithm>
 
 #include "checker/judge/checker_impl.h"
@@ -506,7 +506,9 @@ void Checker::Impl::describe_all() {
     const auto at = static_cast<std::size_t>(id);
     if (judgements_[at].answer != Answer::kBreaks) continue;
     if (!witness) witness.emplace(*this);
-    judgements_[at].violation = witness->describe(id, *findings_[at]);
+    for (const Finding& finding : findings_[at]) {
+      add_violation(judgements_[at], witness->describe(id, finding));
+    }
   }
 }
 

@@ -219,9 +219,10 @@ class ViewJudge {
       if (!kInsideViews.contains(id) || all.answer == Answer::kNotApplicable) continue;
       all.judged += inside[id].judged;
       all.broken += inside[id].broken;
-      if (inside[id].answer != Answer::kBreaks || all.violation) continue;
+      if (inside[id].answer != Answer::kBreaks) continue;
       all.answer = Answer::kBreaks;
-      all.violation = part.in_whole(*inside[id].violation);
+      add_violation(all, part.in_whole(*inside[id].violation));
+      for (const Violation& other : inside[id].others) add_violation(all, part.in_whole(other));
     }
   }
 
@@ -229,12 +230,12 @@ class ViewJudge {
              std::vector<ViewIndex> views) {
     Judgement& judgement = report_[id];
     ++judgement.broken;
-    if (judgement.answer != Answer::kHolds) return;
+    if (judgement.answer == Answer::kNotApplicable) return;
     judgement.answer = Answer::kBreaks;
-    judgement.violation = Violation{.guarantee = id,
-                                    .reason = reason,
-                                    .operations = std::move(operations),
-                                    .views = std::move(views)};
+    add_violation(judgement, Violation{.guarantee = id,
+                                       .reason = reason,
+                                       .operations = std::move(operations),
+                                       .views = std::move(views)});
   }
 
   const History& history_;

@@ -13,16 +13,15 @@ namespace causalcheck {
 /// All that breaks in a run, as classes: fingerprints are equal for equal kinds.
 [[nodiscard]] inline std::set<std::string> classes_of(const Report& report) {
   std::set<std::string> classes;
-  for (const Violation* broken : by_cause(report)) classes.insert(fingerprint(*broken));
+  for (const Violation* broken : all_violations(report)) classes.insert(fingerprint(*broken));
   return classes;
 }
 
 /// The violation of class `kind`, if there is one, else `otherwise`.
 [[nodiscard]] inline const Violation* broken_as(std::string_view kind, const Report& report,
                                                 const Violation* otherwise) {
-  for (const Judgement& judgement : report.guarantees) {
-    if (judgement.answer != Answer::kBreaks || !judgement.violation) continue;
-    if (fingerprint(*judgement.violation) == kind) return &*judgement.violation;
+  for (const Violation* broken : all_violations(report)) {
+    if (fingerprint(*broken) == kind) return broken;
   }
   return otherwise;
 }

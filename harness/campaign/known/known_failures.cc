@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
+#include <utility>
 
 #include "checker/explain.h"
 #include "checker/visible.h"
@@ -76,6 +77,27 @@ Attempt<KnownFailure> parse_line(std::string_view line, std::string_view today) 
   return known;
 }
 
+/// Removes the accepted violations from a judgement that breaks.
+void accept_in(std::vector<KnownFailure>& known, Judgement& judgement) {
+  if (!judgement.violation) return;
+  std::vector<Violation> all = std::exchange(judgement.others, {});
+  all.insert(all.begin(), *std::exchange(judgement.violation, std::nullopt));
+  std::string why;
+  for (Violation& violation : all) {
+    const auto one = std::ranges::find(known, fingerprint(violation), &KnownFailure::fingerprint);
+    if (one != known.end()) ++one->runs;
+    if (one == known.end() || one->is_over) {
+      add_violation(judgement, std::move(violation));
+    } else if (!std::exchange(judgement.known, true)) {
+      why = one->text();
+    }
+  }
+  if (judgement.violation) return;
+  judgement.answer = Answer::kNotApplicable;
+  judgement.judged = judgement.broken = 0;
+  judgement.why = std::move(why);
+}
+
 }  // namespace
 
 std::string KnownFailure::text() const {
@@ -114,26 +136,18 @@ Attempt<std::vector<KnownFailure>> read_known_failures(const std::string& path) 
 }
 
 void accept_known(std::vector<KnownFailure>& known, Report& report) {
+  if (known.empty()) return;
   bool breaks = false;
   bool accepted = false;
   for (Judgement& judgement : report.guarantees) {
     if (judgement.answer != Answer::kBreaks) continue;
-    const auto one = std::find_if(known.begin(), known.end(), [&](const KnownFailure& failure) {
-      return judgement.violation && failure.fingerprint == fingerprint(*judgement.violation);
-    });
-    if (one != known.end()) ++one->runs;
-    if (one == known.end() || one->is_over) {
-      breaks = true;
-      continue;
-    }
-    accepted = true;
-    const bool claimed = judgement.claimed;
-    judgement = {};
-    judgement.claimed = claimed;
-    judgement.why = one->text();
+    accept_in(known, judgement);
+    accepted = accepted || judgement.known;
+    breaks = breaks || judgement.answer == Answer::kBreaks;
   }
   if (!accepted || breaks || report.verdict != Verdict::kBreaks) return;
-  const bool has_verdict = !report.cut_off && !report.vacuous;
+  const bool has_verdict = !report.cut_off && !report.vacuous &&
+                           std::ranges::none_of(report.guarantees, &Judgement::undecided);
   report.verdict = has_verdict ? Verdict::kHolds : Verdict::kUnknown;
   if (!has_verdict && report.why.empty()) report.why = "the run did not come to its end";
 }
@@ -141,9 +155,13 @@ void accept_known(std::vector<KnownFailure>& known, Report& report) {
 std::string lines_to_accept(const Report& report, const History& history) {
   constexpr std::chrono::days kForSoLong{30};
   std::string lines;
-  for (const Violation* broken : by_cause(report)) {
-    lines += fmt::format("{} {} {}: {}\n", fingerprint(*broken), day_text(today() + kForSoLong),
-                         to_string(broken->guarantee), sentence(*broken, history));
+  const auto add = [&](const Violation& broken) {
+    lines += fmt::format("{} {} {}: {}\n", fingerprint(broken), day_text(today() + kForSoLong),
+                         to_string(broken.guarantee), sentence(broken, history));
+  };
+  for (const Violation* first : by_cause(report)) {
+    add(*first);
+    for (const Violation& other : report[first->guarantee].others) add(other);
   }
   return lines;
 }

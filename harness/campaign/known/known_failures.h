@@ -31,8 +31,8 @@ struct KnownFailure {
 [[nodiscard]] Attempt<std::vector<KnownFailure>> read_known_failures(const std::string& path);
 
 /// Takes out of `report` what is known and still accepted, and counts the run for each of these.
-/// What else breaks stands. A guarantee that broke in a known way does not apply then, and its
-/// reason says so: nothing more can be told of it in this run.
+/// Every other violation stands, also one of the same guarantee. A guarantee that broke only in
+/// known ways does not apply then, and its reason says so. Judgement::known marks both cases.
 void accept_known(std::vector<KnownFailure>& known, Report& report);
 
 /// The lines that would make a file of `known` accept all that breaks in `report`, until 30 days
