@@ -49,6 +49,7 @@ causalcheck_add_library(
     key_value_store.h
     key_value_transactions.h
     object_store.cc object_store.h
+    overlap_counter.h
     reads_many.h
     refusal.h
     reports_crashes.h
@@ -67,6 +68,7 @@ causalcheck_add_library(
     campaign/campaign.cc campaign/campaign.h
     campaign/campaign_shrink.cc campaign/campaign_shrink.h
     campaign/campaign_summary.cc campaign/campaign_summary.h
+    campaign/campaign_verdict.cc
     campaign/corpus.cc campaign/corpus.h
     campaign/intermission.h
     campaign/run_again.h
@@ -75,6 +77,7 @@ causalcheck_add_library(
     campaign/shrink.cc campaign/shrink.h
     campaign/shrink_shape.cc
     campaign/shrinker.cc campaign/shrinker.h
+    campaign/summary_text.cc campaign/summary_text.h
     campaign/again/afresh.cc campaign/again/afresh.h
     campaign/again/classes.h
     campaign/again/delays.cc campaign/again/delays.h
@@ -209,9 +212,12 @@ causalcheck_add_library(
 
     run/backend_calls.h
     run/call_errors.h
+    run/call_monitor.cc run/call_monitor.h
+    run/call_outcomes.cc run/call_outcomes.h
     run/fresh_name.cc run/fresh_name.h
     run/late_listing.cc run/late_listing.h
     run/replayer.cc run/replayer.h
+    run/retries.h
     run/run.cc run/run.h
     run/steering.cc run/steering.h
     run/cascade/cascade.cc run/cascade/cascade.h
@@ -228,6 +234,7 @@ causalcheck_add_library(
     schedule/scheduler_impl.h
     schedule/status_board.cc schedule/status_board.h
     schedule/steady_runtime.h
+    schedule/suspension_detector.cc schedule/suspension_detector.h
     schedule/threads_lock.h
     schedule/threads_scheduler.cc schedule/threads_scheduler.h
     schedule/threads_scheduler_impl.h

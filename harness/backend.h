@@ -96,6 +96,9 @@ inline Declaration linearizable_log(Slots slots, Reads reads) {
 struct RunInfo {
   std::string id{};  // unique per run and process; part of every name the run creates
   std::vector<std::string> topics{};
+  /// How long a call of a session may take in this run. An adapter's own limits for reset, open and
+  /// drain should grow with it.
+  Time call_timeout = std::chrono::seconds(10);
 };
 
 /// Who opens a session.
@@ -181,7 +184,8 @@ class Backend {
   [[nodiscard]] virtual BackendDeclaration declare() const = 0;
 
   /// Makes a fresh namespace for `run`. Never removes what this object did not create itself.
-  /// All sessions of the run before are gone. Errors: any; the campaign stops with exit code 4.
+  /// All sessions of the run before are gone. Errors: any; it is tried again for a while, each time
+  /// with a new id, and then the campaign stops with exit code 4.
   [[nodiscard]] virtual Result<void> reset(const RunInfo& run) = 0;
 
   /// Opens a session for `client`. Changes no data. `resume` is what the same client's previous
@@ -196,7 +200,8 @@ class Backend {
 
   /// Lists the durable log of `topic` at `node` as readers would find it, in slot order: the whole
   /// log with slots or for a feed; what survived of the topic without slots and with latest reads.
-  /// Called when no session is busy. Errors: any; the topic then counts as not drained.
+  /// Called when no session is busy. Errors: any; it is tried again for a while, and then the run
+  /// has no verdict.
   [[nodiscard]] virtual Result<std::vector<Entry>> drain(std::string_view topic,
                                                          std::string_view node,
                                                          Runtime& runtime) = 0;

@@ -8,6 +8,7 @@ class KeyValueStore;
 class Laggable;
 class Linked;
 class ObjectStore;
+class OverlapCounter;
 class OwnsServers;
 class Proxied;
 class ReadsWholeLogs;
@@ -28,6 +29,8 @@ struct FaultPowers {
   const ReportsCrashes* reports_crashes = nullptr;
   const OwnsServers* servers = nullptr;
   ReadsWholeLogs* whole_logs = nullptr;
+  /// Of a backend that switches clients around the calls of a store that it wraps.
+  const OverlapCounter* overlaps = nullptr;
 };
 
 /// A backend whose capabilities depend on its settings, or on what it wraps.

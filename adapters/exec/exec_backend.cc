@@ -28,7 +28,7 @@ constexpr const char* kInTurn =
     "the child works strictly in turn: no two operations are ever inside it at once";
 
 Result<ExecHello> hello_of(ExecChannel& channel, seconds wait) {
-  Result<ExecFrame> answer = channel.ask(0, wait, &hello_line);
+  Result<ExecFrame> answer = channel.ask(0, channel.stretched(wait), &hello_line);
   if (answer.has_error()) {
     return Error(ErrorCode::kUnavailable, "no hello from the child: " + answer.error().text);
   }
@@ -74,6 +74,7 @@ std::vector<ListedEntry> ExecBackend::take_listed() {
 
 Result<void> ExecBackend::reset(const RunInfo& run) {
   static_cast<void>(take_listed());
+  channel_->set_call_timeout(run.call_timeout);
   hangs_in_a_row_ = channel_->hung() ? hangs_in_a_row_ + 1 : 0;
   if (hangs_in_a_row_ >= kHangsInARowMax) {
     throw AdapterMisuse(fmt::format("{} runs one after another came to nothing: {}",
@@ -94,7 +95,8 @@ Result<void> ExecBackend::reset(const RunInfo& run) {
   }
   if (has_served_) channel_->begin_log();  // the first run keeps what was printed at the start
   const Result<ExecFrame> answer =
-      channel_->ask(0, kResetWait, [&](const ExecCall& call) { return reset_line(call, run); });
+      channel_->ask(0, channel_->stretched(kResetWait),
+                    [&](const ExecCall& call) { return reset_line(call, run); });
   // One that has not even begun with a run would only be started again for nothing.
   if (answer.has_error() && has_served_) channel_->end_if_silent();
   if (answer.has_error()) return answer.error();
@@ -107,8 +109,9 @@ Result<std::unique_ptr<Session>> ExecBackend::open(const ClientInfo& client, Run
   const std::uint64_t number = ++sessions_;
   channel_->add_session(number);
   auto session = std::make_unique<ExecSession>(*channel_, hello_, number, runtime);
-  const Result<ExecFrame> answer = channel_->ask(
-      number, kOpenWait, [&](const ExecCall& call) { return open_line(call, client, resume); });
+  const Result<ExecFrame> answer =
+      channel_->ask(number, channel_->stretched(kOpenWait),
+                    [&](const ExecCall& call) { return open_line(call, client, resume); });
   if (answer.has_error()) return answer.error();
   session->add(answer->powers);
   session->on_earlier([this, reader = client.label](std::string_view topic, Entry entry) {
@@ -121,8 +124,8 @@ Result<std::unique_ptr<Session>> ExecBackend::open(const ClientInfo& client, Run
 Result<std::vector<Entry>> ExecBackend::drain(std::string_view topic, std::string_view node,
                                               Runtime&) {
   Result<ExecFrame> answer = channel_->ask(
-      0, kDrainWait, [&](const ExecCall& call) { return drain_line(call, topic, node); },
-      ExecBrings::kEntries);
+      0, channel_->stretched(kDrainWait),
+      [&](const ExecCall& call) { return drain_line(call, topic, node); }, ExecBrings::kEntries);
   if (answer.has_error()) channel_->end_if_silent();  // nobody asks it for more in this run
   if (answer.has_error()) return std::move(answer).error();
   std::vector<Entry> entries;
@@ -133,7 +136,8 @@ Result<std::vector<Entry>> ExecBackend::drain(std::string_view topic, std::strin
 
 Result<void> ExecBackend::ask_of_node(std::string_view op, std::string_view node) {
   const Result<ExecFrame> answer =
-      channel_->ask(0, kNodeWait, [&](const ExecCall& call) { return node_line(call, op, node); });
+      channel_->ask(0, channel_->stretched(kNodeWait),
+                    [&](const ExecCall& call) { return node_line(call, op, node); });
   if (answer.has_error()) return answer.error();
   return {};
 }

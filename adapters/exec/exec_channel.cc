@@ -60,6 +60,14 @@ std::uint64_t ExecChannel::next_id() {
   return ++ids_;
 }
 
+void ExecChannel::set_call_timeout(std::chrono::nanoseconds timeout) {
+  stretch_ = std::max(1.0, std::chrono::duration<double>(timeout) / RunInfo{}.call_timeout);
+}
+
+std::chrono::nanoseconds ExecChannel::stretched(std::chrono::nanoseconds wait) const {
+  return std::chrono::duration_cast<std::chrono::nanoseconds>(wait * stretch_.load());
+}
+
 Result<bool> ExecChannel::start() {
   const std::lock_guard no_writer(writing_);
   const std::lock_guard lock(mutex_);
@@ -166,6 +174,7 @@ void ExecChannel::throw_if_broken() const {
 
 Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string& line,
                                         Clock::time_point deadline, ExecBrings brings) {
+  const Clock::duration allowed = std::max(deadline - Clock::now(), Clock::duration::zero());
   std::uint64_t asked = 0;
   {
     std::unique_lock lock(mutex_);
@@ -203,6 +212,13 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
     }
   }
   read_until(lock, deadline + kGrace, done);
+  // Waking up this late means that this process was suspended, and perhaps the child with it.
+  while (!done() && alive_ && Clock::now() > deadline + 2 * kGrace) {
+    for (auto& [id, open] : waiting_) open.asked = Clock::now();
+    overdue_.reset();
+    deadline = Clock::now() + allowed;
+    read_until(lock, deadline + kGrace, done);
+  }
   if (!done() && alive_) {
     if (!overdue_) note_overdue();
     // One that has never said anything may be starting; the caller tells.
@@ -265,7 +281,8 @@ void ExecChannel::read_until(std::unique_lock<std::mutex>& lock, Clock::time_poi
     }
     reading_ = true;
     Child& child = *child_;
-    const auto until = overdue_ ? std::min(deadline, overdue_->asked + patience_) : deadline;
+    const auto until =
+        overdue_ ? std::min(deadline, overdue_->asked + stretched(patience_)) : deadline;
     lock.unlock();
     std::string line;
     const Child::Got got = child.read_line(line, until);
@@ -332,7 +349,7 @@ void ExecChannel::note_overdue() {
 }
 
 bool ExecChannel::hangs() const {
-  return alive_ && overdue_ && Clock::now() >= overdue_->asked + patience_;
+  return alive_ && overdue_ && Clock::now() >= overdue_->asked + stretched(patience_);
 }
 
 // It hangs: whoever asks it for more would only wait as well.
@@ -340,9 +357,10 @@ void ExecChannel::end_silent_child() {
   const auto age = std::chrono::round<std::chrono::seconds>(Clock::now() - overdue_->asked);
   child_->kill();
   hung_ = true;
-  note_end(fmt::format(
-      "hung and was killed: in {} s it did not answer this request, nor any after it: {}",
-      age.count(), overdue_->request));
+  note_end(
+      fmt::format("hung and was killed: in {} s it did not answer this request, nor any after it: "
+                  "{} (--call-timeout gives it longer)",
+                  age.count(), overdue_->request));
 }
 
 void ExecChannel::note_end(std::string how) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
 #include <cstdint>
 #include <map>
@@ -38,6 +39,10 @@ class ExecChannel {
   ~ExecChannel();
   ExecChannel(const ExecChannel&) = delete;
   ExecChannel& operator=(const ExecChannel&) = delete;
+
+  /// The patience, and `wait`, grow as far as `timeout` exceeds the default of RunInfo.
+  void set_call_timeout(std::chrono::nanoseconds timeout);
+  [[nodiscard]] std::chrono::nanoseconds stretched(std::chrono::nanoseconds wait) const;
 
   /// Starts the child when none runs. True when it did. Errors: kUnavailable.
   [[nodiscard]] Result<bool> start();
@@ -117,6 +122,7 @@ class ExecChannel {
   const std::string spec_;
   const std::string command_;
   const std::chrono::milliseconds patience_;
+  std::atomic<double> stretch_{1};
   std::mutex writing_{};  // taken before `mutex_`, never the other way round
   mutable std::mutex mutex_{};
   std::condition_variable news_{};

@@ -107,8 +107,9 @@ Result<std::vector<Delivered>> ExecSession::receive(Time deadline) {
 }
 
 Result<ResumeToken> ExecSession::close() {
-  Result<ExecFrame> answer = channel_.ask(
-      number_, kCloseWait, [](const ExecCall& call) { return plain_line(call, "close"); });
+  Result<ExecFrame> answer =
+      channel_.ask(number_, channel_.stretched(kCloseWait),
+                   [](const ExecCall& call) { return plain_line(call, "close"); });
   if (answer.has_error()) return std::move(answer).error();
   return ResumeToken{std::move(answer->resume)};
 }

@@ -17,6 +17,7 @@
 #include "harness/campaign/intermission.h"
 #include "harness/campaign/run_facts.h"
 #include "harness/campaign/saved_run.h"
+#include "harness/campaign/summary_text.h"
 #include "harness/history/history_file.h"
 #include "harness/plan/plan_file.h"
 #include "harness/server_logs.h"
@@ -496,7 +497,7 @@ CampaignResult run_campaign(const CampaignOptions& options) { return Campaign(op
 std::string seeds_command(const CampaignOptions& options, const SeedFlags& seeds) {
   const std::string command =
       fuzz_command(options.plan, options.settings, options.grounding, seeds) +
-      options.subject_flags;
+      options.subject_flags + limit_flags(options.limits);
   return options.known_file.empty() ? command
                                     : command + " --known " + shell_word(options.known_file);
 }
@@ -507,10 +508,17 @@ std::string again_command(const CampaignOptions& options, std::uint64_t seed) {
 
 std::string again_command(const CampaignOptions& options, const std::string& folder) {
   if (options.again.folder) return options.again.folder(folder);
-  return replay_command(folder);
+  RunLimits timeouts = options.limits;
+  timeouts.max_error_ppm.reset();  // one run has no error rate
+  return replay_command(folder) + limit_flags(timeouts);
 }
 
 std::chrono::milliseconds run_limit(const CampaignOptions& options) {
+  if (const std::optional<Time> stall = options.limits.stall()) {
+    // Calls that are open when a run on threads is given up need time to come back.
+    const Time call = options.limits.call_timeout.value_or(CascadeTimes{}.call_deadline);
+    return std::chrono::ceil<std::chrono::milliseconds>(*stall + 3 * call + options.stuck_after);
+  }
   return std::max(options.run_limit, kRunLimitPerEvent * options.plan.events);
 }
 
@@ -522,8 +530,8 @@ ThreadsLimits threads_limits(const CampaignOptions& options) {
 }
 
 RunnerOptions judged_as(const CampaignOptions& options, std::string instance) {
-  return {options.settings, options.grounding, std::move(instance), options.times,
-          threads_limits(options)};
+  return {options.settings, options.grounding,       std::move(instance),
+          options.times,    threads_limits(options), options.limits};
 }
 
 Attempt<void> validate(const CampaignOptions& options) {

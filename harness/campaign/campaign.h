@@ -103,7 +103,7 @@ struct CampaignOptions {
   /// Called on the thread that called run_campaign, every `progress_interval` and at the end.
   std::function<void(const CampaignProgress&)> progress{};
   std::chrono::milliseconds progress_interval = std::chrono::milliseconds(500);
-  /// A single run that takes longer ends the process; see Watchdog.
+  /// A run without a successful call for so long ends the process; see Watchdog.
   std::chrono::milliseconds run_limit = Watchdog::kDefaultLimit;
   /// On threads: a call that is not back so long after its deadline ends the campaign.
   std::chrono::milliseconds stuck_after = std::chrono::seconds(5);
@@ -118,6 +118,8 @@ struct CampaignOptions {
   /// Where set, a seed stands for these runs and not for the plan that it draws; null: for none.
   /// Called on the job's thread. Does not go with `shrink` and `tries_again`.
   std::function<std::unique_ptr<GuidedRuns>(std::uint64_t seed)> guided{};
+  /// What the user has set. A stall timeout replaces `run_limit`.
+  RunLimits limits{};
   /// Flags that a command needs to repeat these runs and that the members above do not imply, each
   /// after a space.
   std::string subject_flags{};
@@ -235,7 +237,7 @@ struct WayBack {
 [[nodiscard]] std::vector<WayBack> ways_back(const CampaignOptions& options,
                                              const FoundViolation& found);
 
-/// How long a single run may take, in real time.
+/// How long a run may go without a successful call, in real time.
 [[nodiscard]] std::chrono::milliseconds run_limit(const CampaignOptions& options);
 
 /// The same for a run on threads: soon enough that it is given up before the Watchdog ends the

@@ -1,8 +1,6 @@
 #include "harness/campaign/campaign_summary.h"
 
-#include <fmt/format.h>
-
-#include "harness/text/words.h"
+#include <algorithm>
 
 namespace causalcheck {
 namespace {
@@ -33,7 +31,7 @@ std::string CampaignSummary::why_not(Guarantee id) const {
   const GuaranteeTally& tally = (*this)[id];
   if (tally.answer() != Answer::kNotApplicable) return {};
   if (is_opt_in(id) && !tally.claimed) return std::string(kNotAskedFor);
-  if (runs == 0) return "nothing was judged";
+  if (runs == 0 || (runs == cut_off && tally.why_not.empty())) return "nothing was judged";
   return tally.why_not.empty() ? "not claimed by the backend" : tally.why_not;
 }
 
@@ -57,6 +55,12 @@ void CampaignSummary::add(const RunResult& run) {
   steps += run.steps;
   virtual_time += run.virtual_time;
   add_counts(counts, report.counts);
+  for (std::size_t i = 0; i < kCallTypeCount; ++i) calls[i].merge(run.calls[i]);
+  clients = std::max(clients, run.clients);
+  interleaves = interleaves || run.interleaves;
+  overlaps_inside += run.overlaps_inside;
+  reach = run.reach;
+  max_error_ppm = run.max_error_ppm;
   if (run.holds) {
     ++holds.runs;
     holds.metrics.merge(run.holds->metrics);
@@ -70,6 +74,9 @@ void CampaignSummary::add(const RunResult& run) {
     const Judgement& judgement = report.guarantees[i];
     GuaranteeTally& tally = guarantees[i];
     tally.claimed = tally.claimed || judgement.claimed;
+    tally.named = tally.named || run.named.contains(static_cast<Guarantee>(i));
+    if (judgement.known) ++tally.runs_known;
+    if (judgement.undecided) ++tally.runs_undecided;
     if (judgement.answer == Answer::kNotApplicable) {
       if (tally.why_not.empty()) tally.why_not = judgement.why;
       continue;
@@ -83,6 +90,10 @@ void CampaignSummary::add(const RunResult& run) {
 }
 
 void CampaignSummary::merge(const CampaignSummary& other) {
+  if (runs == 0) {
+    reach = other.reach;
+    max_error_ppm = other.max_error_ppm;
+  }
   runs += other.runs;
   held += other.held;
   broke += other.broke;
@@ -97,6 +108,10 @@ void CampaignSummary::merge(const CampaignSummary& other) {
   virtual_time += other.virtual_time;
   compared += other.compared;
   add_counts(counts, other.counts);
+  for (std::size_t i = 0; i < kCallTypeCount; ++i) calls[i].merge(other.calls[i]);
+  clients = std::max(clients, other.clients);
+  interleaves = interleaves || other.interleaves;
+  overlaps_inside += other.overlaps_inside;
   for (std::size_t i = 0; i < kFaultKindCount; ++i) faults[i].merge(other.faults[i]);
   for (std::size_t i = 0; i < kTimedCallCount; ++i) latencies[i].merge(other.latencies[i]);
   for (std::size_t i = 0; i < kGuaranteeCount; ++i) {
@@ -108,6 +123,9 @@ void CampaignSummary::merge(const CampaignSummary& other) {
     into.judged += from.judged;
     into.broken += from.broken;
     into.claimed = into.claimed || from.claimed;
+    into.named = into.named || from.named;
+    into.runs_known += from.runs_known;
+    into.runs_undecided += from.runs_undecided;
     if (into.why_not.empty()) into.why_not = from.why_not;
   }
   holds.runs += other.holds.runs;
@@ -119,59 +137,6 @@ void CampaignSummary::merge(const CampaignSummary& other) {
     strategies[i].runs += other.strategies[i].runs;
     strategies[i].broke += other.strategies[i].broke;
   }
-}
-
-CampaignVerdict judge_campaign(const CampaignSummary& summary, bool interleaves,
-                               std::uint32_t clients) {
-  if (summary.broke > 0) return {Verdict::kBreaks, {}};
-  const auto unknown = [](std::string why) {
-    return CampaignVerdict{Verdict::kUnknown, std::move(why)};
-  };
-  if (summary.runs == 0) return unknown("nothing ran");
-  if (summary.contaminated + summary.cut_off > 0) {
-    return unknown(fmt::format("{} of {} runs could not be judged: {}",
-                               summary.contaminated + summary.cut_off, summary.runs,
-                               summary.first_problem));
-  }
-  // Before what is vacuous: a run is that too when its faults hit nothing, and this says which.
-  FaultSet idle;
-  FaultSet unarmed;
-  for (std::size_t i = 0; i < kFaultKindCount; ++i) {
-    const FaultTally& tally = summary.faults[i];
-    if (!tally.asked || tally.hit > 0) continue;
-    (tally.runs_armed > 0 ? idle : unarmed).insert(static_cast<FaultKind>(i));
-  }
-  if (!idle.empty()) {
-    return unknown("asked for, and never hit an operation in any run: " + to_string(idle));
-  }
-  if (!unarmed.empty()) {
-    return unknown(
-        fmt::format("never armed in {}: {}; each run arms some of the faults, so make more",
-                    counted(summary.runs, "run"), to_string(unarmed)));
-  }
-  const bool nothing_contended = summary.vacuous == summary.runs;
-  const bool never_inside = interleaves && summary.switches_inside == 0;
-  if (clients == 1 && (nothing_contended || never_inside)) {
-    return unknown("one client cannot contend; use --clients 2 or more");
-  }
-  if (nothing_contended) {
-    return unknown(
-        "nothing contended in any run: no message was observed by a client other than "
-        "its sender, or no fault that was asked for hit an operation");
-  }
-  std::vector<Guarantee> never;
-  for (const Guarantee id : all_guarantees()) {
-    const GuaranteeTally& tally = summary[id];
-    if (tally.answer() == Answer::kNotApplicable || tally.runs_could_fail > 0) continue;
-    if (id == Guarantee::kOutcome) continue;
-    never.push_back(id);
-  }
-  if (!never.empty()) return unknown("never exercised in any run: " + listed(never));
-  if (never_inside) {
-    return unknown(
-        "the backend yields inside its operations, and no other client ever went on there");
-  }
-  return {Verdict::kHolds, {}};
 }
 
 }  // namespace causalcheck

@@ -2,7 +2,9 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "checker/verdict.h"
@@ -20,8 +22,15 @@ struct GuaranteeTally {
   std::uint64_t judged = 0;  // how often, over all runs, it was judged where it could have failed
   std::uint64_t broken = 0;  // and how often it failed
   bool claimed = false;
-  std::string why_not{};  // of the first run in which it did not apply
-  /// How it came out over all runs.
+  std::string why_not{};             // of the first run in which it did not apply
+  bool named = false;                // by the user: it is checked, or the verdict is unknown
+  std::uint64_t runs_known = 0;      // in which it broke in a way that is accepted
+  std::uint64_t runs_undecided = 0;  // in which the checker could not decide it
+  /// It broke, and only in ways that are accepted.
+  [[nodiscard]] bool is_known() const { return runs_known > 0 && runs_broken == 0; }
+  /// "holds", "breaks", "known" or "n/a".
+  [[nodiscard]] std::string_view word() const { return is_known() ? "known" : to_string(answer()); }
+  /// How it came out over all runs, leaving out known failures.
   [[nodiscard]] Answer answer() const {
     if (!claimed || runs_judged == 0) return Answer::kNotApplicable;
     return runs_broken > 0 ? Answer::kBreaks : Answer::kHolds;
@@ -70,6 +79,12 @@ struct CampaignSummary {
   HoldTally holds{};
   FaultTallies faults{};
   Latencies latencies{};  // on threads; as clients saw them, faults included
+  AllCallOutcomes calls{};
+  std::uint32_t clients = 0;  // the most that a run had
+  bool interleaves = false;   // as RunResult has it, like the rest
+  std::uint64_t overlaps_inside = 0;
+  TestReach reach{};
+  std::optional<std::uint32_t> max_error_ppm{};
 
   /// These were asked for, as PlanOptions::faults names them.
   void ask_faults(const std::vector<std::string>& names);
@@ -96,13 +111,18 @@ struct CampaignVerdict {
   bool operator==(const CampaignVerdict&) const = default;
 };
 
-/// Judges a campaign (docs/architecture.md, "Verdict of a campaign").
+/// Judges a campaign. This is the only way to `holds`; docs/unknown.md lists the reasons against.
 ///
-/// Breaks if any run broke. Unknown if nothing ran, any run was cut off or contaminated, nothing
-/// contended in any run, a guarantee that is claimed and applies could not have failed in any run,
-/// a fault that was asked for hit no operation in any run, or `interleaves` and no switch inside an
-/// operation happened. `outcome` is left out of the exercised ones: it can only break when
-/// operations fail, which takes a fault. `clients` is how many a run had.
+/// Breaks if any run broke. Unknown if
+///  - nothing ran, or any run was cut off or contaminated;
+///  - a type of call never succeeded, or its errors persist or exceed the allowed share, and no
+///    injected fault explains them;
+///  - a fault that was asked for hit no operation, or nothing contended, in any run;
+///  - a guarantee that the user named, or that is claimed and applies, could not have failed in any
+///    run (but for `outcome` unless it was named: it takes a fault to break it);
+///  - the backend interleaves, and no switch inside an operation happened.
+[[nodiscard]] CampaignVerdict judge_campaign(const CampaignSummary& summary);
+/// The same, with the summary's `interleaves` and `clients` replaced.
 [[nodiscard]] CampaignVerdict judge_campaign(const CampaignSummary& summary, bool interleaves,
                                              std::uint32_t clients);
 

@@ -78,6 +78,7 @@ causalcheck_add_program(
     options/corpus_place.cc options/corpus_place.h
     options/foreign_input.cc options/foreign_input.h
     options/judging_options.cc options/judging_options.h
+    options/limit_options.cc options/limit_options.h
     options/own_place.cc options/own_place.h
     options/room_to_judge.cc options/room_to_judge.h
     options/values.cc options/values.h

@@ -73,7 +73,9 @@ Result<void> KeyValueBackend::reset(const RunInfo& run) {
 Result<std::unique_ptr<Session>> KeyValueBackend::open(const ClientInfo&, Runtime& runtime,
                                                        const ResumeToken*) {
   // There is nothing to go on from: each read finds what is there now.
-  return KeyValueSession::make(*store_, keys_, runtime, options_.steps);
+  auto session = std::make_unique<KeyValueSession>(*store_, keys_, runtime, options_.steps);
+  session->count_overlaps_in(inside_);
+  return std::unique_ptr<Session>(std::move(session));
 }
 
 Result<std::vector<Entry>> KeyValueBackend::drain(std::string_view topic, std::string_view,

@@ -10,6 +10,7 @@
 #include "harness/backend_powers.h"
 #include "harness/key_value/transaction_steps.h"
 #include "harness/key_value_store.h"
+#include "harness/overlap_counter.h"
 
 namespace causalcheck {
 
@@ -69,6 +70,7 @@ class KeyValueBackend : public Backend, public LendsFaultPowers {
   [[nodiscard]] Result<std::vector<Entry>> drain(std::string_view topic, std::string_view node,
                                                  Runtime& runtime) override;
   [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override {
+    own.overlaps = &inside_;
     return with_powers_of(*store_, own);
   }
 
@@ -81,6 +83,7 @@ class KeyValueBackend : public Backend, public LendsFaultPowers {
   const std::unique_ptr<KeyValueStore> store_;
   const KeyValueOptions options_;
   KeyValueKeys keys_{};
+  OverlapCounter inside_{};
 };
 
 }  // namespace causalcheck

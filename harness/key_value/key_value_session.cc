@@ -59,15 +59,17 @@ Result<Ack> KeyValueSession::end(Result<Ack> answer, const Message& message) {
 Result<Ack> KeyValueSession::commit(const Message& message, Time deadline) {
   const Result<const std::string*> key = begin(message.topic, deadline, ErrorCode::kUnavailable);
   if (key.has_error()) return key.error();
-  return end(message.is_delete ? store_.remove(**key, runtime_, deadline)
-                               : store_.put(**key, message.payload, runtime_, deadline),
-             message);
+  const auto write = [&] {
+    return message.is_delete ? store_.remove(**key, runtime_, deadline)
+                             : store_.put(**key, message.payload, runtime_, deadline);
+  };
+  return end(in_store(write), message);
 }
 
 Result<std::optional<Entry>> KeyValueSession::poll(std::string_view topic, Time deadline) {
   const Result<const std::string*> key = begin(topic, deadline, ErrorCode::kDeadline);
   if (key.has_error()) return key.error();
-  return store_.get(**key, runtime_, deadline);
+  return in_store([&] { return store_.get(**key, runtime_, deadline); });
 }
 
 Result<std::vector<Delivered>> KeyValueSession::receive(Time) {
@@ -79,7 +81,10 @@ Result<Ack> KeyValueSession::commit_if(const Message& message, const Entry* expe
   const Result<const std::string*> key = begin(message.topic, deadline, ErrorCode::kUnavailable);
   if (key.has_error()) return key.error();
   const std::string_view* const value = message.is_delete ? nullptr : &message.payload;
-  return end(compares_->compare_and_set(**key, expected, value, runtime_, deadline), message);
+  const auto write = [&] {
+    return compares_->compare_and_set(**key, expected, value, runtime_, deadline);
+  };
+  return end(in_store(write), message);
 }
 
 Result<std::vector<std::optional<Entry>>> KeyValueSession::poll_all(
@@ -94,7 +99,7 @@ Result<std::vector<std::optional<Entry>>> KeyValueSession::poll_all(
   if (runtime_.now() >= deadline) {
     return Error(ErrorCode::kDeadline, "not begun: the deadline came first");
   }
-  return many_->get_all(keys, runtime_, deadline);
+  return in_store([&] { return many_->get_all(keys, runtime_, deadline); });
 }
 
 TransactionKinds KeyValueSession::kinds() const {
@@ -120,9 +125,10 @@ Result<std::vector<StepAnswer>> KeyValueSession::transact(const std::vector<Tran
   if (runtime_.now() >= deadline) {
     return Error(ErrorCode::kUnavailable, "not begun: the deadline came first");
   }
-  Result<std::vector<StepAnswer>> answers = steps_ == TransactionSteps::kWhole
-                                                ? transacts_->transact(work, runtime_, deadline)
-                                                : run_apart(store_, work, runtime_, deadline);
+  Result<std::vector<StepAnswer>> answers = in_store([&] {
+    return steps_ == TransactionSteps::kWhole ? transacts_->transact(work, runtime_, deadline)
+                                              : run_apart(store_, work, runtime_, deadline);
+  });
   if (answers.has_error() || !writes_any(steps)) return answers;
   runtime_.yield();
   for (std::size_t i = 0; i < steps.size() && i < answers->size(); ++i) {

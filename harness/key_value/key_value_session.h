@@ -38,8 +38,15 @@ class KeyValueSession final : public Session,
   [[nodiscard]] Result<std::optional<Entry>> poll(std::string_view topic, Time deadline) override;
   [[nodiscard]] Result<std::vector<Delivered>> receive(Time deadline) override;
   [[nodiscard]] SessionPowers powers() override;
+  /// `counter` must outlive this object.
+  void count_overlaps_in(OverlapCounter& counter) { counter_ = &counter; }
 
  private:
+  template <class Call>
+  auto in_store(const Call& call) {
+    const OverlapCounter::Inside inside(counter_);
+    return call();
+  }
   [[nodiscard]] Result<Ack> commit_if(const Message& message, const Entry* expected,
                                       Time deadline) override;
   [[nodiscard]] Result<std::vector<std::optional<Entry>>> poll_all(
@@ -66,6 +73,7 @@ class KeyValueSession final : public Session,
   const KeyValueKeys& keys_;
   Runtime& runtime_;
   const TransactionSteps steps_;
+  OverlapCounter* counter_ = nullptr;
 };
 
 }  // namespace causalcheck

@@ -52,6 +52,9 @@ class CheckedBackend final : public Backend, public LendsFaultPowers {
   /// The misuse so far, in the order it happened, over all runs. Not while a session is busy.
   [[nodiscard]] const std::vector<Misuse>& misuse() const { return notebook_.entries; }
 
+  /// Forgets all but the first `count`: the harness itself was to blame for the rest.
+  void keep_misuse(std::size_t count) { notebook_.entries.resize(count); }
+
   /// A fault was at work for so long inside of some call, which is late by no fault of the adapter.
   void excuse(Time spent) { excused_.fetch_add(spent.count(), std::memory_order_relaxed); }
   /// All that was excused so far.

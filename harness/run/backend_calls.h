@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <memory>
 #include <optional>
@@ -12,8 +13,11 @@
 #include "harness/faults/fault_injector.h"
 #include "harness/record/recorder.h"
 #include "harness/record/session_powers.h"
+#include "harness/reports_crashes.h"
+#include "harness/run/call_monitor.h"
 #include "harness/run/cascade/latency.h"
 #include "harness/run/late_listing.h"
+#include "harness/run/retries.h"
 #include "harness/schedule/threads_scheduler.h"
 
 namespace causalcheck {
@@ -57,12 +61,19 @@ class BackendCalls {
            " commits was acknowledged; the first of them: " + first_failed_commit_;
   }
 
-  /// Why the durable log could be listed nowhere; empty when it was somewhere.
+  /// The first listing of the durable log that failed, with its node; empty when none did.
   [[nodiscard]] const std::string& drain_problem() const { return drain_problem_; }
 
   /// Where to note how long calls take; null: nowhere. Only for a scheduler whose clock is real:
   /// under the deterministic one nothing may depend on it, and nobody waits.
   void measure_into(Latencies* latencies) { latencies_ = latencies; }
+
+  /// Where to count the outcomes of calls; null: nowhere.
+  void count_into(CallMonitor* monitor) { monitor_ = monitor; }
+  /// Nothing is tried again on a backend that `reporter`, if not null, says has gone down.
+  void ask_before_retries(const ReportsCrashes* reporter) { reporter_ = reporter; }
+  /// Grows with each call that the backend answers properly. From any thread.
+  [[nodiscard]] std::uint64_t progress() const { return progress_.load(std::memory_order_relaxed); }
 
   /// `powers` are those of `session`, and have to do for the condition of `call`, if it has one.
   [[nodiscard]] Result<Ack> commit(Session& session, const SessionPowers& powers,
@@ -80,6 +91,10 @@ class BackendCalls {
               message, call.condition == kNothing ? nullptr : &call.expected, until);
         },
         has_condition ? Refusals::kOrdinary : Refusals::kErrors);
+    count(has_condition    ? CallType::kCompareAndSet
+          : call.is_delete ? CallType::kDelete
+                           : CallType::kWrite,
+          call.operation, answer);
     if (answer.has_value()) {
       acknowledged_ = true;
       if (lag_ > Time::zero()) await(call.topic, call.payload, call.is_delete, called);
@@ -94,8 +109,10 @@ class BackendCalls {
   [[nodiscard]] Result<std::optional<Entry>> poll(Session& session, const std::string& topic,
                                                   OperationIndex operation, Time until) {
     tell(operation);
-    return timed(TimedCall::kPoll, {CallKind::kOperation, "a poll", topic.c_str(), until},
-                 [&] { return session.poll(topic, until); });
+    auto answer = timed(TimedCall::kPoll, {CallKind::kOperation, "a poll", topic.c_str(), until},
+                        [&] { return session.poll(topic, until); });
+    count(CallType::kRead, operation, answer);
+    return answer;
   }
 
   /// One request for several topics.
@@ -103,11 +120,14 @@ class BackendCalls {
       const SessionPowers& powers, const std::vector<std::string_view>& topics,
       const ReadCalls& calls, Time until) {
     tell(calls.first);
-    return timed(TimedCall::kPoll, {CallKind::kOperation, "a poll of several topics", "", until},
-                 [&]() -> Result<std::vector<std::optional<Entry>>> {
-                   if (powers.reads_many == nullptr) return lost_power("reads of several topics");
-                   return powers.reads_many->poll_all(topics, until);
-                 });
+    auto answer =
+        timed(TimedCall::kPoll, {CallKind::kOperation, "a poll of several topics", "", until},
+              [&]() -> Result<std::vector<std::optional<Entry>>> {
+                if (powers.reads_many == nullptr) return lost_power("reads of several topics");
+                return powers.reads_many->poll_all(topics, until);
+              });
+    count(CallType::kMultiRead, calls.first, answer);
+    return answer;
   }
 
   /// One transaction. That it is refused is an ordinary answer: another one was faster.
@@ -129,6 +149,7 @@ class BackendCalls {
           return powers.transactions->transact(steps, until);
         },
         Refusals::kOrdinary);
+    count(call.writes() ? CallType::kTransaction : CallType::kReadTransaction, call.first, answer);
     if (answer.has_error() || !call.writes()) return answer;
     acknowledged_ = true;
     if (lag_ <= Time::zero()) return answer;
@@ -141,8 +162,10 @@ class BackendCalls {
   [[nodiscard]] Result<std::vector<Delivered>> receive(Session& session, OperationIndex operation,
                                                        Time until) {
     tell(operation);
-    return timed(TimedCall::kReceive, {CallKind::kOperation, "a receive", "", until},
-                 [&] { return session.receive(until); });
+    auto answer = timed(TimedCall::kReceive, {CallKind::kOperation, "a receive", "", until},
+                        [&] { return session.receive(until); });
+    count(CallType::kReceive, operation, answer);
+    return answer;
   }
 
   [[nodiscard]] Result<std::unique_ptr<Session>> open(const ClientInfo& client, Runtime& runtime,
@@ -154,19 +177,26 @@ class BackendCalls {
   }
 
   /// The same, and again a few times with longer and longer pauses: a server may be on its way
-  /// back. Each try may take `limit`. Errors: that of the last one.
+  /// back. Under the real clock that goes on for up to `limit`. Each try may take as long. Errors:
+  /// that of the last one.
   [[nodiscard]] Result<std::unique_ptr<Session>> open_patiently(
       const ClientInfo& client, Runtime& runtime, const std::optional<ResumeToken>& resume,
       Time limit) {
     constexpr std::uint32_t kTries = 5;
     Time pause = std::chrono::milliseconds(1);
     Error last(ErrorCode::kUnavailable, "the backend gave none");
-    for (std::uint32_t i = 0; i < kTries; ++i, pause *= 2) {
+    const Time until = runtime.now() + (threads_ == nullptr ? Time::zero() : opens_.of(limit));
+    for (std::uint32_t i = 0; i < kTries || (runtime.now() < until && !is_down()); ++i) {
       auto opened = open(client, runtime, resume, runtime.now() + limit);
-      if (opened.has_value() && *opened != nullptr) return opened;
+      if (opened.has_value() && *opened != nullptr) {
+        opens_.note(true);
+        return opened;
+      }
       if (opened.has_error()) last = std::move(opened).error();
       runtime.sleep_until(runtime.now() + pause);
+      pause = std::min(pause * 2, Time(std::chrono::seconds(1)));
     }
+    opens_.note(false);
     return last;
   }
 
@@ -185,10 +215,12 @@ class BackendCalls {
   }
 
   /// Lists the durable log of every topic at every node into `recorder`; each listing may take
-  /// `limit`. Where the backend says that it lags, what is missing is waited for so long.
+  /// `limit`. Where the backend says that it lags, what is missing is waited for so long. A listing
+  /// that fails is tried again.
   void drain(const std::vector<std::string>& topics, const std::vector<std::string>& nodes,
              Runtime& runtime, Time limit, Recorder& recorder) {
-    bool listed_once = false;
+    // After a fault a node may be restarting even if this is its first listing.
+    if (faults_ != nullptr && !std::exchange(drained_under_faults_, true)) drains_.note(true);
     for (TopicId topic = 0; topic < topics.size(); ++topic) {
       for (std::uint32_t node = 0; node < nodes.size(); ++node) {
         const auto list = [&] {
@@ -202,14 +234,21 @@ class BackendCalls {
           return lag_ == Time::zero() || nodes.size() > 1 ||
                  has_what_was_read(listed, recorder.history(), topic);
         };
-        const Result<std::vector<Entry>> listed =
+        RetryPauses retries(runtime, drains_.of(limit));
+        Result<std::vector<Entry>> listed =
             list_until(runtime, acknowledged_at_ + lag_, list, is_whole);
-        listed_once = listed_once || listed.has_value();
-        if (listed.has_error()) drain_problem_ = listed.error().text;
+        while (listed.has_error() && drain_problem_.empty() && !is_down() && retries.pause()) {
+          listed = list_until(runtime, acknowledged_at_ + lag_, list, is_whole);
+        }
+        if (listed.has_value()) note_progress();
+        if (listed.has_error() && drain_problem_.empty()) {
+          const std::string& name = nodes[node];
+          drain_problem_ = (name.empty() ? "" : "node " + name + ": ") + listed.error().text;
+        }
         recorder.record_drain(topic, node, listed);
       }
     }
-    if (listed_once) drain_problem_.clear();
+    drains_.note(drain_problem_.empty());
   }
 
  private:
@@ -244,6 +283,30 @@ class BackendCalls {
     return answer;
   }
 
+  template <class Answer>
+  void count(CallType type, OperationIndex operation, const Answer& answer) {
+    const bool may_conflict = type == CallType::kCompareAndSet || type == CallType::kTransaction ||
+                              type == CallType::kReadTransaction;
+    const bool is_refused =
+        answer.has_error() && may_conflict && answer.error().code == ErrorCode::kRejected;
+    if (answer.has_value() || is_refused) note_progress();
+    if (monitor_ == nullptr) return;
+    if (answer.has_value()) {
+      monitor_->succeeded(type, operation);
+    } else if (is_refused) {
+      monitor_->refused(type, operation, answer.error());
+    } else {
+      monitor_->failed(type, operation, answer.error(), scheduler_.now());
+    }
+  }
+
+  void note_progress() {
+    progress_.store(progress() + 1, std::memory_order_relaxed);
+    if (threads_ != nullptr) threads_->note_progress();
+  }
+
+  [[nodiscard]] bool is_down() const { return reporter_ != nullptr && reporter_->went_down(); }
+
   // The scheduler has the client back: nothing else of the run happens.
   void await(TopicId topic, std::string_view payload, bool is_delete, std::uint64_t called) {
     while (awaited_.size() <= topic) awaited_.push_back(*nothing_awaited_);
@@ -273,6 +336,12 @@ class BackendCalls {
   ThreadsScheduler* const threads_ = dynamic_cast<ThreadsScheduler*>(&scheduler_);  // or null
   FaultInjector* faults_ = nullptr;
   Latencies* latencies_ = nullptr;
+  CallMonitor* monitor_ = nullptr;
+  const ReportsCrashes* reporter_ = nullptr;
+  std::atomic<std::uint64_t> progress_{0};
+  RetryBudget opens_{};
+  RetryBudget drains_{};
+  bool drained_under_faults_ = false;
   std::uint64_t unanswered_ = 0;
   std::string first_unanswered_{};
   std::string drain_problem_{};

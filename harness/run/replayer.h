@@ -55,6 +55,8 @@ class Replayer {
 
   /// As BackendCalls has it.
   [[nodiscard]] const std::string& drain_problem() const { return calls_.drain_problem(); }
+  void ask_before_retries(const ReportsCrashes* reporter) { calls_.ask_before_retries(reporter); }
+  [[nodiscard]] std::uint64_t progress() const { return calls_.progress(); }
 
  private:
   // What a client did, from its call to its return.

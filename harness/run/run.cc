@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cassert>
 #include <chrono>
 #include <exception>
@@ -10,6 +11,7 @@
 
 #include "harness/backend_powers.h"
 #include "harness/faults/fault_injector.h"
+#include "harness/overlap_counter.h"
 #include "harness/plan/guide.h"
 #include "harness/plan/plan_file.h"
 #include "harness/record/checked_backend.h"
@@ -19,7 +21,10 @@
 #include "harness/reports_crashes.h"
 #include "harness/run/fresh_name.h"
 #include "harness/run/replayer.h"
+#include "harness/run/retries.h"
 #include "harness/schedule/loop/event_loop.h"
+#include "harness/schedule/steady_runtime.h"
+#include "harness/schedule/suspension_detector.h"
 #include "harness/schedule/watchdog.h"
 
 namespace causalcheck {
@@ -36,6 +41,39 @@ constexpr std::size_t kMisuseListedMax = 3;
 // A backend that dies while it is reset or opened, in so many runs one after another, dies at every
 // start: that is no bad luck any more.
 constexpr std::uint32_t kDeathsAtStartMax = 3;
+
+// A run is made so often while the process keeps being suspended.
+constexpr std::uint32_t kTriesWhenSuspended = 10;
+
+TestReach reach_of(Backend& backend) {
+  const FaultPowers powers = powers_of(backend);
+  const FaultSet supported = can_undergo(powers);
+  TestReach reach;
+  for (std::size_t i = 0; i < kFaultKindCount; ++i) {
+    reach.unsupported[i] = !supported.contains(static_cast<FaultKind>(i));
+  }
+  reach.cuts_clients_only = powers.partition == nullptr && powers.links == nullptr;
+  reach.faults_above_adapter =
+      powers.store == nullptr && powers.links == nullptr && powers.proxied == nullptr;
+  reach.on_threads = powers.declared.execution == Execution::kThreads;
+  return reach;
+}
+
+CascadeTimes times_of(const RunnerOptions& options, bool on_threads) {
+  if (!on_threads) return options.times.value_or(CascadeTimes{});
+  CascadeTimes times = options.times.value_or(CascadeTimes::for_threads());
+  times.call_deadline = options.asked.call_timeout.value_or(times.call_deadline);
+  return times;
+}
+
+ThreadsLimits limits_of(const RunnerOptions& options) {
+  ThreadsLimits limits = options.limits;
+  limits.run = options.asked.stall().value_or(limits.run);
+  // A receive, an open or a close has a short deadline of its own, and may be slow all the same.
+  limits.after_deadline =
+      std::max(limits.after_deadline, options.asked.call_timeout.value_or(Time::zero()) / 2);
+  return limits;
+}
 
 // The run came to no proper end: what broke stands, and what held says nothing.
 void cut_off_by(std::string why, Report& report) {
@@ -61,18 +99,25 @@ class Runner::Parts {
         reporter_(powers_of(backend).reports_crashes),
         sharing_(dynamic_cast<const SharesOneThread*>(&backend)),
         whole_logs_(powers_of(backend).whole_logs),
+        overlaps_(powers_of(backend).overlaps),
+        reach_(reach_of(backend)),
         options_(std::move(options)),
         declared_(backend_.declare()),
         on_threads_(declared_.execution == Execution::kThreads),
         namespace_(fresh_name(options_.instance)),
-        threads_(on_threads_ ? std::make_unique<ThreadsScheduler>(options_.limits) : nullptr),
+        threads_(on_threads_ ? std::make_unique<ThreadsScheduler>(limits_of(options_)) : nullptr),
         scheduler_(on_threads_ ? static_cast<Scheduler&>(*threads_) : fibers_),
         checker_(options_.grounding),
         recorder_(on_threads_ ? Recorder::Calls::kManyThreads : Recorder::Calls::kOneThread),
-        times_(options_.times.value_or(on_threads_ ? CascadeTimes::for_threads() : CascadeTimes{})),
+        times_(times_of(options_, on_threads_)),
         cascade_(backend_, scheduler_, recorder_, times_),
         replayer_(backend_, scheduler_, recorder_, times_) {
-    if (on_threads_) cascade_.measure_into(&latencies_);
+    info_.call_timeout = times_.call_deadline;
+    cascade_.ask_before_retries(reporter_);
+    replayer_.ask_before_retries(reporter_);
+    if (!on_threads_) return;
+    cascade_.measure_into(&latencies_);
+    suspensions_.emplace();
   }
 
   RunResult run(const Plan& plan, const History* recorded, Guide* guide = nullptr);
@@ -94,8 +139,14 @@ class Runner::Parts {
   [[nodiscard]] std::string status() const { return scheduler_.status(); }
   [[nodiscard]] Time excused() const { return on_threads_ ? threads_->excused() : Time::zero(); }
   [[nodiscard]] bool abandoned() const { return abandoned_; }
+  [[nodiscard]] std::uint64_t progress() const {
+    return resets_ + cascade_.progress() + replayer_.progress();
+  }
 
  private:
+  RunResult run_once(const Plan& plan, const History* recorded, Guide* guide);
+  [[nodiscard]] bool may_be_spoilt(const RunResult& result) const;
+  [[nodiscard]] Result<void> reset();
   std::optional<RunFailure> drive(const Plan& plan, const History* recorded, Guide* guide);
   void begin(const Plan& plan, bool is_replay);
   std::optional<std::string> drive_clients(const Plan& plan, const History* recorded);
@@ -112,6 +163,8 @@ class Runner::Parts {
   const ReportsCrashes* const reporter_;
   const SharesOneThread* const sharing_;
   ReadsWholeLogs* const whole_logs_;
+  const OverlapCounter* const overlaps_;
+  const TestReach reach_;
   RunnerOptions options_;
   const BackendDeclaration declared_;
   const bool on_threads_;
@@ -137,12 +190,49 @@ class Runner::Parts {
   RecordedRun recorded_{};
   RunInfo info_{};
   bool abandoned_ = false;
+  RetryBudget reset_budget_{};
+  std::atomic<std::uint64_t> resets_{0};             // that came back
+  std::optional<SuspensionDetector> suspensions_{};  // on threads
 };
 
 // `recorded` is the run to make again, or null.
 RunResult Runner::Parts::run(const Plan& plan, const History* recorded, Guide* guide) {
+  if (!suspensions_) return run_once(plan, recorded, guide);
+  for (std::uint32_t tries = 1;; ++tries) {
+    const std::uint64_t suspended = suspensions_->count();
+    const std::size_t misuse = misuse_seen_;
+    RunResult result = run_once(plan, recorded, guide);
+    if (abandoned_ || suspensions_->count() == suspended || !may_be_spoilt(result)) return result;
+    backend_.keep_misuse(misuse_seen_ = misuse);
+    if (tries < kTriesWhenSuspended) continue;
+    return {.failure = RunFailure{
+                RunFailure::Kind::kOverdue,
+                fmt::format("this process was suspended or starved in each of {} tries", tries)}};
+  }
+}
+
+// Whether deadlines that passed while the process stood still could account for `result`.
+bool Runner::Parts::may_be_spoilt(const RunResult& result) const {
+  if (result.failure) return true;
+  if (result.report.verdict == Verdict::kBreaks) {
+    // Only where the harness waits for what lags does a violation depend on the time.
+    return declared_.lag_max > Time::zero() || declared_.promises.reads == Reads::kFeed;
+  }
+  return result.report.cut_off || std::ranges::any_of(result.calls, [](const CallOutcomes& calls) {
+           return calls.unexplained.calls > 0;
+         });
+}
+
+RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Guide* guide) {
   assert(!abandoned_);
   RunResult result;
+  result.named = options_.settings.named;
+  result.clients = plan.clients;
+  result.reach = reach_;
+  result.max_error_ppm = options_.asked.max_error_ppm;
+  // A search tries all switches, even where no call has room for one.
+  result.interleaves = !on_threads_ && declared_.interleaves && guide == nullptr;
+  const std::uint64_t overlaps_before = overlaps_ == nullptr ? 0 : overlaps_->overlaps();
   result.strategy = plan.strategy.kind;
   latencies_ = {};
   keeps_calls_ = on_threads_ && (recorded == nullptr || !plan.calls.empty());
@@ -154,6 +244,7 @@ RunResult Runner::Parts::run(const Plan& plan, const History* recorded, Guide* g
   result.report =
       recorder_.touched_the_past() ? checker_.check_whole(recorder_.history()) : checker_.finish();
   if (recorded == nullptr) {
+    result.calls = cascade_.take_outcomes();
     if (std::string why = cascade_.unacknowledged(); !why.empty()) {
       cut_off_by(std::move(why), result.report);
     }
@@ -174,6 +265,9 @@ RunResult Runner::Parts::run(const Plan& plan, const History* recorded, Guide* g
   }
   result.events = recorder_.events();
   result.switches_inside = scheduler_.switches_inside();
+  result.overlaps_inside = overlaps_ != nullptr ? overlaps_->overlaps() - overlaps_before
+                           : on_threads_        ? result.report.counts.overlaps
+                                                : result.switches_inside;
   result.steps = scheduler_.steps();
   result.virtual_time = scheduler_.now();
   result.latencies = latencies_;
@@ -217,11 +311,10 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     choices_ = plan.choices ? Choices(*plan.choices, std::move(room))
                             : Choices(plan.seed, std::move(room));
   }
-  info_.id = fmt::format("{}-{}", namespace_, ++runs_);
-  if (guide != nullptr) guide->run_begins(info_.id);
   if (info_.topics.size() != plan.topics) info_.topics = name_topics(plan);
   try {
-    const Result<void> ready = backend_.reset(info_);
+    const Result<void> ready = reset();
+    if (guide != nullptr) guide->run_begins(info_.id);
     if (ready.has_error() && !died_at_start()) {
       return RunFailure{Kind::kBackend, "the backend could not be reset: " + ready.error().text};
     }
@@ -245,8 +338,10 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
   } catch (const RunOverdue& error) {
     const std::string why = recorded == nullptr ? cascade_.unanswered() : std::string();
     // Then it says nothing more who else was in a call.
-    return RunFailure{Kind::kOverdue,
-                      why.empty() ? error.what() : "the run did not end in its time: " + why};
+    return RunFailure{
+        Kind::kOverdue,
+        why.empty() ? error.what()
+                    : "the run did not end in its time (--call-timeout, --stall-timeout): " + why};
   } catch (const SchedulerError& error) {
     return RunFailure{Kind::kInternal, error.what()};
   } catch (const AdapterMisuse& misuse) {
@@ -258,6 +353,26 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     return RunFailure{Kind::kMisuse, "the adapter threw something that is no exception"};
   }
   return std::nullopt;
+}
+
+// Each try has an id of its own: the one before may have left half a namespace.
+Result<void> Runner::Parts::reset() {
+  const auto once = [this] {
+    info_.id = fmt::format("{}-{}", namespace_, ++runs_);
+    Result<void> ready = backend_.reset(info_);
+    ++resets_;
+    return ready;
+  };
+  Result<void> ready = once();
+  if (ready.has_error()) {
+    SteadyRuntime clock;
+    RetryPauses retries(clock, reset_budget_.of(times_.call_deadline));
+    const auto is_down = [this] { return reporter_ != nullptr && reporter_->went_down(); };
+    while (ready.has_error() && !is_down() && retries.pause()) ready = once();
+  }
+  // A store in this process does not restart, so it never gets more than a short while.
+  reset_budget_.note(on_threads_ && ready.has_value());
+  return ready;
 }
 
 // The reason when the backend could not be driven.
@@ -369,7 +484,8 @@ const BackendDeclaration& Runner::declared() const { return parts_->declared(); 
 std::vector<std::string> Runner::nodes_that_can_lag() const { return parts_->nodes_that_can_lag(); }
 Watch Runner::watched_by(WatchList& watches) const {
   return Watch(
-      watches, [this] { return parts_->status(); }, [this] { return parts_->excused(); });
+      watches, [this] { return parts_->status(); }, [this] { return parts_->excused(); },
+      [this] { return parts_->progress(); });
 }
 bool Runner::abandoned() const { return parts_->abandoned(); }
 

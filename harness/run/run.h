@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -13,6 +14,7 @@
 #include "harness/history/history_file.h"
 #include "harness/plan/plan.h"
 #include "harness/record/hold_events.h"
+#include "harness/run/call_outcomes.h"
 #include "harness/run/cascade/cascade.h"
 #include "harness/run/cascade/latency.h"
 #include "harness/schedule/threads_scheduler.h"
@@ -35,6 +37,15 @@ struct RunFailure {
   std::string text{};
 };
 
+/// What the harness can and cannot put a backend through. The same for all its runs.
+struct TestReach {
+  std::array<bool, kFaultKindCount> unsupported{};  // faults, by FaultKind
+  bool cuts_clients_only = false;                   // a partition separates no nodes
+  bool faults_above_adapter = false;  // requests are lost between harness and adapter, not below it
+  bool on_threads = false;
+  bool operator==(const TestReach&) const = default;
+};
+
 /// What one run came to. The history stays with the Runner.
 struct RunResult {
   std::optional<RunFailure> failure{};  // then the rest says nothing
@@ -49,7 +60,32 @@ struct RunResult {
   // Of a replay: the calls and returns that were recorded, and those made before their turn came.
   std::uint64_t turns = 0;
   std::uint64_t turns_early = 0;
-  Latencies latencies{};  // on threads: of the calls that came back
+  Latencies latencies{};    // on threads: of the calls that came back
+  AllCallOutcomes calls{};  // not of a replay
+  GuaranteeSet named{};     // by the user, one by one
+  std::uint32_t clients = 0;
+  bool interleaves = false;  // the scheduler is expected to switch clients inside operations
+  std::uint64_t overlaps_inside = 0;  // a measure of how often calls overlapped inside the store
+  TestReach reach{};
+  std::optional<std::uint32_t> max_error_ppm{};  // as RunLimits has it
+};
+
+/// The limits that a user may set. Each has a default.
+struct RunLimits {
+  static constexpr std::uint32_t kDefaultMaxErrorPpm = 10'000;
+  /// How many in a million calls of one type may end in errors that no injected fault explains.
+  std::optional<std::uint32_t> max_error_ppm{};
+  /// On threads: how long a call may take, and how long a store may need to recover from a fault.
+  std::optional<Time> call_timeout{};
+  /// How long a run may go without a successful call.
+  std::optional<Time> stall_timeout{};
+
+  /// The stall timeout if one is set, else three call timeouts if that is set.
+  [[nodiscard]] std::optional<Time> stall() const {
+    if (stall_timeout || !call_timeout) return stall_timeout;
+    return 3 * *call_timeout;
+  }
+  bool operator==(const RunLimits&) const = default;
 };
 
 /// How runs are judged and told apart.
@@ -64,6 +100,8 @@ struct RunnerOptions {
   std::optional<CascadeTimes> times{};
   /// For backends on threads.
   ThreadsLimits limits{};
+  /// What is set here replaces what `times` and `limits` say.
+  RunLimits asked{};
 };
 
 /// Makes runs on one backend, one after another, from a plan to a verdict.
@@ -81,7 +119,8 @@ class Runner {
   Runner(const Runner&) = delete;
   Runner& operator=(const Runner&) = delete;
 
-  /// Runs `plan`, which must be valid. Never throws what a backend throws: that is misuse.
+  /// Runs `plan`, which must be valid. Never throws what a backend throws: that is misuse. A run on
+  /// threads that a suspension of this process has spoilt is made again.
   [[nodiscard]] RunResult run(const Plan& plan);
   /// The same of a plan with a program and without choices, which `guide` makes. Not on threads.
   [[nodiscard]] RunResult run(const Plan& plan, Guide& guide);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "harness/schedule/status_board.h"
+#include "harness/schedule/suspension_detector.h"
 #include "harness/schedule/threads_scheduler_impl.h"
 
 namespace causalcheck {
@@ -51,6 +52,7 @@ void ThreadsScheduler::Impl::begin(const Plan& plan) {
   steps_ = 0;
   at_work_ = 0;
   excused_ = Time::zero();
+  progressed_at_ = Time::zero();
   count_ = live_ = parked_ = 0;
   cancelling_ = false;
   on_loop_ = false;
@@ -205,16 +207,30 @@ void ThreadsScheduler::Impl::supervise(Lock& lock) {
   while (live_ > 0 && !abandoned_) {
     done_.wait_for(lock, kLookInterval, [this] { return live_ == 0; });
     const Time looked_before = std::exchange(looked_at, now());
-    if (at_work_ > 0) excused_ = excused() + looked_at - looked_before;
+    const Time passed = looked_at - looked_before;
+    if (at_work_ > 0) excused_ = excused() + passed;
+    if (passed >= SuspensionDetector::kShortestGap) excuse_suspension(passed);
     if (live_ == 0) return;
     look_for_stuck();
     check_run_limit();
   }
 }
 
+// The process stood still, so no call could come back.
+void ThreadsScheduler::Impl::excuse_suspension(Time length) {
+  note_progress();
+  for (FiberId id = 0; id < count_; ++id) {
+    Task& task = tasks_[id];
+    if (task.state == State::kCalling) {
+      task.deadline += std::min(length, Time::max() - task.deadline);
+    }
+  }
+}
+
 void ThreadsScheduler::Impl::check_run_limit() {
-  if (cancelling_ || now() - excused() <= limits_.run) return;
-  std::string text = fmt::format("the run did not end within {}", virtual_time(limits_.run));
+  if (cancelling_ || now() - excused() - progressed_at_ <= limits_.run) return;
+  std::string text = fmt::format("the run did not end: no call succeeded for {} (--stall-timeout)",
+                                 virtual_time(limits_.run));
   if (excused() > Time::zero()) {
     text += fmt::format(", and {} in which the harness was at work on servers",
                         virtual_time(excused()));
@@ -420,8 +436,8 @@ void ThreadsScheduler::Impl::sleep_until(Time time) {
   const auto is_cancelled = [this] { return cancelling_.load(); };
   if (on_loop_) {
     // No supervisor ends a sleep that outlasts the run.
-    wait_on_loop({.until = time > limits_.run ? began_ + limits_.run + kLookInterval : until,
-                  .condition = is_cancelled});
+    const Time stalled_at = now() + limits_.run + kLookInterval;
+    wait_on_loop({.until = std::min(until, began_ + stalled_at), .condition = is_cancelled});
   } else {
     task.roused.wait_until(*self->held, until, is_cancelled);
   }
@@ -472,6 +488,7 @@ ThreadsScheduler::~ThreadsScheduler() {
 }
 void ThreadsScheduler::begin(const Plan& plan) { impl_->begin(plan); }
 std::vector<std::uint32_t> ThreadsScheduler::consumed() const { return impl_->consumed(); }
+void ThreadsScheduler::note_progress() { impl_->note_progress(); }
 void ThreadsScheduler::calls(std::uint32_t operation) { Impl::calls(operation); }
 void ThreadsScheduler::plan_call(const PlannedCall& planned) { Impl::plan_call(planned); }
 void ThreadsScheduler::note_fault_choices(std::span<const std::uint32_t> choices) {

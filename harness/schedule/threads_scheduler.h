@@ -18,7 +18,7 @@ namespace causalcheck {
 struct ThreadsLimits {
   /// A call that is not back so long after its deadline is stuck.
   Time after_deadline = std::chrono::seconds(5);
-  /// The whole run.
+  /// How long a run may go without progress (ThreadsScheduler::note_progress).
   Time run = std::chrono::minutes(1);
 };
 
@@ -31,8 +31,8 @@ struct ThreadsLimits {
 /// Every wait is bounded. A call that does not return by its deadline and the limit after it makes
 /// `run` throw ClientStuck, which says who waits for what and since when; the threads of that call
 /// are left behind and go nowhere when they come back. They come back to this object, which may
-/// not be destroyed then. A run that takes longer than its limit makes `run` throw RunOverdue. If
-/// every fiber is parked, that is a deadlock of the harness: SchedulerError, as of the
+/// not be destroyed then. A run that makes no progress for its limit makes `run` throw RunOverdue.
+/// If every fiber is parked, that is a deadlock of the harness: SchedulerError, as of the
 /// deterministic scheduler.
 ///
 /// A call entered inside of a call is the harness at work on a server while the client waits. It
@@ -55,6 +55,8 @@ class ThreadsScheduler final : public Scheduler {
   /// The choices that the run consumed, as a saved plan holds them. Not while it goes on.
   [[nodiscard]] std::vector<std::uint32_t> consumed() const;
 
+  /// The backend has answered a call properly: the run's limit starts over. For a fiber.
+  void note_progress();
   /// What the calling fiber enters next is `operation` of the history: its draws are noted.
   void calls(std::uint32_t operation);
   /// The next such call draws what `planned` says, and nothing of its client's streams.

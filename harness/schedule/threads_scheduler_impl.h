@@ -39,6 +39,7 @@ class ThreadsScheduler::Impl {
   [[nodiscard]] const std::map<std::uint32_t, PlannedCall>& noted_calls() const { return noted_; }
   [[nodiscard]] std::vector<std::uint32_t> consumed() const { return streams_.consumed(); }
 
+  void note_progress() { progressed_at_ = now() - excused(); }
   void park(const char* waits_for);
   void wake(FiberId id);
   void enter(const BackendCall& call);
@@ -128,6 +129,7 @@ class ThreadsScheduler::Impl {
   void run_loop(Lock& lock);
   void wait_on_loop(EventLoop::Wait wait);
   void check_run_limit();
+  void excuse_suspension(Time length);
   void look_for_stuck();
   void give_up(std::exception_ptr error);
   void fail(std::exception_ptr error);
@@ -146,6 +148,7 @@ class ThreadsScheduler::Impl {
   std::atomic<std::uint64_t> steps_{0};
   std::uint32_t at_work_ = 0;    // calls in whose middle the harness is
   std::atomic<Time> excused_{};  // the time in which there was one, as the supervisor saw it
+  Time progressed_at_{};         // not counting excused or suspended time before it
 
   std::deque<Task> tasks_{};  // those beyond count_ are left over from other runs
   FiberId count_ = 0;

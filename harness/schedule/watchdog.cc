@@ -28,8 +28,10 @@ std::optional<std::string> WatchList::look(Clock::time_point now) {
   looked_at_ = now;
   for (Seen& seen : seen_) {
     const std::uint64_t run = seen.watch->run_.load(std::memory_order_acquire);
-    if (run != seen.run || run % 2 == 0) {
+    const std::uint64_t progress = seen.watch->progress_ ? seen.watch->progress_() : 0;
+    if (run != seen.run || run % 2 == 0 || progress != seen.progress) {
       seen.run = run;
+      seen.progress = progress;
       seen.age = Clock::duration::zero();
       continue;
     }
@@ -37,14 +39,18 @@ std::optional<std::string> WatchList::look(Clock::time_point now) {
     if (seen.age <= limit_) continue;
     if (seen.watch->excused_ && seen.age <= limit_ + seen.watch->excused_()) continue;
     const auto limit_ms = std::chrono::duration_cast<std::chrono::milliseconds>(limit_).count();
-    return fmt::format("a run is stuck: it has not ended within {} ms of real time\n{}", limit_ms,
-                       seen.watch->describe_());
+    return fmt::format(
+        "a run is stuck: no call has succeeded within {} ms of real time (see --stall-timeout)\n{}",
+        limit_ms, seen.watch->describe_());
   }
   return std::nullopt;
 }
 
-Watch::Watch(WatchList& list, Describe describe, Excused excused)
-    : list_(list), describe_(std::move(describe)), excused_(std::move(excused)) {
+Watch::Watch(WatchList& list, Describe describe, Excused excused, Progress progress)
+    : list_(list),
+      describe_(std::move(describe)),
+      excused_(std::move(excused)),
+      progress_(std::move(progress)) {
   const std::lock_guard lock(list_.mutex_);
   list_.seen_.push_back({this, 0, {}});
 }

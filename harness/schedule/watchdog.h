@@ -38,6 +38,7 @@ class WatchList {
     const Watch* watch;
     std::uint64_t run;
     Clock::duration age;
+    std::uint64_t progress = 0;
   };
 
   const Clock::duration limit_;
@@ -56,9 +57,12 @@ class Watch {
   using Describe = std::function<std::string()>;
   /// How much longer than the limit the run may take. Called as Describe is.
   using Excused = std::function<WatchList::Clock::duration()>;
+  /// A number that changes while the run gets on: the limit then starts over. Called as Describe
+  /// is.
+  using Progress = std::function<std::uint64_t()>;
 
   /// `list` must outlive this.
-  Watch(WatchList& list, Describe describe, Excused excused = {});
+  Watch(WatchList& list, Describe describe, Excused excused = {}, Progress progress = {});
   ~Watch();
   Watch(const Watch&) = delete;
   Watch& operator=(const Watch&) = delete;
@@ -77,15 +81,16 @@ class Watch {
   WatchList& list_;
   const Describe describe_;
   const Excused excused_;
+  const Progress progress_;
   std::atomic<std::uint64_t> run_ = 0;  // odd while a run is on
 };
 
 /// Ends the process when a run hangs in real time: a backend that loops or blocks and never comes
 /// back to the scheduler, which nothing inside the run can notice.
 ///
-/// One object per campaign, with a thread of its own. When a run takes longer than the limit, what
-/// its Watch says goes to stderr and the process ends at once, without destructors, with exit code
-/// 5 (internal error).
+/// One object per campaign, with a thread of its own. When a run stalls for longer than the limit,
+/// what its Watch says goes to stderr and the process ends at once, without destructors, with exit
+/// code 5 (internal error).
 class Watchdog {
  public:
   static constexpr std::chrono::milliseconds kDefaultLimit = std::chrono::minutes(1);

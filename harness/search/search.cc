@@ -10,6 +10,7 @@
 #include <typeinfo>
 #include <utility>
 
+#include "harness/campaign/summary_text.h"
 #include "harness/key_value/key_value_backend.h"
 #include "harness/object_log/object_log.h"
 #include "harness/record/payload.h"
@@ -375,6 +376,7 @@ std::string search_command(const CampaignOptions& options, const SearchScope& sc
     command += fmt::format(" --surprises {}", scope.surprises);
   if (scope.ignore_touches) command += " --ignore-touches";
   command += judging_flags(options.plan, options.settings, options.grounding);
+  command += limit_flags(options.limits);
   if (!options.known_file.empty()) command += " --known " + shell_word(options.known_file);
   return command;
 }

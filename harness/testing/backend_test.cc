@@ -6,6 +6,7 @@
 
 #include <cstdlib>
 #include <filesystem>
+#include <set>
 #include <system_error>
 
 #include "checker/explain.h"
@@ -13,6 +14,7 @@
 #include "harness/campaign/broken_text.h"
 #include "harness/campaign/campaign.h"
 #include "harness/campaign/run_again.h"
+#include "harness/campaign/summary_text.h"
 #include "harness/faults/fault_powers.h"
 #include "harness/files/files.h"
 #include "harness/history/history_file.h"
@@ -94,6 +96,18 @@ std::optional<Refusal> take_environment(BackendTestOptions& options) {
   return std::nullopt;
 }
 
+/// A test that lists claims in its options has named them, as `--claim` does.
+SettingsOverride with_claims_named(SettingsOverride settings) {
+  if (settings.claim_all) return settings;
+  for (const Guarantee id : all_guarantees()) {
+    const std::optional<Level> level = level_of(id);
+    const bool is_named = level ? level == settings.level || level == settings.level_at_least
+                                : settings.claims && settings.claims->contains(id);
+    if (is_named && !(settings.waived && settings.waived->contains(id))) settings.named.insert(id);
+  }
+  return settings;
+}
+
 CampaignOptions campaign_of(const BackendMaker& make, const BackendTestOptions& options,
                             const BackendTestName& name) {
   CampaignOptions campaign;
@@ -106,7 +120,8 @@ CampaignOptions campaign_of(const BackendMaker& make, const BackendTestOptions& 
   campaign.first_seed = options.seed;
   if (options.runs > 0) campaign.runs = options.runs;
   campaign.time = options.time;
-  campaign.settings = options.settings;
+  campaign.settings = with_claims_named(options.settings);
+  campaign.limits = options.limits;
   campaign.out = options.out;
   if (options.shrink_time.count() > 0) {
     campaign.shrink = ShrinkOptions{};
@@ -130,7 +145,50 @@ BackendTestResult no_verdict(std::string text) {
   return result;
 }
 
-/// One more run of what lies in the artifact at `folder`.
+/// One failure for a violation, however many guarantees it breaks.
+std::string violation_failure(const CampaignOptions& campaign, const CampaignResult& result,
+                              Guarantee first) {
+  const BrokenGuarantee main = broken_text(campaign, result, first);
+  std::string text = main.explanation;
+  std::set<std::string> told{main.sentence};
+  for (const Guarantee id : all_guarantees()) {
+    if (id == first || !result.summary[id].claimed || result.summary[id].runs_broken == 0) continue;
+    const std::string sentence = broken_text(campaign, result, id).sentence;
+    text += fmt::format("{} breaks, too{}\n", to_string(id),
+                        told.insert(sentence).second ? ": " + sentence : "");
+  }
+  return text;
+}
+
+/// The runs of one replay.
+struct ReplayTries {
+  RunResult last{};
+  std::uint64_t count = 0;
+  bool repeats = true;  // the store gave the same history each time
+};
+
+/// Runs `plan` until it breaks: once, or many times if `recorded` broke.
+ReplayTries try_replay(Runner& runner, const Plan& plan, const History* recorded, bool broke_then) {
+  constexpr std::uint64_t kTriesMax = 200;
+  constexpr std::chrono::seconds kTimeMax{10};
+  const auto until = std::chrono::steady_clock::now() + kTimeMax;
+  const std::uint64_t least =
+      recorded == nullptr ? 1 : std::max(times_again(runner), broke_then ? 2U : 1U);
+  ReplayTries tries;
+  tries.repeats = runner.declared().execution == Execution::kDeterministic;
+  History first;
+  while (tries.count < least ||
+         (broke_then && tries.count < kTriesMax && std::chrono::steady_clock::now() < until)) {
+    tries.last = run_again(runner, plan, recorded);
+    if (tries.last.failure) break;
+    if (tries.count++ == 0) first = runner.history();
+    tries.repeats = tries.repeats && runner.history() == first;
+    if (tries.last.report.verdict == Verdict::kBreaks) break;
+  }
+  return tries;
+}
+
+/// Makes the run again that lies in the artifact at `folder`.
 BackendTestResult replay(const std::string& folder, const BackendMaker& make,
                          const BackendTestOptions& options, const BackendTestName& name,
                          const std::function<void(const std::string&)>& say) {
@@ -147,6 +205,7 @@ BackendTestResult replay(const std::string& folder, const BackendMaker& make,
   RunnerOptions runner_options;
   runner_options.settings = options.settings;
   runner_options.instance = "replay";
+  runner_options.asked = options.limits;
   Runner runner(*std::move(backend), runner_options);
   const std::string path = (fs::path(folder) / "history.jsonl").string();
   const Attempt<std::string> before = read_file(path);
@@ -155,15 +214,13 @@ BackendTestResult replay(const std::string& folder, const BackendMaker& make,
     say((before ? history.error().text : before.error().text) +
         "; there is nothing to compare with");
   }
-  // What the machine does not make twice gets some chances to come in the recorded order.
-  const std::uint64_t runs_max = history ? times_again(runner) : 1;
+  const bool broke_then = history && check(history->history).verdict == Verdict::kBreaks;
+  const ReplayTries tries =
+      try_replay(runner, plan->plan, history ? &history->history : nullptr, broke_then);
+  const RunResult& run = tries.last;
+  if (run.failure) return no_verdict(run.failure->text);
   BackendTestResult result;
-  RunResult run;
-  while (result.runs < runs_max && run.report.verdict != Verdict::kBreaks) {
-    run = run_again(runner, plan->plan, history ? &history->history : nullptr);
-    if (run.failure) return no_verdict(run.failure->text);
-    ++result.runs;
-  }
+  result.runs = tries.count;
   if (before && *before == to_jsonl(runner.history_file(plan->plan))) {
     say("replay: identical history, byte for byte");
   } else if (before) {
@@ -171,6 +228,20 @@ BackendTestResult replay(const std::string& folder, const BackendMaker& make,
   }
   if (run.report.verdict == Verdict::kBreaks) {
     result.failures.push_back(explain_violations(run.report, runner.history()));
+  } else if (run.report.cut_off || run.report.contaminated) {
+    result.failures.push_back("unknown, " + run.report.why);
+  } else if (broke_then && (!tries.repeats || read_replays(folder).has_value())) {
+    result.failures.push_back(fmt::format(
+        "unknown, not reproduced in {} tries. That proves nothing, because this store does not "
+        "repeat its runs. To check a repair, run the test with many seeds:\nAgain: "
+        "CAUSALCHECK_TIME=60s {}",
+        tries.count, name.command));
+  } else if (broke_then) {
+    say(
+        fmt::format("replay: not reproduced; all {} tries gave one history, in which nothing "
+                    "breaks. That shows "
+                    "a repair only if the store has no threads, clocks or randomness of its own",
+                    tries.count));
   }
   return result;
 }
@@ -239,10 +310,16 @@ BackendTestResult test_backend(const BackendMaker& make, const BackendTestOption
                                           campaign.again.seed(found.failed_seed)));
     return result;
   }
-  for (const Guarantee id : all_guarantees()) {
-    if (found.summary[id].claimed && found.summary[id].runs_broken > 0) {
-      result.failures.push_back(broken_text(campaign, found, id).explanation);
+  if (!found.found.empty()) {
+    result.failures.push_back(violation_failure(campaign, found, found.found.front().guarantee));
+  }
+  if (found.verdict.verdict == Verdict::kHolds) {
+    std::string checked = checked_text(found.summary);
+    if (!found.declared.limit.empty()) {
+      checked += fmt::format("  {:<20} {}\n", "limit", found.declared.limit);
     }
+    checked.pop_back();
+    say(checked);
   }
   if (result.failures.empty() && found.verdict.verdict != Verdict::kHolds) {
     result.failures.push_back(

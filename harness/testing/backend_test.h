@@ -46,6 +46,8 @@ struct BackendTestOptions {
   std::chrono::nanoseconds shrink_time = std::chrono::seconds(10);
   /// Where set, the test goes through all of this in the place of seeds, each time from the start.
   std::optional<SearchScope> every_interleaving{};
+  /// As --max-error-rate, --call-timeout and --stall-timeout of `causalcheck fuzz`.
+  RunLimits limits{};
 };
 
 /// A backend's test as the test framework knows it.
@@ -56,9 +58,9 @@ struct BackendTestName {
 
 /// What came of it.
 struct BackendTestResult {
-  /// Empty when everything holds. Else a text for each guarantee that breaks, with its sentence,
-  /// chain, class, the commands that run it again and the artifacts; or one text that says why
-  /// there is no verdict.
+  /// Empty when everything holds. Else a text for each violation, with its sentence, chain, class,
+  /// the commands that run it again, the artifacts and what else it breaks; or one text that says
+  /// why there is no verdict.
   std::vector<std::string> failures{};
   std::uint64_t runs = 0;
   std::string command{};  // runs the same seeds again

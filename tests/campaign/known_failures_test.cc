@@ -8,6 +8,7 @@
 
 #include "fixtures/bugs/stale_follower.h"
 #include "harness/campaign/campaign.h"
+#include "tests/toy_backend.h"
 
 namespace causalcheck {
 namespace {
@@ -105,6 +106,39 @@ TEST(KnownFailures, HideNothingElseInTheSameRun) {
   EXPECT_EQ(first_broken(report)->guarantee, Guarantee::kNoLostWrites);
   EXPECT_EQ(report[Guarantee::kReadYourWrites].why, "known until 2027-03-31: it lags");
   EXPECT_EQ(known.front().runs, 1U);
+}
+
+/// A campaign on a log that finds nothing for a while, lags later on, or both.
+CampaignResult forgetful_log(bool finds_nothing, bool lags, const std::string& file) {
+  CampaignOptions options;
+  options.runs = 1;
+  options.known_file = "known.txt";
+  options.known = parse_known_failures(file, "2000-01-01").value();
+  options.make_backend = [=]() -> Result<std::unique_ptr<Backend>> {
+    auto toy = std::make_unique<ToyBackend>();
+    toy->lag = [=](std::uint64_t read) -> std::size_t {
+      if (finds_nothing && read >= 15 && read < 25) return 1000;
+      return lags && read >= 35 ? 4 : 0;
+    };
+    return std::unique_ptr<Backend>(std::move(toy));
+  };
+  return run_campaign(options);
+}
+
+TEST(KnownFailures, HideNoOtherViolationOfTheSameGuarantee) {
+  const std::string file = forgetful_log(true, false, "").found.at(0).to_accept;
+  const CampaignResult accepted = forgetful_log(true, false, file);
+  EXPECT_EQ(accepted.verdict.verdict, Verdict::kHolds) << accepted.verdict.why;
+  EXPECT_EQ(accepted.summary[Guarantee::kMonotonicReads].word(), "known");
+
+  const CampaignResult both = forgetful_log(true, true, file);
+  EXPECT_EQ(both.summary[Guarantee::kMonotonicReads].word(), "breaks");
+  EXPECT_EQ(both.summary[Guarantee::kMonotonicReads].runs_known, 1U);
+  ASSERT_EQ(both.verdict.verdict, Verdict::kBreaks);
+  EXPECT_EQ(file.find(both.found.at(0).fingerprint), std::string::npos);
+  EXPECT_EQ(forgetful_log(true, true, file + both.found.at(0).to_accept).verdict.verdict,
+            Verdict::kHolds)
+      << "the lines that are offered accept all of the run";
 }
 
 }  // namespace

@@ -10,6 +10,7 @@ causalcheck_add_tests(NAME cli_tests
     help_test.cc
     interrupt_test.cc
     junit_test.cc
+    limits_test.cc
     named_guarantees_test.cc
     program_test.h
     proxy_cli_test.cc

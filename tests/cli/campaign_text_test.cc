@@ -10,6 +10,8 @@
 #include "harness/campaign/broken_text.h"
 #include "harness/cli/print/campaign_page.h"
 #include "harness/cli/print/json/campaign_json.h"
+#include "harness/cli/print/junit.h"
+#include "harness/cli/print/prometheus.h"
 
 namespace causalcheck::cli {
 namespace {
@@ -82,6 +84,29 @@ TEST(CampaignText, KeepsSingularAndPluralApart) {
   causal.judged = 1234;
   causal.runs_could_fail = 2;
   EXPECT_THAT(campaign_to_text({}, result), HasSubstr("judged 1,234 times, in 2 runs\n"));
+}
+
+TEST(CampaignText, ShowsAKnownFailureAsKnownInEveryFormat) {
+  CampaignOptions options;
+  options.known_file = "known.txt";
+  CampaignResult result;
+  result.summary.runs = 10;
+  result.known = {{"22e700b7", "2027-03-31", "it lags", false, 4}};
+  result.summary.guarantees[static_cast<std::size_t>(Guarantee::kCausal)] = {
+      .runs_judged = 6, .runs_could_fail = 6, .judged = 60, .claimed = true, .runs_known = 4};
+  EXPECT_THAT(campaign_to_text(options, result),
+              HasSubstr("causal               known  broke in 4 runs"));
+  const auto causal =
+      nlohmann::json::parse(campaign_to_json(options, result, "")).at("guarantees").at("causal");
+  EXPECT_EQ(causal.at("verdict"), "known");
+  EXPECT_EQ(causal.at("runs_known"), 4);
+  EXPECT_THAT(campaign_to_junit(options, result, "", {}, {}),
+              HasSubstr("<skipped message=\"known failure: it broke in 4 runs\""));
+  const std::string page = campaign_page(options, result, "", {});
+  EXPECT_THAT(page, HasSubstr("causal</th><td>known</td>"));
+  EXPECT_THAT(page, HasSubstr("<code>22e700b7</code> in 4 runs, known until 2027-03-31: it lags"));
+  EXPECT_THAT(campaign_to_prometheus(options, result, false),
+              testing::ContainsRegex("guarantee_known_runs_total.*guarantee=\"causal\". 4"));
 }
 
 CampaignResult timed_on_threads() {

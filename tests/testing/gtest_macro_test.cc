@@ -44,6 +44,8 @@ TEST_F(Sample, ARightBackendPassesAndLeavesNothing) {
   const Ran ran = run("Sample.RightHolds:Sample.StoreHolds*:SampleProperty.RightNeverBreaks");
   EXPECT_EQ(ran.exit_code, 0) << ran.output;
   EXPECT_THAT(ran.output, HasSubstr("[  PASSED  ] 4 tests."));
+  EXPECT_THAT(ran.output, AllOf(HasSubstr("holds in 100 runs, "),
+                                HasSubstr("  checked              no-lost-writes, ")));
   EXPECT_EQ(folder_.content(), std::set<std::string>{"result.xml"});
 }
 
@@ -55,8 +57,9 @@ TEST_F(Sample, TheAssertionSaysEverythingAndItsCommandsWork) {
               AllOf(HasSubstr("sample_suite.cc"), HasSubstr("read-your-writes breaks: "),
                     HasSubstr("refuted by what the backend answered"), HasSubstr("shrunk from "),
                     HasSubstr("Artifact: causalcheck-out/Sample")));
-  EXPECT_THAT(ran.output, HasSubstr("causal breaks: "));
-  EXPECT_THAT(ran.output, HasSubstr("    P1 "));
+  EXPECT_THAT(text, HasSubstr("causal breaks, too"));
+  const std::string xml = folder_.read("result.xml");
+  EXPECT_EQ(xml.find("<failure "), xml.rfind("<failure ")) << "one violation is one failure";
 
   const Ran seed = run_in_shell("cd '" + folder_.path() + "' && " +
                                 again_of(text, "CAUSALCHECK_SEED=") + " 2>&1");
@@ -66,6 +69,17 @@ TEST_F(Sample, TheAssertionSaysEverythingAndItsCommandsWork) {
   EXPECT_EQ(replayed.exit_code, 1) << replayed.output;
   EXPECT_THAT(replayed.output, AllOf(HasSubstr("replay: identical history, byte for byte"),
                                      HasSubstr("read-your-writes breaks: ")));
+}
+
+TEST_F(Sample, AReplayThatDoesNotReproducePassesOnlyOnAStoreThatRepeatsItself) {
+  ASSERT_EQ(run("Sample.Repairable").exit_code, 1);
+  const std::string replay = again_of(failure(), "CAUSALCHECK_REPLAY=") + " 2>&1";
+  const Ran steady = run_in_shell("SAMPLE_REPAIRED=yes " + replay);
+  EXPECT_EQ(steady.exit_code, 0) << steady.output;
+  EXPECT_THAT(steady.output, HasSubstr("replay: not reproduced; all "));
+  const Ran unsteady = run_in_shell("SAMPLE_REPAIRED=unsteady " + replay);
+  EXPECT_EQ(unsteady.exit_code, 1) << unsteady.output;
+  EXPECT_THAT(unsteady.output, HasSubstr("unknown, not reproduced in "));
 }
 
 TEST_F(Sample, TheEnvironmentSetsSeedRunsAndTime) {
@@ -103,6 +117,8 @@ TEST_F(Sample, WhenTheProcessDiesTheCommandIsOnTheDisk) {
 TEST_F(Sample, NoAnswerIsNoPass) {
   EXPECT_EQ(run("Sample.TooShortIsUnknown").exit_code, 1);
   EXPECT_THAT(failure(), HasSubstr("unknown, "));
+  EXPECT_EQ(run("Sample.ClaimIsNotChecked").exit_code, 1);
+  EXPECT_THAT(failure(), HasSubstr("claimed and never checked: no-lost-updates"));
   EXPECT_EQ(run("Sample.NoneIsNoVerdict").exit_code, 1);
   EXPECT_THAT(failure(), HasSubstr("no verdict: nobody listens there"));
 }

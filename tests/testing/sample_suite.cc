@@ -27,6 +27,20 @@ std::unique_ptr<Backend> make_deadly() {
   return toy;
 }
 
+/// Lags as make_lagging does, unless SAMPLE_REPAIRED is set. If that says "unsteady", no two runs
+/// in a row are the same.
+std::unique_ptr<Backend> make_repairable() {
+  const char* const repaired = std::getenv("SAMPLE_REPAIRED");
+  if (repaired == nullptr) return make_lagging();
+  auto toy = std::make_unique<ToyBackend>();
+  if (std::string_view(repaired) != "unsteady") return toy;
+  toy->refuse_commit = [b = toy.get()](std::uint64_t number) -> std::optional<Error> {
+    if (number != 1 + b->resets.size() % 2) return std::nullopt;
+    return Error(ErrorCode::kUnavailable, "busy");
+  };
+  return toy;
+}
+
 Result<std::unique_ptr<Backend>> make_none() {
   return Error(ErrorCode::kUnavailable, "nobody listens there");
 }
@@ -51,6 +65,9 @@ CAUSALCHECK_TEST(Sample, StoreHolds, [] { return std::make_unique<ScriptedStore>
 CAUSALCHECK_TEST(Sample, StoreHoldsUnderLightFaults, make_store, {.runs = 30, .faults = "light"});
 CAUSALCHECK_TEST(Sample, DeadlyDies, make_deadly, {.seed = 5, .runs = 50});
 CAUSALCHECK_TEST(Sample, TooShortIsUnknown, make_right, {.events = 1, .runs = 1});
+CAUSALCHECK_TEST(Sample, Repairable, make_repairable, {.events = 40, .shrink_time = {}});
+CAUSALCHECK_TEST(Sample, ClaimIsNotChecked, make_right,
+                 {.runs = 5, .settings = {.claims = GuaranteeSet{Guarantee::kNoLostUpdates}}});
 CAUSALCHECK_TEST(Sample, NoneIsNoVerdict, make_none, {});
 
 CAUSALCHECK_PROPERTY(SampleProperty, RightNeverBreaks, (const Plan& plan)) {

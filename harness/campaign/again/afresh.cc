@@ -55,6 +55,7 @@ FreshSeeds run_afresh(const CampaignOptions& options, const SeedRange& seeds, st
   again.known = options.known;
   again.times = options.times;
   again.stop = options.stop;
+  again.limits = options.limits;
   again.run_limit = options.run_limit;
   again.stuck_after = options.stuck_after;
   const CampaignResult result = run_campaign(again);

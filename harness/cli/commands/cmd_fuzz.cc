@@ -107,6 +107,8 @@ ExitCode run_fuzz(const FuzzArguments& a) {
   if (!faults) return refuse("--faults: " + faults.error().text);
   options.plan.faults = *faults;
   const Execution execution = (*first)->declare().execution;
+  if (const auto fit = check_limits(options.limits, execution); !fit)
+    return refuse(fit.error().text);
   if (execution == Execution::kDeterministic && !a.every_interleaving) {
     if (a.strategy.empty()) options.plan.strategy = default_strategy(execution);
     if (a.strategy == "plain") options.subject_flags = " --strategy plain";
@@ -188,6 +190,8 @@ void add_fuzz(CLI::App& program, Action& action) {
       ->take_all();
   add_claim_options(*command, a->words);
   add_key_options(*command, a->words);
+  add_error_rate_option(*command, a->limits);
+  add_timeout_options(*command, a->limits);
   command->add_option("--jobs", a->jobs, "Threads; each makes whole runs on a backend of its own")
       ->capture_default_str();
   command

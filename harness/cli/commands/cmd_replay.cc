@@ -18,6 +18,7 @@
 #include "harness/cli/options/backend_of.h"
 #include "harness/cli/options/environment.h"
 #include "harness/cli/options/judging_options.h"
+#include "harness/cli/options/limit_options.h"
 #include "harness/cli/options/values.h"
 #include "harness/cli/output.h"
 #include "harness/cli/print/json/campaign_json.h"
@@ -35,6 +36,7 @@ struct ReplayArguments {
   std::string path{};
   std::string backend{};  // empty: the recorded one
   JudgingWords words{};
+  LimitWords limits{};
   std::vector<std::string> environment{};
   std::uint32_t times = 0;  // 0: what suits the backend
   bool json = false;
@@ -115,6 +117,8 @@ void pass_on(const std::vector<ServerLog>& logs) {
 ExitCode run_replay(const ReplayArguments& a) {
   const Attempt<Judging> judging = understand(a.words);
   if (!judging) return refuse(judging.error().text);
+  const Attempt<RunLimits> limits = parse_limits(a.limits);
+  if (!limits) return refuse(limits.error().text);
   const InterruptGuard interrupt;
   Attempt<Recorded> recorded = recorded_at(a.path);
   if (!recorded) return refuse(recorded.error().text);
@@ -126,8 +130,12 @@ ExitCode run_replay(const ReplayArguments& a) {
   if (!backend) {
     return refuse_recorded_backend(a, spec, backend.error().text, exit_code_of(backend.error()));
   }
-  const RunnerOptions options = judged_alike(*recorded, *judging);
   const auto* owner = dynamic_cast<const OwnsServers*>(backend->get());
+  if (const auto fit = check_limits(*limits, (*backend)->declare().execution); !fit) {
+    return refuse(fit.error().text);
+  }
+  RunnerOptions options = judged_alike(*recorded, *judging);
+  options.asked = *limits;
   Runner runner(*std::move(backend), options);
   const std::set<std::string> classes_then = recorded_classes(*recorded, options.grounding);
 
@@ -206,6 +214,7 @@ void add_replay(CLI::App& program, Action& action) {
       ->take_all();
   add_file_options(*command, a->words);
   add_claim_options(*command, a->words);
+  add_timeout_options(*command, a->limits);
   command->add_flag("--json", a->json,
                     "Print one JSON object: the verdict as of check, and the grade as \"replay\"");
   command->footer(

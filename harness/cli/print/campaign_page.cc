@@ -8,6 +8,7 @@
 
 #include "harness/campaign/broken_text.h"
 #include "harness/campaign/run_facts.h"
+#include "harness/campaign/summary_text.h"
 #include "harness/cli/print/campaign_text.h"
 #include "harness/cli/print/plots.h"
 #include "harness/report/html_report.h"
@@ -58,7 +59,9 @@ class Page {
     out_ += "<main>\n";
     head();
     violations();
+    known_failures();
     guarantees();
+    untested();
     interleavings();
     faults();
     if (!progress.empty()) plots(progress);
@@ -156,7 +159,7 @@ class Page {
     for (const Guarantee id : all_guarantees()) {
       const GuaranteeTally& tally = summary_[id];
       const auto& seeds = result_.examples[static_cast<std::size_t>(id)].seeds;
-      if (tally.answer() == Answer::kNotApplicable) {
+      if (tally.answer() == Answer::kNotApplicable && !tally.is_known()) {
         if (goes_without_saying(summary_.why_not(id))) continue;
         add(out_,
             "<tr><th scope=\"row\">{}</th><td>n/a</td><td colspan=\"5\" "
@@ -167,12 +170,28 @@ class Page {
       add(out_,
           "<tr class=\"{}\"><th scope=\"row\">{}</th><td>{}</td><td>{}</td><td>{}</td><td>{}</td>"
           "<td>{}</td><td>{}</td></tr>\n",
-          tally.answer() == Answer::kBreaks ? "broken" : "", to_string(id),
-          to_string(tally.answer()), grouped(tally.runs_judged), grouped(tally.runs_could_fail),
-          grouped(tally.runs_broken), grouped(tally.judged),
+          tally.answer() == Answer::kBreaks ? "broken" : "", to_string(id), tally.word(),
+          grouped(tally.runs_judged), grouped(tally.runs_could_fail),
+          grouped(tally.is_known() ? tally.runs_known : tally.runs_broken), grouped(tally.judged),
           seeds.empty() ? std::string() : with_report(seeds.front()));
     }
     out_ += "</tbody>\n</table></div>\n";
+  }
+
+  void known_failures() {
+    if (result_.known.empty()) return;
+    out_ += "<h2>Known failures</h2>\n<ul>\n";
+    for (const KnownFailure& known : result_.known) {
+      add(out_, "<li><code>{}</code> in {}, {}{}</li>\n", markup(known.fingerprint),
+          counted(known.runs, "run"), markup(known.text()), known.is_over ? " (expired)" : "");
+    }
+    out_ += "</ul>\n";
+  }
+
+  void untested() {
+    std::string items;
+    for (const Untested& one : not_tested(summary_)) add(items, "<li>{}</li>\n", markup(one.text));
+    if (!items.empty()) add(out_, "<h2>Not tested</h2>\n<ul>\n{}</ul>\n", items);
   }
 
   void interleavings() {

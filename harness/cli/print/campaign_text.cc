@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "harness/campaign/summary_text.h"
 #include "harness/report/html_report.h"
 #include "harness/text/words.h"
 
@@ -28,8 +29,11 @@ std::string_view documented(Guarantee id, const Declaration& promises) {
 std::string guarantee_line(Guarantee id, const CampaignSummary& summary,
                            const Declaration& promises) {
   const GuaranteeTally& tally = summary[id];
-  std::string line = fmt::format("  {:<20} {:<7}", to_string(id), to_string(tally.answer()));
-  if (const std::string why = summary.why_not(id); !why.empty()) {
+  std::string line = fmt::format("  {:<20} {:<7}", to_string(id), tally.word());
+  if (tally.is_known()) {
+    line +=
+        fmt::format("broke in {}, in ways that --known accepts", counted(tally.runs_known, "run"));
+  } else if (const std::string why = summary.why_not(id); !why.empty()) {
     line += why;
     // The common order of a feed is searched only where total is claimed.
     if (!tally.claimed && tally.judged > 0 && tally.broken == 0 && id != Guarantee::kTotal) {
@@ -99,6 +103,23 @@ std::string latency_lines(const CampaignSummary& s) {
                         brief_time(tally.quantile(0.5)), brief_time(tally.quantile(0.99)),
                         counted(tally.calls(), "call"));
     text += error_line(call, "failed", tally.failed) + error_line(call, "unknown", tally.unknown);
+  }
+  return text;
+}
+
+/// The errors that no fault was in force at. Without faults, latency_lines has those on threads.
+std::string call_error_lines(const CampaignSummary& s) {
+  if (s.reach.on_threads && std::ranges::none_of(s.faults, &FaultTally::asked)) return {};
+  std::string text;
+  for (std::size_t i = 0; i < kCallTypeCount; ++i) {
+    const auto add = [&](const CallErrors& errors, std::string_view when) {
+      if (errors.calls == 0) return;
+      text += fmt::format("  {:<20} {} of {} {} calls {}, the first: {}\n", "errors",
+                          grouped(errors.calls), grouped(s.calls[i].calls),
+                          to_string(static_cast<CallType>(i)), when, indented(errors.first));
+    };
+    add(s.calls[i].unexplained, "with no fault to explain it");
+    add(s.calls[i].recovering, "after a fault");
   }
   return text;
 }
@@ -249,11 +270,12 @@ std::string campaign_to_text(const CampaignOptions& options, const CampaignResul
       grouped(c.foreign_observes), per_run(c.foreign_observes, s), switches, grouped(c.overlaps),
       grouped(c.reads_nothing), grouped(c.repeats), grouped(c.skipped), grouped(c.duplicates),
       grouped(c.info), grouped(c.fail));
-  text += holds_text(s.holds);
+  text += call_error_lines(s) + holds_text(s.holds);
   text += threads ? latency_lines(s) + std::string(kOnThreads) : on_fibers(s);
   if (!result.declared.limit.empty()) {
     text += fmt::format("  limit                {}\n", result.declared.limit);
   }
+  text += not_tested_lines(s);
   if (s.vacuous + s.contaminated + s.cut_off > 0) {
     text += fmt::format("  without a verdict    {} vacuous, {} contaminated, {} cut off\n",
                         grouped(s.vacuous), grouped(s.contaminated), grouped(s.cut_off));

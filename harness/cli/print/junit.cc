@@ -87,6 +87,8 @@ void add_guarantee(Suite& suite, const CampaignOptions& options, const CampaignR
   if (tally.claimed && tally.runs_broken > 0) {
     const BrokenGuarantee broken = broken_text(options, result, id);
     suite.fail(test, broken.kind, broken.sentence, broken.explanation);
+  } else if (tally.is_known()) {
+    suite.skip(test, "known failure: it broke in " + counted(tally.runs_known, "run"));
   } else if (const std::string why = result.summary.why_not(id); !why.empty()) {
     suite.skip(test, why);
   } else if (tally.runs_could_fail == 0) {
@@ -195,6 +197,11 @@ std::string campaign_to_junit(const CampaignOptions& options, const CampaignResu
         if (goes_without_saying(result.summary.why_not(id))) continue;
         add_guarantee(suite, options, result, id);
       }
+    }
+    for (const KnownFailure& known : result.known) {
+      if (known.runs == 0 || known.is_over) continue;
+      suite.skip(suite.add(options.plan.backend, "known failure " + known.fingerprint),
+                 fmt::format("in {}, {}", counted(known.runs, "run"), known.text()));
     }
     for (const CorpusReplay& replay : corpus.replays) add_saved_plan(suite, options, replay);
     for (const ShardEnd& end : shards) {

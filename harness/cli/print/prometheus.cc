@@ -43,7 +43,7 @@ class Metrics {
 void by_guarantee(Metrics& metrics, const CampaignSummary& s,
                   std::uint64_t GuaranteeTally::*count) {
   for (const Guarantee id : all_guarantees()) {
-    if (s[id].answer() == Answer::kNotApplicable) continue;
+    if (s[id].answer() == Answer::kNotApplicable && !s[id].is_known()) continue;
     metrics.sample(s[id].*count, metric_label("guarantee", to_string(id)));
   }
 }
@@ -82,6 +82,18 @@ std::string campaign_to_prometheus(const CampaignOptions& options, const Campaig
                &GuaranteeTally::judged);
   by_guarantee(m.family("guarantee_broken_total", "Times that it broke."), s,
                &GuaranteeTally::broken);
+  by_guarantee(m.family("guarantee_known_runs_total", "Runs in which it broke in a known way."), s,
+               &GuaranteeTally::runs_known);
+  m.family("known_failure_runs_total", "Runs that showed a known failure.");
+  for (const KnownFailure& known : result.known) {
+    m.sample(known.runs, metric_label("fingerprint", known.fingerprint));
+  }
+  m.family("unexplained_errors_total", "Calls that failed with no injected fault to explain it.");
+  for (std::size_t i = 0; i < kCallTypeCount; ++i) {
+    if (s.calls[i].calls == 0) continue;
+    m.sample(s.calls[i].unexplained.calls,
+             metric_label("call", to_string(static_cast<CallType>(i))));
+  }
   m.family("fault_hits_total", "Times that a fault hit an operation.");
   for (std::size_t i = 0; i < kFaultKindCount; ++i) {
     if (!s.faults[i].asked) continue;

@@ -33,7 +33,9 @@ Cascade::Cascade(Backend& backend, Scheduler& scheduler, Recorder& recorder, Cas
       scheduler_(scheduler),
       recorder_(recorder),
       times_(times),
-      calls_(backend, scheduler) {}
+      calls_(backend, scheduler) {
+  calls_.count_into(&monitor_);
+}
 
 std::optional<std::string> Cascade::run(const Plan& plan, FaultInjector* faults) {
   plan_ = &plan;
@@ -42,7 +44,11 @@ std::optional<std::string> Cascade::run(const Plan& plan, FaultInjector* faults)
   faults_ = faults;
   calls_.begin(faults);
   prepare(plan);
+  const bool in_real_time = declared_.execution == Execution::kThreads;
+  monitor_.begin(recorder_.history(),
+                 in_real_time ? std::optional(times_.call_deadline) : std::nullopt);
   run_to_end([this] { scheduler_.run(); }, [this] { end_sessions(); });
+  outcomes_ = monitor_.finish();
   return failure_;
 }
 
@@ -200,8 +206,10 @@ bool Cascade::waits_in_silence() const {
 void Cascade::break_silence(Worker& worker) {
   Runtime& runtime = *worker.client->runtime;
   const auto active = clients_.begin() + plan_->clients;
+  // A write could hide that what a fault left behind cannot be read.
+  if (monitor_.awaits_reads(runtime.now())) silent_rounds_ = 0;
   if (silent_rounds_ < kSilentRoundsMax) {
-    if (waits_in_silence())
+    if (waits_in_silence() || monitor_.awaits_reads(runtime.now()))
       runtime.sleep_until(runtime.now() + kSilence * (1U << (2 * silent_rounds_)));
     ++silent_rounds_;
     for (auto client = clients_.begin(); client != active; ++client) {

@@ -4,6 +4,7 @@
 #include <deque>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "harness/backend.h"
@@ -76,6 +77,10 @@ class Cascade {
   void faults_settled() { begin_last_reads(); }
   /// As BackendCalls has it.
   void measure_into(Latencies* latencies) { calls_.measure_into(latencies); }
+  void ask_before_retries(const ReportsCrashes* reporter) { calls_.ask_before_retries(reporter); }
+  [[nodiscard]] std::uint64_t progress() const { return calls_.progress(); }
+  /// What became of the calls of the last run. Leaves nothing behind for a run that makes none.
+  [[nodiscard]] AllCallOutcomes take_outcomes() { return std::exchange(outcomes_, {}); }
   /// What some session of the last run could do.
   struct Could {
     bool write_conditionally = false;
@@ -162,6 +167,8 @@ class Cascade {
   Recorder& recorder_;
   const CascadeTimes times_;
   BackendCalls calls_;
+  CallMonitor monitor_{};
+  AllCallOutcomes outcomes_{};
 
   const Plan* plan_ = nullptr;
   PowerUse power_use_{};

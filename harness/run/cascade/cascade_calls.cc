@@ -275,8 +275,12 @@ void Cascade::answer_news(Client& client, const Observed& observed) {
   if (answers > 0) owe(client, answers);
 }
 
-// Does what had to wait until no call of the client is open.
+// Does what had to wait until no call of the client is open. Backs off first if the call failed
+// while the store recovers from a fault.
 void Cascade::settle(Client& client) {
+  if (const Time pause = monitor_.take_pause(); pause > Time::zero()) {
+    client.runtime->sleep_until(client.runtime->now() + pause);
+  }
   if (client.calls_open > 0 || client.session == nullptr || client.gone) return;
   if (client.leaves && !client.flushing) {
     recorder_.leave(client.id);

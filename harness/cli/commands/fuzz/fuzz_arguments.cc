@@ -145,6 +145,9 @@ Attempt<CampaignOptions> campaign_of(const FuzzArguments& a) {
   options.plan.deletes = options.settings.deletes != Deletes::kNone;
   options.grounding = judging->grounding;
   options.out = a.out;
+  const Attempt<RunLimits> limits = parse_limits(a.limits);
+  if (!limits) return limits.error();
+  options.limits = *limits;
   if (!a.known.empty()) {
     Attempt<std::vector<KnownFailure>> known = read_known_failures(a.known);
     if (!known) return Refusal::because("--known: " + known.error().text);

@@ -6,6 +6,7 @@
 
 #include "harness/campaign/campaign.h"
 #include "harness/cli/options/judging_options.h"
+#include "harness/cli/options/limit_options.h"
 #include "harness/refusal.h"
 #include "harness/search/search.h"
 
@@ -43,6 +44,7 @@ struct FuzzArguments {
   std::string prometheus{};
   bool resume = false;
   JudgingWords words{};
+  LimitWords limits{};
   bool keep_going = false;
   bool json = false;
 };

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "harness/campaign/summary_text.h"
 #include "harness/cli/print/json/json_object.h"
 #include "harness/cli/print/json/report_json.h"
 #include "harness/text/words.h"
@@ -17,7 +18,8 @@ ordered_json tallies_json(const CampaignSummary& s, const GuaranteeSet& offers) 
   for (const Guarantee id : all_guarantees()) {
     const GuaranteeTally& tally = s[id];
     if (is_opt_in(id) && !tally.claimed) continue;
-    ordered_json entry{{"verdict", to_string(tally.answer())}};
+    ordered_json entry{{"verdict", tally.word()}};
+    if (tally.runs_known > 0) entry["runs_known"] = tally.runs_known;
     if (tally.answer() == Answer::kNotApplicable) {
       entry["why"] = s.why_not(id);
     } else {
@@ -48,6 +50,26 @@ ordered_json faults_json(const FaultTallies& faults) {
 
 ordered_json errors_json(const CallErrors& errors) {
   return {{"calls", errors.calls}, {"first", errors.first}};
+}
+
+ordered_json calls_json(const AllCallOutcomes& all) {
+  ordered_json json = ordered_json::object();
+  for (std::size_t i = 0; i < kCallTypeCount; ++i) {
+    const CallOutcomes& calls = all[i];
+    if (calls.calls == 0) continue;
+    ordered_json& entry = json[std::string(to_string(static_cast<CallType>(i)))];
+    entry = {
+        {"calls", calls.calls}, {"succeeded", calls.succeeded}, {"refused", calls.refused.calls}};
+    if (calls.unexplained.calls > 0) entry["unexplained"] = errors_json(calls.unexplained);
+    if (calls.recovering.calls > 0) entry["after_fault"] = errors_json(calls.recovering);
+  }
+  return json;
+}
+
+ordered_json not_tested_json(const CampaignSummary& s) {
+  ordered_json json = ordered_json::array();
+  for (const Untested& one : not_tested(s)) json.push_back({{"id", one.id}, {"text", one.text}});
+  return json;
 }
 
 /// Empty where no calls were timed.
@@ -153,6 +175,8 @@ ordered_json campaign_members(const CampaignOptions& options, const CampaignResu
   }
   json["guarantees"] = tallies_json(s, result.declared.promises.offers);
   json["faults"] = faults_json(s.faults);
+  json["calls"] = calls_json(s.calls);
+  json["not_tested"] = not_tested_json(s);
   if (ordered_json latency = latency_json(s.latencies); !latency.empty()) {
     json["latency"] = std::move(latency);
   }

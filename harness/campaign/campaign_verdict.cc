@@ -1,0 +1,157 @@
+// The gate before `holds`: judge_campaign of campaign_summary.h.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cmath>
+
+#include "harness/campaign/campaign_summary.h"
+#include "harness/campaign/summary_text.h"
+#include "harness/text/words.h"
+
+namespace causalcheck {
+namespace {
+
+// A type of call that never succeeded was tried often enough after so many calls, or errors.
+constexpr std::uint64_t kCallsToNeverSucceed = 20;
+constexpr std::uint64_t kErrorsToNeverSucceed = 3;
+// Fewer errors are one passing incident, whatever their share of a short campaign.
+constexpr std::uint64_t kErrorsToHaveARate = 5;
+constexpr std::uint64_t kErrorsToPersist = 10;
+constexpr std::uint64_t kOutagesToPersist = 3;
+constexpr double kMillion = 1e6;
+
+/// Whether so many errors in a row are no chance even at the highest share that is allowed.
+bool is_persistent(std::uint64_t errors, double share) {
+  constexpr double kNegligible = 1e-9;
+  return errors >= kErrorsToPersist && std::pow(share, static_cast<double>(errors)) < kNegligible;
+}
+
+/// Why the calls of one type rule out `holds`; empty if they do not.
+std::string calls_against(CallType type, const CallOutcomes& c, std::uint32_t max_error_ppm) {
+  const std::string_view name = to_string(type);
+  const CallErrors& errors = c.unexplained;
+  if (c.succeeded == 0 &&
+      (c.calls >= kCallsToNeverSucceed || errors.calls >= kErrorsToNeverSucceed)) {
+    const std::string never =
+        fmt::format("{} never succeeded in {}", name, counted(c.calls, "call"));
+    if (errors.calls > 0) return never + "; the first error: " + errors.first;
+    if (c.refused.calls > 0) return never + "; the first refusal: " + c.refused.first;
+    if (c.recovering.calls > 0) return never + "; the first error: " + c.recovering.first;
+    return never + ": a fault struck each of them";
+  }
+  if (c.overdue.calls > 0) {
+    return fmt::format(
+        "{} calls kept failing after a fault, for longer than --call-timeout; the first error: {}",
+        name, c.overdue.first);
+  }
+  const double share = max_error_ppm / kMillion;
+  const double seen =
+      static_cast<double>(errors.calls) / static_cast<double>(std::max<std::uint64_t>(c.calls, 1));
+  if (seen > share && (errors.calls >= kErrorsToHaveARate || max_error_ppm == 0)) {
+    return fmt::format(
+        "{} of {} {} calls ({:.1f} %) failed with no fault to explain it, more than "
+        "--max-error-rate {} allows; the first error: {}",
+        grouped(errors.calls), grouped(c.calls), name, 100 * seen, rate_text(max_error_ppm),
+        errors.first);
+  }
+  if (is_persistent(c.final_series.calls, share)) {
+    return fmt::format(
+        "the last {} {} calls of a run failed with no fault to explain it; the first error: {}",
+        grouped(c.final_series.calls), name, c.final_series.first);
+  }
+  if (c.outages_open.calls >= kOutagesToPersist && c.outages_ended == 0) {
+    return fmt::format(
+        "{} calls failed from a fault to the end of the run, {}, and never recovered; the first "
+        "error: {}",
+        name, counted(c.outages_open.calls, "time"), c.outages_open.first);
+  }
+  return {};
+}
+
+std::string errors_against(const CampaignSummary& summary) {
+  const std::uint32_t ppm = summary.max_error_ppm.value_or(RunLimits::kDefaultMaxErrorPpm);
+  for (std::size_t i = 0; i < kCallTypeCount; ++i) {
+    std::string why = calls_against(static_cast<CallType>(i), summary.calls[i], ppm);
+    if (!why.empty()) return why;
+  }
+  return {};
+}
+
+/// The guarantees that the user named and no run checked, each with its reason.
+std::vector<std::string> named_and_unchecked(const CampaignSummary& summary) {
+  std::vector<std::string> unchecked;
+  for (const Guarantee id : all_guarantees()) {
+    const GuaranteeTally& tally = summary[id];
+    if (!tally.named || tally.runs_could_fail > 0 || tally.runs_known > 0) continue;
+    const std::string why = summary.why_not(id);
+    unchecked.push_back(fmt::format("{} ({})", to_string(id),
+                                    why.empty() ? "nothing in any run could have broken it" : why));
+  }
+  return unchecked;
+}
+
+}  // namespace
+
+CampaignVerdict judge_campaign(const CampaignSummary& summary) {
+  return judge_campaign(summary, summary.interleaves, summary.clients);
+}
+
+CampaignVerdict judge_campaign(const CampaignSummary& summary, bool interleaves,
+                               std::uint32_t clients) {
+  if (summary.broke > 0) return {Verdict::kBreaks, {}};
+  const auto unknown = [](std::string why) {
+    return CampaignVerdict{Verdict::kUnknown, std::move(why)};
+  };
+  if (summary.runs == 0) return unknown("nothing ran");
+  if (summary.contaminated + summary.cut_off > 0) {
+    return unknown(fmt::format("{} of {} runs could not be judged: {}",
+                               summary.contaminated + summary.cut_off, summary.runs,
+                               summary.first_problem));
+  }
+  if (std::string why = errors_against(summary); !why.empty()) return unknown(std::move(why));
+  // Before what is vacuous: a run is that too when its faults hit nothing, and this says which.
+  FaultSet idle;
+  FaultSet unarmed;
+  for (std::size_t i = 0; i < kFaultKindCount; ++i) {
+    const FaultTally& tally = summary.faults[i];
+    if (!tally.asked || tally.hit > 0) continue;
+    (tally.runs_armed > 0 ? idle : unarmed).insert(static_cast<FaultKind>(i));
+  }
+  if (!idle.empty()) {
+    return unknown("asked for, and never hit an operation in any run: " + to_string(idle));
+  }
+  if (!unarmed.empty()) {
+    return unknown(
+        fmt::format("never armed in {}: {}; each run arms some of the faults, so make more",
+                    counted(summary.runs, "run"), to_string(unarmed)));
+  }
+  const bool nothing_contended = summary.vacuous == summary.runs;
+  const bool never_inside = interleaves && summary.switches_inside == 0;
+  if (clients == 1 && (nothing_contended || never_inside)) {
+    return unknown("one client cannot contend; use --clients 2 or more");
+  }
+  if (nothing_contended) {
+    return unknown(
+        "nothing contended in any run: no message was observed by a client other than "
+        "its sender, or no fault that was asked for hit an operation");
+  }
+  if (const std::vector<std::string> unchecked = named_and_unchecked(summary); !unchecked.empty()) {
+    return unknown(fmt::format("claimed and never checked: {}", fmt::join(unchecked, ", ")));
+  }
+  std::vector<Guarantee> never;
+  for (const Guarantee id : all_guarantees()) {
+    const GuaranteeTally& tally = summary[id];
+    if (tally.answer() == Answer::kNotApplicable || tally.runs_could_fail > 0) continue;
+    if (id == Guarantee::kOutcome || tally.runs_known > 0) continue;
+    never.push_back(id);
+  }
+  if (!never.empty()) return unknown("never exercised in any run: " + listed(never));
+  if (never_inside) {
+    return unknown(
+        "the backend yields inside its operations, and no other client ever went on there");
+  }
+  return {Verdict::kHolds, {}};
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,109 @@
+#include "harness/campaign/summary_text.h"
+
+#include <fmt/format.h>
+
+#include <chrono>
+
+#include "harness/text/words.h"
+
+namespace causalcheck {
+namespace {
+
+// The faults that a retry in a client library would answer.
+constexpr FaultSet kFaultsOfRequests{
+    FaultKind::kDropRequest, FaultKind::kDropAnswer, FaultKind::kLateRequest, FaultKind::kRefuse,
+    FaultKind::kReset,       FaultKind::kTruncate,   FaultKind::kFlip};
+
+void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& all) {
+  FaultSet asked;
+  FaultSet unsupported;
+  for (std::size_t i = 0; i < kFaultKindCount; ++i) {
+    if (summary.faults[i].asked) asked.insert(static_cast<FaultKind>(i));
+    if (summary.reach.unsupported[i]) unsupported.insert(static_cast<FaultKind>(i));
+  }
+  // `heavy` stands for all that the backend supports.
+  if (!unsupported.empty() && (asked | unsupported) == all_faults()) {
+    all.push_back({"skipped-faults",
+                   to_string(unsupported) +
+                       ": this backend does not support them; name one in --faults to see why"});
+  }
+  if (asked.contains(FaultKind::kPartition) && summary.reach.cuts_clients_only) {
+    all.push_back({"node-partitions", "partitions between nodes: only clients were cut off"});
+  }
+  if (!(asked & kFaultsOfRequests).empty() && summary.reach.faults_above_adapter) {
+    all.push_back({"adapter-retries",
+                   "retries in the adapter or its client library: requests and answers were lost "
+                   "above them"});
+  }
+}
+
+std::string timeout_text(Time time) {
+  const auto ms = std::chrono::ceil<std::chrono::milliseconds>(time).count();
+  return ms % 1000 == 0 ? fmt::format("{}s", ms / 1000) : fmt::format("{}ms", ms);
+}
+
+}  // namespace
+
+std::vector<Untested> not_tested(const CampaignSummary& summary) {
+  std::vector<Untested> all;
+  // Without a judged run nothing was tested, and the verdict says so.
+  if (summary.runs == summary.cut_off || summary.clients == 0) return all;
+  add_untested_faults(summary, all);
+  if (summary.overlaps_inside == 0) {
+    all.push_back({"overlapping-calls",
+                   summary.reach.on_threads
+                       ? "races inside the store: no two calls overlapped there"
+                       : "races inside the store: no two calls overlapped there; have it call "
+                         "Runtime::yield, or run it with Execution::kThreads"});
+  }
+  for (std::size_t i = 0; i < kCallTypeCount; ++i) {
+    const CallOutcomes& calls = summary.calls[i];
+    if (calls.calls == 0 || calls.succeeded > 0) continue;
+    all.push_back(
+        {"call-type", fmt::format("{}: no success in {}", to_string(static_cast<CallType>(i)),
+                                  counted(calls.calls, "call"))});
+  }
+  for (const Guarantee id : all_guarantees()) {
+    if (summary[id].runs_undecided == 0) continue;
+    all.push_back(
+        {"undecided", fmt::format("{} in {}: the checker could not decide it", to_string(id),
+                                  counted(summary[id].runs_undecided, "run"))});
+  }
+  return all;
+}
+
+std::string not_tested_lines(const CampaignSummary& summary) {
+  std::string text;
+  for (const Untested& one : not_tested(summary)) {
+    text += fmt::format("  {:<20} {}\n", "not tested", one.text);
+  }
+  return text;
+}
+
+std::string checked_text(const CampaignSummary& summary) {
+  std::vector<Guarantee> checked;
+  for (const Guarantee id : all_guarantees()) {
+    if (summary[id].answer() == Answer::kHolds && summary[id].runs_could_fail > 0) {
+      checked.push_back(id);
+    }
+  }
+  FaultSet hit;
+  for (std::size_t i = 0; i < kFaultKindCount; ++i) {
+    if (summary.faults[i].hit > 0) hit.insert(static_cast<FaultKind>(i));
+  }
+  return fmt::format("holds in {}, {}\n  {:<20} {}\n  {:<20} {}\n{}", counted(summary.runs, "run"),
+                     counted(summary.events, "event"), "checked", listed(checked), "faults",
+                     hit.empty() ? "none" : to_string(hit), not_tested_lines(summary));
+}
+
+std::string rate_text(std::uint32_t ppm) { return fmt::format("{}%", ppm / 10'000.0); }
+
+std::string limit_flags(const RunLimits& limits) {
+  std::string flags;
+  if (limits.max_error_ppm) flags += " --max-error-rate " + rate_text(*limits.max_error_ppm);
+  if (limits.call_timeout) flags += " --call-timeout " + timeout_text(*limits.call_timeout);
+  if (limits.stall_timeout) flags += " --stall-timeout " + timeout_text(*limits.stall_timeout);
+  return flags;
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "harness/campaign/campaign_summary.h"
+
+namespace causalcheck {
+
+/// Something that a reader could take a campaign to have tested, and it has not.
+struct Untested {
+  std::string id{};    // for programs; docs/json.md lists them
+  std::string text{};  // one line for people
+};
+
+[[nodiscard]] std::vector<Untested> not_tested(const CampaignSummary& summary);
+
+/// The same as indented lines, each beginning with "not tested".
+[[nodiscard]] std::string not_tested_lines(const CampaignSummary& summary);
+
+/// In a few lines: how many runs there were, which guarantees they checked, and what they did not
+/// test.
+[[nodiscard]] std::string checked_text(const CampaignSummary& summary);
+
+/// "1%", "0.25%": a share in millionths, as --max-error-rate takes it.
+[[nodiscard]] std::string rate_text(std::uint32_t ppm);
+
+/// The flags that set `limits`, each with a space before it.
+[[nodiscard]] std::string limit_flags(const RunLimits& limits);
+
+}  // namespace causalcheck

@@ -1,0 +1,30 @@
+#pragma once
+
+#include <CLI/App.hpp>
+#include <string>
+
+#include "harness/backend.h"
+#include "harness/refusal.h"
+#include "harness/run/run.h"
+
+namespace causalcheck::cli {
+
+/// The flags that set RunLimits, as they were typed.
+struct LimitWords {
+  std::string max_error_rate{};
+  std::string call_timeout{};
+  std::string stall_timeout{};
+};
+
+/// --call-timeout and --stall-timeout.
+void add_timeout_options(CLI::App& command, LimitWords& words);
+/// --max-error-rate.
+void add_error_rate_option(CLI::App& command, LimitWords& words);
+
+/// Errors: the flag whose value does not fit, and what to write.
+[[nodiscard]] Attempt<RunLimits> parse_limits(const LimitWords& words);
+
+/// Errors: a limit that cannot apply to a backend with this execution.
+[[nodiscard]] Attempt<void> check_limits(const RunLimits& limits, Execution execution);
+
+}  // namespace causalcheck::cli

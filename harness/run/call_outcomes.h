@@ -1,0 +1,52 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "harness/run/cascade/latency.h"
+
+namespace causalcheck {
+
+/// The kinds of call whose outcomes are counted separately.
+enum class CallType : std::uint8_t {
+  kWrite,
+  kDelete,
+  kCompareAndSet,
+  kRead,
+  kMultiRead,
+  kTransaction,
+  kReadTransaction,
+  kReceive,
+};
+inline constexpr std::size_t kCallTypeCount = 8;
+
+/// "write", "compare-and-set", ...
+[[nodiscard]] std::string_view to_string(CallType type);
+
+/// What became of the calls of one type, in a run or a campaign. A call that is in none of the
+/// groups failed while an injected fault was in force.
+struct CallOutcomes {
+  std::uint64_t calls = 0;
+  std::uint64_t succeeded = 0;
+  CallErrors refused{};      // a condition that did not hold, or a transaction conflict: no error
+  CallErrors unexplained{};  // no injected fault accounts for them
+  CallErrors recovering{};   // after a fault, while the store had time to recover
+  /// Those that still failed when the time to recover was over.
+  CallErrors overdue{};
+  /// The longest series of unexplained errors on one key that lasted to the end of a run.
+  CallErrors final_series{};
+  /// Series of `recovering` errors on one key that a success ended, and that the run's end did.
+  std::uint64_t outages_ended = 0;
+  CallErrors outages_open{};
+
+  void merge(const CallOutcomes& other);
+  bool operator==(const CallOutcomes&) const = default;
+};
+
+/// By CallType.
+using AllCallOutcomes = std::array<CallOutcomes, kCallTypeCount>;
+
+}  // namespace causalcheck

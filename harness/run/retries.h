@@ -1,0 +1,46 @@
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+
+#include "harness/runtime.h"
+
+namespace causalcheck {
+
+/// The pauses between the tries of a call that prepares or ends a run: they start at a millisecond
+/// and double.
+class RetryPauses {
+ public:
+  /// Tries may begin for `budget` from now on.
+  RetryPauses(Runtime& runtime, Time budget) : runtime_(runtime), until_(runtime.now() + budget) {}
+
+  /// Sleeps before the next try. False, without sleeping, when the budget is spent.
+  [[nodiscard]] bool pause() {
+    const Time now = runtime_.now();
+    if (now >= until_) return false;
+    runtime_.sleep_until(std::min(now + step_, until_));
+    step_ = std::min(step_ * 2, Time(std::chrono::seconds(1)));
+    return true;
+  }
+
+ private:
+  Runtime& runtime_;
+  const Time until_;
+  Time step_ = std::chrono::milliseconds(1);
+};
+
+/// How long such a call is tried again. A store that has worked gets `patience`, for it may be
+/// restarting. One that never has, or that used up its patience last time, gets a short while: its
+/// address is more likely wrong, or it is gone for good.
+class RetryBudget {
+ public:
+  [[nodiscard]] Time of(Time patience) const {
+    return worked_ ? patience : std::min(patience, Time(std::chrono::milliseconds(250)));
+  }
+  void note(bool worked) { worked_ = worked; }
+
+ private:
+  bool worked_ = false;
+};
+
+}  // namespace causalcheck
