@@ -16,7 +16,6 @@
 #include "adapters/postgres/postgres_settings.h"
 #include "adapters/redis/redis_settings.h"
 #include "adapters/redis/redis_values.h"
-#include "harness/faults/laggable.h"
 #include "harness/record/session_powers.h"
 #include "harness/run/run.h"
 #include "harness/schedule/steady_runtime.h"
@@ -255,29 +254,23 @@ INSTANTIATE_TEST_SUITE_P(
         BrokenOnServer{"postgres?keeps=latest&condition=select", Guarantee::kNoLostUpdates}),
     [](const auto& tested) { return name_of(tested.param.spec); });
 
-/// What a client reads of a key that was deleted, once a replica has taken over that had heard of
-/// the key, and perhaps not of its end.
-std::string read_after_failover(Backend& backend) {
-  EXPECT_TRUE(backend.reset({"failover", {"x"}}).has_value());
+TEST(RedisFailover, BringsBackAKeyWhoseDeleteTheReplicaMissed) {
+  const auto backend = started("redis?keeps=latest&replicas=1&failover=promote");
+  if (backend == nullptr) GTEST_SKIP();
+  ASSERT_TRUE(backend->reset({"failover", {"x"}}).has_value());
+  auto& links = dynamic_cast<Partitionable&>(*backend);
   SteadyRuntime runtime;
-  const std::unique_ptr<Session> before = *backend.open({0, "A", 1}, runtime, nullptr);
-  EXPECT_TRUE(before->commit({"x", "1", false}, runtime.now() + kServerPatience).has_value());
-  EXPECT_EQ(backend.drain("x", "n1", runtime)->size(), 1U);
-  EXPECT_TRUE(dynamic_cast<Laggable&>(backend).slow("n0", 500ms).has_value());
-  EXPECT_TRUE(before->commit({"x", "2", true}, runtime.now() + kServerPatience).has_value());
+  const std::unique_ptr<Session> before = *backend->open({0, "A", 1}, runtime, nullptr);
+  ASSERT_TRUE(before->commit({"x", "1", false}, runtime.now() + kServerPatience).has_value());
+  ASSERT_EQ(backend->drain("x", "n1", runtime)->size(), 1U);
+  ASSERT_TRUE(links.cut("n1").has_value());
+  ASSERT_TRUE(before->commit({"x", "2", true}, runtime.now() + kServerPatience).has_value());
   EXPECT_EQ(read(*before, runtime), "nothing");
-  EXPECT_TRUE(dynamic_cast<Crashable&>(backend).crash_and_restart("n0", runtime).has_value());
-  return read(**backend.open({0, "A", 1}, runtime, nullptr), runtime);
-}
-
-TEST(RedisFailover, MayBringADeletedKeyBack) {
-  std::string found = "nothing";
-  for (int attempt = 0; attempt < 5 && found == "nothing"; ++attempt) {
-    const auto backend = started("redis?keeps=latest&replicas=1&failover=promote");
-    if (backend == nullptr) GTEST_SKIP();
-    found = read_after_failover(*backend);
-  }
-  EXPECT_EQ(found, "1");
+  // Only a replica that is not cut off is promoted, so the cut moves to the primary's side.
+  ASSERT_TRUE(links.cut("n0").has_value());
+  ASSERT_TRUE(links.heal("n1").has_value());
+  ASSERT_TRUE(dynamic_cast<Crashable&>(*backend).crash_and_restart("n0", runtime).has_value());
+  EXPECT_EQ(read(**backend->open({0, "A", 1}, runtime, nullptr), runtime), "1");
 }
 
 TEST(ServerValuesSettings, RefuseWhatIsForAnotherKindOfStore) {

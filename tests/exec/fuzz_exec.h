@@ -1,5 +1,8 @@
 #pragma once
 
+#include <gtest/gtest.h>
+
+#include <cstdlib>
 #include <string>
 #include <string_view>
 
@@ -19,8 +22,11 @@ inline Ran fuzz(const std::string& command, const std::string& flags) {
   return run_in_shell(kProgram + " fuzz 'exec:" + command + "' " + flags + " --out '' 2>&1");
 }
 
+/// Under CAUSALCHECK_CI a missing interpreter also fails the test.
 inline bool can_run(const std::string& interpreter) {
-  return run_in_shell(interpreter + " --version 2>&1").exit_code == 0;
+  const bool found = run_in_shell(interpreter + " --version 2>&1").exit_code == 0;
+  EXPECT_TRUE(found || std::getenv("CAUSALCHECK_CI") == nullptr) << interpreter << " is missing";
+  return found;
 }
 
 }  // namespace causalcheck

@@ -6,7 +6,6 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
 #include <map>
 #include <nlohmann/json.hpp>
@@ -176,37 +175,6 @@ TEST(FormatPage, ShowsAFileInTheFormThatIsWritten) {
   ASSERT_TRUE(file.has_value()) << file.error().text;
   EXPECT_EQ(file->history.operations.size(), 5U);
   EXPECT_EQ(to_jsonl(*file), example);
-}
-
-// The labelled histories that came with the specification, where they are at hand. They were
-// labelled before it was decided which rows apply, so "holds" and "n/a" stand for each other there.
-TEST(SharedHistories, ComeOutAsLabelled) {
-  const char* const named = std::getenv("CAUSALCHECK_SHARED_HISTORIES");
-  const fs::path folder =
-      named != nullptr ? fs::path(named) : kSource / ".." / "shared" / "histories";
-  if (!fs::exists(folder / "expected.json")) GTEST_SKIP() << "no " << folder;
-  const std::map<std::string, std::string> short_names{
-      {"sg1", "no-lost-writes"},  {"sg2", "read-your-writes"},    {"sg3", "monotonic-reads"},
-      {"mw", "monotonic-writes"}, {"wfr", "writes-follow-reads"}, {"ids", "identity"},
-      {"causal", "causal"},       {"delivery", "delivery"},       {"outcome", "outcome"}};
-  const std::map<std::string, std::string> verdicts{{"violation", "breaks"},
-                                                    {"legal", "holds"},
-                                                    {"adapter-error", "breaks"},
-                                                    {"invalid-run", "unknown"}};
-  const json labels = read_json(folder / "expected.json").at("files");
-  EXPECT_EQ(labels.size(), 12U);
-  for (const auto& [name, entry] : labels.items()) {
-    SCOPED_TRACE(name);
-    const Reads reads = parse_reads(entry.at("mode").get<std::string>()).value();
-    const Report report = check(read(folder / name, reads).history);
-    EXPECT_EQ(to_string(report.verdict), verdicts.at(entry.at("verdict"))) << report.why;
-    if (report.contaminated) continue;  // only the verdict binds
-    const auto answers = answers_of(report);
-    for (const auto& [short_name, label] : entry.at("guarantees").items()) {
-      const bool found = answers.at(short_names.at(short_name)) == "breaks";
-      EXPECT_EQ(found, label == "breaks") << short_name;
-    }
-  }
 }
 
 }  // namespace

@@ -5,9 +5,10 @@
 // A block "```cpp store.cc" is first written to that file, below where the last command was. Of a
 // workflow ("```yaml") the lines that call `causalcheck fuzz` are run, for a second each. A block
 // without a language, as the README has them, lists commands of a clone; those that call the
-// program are run, for a second or 20 runs each, and have to end with a verdict.
+// program are run, for a second or 20 runs each, and must not break.
 #include <gtest/gtest.h>
 
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
@@ -87,10 +88,30 @@ class Manual : public testing::TestWithParam<std::string> {
       const bool is_fuzz = line.starts_with("scripts/fuzz ") && line.find("# ") == line.npos;
       if (!is_program && !is_fuzz) continue;
       const Ran ran = run(for_a_second(line));
-      EXPECT_TRUE(ran.exit_code >= 0 && ran.exit_code <= 2) << line << "\n" << ran.output;
+      // A second may be too short for a verdict.
+      EXPECT_TRUE(ran.exit_code == 0 || ran.exit_code == 2) << line << "\n" << ran.output;
       ++commands;
     }
     return commands;
+  }
+  /// Lines that end in "# holds" or "# breaks". One that breaks stops at the violation, so it may
+  /// have more time than the page gives it.
+  void expect_marked_verdicts(const std::string& page) {
+    static const std::regex kMarked(" *(scripts/fuzz [^#]*)# (holds|breaks).*");
+    static const std::regex kTime("--time [0-9]+[a-z]+");
+    for (const std::string& line : lines_of(page)) {
+      std::smatch match;
+      if (!std::regex_match(line, match, kMarked)) continue;
+      const bool breaks = match[2] == "breaks";
+      const Ran ran =
+          run(breaks ? std::regex_replace(match.str(1), kTime, "--time 3m") + " --shrink-time 0"
+                     : match.str(1));
+      if (ran.exit_code == 4 && std::getenv("CAUSALCHECK_CI") == nullptr) {
+        std::cout << "Skipped, its server did not start: " << line << "\n" << ran.output;
+        continue;
+      }
+      EXPECT_EQ(ran.exit_code, breaks ? 1 : 0) << line << "\n" << ran.output;
+    }
   }
   void expect_workflow(const ManualBlock& block) {
     static const std::regex kVariable(R"(\$\{\{ *([a-z._]+) *\}\})");
@@ -138,6 +159,7 @@ TEST_P(Manual, SaysWhatHappens) {
           << GetParam() << ":" << block.line << ": commands belong into a console block";
     }
   }
+  expect_marked_verdicts(page);
   EXPECT_GT(commands, 0U) << GetParam() << " has no command";
 }
 

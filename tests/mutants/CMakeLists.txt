@@ -1,5 +1,6 @@
 # Some ways to get the checker wrong, by hand. Each is the checker with one place changed, judged by
-# the agreement test against the slow reference; ctest passes when the mutant is killed.
+# the agreement test against the slow reference of logs, of keys or of documents.
+# ctest passes when the mutant is killed.
 
 # The checker's objects must stand apart, also where everything else builds in unity.
 set_target_properties(causalcheck_checker PROPERTIES UNITY_BUILD OFF)
@@ -28,15 +29,19 @@ function(causalcheck_add_mutant name)
   endif()
   string(REPLACE "${ARG_FROM}" "${ARG_TO}" text "${text}")
   file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/${name}/${ARG_FILE} CONTENT "${text}" @ONLY)
+  if(ARG_FILE MATCHES "^(keys|documents)/")
+    set(tests ${CMAKE_MATCH_1}_tests)
+  else()
+    set(tests reference_tests)
+  endif()
   # The mutated object comes before the library, whose own copy is then not looked at.
-  add_executable(mutant_${name} ${CMAKE_CURRENT_BINARY_DIR}/${name}/${ARG_FILE}
-                                $<TARGET_OBJECTS:reference_tests>)
-  target_link_libraries(mutant_${name} PRIVATE causalcheck::random_histories
-                                               causalcheck::reference_checker causalcheck_test_main)
+  add_executable(mutant_${name} ${CMAKE_CURRENT_BINARY_DIR}/${name}/${ARG_FILE} $<TARGET_OBJECTS:${tests}>)
+  get_target_property(libraries ${tests} LINK_LIBRARIES)
+  target_link_libraries(mutant_${name} PRIVATE ${libraries})
   _causalcheck_common(mutant_${name})
   target_compile_options(mutant_${name} PRIVATE -Wno-error)
   add_dependencies(mutants mutant_${name})
-  add_test(NAME mutant_${name} COMMAND mutant_${name} --gtest_filter=Agreement.FastAndSlow*)
+  add_test(NAME mutant_${name} COMMAND mutant_${name} --gtest_filter=Agreement.FastAndSlow*:KeysAgreement.*:DocumentAgreement.*)
   set_tests_properties(mutant_${name} PROPERTIES WILL_FAIL TRUE LABELS mutants TIMEOUT 300
                                                  ENVIRONMENT CAUSALCHECK_AGREEMENT_RUNS=${ARG_RUNS})
 endfunction()
@@ -136,3 +141,30 @@ causalcheck_add_mutant(other_topics_tell_no_slots FILE judge/total_order.cc
   FROM "if (t != w.topic) raise(elsewhere[t], told);"
   TO "/* nothing */"
   RUNS 20000)
+
+causalcheck_add_mutant(keys_aborted_reads_unseen FILE keys/judge.cc
+  FROM "settle(Guarantee::kOutcome, faults.outcome);"
+  TO "settle(Guarantee::kOutcome, std::nullopt);")
+causalcheck_add_mutant(keys_revisions_ignored FILE keys/judge.cc
+  FROM " && versions_.agree_with(order.order())) {"
+  TO ") {")
+causalcheck_add_mutant(keys_snapshots_see_too_little FILE keys/judge.cc
+  FROM "!order.exists(visible_to_snapshots(history_.rules))"
+  TO "!order.exists(Visible::kNothing)")
+causalcheck_add_mutant(keys_readers_never_go_back FILE keys/judge.cc
+  FROM "never_back = history_.rules.claims.contains(Guarantee::kMonotonicReads);"
+  TO "never_back = true;")
+
+causalcheck_add_mutant(documents_crash_loses_nothing FILE documents/judge.cc
+  FROM "holder.has = holder.stored;"
+  TO "/* nothing */")
+causalcheck_add_mutant(documents_partial_sync_is_whole FILE documents/judge.cc
+  FROM "if (!partly) one.has = other.has |= one.has;"
+  TO "one.has = other.has |= one.has;")
+causalcheck_add_mutant(documents_transitivity_dropped FILE documents/judge.cc
+  FROM "if (author.has[earlier]) origin.past |= origins_[earlier].past;"
+  TO "/* nothing */"
+  RUNS 20000)
+causalcheck_add_mutant(documents_order_off_by_one FILE documents/judge.cc
+  FROM "(index < event_at(write).at)"
+  TO "(index <= event_at(write).at)")
