@@ -10,7 +10,7 @@ option(CAUSALCHECK_ADAPTERS "Build the adapters and the program; without them, c
 option(CAUSALCHECK_INSTALL "Install what is built" ${PROJECT_IS_TOP_LEVEL})
 option(CAUSALCHECK_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(CAUSALCHECK_MUTANTS "Build the mutants of the checker that the tests have to kill" OFF)
-option(CAUSALCHECK_BENCH "Build the benchmarks" ${PROJECT_IS_TOP_LEVEL})
+option(CAUSALCHECK_BENCH "Offer the benchmarks as targets" ${PROJECT_IS_TOP_LEVEL})
 option(CAUSALCHECK_STRICT_FILES "Refuse source files that no target names" ON)
 set(CAUSALCHECK_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize takes them: address,undefined or thread")
 set(CAUSALCHECK_PROFILE "" CACHE STRING "For scripts/profile, with g++: generate or use")
@@ -42,6 +42,9 @@ find_library(ZSTD_LIBRARY zstd REQUIRED)
 if(CAUSALCHECK_ADAPTERS)
   # Boost.Process v2 wants Boost.Filesystem.
   find_package(Boost 1.81 REQUIRED COMPONENTS filesystem)
+  if(Boost_VERSION_STRING VERSION_GREATER_EQUAL 1.86)
+    find_package(Boost REQUIRED COMPONENTS process)  # a compiled library from then on
+  endif()
   find_package(CLI11 REQUIRED)
   find_package(pugixml REQUIRED)
   # Client libraries of single adapters: one that is missing leaves its adapter out.
@@ -122,7 +125,7 @@ if(CAUSALCHECK_TESTS)
 endif()
 if(CAUSALCHECK_BENCH)
   find_package(benchmark REQUIRED)
-  add_subdirectory(bench)
+  add_subdirectory(bench EXCLUDE_FROM_ALL)  # each is built by its name, or all by the target `benchmarks`
 endif()
 
 if(CAUSALCHECK_STRICT_FILES AND CAUSALCHECK_ADAPTERS)

@@ -53,3 +53,6 @@ if(TARGET causalcheck::adapter_redis)
 else()
   _causalcheck_name_files(redis_bench.cc)
 endif()
+
+get_directory_property(programs BUILDSYSTEM_TARGETS)
+add_custom_target(benchmarks DEPENDS ${programs})

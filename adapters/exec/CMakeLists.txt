@@ -10,5 +10,5 @@ causalcheck_add_adapter(
     exec_requests.cc exec_requests.h
     exec_server.cc exec_server.h
     exec_session.cc exec_session.h
-  DEPS    Boost::filesystem fmt::fmt nlohmann_json::nlohmann_json
+  DEPS    Boost::filesystem $<TARGET_NAME_IF_EXISTS:Boost::process> fmt::fmt nlohmann_json::nlohmann_json
   SPEC    "exec:$<TARGET_FILE:example_store>")
