@@ -2,8 +2,14 @@
 
 set(CAUSALCHECK_WARNINGS -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion
                          -Wnon-virtual-dtor -Woverloaded-virtual)
-# In the project of somebody else the compiler may be one that warns of more.
-if(PROJECT_IS_TOP_LEVEL)
+# Another compiler or optimisation level than CI's may warn of more, which must not stop a user's build. So .ci/run
+# asks for errors. They are the default only with clang 14, whose warnings do not depend on the optimiser.
+set(is_known_compiler OFF)
+if(PROJECT_IS_TOP_LEVEL AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^Clang 14\\.")
+  set(is_known_compiler ON)
+endif()
+option(CAUSALCHECK_WERROR "Treat compiler warnings as errors" ${is_known_compiler})
+if(CAUSALCHECK_WERROR)
   list(APPEND CAUSALCHECK_WARNINGS -Werror)
 endif()
 # g++ 12 sees an uninitialised string inside every optimised Result<std::string>, and overlapping
@@ -166,7 +172,8 @@ endfunction()
 # what stands in cascade_test.cc. THREADS are files like SOURCES that the thread sanitizer has to see;
 # its build has no others. OPTIONAL names pairs: without the target, which a build may leave out, the file is left
 # out, too; `a+b` are two targets. PROGRAMS are what the tests start.
-# .ci/run puts a SANITIZED folder under the sanitizers, but for its LONG files; scripts/nightly all folders.
+# .ci/run puts a SANITIZED folder under the address sanitizer, and its THREADS files under the thread sanitizer too,
+# except for its LONG files. scripts/nightly leaves nothing out.
 function(causalcheck_add_tests)
   cmake_parse_arguments(PARSE_ARGV 0 ARG "SANITIZED" "NAME" "SOURCES;THREADS;LONG;DEPS;OPTIONAL;DEFINES;PROGRAMS")
   if(NOT ARG_NAME OR NOT (ARG_SOURCES OR ARG_THREADS) OR ARG_UNPARSED_ARGUMENTS)
@@ -281,6 +288,9 @@ function(causalcheck_add_adapter)
     # 77: what it needs to run is not here.
     set_tests_properties(${ARG_NAME}_conformance PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 1800
                                                             ENVIRONMENT GTEST_BRIEF=1)
+    if(CAUSALCHECK_SANITIZE MATCHES address)
+      set_tests_properties(${ARG_NAME}_conformance PROPERTIES LABELS sanitized)
+    endif()
   endif()
 endfunction()
 

@@ -5,15 +5,17 @@
 
 option(CAUSALCHECK_QUICK_BUILD "Compile code that no run spends time in with -Og, which halves its build time" OFF)
 set(CAUSALCHECK_COLD_CODE
-  "adapters/(child|etcd|http|leveldb|lmdb|postgres|rocksdb|s3|scenarios|servers)"
+  "adapters/(child|etcd|exec|http|leveldb|lmdb|postgres|redis|rocksdb|s3|scenarios|servers|sync)"
+  "checker/(explain|shorthand)"
   "fixtures/sync"
-  "harness/(cli|doctor|documents|live|proxy|report|shards|testing)")
+  "harness/(campaign|cli|doctor|documents|live|proxy|report|shards|testing)")
 list(JOIN CAUSALCHECK_COLD_CODE "|" CAUSALCHECK_COLD_CODE)
 
 # What every run goes through is one unit, so that the compiler can inline across its files. scripts/profile compiles
 # it with a profile.
 set(CAUSALCHECK_RUN_CODE
   "adapters/memory|checker/(declaration|history|judge|rows)|harness/(faults|key_value|object_log|plan|record|run|schedule)/")
+set(CAUSALCHECK_RUN_CODE_OPTIONS "" CACHE STRING "More compiler options for that unit, such as -O1 under a sanitizer")
 
 function(_causalcheck_group_sources target)
   if(NOT CMAKE_UNITY_BUILD)
@@ -45,6 +47,9 @@ function(_causalcheck_group_sources target)
       # With a profile g++ 12 sees an overflow in the four bytes of fmt's fill character.
       set_property(SOURCE ${unit} PROPERTY COMPILE_OPTIONS
                    -fprofile-${CAUSALCHECK_PROFILE} -fprofile-partial-training -fprofile-correction -Wno-stringop-overflow)
+    elseif(group STREQUAL run AND CAUSALCHECK_RUN_CODE_OPTIONS)
+      set_property(SOURCE ${unit} PROPERTY COMPILE_OPTIONS ${CAUSALCHECK_RUN_CODE_OPTIONS})
+      set_property(SOURCE ${unit} PROPERTY SKIP_PRECOMPILE_HEADERS ON)  # they were compiled with other options
     endif()
   endforeach()
 endfunction()

@@ -1,5 +1,5 @@
 causalcheck_add_program(NAME sample_server SOURCES sample_server.cc)
-causalcheck_add_tests(NAME adapters_tests
+causalcheck_add_tests(NAME adapters_tests SANITIZED
   SOURCES
     adapters_test.cc
     by_spec.h
@@ -29,6 +29,8 @@ causalcheck_add_tests(NAME adapters_tests
     server_values_test.cc causalcheck::adapter_etcd+causalcheck::adapter_postgres+causalcheck::adapter_redis+causalcheck::adapter_s3
     sqlite_test.cc causalcheck::adapter_sqlite
     user_stores_test.cc leveldb::leveldb+PkgConfig::LMDB+RocksDB::rocksdb-shared+SQLite::SQLite3
+  LONG etcd_test.cc fs_power_test.cc loop_disk_test.cc postgres_test.cc replicated_test.cc runs_on_backends_test.cc
+       s3_test.cc server_values_test.cc
   DEPS causalcheck::adapter_fs causalcheck::adapter_memory causalcheck::adapters causalcheck::servers fmt::fmt
        $<TARGET_NAME_IF_EXISTS:PkgConfig::LIBPQ> $<TARGET_NAME_IF_EXISTS:SQLite::SQLite3>
   DEFINES CAUSALCHECK_SAMPLE_SERVER="$<TARGET_FILE:sample_server>"
@@ -39,3 +41,6 @@ causalcheck_add_program(NAME conformance_test
   SOURCES conformance_test.cc erring_front.h
   DEPS causalcheck::adapters causalcheck::doctor GTest::gtest)
 add_dependencies(conformance_test causalcheck)  # which is what runs in a child
+if(CAUSALCHECK_SANITIZE MATCHES address)
+  add_dependencies(sanitized_tests conformance_test)
+endif()
