@@ -11,6 +11,7 @@
 
 #include "adapters/kv/kv_adapter.h"
 #include "adapters/kv/level_reads.h"
+#include "adapters/rocksdb/rocksdb_open.h"
 #include "adapters/rocksdb/rocksdb_options.h"
 #include "adapters/rocksdb/rocksdb_values.h"
 #include "harness/key_value/transaction_steps.h"
@@ -73,11 +74,10 @@ Result<std::unique_ptr<KvStore>> open_store(const std::string& folder, std::size
   const auto write = static_cast<RocksDbWrite>(index);
   const Result<rocksdb::Options> options = options_to_open(folder, write);
   if (options.has_error()) return options.error();
-  rocksdb::DB* db = nullptr;
-  const rocksdb::Status status = rocksdb::DB::Open(*options, folder, &db);
+  std::unique_ptr<rocksdb::DB> db;
+  const rocksdb::Status status = open_rocksdb_into(db, *options, folder);
   if (!status.ok()) return cannot_open(folder, status);
-  return std::unique_ptr<KvStore>(
-      std::make_unique<RocksDbStore>(std::unique_ptr<rocksdb::DB>(db), write));
+  return std::unique_ptr<KvStore>(std::make_unique<RocksDbStore>(std::move(db), write));
 }
 
 }  // namespace

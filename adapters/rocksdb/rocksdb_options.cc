@@ -9,6 +9,8 @@
 #include <memory>
 #include <vector>
 
+#include "adapters/rocksdb/rocksdb_open.h"
+
 namespace causalcheck {
 namespace {
 
@@ -79,9 +81,8 @@ Result<void> make_rocksdb_like(const std::string& folder, const std::string& the
   Result<rocksdb::Options> options = options_of(theirs);
   if (options.has_error()) return options.error();
   make_ours(*options);
-  rocksdb::DB* db = nullptr;
-  const rocksdb::Status status = rocksdb::DB::Open(*options, folder, &db);
-  const std::unique_ptr<rocksdb::DB> closed(db);
+  std::unique_ptr<rocksdb::DB> db;
+  const rocksdb::Status status = open_rocksdb_into(db, *options, folder);
   if (status.ok()) return {};
   return Error(ErrorCode::kUnavailable,
                fmt::format("rocksdb: cannot make a database with the options of {}: {}; leave the "

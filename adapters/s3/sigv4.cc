@@ -1,6 +1,7 @@
 #include "adapters/s3/sigv4.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 

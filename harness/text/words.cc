@@ -1,6 +1,7 @@
 #include "harness/text/words.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <charconv>
 #include <optional>

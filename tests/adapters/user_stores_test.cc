@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "adapters/adapters.h"
+#include "adapters/rocksdb/rocksdb_open.h"
 #include "tests/program.h"
 #include "tests/scratch_folder.h"
 #include "tests/started_program.h"
@@ -87,15 +88,15 @@ void fill_rocksdb(const std::string& path) {
     rocksdb::ColumnFamilyOptions other(tuned());
     other.comparator = rocksdb::ReverseBytewiseComparator();
     std::vector<rocksdb::ColumnFamilyHandle*> families;
-    rocksdb::DB* db = nullptr;
-    expect_ok(
-        rocksdb::DB::Open(tuned(), path, {{"default", tuned()}, {"other", other}}, &families, &db));
+    std::unique_ptr<rocksdb::DB> db;
+    const std::vector<rocksdb::ColumnFamilyDescriptor> wanted{{"default", tuned()},
+                                                              {"other", other}};
+    expect_ok(open_rocksdb_into(db, tuned(), path, wanted, &families));
     expect_ok(db->Put({}, families[0], "key" + std::to_string(time), "value"));
     expect_ok(db->Put({}, families[1], "key" + std::to_string(time), "value"));
     for (rocksdb::ColumnFamilyHandle* family : families) {
       expect_ok(db->DestroyColumnFamilyHandle(family));
     }
-    delete db;
   }
 }
 
@@ -118,10 +119,9 @@ void fill_rocksdb_fifo(const std::string& path) {
   options.compaction_style = rocksdb::kCompactionStyleFIFO;
   options.compaction_options_fifo.max_table_files_size = 1;
   options.num_levels = 1;
-  rocksdb::DB* db = nullptr;
-  expect_ok(rocksdb::DB::Open(options, path, &db));
+  std::unique_ptr<rocksdb::DB> db;
+  expect_ok(open_rocksdb_into(db, options, path));
   expect_ok(db->Put({}, "key", "value"));
-  delete db;
 }
 
 void fill_leveldb(const std::string& path) {

@@ -1,6 +1,7 @@
 #include "harness/campaign/again/delays.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cstddef>
