@@ -76,8 +76,10 @@ class BackendCalls {
   [[nodiscard]] std::uint64_t progress() const { return progress_.load(std::memory_order_relaxed); }
 
   /// `powers` are those of `session`, and have to do for the condition of `call`, if it has one.
-  [[nodiscard]] Result<Ack> commit(Session& session, const SessionPowers& powers,
-                                   const std::string& topic, const WriteCall& call, Time until) {
+  /// They are copied, here and below: the call uses them outside the scheduler's lock, while
+  /// another thread of the client may restart it and replace them.
+  [[nodiscard]] Result<Ack> commit(Session& session, SessionPowers powers, const std::string& topic,
+                                   const WriteCall& call, Time until) {
     tell(call.operation);
     const std::uint64_t called = ++commits_counted_;
     const bool has_condition = call.condition != kNoCondition;
@@ -117,8 +119,8 @@ class BackendCalls {
 
   /// One request for several topics.
   [[nodiscard]] Result<std::vector<std::optional<Entry>>> poll_all(
-      const SessionPowers& powers, const std::vector<std::string_view>& topics,
-      const ReadCalls& calls, Time until) {
+      SessionPowers powers, const std::vector<std::string_view>& topics, const ReadCalls& calls,
+      Time until) {
     tell(calls.first);
     auto answer =
         timed(TimedCall::kPoll, {CallKind::kOperation, "a poll of several topics", "", until},
@@ -131,7 +133,7 @@ class BackendCalls {
   }
 
   /// One transaction. That it is refused is an ordinary answer: another one was faster.
-  [[nodiscard]] Result<std::vector<StepAnswer>> transact(const SessionPowers& powers,
+  [[nodiscard]] Result<std::vector<StepAnswer>> transact(SessionPowers powers,
                                                          const std::vector<std::string>& topics,
                                                          const TransactionCall& call, Time until) {
     tell(call.first);
