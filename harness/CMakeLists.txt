@@ -64,6 +64,7 @@ causalcheck_add_library(
     version.cc version.h
     view_reporter.h
     campaign/artifacts.cc campaign/artifacts.h
+    campaign/backend_subject.cc
     campaign/broken_text.cc campaign/broken_text.h
     campaign/campaign.cc campaign/campaign.h
     campaign/campaign_shrink.cc campaign/campaign_shrink.h
@@ -78,6 +79,7 @@ causalcheck_add_library(
     campaign/shrink_shape.cc
     campaign/shrinker.cc campaign/shrinker.h
     campaign/summary_text.cc campaign/summary_text.h
+    campaign/subject.h
     campaign/again/afresh.cc campaign/again/afresh.h
     campaign/again/classes.h
     campaign/again/delays.cc campaign/again/delays.h

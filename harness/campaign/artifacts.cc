@@ -45,15 +45,15 @@ Attempt<std::string> end_of_log(const std::filesystem::path& path) {
 
 }  // namespace
 
+std::string seed_flags(const SeedFlags& seeds) {
+  if (seeds.last) return fmt::format(" --seeds {}..{}", seeds.first, *seeds.last);
+  return fmt::format(" --seed {}", seeds.first) +
+         (seeds.runs ? fmt::format(" --runs {}", *seeds.runs) : "");
+}
+
 std::string fuzz_command(const PlanOptions& plan, const SettingsOverride& settings,
                          Grounding grounding, const SeedFlags& seeds) {
-  std::string command = "causalcheck fuzz " + shell_word(plan.backend);
-  if (seeds.last) {
-    command += fmt::format(" --seeds {}..{}", seeds.first, *seeds.last);
-  } else {
-    command += fmt::format(" --seed {}", seeds.first);
-    if (seeds.runs) command += fmt::format(" --runs {}", *seeds.runs);
-  }
+  std::string command = "causalcheck fuzz " + shell_word(plan.backend) + seed_flags(seeds);
   command += fmt::format(" --clients {} --events {} --topics {} --pipeline {}", plan.clients,
                          plan.events, plan.topics, plan.pipeline);
   if (plan.strategy) command += fmt::format(" --strategy {}", to_string(*plan.strategy));

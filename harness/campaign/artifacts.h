@@ -23,6 +23,9 @@ struct SeedFlags {
   std::optional<std::uint64_t> last{};    // instead of their number: "--seeds 3..41"
 };
 
+/// " --seed 8157 --runs 1"
+[[nodiscard]] std::string seed_flags(const SeedFlags& seeds);
+
 /// "causalcheck fuzz memory --seed 8157 --runs 1 --clients 3 ...": the command that runs these
 /// seeds again, complete with every flag that plans and judgement depend on.
 [[nodiscard]] std::string fuzz_command(const PlanOptions& plan, const SettingsOverride& settings,

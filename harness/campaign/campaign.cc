@@ -10,17 +10,10 @@
 #include <thread>
 #include <utility>
 
-#include "checker/explain.h"
-#include "harness/campaign/again/look_again.h"
 #include "harness/campaign/artifacts.h"
-#include "harness/campaign/campaign_shrink.h"
 #include "harness/campaign/intermission.h"
-#include "harness/campaign/run_facts.h"
-#include "harness/campaign/saved_run.h"
+#include "harness/campaign/subject.h"
 #include "harness/campaign/summary_text.h"
-#include "harness/history/history_file.h"
-#include "harness/plan/plan_file.h"
-#include "harness/server_logs.h"
 #include "harness/text/words.h"
 
 namespace causalcheck {
@@ -34,24 +27,6 @@ constexpr std::chrono::milliseconds kRunLimitPerEvent{20};
 // One run that does not end in its time may be the machine's fault; so many in a row are not.
 constexpr std::uint32_t kOverdueInARowMax = 3;
 
-// "line 7 of the history: `...` the first time, `...` the second".
-std::string first_difference(const std::string& first, const std::string& second) {
-  std::size_t line = 1;
-  std::size_t begin = 0;
-  const std::size_t common = std::min(first.size(), second.size());
-  for (std::size_t i = 0; i < common && first[i] == second[i]; ++i) {
-    if (first[i] == '\n') {
-      ++line;
-      begin = i + 1;
-    }
-  }
-  const auto line_of = [begin](const std::string& text) {
-    return text.substr(begin, text.find('\n', begin) - begin);
-  };
-  return fmt::format("line {} of the history:\n  first  {}\n  second {}", line, line_of(first),
-                     line_of(second));
-}
-
 class Campaign {
  public:
   explicit Campaign(const CampaignOptions& options);
@@ -59,8 +34,6 @@ class Campaign {
 
  private:
   struct Job {
-    std::uint32_t index = 0;
-    std::unique_ptr<Backend> backend{};
     CampaignSummary summary{};
     std::map<std::string, FoundViolation> found{};  // by fingerprint
     AllExamples examples{};
@@ -75,25 +48,19 @@ class Campaign {
     std::atomic<std::uint64_t> faults{0};
   };
 
-  bool make_backends();
+  bool make_workers();
   void go_on_from(const CampaignResult& earlier);
-  void work(Job& job, WatchList& watches);
-  bool run_seed(Job& job, Runner& runner, Watch& watch, std::uint64_t index);
-  std::optional<Verdict> run_one(Job& job, Runner& runner, std::uint64_t index, const Plan& plan,
-                                 Guide* guide);
-  std::optional<std::string> difference(Runner& runner, const Plan& again);
-  void note_violation(Job& job, Runner& runner, const Plan& plan, const Report& report);
-  void write(Job& job, Runner& runner, const Plan& plan, const Report& report,
-             FoundViolation& found);
+  void work(std::uint32_t number, WatchList& watches);
+  bool run_seed(Job& job, Worker& worker, std::uint64_t index);
+  std::optional<Verdict> run_one(Job& job, Worker& worker, std::uint64_t index);
+  void count(Job& job, const Worker& worker, RunResult& result);
+  void note_violation(Job& job, Worker& worker, std::uint64_t index, const Report& report);
   void note_problem(Job& job, std::string problem);
   void fail(std::uint64_t index, RunFailure failure);
   void wait();
   void report_progress() const;
   CampaignResult collect();
 
-  [[nodiscard]] static bool deterministic(const Job& job) {
-    return job.declared.execution == Execution::kDeterministic;
-  }
   [[nodiscard]] std::uint64_t seed_of(std::uint64_t index) const {
     return options_.first_seed + options_.shard + index * options_.shards;
   }
@@ -111,12 +78,15 @@ class Campaign {
   }
 
   const CampaignOptions& options_;
+  const std::shared_ptr<Subject> subject_ = subject_of(options_);
+  const bool guided_ = options_.guided || subject_->seeds();  // a seed stands for many runs
   Clock::time_point began_ = Clock::now();
   std::uint64_t count_ = 0;  // of indices
   std::atomic<std::uint64_t> next_{0};
   std::atomic<std::uint64_t> limit_{0};
   std::atomic<bool> interrupted_{false};
   std::vector<std::unique_ptr<Job>> jobs_{};
+  Workers workers_{};  // one for each job
   Intermission intermission_{options_.jobs, [this] { options_.so_far(collect()); }};
 
   std::mutex mutex_{};
@@ -129,21 +99,21 @@ class Campaign {
 
 Campaign::Campaign(const CampaignOptions& options) : options_(options) {
   const std::uint64_t seeds_left = std::numeric_limits<std::uint64_t>::max() - options.first_seed;
-  const std::uint64_t seeds = options.runs.value_or(options.time ? seeds_left : 1);
+  const std::uint64_t seeds =
+      subject_->seeds().value_or(options.runs.value_or(options.time ? seeds_left : 1));
   if (seeds > options.shard) count_ = (seeds - options.shard - 1) / options.shards + 1;
   limit_ = count_;
 }
 
-bool Campaign::make_backends() {
+bool Campaign::make_workers() {
   for (std::uint32_t i = 0; i < options_.jobs; ++i) {
-    auto made = options_.make_backend();
+    auto made = subject_->make_worker(options_);
     if (made.has_error()) {
       fail(0, {RunFailure::Kind::kBackend, std::move(made).error().text});
       return false;
     }
     jobs_.push_back(std::make_unique<Job>());
-    jobs_.back()->index = i;
-    jobs_.back()->backend = std::move(*made);
+    workers_.push_back(*std::move(made));
     jobs_.back()->known = options_.known;
   }
   return true;
@@ -167,34 +137,25 @@ void Campaign::go_on_from(const CampaignResult& earlier) {
   for (const FaultTally& fault : earlier.summary.faults) job.faults += fault.fired;
   began_ -= earlier.elapsed;
   next_ = earlier.seeds_done;
+  subject_->restore(earlier);
   if (!earlier.found.empty() && options_.on_violation == OnViolation::kStop) lower_limit(next_);
 }
 
 CampaignResult Campaign::run() {
-  if (make_backends()) {
+  if (make_workers()) {
     if (options_.earlier != nullptr) go_on_from(*options_.earlier);
     Watchdog watchdog(run_limit(options_));
     std::vector<std::jthread> threads;
     working_ = options_.jobs;
     threads.reserve(jobs_.size());
-    for (const auto& job : jobs_) {
-      threads.emplace_back([this, &watchdog, &job] { work(*job, watchdog.list()); });
+    for (std::uint32_t i = 0; i < options_.jobs; ++i) {
+      threads.emplace_back([this, &watchdog, i] { work(i, watchdog.list()); });
     }
     wait();
   }
   CampaignResult result = collect();
   if (result.found.empty() || result.failure || result.overdue) return result;
-  if (options_.tries_again) {
-    jobs_.clear();  // two backends of one kind may not get on with each other
-    look_again(options_, result);
-  }
-  if (options_.shrink) {
-    shrink_found(options_, jobs_.empty() ? nullptr : jobs_.front()->backend.get(), result);
-  }
-  for (FoundViolation& found : result.found) {
-    // A run that never came back is worth nothing to those who make it again.
-    if (!found.shrunk_comes_first() && found.folder_replays.fails == 0) found.plan_run.reset();
-  }
+  subject_->shrink(options_, workers_, result);
   return result;
 }
 
@@ -220,7 +181,8 @@ void Campaign::report_progress() const {
     progress.faults += job->faults.load(std::memory_order_relaxed);
   }
   progress.elapsed = Clock::now() - began_;
-  if (options_.runs && progress.runs > 0 && !options_.guided) {
+  progress.stage = subject_->stage();
+  if (options_.runs && progress.runs > 0 && !guided_) {
     const std::uint64_t to_run = count_ - std::min(count_, progress.runs);
     progress.left = std::chrono::nanoseconds(static_cast<std::int64_t>(
         static_cast<double>(progress.elapsed.count()) * static_cast<double>(to_run) /
@@ -234,30 +196,24 @@ void Campaign::report_progress() const {
   options_.progress(progress);
 }
 
-void Campaign::work(Job& job, WatchList& watches) {
-  {
-    Runner runner(*job.backend, judged_as(options_, fmt::format("job{}", job.index)));
-    job.declared = runner.declared();
-    job.summary.ask_faults(options_.plan.faults);
-    Watch watch = runner.watched_by(watches);
-    while (true) {
-      if (options_.so_far) intermission_.attend();
-      if (next_.load() >= limit_.load()) break;
-      if (late() && next_.load() > 0) break;
-      if (stopped()) {
-        interrupted_ = true;
-        break;
-      }
-      const std::uint64_t index = next_.fetch_add(1);
-      if (index >= limit_.load()) break;
-      watch.arm();
-      const bool goes_on = run_seed(job, runner, watch, index);
-      watch.disarm();
-      // A call that never came back goes on using the backend.
-      if (runner.abandoned()) static_cast<void>(job.backend.release());
-      if (!goes_on) break;
+void Campaign::work(std::uint32_t number, WatchList& watches) {
+  Job& job = *jobs_[number];
+  Worker& worker = *workers_[number];
+  worker.attach(fmt::format("job{}", number), watches);
+  job.declared = worker.declared();
+  job.summary.ask_faults(options_.plan.faults);
+  while (true) {
+    if (options_.so_far) intermission_.attend();
+    if (next_.load() >= limit_.load()) break;
+    if (late() && next_.load() > 0) break;
+    if (stopped()) {
+      interrupted_ = true;
+      break;
     }
+    const std::uint64_t index = next_.fetch_add(1);
+    if (index >= limit_.load() || !run_seed(job, worker, index)) break;
   }
+  worker.detach();
   if (options_.so_far) intermission_.leave();
   const std::lock_guard lock(mutex_);
   --working_;
@@ -265,149 +221,110 @@ void Campaign::work(Job& job, WatchList& watches) {
 }
 
 // False when the campaign cannot go on.
-bool Campaign::run_seed(Job& job, Runner& runner, Watch& watch, std::uint64_t index) {
-  const std::uint64_t seed = seed_of(index);
-  if (options_.before_run) options_.before_run(seed);
-  if (!options_.guided) {
-    return run_one(job, runner, index, draw_plan(options_.plan, seed), nullptr).has_value();
-  }
-  const std::unique_ptr<GuidedRuns> runs = options_.guided(seed);
-  while (runs != nullptr) {
-    const auto verdict = run_one(job, runner, index, runs->plan(), &runs->guide());
+bool Campaign::run_seed(Job& job, Worker& worker, std::uint64_t index) {
+  if (options_.before_run) options_.before_run(seed_of(index));
+  if (!worker.select(seed_of(index))) return true;
+  while (true) {
+    const std::optional<Verdict> verdict = run_one(job, worker, index);
     if (!verdict) return false;
-    const Attempt<bool> more = runs->go_on(runner.history(), *verdict);
+    const Attempt<bool> more = worker.has_more(*verdict);
     if (!more) {
       fail(index, {RunFailure::Kind::kMisuse, more.error().text});
       return false;
     }
-    if (!*more || late() || index >= limit_.load()) break;
+    if (!*more || late() || index >= limit_.load()) return true;
     if (stopped()) {
       interrupted_ = true;
-      break;
+      return true;
     }
-    watch.arm();
+    // Only a subject that keeps its own position can be saved in the middle of a seed.
+    if (options_.so_far && subject_->seeds()) intermission_.attend();
   }
-  return true;
 }
 
 // None when the campaign cannot go on.
-std::optional<Verdict> Campaign::run_one(Job& job, Runner& runner, std::uint64_t index,
-                                         const Plan& plan, Guide* guide) {
-  RunResult result = guide == nullptr ? runner.run(plan) : runner.run(plan, *guide);
+std::optional<Verdict> Campaign::run_one(Job& job, Worker& worker, std::uint64_t index) {
+  RunResult result = worker.run();
   const bool overdue = result.failure && result.failure->kind == RunFailure::Kind::kOverdue;
   job.overdue = overdue ? job.overdue + 1 : 0;
-  if (overdue && !runner.abandoned() && job.overdue < kOverdueInARowMax) {
+  if (overdue && !worker.abandoned() && job.overdue < kOverdueInARowMax) {
     // All its clients came back in the end: it has no verdict, and the next one may fare better.
     result.report.cut_off = true;
-    result.report.why = fmt::format("seed {}: {}", plan.seed, result.failure->text);
+    result.report.why = fmt::format("seed {}: {}", seed_of(index), result.failure->text);
     result.failure.reset();
   }
   if (result.failure) {
     fail(index, std::move(*result.failure));
     return std::nullopt;
   }
-  accept_known(job.known, result.report);
-  job.summary.add(result);
-  const auto count = [](std::atomic<std::uint64_t>& counter, std::uint64_t by) {
-    counter.store(counter.load(std::memory_order_relaxed) + by, std::memory_order_relaxed);
-  };
-  count(job.runs, 1);
-  count(job.events, result.events);
-  for (const FaultCount& fault : result.faults) count(job.faults, fault.fired);
-  const std::uint64_t number = guide == nullptr ? index : job.summary.runs - 1;
-  if (number % kCompareOneIn == 0 && deterministic(job)) {
-    ++job.summary.compared;
-    if (auto differs = difference(runner, guide == nullptr ? plan : runner.explicit_plan(plan))) {
-      fail(index, {RunFailure::Kind::kInternal,
-                   "two runs of one plan differ, first in " + std::move(*differs)});
-      return std::nullopt;
+  count(job, worker, result);
+  const std::uint64_t number = guided_ ? job.summary.runs - 1 : index;
+  const bool compares =
+      number % kCompareOneIn == 0 && job.declared.execution == Execution::kDeterministic;
+  // A run that breaks is saved before any other replaces its history; saving it repeats it.
+  if (compares && result.report.verdict != Verdict::kBreaks) {
+    RunResult second;
+    if (const std::optional<std::string> differs = worker.repeat(second)) {
+      std::string text = fmt::format("two runs of one plan differ, first in {}\n{}", *differs,
+                                     kNondeterminismAdvice);
+      if (!second.failure) count(job, worker, second);
+      if (second.failure || second.report.verdict != Verdict::kBreaks) {
+        fail(index, {RunFailure::Kind::kInternal, std::move(text)});
+        return std::nullopt;
+      }
+      note_problem(job, std::move(text));
+      result = std::move(second);
+    } else {
+      ++job.summary.compared;
     }
   }
   if (result.report.verdict != Verdict::kBreaks) return result.report.verdict;
-  count(job.broke, 1);
   if (options_.on_violation == OnViolation::kStop) lower_limit(index);
-  note_violation(job, runner, plan, result.report);
-  return result.report.verdict;
+  note_violation(job, worker, index, result.report);
+  return Verdict::kBreaks;
 }
 
-// Runs `again` and says where its history is not that of the run before.
-std::optional<std::string> Campaign::difference(Runner& runner, const Plan& again) {
-  // Values are compared: equal ones have equal bytes.
-  const History before = runner.history();
-  const std::vector<std::uint32_t> consumed = runner.consumed();
-  RunResult second = runner.run(again);
-  if (second.failure) return "that the second failed: " + second.failure->text;
-  if (runner.history() == before && runner.consumed() == consumed) return std::nullopt;
-  if (runner.history() == before) return "the choices consumed; the histories are the same";
-  // Under one header, so that the first line that differs is the first operation that does.
-  HistoryFile file = runner.history_file(again);
-  const std::string second_text = to_jsonl(file);
-  file.history = before;
-  return first_difference(to_jsonl(file), second_text);
+// Takes the known failures out of `result`, and adds it to the job's counts.
+void Campaign::count(Job& job, const Worker& worker, RunResult& result) {
+  accept_known(job.known, result.report);
+  job.summary.add(result);
+  worker.count(job.summary);
+  const auto add = [](std::atomic<std::uint64_t>& counter, std::uint64_t by) {
+    counter.store(counter.load(std::memory_order_relaxed) + by, std::memory_order_relaxed);
+  };
+  add(job.runs, 1);
+  add(job.events, result.events);
+  add(job.broke, result.report.verdict == Verdict::kBreaks ? 1 : 0);
+  for (const FaultCount& fault : result.faults) add(job.faults, fault.fired);
 }
 
-void Campaign::note_violation(Job& job, Runner& runner, const Plan& plan, const Report& report) {
+void Campaign::note_violation(Job& job, Worker& worker, std::uint64_t index, const Report& report) {
   const Violation* broken = first_broken(report);
   if (broken == nullptr) return;
+  const std::uint64_t seed = seed_of(index);
   for (const Guarantee id : all_guarantees()) {
     const std::optional<Violation>& one = report[id].violation;
     if (report[id].answer != Answer::kBreaks || !one) continue;
-    job.examples[static_cast<std::size_t>(id)].add(
-        plan.seed, [&] { return describe_broken(*one, runner.history()); });
+    job.examples[static_cast<std::size_t>(id)].add(seed, [&] { return worker.describe(*one); });
   }
   FoundViolation& found = job.found[fingerprint(*broken)];
   if (++found.runs > 1) return;  // a job's seeds ascend: the first one is the lowest
   intermission_.call();
-  found.seed = plan.seed;
+  found.seed = seed;
   found.plan_events = options_.plan.events;
-  found.run =
-      options_.guided ? job.summary.runs : (plan.seed - options_.first_seed) / options_.shards + 1;
+  found.run = guided_ ? job.summary.runs : index + 1;
   found.after = Clock::now() - began_;
-  found.strategy = plan.strategy.kind;
   found.guarantee = broken->guarantee;
   found.fingerprint = fingerprint(*broken);
-  found.sentence = sentence(*broken, runner.history());
-  found.explanation = explain_violations(report, runner.history());
+  found.sentence = worker.describe(*broken).sentence;
   if (!options_.known_file.empty()) {
-    found.to_accept = lines_to_accept(report, runner.history());
+    found.to_accept = lines_to_accept(
+        report, [&](const Violation& violation) { return worker.describe(violation).sentence; });
   }
-  found.command = again_command(options_, plan.seed);
-  found.plan = runner.explicit_plan(plan);
-  found.plan_hash = plan_hash(found.plan);
-  if (options_.tries_again && !deterministic(job)) found.plan_run = runner.history_file(plan);
-  if (!options_.out.empty()) write(job, runner, plan, report, found);
-}
-
-void Campaign::write(Job& job, Runner& runner, const Plan& plan, const Report& report,
-                     FoundViolation& found) {
-  const HistoryFile history = runner.history_file(plan);
-  const std::string network = runner.network_log();
-  if (auto differs = deterministic(job) ? difference(runner, found.plan) : std::nullopt) {
-    note_problem(job, fmt::format("seed {} does not run in the same way from its saved plan; they "
-                                  "differ first in {}",
-                                  plan.seed, *differs));
-  }
-  const auto make = [&](const std::string& folder) {
-    return make_artifact(found.plan, history, report, options_.grounding,
-                         fmt::format("{}\n{}\n", again_command(options_, folder), found.command));
-  };
-  const auto add = [&](const std::string& folder) {
-    std::vector<std::string> problems;
-    const auto note = [&problems](const Attempt<void>& written) {
-      if (!written) problems.push_back(written.error().text);
-    };
-    note(write_run_facts(folder, run_facts(options_.plan.backend, found.command)));
-    note(write_network_log(folder, network));
-    if (const auto* owner = dynamic_cast<const OwnsServers*>(job.backend.get()); owner != nullptr) {
-      note(write_server_logs(folder, owner->server_logs()));
-    }
-    return problems;
-  };
-  Attempt<SavedRun> saved =
-      save_run(options_.out, artifact_name(options_.plan.backend, plan.seed), make, add);
+  found.command = again_command(options_, seed);
+  Attempt<SavedRun> saved = worker.save(report, found);
   if (!saved) {
-    note_problem(job, fmt::format("seed {} was not saved: {}", plan.seed, saved.error().text));
-    return;
+    return note_problem(job, fmt::format("seed {} was not saved: {}", seed, saved.error().text));
   }
   found.folder = saved->folder;
   for (std::string& problem : saved->problems) note_problem(job, std::move(problem));
@@ -423,6 +340,10 @@ void Campaign::note_problem(Job& job, std::string problem) {
 void Campaign::fail(std::uint64_t index, RunFailure failure) {
   const std::lock_guard lock(mutex_);
   lower_limit(index);
+  if (stopped()) {  // the signal may have ended the store, too
+    interrupted_ = true;
+    return;
+  }
   if (failure_ && failed_index_ <= index) return;
   failure_ = std::move(failure);
   failed_index_ = index;
@@ -450,9 +371,7 @@ CampaignResult Campaign::collect() {
   for (auto& [kind, violation] : found) result.found.push_back(std::move(violation));
   std::sort(result.found.begin(), result.found.end(),
             [](const FoundViolation& a, const FoundViolation& b) { return a.seed < b.seed; });
-  const bool on_fibers = result.declared.execution == Execution::kDeterministic;
-  result.verdict = judge_campaign(result.summary, on_fibers && result.declared.interleaves,
-                                  options_.plan.clients);
+  result.verdict = judge_campaign(result.summary);
   result.interrupted = interrupted_;
   result.seeds_done = std::min(next_.load(), limit_.load());
   result.elapsed = Clock::now() - began_;
@@ -475,6 +394,7 @@ CampaignResult Campaign::collect() {
                                     result.failed_seed)};
     }
   }
+  subject_->conclude(result);
   return result;
 }
 
@@ -495,9 +415,13 @@ double CampaignProgress::events_per_second() const {
 CampaignResult run_campaign(const CampaignOptions& options) { return Campaign(options).run(); }
 
 std::string seeds_command(const CampaignOptions& options, const SeedFlags& seeds) {
-  const std::string command =
-      fuzz_command(options.plan, options.settings, options.grounding, seeds) +
-      options.subject_flags + limit_flags(options.limits);
+  std::string command = "causalcheck fuzz " + shell_word(options.plan.backend);
+  if (options.subject_kind == SubjectKind::kBackend) {
+    command = fuzz_command(options.plan, options.settings, options.grounding, seeds);
+  } else if (options.subject_kind == SubjectKind::kSyncEngine) {
+    command += seed_flags(seeds);
+  }
+  command += options.subject_flags + limit_flags(options.limits);
   return options.known_file.empty() ? command
                                     : command + " --known " + shell_word(options.known_file);
 }

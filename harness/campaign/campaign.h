@@ -46,6 +46,9 @@ struct AgainCommands {
 };
 
 struct CampaignResult;
+class Subject;
+
+enum class SubjectKind : std::uint8_t { kBackend, kSearch, kSyncEngine };
 
 /// The runs of one plan under a guide, one after another.
 class GuidedRuns {
@@ -123,6 +126,9 @@ struct CampaignOptions {
   /// Flags that a command needs to repeat these runs and that the members above do not imply, each
   /// after a space.
   std::string subject_flags{};
+  /// What is tested, if not the seeded plans on `make_backend`. Its interface is private.
+  std::shared_ptr<Subject> subject{};
+  SubjectKind subject_kind = SubjectKind::kBackend;
 };
 
 /// A kind of violation that a campaign met, and the lowest seed that showed it.
@@ -161,6 +167,11 @@ struct FoundViolation {
   std::uint64_t shrink_runs = 0;  // that it took
   bool shrink_finished = false;   // nothing smaller was left to try
   Replays shrunk_replays{};       // of it
+
+  // Of a sync engine, where `plan` has only the seed, the engine and the environment.
+  std::string sync_plan{};      // as a file
+  std::string sync_findings{};  // of the recorded run, as a JSON array
+
   /// The shrunk run is the one to look at first.
   [[nodiscard]] bool shrunk_comes_first() const {
     return !shrunk_explanation.empty() && shrunk_replays.reliable();
@@ -189,6 +200,8 @@ struct CampaignResult {
   std::chrono::nanoseconds elapsed{};
   BackendDeclaration declared{};
   std::uint64_t seeds_done = 0;  // of this shard, from its first on
+  /// Where a search has to continue. Empty when nothing is left, and for other subjects.
+  std::vector<std::uint64_t> position{};
 };
 
 /// The share of seeds that run twice, whose two histories are then compared: one in this many, and
@@ -202,8 +215,9 @@ inline constexpr std::uint64_t kCompareOneIn = 20;
 /// failing seed is found whatever the number of jobs. Of each kind of violation the lowest seed
 /// leaves an artifact, when it was also seen to fail in the same way from its saved plan.
 ///
-/// A difference between two runs of one plan is a failure of kind kInternal, which says the first
-/// line that differs. Backends on threads are not asked for the same bytes twice.
+/// Where two runs of one plan differ and either breaks, that violation is reported. If neither
+/// does, it is a failure of kind kInternal, which says the first line that differs. Backends on
+/// threads are not asked for the same bytes twice.
 ///
 /// A run that does not end in its time has no verdict. The third one in a row ends the campaign,
 /// whose verdict is then unknown unless something broke before, and so does one with a call that

@@ -27,6 +27,14 @@ void CampaignSummary::ask_faults(const std::vector<std::string>& names) {
   }
 }
 
+std::vector<std::pair<std::string, FaultTally>> CampaignSummary::asked_faults() const {
+  std::vector<std::pair<std::string, FaultTally>> asked(engine_faults.begin(), engine_faults.end());
+  for (std::size_t i = 0; i < kFaultKindCount; ++i) {
+    if (faults[i].asked) asked.emplace_back(to_string(static_cast<FaultKind>(i)), faults[i]);
+  }
+  return asked;
+}
+
 std::string CampaignSummary::why_not(Guarantee id) const {
   const GuaranteeTally& tally = (*this)[id];
   if (tally.answer() != Answer::kNotApplicable) return {};
@@ -128,6 +136,8 @@ void CampaignSummary::merge(const CampaignSummary& other) {
     into.runs_undecided += from.runs_undecided;
     if (into.why_not.empty()) into.why_not = from.why_not;
   }
+  for (const auto& [name, tally] : other.engine_faults) engine_faults[name].merge(tally);
+  doubled_by_moves += other.doubled_by_moves;
   holds.runs += other.holds.runs;
   holds.metrics.merge(other.holds.metrics);
   holds.stalled += other.holds.stalled;

@@ -2,9 +2,11 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "checker/verdict.h"
@@ -85,9 +87,14 @@ struct CampaignSummary {
   std::uint64_t overlaps_inside = 0;
   TestReach reach{};
   std::optional<std::uint32_t> max_error_ppm{};
+  // Of sync engines, whose faults are not those of FaultKind.
+  std::map<std::string, FaultTally> engine_faults{};
+  std::uint64_t doubled_by_moves = 0;  // runs in which concurrent moves left an item twice
 
   /// These were asked for, as PlanOptions::faults names them.
   void ask_faults(const std::vector<std::string>& names);
+  /// The faults that were asked for, each with its name.
+  [[nodiscard]] std::vector<std::pair<std::string, FaultTally>> asked_faults() const;
   void add(const RunResult& run);
   void merge(const CampaignSummary& other);
   [[nodiscard]] const GuaranteeTally& operator[](Guarantee id) const {

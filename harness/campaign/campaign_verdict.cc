@@ -111,20 +111,18 @@ CampaignVerdict judge_campaign(const CampaignSummary& summary, bool interleaves,
   }
   if (std::string why = errors_against(summary); !why.empty()) return unknown(std::move(why));
   // Before what is vacuous: a run is that too when its faults hit nothing, and this says which.
-  FaultSet idle;
-  FaultSet unarmed;
-  for (std::size_t i = 0; i < kFaultKindCount; ++i) {
-    const FaultTally& tally = summary.faults[i];
-    if (!tally.asked || tally.hit > 0) continue;
-    (tally.runs_armed > 0 ? idle : unarmed).insert(static_cast<FaultKind>(i));
+  std::vector<std::string> idle;
+  std::vector<std::string> unarmed;
+  for (const auto& [name, tally] : summary.asked_faults()) {
+    if (tally.hit == 0) (tally.runs_armed > 0 ? idle : unarmed).push_back(name);
   }
   if (!idle.empty()) {
-    return unknown("asked for, and never hit an operation in any run: " + to_string(idle));
+    return unknown("asked for, and never hit an operation in any run: " + listed(idle));
   }
   if (!unarmed.empty()) {
     return unknown(
         fmt::format("never armed in {}: {}; each run arms some of the faults, so make more",
-                    counted(summary.runs, "run"), to_string(unarmed)));
+                    counted(summary.runs, "run"), listed(unarmed)));
   }
   const bool nothing_contended = summary.vacuous == summary.runs;
   const bool never_inside = interleaves && summary.switches_inside == 0;

@@ -3,22 +3,25 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <system_error>
 #include <utility>
 
-#include "checker/explain.h"
+#include "harness/campaign/again/classes.h"
 #include "harness/campaign/artifacts.h"
-#include "harness/campaign/run_again.h"
 #include "harness/campaign/shrink.h"
+#include "harness/campaign/subject.h"
 #include "harness/files/files.h"
 #include "harness/files/folders.h"
 #include "harness/json/json_node.h"
 #include "harness/plan/plan_file.h"
 #include "harness/secrets.h"
 #include "harness/settings.h"
+#include "harness/text/hex_hash.h"
 
 namespace causalcheck {
 namespace {
@@ -87,7 +90,7 @@ void read_entry_head(JsonMembers<> json, CorpusEntry& entry) {
 // Whether `text` names another backend than `backend`, whatever else it says.
 bool is_of_another_backend(std::string_view text, std::string_view backend) {
   const OrderedJson json = OrderedJson::parse(text, nullptr, false);
-  const OrderedJson::json_pointer place("/plan/backend");
+  const OrderedJson::json_pointer place(json.contains("sync_plan") ? "/engine" : "/plan/backend");
   if (!json.contains(place)) return false;
   // An entry of an earlier version may hold a password.
   const OrderedJson& saved = json.at(place);
@@ -109,18 +112,28 @@ int severity(CorpusOutcome outcome) {
   return 0;
 }
 
-// What one run of `entry` came to, which `runner` has just made.
-CorpusReplay judged(const RunResult& result, const Runner& runner, const CorpusEntry& entry) {
+// What one run of `entry` came to, which `worker` has just made. It is known only if every one of
+// its violations is.
+CorpusReplay judged(const RunResult& result, const Worker& worker, const CorpusEntry& entry,
+                    std::vector<KnownFailure> known) {
   CorpusReplay replay;
   if (result.failure) {
     replay.text = "it does not run: " + result.failure->text;
   } else if (result.report.verdict == Verdict::kBreaks) {
-    const Violation* const broken = first_broken(result.report);
+    Report unaccepted = result.report;
+    accept_known(known, unaccepted);
+    replay.is_known = unaccepted.verdict != Verdict::kBreaks;
+    const Report& shown = replay.is_known ? result.report : unaccepted;
+    const Violation* const broken = broken_as(entry.fingerprint, shown, first_broken(shown));
     replay.fingerprint = fingerprint(*broken);
-    replay.text = sentence(*broken, runner.history());
+    replay.text = worker.describe(*broken).sentence;
     const bool as_saved = replay.fingerprint == entry.fingerprint;
     replay.outcome = as_saved ? CorpusOutcome::kFailsStill : CorpusOutcome::kFailsOtherwise;
     if (!as_saved) replay.text += "; it was: " + entry.sentence;
+    if (replay.is_known) {
+      replay.text +=
+          "; " + std::ranges::find(known, replay.fingerprint, &KnownFailure::fingerprint)->text();
+    }
   } else if (result.report.contaminated || result.report.cut_off) {
     replay.text = "its run has no verdict: " + result.report.why;
   } else {
@@ -130,54 +143,119 @@ CorpusReplay judged(const RunResult& result, const Runner& runner, const CorpusE
 }
 
 // On threads it takes several runs to say that a plan does not fail any more: the worst one counts.
-CorpusReplay replay_entry(const std::string& path, const CorpusEntry& entry,
-                          std::unique_ptr<Backend>& backend, const CampaignOptions& options,
-                          WatchList& watches) {
-  RunnerOptions how = judged_as(options, "corpus");
-  how.settings = settings_of(entry.judged_by);
-  how.grounding = entry.grounding;
-  Runner runner(*backend, how);
-  Watch watch = runner.watched_by(watches);
-  const bool on_threads = runner.declared().execution == Execution::kThreads;
-  const std::uint32_t times = times_again(runner);
+CorpusReplay replay_entry(const CorpusEntry& entry, Worker& worker,
+                          const CampaignOptions& options) {
+  const Attempt<std::uint32_t> times = worker.select(entry);
+  if (!times) return {.text = "it does not run: " + times.error().text};
   CorpusReplay worst;
   worst.outcome = CorpusOutcome::kNotSeen;
   worst.text = fmt::format(
       "{}, and is kept; it was: {}",
-      on_threads ? fmt::format("did not fail in {} runs", times) : "does not fail any more",
+      *times > 1 ? fmt::format("did not fail in {} runs", *times) : "does not fail any more",
       entry.sentence);
+  const auto rank = [](const CorpusReplay& one) {
+    return std::pair(one.fails(), severity(one.outcome));
+  };
   bool hit = entry.plan.faults.empty();
-  for (std::uint32_t i = 0; i < times && worst.outcome != CorpusOutcome::kFailsStill; ++i) {
-    watch.arm();
-    const RunResult result =
-        run_again(runner, entry.plan, entry.run ? &entry.run->history : nullptr);
-    watch.disarm();
+  for (std::uint32_t i = 0; i < *times; ++i) {
+    const RunResult result = worker.run();
     hit = hit || std::any_of(result.faults.begin(), result.faults.end(),
                              [](const FaultCount& fault) { return fault.hit > 0; });
-    CorpusReplay replay = judged(result, runner, entry);
-    if (severity(replay.outcome) > severity(worst.outcome)) worst = std::move(replay);
-    if (result.failure) break;
+    CorpusReplay replay = judged(result, worker, entry, options.known);
+    if (rank(replay) > rank(worst)) worst = std::move(replay);
+    if (result.failure || worst.outcome == CorpusOutcome::kFailsStill) break;
   }
   if (worst.outcome == CorpusOutcome::kNotSeen && !hit) {
     worst.outcome = CorpusOutcome::kNotReplayed;
     worst.text = "none of its faults hit an operation; it was: " + entry.sentence;
   }
-  const auto known = std::find_if(
-      options.known.begin(), options.known.end(),
-      [&](const KnownFailure& failure) { return failure.fingerprint == worst.fingerprint; });
-  if (known != options.known.end() && !known->is_over) {
-    worst.is_known = true;
-    worst.text += "; " + known->text();
-  }
-  // A call that never came back goes on using it; the next entry gets another one.
-  if (runner.abandoned()) static_cast<void>(backend.release());
-  worst.path = path;
   return worst;
+}
+
+/// Sets environment variables until it is destroyed.
+class ScopedEnvironment {
+ public:
+  ScopedEnvironment() = default;
+  ScopedEnvironment(const ScopedEnvironment&) = delete;
+  ScopedEnvironment& operator=(const ScopedEnvironment&) = delete;
+  ~ScopedEnvironment() {
+    for (const auto& [name, value] : before_) {
+      value ? ::setenv(name.c_str(), value->c_str(), 1) : ::unsetenv(name.c_str());
+    }
+  }
+
+  /// Sets the variables of `saved` to which `campaign` does not give the same value.
+  /// Errors: one holds a password that this process was not given.
+  Attempt<void> set(const Environment& saved, const Environment& campaign) {
+    for (const auto& [name, value] : saved) {
+      if (campaign.contains(name) && campaign.at(name) == value) continue;
+      const Result<std::string> whole = reveal_secrets(value);
+      if (!whole) return Refusal::because(whole.error().text);
+      const char* const now = std::getenv(name.c_str());
+      if (now != nullptr && now == *whole) continue;
+      before_[name] = now == nullptr ? std::nullopt : std::optional<std::string>(now);
+      ::setenv(name.c_str(), whole->c_str(), 1);
+    }
+    return {};
+  }
+  [[nodiscard]] bool changed() const { return !before_.empty(); }
+
+ private:
+  std::map<std::string, std::optional<std::string>> before_{};
+};
+
+/// Replays entries one after another, on one worker for as long as their environment is the same.
+class CorpusReplayer {
+ public:
+  explicit CorpusReplayer(const CampaignOptions& options) : options_(options) {}
+
+  /// Errors: the subject does not start.
+  Attempt<CorpusReplay> replay(const CorpusEntry& entry) {
+    // First under the campaign's variables: the subject may hand out what it started earlier.
+    if (const Attempt<void> started = start(); !started) return started.error();
+    ScopedEnvironment environment;
+    Attempt<void> ready = environment.set(entry.plan.environment, options_.plan.environment);
+    if (ready && environment.changed()) {
+      worker_.reset();
+      ready = start();
+    }
+    if (!ready) return CorpusReplay{.text = "it does not run: " + ready.error().text};
+    worker_->attach("corpus", watchdog_.list());
+    CorpusReplay replay = replay_entry(entry, *worker_, options_);
+    const bool is_spent = worker_->abandoned() || environment.changed();
+    worker_->detach();
+    if (is_spent) worker_.reset();
+    return replay;
+  }
+
+ private:
+  Attempt<void> start() {
+    if (worker_ != nullptr) return {};
+    Result<std::unique_ptr<Worker>> made = subject_->make_worker(options_);
+    if (!made) return Refusal::because(made.error().text);
+    worker_ = *std::move(made);
+    return {};
+  }
+
+  const CampaignOptions& options_;
+  const std::shared_ptr<Subject> subject_ = subject_of(options_);
+  Watchdog watchdog_{run_limit(options_)};
+  std::unique_ptr<Worker> worker_{};
+};
+
+/// What the corpus needs of a sync engine's entry. The engine's own reader checks the rest.
+void read_sync_entry(const JsonNode& json, CorpusEntry& entry) {
+  json["class"].read(entry.fingerprint);
+  json["sentence"].read(entry.sentence);
+  entry.plan.backend = json["engine"].text();
+  json["seed"].read(entry.plan.seed);
+  json["environment"].read(entry.plan.environment);
 }
 
 }  // namespace
 
 std::string corpus_entry_to_json(const CorpusEntry& entry) {
+  if (!entry.sync_plan.empty()) return entry.sync_plan;
   // One member a line; the plan's own text is the one that plan files have.
   const OrderedJson head{{"format", kCorpusFormat},
                          {"version", kCorpusVersion},
@@ -212,8 +290,16 @@ Attempt<CorpusEntry> parse_corpus_entry(std::string_view text) {
   const OrderedJson json = OrderedJson::parse(text, nullptr, false);
   if (!json.is_object()) return Refusal::because("a corpus entry must be one JSON object");
   CorpusEntry entry;
-  const auto read = [&](const JsonNode& node) { read_entry_head(JsonMembers(node), entry); };
+  if (json.contains("sync_plan")) entry.sync_plan = text;
+  const auto read = [&](const JsonNode& node) {
+    entry.sync_plan.empty() ? read_entry_head(JsonMembers(node), entry)
+                            : read_sync_entry(node, entry);
+  };
   if (const auto ok = read_json_node(nlohmann::json::parse(text), read); !ok) return ok.error();
+  if (!entry.sync_plan.empty()) {
+    const Attempt<void> valid = validate(entry.plan.environment);
+    return valid ? Attempt<CorpusEntry>(entry) : valid.error();
+  }
   auto loaded = plan_of_config(text);
   if (!loaded) return Refusal::because("its plan: " + loaded.error().text);
   if (loaded->stored_hash != loaded->hash) {
@@ -242,7 +328,8 @@ std::string corpus_entry_name(const CorpusEntry& entry) {
   std::replace_if(
       kind.begin(), kind.end(), [](char c) { return c == '/' || c < ' '; }, '_');
   return fmt::format("{}-{}-{}.json", name.substr(0, name.rfind('-')), kind,
-                     plan_hash(entry.plan).substr(0, kHashDigitsInName));
+                     (entry.sync_plan.empty() ? plan_hash(entry.plan) : hex_hash(entry.sync_plan))
+                         .substr(0, kHashDigitsInName));
 }
 
 std::string_view to_string(CorpusOutcome outcome) {
@@ -292,8 +379,7 @@ Attempt<CorpusResult> replay_corpus(const std::string& folder, const CampaignOpt
   const auto paths = corpus_files(folder);
   if (!paths) return paths.error();
   CorpusResult result;
-  std::unique_ptr<Backend> backend;
-  Watchdog watchdog(run_limit(options));
+  CorpusReplayer replayer(options);
   for (const std::string& path : *paths) {
     const auto text = read_file(path);
     if (text && is_of_another_backend(*text, options.plan.backend)) {
@@ -309,12 +395,10 @@ Attempt<CorpusResult> replay_corpus(const std::string& folder, const CampaignOpt
       result.replays.push_back({path, CorpusOutcome::kNotReplayed, {}, "interrupted before it"});
       continue;
     }
-    if (backend == nullptr) {
-      auto made = options.make_backend();
-      if (made.has_error()) return Refusal::because(made.error().text);
-      backend = *std::move(made);
-    }
-    result.replays.push_back(replay_entry(path, *entry, backend, options, watchdog.list()));
+    Attempt<CorpusReplay> replay = replayer.replay(*entry);
+    if (!replay) return replay.error();
+    replay->path = path;
+    result.replays.push_back(*std::move(replay));
   }
   return result;
 }
@@ -334,6 +418,14 @@ std::vector<CorpusEntry> corpus_entries(const CampaignOptions& options,
                       found.plan,
                       found.plan_run};
     if (entry.run) entry.run->header.config.clear();  // the plan again
+    if (!found.sync_plan.empty()) {
+      const auto quoted = [](const OrderedJson& text) {
+        return text.dump(-1, ' ', false, OrderedJson::error_handler_t::replace);
+      };
+      entry.sync_plan =
+          fmt::format("{}{},\"sentence\":{}{}", kSyncEntryHead, quoted(entry.fingerprint),
+                      quoted(entry.sentence), found.sync_plan.substr(found.sync_plan.find(',')));
+    }
     entries.push_back(std::move(entry));
   }
   return entries;

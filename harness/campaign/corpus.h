@@ -27,7 +27,12 @@ struct CorpusEntry {
   Plan plan{};  // with its choices
   /// On threads: a run of it that failed, whose calls are made again in their order.
   std::optional<HistoryFile> run{};
+  /// Of a sync engine: the whole file, which is its plan with "class" and "sentence". `plan` then
+  /// has only the seed, the engine and the environment.
+  std::string sync_plan{};
 };
+/// How such a file starts.
+inline constexpr std::string_view kSyncEntryHead = R"({"sync_plan":1,"class":)";
 
 /// The entry as a file: one JSON object (docs/corpus.md). Equal entries give equal bytes.
 [[nodiscard]] std::string corpus_entry_to_json(const CorpusEntry& entry);
@@ -71,8 +76,8 @@ struct CorpusResult {
 
 /// Runs every entry of `folder` (its *.json, by name) that was saved for the campaign's backend, as
 /// the backend was named: once each, and on threads until one fails as it was saved, up to
-/// kReplaysOnThreads times. A folder that is not there has no entries.
-/// Errors: it cannot be listed; the backend cannot be made.
+/// kReplaysOnThreads times, with the environment variables that it was saved with. A folder that is
+/// not there has no entries. Errors: it cannot be listed; the backend cannot be made.
 [[nodiscard]] Attempt<CorpusResult> replay_corpus(const std::string& folder,
                                                   const CampaignOptions& options);
 

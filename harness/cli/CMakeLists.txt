@@ -68,10 +68,9 @@ causalcheck_add_program(
     commands/replay/recorded.cc commands/replay/recorded.h
     documents/commands.cc documents/commands.h
     documents/engine_of.cc documents/engine_of.h
-    documents/fuzz.cc
-    documents/given.h
     documents/results.cc documents/results.h
     documents/selftest.cc
+    documents/sync_subject.cc documents/sync_subject.h
     options/backend_of.cc options/backend_of.h
     options/environment.cc options/environment.h
     options/checked_file.cc options/checked_file.h

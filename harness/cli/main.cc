@@ -9,7 +9,6 @@
 
 #include "harness/campaign/artifacts.h"
 #include "harness/cli/commands/commands.h"
-#include "harness/cli/documents/commands.h"
 #include "harness/cli/help.h"
 #include "harness/cli/output.h"
 #include "harness/secrets.h"
@@ -162,9 +161,6 @@ int run(int argc, const char* const* argv) {
     const std::string text = extras.empty() ? std::string(error.what()) + '.'
                                             : unexpected(command, extras, {argv, argv + argc});
     return end_with(refuse(text + ' ' + see_help(program)));
-  }
-  if (const auto code = run_for_documents(*program.get_subcommands().front())) {
-    return end_with(*code);
   }
   return end_with(action());
 }

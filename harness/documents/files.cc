@@ -205,6 +205,11 @@ std::string plan_text(const Plan& plan) {
   json.number(kPlanMark, 1).text("engine", plan.engine).number("seed", plan.seed);
   json.text("document", name_of(plan.shape)).number("replicas", plan.replicas);
   if (plan.claims) json.texts("claims", names_in(*plan.claims));
+  if (!plan.environment.empty()) {
+    JsonObject variables;
+    for (const auto& [name, value] : plan.environment) variables.text(name, value);
+    json.json("environment", variables.str());
+  }
   Names steps;
   for (const Step& step : plan.steps) {
     JsonObject line = deed_json(step, replica_names(plan.replicas));
@@ -243,11 +248,20 @@ Attempt<History> load_history(const std::string& path) {
 Attempt<Plan> load_plan(const std::string& path) {
   const Attempt<std::string> text = read_text(path);
   if (!text) return text.error();
-  if (text->size() > kPlanBytesMax) return Refusal::because(path + ": a plan has at most 1 MiB");
+  Attempt<Plan> plan = parse_plan(*text);
+  return plan ? plan : Refusal::because(path + ": " + plan.error().text);
+}
+
+Attempt<Plan> parse_plan(std::string_view text) {
+  if (text.size() > kPlanBytesMax) return Refusal::because("a plan has at most 1 MiB");
   Plan plan;
-  const Attempt<void> read = read_json(*text, [&](const JsonValue& object) {
+  const Attempt<void> read = read_json(text, [&](const JsonValue& object) {
     Members json(object);
     static_cast<void>(json[kPlanMark].number(1, 1));
+    // An entry of a corpus has these two.
+    static_cast<void>(json["class"]);
+    static_cast<void>(json["sentence"]);
+    json["environment"].read(plan.environment);
     plan.engine = json["engine"].text();
     if (json["seed"]) plan.seed = json["seed"].number(0, std::numeric_limits<std::uint64_t>::max());
     plan.shape = json["document"].word<Shape>();
@@ -258,7 +272,7 @@ Attempt<Plan> load_plan(const std::string& path) {
     }
     json.expect_no_more();
   });
-  if (!read) return Refusal::because(path + ": " + read.error().text);
+  if (!read) return read.error();
   return plan;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "checker/documents/history.h"
 #include "harness/documents/plan.h"
@@ -21,5 +22,6 @@ namespace causalcheck::documents {
 [[nodiscard]] Attempt<History> load_history(const std::string& path);
 /// Errors: the first thing that does not fit, with path and member.
 [[nodiscard]] Attempt<Plan> load_plan(const std::string& path);
+[[nodiscard]] Attempt<Plan> parse_plan(std::string_view text);
 
 }  // namespace causalcheck::documents

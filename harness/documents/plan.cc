@@ -115,9 +115,14 @@ std::string obstacle_to(const Step& step, const Abilities& can) {
 }  // namespace
 
 Plan draw_plan(const PlanOptions& options, const Abilities& can, std::uint64_t seed) {
-  const auto turn = static_cast<std::ptrdiff_t>(seed % can.shapes.size());
+  // Consecutive seeds take each document in turn. Every round starts at a random one, or the seeds
+  // of a shard could all get the same.
+  const auto shapes = static_cast<std::uint32_t>(can.shapes.size());
+  const std::uint64_t start = Choices(~((seed - 1) / shapes)).next(shapes);
+  const auto turn = static_cast<std::ptrdiff_t>((seed % shapes + start) % shapes);
   Plan plan{options.engine, seed, *std::next(can.shapes.begin(), turn), options.replicas,
             options.claims};
+  plan.environment = options.environment;
   StepSource source(options, can, plan.shape, seed);
   for (Step step{.act = Act::kWait}; plan.steps.size() < options.steps;) {
     step = source.after(step);

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -36,6 +37,7 @@ struct Plan {
   std::size_t replicas = 3;
   std::optional<std::set<Guarantee>> claims{};  // in place of the engine's
   std::vector<Step> steps{};
+  std::map<std::string, std::string> environment{};  // as Plan::environment of a backend
   bool operator==(const Plan&) const = default;
 };
 
@@ -45,6 +47,7 @@ struct PlanOptions {
   std::size_t steps = 40;
   Faults faults{};
   std::optional<std::set<Guarantee>> claims{};
+  std::map<std::string, std::string> environment{};
 };
 
 /// The plan of `seed`. REQUIRES: two replicas or more; `can` has a shape, and the faults.

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <map>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
@@ -66,6 +67,11 @@ class JsonNode {
     if (!*this) return;
     into.clear();
     for (const JsonNode& item : list()) item.read(into.emplace_back());
+  }
+  template <class T>
+  void read(std::map<std::string, T>& into) const {
+    if (!*this) return;
+    for (const std::string& name : member_names()) (*this)[name].read(into[name]);
   }
   /// A word that `parse` knows. `what` describes the words in the error.
   template <class T>

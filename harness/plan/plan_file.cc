@@ -159,11 +159,7 @@ void read_members(JsonMembers<> json, LoadedPlan& loaded) {
   if (const JsonNode calls = json["calls"]) {
     for (const JsonNode& call : calls.list()) plan.calls.push_back(read_call(JsonMembers(call)));
   }
-  if (const JsonNode variables = json["environment"]) {
-    for (const std::string& name : variables.member_names()) {
-      plan.environment[name] = variables[name].text();
-    }
-  }
+  json["environment"].read(plan.environment);
   if (const JsonNode text = json["program"]) {
     const Attempt<CallProgram> program = parse_program(text.text());
     if (program) plan.program = *program;

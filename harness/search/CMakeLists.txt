@@ -6,9 +6,11 @@ causalcheck_add_library(
     explorer.cc explorer.h
     programs.cc programs.h
     search.cc search.h
+    search_subject.h
     search_text.cc search_text.h
     sleepers.h
     small_first.cc small_first.h
     surprises.cc surprises.h
     trace.cc trace.h
-  DEPS causalcheck::harness)
+  DEPS causalcheck::harness
+  PRIVATE_DEPS causalcheck::shards)

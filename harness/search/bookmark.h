@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "harness/refusal.h"
@@ -13,6 +14,12 @@ namespace causalcheck {
 /// for both directions: a new bookmark takes them, and one that was read gives them back.
 class Bookmark {
  public:
+  Bookmark() = default;
+  /// One that gives `numbers` back.
+  explicit Bookmark(std::vector<std::uint64_t> numbers)
+      : gives_(true), numbers_(std::move(numbers)) {}
+  [[nodiscard]] const std::vector<std::uint64_t>& numbers() const { return numbers_; }
+
   /// Errors: the file cannot be read, is damaged, or was written with another `owner`.
   [[nodiscard]] static Attempt<Bookmark> read(const std::string& path, const std::string& owner);
   /// Makes the folder, too. `owner` is one line. Errors: as the system has them.

@@ -4,23 +4,21 @@
 
 #include <algorithm>
 #include <atomic>
-#include <filesystem>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <typeinfo>
 #include <utility>
 
-#include "harness/campaign/summary_text.h"
 #include "harness/key_value/key_value_backend.h"
 #include "harness/object_log/object_log.h"
-#include "harness/record/payload.h"
 #include "harness/search/programs.h"
+#include "harness/search/search_subject.h"
+#include "harness/shards/checkpoint.h"
 #include "harness/text/words.h"
 
 namespace causalcheck {
 namespace {
-
-namespace fs = std::filesystem;
 
 // From one client to the next, where a backend reads their clocks.
 constexpr std::int32_t kClocksApartMs = 200;
@@ -82,115 +80,106 @@ Attempt<std::vector<CallProgram>> programs_for(const Backend& backend,
   return all_programs(space);
 }
 
-// Tells builds apart: what one has gone through says nothing of the backend in another.
-std::string this_build() {
-  std::error_code error;
-  const std::uintmax_t bytes = fs::file_size("/proc/self/exe", error);
-  const fs::file_time_type linked = fs::last_write_time("/proc/self/exe", error);
-  return fmt::format("causalcheck search, build {}-{:x}", bytes,
-                     static_cast<std::uint64_t>(linked.time_since_epoch().count()));
+std::string search_flags(const CampaignOptions& options, const SearchScope& scope) {
+  const SearchScope usual;
+  std::string flags = " --every-interleaving";
+  if (scope.only.empty()) {
+    flags += fmt::format(" --clients {} --calls {}", options.plan.clients, scope.calls);
+    if (scope.kinds != usual.kinds) flags += " --call-kinds " + shell_word(scope.kinds);
+  } else {
+    flags += " --program=" + program_text(scope.only);
+  }
+  if (options.plan.topics > 1) flags += fmt::format(" --topics {}", options.plan.topics);
+  if (scope.surprises != usual.surprises) flags += fmt::format(" --surprises {}", scope.surprises);
+  if (scope.ignore_touches) flags += " --ignore-touches";
+  return flags + judging_flags(options.plan, options.settings, options.grounding);
 }
 
-// What a search has done; all of it goes into a bookmark.
-struct Standing {
-  struct Begun {
-    std::uint64_t program = 0;
-    Explorer explorer{};
-  };
+/// How far the search of each program is.
+struct Position {
   struct Outcome {
     bool done = false;
     Explored explored{};
   };
   std::vector<Outcome> programs{};
-  std::vector<Begun> begun{};
-  CampaignSummary summary{};  // only what the verdict depends on
+  std::map<std::uint64_t, Explorer> begun{};  // by program; those that are not done
 
   void keep_in(Bookmark& bookmark) {
     for (Outcome& program : programs) {
       bookmark.keep(program.done);
       program.explored.keep_in(bookmark);
     }
-    bookmark.keep_all(begun, [&](Begun& one) {
-      bookmark.keep(one.program);
-      one.explorer.keep_in(bookmark);
-    });
-    bookmark.keep(summary.runs, summary.vacuous);
-    for (GuaranteeTally& g : summary.guarantees) {
-      bookmark.keep(g.claimed, g.runs_judged, g.runs_could_fail, g.judged);
-    }
-    for (FaultTally& fault : summary.faults) bookmark.keep(fault.runs_armed, fault.hit);
+    std::vector<std::uint64_t> numbers;
+    for (const auto& [number, explorer] : begun) numbers.push_back(number);
+    bookmark.keep_all(numbers);
+    for (const std::uint64_t number : numbers) begun[number].keep_in(bookmark);
   }
 };
 
-class ProgramSearch {
+class ProgramSearch final : public SearchSubject {
  public:
-  ProgramSearch(const CampaignOptions& options, const SearchScope& scope,
-                std::vector<CallProgram> programs, std::unique_ptr<Backend> backend)
-      : options_(options),
-        scope_(scope),
-        programs_(std::make_shared<const std::vector<CallProgram>>(std::move(programs))),
-        declared_(backend->declare()),
-        nodes_(static_cast<std::uint32_t>(backend->nodes().size())),
-        first_backend_(std::move(backend)) {
-    standing_.programs.resize(programs_->size());
+  ProgramSearch(const CampaignOptions& options, SearchScope scope,
+                std::shared_ptr<const std::vector<CallProgram>> programs, const Backend& backend)
+      : SearchSubject([this](std::uint64_t seed) { return begin(seed - 1); }),
+        options_(options),
+        scope_(std::move(scope)),
+        programs_(std::move(programs)),
+        declared_(backend.declare()),
+        nodes_(static_cast<std::uint32_t>(backend.nodes().size())) {
+    position_.programs.resize(programs_->size());
   }
 
-  SearchResult run();
+  [[nodiscard]] std::optional<std::uint64_t> seeds() const override { return programs_->size(); }
+  std::string stage() override {
+    const SearchTally now = tally();
+    return fmt::format("{} of {} left", grouped(now.left()), counted(now.all.programs, "program"));
+  }
+  void restore(const CampaignResult& earlier) override;
+  void conclude(CampaignResult& result) override;
+  SearchTally tally() override;
 
  private:
   class Runs;
 
-  [[nodiscard]] CampaignOptions as_campaign();
   [[nodiscard]] std::unique_ptr<GuidedRuns> begin(std::size_t program);
   [[nodiscard]] ExplorerOptions how_to_explore(const CallProgram& program) const;
   [[nodiscard]] bool spent() const { return scope_.runs_max && runs_ >= *scope_.runs_max; }
-  [[nodiscard]] SearchTally tally();
-  [[nodiscard]] std::string bookmark_path() const;
-  void open_bookmark(const std::string& path);
-  void leave_bookmark(const std::string& path, SearchResult& result);
-  void say(const std::string& text) const {
-    if (options_.on_search) options_.on_search(text);
-  }
 
   const CampaignOptions& options_;
-  const SearchScope& scope_;
+  const SearchScope scope_;
   const std::shared_ptr<const std::vector<CallProgram>> programs_;  // the commands keep them, too
   const BackendDeclaration declared_;
   const std::uint32_t nodes_;
-  std::unique_ptr<Backend> first_backend_;
+  std::uint64_t runs_before_ = 0;
   std::atomic<std::uint64_t> runs_{0};  // counted where they are limited
   std::mutex mutex_{};
-  Standing standing_{};
+  Position position_{};
 };
 
-// Those of one program. Hands in how far it came when it goes.
+/// The runs of one program. Its explorer stays in the position until the program is done.
 class ProgramSearch::Runs final : public GuidedRuns {
  public:
-  Runs(ProgramSearch& search, Plan plan, Standing::Begun begun)
-      : search_(search), plan_(std::move(plan)), begun_(std::move(begun)) {}
-  ~Runs() override {
-    const std::lock_guard lock(search_.mutex_);
-    search_.standing_.programs[begun_.program] = {done_, begun_.explorer.explored()};
-    if (!done_) search_.standing_.begun.push_back(std::move(begun_));
-  }
-  Runs(const Runs&) = delete;
-  Runs& operator=(const Runs&) = delete;
+  Runs(ProgramSearch& search, Plan plan, Explorer& explorer)
+      : search_(search), plan_(std::move(plan)), explorer_(explorer) {}
 
   [[nodiscard]] const Plan& plan() const override { return plan_; }
-  Guide& guide() override { return begun_.explorer; }
+  Guide& guide() override { return explorer_; }
   Attempt<bool> go_on(const History& history, Verdict verdict) override {
     if (search_.scope_.runs_max) ++search_.runs_;
-    Attempt<bool> more = begun_.explorer.advance(history);
+    Attempt<bool> more = explorer_.advance(history);
     if (!more) return more;
-    done_ = !*more || verdict == Verdict::kBreaks;
-    return !done_ && !search_.spent();
+    const bool done = !*more || verdict == Verdict::kBreaks;
+    if (!done) return !search_.spent();
+    const std::lock_guard lock(search_.mutex_);
+    search_.position_.programs[plan_.seed - 1] = {true, explorer_.explored()};
+    search_.position_.begun.erase(plan_.seed - 1);
+    return false;
   }
 
  private:
   ProgramSearch& search_;
   const Plan plan_;
-  Standing::Begun begun_;
-  bool done_ = false;
+  Explorer& explorer_;
 };
 
 ExplorerOptions ProgramSearch::how_to_explore(const CallProgram& program) const {
@@ -208,57 +197,21 @@ ExplorerOptions ProgramSearch::how_to_explore(const CallProgram& program) const 
 
 std::unique_ptr<GuidedRuns> ProgramSearch::begin(std::size_t program) {
   const std::lock_guard lock(mutex_);
-  if (standing_.programs[program].done || spent()) return nullptr;
+  if (position_.programs[program].done || spent()) return nullptr;
   Plan plan = program_plan(options_.plan, (*programs_)[program]);
   plan.seed = program + 1;
   for (std::uint32_t i = 0; declared_.reads_clock && i < plan.clients; ++i) {
     plan.clock_offsets_ms.push_back(kClocksApartMs * static_cast<std::int32_t>(i));
   }
-  Standing::Begun begun{program, Explorer(how_to_explore(plan.program))};
-  const auto earlier = std::ranges::find(standing_.begun, program, &Standing::Begun::program);
-  if (earlier != standing_.begun.end()) {
-    begun = std::move(*earlier);
-    standing_.begun.erase(earlier);
-  }
-  return std::make_unique<Runs>(*this, std::move(plan), std::move(begun));
-}
-
-CampaignOptions ProgramSearch::as_campaign() {
-  CampaignOptions campaign = options_;
-  campaign.first_seed = 1;
-  campaign.runs = programs_->size();
-  campaign.shrink.reset();
-  campaign.tries_again = false;
-  campaign.so_far = nullptr;
-  campaign.earlier = nullptr;
-  campaign.guided = [this](std::uint64_t seed) { return begin(seed - 1); };
-  campaign.make_backend = [this]() -> Result<std::unique_ptr<Backend>> {
-    if (first_backend_ != nullptr) return std::move(first_backend_);
-    return options_.make_backend();
-  };
-  if (!campaign.again.seed) {
-    campaign.again.seed = [options = options_, scope = scope_,
-                           all = programs_](std::uint64_t seed) {
-      SearchScope one = scope;
-      one.only = all->at(seed - 1);
-      return search_command(options, one);
-    };
-  }
-  if (options_.progress) {
-    campaign.progress = [this](CampaignProgress progress) {
-      const SearchTally now = tally();
-      progress.stage =
-          fmt::format("{} of {} left", grouped(now.left()), counted(now.all.programs, "program"));
-      options_.progress(progress);
-    };
-  }
-  return campaign;
+  Explorer& explorer =
+      position_.begun.try_emplace(program, how_to_explore(plan.program)).first->second;
+  return std::make_unique<Runs>(*this, std::move(plan), explorer);
 }
 
 SearchTally ProgramSearch::tally() {
   const std::lock_guard lock(mutex_);
   SearchTally sum{scope_};
-  sum.runs_before = standing_.summary.runs;
+  sum.runs_before = runs_before_;
   for (std::size_t i = 0; i < programs_->size(); ++i) {
     if (i % options_.shards != options_.shard) continue;
     const ProgramsTally size{callers_in((*programs_)[i]), calls_in((*programs_)[i])};
@@ -268,117 +221,119 @@ SearchTally ProgramSearch::tally() {
     }
     for (ProgramsTally* into : {&sum.sizes.back(), &sum.all}) {
       ++into->programs;
-      if (standing_.programs[i].done) ++into->done;
-      into->explored.add(standing_.programs[i].explored);
+      if (position_.programs[i].done) ++into->done;
+      into->explored.add(position_.programs[i].explored);
     }
   }
   return sum;
 }
 
-// Named after all that decides which runs are made and how they are judged. Empty: there is none.
-std::string ProgramSearch::bookmark_path() const {
-  if (!scope_.resumes || options_.out.empty()) return {};
-  std::string asked =
-      fmt::format("{} {}/{}", search_command(options_, scope_), options_.shard, options_.shards);
-  for (const KnownFailure& known : options_.known) {
-    if (!known.is_over) asked += ' ' + known.fingerprint;
-  }
-  return (fs::path(options_.out) / ("search-" + hex_hash(asked) + ".bookmark")).string();
+void ProgramSearch::restore(const CampaignResult& earlier) {
+  runs_before_ = earlier.summary.runs;
+  Bookmark bookmark(earlier.position);
+  Position kept = position_;
+  kept.keep_in(bookmark);
+  const bool in_range = kept.begun.empty() || kept.begun.rbegin()->first < programs_->size();
+  // Otherwise every program is searched again.
+  if (bookmark.used_up() && in_range) position_ = std::move(kept);
 }
 
-void ProgramSearch::open_bookmark(const std::string& path) {
-  std::error_code error;
-  if (!fs::exists(path, error)) return;
-  Attempt<Bookmark> bookmark = Bookmark::read(path, this_build());
-  if (!bookmark) return say(bookmark.error().text + "; the search begins anew");
-  Standing kept = standing_;
-  kept.keep_in(*bookmark);
-  if (!bookmark->used_up()) return say(path + " is of another search; this one begins anew");
-  standing_ = std::move(kept);
-  say("going on where this search stopped; to begin anew, remove " + path);
-}
-
-// Only a search without any finding may be continued: the next one would not tell of it.
-void ProgramSearch::leave_bookmark(const std::string& path, SearchResult& result) {
-  const CampaignSummary& s = standing_.summary;
-  if (result.campaign.failure) return;
-  if (result.tally.left() == 0 || s.broke + s.cut_off + s.contaminated > 0) {
-    std::error_code error;
-    fs::remove(path, error);
-    if (error) result.campaign.problems.push_back(path + " was not removed: " + error.message());
-    return;
+void ProgramSearch::conclude(CampaignResult& result) {
+  {
+    const std::lock_guard lock(mutex_);
+    for (const auto& [program, explorer] : position_.begun) {
+      position_.programs[program].explored = explorer.explored();
+    }
   }
-  Bookmark bookmark;
-  standing_.keep_in(bookmark);
-  if (const Attempt<void> written = bookmark.write(path, this_build()); written) {
-    result.tally.bookmark = path;
-  } else {
-    result.campaign.problems.push_back("the search cannot be continued: " + written.error().text);
-  }
-}
-
-SearchResult ProgramSearch::run() {
-  const std::string path = bookmark_path();
-  if (!path.empty()) open_bookmark(path);
-  const CampaignOptions campaign = as_campaign();
-  SearchResult result{run_campaign(campaign), tally(), campaign.again};
-  standing_.summary.merge(result.campaign.summary);
-  result.campaign.summary.guarantees = standing_.summary.guarantees;
-  CampaignVerdict& verdict = result.campaign.verdict;
-  if (std::optional<RunFailure>& failure = result.campaign.failure) {
-    const std::size_t program =
-        std::min<std::size_t>(result.campaign.failed_seed, programs_->size()) - 1;
+  const SearchTally now = tally();
+  result.seeds_done = 0;  // the position says which programs are done
+  result.summary.interleaves =
+      false;  // all switches are tried, even where no call has room for one
+  if (std::optional<RunFailure>& failure = result.failure) {
+    const std::size_t program = std::min<std::size_t>(result.failed_seed, programs_->size()) - 1;
     if (failure->text.starts_with("livelock")) {
       failure->kind = RunFailure::Kind::kMisuse;
       failure->text += "\nA client that waits for another one has to sleep, not to yield.";
     }
     failure->text.insert(0, "program " + program_text((*programs_)[program]) + ": ");
-  } else if (result.tally.left() == 0) {
-    // All switches were tried, even where no call has room for one.
-    verdict = judge_campaign(standing_.summary, false, options_.plan.clients);
-  } else if (verdict.verdict != Verdict::kBreaks) {
-    verdict = {Verdict::kUnknown,
-               fmt::format("nothing broke, with {} of {} left", grouped(result.tally.left()),
-                           counted(result.tally.all.programs, "program"))};
+    return;
   }
-  if (!path.empty()) leave_bookmark(path, result);
-  return result;
+  result.verdict = judge_campaign(result.summary);
+  if (now.left() == 0) return;
+  if (result.verdict.verdict != Verdict::kBreaks) {
+    result.verdict = {Verdict::kUnknown,
+                      fmt::format("nothing broke, with {} of {} left", grouped(now.left()),
+                                  counted(now.all.programs, "program"))};
+  } else if (options_.on_violation == OnViolation::kStop) {
+    return;
+  }
+  Bookmark bookmark;
+  const std::lock_guard lock(mutex_);
+  position_.keep_in(bookmark);
+  result.position = bookmark.numbers();
 }
 
 }  // namespace
 
+Attempt<std::shared_ptr<SearchSubject>> use_search(const SearchScope& scope, const Backend& backend,
+                                                   CampaignOptions& options) {
+  if (const Attempt<void> valid = validate_scope(options.plan, scope); !valid) return valid.error();
+  Attempt<std::vector<CallProgram>> programs = programs_for(backend, options, scope);
+  if (!programs) return programs.error();
+  const auto all = std::make_shared<const std::vector<CallProgram>>(*std::move(programs));
+  if (!options.again.seed) {
+    options.again.seed = [options, scope, all](std::uint64_t seed) {
+      SearchScope one = scope;
+      one.only = all->at(seed - 1);
+      return search_command(options, one);
+    };
+  }
+  const std::shared_ptr<SearchSubject> search =
+      std::make_shared<ProgramSearch>(options, scope, all, backend);
+  options.first_seed = 1;
+  options.subject = search;
+  options.subject_kind = SubjectKind::kSearch;
+  options.subject_flags = search_flags(options, scope);
+  return search;
+}
+
 Attempt<SearchResult> search_every_interleaving(const CampaignOptions& options,
                                                 const SearchScope& scope) {
   if (const Attempt<void> valid = validate_scope(options.plan, scope); !valid) return valid.error();
+  SearchResult result;
   Result<std::unique_ptr<Backend>> backend = options.make_backend();
   if (!backend) {
-    SearchResult none;
-    none.campaign.failure = RunFailure{RunFailure::Kind::kBackend, backend.error().text};
-    return none;
+    result.campaign.failure = RunFailure{RunFailure::Kind::kBackend, backend.error().text};
+    return result;
   }
-  Attempt<std::vector<CallProgram>> programs = programs_for(**backend, options, scope);
-  if (!programs) return programs.error();
-  return ProgramSearch(options, scope, *std::move(programs), *std::move(backend)).run();
+  CampaignOptions campaign = options;
+  campaign.earlier = nullptr;
+  campaign.so_far = nullptr;
+  const auto search = use_search(scope, **backend, campaign);
+  if (!search) return search.error();
+  campaign.make_backend = first_then(*std::move(backend), options.make_backend);
+  Checkpoint checkpoint(campaign, false, options.on_search);
+  const bool resumes = scope.resumes && !options.out.empty();
+  Attempt<void> kept;
+  if (resumes) {
+    kept = checkpoint.open(record_of(campaign), Checkpoint::Mode::kResumeUnfinished);
+    campaign.so_far = [&](const CampaignResult& so_far) { kept = checkpoint.save(so_far); };
+  }
+  result.campaign = run_campaign(campaign);
+  result.tally = (*search)->tally();
+  result.again = campaign.again;
+  if (resumes && kept) kept = checkpoint.close(result.campaign);
+  if (!kept) result.campaign.problems.push_back("the checkpoint: " + kept.error().text);
+  result.tally.bookmark = checkpoint.left_to_resume();
+  result.campaign.summary.runs -= result.tally.runs_before;
+  return result;
 }
 
 std::string search_command(const CampaignOptions& options, const SearchScope& scope) {
-  const SearchScope usual;
-  std::string command =
-      "causalcheck fuzz " + shell_word(options.plan.backend) + " --every-interleaving";
-  if (scope.only.empty()) {
-    command += fmt::format(" --clients {} --calls {}", options.plan.clients, scope.calls);
-    if (scope.kinds != usual.kinds) command += " --call-kinds " + shell_word(scope.kinds);
-  } else {
-    command += " --program=" + program_text(scope.only);
-  }
-  if (options.plan.topics > 1) command += fmt::format(" --topics {}", options.plan.topics);
-  if (scope.surprises != usual.surprises)
-    command += fmt::format(" --surprises {}", scope.surprises);
-  if (scope.ignore_touches) command += " --ignore-touches";
-  command += judging_flags(options.plan, options.settings, options.grounding);
-  command += limit_flags(options.limits);
-  if (!options.known_file.empty()) command += " --known " + shell_word(options.known_file);
-  return command;
+  CampaignOptions search = options;
+  search.subject_kind = SubjectKind::kSearch;
+  search.subject_flags = search_flags(options, scope);
+  return seeds_command(search, {});
 }
 
 Plan program_plan(const PlanOptions& options, const CallProgram& program) {

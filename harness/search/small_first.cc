@@ -20,6 +20,7 @@ constexpr std::uint32_t kSmallEvents = 12;
 CampaignOptions first_moments(const CampaignOptions& options) {
   CampaignOptions first = options;
   first.jobs = 1;
+  first.shards = 1;
   first.on_violation = OnViolation::kStop;
   first.progress = nullptr;
   first.so_far = nullptr;
@@ -89,6 +90,9 @@ std::string SmallFirst::text() const {
 OpenedCampaign run_small_first(const CampaignOptions& options) {
   const auto began = std::chrono::steady_clock::now();
   OpenedCampaign opened;
+  const bool has_stopped = options.earlier != nullptr && !options.earlier->found.empty() &&
+                           options.on_violation == OnViolation::kStop;
+  if (has_stopped) return {run_campaign(options)};
   CampaignResult early = run_small_programs(first_moments(options), opened.first);
   if (early.found.empty()) early = run_small_plans(first_moments(options), opened.first);
   opened.first.broke = !early.found.empty();

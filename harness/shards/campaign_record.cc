@@ -4,17 +4,16 @@
 #include <zlib.h>
 
 #include <filesystem>
+#include <iterator>
 #include <nlohmann/json.hpp>
-#include <stdexcept>
-#include <type_traits>
+#include <sstream>
 
 #include "checker/visible.h"
 #include "harness/campaign/campaign_shrink.h"
 #include "harness/files/files.h"
 #include "harness/json/json_document.h"
-#include "harness/plan/plan_file.h"
-#include "harness/shards/members.h"
-#include "harness/version.h"
+#include "harness/shards/record_state.h"
+#include "harness/text/hex_hash.h"
 
 namespace causalcheck {
 namespace {
@@ -23,140 +22,7 @@ namespace fs = std::filesystem;
 using nlohmann::json;
 
 constexpr std::string_view kRecordFormat = "causalcheck-campaign";
-constexpr std::size_t kLatencyBucketsMax = 200;  // the last of them is for calls that took years
-
-// The state is one flat list of numbers and strings: the members of each struct in their order, and
-// a length before what has one. No member is named here, so none can be forgotten. In return only
-// the build that wrote a record reads it.
-
-template <class T>
-concept IsOptional = std::is_same_v<T, std::optional<typename T::value_type>>;
-template <class T>
-concept IsVector = std::is_same_v<T, std::vector<typename T::value_type>>;
-template <class T>
-concept IsArray = std::is_same_v<T, std::array<typename T::value_type, std::tuple_size<T>::value>>;
-template <class T>
-concept IsDuration = std::is_same_v<T, std::chrono::duration<typename T::rep, typename T::period>>;
-
-class StateWriter {
- public:
-  explicit StateWriter(json& list) : list_(list) {}
-
-  void put(std::uint64_t number) { list_.push_back(number); }
-  void put(const std::string& text) { list_.push_back(text); }
-  void put(const Plan& plan) { put(plan_to_json(plan)); }
-  void put(const HistoryFile& file) { put(to_jsonl(file)); }
-  void put(const Environment& environment) {
-    put(environment.size());
-    for (const auto& [name, value] : environment) {
-      put(name);
-      put(value);
-    }
-  }
-  void put(const GuaranteeSet& set) {
-    for (const Guarantee id : all_guarantees()) put(set.contains(id));
-  }
-  void put(const CallTally& tally) {
-    put(tally.buckets());
-    put(tally.failed);
-    put(tally.unknown);
-  }
-  template <class T>
-  void put(const T& value) {
-    if constexpr (std::is_integral_v<T> || std::is_enum_v<T>) {
-      put(static_cast<std::uint64_t>(value));
-    } else if constexpr (IsDuration<T>) {
-      put(value.count());
-    } else if constexpr (IsOptional<T>) {
-      put(value.has_value());
-      if (value) put(*value);
-    } else if constexpr (IsVector<T> || IsArray<T>) {
-      put(value.size());
-      for (const auto& element : value) put(element);
-    } else {
-      static_assert(std::is_aggregate_v<T>, "say here and in StateReader how it is kept");
-      for_each_member(value, [this](const auto& member) { this->put(member); });
-    }
-  }
-
- private:
-  json& list_;
-};
-
-/// Throws std::invalid_argument at what does not fit.
-class StateReader {
- public:
-  explicit StateReader(const json& list) : list_(list) { expect(list.is_array()); }
-
-  void finish() const { expect(at_ == list_.size()); }
-
-  void take(std::string& value) { value = text(); }
-  void take(Plan& plan) {
-    Attempt<LoadedPlan> loaded = parse_plan(text());
-    expect(loaded.has_value());
-    plan = std::move(loaded->plan);
-  }
-  void take(HistoryFile& file) {
-    Attempt<HistoryFile> parsed = parse_history(text());
-    expect(parsed.has_value());
-    file = *std::move(parsed);
-  }
-  void take(Environment& environment) {
-    for (std::uint64_t left = number(); left > 0; --left) take(environment[text()]);
-  }
-  void take(Guarantee& id) { id = static_cast<Guarantee>(number(kGuaranteeCount - 1)); }
-  void take(GuaranteeSet& set) {
-    set = {};
-    for (const Guarantee id : all_guarantees()) {
-      if (number(1) == 1) set.insert(id);
-    }
-  }
-  void take(CallTally& tally) {
-    std::vector<std::uint64_t> buckets;
-    take(buckets);
-    expect(buckets.empty() || (buckets.back() > 0 && buckets.size() <= kLatencyBucketsMax));
-    tally.set_buckets(std::move(buckets));
-    take(tally.failed);
-    take(tally.unknown);
-  }
-  template <class T>
-  void take(T& value) {
-    if constexpr (std::is_integral_v<T> || std::is_enum_v<T>) {
-      value = static_cast<T>(number());
-    } else if constexpr (IsDuration<T>) {
-      value = T(static_cast<typename T::rep>(number()));
-    } else if constexpr (IsOptional<T>) {
-      value.reset();
-      if (number(1) == 1) take(value.emplace());
-    } else if constexpr (IsVector<T>) {
-      value.clear();
-      for (std::uint64_t left = number(); left > 0; --left) take(value.emplace_back());
-    } else if constexpr (IsArray<T>) {
-      expect(number() == value.size());
-      for (auto& element : value) take(element);
-    } else {
-      for_each_member(value, [this](auto& member) { this->take(member); });
-    }
-  }
-
- private:
-  void expect(bool fits) const {
-    if (!fits) throw std::invalid_argument(fmt::format("element {} of its state is wrong", at_));
-  }
-  const json& next(json::value_t type) {
-    expect(at_ < list_.size() && list_[at_].type() == type);
-    return list_[at_++];
-  }
-  std::string text() { return next(json::value_t::string).get<std::string>(); }
-  std::uint64_t number(std::uint64_t most = UINT64_MAX) {
-    const auto value = next(json::value_t::number_unsigned).get<std::uint64_t>();
-    expect(value <= most);
-    return value;
-  }
-
-  const json& list_;
-  std::size_t at_ = 0;
-};
+constexpr std::uint64_t kRecordVersion = 2;  // version 1 has no such field
 
 std::string dumped(const json& value) {
   return value.dump(-1, ' ', false, json::error_handler_t::replace);
@@ -167,7 +33,15 @@ std::uint64_t checksum_of(const json& state) {
   return crc32_z(0, reinterpret_cast<const Bytef*>(text.data()), text.size());
 }
 
-std::string this_build() { return fmt::format("{} ({})", program_version(), program_commit()); }
+/// Fills in what version 1 left implicit.
+void upgrade(CampaignRecord& record, const json& program) {
+  record.version.program = program.is_string() ? program.get<std::string>() : "";
+  CampaignResult& result = record.result;
+  const bool in_process = result.declared.execution == Execution::kDeterministic;
+  result.summary.clients = record.plan.clients;
+  result.summary.interleaves = in_process && result.declared.interleaves;
+  if (in_process && !record.plan.strategy) record.subject_flags = " --strategy plain";
+}
 
 Attempt<CampaignRecord> parse_record(std::string_view text) {
   Attempt<json> parsed = parse_json_document(text);
@@ -176,25 +50,23 @@ Attempt<CampaignRecord> parse_record(std::string_view text) {
   if (!file.is_object() || file["format"] != kRecordFormat) {
     return Refusal::because("is no record of a campaign");
   }
-  if (file["program"] != this_build()) {
-    return Refusal::because(fmt::format("can only be read by causalcheck {:.80}; this is \"{}\"",
-                                        visible(dumped(file["program"])), this_build()));
+  if (!file["version"].is_null() && file["version"] != kRecordVersion) {
+    return Refusal::because(
+        fmt::format("has version {:.20}, and this program reads up to {}: upgrade causalcheck",
+                    visible(dumped(file["version"])), kRecordVersion));
   }
   if (file["checksum"] != checksum_of(file["state"])) {
     return Refusal::because("is damaged: its checksum is wrong");
   }
-  CampaignRecord record;
-  try {
-    StateReader reader(file["state"]);
-    reader.take(record);
-    reader.finish();
-  } catch (const std::invalid_argument& error) {
-    return Refusal::because(std::string("is damaged: ") + error.what());
-  }
+  Attempt<CampaignRecord> read = record_of_state(file["state"]);
+  if (!read) return Refusal::because("is damaged: " + read.error().text);
+  CampaignRecord& record = *read;
+  if (file["version"].is_null()) upgrade(record, file["program"]);
   if (const Attempt<void> valid = validate(options_of(record)); !valid) {
     return Refusal::because("is damaged: " + valid.error().text);
   }
-  return record;
+  record.kind = seeds_command(options_of(record), {});  // as this version spells it
+  return read;
 }
 
 void find_artifacts(const fs::path& folder, CampaignResult& result) {
@@ -225,7 +97,10 @@ CampaignRecord record_of(const CampaignOptions& options) {
           .time = options.time,
           .shard = options.shard,
           .shards = options.shards,
-          .on_violation = options.on_violation};
+          .on_violation = options.on_violation,
+          .subject_kind = options.subject_kind,
+          .subject_flags = options.subject_flags,
+          .limits = options.limits};
 }
 
 CampaignOptions options_of(const CampaignRecord& record) {
@@ -240,12 +115,16 @@ CampaignOptions options_of(const CampaignRecord& record) {
   options.shard = record.shard;
   options.shards = record.shards;
   options.on_violation = record.on_violation;
+  options.subject_kind = record.subject_kind;
+  options.subject_flags = record.subject_flags;
+  options.limits = record.limits;
   return options;
 }
 
 bool of_one_campaign(const CampaignRecord& a, const CampaignRecord& b) {
   const bool seeds_fit = a.first_seed == b.first_seed || !(a.seed_was_named || b.seed_was_named);
-  return a.kind == b.kind && a.shards == b.shards && a.runs == b.runs && seeds_fit;
+  const bool runs_fit = a.runs == b.runs || a.subject_kind == SubjectKind::kSearch;
+  return a.kind == b.kind && a.shards == b.shards && runs_fit && seeds_fit;
 }
 
 std::string record_name(const CampaignOptions& options) {
@@ -259,12 +138,14 @@ bool is_record_name(std::string_view name) {
 
 Attempt<void> write_record(const std::string& path, const CampaignRecord& record) {
   json file;
-  StateWriter(file["state"]).put(record);
+  file["state"] = record_state(record);
   file["format"] = kRecordFormat;
-  file["program"] = this_build();
+  file["version"] = kRecordVersion;
   file["checksum"] = checksum_of(file["state"]);
   // For people; the state has them, too.
   file["command"] = record.command;
+  file["program"] = record.version.program;
+  file["verdict"] = to_string(record.result.verdict.verdict);
   file["finished"] = record.finished;
   file["runs"] = record.result.summary.runs;
   return write_file_atomically(path, dumped(file) + '\n');
@@ -282,6 +163,25 @@ Attempt<CampaignRecord> read_record(const std::string& path) {
   if (!record) return Refusal::because(visible(path) + ' ' + record.error().text);
   find_artifacts(fs::path(path).parent_path(), record->result);
   return record;
+}
+
+// Three lines: the build, a hash of the third line, and numbers. Such a search had no findings.
+std::optional<CampaignRecord> read_old_bookmark(const std::string& path, CampaignRecord asked) {
+  constexpr std::size_t kNumbersFromRuns = 2 + 18 * 4 + 16 * 2;  // then guarantees and faults
+  const Attempt<std::string> text = read_file(path);
+  if (!text || !text->starts_with("causalcheck search, build ")) return std::nullopt;
+  const std::string line = text->substr(text->rfind('\n') + 1);
+  std::istringstream words(line);
+  const std::vector<std::uint64_t> numbers{std::istream_iterator<std::uint64_t>(words), {}};
+  if (text->find(hex_hash(line)) == std::string::npos || numbers.size() < kNumbersFromRuns) {
+    return std::nullopt;
+  }
+  asked.version.program = "of an earlier build";
+  CampaignSummary& summary = asked.result.summary;
+  summary.runs = numbers[numbers.size() - kNumbersFromRuns];
+  summary.vacuous = numbers[numbers.size() - kNumbersFromRuns + 1];
+  summary.held = summary.runs - summary.vacuous;
+  return asked;
 }
 
 }  // namespace causalcheck

@@ -12,6 +12,14 @@
 
 namespace causalcheck {
 
+/// Identifies the code that a campaign tested.
+struct SubjectVersion {
+  std::string program{};      // version and commit of causalcheck
+  std::string build{};        // size and date of its executable
+  std::string sources{};      // hash of the adapter's scripts; empty for a built-in backend
+  std::string executables{};  // hashes of the adapter's programs
+};
+
 /// What one shard of a campaign was asked for, and how far it has come.
 struct CampaignRecord {
   std::string command{};  // that makes this shard again
@@ -34,6 +42,12 @@ struct CampaignRecord {
   CorpusResult corpus{};
   CampaignResult result{};
   std::vector<CampaignProgress> samples{};
+
+  SubjectKind subject_kind = SubjectKind::kBackend;
+  std::string subject_flags{};
+  RunLimits limits{};
+  std::string corpus_place{};  // the value of --corpus
+  SubjectVersion version{};
 };
 
 /// The record of a campaign that has not begun.
@@ -52,9 +66,11 @@ struct CampaignRecord {
 [[nodiscard]] Attempt<void> write_record(const std::string& path, const CampaignRecord& record);
 
 /// Reads it. Artifacts are looked for beside it, wherever it was written.
-/// Errors, with the path: it is damaged, too large, or of another build of the program, to which a
-/// seed may mean another run.
+/// Errors, with the path: it is damaged, too large, or of a later format.
 [[nodiscard]] Attempt<CampaignRecord> read_record(const std::string& path);
+/// `asked` with the counts of the file at `path`, if that is a search bookmark of version 1.
+[[nodiscard]] std::optional<CampaignRecord> read_old_bookmark(const std::string& path,
+                                                              CampaignRecord asked);
 inline constexpr std::uintmax_t kRecordBytesMax = std::uintmax_t{256} << 20U;
 
 }  // namespace causalcheck

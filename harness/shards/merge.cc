@@ -5,9 +5,11 @@
 #include <algorithm>
 #include <filesystem>
 #include <map>
+#include <set>
 #include <tuple>
 
 #include "checker/visible.h"
+#include "harness/shards/subject_version.h"
 #include "harness/text/words.h"
 
 namespace causalcheck {
@@ -84,6 +86,7 @@ std::string whole_command(const CampaignRecord& record) {
     command +=
         ms % 1000 == 0 ? fmt::format(" --time {}s", ms / 1000) : fmt::format(" --time {}ms", ms);
   }
+  if (!record.corpus_place.empty()) command += " --corpus " + shell_word(record.corpus_place);
   return record.on_violation == OnViolation::kStop ? command : command + " --keep-going";
 }
 
@@ -113,6 +116,8 @@ ShardEnd end_of(const ShardFile& file, std::size_t tries) {
   end.command = shard_command(file, number);
   if (result.failure) {
     end.text += fmt::format("; it ended at seed {}: {}", result.failed_seed, result.failure->text);
+  } else if (!result.position.empty() && !result.interrupted) {
+    end.text += "; programs are left to search";
   } else if (result.overdue) {
     end.text += "; then a run did not end in its time";
   } else {
@@ -144,18 +149,32 @@ void add_shard(MergedCampaign& merged, std::vector<const ShardFile*> tries) {
   }
 }
 
-CampaignVerdict judge_merged(const MergedCampaign& merged, std::size_t unread) {
-  const BackendDeclaration& declared = merged.result.declared;
-  CampaignVerdict verdict =
-      judge_campaign(merged.result.summary,
-                     declared.execution == Execution::kDeterministic && declared.interleaves,
-                     merged.options.plan.clients);
+/// Why the finished shards do not describe one state of the code under test; else empty.
+std::string why_stale(const MergedCampaign& merged, const ShardFolders& left) {
+  for (const ShardFile& file : left.records) {
+    const ShardFile& first = left.records.front();
+    if (!tested_other_code(first.record.version, file.record.version)) continue;
+    return fmt::format("{} and {} tested different versions of the code: run the older one again",
+                       visible(first.path), visible(file.path));
+  }
+  for (const KnownFailure& known : merged.result.known) {
+    if (known.runs == 0 || !has_expired(known)) continue;
+    return fmt::format("the known failure {} was accepted only until {}", known.fingerprint,
+                       known.until);
+  }
+  return {};
+}
+
+CampaignVerdict judge_merged(const MergedCampaign& merged, const ShardFolders& left) {
+  const std::size_t unread = left.unread.size();
+  CampaignVerdict verdict = judge_campaign(merged.result.summary);
   if (verdict.verdict == Verdict::kBreaks) return verdict;
   if (merged.corpus.verdict() == Verdict::kBreaks) return {Verdict::kBreaks, "a saved plan fails"};
   std::vector<std::string> lacks;
   for (const ShardEnd& end : merged.shards) {
     if (!end.finished()) lacks.push_back(fmt::format("{} {}", end.name(), end.state_name()));
   }
+  if (std::string why = why_stale(merged, left); !why.empty()) lacks.push_back(std::move(why));
   if (unread > 0) lacks.push_back(counted(unread, "file") + " could not be read");
   if (merged.corpus.verdict() == Verdict::kUnknown) {
     lacks.emplace_back("a saved plan could not be replayed");
@@ -177,6 +196,7 @@ Attempt<MergedCampaign> merge_shards(const ShardFolders& left) {
   if (left.records.empty()) return nothing_to_merge(left);
   const ShardFile& first = left.records.front();
   std::map<std::uint64_t, std::vector<const ShardFile*>> by_shard;
+  std::set<std::optional<std::chrono::nanoseconds>> times;
   for (const ShardFile& file : left.records) {
     if (!of_one_campaign(first.record, file.record)) {
       return Refusal::because(
@@ -186,6 +206,7 @@ Attempt<MergedCampaign> merge_shards(const ShardFolders& left) {
                       visible(file.record.command)));
     }
     by_shard[file.record.shard].push_back(&file);
+    times.insert(file.record.time);
   }
   MergedCampaign merged{options_of(first.record), whole_command(first.record)};
   const auto miss_up_to = [&](std::uint64_t last) {
@@ -205,7 +226,8 @@ Attempt<MergedCampaign> merge_shards(const ShardFolders& left) {
             [](const FoundViolation& a, const FoundViolation& b) { return a.seed < b.seed; });
   for (const std::string& problem : left.unread) all.problems.push_back(problem);
   for (const std::string& folder : left.absent) all.problems.push_back("there is no " + folder);
-  all.verdict = judge_merged(merged, left.unread.size());
+  if (times.size() > 1) all.problems.emplace_back("the shards ran with different --time");
+  all.verdict = judge_merged(merged, left);
   return merged;
 }
 

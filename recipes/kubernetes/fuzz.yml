@@ -1,5 +1,6 @@
 # A campaign as an indexed job, for Kubernetes 1.29 or later. It needs a claim "causalcheck" that all pods can write
 # to, with the archive unpacked in it. A pod that is evicted goes on where it was. merge.yml gives the verdict.
+# Remove the folder `shards` and change SEED before the next campaign: a finished shard only repeats its result.
 apiVersion: batch/v1
 kind: Job
 metadata:

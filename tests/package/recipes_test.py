@@ -50,6 +50,8 @@ class Recipes(ReleaseTest):
         self.act(1, backend="planted:stale-follower", flags="--shrink-time 0")
         self.assertEqual(self.read("output").replace("verdict=", "").split(), "holds unknown holds holds breaks".split())
         self.assertIn("shard 2 missing", self.read("summary"))
+        self.act(0, backend="sync", time="2s", out="sync")
+        self.act(0, backend="memory", flags="--every-interleaving --clients 2", out="search")
 
     def test_gitlab(self) -> None:
         jobs = recipe("gitlab/causalcheck.yml")

@@ -178,7 +178,7 @@ TEST(Search, BeginsAnewWhenItsBookmarkIsDamaged) {
   const std::string path = searched(options, {.runs_max = 20}).tally.bookmark;
   std::filesystem::resize_file(path, std::filesystem::file_size(path) - 2);
   EXPECT_EQ(searched(options).tally.runs_before, 0U);
-  EXPECT_THAT(said, HasSubstr("is damaged; the search begins anew"));
+  EXPECT_THAT(said, testing::ContainsRegex("is damaged.*; starting over"));
 }
 
 TEST(Search, HasNoVerdictOnWhatItCannotGoThrough) {

@@ -70,14 +70,14 @@ class Merge(ProgramTest):
         self.shards("memory --seeds 1..90", "123")
         name = "shards/2/campaign-memory-2-of-3.json"
         record = json.loads(self.read(name))
-        short = record["state"][:-1]
+        short = record["state"] | {"shards": "three"}
         checksum = zlib.crc32(json.dumps(short, separators=(",", ":")).encode())
         for text, why in (
             (self.read(name)[:500], "is damaged"),
             ("[]", "is no record"),
             (json.dumps(record | {"state": short}), "checksum"),
             (json.dumps(record | {"state": short, "checksum": checksum}), "of its state"),
-            (json.dumps(record | {"program": "9.9"}), "can only be read by"),
+            (json.dumps(record | {"version": 99}), "upgrade causalcheck"),
         ):
             self.write(name, text)
             self.assertRegex(self.result("merge shards", 2)["problems"][0], f"{name} .*{why}")

@@ -153,11 +153,19 @@ void accept_known(std::vector<KnownFailure>& known, Report& report) {
 }
 
 std::string lines_to_accept(const Report& report, const History& history) {
+  return lines_to_accept(report,
+                         [&](const Violation& broken) { return sentence(broken, history); });
+}
+
+bool has_expired(const KnownFailure& known) { return known.until < day_text(today()); }
+
+std::string lines_to_accept(const Report& report,
+                            const std::function<std::string(const Violation&)>& say) {
   constexpr std::chrono::days kForSoLong{30};
   std::string lines;
   const auto add = [&](const Violation& broken) {
     lines += fmt::format("{} {} {}: {}\n", fingerprint(broken), day_text(today() + kForSoLong),
-                         to_string(broken.guarantee), sentence(broken, history));
+                         to_string(broken.guarantee), say(broken));
   };
   for (const Violation* first : by_cause(report)) {
     add(*first);

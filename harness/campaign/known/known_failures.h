@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -38,5 +39,11 @@ void accept_known(std::vector<KnownFailure>& known, Report& report);
 /// The lines that would make a file of `known` accept all that breaks in `report`, until 30 days
 /// from now. Each says as its reason what happened.
 [[nodiscard]] std::string lines_to_accept(const Report& report, const History& history);
+/// The same, with the sentence for each violation from `say`.
+[[nodiscard]] std::string lines_to_accept(const Report& report,
+                                          const std::function<std::string(const Violation&)>& say);
+
+/// Whether its last day is past by now (UTC).
+[[nodiscard]] bool has_expired(const KnownFailure& known);
 
 }  // namespace causalcheck

@@ -137,8 +137,12 @@ void add_check(CLI::App& program, Action& action) {
       "  causalcheck check recorded/*.jsonl\n\n"
       "Exit code: 0 holds, 1 breaks, 2 unknown, 3 the file or an argument does not fit. Of several "
       "files the worst counts: 1 before 3 before 2.");
-  command->callback(
-      [&action, arguments] { action = [arguments] { return run_check(*arguments); }; });
+  command->callback([&action, arguments, command] {
+    action = [arguments] { return run_check(*arguments); };
+    if (std::ranges::any_of(arguments->paths, has_document_history)) {
+      action = sync_action(*command, {"--claim", "--json"}, action);
+    }
+  });
 }
 
 }  // namespace causalcheck::cli

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "harness/cli/commands/commands.h"
+#include "harness/cli/documents/commands.h"
 #include "harness/cli/options/values.h"
 #include "harness/cli/output.h"
 #include "harness/cli/print/json/json_object.h"
@@ -111,8 +112,9 @@ void add_clocks(CLI::App& program, Action& action) {
       "the format. Exit code: 0 nothing to find fault with (--cut: the tails are consistent), 1 "
       "there\n"
       "is, 2 unknown, 3 the log cannot be read.");
-  command->callback(
-      [&action, arguments] { action = [arguments] { return run_clocks(*arguments); }; });
+  command->callback([&action, arguments, command] {
+    action = unless_sync(*command, arguments->path, [arguments] { return run_clocks(*arguments); });
+  });
 }
 
 }  // namespace causalcheck::cli

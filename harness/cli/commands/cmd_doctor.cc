@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "harness/cli/commands/commands.h"
+#include "harness/cli/documents/commands.h"
 #include "harness/cli/interrupt.h"
 #include "harness/cli/options/backend_of.h"
 #include "harness/cli/options/judging_options.h"
@@ -214,7 +215,9 @@ void add_doctor(CLI::App& program, Action& action) {
       "nothing that\nan earlier one left.\n\n"
       "Exit code: 0 none failed, 1 some did, 4 the backend could not be started, 5 a call never\n"
       "came back, 130 or 143 it was interrupted before one failed.");
-  command->callback([&action, a] { action = [a] { return run_doctor(*a); }; });
+  command->callback([&action, a, command] {
+    action = unless_sync(*command, a->backend, [a] { return run_doctor(*a); });
+  });
 }
 
 }  // namespace causalcheck::cli

@@ -9,6 +9,7 @@
 #include "checker/explain.h"
 #include "checker/holdback/holdback.h"
 #include "harness/cli/commands/commands.h"
+#include "harness/cli/documents/commands.h"
 #include "harness/cli/options/checked_file.h"
 #include "harness/cli/options/values.h"
 #include "harness/cli/output.h"
@@ -141,8 +142,13 @@ void add_explain(CLI::App& program, Action& action) {
       "P1: a client's own order. P2: a publish precedes every observation of it. P3: what a "
       "client\n"
       "observed first was published first. Exit code as of check.");
-  command->callback(
-      [&action, arguments] { action = [arguments] { return run_explain(*arguments); }; });
+  command->callback([&action, arguments, command] {
+    action = [arguments] { return run_explain(*arguments); };
+    if (!has_document_history(arguments->path)) return;
+    action = sync_action(*command, {"--claim", "--json"}, [arguments] {
+      return explain_document(arguments->path, arguments->words.claim, arguments->json);
+    });
+  });
 }
 
 }  // namespace causalcheck::cli

@@ -3,6 +3,7 @@
 
 #include "checker/clocks/logs/history_clocks.h"
 #include "harness/cli/commands/commands.h"
+#include "harness/cli/documents/commands.h"
 #include "harness/cli/options/judging_options.h"
 #include "harness/cli/options/values.h"
 #include "harness/cli/output.h"
@@ -81,8 +82,9 @@ void add_export(CLI::App& program, Action& action) {
       "message after another, has a form in jepsen only, that of Jepsen's Kafka tests. "
       "docs/formats.md\n"
       "says what is left out.");
-  command->callback(
-      [&action, arguments] { action = [arguments] { return run_export(*arguments); }; });
+  command->callback([&action, arguments, command] {
+    action = unless_sync(*command, arguments->path, [arguments] { return run_export(*arguments); });
+  });
 }
 
 }  // namespace causalcheck::cli

@@ -11,6 +11,8 @@
 #include "harness/cli/commands/fuzz/fuzz_outcome.h"
 #include "harness/cli/commands/fuzz/logbook.h"
 #include "harness/cli/documents/commands.h"
+#include "harness/cli/documents/engine_of.h"
+#include "harness/cli/documents/sync_subject.h"
 #include "harness/cli/interrupt.h"
 #include "harness/cli/options/backend_of.h"
 #include "harness/cli/options/corpus_place.h"
@@ -19,26 +21,21 @@
 #include "harness/cli/print/json/campaign_json.h"
 #include "harness/cli/progress.h"
 #include "harness/faults/fault_powers.h"
+#include "harness/search/search_subject.h"
 #include "harness/text/words.h"
 
 namespace causalcheck::cli {
 namespace {
-
-/// Hands out `first`, and then new ones: what was looked at need not be started a second time.
-std::function<Result<std::unique_ptr<Backend>>()> backends_after(std::unique_ptr<Backend> first,
-                                                                 const std::string& spec) {
-  const auto kept = std::make_shared<std::unique_ptr<Backend>>(std::move(first));
-  return [kept, spec]() -> Result<std::unique_ptr<Backend>> {
-    if (*kept != nullptr) return std::exchange(*kept, nullptr);
-    return backend_of(spec);
-  };
-}
 
 /// Says that there is no campaign, for the backend could not be made: to CI and with --json, too.
 ExitCode refuse_backend(const FuzzArguments& a, const CampaignOptions& options,
                         const Error& error) {
   const ExitCode code = exit_code_of(error);
   if (code == ExitCode::kBackend) {
+    if (!a.out.empty() && (a.resume || !a.shard.empty())) {
+      const Attempt<void> marked = mark_not_started(options, error.text);
+      if (!marked) complain("--out: " + marked.error().text);
+    }
     FuzzOutcome none;
     none.command = command_of(a, options);
     none.campaign.failure = RunFailure{RunFailure::Kind::kBackend, error.text};
@@ -60,10 +57,48 @@ void tell_interruption(CampaignResult& result) {
   verdict = {Verdict::kUnknown, std::string(interrupted_by()) + "; until then: " + until_then};
 }
 
+/// What `fuzz` tests, as far as the options do not say.
+struct Tested {
+  bool small_first = false;
+  std::shared_ptr<SearchSubject> search{};
+};
+
+/// Starts what `a` names and makes it the subject of `options`.
+Result<Tested> choose_subject(const FuzzArguments& a, CampaignOptions& options) {
+  const auto rejected = [](const std::string& text) { return Error(ErrorCode::kRejected, text); };
+  if (is_sync_engine(a.backend)) {
+    const auto plan = document_plan_options(a.backend, a.clients, a.events, a.words.claim);
+    if (!plan) return rejected(plan.error().text);
+    const Result<void> used = use_sync_engine(*plan, a.faults, options);
+    return used ? Result<Tested>(Tested{}) : used.error();
+  }
+  Result<std::unique_ptr<Backend>> first = backend_of(a.backend);
+  if (!first) return first.error();
+  const Attempt<std::vector<std::string>> faults = choose_faults(a.faults, **first);
+  if (!faults) return rejected("--faults: " + faults.error().text);
+  options.plan.faults = *faults;
+  const Execution execution = (*first)->declare().execution;
+  if (const auto fit = check_limits(options.limits, execution); !fit) {
+    return rejected(fit.error().text);
+  }
+  Tested tested;
+  if (a.every_interleaving) {
+    const auto search = use_search(scope_of(a, options), **first, options);
+    if (!search) return rejected("--every-interleaving: " + search.error().text);
+    tested.search = *search;
+  } else if (execution == Execution::kDeterministic) {
+    if (a.strategy.empty()) options.plan.strategy = default_strategy(execution);
+    if (a.strategy == "plain") options.subject_flags = " --strategy plain";
+    tested.small_first = begins_small(a, options);
+  }
+  options.make_backend = first_then(*std::move(first), [&a] { return backend_of(a.backend); });
+  options.tries_again = !a.every_interleaving;
+  return tested;
+}
+
 /// Runs the campaign and shows how far it is.
-Attempt<CampaignResult> run_with_progress(const FuzzArguments& a, CampaignOptions options,
-                                          Execution execution, Searched& searched,
-                                          Logbook& logbook) {
+void run_with_progress(CampaignOptions options, const Tested& tested, Logbook& logbook,
+                       FuzzOutcome& outcome) {
   ProgressLine progress;
   options.progress = [&](const CampaignProgress& p) {
     progress.show(p);
@@ -79,9 +114,15 @@ Attempt<CampaignResult> run_with_progress(const FuzzArguments& a, CampaignOption
   }
   options.on_problem = [&](const std::string& problem) { progress.complain_now(problem); };
   options.on_search = options.on_problem;
-  Attempt<CampaignResult> result = run_asked(a, options, execution, searched);
-  if (result) tell_interruption(*result);
-  return result;
+  if (tested.small_first) {
+    OpenedCampaign opened = run_small_first(options);
+    outcome.searched.first = std::move(opened.first);
+    outcome.campaign = std::move(opened.campaign);
+  } else {
+    outcome.campaign = run_campaign(options);
+  }
+  if (tested.search) outcome.searched.every = tested.search->tally();
+  tell_interruption(outcome.campaign);
 }
 
 /// The saved plans break, so that there are no new seeds: says so, to CI as well.
@@ -101,20 +142,11 @@ ExitCode run_fuzz(const FuzzArguments& a) {
   CampaignOptions& options = *asked;
   const InterruptGuard interrupt;
   options.stop = &interrupt.requested();
-  Result<std::unique_ptr<Backend>> first = backend_of(a.backend);
-  if (!first) return refuse_backend(a, options, first.error());
-  const Attempt<std::vector<std::string>> faults = choose_faults(a.faults, **first);
-  if (!faults) return refuse("--faults: " + faults.error().text);
-  options.plan.faults = *faults;
-  const Execution execution = (*first)->declare().execution;
-  if (const auto fit = check_limits(options.limits, execution); !fit)
-    return refuse(fit.error().text);
-  if (execution == Execution::kDeterministic && !a.every_interleaving) {
-    if (a.strategy.empty()) options.plan.strategy = default_strategy(execution);
-    if (a.strategy == "plain") options.subject_flags = " --strategy plain";
+  if (!a.shard.empty() && !a.resume && !a.every_interleaving && !a.out.empty()) {
+    if (const auto done = invalidate_record(options); !done) return refuse(done.error().text);
   }
-  options.make_backend = backends_after(*std::move(first), a.backend);
-  options.tries_again = true;
+  const Result<Tested> tested = choose_subject(a, options);
+  if (!tested) return refuse_backend(a, options, tested.error());
 
   FuzzOutcome outcome;
   Logbook logbook(a, options, outcome);
@@ -127,24 +159,19 @@ ExitCode run_fuzz(const FuzzArguments& a) {
     print(first_line);
     flush_output();
   }
-  if (!a.corpus.empty() && !logbook.resumes()) {
+  if (!a.corpus.empty()) {
     const Attempt<std::string> folder = fetch_corpus(a.corpus, a.out);
     if (!folder) return refuse("--corpus: " + folder.error().text);
     Attempt<CorpusResult> replayed = replay_corpus(*folder, options);
     if (!replayed) return refuse(replayed.error().text);
     outcome.corpus = *std::move(replayed);
     if (!a.json) print('\n' + corpus_to_text(a.corpus, outcome.corpus));
-    if (outcome.corpus.verdict() == Verdict::kBreaks && !a.keep_going) {
+    if (outcome.corpus.verdict() == Verdict::kBreaks && !a.keep_going && !outcome.resumed) {
       logbook.close();
       return end_with_the_corpus(a, options, outcome);
     }
   }
-  if (!logbook.is_finished()) {
-    auto ran = run_with_progress(a, options, execution, outcome.searched, logbook);
-    if (!ran) return refuse(ran.error().text);
-    outcome.campaign = *std::move(ran);
-    options.again = outcome.searched.again;
-  }
+  if (!logbook.is_finished()) run_with_progress(options, *tested, logbook, outcome);
   logbook.close();
   write_files(a, options, outcome);
   print_outcome(a, options, outcome);
@@ -254,9 +281,18 @@ void add_fuzz(CLI::App& program, Action& action) {
       "by "
       "SIGTERM 143, or 1 if something broke before.");
   command->callback([&action, a, command] {
-    action = [a, command] {
-      return is_sync_engine(a->backend) ? fuzz_sync_engine(*a, *command) : run_fuzz(*a);
-    };
+    if (!is_sync_engine(a->backend)) {
+      action = [a] { return run_fuzz(*a); };
+      return;
+    }
+    if (command->count("--events") == 0) a->events = kSyncEventsDefault;
+    action = sync_action(
+        *command,
+        {"--seed",       "--seeds", "--runs",        "--time",        "--clients", "--events",
+         "--faults",     "--env",   "--claim",       "--jobs",        "--shard",   "--resume",
+         "--keep-going", "--out",   "--shrink-time", "--shrink-runs", "--corpus",  "--known",
+         "--history",    "--junit", "--html",        "--prometheus",  "--json"},
+        [a] { return run_fuzz(*a); });
   });
 }
 

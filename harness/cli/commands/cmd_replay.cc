@@ -14,6 +14,7 @@
 #include "harness/campaign/run_again.h"
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/commands/replay/recorded.h"
+#include "harness/cli/documents/commands.h"
 #include "harness/cli/interrupt.h"
 #include "harness/cli/options/backend_of.h"
 #include "harness/cli/options/environment.h"
@@ -227,7 +228,14 @@ void add_replay(CLI::App& program, Action& action) {
       "the recorded order, when the history is there. Exit code as of fuzz; 2 (unknown) where "
       "what\n"
       "broke then does not break now: that alone proves nothing.");
-  command->callback([&action, a] { action = [a] { return run_replay(*a); }; });
+  command->callback([&action, a, command] {
+    action = [a] { return run_replay(*a); };
+    if (!has_document_file(a->path)) return;
+    action = sync_action(*command, {"--claim", "--times", "--env", "--backend", "--json"}, [a] {
+      return replay_document(
+          {a->path, a->backend, a->words.claim, a->environment, a->times, a->json});
+    });
+  });
 }
 
 }  // namespace causalcheck::cli

@@ -9,6 +9,7 @@
 #include "harness/campaign/artifacts.h"
 #include "harness/campaign/run_facts.h"
 #include "harness/cli/commands/commands.h"
+#include "harness/cli/documents/commands.h"
 #include "harness/cli/options/checked_file.h"
 #include "harness/cli/options/values.h"
 #include "harness/cli/output.h"
@@ -177,7 +178,12 @@ void add_report(CLI::App& program, Action& action) {
       "timeline below them with scripts on; press ? in it for its keys. `causalcheck explain` "
       "draws\n"
       "the same conflict in the terminal. Exit code as of check.");
-  command->callback([&action, a] { action = [a] { return run_report(*a); }; });
+  command->callback([&action, a, command] {
+    action = [a] { return run_report(*a); };
+    if (!has_document_history(a->path)) return;
+    action = sync_action(*command, {"--claim", "--output"},
+                         [a] { return report_document(a->path, a->words.claim, a->output); });
+  });
 }
 
 }  // namespace causalcheck::cli

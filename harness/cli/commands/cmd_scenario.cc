@@ -10,6 +10,7 @@
 #include "checker/explain.h"
 #include "checker/holdback/holdback.h"
 #include "harness/cli/commands/commands.h"
+#include "harness/cli/documents/commands.h"
 #include "harness/cli/options/judging_options.h"
 #include "harness/cli/options/values.h"
 #include "harness/cli/output.h"
@@ -104,8 +105,10 @@ void add_scenario(CLI::App& program, Action& action) {
       "  causalcheck scenario fixtures/scenarios/vsync/crash-in-flush.json\n"
       "  causalcheck scenario fixtures/scenarios/concurrent.json --level total\n\n"
       "Exit code as of check: 1 where the scenario is there to show what breaks.");
-  command->callback(
-      [&action, arguments] { action = [arguments] { return run_scenario_command(*arguments); }; });
+  command->callback([&action, arguments, command] {
+    action = unless_sync(*command, arguments->path,
+                         [arguments] { return run_scenario_command(*arguments); });
+  });
 }
 
 }  // namespace causalcheck::cli

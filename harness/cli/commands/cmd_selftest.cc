@@ -7,7 +7,9 @@
 
 #include "fixtures/bugs/planted_bug.h"
 #include "fixtures/selftest.h"
+#include "fixtures/sync/sync_bugs.h"
 #include "harness/cli/commands/commands.h"
+#include "harness/cli/documents/commands.h"
 #include "harness/cli/interrupt.h"
 #include "harness/cli/options/values.h"
 #include "harness/cli/output.h"
@@ -125,8 +127,22 @@ void add_selftest(CLI::App& program, Action& action) {
       "or "
       "if a twin is accused; when interrupted before anything of that, 130 (SIGINT) or 143 "
       "(SIGTERM).");
-  command->callback(
-      [&action, arguments] { action = [arguments] { return run_selftest(*arguments); }; });
+  command->callback([&action, arguments, command] {
+    action = [arguments] { return run_selftest(*arguments); };
+    const auto is_sync_bug = [](const std::string& name) {
+      return is_sync_engine("planted:" + name);
+    };
+    if (command->count("--sync") == 0 && std::ranges::none_of(arguments->only, is_sync_bug)) return;
+    documents::HuntOptions hunt;
+    if (command->count("--starts") > 0) hunt.starts = arguments->starts;
+    if (command->count("--shrinks") > 0) hunt.shrinks = arguments->shrinks;
+    if (command->count("--runs") > 0) hunt.twin_runs = arguments->twin_runs;
+    action =
+        sync_action(*command, {"--sync", "--only", "--runs", "--starts", "--shrinks", "--json"},
+                    [arguments, hunt] {
+                      return selftest_sync_engines(arguments->only, hunt, arguments->json);
+                    });
+  });
 }
 
 }  // namespace causalcheck::cli

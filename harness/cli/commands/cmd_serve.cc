@@ -13,6 +13,7 @@
 #include "harness/campaign/run_facts.h"
 #include "harness/campaign/saved_run.h"
 #include "harness/cli/commands/commands.h"
+#include "harness/cli/documents/commands.h"
 #include "harness/cli/options/backend_of.h"
 #include "harness/cli/options/judging_options.h"
 #include "harness/cli/options/values.h"
@@ -141,6 +142,19 @@ Attempt<std::vector<NamedScenario>> read_scenarios(const std::vector<std::string
   return scenarios;
 }
 
+LiveOptions live_options(const ServeArguments& a) {
+  LiveOptions options;
+  options.address = a.address;
+  options.port = a.port;
+  options.title = a.backend;
+  options.first_seed = a.seed;
+  options.ready = [](const std::string& address) {
+    print("watch it at " + address + " (Ctrl-C ends it)\n");
+    std::fflush(stdout);
+  };
+  return options;
+}
+
 ExitCode run_serve(const ServeArguments& a) {
   Attempt<Judging> judging = understand(a.words);
   if (!judging) return refuse(judging.error().text);
@@ -155,21 +169,13 @@ ExitCode run_serve(const ServeArguments& a) {
   plan.topics = a.topics;
   if (const Attempt<void> valid = validate(plan); !valid) return refuse(valid.error().text);
 
-  LiveOptions options;
-  options.address = a.address;
-  options.port = a.port;
-  options.title = a.backend;
-  options.first_seed = a.seed;
+  LiveOptions options = live_options(a);
   options.faults = names_of(can_undergo(powers_of(**backend)));
   for (const NamedScenario& named : *scenarios) options.scenarios.push_back(named.name);
   Maker maker(a, std::move(*judging), std::move(*backend), std::move(*scenarios));
   options.make = [&maker](const LiveRequest& request) { return maker.make(request); };
   options.save = [&maker](const LiveRequest& request, const LiveRun& run) {
     return maker.save(request, run);
-  };
-  options.ready = [](const std::string& address) {
-    print("watch it at " + address + " (Ctrl-C ends it)\n");
-    std::fflush(stdout);
   };
   const Attempt<void> served = serve_live(options);
   return served ? ExitCode::kHolds : refuse(served.error().text, ExitCode::kBackend);
@@ -216,7 +222,16 @@ void add_serve(CLI::App& program, Action& action) {
       "was\n"
       "watched to its end; `causalcheck replay` runs it again. Exit code 0 when it is ended by a "
       "signal.");
-  command->callback([&action, a] { action = [a] { return run_serve(*a); }; });
+  command->callback([&action, a, command] {
+    action = [a] { return run_serve(*a); };
+    if (!is_sync_engine(a->backend)) return;
+    if (command->count("--events") == 0) a->events = kSyncEventsDefault;
+    action = sync_action(
+        *command, {"--port", "--address", "--seed", "--clients", "--events", "--out", "--claim"},
+        [a] {
+          return serve_documents(live_options(*a), a->clients, a->events, a->words.claim, a->out);
+        });
+  });
 }
 
 }  // namespace causalcheck::cli

@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <CLI/App.hpp>
 #include <algorithm>
 #include <filesystem>
-#include <map>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -12,6 +12,7 @@
 #include "harness/cli/documents/results.h"
 #include "harness/cli/interrupt.h"
 #include "harness/cli/options/backend_of.h"
+#include "harness/cli/options/environment.h"
 #include "harness/cli/output.h"
 #include "harness/cli/print/json/json_object.h"
 #include "harness/cli/print/replay_text.h"
@@ -20,6 +21,8 @@
 #include "harness/documents/files.h"
 #include "harness/documents/page.h"
 #include "harness/live/live_server.h"
+#include "harness/secrets.h"
+#include "harness/text/words.h"
 
 namespace causalcheck::cli {
 namespace {
@@ -37,38 +40,6 @@ Attempt<documents::Run> judged_file(const std::string& path, const std::string& 
   if (!history) return history.error();
   if (*claims) history->promises.claims = **claims;
   return documents::Run{{}, *history, judge(*history)};
-}
-
-ExitCode explain_document(const CLI::App& command) {
-  const Given given(command);
-  const auto run =
-      judged_file(run_files(given.subjects().front()).front().path, given.text("--claim"));
-  if (!run) return refuse(run.error().text);
-  const std::string text = explain(run->history, run->report, true);
-  nlohmann::ordered_json json = document_json(*run);
-  json["explanation"] = text;
-  print(given.has("--json") ? json_object(json) : text);
-  return exit_code_of(run->report.verdict);
-}
-
-ExitCode report_document(const CLI::App& command) {
-  const Given given(command);
-  const std::string path = given.subjects().front();
-  const std::string output =
-      given.has("--output") ? given.text("--output") : beside_history(path, kPageFile);
-  if (const auto can = expect_writable("--output", output); !can) return refuse(can.error().text);
-  const std::vector<RunFile> files = run_files(path);
-  std::vector<documents::NamedRun> runs;
-  for (const RunFile& file : files) {
-    const auto run = judged_file(file.path, given.text("--claim"));
-    if (!run) return refuse(run.error().text);
-    runs.push_back({file.name, *run});
-  }
-  const std::string again = "causalcheck explain " + shell_word(path);
-  const Attempt<void> written = write_output(output, report_page(runs, path, again));
-  if (!written) return refuse(written.error().text, ExitCode::kInternal);
-  if (output != "-") print(output + '\n');
-  return exit_code_of(runs.front().run.report.verdict);
 }
 
 /// A plan alone, or a saved run with its history.
@@ -104,19 +75,52 @@ struct Repetitions : ReplayTally {
   }
 };
 
-ExitCode replay_document(const CLI::App& command) {
-  const Given given(command);
-  const auto then = run_to_replay(given.subjects().front(), given.text("--claim"));
+}  // namespace
+
+ExitCode explain_document(const std::string& path, const std::string& claim, bool json) {
+  const auto run = judged_file(run_files(path).front().path, claim);
+  if (!run) return refuse(run.error().text);
+  const std::string text = explain(run->history, run->report, true);
+  nlohmann::ordered_json fields = document_json(*run);
+  fields["explanation"] = text;
+  print(json ? json_object(fields) : text);
+  return exit_code_of(run->report.verdict);
+}
+
+ExitCode report_document(const std::string& path, const std::string& claim, std::string output) {
+  if (output.empty()) output = beside_history(path, kPageFile);
+  if (const auto can = expect_writable("--output", output); !can) return refuse(can.error().text);
+  const std::vector<RunFile> files = run_files(path);
+  std::vector<documents::NamedRun> runs;
+  for (const RunFile& file : files) {
+    const auto run = judged_file(file.path, claim);
+    if (!run) return refuse(run.error().text);
+    runs.push_back({file.name, *run});
+  }
+  const std::string again = "causalcheck explain " + shell_word(path);
+  const Attempt<void> written = write_output(output, report_page(runs, path, again));
+  if (!written) return refuse(written.error().text, ExitCode::kInternal);
+  if (output != "-") print(output + '\n');
+  return exit_code_of(runs.front().run.report.verdict);
+}
+
+ExitCode replay_document(const DocumentReplay& asked) {
+  const auto then = run_to_replay(asked.path, asked.claim);
   if (!then) return refuse(then.error().text);
+  const Attempt<Environment> set = set_environment(asked.environment, then->plan.environment);
+  if (!set) return refuse(set.error().text);
   const InterruptGuard interrupt;
-  const auto engine = engine_of(then->plan.engine, &interrupt.requested());
+  const auto engine =
+      engine_of(asked.engine.empty() ? hide_secrets(then->plan.engine) : asked.engine,
+                &interrupt.requested());
   if (!engine) return refuse(engine.error().text, exit_code_of(engine.error()));
   const documents::Abilities& can = (*engine)->abilities();
   if (const auto fits = expect_runnable(then->plan, can); !fits) return refuse(fits.error().text);
   Repetitions made;
   if (!then->history.replicas.empty()) made.against = ReplayTally::Against::kHistory;
   made.broke_then = !then->report.findings.empty();
-  const std::uint64_t times = given.number("--times", can.deterministic ? 1 : kReplaysOnThreads);
+  const std::uint32_t usual = can.deterministic ? 1 : kReplaysOnThreads;
+  const std::uint32_t times = asked.times > 0 ? asked.times : usual;
   while (made.tries < times && made.shown.error.empty() && !interrupt.requested()) {
     made.add(run_plan(**engine, then->plan), *then);
   }
@@ -136,7 +140,7 @@ ExitCode replay_document(const CLI::App& command) {
                     {"identical", made.identical},
                     {"same_violation", made.same_violation},
                     {"other_violation", made.other_violation}};
-  print(given.has("--json")
+  print(asked.json
             ? json_object(json)
             : fmt::format("{}: {} of {} broke\n{}", grade(made),
                           made.same_violation + made.other_violation, counted(made.tries, "run"),
@@ -144,20 +148,15 @@ ExitCode replay_document(const CLI::App& command) {
   return exit_code_of(report.verdict);
 }
 
-ExitCode serve_documents(const CLI::App& command) {
+ExitCode serve_documents(LiveOptions options, std::uint32_t clients, std::uint32_t events,
+                         const std::string& claim, const std::string& out) {
   constexpr std::size_t kWatchedMax = 64;
-  const Given given(command);
-  Attempt<documents::PlanOptions> plan = document_plan_options(given);
+  auto plan = document_plan_options(options.title, clients, events, claim);
   if (!plan) return refuse(plan.error().text);
   const auto engine = engine_of(plan->engine);
   if (!engine) return refuse(engine.error().text, exit_code_of(engine.error()));
   const documents::Abilities& can = (*engine)->abilities();
   std::vector<documents::Run> watched;  // a real engine may not make the same run twice
-  LiveOptions options;
-  options.address = given.text("--address");
-  options.port = static_cast<std::uint16_t>(given.number("--port", 0));
-  options.title = plan->engine;
-  options.first_seed = given.number("--seed", options.first_seed);
   options.faults = names_in(can.faults);
   options.make = [&](const LiveRequest& request) -> Attempt<LiveRun> {
     plan->faults.clear();
@@ -171,17 +170,13 @@ ExitCode serve_documents(const CLI::App& command) {
   options.save = [&](const LiveRequest& request, const LiveRun& live) -> Attempt<std::string> {
     for (const documents::Run& run : watched) {
       if (run.plan.seed != request.seed || live_records(run) != live.records) continue;
-      const Attempt<SavedRun> saved = save_document_run(
-          given.text("--out"), run, "causalcheck serve " + shell_word(plan->engine));
+      const Attempt<SavedRun> saved =
+          save_document_run(out, run, "causalcheck serve " + shell_word(plan->engine));
       if (!saved) return saved.error();
       for (const std::string& problem : saved->problems) complain(problem);
       return saved->folder;
     }
     return Refusal::because("too many runs were made since this one: run it again");
-  };
-  options.ready = [](const std::string& address) {
-    print("watch it at " + address + " (Ctrl-C ends it)\n");
-    flush_output();
   };
   const Attempt<void> served = serve_live(options);
   return served ? ExitCode::kHolds : refuse(served.error().text, ExitCode::kBackend);
@@ -190,43 +185,6 @@ ExitCode serve_documents(const CLI::App& command) {
 bool has_document_file(const std::string& path) {
   return has_document_history(path) || documents::is_plan_file(path);
 }
-
-bool is_sync_bug(const std::string& name) { return is_sync_engine("planted:" + name); }
-
-/// A command as far as sync engines go.
-struct Route {
-  bool (*is_ours)(const std::string& subject) = nullptr;
-  std::vector<std::string> flags{};            // none: it has no use for sync engines
-  ExitCode (*run)(const CLI::App&) = nullptr;  // none: the command calls its part itself
-};
-
-std::map<std::string, Route> routes() {
-  return {
-      {"fuzz",
-       {is_sync_engine,
-        {"--seed", "--seeds", "--runs", "--time", "--clients", "--events", "--faults", "--claim",
-         "--shard", "--keep-going", "--out", "--shrink-time", "--shrink-runs", "--history",
-         "--junit", "--json"}}},
-      {"check", {has_document_history, {"--claim", "--json"}}},
-      {"explain", {has_document_history, {"--claim", "--json"}, explain_document}},
-      {"report", {has_document_history, {"--claim", "--output"}, report_document}},
-      {"replay", {has_document_file, {"--claim", "--times", "--json"}, replay_document}},
-      {"serve",
-       {is_sync_engine,
-        {"--port", "--address", "--seed", "--clients", "--events", "--out", "--claim"},
-        serve_documents}},
-      {"selftest",
-       {is_sync_bug,
-        {"--sync", "--only", "--runs", "--starts", "--shrinks", "--json"},
-        selftest_sync_engines}},
-      {"doctor", {is_sync_engine}},
-      {"clocks", {has_document_file}},
-      {"export", {has_document_file}},
-      {"scenario", {has_document_file}},
-  };
-}
-
-}  // namespace
 
 bool has_document_history(const std::string& path) {
   return documents::is_history_file(recorded_history(path));
@@ -241,22 +199,27 @@ Attempt<ExitCode> check_document(const std::string& path, const std::string& cla
   return exit_code_of(run->report.verdict);
 }
 
-std::optional<ExitCode> run_for_documents(const CLI::App& command) {
-  const Route route = routes()[command.get_name()];
-  if (route.is_ours == nullptr) return std::nullopt;
-  const Given given(command);
-  const auto subjects = given.has("--only") ? given.all("--only") : given.subjects();
-  if (!given.has("--sync") && std::none_of(subjects.begin(), subjects.end(), route.is_ours)) {
-    return std::nullopt;
+std::function<ExitCode()> sync_action(const CLI::App& command,
+                                      const std::vector<std::string>& flags,
+                                      std::function<ExitCode()> run) {
+  for (const CLI::Option* option : command.get_options()) {
+    if (option->get_positional() || option->count() == 0) continue;
+    if (std::ranges::count(flags, option->get_name()) > 0) continue;
+    return [why = option->get_name() + " does not apply to sync engines; for them " +
+                  command.get_name() + " takes " + listed(flags)] { return refuse(why); };
   }
-  if (route.flags.empty()) {
-    return refuse(command.get_name() +
-                  " does not apply to sync engines; fuzz, replay, check, "
-                  "explain, report and serve do");
-  }
-  if (const auto fits = given.expect_only(route.flags); !fits) return refuse(fits.error().text);
-  if (route.run == nullptr) return std::nullopt;
-  return route.run(command);
+  return run;
+}
+
+std::function<ExitCode()> unless_sync(const CLI::App& command, const std::string& subject,
+                                      std::function<ExitCode()> run) {
+  const bool names_backend = command.get_option_no_throw("backend") != nullptr;
+  if (!(names_backend ? is_sync_engine(subject) : has_document_file(subject))) return run;
+  return [name = command.get_name()] {
+    return refuse(
+        name +
+        " does not apply to sync engines; fuzz, replay, check, explain, report and serve do");
+  };
 }
 
 }  // namespace causalcheck::cli

@@ -10,6 +10,8 @@
 #include "harness/backend_url.h"
 #include "harness/cli/documents/commands.h"
 #include "harness/cli/options/values.h"
+#include "harness/guarantee_ids.h"
+#include "harness/text/words.h"
 
 namespace causalcheck::cli {
 namespace {
@@ -94,9 +96,15 @@ Result<std::unique_ptr<documents::Engine>> engine_of(const std::string& spec,
 Attempt<std::optional<std::set<documents::Guarantee>>> document_claims(const std::string& list) {
   using Claims = std::optional<std::set<documents::Guarantee>>;
   if (list.empty()) return Claims();
-  const auto claims = values_in<documents::Guarantee>("--claim", list, {});
-  if (!claims) return claims.error();
-  return Claims(*claims);
+  const Attempt<GuaranteeList> asked = parse_guarantee_list(list, CheckerKind::kDocuments);
+  if (!asked) return Refusal::because("--claim: " + asked.error().text);
+  if (asked->all) {
+    return Refusal::because("--claim all does not apply to sync engines; name the guarantees: " +
+                            guarantee_ids_of(CheckerKind::kDocuments));
+  }
+  std::set<documents::Guarantee> claims;
+  for (const GuaranteeId& id : asked->named) claims.insert(id.of_documents.value());
+  return Claims(claims);
 }
 
 Attempt<documents::Faults> document_faults(const std::string& list,
@@ -120,10 +128,10 @@ Attempt<documents::Faults> document_faults(const std::string& list,
   return faults;
 }
 
-Attempt<documents::PlanOptions> document_plan_options(const Given& given) {
-  documents::PlanOptions options{given.subjects().front()};
-  options.replicas = given.number("--clients", options.replicas);
-  options.steps = given.number("--events", options.steps);
+Attempt<documents::PlanOptions> document_plan_options(const std::string& engine,
+                                                      std::uint32_t clients, std::uint32_t events,
+                                                      const std::string& claim) {
+  documents::PlanOptions options{engine, clients, events};
   if (options.replicas < 2 || options.replicas > documents::kReplicasMax) {
     return Refusal::because(
         fmt::format("--clients: a sync engine has from 2 to {} replicas", documents::kReplicasMax));
@@ -132,7 +140,7 @@ Attempt<documents::PlanOptions> document_plan_options(const Given& given) {
     return Refusal::because("--events: a run of a sync engine has from 1 to " +
                             grouped(documents::kStepsMax));
   }
-  const auto claims = document_claims(given.text("--claim"));
+  const auto claims = document_claims(claim);
   if (!claims) return claims.error();
   options.claims = *claims;
   return options;

@@ -6,7 +6,6 @@
 #include <set>
 #include <string>
 
-#include "harness/cli/documents/given.h"
 #include "harness/documents/plan.h"
 #include "harness/result.h"
 
@@ -26,6 +25,9 @@ namespace causalcheck::cli {
                                                          const documents::Faults& possible);
 
 /// Of the engine's name, --clients, --events and --claim. Errors: one that does not fit.
-[[nodiscard]] Attempt<documents::PlanOptions> document_plan_options(const Given& given);
+[[nodiscard]] Attempt<documents::PlanOptions> document_plan_options(const std::string& engine,
+                                                                    std::uint32_t clients,
+                                                                    std::uint32_t events,
+                                                                    const std::string& claim);
 
 }  // namespace causalcheck::cli

@@ -5,11 +5,11 @@
 
 #include "fixtures/sync/sync_bugs.h"
 #include "harness/cli/documents/commands.h"
-#include "harness/cli/documents/given.h"
 #include "harness/cli/interrupt.h"
 #include "harness/cli/options/values.h"
 #include "harness/cli/output.h"
 #include "harness/cli/print/json/json_object.h"
+#include "harness/text/words.h"
 
 namespace causalcheck::cli {
 namespace {
@@ -31,17 +31,14 @@ Attempt<std::vector<documents::SyncBug>> sync_bugs_named(const std::vector<std::
 
 }  // namespace
 
-ExitCode selftest_sync_engines(const CLI::App& command) {
-  const Given given(command);
-  const auto bugs = sync_bugs_named(given.all("--only"));
+ExitCode selftest_sync_engines(const std::vector<std::string>& only, documents::HuntOptions options,
+                               bool json) {
+  const auto bugs = sync_bugs_named(only);
   if (!bugs) return refuse(bugs.error().text);
   const InterruptGuard interrupt;
-  documents::HuntOptions options{.stop = &interrupt.requested()};
-  options.starts = given.number("--starts", options.starts);
-  options.shrinks = given.number("--shrinks", options.shrinks);
-  options.twin_runs = given.number("--runs", options.twin_runs);
+  options.stop = &interrupt.requested();
   const auto row = [&](const auto&... cells) {
-    if (given.has("--json")) return;
+    if (json) return;
     print(fmt::format("{:18}{:23}{:10}{:>6}{:>7}{:>11}  {:14}{}\n", cells...));
     flush_output();
   };
@@ -69,11 +66,10 @@ ExitCode selftest_sync_engines(const CLI::App& command) {
     told.back()["twin"] = {{"runs", options.twin_runs}, {"accused", result.twin_accused}};
   }
   const bool interrupted = interrupt.requested();
-  print(given.has("--json")
-            ? json_object({{"passes", passes}, {"interrupted", interrupted}, {"bugs", told}})
-            : fmt::format(
-                  "\nTo pass: found in {} runs (median), shrunk to {} events, no twin accused.\n",
-                  documents::kMedianRunsMax, documents::kShrunkEventsMax));
+  print(json ? json_object({{"passes", passes}, {"interrupted", interrupted}, {"bugs", told}})
+             : fmt::format(
+                   "\nTo pass: found in {} runs (median), shrunk to {} events, no twin accused.\n",
+                   documents::kMedianRunsMax, documents::kShrunkEventsMax));
   if (!passes) return ExitCode::kBreaks;
   return interrupted ? exit_code_of_interrupt() : ExitCode::kHolds;
 }

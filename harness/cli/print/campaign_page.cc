@@ -62,7 +62,7 @@ class Page {
     known_failures();
     guarantees();
     untested();
-    interleavings();
+    if (options_.subject_kind != SubjectKind::kSyncEngine) interleavings();
     faults();
     if (!progress.empty()) plots(progress);
     latencies();
@@ -222,12 +222,10 @@ class Page {
 
   void faults() {
     std::string rows;
-    for (std::size_t i = 0; i < kFaultKindCount; ++i) {
-      const FaultTally& tally = summary_.faults[i];
-      if (!tally.asked) continue;
+    for (const auto& [name, tally] : summary_.asked_faults()) {
       add(rows, "<tr><th scope=\"row\">{}</th><td>{}</td><td>{}</td><td>{}</td><td>{}</td></tr>\n",
-          to_string(static_cast<FaultKind>(i)), grouped(tally.runs_armed), grouped(tally.fired),
-          grouped(tally.hit), grouped(tally.runs_hit));
+          markup(name), grouped(tally.runs_armed), grouped(tally.fired), grouped(tally.hit),
+          grouped(tally.runs_hit));
     }
     if (rows.empty()) return;
     add(out_,

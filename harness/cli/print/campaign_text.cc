@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "harness/campaign/summary_text.h"
+#include "harness/documents/explain.h"
 #include "harness/report/html_report.h"
 #include "harness/text/words.h"
 
@@ -66,13 +67,11 @@ std::string holds_text(const HoldTally& holds) {
 /// How each fault that was asked for fared.
 std::string fault_lines(const CampaignSummary& s) {
   std::string text;
-  for (std::size_t i = 0; i < kFaultKindCount; ++i) {
-    const FaultTally& tally = s.faults[i];
-    if (!tally.asked) continue;
+  for (const auto& [name, tally] : s.asked_faults()) {
     text += fmt::format(
-        "  {:<20} armed in {}, fired {}, hit an operation {}, in {:.1f} % of all runs\n",
-        to_string(static_cast<FaultKind>(i)), counted(tally.runs_armed, "run"), times(tally.fired),
-        times(tally.hit), 100 * per_run(tally.runs_hit, s));
+        "  {:<20} armed in {}, fired {}, hit an operation {}, in {:.1f} % of all runs\n", name,
+        counted(tally.runs_armed, "run"), times(tally.fired), times(tally.hit),
+        100 * per_run(tally.runs_hit, s));
   }
   return text.empty() ? text : "\n  faults\n" + text;
 }
@@ -169,6 +168,34 @@ std::string on_fibers(const CampaignSummary& s) {
                             counted(s.compared, "run"));
 }
 
+/// What the runs on a backend exercised.
+std::string statistics_lines(const CampaignSummary& s, bool threads) {
+  const Counts& c = s.counts;
+  const std::string switches =
+      threads ? "clients on threads, one commit of each at a time, "
+              : fmt::format("{} switches inside operations ({:.1f} a run), ",
+                            grouped(s.switches_inside), per_run(s.switches_inside, s));
+  std::string text = fmt::format(
+      "\n  clauses              P1 {}, P2 {}, P3 {}\n"
+      "  cross-client         {} observations of another client's message ({:.1f} a run)\n"
+      "  interleaving         {}{} overlapping calls\n"
+      "  reads                {} found nothing, {} repeats, {} values skipped, {} duplicates\n"
+      "  outcomes             {} unknown, {} failed\n",
+      grouped(c.clauses_p1), grouped(c.clauses_p2), grouped(c.clauses_p3),
+      grouped(c.foreign_observes), per_run(c.foreign_observes, s), switches, grouped(c.overlaps),
+      grouped(c.reads_nothing), grouped(c.repeats), grouped(c.skipped), grouped(c.duplicates),
+      grouped(c.info), grouped(c.fail));
+  text += call_error_lines(s) + holds_text(s.holds);
+  text += threads ? latency_lines(s) + std::string(kOnThreads) : on_fibers(s);
+  return text;
+}
+
+std::string engine_lines(const CampaignSummary& s) {
+  if (s.doubled_by_moves == 0) return {};
+  return fmt::format("\nIn {}: {}\n", counted(s.doubled_by_moves, "run"),
+                     documents::kDoubledByMoves);
+}
+
 /// "shrunk from 120 events to 6"
 std::string shrinking_text(const FoundViolation& found) {
   if (found.shrunk_events > found.events) {
@@ -183,6 +210,7 @@ std::string shrinking_text(const FoundViolation& found) {
 /// One kind of violation: by its shrunk run, where there is one that fails reliably. What went
 /// wrong stands first, what made it last.
 std::string violation_text(const FoundViolation& found, const PlanOptions& plan, bool threads) {
+  const bool of_engine = !found.sync_plan.empty();
   const bool shrunk = found.shrunk_comes_first();
   std::string text = shrunk ? found.shrunk_explanation : found.explanation;
   if (found.plan.program.empty()) {
@@ -190,7 +218,7 @@ std::string violation_text(const FoundViolation& found, const PlanOptions& plan,
     if (found.plan_events != 0 && found.plan_events != plan.events)
       text += fmt::format("--events {}, ", found.plan_events);
     if (plan.strategy) text += fmt::format("--strategy {}, ", to_string(*plan.strategy));
-    if (!threads) text += fmt::format("{} scheduling, ", to_string(found.strategy));
+    if (!threads && !of_engine) text += fmt::format("{} scheduling, ", to_string(found.strategy));
   } else {
     text += fmt::format("  program {}; ", program_text(found.plan.program));
   }
@@ -209,7 +237,7 @@ std::string violation_text(const FoundViolation& found, const PlanOptions& plan,
         "leaves behind\n",
         counted(found.runs_before, "other run"));
   }
-  if (found.guarantee == Guarantee::kIntegrity && plan.faults.empty()) {
+  if (found.guarantee == Guarantee::kIntegrity && plan.faults.empty() && !of_engine) {
     text += "  whether payloads change on their way: causalcheck doctor " +
             shell_word(plan.backend) + " --check payloads\n";
   }
@@ -255,23 +283,8 @@ std::string campaign_to_text(const CampaignOptions& options, const CampaignResul
 
   text += known_lines(result, options.known_file);
 
-  const Counts& c = s.counts;
-  const std::string switches =
-      threads ? "clients on threads, one commit of each at a time, "
-              : fmt::format("{} switches inside operations ({:.1f} a run), ",
-                            grouped(s.switches_inside), per_run(s.switches_inside, s));
-  text += fmt::format(
-      "\n  clauses              P1 {}, P2 {}, P3 {}\n"
-      "  cross-client         {} observations of another client's message ({:.1f} a run)\n"
-      "  interleaving         {}{} overlapping calls\n"
-      "  reads                {} found nothing, {} repeats, {} values skipped, {} duplicates\n"
-      "  outcomes             {} unknown, {} failed\n",
-      grouped(c.clauses_p1), grouped(c.clauses_p2), grouped(c.clauses_p3),
-      grouped(c.foreign_observes), per_run(c.foreign_observes, s), switches, grouped(c.overlaps),
-      grouped(c.reads_nothing), grouped(c.repeats), grouped(c.skipped), grouped(c.duplicates),
-      grouped(c.info), grouped(c.fail));
-  text += call_error_lines(s) + holds_text(s.holds);
-  text += threads ? latency_lines(s) + std::string(kOnThreads) : on_fibers(s);
+  text += options.subject_kind == SubjectKind::kSyncEngine ? engine_lines(s)
+                                                           : statistics_lines(s, threads);
   if (!result.declared.limit.empty()) {
     text += fmt::format("  limit                {}\n", result.declared.limit);
   }

@@ -158,15 +158,16 @@ std::string xml_text(std::string_view text) {
   return out;
 }
 
-template <class AddCases>
-static std::string junit_document(const JunitFacts& facts, const AddCases& add_cases) {
+std::string campaign_to_junit(const CampaignOptions& options, const CampaignResult& result,
+                              const std::string& command, const CorpusResult& corpus,
+                              const std::vector<ShardEnd>& shards) {
   pugi::xml_document document;
   pugi::xml_node declaration = document.append_child(pugi::node_declaration);
   declaration.append_attribute("version") = "1.0";
   declaration.append_attribute("encoding") = "UTF-8";
   pugi::xml_node suites = document.append_child("testsuites");
   pugi::xml_node node = suites.append_child("testsuite");
-  set(node, "name", "causalcheck fuzz " + facts.backend);
+  set(node, "name", "causalcheck fuzz " + options.plan.backend);
 
   pugi::xml_node properties = node.append_child("properties");
   const auto add_property = [&](const char* name, std::string_view value) {
@@ -174,55 +175,34 @@ static std::string junit_document(const JunitFacts& facts, const AddCases& add_c
     set(property, "name", name);
     set(property, "value", value);
   };
-  add_property("command", facts.command);
-  add_property("runs", std::to_string(facts.runs));
-  add_property("events", std::to_string(facts.events));
+  add_property("command", command);
+  add_property("runs", std::to_string(result.summary.runs));
+  add_property("events", std::to_string(result.summary.events));
 
   Suite suite(node);
-  add_cases(suite);
+  if (!result.failure) {
+    for (const Guarantee id : all_guarantees()) {
+      if (goes_without_saying(result.summary.why_not(id))) continue;
+      add_guarantee(suite, options, result, id);
+    }
+  }
+  for (const KnownFailure& known : result.known) {
+    if (known.runs == 0 || known.is_over) continue;
+    suite.skip(suite.add(options.plan.backend, "known failure " + known.fingerprint),
+               fmt::format("in {}, {}", counted(known.runs, "run"), known.text()));
+  }
+  for (const CorpusReplay& replay : corpus.replays) add_saved_plan(suite, options, replay);
+  for (const ShardEnd& end : shards) {
+    if (end.finished()) continue;
+    suite.report_error(suite.add(options.plan.backend, end.name()), end.state_name(),
+                       first_line(end.text), end.text + "\nAgain: " + end.command + '\n');
+  }
+  add_campaign(suite, options, result, command);
   suite.count_into(suites);
 
   std::ostringstream out;
   document.save(out, "  ", pugi::format_default, pugi::encoding_utf8);
   return out.str();
-}
-
-std::string campaign_to_junit(const CampaignOptions& options, const CampaignResult& result,
-                              const std::string& command, const CorpusResult& corpus,
-                              const std::vector<ShardEnd>& shards) {
-  const JunitFacts facts{options.plan.backend, command, result.summary.runs, result.summary.events};
-  return junit_document(facts, [&](Suite& suite) {
-    if (!result.failure) {
-      for (const Guarantee id : all_guarantees()) {
-        if (goes_without_saying(result.summary.why_not(id))) continue;
-        add_guarantee(suite, options, result, id);
-      }
-    }
-    for (const KnownFailure& known : result.known) {
-      if (known.runs == 0 || known.is_over) continue;
-      suite.skip(suite.add(options.plan.backend, "known failure " + known.fingerprint),
-                 fmt::format("in {}, {}", counted(known.runs, "run"), known.text()));
-    }
-    for (const CorpusReplay& replay : corpus.replays) add_saved_plan(suite, options, replay);
-    for (const ShardEnd& end : shards) {
-      if (end.finished()) continue;
-      suite.report_error(suite.add(options.plan.backend, end.name()), end.state_name(),
-                         first_line(end.text), end.text + "\nAgain: " + end.command + '\n');
-    }
-    add_campaign(suite, options, result, command);
-  });
-}
-
-std::string cases_to_junit(const JunitFacts& facts, const std::vector<JunitCase>& cases) {
-  return junit_document(facts, [&](Suite& suite) {
-    for (const JunitCase& one : cases) {
-      const pugi::xml_node test = suite.add(facts.backend, one.name);
-      const std::string message = first_line(one.message);
-      if (one.result == JunitCase::kSkipped) suite.skip(test, message);
-      if (one.result == JunitCase::kFailed) suite.fail(test, one.name, message, one.text);
-      if (one.result == JunitCase::kError) suite.report_error(test, "unknown", message, one.text);
-    }
-  });
 }
 
 std::string campaign_to_annotations(const CampaignOptions& options, const CampaignResult& result,

@@ -30,26 +30,6 @@ namespace causalcheck::cli {
                                             const CorpusResult& corpus = {},
                                             const std::vector<ShardEnd>& shards = {});
 
-/// What a JUnit file says of its campaign.
-struct JunitFacts {
-  std::string backend{};
-  std::string command{};
-  std::uint64_t runs = 0;
-  std::uint64_t events = 0;
-};
-
-struct JunitCase {
-  enum Kind : std::uint8_t { kPassed, kSkipped, kFailed, kError };
-  std::string name{};
-  Kind result = kPassed;
-  std::string message{};
-  std::string text{};
-};
-
-/// The same kind of document, of a campaign that knows its cases itself.
-[[nodiscard]] std::string cases_to_junit(const JunitFacts& facts,
-                                         const std::vector<JunitCase>& cases);
-
 /// One annotation for each broken guarantee and each saved plan that fails or was not replayed, or
 /// one for a campaign without an answer; each a line.
 [[nodiscard]] std::string campaign_to_annotations(const CampaignOptions& options,

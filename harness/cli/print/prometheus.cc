@@ -95,9 +95,8 @@ std::string campaign_to_prometheus(const CampaignOptions& options, const Campaig
              metric_label("call", to_string(static_cast<CallType>(i))));
   }
   m.family("fault_hits_total", "Times that a fault hit an operation.");
-  for (std::size_t i = 0; i < kFaultKindCount; ++i) {
-    if (!s.faults[i].asked) continue;
-    m.sample(s.faults[i].hit, metric_label("fault", to_string(static_cast<FaultKind>(i))));
+  for (const auto& [name, tally] : s.asked_faults()) {
+    m.sample(tally.hit, metric_label("fault", name));
   }
   by_call(m.family("call_p50_seconds", "Half of all calls took no longer."), s, 0.5);
   by_call(m.family("call_p99_seconds", "99 in 100 calls took no longer."), s, 0.99);

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "harness/campaign/artifacts.h"
+#include "harness/cli/documents/commands.h"
 #include "harness/cli/options/environment.h"
 #include "harness/cli/output.h"
 #include "harness/files/files.h"
@@ -125,7 +126,7 @@ Attempt<void> check_outputs(const FuzzArguments& a) {
 }  // namespace
 
 Attempt<CampaignOptions> campaign_of(const FuzzArguments& a) {
-  const Attempt<Judging> judging = understand(a.words);
+  const Attempt<Judging> judging = understand(is_sync_engine(a.backend) ? JudgingWords() : a.words);
   if (!judging) return judging.error();
   CampaignOptions options;
   const Attempt<Environment> environment = set_environment(a.environment);
@@ -169,23 +170,23 @@ SearchScope scope_of(const FuzzArguments& a, const CampaignOptions& options) {
   return scope;
 }
 
-bool has_fresh_seeds(const FuzzArguments& a) {
-  return a.seed.empty() && a.seeds.empty() && !a.every_interleaving;
-}
-
-bool begins_small(const FuzzArguments& a) {
+bool begins_small(const FuzzArguments& a, const CampaignOptions& options) {
+  if (options.subject_kind != SubjectKind::kBackend || options.shard != 0) return false;
   if (!a.small_first.empty()) return a.small_first == "yes";
-  // The record of a shard, or of what is resumed, counts seeds alone.
-  return has_fresh_seeds(a) && !a.resume && a.shard.empty();
+  const bool names_every_run = (!a.seed.empty() || !a.seeds.empty()) && options.runs;
+  return !names_every_run;
 }
 
 std::string command_of(const FuzzArguments& a, const CampaignOptions& options) {
-  SeedFlags seeds{options.first_seed, options.runs};
-  std::string command = a.every_interleaving ? search_command(options, scope_of(a, options))
-                                             : seeds_command(options, seeds);
+  std::string command = seeds_command(options, {options.first_seed, options.runs});
   if (a.every_interleaving && options.runs) command += " --runs " + std::to_string(*options.runs);
   if (options.time) command += " --time " + shell_word(a.time.empty() ? kDefaultTime : a.time);
-  if (begins_small(a)) command += " --small-first yes";
+  if (options.subject_kind == SubjectKind::kBackend && options.shard == 0) {
+    // The command names its seed, so its own default may be another.
+    const bool small = begins_small(a, options);
+    if (small == options.runs.has_value())
+      command += small ? " --small-first yes" : " --small-first no";
+  }
   if (a.jobs != 1) command += " --jobs " + std::to_string(a.jobs);
   if (!a.shard.empty()) command += " --shard " + shell_word(a.shard);
   if (a.keep_going) command += " --keep-going";

@@ -57,11 +57,9 @@ struct FuzzArguments {
 /// What --every-interleaving goes through. `options` are those of campaign_of.
 [[nodiscard]] SearchScope scope_of(const FuzzArguments& a, const CampaignOptions& options);
 
-/// Whether the seeds are this program's to choose.
-[[nodiscard]] bool has_fresh_seeds(const FuzzArguments& a);
-
-/// Whether small programs and plans come before the seeds, where the backend allows it.
-[[nodiscard]] bool begins_small(const FuzzArguments& a);
+/// Whether small programs and plans come before the seeds, where the backend allows it. By default
+/// they do, in the first shard, unless the command line names every run.
+[[nodiscard]] bool begins_small(const FuzzArguments& a, const CampaignOptions& options);
 
 /// The command that makes this campaign again.
 [[nodiscard]] std::string command_of(const FuzzArguments& a, const CampaignOptions& options);

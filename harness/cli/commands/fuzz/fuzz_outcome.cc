@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "harness/campaign/artifacts.h"
+#include "harness/campaign/subject.h"
 #include "harness/cli/interrupt.h"
 #include "harness/cli/options/backend_of.h"
 #include "harness/cli/options/corpus_place.h"
@@ -29,13 +30,17 @@ namespace {
 
 /// Writes the history of the first seed, whatever its verdict.
 std::optional<Unwritten> write_history(const std::string& path, const CampaignOptions& options) {
-  Result<std::unique_ptr<Backend>> backend = options.make_backend();
-  if (!backend) return Unwritten{backend.error().text, exit_code_of(backend.error())};
-  Runner runner(*std::move(backend), judged_as(options, "history"));
-  const Plan plan = draw_plan(options.plan, options.first_seed);
-  const RunResult result = runner.run(plan);
+  const std::shared_ptr<Subject> subject = subject_of(options);
+  const Result<std::unique_ptr<Worker>> made = subject->make_worker(options);
+  if (!made) return Unwritten{made.error().text, exit_code_of(made.error())};
+  Worker& worker = **made;
+  Watchdog watchdog(run_limit(options));
+  worker.attach("history", watchdog.list());
+  const RunResult result = worker.select(options.first_seed) ? worker.run() : RunResult();
+  const std::string history = result.failure ? "" : worker.history_text();
+  worker.detach();
   if (result.failure) return Unwritten{result.failure->text, exit_code_of(*result.failure)};
-  const Attempt<void> written = write_output(path, to_jsonl(runner.history_file(plan)));
+  const Attempt<void> written = write_output(path, history);
   if (!written) return Unwritten{written.error().text};
   return std::nullopt;
 }
@@ -79,11 +84,17 @@ void print_whole(const FuzzArguments& a, const CampaignOptions& options,
   if (a.json) {
     nlohmann::ordered_json json = campaign_members(options, campaign, outcome.command);
     outcome.searched.add_to(json);
+    if (const std::optional<Resumed>& resumed = outcome.resumed) {
+      json["resumed"] = {{"runs", resumed->runs}, {"finished", resumed->finished}};
+    }
     if (!a.corpus.empty()) add_corpus(json, verdict, outcome.corpus, outcome.saved);
     print(json_object(std::move(json)));
     return;
   }
   print_campaign(options, outcome);
+  if (outcome.resumed && outcome.resumed->finished) {
+    print("This is the result of a finished campaign, from its checkpoint: no seed was run now.\n");
+  }
   for (const std::string& path : outcome.saved) print("saved to the corpus: " + path + '\n');
   if (campaign.found.empty()) print("Again: " + outcome.command + '\n');
   const Verdict together = both(verdict, outcome.corpus.verdict());
@@ -159,8 +170,7 @@ void write_corpus(const FuzzArguments& a, const std::vector<CorpusEntry>& entrie
 void write_files(const FuzzArguments& a, const CampaignOptions& options, FuzzOutcome& outcome) {
   const CampaignResult& campaign = outcome.campaign;
   write_reports(a, options, outcome);
-  if (campaign.failure) return;
-  if (!a.history.empty()) {
+  if (!a.history.empty() && !campaign.failure) {
     if (std::optional<Unwritten> problem = write_history(a.history, options)) {
       problem->why.insert(0, "--history: ");
       outcome.unwritten.push_back(*std::move(problem));
@@ -193,14 +203,11 @@ void print_outcome(const FuzzArguments& a, const CampaignOptions& options,
 
 ExitCode exit_code_of(const FuzzOutcome& outcome, bool interrupted) {
   const CampaignResult& campaign = outcome.campaign;
-  if (campaign.failure) {
-    // What we started may have been interrupted with us.
-    if (!interrupted) return exit_code_of(*campaign.failure);
-    return campaign.verdict.verdict == Verdict::kBreaks ? ExitCode::kBreaks
-                                                        : exit_code_of_interrupt();
-  }
   const Verdict verdict = both(campaign.verdict.verdict, outcome.corpus.verdict());
   if (verdict == Verdict::kBreaks) return ExitCode::kBreaks;
+  // What we started may have been interrupted with us.
+  if (campaign.failure)
+    return interrupted ? exit_code_of_interrupt() : exit_code_of(*campaign.failure);
   if (campaign.interrupted) return exit_code_of_interrupt();
   if (!outcome.unwritten.empty()) return outcome.unwritten.front().code;
   return exit_code_of(verdict);

@@ -20,6 +20,12 @@ struct Unwritten {
   ExitCode code = ExitCode::kInternal;
 };
 
+/// What a campaign took over from its checkpoint.
+struct Resumed {
+  std::uint64_t runs = 0;
+  bool finished = false;  // so no seed was run
+};
+
 /// What came of a campaign.
 struct FuzzOutcome {
   std::string command{};  // that makes it again
@@ -30,6 +36,7 @@ struct FuzzOutcome {
   std::vector<std::string> saved{};         // in the corpus, by this campaign
   std::vector<Unwritten> unwritten{};
   std::vector<ShardEnd> shards{};  // that it was merged from
+  std::optional<Resumed> resumed{};
 };
 
 /// Annotations where GitHub Actions run this, and the JUnit file that was asked for.

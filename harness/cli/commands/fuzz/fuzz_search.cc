@@ -28,7 +28,7 @@ void add_search_options(CLI::App& fuzz, FuzzArguments& a) {
       ->type_name("NAME");
   fuzz.add_option("--small-first", a.small_first,
                   "Begin with small programs and small plans, on backends in this process; yes "
-                  "unless seeds are named. Not with --shard or --resume")
+                  "unless both the seed and the number of runs are given")
       ->type_name("yes|no");
   CLI::Option* every = fuzz.add_flag("--every-interleaving", a.every_interleaving,
                                      "Instead of seeds: all interleavings of all small programs, "
@@ -56,11 +56,9 @@ void add_search_options(CLI::App& fuzz, FuzzArguments& a) {
     fuzz.get_option(name)->needs(every);
   }
   for (const char* name : {"--seed", "--seeds", "--events", "--pipeline", "--history",
-                           "--small-first", "--strategy", "--resume"}) {
+                           "--small-first", "--strategy"}) {
     every->excludes(fuzz.get_option(name));
   }
-  fuzz.get_option("--small-first")
-      ->excludes(fuzz.get_option("--resume"), fuzz.get_option("--shard"));
   for (const char* name : {"--clients", "--calls", "--call-kinds"})
     program->excludes(fuzz.get_option(name));
 }
@@ -87,21 +85,6 @@ void Searched::add_to(nlohmann::ordered_json& json) const {
     search["sizes"].back().update(programs_json(size));
   }
   json["search"] = std::move(search);
-}
-
-Attempt<CampaignResult> run_asked(const FuzzArguments& a, const CampaignOptions& options,
-                                  Execution execution, Searched& searched) {
-  if (a.every_interleaving) {
-    Attempt<SearchResult> result = search_every_interleaving(options, scope_of(a, options));
-    if (!result) return Refusal::because("--every-interleaving: " + result.error().text);
-    searched.every = std::move(result->tally);
-    searched.again = std::move(result->again);
-    return std::move(result->campaign);
-  }
-  if (!begins_small(a) || execution != Execution::kDeterministic) return run_campaign(options);
-  OpenedCampaign opened = run_small_first(options);
-  searched.first = std::move(opened.first);
-  return std::move(opened.campaign);
 }
 
 }  // namespace causalcheck::cli

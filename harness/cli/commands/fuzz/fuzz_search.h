@@ -22,16 +22,10 @@ void add_search_options(CLI::App& fuzz, FuzzArguments& a);
 struct Searched {
   std::optional<SearchTally> every{};
   std::optional<SmallFirst> first{};
-  AgainCommands again{};  // of a search, whose seeds are programs
 
   /// The lines behind the summary of `campaign`.
   [[nodiscard]] std::string text(const CampaignResult& campaign) const;
   void add_to(nlohmann::ordered_json& json) const;
 };
-
-/// Runs what `a` asks for on a backend of this `execution`. Errors: as search_every_interleaving.
-[[nodiscard]] Attempt<CampaignResult> run_asked(const FuzzArguments& a,
-                                                const CampaignOptions& options, Execution execution,
-                                                Searched& searched);
 
 }  // namespace causalcheck::cli

@@ -6,8 +6,7 @@
 #include <vector>
 
 #include "harness/cli/commands/fuzz/fuzz_outcome.h"
-#include "harness/files/file_descriptor.h"
-#include "harness/shards/campaign_record.h"
+#include "harness/shards/checkpoint.h"
 
 namespace causalcheck::cli {
 
@@ -22,10 +21,8 @@ class Logbook {
   /// Before anything runs. With --resume, options and outcome become those of the earlier campaign.
   /// Errors: its record cannot be read, is of another campaign or in use; none can be written.
   [[nodiscard]] Attempt<void> open();
-  /// There was an earlier campaign, which has replayed the corpus.
-  [[nodiscard]] bool resumes() const { return earlier_.has_value(); }
-  /// And nothing of it is left to do.
-  [[nodiscard]] bool is_finished() const { return record_.finished; }
+  /// There was an earlier campaign, and nothing of it is left to do.
+  [[nodiscard]] bool is_finished() { return checkpoint_ && checkpoint_->record().finished; }
 
   /// Whether anybody wants what `note` is told.
   [[nodiscard]] bool is_wanted() const;
@@ -38,18 +35,12 @@ class Logbook {
   void close();
 
  private:
-  [[nodiscard]] Attempt<void> lock_record();
-  [[nodiscard]] Attempt<void> resume();
-  [[nodiscard]] bool is_spoilt_by_the_stop(const CampaignResult& so_far) const;
-  [[nodiscard]] Attempt<void> keep(const CampaignResult& result);
+  void update_record();
 
   const FuzzArguments& a_;
   CampaignOptions& options_;
   FuzzOutcome& outcome_;
-  std::string path_{};  // of the record; empty: none is kept
-  FileDescriptor lock_{};
-  CampaignRecord record_{};
-  std::optional<CampaignResult> earlier_{};
+  std::optional<Checkpoint> checkpoint_{};
   bool complained_ = false;
   std::mutex mutex_{};
 };

@@ -35,15 +35,13 @@ ordered_json tallies_json(const CampaignSummary& s, const GuaranteeSet& offers) 
   return json;
 }
 
-ordered_json faults_json(const FaultTallies& faults) {
+ordered_json faults_json(const CampaignSummary& s) {
   ordered_json json = ordered_json::object();
-  for (std::size_t i = 0; i < kFaultKindCount; ++i) {
-    const FaultTally& tally = faults[i];
-    if (!tally.asked) continue;
-    json[std::string(to_string(static_cast<FaultKind>(i)))] = {{"runs_armed", tally.runs_armed},
-                                                               {"fired", tally.fired},
-                                                               {"hit", tally.hit},
-                                                               {"runs_hit", tally.runs_hit}};
+  for (const auto& [name, tally] : s.asked_faults()) {
+    json[name] = {{"runs_armed", tally.runs_armed},
+                  {"fired", tally.fired},
+                  {"hit", tally.hit},
+                  {"runs_hit", tally.runs_hit}};
   }
   return json;
 }
@@ -118,6 +116,33 @@ ordered_json found_json(const CampaignOptions& options, const FoundViolation& fo
   return json;
 }
 
+/// Gives `campaign` the fields of a sync engine: only its own guarantees, unknown where they were
+/// not exercised, and one violation for each finding of a saved run.
+void adapt_to_sync_engine(ordered_json& campaign, const CampaignResult& result) {
+  for (const Guarantee id : all_guarantees()) {
+    const GuaranteeTally& tally = result.summary[id];
+    const std::string name(to_string(id));
+    if (!tally.claimed) {
+      campaign["guarantees"].erase(name);
+      continue;
+    }
+    ordered_json& entry = campaign["guarantees"][name];
+    entry.update({{"judged", tally.judged},
+                  {"runs_judged", tally.runs_could_fail},
+                  {"runs_broken", tally.runs_broken}});
+    if (tally.runs_could_fail == 0 && !tally.is_known()) entry["verdict"] = "unknown";
+  }
+  campaign["counts"]["doubled_by_moves"] = result.summary.doubled_by_moves;
+  const ordered_json kinds = std::exchange(campaign["violations"], ordered_json::array());
+  for (std::size_t i = 0; i < kinds.size(); ++i) {
+    for (const auto& finding : ordered_json::parse(result.found[i].sync_findings, nullptr, false)) {
+      ordered_json& entry = campaign["violations"].emplace_back(kinds[i]);
+      entry.erase("strategy");
+      if (finding.is_object()) entry.update(finding);
+    }
+  }
+}
+
 ordered_json known_json(const std::vector<KnownFailure>& known) {
   ordered_json json = ordered_json::array();
   for (const KnownFailure& one : known) {
@@ -174,7 +199,7 @@ ordered_json campaign_members(const CampaignOptions& options, const CampaignResu
     json["error"] = {{"seed", result.failed_seed}, {"text", result.failure->text}};
   }
   json["guarantees"] = tallies_json(s, result.declared.promises.offers);
-  json["faults"] = faults_json(s.faults);
+  json["faults"] = faults_json(s);
   json["calls"] = calls_json(s.calls);
   json["not_tested"] = not_tested_json(s);
   if (ordered_json latency = latency_json(s.latencies); !latency.empty()) {
@@ -191,6 +216,7 @@ ordered_json campaign_members(const CampaignOptions& options, const CampaignResu
   json["interrupted"] = result.interrupted;
   if (!result.declared.limit.empty()) json["limit"] = result.declared.limit;
   json["problems"] = result.problems;
+  if (options.subject_kind == SubjectKind::kSyncEngine) adapt_to_sync_engine(json, result);
   return json;
 }
 

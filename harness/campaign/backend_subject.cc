@@ -1,0 +1,216 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "checker/explain.h"
+#include "harness/campaign/again/look_again.h"
+#include "harness/campaign/campaign_shrink.h"
+#include "harness/campaign/run_again.h"
+#include "harness/campaign/run_facts.h"
+#include "harness/campaign/subject.h"
+#include "harness/plan/plan_file.h"
+#include "harness/server_logs.h"
+
+namespace causalcheck {
+namespace {
+
+// "line 7 of the history: `...` the first time, `...` the second".
+std::string first_difference(const std::string& first, const std::string& second) {
+  const auto differs = std::ranges::mismatch(first, second).in1;
+  const std::string_view same(first.begin(), differs);
+  const std::size_t begin = same.rfind('\n') + 1;
+  const auto line_of = [begin](const std::string& text) {
+    return text.substr(begin, text.find('\n', begin) - begin);
+  };
+  return fmt::format("line {} of the history:\n  first  {}\n  second {}",
+                     std::ranges::count(same, '\n') + 1, line_of(first), line_of(second));
+}
+
+class BackendWorker final : public Worker {
+ public:
+  BackendWorker(const CampaignOptions& options, const BackendSubject::Guided& guided,
+                std::unique_ptr<Backend> backend)
+      : options_(options), guided_(guided), backend_(std::move(backend)) {}
+
+  [[nodiscard]] Backend* backend() const { return backend_.get(); }
+  [[nodiscard]] BackendDeclaration declared() const override { return session_->runner.declared(); }
+  [[nodiscard]] bool abandoned() const override { return session_->runner.abandoned(); }
+
+  void attach(const std::string& name, WatchList& watches) override {
+    name_ = name;
+    watches_ = &watches;
+    session_.emplace(*backend_, judged_as(options_, name), watches);
+  }
+  void detach() override {
+    runs_.reset();
+    // A call that never returned still uses the backend.
+    if (abandoned()) static_cast<void>(backend_.release());
+    session_.reset();
+  }
+
+  bool select(std::uint64_t seed) override {
+    if (!guided_) {
+      plan_ = draw_plan(options_.plan, seed);
+      return true;
+    }
+    runs_.reset();
+    runs_ = guided_(seed);
+    if (runs_ != nullptr) plan_ = runs_->plan();
+    return runs_ != nullptr;
+  }
+  Attempt<std::uint32_t> select(const CorpusEntry& entry) override {
+    if (!entry.sync_plan.empty()) return Refusal::because("it is the plan of a sync engine");
+    runs_.reset();
+    RunnerOptions how = judged_as(options_, name_);
+    how.settings = settings_of(entry.judged_by);
+    how.grounding = entry.grounding;
+    session_.emplace(*backend_, how, *watches_);
+    plan_ = entry.plan;
+    recorded_ = entry.run ? &entry.run->history : nullptr;
+    return times_again(runner());
+  }
+
+  RunResult run() override {
+    if (runs_ == nullptr) return watched([&] { return run_again(runner(), plan_, recorded_); });
+    return watched([&] { return runner().run(runs_->plan(), runs_->guide()); });
+  }
+  Attempt<bool> has_more(Verdict verdict) override {
+    return runs_ == nullptr ? Attempt<bool>(false) : runs_->go_on(runner().history(), verdict);
+  }
+  std::optional<std::string> repeat(RunResult& second) override {
+    return difference(runs_ == nullptr ? plan_ : runner().explicit_plan(plan_), second);
+  }
+
+  [[nodiscard]] std::string history_text() const override {
+    return to_jsonl(session_->runner.history_file(plan_));
+  }
+  [[nodiscard]] BrokenGuarantee describe(const Violation& violation) const override {
+    return describe_broken(violation, session_->runner.history());
+  }
+  Attempt<SavedRun> save(const Report& report, FoundViolation& found) override;
+
+ private:
+  struct Watched {
+    Watched(Backend& backend, const RunnerOptions& how, WatchList& watches)
+        : runner(backend, how), watch(runner.watched_by(watches)) {}
+    Runner runner;
+    Watch watch;
+  };
+
+  Runner& runner() { return session_->runner; }
+  template <class Run>
+  RunResult watched(const Run& make_run) {
+    session_->watch.arm();
+    RunResult result = make_run();
+    session_->watch.disarm();
+    return result;
+  }
+  std::optional<std::string> difference(const Plan& again, RunResult& second);
+
+  const CampaignOptions& options_;
+  const BackendSubject::Guided& guided_;
+  std::unique_ptr<Backend> backend_;
+  std::string name_{};
+  WatchList* watches_ = nullptr;
+  std::optional<Watched> session_{};
+  Plan plan_{};
+  const History* recorded_ = nullptr;
+  std::unique_ptr<GuidedRuns> runs_{};
+};
+
+// Runs `again` and says where its history is not that of the run before.
+std::optional<std::string> BackendWorker::difference(const Plan& again, RunResult& second) {
+  // Values are compared: equal ones have equal bytes.
+  const History before = runner().history();
+  const std::vector<std::uint32_t> consumed = runner().consumed();
+  second = watched([&] { return runner().run(again); });
+  if (second.failure) return "that the second failed: " + second.failure->text;
+  if (runner().history() == before && runner().consumed() == consumed) return std::nullopt;
+  if (runner().history() == before) return "the choices consumed; the histories are the same";
+  // Under one header, so that the first line that differs is the first operation that does.
+  HistoryFile file = runner().history_file(again);
+  const std::string second_text = to_jsonl(file);
+  file.history = before;
+  return first_difference(to_jsonl(file), second_text);
+}
+
+Attempt<SavedRun> BackendWorker::save(const Report& report, FoundViolation& found) {
+  const bool deterministic = declared().execution == Execution::kDeterministic;
+  found.strategy = plan_.strategy.kind;
+  found.explanation = explain_violations(report, runner().history());
+  found.plan = runner().explicit_plan(plan_);
+  found.plan_hash = plan_hash(found.plan);
+  if (options_.tries_again && !deterministic) found.plan_run = runner().history_file(plan_);
+  if (options_.out.empty()) return SavedRun{};
+
+  const auto make = [&](const std::string& folder) {
+    return make_artifact(found.plan, runner().history_file(plan_), report, options_.grounding,
+                         fmt::format("{}\n{}\n", again_command(options_, folder), found.command));
+  };
+  const auto add = [&](const std::string& folder) {
+    std::vector<std::string> problems;
+    const auto note = [&problems](const Attempt<void>& written) {
+      if (!written) problems.push_back(written.error().text);
+    };
+    note(write_run_facts(folder, run_facts(options_.plan.backend, found.command)));
+    note(write_network_log(folder, runner().network_log()));
+    if (const auto* owner = dynamic_cast<const OwnsServers*>(backend_.get()); owner != nullptr) {
+      note(write_server_logs(folder, owner->server_logs()));
+    }
+    return problems;
+  };
+  Attempt<SavedRun> saved =
+      save_run(options_.out, artifact_name(options_.plan.backend, plan_.seed), make, add);
+  if (!saved || !deterministic) return saved;
+  RunResult second;
+  if (const auto differs = difference(found.plan, second)) {
+    saved->problems.push_back(fmt::format(
+        "seed {} does not run in the same way from its saved plan; they differ first in {}\n{}",
+        plan_.seed, *differs, kNondeterminismAdvice));
+  }
+  return saved;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Worker>> BackendSubject::make_worker(const CampaignOptions& options) {
+  Result<std::unique_ptr<Backend>> made = options.make_backend();
+  if (!made) return made.error();
+  return std::unique_ptr<Worker>(
+      std::make_unique<BackendWorker>(options, guided_, *std::move(made)));
+}
+
+void BackendSubject::shrink(const CampaignOptions& options, Workers& workers,
+                            CampaignResult& result) {
+  if (guided_) return;  // a search meets the smallest program first
+  if (options.tries_again) {
+    workers.clear();  // two backends of one kind may conflict
+    look_again(options, result);
+  }
+  if (options.shrink) {
+    Backend* const backend =
+        workers.empty() ? nullptr : static_cast<BackendWorker&>(*workers.front()).backend();
+    shrink_found(options, backend, result);
+  }
+  for (FoundViolation& found : result.found) {
+    // A run that never reproduced is of no use to the corpus.
+    if (!found.shrunk_comes_first() && found.folder_replays.fails == 0) found.plan_run.reset();
+  }
+}
+
+std::function<Result<std::unique_ptr<Backend>>()> first_then(
+    std::unique_ptr<Backend> first, std::function<Result<std::unique_ptr<Backend>>()> make) {
+  const auto kept = std::make_shared<std::unique_ptr<Backend>>(std::move(first));
+  return [kept, make = std::move(make)]() -> Result<std::unique_ptr<Backend>> {
+    if (*kept != nullptr) return std::exchange(*kept, nullptr);
+    return make();
+  };
+}
+
+std::shared_ptr<Subject> subject_of(const CampaignOptions& options) {
+  if (options.subject != nullptr) return options.subject;
+  return std::make_shared<BackendSubject>(options.guided);
+}
+
+}  // namespace causalcheck

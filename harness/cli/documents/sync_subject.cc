@@ -1,0 +1,266 @@
+#include "harness/cli/documents/sync_subject.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <mutex>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "harness/campaign/campaign_shrink.h"
+#include "harness/campaign/subject.h"
+#include "harness/cli/documents/engine_of.h"
+#include "harness/cli/documents/results.h"
+#include "harness/documents/explain.h"
+#include "harness/documents/files.h"
+#include "harness/documents/shrink.h"
+#include "harness/text/hex_hash.h"
+
+namespace causalcheck::cli {
+namespace {
+
+Guarantee id_of(documents::Guarantee id) { return parse_guarantee(name_of(id)).value(); }
+
+/// The result of `run` in the form that every campaign counts.
+Report common_report(const documents::Run& run) {
+  Report report{.verdict = run.report.verdict, .why = run.report.why};
+  report.vacuous = report.verdict == Verdict::kUnknown;
+  for (Judgement& judgement : report.guarantees) judgement.why = kNotAskedFor;
+  // A claim that does not apply to this document still has to be tested by some run.
+  std::map<documents::Guarantee, std::uint64_t> judged = run.report.judged;
+  for (const documents::Guarantee id : run.history.promises.claims) judged.try_emplace(id);
+  for (const auto& [id, times] : judged) {
+    report[id_of(id)] = {.answer = Answer::kHolds, .judged = times, .claimed = true};
+  }
+  for (const documents::Finding& finding : run.report.findings) {
+    Judgement& judgement = report[id_of(finding.guarantee)];
+    judgement.answer = Answer::kBreaks;
+    judgement.broken = 1;
+    judgement.violation = Violation{.guarantee = id_of(finding.guarantee)};
+  }
+  return report;
+}
+
+BrokenGuarantee describe_finding(const documents::Run& run, Guarantee id) {
+  const documents::Finding& finding =
+      *run.report.finding_of(documents::named<documents::Guarantee>(to_string(id)).value());
+  return {id, sentence(finding, run.history), std::string(to_string(id)),
+          story(run.history, run.report)};
+}
+
+std::uint32_t tries_for(const documents::Engine& engine) {
+  return engine.abilities().deterministic ? 1 : kReplaysOnThreads;
+}
+
+class SyncSubject final : public Subject {
+ public:
+  SyncSubject(documents::PlanOptions plan, std::unique_ptr<documents::Engine> first)
+      : plan_(std::move(plan)), first_(std::move(first)) {}
+
+  Result<std::unique_ptr<Worker>> make_worker(const CampaignOptions& options) override;
+  void shrink(const CampaignOptions& options, Workers& workers, CampaignResult& result) override;
+
+ private:
+  class SyncWorker;
+  Attempt<void> shrink_one(const CampaignOptions& options, documents::Engine& engine,
+                           FoundViolation& found);
+
+  const documents::PlanOptions plan_;
+  std::unique_ptr<documents::Engine> first_;  // started to ask what it supports
+  std::mutex mutex_{};
+  std::map<std::uint64_t, documents::Run> failed_{};  // by seed; an engine may not repeat a run
+};
+
+class SyncSubject::SyncWorker final : public Worker {
+ public:
+  SyncWorker(SyncSubject& subject, const CampaignOptions& options,
+             std::unique_ptr<documents::Engine> engine)
+      : subject_(subject), options_(options), engine_(std::move(engine)) {}
+
+  [[nodiscard]] BackendDeclaration declared() const override {
+    return {.execution = engine_->abilities().deterministic ? Execution::kDeterministic
+                                                            : Execution::kThreads};
+  }
+  bool select(std::uint64_t seed) override {
+    last_.plan = draw_plan(subject_.plan_, engine_->abilities(), seed);
+    return true;
+  }
+  Attempt<std::uint32_t> select(const CorpusEntry& entry) override {
+    const Attempt<documents::Plan> plan = documents::parse_plan(entry.sync_plan);
+    if (!plan) return plan.error();
+    if (const auto fits = expect_runnable(*plan, engine_->abilities()); !fits) return fits.error();
+    last_.plan = *plan;
+    return tries_for(*engine_);
+  }
+
+  RunResult run() override {
+    last_ = run_plan(*engine_, last_.plan);
+    RunResult result{.report = common_report(last_), .events = last_.history.events.size()};
+    for (const Guarantee id : all_guarantees()) {
+      if (result.report[id].claimed) result.named.insert(id);
+    }
+    // After a finding, has_more reports the error.
+    if (last_.error.empty() || !last_.report.findings.empty()) return result;
+    result.failure = {RunFailure::Kind::kBackend, last_.error};
+    if (last_.history.events.empty() || options_.out.empty() || options_.stopped()) return result;
+    const Attempt<SavedRun> saved =
+        save_document_run(options_.out, last_, again_command(options_, last_.plan.seed));
+    result.failure->text += saved ? "\nAgain: " + replay_command(saved->folder)
+                                  : "\nThe run was not saved: " + saved.error().text;
+    return result;
+  }
+  Attempt<bool> has_more(Verdict /*verdict*/) override {
+    return last_.error.empty() ? Attempt<bool>(false) : Refusal::because(last_.error);
+  }
+  std::optional<std::string> repeat(RunResult& second) override {
+    const documents::History before = last_.history;
+    second = run();
+    return last_.history == before ? std::nullopt : std::optional<std::string>("their events");
+  }
+  void count(CampaignSummary& summary) const override {
+    if (last_.report.doubled_by_moves) ++summary.doubled_by_moves;
+    std::map<documents::Fault, std::uint32_t> fired;
+    for (const documents::Event& event : last_.history.events) {
+      for (const documents::Fault fault : faults_in(event)) ++fired[fault];
+    }
+    for (const documents::Fault fault : subject_.plan_.faults) {
+      FaultTally& tally = summary.engine_faults[name_of(fault)];
+      tally.asked = true;
+      tally.add({true, fired[fault], fired[fault]});
+    }
+  }
+
+  [[nodiscard]] std::string history_text() const override {
+    return documents::history_text(last_.history);
+  }
+  [[nodiscard]] BrokenGuarantee describe(const Violation& violation) const override {
+    return describe_finding(last_, violation.guarantee);
+  }
+  Attempt<SavedRun> save(const Report& /*report*/, FoundViolation& found) override {
+    found.explanation = story(last_.history, last_.report);
+    found.plan = {
+        .seed = found.seed, .backend = last_.plan.engine, .environment = last_.plan.environment};
+    found.sync_plan = plan_text(last_.plan);
+    found.plan_hash = hex_hash(found.sync_plan);
+    nlohmann::ordered_json findings = violations_json(last_);
+    for (nlohmann::ordered_json& finding : findings) {
+      const Guarantee id = parse_guarantee(finding["guarantee"].get<std::string>()).value();
+      finding["fingerprint"] = fingerprint(Violation{.guarantee = id});
+    }
+    found.sync_findings =
+        findings.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
+    {
+      const std::lock_guard lock(subject_.mutex_);
+      subject_.failed_[found.seed] = last_;
+    }
+    if (options_.out.empty()) return SavedRun{};
+    return save_document_run(options_.out, last_, found.command);
+  }
+
+ private:
+  SyncSubject& subject_;
+  const CampaignOptions& options_;
+  std::unique_ptr<documents::Engine> engine_;
+  documents::Run last_{};
+};
+
+Result<std::unique_ptr<Worker>> SyncSubject::make_worker(const CampaignOptions& options) {
+  auto engine = first_ != nullptr ? std::move(first_) : engine_of(plan_.engine, options.stop);
+  if (!engine) return engine.error();
+  return std::unique_ptr<Worker>(std::make_unique<SyncWorker>(*this, options, *std::move(engine)));
+}
+
+void SyncSubject::shrink(const CampaignOptions& options, Workers& workers, CampaignResult& result) {
+  if (!options.shrink) return;
+  workers.clear();
+  const auto engine = engine_of(plan_.engine, options.stop);
+  for (FoundViolation& found : result.found) {
+    const Attempt<void> done =
+        engine ? shrink_one(options, **engine, found) : Refusal::because(engine.error().text);
+    if (options.stopped()) {
+      result.interrupted = true;
+    } else if (!done) {
+      result.problems.push_back(
+          fmt::format("seed {} was not shrunk: {}", found.seed, done.error().text));
+    }
+  }
+}
+
+Attempt<void> SyncSubject::shrink_one(const CampaignOptions& options, documents::Engine& engine,
+                                      FoundViolation& found) {
+  using Stopwatch = std::chrono::steady_clock;
+  const auto is_target = [&](const documents::Finding& finding) {
+    return id_of(finding.guarantee) == found.guarantee;
+  };
+  // A finding from a checkpoint has only its plan.
+  documents::Run& recorded = failed_[found.seed];
+  for (std::uint32_t tries = 0; std::ranges::none_of(recorded.report.findings, is_target);
+       ++tries) {
+    if (tries == tries_for(engine)) return Refusal::because("it did not fail again");
+    const Attempt<documents::Plan> plan = documents::parse_plan(found.sync_plan);
+    if (!plan) return plan.error();
+    recorded = run_plan(engine, *plan);
+  }
+  // The shrinker keeps the first finding.
+  std::stable_partition(recorded.report.findings.begin(), recorded.report.findings.end(),
+                        is_target);
+
+  const auto began = Stopwatch::now();
+  ShrinkProgress now{.events_before = recorded.history.events.size()};
+  bool has_budget = true;
+  const documents::Run small = documents::shrink(engine, recorded, [&](const documents::Run& best) {
+    now.events = best.history.events.size();
+    now.elapsed = Stopwatch::now() - began;
+    if (options.shrink->progress) options.shrink->progress(now);
+    has_budget = !options.stopped() && now.elapsed < options.shrink->time &&
+                 now.runs++ < options.shrink->runs_max;
+    return has_budget;
+  });
+  if (small.plan == recorded.plan) return {};
+  Replays& replays = found.shrunk_replays;
+  const auto until = Stopwatch::now() + options.shrink->time;
+  while (replays.tries < tries_for(engine) && !options.stopped() && Stopwatch::now() < until) {
+    ++replays.tries;
+    if (fails_like(run_plan(engine, small.plan), recorded)) ++replays.fails;
+  }
+  found.events = now.events_before;
+  found.shrunk_events = small.history.events.size();
+  found.shrink_runs = now.runs;
+  found.shrink_finished = has_budget;
+  for (const documents::Finding& finding : small.report.findings) {
+    found.shrunk_broken.push_back(describe_finding(small, id_of(finding.guarantee)));
+  }
+  found.shrunk_sentence = describe_finding(small, found.guarantee).sentence;
+  found.shrunk_explanation = story(small.history, small.report);
+  if (found.shrunk_comes_first()) found.sync_plan = plan_text(small.plan);
+  if (found.folder.empty()) return {};
+  const Attempt<void> saved = save_shrunk_run(found.folder, recorded, small, replays);
+  if (saved) found.shrunk_folder = shrunk_folder_of(found.folder);
+  return saved;
+}
+
+}  // namespace
+
+Result<void> use_sync_engine(documents::PlanOptions plan, const std::string& faults,
+                             CampaignOptions& options) {
+  options.subject_kind = SubjectKind::kSyncEngine;
+  options.subject_flags = fmt::format(" --clients {} --events {}", plan.replicas, plan.steps);
+  auto engine = engine_of(plan.engine, options.stop);
+  if (!engine) return engine.error();
+  const auto chosen = document_faults(faults, (*engine)->abilities().faults);
+  if (!chosen) return Error(ErrorCode::kRejected, chosen.error().text);
+  plan.faults = *chosen;
+  plan.environment = options.plan.environment;
+  const auto add_list = [&](std::string_view flag, const std::vector<std::string>& names) {
+    if (!names.empty()) options.subject_flags += fmt::format(" {} {}", flag, fmt::join(names, ","));
+  };
+  add_list("--faults", names_in(plan.faults));
+  if (plan.claims) add_list("--claim", names_in(*plan.claims));
+  options.subject_flags += judging_flags(options.plan, {}, options.grounding);
+  options.subject = std::make_shared<SyncSubject>(std::move(plan), *std::move(engine));
+  return {};
+}
+
+}  // namespace causalcheck::cli
