@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "checker/explain.h"
+#include "harness/backend_powers.h"
 #include "harness/campaign/again/look_again.h"
 #include "harness/campaign/campaign_shrink.h"
 #include "harness/campaign/run_again.h"
@@ -155,7 +156,7 @@ Attempt<SavedRun> BackendWorker::save(const Report& report, FoundViolation& foun
     };
     note(write_run_facts(folder, run_facts(options_.plan.backend, found.command)));
     note(write_network_log(folder, runner().network_log()));
-    if (const auto* owner = dynamic_cast<const OwnsServers*>(backend_.get()); owner != nullptr) {
+    if (const auto* owner = powers_of(*backend_).servers; owner != nullptr) {
       note(write_server_logs(folder, owner->server_logs()));
     }
     return problems;

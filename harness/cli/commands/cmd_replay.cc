@@ -9,6 +9,7 @@
 
 #include "checker/explain.h"
 #include "checker/visible.h"
+#include "harness/backend_powers.h"
 #include "harness/campaign/again/classes.h"
 #include "harness/campaign/again/delays.h"
 #include "harness/campaign/run_again.h"
@@ -131,7 +132,7 @@ ExitCode run_replay(const ReplayArguments& a) {
   if (!backend) {
     return refuse_recorded_backend(a, spec, backend.error().text, exit_code_of(backend.error()));
   }
-  const auto* owner = dynamic_cast<const OwnsServers*>(backend->get());
+  const auto* owner = powers_of(**backend).servers;
   if (const auto fit = check_limits(*limits, (*backend)->declare().execution); !fit) {
     return refuse(fit.error().text);
   }
