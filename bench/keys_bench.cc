@@ -308,7 +308,8 @@ int judge_file(const std::string& path, const Row& row) {
   if (const auto level = keys::parse_guarantee(row.level)) {
     return keys::judge(read->history, {*level})[*level].answer == row.expected ? 0 : 1;
   }
-  const keys::Verdicts verdicts = keys::judge(read->history);
+  keys::Verdicts verdicts = keys::judge(read->history);
+  verdicts[keys::Guarantee::kNoLostUpdates] = {};  // a causal store may lose updates
   for (const keys::Judgement& judgement : verdicts.judgements) {
     if (judgement.answer == keys::Answer::kBreaks) return 1;
   }

@@ -66,6 +66,7 @@ causalcheck_add_library(
     keys/appends/whole_lists.cc keys/appends/whole_lists.h
     keys/isolation/anomalies.cc keys/isolation/anomalies.h
     keys/isolation/dependency_graph.cc keys/isolation/dependency_graph.h
+    keys/isolation/forced_orders.cc keys/isolation/forced_orders.h
     keys/isolation/isolation.cc keys/isolation/isolation.h
     keys/isolation/order_search.cc keys/isolation/order_search.h
     keys/isolation/version_chains.cc keys/isolation/version_chains.h
@@ -84,6 +85,7 @@ causalcheck_add_library(
     keys/reads/sources.cc keys/reads/sources.h
     keys/reads/stale_reads.cc keys/reads/stale_reads.h
     keys/reads/writes_by_value.cc keys/reads/writes_by_value.h
+    keys/registers/list_states.cc keys/registers/list_states.h
     keys/registers/real_time.cc keys/registers/real_time.h
     keys/registers/register_uses.cc keys/registers/register_uses.h
     keys/registers/tried_states.cc keys/registers/tried_states.h

@@ -133,7 +133,9 @@ class Judge {
         continue;
       }
       verdicts_[id] = judge_isolation(indexed(), id, search_steps_);
-      if (verdicts_[id].answer != Answer::kUnknown || !is_one_step_at_a_time_in_order()) continue;
+      if (verdicts_[id].answer != Answer::kUnknown || !history_.revisions.empty() ||
+          !is_one_step_at_a_time_in_order())
+        continue;
       // For single steps, strict serializability is linearizability.
       if (real_time().answer == Answer::kHolds ||
           (real_time().answer == Answer::kBreaks && id == Guarantee::kStrictSerializable)) {
@@ -151,7 +153,7 @@ class Judge {
   [[nodiscard]] bool is_one_step_at_a_time_in_order() const {
     // Of a value that nobody wrote it is only assumed that it was there before.
     const bool may_be_older = history_.rules.unwritten == Unwritten::kWasThereBefore;
-    return !versions_.has_revisions() && !may_be_older && does_one_thing_at_a_time();
+    return !may_be_older && does_one_thing_at_a_time();
   }
 
   /// Every read has one source. An order at the strongest level is one for all of them, and then no
@@ -175,7 +177,9 @@ class Judge {
   /// Where every key is linearizable, there is one order of all operations in which each read shows
   /// the newest version; and then nothing that is said of reads can break.
   bool is_explained_by_time() {
-    if (!is_one_step_at_a_time_in_order() || real_time().answer != Answer::kHolds) return false;
+    if (versions_.has_revisions() || !is_one_step_at_a_time_in_order() ||
+        real_time().answer != Answer::kHolds)
+      return false;
     settle_all_of_reads();
     return true;
   }

@@ -15,7 +15,9 @@
 #include <vector>
 
 #include "checker/keys/appends/whole_lists.h"
+#include "checker/keys/isolation/order_search.h"
 #include "checker/keys/judge.h"
+#include "checker/keys/levels/likely.h"
 #include "tests/keys/history_of.h"
 #include "tests/reference/chance.h"
 
@@ -123,6 +125,7 @@ enum class Writes : std::uint8_t {
   kAppends,
   kAppendsAndPuts,
   kSingleAppendsAndPuts,
+  kSingleRepeatedAppends,
   kNumbered,
   kAfterReads,
   kBlind,
@@ -186,7 +189,7 @@ class RandomTransactions {
     }
     if (writes_ == Writes::kConditional && chance_.percent(30)) {
       text_ += fmt::format("n k{} {},", key, 1 + chance_.below(2));
-    } else if (writes_ > Writes::kSingleAppendsAndPuts) {
+    } else if (writes_ >= Writes::kNumbered) {
       text_ += fmt::format("r k{} {},", key, last_of(list));
     } else {
       text_ += fmt::format("l k{}", key);
@@ -198,7 +201,10 @@ class RandomTransactions {
   std::vector<Effect> add_steps(std::size_t t, bool commits) {
     Contents contents = snapshot();
     std::vector<Effect> effects;
-    const std::size_t steps = writes_ == Writes::kSingleAppendsAndPuts ? 1 : 1 + chance_.below(3);
+    const std::size_t steps =
+        writes_ == Writes::kSingleAppendsAndPuts || writes_ == Writes::kSingleRepeatedAppends
+            ? 1
+            : 1 + chance_.below(3);
     for (std::size_t step = 0; step < steps; ++step) {
       const auto key = static_cast<KeyIndex>(steps == 1 ? 0 : chance_.below(keys_));
       const bool writes = chance_.percent(45);
@@ -207,6 +213,7 @@ class RandomTransactions {
       Effect effect{
           key, ++value_,
           writes_ == Writes::kAppends || (writes_ < Writes::kNumbered && chance_.percent(70))};
+      if (writes_ == Writes::kSingleRepeatedAppends) effect.value = 1 + chance_.below(3);
       if (writes_ >= Writes::kRepeatedAndDeleted) {
         effect.value = chance_.percent(25) ? kNoValue : 1 + chance_.below(2);
       }
@@ -241,11 +248,15 @@ bool is_closed(const std::vector<Step>& steps) {
   return true;
 }
 
+std::uint64_t runs_of_each_kind() {
+  const char* const asked = std::getenv("CAUSALCHECK_AGREEMENT_RUNS");
+  return asked == nullptr ? 250 : std::strtoull(asked, nullptr, 10);
+}
+
 class IsolationAgreement : public testing::TestWithParam<Writes> {};
 
 TEST_P(IsolationAgreement, EveryLevelIsDecidedAsByBruteForce) {
-  const char* const asked_runs = std::getenv("CAUSALCHECK_AGREEMENT_RUNS");
-  const std::uint64_t runs = asked_runs == nullptr ? 250 : std::strtoull(asked_runs, nullptr, 10);
+  const std::uint64_t runs = runs_of_each_kind();
   std::map<bool, std::uint64_t> truths;
   for (std::uint64_t seed = 0; seed < runs; ++seed) {
     const std::string text = RandomTransactions(GetParam(), seed).text();
@@ -278,6 +289,49 @@ TEST_P(IsolationAgreement, EveryLevelIsDecidedAsByBruteForce) {
   }
   EXPECT_GT(truths[true], runs / 2);
   EXPECT_GT(truths[false], runs / 2);
+}
+
+// Only long histories get that far by themselves.
+TEST(ForcedOrders, ChangeNoAnswer) {
+  std::map<bool, std::uint64_t> truths;
+  for (std::uint64_t seed = 0; seed < 4 * runs_of_each_kind(); ++seed) {
+    const std::string text = RandomTransactions(Writes::kBlind, seed).text();
+    const KeyedHistory history = history_of(text);
+    const Sources sources(history);
+    const WritesByValue writes(history);
+    const Appends appends;
+    const Versions versions(history, sources, Lists(history));
+    const IndexedHistory indexed{history, sources, writes, appends, versions};
+    const VersionChains::Bindings none;
+    const VersionChains chains(indexed, none, VersionChains::Retried::kOnce);
+    if (chains.fault() || chains.lost_update()) continue;
+    const bool serial = seed % 2 == 0;
+    DependencyGraph graph = chains.graph({serial, Ordered::kBySession});
+    if (graph.find_cycle()) continue;
+    std::size_t steps = kSearchSteps;
+    const SearchedOrder found =
+        search_order(sources, chains, graph, likely_order(history), steps, 0);
+    const bool holds = EveryRun(history, serial, true, false).gives_the_reads();
+    ++truths[holds];
+    ASSERT_EQ(found.answer, holds ? Answer::kHolds : Answer::kBreaks) << text;
+    ASSERT_TRUE(is_closed(found.cycle) && is_closed(found.otherwise)) << text;
+  }
+  EXPECT_EQ(truths.size(), 2U);
+}
+
+TEST(RepeatedElements, AreDecidedInRealTimeAsByBruteForce) {
+  std::map<bool, std::uint64_t> truths;
+  for (std::uint64_t seed = 0; seed < 4 * runs_of_each_kind(); ++seed) {
+    const std::string text = RandomTransactions(Writes::kSingleRepeatedAppends, seed).text();
+    KeyedHistory history = history_of(text);
+    history.rules.retries = Retries::kNone;
+    const bool holds = EveryRun(history, true, true, true).gives_the_reads();
+    ++truths[holds];
+    ASSERT_EQ(judge(history, {Guarantee::kRealTime})[Guarantee::kRealTime].answer,
+              holds ? Answer::kHolds : Answer::kBreaks)
+        << text;
+  }
+  EXPECT_EQ(truths.size(), 2U);
 }
 
 INSTANTIATE_TEST_SUITE_P(All, IsolationAgreement,

@@ -329,15 +329,33 @@ TEST(Judge, WhatWasWrittenOnlyAfterAReadIsNoneOfItsSeveralSources) {
 }
 
 TEST(Judge, RealTimeSaysWhenItGivesUp) {
-  // Thirty writes at once, and a read of what none of them can leave last.
+  // Thirty writes at once, each with a read, and a read of what none of them can leave last.
   std::string text = "Z[w x 1]1-2 Z[w x 1]3-4 ";
   for (int i = 0; i < 30; ++i) {
     text += "S" + std::to_string(i) + "[w x " + std::to_string(i + 10) + "]5-6 ";
+    text += "R" + std::to_string(i) + "[r x " + std::to_string(i + 10) + "]5-6 ";
   }
   const Judgement judgement =
       judge_real_time(history_of(text + "A[r x 1]7-8 Z[w x 1]9-10"), 100'000);
   EXPECT_EQ(judgement.answer, Answer::kUnknown);
   EXPECT_EQ(judgement.why, "too many orders were possible to try them all");
+}
+
+TEST(Judge, RealTimeDecidesManyOverlappingWritesInFewSteps) {
+  // Thirty writes at once, thirty of unknown outcome, and then a read of the given value.
+  const auto after_many_writes = [](std::string_view value) {
+    std::string text = "Z[w x 1]1-2 Z[w x 1]3-4 ";
+    for (int i = 0; i < 30; ++i) {
+      text += "S" + std::to_string(i) + "[w x " + std::to_string(i + 10) + "]5-6 ";
+      text += "U" + std::to_string(i) + "[w x " + std::to_string(i + 50) + "]?5- ";
+    }
+    KeyedHistory history = history_of(text + "A[r x " + std::string(value) + "]7-8 Z[w x 1]9-10");
+    history.rules.retries = Retries::kNone;
+    return judge_real_time(history, 10'000).answer;
+  };
+  EXPECT_EQ(after_many_writes("1"), Answer::kBreaks);
+  EXPECT_EQ(after_many_writes("10"), Answer::kHolds);
+  EXPECT_EQ(after_many_writes("79"), Answer::kHolds);
 }
 
 TEST(Judge, NoLostWritesBreaksWhereSomethingOlderIsFoundAtTheEnd) {

@@ -21,6 +21,7 @@ class AppendFinder {
 
   void find() {
     appends_.before.assign(history_.operations.size(), kUnconditional);
+    appends_.repeats_in.assign(history_.key_count(), 0);
     appends_.writers.resize(history_.lists.size());
     for (std::uint32_t list = 0; list < history_.lists.size(); ++list) read_list(list);
     std::vector<Latest> latest(history_.key_count());
@@ -53,6 +54,7 @@ class AppendFinder {
       if (history_.outcomes[sources_.transaction_of[write.at]] == Outcome::kFail) continue;
       if (only != kNoOperation) {
         appends_.repeats = true;
+        appends_.repeats_in[key] = 1;
         return kNoOperation;
       }
       only = write.at;

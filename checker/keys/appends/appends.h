@@ -41,6 +41,7 @@ struct Appends {
   std::optional<Finding> diverged{};
   /// Some element was appended to one key more than once, so its writer is not known.
   bool repeats = false;
+  std::vector<char> repeats_in{};  // by key
 };
 
 inline constexpr const char* kRepeatedElements =

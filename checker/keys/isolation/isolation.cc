@@ -218,7 +218,19 @@ Judgement judge_shape(const IndexedHistory& indexed, GraphShape shape, Retried r
   WitnessSearch search(indexed, shape, retried, steps_max);
   const Answer answer = search.run();
   if (answer == Answer::kHolds) return {answer};
-  if (answer == Answer::kUnknown) return {answer, search.why_unknown()};
+  if (answer == Answer::kUnknown) {
+    // Sessions and times guide the search, and a witness for a stronger level is one for this.
+    for (const Ordered ordered : {Ordered::kByRealTime, Ordered::kBySession}) {
+      if (ordered <= shape.ordered ||
+          (ordered == Ordered::kByRealTime && indexed.history.called.empty()))
+        continue;
+      if (WitnessSearch(indexed, {shape.atomic, ordered}, retried, steps_max).run() ==
+          Answer::kHolds) {
+        return {Answer::kHolds};
+      }
+    }
+    return {answer, search.why_unknown()};
+  }
   if (retried == Retried::kOnce && may_land_twice(indexed)) {
     Judgement without = judge_shape(indexed, shape, Retried::kLeftOut, steps_max);
     if (without.answer == Answer::kBreaks) return without;

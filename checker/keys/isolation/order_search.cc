@@ -5,18 +5,23 @@
 #include <set>
 #include <utility>
 
+#include "checker/keys/isolation/forced_orders.h"
+
 namespace causalcheck::keys {
 namespace {
 
 class OrderSearch {
  public:
   OrderSearch(const Sources& sources, const VersionChains& chains, DependencyGraph& graph,
-              const std::vector<TransactionIndex>& likely, std::size_t& steps_left)
+              const std::vector<TransactionIndex>& likely, std::vector<AssumedOrder> forced,
+              std::size_t& steps_left)
       : sources_(sources),
         chains_(chains),
         graph_(graph),
         likely_(likely),
         steps_left_(steps_left),
+        assumed_(std::move(forced)),
+        choices_(assumed_.size()),
         place_(graph.node_count(), kUnplaced),
         first_started_(likely.size(), kNone),
         next_started_(chains.chains().size(), kNone),
@@ -31,6 +36,9 @@ class OrderSearch {
   }
 
   SearchedOrder run() {
+    if (!assumed_.empty()) {
+      if (const auto cycle = graph_.find_cycle()) return refutation(*cycle);
+    }
     while (root_ < likely_.size()) {
       const TransactionIndex t = likely_[root_];
       if (chains_.counts()[t] == 0 || is_placed(DependencyGraph::commit(t))) {
@@ -41,10 +49,9 @@ class OrderSearch {
       if (!deadlock) continue;
       if (steps_left_ == 0) return {};
       if (!deadlock->swaps.empty()) {
-        choices_.push_back(*std::move(deadlock));
-        choices_.back().edges_before = graph_.edges().size();
+        choices_.push_back({{}, std::move(deadlock->swaps), std::move(deadlock->depends_on)});
       } else if (!backjump(deadlock->depends_on)) {
-        return refutation(std::move(deadlock->cycle));
+        return refutation(graph_.shortened(std::move(deadlock->cycle)));
       }
       swap_next();
     }
@@ -57,8 +64,7 @@ class OrderSearch {
   static constexpr std::uint32_t kNone = DependencyGraph::kNone;
   static constexpr std::uint32_t kUnplaced = kNone;
   static constexpr std::uint32_t kWaiting = kNone - 1;
-  // What a deadlock costs for each of its edges, which are kept.
-  static constexpr std::size_t kStepsOfAKeptEdge = 8;
+  static constexpr std::size_t kStepsOfADeadlock = 32;
 
   /// One chain waits for another that holds their key.
   struct Wait {
@@ -76,7 +82,6 @@ class OrderSearch {
     DependencyGraph::Cycle cycle{};
     std::vector<Wait> swaps{};             // not tried yet
     std::set<std::uint32_t> depends_on{};  // earlier choices behind it and its failed swaps
-    std::size_t edges_before = 0;
   };
 
   [[nodiscard]] bool is_placed(Node node) const { return place_[node] < kWaiting; }
@@ -195,7 +200,7 @@ class OrderSearch {
     std::stable_sort(deadlock.swaps.begin(), deadlock.swaps.end(), [&](Wait a, Wait b) {
       return place_[graph_.begin(starter(a.holder))] < place_[graph_.begin(starter(b.holder))];
     });
-    spend(kStepsOfAKeptEdge * deadlock.cycle.size());
+    spend(kStepsOfADeadlock + 2 * deadlock.cycle.size());
     return deadlock;
   }
 
@@ -208,7 +213,8 @@ class OrderSearch {
       guilty.insert(choice.depends_on.begin(), choice.depends_on.end());
       if (choice.swaps.empty()) continue;
       choice.depends_on = std::move(guilty);
-      graph_.keep_edges(choice.edges_before);
+      graph_.keep_edges(assumed_[last].edges_before);
+      assumed_.resize(last);
       choices_.resize(last + 1);
       return true;
     }
@@ -219,18 +225,22 @@ class OrderSearch {
     const Wait wait = choices_.back().swaps.back();
     choices_.back().swaps.pop_back();
     unplace(graph_.begin(starter(wait.holder)));
+    assumed_.push_back({wait.waiter, wait.holder, graph_.edges().size()});
     chains_.order(graph_, wait.waiter, wait.holder,
                   static_cast<std::uint32_t>(choices_.size() - 1));
   }
 
-  [[nodiscard]] SearchedOrder refutation(DependencyGraph::Cycle cycle) const {
-    cycle = graph_.shortened(std::move(cycle));
+  [[nodiscard]] SearchedOrder refutation(const DependencyGraph::Cycle& cycle) {
     SearchedOrder result{Answer::kBreaks, {}, graph_.steps_of(cycle)};
     std::optional<std::uint32_t> last;
     for (const Edge& edge : cycle) {
       if (edge.choice != kNone) last = std::max(last.value_or(0), edge.choice);
     }
-    if (last) result.otherwise = graph_.steps_of(choices_[*last].cycle);
+    if (!last) return result;
+    // The other order has a cycle at once, unless it fails only after further choices.
+    graph_.keep_edges(assumed_[*last].edges_before);
+    chains_.order(graph_, assumed_[*last].later, assumed_[*last].earlier, *last);
+    if (const auto other = graph_.find_cycle()) result.otherwise = graph_.steps_of(*other);
     return result;
   }
 
@@ -239,6 +249,8 @@ class OrderSearch {
   DependencyGraph& graph_;
   const std::vector<TransactionIndex>& likely_;
   std::size_t& steps_left_;
+  std::vector<AssumedOrder> assumed_;
+  std::vector<Deadlock> choices_;             // beside `assumed_`; a forced order has no swaps
   std::vector<std::uint32_t> place_;          // by node: its index in `order_`
   std::vector<std::uint32_t> first_started_;  // by transaction: a list of the chains it starts
   std::vector<std::uint32_t> next_started_;   // by chain
@@ -248,15 +260,22 @@ class OrderSearch {
   std::vector<std::uint32_t> roots_{};  // beside `order_`: `root_` when the node was placed
   std::uint32_t root_ = 0;              // the index in `likely_` that is being scheduled
   std::vector<Frame> path_{};
-  std::vector<Deadlock> choices_{};
 };
 
 }  // namespace
 
 SearchedOrder search_order(const Sources& sources, const VersionChains& chains,
                            DependencyGraph& graph, const std::vector<TransactionIndex>& likely,
-                           std::size_t& steps_left) {
-  return OrderSearch(sources, chains, graph, likely, steps_left).run();
+                           std::size_t& steps_left, std::size_t quick_passes) {
+  const std::size_t facts = graph.edges().size();
+  std::size_t quick_steps = std::min(steps_left, quick_passes * (facts + graph.node_count()));
+  steps_left -= quick_steps;
+  SearchedOrder quick = OrderSearch(sources, chains, graph, likely, {}, quick_steps).run();
+  steps_left += quick_steps;
+  if (quick.answer != Answer::kUnknown || steps_left == 0) return quick;
+  graph.keep_edges(facts);
+  std::vector<AssumedOrder> forced = add_forced_orders(sources, chains, graph, steps_left);
+  return OrderSearch(sources, chains, graph, likely, std::move(forced), steps_left).run();
 }
 
 }  // namespace causalcheck::keys

@@ -13,7 +13,8 @@ struct SearchedOrder {
   Answer answer = Answer::kUnknown;
   /// For kHolds: the witness, in which every read with one source sees the latest commit.
   std::vector<DependencyGraph::Node> order{};
-  /// For kBreaks: the last cycle, and the one that the opposite of its last assumption closes.
+  /// For kBreaks: the last cycle, and the one that the opposite of its last assumption closes, if
+  /// it does so without further assumptions.
   std::vector<Step> cycle{};
   std::vector<Step> otherwise{};
 };
@@ -24,10 +25,11 @@ struct SearchedOrder {
 /// chain hold its key like a lock until its last version has been read. A deadlock names pairs of
 /// chains of which one must be swapped. The search swaps one, undoes the schedule only back to
 /// there, and backjumps when the swaps close a cycle. Linear when the likely order is about right.
-/// The answer is unknown when `steps_left` reaches 0.
+/// If that takes more than `quick_passes` over the graph, it adds the forced orders and starts
+/// again. The answer is unknown when `steps_left` reaches 0.
 [[nodiscard]] SearchedOrder search_order(const Sources& sources, const VersionChains& chains,
                                          DependencyGraph& graph,
                                          const std::vector<TransactionIndex>& likely,
-                                         std::size_t& steps_left);
+                                         std::size_t& steps_left, std::size_t quick_passes = 16);
 
 }  // namespace causalcheck::keys

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "checker/keys/appends/appends.h"
+#include "checker/keys/registers/list_states.h"
 #include "checker/keys/registers/register_uses.h"
 #include "checker/keys/registers/value_order.h"
 
@@ -185,10 +186,16 @@ Judgement judge_real_time(const KeyedHistory& history, const Appends& appends,
   constexpr std::size_t kSharesOfAUse = 200'000;
   std::size_t shared_steps = steps_max;
   bool gave_up = false;
+  bool is_exact = true;
   for (KeyUses& key : Gathering(history, appends).gather()) {
     std::optional<Finding> finding = find_replaced(key);
-    if (history.rules.unwritten == Unwritten::kWasThereBefore) allow_unwritten(key.uses);
-    if (!finding && has_unique_values(key.uses)) {
+    const bool repeats =
+        appends.repeats && !key.uses.empty() &&
+        appends.repeats_in[history.operations[key.uses.front().operation].key] != 0;
+    if (repeats && !use_whole_lists(history, key.uses)) is_exact = false;
+    if (!repeats && history.rules.unwritten == Unwritten::kWasThereBefore)
+      allow_unwritten(key.uses);
+    if (!finding && !repeats && has_unique_values(key.uses)) {
       finding = find_forced_orders(key.uses);
     } else if (!finding) {
       std::size_t steps_left = shared_steps + steps_max / kSharesOfAUse * key.uses.size();
@@ -202,7 +209,7 @@ Judgement judge_real_time(const KeyedHistory& history, const Appends& appends,
   if (gave_up) {
     return {Answer::kUnknown, "too many orders were possible to try them all", std::nullopt};
   }
-  if (appends.repeats) return {Answer::kUnknown, kRepeatedElements, std::nullopt};
+  if (!is_exact) return {Answer::kUnknown, kRepeatedElements, std::nullopt};
   return {Answer::kHolds, "", std::nullopt};
 }
 

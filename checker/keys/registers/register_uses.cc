@@ -15,8 +15,13 @@ namespace {
 /// A depth-first search that branches only on writes. Values are numbered from 0, which is nothing.
 class RegisterSearch {
  public:
-  RegisterSearch(const std::vector<RegisterUse>& uses, std::size_t& steps_left)
-      : uses_(uses), steps_left_(steps_left), states_(uses.size()), tried_(uses.size()) {
+  /// With `spares_last`, a write of unknown outcome may take effect any number of times.
+  RegisterSearch(const std::vector<RegisterUse>& uses, bool spares_last, std::size_t& steps_left)
+      : uses_(uses),
+        spares_last_(spares_last),
+        steps_left_(steps_left),
+        states_(uses.size()),
+        tried_(uses.size()) {
     number_values();
     std::map<std::pair<std::uint32_t, std::uint32_t>, std::uint32_t> pool_of;
     for (std::uint32_t use = 0; use < uses.size(); ++use) {
@@ -70,6 +75,7 @@ class RegisterSearch {
 
  private:
   static constexpr std::uint32_t kNone = ~std::uint32_t{0};
+  static constexpr std::uint32_t kUnread = 1;
   static constexpr std::size_t kLooksOfAStep = 32;
   static constexpr std::size_t kLooksOfAState = 64;  // for the memory that it takes
 
@@ -88,6 +94,7 @@ class RegisterSearch {
     std::uint32_t end = 0;
     std::uint32_t pool = kNone;
     bool is_taken = false;
+    std::vector<std::pair<std::uint32_t, std::uint32_t>> extends{};
   };
   struct ValueState {
     int readers = 0;  // uses left that must see it
@@ -114,18 +121,30 @@ class RegisterSearch {
   }
   static bool is_spare(const RegisterUse& use) {
     return use.optional && !use.returns && !use.follows && !use.sees_other &&
-           use.leaves != RegisterUse::kAny;
+           use.leaves != RegisterUse::kAny && use.extends.empty();
   }
 
+  /// Values that no use asks for are all alike, and share the number kUnread.
   void number_values() {
-    std::unordered_map<Value, std::uint32_t> numbers{{kNoValue, 0}};
-    const auto number = [&](Value value) {
-      if (value == RegisterUse::kAny) return kNone;
-      return numbers.try_emplace(value, static_cast<std::uint32_t>(numbers.size())).first->second;
+    std::unordered_map<Value, std::uint32_t> numbers{{kNoValue, 0}, {RegisterUse::kAny, kNone}};
+    const auto add = [&](Value value) {
+      numbers.try_emplace(value, static_cast<std::uint32_t>(numbers.size()));
     };
-    for (std::size_t use = 0; use < uses_.size(); ++use) {
-      states_[use].sees = number(uses_[use].sees);
-      states_[use].leaves = number(uses_[use].leaves);
+    for (const RegisterUse& use : uses_) {
+      add(use.sees);
+      for (const auto& [found, left] : use.extends) add(found);
+      asks_for_change_ = asks_for_change_ || use.sees_other;
+    }
+    const auto number = [&](Value value) {
+      const auto found = numbers.find(value);
+      return found == numbers.end() ? kUnread : found->second;
+    };
+    for (std::uint32_t use = 0; use < uses_.size(); ++use) {
+      UseState& state = states_[use];
+      state.sees = number(uses_[use].sees);
+      state.leaves = number(uses_[use].leaves);
+      for (const auto& [found, left] : uses_[use].extends)
+        state.extends.emplace_back(number(found), number(left));
     }
     values_.resize(numbers.size());
   }
@@ -154,11 +173,13 @@ class RegisterSearch {
     if (!use.optional && !use.sees_other && state.sees != kNone)
       values_[state.sees].readers += change;
     if (state.leaves != kNone) values_[state.leaves].writers += change;
+    for (const auto& [found, left] : state.extends) values_[left].writers += change;
   }
 
   void take(std::uint32_t use, std::uint32_t value) {
     taken_.push_back({use, std::exchange(value_, value)});
     UseState& state = states_[use];
+    if (state.pool != kNone && spares_last_) return;
     state.is_taken = true;
     count(use, -1);
     if (state.pool != kNone) {
@@ -178,6 +199,7 @@ class RegisterSearch {
     taken_.pop_back();
     value_ = value;
     UseState& state = states_[use];
+    if (state.pool != kNone && spares_last_) return;
     state.is_taken = false;
     count(use, 1);
     if (state.pool != kNone) {
@@ -199,11 +221,24 @@ class RegisterSearch {
     return states_[use].sees == kNone || (states_[use].sees == value_) != uses_[use].sees_other;
   }
 
+  [[nodiscard]] std::uint32_t left_by(std::uint32_t use, std::uint32_t seen) const {
+    for (const auto& [found, left] : states_[use].extends) {
+      if (found == seen) return left;
+    }
+    return states_[use].leaves == kNone ? seen : states_[use].leaves;
+  }
+  /// A read, or a write that nobody reads in place of another such write.
+  [[nodiscard]] bool changes_nothing(std::uint32_t use) const {
+    const UseState& state = states_[use];
+    return state.leaves == kNone || (value_ == kUnread && state.leaves == kUnread &&
+                                     !asks_for_change_ && state.extends.empty());
+  }
+
   /// What changes nothing and fits now loses nothing by coming now.
   void take_reads() {
     for (std::uint32_t at = events_[0].after; events_[at].is_call; ++steps_) {
       const std::uint32_t use = events_[at].use;
-      if (states_[use].leaves == kNone && fits_now(use) && is_ready(use)) {
+      if (changes_nothing(use) && fits_now(use) && is_ready(use)) {
         take(use, value_);
         const bool frees_another = use + 1 < uses_.size() && uses_[use + 1].follows;
         at = frees_another ? 0 : events_[at].before;
@@ -231,7 +266,7 @@ class RegisterSearch {
       const UseState& state = states_[use];
       const bool is_reader = state.sees == value_ && !uses_[use].optional && !uses_[use].sees_other;
       if (owed > (is_reader ? 1 : 0)) return;
-      moves_.push_back({use, state.leaves == kNone ? seen : state.leaves});
+      moves_.push_back({use, left_by(use, seen)});
     };
     wanted_.clear();
     bool any_is_wanted = false;
@@ -240,6 +275,7 @@ class RegisterSearch {
       if (!is_ready(use)) continue;
       if (fits_now(use)) {
         offer(use, value_);
+        for (const auto& [found, left] : states_[use].extends) wanted_.push_back(found);
         continue;
       }
       any_is_wanted = any_is_wanted || uses_[use].sees_other;
@@ -285,7 +321,7 @@ class RegisterSearch {
     std::sort(first, moves_.end(), [&](const Move& a, const Move& b) { return rank(a) < rank(b); });
     const auto is_plain = [&](std::uint32_t use) {
       return !uses_[use].optional && !uses_[use].returns && !uses_[use].sees_other &&
-             (use + 1 == uses_.size() || !uses_[use + 1].follows);
+             uses_[use].extends.empty() && (use + 1 == uses_.size() || !uses_[use + 1].follows);
     };
     auto kept = first;
     for (auto move = first; move != moves_.end(); ++move) {
@@ -337,6 +373,7 @@ class RegisterSearch {
   }
 
   const std::vector<RegisterUse>& uses_;
+  bool spares_last_;
   std::size_t& steps_left_;
   std::size_t steps_ = 0;  // uses and states that were looked at, and not yet charged
   std::vector<UseState> states_;
@@ -351,6 +388,7 @@ class RegisterSearch {
   std::size_t branch_number_ = 0;
   TriedStates tried_;
   TriedStates::Hash hash_{};
+  bool asks_for_change_ = false;  // some use found anything but a value
   std::int64_t to_order_ = 0;
   std::uint32_t value_ = 0;
   std::uint32_t furthest_ = 0;        // the last return that was waited for
@@ -360,7 +398,16 @@ class RegisterSearch {
 }  // namespace
 
 OperationIndex find_impossible_use(const std::vector<RegisterUse>& uses, std::size_t& steps_left) {
-  return RegisterSearch(uses, steps_left).run();
+  if (std::ranges::any_of(uses, &RegisterUse::optional)) {
+    // Which writes of unknown outcome are used up multiplies the states. Most violations remain if
+    // none ever is, and are then found quickly.
+    std::size_t share = steps_left / 2;
+    steps_left -= share;
+    const OperationIndex impossible = RegisterSearch(uses, true, share).run();
+    steps_left += share;
+    if (impossible != kNoOperation && share > 0) return impossible;
+  }
+  return RegisterSearch(uses, false, steps_left).run();
 }
 
 }  // namespace causalcheck::keys

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <utility>
 #include <vector>
 
 #include "checker/keys/judgement.h"
@@ -21,6 +22,8 @@ struct RegisterUse {
   bool optional = false;    // of unknown outcome: it may never have happened
   bool follows = false;     // comes after the use in front of it, whatever the times say
   bool returns = false;     // a write that may take effect again, at any time after it did once
+  /// For an append: a value that it may find, and what it then leaves in place of `leaves`.
+  std::vector<std::pair<Value, Value>> extends{};
 };
 
 /// Looks for one order of the steps, which respects the time between them, in which each sees what

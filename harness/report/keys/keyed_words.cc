@@ -82,9 +82,11 @@ std::string cycle_in_words(const Finding& finding) {
     edges += kEdges[static_cast<std::size_t>(finding.steps[at].why)];
   }
   if (finding.steps.size() > kEdgesMax) edges += ", ...";
-  return fmt::format(
-      "{}: {} transactions form a cycle ({}){}", described(finding.anomaly), finding.steps.size(),
-      edges, finding.otherwise.empty() ? "" : ", and any other order of the writes gives another");
+  return fmt::format("{}: {} transactions form a cycle ({}){}", described(finding.anomaly),
+                     finding.steps.size(), edges,
+                     std::ranges::none_of(finding.steps, &Step::assumed)
+                         ? ""
+                         : ", and any other order of the writes gives another");
 }
 
 /// "[1 2 3]"; of a long list only the ends.
