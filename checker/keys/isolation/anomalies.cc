@@ -45,12 +45,31 @@ std::optional<DependencyGraph::Cycle> find_single_rw_cycle(const DependencyGraph
   return std::nullopt;
 }
 
+/// That nothing comes between a version and the write of a transaction that read it is a promise of
+/// these levels, and no fact. A cycle that rests on it shows no dirty write or read, as G0 and G1c
+/// would: it shows that the transaction missed the other write.
+Finding name_what_was_observed(const VersionChains& chains, Finding finding) {
+  for (Step& step : finding.steps) {
+    const OperationIndex read = chains.read_behind(step);
+    if (read == kNoOperation) continue;
+    const OperationIndex own_write = step.write;
+    step = {step.from, step.to, Link::kReadWrite, read, step.read};
+    const bool overwrites_it = std::ranges::any_of(finding.steps, [&](const Step& other) {
+      return other.why == Link::kWriteWrite && other.write == step.write && other.read == own_write;
+    });
+    finding.anomaly = overwrites_it ? Anomaly::kLostUpdate : Anomaly::kGSingle;
+    break;
+  }
+  return finding;
+}
+
 std::optional<Finding> cycle_in(const VersionChains& chains, const GraphShape& shape) {
   const DependencyGraph graph = chains.graph(shape);
   std::optional<DependencyGraph::Cycle> cycle = graph.find_cycle();
   if (!cycle) return std::nullopt;
   Finding finding = named_cycle(graph.steps_of(*cycle));
-  if (!shape.atomic && shape.read_write && finding.anomaly != Anomaly::kGSingle) {
+  if (!shape.read_write) return name_what_was_observed(chains, std::move(finding));
+  if (!shape.atomic && finding.anomaly != Anomaly::kGSingle) {
     cycle = find_single_rw_cycle(graph, chains.graph({false, shape.ordered, true, false}));
     if (cycle) return named_cycle(graph.steps_of(*cycle));
   }

@@ -223,6 +223,21 @@ void VersionChains::order(DependencyGraph& graph, std::uint32_t earlier, std::ui
             graph.begin(transaction_of(first)));
 }
 
+OperationIndex VersionChains::read_behind(const Step& step) const {
+  const KeyedHistory& history = indexed_.history;
+  if (step.why != Link::kWriteWrite || history.is_append(step.write) ||
+      next_[step.write].version == step.read ||
+      indexed_.versions.told_older(step.write, step.read)) {
+    return kNoOperation;
+  }
+  for (OperationIndex at = history.transaction_begin[step.from]; at < step.write; ++at) {
+    const KeyedOperation& operation = history.operations[at];
+    if (operation.key != history.operations[step.write].key) continue;
+    return operation.action == Action::kRead ? at : kNoOperation;
+  }
+  return kNoOperation;
+}
+
 DependencyGraph VersionChains::graph(const GraphShape& shape) const {
   const KeyedHistory& history = indexed_.history;
   DependencyGraph graph(history, shape.atomic);

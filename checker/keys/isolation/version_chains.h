@@ -69,6 +69,10 @@ class VersionChains {
   /// Replaces `found` by the versions that `at` may have seen.
   void find_sources(OperationIndex at, std::vector<OperationIndex>& found) const;
 
+  /// The read by which the first transaction of the ww edge `step` saw the version that it
+  /// replaced, if only that puts its version before the other one. Else kNoOperation.
+  [[nodiscard]] OperationIndex read_behind(const Step& step) const;
+
   /// The certain edges. Its last nodes are those of readers_of().
   [[nodiscard]] DependencyGraph graph(const GraphShape& shape) const;
   /// The extra node that follows all readers of the last version of `chain`.
