@@ -13,21 +13,28 @@ Error holds_something_else() { return Error(ErrorCode::kRejected, "the key holds
 
 }  // namespace
 
+// Above read committed a write on its own is a transaction that may lose to a concurrent one, and
+// the application is expected to try again.
+Result<Ack> PostgresValues::change(const std::string& sql, std::span<const PostgresValue> values,
+                                   Time deadline) {
+  constexpr int kTries = 10;
+  for (int left = settings_.isolation == PostgresIsolation::kReadCommitted ? 1 : kTries;;) {
+    const Result<PostgresRows> done = client_.transact(
+        [&](const PostgresClient::Run& run) { return run(sql, values); }, deadline);
+    if (done.has_value()) return Ack{};
+    if (done.error().code != ErrorCode::kRejected || --left == 0) return done.error();
+  }
+}
+
 Result<Ack> PostgresValues::put(std::string_view key, std::string_view value, Runtime&,
                                 Time deadline) {
   const std::array<PostgresValue, 3> values = {{{run_.run.id}, {key}, {value, true}}};
-  const Result<PostgresRows> done = client_.transact(
-      [&](const PostgresClient::Run& run) { return run(run_.tables.put, values); }, deadline);
-  if (done.has_error()) return done.error();
-  return Ack{};
+  return change(run_.tables.put, values, deadline);
 }
 
 Result<Ack> PostgresValues::remove(std::string_view key, Runtime&, Time deadline) {
   const std::array<PostgresValue, 1> values = {{{key}}};
-  const Result<PostgresRows> done = client_.transact(
-      [&](const PostgresClient::Run& run) { return run(run_.tables.remove, values); }, deadline);
-  if (done.has_error()) return done.error();
-  return Ack{};
+  return change(run_.tables.remove, values, deadline);
 }
 
 Result<Ack> PostgresValues::compare_and_set(std::string_view key, const Entry* expected,

@@ -48,6 +48,9 @@ class PostgresValues final : public KeyValues,
                                                          Runtime& runtime, Time deadline) override;
 
  private:
+  [[nodiscard]] Result<Ack> change(const std::string& sql, std::span<const PostgresValue> values,
+                                   Time deadline);
+
   const PostgresSettings& settings_;
   PostgresClient client_;
   const PostgresRun& run_;
