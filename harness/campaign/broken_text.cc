@@ -9,6 +9,14 @@
 
 namespace causalcheck {
 
+bool breaks_only_when_shrunk(const CampaignResult& result, Guarantee id) {
+  if (result.summary[id].runs_broken > 0) return false;
+  return std::ranges::any_of(result.found, [id](const FoundViolation& found) {
+    return found.shrunk_comes_first() &&
+           std::ranges::count(found.shrunk_broken, id, &BrokenGuarantee::guarantee) > 0;
+  });
+}
+
 BrokenGuarantee broken_text(const CampaignOptions& options, const CampaignResult& result,
                             Guarantee id) {
   const GuaranteeExamples& examples = result.examples[static_cast<std::size_t>(id)];

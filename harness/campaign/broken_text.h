@@ -12,4 +12,7 @@ namespace causalcheck {
 [[nodiscard]] BrokenGuarantee broken_text(const CampaignOptions& options,
                                           const CampaignResult& result, Guarantee id);
 
+/// Whether `id` held in the campaign's runs, and breaks in a shrunk run that its report shows.
+[[nodiscard]] bool breaks_only_when_shrunk(const CampaignResult& result, Guarantee id);
+
 }  // namespace causalcheck

@@ -55,6 +55,19 @@ TEST(CampaignText, ShowsAShrunkRunThatFailsReliably) {
               HasSubstr("from 120 events to 6; it failed again in 9 of 10 replays.\n"));
 }
 
+TEST(CampaignText, DoesNotSayHoldsOfWhatTheShownRunBreaks) {
+  for (const std::uint32_t fails : {9U, 1U}) {  // whether the shrunk run is the one shown
+    CampaignResult result = shrunk_on_threads(fails);
+    result.summary.runs = 1;
+    GuaranteeTally& tally = result.summary.guarantees[static_cast<std::size_t>(Guarantee::kCausal)];
+    tally.claimed = true;
+    tally.runs_judged = 1;
+    EXPECT_THAT(campaign_to_text({}, result),
+                HasSubstr(fails == 9 ? "causal               breaks in the shrunk run only\n"
+                                     : "causal               holds"));
+  }
+}
+
 TEST(CampaignText, ShowsTheRecordedRunWhereTheShrunkOneHardlyEverFails) {
   for (const std::uint32_t fails : {0U, 1U, 5U}) {
     const CampaignResult result = shrunk_on_threads(fails);

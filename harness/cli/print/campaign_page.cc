@@ -159,6 +159,13 @@ class Page {
     for (const Guarantee id : all_guarantees()) {
       const GuaranteeTally& tally = summary_[id];
       const auto& seeds = result_.examples[static_cast<std::size_t>(id)].seeds;
+      if (breaks_only_when_shrunk(result_, id) && !tally.is_known()) {
+        add(out_,
+            "<tr class=\"broken\"><th scope=\"row\">{}</th><td>breaks</td><td colspan=\"5\" "
+            "class=\"soft\">in the shrunk run only</td></tr>\n",
+            to_string(id));
+        continue;
+      }
       if (tally.answer() == Answer::kNotApplicable && !tally.is_known()) {
         if (goes_without_saying(summary_.why_not(id))) continue;
         add(out_,

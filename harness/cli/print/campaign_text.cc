@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "harness/campaign/broken_text.h"
 #include "harness/campaign/summary_text.h"
 #include "harness/documents/explain.h"
 #include "harness/report/html_report.h"
@@ -24,6 +25,10 @@ std::string times(std::uint64_t number) { return number == 1 ? "once" : counted(
 std::string_view documented(Guarantee id, const Declaration& promises) {
   const GuaranteeSet judged = all_judged(promises);
   if (promises.offers.empty() || promises.offers == judged) return "";
+  // Offers leave out what is checked only on request, whether the settings give it or not.
+  const bool on_request =
+      is_opt_in(id) || (id == Guarantee::kRealTime && promises.slots == Slots::kNone);
+  if (on_request && !promises.offers.contains(id)) return "";
   return promises.offers.contains(id) ? ", not documented" : ", documented";
 }
 
@@ -277,6 +282,10 @@ std::string campaign_to_text(const CampaignOptions& options, const CampaignResul
   text += result.interrupted ? "; interrupted, what was found is kept\n\n" : "\n\n";
 
   for (const Guarantee id : all_guarantees()) {
+    if (breaks_only_when_shrunk(result, id) && !s[id].is_known()) {
+      text += fmt::format("  {:<20} breaks in the shrunk run only\n", to_string(id));
+      continue;
+    }
     if (goes_without_saying(s.why_not(id))) continue;
     text += guarantee_line(id, s, result.declared.promises);
   }
