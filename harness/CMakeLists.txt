@@ -196,7 +196,6 @@ causalcheck_add_library(
 
     report/annotation.cc report/annotation.h
     report/broken_guarantee.cc report/broken_guarantee.h
-    report/check_result.h
     report/clock_report.cc report/clock_report.h
     report/data_block.cc report/data_block.h
     report/html_report.cc report/html_report.h
