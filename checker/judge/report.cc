@@ -126,6 +126,10 @@ void Checker::Impl::fill(Report& report) {
       }
       judgement.claimed = !declared.waived.contains(id);  // to tell of views is to claim it
     }
+    if (is_isolation_level(id) && !has_transactions_) {
+      judgement.why = "it needs transactions, which need a store that has them and two topics";
+      continue;
+    }
     const bool is_idle = id == Guarantee::kNoLostUpdates && judgement.judged == 0;
     const bool is_absent = is_of_transactions(id) && !has_transactions_;
     judgement.why = is_idle                        ? std::string(kNoConditionalWrites)

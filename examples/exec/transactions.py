@@ -33,7 +33,8 @@ def transact(steps):
 
 def answer(request):
     if request["op"] == "hello":
-        return {"protocol": 1, "level": "total", "in_turn": True, "powers": ["transact"]}
+        powers = ["transact", "transact_read_then_write"]
+        return {"protocol": 1, "level": "total", "in_turn": True, "powers": powers}
     if request["op"] == "reset":
         store.clear()
     elif request["op"] == "commit":

@@ -238,7 +238,9 @@ void append_backend(std::string& out, const HistoryFile& file, std::uint64_t ver
     if (!of_keys) ids.erase(Guarantee::kNoLostUpdates);
     if (file.history.views.empty()) ids.erase(Guarantee::kVirtualSynchrony);
     for (const Guarantee id : all_guarantees()) {
-      if (is_of_transactions(id) && version != kHistoryVersionOfTransactions) ids.erase(id);
+      // An isolation level stays: it shapes the workload, so a replay needs it.
+      if (!is_of_transactions(id) || is_isolation_level(id)) continue;
+      if (version != kHistoryVersionOfTransactions) ids.erase(id);
     }
     return ids;
   };

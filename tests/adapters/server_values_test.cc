@@ -231,6 +231,28 @@ TEST(PostgresTransactions, AreRefusedWhenTheyFitIntoNoOrder) {
   EXPECT_FALSE(b->poll("y", kServerPatience).value().has_value());
 }
 
+/// How `level` comes out in up to `runs` runs at this isolation level of PostgreSQL.
+Answer postgres_at(const std::string& isolation, Guarantee level, std::uint64_t runs) {
+  CampaignOptions options;
+  options.plan.backend = "postgres?keeps=latest&isolation=" + isolation;
+  options.plan.topics = 3;
+  options.settings.claims = GuaranteeSet{level};
+  options.settings.waived = GuaranteeSet{Guarantee::kReadAtomic, Guarantee::kCausalConvergence};
+  options.make_backend = [&] { return make_backend(options.plan.backend); };
+  options.runs = runs;
+  const CampaignResult result = run_campaign(options);
+  EXPECT_FALSE(result.failure.has_value()) << result.failure->text;
+  return result.summary[level].answer();
+}
+
+TEST(PostgresTransactions, ShowTheirIsolationLevel) {
+  if (started("postgres?keeps=latest") == nullptr) GTEST_SKIP();
+  EXPECT_EQ(postgres_at("read-committed", Guarantee::kSnapshotIsolation, 200), Answer::kBreaks);
+  EXPECT_EQ(postgres_at("repeatable-read", Guarantee::kSnapshotIsolation, 10), Answer::kHolds);
+  EXPECT_EQ(postgres_at("repeatable-read", Guarantee::kSerializable, 200), Answer::kBreaks);
+  EXPECT_EQ(postgres_at("serializable", Guarantee::kSerializable, 10), Answer::kHolds);
+}
+
 struct BrokenOnServer {
   std::string spec{};
   Guarantee guarantee{};

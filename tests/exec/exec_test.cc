@@ -49,6 +49,31 @@ TEST(ExecExamples, TheKeyValueStoreHoldsUntilItIgnoresConditions) {
   EXPECT_TRUE(has(wrong.output, "no-lost-updates      breaks")) << wrong.output;
 }
 
+TEST(ExecExamples, TransactionsReadAndThenWriteAKeyWhereIsolationIsChecked) {
+  if (!can_run("python3")) GTEST_SKIP() << "no python3: install the package python3";
+  const TemporaryFolder folder = TemporaryFolder::make("exec").value();
+  // A transaction that writes reads the values from before the last change.
+  std::ofstream(folder.path() + "/wrong.py")
+      << "import sys\nsys.path.insert(0, '" << kExamples << "')\nimport transactions as t\n"
+      << "right, before = t.transact, {}\n"
+      << "def transact(steps):\n"
+      << "    written = {s['topic'] for s in steps if 'payload' in s}\n"
+      << "    read = [s['topic'] for s in steps if 'payload' not in s]\n"
+      << "    old = [before.get(k) if k in written else t.store.get(k) for k in read]\n"
+      << "    before.update({k: t.store.get(k) for k in written})\n"
+      << "    right(steps)\n"
+      << "    return {'entries': old}\n"
+      << "t.transact = transact\nt.main()\n";
+  const std::string wrong = "python3 " + folder.path() + "/wrong.py";
+  const std::string flags = "--seed 1 --runs 5 --topics 3 --shrink-time 0";
+  EXPECT_EQ(fuzz(wrong, flags).exit_code, 0);  // other runs name each key once
+  const std::string isolated = flags + " --claim snapshot-isolation";
+  const Ran lost = fuzz(wrong, isolated);
+  EXPECT_TRUE(has(lost.output, "snapshot-isolation   breaks")) << lost.output;
+  const Ran right = fuzz("python3 " + kExamples + "transactions.py", isolated);
+  EXPECT_EQ(right.exit_code, 0) << right.output;
+}
+
 TEST(ExecExamples, TransactionsHoldUntilAReadForgetsAKey) {
   if (!can_run("python3")) GTEST_SKIP() << "no python3: install the package python3";
   const std::string flags = "--seed 1 --runs 20 --topics 2 --shrink-time 0";

@@ -77,7 +77,14 @@ Result<Tested> choose_subject(const FuzzArguments& a, CampaignOptions& options) 
   const Attempt<std::vector<std::string>> faults = choose_faults(a.faults, **first);
   if (!faults) return rejected("--faults: " + faults.error().text);
   options.plan.faults = *faults;
-  const Execution execution = (*first)->declare().execution;
+  const BackendDeclaration declared = (*first)->declare();
+  // Write skew and long fork take two keys, and a run with one has no transactions.
+  if (!a.topics_given && !a.every_interleaving &&
+      claims_isolation(apply(options.settings, declared.promises))) {
+    constexpr std::uint32_t kTopicsForIsolation = 3;
+    options.plan.topics = kTopicsForIsolation;
+  }
+  const Execution execution = declared.execution;
   if (const auto fit = check_limits(options.limits, execution); !fit) {
     return rejected(fit.error().text);
   }
@@ -195,8 +202,7 @@ void add_fuzz(CLI::App& program, Action& action) {
   command->add_option("--clients", a->clients, "Clients in a run")->capture_default_str();
   command->add_option("--events", a->events, "Publishes and observations in a run")
       ->capture_default_str();
-  command
-      ->add_option("--topics", a->topics, "Topics in a run; 3 if --claim names an isolation level")
+  command->add_option("--topics", a->topics, "Topics in a run; 3 if an isolation level is claimed")
       ->capture_default_str()
       ->each([given = &a->topics_given](const std::string&) { *given = true; });
   command

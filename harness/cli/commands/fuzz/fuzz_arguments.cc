@@ -16,7 +16,6 @@ namespace causalcheck::cli {
 namespace {
 
 constexpr std::string_view kDefaultTime = "10s";
-constexpr std::uint32_t kTopicsForIsolation = 3;
 
 /// What makes a fresh seed when none is given. Short enough to be read out.
 std::uint64_t fresh_seed() { return std::random_device{}() % 1'000'000'000; }
@@ -135,10 +134,7 @@ Attempt<CampaignOptions> campaign_of(const FuzzArguments& a) {
   options.plan.backend = a.backend;
   options.plan.clients = a.clients;
   options.plan.events = a.events;
-  // Write skew and long fork take two keys, and a run with one has no transactions.
-  const bool needs_keys =
-      !a.topics_given && !a.every_interleaving && claims_isolation(apply(judging->settings, {}));
-  options.plan.topics = needs_keys ? kTopicsForIsolation : a.topics;
+  options.plan.topics = a.topics;
   options.plan.pipeline = a.pipeline;
   options.jobs = a.jobs;
   options.on_violation = a.keep_going ? OnViolation::kKeepGoing : OnViolation::kStop;
