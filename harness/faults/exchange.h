@@ -140,7 +140,12 @@ typename Request::Answer FaultInjector::over_the_wire(FaultedClient& client,
     // What was swallowed has left a hole in the stream.
     if (gives_up) links_->reset_connections(client.label);
     links_->lift(client.label);
-    conclude(*window, *fault.kind, client.label, before);
+    // A shorter deadline and reset connections are effects even if no byte was touched.
+    if (gives_up) {
+      ended(*window);
+    } else {
+      conclude(*window, *fault.kind, client.label, before);
+    }
   }
   if (client.strike.kind) strike(client);
   sit_out_pause(client);

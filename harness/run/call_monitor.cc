@@ -17,8 +17,8 @@ constexpr Time kShortestRecoveryPause = std::chrono::milliseconds(2);
 // Each run that ends before the store is back makes the shortest pause 16 times as long.
 constexpr std::uint32_t kPauseBitsPerOpenRun = 4;
 constexpr std::uint32_t kOpenRunsMax = 3;
-// These leave a client's connections as they were.
-constexpr FaultSet kWithoutAftermath{FaultKind::kDelay, FaultKind::kSkew, FaultKind::kOffline,
+// These leave a client's connections as they were. A delay may not: one that is too long ends them.
+constexpr FaultSet kWithoutAftermath{FaultKind::kSkew, FaultKind::kOffline,
                                      FaultKind::kRestartClient};
 
 bool has_aftermath(const FaultWindow& window) {

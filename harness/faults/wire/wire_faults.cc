@@ -135,6 +135,9 @@ void FaultInjector::mend(const ClientWindow& window) {
   } else {
     links_->turn(window.label, LinkState::kUp);
   }
+  // A shorter deadline is an effect even if no byte was held.
+  const auto client = std::ranges::find(clients_, window.label, &FaultedClient::label);
+  if (std::exchange(client->impatient_until, Time{}) != Time{}) return ended(window.window);
   conclude(window.window, window.kind, window.label, window.before);
 }
 
