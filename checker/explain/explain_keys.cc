@@ -102,8 +102,9 @@ std::string key_sentence(const Violation& v, const History& history) {
              replica_name(first, history) + " and " + value_name(last, history) + " for " +
              replica_name(last, history);
     case Reason::kOppositeOrders:
-      return "at the end " + replica_name(first, history) + " and " + replica_name(last, history) +
-             " list " + topic + " in orders that do not agree";
+      return replica_name(first, history) + " saw " + value_name(first, history) + " before " +
+             value_name(history.operations[v.operations[1]], history) + " on " + topic + ", and " +
+             replica_name(last, history) + " saw them in the opposite order";
     default:
       return "no one order of the writes explains all that " + told::client(last.client, history) +
              " read, up to when " + access_text(last, history);

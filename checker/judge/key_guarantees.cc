@@ -145,23 +145,53 @@ void judge_convergence(const History& history, KeyedView view, Report& report) {
   record_break(judgement, Guarantee::kConvergence, std::move(violation));
 }
 
-void judge_version_order(const KeyedView& view, Report& report) {
+/// The first line by which the client or node of `list` saw `value`.
+OperationIndex sighting_of(keys::Value value, const keys::ListRead& list, const KeyedView& view,
+                           const History& history) {
+  const Operation& last = history.operations[view.original(list.read)];
+  const auto found = std::ranges::find_if(history.operations, [&](const Operation& o) {
+    return !o.is_write() && o.client == last.client && o.topic == last.topic &&
+           (!o.is_drain() || o.node == last.node) && keyed_value(o) == value;
+  });
+  return static_cast<OperationIndex>(found - history.operations.begin());
+}
+
+/// Two versions as one list of `finding` has them, and then as the other one has them.
+std::vector<OperationIndex> opposite_sightings(const keys::Finding& finding, const KeyedView& view,
+                                               const History& history) {
+  const auto& lists = view.keyed.lists;
+  const auto one = std::ranges::find(lists, finding.operations.front(), &keys::ListRead::read);
+  const auto other = std::ranges::find(lists, finding.operations.back(), &keys::ListRead::read);
+  std::map<keys::Value, std::size_t> place;
+  for (const keys::Value value : other->elements) place.emplace(value, place.size());
+  std::optional<keys::Value> before;
+  for (const keys::Value value : one->elements) {
+    if (!place.contains(value)) continue;
+    if (before && place[value] < place[*before]) {
+      return {sighting_of(*before, *one, view, history), sighting_of(value, *one, view, history),
+              sighting_of(value, *other, view, history),
+              sighting_of(*before, *other, view, history)};
+    }
+    before = value;
+  }
+  return {};
+}
+
+void judge_version_order(const History& history, const KeyedView& view, Report& report) {
   Judgement& judgement = report[Guarantee::kVersionOrder];
   std::vector<bool> has_first(view.keyed.key_count(), false);
-  for (const keys::ListRead& list : view.keyed.lists) {
-    if (list.elements.size() < 2) continue;
-    if (has_first[list.key]) ++judgement.judged;
-    has_first[list.key] = true;
-  }
-  if (judgement.judged == 0) {
-    judgement.why = "it compares whole lists, and no two nodes listed a log of several messages";
-    return;
+  for (const keys::KeyIndex key : view.ordered_keys) {
+    if (has_first[key]) ++judgement.judged;
+    has_first[key] = true;
   }
   const keys::Judgement found = ask_key_checker(view, keys::Guarantee::kVersionOrder);
-  if (found.answer != keys::Answer::kBreaks) return take_answer(found, "", judgement, report);
+  if (found.answer != keys::Answer::kBreaks) {
+    return take_answer(found, "no two clients or nodes saw several versions of one topic",
+                       judgement, report);
+  }
   Violation violation;
   violation.reason = Reason::kOppositeOrders;
-  violation.operations = operations_of(*found.finding, view);
+  violation.operations = opposite_sightings(*found.finding, view, history);
   record_break(judgement, Guarantee::kVersionOrder, std::move(violation));
 }
 
@@ -203,7 +233,7 @@ void judge_as_keys(const History& history, GuaranteeSet ids, Report& report) {
     } else if (id == Guarantee::kConvergence) {
       judge_convergence(history, *std::move(view), report);
     } else if (of_lists) {
-      judge_version_order(*view, report);
+      judge_version_order(history, *view, report);
     }
   }
 }

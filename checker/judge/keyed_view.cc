@@ -42,18 +42,26 @@ class KeyedViewBuilder {
       if (o.is_write() || o.transaction != 0 || final_outcome(o) == Outcome::kOk) add(i);
     }
     for (const auto& [number, open] : open_) open.end(builder_);
+    if (options_.lists) add_lists_of_clients();
     KeyedView view;
     for (TopicId topic = 0; topic < from_.topics.size(); ++topic) view.key_of.push_back(key(topic));
     std::vector<keys::FinalRead> final_reads;
-    for (const auto& [place, lines] : listings_) {
+    for (auto& [place, lines] : listings_) {
       if (!is_readable(lines)) continue;
+      if (slots_order_) {
+        std::ranges::stable_sort(lines, {},
+                                 [&](OperationIndex i) { return from_.operations[i].slot; });
+      }
       if (options_.lists && !keeps_only_latest(from_.declared)) add_list(lines);
-      const std::optional<OperationIndex> line = newest(lines);
-      if (!line || !options_.versions) continue;
-      const Operation& o = from_.operations[*line];
+      // Several values of one key that nothing orders say nothing.
+      const bool has_newest =
+          slots_order_ || lines.size() == 1 || !keeps_only_latest(from_.declared);
+      if (!has_newest || !options_.versions) continue;
+      const Operation& o = from_.operations[lines.back()];
       final_reads.push_back({value(o), key(o.topic), o.node, revision(o)});
-      view.final_lines.push_back(*line);
+      view.final_lines.push_back(lines.back());
     }
+    view.ordered_keys = std::move(ordered_keys_);
     view.keyed = std::move(builder_).build();
     view.keyed.final_reads = std::move(final_reads);
     view.keyed.rules.retries = from_.declared.retries;
@@ -108,25 +116,9 @@ class KeyedViewBuilder {
     });
   }
 
-  /// The line of a listing that a read would have returned. None where a key has several values
-  /// and nothing orders them.
-  [[nodiscard]] std::optional<OperationIndex> newest(
-      const std::vector<OperationIndex>& lines) const {
-    if (slots_order_) {
-      return std::ranges::max(lines, {},
-                              [&](OperationIndex i) { return from_.operations[i].slot; });
-    }
-    if (lines.size() > 1 && keeps_only_latest(from_.declared)) return std::nullopt;
-    return lines.back();
-  }
-
   /// A log may have a second copy of a message unless `retries: none` is declared, and of a write
   /// of unknown outcome in any case. Only first copies count, and `identity` checks the others.
-  void add_list(std::vector<OperationIndex> lines) {
-    if (slots_order_) {
-      std::ranges::stable_sort(lines, {},
-                               [&](OperationIndex i) { return from_.operations[i].slot; });
-    }
+  void add_list(const std::vector<OperationIndex>& lines) {
     std::vector<keys::Value> elements;
     std::unordered_set<MessageId> seen;
     for (const OperationIndex i : lines) {
@@ -136,10 +128,31 @@ class KeyedViewBuilder {
       }
     }
     const Operation& last = from_.operations[lines.back()];
-    // Each listing has a session of its own, numbered down from the top to meet no client's.
+    if (elements.size() < 2) return;
+    ordered_keys_.push_back(key(last.topic));
+    // Each list has a session of its own, numbered down from the top to meet no client's.
     const auto reader = builder_.begin(builder_.session(keys::kFirstText - 1 - lines.back()));
     builder_.add_list(reader, key(last.topic), elements, {.line = lines.back() + 1});
     builder_.time(reader, last.start, last.end);
+  }
+
+  /// What each client read of each topic, one read after the other. A write that may land twice
+  /// has no one place in the order of versions, and is left out.
+  void add_lists_of_clients() {
+    if (from_.declared.retries == Retries::kAtLeastOnce) return;
+    std::vector<bool> acknowledged(from_.messages.size(), false);
+    for (const Operation& o : from_.operations) {
+      if (o.is_write() && final_outcome(o) == Outcome::kOk) acknowledged[o.message] = true;
+    }
+    std::map<std::pair<TopicId, ClientId>, std::vector<OperationIndex>> reads;
+    for (const OperationIndex i : by_start(from_)) {
+      const Operation& o = from_.operations[i];
+      if (o.is_drain() || o.is_write() || final_outcome(o) != Outcome::kOk) continue;
+      if (o.message == kNothing || !acknowledged[o.message]) continue;
+      std::vector<OperationIndex>& list = reads[{o.topic, o.client}];
+      if (list.empty() || from_.operations[list.back()].end < o.start) list.push_back(i);
+    }
+    for (const auto& [reader, lines] : reads) add_list(lines);
   }
 
   const History& from_;
@@ -150,6 +163,7 @@ class KeyedViewBuilder {
   std::unordered_map<std::uint32_t, keys::OpenTransaction> open_{};
   /// The drain lines of each topic and node.
   std::map<std::pair<TopicId, std::uint32_t>, std::vector<OperationIndex>> listings_{};
+  std::vector<keys::KeyIndex> ordered_keys_{};
   keys::HistoryBuilder builder_{};
 };
 

@@ -14,7 +14,8 @@ struct KeyedViewOptions {
   bool versions = false;
   /// The names of clients, topics and messages, for the key checker's own reports.
   bool names = false;
-  /// The final read of a log at each node, as a read of a list.
+  /// As reads of lists: the final read of a log at each node, and the versions that each client
+  /// read one after another. The `read` of a list leads back to the last of its lines.
   bool lists = false;
 };
 
@@ -23,6 +24,8 @@ struct KeyedView {
   keys::KeyedHistory keyed{};
   /// The drain line behind each of `keyed.final_reads`.
   std::vector<OperationIndex> final_lines{};
+  /// The key of each list with several elements; `keyed.lists` has those that agree only once.
+  std::vector<keys::KeyIndex> ordered_keys{};
   /// The key of each topic.
   std::vector<keys::KeyIndex> key_of{};
 

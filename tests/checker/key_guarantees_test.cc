@@ -129,6 +129,14 @@ TEST(VersionOrderOfRuns, NodesListALogInOneOrder) {
   EXPECT_EQ(answer("A! B! _<A1 _<B1"), Answer::kNotApplicable);
 }
 
+TEST(VersionOrderOfRuns, ClientsSeeVersionsInOneOrder) {
+  EXPECT_EQ(sentence_on(Guarantee::kVersionOrder, "A! B! C<A1 C<B1 D<B1 D<A1"),
+            "C saw A1 before B1 on t, and D saw them in the opposite order");
+  EXPECT_EQ(answer_on(Guarantee::kVersionOrder, "A! B! C<A1 C<B1 D<A1 D<B1"), Answer::kHolds);
+  // It may have landed twice.
+  EXPECT_NE(answer_on(Guarantee::kVersionOrder, "A!? B! C<A1 C<B1 D<B1 D<A1"), Answer::kBreaks);
+}
+
 TEST(FailedFinalRead, MakesTheVerdictUnknownAndNamesTheNode) {
   const Report failed = check(at_two_nodes("A! B<A1 _<A1 _<-?", 1, {}));
   EXPECT_EQ(failed.verdict, Verdict::kUnknown);

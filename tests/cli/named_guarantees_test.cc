@@ -97,12 +97,13 @@ TEST_F(NamedGuarantees, OurHistoryAsKeysFollowsItsHeader) {
 
 TEST_F(NamedGuarantees, FuzzChecksTheGuaranteesOfKeys) {
   const Ran ran =
-      run("fuzz 'memory?keeps=latest' --claim causal-memory,convergence,real-time --revisions none "
+      run("fuzz 'memory?keeps=latest' --claim causal-memory,convergence,version-order,real-time "
+          "--revisions none "
           "--seeds 1..10 --events 40 --json",
           "");
   ASSERT_EQ(ran.exit_code, 0) << ran.output;
   const auto guarantees = nlohmann::json::parse(ran.output)["guarantees"];
-  for (const char* id : {"causal-memory", "convergence", "real-time"}) {
+  for (const char* id : {"causal-memory", "convergence", "version-order", "real-time"}) {
     EXPECT_GT(guarantees[id]["judged"], 0) << id;
   }
 }

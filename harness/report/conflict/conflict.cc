@@ -166,7 +166,7 @@ std::string refutation_of(const Violation& violation, const History& history) {
     case Reason::kReplicasDiffer:
       return "another final read has " + message(0);
     case Reason::kOppositeOrders:
-      return "another node has another order";
+      return "it was seen before " + message(1);
     case Reason::kDependencyCycle:
       return "it closes the cycle";
   }
