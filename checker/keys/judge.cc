@@ -168,10 +168,15 @@ class Judge {
       settle(Guarantee::kMonotonicReads, find_returned_version(sources_));
       return;
     }
+    // Unless other reads can be wrong too, the sessions of the suspects are all that matter.
+    const bool any_read =
+        faults.read_committed || versions_.has_revisions() || versions_.times_count();
+    const std::vector<char> followed =
+        any_read ? std::vector<char>(history_.session_count(), 1) : order.suspect_sessions();
     std::optional<Finding> cycle;
     if (!convergent) cycle = Finding{Reason::kCycle, {}, order.cycle()};
     judge_levels_bound(faults, order, std::move(cycle));
-    judge_reads_bound(order, suspects);
+    judge_reads_bound(order, suspects, followed);
   }
 
   /// Where every key is linearizable, there is one order of all operations in which each read shows
@@ -261,13 +266,14 @@ class Judge {
     settle(Guarantee::kReadCommitted, committed);
   }
 
-  void judge_reads_bound(CommitOrder& order, const std::vector<OperationIndex>& suspects) {
+  void judge_reads_bound(CommitOrder& order, const std::vector<OperationIndex>& suspects,
+                         const std::vector<char>& followed) {
     if (!order.exists(Visible::kNothing)) {
       for (const Guarantee id : kOfReads) unknown(id, kCircle);
       settle(Guarantee::kCausal, Finding{Reason::kCycle, {}, order.cycle()});
       return;
     }
-    HappensBefore past(history_, sources_, order.order());
+    HappensBefore past(history_, sources_, order.order(), {}, followed);
     if (past.is_too_large()) {
       for (const Guarantee id : kOfReads) unknown(id, kTooManySessions);
       return;

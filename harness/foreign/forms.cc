@@ -112,7 +112,7 @@ void FormReader::skip_space() {
       ++at_;
     } else if (text_[at_] == ';') {
       at_ = std::min(text_.find('\n', at_), text_.size());
-    } else if (text_.substr(at_, 2) == "#_") {
+    } else if (text_[at_] == '#' && text_.substr(at_, 2) == "#_") {
       at_ += 2;
       if (!skip_value()) return;
     } else {

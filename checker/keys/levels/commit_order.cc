@@ -76,6 +76,29 @@ std::vector<OperationIndex> CommitOrder::suspects() const {
   return reads;
 }
 
+std::vector<char> CommitOrder::suspect_sessions() const {
+  std::vector<char> sessions(history_.session_count(), 0);
+  const auto mark = [&](OperationIndex at) {
+    if (sources_.is_write(at)) sessions[sources_.session_of[sources_.transaction_of[at]]] = 1;
+  };
+  std::vector<char> is_involved(history_.transaction_count(), 0);
+  const auto involve = [&](const Edge& edge) {
+    for (const OperationIndex write : {edge.write, sources_.of[edge.read]}) {
+      mark(write);
+      if (sources_.is_write(write)) is_involved[sources_.transaction_of[write]] = 1;
+    }
+  };
+  for (std::size_t at = 0; at < edges_after_first_pass_; ++at) involve(edges_[at]);
+  for (const Edge& edge : before_initial_state_) involve(edge);
+  // A transaction of unknown outcome is known through its readers.
+  for (OperationIndex read = 0; read < sources_.of.size(); ++read) {
+    if (!sources_.is_write(sources_.of[read])) continue;
+    const TransactionIndex writer = sources_.transaction_of[sources_.of[read]];
+    if (is_involved[writer] != 0 && history_.outcomes[writer] != Outcome::kOk) mark(read);
+  }
+  return sessions;
+}
+
 /// Puts all transactions in one order. False when some of them wait for each other.
 template <Visible visible>
 bool CommitOrder::pass() {

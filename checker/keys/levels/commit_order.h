@@ -56,6 +56,8 @@ class CommitOrder {
   /// The reads that the first pass found wrong, ascending. Only these can show an older version
   /// than one that happened before them.
   [[nodiscard]] std::vector<OperationIndex> suspects() const;
+  /// By session, whether its place in happens-before can matter for one of suspects().
+  [[nodiscard]] std::vector<char> suspect_sessions() const;
 
  private:
   /// `write` comes before a transaction, because `read` shows what that wrote.

@@ -13,8 +13,16 @@ constexpr std::size_t kBytesMax = std::size_t{2} << 30U;
 HappensBefore::HappensBefore(const KeyedHistory& history, const Sources& sources,
                              const std::vector<TransactionIndex>& order,
                              const std::vector<Pair>& also)
+    : HappensBefore(history, sources, order, also, std::vector<char>(history.session_count(), 1)) {}
+
+HappensBefore::HappensBefore(const KeyedHistory& history, const Sources& sources,
+                             const std::vector<TransactionIndex>& order,
+                             const std::vector<Pair>& also, const std::vector<char>& followed)
     : history_(history), sources_(sources), root_(history.transaction_count(), 0) {
-  rows_.reset(static_cast<std::uint32_t>(history.session_count()), 0);
+  std::uint32_t columns = 0;
+  for (const char is_followed : followed)
+    column_.push_back(is_followed != 0 ? columns++ : kNotFollowed);
+  rows_.reset(columns, 0);
   // The row with which each session's next transaction begins.
   std::vector<Row> current(history.session_count());
   for (const TransactionIndex t : order) {
@@ -28,7 +36,7 @@ HappensBefore::HappensBefore(const KeyedHistory& history, const Sources& sources
       if (history.outcomes[other] != Outcome::kOk) {
         after_unknown_.emplace_back(other, t);
       } else if (sources.session_of[other] == session ||
-                 rows_.at(before, sources.session_of[other]) > other) {
+                 known(before, sources.session_of[other]) > other) {
         return;  // known already, with all that happened before it
       }
       if (!learned) rows_.copy(row, before);
@@ -65,7 +73,7 @@ void HappensBefore::learn(Row& row, TransactionIndex transaction) {
   rows_.merge(row, {root_[transaction], 0});
   // A row says nothing of its own session: all that committed there before.
   const bool committed = history_.outcomes[transaction] == Outcome::kOk;
-  rows_.raise(row, sources_.session_of[transaction], transaction + (committed ? 1U : 0U));
+  raise(row, sources_.session_of[transaction], transaction + (committed ? 1U : 0U));
 }
 
 bool HappensBefore::knows(Row row, TransactionIndex transaction) const {

@@ -25,6 +25,11 @@ class HappensBefore {
   /// sorted, is added to what happened before.
   HappensBefore(const KeyedHistory& history, const Sources& sources,
                 const std::vector<TransactionIndex>& order, const std::vector<Pair>& also = {});
+  /// Follows only the sessions that `followed` marks, and costs accordingly. What another session
+  /// did happened before nothing outside it.
+  HappensBefore(const KeyedHistory& history, const Sources& sources,
+                const std::vector<TransactionIndex>& order, const std::vector<Pair>& also,
+                const std::vector<char>& followed);
 
   /// Whether it took more memory than a computer can be expected to have: many sessions in a long
   /// history. Then it says nothing.
@@ -34,7 +39,7 @@ class HappensBefore {
   /// The end of what happened in `session` before `transaction`.
   [[nodiscard]] TransactionIndex known(TransactionIndex transaction, SessionIndex session) const {
     return sources_.session_of[transaction] == session ? transaction
-                                                       : rows_.at({root_[transaction], 0}, session);
+                                                       : known(Row{root_[transaction], 0}, session);
   }
 
   // Somebody else's knowledge, in a row that knows nothing at first.
@@ -43,19 +48,26 @@ class HappensBefore {
   void learn(Row& row, TransactionIndex transaction);
   /// Adds what a committed transaction's own session had done, and itself.
   void learn_own(Row& row, TransactionIndex transaction) {
-    rows_.raise(row, sources_.session_of[transaction], transaction + 1);
+    raise(row, sources_.session_of[transaction], transaction + 1);
   }
   [[nodiscard]] TransactionIndex known(Row row, SessionIndex session) const {
-    return rows_.at(row, session);
+    return column_[session] == kNotFollowed ? 0 : rows_.at(row, column_[session]);
   }
   /// Whether `transaction` is in `row`.
   [[nodiscard]] bool knows(Row row, TransactionIndex transaction) const;
 
  private:
+  static constexpr std::uint32_t kNotFollowed = ~std::uint32_t{0};
+
+  void raise(Row& row, SessionIndex session, TransactionIndex end) {
+    if (column_[session] != kNotFollowed) rows_.raise(row, column_[session], end);
+  }
+
   const KeyedHistory& history_;
   const Sources& sources_;
   NumberRows rows_{};
-  std::vector<std::uint32_t> root_;  // by transaction: its row
+  std::vector<std::uint32_t> column_{};  // by session: its entry in a row
+  std::vector<std::uint32_t> root_;      // by transaction: its row
   bool is_too_large_ = false;
   /// Transactions of unknown outcome, and those that come directly after each; sorted.
   std::vector<Pair> after_unknown_{};

@@ -178,7 +178,8 @@ keys::KeyedReport judge_foreign(const foreign::ForeignHistory& file, const Forei
       keys::judge(file.history, asked.empty() ? keys::kJudgedUnasked : deciding,
                   words.search_steps == 0 ? keys::kSearchSteps : words.search_steps),
       deciding, asked.ours);
-  if (report.verdict == Verdict::kBreaks && words.initial.empty()) {
+  const bool is_stale = report.verdicts[keys::Guarantee::kRealTime].answer == keys::Answer::kBreaks;
+  if ((report.verdict == Verdict::kBreaks || is_stale) && words.initial.empty()) {
     report.hint = initial_value_hint(file.history);
   }
   report.others.assign(kOtherLevels.begin(), kOtherLevels.end());
