@@ -134,6 +134,16 @@ TEST(DocumentJudge, AnEffectWithoutItsCauseBreaksOnlyAClaim) {
   EXPECT_EQ(broken(Shape::kSet, chain + "[x]", {{Guarantee::kCausal}}), "");
 }
 
+TEST(DocumentJudge, TheCauseOfACauseIsOwedToo) {
+  // C never shows j=1, but it replaces k=1, which came after it.
+  const std::string chain =
+      "put B j=0 [j=0]; sync A B [j=0] [j=0]; put A j=1 [j=1]; put A k=1 [j=1,k=1];"
+      "put C j=2 [j=2]; sync A C partly [j=1,k=1] [j=2,k=1]; put C k=2 [j=2,k=2];"
+      "sync C B partly [j=2,k=2] ";
+  EXPECT_EQ(broken(Shape::kMap, chain + "[j=0,k=2]", {{Guarantee::kCausal}}), "causal");
+  EXPECT_EQ(broken(Shape::kMap, chain + "[j=2,k=2]", {{Guarantee::kCausal}}), "");
+}
+
 TEST(DocumentJudge, AnAddWinsUnlessTheDeleterCanHaveHadIt) {
   const std::string adds = "add A x [x]; add B x [x];";
   const std::string end = "delete A x []; sync A B [] []";

@@ -41,7 +41,7 @@ function(causalcheck_add_mutant name)
   _causalcheck_common(mutant_${name})
   target_compile_options(mutant_${name} PRIVATE -Wno-error)
   add_dependencies(mutants mutant_${name})
-  add_test(NAME mutant_${name} COMMAND mutant_${name} --gtest_filter=Agreement.FastAndSlow*:KeysAgreement.*:DocumentAgreement.*)
+  add_test(NAME mutant_${name} COMMAND mutant_${name} --gtest_filter=Agreement.FastAndSlow*:KeysAgreement.*:DocumentAgreement.*:DocumentJudge.*)
   set_tests_properties(mutant_${name} PROPERTIES WILL_FAIL TRUE LABELS mutants TIMEOUT 300
                                                  ENVIRONMENT CAUSALCHECK_AGREEMENT_RUNS=${ARG_RUNS})
 endfunction()
@@ -163,8 +163,7 @@ causalcheck_add_mutant(documents_partial_sync_is_whole FILE documents/judge.cc
   TO "one.has = other.has |= one.has;")
 causalcheck_add_mutant(documents_transitivity_dropped FILE documents/judge.cc
   FROM "if (author.has[earlier]) origin.past |= origins_[earlier].past;"
-  TO "/* nothing */"
-  RUNS 20000)
+  TO "/* nothing */")
 causalcheck_add_mutant(documents_order_off_by_one FILE documents/judge.cc
   FROM "(index < event_at(write).at)"
   TO "(index <= event_at(write).at)")
