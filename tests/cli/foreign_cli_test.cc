@@ -161,7 +161,9 @@ TEST_F(ForeignProgram, FindsTheHistoryOfAJepsenStoreFolder) {
 
 TEST_F(ForeignProgram, SearchesAsLongAsItIsAllowedTo) {
   write("cas", serial(FileForm::kEdn, {{0, "write", "1"}, {1, "cas", "[1 2]"}, {2, "read", "2"}}));
-  EXPECT_EQ(run("check cas --search-steps 1").exit_code, 2);
+  const Ran cut_short = run("check cas --search-steps 1");
+  EXPECT_EQ(cut_short.exit_code, 2);
+  EXPECT_THAT(cut_short.output, HasSubstr("--search-steps N allows more"));
   EXPECT_EQ(run("check cas --search-steps 1000").exit_code, 0);
 }
 

@@ -182,6 +182,18 @@ keys::KeyedReport judge_foreign(const foreign::ForeignHistory& file, const Forei
   if ((report.verdict == Verdict::kBreaks || is_stale) && words.initial.empty()) {
     report.hint = initial_value_hint(file.history);
   }
+  for (std::size_t at = 0; at < keys::kGuaranteeCount && report.hint.empty(); ++at) {
+    const auto id = static_cast<keys::Guarantee>(at);
+    const bool is_searched =
+        id == keys::Guarantee::kRealTime || keys::kIsolationLevels.contains(id);
+    if (is_searched && deciding.contains(id) &&
+        report.verdicts[id].answer == keys::Answer::kUnknown) {
+      report.hint =
+          "hint: if the search ran out of steps, --search-steps N allows more than the default "
+          "of " +
+          std::to_string(keys::kSearchSteps);
+    }
+  }
   report.others.assign(kOtherLevels.begin(), kOtherLevels.end());
   if (!asked.others.empty() && report.verdict != Verdict::kBreaks) {
     report.verdict = Verdict::kUnknown;
