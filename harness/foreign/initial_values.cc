@@ -13,13 +13,14 @@
 namespace causalcheck::foreign {
 namespace {
 
-/// A read that may show the value with which its key started.
+/// A read, or the condition of a write, that may show the value with which its key started.
 struct EarlyRead {
   bool is_explained = false;  // a write of its value had begun when it ended
   Position ended = 0;
   OperationIndex read = 0;
   bool is_written = false;  // at any time
   bool is_first = false;    // no write of the key had ended when it began
+  keys::Value value = keys::kNoValue;
 };
 
 /// By key, the reads that no write explains and then the other first reads; one for each value.
@@ -56,10 +57,14 @@ std::vector<std::vector<EarlyRead>> early_reads(const keys::KeyedHistory& histor
   });
   std::vector<std::vector<EarlyRead>> reads(history.key_count());
   each_operation([&](auto t, OperationIndex at, const keys::KeyedOperation& operation) {
-    if (operation.action != keys::Action::kRead || history.outcomes[t] != Outcome::kOk) return;
-    const auto write = first_write.find({operation.key, operation.value});
-    EarlyRead read{false, ended[t], at, write != first_write.end(),
-                   called[t] <= first_end[operation.key]};
+    const keys::Value expected =
+        history.expected.empty() ? keys::kUnconditional : history.expected[at];
+    const keys::Value value = operation.action == keys::Action::kRead ? operation.value : expected;
+    if (value == keys::kUnconditional || history.outcomes[t] != Outcome::kOk) return;
+    const auto write = first_write.find({operation.key, value});
+    EarlyRead read{
+        false, ended[t], at, write != first_write.end(), called[t] <= first_end[operation.key],
+        value};
     read.is_explained = read.is_written && write->second < std::pair{ended[t], at};
     if (is_list[operation.key] == 0 && (read.is_first || !read.is_explained)) {
       reads[operation.key].push_back(read);
@@ -70,11 +75,8 @@ std::vector<std::vector<EarlyRead>> early_reads(const keys::KeyedHistory& histor
       return std::tie(a.is_explained, a.ended, a.read) < std::tie(b.is_explained, b.ended, b.read);
     });
     std::map<keys::Value, OperationIndex> first_of;
-    for (const EarlyRead& read : of_key)
-      first_of.emplace(history.operations[read.read].value, read.read);
-    std::erase_if(of_key, [&](const EarlyRead& read) {
-      return first_of[history.operations[read.read].value] != read.read;
-    });
+    for (const EarlyRead& read : of_key) first_of.emplace(read.value, read.read);
+    std::erase_if(of_key, [&](const EarlyRead& read) { return first_of[read.value] != read.read; });
   }
   return reads;
 }
@@ -142,7 +144,7 @@ void infer_initial_values(keys::KeyedHistory& history) {
       continue;
     }
     const EarlyRead& first = unwritten != reads[key].end() ? *unwritten : reads[key].front();
-    initial[key] = history.operations[first.read].value;
+    initial[key] = first.value;
     has_doubts = has_doubts || (first.is_explained && reads[key].size() > 1);
   }
   if (!history.lists.empty()) history.rules.unwritten = keys::Unwritten::kWasThereBefore;
@@ -156,7 +158,7 @@ void infer_initial_values(keys::KeyedHistory& history) {
     const keys::KeyIndex key = history.operations[judgement.finding->operations.front()].key;
     if (reads[key].empty() || !reads[key].front().is_explained) break;
     guess[key] = (guess[key] + 1) % reads[key].size();
-    initial[key] = history.operations[reads[key][guess[key]].read].value;
+    initial[key] = reads[key][guess[key]].value;
     has_doubts = guess[key] != 0;
   }
   rename_initial(history, std::move(initial), nil);
@@ -168,8 +170,8 @@ std::optional<OperationIndex> find_read_of_initial_value(const keys::KeyedHistor
     const EarlyRead& first = reads.front();
     // The order of a file without times is too weak a sign.
     const bool is_sign = !first.is_written || !history.called.empty();
-    if (is_sign && first.is_first && !first.is_explained &&
-        history.operations[first.read].value != keys::kNoValue) {
+    if (is_sign && history.operations[first.read].is_read() && first.is_first &&
+        !first.is_explained && first.value != keys::kNoValue) {
       return first.read;
     }
   }

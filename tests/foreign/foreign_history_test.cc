@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "checker/keys/judge.h"
 #include "tests/foreign/told.h"
 
 namespace causalcheck::foreign {
@@ -176,6 +177,15 @@ TEST(ForeignHistory, SaysWhereAFileDoesNotFitAndWhatWasExpected) {
 TEST(ForeignHistory, RefusesNestingWithoutEnd) {
   EXPECT_THAT(told("{:type " + std::string(1'000'000, '[')), HasSubstr("nested more than 64 deep"));
   EXPECT_THAT(told("{:type " + std::string(1'000'000, '#')), HasSubstr("line 1: "));
+}
+
+TEST(ForeignHistory, TakesTheFirstConditionForAnUnknownInitialValue) {
+  const auto file = parse_foreign(
+      R"({"format":"causalcheck-history","version":3,"backend":{"keeps":"latest"}}
+{"client":"A","op":"write","topic":"x","msg":"new","if":"old","txn":1,"outcome":"ok","start":1,"end":2})",
+      Format::kCausalcheck, {.begins_in_the_middle = true});
+  ASSERT_TRUE(file) << file.error().text;
+  EXPECT_EQ(keys::judge(file->history)[keys::Guarantee::kRealTime].answer, keys::Answer::kHolds);
 }
 
 TEST(ForeignHistory, KnowsEveryNameOfAFormat) {
