@@ -242,7 +242,11 @@ std::string violation_text(const FoundViolation& found, const PlanOptions& plan,
         "leaves behind\n",
         counted(found.runs_before, "other run"));
   }
-  if (found.guarantee == Guarantee::kIntegrity && plan.faults.empty() && !of_engine) {
+  // A value that nobody wrote to its key came with an intact payload.
+  const bool is_intact =
+      found.fingerprint ==
+      fingerprint(Violation{.guarantee = Guarantee::kIntegrity, .reason = Reason::kNobodyWrote});
+  if (found.guarantee == Guarantee::kIntegrity && !is_intact && plan.faults.empty() && !of_engine) {
     text += "  whether payloads change on their way: causalcheck doctor " +
             shell_word(plan.backend) + " --check payloads\n";
   }
