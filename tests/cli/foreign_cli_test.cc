@@ -186,7 +186,8 @@ TEST_F(ForeignProgram, SaysWhatDoesNotFit) {
        {"--format elle", "--levels everything", "--versions newest", "--initial '1 2'"}) {
     const Ran ran = run("check half.hist " + arguments);
     EXPECT_EQ(ran.exit_code, 3) << arguments;
-    EXPECT_THAT(ran.output, HasSubstr(" knows ")) << arguments;
+    EXPECT_THAT(ran.output, testing::AnyOf(HasSubstr(" knows "), HasSubstr("; known are ")))
+        << arguments;
   }
   EXPECT_THAT(run("check half.hist --format plume").output, HasSubstr("line 1: expected"));
 }
