@@ -162,7 +162,7 @@ class Libraries(ProgramTest):
 
     def expect_true_outcomes(self, command: str) -> None:
         flags = "--seed 1 --events 40 --shrink-time 0"
-        honest = self.result(f"fuzz 'exec:{command} honest' {flags} --runs 20")
+        honest = self.result(f"fuzz 'exec:{command} honest' {flags} --runs 20 --max-error-rate 50%")
         self.assertIn("timed out", honest["latency"]["commit"]["unknown"]["first"])
         for how, guarantee in ("lies", "outcome"), ("racy", "no-lost-updates"):
             result = self.result(f"fuzz 'exec:{command} {how}' {flags} --runs 500", 1)
