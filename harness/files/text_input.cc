@@ -139,8 +139,9 @@ class TextInput::Impl {
       text += **line;
       if (line_ended_) text += '\n';
     }
-    text.reserve(text.size() + kLinePadding);
-    return text;
+    Attempt<std::string> whole = std::move(text);
+    whole->reserve(whole->size() + kLinePadding);
+    return whole;
   }
 
   [[nodiscard]] std::uint64_t line_number() const { return peeked_ ? number_ - 1 : number_; }
