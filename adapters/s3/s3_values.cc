@@ -20,9 +20,10 @@ std::string S3Values::tag_of(std::string_view value) {
 Result<Ack> S3Values::put_when(std::string_view key, std::string_view value,
                                std::pair<std::string, std::string> condition, Runtime& runtime,
                                Time deadline) {
-  const bool has_condition = !condition.first.empty();
+  // Only a value that was never seen before shows that this very write took effect.
+  const bool is_traceable = !condition.first.empty() && tag_of(value).empty();
   Result<std::string> tag = store_->put(key, value, std::move(condition), runtime, deadline);
-  if (has_condition && tag.has_error() && tag.error().code == ErrorCode::kRejected) {
+  if (is_traceable && tag.has_error() && tag.error().code == ErrorCode::kRejected) {
     return refused(key, value, tag.error(), runtime, deadline);
   }
   if (tag.has_error()) return std::move(tag).error();
