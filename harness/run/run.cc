@@ -364,7 +364,9 @@ Result<void> Runner::Parts::reset() {
     return ready;
   };
   Result<void> ready = once();
-  if (ready.has_error()) {
+  const bool has_worked = reset_budget_.of(Time::max()) == Time::max();
+  // A store that never worked has had its time when a whole deadline passed.
+  if (ready.has_error() && (has_worked || ready.error().code != ErrorCode::kDeadline)) {
     SteadyRuntime clock;
     RetryPauses retries(clock, reset_budget_.of(times_.call_deadline));
     const auto is_down = [this] { return reporter_ != nullptr && reporter_->went_down(); };
