@@ -267,7 +267,7 @@ std::optional<Verdict> Campaign::run_one(Job& job, Worker& worker, std::uint64_t
     if (const std::optional<std::string> differs = worker.repeat(second)) {
       std::string text = fmt::format("two runs of one plan differ, first in {}\n{}", *differs,
                                      kNondeterminismAdvice);
-      if (!second.failure) count(job, worker, second);
+      if (!second.failure && second.report.verdict == Verdict::kBreaks) count(job, worker, second);
       if (second.failure || second.report.verdict != Verdict::kBreaks) {
         fail(index, {RunFailure::Kind::kInternal, std::move(text)});
         return std::nullopt;
