@@ -118,7 +118,7 @@ TEST_P(ServerErrors, AreNeitherCorruptionNorFailure) {
     ASSERT_TRUE(answer.has_error());
     EXPECT_EQ(answer.error().code, ErrorCode::kConnectionLost) << answer.error().text;
   };
-  EXPECT_TRUE(after(Trouble::kNone)->commit({"x", "first"}, soon()).has_value());
+  ASSERT_TRUE(after(Trouble::kNone)->commit({"x", "first"}, soon()).has_value());
   expect_unknown(after(Trouble::kErrorAtCommit)->commit({"y", "second"}, soon()));
   EXPECT_EQ(backend->drain("y", backend->nodes().front(), runtime).value().back().payload,
             "second");

@@ -10,6 +10,8 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
+#include <map>
+#include <mutex>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -19,31 +21,32 @@
 
 namespace causalcheck {
 
-/// A proxy on loopback in front of one server. It passes every request on. When told to, it then
+/// A proxy on loopback in front of each server. It passes every request on. When told to, it then
 /// answers once with a well-formed error of the server's protocol (Redis, PostgreSQL or HTTP), or
 /// sends the request a second time and hands over only the second answer.
 class ErringFront final : public Routes {
  public:
   enum class Trouble : std::uint8_t { kNone, kError, kErrorAtCommit, kRepeat };
 
-  ErringFront() : listener_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-    sockaddr_in address = loopback(0);
-    socklen_t size = sizeof address;
-    EXPECT_EQ(::bind(listener_, reinterpret_cast<sockaddr*>(&address), size), 0);
-    EXPECT_EQ(::listen(listener_, 16), 0);
-    EXPECT_EQ(::getsockname(listener_, reinterpret_cast<sockaddr*>(&address), &size), 0);
-    port_ = ntohs(address.sin_port);
-    thread_ = std::thread([this] { accept_all(); });
-  }
   ~ErringFront() override {
     stops_ = true;
-    thread_.join();
-    ::close(listener_);
+    threads_.clear();
   }
 
   Result<Endpoint> route(std::string_view, const Endpoint& server) override {
-    server_port_ = server.port;
-    return Endpoint{"127.0.0.1", port_};
+    const std::lock_guard lock(mutex_);
+    std::uint16_t& port = ports_[server.port];
+    if (port == 0) {
+      const int listener = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+      sockaddr_in address = loopback(0);
+      socklen_t size = sizeof address;
+      EXPECT_EQ(::bind(listener, reinterpret_cast<sockaddr*>(&address), size), 0);
+      EXPECT_EQ(::listen(listener, 16), 0);
+      EXPECT_EQ(::getsockname(listener, reinterpret_cast<sockaddr*>(&address), &size), 0);
+      port = ntohs(address.sin_port);
+      threads_.emplace_back([this, listener, to = server.port] { accept_all(listener, to); });
+    }
+    return Endpoint{"127.0.0.1", port};
   }
   /// For the next request. kErrorAtCommit waits for the COMMIT where the protocol has one.
   void arm(Trouble trouble) { trouble_ = trouble; }
@@ -93,9 +96,9 @@ class ErringFront final : public Routes {
            (trouble_ != Trouble::kErrorAtCommit || request.find("COMMIT\0", 0, 7) != request.npos);
   }
 
-  void talk(int client) {
+  void talk(int client, std::uint16_t server_port) {
     const int server = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    sockaddr_in address = loopback(server_port_);
+    sockaddr_in address = loopback(server_port);
     EXPECT_EQ(::connect(server, reinterpret_cast<sockaddr*>(&address), sizeof address), 0);
     std::string request;  // since the last answer
     while (!stops_) {
@@ -124,23 +127,24 @@ class ErringFront final : public Routes {
     ::close(client);
   }
 
-  void accept_all() {
+  void accept_all(int listener, std::uint16_t server_port) {
     std::vector<std::jthread> talks;
     while (!stops_) {
-      pollfd wanted{listener_, POLLIN, 0};
+      pollfd wanted{listener, POLLIN, 0};
       if (::poll(&wanted, 1, kLookMs) != 1) continue;
-      const int client = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC);
-      if (client >= 0) talks.emplace_back([this, client] { talk(client); });
+      const int client = ::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);
+      if (client >= 0)
+        talks.emplace_back([this, client, server_port] { talk(client, server_port); });
     }
+    ::close(listener);
   }
 
-  const int listener_;
-  std::uint16_t port_ = 0;
-  std::atomic<std::uint16_t> server_port_{0};
+  std::mutex mutex_{};
+  std::map<std::uint16_t, std::uint16_t> ports_{};  // ours, by the server's
   std::atomic<Trouble> trouble_{Trouble::kNone};
   std::atomic<bool> has_seen_http_{false};
   std::atomic<bool> stops_{false};
-  std::thread thread_{};
+  std::vector<std::jthread> threads_{};
 };
 
 }  // namespace causalcheck

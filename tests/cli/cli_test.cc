@@ -149,7 +149,7 @@ TEST_F(Program, FuzzesMemoryAndHolds) {
   EXPECT_EQ(ran.exit_code, 0) << ran.output;
   const std::string again =
       "Again: causalcheck fuzz memory --seed 1 --runs 20 --clients 3 --events 100 --topics 1 "
-      "--pipeline 1\n";
+      "--pipeline 1 --strategy rare-paths\n";
   EXPECT_THAT(ran.output, StartsWith(again));
   EXPECT_THAT(ran.output, testing::EndsWith(again));
   EXPECT_THAT(ran.output, HasSubstr("memory: holds\n"));

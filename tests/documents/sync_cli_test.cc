@@ -32,7 +32,7 @@ TEST_F(SyncCommands, APlantedBugIsKnownToTheSelfTestByItsName) {
 
 TEST_F(SyncCommands, AFailureIsSavedForEveryCommand) {
   expect("fuzz planted:snapshot-gap --seed 1 --runs 100 --out out --junit junit.xml", 1,
-         "shrunk to");
+         "shrunk from");
   EXPECT_THAT(folder_.read("junit.xml"), HasSubstr("<failure message=\"At event"));
   expect("replay out/*", 1, "identical history");
   expect("replay out/*/shrunk --json", 1, "\"grade\": \"identical history\"");
@@ -53,11 +53,12 @@ TEST_F(SyncCommands, AClaimIsPutToTheTest) {
   expect("fuzz sync --seed 1 --runs 100 --faults heavy", 0, "sync: holds");
   expect("fuzz sync --seed 1 --runs 100 --faults heavy --claim causal", 1, "causal breaks");
   expect("fuzz sync --seed 1 --runs 100 --claim add-wins", 1, "add-wins breaks");
-  expect("fuzz 'sync?document=map' --runs 5 --claim add-wins", 2, "no run put add-wins");
+  expect("fuzz 'sync?document=map' --runs 5 --claim add-wins", 2, "never checked: add-wins");
 }
 
 TEST_F(SyncCommands, WhatDoesNotApplyIsRefused) {
   expect("fuzz sync --topics 2", 3, "--topics does not apply");
+  expect("fuzz sync --claim all", 3, "name the guarantees");
   expect("fuzz sync --clients 1", 3, "from 2 to 16");
   expect("fuzz sync --events 2001", 3, "from 1 to 2,000");
   expect("fuzz sync --faults clock-bak", 3, "did you mean \"clock-back\"");
@@ -91,7 +92,8 @@ class SyncModules : public SyncCommands {
 };
 
 TEST_F(SyncModules, ARightOneHoldsUnderAllFaults) {
-  expect("fuzz sync:toy.mjs --seed 1 --runs 3 --faults heavy", 0, "refusal struck");
+  expect("fuzz sync:toy.mjs --seed 1 --runs 3 --faults heavy", 0,
+         "refusal              armed in 3 runs, fired");
 }
 
 TEST_F(SyncModules, AKillLeavesNoTimeToSave) {

@@ -203,7 +203,10 @@ INSTANTIATE_TEST_SUITE_P(
             "read-your-writes, monotonic-reads, monotonic-writes, writes-follow-reads, fifo, "
             "causal, "
             "total, delivery, identity, outcome, integrity, real-time, no-lost-updates, "
-            "read-committed, read-atomic, causal-convergence, virtual-synchrony"},
+            "read-committed, read-atomic, causal-convergence, virtual-synchrony, causal-memory, "
+            "convergence, version-order, snapshot-isolation, serializable, "
+            "strong-session-snapshot-isolation, strong-session-serializable, "
+            "strong-snapshot-isolation, strict-serializable"},
         Case{
             "OffersIsAString", header(R"(,"backend":{)" + kBackend + R"(,"offers":"causal"})"),
             R"(line 1: "backend.offers" must be a list of strings, none of them empty or there twice, found "causal")"},

@@ -37,7 +37,7 @@ function contrast(a, b) {
 }
 
 test('a campaign says how each guarantee broke, of the run that its report shows', async () => {
-  causalcheck('fuzz', 'planted:reply-before-cause', '--seed', '1', '--runs', '40', '--keep-going', '--html', 'broken', '--out', 'broken-out');
+  causalcheck('fuzz', 'planted:reply-before-cause', '--seed', '1', '--strategy', 'plain', '--runs', '40', '--keep-going', '--html', 'broken', '--out', 'broken-out');
   const page = readFileSync(join(folder, 'broken', 'index.html'), 'utf8');
   const broken = [...page.matchAll(/<th scope="row">([a-z-]+)<\/th><td>breaks/g)].map(([, id]) => id);
   assert.ok(broken.includes('delivery'));

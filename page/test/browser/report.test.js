@@ -373,7 +373,7 @@ describe('a run that holds', () => {
   let browser;
   before(async () => {
     const history = join(folder, 'holds.jsonl');
-    causalcheck('fuzz', 'memory', '--seed', '5', '--runs', '1', '--history', history, '--out', '');
+    causalcheck('fuzz', 'memory', '--seed', '5', '--strategy', 'plain', '--runs', '1', '--history', history, '--out', '');
     const { url } = reportOf(history, 'holds');
     browser = await Browser.start({ height: 1400 });
     await open(browser, url);
@@ -477,7 +477,7 @@ describe('an artifact of fuzz', () => {
   let browser;
   let url;
   before(async () => {
-    causalcheck('fuzz', 'planted:stale-follower', '--seed', '7', '--events', '40', '--out', join(folder, 'out'));
+    causalcheck('fuzz', 'planted:stale-follower', '--seed', '7', '--strategy', 'plain', '--events', '40', '--out', join(folder, 'out'));
     url = `file://${join(folder, 'out', 'planted_stale-follower-7', 'report.html')}`;
     browser = await Browser.start({ dark: true, height: 1400 });
     await open(browser, url);
