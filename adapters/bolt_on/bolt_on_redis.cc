@@ -68,12 +68,12 @@ class ShimSession final : public SnapshotSession {
   RedisClient redis_;
 };
 
-class ShimmedRedis final : public ReplicatedRedis {
+class ShimmedRedis final : public StartedRedis {
  public:
-  using ReplicatedRedis::ReplicatedRedis;
+  using StartedRedis::StartedRedis;
 
   [[nodiscard]] BackendDeclaration declare() const override {
-    BackendDeclaration declared = ReplicatedRedis::declare();
+    BackendDeclaration declared = StartedRedis::declare();
     declared.promises = causal_keys();
     declared.concurrency = Concurrency::kNone;
     return declared;
@@ -82,7 +82,7 @@ class ShimmedRedis final : public ReplicatedRedis {
   Result<void> reset(const RunInfo& run) override {
     topics_ = run.topics;
     shims_.clear();
-    return ReplicatedRedis::reset(run);
+    return StartedRedis::reset(run);
   }
 
   // A shim is its client's, and outlives its connections.
@@ -99,7 +99,7 @@ class ShimmedRedis final : public ReplicatedRedis {
 
   Result<std::vector<Entry>> drain(std::string_view topic, std::string_view node,
                                    Runtime& runtime) override {
-    Result<std::vector<Entry>> entries = ReplicatedRedis::drain(topic, node, runtime);
+    Result<std::vector<Entry>> entries = StartedRedis::drain(topic, node, runtime);
     if (entries.has_error()) return entries;
     for (Entry& entry : *entries) {
       Result<ShimValue> value = decode_shim_value(entry.payload, topics_.size());

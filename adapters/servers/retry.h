@@ -2,9 +2,9 @@
 
 #include <chrono>
 #include <cstdint>
-#include <thread>
 
 #include "harness/result.h"
+#include "harness/schedule/steady_runtime.h"
 
 namespace causalcheck {
 
@@ -23,7 +23,8 @@ auto with_retries(const Request& request, Retry which = Retry::kServerErrors) {
     const ErrorCode code = answer.error().code;
     const bool is_refusal = code == ErrorCode::kRejected && which == Retry::kRefusalsToo;
     if (code != ErrorCode::kConnectionLost && !is_refusal) return answer;
-    std::this_thread::sleep_for(pause);
+    SteadyRuntime clock;
+    clock.sleep_until(clock.now() + pause);
   }
 }
 

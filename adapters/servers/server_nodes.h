@@ -52,26 +52,30 @@ class NodeFaults : public Crashable,
                    public OwnsServers,
                    public LendsFaultPowers {
  public:
-  Result<void> crash_and_restart(std::string_view node, Runtime&) override {
+  [[nodiscard]] Result<void> crash_and_restart(std::string_view node, Runtime&) override {
     return inject(NodeFault::kCrash, node, {});
   }
-  Result<void> pause(std::string_view node) override { return inject(NodeFault::kPause, node, {}); }
-  Result<void> resume(std::string_view node) override {
+  [[nodiscard]] Result<void> pause(std::string_view node) override {
+    return inject(NodeFault::kPause, node, {});
+  }
+  [[nodiscard]] Result<void> resume(std::string_view node) override {
     return inject(NodeFault::kResume, node, {});
   }
-  Result<void> lose_power(std::string_view node, Runtime&) override {
+  [[nodiscard]] Result<void> lose_power(std::string_view node, Runtime&) override {
     return inject_if(offers_.power, NodeFault::kPowerLoss, node);
   }
-  Result<void> cut(std::string_view node) override {
+  [[nodiscard]] Result<void> cut(std::string_view node) override {
     return inject_if(offers_.partition, NodeFault::kCut, node);
   }
-  Result<void> heal(std::string_view node) override {
+  [[nodiscard]] Result<void> heal(std::string_view node) override {
     return inject_if(offers_.partition, NodeFault::kHeal, node);
   }
-  Result<void> slow(std::string_view node, Time delay) override {
+  [[nodiscard]] Result<void> slow(std::string_view node, Time delay) override {
     return inject_if(offers_.lag, NodeFault::kSlow, node, delay);
   }
-  Result<void> catch_up(std::string_view node) override { return slow(node, Time::zero()); }
+  [[nodiscard]] Result<void> catch_up(std::string_view node) override {
+    return slow(node, Time::zero());
+  }
   [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override;
 
  protected:
@@ -85,7 +89,8 @@ class NodeFaults : public Crashable,
   [[nodiscard]] virtual Result<void> inject(NodeFault fault, std::string_view node, Time delay) = 0;
 
  private:
-  Result<void> inject_if(bool offered, NodeFault fault, std::string_view node, Time delay = {});
+  [[nodiscard]] Result<void> inject_if(bool offered, NodeFault fault, std::string_view node,
+                                       Time delay = {});
 
   const Offers offers_;
 };

@@ -361,7 +361,7 @@ TEST_F(RedisSessions, GoOnAtTheReplicaThatTookOver) {
 }
 
 TEST_F(RedisSessions, AreBehindAtAReplicaThatIsCutOff) {
-  const auto replicated = std::make_unique<ReplicatedRedis>(redis_settings_of("redis?replicas=1"));
+  const auto replicated = std::make_unique<StartedRedis>(redis_settings_of("redis?replicas=1"));
   ASSERT_TRUE(replicated->reset({"test-run", {"t"}}).has_value());
   const auto writer = open(*replicated);
   const std::string start = replicated->server_logs().at(1).start_command;
@@ -386,7 +386,7 @@ TEST_F(RedisSessions, AreBehindAtAReplicaThatIsCutOff) {
 
 TEST_F(RedisSessions, AreBehindAtAReplicaWhoseLinkIsSlow) {
   const auto replicated =
-      std::make_unique<ReplicatedRedis>(redis_settings_of("redis?replicas=1&read=replica"));
+      std::make_unique<StartedRedis>(redis_settings_of("redis?replicas=1&read=replica"));
   ASSERT_TRUE(replicated->reset({"test-run", {"t"}}).has_value());
   const auto session = open(*replicated);
   ASSERT_TRUE(replicated->slow("n0", 1h).has_value());

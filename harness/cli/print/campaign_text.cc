@@ -49,6 +49,7 @@ std::string guarantee_line(Guarantee id, const CampaignSummary& summary,
     line += fmt::format("in {} of {} judged{}", grouped(tally.runs_broken),
                         counted(tally.runs_judged, "run"), documented(id, promises));
   } else if (tally.runs_could_fail == 0) {
+    if (tally.named) line = fmt::format("  {:<20} unknown, ", to_string(id));
     line += "nothing in any run could have broken it";
   } else {
     line +=
