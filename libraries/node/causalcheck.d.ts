@@ -1,23 +1,43 @@
 /** A value, or a promise of it. */
 export type Soon<T> = T | Promise<T>;
 
-/** A store in which a write replaces what was there. */
+export type Value = string | Uint8Array;
+export type Position = number | bigint;
+
+/** What a read of a key finds: null or undefined for nothing, and with `slots: 'sparse'` a value with its revision. */
+export type Found = Value | {value: Value, revision: Position} | null | undefined;
+
+export type Step = {op: 'get' | 'delete', key: string} | {op: 'put', key: string, value: string};
+
+/** What `subscribe` returns. If it is a function, it is called to end the subscription. */
+export type Subscription = unknown;
+
+/** A store in which a write replaces what was there. With `slots: 'sparse'`, every write returns its revision. */
 export interface Keys {
   put(key: string, value: string): unknown;
-  /** null or undefined where there is nothing. */
-  get(key: string): Soon<string | Uint8Array | null | undefined>;
+  get(key: string): Soon<Found>;
   /** Without it no run deletes. */
   delete?(key: string): unknown;
-  /** Compare-and-set; says whether it happened. null stands for no value, on either side. */
-  putIf?(key: string, value: string | null, expected: string | null): Soon<boolean>;
+  /** Compare-and-set; false if it did not happen, else true or the revision. null stands for no value, on either side. */
+  putIf?(key: string, value: string | null, expected: string | null): Soon<boolean | Position>;
+  /** One result for each key, in their order. They need not come from one snapshot. */
+  getMany?(keys: string[]): Soon<ReadonlyArray<Found>>;
+  /** At least the keys that begin with `prefix`, alone or with their values. It is held to the promises of `get`. */
+  list?(prefix: string): Soon<Iterable<string | readonly [string, Found]> | AsyncIterable<string | readonly [string, Found]>>;
+  /** Runs the steps in order as one transaction, and returns a result for each. Throw `Rejected` for a conflict. */
+  transact?(steps: Step[]): Soon<ReadonlyArray<unknown> | void>;
+  /** A put whose value expires after `ms` milliseconds, unless a later write replaces it. */
+  putExpiring?(key: string, value: string, ms: number): unknown;
 }
 
 /** A store in which every message stays. */
 export interface Log {
-  /** Appends, and returns the place of the message in its topic, counted from 0. */
-  commit(topic: string, message: string): Soon<number | bigint>;
+  /** Appends, and returns the place of the message in its topic, counted from 0. With `slots: 'none'`, anything. */
+  commit(topic: string, message: string): unknown;
   /** All messages of the topic, in order. Every position is checked. */
-  read(topic: string): Soon<ReadonlyArray<string | Uint8Array>>;
+  read(topic: string): Soon<ReadonlyArray<Value>>;
+  /** Calls `handler` for every message from the first one on. Without `position`, the calls are counted from 0. */
+  subscribe?(topic: string, handler: (message: Value, position?: Position) => void): Soon<Subscription>;
 }
 
 /** What either may have as well. */
@@ -28,6 +48,10 @@ export interface Powers {
    */
   connect?(client: string, token?: unknown): Soon<Store>;
   close?(): unknown;
+  /** Closes the store cleanly and opens it again, before the final read. All connections and subscriptions have ended. */
+  reopen?(): unknown;
+  /** Compacts, vacuums or checkpoints, while other clients go on. */
+  maintain?(): unknown;
   /** Both for `--faults crash`: stop without a clean shutdown; start with what was durable. */
   crash?(node: string): unknown;
   restart?(node: string): unknown;
@@ -43,6 +67,13 @@ export interface Declaration {
   scope?: 'all' | 'topic';
   retries?: 'none' | 'at-least-once';
   nodes?: string[];
+  /** 'sparse' for keys with revisions; 'none' for a log whose `commit` returns no position. */
+  slots?: 'none' | 'sparse' | 'contiguous';
+  revisions?: 'for-ever' | 'until-deleted' | 'none';
+  /** 'latest' makes the clients of a log use `read` although it has `subscribe`. */
+  reads?: 'latest' | 'feed';
+  /** Replaces the list that follows from the methods, for example to offer 'transact_writes' alone. */
+  powers?: string[];
   /** How many calls one connection takes at once. `--pipeline` needs 'pipelined'. */
   concurrency?: 'none' | 'read-during-commit' | 'pipelined';
   /** How long an acknowledged write may take to show. */

@@ -3,15 +3,31 @@
 const {spawn} = require('node:child_process');
 const fs = require('node:fs');
 const path = require('node:path');
-const readline = require('node:readline');
+const {setTimeout: sleep} = require('node:timers/promises');
 
 /** @typedef {import('./causalcheck').Store} Store */
+/** @typedef {import('./causalcheck').Keys} Keys */
+/** @typedef {import('./causalcheck').Log} Log */
+/** @typedef {import('./causalcheck').Declaration} Declaration */
 /** @typedef {string | {base64: string}} Payload */
-/** @typedef {{payload: Payload, slot?: number}} Entry */
+/** @typedef {{payload: Payload, slot?: number, topic?: string}} Entry */
+/** @typedef {{topic: string, payload?: Payload, delete?: boolean}} Step */
 /**
  * Each `op` has some of these members.
  * @typedef {{id: number, session: number, op: string, run: string, topics: string[], client: string, node: string,
- *            topic: string, payload: Payload, delete: boolean, if: {payload: Payload} | null}} Request
+ *            topic: string, payload: Payload, delete: boolean, if: {payload: Payload} | null,
+ *            steps: Step[], resume: string | null}} Request
+ */
+/**
+ * One subscription. `calls` has the arguments of its handler that are not yet passed on.
+ * It starts at the beginning, but the session was given all before `from` already.
+ * @typedef {{calls: [unknown, unknown][], count: number, from: number, stop?: unknown}} Watch
+ */
+/**
+ * `next` is the position from which each topic of a log is still to be passed on; `resume` is what it began as.
+ * `received` has the times at which its last two receives began.
+ * @typedef {{client: string, connection?: Promise<Store>, watches: Map<string, Watch>, next: Record<string, number>,
+ *            resume: string, received: number[], writes: number}} Session
  */
 
 class Rejected extends Error {}
@@ -30,61 +46,66 @@ function toPayload(value) {
   return text.startsWith(BYTES) ? {base64: text.slice(BYTES.length)} : text;
 }
 
-/** What the methods of a store tell of it. @param {Store} store */
-function declared(store) {
+/** @param {unknown} position */
+const toSlot = (position) => /** @type {number} */ (typeof position === 'bigint' ? Number(position) : position);
+
+const KEY_POWERS = {putIf: 'commit_if', getMany: 'poll_all', list: 'poll_all', transact: 'transact_read_then_write'};
+
+// The value of a put that stands for a delete. It expires at once, and reads take it for nothing.
+const EXPIRED = 'causalcheck: a value past its expiry';
+const TTL_MS = 2;
+const EXPIRY_WAIT_MS = 3000;  // some stores count in whole seconds
+const WRITES_PER_MAINTENANCE = 8;
+const GRACE_MS = 500;  // the protocol ignores no response that comes sooner
+
+/** What the methods of a store tell of it. @param {Store} store @param {Declaration} declaration */
+function declared(store, declaration) {
   const powers = store.crash && store.restart ? ['crash'] : [];
   if ('put' in store && 'get' in store) {
-    if (store.putIf) powers.push('commit_if');
-    return {protocol: 2, keeps: 'latest', deletes: store.delete ? 'nothing' : 'none', powers};
+    for (const [method, power] of Object.entries(KEY_POWERS)) {
+      if (typeof Reflect.get(store, method) === 'function' && !powers.includes(power)) powers.push(power);
+    }
+    // What the protocol assumes of keys without revisions. The other two session guarantees need a whole log.
+    const claims = declaration.slots ? {claims: ['read-your-writes', 'monotonic-reads']} : {};
+    return {protocol: 2, keeps: 'latest', deletes: store.delete ? 'nothing' : 'none', powers, ...claims};
   }
   if ('commit' in store && 'read' in store) {
-    return {protocol: 2, slots: 'contiguous', level: 'total', deletes: 'none', powers};
+    // Topics are followed one by one, so a feed says nothing of the order across them.
+    const reads = declaration.reads ?? (store.subscribe || declaration.slots === 'none' ? 'feed' : 'latest');
+    const feed = reads === 'feed' ? {reads, scope: 'topic'} : {};
+    return {protocol: 2, slots: 'contiguous', level: 'total', deletes: 'none', powers, ...feed};
   }
   throw new TypeError('serve(new MyStore()) needs an object with put and get, or with commit and read');
 }
 
-/** @param {Store} store @param {string} key @param {Request} request */
-async function write(store, key, request) {
-  const value = toValue(request.payload);
-  if (!('put' in store)) {
-    const slot = await store.commit(key, value);
-    return {slot: typeof slot === 'bigint' ? Number(slot) : slot};
-  }
-  if (request.op === 'commit_if') {
-    const done = await store.putIf?.(key, request.delete ? null : value, request.if && toValue(request.if.payload));
-    if (typeof done !== 'boolean') throw new TypeError('putIf has to return true or false');
-    if (!done) throw new Rejected('something else is there');
-  } else if (request.delete) {
-    if (!store.delete) throw new Rejected('the store has no delete');
-    await store.delete(key);
-  } else {
-    await store.put(key, value);
-  }
-  return {};
-}
-
-/** @param {Store} store @param {string} key @returns {Promise<Entry[]>} */
-async function entries(store, key) {
-  if (!('put' in store)) return Array.from(await store.read(key), (value, slot) => ({payload: toPayload(value), slot}));
-  const value = await store.get(key);
-  return value === null || value === undefined ? [] : [{payload: toPayload(value)}];
+/** @param {string} method @param {unknown} results @param {unknown[]} asked @returns {unknown[]} */
+function oneForEach(method, results, asked) {
+  if (Array.isArray(results) && results.length === asked.length) return results;
+  throw new TypeError(`${method} has to return an array with ${asked.length} elements, one for each that it was given`);
 }
 
 class Adapter {
-  /** @type {Map<number, {connection: Store, client: string}>} by session */
-  #connections = new Map();
+  /** @type {Map<number, Session>} */
+  #sessions = new Map();
   /** @type {Map<string, unknown>} by client: what the `close` of its last connection returned */
   #tokens = new Map();
   /** @type {Map<string, string[]>} by key and slot: the value that was last reported there */
   #reported = new Map();
   /** @type {Set<string>} */
   #written = new Set();
+  /** @type {string[]} */
+  #topics = [];
   #run = '';
+  #reopened = false;
+  #maintaining = false;
 
-  /** @param {Store} store @param {object} declaration */
+  /** @param {Store} store @param {Declaration} declaration */
   constructor(store, declaration) {
     this.store = store;
-    this.hello = {...declared(store), ...declaration};
+    this.hello = {...declared(store, declaration), ...declaration};
+    this.hasSlots = (this.hello.slots ?? 'none') !== 'none';
+    this.subscribes = this.hello.reads === 'feed' && 'subscribe' in store;
+    this.expires = 'putExpiring' in store && !this.hasSlots;
   }
 
   /** The line that answers `request`. @param {Request} request */
@@ -101,44 +122,151 @@ class Adapter {
     }
   }
 
+  /** @param {string} topic */
+  #key(topic) {
+    return `${this.#run}-${topic}`;
+  }
+
   /** @param {Request} request */
   async #perform(request) {
-    const store = this.#connections.get(request.session)?.connection ?? this.store;
-    const key = `${this.#run}-${request.topic}`;
     switch (request.op) {
       case 'hello':
         return this.hello;
       case 'reset':
         await this.#endRun().catch(console.error);
         this.#run = request.run;
+        this.#topics = request.topics;
+        this.#reopened = false;
         this.#tokens = new Map();
         this.#reported.clear();
         return {};
       case 'open':
         await this.#open(request);
         return {};
-      case 'commit':
-      case 'commit_if':
-        this.#written.add(key);
-        return write(store, key, request);
-      case 'poll':
-        return this.#polled(key, await entries(store, key));
-      case 'drain':
-        return {entries: await entries(store, key)};
       case 'close':
-        await this.#close(request.session);
-        return {resume: ''};
+        return {resume: await this.#close(request.session)};
+      case 'drain':
+        return {entries: await this.#finalRead(this.#key(request.topic))};
       case 'crash':
+        await this.store.crash?.(request.node);
+        return {};
       case 'restart':
-        await store[request.op]?.(request.node);
+        await this.store.restart?.(request.node);
+        for (const session of this.#sessions.values()) await this.#unsubscribe(session).catch(console.error);
         return {};
       case 'shutdown':
         await this.#endRun().catch(console.error);
-        await store.close?.();
+        await this.store.close?.();
         return {};
+      default:
+        return this.#call(request);
+    }
+  }
+
+  /** A call of a client. @param {Request} request */
+  async #call(request) {
+    const session = this.#sessions.get(request.session);
+    if (!session) throw new Rejected(`session ${request.session} is not open`);
+    const key = this.#key(request.topic);
+    const store = this.store.connect ? await this.#connect(session) : this.store;
+    const keys = /** @type {Required<Keys>} */ (store);
+    switch (request.op) {
+      case 'commit':
+      case 'commit_if':
+        this.#written.add(key);
+        if (this.store.maintain && ++session.writes % WRITES_PER_MAINTENANCE === 0) await this.#maintain(store);
+        return this.#acknowledged(await this.#write(store, key, request, session.client));
+      case 'poll':
+        return this.#polled(key, await this.#entries(store, key));
+      case 'poll_all': {
+        const asked = request.topics.map((topic) => this.#key(topic));
+        if (!keys.getMany || (keys.list && asked.length % 2 === 0)) return {entries: await this.#list(keys, asked)};
+        return {entries: oneForEach('getMany', await keys.getMany(asked), asked).map((found) => this.#entry(found))};
+      }
+      case 'transact':
+        return this.#transact(keys, request.steps);
+      case 'receive':
+        return {entries: await this.#receive(session, /** @type {Log} */ (store))};
       default:
         throw new Rejected(`there is no ${request.op}`);
     }
+  }
+
+  /** Not while another client does. @param {Store} store */
+  async #maintain(store) {
+    if (this.#maintaining) return;
+    this.#maintaining = true;
+    try {
+      await (store.maintain ? store.maintain() : this.store.maintain?.());
+    } catch (cause) {
+      // A Rejected would pass for an unmet condition of the write that follows.
+      throw new Error(`maintain failed: ${cause}`, {cause});
+    } finally {
+      this.#maintaining = false;
+    }
+  }
+
+  /** @param {string} key */
+  async #finalRead(key) {
+    if (this.store.reopen && !this.#reopened) {
+      for (const session of this.#sessions.values()) await this.#disconnect(session);
+      await this.store.reopen();
+      this.#reopened = true;
+    }
+    if (!this.expires || this.hello.lag_ms) return this.#entries(this.store, key);
+    for (const until = performance.now() + EXPIRY_WAIT_MS; ; await sleep(TTL_MS)) {
+      const isLate = performance.now() > until;
+      const found = await /** @type {Keys} */ (this.store).get(key);
+      if (found === null || found === undefined) return [];
+      const payload = toPayload(found);
+      if (payload !== EXPIRED || isLate) return [{payload}];
+    }
+  }
+
+  /** Returns what the store returned. @param {Store} store @param {string} key @param {Request} request @param {string} client */
+  async #write(store, key, request, client) {
+    const value = toValue(request.payload);
+    if (!('put' in store)) return store.commit(key, value);
+    if (request.op === 'commit_if') {
+      const done = await store.putIf?.(key, request.delete ? null : value, request.if && toValue(request.if.payload));
+      if (done === false) throw new Rejected('something else is there');
+      if (done !== true && !this.hasSlots) throw new TypeError('putIf has to return true or false');
+      return done;
+    }
+    if (request.delete) {
+      if (!store.delete) throw new Rejected('the store has no delete');
+      if (!this.expires || !store.putExpiring || !/^[AB]/.test(client)) return store.delete(key);
+      // It depends on the client, so that a replay does the same. A leaves a pending timer, and B an expired value.
+      await store.putExpiring(key, EXPIRED, TTL_MS);
+      return client.startsWith('B') ? sleep(TTL_MS + 1) : undefined;
+    }
+    return store.put(key, value);
+  }
+
+  /** @param {unknown} position */
+  #acknowledged(position) {
+    return this.hasSlots ? {slot: toSlot(position)} : {};
+  }
+
+  /** What a read of a key found. @param {unknown} found @returns {Entry | null} */
+  #entry(found) {
+    if (found === null || found === undefined) return null;
+    if (!this.hasSlots) {
+      const payload = toPayload(found);
+      return payload === EXPIRED ? null : {payload};
+    }
+    const {value, revision} = Object(found);
+    if (revision === undefined) throw new TypeError('with slots declared, a read has to return {value, revision}');
+    return {payload: toPayload(value), slot: toSlot(revision)};
+  }
+
+  /** @param {Store} store @param {string} key @returns {Promise<Entry[]>} */
+  async #entries(store, key) {
+    if (!('put' in store)) {
+      return Array.from(await store.read(key), (value, slot) => ({payload: toPayload(value), ...this.#acknowledged(slot)}));
+    }
+    const entry = this.#entry(await store.get(key));
+    return entry ? [entry] : [];
   }
 
   /**
@@ -147,6 +275,7 @@ class Adapter {
    */
   #polled(key, found) {
     const entry = found.pop() ?? null;
+    if (!this.hasSlots) return {entry};
     const reported = this.#reported.get(key) ?? [];
     this.#reported.set(key, reported);
     const earlier = found.filter(({payload}, slot) => {
@@ -157,28 +286,128 @@ class Adapter {
     return earlier.length === 0 ? {entry} : {entry, earlier};
   }
 
-  /** @param {Request} request */
-  async #open({session, client}) {
-    if (!this.store.connect) return;
-    const token = this.#tokens.get(client);
-    const connection = await (token === undefined ? this.store.connect(client) : this.store.connect(client, token));
-    this.#connections.set(session, {connection, client});
+  /** What a listing has for each of `keys`. @param {Required<Keys>} store @param {string[]} keys */
+  async #list(store, keys) {
+    /** @type {Map<string, unknown>} */
+    const found = new Map();
+    const names = new Set();
+    const listing = await store.list(this.#key(''));
+    for await (const item of Symbol.asyncIterator in listing ? listing : [...listing]) {
+      if (typeof item === 'string') names.add(item);
+      else found.set(item[0], item[1]);
+    }
+    for (const key of keys) if (names.has(key)) found.set(key, await store.get(key));
+    return keys.map((key) => this.#entry(found.get(key)));
   }
 
-  /** @param {number} session */
-  async #close(session) {
-    const open = this.#connections.get(session), tokens = this.#tokens;
-    this.#connections.delete(session);
-    if (!open || open.connection === this.store) return;
-    const token = await open.connection?.close?.();
-    if (token !== undefined && token !== null) tokens.set(open.client, token);
+  /** @param {Required<Keys>} store @param {Step[]} asked */
+  async #transact(store, asked) {
+    const steps = asked.map(({topic, payload, delete: deletes}) => {
+      const key = this.#key(topic);
+      if (payload === undefined) return /** @type {const} */ ({op: 'get', key});
+      this.#written.add(key);
+      return /** @type {import('./causalcheck').Step} */ (deletes ? {op: 'delete', key} : {op: 'put', key, value: toValue(payload)});
+    });
+    const done = await store.transact(steps);
+    if (!this.hasSlots && steps.every(({op}) => op !== 'get')) return {entries: []};
+    const results = oneForEach('transact', done, steps);
+    const entries = results.filter((_, i) => steps[i].op === 'get').map((found) => this.#entry(found));
+    return this.hasSlots ? {entries, slots: results.filter((_, i) => steps[i].op !== 'get').map(toSlot)} : {entries};
+  }
+
+  /** The session's subscription to `topic`, made if there is none. @param {Session} session @param {Store} store @param {string} topic */
+  async #watch(session, store, topic) {
+    const known = session.watches.get(topic);
+    if (known) return known;
+    /** @type {Watch} */
+    const watch = {calls: [], count: 0, from: session.next[topic] ?? 0};
+    /** @param {unknown} value @param {unknown} [position] */
+    const handler = (value, position) => {
+      watch.calls.push([value, this.hasSlots ? position ?? watch.count : watch.count]);
+      ++watch.count;
+    };
+    watch.stop = await /** @type {Required<Log>} */ (store).subscribe(this.#key(topic), handler);
+    session.watches.set(topic, watch);
+    return watch;
+  }
+
+  /** The messages that the session has not been given yet. @param {Session} session @param {Log} log */
+  async #receive(session, log) {
+    const topics = this.#topics;
+    session.received = [session.received[1], performance.now()];
+    const sources = await Promise.all(topics.map(async (topic) => {
+      if (this.subscribes) return this.#watch(session, log, topic);
+      const calls = Array.from(await log.read(this.#key(topic)), (value, slot) => [value, slot]);
+      return {calls, from: session.next[topic] ?? 0};
+    }));
+    const next = {...session.next};
+    const entries = topics.flatMap((topic, i) => sources[i].calls.flatMap(([value, position]) => {
+      const slot = toSlot(position);
+      if (slot < sources[i].from) return [];
+      next[topic] = Math.max(next[topic] ?? 0, slot + 1);
+      return [{topic, payload: toPayload(value), ...this.#acknowledged(slot)}];
+    }));
+    for (const source of sources) source.calls = [];
+    session.next = next;
+    return entries;
+  }
+
+  /** @param {Request} request */
+  async #open({session: number, client, resume}) {
+    /** @type {Session} */
+    const session = {client, watches: new Map(), next: JSON.parse(resume || '{}'), resume: resume ?? '',
+                     received: [Infinity, performance.now()], writes: 0};
+    this.#sessions.set(number, session);
+    const store = this.store.connect ? await this.#connect(session) : this.store;
+    if (this.subscribes) await Promise.all(this.#topics.map((topic) => this.#watch(session, store, topic)));
+  }
+
+  /** The session's connection, made if there is none. @param {Session} session */
+  #connect(session) {
+    const connect = async () => {
+      const store = /** @type {Required<import('./causalcheck').Powers>} */ (this.store);
+      const token = this.#tokens.get(session.client);
+      return (await (token === undefined ? store.connect(session.client) : store.connect(session.client, token))) ?? this.store;
+    };
+    return (session.connection ??= connect().catch((error) => {
+      session.connection = undefined;
+      throw error;
+    }));
+  }
+
+  /** @param {Session} session */
+  async #unsubscribe(session) {
+    const watches = [...session.watches.values()];
+    session.watches.clear();
+    for (const {stop} of watches) if (typeof stop === 'function') await stop();
+  }
+
+  /** @param {Session} session */
+  async #disconnect(session) {
+    const opened = session.connection, tokens = this.#tokens;
+    session.connection = undefined;
+    await this.#unsubscribe(session);
+    const connection = await opened?.catch(() => undefined);
+    const token = connection === this.store ? undefined : await connection?.close?.();
+    if (token !== undefined && token !== null) tokens.set(session.client, token);
+  }
+
+  /** Returns where the client's next session goes on. @param {number} number */
+  async #close(number) {
+    const session = this.#sessions.get(number);
+    if (!session) return '';
+    this.#sessions.delete(number);
+    // If the response to the last receive may have come too late, the next session repeats the messages of this one.
+    const missed = performance.now() - session.received[0] > GRACE_MS;
+    await this.#disconnect(session);
+    return missed || this.hello.reads !== 'feed' ? session.resume : JSON.stringify(session.next);
   }
 
   // The next run has other keys, so it can begin even if this fails.
   async #endRun() {
     const written = this.#written;
     this.#written = new Set();
-    for (const session of this.#connections.keys()) await this.#close(session);
+    for (const session of this.#sessions.keys()) await this.#close(session);
     if ('put' in this.store) for (const key of written) await this.store.delete?.(key);
   }
 }
@@ -188,15 +417,20 @@ function serve(store, declaration = {}) {
   const adapter = new Adapter(store, declaration);
   const send = process.stdout.write.bind(process.stdout);
   process.stdout.write = process.stderr.write.bind(process.stderr);
-  let last = Promise.resolve();
-  const lines = readline.createInterface({input: process.stdin, terminal: false});
-  lines.on('line', (line) => {
-    /** @type {Request} */
-    const request = JSON.parse(line);
-    last = adapter.answer(request).then((answer) => void send(answer + '\n'));
-    if (request.op === 'shutdown') lines.close();
+  let last = Promise.resolve(), unfinished = '';
+  const end = () => last.then(() => send('', () => process.exit()));
+  // Not readline: from Node.js 24 on, it also ends a line at U+2028, which a value may contain.
+  process.stdin.setEncoding('utf8').on('end', end).on('data', (/** @type {string} */ text) => {
+    const lines = text.split('\n');
+    lines[0] = unfinished + lines[0];
+    unfinished = lines.pop() ?? '';
+    for (const line of lines) {
+      /** @type {Request} */
+      const request = JSON.parse(line);
+      last = adapter.answer(request).then((answer) => void send(answer + '\n'));
+      if (request.op === 'shutdown') end();
+    }
   });
-  lines.on('close', () => last.then(() => send('', () => process.exit())));
 }
 
 /** @param {string} text */

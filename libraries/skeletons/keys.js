@@ -24,6 +24,15 @@ class Store {
   async delete(key) {
     this.values.delete(key);
   }
+
+  // Add those that your store has. Each finds bugs that the others miss.
+  // putIf(key, value, expected)    compare-and-set
+  // getMany(keys)                  one value for each key
+  // list(prefix)                   keys, or [key, value] pairs
+  // transact(steps)                several gets, puts and deletes as one transaction
+  // putExpiring(key, value, ms)    a put with a time to live
+  // reopen()                       closes the store cleanly and opens it again
+  // maintain()                     compacts or vacuums
 }
 
 causalcheck.serve(new Store());

@@ -23,6 +23,15 @@ class Store:
     def delete(self, key: str) -> None:
         self.values.pop(key, None)
 
+    # Add those that your store has. Each finds bugs that the others miss.
+    # put_if(key, value, expected)    compare-and-set
+    # get_many(keys)                  one value for each key
+    # list(prefix)                    keys, or (key, value) pairs
+    # transact(steps)                 several gets, puts and deletes as one transaction
+    # put_expiring(key, value, ms)    a put with a time to live
+    # reopen()                        closes the store cleanly and opens it again
+    # maintain()                      compacts or vacuums
+
 
 if __name__ == "__main__":
     causalcheck.serve(Store())

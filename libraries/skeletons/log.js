@@ -24,6 +24,11 @@ class Store {
   async read(topic) {
     return this.logs.get(topic) ?? [];
   }
+
+  // Add those that your store has. If commit cannot return a place, declare slots: 'none' below.
+  // subscribe(topic, handler)    calls handler(message) for every message, from the first one on
+  // reopen()                     closes the store cleanly and opens it again
+  // maintain()                   compacts or vacuums
 }
 
 causalcheck.serve(new Store(), {retries: 'none'});  // no message enters a log twice

@@ -23,6 +23,11 @@ class Store:
     def read(self, topic: str) -> list[str]:
         return self.logs.get(topic, [])
 
+    # Add those that your store has. If commit cannot return a place, declare slots="none" below.
+    # subscribe(topic, handler)    calls handler(message) for every message, from the first one on
+    # reopen()                     closes the store cleanly and opens it again
+    # maintain()                   compacts or vacuums
+
 
 if __name__ == "__main__":
     causalcheck.serve(Store(), retries="none")  # no message enters a log twice

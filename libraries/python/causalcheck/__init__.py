@@ -11,9 +11,11 @@ import shutil
 import subprocess
 import sys
 import threading
+import time
 import traceback
 import warnings
-from collections.abc import Awaitable, Callable, Sequence
+from collections import deque
+from collections.abc import AsyncIterable, Awaitable, Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import TYPE_CHECKING, Any, Protocol, Union
 
@@ -24,6 +26,7 @@ __all__ = ["Keys", "Log", "Rejected", "Undecodable", "assert_conforms", "assert_
 
 _Json = dict[str, Any]
 _Value = Union[str, bytes]
+_Found = Union[_Value, tuple[_Value, int], None]
 # A store is given strings only. Bytes that are no text stand behind this mark.
 _BYTES = "causalcheck-base64:"
 
@@ -33,18 +36,30 @@ class Keys(Protocol):
 
     delete(key): without it no run deletes.
     put_if(key, value, expected) -> bool: compare-and-set. None stands for no value, on either side.
+    get_many(keys) -> list: one result for each key, in their order. They need not come from one snapshot.
+    list(prefix): at least the keys that begin with `prefix`, alone, as (key, value) pairs or as a dict. It is held to
+        the promises of `get`.
+    transact(steps) -> list: runs ("get", key), ("put", key, value) and ("delete", key) in order as one transaction,
+        and returns a result for each. Raise Rejected for a conflict.
+    put_expiring(key, value, ms): a put whose value expires after `ms` milliseconds, unless a later write replaces it.
+
+    With slots="sparse", every write returns its revision, and every value that is read is (value, revision).
     """
 
     def put(self, key: str, value: str, /) -> object: ...
 
-    def get(self, key: str, /) -> _Value | None | Awaitable[_Value | None]: ...
+    def get(self, key: str, /) -> _Found | Awaitable[_Found]: ...
 
 
 class Log(Protocol):
-    """A store in which every message stays."""
+    """A store in which every message stays. It may also have:
 
-    def commit(self, topic: str, message: str, /) -> int | Awaitable[int]:
-        """Appends, and returns the place of the message in its topic, counted from 0."""
+    subscribe(topic, handler): calls handler(message) or handler(message, position) for every message from the first
+        one on. It may return a function that ends the subscription.
+    """
+
+    def commit(self, topic: str, message: str, /) -> object:
+        """Appends, and returns the place of the message in its topic, counted from 0. With slots="none", anything."""
 
     def read(self, topic: str, /) -> Sequence[_Value] | Awaitable[Sequence[_Value]]:
         """All messages of the topic, in order. Every position is checked."""
@@ -137,17 +152,34 @@ def _to_payload(value: object) -> str | dict[str, str]:
     return {"base64": text.removeprefix(_BYTES)} if text.startswith(_BYTES) else text
 
 
-def _declared(store: object) -> _Json:
+def _to_slot(position: Any) -> Any:
+    return operator.index(position) if hasattr(position, "__index__") else position
+
+
+_KEY_POWERS = {"put_if": "commit_if", "get_many": "poll_all", "list": "poll_all", "transact": "transact_read_then_write"}
+# The value of a put that stands for a delete. It expires at once, and reads take it for nothing.
+_EXPIRED = "causalcheck: a value past its expiry"
+_TTL_MS = 2
+_EXPIRY_WAIT_S = 3  # some stores count in whole seconds
+_WRITES_PER_MAINTENANCE = 8
+_GRACE_S = 0.5  # the protocol ignores no response that comes sooner
+
+
+def _declared(store: object, declaration: _Json) -> _Json:
     """What the methods of a store tell of it."""
     if isinstance(store, type) or not (_has(store, "put", "get") or _has(store, "commit", "read")):
         raise TypeError("serve(MyStore()) needs an object with put and get, or with commit and read")
     powers = ["crash"] if _has(store, "crash", "restart") else []
     if not _has(store, "put"):
-        return {"protocol": 2, "slots": "contiguous", "level": "total", "deletes": "none", "powers": powers}
-    if _has(store, "put_if"):
-        powers.append("commit_if")
+        # Topics are followed one by one, so a feed says nothing of the order across them.
+        reads = declaration.get("reads", "feed" if _has(store, "subscribe") or declaration.get("slots") == "none" else "")
+        feed = {"reads": reads, "scope": "topic"} if reads == "feed" else {}
+        return {"protocol": 2, "slots": "contiguous", "level": "total", "deletes": "none", "powers": powers, **feed}
+    powers += sorted({power for method, power in _KEY_POWERS.items() if _has(store, method)})
     deletes = "nothing" if _has(store, "delete") else "none"
-    return {"protocol": 2, "keeps": "latest", "deletes": deletes, "powers": powers}
+    # What the protocol assumes of keys without revisions. The other two session guarantees need a whole log.
+    claims = {"claims": ["read-your-writes", "monotonic-reads"]} if "slots" in declaration else {}
+    return {"protocol": 2, "keeps": "latest", "deletes": deletes, "powers": powers, **claims}
 
 
 def _is_async(store: object) -> bool:
@@ -167,30 +199,44 @@ def _connect_arguments(store: Any, client: str, token: object) -> tuple[object, 
     return (client,)
 
 
-def _write(call: _Caller, store: object, key: str, request: _Json) -> _Json:
-    value = _to_value(request["payload"])
-    if not _has(store, "put"):
-        slot = call(store, "commit", key, value)
-        return {"slot": operator.index(slot) if hasattr(slot, "__index__") else slot}
-    if request["op"] == "commit_if":
-        expected = request["if"] and _to_value(request["if"]["payload"])
-        done = call(store, "put_if", key, None if request["delete"] else value, expected)
-        if not isinstance(done, bool):
-            raise TypeError("put_if has to return True or False")
-        if not done:
-            raise Rejected("something else is there")
-    elif request["delete"]:
-        call(store, "delete", key)
-    else:
-        call(store, "put", key, value)
-    return {}
+def _one_for_each(method: str, results: object, asked: Sequence[object]) -> Sequence[Any]:
+    if isinstance(results, (list, tuple)) and len(results) == len(asked):
+        return results
+    raise TypeError(f"{method} has to return a list with {len(asked)} elements, one for each that it was given")
 
 
-def _entries(call: _Caller, store: object, key: str) -> list[_Json]:
-    if not _has(store, "put"):
-        return [{"payload": _to_payload(value), "slot": slot} for slot, value in enumerate(call(store, "read", key))]
-    value = call(store, "get", key)
-    return [] if value is None else [{"payload": _to_payload(value)}]
+async def _gathered(items: AsyncIterable[object]) -> list[object]:
+    return [item async for item in items]
+
+
+class _Watch:
+    """One subscription. Its handler may be called from any thread."""
+
+    def __init__(self, has_slots: bool, start: int) -> None:
+        self.calls: deque[tuple[object, Any]] = deque()
+        self.has_slots = has_slots
+        self.start = start  # it begins at the first message, but the session was given all before this already
+        self.count = 0
+        self.stop: object = None
+        self.lock = threading.Lock()
+
+    def handle(self, value: object, position: object = None) -> None:
+        with self.lock:
+            self.calls.append((value, _to_slot(position) if self.has_slots and position is not None else self.count))
+            self.count += 1
+
+
+class _Session:
+    def __init__(self, client: str, resume: str, tokens: dict[str, object]) -> None:
+        self.client = client
+        self.resume = resume
+        self.tokens = tokens  # of its run: a connection may be closed when the next one has begun
+        self.next: dict[str, int] = json.loads(resume or "{}")  # by topic: from where a log is still to be passed on
+        self.connection: object = None
+        self.watches: dict[str, _Watch] = {}
+        self.restarts = 0  # of the store, when the subscriptions were made
+        self.received = (float("inf"), time.monotonic())  # when its last two receives began
+        self.writes = 0
 
 
 class _Adapter:
@@ -199,9 +245,19 @@ class _Adapter:
         self.call = call
         writes_async = any(inspect.iscoroutinefunction(getattr(store, method, None)) for method in ("put", "commit"))
         in_turn = not (threads or writes_async or _has(store, "connect"))
-        self.hello = {**_declared(store), **declaration, "in_turn": in_turn}
-        self.connections: dict[int, object] = {}  # by session
-        self.keep_token: dict[int, Callable[[object], None]] = {}  # by session
+        self.hello: _Json = {**_declared(store, declaration), **declaration, "in_turn": in_turn}
+        self.is_log = not _has(store, "put")
+        self.has_slots = self.hello.get("slots", "none") != "none"
+        self.is_feed = self.hello.get("reads") == "feed"
+        self.subscribes = self.is_feed and _has(store, "subscribe")
+        self.expires = _has(store, "put_expiring") and not self.has_slots
+        self.maintains = _has(store, "maintain")
+        self.maintaining = threading.Lock()
+        self.reopened = False
+        self.connects = _has(store, "connect")
+        self.sessions: dict[int, _Session] = {}
+        self.restarts = 0
+        self.topics: list[str] = []
         self.tokens: dict[str, object] = {}  # by client: what the `close` of its last connection returned
         self.reported: dict[str, dict[int, object]] = {}  # by key and slot: the payload that was last reported there
         self.threads: dict[int, ThreadPoolExecutor] = {}  # one for each session: a connection never changes threads
@@ -237,6 +293,9 @@ class _Adapter:
         session, key = request["session"], f"{self.run}-{request.get('topic')}"
         if "payload" in request:
             self.written.add(key)
+        for step in request.get("steps", ()):
+            if "payload" in step:
+                self.written.add(self.key(step["topic"]))
         if self.hello["in_turn"] or session == 0:
             self.answer(request, key)
             return
@@ -260,63 +319,260 @@ class _Adapter:
         with self.answers_lock:
             print(line, file=self.answers, flush=True)
 
+    def key(self, topic: str) -> str:
+        return f"{self.run}-{topic}"
+
     def perform(self, request: _Json, key: str) -> _Json:
-        op, store = request["op"], self.connections.get(request["session"], self.store)
+        op = request["op"]
         if op == "hello":
             return self.hello
-        if op in ("commit", "commit_if"):
-            return _write(self.call, store, key, request)
-        if op == "poll":
-            return self.polled(key, _entries(self.call, store, key))
         if op == "drain":
-            return {"entries": _entries(self.call, store, key)}
+            return {"entries": self.final_read(key)}
         if op == "close":
-            self.close(request["session"])
-            return {"resume": ""}
+            return {"resume": self.close(request["session"])}
         if op == "open":
-            if _has(store, "connect"):
-                self.open(request["session"], request["client"])
+            self.open(request)
         elif op == "reset":
             self.end_run()
-            self.run, self.tokens, self.reported = request["run"], {}, {}
+            self.run, self.topics, self.tokens, self.reported = request["run"], request["topics"], {}, {}
+            self.reopened = False
         elif op in ("crash", "restart"):
-            self.call(store, op, request["node"])
+            self.call(self.store, op, request["node"])
+            self.restarts += 1
         elif op == "shutdown":
             self.end_run()
-            if _has(store, "close"):
-                self.call(store, "close")
+            if _has(self.store, "close"):
+                self.call(self.store, "close")
         else:
-            raise Rejected(f"there is no {op}")
+            return self.client_call(request, key)
         return {}
+
+    def client_call(self, request: _Json, key: str) -> _Json:
+        op, session = request["op"], self.sessions.get(request["session"])
+        if session is None:
+            raise Rejected(f"session {request['session']} is not open")
+        store = self.connection(session)
+        if op in ("commit", "commit_if"):
+            session.writes += 1
+            if self.maintains and session.writes % _WRITES_PER_MAINTENANCE == 0:
+                self.maintain(store)
+            return self.acknowledged(self.write(store, key, request, session.client))
+        if op == "poll":
+            return self.polled(key, self.entries(store, key))
+        if op == "poll_all":
+            keys = [self.key(topic) for topic in request["topics"]]
+            if not _has(store, "get_many") or (_has(store, "list") and len(keys) % 2 == 0):
+                return {"entries": self.listed(store, keys)}
+            return {"entries": [*map(self.entry, _one_for_each("get_many", self.call(store, "get_many", keys), keys))]}
+        if op == "transact":
+            return self.transact(store, request["steps"])
+        if op == "receive":
+            return {"entries": self.receive(session)}
+        raise Rejected(f"there is no {op}")
+
+    def maintain(self, store: object) -> None:
+        """Not while another client does."""
+        if not self.maintaining.acquire(blocking=False):
+            return
+        try:
+            self.call(store if _has(store, "maintain") else self.store, "maintain")
+        except Exception as error:  # a Rejected would pass for an unmet condition of the write that follows
+            raise RuntimeError(f"maintain failed: {error!r}") from error
+        finally:
+            self.maintaining.release()
+
+    def final_read(self, key: str) -> list[_Json]:
+        if _has(self.store, "reopen") and not self.reopened:
+            self.reopen()
+            self.reopened = True
+        if not self.expires or self.hello.get("lag_ms"):
+            return self.entries(self.store, key)
+        until = time.monotonic() + _EXPIRY_WAIT_S
+        while True:
+            is_late = time.monotonic() > until
+            found = self.call(self.store, "get", key)
+            if found is None:
+                return []
+            if is_late or _to_payload(found) != _EXPIRED:
+                return [{"payload": _to_payload(found)}]
+            time.sleep(_TTL_MS / 1000)
+
+    def write(self, store: object, key: str, request: _Json, client: str) -> object:
+        """Returns what the store returned."""
+        value = _to_value(request["payload"])
+        if self.is_log:
+            return self.call(store, "commit", key, value)
+        if request["op"] == "commit_if":
+            expected = request["if"] and _to_value(request["if"]["payload"])
+            done = self.call(store, "put_if", key, None if request["delete"] else value, expected)
+            if done is False:
+                raise Rejected("something else is there")
+            if (done is True) == self.has_slots:
+                raise TypeError(f"put_if has to return {'the revision' if self.has_slots else 'True'} or False")
+            return done
+        if not request["delete"]:
+            return self.call(store, "put", key, value)
+        if not self.expires or not client.startswith(("A", "B")):
+            return self.call(store, "delete", key)
+        # It depends on the client, so that a replay does the same. A leaves a pending timer, and B an expired value.
+        self.call(store, "put_expiring", key, _EXPIRED, _TTL_MS)
+        if client.startswith("B"):
+            time.sleep((_TTL_MS + 1) / 1000)
+        return None
+
+    def acknowledged(self, position: object) -> _Json:
+        return {"slot": _to_slot(position)} if self.has_slots else {}
+
+    def entry(self, found: object) -> _Json | None:
+        """What a read of a key found."""
+        if found is None:
+            return None
+        if not self.has_slots:
+            payload = _to_payload(found)
+            return None if payload == _EXPIRED else {"payload": payload}
+        if isinstance(found, (str, bytes)) or not isinstance(found, Sequence) or len(found) != 2:
+            raise TypeError("with slots declared, a read has to return (value, revision)")
+        return {"payload": _to_payload(found[0]), "slot": _to_slot(found[1])}
+
+    def entries(self, store: object, key: str) -> list[_Json]:
+        if self.is_log:
+            values = enumerate(self.call(store, "read", key))
+            return [{"payload": _to_payload(value), **self.acknowledged(slot)} for slot, value in values]
+        entry = self.entry(self.call(store, "get", key))
+        return [entry] if entry else []
+
+    def listed(self, store: object, keys: list[str]) -> list[_Json | None]:
+        """What a listing has for each of `keys`."""
+        listing = self.call(store, "list", self.key(""))
+        if isinstance(listing, AsyncIterable):
+            items = self.call.in_loop(lambda: _gathered(listing))
+        else:
+            items = list(listing.items() if isinstance(listing, Mapping) else listing)
+        found = {item[0]: item[1] for item in items if not isinstance(item, str)}
+        return [self.entry(self.call(store, "get", key) if key in items else found.get(key)) for key in keys]
+
+    def transact(self, store: object, asked: list[_Json]) -> _Json:
+        steps: list[tuple[str, ...]] = []
+        for step in asked:
+            key = self.key(step["topic"])
+            if "payload" not in step:
+                steps.append(("get", key))
+            else:
+                steps.append(("delete", key) if step["delete"] else ("put", key, _to_value(step["payload"])))
+        done = self.call(store, "transact", steps)
+        reads = [i for i, step in enumerate(steps) if step[0] == "get"]
+        if not reads and not self.has_slots:
+            return {"entries": []}
+        results = _one_for_each("transact", done, steps)
+        slots = [_to_slot(result) for i, result in enumerate(results) if self.has_slots and i not in reads]
+        return {"entries": [self.entry(results[i]) for i in reads], "slots": slots}
+
+    def watch(self, session: _Session, topic: str) -> _Watch:
+        """The session's subscription to `topic`, made if there is none, or if the store has restarted since."""
+        if session.restarts != self.restarts:
+            session.restarts = self.restarts
+            try:
+                self.unsubscribe(session)
+            except Exception:  # they may have ended with the crash
+                traceback.print_exc()
+        if topic not in session.watches:
+            key, watch = self.key(topic), _Watch(self.has_slots, session.next.get(topic, 0))
+            watch.stop = self.call(self.connection(session), "subscribe", key, watch.handle)
+            session.watches[topic] = watch
+        return session.watches[topic]
+
+    def receive(self, session: _Session) -> list[_Json]:
+        """The messages that the session has not been given yet."""
+        session.received = (session.received[1], time.monotonic())
+        entries, following = [], dict(session.next)
+        taken: list[tuple[_Watch, int]] = []
+        for topic in self.topics:
+            if self.subscribes:
+                watch = self.watch(session, topic)
+                with watch.lock:
+                    calls, start = list(watch.calls), watch.start
+                taken.append((watch, len(calls)))
+            else:
+                values = self.call(self.connection(session), "read", self.key(topic))
+                calls, start = [(value, slot) for slot, value in enumerate(values)], session.next.get(topic, 0)
+            for value, slot in calls:
+                if slot >= start:
+                    entries.append({"topic": topic, "payload": _to_payload(value), **self.acknowledged(slot)})
+                    following[topic] = max(following.get(topic, 0), slot + 1)
+        for watch, count in taken:
+            for _ in range(count):
+                watch.calls.popleft()
+        session.next = following
+        return entries
 
     def polled(self, key: str, found: list[_Json]) -> _Json:
         """The newest entry, and those in front of it that differ from what was last reported in their slots."""
         entry = found.pop() if found else None
+        if not self.has_slots:
+            return {"entry": entry}
         reported = self.reported.setdefault(key, {})
         earlier = [one for one in found if reported.get(one["slot"]) != one["payload"]]
         reported.update((one["slot"], one["payload"]) for one in earlier)
         return {"entry": entry, "earlier": earlier} if earlier else {"entry": entry}
 
-    def open(self, session: int, client: str) -> None:
-        tokens = self.tokens  # of this run: a connection may be closed when the next one has begun
-        arguments = _connect_arguments(self.store, client, tokens.get(client))
-        self.connections[session] = self.call(self.store, "connect", *arguments)
-        self.keep_token[session] = lambda token: tokens.update({client: token})
+    def open(self, request: _Json) -> None:
+        session = self.sessions[request["session"]] = _Session(request["client"], request["resume"] or "", self.tokens)
+        self.connection(session)
+        for topic in self.topics if self.subscribes else ():
+            self.watch(session, topic)
 
-    def close(self, session: int) -> None:
-        connection, keep_token = self.connections.pop(session, None), self.keep_token.pop(session, None)
-        if keep_token and connection is not self.store and _has(connection, "close"):
+    def connection(self, session: _Session) -> object:
+        """The session's connection, made if there is none."""
+        if not self.connects:
+            return self.store
+        if session.connection is None:
+            arguments = _connect_arguments(self.store, session.client, session.tokens.get(session.client))
+            session.connection = self.call(self.store, "connect", *arguments)
+        return session.connection
+
+    def unsubscribe(self, session: _Session) -> None:
+        watches, session.watches = session.watches, {}
+        for watch in watches.values():
+            if callable(watch.stop):
+                self.call(watch, "stop")
+
+    def disconnect(self, session: _Session) -> None:
+        connection, session.connection = session.connection, None
+        self.unsubscribe(session)
+        if connection is not self.store and _has(connection, "close"):
             token = self.call(connection, "close")
             if token is not None:
-                keep_token(token)
+                session.tokens[session.client] = token
+
+    def reopen(self) -> None:
+        for number, session in list(self.sessions.items()):
+            if number in self.threads:
+                self.threads[number].submit(self.disconnect, session).result()
+            else:
+                self.disconnect(session)
+        self.call(self.store, "reopen")
+
+    def close(self, number: int) -> str:
+        """Returns where the client's next session goes on."""
+        session = self.sessions.pop(number, None)
+        if session is None:
+            return ""
+        # If the response to the last receive may have come too late, the next session repeats the messages of this one.
+        missed = time.monotonic() - session.received[0] > _GRACE_S
+        self.disconnect(session)
+        return json.dumps(session.next) if self.is_feed and not missed else session.resume
 
     def end_run(self) -> None:
+        sessions, self.sessions = self.sessions, {}
         while self.threads:
-            session, thread = self.threads.popitem()
-            thread.submit(self.close, session)
+            number, thread = self.threads.popitem()
+            if number in sessions:
+                thread.submit(self.disconnect, sessions.pop(number))
             thread.shutdown(wait=False)
         written, self.written = self.written, set()
         try:
+            for session in sessions.values():
+                self.disconnect(session)
             for key in written if _has(self.store, "put", "delete") else ():
                 self.call(self.store, "delete", key)
         except Exception:  # the next run has other keys, so it can begin all the same
@@ -340,6 +596,8 @@ def serve(
     connect(client) or connect(client, token): returns a store that is a connection for this client alone. It is called
         again after a call of unknown outcome, with what `close` of the last connection returned: a session token.
     close(): of a connection, and at the end of the store itself.
+    reopen(): closes the store cleanly and opens it again, before the final read. All connections have been closed.
+    maintain(): compacts, vacuums or checkpoints, while other clients go on.
     crash(node), restart(node): for `--faults crash`.
 
     Calls overlap if the store has `connect`, its methods are `async`, or `threads` allows several threads to call it.

@@ -1,0 +1,198 @@
+"""The optional methods of the libraries. A store has the one that its first argument names, and with `bug` a bug in it."""
+
+import shutil
+
+from tests.program import SOURCE, ProgramTest
+
+NODE_STORE = """
+const {serve} = require('causalcheck');
+const method = process.argv[2], bug = process.argv[3] === 'bug';
+const values = new Map(), first = new Map(), handlers = new Map(), timers = new Map(), logs = {};
+const pause = () => new Promise((done) => setTimeout(done, 1));
+let revision = 0, connections = 0;
+function write(key, value) {
+  if (!(bug && method === 'old-timer')) clearTimeout(timers.get(key));
+  if (!first.has(key)) first.set(key, value);
+  if (value === undefined) values.delete(key); else values.set(key, value);
+}
+const keys = {put: write, get: (key) => values.get(key), delete: (key) => write(key)};
+function subscribe(key, handler) {
+  handlers.set(key, (handlers.get(key) ?? new Set()).add(handler));
+  return () => handlers.get(key).delete(handler);
+}
+function putExpiring(key, value, ms) {
+  write(key, value);
+  if (!(bug && method === 'expiry')) timers.set(key, setTimeout(() => values.delete(key), ms));
+}
+const read = (topic) => logs[topic] ?? [];
+function commit(topic, message) {
+  const position = (logs[topic] ??= []).push(message) - 1;
+  if (!(bug && position === 2)) for (const handler of handlers.get(topic) ?? []) handler(message, position);
+  return position;
+}
+const stores = {
+  'get-many': [{...keys, getMany: (asked) => asked.map((key) => (bug ? first : values).get(key))}],
+  list: [{...keys, list: () => (bug ? first : values)}],
+  'list-keys': [{...keys, async *list() { if (!bug) yield* [...values.keys()]; }}],
+  transact: [{...keys, async transact(steps) {
+    const results = [];
+    for (const {op, key, value} of steps) {
+      results.push(keys[op](key, value));
+      if (bug) await pause();
+    }
+    return results;
+  }}],
+  expiry: [{...keys, putExpiring}],
+  'old-timer': [{...keys, putExpiring}],
+  reopen: [{...keys, connect: () => (++connections, {...keys, close: () => void --connections}), async reopen() {
+    if (connections !== 0) throw new Error('a connection is open');
+    const saved = [...values];
+    values.clear();
+    await pause();
+    if (!bug) for (const [key, value] of saved) values.set(key, value);
+  }}],
+  maintain: [{...keys, async maintain() {
+    const copy = [...values];
+    await pause();
+    if (bug) for (const [key, value] of copy) values.set(key, value);
+  }}],
+  revisions: [{
+    put: (key, value) => (write(key, {value, revision: bug ? 1e6 - ++revision : ++revision}), values.get(key).revision),
+    get: keys.get,
+  }, {slots: 'sparse'}],
+  feed: [{commit, read, reopen() {}, subscribe(topic, handler) {
+    read(topic).forEach((message, position) => handler(message, position));
+    return subscribe(topic, handler);
+  }}],
+  'no-positions': [{commit: (topic, message) => void commit(topic, message),
+                    read: (topic) => (bug ? [...read(topic)].reverse() : read(topic))}, {slots: 'none'}],
+};
+serve(...stores[method]);
+"""
+PYTHON_STORE = """
+import collections, itertools, sys, threading, time
+from causalcheck import serve
+method, bug = sys.argv[1], sys.argv[2] == "bug"
+values, first, ends, revisions = {}, {}, {}, itertools.count(1)
+handlers, logs, lock = collections.defaultdict(list), collections.defaultdict(list), threading.RLock()
+class Keys:
+    def put(self, key, value):
+        with lock:
+            if not (bug and method == "old-timer"): ends.pop(key, None)
+            values[key] = value
+            first.setdefault(key, value)
+    def get(self, key):
+        with lock: return values.get(key) if ends.get(key, float("inf")) > time.time() else None
+    def delete(self, key): Keys.put(self, key, None)
+class GetMany(Keys):
+    def get_many(self, keys): return [(first if bug else values).get(key) for key in keys]
+class List(Keys):
+    def list(self, prefix): return {key: value for key, value in (first if bug else values).items() if key.startswith(prefix)}
+class ListKeys(Keys):
+    async def list(self, prefix):
+        for key in [] if bug else [*values]: yield key
+class Transact(Keys):
+    def transact(self, steps):
+        if bug: return [(getattr(self, op)(*given), time.sleep(0.001))[0] for op, *given in steps]
+        with lock: return [getattr(self, op)(*given) for op, *given in steps]
+class Expiry(Keys):
+    def put_expiring(self, key, value, ms):
+        with lock:
+            self.put(key, value)
+            if not (bug and method == "expiry"): ends[key] = time.time() + ms / 1000
+class Connection(Keys):
+    def __init__(self, store): store.open.add(self); self.store = store; self.thread = threading.get_ident()
+    def close(self): assert self.thread == threading.get_ident(); self.store.open.remove(self)
+class Reopen(Keys):
+    open = set()
+    def connect(self, client): return Connection(self)
+    def reopen(self):
+        assert not self.open
+        saved = dict(values)
+        values.clear()
+        time.sleep(0.001)
+        if not bug: values.update(saved)
+class Maintain(Keys):
+    def maintain(self):
+        with lock: copy = dict(values)
+        time.sleep(0.001)
+        if bug: values.update(copy)
+class Revisions:
+    def put(self, key, value):
+        with lock:
+            values[key] = value, 10**6 - next(revisions) if bug else next(revisions)
+            return values[key][1]
+    def get(self, key): return values.get(key)
+class NoPositions:
+    def commit(self, topic, message): logs[topic].append(message)
+    def read(self, topic): return logs[topic][::-1 if bug else 1]
+class Feed:
+    def commit(self, topic, message):
+        with lock:
+            position = len(logs[topic])
+            logs[topic].append(message)
+            for handler in [] if bug and position == 2 else handlers[topic][:]: handler(message, position)
+            return position
+    def read(self, topic): return logs[topic][:]
+    def reopen(self): pass
+    def subscribe(self, topic, handler):
+        with lock:
+            for message in logs[topic]: handler(message)
+            handlers[topic].append(handler)
+            return lambda: handlers[topic].remove(handler)
+store = Expiry if method == "old-timer" else globals()[method.title().replace("-", "")]
+serve(store(), threads=True, **{"revisions": {"slots": "sparse"}, "no-positions": {"slots": "none"}}.get(method, {}))
+"""
+
+
+class Methods(ProgramTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.needs(shutil.which("node"), "node")
+        self.write("store.cjs", NODE_STORE)
+        self.write("store.py", PYTHON_STORE)
+        (self.folder / "node_modules").mkdir()
+        (self.folder / "node_modules" / "causalcheck").symlink_to(SOURCE / "libraries" / "node")
+        self.env |= {"PYTHONPATH": str(SOURCE / "libraries" / "python"), "PYTHONDONTWRITEBYTECODE": "1"}
+
+    def expect_found(self, method: str, guarantee: str = "", control: str = "") -> None:
+        """The store holds without its bug, and no call fails. With it, it breaks: `guarantee`, if one is named."""
+        flags = "--seed 1 --topics 3 --events 60 --shrink-time 0"
+        for program in "node store.cjs", "python3 store.py":
+            with self.subTest(program):
+                correct = self.result(f"fuzz 'exec:{program} {method} correct' {flags} --runs 6 {control}")
+                self.assertEqual([call for call in correct["calls"].values() if "unexplained" in call], [])
+                faulty = self.result(f"fuzz 'exec:{program} {method} bug' {flags} --runs 500", 1)
+                if guarantee:
+                    self.assertEqual(faulty["guarantees"][guarantee]["verdict"], "breaks")
+
+    def test_get_many(self) -> None:
+        self.expect_found("get-many")
+
+    def test_list(self) -> None:
+        self.expect_found("list")
+        self.expect_found("list-keys")
+
+    def test_transact(self) -> None:
+        self.expect_found("transact", control="--claim serializable")
+
+    def test_subscribe_to_a_log(self) -> None:
+        self.expect_found("feed", "delivery", control="--faults drop-answer")
+
+    def test_log_without_positions(self) -> None:
+        self.expect_found("no-positions", control="--faults drop-answer")
+
+    def test_revisions(self) -> None:
+        self.expect_found("revisions")
+
+    def test_value_that_never_expires(self) -> None:
+        self.expect_found("expiry")
+
+    def test_expiry_that_removes_a_newer_value(self) -> None:
+        self.expect_found("old-timer")
+
+    def test_maintain(self) -> None:
+        self.expect_found("maintain")
+
+    def test_reopen(self) -> None:
+        self.expect_found("reopen")
