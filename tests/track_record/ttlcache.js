@@ -1,0 +1,13 @@
+// @isaacs/ttlcache, where a get renews a value.
+'use strict';
+const {serve} = require('../../libraries/node');
+const {TTLCache} = require('@isaacs/ttlcache');
+
+const cache = new TTLCache({ttl: 3_600_000, updateAgeOnGet: true});
+
+serve({
+  put: (key, value) => cache.set(key, value),
+  get: (key) => cache.get(key),
+  delete: (key) => cache.delete(key),
+  list: () => cache.entries(),
+});
