@@ -140,8 +140,8 @@ typename Request::Answer FaultInjector::over_the_wire(FaultedClient& client,
     // What was swallowed has left a hole in the stream.
     if (gives_up) links_->reset_connections(client.label);
     links_->lift(client.label);
-    // A shorter deadline and reset connections are effects even if no byte was touched.
-    if (gives_up) {
+    // A call that the shorter deadline ended was affected, even if no byte was touched.
+    if (gives_up && answer.has_error()) {
       ended(*window);
     } else {
       conclude(*window, *fault.kind, client.label, before);
