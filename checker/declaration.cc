@@ -53,7 +53,8 @@ constexpr Names<Scope, 2> kScopes{{{Scope::kTopic, "topic"}, {Scope::kAll, "all"
 // What is undeclared has no word: the field is left out.
 constexpr Names<Retries, 2> kRetries{
     {{Retries::kNone, "none"}, {Retries::kAtLeastOnce, "at-least-once"}}};
-constexpr Names<Keeps, 2> kKeeps{{{Keeps::kLog, "log"}, {Keeps::kLatest, "latest"}}};
+constexpr Names<Keeps, 3> kKeeps{
+    {{Keeps::kLog, "log"}, {Keeps::kLatest, "latest"}, {Keeps::kCache, "cache"}}};
 constexpr Names<Deletes, 3> kDeletes{
     {{Deletes::kMarked, "marked"}, {Deletes::kLeaveNothing, "nothing"}, {Deletes::kNone, "none"}}};
 constexpr Names<Revisions, 3> kRevisions{{{Revisions::kForEver, "for-ever"},
@@ -112,8 +113,12 @@ bool claims_isolation(const Declaration& declared) {
 
 bool keeps_only_latest(const Declaration& declared) {
   if (declared.reads == Reads::kFeed) return false;
-  if (declared.keeps != Keeps::kUndeclared) return declared.keeps == Keeps::kLatest;
+  if (declared.keeps != Keeps::kUndeclared) return declared.keeps != Keeps::kLog;
   return !slots_tell_order(declared) || declared.revisions == Revisions::kUntilDeleted;
+}
+
+bool may_forget(const Declaration& declared) {
+  return declared.keeps == Keeps::kCache && declared.reads != Reads::kFeed;
 }
 
 bool slots_tell_order(const Declaration& declared) {

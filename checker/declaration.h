@@ -79,8 +79,9 @@ enum class Scope : std::uint8_t { kTopic, kAll };
 /// Whether an acknowledged message may occupy two slots. Nothing declared, nothing asserted.
 enum class Retries : std::uint8_t { kUndeclared, kNone, kAtLeastOnce };
 /// What can still be found of a topic: every message, or the newest alone, as of a key that is
-/// overwritten. Undeclared: a log with slots or in a feed, else the newest.
-enum class Keeps : std::uint8_t { kUndeclared, kLog, kLatest };
+/// overwritten, or the newest unless it was evicted. Undeclared: a log with slots or in a feed,
+/// else the newest.
+enum class Keeps : std::uint8_t { kUndeclared, kLog, kLatest, kCache };
 /// What a delete leaves behind. Undeclared: a mark where a log is kept, else either.
 enum class Deletes : std::uint8_t {
   kMarked,        // a message like any other: it is read as a delete, with its payload
@@ -117,6 +118,9 @@ struct Declaration {
 
 /// Whether an older message cannot be found any more once a newer one replaced it.
 bool keeps_only_latest(const Declaration& declared);
+
+/// Whether any key may be gone at any time, so that a read which finds nothing proves nothing.
+bool may_forget(const Declaration& declared);
 
 /// Whether a larger slot means a newer message, at least as long as nothing is deleted.
 bool slots_tell_order(const Declaration& declared);

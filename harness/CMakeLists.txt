@@ -61,6 +61,7 @@ causalcheck_add_library(
     settings.cc settings.h
     speaks_exec.h
     transactions.h
+    value_shape.h
     version.cc version.h
     view_reporter.h
     campaign/artifacts.cc campaign/artifacts.h
@@ -80,6 +81,7 @@ causalcheck_add_library(
     campaign/shrinker.cc campaign/shrinker.h
     campaign/summary_text.cc campaign/summary_text.h
     campaign/subject.h
+    campaign/workload_notes.cc campaign/workload_notes.h
     campaign/again/afresh.cc campaign/again/afresh.h
     campaign/again/classes.h
     campaign/again/delays.cc campaign/again/delays.h
@@ -174,6 +176,7 @@ causalcheck_add_library(
     plan/planned_call.h
     plan/program.cc plan/program.h
     plan/split_mix.h
+    plan/variety.cc plan/variety.h
 
     proxy/effects_text.cc proxy/effects_text.h
     proxy/endpoint.cc proxy/endpoint.h
@@ -193,6 +196,7 @@ causalcheck_add_library(
     record/recorder_listed.cc
     record/recorder_transactions.cc
     record/session_powers.h
+    record/shaped_value.cc record/shaped_value.h
 
     report/annotation.cc report/annotation.h
     report/broken_guarantee.cc report/broken_guarantee.h
@@ -211,6 +215,7 @@ causalcheck_add_library(
     report/keys/keyed_report.cc report/keys/keyed_report.h
     report/keys/keyed_words.cc report/keys/keyed_words.h
 
+    run/agreement.cc run/agreement.h
     run/backend_calls.h
     run/call_errors.h
     run/call_monitor.cc run/call_monitor.h
@@ -225,6 +230,7 @@ causalcheck_add_library(
     run/cascade/cascade_calls.cc
     run/cascade/cascade_client.h
     run/cascade/cascade_program.cc
+    run/cascade/cascade_shapes.cc
     run/cascade/cascade_transactions.cc
     run/cascade/latency.cc run/cascade/latency.h
 

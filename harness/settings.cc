@@ -53,7 +53,7 @@ namespace {
 /// `declared` without what changes nothing beside its other members: histories need not say it.
 Declaration without_the_needless(Declaration declared) {
   const auto reads_alike = [](const Declaration& a, const Declaration& b) {
-    return keeps_only_latest(a) == keeps_only_latest(b) &&
+    return keeps_only_latest(a) == keeps_only_latest(b) && may_forget(a) == may_forget(b) &&
            deletes_read_as_nothing(a) == deletes_read_as_nothing(b);
   };
   if (declared.revisions == Revisions::kForEver) declared.revisions = Revisions::kUndeclared;

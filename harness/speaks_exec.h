@@ -1,5 +1,7 @@
 #pragma once
 
+#include <string_view>
+
 namespace causalcheck {
 
 /// Optional power of a Backend: its adapter is a program that speaks the exec protocol. What its
@@ -7,6 +9,10 @@ namespace causalcheck {
 class SpeaksExec {
  public:
   virtual ~SpeaksExec() = default;
+  /// Whether the program said itself where it keeps order, and did not leave that to the default.
+  [[nodiscard]] virtual bool declares_scope() const { return false; }
+  /// Whether its hello offers `power`, as the protocol names it.
+  [[nodiscard]] virtual bool offers(std::string_view /*power*/) const { return false; }
 };
 
 }  // namespace causalcheck

@@ -52,6 +52,7 @@ void Checker::Impl::begin(const History& history) {
 bool Checker::Impl::slots_hold_good() const {
   if (!slots_tell_order(history_->declared)) return false;
   if (history_->declared.revisions != Revisions::kUntilDeleted) return true;
+  if (may_forget(history_->declared)) return false;  // an eviction is a delete that nobody sees
   const std::vector<Operation>& all = history_->operations;
   return knowledge_ == Knowledge::kEverything &&
          std::none_of(all.begin(), all.end(), [](const Operation& o) {

@@ -122,6 +122,7 @@ void Checker::Impl::judge_drain() {
   for (MessageId id = 0; id < messages_.size(); ++id) {
     MessageState& m = messages_[id];
     if (!m.sent || m.conflicted || drained_[m.topic].empty()) continue;
+    if (may_forget(history_->declared) && !survivors[m.topic].any) continue;
     if (!m.ok && (!m.observed || m.durable || !hidden[m.topic].none())) continue;
     const Slot slot = m.ok ? op(m.send).slot : m.first_slot;
     const Unreadable& dark = hidden[m.topic];
@@ -410,7 +411,7 @@ void Checker::Impl::judge_lost_updates() {
   if (std::ranges::none_of(history_->operations, &Operation::is_conditional)) return;
   // A message is replaced twice by right when it may have landed twice, and nothing when something
   // was deleted in between.
-  std::vector<bool> emptied(topics_, false);
+  std::vector<bool> emptied(topics_, may_forget(history_->declared));
   for (const Operation& o : history_->operations) {
     if (o.is_write() && o.is_delete && o.outcome != Outcome::kFail) emptied[o.topic] = true;
   }

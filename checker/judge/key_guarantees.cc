@@ -81,33 +81,6 @@ void judge_memory(const KeyedView& view, Report& report) {
   record_break(judgement, Guarantee::kCausalMemory, std::move(violation));
 }
 
-/// The last read of each topic by each client that stayed to the end, if it was called after the
-/// last write had ended. A client whose last operation failed may not have got to its final reads.
-std::vector<OperationIndex> final_reads_of_clients(const History& history) {
-  Position last_write = 0;
-  std::map<std::pair<ClientId, TopicId>, OperationIndex> last;
-  std::vector<bool> ended_well(history.clients.size(), false);
-  for (const OperationIndex i : by_start(history)) {
-    const Operation& o = history.operations[i];
-    if (o.is_drain()) continue;
-    ended_well[o.client] = final_outcome(o) == Outcome::kOk;
-    if (o.is_write()) {
-      last_write = std::max(last_write, o.end == kNever ? o.start : o.end);
-    } else {
-      last[{o.client, o.topic}] = i;
-    }
-  }
-  const std::vector<bool> live = live_clients(history);
-  std::vector<OperationIndex> reads;
-  for (const auto& [reader, i] : last) {
-    const Operation& o = history.operations[i];
-    if (live[o.client] && ended_well[o.client] && is_answered_read(o) && o.start > last_write) {
-      reads.push_back(i);
-    }
-  }
-  return reads;
-}
-
 /// Replicas are the nodes and the clients: a client with a cache of its own is one.
 void judge_convergence(const History& history, KeyedView view, Report& report) {
   std::vector<OperationIndex> lines = final_reads_of_clients(history);
@@ -126,6 +99,7 @@ void judge_convergence(const History& history, KeyedView view, Report& report) {
   view.keyed.final_reads.clear();
   for (const OperationIndex i : lines) {
     const Operation& o = history.operations[i];
+    if (is_cache_miss(o, history.declared)) continue;
     if (std::ranges::binary_search(may_land, std::pair(o.topic, keyed_value(o)))) continue;
     // The index of the line stands for its replica, and leads back from a finding.
     view.keyed.final_reads.push_back({keyed_value(o), view.key_of[o.topic], i, kNoSlot});
@@ -196,6 +170,31 @@ void judge_version_order(const History& history, const KeyedView& view, Report& 
 }
 
 }  // namespace
+
+std::vector<OperationIndex> final_reads_of_clients(const History& history) {
+  Position last_write = 0;
+  std::map<std::pair<ClientId, TopicId>, OperationIndex> last;
+  std::vector<bool> ended_well(history.clients.size(), false);
+  for (const OperationIndex i : by_start(history)) {
+    const Operation& o = history.operations[i];
+    if (o.is_drain()) continue;
+    ended_well[o.client] = final_outcome(o) == Outcome::kOk;
+    if (o.is_write()) {
+      last_write = std::max(last_write, o.end == kNever ? o.start : o.end);
+    } else {
+      last[{o.client, o.topic}] = i;
+    }
+  }
+  const std::vector<bool> live = live_clients(history);
+  std::vector<OperationIndex> reads;
+  for (const auto& [reader, i] : last) {
+    const Operation& o = history.operations[i];
+    if (live[o.client] && ended_well[o.client] && is_answered_read(o) && o.start > last_write) {
+      reads.push_back(i);
+    }
+  }
+  return reads;
+}
 
 void record_break(Judgement& judgement, Guarantee id, Violation violation) {
   violation.guarantee = id;

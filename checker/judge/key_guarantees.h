@@ -1,5 +1,7 @@
 #pragma once
 
+#include <vector>
+
 #include "checker/history.h"
 #include "checker/keys/judgement.h"
 #include "checker/verdict.h"
@@ -10,6 +12,10 @@ namespace causalcheck {
 /// where slots do not order versions, causal-memory, convergence and version-order. What could not
 /// be decided goes into `report.why`.
 void judge_as_keys(const History& history, GuaranteeSet ids, Report& report);
+
+/// The last read of each topic by each client that stayed to the end, if it was called after the
+/// last write had ended. A client whose last operation failed may not have got to its final reads.
+[[nodiscard]] std::vector<OperationIndex> final_reads_of_clients(const History& history);
 
 /// Records that `id` breaks by `violation`.
 void record_break(Judgement& judgement, Guarantee id, Violation violation);

@@ -21,7 +21,7 @@ class KeyedViewBuilder {
         options_(options),
         sessions_(history.clients.size()),
         is_delete_(history.messages.size(), false) {
-    bool any_delete = false;
+    bool any_delete = may_forget(history.declared);
     for (const Operation& o : history.operations) {
       if (!o.is_write() || !o.is_delete || o.message == kNothing) continue;
       is_delete_[o.message] = true;
@@ -38,6 +38,7 @@ class KeyedViewBuilder {
         if (options_.versions || options_.lists) listings_[{o.topic, o.node}].push_back(i);
         continue;
       }
+      if (is_cache_miss(o, from_.declared)) continue;
       // A read without an answer tells nothing, unless others were made with it.
       if (o.is_write() || o.transaction != 0 || final_outcome(o) == Outcome::kOk) add(i);
     }
@@ -58,6 +59,7 @@ class KeyedViewBuilder {
           slots_order_ || lines.size() == 1 || !keeps_only_latest(from_.declared);
       if (!has_newest || !options_.versions) continue;
       const Operation& o = from_.operations[lines.back()];
+      if (is_cache_miss(o, from_.declared)) continue;
       final_reads.push_back({value(o), key(o.topic), o.node, revision(o)});
       view.final_lines.push_back(lines.back());
     }
@@ -104,7 +106,9 @@ class KeyedViewBuilder {
     if (options_.versions) details.revision = revision(o);
     if (options_.versions && o.is_conditional()) {
       const bool expects_nothing = o.expected == kNothing || is_delete_[o.expected];
-      details.expected = expects_nothing ? keys::kNoValue : value(o.expected);
+      if (!expects_nothing || !may_forget(from_.declared)) {
+        details.expected = expects_nothing ? keys::kNoValue : value(o.expected);
+      }
     }
     builder_.add(open.transaction, {value(o), key(o.topic), action}, details);
     if (&open == &alone) open.end(builder_);

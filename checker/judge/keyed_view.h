@@ -48,6 +48,11 @@ inline constexpr std::string_view kFeedHasNoKeys =
          line.slot == kNoSlot;
 }
 
+/// Whether `line` is a read that found nothing in a store that may forget.
+[[nodiscard]] inline bool is_cache_miss(const Operation& line, const Declaration& declared) {
+  return !line.is_write() && line.message == kNothing && may_forget(declared);
+}
+
 /// The value of `operation` in a view without names.
 [[nodiscard]] inline keys::Value keyed_value(const Operation& operation) {
   // Whether a delete leaves a mark or nothing makes no difference: the key has no value.

@@ -478,6 +478,7 @@ void Checker::Impl::read_nothing(OperationIndex operation) {
   const OpenOperation& open = open_[ticket_[operation]];
   const ReaderState& r = open.reader;
   ++counts_.reads_nothing;
+  if (may_forget(history_->declared)) return;
   const auto breaks = [&](Guarantee guarantee, OperationIndex other) {
     judged(guarantee);
     found(

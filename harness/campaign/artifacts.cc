@@ -14,6 +14,7 @@
 #include "harness/files/files.h"
 #include "harness/files/folders.h"
 #include "harness/plan/plan_file.h"
+#include "harness/plan/variety.h"
 #include "harness/report/html_report.h"
 
 namespace causalcheck {
@@ -54,8 +55,12 @@ std::string seed_flags(const SeedFlags& seeds) {
 std::string fuzz_command(const PlanOptions& plan, const SettingsOverride& settings,
                          Grounding grounding, const SeedFlags& seeds) {
   std::string command = "causalcheck fuzz " + shell_word(plan.backend) + seed_flags(seeds);
-  command += fmt::format(" --clients {} --events {} --topics {} --pipeline {}", plan.clients,
-                         plan.events, plan.topics, plan.pipeline);
+  const Variety varies = plan.variety.value_or(Variety{});
+  command += fmt::format(" --clients {}", plan.clients);
+  if (!varies.events) command += fmt::format(" --events {}", plan.events);
+  if (!varies.keys) command += fmt::format(" --topics {}", plan.topics);
+  command += fmt::format(" --pipeline {}", plan.pipeline);
+  if (plan.variety) command += " --vary " + variety_list(varies);
   if (plan.strategy) command += fmt::format(" --strategy {}", to_string(*plan.strategy));
   return command + judging_flags(plan, settings, grounding);
 }

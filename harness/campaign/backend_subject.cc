@@ -10,6 +10,7 @@
 #include "harness/campaign/run_again.h"
 #include "harness/campaign/run_facts.h"
 #include "harness/campaign/subject.h"
+#include "harness/campaign/workload_notes.h"
 #include "harness/plan/plan_file.h"
 #include "harness/server_logs.h"
 
@@ -141,6 +142,7 @@ Attempt<SavedRun> BackendWorker::save(const Report& report, FoundViolation& foun
   found.strategy = plan_.strategy.kind;
   found.explanation = explain_violations(report, runner().history());
   found.plan = runner().explicit_plan(plan_);
+  found.notes = workload_notes(found.plan, runner().history(), report);
   found.plan_hash = plan_hash(found.plan);
   if (options_.tries_again && !deterministic) found.plan_run = runner().history_file(plan_);
   if (options_.out.empty()) return SavedRun{};

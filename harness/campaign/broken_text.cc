@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "harness/campaign/workload_notes.h"
 #include "harness/text/words.h"
 
 namespace causalcheck {
@@ -43,6 +44,7 @@ BrokenGuarantee broken_text(const CampaignOptions& options, const CampaignResult
                        found->shrunk_events, found->shrunk_replays.doubt());
   }
   std::string& text = said.explanation;
+  if (found != result.found.end()) text += note_lines(found->notes);
   text += fmt::format("It broke in {} of {} judged; seed{} {}{}.\n", tally.runs_broken,
                       counted(tally.runs_judged, "run"), examples.seeds.size() == 1 ? "" : "s",
                       fmt::join(examples.seeds, ", "),

@@ -172,6 +172,9 @@ struct FoundViolation {
   std::string sync_plan{};      // as a file
   std::string sync_findings{};  // of the recorded run, as a JSON array
 
+  /// What the history of `plan` does not show: its unusual values, and what to declare.
+  std::vector<std::string> notes{};
+
   /// The shrunk run is the one to look at first.
   [[nodiscard]] bool shrunk_comes_first() const {
     return !shrunk_explanation.empty() && shrunk_replays.reliable();

@@ -19,6 +19,7 @@
 #include "harness/campaign/artifacts.h"
 #include "harness/campaign/run_facts.h"
 #include "harness/campaign/shrink.h"
+#include "harness/campaign/workload_notes.h"
 #include "harness/files/files.h"
 #include "harness/history/history_file.h"
 #include "harness/plan/plan_file.h"
@@ -141,6 +142,7 @@ Attempt<void> keep(const CampaignOptions& options, FoundViolation& found,
   found.shrunk_broken = broken_guarantees(shrunk.report, shrunk.history.history);
   if (found.shrunk_comes_first()) {
     found.plan = shrunk.plan;
+    found.notes = workload_notes(shrunk.plan, shrunk.history.history, shrunk.report);
     if (on_threads) found.plan_run = shrunk.history;
   }
   if (found.folder.empty()) return {};

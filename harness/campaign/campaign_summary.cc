@@ -64,6 +64,7 @@ void CampaignSummary::add(const RunResult& run) {
   virtual_time += run.virtual_time;
   add_counts(counts, report.counts);
   for (std::size_t i = 0; i < kCallTypeCount; ++i) calls[i].merge(run.calls[i]);
+  for (std::size_t i = 0; i < values.size(); ++i) values[i].merge(run.values[i]);
   clients = std::max(clients, run.clients);
   interleaves = interleaves || run.interleaves;
   overlaps_inside += run.overlaps_inside;
@@ -117,6 +118,7 @@ void CampaignSummary::merge(const CampaignSummary& other) {
   compared += other.compared;
   add_counts(counts, other.counts);
   for (std::size_t i = 0; i < kCallTypeCount; ++i) calls[i].merge(other.calls[i]);
+  for (std::size_t i = 0; i < values.size(); ++i) values[i].merge(other.values[i]);
   clients = std::max(clients, other.clients);
   interleaves = interleaves || other.interleaves;
   overlaps_inside += other.overlaps_inside;

@@ -90,6 +90,7 @@ struct CampaignSummary {
   // Of sync engines, whose faults are not those of FaultKind.
   std::map<std::string, FaultTally> engine_faults{};
   std::uint64_t doubled_by_moves = 0;  // runs in which concurrent moves left an item twice
+  AllValueOutcomes values{};
 
   /// These were asked for, as PlanOptions::faults names them.
   void ask_faults(const std::vector<std::string>& names);

@@ -36,11 +36,12 @@ std::vector<std::uint32_t> lower_counts(std::uint32_t value) {
 }
 
 std::vector<Plan> simpler_shapes(const Plan& plan) {
-  static constexpr std::array<std::uint32_t Workload::*, 10> kKnobs{
+  static constexpr std::array<std::uint32_t Workload::*, 15> kKnobs{
       &Workload::restart_permille, &Workload::offline_permille, &Workload::leave_permille,
       &Workload::join_late,        &Workload::only_read,        &Workload::only_write,
       &Workload::delete_permille,  &Workload::answer_permille,  &Workload::reread_permille,
-      &Workload::filler_bytes};
+      &Workload::filler_bytes,     &Workload::awkward_permille, &Workload::sized_permille,
+      &Workload::burst_max,        &Workload::cold_permille,    &Workload::hot_topics};
   static constexpr std::array kPowerKnobs{&Workload::conditional_permille,
                                           &Workload::read_many_permille,
                                           &Workload::transaction_permille};
@@ -116,6 +117,9 @@ Plan plain_shape(const Plan& plan, std::uint32_t clients) {
   plain.workload.conditional_permille = plan.workload.conditional_permille;
   plain.workload.read_many_permille = plan.workload.read_many_permille;
   plain.workload.transaction_permille = plan.workload.transaction_permille;
+  plain.workload.awkward_permille = plan.workload.awkward_permille;
+  plain.workload.sized_permille = plan.workload.sized_permille;
+  plain.workload.size_max = plan.workload.size_max;
   plain.workload.only_read = clients > 1 ? 1 : 0;
   plain.workload.only_write = clients > 2 ? 1 : 0;
   return plain;

@@ -4,6 +4,7 @@
 
 #include <chrono>
 
+#include "harness/record/shaped_value.h"
 #include "harness/text/words.h"
 
 namespace causalcheck {
@@ -37,6 +38,34 @@ void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& 
   }
 }
 
+void add_refused_values(const AllValueOutcomes& values, std::vector<Untested>& all) {
+  const auto add = [&all](const std::string& which, const CallErrors& errors,
+                          std::string_view but) {
+    all.push_back({"refused-values",
+                   fmt::format("{}: a limit of the store, which refused {}{}; the first error: {}",
+                               which, counted(errors.calls, "write"), but,
+                               errors.first.substr(0, errors.first.find('\n')))});
+  };
+  ValueOutcomes by_size;
+  for (std::size_t i = 0; i < values.size(); ++i) {
+    const ValueOutcomes& one = values[i];
+    const auto kind = static_cast<ValueKind>(i);
+    // A kind of which only the longer values were refused has met the limit of size.
+    const bool by_length = one.accepted > 0 && one.shortest_refused > one.longest_accepted;
+    if (kind == ValueKind::kPlain || one.refused.calls == 0 || by_length) {
+      by_size.merge(one);
+    } else {
+      add(std::string(values_text(kind)), one.refused,
+          one.accepted == 0 ? "" : " and accepted " + grouped(one.accepted));
+    }
+  }
+  if (by_size.refused.calls == 0) return;
+  add(fmt::format("values of {} or more", counted(by_size.shortest_refused, "byte")),
+      by_size.refused,
+      by_size.accepted == 0 ? ""
+                            : " and accepted up to " + counted(by_size.longest_accepted, "byte"));
+}
+
 std::string timeout_text(Time time) {
   const auto ms = std::chrono::ceil<std::chrono::milliseconds>(time).count();
   return ms % 1000 == 0 ? fmt::format("{}s", ms / 1000) : fmt::format("{}ms", ms);
@@ -49,6 +78,7 @@ std::vector<Untested> not_tested(const CampaignSummary& summary) {
   // Without a judged run nothing was tested, and the verdict says so.
   if (summary.runs == summary.cut_off || summary.clients == 0) return all;
   add_untested_faults(summary, all);
+  add_refused_values(summary.values, all);
   if (summary.overlaps_inside == 0) {
     all.push_back({"overlapping-calls",
                    summary.reach.on_threads

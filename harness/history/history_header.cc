@@ -162,7 +162,7 @@ Attempt<ParsedBackend> parse_backend(JsonFieldReader& reader, std::string_view t
   if (version == kHistoryVersionOfTransactions) {
     members.text("keeps", R"("log" or "latest" in a history with transactions)", Need::kRequired);
   }
-  take("keeps", parse_keeps, R"("log" or "latest")", declared.keeps);
+  take("keeps", parse_keeps, R"("log", "latest" or "cache")", declared.keeps);
   take("deletes", parse_deletes, R"("marked", "nothing" or "none")", declared.deletes);
   take("revisions", parse_revisions, R"("for-ever", "until-deleted" or "none")",
        declared.revisions);
@@ -258,8 +258,8 @@ void append_backend(std::string& out, const HistoryFile& file, std::uint64_t ver
     out += fmt::format(R"(,"retries":"{}")", to_string(declared.retries));
   }
   if (of_keys) {
-    out += fmt::format(R"(,"keeps":"{}")",
-                       to_string(keeps_only_latest(declared) ? Keeps::kLatest : Keeps::kLog));
+    const Keeps keeps = keeps_only_latest(declared) ? Keeps::kLatest : Keeps::kLog;
+    out += fmt::format(R"(,"keeps":"{}")", to_string(may_forget(declared) ? Keeps::kCache : keeps));
     if (declared.deletes != Deletes::kUndeclared) {
       out += fmt::format(R"(,"deletes":"{}")", to_string(declared.deletes));
     }

@@ -118,6 +118,51 @@ std::vector<std::string> arm_faults(ShapeDraws& draws, const std::vector<std::st
   return armed;
 }
 
+void draw_keys(ShapeDraws& draws, const PlanOptions& options, Plan& plan) {
+  constexpr std::uint32_t kAllHotMax = 8;
+  const std::uint64_t room = kPlanSizeMax / (std::uint64_t{plan.clients} * plan.events);
+  plan.topics = static_cast<std::uint32_t>(std::clamp<std::uint64_t>(
+      room, 1, draws.one_of<12>({1, 1, 1, 2, 3, 4, 4, 8, 8, 16, 32, kPlanTopicsMax})));
+  if (plan.topics == 1 || options.workload) return;
+  if (plan.topics > kAllHotMax || draws.one_in(2)) {
+    plan.workload.hot_topics = draws.between(1, std::min(4U, plan.topics - 1));
+    plan.workload.cold_permille =
+        plan.topics > kAllHotMax ? draws.one_of<2>({600, 900}) : draws.one_of<2>({100, 300});
+  }
+  // Most of these meet a key that is not there.
+  if (options.deletes && draws.one_in(4)) plan.workload.delete_permille = 200;
+}
+
+// Each dimension has a stream of its own, so that fixing one leaves the others of a seed as they
+// were.
+void draw_variety(const PlanOptions& options, const Variety& variety, Plan& plan) {
+  constexpr std::uint32_t kLongRunFactor = 8;
+  const auto stream = [&](std::uint64_t n) { return ShapeDraws(split_mix(plan.seed) + n); };
+  plan.converges = variety.converges;
+  if (variety.events && stream(1).one_in(32)) {
+    Plan longer = plan;
+    longer.events = plan.events * kLongRunFactor;
+    if (validate(longer)) plan.events = longer.events;
+  }
+  if (ShapeDraws draws = stream(2); variety.keys) {
+    draw_keys(draws, options, plan);
+    plan.topics_apart = variety.keys_apart;
+  }
+  if (options.workload) return;
+  Workload& workload = plan.workload;
+  if (ShapeDraws draws = stream(3); variety.sizes && draws.one_in(3)) {
+    workload.sized_permille = draws.one_of<2>({150, 500});
+    workload.size_max = draws.one_of<4>({1U << 10U, 1U << 13U, 1U << 18U, 1U << 18U});
+  }
+  if (ShapeDraws draws = stream(4); variety.values && draws.one_in(3)) {
+    workload.awkward_permille = draws.one_of<2>({200, 600});
+  }
+  if (ShapeDraws draws = stream(5);
+      variety.bursts && draws.one_in(plan.events > options.events ? 2 : 5)) {
+    workload.burst_max = std::max(1U, plan.events / draws.one_of<2>({2, 12}));
+  }
+}
+
 // What the clients of a run with this seed do when they can. A stream of its own, so that a seed
 // has one shape whatever its backend can.
 PowerUse seeded_power_use(std::uint64_t seed) {
@@ -155,7 +200,7 @@ Attempt<void> validate_workload(const Workload& workload, std::uint32_t clients)
     std::uint32_t value;
     std::uint32_t high;
   };
-  const std::array<Range, 14> ranges{{
+  const std::array<Range, 20> ranges{{
       {"workload.answer_permille", workload.answer_permille, 1000},
       {"workload.delete_permille", workload.delete_permille, 1000},
       {"workload.leave_permille", workload.leave_permille, 1000},
@@ -171,6 +216,12 @@ Attempt<void> validate_workload(const Workload& workload, std::uint32_t clients)
       {"workload.conditional_permille", workload.conditional_permille.value_or(0), 1000},
       {"workload.read_many_permille", workload.read_many_permille.value_or(0), 1000},
       {"workload.transaction_permille", workload.transaction_permille.value_or(0), 1000},
+      {"workload.hot_topics", workload.hot_topics, kPlanTopicsMax},
+      {"workload.cold_permille", workload.cold_permille, 1000},
+      {"workload.burst_max", workload.burst_max, kPlanEventsMax},
+      {"workload.sized_permille", workload.sized_permille, 1000},
+      {"workload.size_max", workload.size_max, kPlanFillerBytesMax},
+      {"workload.awkward_permille", workload.awkward_permille, 1000},
   }};
   for (const Range& range : ranges) {
     if (const auto ok = refuse_outside(range.name, range.value, 0, range.high); !ok) return ok;
@@ -197,6 +248,10 @@ Attempt<void> validate_calls(const std::vector<PlannedCall>& calls) {
     if (calls[i].at <= (i == 0 ? 0 : calls[i - 1].at)) {
       return Refusal::because(fmt::format("calls[{}].at must be larger than {}", i,
                                           i == 0 ? "0" : "that of the call before"));
+    }
+    if (calls[i].value.bytes > kPlanFillerBytesMax) {
+      return Refusal::because(
+          fmt::format("calls[{}].bytes must be {} at most", i, kPlanFillerBytesMax));
     }
     const CallDelays& d = calls[i].delays;
     if (std::max({d.pause_us, d.hold_us, d.slow_us, d.lag_us}) > kCallDelayMaxUs) {
@@ -265,6 +320,7 @@ Plan draw_plan(const PlanOptions& options, std::uint64_t seed) {
   if (!options.deletes) plan.workload.delete_permille = 0;
   // Last, so that a seed has one shape with faults and without.
   plan.faults = arm_faults(draws, options.faults);
+  if (options.variety) draw_variety(options, *options.variety, plan);
   return plan;
 }
 
@@ -367,6 +423,12 @@ std::uint64_t run_id(const Plan& plan) {
   add_unless("conditional", w.conditional_permille, seeded.conditional_permille);
   add_unless("read_many", w.read_many_permille, seeded.read_many_permille);
   add_unless("transaction", w.transaction_permille, seeded.transaction_permille);
+  add_unless("hot", w.hot_topics, 0);
+  add_unless("cold", w.cold_permille, 0);
+  add_unless("burst", w.burst_max, 0);
+  add_unless("sized", w.sized_permille, 0);
+  add_unless("size", w.size_max, 0);
+  add_unless("awkward", w.awkward_permille, 0);
   return split_mix(hash);
 }
 

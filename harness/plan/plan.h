@@ -63,6 +63,14 @@ struct Workload {
   std::optional<std::uint32_t> conditional_permille{};
   std::optional<std::uint32_t> read_many_permille{};
   std::optional<std::uint32_t> transaction_permille{};
+  /// If not 0, only this many topics, from the first, are read whenever they change. The others are
+  /// cold: mostly written once, and read much later.
+  std::uint32_t hot_topics = 0;
+  std::uint32_t cold_permille = 0;     // chance that a publish goes to a cold topic
+  std::uint32_t burst_max = 0;         // publishes that may follow one before anybody is told
+  std::uint32_t sized_permille = 0;    // chance that a value has a size of its own,
+  std::uint32_t size_max = 0;          // of up to so many bytes
+  std::uint32_t awkward_permille = 0;  // chance that a value is not ValueKind::kPlain
   bool operator==(const Workload&) const = default;
 };
 
@@ -85,12 +93,31 @@ struct Plan {
   std::vector<std::int32_t> clock_offsets_ms{};  // per client
   std::vector<std::string> faults{};             // kinds armed in this run
   std::optional<std::vector<std::uint32_t>> choices{};
-  /// Of a recorded run on threads, for a replay of its calls; in their order.
+  /// Of a recorded run on threads, for a replay of its calls; in their order. Of other runs it only
+  /// says which writes had unusual values.
   std::vector<PlannedCall> calls{};
   Environment environment{};
   /// Where not empty, what the clients do: then events, pipeline and workload say nothing.
   CallProgram program{};
+  bool topics_apart = false;  // order is checked within each topic only
+  /// Convergence is checked unless the claims are replaced, and final reads are repeated until they
+  /// agree.
+  bool converges = false;
   bool operator==(const Plan&) const = default;
+};
+
+/// The dimensions in which the plans of a campaign differ from its options. Each plan varies a
+/// random subset of them (swarm testing). docs/workload.md has the distributions.
+struct Variety {
+  bool keys = false;    // up to kPlanTopicsMax topics, hot and cold
+  bool sizes = false;   // a size for each value
+  bool values = false;  // empty, non-ASCII and other awkward values
+  bool bursts = false;  // many writes in a row
+  bool events = false;  // some long runs
+  // What follows from the backend, and goes into Plan::topics_apart and Plan::converges.
+  bool keys_apart = false;
+  bool converges = false;
+  bool operator==(const Variety&) const = default;
 };
 
 /// What a campaign lets its plans range over.
@@ -108,6 +135,8 @@ struct PlanOptions {
   /// When set, every plan has a strategy of this kind; else each draws its own. kSwarm and
   /// kRarePaths are mixtures in themselves: one of their plans in four has another kind.
   std::optional<StrategyKind> strategy{};
+  /// When not set, nothing of it varies.
+  std::optional<Variety> variety{};
   bool operator==(const PlanOptions&) const = default;
 };
 

@@ -36,6 +36,16 @@ constexpr Knob kKnobs[] = {
     {"restart_permille", &Workload::restart_permille},
 };
 
+// Those of plans whose shape was drawn. They are left out when they are 0.
+constexpr Knob kShapeKnobs[] = {
+    {"awkward_permille", &Workload::awkward_permille},
+    {"burst_max", &Workload::burst_max},
+    {"cold_permille", &Workload::cold_permille},
+    {"hot_topics", &Workload::hot_topics},
+    {"size_max", &Workload::size_max},
+    {"sized_permille", &Workload::sized_permille},
+};
+
 // The same of those that may not be told, and are then left out.
 struct PowerKnob {
   const char* name;
@@ -67,6 +77,8 @@ Json call_to_json(const PlannedCall& call) {
     if (call.delays.*knob.value != 0) json[knob.name] = call.delays.*knob.value;
   }
   if (!call.delays.lag_node.empty()) json["lag_node"] = call.delays.lag_node;
+  if (call.value.kind != ValueKind::kPlain) json["value"] = to_string(call.value.kind);
+  if (call.value.bytes != 0) json["bytes"] = call.value.bytes;
   return json;
 }
 
@@ -79,6 +91,9 @@ Json shape_to_json(const Plan& plan) {
   for (const Knob& knob : kKnobs) workload[knob.name] = plan.workload.*knob.value;
   for (const PowerKnob& knob : kPowerKnobs) {
     if (const auto value = plan.workload.*knob.value) workload[knob.name] = *value;
+  }
+  for (const Knob& knob : kShapeKnobs) {
+    if (plan.workload.*knob.value != 0) workload[knob.name] = plan.workload.*knob.value;
   }
   const Strategy& s = plan.strategy;
   Json strategy = {{"kind", to_string(s.kind)}, {"change_points", s.change_points},
@@ -97,6 +112,8 @@ Json shape_to_json(const Plan& plan) {
                {"clock_offsets_ms", plan.clock_offsets_ms},
                {"faults", plan.faults}};
   if (!plan.program.empty()) json["program"] = program_text(plan.program);
+  if (plan.topics_apart) json["topics_apart"] = true;
+  if (plan.converges) json["converges"] = true;
   if (plan.choices) json["choices"] = *plan.choices;
   for (const PlannedCall& call : plan.calls) json["calls"].push_back(call_to_json(call));
   for (const auto& [name, value] : plan.environment) json["environment"][name] = value;
@@ -117,12 +134,18 @@ PlannedCall read_call(JsonMembers<> json) {
   json["faults"].read(call.faults);
   for (const DelayKnob& knob : kDelayKnobs) json[knob.name].read(call.delays.*knob.value);
   json["lag_node"].read(call.delays.lag_node);
+  if (const JsonNode kind = json["value"]) {
+    const std::vector<std::string> kinds(kValueKindNames.begin(), kValueKindNames.end());
+    call.value.kind = static_cast<ValueKind>(kind.index_in(kinds));
+  }
+  json["bytes"].read(call.value.bytes);
   json.expect_no_more();
   return call;
 }
 
 void read_workload(JsonMembers<> json, Workload& workload) {
   for (const Knob& knob : kKnobs) json[knob.name].read(workload.*knob.value);
+  for (const Knob& knob : kShapeKnobs) json[knob.name].read(workload.*knob.value);
   for (const PowerKnob& knob : kPowerKnobs) json[knob.name].read(workload.*knob.value);
   json.expect_no_more();
 }
@@ -156,6 +179,8 @@ void read_members(JsonMembers<> json, LoadedPlan& loaded) {
   json["clock_offsets_ms"].read(plan.clock_offsets_ms);
   json["faults"].read(plan.faults);
   json["choices"].read(plan.choices);
+  plan.topics_apart = json["topics_apart"].flag();
+  plan.converges = json["converges"].flag();
   if (const JsonNode calls = json["calls"]) {
     for (const JsonNode& call : calls.list()) plan.calls.push_back(read_call(JsonMembers(call)));
   }

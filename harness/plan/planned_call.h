@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "harness/value_shape.h"
+
 namespace causalcheck {
 
 /// No delay of a call is longer.
@@ -28,6 +30,7 @@ struct PlannedCall {
   std::vector<std::uint32_t> draws{};   // what the backend's Runtime answered in it
   std::vector<std::uint32_t> faults{};  // the choices that made its faults
   CallDelays delays{};
+  ValueShape value{};  // of a write
   bool operator==(const PlannedCall&) const = default;
 };
 

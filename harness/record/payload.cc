@@ -82,6 +82,15 @@ void append_payload(std::string& out, const RunTag& run, const PayloadFields& fi
   out.append(start, hashed + 1 + kHashDigits);
 }
 
+void append_payload_with(std::string& out, const RunTag& run, const PayloadFields& fields,
+                         std::string_view filler) {
+  const std::size_t start = out.size();
+  append_payload(out, run, fields, filler.size());
+  const std::size_t end = out.size() - kHashDigits - 1;
+  out.replace(end - filler.size(), filler.size(), filler);
+  put_hex16(out.data() + end + 1, XXH3_64bits(out.data() + start, end - start));
+}
+
 DecodedPayload decode_payload(std::string_view payload, const RunTag& run) {
   constexpr std::size_t kLeast = kLabelAt + 1 + 1 + 1 + 1 + 1 + kHashDigits;
   if (payload.size() < kLeast || payload.substr(0, kMagic.size()) != kMagic) return {};

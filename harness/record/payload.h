@@ -42,6 +42,10 @@ struct PayloadFields {
 void append_payload(std::string& out, const RunTag& run, const PayloadFields& fields,
                     std::size_t filler_bytes);
 
+/// The same with `filler`, which may be any bytes.
+void append_payload_with(std::string& out, const RunTag& run, const PayloadFields& fields,
+                         std::string_view filler);
+
 enum class PayloadOrigin : std::uint8_t {
   kOurs,         // written by this program in this run
   kForeign,      // written by this program in another run

@@ -6,6 +6,8 @@
 #include <charconv>
 #include <utility>
 
+#include "harness/record/shaped_value.h"
+
 namespace causalcheck {
 namespace {
 
@@ -19,6 +21,11 @@ void expect_client(ClientId member, const History& history) {
 void Recorder::begin(const RecordedRun& run, Checker* checker, HoldReporter* holds,
                      ViewReporter* views) {
   const auto lock = guard();
+  // Kept, the buffers of large values would add up over the runs.
+  for (const auto& [operation, value] : unusual_values_) {
+    std::string().swap(payloads_[history_.operations[operation].message]);
+  }
+  unusual_values_.clear();
   history_.clients = run.clients;
   history_.topics = run.topics;
   history_.nodes = run.nodes;
@@ -43,6 +50,7 @@ void Recorder::begin(const RecordedRun& run, Checker* checker, HoldReporter* hol
   transactions_ = 0;
   events_ = 0;
   touched_the_past_ = false;
+  unnumbered_.clear();
   messages_.clear();
   clients_.assign(run.clients.size(), {});
   for (auto& sights : sights_) sights.clear();
@@ -152,12 +160,13 @@ Held Recorder::held(ClientId client, TopicId topic) {
 }
 
 WriteCall Recorder::begin_write(ClientId client, TopicId topic, bool is_delete,
-                                const Held& condition) {
+                                const Held& condition, ValueShape value) {
   const auto lock = guard();
   collect_views(client);
-  const OperationIndex index = write(client, topic, is_delete, condition, 0);
+  if (is_delete || !can_identify(topic, value)) value = {};
+  const OperationIndex index = write(client, topic, is_delete, condition, 0, value);
   const MessageId message = history_.operations[index].message;
-  WriteCall made{index, topic, is_delete, payloads_[message], condition.message, {}};
+  WriteCall made{index, topic, is_delete, payloads_[message], condition.message, {}, value};
   if (condition.message < message) {
     made.expected.payload = payloads_[condition.message];
     made.expected.is_delete = history_.operations[messages_[condition.message].write].is_delete;
@@ -166,9 +175,15 @@ WriteCall Recorder::begin_write(ClientId client, TopicId topic, bool is_delete,
   return made;
 }
 
+bool Recorder::can_identify(TopicId topic, ValueShape value) const {
+  if (tells_its_number(value.kind)) return true;
+  if (reporter_ != nullptr || group_ != nullptr) return false;  // they name messages by payload
+  return !is_literal(value.kind) || !unnumbered_.contains({shaped_value(tag_, {}, value), topic});
+}
+
 // Records the call of a write, with a message and a payload of its own.
 OperationIndex Recorder::write(ClientId client, TopicId topic, bool is_delete,
-                               const Held& condition, std::uint32_t transaction) {
+                               const Held& condition, std::uint32_t transaction, ValueShape value) {
   ClientState& state = clients_[client];
   const std::uint32_t step = state.steps.publish();
   ++events_;
@@ -179,7 +194,13 @@ OperationIndex Recorder::write(ClientId client, TopicId topic, bool is_delete,
   if (payloads_.size() <= message) payloads_.resize(std::size_t{message} + 1);
   std::string& payload = payloads_[message];
   payload.clear();
-  append_payload(payload, tag_, {message, label, step, is_delete}, filler_bytes_);
+  if (value.is_ordinary()) {
+    append_payload(payload, tag_, {message, label, step, is_delete}, filler_bytes_);
+  } else {
+    payload = shaped_value(tag_, {message, label, step, is_delete}, value);
+    unusual_values_.emplace_back(static_cast<OperationIndex>(history_.operations.size()), value);
+    if (!tells_its_number(value.kind)) unnumbered_[{payload, topic}] = message;
+  }
 
   Operation operation;
   operation.start = next_++;
@@ -394,15 +415,34 @@ void Recorder::fill(Operation& operation, const Entry& entry) {
   operation.message = identify(operation, entry);
 }
 
-// The message that `entry` shows. Byte for byte what was written under the number it claims: the
-// usual case, and more than the checksum could prove. Else the payload is taken apart.
-MessageId Recorder::identify(Operation& operation, const Entry& entry) {
+// The message that `entry` is, byte for byte: the usual case, and more than the checksum could
+// prove. Of several with one value it is that of `topic`.
+std::optional<MessageId> Recorder::written_as(TopicId topic, const Entry& entry) const {
   const std::optional<std::uint32_t> number = claimed_number(entry.payload);
   const bool known = number && *number < messages_.size() && messages_[*number].written;
   if (known && payloads_[*number] == entry.payload &&
       history_.operations[messages_[*number].write].is_delete == entry.is_delete) {
-    return *number;
+    return number;
   }
+  if (entry.is_delete) return std::nullopt;
+  auto found = unnumbered_.find({entry.payload, topic});
+  if (found == unnumbered_.end()) found = unnumbered_.lower_bound({entry.payload, 0});
+  if (found == unnumbered_.end() || found->first.first != entry.payload) return std::nullopt;
+  return found->second;
+}
+
+std::optional<MessageId> Recorder::value_of(TopicId topic, const Entry& entry) const {
+  return entry.is_delete ? kNothing : written_as(topic, entry);
+}
+
+bool Recorder::has_violation() {
+  const Violation* const first = checker_ == nullptr ? nullptr : checker_->first_violation();
+  return first != nullptr && !first->pending;
+}
+
+// The message that `entry` shows. A payload that is not as it was written is taken apart.
+MessageId Recorder::identify(Operation& operation, const Entry& entry) {
+  if (const std::optional<MessageId> same = written_as(operation.topic, entry)) return *same;
   const DecodedPayload decoded = decode_payload(entry.payload, tag_);
   if (decoded.origin == PayloadOrigin::kUndecodable) {
     operation.outcome = Outcome::kInfo;

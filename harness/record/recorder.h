@@ -3,10 +3,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "checker/checker.h"
@@ -17,6 +19,7 @@
 #include "harness/record/payload.h"
 #include "harness/result.h"
 #include "harness/transactions.h"
+#include "harness/value_shape.h"
 #include "harness/view_reporter.h"
 
 namespace causalcheck {
@@ -51,6 +54,7 @@ struct WriteCall {
   /// it.
   MessageId condition = kNoCondition;
   Entry expected{};
+  ValueShape value{};
 };
 
 /// One request that reads several topics, as as many reads that follow on each other.
@@ -128,8 +132,10 @@ class Recorder {
   [[nodiscard]] Held held(ClientId client, TopicId topic);
 
   /// Records the call of a publish, before it is made: makes its message and its payload. It is to
-  /// replace what the `condition` says, if that says anything.
-  WriteCall begin_write(ClientId client, TopicId topic, bool is_delete, const Held& condition = {});
+  /// replace what the `condition` says, if that says anything. The payload is an ordinary one where
+  /// `value` would not tell this write from another.
+  WriteCall begin_write(ClientId client, TopicId topic, bool is_delete, const Held& condition = {},
+                        ValueShape value = {});
   /// Records the return. An operation that is never completed ended info.
   void complete_write(OperationIndex operation, const Result<Ack>& answer);
 
@@ -168,6 +174,18 @@ class Recorder {
   /// line whose node names the reader. Entries that agree leave no trace.
   void record_listed(const std::vector<ListedEntry>& listed);
 
+  /// The writes whose values were not ordinary, in the order of their calls.
+  [[nodiscard]] const std::vector<std::pair<OperationIndex, ValueShape>>& unusual_values() const {
+    return unusual_values_;
+  }
+  /// The message that a read of `topic` would show by `entry`; kNothing for a delete, none if it is
+  /// nothing that this run wrote. Records nothing. Not while others record, like the next two.
+  [[nodiscard]] std::optional<MessageId> value_of(TopicId topic, const Entry& entry) const;
+  /// Whether the checker has found a violation that nothing can take back.
+  [[nodiscard]] bool has_violation();
+  /// This run is not checked for `id`, an opt-in guarantee, after all.
+  void withdraw_claim(Guarantee id) { history_.declared.claims.erase(id); }
+
   /// What was recorded so far. Not while others record.
   [[nodiscard]] const History& history() const { return history_; }
   /// What the backend said of messages that had to wait, as lines of a history file.
@@ -205,7 +223,9 @@ class Recorder {
   void collect_views(ClientId client);
   void collect_end_of_group();
   OperationIndex write(ClientId client, TopicId topic, bool is_delete, const Held& condition,
-                       std::uint32_t transaction);
+                       std::uint32_t transaction, ValueShape value = {});
+  [[nodiscard]] bool can_identify(TopicId topic, ValueShape value) const;
+  [[nodiscard]] std::optional<MessageId> written_as(TopicId topic, const Entry& entry) const;
   void written(OperationIndex index, const Error* error, const Ack* ack);
   Observed answered(OperationIndex read, const Error* error, const Entry* found);
   [[nodiscard]] Held& held_by(ClientId client, TopicId topic) {
@@ -241,6 +261,9 @@ class Recorder {
   std::deque<std::string> payloads_{};  // by message; never shrinks, and its strings stay put
   std::vector<std::vector<std::uint8_t>> sights_{};  // by client and message: it observed it
   std::vector<Held> held_{};                         // by client and topic
+  std::vector<std::pair<OperationIndex, ValueShape>> unusual_values_{};
+  /// The messages whose payloads do not begin with their number, by payload and topic.
+  std::map<std::pair<std::string_view, TopicId>, MessageId> unnumbered_{};
 };
 
 }  // namespace causalcheck

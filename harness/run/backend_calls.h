@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "harness/backend.h"
@@ -21,6 +22,12 @@
 #include "harness/schedule/threads_scheduler.h"
 
 namespace causalcheck {
+
+/// How a backend's final reads have converged, over all its runs.
+struct ConvergenceTimes {
+  Time longest{};  // of the waits that ended in agreement
+  bool timed_out = false;
+};
 
 /// The calls that the clients of a run make, each told to the scheduler and to the faults: what a
 /// cascade and a replay have in common. `until` is a Time of the calling client's Runtime. Nothing
@@ -42,6 +49,7 @@ class BackendCalls {
     awaited_.clear();
     acknowledged_at_ = Time::zero();
     commits_counted_ = 0;
+    values_ = {};
   }
 
   /// "3 calls had no answer by the deadline, the first of them a commit on t0: no answer within
@@ -93,10 +101,11 @@ class BackendCalls {
               message, call.condition == kNothing ? nullptr : &call.expected, until);
         },
         has_condition ? Refusals::kOrdinary : Refusals::kErrors);
-    count(has_condition    ? CallType::kCompareAndSet
-          : call.is_delete ? CallType::kDelete
-                           : CallType::kWrite,
-          call.operation, answer);
+    const CallType type = has_condition    ? CallType::kCompareAndSet
+                          : call.is_delete ? CallType::kDelete
+                                           : CallType::kWrite;
+    if (!call.value.is_ordinary() && count_value(type, call, answer)) return answer;
+    count(type, call.operation, answer);
     if (answer.has_value()) {
       acknowledged_ = true;
       if (lag_ > Time::zero()) await(call.topic, call.payload, call.is_delete, called);
@@ -221,37 +230,63 @@ class BackendCalls {
   /// that fails is tried again.
   void drain(const std::vector<std::string>& topics, const std::vector<std::string>& nodes,
              Runtime& runtime, Time limit, Recorder& recorder) {
-    // After a fault a node may be restarting even if this is its first listing.
-    if (faults_ != nullptr && !std::exchange(drained_under_faults_, true)) drains_.note(true);
+    begin_drain();
     for (TopicId topic = 0; topic < topics.size(); ++topic) {
       for (std::uint32_t node = 0; node < nodes.size(); ++node) {
-        const auto list = [&] {
-          const Time until = runtime.now() + limit;
-          const OperationScope away(scheduler_, {CallKind::kOther, "a drain", "", until});
-          return backend_.drain(topics[topic], nodes[node], runtime);
-        };
-        const auto is_whole = [&](const std::vector<Entry>& listed) {
-          if (topic < awaited_.size() && !awaited_[topic].are_in(listed)) return false;
-          // Of several nodes, the one that answered the read has such a write.
-          return lag_ == Time::zero() || nodes.size() > 1 ||
-                 has_what_was_read(listed, recorder.history(), topic);
-        };
-        RetryPauses retries(runtime, drains_.of(limit));
-        Result<std::vector<Entry>> listed =
-            list_until(runtime, acknowledged_at_ + lag_, list, is_whole);
-        while (listed.has_error() && drain_problem_.empty() && !is_down() && retries.pause()) {
-          listed = list_until(runtime, acknowledged_at_ + lag_, list, is_whole);
-        }
-        if (listed.has_value()) note_progress();
-        if (listed.has_error() && drain_problem_.empty()) {
-          const std::string& name = nodes[node];
-          drain_problem_ = (name.empty() ? "" : "node " + name + ": ") + listed.error().text;
-        }
-        recorder.record_drain(topic, node, listed);
+        recorder.record_drain(
+            topic, node,
+            list(topic, topics[topic], nodes, node, runtime, limit, recorder.history()));
       }
     }
-    drains_.note(drain_problem_.empty());
+    end_drain();
   }
+
+  /// The steps of `drain`, for a caller that records the listings itself.
+  void begin_drain() {
+    // After a fault a node may be restarting even if this is its first listing.
+    if (faults_ != nullptr && !std::exchange(drained_under_faults_, true)) drains_.note(true);
+  }
+  [[nodiscard]] Result<std::vector<Entry>> list(TopicId topic, const std::string& name,
+                                                const std::vector<std::string>& nodes,
+                                                std::uint32_t node, Runtime& runtime, Time limit,
+                                                const History& history) {
+    const auto once = [&] {
+      const Time until = runtime.now() + limit;
+      const OperationScope away(scheduler_, {CallKind::kOther, "a drain", "", until});
+      return backend_.drain(name, nodes[node], runtime);
+    };
+    const auto is_whole = [&](const std::vector<Entry>& listed) {
+      if (topic < awaited_.size() && !awaited_[topic].are_in(listed)) return false;
+      // Of several nodes, the one that answered the read has such a write.
+      return lag_ == Time::zero() || nodes.size() > 1 || has_what_was_read(listed, history, topic);
+    };
+    RetryPauses retries(runtime, drains_.of(limit));
+    Result<std::vector<Entry>> listed =
+        list_until(runtime, acknowledged_at_ + lag_, once, is_whole);
+    while (listed.has_error() && drain_problem_.empty() && !is_down() && retries.pause()) {
+      listed = list_until(runtime, acknowledged_at_ + lag_, once, is_whole);
+    }
+    if (listed.has_value()) note_progress();
+    if (listed.has_error() && drain_problem_.empty()) {
+      drain_problem_ =
+          (nodes[node].empty() ? "" : "node " + nodes[node] + ": ") + listed.error().text;
+    }
+    return listed;
+  }
+  void end_drain() { drains_.note(drain_problem_.empty()); }
+
+  /// A poll after the faults have stopped that is no operation of the history yet.
+  [[nodiscard]] Result<std::optional<Entry>> probe(Session& session, const std::string& topic,
+                                                   Time until) {
+    auto answer = timed(TimedCall::kPoll, {CallKind::kOperation, "a poll", topic.c_str(), until},
+                        [&] { return session.poll(topic, until); });
+    if (answer.has_value()) note_progress();
+    return answer;
+  }
+  [[nodiscard]] ConvergenceTimes& convergence_times() { return convergence_times_; }
+
+  /// What became of the writes of unusual values since the last call of this.
+  [[nodiscard]] AllValueOutcomes take_values() { return std::exchange(values_, {}); }
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -302,6 +337,23 @@ class BackendCalls {
     }
   }
 
+  // Counts the write of an unusual value. True if its error shows a limit of the store.
+  bool count_value(CallType type, const WriteCall& call, const Result<Ack>& answer) {
+    ValueOutcomes& outcomes = values_[static_cast<std::size_t>(call.value.kind)];
+    if (answer.has_value()) {
+      outcomes.merge({.accepted = 1, .longest_accepted = call.payload.size()});
+      return false;
+    }
+    const Error error = answer.error();
+    const bool lost_race = type == CallType::kCompareAndSet && error.code == ErrorCode::kRejected;
+    if (lost_race || error.code == ErrorCode::kDeadline || monitor_ == nullptr ||
+        !monitor_->is_unexplained(type, call.operation, scheduler_.now())) {
+      return false;
+    }
+    outcomes.merge({.refused = {1, error.text}, .shortest_refused = call.payload.size()});
+    return true;
+  }
+
   void note_progress() {
     progress_.store(progress() + 1, std::memory_order_relaxed);
     if (threads_ != nullptr) threads_->note_progress();
@@ -350,6 +402,8 @@ class BackendCalls {
   std::uint64_t commits_failed_ = 0;  // or unknown
   std::string first_failed_commit_{};
   bool acknowledged_ = false;  // some commit was
+  AllValueOutcomes values_{};
+  ConvergenceTimes convergence_times_{};
 
   // Where the backend lags; else nothing is kept.
   Time lag_{};

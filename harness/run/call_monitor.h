@@ -33,6 +33,10 @@ class CallMonitor {
   void succeeded(CallType type, OperationIndex operation);
   void refused(CallType type, OperationIndex operation, const Error& error);
   void failed(CallType type, OperationIndex operation, const Error& error, Time now);
+  /// Whether no injected fault can account for an error of `operation`.
+  [[nodiscard]] bool is_unexplained(CallType type, OperationIndex operation, Time now) {
+    return cause_of(type, history_->operations[operation], now) == Cause::kNone;
+  }
 
   /// How long the client whose call was counted last should wait. Resets the answer to zero.
   [[nodiscard]] Time take_pause() { return std::exchange(pause_, Time::zero()); }

@@ -1,5 +1,7 @@
 #include "harness/run/call_outcomes.h"
 
+#include <algorithm>
+
 namespace causalcheck {
 
 std::string_view to_string(CallType type) {
@@ -20,6 +22,16 @@ void CallOutcomes::merge(const CallOutcomes& other) {
   if (other.final_series.calls > final_series.calls) final_series = other.final_series;
   outages_ended += other.outages_ended;
   outages_open.merge(other.outages_open);
+}
+
+void ValueOutcomes::merge(const ValueOutcomes& other) {
+  accepted += other.accepted;
+  longest_accepted = std::max(longest_accepted, other.longest_accepted);
+  if (other.refused.calls == 0) return;
+  if (refused.calls == 0 || other.shortest_refused < shortest_refused) {
+    shortest_refused = other.shortest_refused;
+  }
+  refused.merge(other.refused);
 }
 
 }  // namespace causalcheck

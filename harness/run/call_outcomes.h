@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "harness/run/cascade/latency.h"
+#include "harness/value_shape.h"
 
 namespace causalcheck {
 
@@ -48,5 +49,20 @@ struct CallOutcomes {
 
 /// By CallType.
 using AllCallOutcomes = std::array<CallOutcomes, kCallTypeCount>;
+
+/// What became of the writes of one kind of value, other than ordinary ones. An error that no fault
+/// explains shows a limit of the store, and is not counted in CallOutcomes. Lengths are in bytes.
+struct ValueOutcomes {
+  std::uint64_t accepted = 0;
+  std::uint64_t longest_accepted = 0;
+  CallErrors refused{};
+  std::uint64_t shortest_refused = 0;
+
+  void merge(const ValueOutcomes& other);
+  bool operator==(const ValueOutcomes&) const = default;
+};
+
+/// By ValueKind.
+using AllValueOutcomes = std::array<ValueOutcomes, kValueKindNames.size()>;
 
 }  // namespace causalcheck

@@ -4,6 +4,8 @@
 #include <map>
 #include <utility>
 
+#include "harness/run/agreement.h"
+
 namespace causalcheck {
 namespace {
 
@@ -40,6 +42,7 @@ void Replayer::prepare(const Plan& plan, const History& recorded) {
   declared_ = backend_.declare();
   nodes_ = backend_.nodes();
   topics_ = recorder_.history().topics;
+  awaits_agreement_ = plan.converges && compares_final_reads(recorder_.history());
   plan_clients_ = plan.clients;
   known_ = plan.clients;
   cursor_ = 0;
@@ -392,7 +395,8 @@ void Replayer::write(Client& client, const Act& act) {
   if (act.expected != kNothing && act.expected != kNoCondition) {
     condition = recorder_.held(act.client, act.topic);
   }
-  const WriteCall call = recorder_.begin_write(act.client, act.topic, act.is_delete, condition);
+  const WriteCall call =
+      recorder_.begin_write(act.client, act.topic, act.is_delete, condition, act.planned.value);
   done(act.begins);
   after_event();
   hold_back(client, act);
@@ -489,7 +493,7 @@ void Replayer::after_event() {
 
 // As in the cascade: final reads that are compared come after the lag that the backend declares.
 void Replayer::let_replicas_catch_up(Runtime& runtime) {
-  if (declared_.lag_max == Time::zero()) return;
+  if (declared_.lag_max == Time::zero() || awaits_agreement_) return;
   if (!is_claimed(recorder_.history().declared, Guarantee::kConvergence)) return;
   if (!caught_up_at_) caught_up_at_ = runtime.now() + declared_.lag_max;
   runtime.sleep_until(*caught_up_at_);
@@ -504,7 +508,14 @@ void Replayer::drain() {
   }
   Runtime& runtime = scheduler_.runtime_of(plan_clients_, Time::zero());
   let_replicas_catch_up(runtime);
-  calls_.drain(topics_, nodes_, runtime, times_.call_deadline, recorder_);
+  if (!awaits_agreement_) {
+    return calls_.drain(topics_, nodes_, runtime, times_.call_deadline, recorder_);
+  }
+  const auto reader_of = [this](ClientId id) {
+    return FinalReader{clients_[id].session.get(), clients_[id].runtime};
+  };
+  drain_once_agreed({calls_, recorder_, runtime, topics_, nodes_, times_.call_deadline,
+                     declared_.lag_max, reader_of});
 }
 
 void Replayer::end_sessions() {

@@ -18,6 +18,7 @@
 #include "harness/record/hold_events.h"
 #include "harness/record/listed_entries.h"
 #include "harness/record/recorder.h"
+#include "harness/record/shaped_value.h"
 #include "harness/reports_crashes.h"
 #include "harness/run/fresh_name.h"
 #include "harness/run/replayer.h"
@@ -82,6 +83,37 @@ void cut_off_by(std::string why, Report& report) {
   if (report.verdict == Verdict::kBreaks) return;
   report.verdict = Verdict::kUnknown;
   report.why = std::move(why);
+}
+
+// What the backend promises, as the settings and the plan have it checked.
+Declaration checked_in(const Plan& plan, const SettingsOverride& settings, Declaration promises) {
+  if (plan.topics_apart) promises.scope = Scope::kTopic;
+  Declaration checked = apply(settings, promises);
+  const bool claims_replaced = (settings.claims && !settings.claim_all) || settings.claim_offered;
+  if (plan.converges && !claims_replaced) checked.claims.insert(Guarantee::kConvergence);
+  return checked;
+}
+
+// Gives the calls of `plan` the values that `recorder` wrote.
+void note_values(const Recorder& recorder, Plan& plan) {
+  std::erase_if(plan.calls, [](const PlannedCall& call) { return !call.value.is_ordinary(); });
+  for (const auto& [operation, value] : recorder.unusual_values()) {
+    const Position at = recorder.history().operations[operation].start;
+    auto call = std::ranges::lower_bound(plan.calls, at, {}, &PlannedCall::at);
+    if (call == plan.calls.end() || call->at != at) call = plan.calls.insert(call, {.at = at});
+    call->value = value;
+  }
+}
+
+// A store that an unusual value brings down can still be tested without such values.
+std::string advice_on_values(const Recorder& recorder) {
+  for (const auto& [operation, value] : recorder.unusual_values()) {
+    if (recorder.history().operations[operation].outcome != Outcome::kInfo) continue;
+    return fmt::format(
+        "\na write of {} was not acknowledged; --vary keys,bursts leaves such values out",
+        value_text(value));
+  }
+  return {};
 }
 
 }  // namespace
@@ -216,7 +248,8 @@ bool Runner::Parts::may_be_spoilt(const RunResult& result) const {
   if (result.failure) return true;
   if (result.report.verdict == Verdict::kBreaks) {
     // Only where the harness waits for what lags does a violation depend on the time.
-    return declared_.lag_max > Time::zero() || declared_.promises.reads == Reads::kFeed;
+    return declared_.lag_max > Time::zero() || declared_.promises.reads == Reads::kFeed ||
+           result.report[Guarantee::kConvergence].answer == Answer::kBreaks;
   }
   return result.report.cut_off || std::ranges::any_of(result.calls, [](const CallOutcomes& calls) {
            return calls.unexplained.calls > 0;
@@ -245,6 +278,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
       recorder_.touched_the_past() ? checker_.check_whole(recorder_.history()) : checker_.finish();
   if (recorded == nullptr) {
     result.calls = cascade_.take_outcomes();
+    result.values = cascade_.take_values();
     if (std::string why = cascade_.unacknowledged(); !why.empty()) {
       cut_off_by(std::move(why), result.report);
     }
@@ -255,7 +289,8 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
     cut_off_by("the log could not be listed at the end: " + unlisted, result.report);
   }
   if (const auto why = reporter_ == nullptr ? std::nullopt : reporter_->went_down()) {
-    cut_off_by("the backend went down by itself: " + *why, result.report);
+    cut_off_by("the backend went down by itself: " + *why + advice_on_values(recorder_),
+               result.report);
   }
   // Said once: in text and pages the other two lines go without saying.
   Judgement& atomic = result.report[Guarantee::kReadAtomic];
@@ -322,7 +357,7 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     if (recorded_.clients.size() != plan.clients) recorded_.clients = label_clients(plan);
     recorded_.topics = info_.topics;
     recorded_.nodes = backend_.nodes();
-    recorded_.declared = apply(options_.settings, promises_of(declared_));
+    recorded_.declared = checked_in(plan, options_.settings, promises_of(declared_));
     recorded_.faults_asked = !plan.faults.empty();
     recorded_.filler_bytes = plan.workload.filler_bytes;
     recorder_.begin(recorded_, &checker_, holds_, views_);
@@ -434,6 +469,7 @@ Plan Runner::Parts::explicit_plan(const Plan& plan) const {
       made.calls.emplace_back(call).at = history().operations[operation].start;
     }
   }
+  if (!abandoned_) note_values(recorder_, made);
   if (made.choices) return made;
   made.choices = consumed();
   const PowerUse use = power_use(plan);

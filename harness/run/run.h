@@ -68,6 +68,7 @@ struct RunResult {
   std::uint64_t overlaps_inside = 0;  // a measure of how often calls overlapped inside the store
   TestReach reach{};
   std::optional<std::uint32_t> max_error_ppm{};  // as RunLimits has it
+  AllValueOutcomes values{};                     // not of a replay
 };
 
 /// The limits that a user may set. Each has a default.

@@ -51,6 +51,7 @@ CampaignResult run_small_programs(CampaignOptions options, SmallFirst& first) {
 CampaignResult run_small_plans(CampaignOptions options, SmallFirst& first) {
   if (options.plan.events <= kSmallEvents) return {};
   first.events = options.plan.events = kSmallEvents;
+  if (options.plan.variety) options.plan.variety->events = false;
   CampaignResult result = run_campaign(options);
   first.plans = result.summary.runs;
   return result;

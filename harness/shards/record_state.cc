@@ -29,10 +29,13 @@ using StoredMembers = boost::describe::describe_members<T, boost::describe::mod_
                 "add the new member to this list")
 
 CAUSALCHECK_STORED(PlanOptions, 10, backend, clients, topics, events, pipeline, faults, workload,
-                   deletes, environment, strategy);
+                   deletes, environment, strategy, variety);
+CAUSALCHECK_STORED(Variety, 0, keys, sizes, values, bursts, events, keys_apart, converges);
 CAUSALCHECK_STORED(Workload, 13, answer_permille, delete_permille, only_read, only_write,
                    leave_permille, join_late, offline_permille, restart_permille, reread_permille,
-                   filler_bytes, conditional_permille, read_many_permille, transaction_permille);
+                   filler_bytes, conditional_permille, read_many_permille, transaction_permille,
+                   hot_topics, cold_permille, burst_max, sized_permille, size_max,
+                   awkward_permille);
 CAUSALCHECK_STORED(SettingsOverride, 12, reads, slots, level, scope, retries, claims, claim_offered,
                    waived, level_at_least, keeps, deletes, revisions, named, claim_all);
 CAUSALCHECK_STORED(Declaration, 11, slots, reads, level, scope, retries, claims, offers, waived,
@@ -50,7 +53,7 @@ CAUSALCHECK_STORED(CampaignSummary, 19, runs, held, broke, vacuous, contaminated
                    first_problem, events, switches_inside, runs_with_switches, steps, virtual_time,
                    compared, counts, guarantees, strategies, holds, faults, latencies, calls,
                    clients, interleaves, overlaps_inside, reach, max_error_ppm, engine_faults,
-                   doubled_by_moves);
+                   doubled_by_moves, values);
 CAUSALCHECK_STORED(CampaignVerdict, 2, verdict, why);
 CAUSALCHECK_STORED(HoldMetrics, 9, delivered, held, dropped, refused, given_up, duplicates,
                    retransmitted, depth_max, age_max);
@@ -58,6 +61,7 @@ CAUSALCHECK_STORED(FaultTally, 5, asked, runs_armed, runs_hit, fired, hit);
 CAUSALCHECK_STORED(CallErrors, 2, calls, first);
 CAUSALCHECK_STORED(CallOutcomes, 0, calls, succeeded, refused, unexplained, recovering, overdue,
                    final_series, outages_ended, outages_open);
+CAUSALCHECK_STORED(ValueOutcomes, 0, accepted, longest_accepted, refused, shortest_refused);
 CAUSALCHECK_STORED(TestReach, 0, unsupported, cuts_clients_only, faults_above_adapter, on_threads);
 CAUSALCHECK_STORED(RunLimits, 0, max_error_ppm, call_timeout, stall_timeout);
 CAUSALCHECK_STORED(RunFailure, 2, kind, text);
@@ -69,7 +73,7 @@ CAUSALCHECK_STORED(FoundViolation, 28, seed, plan_events, run, strategy, guarant
                    sentence, explanation, to_accept, plan_hash, plan, plan_run, command, folder,
                    runs, after, folder_replays, command_replays, runs_before, events, shrunk_events,
                    shrunk_sentence, shrunk_explanation, shrunk_broken, shrunk_folder, shrink_runs,
-                   shrink_finished, shrunk_replays, sync_plan, sync_findings);
+                   shrink_finished, shrunk_replays, sync_plan, sync_findings, notes);
 CAUSALCHECK_STORED(CampaignResult, 13, summary, verdict, found, examples, known, failure,
                    failed_seed, problems, interrupted, overdue, elapsed, declared, seeds_done,
                    position);
@@ -110,6 +114,8 @@ std::string index_name(std::size_t index) {
     return std::string(to_string(static_cast<StrategyKind>(index)));
   } else if constexpr (std::is_same_v<Element, CallTally>) {
     return std::string(to_string(static_cast<TimedCall>(index)));
+  } else if constexpr (std::is_same_v<Element, ValueOutcomes>) {
+    return std::string(to_string(static_cast<ValueKind>(index)));
   } else if constexpr (std::is_same_v<Element, CallOutcomes>) {
     return std::string(to_string(static_cast<CallType>(index)));
   } else {

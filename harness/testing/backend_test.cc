@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <set>
@@ -14,11 +15,13 @@
 #include "harness/campaign/broken_text.h"
 #include "harness/campaign/campaign.h"
 #include "harness/campaign/run_again.h"
+#include "harness/campaign/subject.h"
 #include "harness/campaign/summary_text.h"
 #include "harness/faults/fault_powers.h"
 #include "harness/files/files.h"
 #include "harness/history/history_file.h"
 #include "harness/plan/plan_file.h"
+#include "harness/plan/variety.h"
 #include "harness/search/search_text.h"
 #include "harness/text/words.h"
 
@@ -113,7 +116,7 @@ CampaignOptions campaign_of(const BackendMaker& make, const BackendTestOptions& 
   CampaignOptions campaign;
   campaign.plan.backend = name.name;
   campaign.plan.clients = options.clients;
-  campaign.plan.topics = options.topics;
+  campaign.plan.topics = std::max(options.topics, 1U);
   campaign.plan.events = options.events;
   campaign.plan.pipeline = options.pipeline;
   campaign.make_backend = make;
@@ -137,6 +140,24 @@ CampaignOptions campaign_of(const BackendMaker& make, const BackendTestOptions& 
                        name.command);
   };
   return campaign;
+}
+
+/// In what the plans on `backend` vary.
+Attempt<std::optional<Variety>> variety_of(const BackendTestOptions& options,
+                                           const Backend& backend) {
+  const bool is_store = dynamic_cast<const KeyValueBackend*>(&backend) != nullptr;
+  if (options.vary.empty() && (!is_store || options.every_interleaving)) {
+    return std::optional<Variety>();
+  }
+  if (options.every_interleaving)
+    return Refusal::because("every_interleaving has no plans to vary");
+  Attempt<Variety> variety =
+      parse_variety(options.vary.empty() ? "keys,sizes,values,bursts" : options.vary);
+  if (!variety) return variety.error();
+  if (options.topics != 0) variety->keys = false;
+  // KeyValueBackend declares an order across keys, and the store itself has not.
+  variety->keys_apart = is_store;
+  return std::optional(*variety);
 }
 
 BackendTestResult no_verdict(std::string text) {
@@ -268,12 +289,19 @@ BackendTestResult test_backend(const BackendMaker& make, const BackendTestOption
     return replay(folder, make, options, name, say);
   }
   CampaignOptions campaign = campaign_of(make, options, name);
-  if (options.faults != "none") {
-    const Result<std::unique_ptr<Backend>> probe = make();
-    if (!probe) return no_verdict("no verdict: " + probe.error().text);
-    Attempt<std::vector<std::string>> faults = choose_faults(options.faults, **probe);
+  // If there is no backend, the campaign says why.
+  if (Result<std::unique_ptr<Backend>> first = make()) {
+    Attempt<std::vector<std::string>> faults = choose_faults(options.faults, **first);
     if (!faults) return no_verdict(faults.error().text);
     campaign.plan.faults = *std::move(faults);
+    const Attempt<std::optional<Variety>> variety = variety_of(options, **first);
+    if (!variety) return no_verdict("vary: " + variety.error().text);
+    campaign.plan.variety = *variety;
+    campaign.make_backend = first_then(*std::move(first), make);
+  } else {
+    campaign.make_backend = [error = first.error()] {
+      return Result<std::unique_ptr<Backend>>(error);
+    };
   }
   if (const Attempt<void> valid = validate(campaign); !valid) return no_verdict(valid.error().text);
 

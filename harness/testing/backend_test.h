@@ -30,7 +30,7 @@ namespace causalcheck {
 ///     CAUSALCHECK_REPLAY=DIR  runs what lies in this artifact once more, and nothing else
 struct BackendTestOptions {
   std::uint32_t clients = 3;
-  std::uint32_t topics = 1;
+  std::uint32_t topics = 0;                        // 0: one, or from 1 to 64 where keys vary
   std::uint32_t events = 100;                      // publishes and observations in a run
   std::uint32_t pipeline = 1;                      // commits in flight per client, at most
   std::uint64_t seed = 1;                          // the first one
@@ -48,6 +48,9 @@ struct BackendTestOptions {
   std::optional<SearchScope> every_interleaving{};
   /// As --max-error-rate, --call-timeout and --stall-timeout of `causalcheck fuzz`.
   RunLimits limits{};
+  /// As `causalcheck fuzz --vary` takes it. Empty: "keys,sizes,values,bursts" for a KeyValueStore,
+  /// else "none". Keys vary only while `topics` is 0.
+  std::string vary{};
 };
 
 /// A backend's test as the test framework knows it.

@@ -176,14 +176,14 @@ class DelaySearch {
     return with_replays(candidate);
   }
 
-  /// Forms of `candidate` that kept breaking, each with fewer calls than the one before.
+  /// Forms of `candidate` that kept breaking, each with fewer or plainer calls than the one before.
   std::vector<Candidate> smaller_forms(const Candidate& candidate) {
     const Clock::time_point until = Clock::now() + time_left() / 2;
     Script calls = candidate.script;
     std::vector<Candidate> found;
     const auto goes_on = [&] { return !is_over() && Clock::now() < until; };
     const auto attempt = [&](Script fewer) {
-      if (fewer.size() == calls.size() || !goes_on()) return;
+      if (fewer == calls || !goes_on()) return;
       Candidate tried{candidate.origin, std::move(fewer)};
       if (!keeps_breaking(tried, kInARowOfSmaller)) return;
       calls = tried.script;
@@ -203,6 +203,17 @@ class DelaySearch {
         attempt(std::move(others));
         end = first;
       }
+    }
+    for (std::size_t i = 0; i < calls.size() && goes_on(); ++i) {
+      const auto with = [&](ValueShape value) {
+        Script plainer = calls;
+        plainer[i].planned.value = value;
+        attempt(std::move(plainer));
+      };
+      if (calls[i].planned.value.is_ordinary()) continue;
+      with({});
+      with({calls[i].planned.value.kind, 0});
+      if (calls[i].planned.value.bytes > 0) with({ValueKind::kPlain, calls[i].planned.value.bytes});
     }
     return found;
   }

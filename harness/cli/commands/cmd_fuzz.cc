@@ -21,7 +21,9 @@
 #include "harness/cli/print/json/campaign_json.h"
 #include "harness/cli/progress.h"
 #include "harness/faults/fault_powers.h"
+#include "harness/plan/variety.h"
 #include "harness/search/search_subject.h"
+#include "harness/speaks_exec.h"
 #include "harness/text/words.h"
 
 namespace causalcheck::cli {
@@ -63,6 +65,31 @@ struct Tested {
   std::shared_ptr<SearchSubject> search{};
 };
 
+/// In what the plans on `backend` vary. By default those on an adapter program vary in all that no
+/// flag fixes; a log keeps its one topic, since its adapter may have no other.
+Attempt<std::optional<Variety>> choose_variety(const FuzzArguments& a, const Backend& backend,
+                                               const Declaration& checked) {
+  const auto* const program = dynamic_cast<const SpeaksExec*>(&backend);
+  if (a.vary.empty() && (program == nullptr || a.every_interleaving))
+    return std::optional<Variety>();
+  if (a.every_interleaving) return Refusal::because("--every-interleaving has no plans to vary");
+  Attempt<Variety> variety = parse_variety(a.vary.empty() ? "all" : a.vary);
+  if (!variety) return variety.error();
+  const bool is_list = !a.vary.empty() && a.vary != "all";
+  const bool keys_fixed = a.topics_given || claims_isolation(checked);
+  if (is_list && variety->keys && keys_fixed) {
+    return Refusal::because("keys cannot vary with --topics or an isolation level; leave one out");
+  }
+  if (is_list && variety->events && a.events_given) {
+    return Refusal::because("events cannot vary with --events; leave one out");
+  }
+  if (keys_fixed || (a.vary.empty() && !keeps_only_latest(checked))) variety->keys = false;
+  if (a.events_given) variety->events = false;
+  variety->keys_apart = program != nullptr && !program->declares_scope();
+  variety->converges = program != nullptr && checked.reads == Reads::kLatest;
+  return std::optional(*variety);
+}
+
 /// Starts what `a` names and makes it the subject of `options`.
 Result<Tested> choose_subject(const FuzzArguments& a, CampaignOptions& options) {
   const auto rejected = [](const std::string& text) { return Error(ErrorCode::kRejected, text); };
@@ -78,9 +105,12 @@ Result<Tested> choose_subject(const FuzzArguments& a, CampaignOptions& options) 
   if (!faults) return rejected("--faults: " + faults.error().text);
   options.plan.faults = *faults;
   const BackendDeclaration declared = (*first)->declare();
+  const Declaration checked = apply(options.settings, declared.promises);
+  const auto variety = choose_variety(a, **first, checked);
+  if (!variety) return rejected("--vary: " + variety.error().text);
+  options.plan.variety = *variety;
   // Write skew and long fork take two keys, and a run with one has no transactions.
-  if (!a.topics_given && !a.every_interleaving &&
-      claims_isolation(apply(options.settings, declared.promises))) {
+  if (!a.topics_given && !a.every_interleaving && claims_isolation(checked)) {
     constexpr std::uint32_t kTopicsForIsolation = 3;
     options.plan.topics = kTopicsForIsolation;
   }
@@ -201,10 +231,18 @@ void add_fuzz(CLI::App& program, Action& action) {
       ->type_name("TIME");
   command->add_option("--clients", a->clients, "Clients in a run")->capture_default_str();
   command->add_option("--events", a->events, "Publishes and observations in a run")
-      ->capture_default_str();
-  command->add_option("--topics", a->topics, "Topics in a run; 3 if an isolation level is claimed")
+      ->capture_default_str()
+      ->each([given = &a->events_given](const std::string&) { *given = true; });
+  command
+      ->add_option("--topics", a->topics,
+                   "Topics in a run; 3 if an isolation level is claimed, 1 to 64 if keys vary")
       ->capture_default_str()
       ->each([given = &a->topics_given](const std::string&) { *given = true; });
+  command
+      ->add_option("--vary", a->vary,
+                   "What differs from run to run: all, none, or a list of keys, sizes, values, "
+                   "bursts and events. By default all that no flag fixes for exec:, else none")
+      ->type_name("LIST");
   command
       ->add_option("--pipeline", a->pipeline,
                    "Commits in flight per client, at most; where the backend allows it")

@@ -38,7 +38,7 @@ void add_claim_options(CLI::App& command, JudgingWords& words) {
 void add_key_options(CLI::App& command, JudgingWords& words) {
   add_word(command, "--keeps", words.keeps,
            "What can still be found of a topic: log, every message; latest, the newest alone, as "
-           "of a key that is overwritten");
+           "of a key that is overwritten; cache, the newest unless it was evicted");
   add_word(command, "--deletes", words.deletes,
            "What a delete leaves behind: marked, an entry that can be read; nothing; or none, "
            "there are no deletes");
@@ -81,7 +81,7 @@ Attempt<Judging> understand(const JudgingWords& words) {
         take(words.level, "--level", {"fifo", "causal", "total"}, parse_level, s.level),
         take(words.scope, "--scope", {"topic", "all"}, parse_scope, s.scope),
         take(words.retries, "--retries", {"none", "at-least-once"}, parse_retries, s.retries),
-        take(words.keeps, "--keeps", {"log", "latest"}, parse_keeps, s.keeps),
+        take(words.keeps, "--keeps", {"log", "latest", "cache"}, parse_keeps, s.keeps),
         take(words.deletes, "--deletes", {"marked", "nothing", "none"}, parse_deletes, s.deletes),
         take(words.revisions, "--revisions", {"for-ever", "until-deleted", "none"}, parse_revisions,
              s.revisions)}) {

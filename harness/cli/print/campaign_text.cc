@@ -6,6 +6,7 @@
 
 #include "harness/campaign/broken_text.h"
 #include "harness/campaign/summary_text.h"
+#include "harness/campaign/workload_notes.h"
 #include "harness/documents/explain.h"
 #include "harness/report/html_report.h"
 #include "harness/text/words.h"
@@ -219,6 +220,7 @@ std::string violation_text(const FoundViolation& found, const PlanOptions& plan,
   const bool of_engine = !found.sync_plan.empty();
   const bool shrunk = found.shrunk_comes_first();
   std::string text = shrunk ? found.shrunk_explanation : found.explanation;
+  text += note_lines(found.notes);
   if (found.plan.program.empty()) {
     text += fmt::format("  seed {}, ", found.seed);
     if (found.plan_events != 0 && found.plan_events != plan.events)

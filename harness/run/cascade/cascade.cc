@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "harness/run/agreement.h"
+
 namespace causalcheck {
 namespace {
 
@@ -57,7 +59,8 @@ void Cascade::prepare(const Plan& plan) {
   nodes_ = backend_.nodes();
   topics_ = recorder_.history().topics;
   checks_isolation_ = claims_isolation(recorder_.history().declared);
-  workers_ = busy_ = arrived_ = silent_rounds_ = 0;
+  workers_ = busy_ = arrived_ = silent_rounds_ = cold_written_ = 0;
+  sized_bytes_ = 0;
   reading_last_ = plan.clients;
   stopping_ = late_ones_joined_ = false;
   failure_.reset();
@@ -81,7 +84,7 @@ void Cascade::prepare(const Plan& plan) {
     client.runtime = &scheduler_.runtime_of(i, std::chrono::milliseconds(offset));
     client.choices = &scheduler_.choices_of(i);
     client.token.reset();
-    client.calls_open = client.epoch = client.owed = client.errors_in_row = 0;
+    client.calls_open = client.epoch = client.owed = client.errors_in_row = client.burst_left = 0;
     client.reconnects = client.leaves = client.offline = client.flushing = client.gone = false;
     client.waits_for_all = false;
     client.writes = from_last >= workload.only_read;
@@ -89,7 +92,7 @@ void Cascade::prepare(const Plan& plan) {
     // The first one never joins late: somebody has to begin.
     client.joins_late = i > 0 && from_last < workload.join_late;
     client.next_topic = 0;
-    client.views.assign(plan.topics, {});
+    forget_views(client);
     client.committers_used = client.writes && plan.program.empty() ? pipeline : 0;
     if (client.committers.size() < client.committers_used) {
       client.committers.resize(client.committers_used);
@@ -214,7 +217,7 @@ void Cascade::break_silence(Worker& worker) {
     ++silent_rounds_;
     for (auto client = clients_.begin(); client != active; ++client) {
       if (!client->reads || !client->may_call()) continue;
-      client->look_everywhere();
+      look_at_hot_topics(*client);
       rouse(client->main);
     }
     return;
@@ -274,16 +277,29 @@ void Cascade::wait_for_all(Client& client) {
   scheduler_.park("the end of all publishes");
 }
 
+bool Cascade::awaits_agreement() const {
+  return plan_->converges && compares_final_reads(recorder_.history());
+}
+
 // Final reads that are compared with each other come after the lag that the backend declares.
 void Cascade::let_replicas_catch_up(Runtime& runtime) {
-  if (declared_.lag_max == Time::zero() || failure_) return;
+  if (declared_.lag_max == Time::zero() || failure_ || awaits_agreement()) return;
   if (!is_claimed(recorder_.history().declared, Guarantee::kConvergence)) return;
   runtime.sleep_until(runtime.now() + declared_.lag_max);
 }
 
 void Cascade::drain() {
   Runtime& runtime = scheduler_.runtime_of(plan_->clients, Time::zero());
-  calls_.drain(topics_, nodes_, runtime, times_.call_deadline, recorder_);
+  if (!awaits_agreement()) {
+    return calls_.drain(topics_, nodes_, runtime, times_.call_deadline, recorder_);
+  }
+  const auto reader_of = [this](ClientId id) {
+    const auto active = clients_.begin() + plan_->clients;
+    const auto client = std::ranges::find(clients_.begin(), active, id, &Client::id);
+    return client == active ? FinalReader{} : FinalReader{client->session.get(), client->runtime};
+  };
+  drain_once_agreed({calls_, recorder_, runtime, topics_, nodes_, times_.call_deadline,
+                     declared_.lag_max, reader_of});
 }
 
 }  // namespace causalcheck

@@ -58,6 +58,8 @@ struct CascadeTimes {
 /// A client whose operation ended info closes its session when its other calls have returned, and
 /// opens a new one that goes on where the old one was.
 ///
+/// A plan whose shape was drawn has cold topics, bursts and unusual values: cascade_shapes.cc.
+///
 /// Where the plan has a program, nobody reacts: each client makes its listed calls on one fiber.
 class Cascade {
  public:
@@ -81,6 +83,7 @@ class Cascade {
   [[nodiscard]] std::uint64_t progress() const { return calls_.progress(); }
   /// What became of the calls of the last run. Leaves nothing behind for a run that makes none.
   [[nodiscard]] AllCallOutcomes take_outcomes() { return std::exchange(outcomes_, {}); }
+  [[nodiscard]] AllValueOutcomes take_values() { return calls_.take_values(); }
   /// What some session of the last run could do.
   struct Could {
     bool write_conditionally = false;
@@ -126,6 +129,16 @@ class Cascade {
   }
   [[nodiscard]] std::uint32_t chance_of(FaultKind kind, std::uint32_t workload) const;
   void after_event();
+  [[nodiscard]] bool awaits_agreement() const;
+  // cascade_shapes.cc
+  [[nodiscard]] std::uint32_t hot_topics() const;
+  [[nodiscard]] std::uint32_t topics_in_use() const;
+  TopicId draw_topic(Client& client);
+  ValueShape draw_value(Client& client);
+  bool writes_on(Client& client, TopicId topic);
+  void look_at_cold_topic(Client& client);
+  void look_at_hot_topics(Client& client) const;
+  void forget_views(Client& client) const;
   // cascade_program.cc
   void conduct();
   void follow_list(Client& client);
@@ -183,6 +196,8 @@ class Cascade {
   std::uint32_t arrived_ = 0;        // of them, those that are through with the cascade
   std::uint32_t reading_last_ = 0;   // clients that have not made their last reads
   std::uint32_t silent_rounds_ = 0;  // looks at everything since something happened
+  std::uint32_t cold_written_ = 0;   // topics, which are taken in order
+  std::uint64_t sized_bytes_ = 0;    // of the values that had a size of their own
   bool checks_isolation_ = false;    // the run is checked for an isolation level
   bool in_a_hurry_ = false;
   bool stopping_ = false;

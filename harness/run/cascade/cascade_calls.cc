@@ -43,10 +43,11 @@ void Cascade::owe(Client& client, std::uint32_t publishes) {
 }
 
 WriteCall Cascade::begin_write(Client& client) {
-  const TopicId topic = client.choices->next(plan_->topics);
+  const TopicId topic = draw_topic(client);
   const bool is_delete = draws_delete(client);
   const Held condition = draw_condition(client, topic, is_delete);
-  WriteCall call = recorder_.begin_write(client.id, topic, is_delete, condition);
+  const ValueShape value = is_delete ? ValueShape{} : draw_value(client);
+  WriteCall call = recorder_.begin_write(client.id, topic, is_delete, condition, value);
   silent_rounds_ = 0;
   after_event();
   return call;
@@ -136,7 +137,13 @@ void Cascade::commit(Worker& worker, const WriteCall& call, bool answer_is_lost)
   const Result<Ack> answer = calls_.commit(*client.session, client.powers, topics_[call.topic],
                                            call, deadline(client, times_.call_deadline));
   const bool fails = answer.has_error() && outcome_of(answer.error().code) == Outcome::kFail;
-  if (!fails && plan_->program.empty()) announce(client, call.topic, answer);
+  if (!fails && plan_->program.empty()) {
+    if (writes_on(client, call.topic)) {
+      owe(client, 1);
+    } else {
+      announce(client, call.topic, answer);
+    }
+  }
   if (epoch != client.epoch) return;  // the client that called is no more
   --client.calls_open;
   if (!answer_is_lost) {
@@ -263,6 +270,7 @@ void Cascade::observe(Client& client, TopicId topic) {
   client.views[topic].read = std::max(client.views[topic].read, observed.slot);
   answer_news(client, observed);
   if (client.choices->chance(plan_->workload.reread_permille)) client.views[topic].looks = true;
+  look_at_cold_topic(client);
 }
 
 // A client publishes for each message that is new to it.
@@ -338,7 +346,7 @@ void Cascade::restart(Client& client) {
   client.reconnects = false;
   client.token.reset();
   client.id = recorder_.add_client(client.base + "~" + std::to_string(client.incarnation));
-  client.views.assign(plan_->topics, {});
+  forget_views(client);
   if (!connect(client)) return rouse_all(client);
   if (running() && client.writes) owe(client, 1);
 }
@@ -358,7 +366,8 @@ bool Cascade::may_leave(const Client& client) const {
 void Cascade::last_reads(Client& client) {
   if (client.session == nullptr || client.gone) return;
   if (declared_.promises.reads == Reads::kFeed) return last_receives(client);
-  for (TopicId topic = 0; topic < plan_->topics && !client.gone; ++topic) last_poll(client, topic);
+  for (TopicId topic = 0; topic < topics_in_use() && !client.gone; ++topic)
+    last_poll(client, topic);
 }
 
 void Cascade::last_poll(Client& client, TopicId topic) {

@@ -66,6 +66,7 @@ struct CascadeClient {
   bool flushing = false;   // publishes that it buffered go out first
   bool gone = false;       // left, or could not connect
   std::uint32_t owed = 0;  // publishes to make
+  std::uint32_t burst_left = 0;
   std::uint32_t errors_in_row = 0;
   TopicId next_topic = 0;
   std::vector<CascadeView> views{};  // by topic

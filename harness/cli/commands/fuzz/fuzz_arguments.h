@@ -23,6 +23,8 @@ struct FuzzArguments {
   std::uint32_t events = 100;
   std::uint32_t topics = 1;
   bool topics_given = false;
+  bool events_given = false;
+  std::string vary{};
   std::uint32_t pipeline = 1;
   std::uint32_t jobs = 1;
   std::string shard{};

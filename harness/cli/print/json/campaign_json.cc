@@ -28,7 +28,10 @@ ordered_json tallies_json(const CampaignSummary& s, const GuaranteeSet& offers) 
       entry["runs_judged"] = tally.runs_judged;
       entry["runs_could_fail"] = tally.runs_could_fail;
       entry["runs_broken"] = tally.runs_broken;
-      if (tally.runs_broken > 0 && !offers.empty()) entry["documented"] = !offers.contains(id);
+      // Offers leave out convergence, whether the store gives it or not.
+      if (tally.runs_broken > 0 && !offers.empty()) {
+        entry["documented"] = !offers.contains(id) && id != Guarantee::kConvergence;
+      }
     }
     json[std::string(to_string(id))] = std::move(entry);
   }
@@ -108,6 +111,7 @@ ordered_json found_json(const CampaignOptions& options, const FoundViolation& fo
                     {"again", again_json(options, found)},
                     {"runs_before", found.runs_before}};
   if (!found.plan.program.empty()) json["program"] = program_text(found.plan.program);
+  if (!found.notes.empty()) json["notes"] = found.notes;
   if (found.shrunk_explanation.empty()) return json;
   json["shrunk"] = {{"events_before", found.events},       {"events", found.shrunk_events},
                     {"runs", found.shrink_runs},           {"finished", found.shrink_finished},

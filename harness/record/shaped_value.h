@@ -1,0 +1,23 @@
+#pragma once
+
+#include <string>
+
+#include "harness/record/payload.h"
+#include "harness/value_shape.h"
+
+namespace causalcheck {
+
+/// The value that a write with these `fields` stores.
+[[nodiscard]] std::string shaped_value(const RunTag& run, const PayloadFields& fields,
+                                       ValueShape shape);
+
+/// Whether such a value begins as append_payload has it, so that claimed_number can read it.
+constexpr bool tells_its_number(ValueKind kind) { return kind < ValueKind::kBlanks; }
+
+/// "empty values", "values with line breaks", ...
+[[nodiscard]] std::string_view values_text(ValueKind kind);
+
+/// "the empty string", "text with line breaks of 8,200 bytes", ...
+[[nodiscard]] std::string value_text(ValueShape shape);
+
+}  // namespace causalcheck

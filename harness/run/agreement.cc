@@ -1,0 +1,145 @@
+#include "harness/run/agreement.h"
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "checker/judge/key_guarantees.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr Time kUndeclaredLag = std::chrono::seconds(5);
+constexpr Time kFirstAgreementPause = std::chrono::milliseconds(1);
+constexpr Time kLongestAgreementPause = std::chrono::milliseconds(100);
+
+class Agreement {
+ public:
+  explicit Agreement(const RunEnd& end) : end_(end), listings_(end.topics.size()) {}
+
+  void reach() {
+    for (TopicId topic = 0; topic < listings_.size(); ++topic) list(topic);
+    if (const std::set<TopicId> topics = disputed(); !topics.empty()) {
+      if (end_.recorder.has_violation()) {
+        end_.recorder.withdraw_claim(Guarantee::kConvergence);
+      } else {
+        wait(topics);
+      }
+    }
+    for (TopicId topic = 0; topic < listings_.size(); ++topic) {
+      for (std::uint32_t node = 0; node < listings_[topic].size(); ++node) {
+        end_.recorder.record_drain(topic, node, listings_[topic][node]);
+      }
+    }
+  }
+
+ private:
+  [[nodiscard]] const History& history() const { return end_.recorder.history(); }
+
+  void list(TopicId topic) {
+    listings_[topic].clear();
+    for (std::uint32_t node = 0; node < end_.nodes.size(); ++node) {
+      listings_[topic].push_back(end_.calls.list(topic, end_.topics[topic], end_.nodes, node,
+                                                 end_.runtime, end_.call_deadline, history()));
+    }
+  }
+
+  [[nodiscard]] static MessageId shown_by(const Operation& read) {
+    return read.is_delete ? kNothing : read.message;
+  }
+
+  /// What a node holds in the end. None where the checker does not compare its listing.
+  [[nodiscard]] std::optional<MessageId> shown_by(TopicId topic,
+                                                  const Result<std::vector<Entry>>& listed) const {
+    if (listed.has_error() || std::ranges::any_of(*listed, &Entry::unreadable)) return std::nullopt;
+    if (listed->empty()) return kNothing;
+    const bool are_siblings = listed->size() > 1 && keeps_only_latest(history().declared) &&
+                              !slots_tell_order(history().declared);
+    return are_siblings ? std::nullopt : end_.recorder.value_of(topic, listed->back());
+  }
+
+  [[nodiscard]] std::set<TopicId> disputed() const {
+    std::vector<std::optional<MessageId>> first(listings_.size());
+    std::set<TopicId> topics;
+    const auto compare = [&](TopicId topic, std::optional<MessageId> shown) {
+      if (!shown || (*shown == kNothing && may_forget(history().declared))) return;
+      if (!first[topic]) first[topic] = shown;
+      if (first[topic] != shown) topics.insert(topic);
+    };
+    for (const OperationIndex i : final_reads_of_clients(history())) {
+      compare(history().operations[i].topic, shown_by(history().operations[i]));
+    }
+    for (TopicId topic = 0; topic < listings_.size(); ++topic) {
+      for (const auto& listed : listings_[topic]) compare(topic, shown_by(topic, listed));
+    }
+    return topics;
+  }
+
+  void wait(std::set<TopicId> topics) {
+    Runtime& runtime = end_.runtime;
+    ConvergenceTimes& seen = end_.calls.convergence_times();
+    // Once the store has failed to converge it stands accused. The runs that then shrink and replay
+    // the failure wait only several times as long as it has ever needed.
+    const Time undeclared =
+        seen.timed_out ? std::min(kUndeclaredLag, kLongestAgreementPause + 4 * seen.longest)
+                       : kUndeclaredLag;
+    const Time began = runtime.now();
+    const Time until = began + (end_.lag_max > Time::zero() ? end_.lag_max : undeclared);
+    for (Time pause = kFirstAgreementPause;; pause = std::min(2 * pause, kLongestAgreementPause)) {
+      runtime.sleep_until(std::min(runtime.now() + pause, until));
+      const bool is_last = runtime.now() >= until;
+      for (const TopicId topic : topics) list(topic);
+      read_again(topics);
+      topics = disputed();
+      if (topics.empty()) {
+        seen.longest = std::max(seen.longest, runtime.now() - began);
+        return;
+      }
+      if (is_last) {
+        seen.timed_out = true;
+        return;
+      }
+    }
+  }
+
+  // A client whose read fails is asked no more, and the checker leaves out its final reads.
+  void read_again(const std::set<TopicId>& topics) {
+    std::set<ClientId> failed;
+    for (const OperationIndex i : final_reads_of_clients(history())) {
+      const Operation before = history().operations[i];
+      if (!topics.contains(before.topic) || failed.contains(before.client)) continue;
+      const FinalReader reader = end_.reader_of(before.client);
+      if (reader.session == nullptr) continue;
+      const Result<std::optional<Entry>> answer = end_.calls.probe(
+          *reader.session, end_.topics[before.topic], reader.runtime->now() + end_.call_deadline);
+      if (answer.has_value()) {
+        const std::optional<MessageId> shown =
+            *answer ? end_.recorder.value_of(before.topic, **answer) : kNothing;
+        if (shown == shown_by(before)) continue;
+      }
+      // No other call was open meanwhile, so the order of the history is true.
+      const OperationIndex read = end_.recorder.begin_read(before.client, before.topic);
+      if (end_.recorder.complete_read(read, answer).failed) failed.insert(before.client);
+    }
+  }
+
+  const RunEnd& end_;
+  std::vector<std::vector<Result<std::vector<Entry>>>> listings_;  // by topic and node
+};
+
+}  // namespace
+
+bool compares_final_reads(const History& history) {
+  return history.declared.reads == Reads::kLatest &&
+         is_claimed(history.declared, Guarantee::kConvergence);
+}
+
+void drain_once_agreed(const RunEnd& end) {
+  end.calls.begin_drain();
+  Agreement(end).reach();
+  end.calls.end_drain();
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "harness/backend.h"
+#include "harness/record/recorder.h"
+#include "harness/run/backend_calls.h"
+
+namespace causalcheck {
+
+/// The connection through which a client makes its final reads. `session` is null if it has none.
+struct FinalReader {
+  Session* session = nullptr;
+  Runtime* runtime = nullptr;
+};
+
+/// What the end of a run works with. No call of a client is open.
+struct RunEnd {
+  BackendCalls& calls;
+  Recorder& recorder;
+  Runtime& runtime;
+  const std::vector<std::string>& topics;
+  const std::vector<std::string>& nodes;
+  Time call_deadline{};
+  Time lag_max{};
+  std::function<FinalReader(ClientId)> reader_of{};
+};
+
+/// Whether the run of `history` ends with drain_once_agreed, if its plan has `converges`.
+[[nodiscard]] bool compares_final_reads(const History& history);
+
+/// Records the drain, as BackendCalls::drain does, once the clients' final reads and the nodes
+/// agree on every topic. Until then it repeats the reads of the topics in dispute, for the declared
+/// lag or else for five seconds. A repeated read is recorded only if its answer is new, so a store
+/// that never converges leaves the same history however long it was given.
+///
+/// A run in which something else has broken does not wait, and is not checked for convergence.
+void drain_once_agreed(const RunEnd& end);
+
+}  // namespace causalcheck
