@@ -139,6 +139,20 @@ TEST_F(Sample, APropertyShrinksAndSaysWhy) {
                           HasSubstr("Again: CAUSALCHECK_SEED=3 CAUSALCHECK_RUNS=50 ")));
 }
 
+TEST_F(Sample, TheRunsOnAKeyValueStoreVaryInKeysAndSizes) {
+  const Ran right = run("SampleKeys.*Holds*");
+  EXPECT_THAT(right.output, HasSubstr("[  PASSED  ] 4 tests."));
+  EXPECT_EQ(run("SampleKeys.EvictingBreaks").exit_code, 1);
+  EXPECT_THAT(failure(), HasSubstr("Keeps::kCache"));
+  EXPECT_EQ(run("SampleKeys.TruncatingBreaks").exit_code, 1);
+  const std::string text = failure();
+  EXPECT_THAT(text, AllOf(HasSubstr("integrity breaks"), HasSubstr("the value of ")));
+  const Ran again = run_in_shell("cd '" + folder_.path() + "' && " +
+                                 again_of(text, "CAUSALCHECK_REPLAY") + " 2>&1");
+  EXPECT_EQ(again.exit_code, 1);
+  EXPECT_THAT(again.output, HasSubstr("identical history, byte for byte"));
+}
+
 TEST_F(Sample, ShardsRunEachTestOnce) {
   int passed = 0;
   for (const char* shard :

@@ -1,5 +1,7 @@
 // A suite as a user would write it, of backends right and wrong; gtest_macro_test runs it.
 #include <cstdlib>
+#include <map>
+#include <string>
 
 #include "harness/testing/gtest.h"
 #include "harness/testing/rapidcheck.h"
@@ -55,6 +57,48 @@ std::unique_ptr<ObjectStore> make_forgetful() {
   };
   return store;
 }
+
+/// Keeps `keys_max` keys and `bytes_max` bytes of each value, and says nothing of the rest.
+class SmallStore final : public KeyValueStore {
+ public:
+  SmallStore(std::size_t keys_max, std::size_t bytes_max)
+      : keys_max_(keys_max), bytes_max_(bytes_max) {}
+
+  Result<Ack> put(std::string_view key, std::string_view value, Runtime&, Time) override {
+    values_[std::string(key)] = value.substr(0, bytes_max_);
+    if (values_.size() > keys_max_) values_.erase(values_.begin());
+    return Ack{};
+  }
+  Result<std::optional<Entry>> get(std::string_view key, Runtime&, Time) override {
+    const auto found = values_.find(std::string(key));
+    return found == values_.end() ? std::optional<Entry>() : Entry{found->second};
+  }
+  Result<Ack> remove(std::string_view key, Runtime&, Time) override {
+    values_.erase(std::string(key));
+    return Ack{};
+  }
+  Result<void> forget(std::string_view) override {
+    values_.clear();
+    return {};
+  }
+
+ private:
+  std::size_t keys_max_;
+  std::size_t bytes_max_;
+  std::map<std::string, std::string> values_{};
+};
+
+std::unique_ptr<KeyValueStore> make_roomy() { return std::make_unique<SmallStore>(64, 1 << 20); }
+std::unique_ptr<KeyValueStore> make_truncating() { return std::make_unique<SmallStore>(64, 65535); }
+std::unique_ptr<KeyValueStore> make_evicting() { return std::make_unique<SmallStore>(8, 1 << 20); }
+
+CAUSALCHECK_TEST(SampleKeys, RoomyHolds, make_roomy, {});
+CAUSALCHECK_TEST(SampleKeys, TruncatingBreaks, make_truncating, {.shrink_time = {}});
+CAUSALCHECK_TEST(SampleKeys, TruncatingHoldsWithoutSizes, make_truncating, {.vary = "keys,values"});
+CAUSALCHECK_TEST(SampleKeys, EvictingBreaks, make_evicting, {.shrink_time = {}});
+CAUSALCHECK_TEST(SampleKeys, EvictingHoldsOnOneKey, make_evicting, {.topics = 1});
+CAUSALCHECK_TEST(SampleKeys, EvictingHoldsAsACache, make_evicting,
+                 {.settings = {.keeps = Keeps::kCache}});
 
 CAUSALCHECK_CONFORMANCE(SampleConformance, StoreConforms, make_store);
 CAUSALCHECK_CONFORMANCE(SampleConformance, ForgetfulFails, make_forgetful);
