@@ -86,24 +86,45 @@ std::string value_name(const CLI::Option& option) {
   return name == "UINT" || name == "INT" ? "N" : name;
 }
 
-class HelpFormatter final : public CLI::Formatter {
- public:
-  std::string make_option(const CLI::Option* option, bool) const override {
-    const auto [names, meaning] = option_help(*option);
-    return row(names, meaning, width());
+std::string usage_line(const CLI::App& app, const std::string& name) {
+  std::string usage = "Usage: " + name + " [OPTIONS]";
+  for (const CLI::Option* option : app.get_options()) {
+    if (!option->get_positional()) continue;
+    const std::string word = option->get_name(true) + (option->get_expected_max() > 1 ? "..." : "");
+    usage += option->get_required() ? ' ' + word : " [" + word + ']';
   }
-  std::string make_subcommand(const CLI::App* command) const override {
-    return row(command->get_name(), command->get_description(), width());
-  }
-  std::string make_description(const CLI::App* app) const override {
-    return wrapped(app->get_description(), width());
-  }
-  std::string make_footer(const CLI::App* app) const override {
-    return wrapped(app->get_footer(), width());
-  }
+  return usage + (app.get_subcommands({}).empty() ? "\n" : " SUBCOMMAND\n");
+}
 
- private:
-  static std::size_t width() { return std::max(kWidthMin, columns_of(STDOUT_FILENO)); }
+/// Lays out the whole help, because CLI11's own layout and headings differ between its versions.
+class HelpFormatter final : public CLI::FormatterBase {
+ public:
+  std::string make_help(const CLI::App* app, std::string name, CLI::AppFormatMode) const override {
+    const std::size_t width = std::max(kWidthMin, columns_of(STDOUT_FILENO));
+    // Headings and their rows, in order of first use.
+    std::vector<std::pair<std::string, std::string>> sections{{"Positionals", ""}};
+    const auto add = [&](const std::string& heading, const std::string& text) {
+      const auto found =
+          std::ranges::find_if(sections, [&](const auto& one) { return one.first == heading; });
+      (found == sections.end() ? sections.emplace_back(heading, "") : *found).second += text;
+    };
+    for (const CLI::Option* option : app->get_options()) {
+      std::string heading = option->get_group();
+      if (heading.empty()) continue;
+      if (heading == CLI::OptionDefaults().get_group()) heading = "Options";
+      const auto [names, meaning] = option_help(*option);
+      add(option->get_positional() ? "Positionals" : heading, row(names, meaning, width));
+    }
+    for (const CLI::App* command : app->get_subcommands({})) {
+      if (command->get_group().empty()) continue;
+      add("Subcommands", row(command->get_name(), command->get_description(), width));
+    }
+    std::string help = wrapped(app->get_description(), width) + usage_line(*app, name);
+    for (const auto& [heading, rows] : sections) {
+      if (!rows.empty()) help += '\n' + heading + ":\n" + rows;
+    }
+    return help + '\n' + wrapped(app->get_footer(), width);
+  }
 };
 
 }  // namespace
@@ -147,8 +168,8 @@ void set_help_style(CLI::App& program) { program.formatter(std::make_shared<Help
 
 void add_help_commands(CLI::App& program, Action& action) {
   const auto asked = std::make_shared<std::string>();
-  CLI::App* help = program.add_subcommand("help", "Say how a command is used");
-  help->add_option("command", *asked, "The command; without one, all of them are listed")
+  CLI::App* help = program.add_subcommand("help", "Show the help for a command");
+  help->add_option("command", *asked, "The command; omit it to list all commands")
       ->type_name("COMMAND");
   help->callback([&program, &action, asked] {
     action = [&program, asked] {

@@ -92,8 +92,9 @@ int end_with(ExitCode code) { return static_cast<int>(finish_output(code)); }
 
 int run(int argc, const char* const* argv) {
   CLI::App program{
-      "CausalCheck finds the interleaving in which a storage backend shows an effect before its\n"
-      "cause, replays it from a seed, and explains it."};
+      "CausalCheck is a randomized consistency tester for storage backends. It "
+      "runs concurrent clients, injects faults, checks the history, and shrinks "
+      "and replays each failure."};
   program.name("causalcheck");
   program.set_version_flag("-V,--version", version_text(), "Print version and commit");
   set_help_style(program);
@@ -102,10 +103,11 @@ int run(int argc, const char* const* argv) {
       "Start here:\n"
       "  causalcheck fuzz memory --time 5s      fuzz the in-memory backend\n"
       "  causalcheck fuzz sqlite --runs 20      fuzz a real SQLite database\n"
-      "  causalcheck fuzz --help                everything that can be set\n\n"
+      "  causalcheck fuzz --help                list all flags\n\n"
       "Exit codes: 0 holds, 1 breaks, 2 unknown, 3 bad arguments, 4 the backend could not be "
-      "started or its adapter misused the interface, 5 internal error, 130 interrupted by Ctrl-C "
-      "and 143 by SIGTERM before anything broke: what broke until then is still 1.");
+      "started or its adapter misused the interface, 5 internal error, 130 interrupted by "
+      "Ctrl-C, 143 by SIGTERM. An interrupted run that had already found a violation exits "
+      "with 1.");
   Action action;
   add_fuzz(program, action);
   add_replay(program, action);

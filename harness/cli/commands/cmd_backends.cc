@@ -128,17 +128,14 @@ ExitCode run_backends(bool as_json) {
 void add_backends(CLI::App& program, Action& action) {
   const auto as_json = std::make_shared<bool>(false);
   CLI::App* command = program.add_subcommand(
-      "backends", "What can be fuzzed here: what each offers and claims, and what it lacks to run");
+      "backends", "List the built-in backends with their guarantees and requirements");
   command->add_flag("--json", *as_json, "Print one JSON object");
   command->footer(
       "  causalcheck backends\n"
       "  causalcheck backends --json\n\n"
-      "Of each: what it is, its settings (behind ?, with & between: 'fs?reads=feed'), what it "
-      "claims "
-      "and\n"
-      "offers, which faults it can undergo, and what is missing here to run it. One that stands by "
-      "its name\n"
-      "may start its server for a moment to ask it. Exit code 0.");
+      "Shows each backend's settings (written as in 'fs?reads=feed&sync=file'), its claimed "
+      "and offered guarantees, the faults it supports, and what must be installed to run it. "
+      "It may briefly start a local server to find out. Exit code: 0.");
   command->callback([&action, as_json] { action = [as_json] { return run_backends(*as_json); }; });
 }
 

@@ -115,12 +115,12 @@ ExitCode run_check(const CheckArguments& arguments) {
 
 void add_check(CLI::App& program, Action& action) {
   const auto arguments = std::make_shared<CheckArguments>();
-  CLI::App* command = program.add_subcommand("check", "Judge a recorded history, from anywhere");
+  CLI::App* command =
+      program.add_subcommand("check", "Check a recorded history, from CausalCheck or another tool");
   command
       ->add_option("history", arguments->paths,
-                   "A history of ours (docs/history-format.md) or of another tool "
-                   "(docs/formats.md), -, or an artifact folder, whose recorded run is judged; or "
-                   "several")
+                   "One or more histories (docs/history-format.md, docs/formats.md) or artifact "
+                   "directories, or - for standard input")
       ->required()
       ->type_name("PATH");
   add_file_options(*command, arguments->words);
@@ -128,15 +128,16 @@ void add_check(CLI::App& program, Action& action) {
   add_foreign_options(*command, arguments->foreign);
   command->add_flag("--json", arguments->json, "Print one JSON object");
   command->footer(
-      "A history without a header is judged as: slots as its lines show, latest reads, all four\n"
-      "session guarantees, level causal, scope all. The options override a header, too.\n\n"
+      "A history without a header is checked with latest reads, all four session guarantees, "
+      "level causal and scope all; offsets are inferred from its lines. Options override the "
+      "header.\n\n"
       "  causalcheck check run.jsonl\n"
       "  causalcheck check causalcheck-out/sqlite-8157\n"
       "  causalcheck check feed.jsonl --reads feed --level total\n"
       "  causalcheck check store/latest/history.edn --levels causal,read-atomic\n"
       "  causalcheck check recorded/*.jsonl\n\n"
-      "Exit code: 0 holds, 1 breaks, 2 unknown, 3 the file or an argument does not fit. Of several "
-      "files the worst counts: 1 before 3 before 2.");
+      "Exit code: 0 holds, 1 breaks, 2 unknown, 3 invalid file or argument. With several "
+      "files, 1 takes precedence over 3, and 3 over 2.");
   command->callback([&action, arguments, command] {
     action = [arguments] { return run_check(*arguments); };
     if (std::ranges::any_of(arguments->paths, has_document_history)) {

@@ -23,16 +23,18 @@ ExitCode run_child(const std::string& spec) {
 void add_child(CLI::App& program, Action& action) {
   const auto spec = std::make_shared<std::string>();
   CLI::App* command = program.add_subcommand(
-      "child", "Serve a backend to another process, by the exec protocol on standard input");
-  command->add_option("backend", *spec, "What to serve; `causalcheck backends` lists them")
+      "child", "Serve a backend over the exec protocol on standard input and output");
+  command
+      ->add_option("backend", *spec,
+                   "The backend to serve; `causalcheck backends` lists the choices")
       ->required()
       ->type_name("BACKEND");
   command->group("");  // no command for people: the program starts it itself
   command->footer(
-      "This is what process=child starts, so that a store can be killed with what it holds. By "
-      "hand:\n"
+      "process=child starts this command, so that a store's process can be killed. To use it "
+      "directly:\n"
       "  causalcheck fuzz 'exec:causalcheck child rocksdb?execution=threads'\n\n"
-      "docs/exec-protocol.md has the protocol. It ends with its input.");
+      "It exits at the end of its input. docs/exec-protocol.md describes the protocol.");
   command->callback([&action, spec] { action = [spec] { return run_child(*spec); }; });
 }
 

@@ -59,59 +59,56 @@ void add_clocks(CLI::App& program, Action& action) {
   const auto arguments = std::make_shared<ClocksArguments>();
   ClockRequest& request = arguments->request;
   CLI::App* command = program.add_subcommand(
-      "clocks",
-      "Ask a log with vector clocks: are they possible, where is the latest consistent "
-      "cut, which writes race");
+      "clocks", "Analyse a log with vector clocks: validity, consistent cuts and races");
   command
-      ->add_option(
-          "log", arguments->path,
-          "A log in ShiViz's format from whatever system, a history file, -, or an artifact "
-          "folder, whose recorded run is taken")
+      ->add_option("log", arguments->path,
+                   "A ShiViz log, a history, an artifact directory, or - for standard input")
       ->required()
       ->type_name("PATH");
   CLI::Option* check = command->add_flag(
       "--check", arguments->check,
-      "Are the clocks possible, and did marked messages arrive in causal order (the default)");
-  CLI::Option* cut = command->add_flag("--cut", arguments->cut,
-                                       "The latest consistent cut from the tails of the logs");
+      "Check that the clocks are valid and that marked messages arrived in causal "
+      "order (the default)");
+  CLI::Option* cut = command->add_flag("--cut", arguments->cut, "Find the latest consistent cut");
   CLI::Option* races =
-      command->add_flag("--races", arguments->races, "Concurrent writes to one resource");
+      command->add_flag("--races", arguments->races, "List concurrent writes to the same resource");
   CLI::Option* at =
       command
-          ->add_option("--at", request.at,
-                       "With --cut: what the event knows and what was recorded until then")
+          ->add_option(
+              "--at", request.at,
+              "With --cut: show the causal past of this event and what had been recorded by then")
           ->type_name("HOST:N");
-  CLI::Option* window = command
-                            ->add_option("--window", request.window_events,
-                                         "With --races: leave out what is more events apart")
-                            ->type_name("N")
-                            ->check(whole_number(1, std::numeric_limits<std::uint64_t>::max()));
+  CLI::Option* window =
+      command
+          ->add_option("--window", request.window_events,
+                       "With --races: ignore writes that are more than N events apart")
+          ->type_name("N")
+          ->check(whole_number(1, std::numeric_limits<std::uint64_t>::max()));
   check->excludes(cut)->excludes(races)->excludes(at)->excludes(window);
   cut->excludes(races)->excludes(window);
   at->excludes(races)->excludes(window);
   command
       ->add_option("--parser", request.format.parser,
-                   "What an event looks like: a regular expression with the groups host, clock and "
-                   "event. Otherwise the log's first line says, or it is ShiViz's usual one")
+                   "Regular expression for an event, with the groups host, clock and event. The "
+                   "default is the log's first line, or ShiViz's default")
       ->type_name("REGEX");
   command
-      ->add_option("--separator", request.format.separator,
-                   "What stands between two executions; its group trace names the next one")
+      ->add_option(
+          "--separator", request.format.separator,
+          "Regular expression that separates executions; its group trace names the next one")
       ->type_name("REGEX");
   command->add_flag("--skip-other-lines", arguments->skip_other_lines,
-                    "Leave out lines that are no event instead of refusing the log");
+                    "Skip lines that are not events instead of rejecting the log");
   command->add_flag("--json", arguments->json,
-                    "Print one JSON object, with the answer line by line");
+                    "Print one JSON object that includes the lines of text");
   command->footer(
       "  causalcheck clocks govector.log\n"
       "  causalcheck clocks app.log --races \\\n"
       "      --parser '^(?<host>\\w+) (?<clock>{[^}]*}) (?<event>.*)$'\n"
       "  causalcheck clocks history.jsonl --cut --at C2\n\n"
-      "Words in an event's text say more: #send=ID, #receive=ID, #write=RESOURCE. docs/clocks.md "
-      "has\n"
-      "the format. Exit code: 0 nothing to find fault with (--cut: the tails are consistent), 1 "
-      "there\n"
-      "is, 2 unknown, 3 the log cannot be read.");
+      "Mark an event by putting #send=ID, #receive=ID or #write=RESOURCE in its text; see "
+      "docs/clocks.md. Exit code: 0 no problem found (with --cut: the ends of the logs are "
+      "consistent), 1 a problem found, 2 unknown, 3 unreadable log.");
   command->callback([&action, arguments, command] {
     action = unless_sync(*command, arguments->path, [arguments] { return run_clocks(*arguments); });
   });

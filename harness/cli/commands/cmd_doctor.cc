@@ -197,11 +197,12 @@ ExitCode run_doctor(const DoctorArguments& a) {
 
 void add_doctor(CLI::App& program, Action& action) {
   const auto a = std::make_shared<DoctorArguments>();
-  CLI::App* command = program.add_subcommand(
-      "doctor", "Examine an adapter, check by check, before it is fuzzed for the first time");
-  command->add_option("backend", a->backend, "What to examine, named as `fuzz` takes it")
+  CLI::App* command =
+      program.add_subcommand("doctor", "Run conformance checks on an adapter before you fuzz it");
+  command->add_option("backend", a->backend, "The backend to check, written as for `fuzz`")
       ->type_name("BACKEND");
-  command->add_option("--check", a->only, "Only this check; may be given again")->type_name("NAME");
+  command->add_option("--check", a->only, "Run only this check; may be repeated")
+      ->type_name("NAME");
   add_key_options(*command, a->words);
   command->add_flag("--list", a->list, "List the checks and what each expects");
   command->add_flag("--json", a->json, "Print one JSON object");
@@ -209,12 +210,12 @@ void add_doctor(CLI::App& program, Action& action) {
       "  causalcheck doctor memory\n"
       "  causalcheck doctor fs:/tmp/store --check payloads\n"
       "  causalcheck doctor --list\n\n"
-      "A check that fails says what was expected, what came, what is usually wrong, and, where "
-      "one\nline mends it, that line. Where the backend dies, prints what is no answer, or refuses "
-      "the\nplainest calls, the others are left out. Each run has a new name, so that it meets "
-      "nothing that\nan earlier one left.\n\n"
-      "Exit code: 0 none failed, 1 some did, 4 the backend could not be started, 5 a call never\n"
-      "came back, 130 or 143 it was interrupted before one failed.");
+      "A failed check prints the expected and actual results, the likely cause and, if it has "
+      "one, a one-line fix. The remaining checks are skipped if the backend exits, prints an "
+      "invalid response or rejects basic calls. Each run uses new keys, so old data does not "
+      "affect it.\n\n"
+      "Exit code: 0 no check failed, 1 a check failed, 4 the backend could not be started, 5 a "
+      "call never returned, 130 or 143 interrupted before any failure.");
   command->callback([&action, a, command] {
     action = unless_sync(*command, a->backend, [a] { return run_doctor(*a); });
   });

@@ -113,35 +113,33 @@ ExitCode run_explain(const ExplainArguments& arguments) {
 
 void add_explain(CLI::App& program, Action& action) {
   const auto arguments = std::make_shared<ExplainArguments>();
-  CLI::App* command =
-      program.add_subcommand("explain", "Say in words what broke, and the chain behind it");
+  CLI::App* command = program.add_subcommand(
+      "explain", "Explain a violation and the causal chain that leads to it");
   add_path(*command, "history", arguments->path,
-           "A history of ours or of another tool, -, or an artifact folder, whose shrunk "
-           "run is explained if it "
-           "fails reliably");
-  CLI::Option* const json =
-      command->add_flag("--json", arguments->json, "Print one JSON object, with the words in it");
+           "A history, - for standard input, or an artifact directory, whose shrunk run "
+           "is used if it fails reliably");
+  CLI::Option* const json = command->add_flag(
+      "--json", arguments->json, "Print one JSON object that includes the explanation");
   command
       ->add_flag("--annotate", arguments->annotate,
-                 "Print for each event its number, what it was, the grounding and the clauses it "
-                 "adds, and the verdict so far")
+                 "Print each event with its number, the grounding and ordering constraints "
+                 "that it adds, and the verdict so far")
       ->excludes(json);
   command
       ->add_flag("--full", arguments->full,
-                 "As --annotate, repeating all clauses so far at each event")
+                 "Like --annotate, but repeat all earlier constraints at each event")
       ->excludes(json);
-  command->add_flag(
-      "--waits", arguments->waits,
-      "Print also what a causal receiver in each reader's place would have waited for");
+  command->add_flag("--waits", arguments->waits,
+                    "Also print what causal delivery would have made each reader wait for");
   add_file_options(*command, arguments->words);
   add_claim_options(*command, arguments->words);
   add_foreign_options(*command, arguments->foreign);
   command->footer(
       "  causalcheck explain causalcheck-out/sqlite-8157\n"
       "  causalcheck explain --annotate run.jsonl\n\n"
-      "P1: a client's own order. P2: a publish precedes every observation of it. P3: what a "
-      "client\n"
-      "observed first was published first. Exit code as of check.");
+      "The ordering constraints are P1, a client's program order; P2, a write precedes every "
+      "read of it; and P3, what a client read first was written first. Exit codes are those of "
+      "check.");
   command->callback([&action, arguments, command] {
     action = [arguments] { return run_explain(*arguments); };
     if (!has_document_history(arguments->path)) return;

@@ -58,9 +58,9 @@ ExitCode run_export(const ExportArguments& arguments) {
 void add_export(CLI::App& program, Action& action) {
   const auto arguments = std::make_shared<ExportArguments>();
   CLI::App* command =
-      program.add_subcommand("export", "Write a history for another program to show");
+      program.add_subcommand("export", "Convert a history for another checker or viewer");
   add_path(*command, "history", arguments->path,
-           "A history file, -, or an artifact folder, whose recorded run is written");
+           "A history, an artifact directory, or - for standard input");
   command
       ->add_option("--format", arguments->format,
                    "shiviz: a log with vector clocks; jepsen, plume or dbcop: keys, values and "
@@ -74,14 +74,11 @@ void add_export(CLI::App& program, Action& action) {
   command->footer(
       "  causalcheck export --format shiviz history.jsonl -o history.log\n"
       "  causalcheck export --format jepsen history.jsonl -o history.edn\n\n"
-      "shiviz: a lane for each client and one for the log. Open the file in ShiViz, or ask "
-      "`causalcheck\n"
-      "clocks` about it. docs/clocks.md says what its clocks know.\n\n"
-      "jepsen, plume, dbcop: topics are keys, clients are sessions. A feed, whose reads hand over "
-      "one\n"
-      "message after another, has a form in jepsen only, that of Jepsen's Kafka tests. "
-      "docs/formats.md\n"
-      "says what is left out.");
+      "shiviz has one lane per client and one for the log. Open the file in ShiViz or pass it "
+      "to `causalcheck clocks`; see docs/clocks.md.\n\n"
+      "In jepsen, plume and dbcop, topics become keys and clients become sessions. A feed can "
+      "only be exported to jepsen, in the form of its Kafka tests. docs/formats.md lists what "
+      "is lost.");
   command->callback([&action, arguments, command] {
     action = unless_sync(*command, arguments->path, [arguments] { return run_export(*arguments); });
   });

@@ -219,111 +219,123 @@ ExitCode run_fuzz(const FuzzArguments& a) {
 
 void add_fuzz(CLI::App& program, Action& action) {
   const auto a = std::make_shared<FuzzArguments>();
-  CLI::App* command =
-      program.add_subcommand("fuzz", "Drive a backend with seeded cascades and judge every run");
-  command->add_option("backend", a->backend, "What to fuzz; `causalcheck backends` lists them")
+  CLI::App* command = program.add_subcommand(
+      "fuzz", "Run random concurrent workloads on a backend and check each history");
+  command
+      ->add_option("backend", a->backend,
+                   "The store to test; `causalcheck backends` lists the choices")
       ->required()
       ->type_name("BACKEND");
-  command->add_option("--seed", a->seed, "The first seed; alone it means one run")->type_name("N");
-  command->add_option("--seeds", a->seeds, "A range of seeds, both included")->type_name("A..B");
-  command->add_option("--runs", a->runs, "How many runs, one seed each")->type_name("N");
-  command->add_option("--time", a->time, "For how long: 60s, 10m. Without any extent: 10s")
+  // A flag is listed under the heading that was set last.
+  const auto group = [command](const char* heading) { command->option_defaults()->group(heading); };
+  group("Budget");
+  command->add_option("--seed", a->seed, "First seed. Without --runs or --time, make only this run")
+      ->type_name("N");
+  command->add_option("--seeds", a->seeds, "Range of seeds, inclusive")->type_name("A..B");
+  command->add_option("--runs", a->runs, "Number of runs, each with its own seed")->type_name("N");
+  command
+      ->add_option("--time", a->time,
+                   "Time limit, such as 60s or 10m. It is 10s if no budget is given")
       ->type_name("TIME");
-  command->add_option("--clients", a->clients, "Clients in a run")->capture_default_str();
-  command->add_option("--events", a->events, "Publishes and observations in a run")
+  command->add_option("--jobs", a->jobs, "Number of parallel runs, each on its own backend")
+      ->capture_default_str();
+  command
+      ->add_option("--shard", a->shard,
+                   "Run only part I of N of the seeds; `causalcheck merge` combines the results")
+      ->type_name("I/N");
+  command->add_flag("--resume", a->resume,
+                    "Save a checkpoint in --out, and resume from it if it exists");
+  command->add_flag("--keep-going", a->keep_going, "Do not stop at the first violation");
+  group("Workload and faults");
+  command->add_option("--clients", a->clients, "Number of concurrent clients")
+      ->capture_default_str();
+  command->add_option("--events", a->events, "Number of writes and reads per run")
       ->capture_default_str()
       ->each([given = &a->events_given](const std::string&) { *given = true; });
   command
-      ->add_option("--topics", a->topics,
-                   "Topics in a run; 3 if an isolation level is claimed, 1 to 64 if keys vary")
+      ->add_option(
+          "--topics", a->topics,
+          "Number of keys or logs; 3 if an isolation level is claimed, 1 to 64 if keys vary")
       ->capture_default_str()
       ->each([given = &a->topics_given](const std::string&) { *given = true; });
   command
-      ->add_option("--vary", a->vary,
-                   "What differs from run to run: all, none, or a list of keys, sizes, values, "
-                   "bursts and events. By default all that no flag fixes for exec:, else none")
+      ->add_option(
+          "--vary", a->vary,
+          "What varies between runs: all, none, or a list of keys, sizes, values, "
+          "bursts and events. The default for exec: is all that no flag fixes, otherwise none")
       ->type_name("LIST");
   command
       ->add_option("--pipeline", a->pipeline,
-                   "Commits in flight per client, at most; where the backend allows it")
+                   "Maximum writes in flight per client, if the backend supports it")
       ->capture_default_str();
   command
       ->add_option("--faults", a->faults,
-                   "What the world does to it: none, light, heavy, or a list; docs/faults.md")
+                   "Faults to inject: none, light, heavy, or a list; see docs/faults.md")
       ->type_name("PROFILE|LIST")
       ->capture_default_str();
   command
       ->add_option("--env", a->environment,
-                   "An environment variable that matters to the backend: plans and `Again:` lines "
-                   "carry its value, without passwords")
+                   "An environment variable that the backend needs. Plans and `Again:` lines "
+                   "record its value, without passwords")
       ->type_name("NAME[=VALUE]")
       ->allow_extra_args(false)
       ->take_all();
+  group("Checks");
   add_claim_options(*command, a->words);
   add_key_options(*command, a->words);
   add_error_rate_option(*command, a->limits);
   add_timeout_options(*command, a->limits);
-  command->add_option("--jobs", a->jobs, "Threads; each makes whole runs on a backend of its own")
-      ->capture_default_str();
-  command
-      ->add_option(
-          "--shard", a->shard,
-          "Make only the I-th of N shares of the seeds; `causalcheck merge` puts them together")
-      ->type_name("I/N");
-  command->add_flag(
-      "--resume", a->resume,
-      "Keep in --out how far the campaign is; the same command then goes on from there");
-  command->add_flag("--keep-going", a->keep_going, "Do not stop at the first violation");
-  command->add_option("--out", a->out, "Where failing runs leave their artifacts")
+  group("Failures");
+  command->add_option("--out", a->out, "Directory for the artifacts of failing runs")
       ->type_name("DIR")
       ->capture_default_str();
   command
-      ->add_option("--shrink-time", a->shrink_time,
-                   "How long each kind of violation is shrunk, 20s by default; 0: not at all")
+      ->add_option(
+          "--shrink-time", a->shrink_time,
+          "Time limit for shrinking each kind of violation, 20s by default; 0 turns shrinking off")
       ->type_name("TIME");
-  command->add_option("--shrink-runs", a->shrink_runs, "And with how many runs, at most")
+  command
+      ->add_option("--shrink-runs", a->shrink_runs,
+                   "Maximum number of runs for shrinking each kind of violation")
       ->type_name("N");
   command
       ->add_option("--corpus", a->corpus,
-                   "Run the plans saved in this folder first, and save what is found there. Or in "
-                   "a bucket: s3://HOST:PORT/BUCKET")
+                   "Replay the failures saved here first, and save new ones here: a directory, "
+                   "or s3://HOST:PORT/BUCKET")
       ->type_name("DIR");
   command
-      ->add_option(
-          "--known", a->known,
-          "Failures that are accepted for a while: a line each, with fingerprint, last day "
-          "and reason. They are shown, and do not fail the run")
+      ->add_option("--known", a->known,
+                   "Known failures, one per line: fingerprint, expiry date and reason. They are "
+                   "reported but do not fail the campaign")
       ->type_name("FILE");
+  group("Output");
+  command->add_flag("--json", a->json, "Print one JSON object");
   command->add_option("--history", a->history, "Write the history of the first seed to this file")
       ->type_name("FILE");
-  command
-      ->add_option("--junit", a->junit,
-                   "Write a JUnit file: a test case for each guarantee, failures in full")
+  command->add_option("--junit", a->junit, "Write a JUnit report with one test case per guarantee")
       ->type_name("FILE");
   command
       ->add_option("--html", a->html,
-                   "Write a page about the whole campaign, index.html, into this folder. It "
-                   "refreshes itself until the end")
+                   "Write a campaign report, index.html, to this directory and keep it up to date")
       ->type_name("DIR");
   command
       ->add_option("--prometheus", a->prometheus,
-                   "Keep a text file of metrics for Prometheus up to date")
+                   "Write Prometheus metrics to this file and keep it up to date")
       ->type_name("FILE");
+  group("Scheduling and model checking");
   add_search_options(*command, *a);
-  command->add_flag("--json", a->json, "Print one JSON object");
   command->footer(
-      "  causalcheck fuzz memory                            ten seconds, fresh seeds\n"
+      "  causalcheck fuzz memory                            ten seconds, random seeds\n"
       "  causalcheck fuzz sqlite --runs 200 --jobs 2        a real database file\n"
       "  causalcheck fuzz 'fs:/tmp/store?reads=feed' --time 10m --keep-going\n"
-      "  causalcheck fuzz memory --seed 8157                that run again\n"
+      "  causalcheck fuzz memory --seed 8157                repeat one run\n"
       "  causalcheck fuzz memory --every-interleaving --clients 2 --calls 6\n"
-      "  causalcheck fuzz fs --faults heavy --time 60s      under all that can befall it\n"
-      "  causalcheck fuzz sync:engine.mjs --faults heavy    a sync engine of yours\n"
+      "  causalcheck fuzz fs --faults heavy --time 60s      all faults that it supports\n"
+      "  causalcheck fuzz sync:engine.mjs --faults heavy    your own sync engine\n"
       "  causalcheck fuzz memory --faults drop-answer,late-request --runs 1000\n\n"
-      "The first line printed runs the same seeds again; a failing run also leaves a folder for\n"
-      "`causalcheck replay`. Exit code: 0 holds, 1 breaks, 2 unknown; interrupted by Ctrl-C 130, "
-      "by "
-      "SIGTERM 143, or 1 if something broke before.");
+      "The output includes a command that repeats the same seeds. A failing run also leaves a "
+      "directory for `causalcheck replay`. Exit code: 0 holds, 1 breaks, 2 unknown; 130 after "
+      "Ctrl-C and 143 after SIGTERM, unless a violation was already found.");
   command->callback([&action, a, command] {
     if (!is_sync_engine(a->backend)) {
       action = [a] { return run_fuzz(*a); };

@@ -118,27 +118,30 @@ ExitCode run_merge(const std::vector<std::string>& folders, FuzzArguments a) {
 void add_merge(CLI::App& program, Action& action) {
   const auto a = std::make_shared<MergeArguments>();
   CLI::App* command = program.add_subcommand(
-      "merge", "Make one verdict, page, JUnit file and corpus out of the shards of a campaign");
-  command->add_option("folders", a->folders, "What the shards had as --out, or a folder above them")
+      "merge", "Combine the shards of a campaign into one verdict, report and corpus");
+  command
+      ->add_option("folders", a->folders,
+                   "The shards' --out directories, or a directory that contains them")
       ->required()
       ->type_name("DIR");
-  command->add_option("--out", a->files.out, "Where index.html, junit.xml and corpus are written")
+  command->add_option("--out", a->files.out, "Directory for index.html, junit.xml and corpus")
       ->type_name("DIR")
       ->capture_default_str();
-  command->add_option("--html", a->files.html, "Another folder for the page")->type_name("DIR");
-  command->add_option("--junit", a->files.junit, "Another name for the JUnit file")
+  command->add_option("--html", a->files.html, "Write the HTML report to this directory instead")
+      ->type_name("DIR");
+  command->add_option("--junit", a->files.junit, "Write the JUnit report to this file instead")
       ->type_name("FILE");
   command
       ->add_option("--corpus", a->files.corpus,
-                   "Another corpus to add the findings to: a folder, or s3://HOST:PORT/BUCKET")
+                   "Add the failures to this corpus instead: a directory, or s3://HOST:PORT/BUCKET")
       ->type_name("DIR");
   command->add_flag("--json", a->files.json, "Print one JSON object");
   command->footer(
       "  causalcheck fuzz sqlite --seeds 1..400 --shard 1/2 --out shards/1\n"
       "  causalcheck fuzz sqlite --seeds 1..400 --shard 2/2 --out shards/2\n"
       "  causalcheck merge shards\n\n"
-      "Exit code: 0 holds, 1 something broke in any shard, 2 unknown. A shard that is missing or "
-      "unfinished is named, with the command that finishes it; until then nothing holds.");
+      "Exit code: 0 holds, 1 a shard found a violation, 2 unknown. The verdict cannot be holds "
+      "while a shard is missing or unfinished; merge prints the command that finishes it.");
   command->callback([&action, a] { action = [a] { return run_merge(a->folders, a->files); }; });
 }
 

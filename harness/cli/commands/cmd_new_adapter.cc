@@ -81,27 +81,27 @@ ExitCode run_new_adapter(const NewAdapterArguments& a) {
 void add_new_adapter(CLI::App& program, Action& action) {
   const auto a = std::make_shared<NewAdapterArguments>();
   CLI::App* command = program.add_subcommand(
-      "new-adapter", "Write the skeleton of an adapter that builds and runs, with its test");
-  command->add_option("name", a->name, "What it is called: my-store")
+      "new-adapter", "Generate a working adapter and its test, as a starting point");
+  command->add_option("name", a->name, "Name of the adapter, such as my-store")
       ->required()
       ->type_name("NAME");
-  command->add_option("--language", a->language, "What it is written in: cpp, python or node")
+  command->add_option("--language", a->language, "Language: cpp, python, node, go or rust")
       ->type_name("LANGUAGE")
       ->capture_default_str();
   command
-      ->add_option("--kind", a->kind,
-                   "What kind of store it is: keys, with put, get and delete, or a log, in which "
-                   "every message stays. Asked for at a terminal; else a log")
+      ->add_option(
+          "--kind", a->kind,
+          "Kind of store: keys (put, get and delete), log (append-only) or sync (a "
+          "sync engine, in node). Asked for at a terminal; otherwise log, or keys in go and rust")
       ->type_name("KIND");
-  command->add_option("--dir", a->folder, "The folder to write; by default one named after it")
+  command->add_option("--dir", a->folder, "Directory to create; by default the name of the adapter")
       ->type_name("DIR");
   command->footer(
       "  causalcheck new-adapter my-store\n"
       "  causalcheck new-adapter my-store --kind keys --language python\n\n"
-      "cpp makes a CMake project of one store and its GoogleTest suite, which uses the installed\n"
-      "package. python and node make a class to fill in, its test, and a copy of the library that "
-      "speaks the protocol. Prints what was written "
-      "and the commands to go on with.");
+      "cpp gives a CMake project with a GoogleTest suite, which uses the installed package. "
+      "The other languages give a program to fill in, its test, and the code that implements "
+      "the protocol. The command prints the files it wrote and what to run next.");
   command->callback([&action, a] { action = [a] { return run_new_adapter(*a); }; });
 }
 

@@ -146,26 +146,26 @@ void add_faults(CLI::App& command, ProxyArguments& a) {
   };
   command
       .add_option("--way", a.way,
-                  "Which bytes --delay, --jitter, --bandwidth, --flip, --block and --drop act on: "
-                  "requests, answers or both")
+                  "Direction that --delay, --jitter, --bandwidth, --flip, --block and --drop "
+                  "affect: requests, answers or both")
       ->check(one_of({"requests", "answers", "both"}))
       ->type_name("WAY")
       ->capture_default_str()
       ->group(group);
-  time("--delay", a.delay, "Everything takes so much longer: 20ms");
-  time("--jitter", a.jitter, "And up to so much more, drawn anew for each piece");
-  number("--bandwidth", a.bandwidth, "Bytes a second at most: 500, 100K, 2M");
-  number("--cut-after", a.cut_after, "Let N bytes of answers through, then close the connection");
-  number("--reset-after", a.reset_after, "The same by a reset");
-  number("--flip", a.flip, "Flip one bit in about one byte of N");
-  command.add_flag("--block", a.block, "Hold everything until it is let go")->group(group);
-  command.add_flag("--drop", a.drop, "Read everything and throw it away")->group(group);
-  command.add_flag("--half-open", a.half_open, "Accept connections and answer nothing")
+  time("--delay", a.delay, "Added latency, such as 20ms");
+  time("--jitter", a.jitter, "Maximum extra random latency per chunk");
+  number("--bandwidth", a.bandwidth, "Maximum bytes per second, such as 500, 100K or 2M");
+  number("--cut-after", a.cut_after, "Close the connection after N bytes of responses");
+  number("--reset-after", a.reset_after, "Reset the connection after N bytes of responses");
+  number("--flip", a.flip, "Flip a bit in about one of every N bytes");
+  command.add_flag("--block", a.block, "Hold back all data until the fault ends")->group(group);
+  command.add_flag("--drop", a.drop, "Discard all data")->group(group);
+  command.add_flag("--half-open", a.half_open, "Accept connections but never respond")
       ->group(group);
   command.add_flag("--down", a.down, "Reset connections and refuse new ones")->group(group);
   command.add_flag("--reset", a.reset, "Reset all connections; needs --every")->group(group);
-  time("--every", a.every, "The faults act from time to time only: so long from one to the next");
-  time("--for", a.length, "And so long each time");
+  time("--every", a.every, "Inject the faults periodically, at this interval");
+  time("--for", a.length, "Duration of each periodic fault");
 }
 
 }  // namespace
@@ -173,14 +173,12 @@ void add_faults(CLI::App& command, ProxyArguments& a) {
 void add_proxy(CLI::App& program, Action& action) {
   const auto a = std::make_shared<ProxyArguments>();
   CLI::App* command = program.add_subcommand(
-      "proxy", "A TCP proxy that delays, cuts, resets and corrupts what goes to a server");
-  command->add_option("--listen", a->listen, "Where clients connect; port 0: a free one")
+      "proxy", "Run a TCP proxy that delays, cuts, resets or corrupts traffic");
+  command->add_option("--listen", a->listen, "Address to listen on; port 0 picks a free port")
       ->required()
       ->type_name("[HOST:]PORT");
-  command->add_option("--to", a->to, "The server that is behind it")
-      ->required()
-      ->type_name("[HOST:]PORT");
-  command->add_option("--seed", a->seed, "What jitter and flips are drawn from")
+  command->add_option("--to", a->to, "Address of the server")->required()->type_name("[HOST:]PORT");
+  command->add_option("--seed", a->seed, "Random seed for jitter and bit flips")
       ->type_name("N")
       ->capture_default_str();
   add_faults(*command, *a);
@@ -189,10 +187,9 @@ void add_proxy(CLI::App& program, Action& action) {
       "  causalcheck proxy --listen 7101 --to 7001 --down --every 5s --for 200ms\n"
       "  causalcheck proxy --listen 7101 --to db.example:5432 --way answers \\\n"
       "      --block --every 10s --for 1s\n\n"
-      "Without faults it passes everything on as it is. A HOST that is left out is 127.0.0.1: "
-      "nobody\n"
-      "else can connect. Each connection is told when it begins, and when it ends with what took\n"
-      "effect on it (docs/proxy.md). Ctrl-C ends it, with exit code 0; 4: it cannot listen there.");
+      "Without faults, traffic passes unchanged. HOST defaults to 127.0.0.1, which accepts "
+      "only local connections. The proxy logs each connection and the faults that affected it "
+      "(docs/proxy.md). Exit code: 0 after Ctrl-C, 4 if it cannot listen.");
   command->callback([&action, a] { action = [a] { return run_proxy(*a); }; });
 }
 

@@ -196,39 +196,37 @@ void add_replay(CLI::App& program, Action& action) {
   const auto a = std::make_shared<ReplayArguments>();
   CLI::App* command = program.add_subcommand("replay", "Run a recorded plan again");
   add_path(*command, "recorded", a->path,
-           "A plan file, a history with a plan in its header, an artifact folder, an entry "
-           "of a corpus, or -");
+           "A plan, a history with a plan in its header, an artifact directory, a "
+           "corpus entry, or - for standard input");
   command
       ->add_option("--backend", a->backend,
-                   "Run on this backend instead of the recorded one: another address, or the "
-                   "command with its password")
+                   "Use this backend instead of the recorded one, for example to give another "
+                   "address or a password")
       ->type_name("BACKEND");
   command
       ->add_option("--times", a->times,
-                   "How often; by default once, or 10 times where threads race each other")
+                   "Number of replays; by default 1, or 10 if the backend is not deterministic")
       ->type_name("N")
       ->check(whole_number(1, 1'000'000));
   command
       ->add_option("--env", a->environment,
-                   "An environment variable, in place of the value that the plan has for it")
+                   "Override an environment variable that the plan recorded")
       ->type_name("NAME[=VALUE]")
       ->allow_extra_args(false)
       ->take_all();
   add_file_options(*command, a->words);
   add_claim_options(*command, a->words);
   add_timeout_options(*command, a->limits);
-  command->add_flag("--json", a->json,
-                    "Print one JSON object: the verdict as of check, and the grade as \"replay\"");
+  command->add_flag(
+      "--json", a->json,
+      "Print one JSON object like that of check, with the result of the replay in \"replay\"");
   command->footer(
       "  causalcheck replay causalcheck-out/memory-8157\n"
       "  causalcheck replay causalcheck-out/memory-8157/plan.json --times 20\n\n"
-      "Says whether the history came out identical, the same violation showed (in k of n runs), "
-      "or\n"
-      "nothing did, and explains what was found. A backend on threads is made to take its calls "
-      "in\n"
-      "the recorded order, when the history is there. Exit code as of fuzz; 2 (unknown) where "
-      "what\n"
-      "broke then does not break now: that alone proves nothing.");
+      "Reports whether the history was identical, the same violation reproduced (in k of n "
+      "runs) or none did, and explains what it found. If the history is available, a threaded "
+      "backend receives its calls in the recorded order. Exit codes are those of fuzz. A "
+      "failure that does not reproduce gives 2 (unknown), since that does not show it is fixed.");
   command->callback([&action, a, command] {
     action = [a] { return run_replay(*a); };
     if (!has_document_file(a->path)) return;

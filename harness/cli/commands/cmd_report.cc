@@ -154,16 +154,18 @@ ExitCode run_report(const ReportArguments& a) {
 void add_report(CLI::App& program, Action& action) {
   const auto a = std::make_shared<ReportArguments>();
   CLI::App* command = program.add_subcommand(
-      "report", "Draw a run: one HTML file that opens anywhere, or a picture of the conflict");
+      "report", "Draw a run as a self-contained HTML file, or its violation as SVG");
   add_path(*command, "history", a->path,
-           "A history of ours or of another tool, -, or an artifact folder, whose shrunk "
-           "run is shown first if it "
-           "fails reliably");
-  add_output_option(*command, a->output, "The HTML file; report.html beside the history");
-  command->add_option("--svg", a->svg, "Write only the picture of the conflict; with -o both")
+           "A history, - for standard input, or an artifact directory, whose shrunk run "
+           "is shown first if it fails reliably");
+  add_output_option(*command, a->output,
+                    "The HTML file; by default report.html next to the history");
+  command
+      ->add_option("--svg", a->svg, "Write only the diagram of the violation; with -o, write both")
       ->type_name("FILE");
   command
-      ->add_option("--compare", a->compare, "Another history, or artifact folder, to set beside it")
+      ->add_option("--compare", a->compare,
+                   "A second history or artifact directory to show alongside")
       ->type_name("PATH");
   add_file_options(*command, a->words);
   add_claim_options(*command, a->words);
@@ -173,11 +175,9 @@ void add_report(CLI::App& program, Action& action) {
       "  causalcheck report run.jsonl -o run.html\n"
       "  causalcheck report run.jsonl --svg conflict.svg\n"
       "  causalcheck report before.jsonl --compare after.jsonl\n\n"
-      "The file needs no network and no other file: verdict and picture show with scripts off, "
-      "the\n"
-      "timeline below them with scripts on; press ? in it for its keys. `causalcheck explain` "
-      "draws\n"
-      "the same conflict in the terminal. Exit code as of check.");
+      "The file works offline. Only its timeline needs JavaScript; press ? there for keyboard "
+      "shortcuts. `causalcheck explain` draws the same violation in the terminal. Exit codes "
+      "are those of check.");
   command->callback([&action, a, command] {
     action = [a] { return run_report(*a); };
     if (!has_document_history(a->path)) return;

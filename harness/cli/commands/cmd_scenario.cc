@@ -85,15 +85,16 @@ ExitCode run_scenario_command(const ScenarioArguments& arguments) {
 void add_scenario(CLI::App& program, Action& action) {
   const auto arguments = std::make_shared<ScenarioArguments>();
   CLI::App* command = program.add_subcommand(
-      "scenario", "Play a small fixed run of a causal protocol and show what waits for what");
-  command->add_option("scenario", arguments->path, "A scenario (docs/scenarios.md), or -")
+      "scenario", "Run a scripted scenario of a causal protocol and show which messages wait");
+  command
+      ->add_option("scenario", arguments->path,
+                   "A scenario file (docs/scenarios.md), or - for standard input")
       ->required()
       ->type_name("FILE");
   command
-      ->add_option(
-          "--order", arguments->order,
-          "Deliver in this order instead of the scenario's own: immediate, fifo, causal or "
-          "total; it is judged as before")
+      ->add_option("--order", arguments->order,
+                   "Override the scenario's delivery order: immediate, fifo, causal or total. "
+                   "The checks stay the same")
       ->type_name("ORDER");
   add_output_option(*command, arguments->history_path, "Write the history to this file",
                     "--history");
@@ -104,7 +105,7 @@ void add_scenario(CLI::App& program, Action& action) {
       "  causalcheck scenario fixtures/scenarios/slow-path.json --order immediate\n"
       "  causalcheck scenario fixtures/scenarios/vsync/crash-in-flush.json\n"
       "  causalcheck scenario fixtures/scenarios/concurrent.json --level total\n\n"
-      "Exit code as of check: 1 where the scenario is there to show what breaks.");
+      "Exit codes are those of check, so a scenario that demonstrates a violation gives 1.");
   command->callback([&action, arguments, command] {
     action = unless_sync(*command, arguments->path,
                          [arguments] { return run_scenario_command(*arguments); });

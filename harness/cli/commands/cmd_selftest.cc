@@ -82,51 +82,48 @@ ExitCode run_selftest(const SelftestArguments& arguments) {
 void add_selftest(CLI::App& program, Action& action) {
   const auto arguments = std::make_shared<SelftestArguments>();
   CLI::App* command = program.add_subcommand(
-      "selftest", "Prove the harness's power: each planted bug is found, no legal twin is accused");
-  command->add_option("--only", arguments->only, "Just this planted bug; may be repeated")
+      "selftest", "Check that every planted bug is found and its bug-free control passes");
+  command->add_option("--only", arguments->only, "Test only this planted bug; may be repeated")
       ->type_name("NAME");
-  command->add_option("--runs", arguments->twin_runs, "Runs of each legal twin")
+  command->add_option("--runs", arguments->twin_runs, "Number of runs of each bug-free control")
       ->check(whole_number(1, 100'000'000))
       ->capture_default_str();
-  command->add_option("--starts", arguments->starts, "Starting seeds for each form of each bug")
+  command
+      ->add_option("--starts", arguments->starts,
+                   "Number of starting seeds for each form of each bug")
       ->check(whole_number(1, 100'000))
       ->capture_default_str();
   command
       ->add_option("--shrinks", arguments->shrinks,
-                   "Of the runs that found a form, how many are shrunk")
+                   "Number of failing runs to shrink for each form")
       ->check(whole_number(0, 100'000))
       ->capture_default_str();
-  command->add_option("--jobs", arguments->jobs, "Threads; as many as the machine has by default")
+  command->add_option("--jobs", arguments->jobs, "Number of threads; one per processor by default")
       ->check(whole_number(1, 1024));
-  command->add_flag("--sync")->description("The bugs planted in the reference sync engine instead");
+  command->add_flag("--sync")->description(
+      "Test the bugs planted in the reference sync engine instead");
   command->add_flag("--json", arguments->json, "Print one JSON object");
   command->footer(
-      "Fuzzes deliberately wrong backends (fixtures/bugs/) as `fuzz planted:NAME OPTIONS` would, "
-      "each from 20 starting seeds until something breaks, and in its rare form, where the defect "
-      "can act once a run at most (planted:NAME/rare). Beside each runs its legal twin "
-      "(planted:NAME/twin): the same without the defect, with the same options.\n"
-      "\n"
+      "Fuzzes each deliberately wrong backend (fixtures/bugs/) as `fuzz planted:NAME OPTIONS` "
+      "would, until it fails. It does the same for the rare form, whose bug triggers at most "
+      "once per run (planted:NAME/rare), and runs the bug-free control (planted:NAME/twin) "
+      "with the same options.\n\n"
       "For each form it prints\n"
-      "  options          what `fuzz` needs to show it: faults, topics, commits in flight\n"
-      "  found            from how many of the starting seeds\n"
-      "  reported         which guarantees must be reported, and in how many of the runs that "
-      "found "
-      "the bug each of them was\n"
-      "  median, worst    how many runs it took; at most 100 (rare form: 1,000) in the median\n"
+      "  options          the flags that `fuzz` needs to find it\n"
+      "  found            how many starting seeds found it\n"
+      "  reported         the expected guarantees, and how often each was reported\n"
+      "  median, worst    runs until found; the median must be at most 100 (rare form: 1,000)\n"
       "  found by         the scheduling strategy of the runs that found it\n"
-      "  defect acted in  the share of operations; below 2 % in the rare form\n"
-      "  shrunk to, in    the largest shrunk history, at most 8 events, and the longest time of a "
-      "processor that shrinking took, at most 20 s\n"
-      "\n"
+      "  defect acted in  the share of operations affected; below 2 % in the rare form\n"
+      "  shrunk to, in    the largest shrunk history (at most 8 events) and the longest CPU "
+      "time for shrinking (at most 20 s)\n\n"
       "Examples:\n"
       "  causalcheck selftest\n"
       "  causalcheck selftest --only two-winners --runs 100000\n"
-      "  causalcheck fuzz planted:hole --faults crash     what such a bug looks like\n"
-      "\n"
-      "Exit code: 0, 1 if a bug is missed, reported as the wrong guarantee or misses a bar above, "
-      "or "
-      "if a twin is accused; when interrupted before anything of that, 130 (SIGINT) or 143 "
-      "(SIGTERM).");
+      "  causalcheck fuzz planted:hole --faults crash     see one such failure\n\n"
+      "Exit code: 1 if a bug is missed, is reported as the wrong guarantee or exceeds a limit "
+      "above, or if a control fails; otherwise 0, or 130 (SIGINT) or 143 (SIGTERM) if "
+      "interrupted.");
   command->callback([&action, arguments, command] {
     action = [arguments] { return run_selftest(*arguments); };
     const auto is_sync_bug = [](const std::string& name) {

@@ -186,42 +186,40 @@ ExitCode run_serve(const ServeArguments& a) {
 void add_serve(CLI::App& program, Action& action) {
   const auto a = std::make_shared<ServeArguments>();
   CLI::App* command = program.add_subcommand(
-      "serve", "Watch runs in a browser, record by record, with clocks and hold-back queues");
-  command->add_option("backend", a->backend, "What to run; `causalcheck backends` lists them")
+      "serve", "Watch runs step by step in a browser, with vector clocks and hold-back queues");
+  command
+      ->add_option("backend", a->backend,
+                   "The backend to run; `causalcheck backends` lists the choices")
       ->required()
       ->type_name("BACKEND");
   command
-      ->add_option("--scenario", a->scenarios,
-                   "A scenario to choose from; may be given several times")
+      ->add_option("--scenario", a->scenarios, "A scenario to offer on the page; may be repeated")
       ->type_name("FILE");
-  command->add_option("--port", a->port, "The port; a free one by default")
+  command->add_option("--port", a->port, "Port to listen on; a free one by default")
       ->type_name("N")
       ->check(whole_number(0, 65535));
   command
       ->add_option("--address", a->address,
-                   "The address to listen on. Whoever reaches it can start runs and save artifacts "
-                   "here")
+                   "Address to listen on. Anyone who can reach it can start runs and save "
+                   "artifacts on this machine")
       ->type_name("IP")
       ->capture_default_str();
-  command->add_option("--seed", a->seed, "The seed to begin with")
-      ->type_name("N")
+  command->add_option("--seed", a->seed, "First seed")->type_name("N")->capture_default_str();
+  command->add_option("--clients", a->clients, "Number of concurrent clients")
       ->capture_default_str();
-  command->add_option("--clients", a->clients, "Clients in a run")->capture_default_str();
-  command->add_option("--events", a->events, "Publishes and observations in a run")
+  command->add_option("--events", a->events, "Number of writes and reads per run")
       ->check(whole_number(1, kEventsMax))
       ->capture_default_str();
-  command->add_option("--topics", a->topics, "Topics in a run")->capture_default_str();
-  command->add_option("--out", a->out, "Where runs that are saved leave their artifacts")
+  command->add_option("--topics", a->topics, "Number of keys or logs")->capture_default_str();
+  command->add_option("--out", a->out, "Directory for the artifacts of saved runs")
       ->type_name("DIR")
       ->capture_default_str();
   add_claim_options(*command, a->words);
   command->footer(
       "  causalcheck serve broadcast --scenario fixtures/scenarios/slow-path.json\n"
       "  causalcheck serve planted:stale-follower --seed 7 --events 20\n\n"
-      "The page can pause, step, change the speed, the seed and the faults, and save a run that "
-      "was\n"
-      "watched to its end; `causalcheck replay` runs it again. Exit code 0 when it is ended by a "
-      "signal.");
+      "On the page you can pause, step, change the speed, seed and faults, and save a finished "
+      "run for `causalcheck replay`. Exit code: 0 when stopped by a signal.");
   command->callback([&action, a, command] {
     action = [a] { return run_serve(*a); };
     if (!is_sync_engine(a->backend)) return;

@@ -80,29 +80,27 @@ void add_foreign_options(CLI::App& command, ForeignWords& words) {
   const std::string group = "Histories of other tools (docs/formats.md)";
   command
       .add_option("--format", words.format,
-                  "What the file is, whatever it looks like: " + foreign::format_names())
+                  "File format, instead of detecting it: " + foreign::format_names())
       ->type_name("NAME")
       ->group(group);
-  command
-      .add_option("--levels", words.levels,
-                  "Judge these guarantees and no others; ids with commas between")
+  command.add_option("--levels", words.levels, "Check only these guarantees: comma-separated ids")
       ->type_name("LIST")
       ->group(group);
   command
       .add_option("--versions", words.versions,
-                  "ascending: of two values of a key the larger one is the later version")
+                  "With ascending, the larger of two values of a key is the later version")
       ->type_name("ORDER")
       ->group(group);
   command
       .add_option("--initial", words.initial,
-                  "The value with which every key starts, such as 0. Or unknown: each key starts "
-                  "with what its first reads show, and a value that nobody wrote was there before")
+                  "Initial value of every key, such as 0. With unknown, a key's first reads "
+                  "may return a value that nobody wrote")
       ->type_name("VALUE")
       ->group(group);
   command
       .add_option("--search-steps", words.search_steps,
-                  "How long the search for real-time or an isolation level may go on before the "
-                  "answer is unknown (default " +
+                  "Step limit of the search for linearizability or an isolation level, after "
+                  "which the verdict is unknown (default " +
                       std::to_string(keys::kSearchSteps) + ")")
       ->type_name("N")
       ->check(CLI::Range(std::size_t{1}, std::size_t{1'000'000'000'000}).description(""))

@@ -19,41 +19,42 @@ CLI::Option* add_word(CLI::App& command, const char* option, std::string& word, 
 }  // namespace
 
 void add_claim_options(CLI::App& command, JudgingWords& words) {
-  add_word(command, "--level", words.level, "Judge this order: fifo, causal or total", "LEVEL");
+  add_word(command, "--level", words.level, "Ordering level to check: fifo, causal or total",
+           "LEVEL");
   add_word(command, "--claim", words.claim,
-           "Judge these guarantees instead of the claimed ones: ids with commas between, "
-           "'offered' for what the settings are documented to give, or 'all' for all but the "
-           "opt-in ones "
-           "(causal-memory, convergence, version-order, isolation levels)",
+           "Guarantees to check instead of the declared ones: comma-separated ids, "
+           "'offered' for those documented for the settings, or 'all' for all except "
+           "the opt-in ones (causal-memory, convergence, version-order, isolation levels)",
            "LIST")
       ->check([](const std::string& list) {
         return list.empty() ? std::string("name a guarantee, 'offered' or 'all'") : std::string();
       });
   add_word(command, "--grounding", words.grounding,
-           "Read level total by happened-before, or by 'instrumentation': literally by event "
-           "numbers",
+           "How level total orders events: by happened-before, or by recorded event "
+           "number with 'instrumentation'",
            "WAY");
 }
 
 void add_key_options(CLI::App& command, JudgingWords& words) {
   add_word(command, "--keeps", words.keeps,
-           "What can still be found of a topic: log, every message; latest, the newest alone, as "
-           "of a key that is overwritten; cache, the newest unless it was evicted");
+           "What the store retains per key: log (every message), latest (the newest "
+           "value) or cache (the newest, unless evicted)");
   add_word(command, "--deletes", words.deletes,
-           "What a delete leaves behind: marked, an entry that can be read; nothing; or none, "
-           "there are no deletes");
+           "What a delete leaves: marked (a readable tombstone), nothing, or none if "
+           "the store has no deletes");
   add_word(command, "--revisions", words.revisions,
-           "How long the slots of a topic go on: for-ever; until-deleted, they start over after a "
-           "delete; or none, they have no order");
+           "How long a key's revisions keep increasing: for-ever, until-deleted (a "
+           "delete resets them), or none if they are unordered");
 }
 
 void add_file_options(CLI::App& command, JudgingWords& words) {
   add_word(command, "--reads", words.reads,
-           "latest: a read resolves the freshest message; feed: it hands over one after another");
-  add_word(command, "--slots", words.slots, "Positions in the log: none, sparse or contiguous");
-  add_word(command, "--scope", words.scope, "Where order is promised: topic or all", "SCOPE");
+           "What a read returns: latest (the newest message) or feed (each message in turn)");
+  add_word(command, "--slots", words.slots, "Offsets in the log: none, sparse or contiguous");
+  add_word(command, "--scope", words.scope,
+           "Where ordering is guaranteed: topic (within each) or all (across topics)", "SCOPE");
   add_word(command, "--retries", words.retries,
-           "Whether an acknowledged message may occupy two slots: none or at-least-once");
+           "Whether an acknowledged message may be stored twice: none or at-least-once");
   add_key_options(command, words);
 }
 

@@ -43,20 +43,20 @@ Attempt<std::optional<Time>> parse_timeout(std::string_view flag, const std::str
 void add_timeout_options(CLI::App& command, LimitWords& words) {
   command
       .add_option("--call-timeout", words.call_timeout,
-                  "How long one call of a server or an exec adapter may take, and how long the "
-                  "store may need to recover from a fault; 10s by default")
+                  "Timeout for one call to a server or exec adapter, and for recovery from a "
+                  "fault; 10s by default")
       ->type_name("TIME");
   command
       .add_option("--stall-timeout", words.stall_timeout,
-                  "How long a run may go without a successful call; three call timeouts by default")
+                  "Maximum time without a successful call; three call timeouts by default")
       ->type_name("TIME");
 }
 
 void add_error_rate_option(CLI::App& command, LimitWords& words) {
   command
       .add_option("--max-error-rate", words.max_error_rate,
-                  "The share of each type of call that may fail with no injected fault to explain "
-                  "it; above it the verdict is unknown. 1% by default")
+                  "Share of each type of call that may fail without an injected fault, 1% by "
+                  "default. Above it the verdict is unknown")
       ->type_name("SHARE");
 }
 

@@ -23,34 +23,35 @@ nlohmann::ordered_json programs_json(const ProgramsTally& tally) {
 
 void add_search_options(CLI::App& fuzz, FuzzArguments& a) {
   fuzz.add_option("--strategy", a.strategy,
-                  "How runs in this process make their choices: rare-paths (the default), plain, "
-                  "swarm, uniform, priorities, stall, stay, partial-order; docs/power.md")
+                  "Scheduling strategy of a deterministic simulation: rare-paths (the "
+                  "default), plain, swarm, uniform, priorities (PCT), stall, stay or "
+                  "partial-order (POS); see docs/power.md")
       ->type_name("NAME");
   fuzz.add_option("--small-first", a.small_first,
-                  "Begin with small programs and small plans, on backends in this process; yes "
-                  "unless both the seed and the number of runs are given")
+                  "Start a deterministic simulation with small programs and plans. The default "
+                  "is yes, unless both the seed and the number of runs are given")
       ->type_name("yes|no");
-  CLI::Option* every = fuzz.add_flag("--every-interleaving", a.every_interleaving,
-                                     "Instead of seeds: all interleavings of all small programs, "
-                                     "the smallest first. Goes on where "
-                                     "it was stopped; docs/manual/every-interleaving.md");
-  fuzz.add_option("--calls", a.scope.calls, "Calls in a program, of all clients together, at most")
+  CLI::Option* every =
+      fuzz.add_flag("--every-interleaving", a.every_interleaving,
+                    "Bounded model checking with DPOR: try all interleavings of all small "
+                    "programs, smallest first. Resumes where it stopped; see "
+                    "docs/manual/every-interleaving.md");
+  fuzz.add_option("--calls", a.scope.calls, "Maximum number of calls per program, over all clients")
       ->check(whole_number(1, kProgramCallsMax))
       ->capture_default_str();
   fuzz.add_option("--call-kinds", a.scope.kinds,
-                  "What programs are made of: w writes, r reads, d deletes, c conditional writes")
+                  "Kinds of call in a program: w write, r read, d delete, c conditional write")
       ->type_name("LETTERS")
       ->capture_default_str();
   CLI::Option* program =
       fuzz.add_option("--program", a.program,
-                      "Only this program: in wr,w client A writes and reads, and B writes")
+                      "Check only this program. In wr,w client A writes then reads, and B writes")
           ->type_name("CALLS");
   fuzz.add_option("--surprises", a.scope.surprises,
-                  "Faults, pauses and draws other than 0 in one interleaving, at most")
+                  "Maximum number of faults, pauses and non-default random choices per run")
       ->check(whole_number(0, kSurprisesMax))
       ->capture_default_str();
-  fuzz.add_flag("--ignore-touches", a.scope.ignore_touches,
-                "Try every order of steps, whatever they say that they touch");
+  fuzz.add_flag("--ignore-touches", a.scope.ignore_touches, "Turn off partial-order reduction");
   for (const char* name :
        {"--calls", "--call-kinds", "--program", "--surprises", "--ignore-touches"}) {
     fuzz.get_option(name)->needs(every);
