@@ -289,6 +289,13 @@ NumberRange SettingsReader::range(std::string_view key, NumberRange absent, Numb
   return absent;
 }
 
+std::string SettingsReader::text(std::string_view key) {
+  const std::string* value = find(key);
+  if (value == nullptr) return {};
+  if (value->empty()) problems_.push_back(fmt::format("{}= has no value", key));
+  return *value;
+}
+
 void SettingsReader::refuse_address() {
   if (url_.address.empty()) return;
   problems_.push_back(

@@ -96,6 +96,9 @@ class SettingsReader {
   /// Both within `allowed`.
   [[nodiscard]] NumberRange range(std::string_view key, NumberRange absent, NumberRange allowed);
 
+  /// The setting's value as it is written, such as a file name; empty when it is absent.
+  [[nodiscard]] std::string text(std::string_view key);
+
   /// Notes a problem when the URL has an address. For backends that live in this process.
   void refuse_address();
 

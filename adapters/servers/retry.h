@@ -2,8 +2,10 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 
 #include "harness/result.h"
+#include "harness/run/retries.h"
 #include "harness/schedule/steady_runtime.h"
 
 namespace causalcheck {
@@ -12,19 +14,20 @@ namespace causalcheck {
 enum class Retry : std::uint8_t { kServerErrors, kRefusalsToo };
 
 /// For requests of set-up, clean-up and the final read, which are safe to repeat and no part of a
-/// history: calls `request` until it succeeds, with pauses that double, for about a second.
+/// history: calls `request` until it succeeds, for a second from its first failure.
 /// Errors: the last one.
 template <class Request>
 auto with_retries(const Request& request, Retry which = Retry::kServerErrors) {
-  constexpr std::chrono::milliseconds kLastPause{512};
-  for (std::chrono::milliseconds pause{2};; pause *= 2) {
+  SteadyRuntime clock;
+  std::optional<RetryPauses> pauses;
+  while (true) {
     auto answer = request();
-    if (answer.has_value() || pause > kLastPause) return answer;
+    if (answer.has_value()) return answer;
     const ErrorCode code = answer.error().code;
     const bool is_refusal = code == ErrorCode::kRejected && which == Retry::kRefusalsToo;
     if (code != ErrorCode::kConnectionLost && !is_refusal) return answer;
-    SteadyRuntime clock;
-    clock.sleep_until(clock.now() + pause);
+    if (!pauses) pauses.emplace(clock, std::chrono::seconds(1));
+    if (!pauses->pause()) return answer;
   }
 }
 

@@ -7,17 +7,19 @@
 
 namespace causalcheck {
 
-/// The pauses between the tries of a call that prepares or ends a run: they start at a millisecond
-/// and double.
+/// The pauses between the tries of a call that is safe to repeat: they start at a millisecond and
+/// double, up to a second.
 class RetryPauses {
  public:
   /// Tries may begin for `budget` from now on.
   RetryPauses(Runtime& runtime, Time budget) : runtime_(runtime), until_(runtime.now() + budget) {}
 
-  /// Sleeps before the next try. False, without sleeping, when the budget is spent.
-  [[nodiscard]] bool pause() {
+  /// Sleeps before the next try, for `at_least` if the budget allows. False, without sleeping, when
+  /// the budget is spent.
+  [[nodiscard]] bool pause(Time at_least = {}) {
     const Time now = runtime_.now();
     if (now >= until_) return false;
+    step_ = std::max(step_, at_least);
     runtime_.sleep_until(std::min(now + step_, until_));
     step_ = std::min(step_ * 2, Time(std::chrono::seconds(1)));
     return true;
