@@ -113,6 +113,8 @@ struct Declaration {
   Keeps keeps = Keeps::kUndeclared;
   Deletes deletes = Deletes::kUndeclared;
   Revisions revisions = Revisions::kUndeclared;
+  /// A node need not hold every write, as with shards or quorums without repair.
+  bool partial_replicas = false;
   bool operator==(const Declaration&) const = default;
 };
 

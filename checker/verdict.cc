@@ -82,6 +82,8 @@ std::string_view to_string(Reason reason) {
       return "not-linearizable";
     case Reason::kReplicasDiffer:
       return "replicas-differ";
+    case Reason::kReplicaLacksWrite:
+      return "replica-lacks-write";
     case Reason::kOppositeOrders:
       return "opposite-orders";
     case Reason::kNoOrderForClient:

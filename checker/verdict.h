@@ -74,6 +74,7 @@ enum class Reason : std::uint8_t {
   kOppositeOrders,        // two final reads of a log disagree on its order, or one has a repeat
   kNoOrderForClient,      // no one order of the writes explains all reads of a client
   kDependencyCycle,       // transactions each of which has to come before the next
+  kReplicaLacksWrite,     // at the end one node has an acknowledged message, and another lacks it
 };
 
 /// Why one transaction has to come before another, after Adya 1999.

@@ -93,6 +93,7 @@ causalcheck_add_library(
     campaign/known/known_failures.cc campaign/known/known_failures.h
 
     faults/exchange.h
+    faults/fails_over.h
     faults/fault_injector.cc faults/fault_injector.h
     faults/fault_powers.cc faults/fault_powers.h
     faults/fault_tally.cc faults/fault_tally.h
@@ -101,6 +102,7 @@ causalcheck_add_library(
     faults/faulty_store.cc faults/faulty_store.h
     faults/laggable.h
     faults/link_faults.h
+    faults/long_fault_driver.cc faults/long_fault_driver.h
     faults/node_faults.cc
     faults/proxied.h
     faults/request_fate.cc faults/request_fate.h
@@ -171,6 +173,7 @@ causalcheck_add_library(
     plan/choices.cc plan/choices.h
     plan/fault_kind.cc plan/fault_kind.h
     plan/guide.h
+    plan/long_fault.cc plan/long_fault.h
     plan/plan.cc plan/plan.h
     plan/plan_file.cc plan/plan_file.h
     plan/planned_call.h

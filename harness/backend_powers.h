@@ -1,9 +1,12 @@
 #pragma once
 
+#include <string>
+
 #include "harness/backend.h"
 
 namespace causalcheck {
 
+class FailsOver;
 class KeyValueStore;
 class Laggable;
 class Linked;
@@ -31,6 +34,9 @@ struct FaultPowers {
   ReadsWholeLogs* whole_logs = nullptr;
   /// Of a backend that switches clients around the calls of a store that it wraps.
   const OverlapCounter* overlaps = nullptr;
+  FailsOver* failover = nullptr;  // of backends on threads with several nodes only
+  /// If not empty, why partitions are refused: cutting off clients alone would mislead.
+  std::string no_partitions{};
 };
 
 /// A backend whose capabilities depend on its settings, or on what it wraps.

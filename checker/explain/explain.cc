@@ -307,6 +307,7 @@ std::string sentence(const Violation& v, const History& history) {
     case Reason::kStaleRead:
     case Reason::kNotLinearizable:
     case Reason::kReplicasDiffer:
+    case Reason::kReplicaLacksWrite:
     case Reason::kOppositeOrders:
     case Reason::kNoOrderForClient:
     case Reason::kDependencyCycle:

@@ -101,6 +101,10 @@ std::string key_sentence(const Violation& v, const History& history) {
       return "after the last write, " + topic + " is " + value_name(first, history) + " for " +
              replica_name(first, history) + " and " + value_name(last, history) + " for " +
              replica_name(last, history);
+    case Reason::kReplicaLacksWrite:
+      return replica_name(last, history) + " lacks the acknowledged " +
+             told::name(first.message, history) + " on " + topic + ", which " +
+             replica_name(history.operations[v.operations[1]], history) + " has";
     case Reason::kOppositeOrders:
       return replica_name(first, history) + " saw " + value_name(first, history) + " before " +
              value_name(history.operations[v.operations[1]], history) + " on " + topic + ", and " +

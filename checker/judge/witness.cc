@@ -487,6 +487,7 @@ Violation Checker::Impl::Witness::describe(Guarantee guarantee, const Finding& f
     case Reason::kStaleRead:
     case Reason::kNotLinearizable:
     case Reason::kReplicasDiffer:
+    case Reason::kReplicaLacksWrite:
     case Reason::kOppositeOrders:
     case Reason::kNoOrderForClient:
     case Reason::kDependencyCycle:

@@ -68,6 +68,7 @@ void CampaignSummary::add(const RunResult& run) {
   clients = std::max(clients, run.clients);
   interleaves = interleaves || run.interleaves;
   overlaps_inside += run.overlaps_inside;
+  long_faults.merge(run.long_faults);
   reach = run.reach;
   max_error_ppm = run.max_error_ppm;
   if (run.holds) {
@@ -122,6 +123,7 @@ void CampaignSummary::merge(const CampaignSummary& other) {
   clients = std::max(clients, other.clients);
   interleaves = interleaves || other.interleaves;
   overlaps_inside += other.overlaps_inside;
+  long_faults.merge(other.long_faults);
   for (std::size_t i = 0; i < kFaultKindCount; ++i) faults[i].merge(other.faults[i]);
   for (std::size_t i = 0; i < kTimedCallCount; ++i) latencies[i].merge(other.latencies[i]);
   for (std::size_t i = 0; i < kGuaranteeCount; ++i) {

@@ -60,6 +60,7 @@ template <class Request>
 typename Request::Answer FaultInjector::exchange(FaultedClient& client, FaultSite site,
                                                  Time deadline, Request& request) {
   const HarnessScope here(scheduler_);
+  deadline = during_long_fault(deadline);
   if (stopped_) return request.send(deadline);
   RequestFate fate = draw_fate(client, site);
   const auto waits_in_vain = [&] {

@@ -8,8 +8,10 @@
 
 #include "harness/faults/faulty_backend.h"
 #include "harness/faults/faulty_store.h"
+#include "harness/faults/long_fault_driver.h"
 #include "harness/faults/wire/wire_fault.h"
 #include "harness/plan/guide.h"
+#include "harness/plan/long_fault.h"
 
 namespace causalcheck {
 namespace {
@@ -51,6 +53,7 @@ FaultInjector::FaultInjector(CheckedBackend& checked, Backend& user, Scheduler& 
 FaultInjector::~FaultInjector() = default;
 
 Attempt<void> FaultInjector::begin(const Plan& plan, std::function<void()> on_settled) {
+  long_fault_.reset();
   armed_ = FaultSet();
   for (const std::string& name : plan.faults) {
     const auto kind = parse_fault_kind(name);
@@ -60,6 +63,7 @@ Attempt<void> FaultInjector::begin(const Plan& plan, std::function<void()> on_se
     }
     armed_.insert(*kind);
   }
+  if (const auto begun = begin_long_fault(plan); !begun) return begun;
   mask_sites();
   Choices& choices = scheduler_.choices_of(plan.clients, ChoiceUse::kFaults);
   on_settled_ = std::move(on_settled);
@@ -88,10 +92,37 @@ Attempt<void> FaultInjector::begin(const Plan& plan, std::function<void()> on_se
   return {};
 }
 
+Attempt<void> FaultInjector::begin_long_fault(const Plan& plan) {
+  if (!plan.long_fault || !has_long_fault(plan)) return {};
+  if (const auto fits = LongFaultDriver::check(*plan.long_fault, powers_.failover); !fits) {
+    return fits;
+  }
+  long_fault_ = std::make_unique<LongFaultDriver>(plan, *powers_.failover, checked_.nodes(),
+                                                  *threads_, recorder_, [this] {
+                                                    if (!problem_)
+                                                      problem_ = long_fault_->problem();
+                                                    if (settled()) on_settled_();
+                                                  });
+  return {};
+}
+
+bool FaultInjector::settled() const {
+  return late_open_ == 0 && (long_fault_ == nullptr || long_fault_->is_over());
+}
+
+Time FaultInjector::catch_up() const {
+  return long_fault_ == nullptr ? Time::zero() : long_fault_->catch_up();
+}
+
+Time FaultInjector::during_long_fault(Time deadline) const {
+  return long_fault_ == nullptr ? deadline : long_fault_->shorten(deadline);
+}
+
 void FaultInjector::calls(OperationIndex operation) {
   const FiberId fiber = scheduler_.current();
   if (calls_.size() <= fiber) calls_.resize(fiber + 1, 0);
   calls_[fiber] = recorder_.history().operations[operation].start;
+  if (long_fault_ != nullptr) long_fault_->note_call(calls_[fiber]);
 }
 
 Position FaultInjector::current_call() const {
@@ -100,6 +131,7 @@ Position FaultInjector::current_call() const {
 }
 
 void FaultInjector::end() {
+  if (long_fault_ != nullptr) long_fault_->abort();
   stop();  // which a run that was given up did not come to
   if (powers_.store != nullptr) powers_.store->use_store(nullptr);
   if (powers_.links != nullptr) powers_.links->use_link_faults(nullptr);
@@ -300,6 +332,7 @@ void FaultInjector::let_go_late_ones() {
 
 void FaultInjector::stop() {
   if (std::exchange(stopped_, true)) return;
+  if (long_fault_ != nullptr) long_fault_->stop();
   for (FaultedClient& client : clients_) client.heal();
   for (const ClientWindow& window : std::exchange(open_windows_, {})) close_client(window);
   for (const NodeWindow& window : std::exchange(node_windows_, {})) close_node(window);

@@ -25,6 +25,8 @@
 
 namespace causalcheck {
 
+class LongFaultDriver;
+
 /// Where a fault can strike.
 enum class FaultSite : std::uint8_t {
   kCommit,  // a client's session: a commit
@@ -68,8 +70,12 @@ class FaultInjector final : public LinkFaults {
   /// Nothing strikes any more: what is cut, paused or off is healed, late requests are let go.
   /// Never waits.
   void stop();
-  /// No late request is under way.
-  [[nodiscard]] bool settled() const { return late_open_ == 0; }
+  /// No late request and no long fault is under way.
+  [[nodiscard]] bool settled() const;
+  /// The long fault of this run, or of the last one after `end`. Null if it has none.
+  [[nodiscard]] LongFaultDriver* long_fault() const { return long_fault_.get(); }
+  /// FailoverTraits::catch_up if this run has a long fault, else zero.
+  [[nodiscard]] Time catch_up() const;
   /// Why a server did not come back from what was done to it, if one did not.
   [[nodiscard]] const std::optional<std::string>& problem() const { return problem_; }
 
@@ -131,6 +137,8 @@ class FaultInjector final : public LinkFaults {
   class Effect;
 
   [[nodiscard]] Position current_call() const;
+  [[nodiscard]] Attempt<void> begin_long_fault(const Plan& plan);
+  [[nodiscard]] Time during_long_fault(Time deadline) const;
   void mask_sites();
   [[nodiscard]] DrawnFault draw(const FaultedClient& client, FaultSite site);
   [[nodiscard]] DrawnFault draw(Choices& choices, FaultSite site);
@@ -193,6 +201,7 @@ class FaultInjector final : public LinkFaults {
   std::vector<Late> late_{};
   std::uint32_t late_open_ = 0;
   std::optional<std::string> problem_{};
+  std::unique_ptr<LongFaultDriver> long_fault_;
 };
 
 }  // namespace causalcheck

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "harness/faults/fails_over.h"
 #include "harness/key_value_store.h"
 #include "harness/record/listed_entries.h"
 #include "harness/reports_crashes.h"
@@ -56,7 +57,7 @@ FaultPowers with_interfaces(Object& object, FaultPowers powers) {
   std::apply([&](auto&... power) { (add(power), ...); },
              std::tie(powers.crash, powers.power, powers.pause, powers.partition, powers.lag,
                       powers.store, powers.links, powers.proxied, powers.reports_crashes,
-                      powers.servers, powers.whole_logs));
+                      powers.servers, powers.whole_logs, powers.failover));
   return powers;
 }
 
@@ -75,6 +76,10 @@ FaultPowers powers_of(Backend& backend) {
   if (auto* lends = dynamic_cast<LendsFaultPowers*>(&backend)) powers = lends->fault_powers(powers);
   powers.declared = backend.declare();
   if (powers.declared.execution != Execution::kThreads) powers.proxied = nullptr;
+  if (powers.failover != nullptr &&
+      (powers.declared.execution != Execution::kThreads || backend.nodes().size() < 2)) {
+    powers.failover = nullptr;
+  }
   return powers;
 }
 
@@ -90,6 +95,8 @@ std::string_view lacks_for(FaultKind kind, const FaultPowers& powers) {
                  ? "nothing knows what it has synced (disk=loop or files=simulated, where there is "
                    "such a setting, does)"
                  : "";
+    case FaultKind::kPartition:
+      return powers.no_partitions;
     case FaultKind::kSkew:
       return powers.declared.reads_clock ? "" : "it does not read the wall clock";
     case FaultKind::kDuplicate: {

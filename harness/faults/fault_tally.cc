@@ -32,6 +32,14 @@ FaultCounts count_faults(const History& history, FaultSet armed) {
   return counts;
 }
 
+void LongFaultTally::merge(const LongFaultTally& other) {
+  faults += other.faults;
+  at_leader += other.at_leader;
+  leader_known += other.leader_known;
+  leader_changes += other.leader_changes;
+  longest = std::max(longest, other.longest);
+}
+
 void FaultTally::add(const FaultCount& run) {
   if (run.armed) ++runs_armed;
   if (run.hit > 0) ++runs_hit;

@@ -5,6 +5,7 @@
 
 #include "checker/history.h"
 #include "harness/plan/fault_kind.h"
+#include "harness/runtime.h"
 
 namespace causalcheck {
 
@@ -31,5 +32,16 @@ struct FaultTally {
   bool operator==(const FaultTally&) const = default;
 };
 using FaultTallies = std::array<FaultTally, kFaultKindCount>;
+
+/// The long faults of a run or a campaign.
+struct LongFaultTally {
+  std::uint64_t faults = 0;
+  std::uint64_t at_leader = 0;       // of them, those that hit the node known to lead
+  std::uint64_t leader_known = 0;    // those before and after which a leader was known
+  std::uint64_t leader_changes = 0;  // those after which it was another node
+  Time longest{};
+  void merge(const LongFaultTally& other);
+  bool operator==(const LongFaultTally&) const = default;
+};
 
 }  // namespace causalcheck

@@ -45,7 +45,7 @@ class AtWork {
 
 void FaultInjector::strike(FaultedClient& client) {
   const DrawnFault fault = std::exchange(client.strike, {});
-  if (stopped_) return;
+  if (stopped_ || long_fault_ != nullptr) return;
   const std::string& node = nodes_[(fault.parameter >> 3U) % nodes_.size()];
   const bool is_struck = std::any_of(node_windows_.begin(), node_windows_.end(),
                                      [&](const NodeWindow& open) { return open.node == node; });

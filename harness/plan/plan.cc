@@ -9,6 +9,7 @@
 
 #include "checker/visible.h"
 #include "harness/plan/fault_kind.h"
+#include "harness/plan/long_fault.h"
 #include "harness/plan/split_mix.h"
 
 namespace causalcheck {
@@ -253,6 +254,10 @@ Attempt<void> validate_calls(const std::vector<PlannedCall>& calls) {
       return Refusal::because(
           fmt::format("calls[{}].bytes must be {} at most", i, kPlanFillerBytesMax));
     }
+    if (calls[i].due_ms > kLongFaultMaxMs) {
+      return Refusal::because(
+          fmt::format("calls[{}].due_ms must be {} at most", i, kLongFaultMaxMs));
+    }
     const CallDelays& d = calls[i].delays;
     if (std::max({d.pause_us, d.hold_us, d.slow_us, d.lag_us}) > kCallDelayMaxUs) {
       return Refusal::because(fmt::format("the delays of calls[{}] must be {} microseconds at most",
@@ -321,6 +326,7 @@ Plan draw_plan(const PlanOptions& options, std::uint64_t seed) {
   // Last, so that a seed has one shape with faults and without.
   plan.faults = arm_faults(draws, options.faults);
   if (options.variety) draw_variety(options, *options.variety, plan);
+  draw_long_fault(options.long_faults, plan);
   return plan;
 }
 
@@ -343,6 +349,9 @@ Attempt<void> validate(const Plan& plan) {
   if (const auto ok = validate(plan.environment); !ok) return ok;
   if (const auto ok = validate_strategy(plan); !ok) return ok;
   if (const auto ok = validate_program(plan); !ok) return ok;
+  if (plan.long_fault) {
+    if (const auto ok = validate(*plan.long_fault); !ok) return ok;
+  }
   if (const auto ok = validate_faults(plan.faults); !ok) return ok;
   return validate_workload(plan.workload, plan.clients);
 }

@@ -77,6 +77,21 @@ struct Workload {
 /// Environment variables that matter to a backend, by name. Whoever makes the backend sets them.
 using Environment = std::map<std::string, std::string>;
 
+inline constexpr std::uint32_t kLongFaultPicks = 840;
+inline constexpr std::uint32_t kLongFaultMaxMs = 600'000;
+
+/// A fault of the nodes that outlasts an election. docs/clusters.md describes the targets.
+struct LongFault {
+  enum class Target : std::uint8_t { kLeader, kFollower, kMinority, kOneWay, kBridge, kAll };
+  std::string kind{};  // partition, pause, crash or power-loss
+  Target target = Target::kLeader;
+  std::uint32_t pick = 0;          // below kLongFaultPicks: which followers, which direction
+  std::uint32_t after_events = 0;  // it begins when the run has so many
+  std::uint32_t length_ms = 0;
+  std::uint32_t recovery_ms = 0;  // clients go on for so long after it
+  bool operator==(const LongFault&) const = default;
+};
+
 /// Everything random in a run. A value: same plan, same bytes of history (deterministic backends).
 ///
 /// The shape is drawn from the seed; the choices are drawn lazily from the same seed while the run
@@ -103,6 +118,8 @@ struct Plan {
   /// Convergence is checked unless the claims are replaced, and final reads are repeated until they
   /// agree.
   bool converges = false;
+  /// It takes the place of the run's short faults of nodes, if its kind is one of `faults`.
+  std::optional<LongFault> long_fault{};
   bool operator==(const Plan&) const = default;
 };
 
@@ -118,6 +135,19 @@ struct Variety {
   bool keys_apart = false;
   bool converges = false;
   bool operator==(const Variety&) const = default;
+};
+
+/// The long faults of a campaign.
+struct LongFaultOptions {
+  std::uint32_t one_in = 0;  // one seed of so many has one; 0: none has
+  std::string asked{};       // the value of --long-faults, if it was given
+  // What follows from the backend.
+  std::vector<std::string> kinds{};
+  std::uint32_t failover_ms = 0;
+  bool cuts_links = false;
+  bool stops_all = false;
+  bool checks_replicas = false;  // goes into Plan::converges
+  bool operator==(const LongFaultOptions&) const = default;
 };
 
 /// What a campaign lets its plans range over.
@@ -137,6 +167,7 @@ struct PlanOptions {
   std::optional<StrategyKind> strategy{};
   /// When not set, nothing of it varies.
   std::optional<Variety> variety{};
+  LongFaultOptions long_faults{};
   bool operator==(const PlanOptions&) const = default;
 };
 

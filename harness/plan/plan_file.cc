@@ -11,6 +11,7 @@
 #include "harness/json/json_document.h"
 #include "harness/json/json_node.h"
 #include "harness/json/json_text.h"
+#include "harness/plan/long_fault.h"
 #include "harness/text/hex_hash.h"
 
 namespace causalcheck {
@@ -78,6 +79,7 @@ Json call_to_json(const PlannedCall& call) {
   }
   if (!call.delays.lag_node.empty()) json["lag_node"] = call.delays.lag_node;
   if (call.value.kind != ValueKind::kPlain) json["value"] = to_string(call.value.kind);
+  if (call.due_ms != 0) json["due_ms"] = call.due_ms;
   if (call.value.bytes != 0) json["bytes"] = call.value.bytes;
   return json;
 }
@@ -114,6 +116,14 @@ Json shape_to_json(const Plan& plan) {
   if (!plan.program.empty()) json["program"] = program_text(plan.program);
   if (plan.topics_apart) json["topics_apart"] = true;
   if (plan.converges) json["converges"] = true;
+  if (const std::optional<LongFault>& fault = plan.long_fault) {
+    json["long_fault"] = {{"kind", fault->kind},
+                          {"target", kLongFaultTargets[static_cast<std::size_t>(fault->target)]},
+                          {"pick", fault->pick},
+                          {"after_events", fault->after_events},
+                          {"length_ms", fault->length_ms},
+                          {"recovery_ms", fault->recovery_ms}};
+  }
   if (plan.choices) json["choices"] = *plan.choices;
   for (const PlannedCall& call : plan.calls) json["calls"].push_back(call_to_json(call));
   for (const auto& [name, value] : plan.environment) json["environment"][name] = value;
@@ -138,6 +148,7 @@ PlannedCall read_call(JsonMembers<> json) {
     const std::vector<std::string> kinds(kValueKindNames.begin(), kValueKindNames.end());
     call.value.kind = static_cast<ValueKind>(kind.index_in(kinds));
   }
+  json["due_ms"].read(call.due_ms);
   json["bytes"].read(call.value.bytes);
   json.expect_no_more();
   return call;
@@ -159,6 +170,19 @@ void read_strategy(JsonMembers<> json, Strategy& strategy) {
   json["stalled_client"].read(strategy.stalled_client);
   json["stall_at"].read(strategy.stall_at);
   json["stall_length"].read(strategy.stall_length);
+  json.expect_no_more();
+}
+
+void read_long_fault(JsonMembers<> json, LongFault& fault) {
+  json["kind"].read(fault.kind);
+  if (const JsonNode target = json["target"]) {
+    const std::vector<std::string> names(kLongFaultTargets.begin(), kLongFaultTargets.end());
+    fault.target = static_cast<LongFault::Target>(target.index_in(names));
+  }
+  json["pick"].read(fault.pick);
+  json["after_events"].read(fault.after_events);
+  json["length_ms"].read(fault.length_ms);
+  json["recovery_ms"].read(fault.recovery_ms);
   json.expect_no_more();
 }
 
@@ -189,6 +213,9 @@ void read_members(JsonMembers<> json, LoadedPlan& loaded) {
     const Attempt<CallProgram> program = parse_program(text.text());
     if (program) plan.program = *program;
     if (!program) text.refuse("the calls of each client (" + program.error().text + ")");
+  }
+  if (const JsonNode fault = json["long_fault"]) {
+    read_long_fault(JsonMembers(fault), plan.long_fault.emplace());
   }
   if (json["workload"]) read_workload(JsonMembers(json["workload"]), plan.workload);
   if (json["strategy"]) read_strategy(JsonMembers(json["strategy"]), plan.strategy);

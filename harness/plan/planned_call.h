@@ -31,6 +31,9 @@ struct PlannedCall {
   std::vector<std::uint32_t> faults{};  // the choices that made its faults
   CallDelays delays{};
   ValueShape value{};  // of a write
+  /// When it was made, counted from the run's long fault. 0: before it; 1: while it was being set
+  /// up; else 2 more than the milliseconds since it took effect.
+  std::uint32_t due_ms = 0;
   bool operator==(const PlannedCall&) const = default;
 };
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <memory>
@@ -68,6 +69,9 @@ class BackendCalls {
     return "none of " + std::to_string(commits_failed_) +
            " commits was acknowledged; the first of them: " + first_failed_commit_;
   }
+
+  /// How long a node may need to catch up after the long fault of this run. Zero without one.
+  [[nodiscard]] Time catch_up() const { return faults_ == nullptr ? Time() : faults_->catch_up(); }
 
   /// The first listing of the durable log that failed, with its node; empty when none did.
   [[nodiscard]] const std::string& drain_problem() const { return drain_problem_; }
@@ -260,7 +264,7 @@ class BackendCalls {
       // Of several nodes, the one that answered the read has such a write.
       return lag_ == Time::zero() || nodes.size() > 1 || has_what_was_read(listed, history, topic);
     };
-    RetryPauses retries(runtime, drains_.of(limit));
+    RetryPauses retries(runtime, drains_.of(std::max(limit, catch_up())));
     Result<std::vector<Entry>> listed =
         list_until(runtime, acknowledged_at_ + lag_, once, is_whole);
     while (listed.has_error() && drain_problem_.empty() && !is_down() && retries.pause()) {

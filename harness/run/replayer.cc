@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "harness/faults/long_fault_driver.h"
 #include "harness/run/agreement.h"
 
 namespace causalcheck {
@@ -47,6 +48,7 @@ void Replayer::prepare(const Plan& plan, const History& recorded) {
   known_ = plan.clients;
   cursor_ = 0;
   early_ = 0;
+  keeping_time_ = 0;
   moved_at_ = Time::zero();
   waiting_.clear();
   failure_.reset();
@@ -189,6 +191,9 @@ void Replayer::read_plan(const Plan& plan) {
     }
   }
   patience_ = step_limit_ + std::chrono::microseconds(longest);
+  if (faults_ != nullptr && faults_->long_fault() != nullptr) {
+    patience_ += faults_->long_fault()->call_limit() + CheckedBackend::kGrace;
+  }
 }
 
 // Says for each act that overlaps others what it came after.
@@ -250,7 +255,9 @@ void Replayer::work(Lane& lane) {
       steering_->after_call(clients_[lane.client].info.label, next.planned.delays);
     if (failure_) break;
   }
-  if (--lanes_left_ == 0 && !failure_) drain();
+  if (--lanes_left_ > 0) return;
+  if (!failure_) return drain();
+  if (faults_ != nullptr) faults_->stop();
 }
 
 // The call has begun: waits until it is to be sent.
@@ -261,6 +268,15 @@ void Replayer::hold_back(Client& client, const Act& act) {
     client.runtime->sleep_until(client.runtime->now() + std::chrono::microseconds(hold));
   }
   if (calls_planned_) threads_->plan_call(act.planned);
+}
+
+// A call is made no earlier after the long fault than it was recorded.
+void Replayer::keep_time(const Act& act, Runtime& runtime) {
+  if (faults_ == nullptr || faults_->long_fault() == nullptr) return;
+  ++keeping_time_;
+  faults_->long_fault()->await(act.planned.due_ms, runtime);
+  --keeping_time_;
+  moved_at_ = clients_time();
 }
 
 // Nobody is late while the harness restarts a server.
@@ -301,7 +317,7 @@ void Replayer::watch_order(Runtime& runtime) {
         std::min_element(waiting_.begin(), waiting_.end(),
                          [](const Waiting& a, const Waiting& b) { return a.place < b.place; });
     if (first == waiting_.end() || first->place <= cursor_) continue;
-    if (clients_time() - moved_at_ < patience_) continue;
+    if (keeping_time_ > 0 || clients_time() - moved_at_ < patience_) continue;
     ++early_;
     for (std::size_t i = cursor_; i < first->place; ++i) done_[i] = true;
     cursor_ = first->place;
@@ -322,6 +338,7 @@ void Replayer::act(const Act& act, Runtime& runtime) {
   // The first session opens before its turn: that takes time, and is not recorded.
   if (client.number == 0 && !client.connects) connect(client, act.session);
   await(act.begins);
+  keep_time(act, runtime);
   if (const std::uint32_t pause = act.planned.delays.pause_us; pause > 0) {
     runtime.sleep_until(runtime.now() + std::chrono::microseconds(pause));
   }
@@ -504,7 +521,7 @@ void Replayer::drain() {
   if (faults_ != nullptr) {
     faults_->stop();
     Runtime& waiting = *clients_.front().runtime;
-    while (!faults_->settled()) waiting.sleep_until(waiting.now() + kTurnPollInterval);
+    while (!faults_->settled()) waiting.sleep_until(waiting.now() + kLateInterval);
   }
   Runtime& runtime = scheduler_.runtime_of(plan_clients_, Time::zero());
   let_replicas_catch_up(runtime);

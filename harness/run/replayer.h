@@ -121,6 +121,7 @@ class Replayer {
   void transact(Client& client, const Act& act);
   void receive(Client& client, const Act& act);
   void hold_back(Client& client, const Act& act);
+  void keep_time(const Act& act, Runtime& runtime);
   [[nodiscard]] Time clients_time() const;
   void await(std::size_t place);
   void done(std::size_t place);
@@ -163,7 +164,8 @@ class Replayer {
   std::vector<Waiting> waiting_{};
   Time moved_at_{};  // when the cursor last moved
   std::uint64_t early_ = 0;
-  std::string open_problem_{};  // of the last session that could not be opened
+  std::uint32_t keeping_time_ = 0;  // calls that have their turn and wait for their time
+  std::string open_problem_{};      // of the last session that could not be opened
   std::optional<std::string> failure_{};
 };
 

@@ -11,8 +11,10 @@
 
 #include "harness/backend_powers.h"
 #include "harness/faults/fault_injector.h"
+#include "harness/faults/long_fault_driver.h"
 #include "harness/overlap_counter.h"
 #include "harness/plan/guide.h"
+#include "harness/plan/long_fault.h"
 #include "harness/plan/plan_file.h"
 #include "harness/record/checked_backend.h"
 #include "harness/record/hold_events.h"
@@ -57,6 +59,7 @@ TestReach reach_of(Backend& backend) {
   reach.faults_above_adapter =
       powers.store == nullptr && powers.links == nullptr && powers.proxied == nullptr;
   reach.on_threads = powers.declared.execution == Execution::kThreads;
+  reach.fails_over = powers.failover != nullptr;
   return reach;
 }
 
@@ -184,6 +187,9 @@ class Runner::Parts {
   std::optional<std::string> drive_clients(const Plan& plan, const History* recorded);
   std::optional<std::string> replay(const Plan& plan, const History& recorded,
                                     FaultInjector* faults);
+  [[nodiscard]] const LongFaultDriver* long_fault_of(const Plan& plan) const {
+    return faults_ != nullptr && has_long_fault(plan) ? faults_->long_fault() : nullptr;
+  }
   bool died_at_start();
   std::optional<RunFailure> new_misuse();
 
@@ -314,6 +320,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   if (!plan.faults.empty()) {
     result.faults = count_faults(recorder_.history(), faults_of(plan.faults));
   }
+  if (const LongFaultDriver* driver = long_fault_of(plan)) result.long_faults = driver->tally();
   return result;
 }
 
@@ -470,6 +477,9 @@ Plan Runner::Parts::explicit_plan(const Plan& plan) const {
     }
   }
   if (!abandoned_) note_values(recorder_, made);
+  if (const LongFaultDriver* driver = long_fault_of(plan); driver && keeps_calls_ && !abandoned_) {
+    driver->note_times(made);
+  }
   if (made.choices) return made;
   made.choices = consumed();
   const PowerUse use = power_use(plan);

@@ -43,6 +43,7 @@ struct TestReach {
   bool cuts_clients_only = false;                   // a partition separates no nodes
   bool faults_above_adapter = false;  // requests are lost between harness and adapter, not below it
   bool on_threads = false;
+  bool fails_over = false;  // it has several nodes, which can undergo long faults
   bool operator==(const TestReach&) const = default;
 };
 
@@ -69,6 +70,7 @@ struct RunResult {
   TestReach reach{};
   std::optional<std::uint32_t> max_error_ppm{};  // as RunLimits has it
   AllValueOutcomes values{};                     // not of a replay
+  LongFaultTally long_faults{};
 };
 
 /// The limits that a user may set. Each has a default.

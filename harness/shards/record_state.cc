@@ -29,8 +29,11 @@ using StoredMembers = boost::describe::describe_members<T, boost::describe::mod_
                 "add the new member to this list")
 
 CAUSALCHECK_STORED(PlanOptions, 10, backend, clients, topics, events, pipeline, faults, workload,
-                   deletes, environment, strategy, variety);
+                   deletes, environment, strategy, variety, long_faults);
 CAUSALCHECK_STORED(Variety, 0, keys, sizes, values, bursts, events, keys_apart, converges);
+CAUSALCHECK_STORED(LongFaultOptions, 0, one_in, asked, kinds, failover_ms, cuts_links, stops_all,
+                   checks_replicas);
+CAUSALCHECK_STORED(LongFaultTally, 0, faults, at_leader, leader_known, leader_changes, longest);
 CAUSALCHECK_STORED(Workload, 13, answer_permille, delete_permille, only_read, only_write,
                    leave_permille, join_late, offline_permille, restart_permille, reread_permille,
                    filler_bytes, conditional_permille, read_many_permille, transaction_permille,
@@ -39,7 +42,7 @@ CAUSALCHECK_STORED(Workload, 13, answer_permille, delete_permille, only_read, on
 CAUSALCHECK_STORED(SettingsOverride, 12, reads, slots, level, scope, retries, claims, claim_offered,
                    waived, level_at_least, keeps, deletes, revisions, named, claim_all);
 CAUSALCHECK_STORED(Declaration, 11, slots, reads, level, scope, retries, claims, offers, waived,
-                   keeps, deletes, revisions);
+                   keeps, deletes, revisions, partial_replicas);
 CAUSALCHECK_STORED(BackendDeclaration, 8, promises, execution, concurrency, interleaves,
                    reads_clock, lag_max, deletes, limit);
 CAUSALCHECK_STORED(Counts, 14, operations, publishes, observes, foreign_observes, clauses_p1,
@@ -53,7 +56,7 @@ CAUSALCHECK_STORED(CampaignSummary, 19, runs, held, broke, vacuous, contaminated
                    first_problem, events, switches_inside, runs_with_switches, steps, virtual_time,
                    compared, counts, guarantees, strategies, holds, faults, latencies, calls,
                    clients, interleaves, overlaps_inside, reach, max_error_ppm, engine_faults,
-                   doubled_by_moves, values);
+                   doubled_by_moves, values, long_faults);
 CAUSALCHECK_STORED(CampaignVerdict, 2, verdict, why);
 CAUSALCHECK_STORED(HoldMetrics, 9, delivered, held, dropped, refused, given_up, duplicates,
                    retransmitted, depth_max, age_max);
@@ -62,7 +65,8 @@ CAUSALCHECK_STORED(CallErrors, 2, calls, first);
 CAUSALCHECK_STORED(CallOutcomes, 0, calls, succeeded, refused, unexplained, recovering, overdue,
                    final_series, outages_ended, outages_open);
 CAUSALCHECK_STORED(ValueOutcomes, 0, accepted, longest_accepted, refused, shortest_refused);
-CAUSALCHECK_STORED(TestReach, 0, unsupported, cuts_clients_only, faults_above_adapter, on_threads);
+CAUSALCHECK_STORED(TestReach, 0, unsupported, cuts_clients_only, faults_above_adapter, on_threads,
+                   fails_over);
 CAUSALCHECK_STORED(RunLimits, 0, max_error_ppm, call_timeout, stall_timeout);
 CAUSALCHECK_STORED(RunFailure, 2, kind, text);
 CAUSALCHECK_STORED(Replays, 2, fails, tries);

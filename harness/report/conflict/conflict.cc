@@ -165,6 +165,8 @@ std::string refutation_of(const Violation& violation, const History& history) {
       return "no order explains it";
     case Reason::kReplicasDiffer:
       return "another final read has " + message(0);
+    case Reason::kReplicaLacksWrite:
+      return "this node lacks " + message(0);
     case Reason::kOppositeOrders:
       return "it was seen before " + message(1);
     case Reason::kDependencyCycle:

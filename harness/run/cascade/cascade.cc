@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "harness/faults/long_fault_driver.h"
 #include "harness/run/agreement.h"
 
 namespace causalcheck {
@@ -47,8 +48,8 @@ std::optional<std::string> Cascade::run(const Plan& plan, FaultInjector* faults)
   calls_.begin(faults);
   prepare(plan);
   const bool in_real_time = declared_.execution == Execution::kThreads;
-  monitor_.begin(recorder_.history(),
-                 in_real_time ? std::optional(times_.call_deadline) : std::nullopt);
+  const Time recovery = std::max(times_.call_deadline, calls_.catch_up());
+  monitor_.begin(recorder_.history(), in_real_time ? std::optional(recovery) : std::nullopt);
   run_to_end([this] { scheduler_.run(); }, [this] { end_sessions(); });
   outcomes_ = monitor_.finish();
   return failure_;
@@ -138,8 +139,13 @@ void Cascade::timeline(Client& client) {
   if (--reading_last_ == 0 && !failure_) drain();
 }
 
+void Cascade::keep_pace(const Client& client) {
+  if (faults_ == nullptr || faults_->long_fault() == nullptr) return;
+  faults_->long_fault()->pace(*client.runtime);
+}
+
 void Cascade::go_on(Client& client) {
-  while (running() && !client.gone) {
+  for (keep_pace(client); running() && !client.gone; keep_pace(client)) {
     if (client.committers_used == 0 && client.owed > 0 && client.may_publish()) {
       publish(client.main);
       continue;
@@ -167,7 +173,7 @@ void Cascade::go_on(Client& client) {
 
 void Cascade::committer(Worker& worker) {
   Client& client = *worker.client;
-  while (running() && !client.gone) {
+  for (keep_pace(client); running() && !client.gone; keep_pace(client)) {
     if (client.owed > 0 && client.may_publish()) {
       publish(worker);
     } else {

@@ -129,6 +129,7 @@ class Cascade {
   }
   [[nodiscard]] std::uint32_t chance_of(FaultKind kind, std::uint32_t workload) const;
   void after_event();
+  void keep_pace(const Client& client);
   [[nodiscard]] bool awaits_agreement() const;
   // cascade_shapes.cc
   [[nodiscard]] std::uint32_t hot_topics() const;

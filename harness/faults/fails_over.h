@@ -1,0 +1,60 @@
+#pragma once
+
+#include <chrono>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "harness/plan/fault_kind.h"
+#include "harness/result.h"
+#include "harness/runtime.h"
+
+namespace causalcheck {
+
+/// What long faults need to know about a replicated store.
+struct FailoverTraits {
+  /// From the loss of the leader until another node takes writes.
+  Time failover = std::chrono::seconds(2);
+  /// How long a node may need, after a long fault, to serve reads and to have all writes.
+  Time catch_up = std::chrono::seconds(10);
+  FaultSet kinds{};           // of partition, pause, crash and power-loss
+  bool cuts_links = false;    // a partition can cut single links, in one direction
+  bool stops_all = false;     // all nodes can be down at once
+  bool names_leader = false;  // FailsOver::leader works
+  bool in_every_run = false;  // by default; else in one run of eight
+};
+
+/// One long fault. Nodes have the names of Backend::nodes.
+struct Outage {
+  FaultKind kind = FaultKind::kPause;
+  /// The nodes that are paused, killed or cut off.
+  std::vector<std::string> nodes{};
+  /// Of a partition, where `cuts_links`: the senders and receivers between which packets are lost.
+  std::vector<std::pair<std::string, std::string>> links{};
+};
+
+/// Optional power: a backend with several nodes that can be kept under a fault for longer than an
+/// election takes. No call may wait for open operations to end.
+class FailsOver {
+ public:
+  virtual ~FailsOver() = default;
+  [[nodiscard]] virtual FailoverTraits failover_traits() const = 0;
+  /// The node that takes writes now. Errors: there is none, or it is not known.
+  [[nodiscard]] virtual Result<std::string> leader() = 0;
+  [[nodiscard]] virtual Result<void> begin_outage(const Outage& outage) = 0;
+  /// Also called after `begin_outage` has failed.
+  [[nodiscard]] virtual Result<void> end_outage(const Outage& outage) = 0;
+};
+
+/// Calls `action` for each node of `outage`, and returns the first error.
+template <class Action>
+[[nodiscard]] Result<void> for_each_node(const Outage& outage, Action action) {
+  Result<void> first{};
+  for (const std::string& node : outage.nodes) {
+    Result<void> done = action(node);
+    if (done.has_error() && first.has_value()) first = std::move(done);
+  }
+  return first;
+}
+
+}  // namespace causalcheck
