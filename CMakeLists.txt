@@ -29,6 +29,9 @@ if(NOT PROJECT_IS_TOP_LEVEL)
   endif()
 endif()
 
+if(POLICY CMP0167)
+  cmake_policy(SET CMP0167 NEW)  # find Boost by its own CMake package
+endif()
 # Boost.Context and header-only Boost.System; 1.81 is what Debian 12 has beside 1.74.
 find_package(Boost 1.81 REQUIRED COMPONENTS context)
 find_package(fmt REQUIRED)
@@ -51,11 +54,11 @@ if(CAUSALCHECK_ADAPTERS)
   find_package(CURL)
   find_package(OpenSSL)
   find_package(leveldb)
+  find_package(LMDB)
   find_package(RocksDB)
   find_package(SQLite3)
   find_package(PkgConfig)
   if(PkgConfig_FOUND)
-    pkg_check_modules(LMDB IMPORTED_TARGET GLOBAL lmdb)
     # Debian's CMake files of hiredis name a file that is not there.
     pkg_check_modules(HIREDIS IMPORTED_TARGET GLOBAL hiredis)
     if(HIREDIS_FOUND)
@@ -151,6 +154,6 @@ if(CAUSALCHECK_INSTALL)
   # Of version 0.1.0 and before: it would be found first.
   install(CODE "file(REMOVE \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/${package_folder}/causalcheckConfig.cmake\")")
   install(EXPORT causalcheckTargets NAMESPACE causalcheck:: DESTINATION ${package_folder})
-  install(FILES ${PROJECT_BINARY_DIR}/causalcheck-config.cmake
+  install(FILES cmake/FindLMDB.cmake ${PROJECT_BINARY_DIR}/causalcheck-config.cmake
                 ${PROJECT_BINARY_DIR}/causalcheck-config-version.cmake DESTINATION ${package_folder})
 endif()

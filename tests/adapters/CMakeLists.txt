@@ -28,7 +28,7 @@ causalcheck_add_tests(NAME adapters_tests SANITIZED
     s3_test.cc causalcheck::adapter_s3
     server_values_test.cc causalcheck::adapter_etcd+causalcheck::adapter_postgres+causalcheck::adapter_redis+causalcheck::adapter_s3
     sqlite_test.cc causalcheck::adapter_sqlite
-    user_stores_test.cc leveldb::leveldb+PkgConfig::LMDB+RocksDB::rocksdb-shared+SQLite::SQLite3
+    user_stores_test.cc leveldb::leveldb+LMDB::lmdb+RocksDB::rocksdb-shared+SQLite::SQLite3
   LONG etcd_test.cc fs_power_test.cc loop_disk_test.cc postgres_test.cc replicated_test.cc runs_on_backends_test.cc
        s3_test.cc server_values_test.cc
   DEPS causalcheck::adapter_fs causalcheck::adapter_memory causalcheck::adapters causalcheck::servers fmt::fmt
