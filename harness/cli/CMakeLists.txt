@@ -1,5 +1,10 @@
 # The skeletons in other languages, and the libraries that they use.
 foreach(example IN ITEMS PYTHON_LOG=skeletons/log.py PYTHON_KEYS=skeletons/keys.py PYTHON_TEST=skeletons/suite.py
+                         GO_STORE=skeletons/go/store.go GO_PROTOCOL=skeletons/go/protocol.go
+                         GO_TEST=skeletons/go/store_test.go RUST_STORE=skeletons/rust/main.rs
+                         RUST_PROTOCOL=skeletons/rust/protocol.rs RUST_TEST=skeletons/rust/causalcheck.rs
+                         SYNC_ENGINE=skeletons/sync/engine.mjs SYNC_TEST=skeletons/sync/suite.mjs
+                         SYNC_TYPES=../adapters/sync/node/engine.d.ts
                          PYTHON_LIBRARY=python/causalcheck/__init__.py
                          NODE_LOG=skeletons/log.js NODE_KEYS=skeletons/keys.js NODE_TEST=skeletons/suite.js
                          NODE_LIBRARY=node/causalcheck.js NODE_TYPES=node/causalcheck.d.ts)

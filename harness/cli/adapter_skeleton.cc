@@ -103,6 +103,51 @@ Skeleton node_skeleton(const Names& names, StoreKind kind, const OwnPlace& place
   return skeleton;
 }
 
+/// The commands that follow the build of a compiled adapter.
+std::string check_binary(const std::string& path) {
+  return "causalcheck doctor exec:" + path + "\ncausalcheck fuzz exec:" + path + " --time 10s\n";
+}
+
+Skeleton go_skeleton(const Names& names, const OwnPlace& place) {
+  Skeleton skeleton;
+  const std::string program = names.snake + "_adapter";
+  skeleton.files = {{"store.go", filled(kGoStore, names)},
+                    {"store_test.go", filled(kGoTest, names)},
+                    {"protocol.go", std::string(kGoProtocol)},
+                    {"go.mod", "module " + program + "\n\ngo 1.19\n"}};
+  skeleton.next_steps =
+      put_into_path(place) + "go build\n" + check_binary("./" + program) + "go test\n";
+  return skeleton;
+}
+
+Skeleton rust_skeleton(const Names& names, const OwnPlace& place) {
+  // The empty workspace lets it build inside another project's workspace.
+  constexpr std::string_view kManifest =
+      "[package]\nname = \"@name@_adapter\"\nversion = \"0.1.0\"\nedition = \"2021\"\n"
+      "publish = false\n\n[dependencies]\nserde_json = \"1\"\n\n[workspace]\n";
+  Skeleton skeleton;
+  skeleton.files = {{"src/main.rs", filled(kRustStore, names)},
+                    {"src/protocol.rs", std::string(kRustProtocol)},
+                    {"tests/causalcheck.rs", filled(kRustTest, names)},
+                    {"Cargo.toml", filled(kManifest, names)}};
+  skeleton.next_steps = put_into_path(place) + "cargo build\n" +
+                        check_binary("target/debug/" + names.snake + "_adapter") + "cargo test\n";
+  return skeleton;
+}
+
+Skeleton sync_skeleton(const Names& names, const OwnPlace& place) {
+  Skeleton skeleton;
+  const std::string module = names.snake + "_engine.mjs";
+  std::string engine = filled(kSyncEngine, names);
+  replace_all(engine, "../../../adapters/sync/node/", "./");  // where engine.d.ts is
+  skeleton.files = {{module, engine},
+                    {names.snake + ".test.mjs", filled(kSyncTest, names)},
+                    {"engine.d.ts", std::string(kSyncTypes)}};
+  skeleton.next_steps = put_into_path(place) + "causalcheck fuzz sync:" + module +
+                        " --faults heavy --time 10s\n" + "node --test\n";
+  return skeleton;
+}
+
 }  // namespace
 
 Attempt<Skeleton> adapter_skeleton(std::string_view name, std::string_view language, StoreKind kind,
@@ -116,11 +161,26 @@ Attempt<Skeleton> adapter_skeleton(std::string_view name, std::string_view langu
         "has at most 40 characters, as my-store; not \"" +
         std::string(name.substr(0, 2 * kLongest)) + "\"");
   }
+  if (kind == StoreKind::kSync) {
+    if (language == "node") return sync_skeleton(names_of(name), place);
+    return Refusal::because(
+        "--kind sync is written in node only. In another language, implement the protocol in "
+        "docs/sync-engines.md");
+  }
+  if (language == "go" || language == "rust") {
+    if (kind != StoreKind::kKeys) {
+      return Refusal::because("--language " + std::string(language) +
+                              " has --kind keys only. For another kind of store, extend that "
+                              "adapter as docs/exec-protocol.md describes");
+    }
+    return (language == "go" ? go_skeleton : rust_skeleton)(names_of(name), place);
+  }
   if (language == "cpp") return cpp_skeleton(names_of(name), kind, place);
   if (language == "python") return python_skeleton(names_of(name), kind, place);
   if (language == "node") return node_skeleton(names_of(name), kind, place);
-  return Refusal::because("--language knows cpp, python and node, not \"" + std::string(language) +
-                          "\"");
+  return Refusal::because("--language knows cpp, python, node, go and rust, not \"" +
+                          std::string(language) +
+                          "\". In another language, implement docs/exec-protocol.md");
 }
 
 }  // namespace causalcheck::cli

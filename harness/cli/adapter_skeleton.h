@@ -26,12 +26,13 @@ struct Skeleton {
 enum class StoreKind : std::uint8_t {
   kLog,   // every message stays; in C++ it is made of objects
   kKeys,  // put, get and delete
+  kSync,  // a sync engine
 };
 
 /// A new adapter called `name` for a store of that kind, in `language`. Its commands work as they
 /// are typed for who has this program at `place`. Errors: a name that is not of lower-case letters,
-/// digits, '-' and '_', beginning with a letter, at most 40 of them; a language there is no
-/// skeleton for.
+/// digits, '-' and '_', beginning with a letter, at most 40 of them; a language, or a kind in
+/// that language, that has no skeleton.
 [[nodiscard]] Attempt<Skeleton> adapter_skeleton(std::string_view name, std::string_view language,
                                                  StoreKind kind, const OwnPlace& place);
 

@@ -24,7 +24,7 @@ namespace fs = std::filesystem;
 
 struct NewAdapterArguments {
   std::string name{};
-  std::string language = "cpp";
+  std::string language{};
   std::string kind{};
   std::string folder{};
 };
@@ -37,20 +37,25 @@ Attempt<StoreKind> kind_of(std::string word) {
         "What kind of store is it?\n"
         "  keys  put, get and delete: a write replaces what was there\n"
         "  log   every message stays, as in a queue, a feed or a list\n"
-        "keys or log [keys]: ",
+        "  sync  a sync engine or CRDT: replicas edit offline and sync later\n"
+        "keys, log or sync [keys]: ",
         stderr);
     std::getline(std::cin, word);
     if (word.empty()) word = "keys";
   }
   if (word == "keys") return StoreKind::kKeys;
+  if (word == "sync") return StoreKind::kSync;
   if (word == "log" || word.empty()) return StoreKind::kLog;
-  return Refusal::because("--kind " + knows_not({"keys", "log"}, word));
+  return Refusal::because("--kind " + knows_not({"keys", "log", "sync"}, word));
 }
 
 ExitCode run_new_adapter(const NewAdapterArguments& a) {
-  const Attempt<StoreKind> kind = kind_of(a.kind);
+  const bool has_one_kind = a.language == "go" || a.language == "rust";
+  const Attempt<StoreKind> kind = kind_of(a.kind.empty() && has_one_kind ? "keys" : a.kind);
   if (!kind) return refuse(kind.error().text);
-  const Attempt<Skeleton> skeleton = adapter_skeleton(a.name, a.language, *kind, own_place());
+  std::string language = a.language;
+  if (language.empty()) language = *kind == StoreKind::kSync ? "node" : "cpp";
+  const Attempt<Skeleton> skeleton = adapter_skeleton(a.name, language, *kind, own_place());
   if (!skeleton) return refuse(skeleton.error().text);
   const fs::path folder = a.folder.empty() ? a.name : a.folder;
   std::error_code error;
@@ -58,11 +63,14 @@ ExitCode run_new_adapter(const NewAdapterArguments& a) {
       !(fs::is_directory(folder, error) && fs::is_empty(folder, error))) {
     return refuse(folder.string() + " is there already; name another folder with --dir");
   }
-  fs::create_directories(folder, error);
-  if (error) return refuse("cannot make the folder " + folder.string() + ": " + error.message());
   std::string text = "Written:\n";
   for (const SkeletonFile& file : skeleton->files) {
     const fs::path path = folder / file.path;
+    fs::create_directories(path.parent_path(), error);
+    if (error) {
+      return refuse("cannot make the folder " + path.parent_path().string() + ": " +
+                    error.message());
+    }
     if (const Attempt<void> done = write_file_atomically(path.string(), file.content); !done) {
       return refuse(done.error().text, ExitCode::kInternal);
     }
@@ -85,9 +93,11 @@ void add_new_adapter(CLI::App& program, Action& action) {
   command->add_option("name", a->name, "Name of the adapter, such as my-store")
       ->required()
       ->type_name("NAME");
-  command->add_option("--language", a->language, "Language: cpp, python, node, go or rust")
-      ->type_name("LANGUAGE")
-      ->capture_default_str();
+  command
+      ->add_option(
+          "--language", a->language,
+          "Language: cpp, python, node, go or rust. The default is cpp, or node for a sync engine")
+      ->type_name("LANGUAGE");
   command
       ->add_option(
           "--kind", a->kind,
