@@ -60,8 +60,9 @@ simdjson::error_code check_value(ondemand::value& value, int depth) {
       if (const auto error = value.is_null().get(is_null)) return error;
       return is_null ? simdjson::SUCCESS : simdjson::N_ATOM_ERROR;
     }
+    default:  // simdjson 4 has a type for what is not JSON
+      return simdjson::TAPE_ERROR;
   }
-  return simdjson::TAPE_ERROR;
 }
 
 bool is_space(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; }
