@@ -43,6 +43,7 @@ constexpr Names<Guarantee, kGuaranteeCount> kGuarantees{{
     {Guarantee::kOrder, "order"},
     {Guarantee::kAddWins, "add-wins"},
     {Guarantee::kMoves, "moves"},
+    {Guarantee::kAvailability, "availability"},
 }};
 constexpr Names<Slots, 3> kSlots{
     {{Slots::kNone, "none"}, {Slots::kSparse, "sparse"}, {Slots::kContiguous, "contiguous"}}};

@@ -45,12 +45,16 @@ enum class Guarantee : std::uint8_t {
   kOrder,
   kAddWins,
   kMoves,
+  // Opt-in, and claimed by any history in which the store failed.
+  kAvailability,
 };
-inline constexpr std::size_t kGuaranteeCount = 31;
+inline constexpr std::size_t kGuaranteeCount = 32;
 static_assert(kGuaranteeCount <= 32, "an EnumSet has 32 bits");
 
 /// Whether only the checker of documents knows `id`.
-constexpr bool is_of_documents(Guarantee id) { return id >= Guarantee::kNoDuplicates; }
+constexpr bool is_of_documents(Guarantee id) {
+  return id >= Guarantee::kNoDuplicates && id <= Guarantee::kMoves;
+}
 
 /// Whether `id` is checked, and has a line in reports, only when it is claimed by name.
 constexpr bool is_opt_in(Guarantee id) { return id >= Guarantee::kCausalMemory; }

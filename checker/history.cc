@@ -8,6 +8,13 @@
 
 namespace causalcheck {
 
+const FaultWindow* failure_in(const History& history) {
+  for (const FaultWindow& fault : history.faults) {
+    if (fault.is_failure) return &fault;
+  }
+  return nullptr;
+}
+
 Incarnation incarnation_of(std::string_view label) {
   const std::size_t tilde = label.rfind('~');
   if (tilde == std::string_view::npos) return {label, 1};

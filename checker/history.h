@@ -81,6 +81,10 @@ struct FaultWindow {
   Position start = 0;
   Position end = kNever;
   Position call = 0;  // the start of the operation it acted on; 0: not on a single one
+  /// What exactly happened, for people: "last 212 bytes of 000003.log dropped".
+  std::string detail{};
+  /// It was not injected: the store itself failed, in the way that `kind` names.
+  bool is_failure = false;
   bool operator==(const FaultWindow&) const = default;
 };
 
@@ -146,6 +150,9 @@ struct History {
   std::vector<StalledMember> stalls{};
   bool operator==(const History&) const = default;
 };
+
+/// The first failure of the store that `history` records; null if there is none.
+const FaultWindow* failure_in(const History& history);
 
 /// "A~2" split into its base label and incarnation; "A" is incarnation 1.
 struct Incarnation {

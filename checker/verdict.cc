@@ -90,6 +90,8 @@ std::string_view to_string(Reason reason) {
       return "no-order-for-client";
     case Reason::kDependencyCycle:
       return "dependency-cycle";
+    case Reason::kStoreFailed:
+      return "store-failed";
   }
   return "unknown";
 }

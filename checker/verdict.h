@@ -74,6 +74,7 @@ enum class Reason : std::uint8_t {
   kOppositeOrders,        // two final reads of a log disagree on its order, or one has a repeat
   kNoOrderForClient,      // no one order of the writes explains all reads of a client
   kDependencyCycle,       // transactions each of which has to come before the next
+  kStoreFailed,           // it did not open again, crashed or hung; `anomaly` says which
   kReplicaLacksWrite,     // at the end one node has an acknowledged message, and another lacks it
 };
 

@@ -46,10 +46,12 @@ causalcheck_add_library(
     backend_powers.h
     backend_url.cc backend_url.h
     conditional_writes.h
+    file_system.h
     key_value_store.h
     key_value_transactions.h
     object_store.cc object_store.h
     overlap_counter.h
+    owns_folder.h
     reads_many.h
     refusal.h
     reports_crashes.h
@@ -103,6 +105,7 @@ causalcheck_add_library(
     faults/laggable.h
     faults/link_faults.h
     faults/long_fault_driver.cc faults/long_fault_driver.h
+    faults/folder_faults.cc
     faults/node_faults.cc
     faults/proxied.h
     faults/request_fate.cc faults/request_fate.h

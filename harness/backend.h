@@ -10,6 +10,7 @@
 
 #include "checker/declaration.h"
 #include "checker/history.h"
+#include "harness/file_system.h"
 #include "harness/result.h"
 #include "harness/runtime.h"
 
@@ -99,6 +100,8 @@ struct RunInfo {
   /// How long a call of a session may take in this run. An adapter's own limits for reset, open and
   /// drain should grow with it.
   Time call_timeout = std::chrono::seconds(10);
+  /// Set if this run may lose power: the model by which a simulated power loss is to work.
+  std::optional<FileSystem> power_loss{};
 };
 
 /// Who opens a session.

@@ -12,6 +12,7 @@ class Laggable;
 class Linked;
 class ObjectStore;
 class OverlapCounter;
+class OwnsFolder;
 class OwnsServers;
 class Proxied;
 class ReadsWholeLogs;
@@ -34,6 +35,7 @@ struct FaultPowers {
   ReadsWholeLogs* whole_logs = nullptr;
   /// Of a backend that switches clients around the calls of a store that it wraps.
   const OverlapCounter* overlaps = nullptr;
+  OwnsFolder* folder = nullptr;
   FailsOver* failover = nullptr;  // of backends on threads with several nodes only
   /// If not empty, why partitions are refused: cutting off clients alone would mislead.
   std::string no_partitions{};

@@ -1,9 +1,25 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 namespace causalcheck {
+
+/// A failure that is the store's own doing, and so breaks `availability`.
+struct StoreFailure {
+  enum class Kind : std::uint8_t { kRecovery, kCrash, kHang };
+  Kind kind = Kind::kCrash;
+  std::string text{};  // one line: "the store did not open again: torn record"
+};
+
+/// As histories name it.
+constexpr std::string_view to_string(StoreFailure::Kind kind) {
+  return kind == StoreFailure::Kind::kRecovery ? "failed-recovery"
+         : kind == StoreFailure::Kind::kCrash  ? "store-crash"
+                                               : "store-hang";
+}
 
 /// Optional power: a backend that can go down without being told to, and knows it.
 class ReportsCrashes {
@@ -12,6 +28,9 @@ class ReportsCrashes {
   /// Why it went down by itself since the last reset; nullopt: it did not. A run in which it did
   /// counts as cut off: what broke stands, and what held says nothing.
   [[nodiscard]] virtual std::optional<std::string> went_down() const = 0;
+  /// The first failure since the last reset for which the store is to blame, and not its adapter or
+  /// the machine. From any thread.
+  [[nodiscard]] virtual std::optional<StoreFailure> failure() const { return std::nullopt; }
 };
 
 // For programs outside: what this is called there.

@@ -50,6 +50,7 @@ constexpr std::array kBySpecificity{
     Guarantee::kOrder,
     Guarantee::kAddWins,
     Guarantee::kMoves,
+    Guarantee::kAvailability,
 };
 static_assert(kBySpecificity.size() == kGuaranteeCount);
 constexpr std::size_t kShownByAnAnswer = 10;  // so many of them
@@ -312,6 +313,11 @@ std::string sentence(const Violation& v, const History& history) {
     case Reason::kNoOrderForClient:
     case Reason::kDependencyCycle:
       return key_sentence(v, history);
+    case Reason::kStoreFailed:
+      if (const FaultWindow* failure = failure_in(history)) {
+        return visible(failure->detail.empty() ? failure->kind : failure->detail);
+      }
+      break;
   }
   return std::string(to_string(v.reason));
 }
@@ -359,6 +365,22 @@ bool may_lose(const FaultWindow& fault, const Operation& write) {
                                      fault.kind == "partition" || fault.kind == "pause");
 }
 
+/// The faults that say what they did and began before `v` showed. Damage to files may show long
+/// after it was done.
+std::vector<std::string> described_faults(const Violation& v, const History& history) {
+  const bool shows_at_end = v.reason == Reason::kStoreFailed || v.reason == Reason::kMissingAtDrain;
+  Position shown = shows_at_end ? kNever : 0;
+  for (const OperationIndex i : v.operations) shown = std::max(shown, history.operations[i].end);
+  std::vector<std::string> lines;
+  for (const FaultWindow& fault : history.faults) {
+    if (fault.detail.empty() || fault.is_failure || fault.start > shown) continue;
+    lines.push_back(visible(fault.kind) + (fault.target.empty() ? "" : " of ") +
+                    visible(fault.target) + ' ' + span(fault.start, fault.end) + ": " +
+                    visible(fault.detail));
+  }
+  return lines;
+}
+
 /// "B1 lies at slots 0 and 2": what a log shows of a message that was committed twice. A line for
 /// each such message among `events`.
 std::string copies_among(const std::vector<OperationIndex>& events, const History& history) {
@@ -391,6 +413,7 @@ std::vector<std::string> faults_at_work(const Violation& v,
   std::vector<std::string> lines;
   const bool lost = v.reason == Reason::kMissingAtDrain || v.reason == Reason::kReplacedAtDrain;
   for (const FaultWindow& fault : history.faults) {
+    if (!fault.detail.empty()) continue;  // see described_faults
     std::vector<OperationIndex> struck = struck_by(fault, evidence, history);
     const char* when = " while ";
     if (struck.empty()) {
@@ -407,6 +430,7 @@ std::vector<std::string> faults_at_work(const Violation& v,
     }
     lines.push_back(std::move(line));
   }
+  for (std::string& line : described_faults(v, history)) lines.push_back(std::move(line));
   return lines;
 }
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "checker/judge/availability.h"
 #include "checker/judge/checker_impl.h"
 #include "checker/judge/fault_overlap.h"
 #include "checker/judge/key_guarantees.h"
@@ -113,6 +114,10 @@ void Checker::Impl::fill(Report& report) {
   GuaranteeSet of_keys;
   for (const Guarantee id : all_guarantees()) {
     Judgement& judgement = judgements_[static_cast<std::size_t>(id)];
+    if (id == Guarantee::kAvailability) {
+      judgement = judge_availability(*history_);
+      continue;
+    }
     if (is_group && kInsideViews.contains(id)) judgement = {};
     judgement.claimed = is_claimed(declared, id);
     if (is_opt_in(id) && !judgement.claimed) {

@@ -491,6 +491,7 @@ Violation Checker::Impl::Witness::describe(Guarantee guarantee, const Finding& f
     case Reason::kOppositeOrders:
     case Reason::kNoOrderForClient:
     case Reason::kDependencyCycle:
+    case Reason::kStoreFailed:
       break;  // judge_views, judge_transactions and judge_as_keys tell them
   }
   std::erase(v.operations, kNoOperation);

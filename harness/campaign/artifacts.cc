@@ -76,6 +76,7 @@ std::string judging_flags(const PlanOptions& plan, const SettingsOverride& setti
     for (const std::string& kind : plan.faults) faults += (faults.empty() ? "" : ",") + kind;
     add("faults", faults);
   }
+  if (plan.file_system != FileSystem::kJournal) add("file-system", to_string(plan.file_system));
   for (const auto& [name, value] : plan.environment) add("env", name + '=' + value);
   if (settings.reads) add("reads", to_string(*settings.reads));
   if (settings.slots) add("slots", to_string(*settings.slots));

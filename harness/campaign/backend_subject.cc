@@ -11,6 +11,7 @@
 #include "harness/campaign/run_facts.h"
 #include "harness/campaign/subject.h"
 #include "harness/campaign/workload_notes.h"
+#include "harness/owns_folder.h"
 #include "harness/plan/plan_file.h"
 #include "harness/server_logs.h"
 
@@ -161,6 +162,7 @@ Attempt<SavedRun> BackendWorker::save(const Report& report, FoundViolation& foun
     if (const auto* owner = powers_of(*backend_).servers; owner != nullptr) {
       note(write_server_logs(folder, owner->server_logs()));
     }
+    if (const auto* store = powers_of(*backend_).folder) note(store->save_folders(folder));
     return problems;
   };
   Attempt<SavedRun> saved =

@@ -81,6 +81,9 @@ Attempt<void> FaultInjector::begin(const Plan& plan, std::function<void()> on_se
   late_.clear();
   late_open_ = 0;
   problem_.reset();
+  failure_.reset();
+  cutting_ = false;
+  no_client_ = plan.clients;
   if (powers_.store != nullptr) powers_.store->use_store(store_.get());
   if (powers_.links != nullptr) powers_.links->use_link_faults(this);
   on_wire_ = powers_.proxied != nullptr && !(armed_ & kOfTheWire).empty();

@@ -21,6 +21,7 @@
 #include "harness/plan/plan.h"
 #include "harness/record/checked_backend.h"
 #include "harness/record/recorder.h"
+#include "harness/reports_crashes.h"
 #include "harness/schedule/threads_scheduler.h"
 
 namespace causalcheck {
@@ -78,6 +79,10 @@ class FaultInjector final : public LinkFaults {
   [[nodiscard]] Time catch_up() const;
   /// Why a server did not come back from what was done to it, if one did not.
   [[nodiscard]] const std::optional<std::string>& problem() const { return problem_; }
+  /// That a store in this process did not open again after a crash or a power loss.
+  [[nodiscard]] const std::optional<StoreFailure>& failure() const { return failure_; }
+  /// A store in a folder is killed once more, if a crash or a power loss is armed. No call is open.
+  void cut_before_final_read();
 
   /// What took effect on each connection of the run, on a real network; empty on none.
   [[nodiscard]] std::string network_log() { return links_ == nullptr ? "" : links_->log(); }
@@ -134,6 +139,11 @@ class FaultInjector final : public LinkFaults {
     bool on_wire = false;
     LinkEffects before{};  // on the wire
   };
+  /// A crash or a power loss of a backend that OwnsFolder.
+  struct Cut {
+    FaultKind kind = FaultKind::kCrash;
+    std::size_t window = 0;
+  };
   class Effect;
 
   [[nodiscard]] Position current_call() const;
@@ -156,6 +166,10 @@ class FaultInjector final : public LinkFaults {
   void close_later(FaultedClient& client, Time when, std::function<void()> close);
   void close_window(std::size_t window);
   void close_client(const ClientWindow& window);
+  [[nodiscard]] bool cuts_folder(const DrawnFault& fault) const;
+  /// Begins the cut that `client` has drawn, if any, so that it can fall inside the next call.
+  [[nodiscard]] std::optional<Cut> aim_cut(FaultedClient& client);
+  void make_cut(const Cut& cut, Runtime& runtime);
   // On a real network.
   [[nodiscard]] bool unleash_on_wire(FaultedClient& client, const DrawnFault& fault);
   void flip(FaultedClient& client, std::size_t window, std::uint32_t how);
@@ -201,6 +215,9 @@ class FaultInjector final : public LinkFaults {
   std::vector<Late> late_{};
   std::uint32_t late_open_ = 0;
   std::optional<std::string> problem_{};
+  std::optional<StoreFailure> failure_{};
+  bool cutting_ = false;
+  std::uint32_t no_client_ = 0;  // the scheduler's client for what no client does
   std::unique_ptr<LongFaultDriver> long_fault_;
 };
 

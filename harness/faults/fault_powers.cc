@@ -8,6 +8,7 @@
 
 #include "harness/faults/fails_over.h"
 #include "harness/key_value_store.h"
+#include "harness/owns_folder.h"
 #include "harness/record/listed_entries.h"
 #include "harness/reports_crashes.h"
 #include "harness/server_logs.h"
@@ -57,7 +58,7 @@ FaultPowers with_interfaces(Object& object, FaultPowers powers) {
   std::apply([&](auto&... power) { (add(power), ...); },
              std::tie(powers.crash, powers.power, powers.pause, powers.partition, powers.lag,
                       powers.store, powers.links, powers.proxied, powers.reports_crashes,
-                      powers.servers, powers.whole_logs, powers.failover));
+                      powers.servers, powers.whole_logs, powers.folder, powers.failover));
   return powers;
 }
 
@@ -88,12 +89,14 @@ std::string_view lacks_for(FaultKind kind, const FaultPowers& powers) {
     case FaultKind::kCrash:
       return powers.crash == nullptr
                  ? "it has no process of its own that could be killed (process=child, where there "
-                   "is such a setting, gives it one)"
+                   "is such a setting, gives it one; an adapter of yours needs a store made from a "
+                   "folder, or the power crash)"
                  : "";
     case FaultKind::kPowerLoss:
+      if (powers.folder != nullptr) return powers.folder->why_no_power_loss();
       return powers.power == nullptr
                  ? "nothing knows what it has synced (disk=loop or files=simulated, where there is "
-                   "such a setting, does)"
+                   "such a setting, does; an adapter of yours needs a store made from a folder)"
                  : "";
     case FaultKind::kPartition:
       return powers.no_partitions;

@@ -44,6 +44,10 @@ class AtWork {
 }  // namespace
 
 void FaultInjector::strike(FaultedClient& client) {
+  if (cuts_folder(client.strike)) {
+    if (const std::optional<Cut> cut = aim_cut(client)) make_cut(*cut, *client.raw);
+    return;
+  }
   const DrawnFault fault = std::exchange(client.strike, {});
   if (stopped_ || long_fault_ != nullptr) return;
   const std::string& node = nodes_[(fault.parameter >> 3U) % nodes_.size()];
@@ -82,6 +86,13 @@ void FaultInjector::strike_node(FaultedClient& client, FaultKind kind, const std
   }
   // A server may take longer to come back than the call has in whose middle this happens.
   checked_.excuse(scheduler_.now() - began_at);
+  // Only a store in this process has no servers or machine that could be to blame.
+  const bool is_in_process = powers_.servers == nullptr && powers_.reports_crashes == nullptr;
+  if (done.has_error() && is_in_process && !failure_ &&
+      (kind == FaultKind::kCrash || kind == FaultKind::kPowerLoss)) {
+    failure_ = {StoreFailure::Kind::kRecovery,
+                "the store did not open again: " + done.error().text};
+  }
   if (done.has_error() && !problem_) {
     problem_ = fmt::format("{} of node '{}' failed: {}", to_string(kind), node, done.error().text);
   }

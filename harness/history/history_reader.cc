@@ -266,8 +266,17 @@ class HistoryReader {
       if (!call) return unfit(fields, "call", kPositionExpected, HistoryObject::kFault);
       window.call = *call;
     }
-    keep_extras(file_.fault_extras, file_.history.faults.size(),
-                members_besides(fields, {"fault", "target", "start", "end", "call"}));
+    std::vector<JsonField> others = fields;
+    // Older files may use these names for something else, which is then kept as it is.
+    if (const std::optional<std::string> detail = string(fields, "detail")) {
+      window.detail = *detail;
+      std::erase_if(others, [](const JsonField& field) { return field.key == "detail"; });
+    }
+    const JsonField* const failure = find_field(fields, "store_failed");
+    window.is_failure = failure != nullptr && failure->text == "true";
+    keep_extras(
+        file_.fault_extras, file_.history.faults.size(),
+        members_besides(others, {"fault", "target", "start", "end", "call", "store_failed"}));
     doubts_.look_at(HistoryObject::kFault, fields, input_.line_number());
     file_.history.faults.push_back(std::move(window));
     return {};

@@ -166,6 +166,8 @@ class Writer {
     append_member(",\"start\":", window.start);
     if (window.end != kNever) append_member(",\"end\":", window.end);
     if (window.call != 0) append_member(",\"call\":", window.call);
+    if (!window.detail.empty()) append_member(",\"detail\":", window.detail);
+    if (window.is_failure) out_ += ",\"store_failed\":true";
     finish_line(extras_of(file_.fault_extras, index));
   }
 

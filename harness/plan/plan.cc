@@ -306,6 +306,7 @@ Plan draw_plan(const PlanOptions& options, std::uint64_t seed) {
   plan.seed = seed;
   plan.backend = options.backend;
   plan.environment = options.environment;
+  plan.file_system = options.file_system;
   plan.clients = options.clients;
   plan.topics = options.topics;
   plan.events = options.events;

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "harness/file_system.h"
 #include "harness/plan/planned_call.h"
 #include "harness/plan/program.h"
 #include "harness/refusal.h"
@@ -120,6 +121,7 @@ struct Plan {
   bool converges = false;
   /// It takes the place of the run's short faults of nodes, if its kind is one of `faults`.
   std::optional<LongFault> long_fault{};
+  FileSystem file_system = FileSystem::kJournal;  // of a simulated power loss
   bool operator==(const Plan&) const = default;
 };
 
@@ -168,6 +170,7 @@ struct PlanOptions {
   /// When not set, nothing of it varies.
   std::optional<Variety> variety{};
   LongFaultOptions long_faults{};
+  FileSystem file_system = FileSystem::kJournal;
   bool operator==(const PlanOptions&) const = default;
 };
 

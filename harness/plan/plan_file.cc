@@ -116,6 +116,7 @@ Json shape_to_json(const Plan& plan) {
   if (!plan.program.empty()) json["program"] = program_text(plan.program);
   if (plan.topics_apart) json["topics_apart"] = true;
   if (plan.converges) json["converges"] = true;
+  if (plan.file_system != FileSystem::kJournal) json["file_system"] = to_string(plan.file_system);
   if (const std::optional<LongFault>& fault = plan.long_fault) {
     json["long_fault"] = {{"kind", fault->kind},
                           {"target", kLongFaultTargets[static_cast<std::size_t>(fault->target)]},
@@ -205,6 +206,9 @@ void read_members(JsonMembers<> json, LoadedPlan& loaded) {
   json["choices"].read(plan.choices);
   plan.topics_apart = json["topics_apart"].flag();
   plan.converges = json["converges"].flag();
+  if (const JsonNode model = json["file_system"]) {
+    plan.file_system = static_cast<FileSystem>(model.index_in({"journal", "posix"}));
+  }
   if (const JsonNode calls = json["calls"]) {
     for (const JsonNode& call : calls.list()) plan.calls.push_back(read_call(JsonMembers(call)));
   }

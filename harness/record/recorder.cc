@@ -94,6 +94,16 @@ void Recorder::end_fault(std::size_t fault) {
   history_.faults[faults_[fault]].end = next_++;
 }
 
+void Recorder::describe_fault(std::size_t fault, std::string detail) {
+  const auto lock = guard();
+  history_.faults[faults_[fault]].detail = std::move(detail);
+}
+
+void Recorder::record_failure(std::string kind, std::string detail) {
+  const auto lock = guard();
+  history_.faults.push_back({std::move(kind), {}, next_++, kNever, 0, std::move(detail), true});
+}
+
 void Recorder::take_back_fault(std::size_t fault) {
   const auto lock = guard();
   history_.faults.erase(history_.faults.begin() + static_cast<std::ptrdiff_t>(faults_[fault]));

@@ -125,6 +125,10 @@ class Recorder {
   /// the number by which `end_fault` ends it; until then it lasts.
   std::size_t begin_fault(std::string kind, std::string target, Position call = 0);
   void end_fault(std::size_t fault);
+  /// Sets FaultWindow::detail.
+  void describe_fault(std::size_t fault, std::string detail);
+  /// The store itself failed. The window never ends.
+  void record_failure(std::string kind, std::string detail);
   /// The fault did not take effect after all: it was asked for only.
   void take_back_fault(std::size_t fault);
 

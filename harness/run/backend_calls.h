@@ -247,6 +247,7 @@ class BackendCalls {
 
   /// The steps of `drain`, for a caller that records the listings itself.
   void begin_drain() {
+    if (faults_ != nullptr) faults_->cut_before_final_read();
     // After a fault a node may be restarting even if this is its first listing.
     if (faults_ != nullptr && !std::exchange(drained_under_faults_, true)) drains_.note(true);
   }
@@ -331,7 +332,8 @@ class BackendCalls {
     const bool is_refused =
         answer.has_error() && may_conflict && answer.error().code == ErrorCode::kRejected;
     if (answer.has_value() || is_refused) note_progress();
-    if (monitor_ == nullptr) return;
+    // Nobody is to wait for the recovery of a store that has failed.
+    if (monitor_ == nullptr || (answer.has_error() && has_failed())) return;
     if (answer.has_value()) {
       monitor_->succeeded(type, operation);
     } else if (is_refused) {
@@ -363,7 +365,13 @@ class BackendCalls {
     if (threads_ != nullptr) threads_->note_progress();
   }
 
-  [[nodiscard]] bool is_down() const { return reporter_ != nullptr && reporter_->went_down(); }
+  [[nodiscard]] bool has_failed() const {
+    return (reporter_ != nullptr && reporter_->failure()) ||
+           (faults_ != nullptr && faults_->failure());
+  }
+  [[nodiscard]] bool is_down() const {
+    return (reporter_ != nullptr && reporter_->went_down()) || has_failed();
+  }
 
   // The scheduler has the client back: nothing else of the run happens.
   void await(TopicId topic, std::string_view payload, bool is_delete, std::uint64_t called) {

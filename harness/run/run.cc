@@ -13,6 +13,7 @@
 #include "harness/faults/fault_injector.h"
 #include "harness/faults/long_fault_driver.h"
 #include "harness/overlap_counter.h"
+#include "harness/owns_folder.h"
 #include "harness/plan/guide.h"
 #include "harness/plan/long_fault.h"
 #include "harness/plan/plan_file.h"
@@ -135,6 +136,7 @@ class Runner::Parts {
         sharing_(dynamic_cast<const SharesOneThread*>(&backend)),
         whole_logs_(powers_of(backend).whole_logs),
         overlaps_(powers_of(backend).overlaps),
+        folder_(powers_of(backend).folder),
         reach_(reach_of(backend)),
         options_(std::move(options)),
         declared_(backend_.declare()),
@@ -191,6 +193,7 @@ class Runner::Parts {
     return faults_ != nullptr && has_long_fault(plan) ? faults_->long_fault() : nullptr;
   }
   bool died_at_start();
+  bool record_store_failure(const Plan& plan);
   std::optional<RunFailure> new_misuse();
 
   const std::unique_ptr<Backend> owned_;  // or null
@@ -202,6 +205,7 @@ class Runner::Parts {
   const SharesOneThread* const sharing_;
   ReadsWholeLogs* const whole_logs_;
   const OverlapCounter* const overlaps_;
+  const OwnsFolder* const folder_;
   const TestReach reach_;
   RunnerOptions options_;
   const BackendDeclaration declared_;
@@ -255,7 +259,8 @@ bool Runner::Parts::may_be_spoilt(const RunResult& result) const {
   if (result.report.verdict == Verdict::kBreaks) {
     // Only where the harness waits for what lags does a violation depend on the time.
     return declared_.lag_max > Time::zero() || declared_.promises.reads == Reads::kFeed ||
-           result.report[Guarantee::kConvergence].answer == Answer::kBreaks;
+           result.report[Guarantee::kConvergence].answer == Answer::kBreaks ||
+           result.report[Guarantee::kAvailability].answer == Answer::kBreaks;
   }
   return result.report.cut_off || std::ranges::any_of(result.calls, [](const CallOutcomes& calls) {
            return calls.unexplained.calls > 0;
@@ -297,6 +302,12 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   if (const auto why = reporter_ == nullptr ? std::nullopt : reporter_->went_down()) {
     cut_off_by("the backend went down by itself: " + *why + advice_on_values(recorder_),
                result.report);
+  }
+  if (const FaultWindow* failure = failure_in(recorder_.history())) {
+    cut_off_by(failure->detail, result.report);  // matters where availability is waived
+  }
+  if (auto why = folder_ == nullptr ? std::nullopt : folder_->blind_spot()) {
+    cut_off_by(*std::move(why), result.report);
   }
   // Said once: in text and pages the other two lines go without saying.
   Judgement& atomic = result.report[Guarantee::kReadAtomic];
@@ -354,6 +365,9 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
                             : Choices(plan.seed, std::move(room));
   }
   if (info_.topics.size() != plan.topics) info_.topics = name_topics(plan);
+  const FaultSet armed = faults_of(plan.faults);
+  info_.power_loss.reset();
+  if (armed.contains(FaultKind::kPowerLoss)) info_.power_loss = plan.file_system;
   try {
     const Result<void> ready = reset();
     if (guide != nullptr) guide->run_begins(info_.id);
@@ -365,12 +379,16 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     recorded_.topics = info_.topics;
     recorded_.nodes = backend_.nodes();
     recorded_.declared = checked_in(plan, options_.settings, promises_of(declared_));
+    if (folder_ != nullptr && (info_.power_loss || armed.contains(FaultKind::kCrash))) {
+      recorded_.declared.claims.insert(Guarantee::kAvailability);
+    }
     recorded_.faults_asked = !plan.faults.empty();
     recorded_.filler_bytes = plan.workload.filler_bytes;
     recorder_.begin(recorded_, &checker_, holds_, views_);
     begin(plan, recorded != nullptr);
     if (ready.has_error()) return std::nullopt;  // a run in which nothing happened
     std::optional<std::string> failed = drive_clients(plan, recorded);
+    if (record_store_failure(plan)) failed.reset();
     if (failed && !died_at_start()) return RunFailure{Kind::kBackend, std::move(*failed)};
     if (!failed) deaths_at_start_ = 0;
     if (whole_logs_ != nullptr) recorder_.record_listed(whole_logs_->take_listed());
@@ -447,6 +465,13 @@ std::optional<std::string> Runner::Parts::replay(const Plan& plan, const History
   run_to_end([&] { failed = replayer_.run(plan, recorded, faults, &*steering_); },
              [&] { steering_->end(); });
   return failed ? failed : steering_->problem();
+}
+
+bool Runner::Parts::record_store_failure(const Plan& plan) {
+  std::optional<StoreFailure> failure = reporter_ == nullptr ? std::nullopt : reporter_->failure();
+  if (!failure && !plan.faults.empty()) failure = faults_->failure();
+  if (failure) recorder_.record_failure(std::string(to_string(failure->kind)), failure->text);
+  return failure.has_value();
 }
 
 // Whether the backend went down by itself before the clients were under way, and not for the third

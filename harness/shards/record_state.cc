@@ -29,7 +29,7 @@ using StoredMembers = boost::describe::describe_members<T, boost::describe::mod_
                 "add the new member to this list")
 
 CAUSALCHECK_STORED(PlanOptions, 10, backend, clients, topics, events, pipeline, faults, workload,
-                   deletes, environment, strategy, variety, long_faults);
+                   deletes, environment, strategy, variety, file_system, long_faults);
 CAUSALCHECK_STORED(Variety, 0, keys, sizes, values, bursts, events, keys_apart, converges);
 CAUSALCHECK_STORED(LongFaultOptions, 0, one_in, asked, kinds, failover_ms, cuts_links, stops_all,
                    checks_replicas);

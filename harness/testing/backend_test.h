@@ -51,6 +51,8 @@ struct BackendTestOptions {
   /// As `causalcheck fuzz --vary` takes it. Empty: "keys,sizes,values,bursts" for a KeyValueStore,
   /// else "none". Keys vary only while `topics` is 0.
   std::string vary{};
+  /// As `causalcheck fuzz --file-system`: what "power-loss" does to a store made from a folder.
+  FileSystem file_system = FileSystem::kJournal;
 };
 
 /// A backend's test as the test framework knows it.

@@ -171,6 +171,8 @@ std::string refutation_of(const Violation& violation, const History& history) {
       return "it was seen before " + message(1);
     case Reason::kDependencyCycle:
       return "it closes the cycle";
+    case Reason::kStoreFailed:
+      return "the store failed";
   }
   return {};
 }

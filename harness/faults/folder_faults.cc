@@ -1,0 +1,56 @@
+// Crashes and power losses of a store that lives in a folder of the harness.
+#include <fmt/format.h>
+
+#include <chrono>
+#include <utility>
+
+#include "harness/faults/fault_injector.h"
+#include "harness/owns_folder.h"
+
+namespace causalcheck {
+namespace {
+
+// A store may have to start several times, on a busy machine.
+constexpr Time kCutLimit = std::chrono::minutes(3);
+
+}  // namespace
+
+bool FaultInjector::cuts_folder(const DrawnFault& fault) const {
+  return powers_.folder != nullptr &&
+         (fault.kind == FaultKind::kCrash || fault.kind == FaultKind::kPowerLoss);
+}
+
+std::optional<FaultInjector::Cut> FaultInjector::aim_cut(FaultedClient& client) {
+  if (!cuts_folder(client.strike)) return std::nullopt;
+  const FaultKind kind = *std::exchange(client.strike, {}).kind;
+  if (stopped_ || std::exchange(cutting_, true)) return std::nullopt;
+  const Cut cut{kind, began(kind, nodes_.front())};
+  powers_.folder->aim_cut(*client.raw);
+  return cut;
+}
+
+void FaultInjector::make_cut(const Cut& cut, Runtime& runtime) {
+  const std::string& node = nodes_.front();
+  const Time began_at = scheduler_.now();
+  const Result<void> done = [&] {
+    const OperationScope there(
+        scheduler_, {CallKind::kOther, "restarting", node.c_str(), began_at + kCutLimit});
+    return cut.kind == FaultKind::kCrash ? powers_.crash->crash_and_restart(node, runtime)
+                                         : powers_.power->lose_power(node, runtime);
+  }();
+  checked_.excuse(scheduler_.now() - began_at);
+  if (done.has_error() && !problem_) {
+    problem_ = fmt::format("{} failed: {}", to_string(cut.kind), done.error().text);
+  }
+  recorder_.describe_fault(cut.window, powers_.folder->last_cut());
+  ended(cut.window);
+  cutting_ = false;
+}
+
+void FaultInjector::cut_before_final_read() {
+  const FaultKind kind = arms(FaultKind::kPowerLoss) ? FaultKind::kPowerLoss : FaultKind::kCrash;
+  if (powers_.folder == nullptr || !arms(kind)) return;
+  make_cut({kind, began(kind, nodes_.front())}, scheduler_.runtime_of(no_client_, Time::zero()));
+}
+
+}  // namespace causalcheck
