@@ -63,6 +63,10 @@ causalcheck_add_library(
     settings.cc settings.h
     speaks_exec.h
     transactions.h
+    call_variant.h
+    key_value_methods.h
+    optional_methods.h
+    store_upkeep.h
     value_shape.h
     version.cc version.h
     view_reporter.h
@@ -164,6 +168,7 @@ causalcheck_add_library(
 
     key_value/key_value_backend.cc key_value/key_value_backend.h
     key_value/key_value_session.cc key_value/key_value_session.h
+    key_value/key_value_extras.cc key_value/key_value_extras.h
     key_value/transaction_steps.cc key_value/transaction_steps.h
 
     object_log/object_format.cc object_log/object_format.h
@@ -179,6 +184,7 @@ causalcheck_add_library(
     plan/long_fault.cc plan/long_fault.h
     plan/plan.cc plan/plan.h
     plan/plan_file.cc plan/plan_file.h
+    plan/method_knobs.h
     plan/planned_call.h
     plan/program.cc plan/program.h
     plan/split_mix.h
@@ -224,6 +230,8 @@ causalcheck_add_library(
     run/agreement.cc run/agreement.h
     run/backend_calls.h
     run/call_errors.h
+    run/method_calls.cc run/method_calls.h
+    run/subscriptions.cc run/subscriptions.h
     run/call_monitor.cc run/call_monitor.h
     run/call_outcomes.cc run/call_outcomes.h
     run/fresh_name.cc run/fresh_name.h
@@ -235,6 +243,7 @@ causalcheck_add_library(
     run/cascade/cascade.cc run/cascade/cascade.h
     run/cascade/cascade_calls.cc
     run/cascade/cascade_client.h
+    run/cascade/cascade_methods.cc
     run/cascade/cascade_program.cc
     run/cascade/cascade_shapes.cc
     run/cascade/cascade_transactions.cc

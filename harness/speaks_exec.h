@@ -11,8 +11,6 @@ class SpeaksExec {
   virtual ~SpeaksExec() = default;
   /// Whether the program said itself where it keeps order, and did not leave that to the default.
   [[nodiscard]] virtual bool declares_scope() const { return false; }
-  /// Whether its hello offers `power`, as the protocol names it.
-  [[nodiscard]] virtual bool offers(std::string_view /*power*/) const { return false; }
 };
 
 }  // namespace causalcheck

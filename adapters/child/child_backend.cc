@@ -82,7 +82,7 @@ class ChildSession final : public Session,
   SessionPowers powers() override {
     return {inner_powers_.conditional_writes != nullptr ? this : nullptr,
             inner_powers_.reads_many != nullptr ? this : nullptr,
-            inner_powers_.transactions != nullptr ? this : nullptr};
+            inner_powers_.transactions != nullptr ? this : nullptr, inner_powers_.methods};
   }
 
  private:

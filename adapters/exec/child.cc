@@ -19,6 +19,7 @@
 #include <utility>
 
 #include "harness/secrets.h"
+#include "harness/schedule/loop/event_loop.h"
 
 namespace causalcheck {
 namespace {
@@ -53,30 +54,26 @@ struct InGroup {
   }
 };
 
-/// As long as it lives, writing to a pipe that nobody reads is an error, and no signal that ends
-/// the process.
-class NoSigpipe {
- public:
-  NoSigpipe() {
-    ::sigemptyset(&sigpipe_);
-    ::sigaddset(&sigpipe_, SIGPIPE);
-    ::pthread_sigmask(SIG_BLOCK, &sigpipe_, &before_);
-  }
-  ~NoSigpipe() {
-    // One that came meanwhile is ours, unless others were held back already.
-    if (::sigismember(&before_, SIGPIPE) == 1) return;
+/// write(2), for which a pipe that nobody reads is an error, and no signal that ends the process.
+ssize_t write_without_signal(int descriptor, std::string_view bytes) {
+  sigset_t sigpipe{};
+  sigset_t before{};
+  ::sigemptyset(&sigpipe);
+  ::sigaddset(&sigpipe, SIGPIPE);
+  ::pthread_sigmask(SIG_BLOCK, &sigpipe, &before);
+  const ssize_t sent = ::write(descriptor, bytes.data(), bytes.size());
+  const int error = errno;
+  // One that came meanwhile is ours, unless others were held back already.
+  if (::sigismember(&before, SIGPIPE) != 1) {
     const timespec at_once{};
-    while (::sigtimedwait(&sigpipe_, nullptr, &at_once) < 0 && errno == EINTR) {
+    while (std::cmp_less(sent, bytes.size()) && ::sigtimedwait(&sigpipe, nullptr, &at_once) < 0 &&
+           errno == EINTR) {
     }
-    ::pthread_sigmask(SIG_SETMASK, &before_, nullptr);
+    ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
   }
-  NoSigpipe(const NoSigpipe&) = delete;
-  NoSigpipe& operator=(const NoSigpipe&) = delete;
-
- private:
-  sigset_t sigpipe_{};
-  sigset_t before_{};
-};
+  errno = error;
+  return sent;
+}
 
 /// Where the program's name begins: behind the variables that are set for it (DIRECT=1 node a.js).
 std::size_t program_of(const std::string& command) {
@@ -121,9 +118,10 @@ std::string in_place_of_shell(const std::string& command) {
   return found ? command.substr(0, begin) + "exec " + command.substr(begin) : command;
 }
 
-int milliseconds_until(Child::Clock::time_point deadline) {
-  const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - Child::Clock::now());
-  return static_cast<int>(std::clamp<std::int64_t>(left.count(), 0, 60'000));
+// Looks once even if `deadline` has passed.
+bool is_ready(int descriptor, short events, Child::Clock::time_point deadline) {
+  pollfd one{descriptor, events, 0};
+  return wait_for_descriptor(descriptor, events, deadline) || ::poll(&one, 1, 0) > 0;
 }
 
 }  // namespace
@@ -203,14 +201,12 @@ Result<std::unique_ptr<Child>> Child::start(const std::string& command) {
 }
 
 bool Child::write(std::string_view bytes, Clock::time_point deadline) {
-  const NoSigpipe no_signal;
   while (!bytes.empty()) {
-    const ssize_t sent = ::write(input_, bytes.data(), bytes.size());
+    const ssize_t sent = write_without_signal(input_, bytes);
     if (sent >= 0) {
       bytes.remove_prefix(static_cast<std::size_t>(sent));
     } else if (errno == EAGAIN || errno == EWOULDBLOCK) {
-      pollfd waiting{input_, POLLOUT, 0};
-      if (::poll(&waiting, 1, milliseconds_until(deadline)) == 0) return false;
+      if (!is_ready(input_, POLLOUT, deadline)) return false;
     } else if (errno != EINTR) {
       return false;
     }
@@ -240,17 +236,10 @@ Child::Got Child::read_line(std::string& line, Clock::time_point deadline) {
       ended_ = true;
       return Got::kLine;
     }
-    pollfd waiting{output_, POLLIN, 0};
-    const int ready = ::poll(&waiting, 1, milliseconds_until(deadline));
-    if (ready < 0 && errno == EINTR) continue;
-    if (ready == 0) {
-      if (Clock::now() >= deadline) return Got::kTooLate;
-      continue;
-    }
-    const std::size_t size = buffer_.size();
-    buffer_.resize(size + kReadBytes);
-    const ssize_t got = ::read(output_, buffer_.data() + size, kReadBytes);
-    buffer_.resize(size + static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
+    if (!is_ready(output_, POLLIN, deadline)) return Got::kTooLate;
+    chunk_.resize(kReadBytes);
+    const ssize_t got = ::read(output_, chunk_.data(), chunk_.size());
+    if (got > 0) buffer_.append(chunk_.data(), static_cast<std::size_t>(got));
     if (got == 0 || (got < 0 && errno != EINTR && errno != EAGAIN)) ended_ = true;
   }
 }

@@ -69,6 +69,7 @@ class Child {
   int words_ = -1;   // a file without a name
   int life_ = -1;    // a pipe, which ends with this process
   std::string buffer_{};
+  std::string chunk_{};  // what is read into
   std::size_t scanned_ = 0;
   bool ended_ = false;
   std::string how_{};           // once it was ended

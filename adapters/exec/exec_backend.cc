@@ -63,13 +63,47 @@ Result<void> ExecBackend::crash_and_restart(std::string_view node, Runtime&) {
   return ask_of_node("restart", node);
 }
 
-std::optional<std::string> ExecBackend::went_down() const { return channel_->ended(); }
+std::optional<std::string> ExecBackend::went_down() const {
+  const std::lock_guard lock(starting_);
+  for (const auto& [client, process] : of_clients_) {
+    if (const auto how = process->went_down()) return "the process of client " + client + ": " + *how;
+  }
+  return channel_->ended();
+}
 
-std::vector<ServerLog> ExecBackend::server_logs() const { return {channel_->log()}; }
+std::vector<ServerLog> ExecBackend::server_logs() const {
+  std::vector<ServerLog> logs{channel_->log()};
+  const std::lock_guard lock(starting_);
+  for (const auto& [client, process] : of_clients_) {
+    logs.push_back(process->channel_->log());
+    logs.back().name += "-" + client;
+  }
+  return logs;
+}
 
 std::vector<ListedEntry> ExecBackend::take_listed() {
-  const std::lock_guard lock(listing_);
+  const std::scoped_lock lock(listing_, starting_);
+  for (const auto& [client, process] : of_clients_) {
+    for (ListedEntry& entry : process->take_listed()) listed_.push_back(std::move(entry));
+  }
   return std::exchange(listed_, {});
+}
+
+// A client keeps its process when it restarts, and from run to run.
+Result<ExecBackend*> ExecBackend::process_of(const ClientInfo& client) {
+  const std::string name(incarnation_of(client.label).base);
+  {
+    const std::lock_guard lock(starting_);
+    if (const auto found = of_clients_.find(name); found != of_clients_.end()) {
+      return found->second.get();
+    }
+  }
+  Result<std::unique_ptr<ExecBackend>> started = start(channel_->spec(), channel_->command());
+  if (started.has_error()) return started.error();
+  (*started)->serves_one_client_ = true;
+  if (const Result<void> ready = (*started)->reset(run_); ready.has_error()) return ready.error();
+  const std::lock_guard lock(starting_);
+  return of_clients_.try_emplace(name, *std::move(started)).first->second.get();
 }
 
 Result<void> ExecBackend::reset(const RunInfo& run) {
@@ -101,11 +135,21 @@ Result<void> ExecBackend::reset(const RunInfo& run) {
   if (answer.has_error() && has_served_) channel_->end_if_silent();
   if (answer.has_error()) return answer.error();
   has_served_ = true;
+  if (!hello_.process_per_client) return {};
+  run_ = run;
+  for (const auto& [client, process] : of_clients_) {
+    if (const Result<void> ready = process->reset(run); ready.has_error()) return ready;
+  }
   return {};
 }
 
 Result<std::unique_ptr<Session>> ExecBackend::open(const ClientInfo& client, Runtime& runtime,
                                                    const ResumeToken* resume) {
+  if (hello_.process_per_client && !serves_one_client_) {
+    const Result<ExecBackend*> process = process_of(client);
+    if (process.has_error()) return process.error();
+    return (*process)->open(client, runtime, resume);
+  }
   const std::uint64_t number = ++sessions_;
   channel_->add_session(number);
   auto session = std::make_unique<ExecSession>(*channel_, hello_, number, runtime);

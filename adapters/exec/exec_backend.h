@@ -15,6 +15,8 @@
 #include "harness/reports_crashes.h"
 #include "harness/server_logs.h"
 #include "harness/speaks_exec.h"
+#include "harness/schedule/loop/event_loop.h"
+#include <map>
 
 namespace causalcheck {
 
@@ -24,13 +26,15 @@ namespace causalcheck {
 /// it later `fail`, the run counts as cut off, and the next `reset` starts it again. One that hangs
 /// is killed, and then counts as one that ended by itself; after two such runs in a row `reset`
 /// throws AdapterMisuse.
+///
+/// A program that declares `process_per_client` is started once more for each client.
 class ExecBackend : public Backend,
                     public ReportsCrashes,
                     public SpeaksExec,
                     public OwnsServers,
                     public ReadsWholeLogs,
                     public Crashable,
-                    public Pausable,
+                    public Pausable, public SharesOneThread,
                     public LendsFaultPowers {
  public:
   /// Starts `command` and has it say hello. `spec` names it in messages.
@@ -40,6 +44,8 @@ class ExecBackend : public Backend,
                                                                   const std::string& command);
 
   [[nodiscard]] BackendDeclaration declare() const override { return hello_.declared; }
+  [[nodiscard]] bool declares_scope() const override { return hello_.declares_scope; }
+  [[nodiscard]] bool shares_one_thread() const override { return true; }
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
   [[nodiscard]] Result<std::unique_ptr<Session>> open(const ClientInfo& client, Runtime& runtime,
                                                       const ResumeToken* resume) override;
@@ -75,6 +81,8 @@ class ExecBackend : public Backend,
   [[nodiscard]] Result<void> ask_of_node(std::string_view op, std::string_view node);
 
  private:
+  [[nodiscard]] Result<ExecBackend*> process_of(const ClientInfo& client);
+
   const std::unique_ptr<ExecChannel> channel_;
   const ExecHello hello_;
   bool killed_ = false;      // by us, and not started again since
@@ -83,6 +91,10 @@ class ExecBackend : public Backend,
   std::atomic<std::uint64_t> sessions_{0};
   std::mutex listing_{};
   std::vector<ListedEntry> listed_{};  // guarded by `listing_`
+  RunInfo run_{};
+  mutable std::mutex starting_{};
+  std::map<std::string, std::unique_ptr<ExecBackend>> of_clients_{};  // guarded by `starting_`
+  bool serves_one_client_ = false;
 };
 
 }  // namespace causalcheck

@@ -8,6 +8,7 @@
 
 #include "harness/json/json_text.h"
 #include "harness/secrets.h"
+#include "harness/schedule/loop/event_loop.h"
 
 namespace causalcheck {
 namespace {
@@ -172,6 +173,21 @@ void ExecChannel::throw_if_broken() const {
   if (!broken_.empty()) throw AdapterMisuse(broken_);
 }
 
+bool ExecChannel::send(const std::string& line, std::uint64_t child, Clock::time_point deadline) {
+  // A fiber that waited for the mutex would stop the one that holds it.
+  EventLoop* const loop = current_event_loop();
+  while (loop != nullptr && fiber_writes_) {
+    loop->wait({.condition = [this] { return !fiber_writes_; }});
+  }
+  const std::lock_guard one(writing_);
+  // Only here another child may be started, and what was meant for one is none of the next one's.
+  if (!is_alive(child)) return false;
+  fiber_writes_ = loop != nullptr;
+  const bool written = child_->write(line, std::max(deadline, Clock::now() + kLeastWait));
+  fiber_writes_ = false;
+  return written;
+}
+
 Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string& line,
                                         Clock::time_point deadline, ExecBrings brings) {
   const Clock::duration allowed = std::max(deadline - Clock::now(), Clock::duration::zero());
@@ -183,14 +199,7 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
     waiting_.emplace(call.id, Waiting{.brings = brings, .line = &line, .asked = Clock::now()});
     asked = children_;
   }
-  bool written = false;
-  {
-    const std::lock_guard one(writing_);
-    // Only here another child may be started, and what was meant for one is none of the next one's.
-    if (is_alive(asked)) {
-      written = child_->write(line, std::max(deadline, Clock::now() + kLeastWait));
-    }
-  }
+  const bool written = send(line, asked, deadline);
   std::unique_lock lock(mutex_);
   if (!written) {
     // Part of a line may be under way, so that no other can follow.
@@ -275,6 +284,15 @@ template <class Done>
 void ExecChannel::read_until(std::unique_lock<std::mutex>& lock, Clock::time_point deadline,
                              Done done) {
   while (!done() && alive_ && broken_.empty() && Clock::now() < deadline) {
+    if (EventLoop* const loop = reading_ ? current_event_loop() : nullptr) {
+      lock.unlock();
+      loop->wait({.until = deadline, .condition = [&] {
+                    const std::lock_guard held(mutex_);
+                    return !reading_ || done();
+                  }});
+      lock.lock();
+      continue;
+    }
     if (reading_) {
       news_.wait_until(lock, deadline);
       continue;

@@ -17,7 +17,8 @@
 
 namespace causalcheck {
 
-/// Requests to a child and the answers to them, which may come in any order. From many threads.
+/// Requests to a child and the answers to them, which may come in any order. From many threads, or
+/// from the fibers of an EventLoop.
 ///
 /// Whoever waits for an answer reads for all: one of them at a time, who hands every line that is
 /// not his to whom it belongs. So there is no thread in between, and no answer without a limit.
@@ -43,6 +44,9 @@ class ExecChannel {
   /// The patience, and `wait`, grow as far as `timeout` exceeds the default of RunInfo.
   void set_call_timeout(std::chrono::nanoseconds timeout);
   [[nodiscard]] std::chrono::nanoseconds stretched(std::chrono::nanoseconds wait) const;
+
+  [[nodiscard]] const std::string& spec() const { return spec_; }
+  [[nodiscard]] const std::string& command() const { return command_; }
 
   /// Starts the child when none runs. True when it did. Errors: kUnavailable.
   [[nodiscard]] Result<bool> start();
@@ -107,6 +111,7 @@ class ExecChannel {
                                            Clock::time_point deadline, ExecBrings brings);
   template <class Done>
   void read_until(std::unique_lock<std::mutex>& lock, Clock::time_point deadline, Done done);
+  [[nodiscard]] bool send(const std::string& line, std::uint64_t child, Clock::time_point deadline);
   void take_line(const std::string& line);
   void break_off(const std::string& line, const std::string& why);
   void lose_child();
@@ -124,6 +129,7 @@ class ExecChannel {
   const std::chrono::milliseconds patience_;
   std::atomic<double> stretch_{1};
   std::mutex writing_{};  // taken before `mutex_`, never the other way round
+  bool fiber_writes_ = false;  // used by the fibers of a loop alone
   mutable std::mutex mutex_{};
   std::condition_variable news_{};
   // Guarded by `mutex_`, but for the child's lines: those belong to the reader or the writer.

@@ -93,15 +93,20 @@ bool has_power(const JsonNode& line, std::string_view name) {
 ExecSessionPowers session_powers_of(const JsonNode& line) {
   const bool read_then_write = has_power(line, kTransactReadThenWrite);
   const bool all = read_then_write || has_power(line, kTransact);
-  return {has_power(line, kCommitIf),
+  ExecSessionPowers powers{has_power(line, kCommitIf),
           has_power(line, kPollAll),
           {all || has_power(line, kTransactReads), all || has_power(line, kTransactWrites), all,
            read_then_write}};
+  for (std::size_t i = 0; i < kMethodNames.size(); ++i) {
+    if (has_power(line, kMethodNames[i])) powers.methods.insert(static_cast<Method>(i));
+  }
+  return powers;
 }
 
 void take_powers(const JsonNode& line, ExecHello& hello) {
   if (const JsonNode powers = line.given("powers")) {
-    const std::vector<std::string> known(kPowers.begin(), kPowers.end());
+    std::vector<std::string> known(kPowers.begin(), kPowers.end());
+    known.insert(known.end(), kMethodNames.begin(), kMethodNames.end());
     for (const JsonNode& power : powers.list()) static_cast<void>(power.index_in(known));
   }
   hello.crashes = has_power(line, "crash");
@@ -115,7 +120,7 @@ Declaration promises_in(const JsonNode& line, Declaration d) {
   line.given("level").read(d.level, &parse_level, "fifo, causal or total");
   line.given("scope").read(d.scope, &parse_scope, "topic or all");
   line.given("retries").read(d.retries, &parse_retries, "none or at-least-once");
-  line.given("keeps").read(d.keeps, &parse_keeps, "log or latest");
+  line.given("keeps").read(d.keeps, &parse_keeps, "log, latest or cache");
   line.given("deletes").read(d.deletes, &parse_deletes, "marked, nothing or none");
   line.given("revisions").read(d.revisions, &parse_revisions, "for-ever, until-deleted or none");
   // Of a write that was replaced nothing shows any more, and not its place either.
@@ -145,6 +150,8 @@ ExecHello hello_in_line(const JsonNode& line) {
   hello.nodes = {std::string()};
   line.given("nodes").read(hello.nodes);
   if (hello.nodes.empty()) line["nodes"].refuse("a list of one name or more");
+  hello.declares_scope = static_cast<bool>(line.given("scope"));
+  hello.process_per_client = line.given("process_per_client").flag();
   hello.pushes = line.given("push").flag();
   hello.in_turn = line.given("in_turn").flag();
   take_powers(line, hello);
@@ -172,7 +179,7 @@ ExecFrame frame_of(const JsonNode& line) {
   frame.has_entry = line.parsed().contains("entry");
   frame.has_entries = line["entries"].parsed().is_array();
   line.given("resume").read(frame.resume);
-  frame.powers = session_powers_of(line);
+  if (line.given("powers")) frame.powers = session_powers_of(line);
   if (line.given("protocol")) frame.hello = hello_in_line(line);
   return frame;
 }
@@ -217,9 +224,25 @@ std::string poll_line(const ExecCall& call, std::string_view topic) {
 }
 
 std::string poll_all_line(const ExecCall& call, const std::vector<std::string_view>& topics) {
-  std::string line = begin_line(call, kPollAll);
+  return topics_line(call, kPollAll, topics);
+}
+
+std::string topics_line(const ExecCall& call, std::string_view op,
+                        const std::vector<std::string_view>& topics) {
+  std::string line = begin_line(call, op);
   append_topics(line, topics);
   return line + "}\n";
+}
+
+std::string notified_line(const ExecCall& call, std::string_view topic) {
+  std::string line = begin_line(call, "notified");
+  append_member(line, "topic", topic);
+  return line + "}\n";
+}
+
+std::string expiring_line(const ExecCall& call, const Message& message,
+                          std::chrono::milliseconds ttl) {
+  return commit_begin(call, "commit", message) + fmt::format(",\"ttl_ms\":{}}}\n", ttl.count());
 }
 
 std::string transact_line(const ExecCall& call, const std::vector<TransactionStep>& steps) {
@@ -267,7 +290,7 @@ std::optional<std::string> lacks(const ExecFrame& answer, ExecBrings brings) {
   if (answer.outcome != Outcome::kOk) return std::nullopt;
   if (brings == ExecBrings::kSlot && !answer.slot) {
     return "expected a whole number as \"slot\" in the answer to this commit, for hello declares "
-           "slots, and it has none";
+           "slots, and it has none. A store without positions declares \"slots\": \"none\"";
   }
   if (brings == ExecBrings::kEntry && !answer.has_entry) {
     return "expected \"entry\" in the answer to this request, null when there is nothing, and it "

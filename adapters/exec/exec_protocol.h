@@ -10,6 +10,7 @@
 #include "harness/backend.h"
 #include "harness/refusal.h"
 #include "harness/transactions.h"
+#include "harness/optional_methods.h"
 
 namespace causalcheck {
 
@@ -34,6 +35,7 @@ struct ExecSessionPowers {
   bool commit_if = false;
   bool poll_all = false;
   TransactionKinds transactions{false, false, false};
+  MethodSet methods{};  // named by kMethodNames
   [[nodiscard]] bool transact() const {
     return transactions.reads || transactions.writes || transactions.both;
   }
@@ -58,11 +60,17 @@ struct ExecCall {
 [[nodiscard]] std::string poll_line(const ExecCall& call, std::string_view topic);
 [[nodiscard]] std::string poll_all_line(const ExecCall& call,
                                         const std::vector<std::string_view>& topics);
+/// For "list" and "subscribe".
+[[nodiscard]] std::string topics_line(const ExecCall& call, std::string_view op,
+                                      const std::vector<std::string_view>& topics);
+[[nodiscard]] std::string notified_line(const ExecCall& call, std::string_view topic);
+[[nodiscard]] std::string expiring_line(const ExecCall& call, const Message& message,
+                                        std::chrono::milliseconds ttl);
 [[nodiscard]] std::string transact_line(const ExecCall& call,
                                         const std::vector<TransactionStep>& steps);
 [[nodiscard]] std::string drain_line(const ExecCall& call, std::string_view topic,
                                      std::string_view node);
-/// For "receive", "close", "shutdown".
+/// For "receive", "close", "shutdown", "maintain", "reopen".
 [[nodiscard]] std::string plain_line(const ExecCall& call, std::string_view op);
 /// For "crash", "restart", "pause", "resume".
 [[nodiscard]] std::string node_line(const ExecCall& call, std::string_view op,
@@ -77,6 +85,8 @@ struct ExecHello {
   bool crashes = false;  // has the powers
   bool pauses = false;
   ExecSessionPowers sessions{};  // all of them have these
+  bool declares_scope = false;
+  bool process_per_client = false;
 };
 
 /// What the answer to a request has to have, when its outcome is ok: without it "there is nothing"

@@ -51,7 +51,8 @@ ExecRequest request_of(const json& line) {
     line.at("delete").get_to(request.is_delete);
     request.payload = payload_of(line.at("payload"));
     if (request.op == kCommitIf) request.expected = expected_of(line.at("if"));
-  } else if (request.op == kPollAll) {
+    if (line.contains("ttl_ms")) request.ttl.emplace(line["ttl_ms"].get<std::int64_t>());
+  } else if (request.op == kPollAll || request.op == "list" || request.op == "subscribe") {
     line.at("topics").get_to(request.topics);
   } else if (request.op == kTransact) {
     for (const json& item : line.at("steps")) {
@@ -60,7 +61,7 @@ ExecRequest request_of(const json& line) {
       if (item.contains("payload")) step.payload = payload_of(item["payload"]);
       step.is_delete = item.value("delete", false);
     }
-  } else if (request.op == "poll") {
+  } else if (request.op == "poll" || request.op == "notified") {
     line.at("topic").get_to(request.topic);
   } else if (request.op == "drain") {
     line.at("topic").get_to(request.topic);
@@ -98,7 +99,7 @@ std::string_view word_of(Concurrency concurrency) {
 }  // namespace
 
 bool ExecRequest::writes() const {
-  return op == "commit" || op == kCommitIf ||
+  return op == "commit" || op == kCommitIf || op == "maintain" ||
          std::any_of(steps.begin(), steps.end(),
                      [](const Step& step) { return step.payload.has_value(); });
 }
@@ -220,6 +221,9 @@ std::string open_answer(std::uint64_t id, const ExecSessionPowers& powers) {
   if (kinds.both && kinds.read_then_write) names += fmt::format(",\"{}\"", kTransactReadThenWrite);
   if (kinds.reads && !kinds.both) names += fmt::format(",\"{}\"", kTransactReads);
   if (kinds.writes && !kinds.both) names += fmt::format(",\"{}\"", kTransactWrites);
+  for (std::size_t i = 0; i < kMethodNames.size(); ++i) {
+    if (powers.methods.contains(static_cast<Method>(i))) names += fmt::format(",\"{}\"", kMethodNames[i]);
+  }
   if (names.empty()) return plain_answer(id);
   return begin_answer(id) + ",\"powers\":[" + names.substr(1) + "]}\n";
 }

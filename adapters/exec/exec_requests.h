@@ -35,6 +35,7 @@ struct ExecRequest {
     bool is_delete = false;
   };
   std::vector<Step> steps{};  // of a transaction
+  std::optional<std::chrono::milliseconds> ttl{};  // of a commit
   [[nodiscard]] bool writes() const;
 };
 

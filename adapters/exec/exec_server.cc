@@ -172,6 +172,7 @@ class Server {
     if (served.powers.transactions != nullptr) {
       powers.transactions = served.powers.transactions->kinds();
     }
+    if (served.powers.methods != nullptr) powers.methods = served.powers.methods->methods();
     answers_.give(open_answer(id, powers));
   }
 
@@ -211,11 +212,41 @@ class Server {
     });
   }
 
+  /// False if `request` is for none of `methods`.
+  bool serve_method(OptionalMethods& methods, const ExecRequest& request, Time deadline) {
+    const std::uint64_t id = request.call.id;
+    const std::vector<std::string_view> topics(request.topics.begin(), request.topics.end());
+    const auto done = [id] { return plain_answer(id); };
+    if (request.ttl) {
+      give(id, methods.commit_expiring({request.topic, request.payload, false}, *request.ttl, deadline),
+           [id](const Ack& a) { return commit_answer(id, a); });
+    } else if (request.op == "list") {
+      give(id, methods.list(topics, deadline),
+           [id](const std::vector<std::optional<Entry>>& e) { return poll_all_answer(id, e); });
+    } else if (request.op == "subscribe") {
+      give(id, methods.subscribe(topics, deadline), done);
+    } else if (request.op == "notified") {
+      give(id, methods.notified(request.topic, deadline), [id](const Notified& last) {
+        return poll_all_answer(id, std::vector<std::optional<Entry>>(last.any ? 1 : 0, last.entry));
+      });
+    } else if (request.op == "maintain") {
+      give(id, methods.maintain(deadline), done);
+    } else if (request.op == "reopen") {
+      give(id, methods.reopen(deadline), done);
+    } else {
+      return false;
+    }
+    return true;
+  }
+
   void serve(const OpenSession& served, const ExecRequest& request, Time deadline) {
     Session& session = *served.session;
     const std::uint64_t id = request.call.id;
     const Message message{request.topic, request.payload, request.is_delete};
     const auto acknowledged = [id](const Ack& a) { return commit_answer(id, a); };
+    if (served.powers.methods != nullptr && serve_method(*served.powers.methods, request, deadline)) {
+      return;
+    }
     if (request.op == "commit") {
       give(id, session.commit(message, deadline), acknowledged);
     } else if (request.op == kCommitIf && served.powers.conditional_writes != nullptr) {

@@ -62,6 +62,44 @@ Result<std::vector<std::optional<Entry>>> ExecSession::poll_all(
   return found_by(*std::move(answer));
 }
 
+Result<std::vector<std::optional<Entry>>> ExecSession::list(
+    const std::vector<std::string_view>& topics, Time deadline) {
+  Result<ExecFrame> answer = channel_.ask(
+      number_, left(deadline), [&](const ExecCall& call) { return topics_line(call, "list", topics); },
+      ExecBrings::kFound);
+  if (answer.has_error()) return std::move(answer).error();
+  return found_by(*std::move(answer));
+}
+
+Result<void> ExecSession::subscribe(const std::vector<std::string_view>& topics, Time deadline) {
+  const Result<ExecFrame> answer = channel_.ask(number_, left(deadline), [&](const ExecCall& call) {
+    return topics_line(call, "subscribe", topics);
+  });
+  if (answer.has_error()) return answer.error();
+  return {};
+}
+
+Result<Notified> ExecSession::notified(std::string_view topic, Time deadline) {
+  Result<ExecFrame> answer = channel_.ask(
+      number_, left(deadline), [&](const ExecCall& call) { return notified_line(call, topic); },
+      ExecBrings::kFound);
+  if (answer.has_error()) return std::move(answer).error();
+  std::vector<std::optional<Entry>> found = found_by(*std::move(answer));
+  return found.empty() ? Notified{} : Notified{true, std::move(found.back())};
+}
+
+Result<Ack> ExecSession::commit_expiring(const Message& message, std::chrono::milliseconds ttl,
+                                         Time deadline) {
+  return commit_by([&](const ExecCall& call) { return expiring_line(call, message, ttl); }, deadline);
+}
+
+Result<void> ExecSession::order(std::string_view op, Time deadline) {
+  const Result<ExecFrame> answer = channel_.ask(
+      number_, left(deadline), [op](const ExecCall& call) { return plain_line(call, op); });
+  if (answer.has_error()) return answer.error();
+  return {};
+}
+
 Result<std::vector<StepAnswer>> ExecSession::transact(const std::vector<TransactionStep>& steps,
                                                       Time deadline) {
   Result<ExecFrame> answer = channel_.ask(

@@ -18,7 +18,7 @@ class ExecSession final : public Session,
                           public LendsPowers,
                           private ConditionalWrites,
                           private ReadsMany,
-                          private Transactions {
+                          private Transactions, private OptionalMethods {
  public:
   ExecSession(ExecChannel& channel, const ExecHello& hello, std::uint64_t number, Runtime& runtime)
       : channel_(channel),
@@ -34,7 +34,7 @@ class ExecSession final : public Session,
   [[nodiscard]] Result<ResumeToken> close() override;
   [[nodiscard]] SessionPowers powers() override {
     return {offered_.commit_if ? this : nullptr, offered_.poll_all ? this : nullptr,
-            offered_.transact() ? this : nullptr};
+            offered_.transact() ? this : nullptr, offered_.methods.empty() ? nullptr : this};
   }
   /// The child offers these in this session, beside those of all.
   void add(const ExecSessionPowers& powers) {
@@ -45,6 +45,7 @@ class ExecSession final : public Session,
     kinds.writes = kinds.writes || powers.transactions.writes;
     kinds.both = kinds.both || powers.transactions.both;
     kinds.read_then_write = kinds.read_then_write || powers.transactions.read_then_write;
+    if (!powers.methods.empty()) offered_.methods = powers.methods;
   }
   /// Called with each of the earlier entries in the answer to a poll.
   using OnEarlier = std::function<void(std::string_view topic, Entry entry)>;
@@ -58,6 +59,17 @@ class ExecSession final : public Session,
   [[nodiscard]] TransactionKinds kinds() const override { return offered_.transactions; }
   [[nodiscard]] Result<std::vector<StepAnswer>> transact(const std::vector<TransactionStep>& steps,
                                                          Time deadline) override;
+  [[nodiscard]] MethodSet methods() const override { return offered_.methods; }
+  [[nodiscard]] Result<std::vector<std::optional<Entry>>> list(
+      const std::vector<std::string_view>& topics, Time deadline) override;
+  [[nodiscard]] Result<void> subscribe(const std::vector<std::string_view>& topics,
+                                       Time deadline) override;
+  [[nodiscard]] Result<Notified> notified(std::string_view topic, Time deadline) override;
+  [[nodiscard]] Result<Ack> commit_expiring(const Message& message, std::chrono::milliseconds ttl,
+                                            Time deadline) override;
+  [[nodiscard]] Result<void> maintain(Time deadline) override { return order("maintain", deadline); }
+  [[nodiscard]] Result<void> reopen(Time deadline) override { return order("reopen", deadline); }
+  [[nodiscard]] Result<void> order(std::string_view op, Time deadline);
   template <class Write>
   [[nodiscard]] Result<Ack> commit_by(Write write, Time deadline);
   [[nodiscard]] Time left(Time deadline) { return deadline - runtime_.now(); }

@@ -31,6 +31,7 @@ bool is_persistent(std::uint64_t errors, double share) {
 std::string calls_against(CallType type, const CallOutcomes& c, std::uint32_t max_error_ppm) {
   const std::string_view name = to_string(type);
   const CallErrors& errors = c.unexplained;
+  if (c.succeeded == 0 && is_optional_method(type)) return {};  // listed as not tested
   if (c.succeeded == 0 &&
       (c.calls >= kCallsToNeverSucceed || errors.calls >= kErrorsToNeverSucceed)) {
     const std::string never =

@@ -4,6 +4,7 @@
 
 #include "harness/campaign/shrinker.h"
 #include "harness/plan/choices.h"
+#include "harness/plan/method_knobs.h"
 
 namespace causalcheck {
 namespace {
@@ -44,7 +45,8 @@ std::vector<Plan> simpler_shapes(const Plan& plan) {
       &Workload::burst_max,        &Workload::cold_permille,    &Workload::hot_topics};
   static constexpr std::array kPowerKnobs{&Workload::conditional_permille,
                                           &Workload::read_many_permille,
-                                          &Workload::transaction_permille};
+                                          &Workload::transaction_permille, &Workload::list_permille, &Workload::expiry_permille,
+  &Workload::maintain_permille, &Workload::reopen_permille, &Workload::subscribes};
   std::vector<Plan> shapes;
   // Keeps `changed` unless it is what is there already.
   const auto add = [&](Plan changed) {
@@ -117,6 +119,7 @@ Plan plain_shape(const Plan& plan, std::uint32_t clients) {
   plain.workload.conditional_permille = plan.workload.conditional_permille;
   plain.workload.read_many_permille = plan.workload.read_many_permille;
   plain.workload.transaction_permille = plan.workload.transaction_permille;
+  for (const MethodKnob& knob : kMethodKnobs) plain.workload.*knob.told = plan.workload.*knob.told;
   plain.workload.awkward_permille = plan.workload.awkward_permille;
   plain.workload.sized_permille = plan.workload.sized_permille;
   plain.workload.size_max = plan.workload.size_max;

@@ -38,13 +38,15 @@ void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& 
   }
 }
 
+std::string first_line(const std::string& text) { return text.substr(0, text.find('\n')); }
+
 void add_refused_values(const AllValueOutcomes& values, std::vector<Untested>& all) {
   const auto add = [&all](const std::string& which, const CallErrors& errors,
                           std::string_view but) {
     all.push_back({"refused-values",
                    fmt::format("{}: a limit of the store, which refused {}{}; the first error: {}",
                                which, counted(errors.calls, "write"), but,
-                               errors.first.substr(0, errors.first.find('\n')))});
+                               first_line(errors.first))});
   };
   ValueOutcomes by_size;
   for (std::size_t i = 0; i < values.size(); ++i) {
@@ -89,9 +91,13 @@ std::vector<Untested> not_tested(const CampaignSummary& summary) {
   for (std::size_t i = 0; i < kCallTypeCount; ++i) {
     const CallOutcomes& calls = summary.calls[i];
     if (calls.calls == 0 || calls.succeeded > 0) continue;
-    all.push_back(
-        {"call-type", fmt::format("{}: no success in {}", to_string(static_cast<CallType>(i)),
-                                  counted(calls.calls, "call"))});
+    const auto type = static_cast<CallType>(i);
+    std::string text =
+        fmt::format("{}: no success in {}", to_string(type), counted(calls.calls, "call"));
+    if (is_optional_method(type) && calls.unexplained.calls > 0) {
+      text += "; the first error: " + first_line(calls.unexplained.first);
+    }
+    all.push_back({"call-type", std::move(text)});
   }
   for (const Guarantee id : all_guarantees()) {
     if (summary[id].runs_undecided == 0) continue;

@@ -172,7 +172,7 @@ FaultySession::FaultySession(FaultInjector& faults, FaultedClient& client, Clien
 SessionPowers FaultySession::powers() {
   return {inner_powers_.conditional_writes != nullptr ? this : nullptr,
           inner_powers_.reads_many != nullptr ? this : nullptr,
-          inner_powers_.transactions != nullptr ? this : nullptr};
+          inner_powers_.transactions != nullptr ? this : nullptr, inner_powers_.methods};
 }
 
 std::shared_ptr<Session> FaultySession::open_for_later() {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "harness/run/call_errors.h"
+#include "harness/key_value/key_value_extras.h"
 
 namespace causalcheck {
 KeyValueSession::KeyValueSession(KeyValues& store, const KeyValueKeys& keys, Runtime& runtime,
@@ -13,7 +14,9 @@ KeyValueSession::KeyValueSession(KeyValues& store, const KeyValueKeys& keys, Run
       transacts_(dynamic_cast<TransactsKeys*>(&store)),
       keys_(keys),
       runtime_(runtime),
-      steps_(steps) {}
+      steps_(steps) {
+  if (!methods_of(store).empty()) extras_ = std::make_unique<KeyValueExtras>(store, keys, runtime);
+}
 
 std::unique_ptr<Session> KeyValueSession::make(KeyValues& store, const KeyValueKeys& keys,
                                                Runtime& runtime, TransactionSteps steps) {
@@ -30,7 +33,7 @@ std::unique_ptr<Session> KeyValueSession::make(std::unique_ptr<KeyValues> store,
 
 SessionPowers KeyValueSession::powers() {
   return {compares_ != nullptr ? this : nullptr, many_ != nullptr ? this : nullptr,
-          transacts_ != nullptr ? this : nullptr};
+          transacts_ != nullptr ? this : nullptr, extras_.get()};
 }
 
 Result<const std::string*> KeyValueSession::begin(std::string_view topic, Time deadline,

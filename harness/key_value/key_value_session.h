@@ -74,6 +74,7 @@ class KeyValueSession final : public Session,
   Runtime& runtime_;
   const TransactionSteps steps_;
   OverlapCounter* counter_ = nullptr;
+  std::unique_ptr<OptionalMethods> extras_{};  // null where the store has none
 };
 
 }  // namespace causalcheck

@@ -11,6 +11,7 @@
 #include "harness/plan/fault_kind.h"
 #include "harness/plan/long_fault.h"
 #include "harness/plan/split_mix.h"
+#include "harness/plan/method_knobs.h"
 
 namespace causalcheck {
 namespace {
@@ -152,8 +153,9 @@ void draw_variety(const PlanOptions& options, const Variety& variety, Plan& plan
   if (options.workload) return;
   Workload& workload = plan.workload;
   if (ShapeDraws draws = stream(3); variety.sizes && draws.one_in(3)) {
-    workload.sized_permille = draws.one_of<2>({150, 500});
-    workload.size_max = draws.one_of<4>({1U << 10U, 1U << 13U, 1U << 18U, 1U << 18U});
+    constexpr std::uint32_t kLargest = 1U << 18U;
+    workload.size_max = draws.one_of<4>({1U << 10U, 1U << 12U, 1U << 14U, kLargest});
+    workload.sized_permille = workload.size_max == kLargest ? 150 : draws.one_of<2>({150, 500});
   }
   if (ShapeDraws draws = stream(4); variety.values && draws.one_in(3)) {
     workload.awkward_permille = draws.one_of<2>({200, 600});
@@ -172,6 +174,11 @@ PowerUse seeded_power_use(std::uint64_t seed) {
   use.conditional_permille = draws.one_of<4>({0, 200, 500, 900});
   use.read_many_permille = draws.one_of<4>({0, 100, 300, 700});
   use.transaction_permille = draws.one_of<4>({0, 300, 600, 900});
+  use.list_permille = draws.one_of<4>({0, 50, 200, 600});
+  use.expiry_permille = draws.one_of<4>({0, 0, 400, 900});
+  use.maintain_permille = draws.one_of<4>({0, 20, 100, 400});
+  use.reopen_permille = draws.one_of<4>({0, 0, 1, 40});
+  use.subscribes = draws.one_of<4>({0, 1, 1, 1});
   return use;
 }
 
@@ -226,6 +233,11 @@ Attempt<void> validate_workload(const Workload& workload, std::uint32_t clients)
   }};
   for (const Range& range : ranges) {
     if (const auto ok = refuse_outside(range.name, range.value, 0, range.high); !ok) return ok;
+  }
+  for (const MethodKnob& knob : kMethodKnobs) {
+    const std::uint32_t value = (workload.*knob.told).value_or(0);
+    const auto ok = refuse_outside(std::string("workload.") + knob.name, value, 0, 1000);
+    if (!ok) return ok;
   }
   return {};
 }
@@ -386,9 +398,14 @@ Attempt<void> validate(const Environment& environment) {
 
 PowerUse power_use(const Plan& plan) {
   const PowerUse otherwise = plan.choices ? PowerUse{} : seeded_power_use(plan.seed);
-  return {plan.workload.conditional_permille.value_or(otherwise.conditional_permille),
-          plan.workload.read_many_permille.value_or(otherwise.read_many_permille),
-          plan.workload.transaction_permille.value_or(otherwise.transaction_permille)};
+  PowerUse use{plan.workload.conditional_permille.value_or(otherwise.conditional_permille),
+               plan.workload.read_many_permille.value_or(otherwise.read_many_permille),
+               plan.workload.transaction_permille.value_or(otherwise.transaction_permille)};
+  if (!plan.program.empty()) return use;
+  for (const MethodKnob& knob : kMethodKnobs) {
+    use.*knob.used = (plan.workload.*knob.told).value_or(otherwise.*knob.used);
+  }
+  return use;
 }
 
 std::uint64_t run_id(const Plan& plan) {
@@ -433,6 +450,7 @@ std::uint64_t run_id(const Plan& plan) {
   add_unless("conditional", w.conditional_permille, seeded.conditional_permille);
   add_unless("read_many", w.read_many_permille, seeded.read_many_permille);
   add_unless("transaction", w.transaction_permille, seeded.transaction_permille);
+  for (const MethodKnob& knob : kMethodKnobs) add_unless(knob.name, w.*knob.told, seeded.*knob.used);
   add_unless("hot", w.hot_topics, 0);
   add_unless("cold", w.cold_permille, 0);
   add_unless("burst", w.burst_max, 0);

@@ -72,6 +72,15 @@ struct Workload {
   std::uint32_t sized_permille = 0;    // chance that a value has a size of its own,
   std::uint32_t size_max = 0;          // of up to so many bytes
   std::uint32_t awkward_permille = 0;  // chance that a value is not ValueKind::kPlain
+  /// Of sessions with OptionalMethods, and see power_use where not told: the chance that a read is
+  /// a listing, that a write has an expiry, and that maintenance or a reopening precedes it. With
+  /// any chance of the last, the store is reopened before the final read too. Clients subscribe
+  /// unless `subscribes` is 0.
+  std::optional<std::uint32_t> list_permille{};
+  std::optional<std::uint32_t> expiry_permille{};
+  std::optional<std::uint32_t> maintain_permille{};
+  std::optional<std::uint32_t> reopen_permille{};
+  std::optional<std::uint32_t> subscribes{};
   bool operator==(const Workload&) const = default;
 };
 
@@ -110,7 +119,7 @@ struct Plan {
   std::vector<std::string> faults{};             // kinds armed in this run
   std::optional<std::vector<std::uint32_t>> choices{};
   /// Of a recorded run on threads, for a replay of its calls; in their order. Of other runs it only
-  /// says which writes had unusual values.
+  /// says which writes had unusual values, and which calls used optional methods.
   std::vector<PlannedCall> calls{};
   Environment environment{};
   /// Where not empty, what the clients do: then events, pipeline and workload say nothing.
@@ -205,6 +214,11 @@ struct PowerUse {
   std::uint32_t conditional_permille = 0;
   std::uint32_t read_many_permille = 0;
   std::uint32_t transaction_permille = 0;
+  std::uint32_t list_permille = 0;
+  std::uint32_t expiry_permille = 0;
+  std::uint32_t maintain_permille = 0;
+  std::uint32_t reopen_permille = 0;
+  std::uint32_t subscribes = 0;
 };
 
 /// What the workload of `plan` says. Where it says nothing its seed does; and when its choices are

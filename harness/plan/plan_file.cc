@@ -13,6 +13,7 @@
 #include "harness/json/json_text.h"
 #include "harness/plan/long_fault.h"
 #include "harness/text/hex_hash.h"
+#include "harness/plan/method_knobs.h"
 
 namespace causalcheck {
 namespace {
@@ -70,6 +71,18 @@ constexpr DelayKnob kDelayKnobs[] = {
     {"slow_us", &CallDelays::slow_us},
 };
 
+// The first word of an enumeration is left out.
+template <class Word, class Names>
+void write_word(Json& json, const char* member, Word word, const Names& names) {
+  if (word != Word{}) json[member] = names[static_cast<std::size_t>(word)];
+}
+
+template <class Word, class Names>
+void read_word(const JsonNode& node, Word& word, const Names& names) {
+  if (!node) return;
+  word = static_cast<Word>(node.index_in(std::vector<std::string>(names.begin(), names.end())));
+}
+
 Json call_to_json(const PlannedCall& call) {
   Json json = {{"at", call.at}};
   if (!call.draws.empty()) json["draws"] = call.draws;
@@ -78,8 +91,9 @@ Json call_to_json(const PlannedCall& call) {
     if (call.delays.*knob.value != 0) json[knob.name] = call.delays.*knob.value;
   }
   if (!call.delays.lag_node.empty()) json["lag_node"] = call.delays.lag_node;
-  if (call.value.kind != ValueKind::kPlain) json["value"] = to_string(call.value.kind);
-  if (call.due_ms != 0) json["due_ms"] = call.due_ms;
+  write_word(json, "value", call.value.kind, kValueKindNames);
+  write_word(json, "via", call.variant.via, kViaNames);
+  write_word(json, "before", call.variant.before, kUpkeepNames);
   if (call.value.bytes != 0) json["bytes"] = call.value.bytes;
   return json;
 }
@@ -93,6 +107,9 @@ Json shape_to_json(const Plan& plan) {
   for (const Knob& knob : kKnobs) workload[knob.name] = plan.workload.*knob.value;
   for (const PowerKnob& knob : kPowerKnobs) {
     if (const auto value = plan.workload.*knob.value) workload[knob.name] = *value;
+  }
+  for (const MethodKnob& knob : kMethodKnobs) {
+    if (const auto value = plan.workload.*knob.told) workload[knob.name] = *value;
   }
   for (const Knob& knob : kShapeKnobs) {
     if (plan.workload.*knob.value != 0) workload[knob.name] = plan.workload.*knob.value;
@@ -145,11 +162,9 @@ PlannedCall read_call(JsonMembers<> json) {
   json["faults"].read(call.faults);
   for (const DelayKnob& knob : kDelayKnobs) json[knob.name].read(call.delays.*knob.value);
   json["lag_node"].read(call.delays.lag_node);
-  if (const JsonNode kind = json["value"]) {
-    const std::vector<std::string> kinds(kValueKindNames.begin(), kValueKindNames.end());
-    call.value.kind = static_cast<ValueKind>(kind.index_in(kinds));
-  }
-  json["due_ms"].read(call.due_ms);
+  read_word(json["value"], call.value.kind, kValueKindNames);
+  read_word(json["via"], call.variant.via, kViaNames);
+  read_word(json["before"], call.variant.before, kUpkeepNames);
   json["bytes"].read(call.value.bytes);
   json.expect_no_more();
   return call;
@@ -157,6 +172,7 @@ PlannedCall read_call(JsonMembers<> json) {
 
 void read_workload(JsonMembers<> json, Workload& workload) {
   for (const Knob& knob : kKnobs) json[knob.name].read(workload.*knob.value);
+  for (const MethodKnob& knob : kMethodKnobs) json[knob.name].read(workload.*knob.told);
   for (const Knob& knob : kShapeKnobs) json[knob.name].read(workload.*knob.value);
   for (const PowerKnob& knob : kPowerKnobs) json[knob.name].read(workload.*knob.value);
   json.expect_no_more();

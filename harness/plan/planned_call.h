@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "harness/value_shape.h"
+#include "harness/call_variant.h"
 
 namespace causalcheck {
 
@@ -31,6 +32,7 @@ struct PlannedCall {
   std::vector<std::uint32_t> faults{};  // the choices that made its faults
   CallDelays delays{};
   ValueShape value{};  // of a write
+  CallVariant variant{};
   /// When it was made, counted from the run's long fault. 0: before it; 1: while it was being set
   /// up; else 2 more than the milliseconds since it took effect.
   std::uint32_t due_ms = 0;

@@ -111,7 +111,7 @@ CheckedSession::~CheckedSession() {
 SessionPowers CheckedSession::powers() {
   return {inner_powers_.conditional_writes != nullptr ? this : nullptr,
           inner_powers_.reads_many != nullptr ? this : nullptr,
-          inner_powers_.transactions != nullptr ? this : nullptr};
+          inner_powers_.transactions != nullptr ? this : nullptr, inner_powers_.methods};
 }
 
 Result<Ack> CheckedSession::commit(const Message& message, Time deadline) {

@@ -26,6 +26,7 @@ void Recorder::begin(const RecordedRun& run, Checker* checker, HoldReporter* hol
     std::string().swap(payloads_[history_.operations[operation].message]);
   }
   unusual_values_.clear();
+  variants_.clear();
   history_.clients = run.clients;
   history_.topics = run.topics;
   history_.nodes = run.nodes;

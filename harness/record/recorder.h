@@ -21,6 +21,7 @@
 #include "harness/transactions.h"
 #include "harness/value_shape.h"
 #include "harness/view_reporter.h"
+#include "harness/call_variant.h"
 
 namespace causalcheck {
 
@@ -55,6 +56,7 @@ struct WriteCall {
   MessageId condition = kNoCondition;
   Entry expected{};
   ValueShape value{};
+  CallVariant variant{};
 };
 
 /// One request that reads several topics, as as many reads that follow on each other.
@@ -182,6 +184,13 @@ class Recorder {
   [[nodiscard]] const std::vector<std::pair<OperationIndex, ValueShape>>& unusual_values() const {
     return unusual_values_;
   }
+  /// Notes for the saved plan how `operation` is made. Not while others record.
+  void note_variant(OperationIndex operation, CallVariant variant) {
+    if (variant != CallVariant{}) variants_.emplace_back(operation, variant);
+  }
+  [[nodiscard]] const std::vector<std::pair<OperationIndex, CallVariant>>& variants() const {
+    return variants_;
+  }
   /// The message that a read of `topic` would show by `entry`; kNothing for a delete, none if it is
   /// nothing that this run wrote. Records nothing. Not while others record, like the next two.
   [[nodiscard]] std::optional<MessageId> value_of(TopicId topic, const Entry& entry) const;
@@ -266,6 +275,7 @@ class Recorder {
   std::vector<std::vector<std::uint8_t>> sights_{};  // by client and message: it observed it
   std::vector<Held> held_{};                         // by client and topic
   std::vector<std::pair<OperationIndex, ValueShape>> unusual_values_{};
+  std::vector<std::pair<OperationIndex, CallVariant>> variants_{};
   /// The messages whose payloads do not begin with their number, by payload and topic.
   std::map<std::pair<std::string_view, TopicId>, MessageId> unnumbered_{};
 };

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "checker/judge/key_guarantees.h"
+#include "harness/run/subscriptions.h"
 
 namespace causalcheck {
 namespace {
@@ -27,6 +28,9 @@ class Agreement {
       } else {
         wait(topics);
       }
+    }
+    if (!end_.calls.methods().subscriptions().empty() && disputed().empty()) {
+      await_subscriptions(end_);
     }
     for (TopicId topic = 0; topic < listings_.size(); ++topic) {
       for (std::uint32_t node = 0; node < listings_[topic].size(); ++node) {
@@ -78,30 +82,12 @@ class Agreement {
   }
 
   void wait(std::set<TopicId> topics) {
-    Runtime& runtime = end_.runtime;
-    ConvergenceTimes& seen = end_.calls.convergence_times();
-    // Once the store has failed to converge it stands accused. The runs that then shrink and replay
-    // the failure wait only several times as long as it has ever needed.
-    const Time undeclared =
-        seen.timed_out ? std::min(kUndeclaredLag, kLongestAgreementPause + 4 * seen.longest)
-                       : kUndeclaredLag;
-    const Time began = runtime.now();
-    const Time until = began + (end_.lag_max > Time::zero() ? end_.lag_max : undeclared);
-    for (Time pause = kFirstAgreementPause;; pause = std::min(2 * pause, kLongestAgreementPause)) {
-      runtime.sleep_until(std::min(runtime.now() + pause, until));
-      const bool is_last = runtime.now() >= until;
+    static_cast<void>(wait_for_agreement(end_, [&] {
       for (const TopicId topic : topics) list(topic);
       read_again(topics);
       topics = disputed();
-      if (topics.empty()) {
-        seen.longest = std::max(seen.longest, runtime.now() - began);
-        return;
-      }
-      if (is_last) {
-        seen.timed_out = true;
-        return;
-      }
-    }
+      return topics.empty();
+    }));
   }
 
   // A client whose read fails is asked no more, and the checker leaves out its final reads.
@@ -134,6 +120,30 @@ class Agreement {
 bool compares_final_reads(const History& history) {
   return history.declared.reads == Reads::kLatest &&
          is_claimed(history.declared, Guarantee::kConvergence);
+}
+
+bool wait_for_agreement(const RunEnd& end, const std::function<bool()>& agree) {
+  Runtime& runtime = end.runtime;
+  ConvergenceTimes& seen = end.calls.convergence_times();
+  // Once the store has failed to converge it stands accused. The runs that then shrink and replay
+  // the failure wait only several times as long as it has ever needed.
+  const Time undeclared = seen.timed_out
+                              ? std::min(kUndeclaredLag, kLongestAgreementPause + 4 * seen.longest)
+                              : kUndeclaredLag;
+  const Time began = runtime.now();
+  const Time until = began + (end.lag_max > Time::zero() ? end.lag_max : undeclared);
+  for (Time pause = kFirstAgreementPause;; pause = std::min(2 * pause, kLongestAgreementPause)) {
+    runtime.sleep_until(std::min(runtime.now() + pause, until));
+    const bool is_last = runtime.now() >= until;
+    if (agree()) {
+      seen.longest = std::max(seen.longest, runtime.now() - began);
+      return true;
+    }
+    if (is_last) {
+      seen.timed_out = true;
+      return false;
+    }
+  }
 }
 
 void drain_once_agreed(const RunEnd& end) {

@@ -31,6 +31,9 @@ struct RunEnd {
 /// Whether the run of `history` ends with drain_once_agreed, if its plan has `converges`.
 [[nodiscard]] bool compares_final_reads(const History& history);
 
+/// Asks `agree` after longer and longer pauses, for the declared lag or else for five seconds.
+[[nodiscard]] bool wait_for_agreement(const RunEnd& end, const std::function<bool()>& agree);
+
 /// Records the drain, as BackendCalls::drain does, once the clients' final reads and the nodes
 /// agree on every topic. Until then it repeats the reads of the topics in dispute, for the declared
 /// lag or else for five seconds. A repeated read is recorded only if its answer is new, so a store

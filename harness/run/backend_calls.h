@@ -21,6 +21,7 @@
 #include "harness/run/late_listing.h"
 #include "harness/run/retries.h"
 #include "harness/schedule/threads_scheduler.h"
+#include "harness/run/method_calls.h"
 
 namespace causalcheck {
 
@@ -51,6 +52,7 @@ class BackendCalls {
     acknowledged_at_ = Time::zero();
     commits_counted_ = 0;
     values_ = {};
+    methods_.begin(monitor_, faults != nullptr);
   }
 
   /// "3 calls had no answer by the deadline, the first of them a commit on t0: no answer within
@@ -89,9 +91,17 @@ class BackendCalls {
 
   /// `powers` are those of `session`, and have to do for the condition of `call`, if it has one.
   /// They are copied, here and below: the call uses them outside the scheduler's lock, while
-  /// another thread of the client may restart it and replace them.
+  /// another thread of the client may restart it and replace them. `runtime` is needed for a call
+  /// with a variant.
   [[nodiscard]] Result<Ack> commit(Session& session, SessionPowers powers, const std::string& topic,
-                                   const WriteCall& call, Time until) {
+                                   const WriteCall& call, Time until, Runtime* runtime = nullptr) {
+    if (call.variant.before != Upkeep::kNone && powers.methods != nullptr) {
+      const Time limit = until - scheduler_.now();
+      methods_.upkeep(call.variant.before, *powers.methods, limit);
+      until = scheduler_.now() + limit;
+    }
+    const bool expires = call.variant.via != Via::kPlain && powers.has(Method::kExpiry);
+    if (expires && call.is_delete) methods_.expect_expired_values();
     tell(call.operation);
     const std::uint64_t called = ++commits_counted_;
     const bool has_condition = call.condition != kNoCondition;
@@ -99,6 +109,10 @@ class BackendCalls {
         TimedCall::kCommit, {CallKind::kOperation, "a commit", topic.c_str(), until},
         [&]() -> Result<Ack> {
           const Message message{topic, call.payload, call.is_delete};
+          if (expires) {
+            return MethodCalls::commit_expiring(*powers.methods, message, call.variant.via,
+                                                *runtime, until);
+          }
           if (!has_condition) return session.commit(message, until);
           if (powers.conditional_writes == nullptr) return lost_power("conditional writes");
           return powers.conditional_writes->commit_if(
@@ -127,21 +141,30 @@ class BackendCalls {
     auto answer = timed(TimedCall::kPoll, {CallKind::kOperation, "a poll", topic.c_str(), until},
                         [&] { return session.poll(topic, until); });
     count(CallType::kRead, operation, answer);
+    if (answer.has_value()) methods_.drop_expired(*answer);
     return answer;
   }
 
   /// One request for several topics.
   [[nodiscard]] Result<std::vector<std::optional<Entry>>> poll_all(
       SessionPowers powers, const std::vector<std::string_view>& topics, const ReadCalls& calls,
-      Time until) {
+      Time until, Via via = Via::kPlain) {
     tell(calls.first);
+    const bool lists = via == Via::kListing && powers.has(Method::kList);
     auto answer =
         timed(TimedCall::kPoll, {CallKind::kOperation, "a poll of several topics", "", until},
               [&]() -> Result<std::vector<std::optional<Entry>>> {
+                if (lists) return powers.methods->list(topics, until);
                 if (powers.reads_many == nullptr) return lost_power("reads of several topics");
                 return powers.reads_many->poll_all(topics, until);
               });
-    count(CallType::kMultiRead, calls.first, answer);
+    if (lists && answer.has_value() && answer->size() != topics.size()) {
+      throw AdapterMisuse("a listing of " + std::to_string(topics.size()) + " topics has " +
+                          std::to_string(answer->size()) + " entries; expected one or null for each");
+    }
+    count(lists ? CallType::kList : CallType::kMultiRead, calls.first, answer);
+    if (answer.has_error()) return answer;
+    for (std::optional<Entry>& entry : *answer) methods_.drop_expired(entry);
     return answer;
   }
 
@@ -165,7 +188,9 @@ class BackendCalls {
         },
         Refusals::kOrdinary);
     count(call.writes() ? CallType::kTransaction : CallType::kReadTransaction, call.first, answer);
-    if (answer.has_error() || !call.writes()) return answer;
+    if (answer.has_error()) return answer;
+    for (StepAnswer& step : *answer) methods_.drop_expired(step.entry);
+    if (!call.writes()) return answer;
     acknowledged_ = true;
     if (lag_ <= Time::zero()) return answer;
     for (const TransactionCall::Step& step : call.steps) {
@@ -186,9 +211,9 @@ class BackendCalls {
   [[nodiscard]] Result<std::unique_ptr<Session>> open(const ClientInfo& client, Runtime& runtime,
                                                       const std::optional<ResumeToken>& resume,
                                                       Time until) {
-    const OperationScope away(scheduler_, {CallKind::kOther, "an open", "", until});
     Backend& backend = faults_ == nullptr ? backend_ : faults_->sessions();
-    return backend.open(client, runtime, resume ? &*resume : nullptr);
+    return in_backend({CallKind::kOther, "an open", "", until},
+                      [&] { return backend.open(client, runtime, resume ? &*resume : nullptr); });
   }
 
   /// The same, and again a few times with longer and longer pauses: a server may be on its way
@@ -217,10 +242,11 @@ class BackendCalls {
 
   /// Closes and ends `session`.
   [[nodiscard]] Result<ResumeToken> close(std::unique_ptr<Session> session, Time until) {
-    const OperationScope away(scheduler_, {CallKind::kOther, "a close", "", until});
-    Result<ResumeToken> token = session->close();
-    session.reset();
-    return token;
+    return in_backend({CallKind::kOther, "a close", "", until}, [&] {
+      Result<ResumeToken> token = session->close();
+      session.reset();
+      return token;
+    });
   }
 
   /// Ends `session` as it is: its client is no more.
@@ -255,10 +281,17 @@ class BackendCalls {
                                                 const std::vector<std::string>& nodes,
                                                 std::uint32_t node, Runtime& runtime, Time limit,
                                                 const History& history) {
+    const auto is_expired = [this](const Entry& entry) { return methods_.is_expired(entry); };
     const auto once = [&] {
-      const Time until = runtime.now() + limit;
-      const OperationScope away(scheduler_, {CallKind::kOther, "a drain", "", until});
-      return backend_.drain(name, nodes[node], runtime);
+      while (true) {
+        Result<std::vector<Entry>> found =
+            in_backend({CallKind::kOther, "a drain", "", runtime.now() + limit},
+                       [&] { return backend_.drain(name, nodes[node], runtime); });
+        // Expiry may lag like everything else in a store that declares a lag.
+        if (found.has_value() && lag_ > Time::zero()) std::erase_if(*found, is_expired);
+        if (found.has_error() || std::ranges::none_of(*found, is_expired)) return found;
+        if (!methods_.await_expiry(runtime)) return found;
+      }
     };
     const auto is_whole = [&](const std::vector<Entry>& listed) {
       if (topic < awaited_.size() && !awaited_[topic].are_in(listed)) return false;
@@ -285,9 +318,12 @@ class BackendCalls {
                                                    Time until) {
     auto answer = timed(TimedCall::kPoll, {CallKind::kOperation, "a poll", topic.c_str(), until},
                         [&] { return session.poll(topic, until); });
-    if (answer.has_value()) note_progress();
+    if (answer.has_error()) return answer;
+    note_progress();
+    methods_.drop_expired(*answer);
     return answer;
   }
+  [[nodiscard]] MethodCalls& methods() { return methods_; }
   [[nodiscard]] ConvergenceTimes& convergence_times() { return convergence_times_; }
 
   /// What became of the writes of unusual values since the last call of this.
@@ -303,20 +339,30 @@ class BackendCalls {
     return Error(ErrorCode::kUnavailable, std::string("not sent: this session has no ") + power);
   }
 
+  template <class Call>
+  std::invoke_result_t<Call> in_backend(const BackendCall& described, Call call) {
+    methods_.enter();
+    std::invoke_result_t<Call> answer = [&] {
+      const OperationScope away(scheduler_, described);
+      return call();
+    }();
+    methods_.leave();
+    return answer;
+  }
+
   // Makes `call`, and notes how long it took where that is asked for. The note is made when the
   // scheduler has the client back: then nothing else of the run happens.
   template <class Call>
   std::invoke_result_t<Call> timed(TimedCall kind, const BackendCall& described, Call call,
                                    Refusals refusals = Refusals::kErrors) {
     std::chrono::nanoseconds took{};
-    std::invoke_result_t<Call> answer = [&] {
-      const OperationScope away(scheduler_, described);
+    std::invoke_result_t<Call> answer = in_backend(described, [&] {
       if (latencies_ == nullptr) return call();
       const Clock::time_point began = Clock::now();
       std::invoke_result_t<Call> made = call();
       took = Clock::now() - began;
       return made;
-    }();
+    });
     if (latencies_ != nullptr) (*latencies_)[static_cast<std::size_t>(kind)].add(took);
     if (answer.has_error() &&
         (refusals == Refusals::kErrors || answer.error().code != ErrorCode::kRejected)) {
@@ -400,6 +446,7 @@ class BackendCalls {
   Backend& backend_;
   Scheduler& scheduler_;
   ThreadsScheduler* const threads_ = dynamic_cast<ThreadsScheduler*>(&scheduler_);  // or null
+  MethodCalls methods_{scheduler_};
   FaultInjector* faults_ = nullptr;
   Latencies* latencies_ = nullptr;
   CallMonitor* monitor_ = nullptr;

@@ -51,6 +51,17 @@ void CallMonitor::succeeded(CallType type, OperationIndex operation) {
   answered(type, operation);
 }
 
+void CallMonitor::count_apart(CallType type, const Error* error) {
+  CallOutcomes& outcomes = outcomes_of(type);
+  ++outcomes.calls;
+  if (error == nullptr) {
+    ++outcomes.succeeded;
+    return;
+  }
+  const bool is_busy = type == CallType::kMaintain && error->code == ErrorCode::kRejected;
+  (is_busy ? outcomes.refused : outcomes.unexplained).merge({1, error->text});
+}
+
 void CallMonitor::refused(CallType type, OperationIndex operation, const Error& error) {
   count_error(outcomes_of(type).refused, error);
   answered(type, operation);

@@ -33,6 +33,8 @@ class CallMonitor {
   void succeeded(CallType type, OperationIndex operation);
   void refused(CallType type, OperationIndex operation, const Error& error);
   void failed(CallType type, OperationIndex operation, const Error& error, Time now);
+  /// Counts a call that is no operation of the history. `error` is null if it succeeded.
+  void count_apart(CallType type, const Error* error);
   /// Whether no injected fault can account for an error of `operation`.
   [[nodiscard]] bool is_unexplained(CallType type, OperationIndex operation, Time now) {
     return cause_of(type, history_->operations[operation], now) == Cause::kNone;

@@ -21,8 +21,17 @@ enum class CallType : std::uint8_t {
   kTransaction,
   kReadTransaction,
   kReceive,
+  kList,
+  kSubscribe,
+  kNotification,
+  kMaintain,
+  kReopen,
 };
-inline constexpr std::size_t kCallTypeCount = 8;
+inline constexpr std::size_t kCallTypeCount = 13;
+
+/// Whether it is a call of OptionalMethods. A library finds those by their names, so one that never
+/// works may be a method with another meaning.
+constexpr bool is_optional_method(CallType type) { return type >= CallType::kList; }
 
 /// "write", "compare-and-set", ...
 [[nodiscard]] std::string_view to_string(CallType type);

@@ -6,6 +6,7 @@
 
 #include "harness/faults/long_fault_driver.h"
 #include "harness/run/agreement.h"
+#include "harness/run/subscriptions.h"
 
 namespace causalcheck {
 namespace {
@@ -30,6 +31,7 @@ Replayer::Replayer(Backend& backend, Scheduler& scheduler, Recorder& recorder, C
 
 std::optional<std::string> Replayer::run(const Plan& plan, const History& recorded,
                                          FaultInjector* faults, Steering* steering) {
+  plan_ = &plan;
   steering_ = steering;
   faults_ = faults;
   events_ = plan.events;
@@ -356,7 +358,9 @@ void Replayer::act(const Act& act, Runtime& runtime) {
     case Act::Kind::kWrite:
       return write(client, act);
     case Act::Kind::kPoll:
-      return act.others.empty() ? poll(client, act) : poll_several(client, act);
+      return act.others.empty() && act.planned.variant.via != Via::kListing
+                 ? poll(client, act)
+                 : poll_several(client, act);
     case Act::Kind::kReceive:
       return receive(client, act);
     case Act::Kind::kLeave:
@@ -396,6 +400,10 @@ void Replayer::connect(Client& client, std::uint32_t number) {
   Result<std::unique_ptr<Session>> opened =
       calls_.open_patiently(client.info, *client.runtime, client.token, times_.call_deadline);
   if (again) recorder_.new_session(client.info.id);
+  if (opened.has_value()) {
+    subscribe_if_planned(*plan_, calls_, client.info.id, **opened, recorder_.history(),
+                         times_.call_deadline);
+  }
   client.number = number;
   client.connects = false;
   if (opened.has_value()) {
@@ -412,13 +420,15 @@ void Replayer::write(Client& client, const Act& act) {
   if (act.expected != kNothing && act.expected != kNoCondition) {
     condition = recorder_.held(act.client, act.topic);
   }
-  const WriteCall call =
+  WriteCall call =
       recorder_.begin_write(act.client, act.topic, act.is_delete, condition, act.planned.value);
+  call.variant = act.planned.variant;
+  recorder_.note_variant(call.operation, call.variant);
   done(act.begins);
   after_event();
   hold_back(client, act);
   const Result<Ack> answer = calls_.commit(*client.session, client.powers, topics_[call.topic],
-                                           call, client.runtime->now() + times_.call_deadline);
+                                           call, client.runtime->now() + times_.call_deadline, client.runtime);
   --client.commits_open;
   if (act.end == kNever) return;  // its answer never reached the client
   await(act.ends);
@@ -449,11 +459,12 @@ void Replayer::poll_several(Client& client, const Act& act) {
     names.push_back(topics_[other.topic]);
   }
   const ReadCalls calls = recorder_.begin_reads(act.client, topics);
+  recorder_.note_variant(calls.first, act.planned.variant);
   done(act.begins);
   after_event();
   hold_back(client, act);
   const auto answer =
-      calls_.poll_all(client.powers, names, calls, client.runtime->now() + times_.call_deadline);
+      calls_.poll_all(client.powers, names, calls, client.runtime->now() + times_.call_deadline, act.planned.variant.via);
   --client.reads_open;
   if (act.end == kNever) return;
   await(act.ends);
@@ -525,6 +536,12 @@ void Replayer::drain() {
   }
   Runtime& runtime = scheduler_.runtime_of(plan_clients_, Time::zero());
   let_replicas_catch_up(runtime);
+  const auto reopener = std::ranges::find_if(clients_, [](const Client& client) {
+    return client.session != nullptr && client.powers.has(Method::kReopen);
+  });
+  if (reopener != clients_.end() && power_use(*plan_).reopen_permille > 0) {
+    calls_.methods().upkeep(Upkeep::kReopen, *reopener->powers.methods, times_.call_deadline);
+  }
   if (!awaits_agreement_) {
     return calls_.drain(topics_, nodes_, runtime, times_.call_deadline, recorder_);
   }

@@ -143,6 +143,7 @@ class Replayer {
   const Time step_limit_;
   BackendCalls calls_;
 
+  const Plan* plan_ = nullptr;
   FaultInjector* faults_ = nullptr;
   Steering* steering_ = nullptr;
   bool calls_planned_ = false;

@@ -39,6 +39,7 @@ class RetryBudget {
   [[nodiscard]] Time of(Time patience) const {
     return worked_ ? patience : std::min(patience, Time(std::chrono::milliseconds(250)));
   }
+  [[nodiscard]] bool has_worked() const { return worked_; }
   void note(bool worked) { worked_ = worked; }
 
  private:

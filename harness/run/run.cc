@@ -30,6 +30,7 @@
 #include "harness/schedule/steady_runtime.h"
 #include "harness/schedule/suspension_detector.h"
 #include "harness/schedule/watchdog.h"
+#include "harness/plan/method_knobs.h"
 
 namespace causalcheck {
 namespace {
@@ -98,15 +99,18 @@ Declaration checked_in(const Plan& plan, const SettingsOverride& settings, Decla
   return checked;
 }
 
-// Gives the calls of `plan` the values that `recorder` wrote.
+// Gives the calls of `plan` the values that `recorder` wrote, and the methods that they used.
 void note_values(const Recorder& recorder, Plan& plan) {
-  std::erase_if(plan.calls, [](const PlannedCall& call) { return !call.value.is_ordinary(); });
-  for (const auto& [operation, value] : recorder.unusual_values()) {
+  std::erase_if(plan.calls, [](const PlannedCall& call) {
+    return !call.value.is_ordinary() || call.variant != CallVariant{};
+  });
+  const auto call_of = [&](OperationIndex operation) -> PlannedCall& {
     const Position at = recorder.history().operations[operation].start;
-    auto call = std::ranges::lower_bound(plan.calls, at, {}, &PlannedCall::at);
-    if (call == plan.calls.end() || call->at != at) call = plan.calls.insert(call, {.at = at});
-    call->value = value;
-  }
+    const auto call = std::ranges::lower_bound(plan.calls, at, {}, &PlannedCall::at);
+    return call != plan.calls.end() && call->at == at ? *call : *plan.calls.insert(call, {.at = at});
+  };
+  for (const auto& [operation, value] : recorder.unusual_values()) call_of(operation).value = value;
+  for (const auto& [operation, variant] : recorder.variants()) call_of(operation).variant = variant;
 }
 
 // A store that an unusual value brings down can still be tested without such values.
@@ -424,7 +428,7 @@ Result<void> Runner::Parts::reset() {
     return ready;
   };
   Result<void> ready = once();
-  const bool has_worked = reset_budget_.of(Time::max()) == Time::max();
+  const bool has_worked = reset_budget_.has_worked();
   // A store that never worked has had its time when a whole deadline passed.
   if (ready.has_error() && (has_worked || ready.error().code != ErrorCode::kDeadline)) {
     SteadyRuntime clock;
@@ -514,6 +518,9 @@ Plan Runner::Parts::explicit_plan(const Plan& plan) const {
   if (cascade_.could().read_many) made.workload.read_many_permille = use.read_many_permille;
   if (cascade_.could().transact && plan.topics > 1) {
     made.workload.transaction_permille = use.transaction_permille;
+  }
+  for (const MethodKnob& knob : kMethodKnobs) {
+    if (cascade_.could().use.contains(knob.method)) made.workload.*knob.told = use.*knob.used;
   }
   return made;
 }

@@ -210,6 +210,14 @@ class DelaySearch {
         plainer[i].planned.value = value;
         attempt(std::move(plainer));
       };
+      const auto as = [&](CallVariant variant) {
+        Script plainer = calls;
+        plainer[i].planned.variant = variant;
+        attempt(std::move(plainer));
+      };
+      as({calls[i].planned.variant.via, Upkeep::kNone});
+      // A listing of several keys may be the only way to read them at once.
+      if (calls[i].planned.variant.via != Via::kListing) as({Via::kPlain, calls[i].planned.variant.before});
       if (calls[i].planned.value.is_ordinary()) continue;
       with({});
       with({calls[i].planned.value.kind, 0});

@@ -14,6 +14,8 @@ namespace {
 constexpr std::uint32_t kSilentRoundsMax = 2;
 constexpr Time kSilence = std::chrono::milliseconds(1);
 constexpr std::uint64_t kPatientOneIn = 64;
+constexpr Time kSilenceAllowance = std::chrono::milliseconds(50);
+constexpr std::int64_t kSilentShareOneIn = 12;
 
 }  // namespace
 
@@ -52,6 +54,7 @@ std::optional<std::string> Cascade::run(const Plan& plan, FaultInjector* faults)
   monitor_.begin(recorder_.history(), in_real_time ? std::optional(recovery) : std::nullopt);
   run_to_end([this] { scheduler_.run(); }, [this] { end_sessions(); });
   outcomes_ = monitor_.finish();
+  if (in_a_hurry_) hurried_ += scheduler_.now();
   return failure_;
 }
 
@@ -204,8 +207,12 @@ void Cascade::rouse_all(Client& client) {
 }
 
 // Where a read has to show all that was acknowledged, nothing is on its way. A few runs wait all
-// the same, for the backend's timers.
+// the same, for the backend's timers. Where the final reads wait for agreement, silences get a
+// fixed share of the time: all of them for a slow store, and few for a fast one.
 bool Cascade::waits_in_silence() const {
+  if (in_a_hurry_ && plan_->converges && declared_.lag_max == Time::zero()) {
+    return waited_ <= kSilenceAllowance + hurried_ / kSilentShareOneIn;
+  }
   return !in_a_hurry_ || declared_.lag_max > Time::zero() ||
          declared_.promises.reads != Reads::kLatest ||
          !is_claimed(declared_.promises, Guarantee::kRealTime) || plan_->seed % kPatientOneIn == 0;
@@ -218,8 +225,11 @@ void Cascade::break_silence(Worker& worker) {
   // A write could hide that what a fault left behind cannot be read.
   if (monitor_.awaits_reads(runtime.now())) silent_rounds_ = 0;
   if (silent_rounds_ < kSilentRoundsMax) {
-    if (waits_in_silence() || monitor_.awaits_reads(runtime.now()))
-      runtime.sleep_until(runtime.now() + kSilence * (1U << (2 * silent_rounds_)));
+    if (waits_in_silence() || monitor_.awaits_reads(runtime.now())) {
+      const Time silence = kSilence * (1U << (2 * silent_rounds_));
+      if (in_a_hurry_) waited_ += silence;
+      runtime.sleep_until(runtime.now() + silence);
+    }
     ++silent_rounds_;
     for (auto client = clients_.begin(); client != active; ++client) {
       if (!client->reads || !client->may_call()) continue;
@@ -296,6 +306,12 @@ void Cascade::let_replicas_catch_up(Runtime& runtime) {
 
 void Cascade::drain() {
   Runtime& runtime = scheduler_.runtime_of(plan_->clients, Time::zero());
+  for (std::uint32_t i = 0; i < plan_->clients && power_use_.reopen_permille > 0; ++i) {
+    const Client& client = clients_[i];
+    if (client.session == nullptr || !client.powers.has(Method::kReopen)) continue;
+    calls_.methods().upkeep(Upkeep::kReopen, *client.powers.methods, times_.call_deadline);
+    break;
+  }
   if (!awaits_agreement()) {
     return calls_.drain(topics_, nodes_, runtime, times_.call_deadline, recorder_);
   }

@@ -59,6 +59,7 @@ struct CascadeTimes {
 /// opens a new one that goes on where the old one was.
 ///
 /// A plan whose shape was drawn has cold topics, bursts and unusual values: cascade_shapes.cc.
+/// Some calls go through the OptionalMethods of a session: cascade_methods.cc.
 ///
 /// Where the plan has a program, nobody reacts: each client makes its listed calls on one fiber.
 class Cascade {
@@ -89,6 +90,7 @@ class Cascade {
     bool write_conditionally = false;
     bool read_many = false;
     bool transact = false;
+    MethodSet use{};
   };
   [[nodiscard]] const Could& could() const { return could_; }
   [[nodiscard]] std::string unanswered() const { return calls_.unanswered(); }
@@ -140,6 +142,9 @@ class Cascade {
   void look_at_cold_topic(Client& client);
   void look_at_hot_topics(Client& client) const;
   void forget_views(Client& client) const;
+  // cascade_methods.cc
+  CallVariant draw_variant(Client& client, const WriteCall& call);
+  [[nodiscard]] bool draws_listing(Client& client) const;
   // cascade_program.cc
   void conduct();
   void follow_list(Client& client);
@@ -153,7 +158,7 @@ class Cascade {
   void commit(Worker& worker, const WriteCall& call, bool answer_is_lost);
   void observe(Client& client, TopicId topic);
   Observed poll(Client& client, TopicId topic);
-  Observed poll_several(Client& client, TopicId first, std::uint32_t count);
+  Observed poll_several(Client& client, TopicId first, std::uint32_t count, Via via);
   static Observed taken_together(Client& client, const std::vector<TopicId>& topics,
                                  const std::vector<Observed>& each);
   Observed receive(Client& client, Time wait);
@@ -201,6 +206,8 @@ class Cascade {
   std::uint64_t sized_bytes_ = 0;    // of the values that had a size of their own
   bool checks_isolation_ = false;    // the run is checked for an isolation level
   bool in_a_hurry_ = false;
+  Time hurried_{};  // the length of all runs in a hurry,
+  Time waited_{};   // and of the silences in them
   bool stopping_ = false;
   bool late_ones_joined_ = false;
   std::string open_problem_{};  // of the last session that could not be opened

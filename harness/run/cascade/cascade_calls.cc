@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "harness/run/cascade/cascade.h"
+#include "harness/run/subscriptions.h"
 
 namespace causalcheck {
 namespace {
@@ -48,6 +49,8 @@ WriteCall Cascade::begin_write(Client& client) {
   const Held condition = draw_condition(client, topic, is_delete);
   const ValueShape value = is_delete ? ValueShape{} : draw_value(client);
   WriteCall call = recorder_.begin_write(client.id, topic, is_delete, condition, value);
+  call.variant = draw_variant(client, call);
+  recorder_.note_variant(call.operation, call.variant);
   silent_rounds_ = 0;
   after_event();
   return call;
@@ -135,7 +138,7 @@ void Cascade::commit(Worker& worker, const WriteCall& call, bool answer_is_lost)
   const std::uint32_t epoch = client.epoch;
   ++client.calls_open;
   const Result<Ack> answer = calls_.commit(*client.session, client.powers, topics_[call.topic],
-                                           call, deadline(client, times_.call_deadline));
+                                           call, deadline(client, times_.call_deadline), client.runtime);
   const bool fails = answer.has_error() && outcome_of(answer.error().code) == Outcome::kFail;
   if (!fails && plan_->program.empty()) {
     if (writes_on(client, call.topic)) {
@@ -193,7 +196,7 @@ Observed Cascade::poll(Client& client, TopicId topic) {
 }
 
 // One request for `count` topics from `first` on, in their order. Returns what it taught of all.
-Observed Cascade::poll_several(Client& client, TopicId first, std::uint32_t count) {
+Observed Cascade::poll_several(Client& client, TopicId first, std::uint32_t count, Via via) {
   const std::uint32_t epoch = client.epoch;
   std::vector<TopicId> topics;
   std::vector<std::string_view> names;
@@ -203,9 +206,10 @@ Observed Cascade::poll_several(Client& client, TopicId first, std::uint32_t coun
     client.views[topics.back()].begin_look();
   }
   const ReadCalls calls = recorder_.begin_reads(client.id, topics);
+  recorder_.note_variant(calls.first, {via});
   ++client.calls_open;
   const auto answer =
-      calls_.poll_all(client.powers, names, calls, deadline(client, times_.call_deadline));
+      calls_.poll_all(client.powers, names, calls, deadline(client, times_.call_deadline), via);
   if (epoch != client.epoch) return {};
   --client.calls_open;
   const std::vector<Observed> each = recorder_.complete_reads(calls, answer);
@@ -250,7 +254,10 @@ void Cascade::observe(Client& client, TopicId topic) {
   } else if (plan_->topics > 1 && client.powers.reads_many != nullptr &&
              client.choices->chance(power_use_.read_many_permille)) {
     const std::uint32_t more = client.choices->next(plan_->topics - 1);
-    observed = poll_several(client, topic, 2 + more);
+    observed = poll_several(client, topic, 2 + more, Via::kPlain);
+  } else if (draws_listing(client)) {
+    const std::uint32_t more = client.choices->next(topics_in_use());
+    observed = poll_several(client, topic, 1 + more, Via::kListing);
   } else {
     client.views[topic].begin_look();
     observed = poll(client, topic);
@@ -317,9 +324,12 @@ bool Cascade::connect(Client& client) {
   const ClientInfo info{client.id, std::move(label), client.incarnation};
   auto opened = calls_.open_patiently(info, *client.runtime, client.token, times_.call_deadline);
   if (opened.has_value()) {
+    subscribe_if_planned(*plan_, calls_, client.id, **opened, recorder_.history(),
+                         times_.call_deadline);
     client.session = std::move(*opened);
-    client.powers = {};
-    if (declared_.promises.reads == Reads::kLatest) client.powers = powers_of(*client.session);
+    client.powers = powers_of(*client.session);
+    if (declared_.promises.reads != Reads::kLatest) client.powers = {.methods = client.powers.methods};
+    if (client.powers.methods != nullptr) could_.use = client.powers.methods->methods();
     could_.write_conditionally =
         could_.write_conditionally || client.powers.conditional_writes != nullptr;
     could_.read_many = could_.read_many || client.powers.reads_many != nullptr;

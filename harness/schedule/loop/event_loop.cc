@@ -134,6 +134,8 @@ bool EventLoop::wait(Wait what) {
   return self.wait.descriptor.revents != 0;
 }
 
+EventLoop* current_event_loop() { return loop_of_thread; }
+
 bool wait_for_descriptor(int descriptor, short events, EventLoop::Clock::time_point until) {
   pollfd one{descriptor, events, 0};
   while (one.revents == 0 && EventLoop::Clock::now() < until) {

@@ -62,6 +62,9 @@ class EventLoop {
   Clock::time_point busy_until_{};  // the machine is taken to be
 };
 
+/// The loop of which the caller is a fiber; null outside of one.
+[[nodiscard]] EventLoop* current_event_loop();
+
 /// Waits until `descriptor` is ready for `events`, as of poll(2); false when it is too late. In a
 /// fiber of an EventLoop the others go on meanwhile. True is no promise: the next call on the
 /// descriptor may fail, or find nothing.

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string_view>
+
+namespace causalcheck {
+
+/// The method through which a read or a write is made.
+enum class Via : std::uint8_t {
+  kPlain,
+  kListing,
+  kSubscription,  // the last notification, after the subscription had its time to catch up
+  kLongExpiry,    // a put that outlives the run
+  // A delete that is a put which expires at once. The client's next call meets a pending timer, or
+  // an expired value.
+  kShortExpiry,
+  kAwaitedExpiry,
+};
+/// By Via, as plan files have them.
+inline constexpr std::array<std::string_view, 6> kViaNames{
+    "plain", "listing", "subscription", "long-expiry", "short-expiry", "awaited-expiry"};
+
+/// What a client does to the store just before a write.
+enum class Upkeep : std::uint8_t { kNone, kMaintain, kReopen };
+/// By Upkeep, as plan files have them.
+inline constexpr std::array<std::string_view, 3> kUpkeepNames{"none", "maintain", "reopen"};
+
+/// How a call uses the optional methods of a store. The history shows an ordinary read or write.
+struct CallVariant {
+  Via via = Via::kPlain;
+  Upkeep before = Upkeep::kNone;
+  bool operator==(const CallVariant&) const = default;
+};
+
+}  // namespace causalcheck

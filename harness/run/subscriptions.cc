@@ -1,0 +1,84 @@
+#include "harness/run/subscriptions.h"
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "checker/judge/key_guarantees.h"
+#include "harness/record/session_powers.h"
+
+namespace causalcheck {
+namespace {
+
+/// A subscription that lags behind a final read.
+struct Lagging {
+  Operation read{};
+  Notified last{};
+};
+
+bool has_caught_up(const RunEnd& end, const Operation& read, const Notified& last) {
+  const History& history = end.recorder.history();
+  const MessageId value = read.is_delete ? kNothing : read.message;
+  if (value == kNothing && may_forget(history.declared)) return true;
+  if (last.any) {
+    const std::optional<MessageId> shown =
+        last.entry ? end.recorder.value_of(read.topic, *last.entry) : kNothing;
+    return shown == value;
+  }
+  // It need not tell of what was written before it began.
+  const OperationIndex since = end.calls.methods().subscriptions().at(read.client).since;
+  return std::none_of(history.operations.begin() + since, history.operations.end(),
+                      [&](const Operation& o) { return o.is_write() && o.message == value; });
+}
+
+std::vector<Lagging> subscribed_reads(const RunEnd& end) {
+  const History& history = end.recorder.history();
+  const auto& subscriptions = end.calls.methods().subscriptions();
+  std::vector<Lagging> reads;
+  for (const OperationIndex i : final_reads_of_clients(history)) {
+    const Operation& read = history.operations[i];
+    const auto own = subscriptions.find(read.client);
+    if (own != subscriptions.end() && read.topic < own->second.topics) reads.push_back({read, {}});
+  }
+  return reads;
+}
+
+}  // namespace
+
+void subscribe_if_planned(const Plan& plan, BackendCalls& calls, ClientId client, Session& session,
+                          const History& history, Time limit) {
+  // A subscription may miss changes during a fault or a reopening.
+  if (!plan.converges || !plan.faults.empty() || !compares_final_reads(history)) return;
+  const SessionPowers powers = powers_of(session);
+  const PowerUse use = power_use(plan);
+  if (!powers.has(Method::kSubscribe) || use.subscribes == 0) return;
+  if (powers.has(Method::kReopen) && use.reopen_permille > 0) return;
+  calls.methods().subscribe(client, *powers.methods, history.topics, history, limit);
+}
+
+void await_subscriptions(const RunEnd& end) {
+  if (end.calls.methods().subscriptions().empty() || end.recorder.has_violation()) return;
+  std::vector<Lagging> lagging = subscribed_reads(end);
+  const auto look = [&] {
+    std::vector<Lagging> still;
+    for (const Lagging& one : lagging) {
+      Session* const session = end.reader_of(one.read.client).session;
+      OptionalMethods* const methods = session == nullptr ? nullptr : powers_of(*session).methods;
+      if (methods == nullptr) continue;
+      const Result<Notified> last =
+          end.calls.methods().notified(*methods, end.topics[one.read.topic], end.call_deadline);
+      if (last.has_value() && !has_caught_up(end, one.read, *last)) {
+        still.push_back({one.read, *last});
+      }
+    }
+    lagging = std::move(still);
+    return lagging.empty();
+  };
+  if (look() || wait_for_agreement(end, look)) return;
+  const Lagging& first = lagging.front();
+  const OperationIndex read = end.recorder.begin_read(first.read.client, first.read.topic);
+  end.recorder.note_variant(read, {Via::kSubscription});
+  static_cast<void>(end.recorder.complete_read(read, first.last.entry));
+}
+
+}  // namespace causalcheck

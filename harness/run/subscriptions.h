@@ -1,0 +1,16 @@
+#pragma once
+
+#include "harness/run/agreement.h"
+#include "harness/plan/plan.h"
+
+namespace causalcheck {
+
+/// Subscribes a new session of `client` to the run's keys, if it can and `plan` says so.
+void subscribe_if_planned(const Plan& plan, BackendCalls& calls, ClientId client, Session& session,
+                          const History& history, Time limit);
+
+/// Waits until the last notification of each subscription is what its client last read. One that
+/// still differs then is recorded as a further read of that client, which breaks convergence.
+void await_subscriptions(const RunEnd& end);
+
+}  // namespace causalcheck
