@@ -18,8 +18,8 @@
 #include <cstring>
 #include <utility>
 
-#include "harness/secrets.h"
 #include "harness/schedule/loop/event_loop.h"
+#include "harness/secrets.h"
 
 namespace causalcheck {
 namespace {

@@ -66,7 +66,8 @@ Result<void> ExecBackend::crash_and_restart(std::string_view node, Runtime&) {
 std::optional<std::string> ExecBackend::went_down() const {
   const std::lock_guard lock(starting_);
   for (const auto& [client, process] : of_clients_) {
-    if (const auto how = process->went_down()) return "the process of client " + client + ": " + *how;
+    if (const auto how = process->went_down())
+      return "the process of client " + client + ": " + *how;
   }
   return channel_->ended();
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -13,10 +14,9 @@
 #include "harness/backend_powers.h"
 #include "harness/record/listed_entries.h"
 #include "harness/reports_crashes.h"
+#include "harness/schedule/loop/event_loop.h"
 #include "harness/server_logs.h"
 #include "harness/speaks_exec.h"
-#include "harness/schedule/loop/event_loop.h"
-#include <map>
 
 namespace causalcheck {
 
@@ -34,7 +34,8 @@ class ExecBackend : public Backend,
                     public OwnsServers,
                     public ReadsWholeLogs,
                     public Crashable,
-                    public Pausable, public SharesOneThread,
+                    public Pausable,
+                    public SharesOneThread,
                     public LendsFaultPowers {
  public:
   /// Starts `command` and has it say hello. `spec` names it in messages.

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "harness/json/json_text.h"
-#include "harness/secrets.h"
 #include "harness/schedule/loop/event_loop.h"
+#include "harness/secrets.h"
 
 namespace causalcheck {
 namespace {

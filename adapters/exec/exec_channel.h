@@ -128,7 +128,7 @@ class ExecChannel {
   const std::string command_;
   const std::chrono::milliseconds patience_;
   std::atomic<double> stretch_{1};
-  std::mutex writing_{};  // taken before `mutex_`, never the other way round
+  std::mutex writing_{};       // taken before `mutex_`, never the other way round
   bool fiber_writes_ = false;  // used by the fibers of a loop alone
   mutable std::mutex mutex_{};
   std::condition_variable news_{};

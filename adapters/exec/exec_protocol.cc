@@ -94,9 +94,9 @@ ExecSessionPowers session_powers_of(const JsonNode& line) {
   const bool read_then_write = has_power(line, kTransactReadThenWrite);
   const bool all = read_then_write || has_power(line, kTransact);
   ExecSessionPowers powers{has_power(line, kCommitIf),
-          has_power(line, kPollAll),
-          {all || has_power(line, kTransactReads), all || has_power(line, kTransactWrites), all,
-           read_then_write}};
+                           has_power(line, kPollAll),
+                           {all || has_power(line, kTransactReads),
+                            all || has_power(line, kTransactWrites), all, read_then_write}};
   for (std::size_t i = 0; i < kMethodNames.size(); ++i) {
     if (has_power(line, kMethodNames[i])) powers.methods.insert(static_cast<Method>(i));
   }

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "harness/backend.h"
+#include "harness/optional_methods.h"
 #include "harness/refusal.h"
 #include "harness/transactions.h"
-#include "harness/optional_methods.h"
 
 namespace causalcheck {
 

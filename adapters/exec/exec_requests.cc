@@ -222,7 +222,8 @@ std::string open_answer(std::uint64_t id, const ExecSessionPowers& powers) {
   if (kinds.reads && !kinds.both) names += fmt::format(",\"{}\"", kTransactReads);
   if (kinds.writes && !kinds.both) names += fmt::format(",\"{}\"", kTransactWrites);
   for (std::size_t i = 0; i < kMethodNames.size(); ++i) {
-    if (powers.methods.contains(static_cast<Method>(i))) names += fmt::format(",\"{}\"", kMethodNames[i]);
+    if (powers.methods.contains(static_cast<Method>(i)))
+      names += fmt::format(",\"{}\"", kMethodNames[i]);
   }
   if (names.empty()) return plain_answer(id);
   return begin_answer(id) + ",\"powers\":[" + names.substr(1) + "]}\n";

@@ -34,7 +34,7 @@ struct ExecRequest {
     std::optional<std::string> payload{};  // of a write
     bool is_delete = false;
   };
-  std::vector<Step> steps{};  // of a transaction
+  std::vector<Step> steps{};                       // of a transaction
   std::optional<std::chrono::milliseconds> ttl{};  // of a commit
   [[nodiscard]] bool writes() const;
 };

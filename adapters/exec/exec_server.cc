@@ -218,7 +218,8 @@ class Server {
     const std::vector<std::string_view> topics(request.topics.begin(), request.topics.end());
     const auto done = [id] { return plain_answer(id); };
     if (request.ttl) {
-      give(id, methods.commit_expiring({request.topic, request.payload, false}, *request.ttl, deadline),
+      give(id,
+           methods.commit_expiring({request.topic, request.payload, false}, *request.ttl, deadline),
            [id](const Ack& a) { return commit_answer(id, a); });
     } else if (request.op == "list") {
       give(id, methods.list(topics, deadline),
@@ -244,7 +245,8 @@ class Server {
     const std::uint64_t id = request.call.id;
     const Message message{request.topic, request.payload, request.is_delete};
     const auto acknowledged = [id](const Ack& a) { return commit_answer(id, a); };
-    if (served.powers.methods != nullptr && serve_method(*served.powers.methods, request, deadline)) {
+    if (served.powers.methods != nullptr &&
+        serve_method(*served.powers.methods, request, deadline)) {
       return;
     }
     if (request.op == "commit") {

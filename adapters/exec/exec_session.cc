@@ -65,8 +65,8 @@ Result<std::vector<std::optional<Entry>>> ExecSession::poll_all(
 Result<std::vector<std::optional<Entry>>> ExecSession::list(
     const std::vector<std::string_view>& topics, Time deadline) {
   Result<ExecFrame> answer = channel_.ask(
-      number_, left(deadline), [&](const ExecCall& call) { return topics_line(call, "list", topics); },
-      ExecBrings::kFound);
+      number_, left(deadline),
+      [&](const ExecCall& call) { return topics_line(call, "list", topics); }, ExecBrings::kFound);
   if (answer.has_error()) return std::move(answer).error();
   return found_by(*std::move(answer));
 }
@@ -90,7 +90,8 @@ Result<Notified> ExecSession::notified(std::string_view topic, Time deadline) {
 
 Result<Ack> ExecSession::commit_expiring(const Message& message, std::chrono::milliseconds ttl,
                                          Time deadline) {
-  return commit_by([&](const ExecCall& call) { return expiring_line(call, message, ttl); }, deadline);
+  return commit_by([&](const ExecCall& call) { return expiring_line(call, message, ttl); },
+                   deadline);
 }
 
 Result<void> ExecSession::order(std::string_view op, Time deadline) {

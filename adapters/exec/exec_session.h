@@ -18,7 +18,8 @@ class ExecSession final : public Session,
                           public LendsPowers,
                           private ConditionalWrites,
                           private ReadsMany,
-                          private Transactions, private OptionalMethods {
+                          private Transactions,
+                          private OptionalMethods {
  public:
   ExecSession(ExecChannel& channel, const ExecHello& hello, std::uint64_t number, Runtime& runtime)
       : channel_(channel),
@@ -67,7 +68,9 @@ class ExecSession final : public Session,
   [[nodiscard]] Result<Notified> notified(std::string_view topic, Time deadline) override;
   [[nodiscard]] Result<Ack> commit_expiring(const Message& message, std::chrono::milliseconds ttl,
                                             Time deadline) override;
-  [[nodiscard]] Result<void> maintain(Time deadline) override { return order("maintain", deadline); }
+  [[nodiscard]] Result<void> maintain(Time deadline) override {
+    return order("maintain", deadline);
+  }
   [[nodiscard]] Result<void> reopen(Time deadline) override { return order("reopen", deadline); }
   [[nodiscard]] Result<void> order(std::string_view op, Time deadline);
   template <class Write>

@@ -43,10 +43,11 @@ std::vector<Plan> simpler_shapes(const Plan& plan) {
       &Workload::delete_permille,  &Workload::answer_permille,  &Workload::reread_permille,
       &Workload::filler_bytes,     &Workload::awkward_permille, &Workload::sized_permille,
       &Workload::burst_max,        &Workload::cold_permille,    &Workload::hot_topics};
-  static constexpr std::array kPowerKnobs{&Workload::conditional_permille,
-                                          &Workload::read_many_permille,
-                                          &Workload::transaction_permille, &Workload::list_permille, &Workload::expiry_permille,
-  &Workload::maintain_permille, &Workload::reopen_permille, &Workload::subscribes};
+  static constexpr std::array kPowerKnobs{
+      &Workload::conditional_permille, &Workload::read_many_permille,
+      &Workload::transaction_permille, &Workload::list_permille,
+      &Workload::expiry_permille,      &Workload::maintain_permille,
+      &Workload::reopen_permille,      &Workload::subscribes};
   std::vector<Plan> shapes;
   // Keeps `changed` unless it is what is there already.
   const auto add = [&](Plan changed) {

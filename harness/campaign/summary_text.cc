@@ -43,10 +43,10 @@ std::string first_line(const std::string& text) { return text.substr(0, text.fin
 void add_refused_values(const AllValueOutcomes& values, std::vector<Untested>& all) {
   const auto add = [&all](const std::string& which, const CallErrors& errors,
                           std::string_view but) {
-    all.push_back({"refused-values",
-                   fmt::format("{}: a limit of the store, which refused {}{}; the first error: {}",
-                               which, counted(errors.calls, "write"), but,
-                               first_line(errors.first))});
+    all.push_back(
+        {"refused-values",
+         fmt::format("{}: a limit of the store, which refused {}{}; the first error: {}", which,
+                     counted(errors.calls, "write"), but, first_line(errors.first))});
   };
   ValueOutcomes by_size;
   for (std::size_t i = 0; i < values.size(); ++i) {

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "harness/run/call_errors.h"
 #include "harness/key_value/key_value_extras.h"
+#include "harness/run/call_errors.h"
 
 namespace causalcheck {
 KeyValueSession::KeyValueSession(KeyValues& store, const KeyValueKeys& keys, Runtime& runtime,

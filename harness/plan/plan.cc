@@ -10,8 +10,8 @@
 #include "checker/visible.h"
 #include "harness/plan/fault_kind.h"
 #include "harness/plan/long_fault.h"
-#include "harness/plan/split_mix.h"
 #include "harness/plan/method_knobs.h"
+#include "harness/plan/split_mix.h"
 
 namespace causalcheck {
 namespace {
@@ -450,7 +450,8 @@ std::uint64_t run_id(const Plan& plan) {
   add_unless("conditional", w.conditional_permille, seeded.conditional_permille);
   add_unless("read_many", w.read_many_permille, seeded.read_many_permille);
   add_unless("transaction", w.transaction_permille, seeded.transaction_permille);
-  for (const MethodKnob& knob : kMethodKnobs) add_unless(knob.name, w.*knob.told, seeded.*knob.used);
+  for (const MethodKnob& knob : kMethodKnobs)
+    add_unless(knob.name, w.*knob.told, seeded.*knob.used);
   add_unless("hot", w.hot_topics, 0);
   add_unless("cold", w.cold_permille, 0);
   add_unless("burst", w.burst_max, 0);

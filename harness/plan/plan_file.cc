@@ -12,8 +12,8 @@
 #include "harness/json/json_node.h"
 #include "harness/json/json_text.h"
 #include "harness/plan/long_fault.h"
-#include "harness/text/hex_hash.h"
 #include "harness/plan/method_knobs.h"
+#include "harness/text/hex_hash.h"
 
 namespace causalcheck {
 namespace {

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/value_shape.h"
 #include "harness/call_variant.h"
+#include "harness/value_shape.h"
 
 namespace causalcheck {
 

@@ -15,13 +15,13 @@
 #include "checker/client_steps.h"
 #include "checker/history.h"
 #include "harness/backend.h"
+#include "harness/call_variant.h"
 #include "harness/record/hold_events.h"
 #include "harness/record/payload.h"
 #include "harness/result.h"
 #include "harness/transactions.h"
 #include "harness/value_shape.h"
 #include "harness/view_reporter.h"
-#include "harness/call_variant.h"
 
 namespace causalcheck {
 

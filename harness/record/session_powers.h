@@ -2,9 +2,9 @@
 
 #include "harness/backend.h"
 #include "harness/conditional_writes.h"
+#include "harness/optional_methods.h"
 #include "harness/reads_many.h"
 #include "harness/transactions.h"
-#include "harness/optional_methods.h"
 
 namespace causalcheck {
 

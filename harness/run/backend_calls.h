@@ -19,9 +19,9 @@
 #include "harness/run/call_monitor.h"
 #include "harness/run/cascade/latency.h"
 #include "harness/run/late_listing.h"
+#include "harness/run/method_calls.h"
 #include "harness/run/retries.h"
 #include "harness/schedule/threads_scheduler.h"
-#include "harness/run/method_calls.h"
 
 namespace causalcheck {
 
@@ -160,7 +160,8 @@ class BackendCalls {
               });
     if (lists && answer.has_value() && answer->size() != topics.size()) {
       throw AdapterMisuse("a listing of " + std::to_string(topics.size()) + " topics has " +
-                          std::to_string(answer->size()) + " entries; expected one or null for each");
+                          std::to_string(answer->size()) +
+                          " entries; expected one or null for each");
     }
     count(lists ? CallType::kList : CallType::kMultiRead, calls.first, answer);
     if (answer.has_error()) return answer;

@@ -7,7 +7,9 @@ namespace causalcheck {
 std::string_view to_string(CallType type) {
   constexpr std::array<std::string_view, kCallTypeCount> kNames{
       "write",          "delete",      "compare-and-set",       "read",
-      "multi-key-read", "transaction", "read-only-transaction", "receive", "list", "subscribe", "notification", "maintain", "reopen"};
+      "multi-key-read", "transaction", "read-only-transaction", "receive",
+      "list",           "subscribe",   "notification",          "maintain",
+      "reopen"};
   return kNames[static_cast<std::size_t>(type)];
 }
 

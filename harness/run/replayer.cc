@@ -427,8 +427,9 @@ void Replayer::write(Client& client, const Act& act) {
   done(act.begins);
   after_event();
   hold_back(client, act);
-  const Result<Ack> answer = calls_.commit(*client.session, client.powers, topics_[call.topic],
-                                           call, client.runtime->now() + times_.call_deadline, client.runtime);
+  const Result<Ack> answer =
+      calls_.commit(*client.session, client.powers, topics_[call.topic], call,
+                    client.runtime->now() + times_.call_deadline, client.runtime);
   --client.commits_open;
   if (act.end == kNever) return;  // its answer never reached the client
   await(act.ends);
@@ -464,7 +465,8 @@ void Replayer::poll_several(Client& client, const Act& act) {
   after_event();
   hold_back(client, act);
   const auto answer =
-      calls_.poll_all(client.powers, names, calls, client.runtime->now() + times_.call_deadline, act.planned.variant.via);
+      calls_.poll_all(client.powers, names, calls, client.runtime->now() + times_.call_deadline,
+                      act.planned.variant.via);
   --client.reads_open;
   if (act.end == kNever) return;
   await(act.ends);

@@ -16,6 +16,7 @@
 #include "harness/owns_folder.h"
 #include "harness/plan/guide.h"
 #include "harness/plan/long_fault.h"
+#include "harness/plan/method_knobs.h"
 #include "harness/plan/plan_file.h"
 #include "harness/record/checked_backend.h"
 #include "harness/record/hold_events.h"
@@ -30,7 +31,6 @@
 #include "harness/schedule/steady_runtime.h"
 #include "harness/schedule/suspension_detector.h"
 #include "harness/schedule/watchdog.h"
-#include "harness/plan/method_knobs.h"
 
 namespace causalcheck {
 namespace {
@@ -107,7 +107,8 @@ void note_values(const Recorder& recorder, Plan& plan) {
   const auto call_of = [&](OperationIndex operation) -> PlannedCall& {
     const Position at = recorder.history().operations[operation].start;
     const auto call = std::ranges::lower_bound(plan.calls, at, {}, &PlannedCall::at);
-    return call != plan.calls.end() && call->at == at ? *call : *plan.calls.insert(call, {.at = at});
+    return call != plan.calls.end() && call->at == at ? *call
+                                                      : *plan.calls.insert(call, {.at = at});
   };
   for (const auto& [operation, value] : recorder.unusual_values()) call_of(operation).value = value;
   for (const auto& [operation, variant] : recorder.variants()) call_of(operation).variant = variant;

@@ -37,9 +37,8 @@ CAUSALCHECK_STORED(LongFaultTally, 0, faults, at_leader, leader_known, leader_ch
 CAUSALCHECK_STORED(Workload, 13, answer_permille, delete_permille, only_read, only_write,
                    leave_permille, join_late, offline_permille, restart_permille, reread_permille,
                    filler_bytes, conditional_permille, read_many_permille, transaction_permille,
-                   hot_topics, cold_permille, burst_max, sized_permille, size_max,
-                   awkward_permille, list_permille, expiry_permille, maintain_permille,
-                   reopen_permille, subscribes);
+                   hot_topics, cold_permille, burst_max, sized_permille, size_max, awkward_permille,
+                   list_permille, expiry_permille, maintain_permille, reopen_permille, subscribes);
 CAUSALCHECK_STORED(SettingsOverride, 12, reads, slots, level, scope, retries, claims, claim_offered,
                    waived, level_at_least, keeps, deletes, revisions, named, claim_all);
 CAUSALCHECK_STORED(Declaration, 11, slots, reads, level, scope, retries, claims, offers, waived,

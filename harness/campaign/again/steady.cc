@@ -217,7 +217,8 @@ class DelaySearch {
       };
       as({calls[i].planned.variant.via, Upkeep::kNone});
       // A listing of several keys may be the only way to read them at once.
-      if (calls[i].planned.variant.via != Via::kListing) as({Via::kPlain, calls[i].planned.variant.before});
+      if (calls[i].planned.variant.via != Via::kListing)
+        as({Via::kPlain, calls[i].planned.variant.before});
       if (calls[i].planned.value.is_ordinary()) continue;
       with({});
       with({calls[i].planned.value.kind, 0});

@@ -137,8 +137,9 @@ void Cascade::commit(Worker& worker, const WriteCall& call, bool answer_is_lost)
   Client& client = *worker.client;
   const std::uint32_t epoch = client.epoch;
   ++client.calls_open;
-  const Result<Ack> answer = calls_.commit(*client.session, client.powers, topics_[call.topic],
-                                           call, deadline(client, times_.call_deadline), client.runtime);
+  const Result<Ack> answer =
+      calls_.commit(*client.session, client.powers, topics_[call.topic], call,
+                    deadline(client, times_.call_deadline), client.runtime);
   const bool fails = answer.has_error() && outcome_of(answer.error().code) == Outcome::kFail;
   if (!fails && plan_->program.empty()) {
     if (writes_on(client, call.topic)) {
@@ -328,7 +329,8 @@ bool Cascade::connect(Client& client) {
                          times_.call_deadline);
     client.session = std::move(*opened);
     client.powers = powers_of(*client.session);
-    if (declared_.promises.reads != Reads::kLatest) client.powers = {.methods = client.powers.methods};
+    if (declared_.promises.reads != Reads::kLatest)
+      client.powers = {.methods = client.powers.methods};
     if (client.powers.methods != nullptr) could_.use = client.powers.methods->methods();
     could_.write_conditionally =
         could_.write_conditionally || client.powers.conditional_writes != nullptr;
