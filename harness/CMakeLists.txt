@@ -61,6 +61,7 @@ causalcheck_add_library(
     server_logs.h
     guarantee_ids.cc guarantee_ids.h
     settings.cc settings.h
+    simulated.h
     speaks_exec.h
     transactions.h
     call_variant.h

@@ -17,6 +17,7 @@ class OwnsServers;
 class Proxied;
 class ReadsWholeLogs;
 class ReportsCrashes;
+class Simulated;
 class StoreBacked;
 
 /// The optional capabilities of a backend, null where it lacks them. Valid as long as it lives.
@@ -39,6 +40,7 @@ struct FaultPowers {
   FailsOver* failover = nullptr;  // of backends on threads with several nodes only
   /// If not empty, why partitions are refused: cutting off clients alone would mislead.
   std::string no_partitions{};
+  Simulated* simulation = nullptr;
 };
 
 /// A backend whose capabilities depend on its settings, or on what it wraps.

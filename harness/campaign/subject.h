@@ -45,6 +45,11 @@ class Worker {
   virtual void count(CampaignSummary& /*summary*/) const {}
   /// True when a call never returned. No further run is possible.
   [[nodiscard]] virtual bool abandoned() const { return false; }
+  /// Whether two runs of one plan may differ through the fault of the code under test. The campaign
+  /// then goes on, so that it can still find a violation.
+  [[nodiscard]] virtual bool may_leak() const { return false; }
+  /// What the runs since the last call have to say beside their results.
+  [[nodiscard]] virtual std::vector<std::string> take_problems() { return {}; }
 
   /// The history of the last run, as a file.
   [[nodiscard]] virtual std::string history_text() const = 0;

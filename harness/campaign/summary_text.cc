@@ -20,10 +20,12 @@ void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& 
   FaultSet unsupported;
   for (std::size_t i = 0; i < kFaultKindCount; ++i) {
     if (summary.faults[i].asked) asked.insert(static_cast<FaultKind>(i));
-    if (summary.reach.unsupported[i]) unsupported.insert(static_cast<FaultKind>(i));
+    if (summary.reach.unsupported[i] && !kFaultsOfS3.contains(static_cast<FaultKind>(i))) {
+      unsupported.insert(static_cast<FaultKind>(i));
+    }
   }
   // `heavy` stands for all that the backend supports.
-  if (!unsupported.empty() && (asked | unsupported) == all_faults()) {
+  if (!unsupported.empty() && (asked | unsupported | kFaultsOfS3) == all_faults()) {
     all.push_back({"skipped-faults",
                    to_string(unsupported) +
                        ": this backend does not support them; name one in --faults to see why"});
@@ -83,7 +85,10 @@ std::vector<Untested> not_tested(const CampaignSummary& summary) {
   add_refused_values(summary.values, all);
   if (summary.overlaps_inside == 0) {
     all.push_back({"overlapping-calls",
-                   summary.reach.on_threads
+                   summary.reach.simulated
+                       ? "races inside the store: no two calls overlapped there; put `gated` "
+                         "around what it waits for"
+                   : summary.reach.on_threads
                        ? "races inside the store: no two calls overlapped there"
                        : "races inside the store: no two calls overlapped there; have it call "
                          "Runtime::yield, or run it with Execution::kThreads"});

@@ -23,6 +23,7 @@ using std::chrono::milliseconds;
 // one of them does; runs with many, what they do together.
 constexpr std::uint32_t kExpected[] = {1, 2, 5, 12};
 constexpr std::uint32_t kPermilleMax = 250;
+constexpr std::uint32_t kStorageCallsPerEvent = 3;
 // What nobody waits for any more: longer than any request may take.
 constexpr Time kLateLimit = std::chrono::seconds(20);
 // Real time is not spent on waiting for a deadline that is far away.
@@ -70,6 +71,11 @@ Attempt<void> FaultInjector::begin(const Plan& plan, std::function<void()> on_se
   const std::uint32_t expected =
       kExpected[Choices::bounded(choices.unrecorded_bits(), std::size(kExpected))];
   permille_ = std::clamp(1000 * expected / plan.events, 1U, kPermilleMax);
+  // An operation of a simulated program makes several storage calls, and each may be struck.
+  if (powers_.simulation != nullptr) {
+    permille_ =
+        std::clamp(1000 * expected / (kStorageCallsPerEvent * plan.events), 1U, kPermilleMax);
+  }
   stopped_ = false;
   nodes_ = checked_.nodes();
   bases_ = recorder_.history().clients;
@@ -146,7 +152,7 @@ void FaultInjector::mask_sites() {
   const auto set = [this](FaultSite site, FaultSet kinds) {
     possible_[static_cast<std::size_t>(site)] = kinds & armed_;
   };
-  const bool stored = powers_.store != nullptr;
+  const bool stored = powers_.store != nullptr || powers_.simulation != nullptr;
   FaultSet reads = stored ? kOfSessions : kOfSessions | kOfANetwork;
   if (powers_.partition != nullptr) reads.insert(FaultKind::kPartition);
   FaultSet commits = stored ? reads : reads | kOfWrites;
@@ -188,6 +194,15 @@ DrawnFault FaultInjector::draw(Choices& choices, FaultSite site) {
   const auto kind = static_cast<FaultKind>(number - 1);
   if (possible.contains(kind)) fault.kind = kind;
   return fault;
+}
+
+DrawnFault FaultInjector::draw_for_storage(FaultSet possible) {
+  possible_[static_cast<std::size_t>(FaultSite::kStorage)] = possible & armed_;
+  return draw(scheduler_.choices_of(0, ChoiceUse::kFaults), FaultSite::kStorage);
+}
+
+void FaultInjector::late_request_landed() {
+  if (--late_open_ == 0) on_settled_();
 }
 
 RequestFate FaultInjector::draw_fate(FaultedClient& client, FaultSite site) {

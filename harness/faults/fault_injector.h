@@ -30,13 +30,14 @@ class LongFaultDriver;
 
 /// Where a fault can strike.
 enum class FaultSite : std::uint8_t {
-  kCommit,  // a client's session: a commit
-  kRead,    //   a poll or a receive
-  kCreate,  // the object store below a session: a create
-  kGet,     //   a get or a list
-  kPacket,  // a link inside the backend
+  kCommit,   // a client's session: a commit
+  kRead,     //   a poll or a receive
+  kCreate,   // the object store below a session: a create
+  kGet,      //   a get or a list
+  kPacket,   // a link inside the backend
+  kStorage,  // a storage call of a simulated program
 };
-inline constexpr std::size_t kFaultSiteCount = 5;
+inline constexpr std::size_t kFaultSiteCount = 6;
 
 /// The faults of a run: decides by the plan's choices which strikes when, and records what took
 /// effect as fault windows of the history.
@@ -97,6 +98,15 @@ class FaultInjector final : public LinkFaults {
 
   [[nodiscard]] PacketFate fate(std::string_view from, std::string_view to,
                                 Runtime& runtime) override;
+
+  // For a simulated program, whose driver makes the faults happen.
+
+  /// The fault of a storage call that `possible` can strike. Never waits.
+  [[nodiscard]] DrawnFault draw_for_storage(FaultSet possible);
+  [[nodiscard]] bool stopped() const { return stopped_; }
+  /// The last reads wait for each late request from the first of these to the second.
+  void late_request_sent() { ++late_open_; }
+  void late_request_landed();
 
   // For what stands in between: sessions, stores and runtimes.
 

@@ -12,19 +12,27 @@
 #include "harness/record/listed_entries.h"
 #include "harness/reports_crashes.h"
 #include "harness/server_logs.h"
+#include "harness/simulated.h"
 #include "harness/text/nearest_word.h"
 
 namespace causalcheck {
 namespace {
 
 constexpr FaultSet kLight{FaultKind::kDelay, FaultKind::kDropAnswer, FaultKind::kSkew};
+// In a simulation these strike below the program's code, or not at all.
+constexpr FaultSet kOfStorageCalls{
+    FaultKind::kDelay,       FaultKind::kDropRequest, FaultKind::kDropAnswer,
+    FaultKind::kLateRequest, FaultKind::kRefuse,      FaultKind::kReset,
+    FaultKind::kTruncate,    FaultKind::kPartition,   FaultKind::kFlip};
 
 // What a profile stands for with such a backend; none for other words.
 std::optional<FaultSet> profile_of(std::string_view word, const FaultPowers& powers) {
   if (word == "none") return FaultSet();
   if (word == "light") return kLight & can_undergo(powers);
-  if (word == "heavy") return can_undergo(powers);
-  return std::nullopt;
+  if (word != "heavy") return std::nullopt;
+  FaultSet heavy = can_undergo(powers);
+  heavy.erase(FaultKind::kStaleList);  // S3 has not done that since 2020
+  return heavy;
 }
 
 Attempt<void> add_kind(std::string_view word, const FaultPowers& powers, FaultSet& kinds) {
@@ -85,6 +93,12 @@ FaultPowers powers_of(Backend& backend) {
 }
 
 std::string_view lacks_for(FaultKind kind, const FaultPowers& powers) {
+  if (powers.simulation != nullptr) {
+    if (kind == FaultKind::kSkew || powers.simulation->storage_faults().contains(kind)) return "";
+    if (kind == FaultKind::kDuplicate) return "a storage call is repeated only by its caller";
+    if (kOfStorageCalls.contains(kind)) return "it has no storage call that this could strike";
+  }
+  if (kFaultsOfS3.contains(kind)) return "it is no simulation with a SimulatedS3";
   switch (kind) {
     case FaultKind::kCrash:
       return powers.crash == nullptr

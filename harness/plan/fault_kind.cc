@@ -28,6 +28,9 @@ constexpr std::array<Row, kFaultKindCount> kRows{{
     {"power-loss", "a crash that also takes what was never synced"},
     {"skew", "a client's wall clock jumps or steps back, up to a second off"},
     {"restart-client", "a client loses its state and comes back as a new incarnation"},
+    {"throttle", "the simulated S3 answers 503 SlowDown"},
+    {"conflict", "the simulated S3 answers a write with 409"},
+    {"stale-list", "a listing of the simulated S3 lacks the newest writes; only if named"},
 }};
 
 }  // namespace

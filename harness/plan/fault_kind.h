@@ -32,8 +32,11 @@ enum class FaultKind : std::uint8_t {
   kPowerLoss,
   kSkew,
   kRestartClient,
+  kThrottle,
+  kConflict,
+  kStaleList,
 };
-inline constexpr std::size_t kFaultKindCount = 16;
+inline constexpr std::size_t kFaultKindCount = 19;
 
 /// A set of kinds; a value.
 class FaultSet {
@@ -65,6 +68,10 @@ class FaultSet {
   explicit constexpr FaultSet(std::uint32_t bits) : bits_(bits) {}
   std::uint32_t bits_ = 0;
 };
+
+/// The kinds that only the simulated S3 has.
+inline constexpr FaultSet kFaultsOfS3{FaultKind::kThrottle, FaultKind::kConflict,
+                                      FaultKind::kStaleList};
 
 /// Every kind, in the order of the enumeration.
 [[nodiscard]] FaultSet all_faults();

@@ -31,6 +31,8 @@ class Guide {
   virtual void call_begins() = 0;
   virtual void call_ends() = 0;
   virtual void falls_asleep() = 0;
+  /// Steps of this run depend on each other in ways that no touch tells.
+  virtual void cannot_reduce() {}
 
   /// Any other choice: a number in [0, n), where n is 2 or more.
   [[nodiscard]] virtual std::uint32_t draw(std::uint32_t n) = 0;

@@ -31,6 +31,7 @@
 #include "harness/schedule/steady_runtime.h"
 #include "harness/schedule/suspension_detector.h"
 #include "harness/schedule/watchdog.h"
+#include "harness/simulated.h"
 
 namespace causalcheck {
 namespace {
@@ -58,16 +59,18 @@ TestReach reach_of(Backend& backend) {
     reach.unsupported[i] = !supported.contains(static_cast<FaultKind>(i));
   }
   reach.cuts_clients_only = powers.partition == nullptr && powers.links == nullptr;
-  reach.faults_above_adapter =
-      powers.store == nullptr && powers.links == nullptr && powers.proxied == nullptr;
+  reach.faults_above_adapter = powers.store == nullptr && powers.links == nullptr &&
+                               powers.proxied == nullptr && powers.simulation == nullptr;
+  reach.simulated = powers.simulation != nullptr;
   reach.on_threads = powers.declared.execution == Execution::kThreads;
   reach.fails_over = powers.failover != nullptr;
   return reach;
 }
 
-CascadeTimes times_of(const RunnerOptions& options, bool on_threads) {
-  if (!on_threads) return options.times.value_or(CascadeTimes{});
-  CascadeTimes times = options.times.value_or(CascadeTimes::for_threads());
+CascadeTimes times_of(const RunnerOptions& options, bool on_threads, bool simulated) {
+  if (!on_threads && !simulated) return options.times.value_or(CascadeTimes{});
+  CascadeTimes times =
+      options.times.value_or(on_threads ? CascadeTimes::for_threads() : CascadeTimes{});
   times.call_deadline = options.asked.call_timeout.value_or(times.call_deadline);
   return times;
 }
@@ -142,6 +145,7 @@ class Runner::Parts {
         whole_logs_(powers_of(backend).whole_logs),
         overlaps_(powers_of(backend).overlaps),
         folder_(powers_of(backend).folder),
+        simulation_(powers_of(backend).simulation),
         reach_(reach_of(backend)),
         options_(std::move(options)),
         declared_(backend_.declare()),
@@ -151,11 +155,12 @@ class Runner::Parts {
         scheduler_(on_threads_ ? static_cast<Scheduler&>(*threads_) : fibers_),
         checker_(options_.grounding),
         recorder_(on_threads_ ? Recorder::Calls::kManyThreads : Recorder::Calls::kOneThread),
-        times_(times_of(options_, on_threads_)),
+        times_(times_of(options_, on_threads_, reach_.simulated)),
         cascade_(backend_, scheduler_, recorder_, times_),
         replayer_(backend_, scheduler_, recorder_, times_) {
     info_.call_timeout = times_.call_deadline;
     cascade_.ask_before_retries(reporter_);
+    cascade_.pace_by(simulation_);
     replayer_.ask_before_retries(reporter_);
     if (!on_threads_) return;
     cascade_.measure_into(&latencies_);
@@ -173,6 +178,7 @@ class Runner::Parts {
     return last_on_network_ ? faults_->network_log() : std::string();
   }
   [[nodiscard]] const BackendDeclaration& declared() const { return declared_; }
+  [[nodiscard]] Simulated* simulation() const { return simulation_; }
   [[nodiscard]] std::vector<std::string> nodes_that_can_lag() const {
     const bool can =
         powers_of(user_backend_).lag != nullptr && declared_.promises.reads != Reads::kFeed;
@@ -197,6 +203,7 @@ class Runner::Parts {
   [[nodiscard]] const LongFaultDriver* long_fault_of(const Plan& plan) const {
     return faults_ != nullptr && has_long_fault(plan) ? faults_->long_fault() : nullptr;
   }
+  std::optional<std::string> simulate(const Plan& plan, FaultInjector* faults);
   bool died_at_start();
   bool record_store_failure(const Plan& plan);
   std::optional<RunFailure> new_misuse();
@@ -211,6 +218,7 @@ class Runner::Parts {
   ReadsWholeLogs* const whole_logs_;
   const OverlapCounter* const overlaps_;
   const OwnsFolder* const folder_;
+  Simulated* const simulation_;
   const TestReach reach_;
   RunnerOptions options_;
   const BackendDeclaration declared_;
@@ -373,6 +381,7 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
   const FaultSet armed = faults_of(plan.faults);
   info_.power_loss.reset();
   if (armed.contains(FaultKind::kPowerLoss)) info_.power_loss = plan.file_system;
+  if (simulation_ != nullptr) simulation_->prepare(plan.seed);
   try {
     const Result<void> ready = reset();
     if (guide != nullptr) guide->run_begins(info_.id);
@@ -445,6 +454,7 @@ Result<void> Runner::Parts::reset() {
 // The reason when the backend could not be driven.
 std::optional<std::string> Runner::Parts::drive_clients(const Plan& plan, const History* recorded) {
   const auto clients = [&](FaultInjector* faults) {
+    if (simulation_ != nullptr) return simulate(plan, faults);
     return recorded == nullptr ? cascade_.run(plan, faults) : replay(plan, *recorded, faults);
   };
   last_on_network_ = false;
@@ -460,6 +470,13 @@ std::optional<std::string> Runner::Parts::drive_clients(const Plan& plan, const 
   std::optional<std::string> failed;
   run_to_end([&] { failed = clients(faults_.get()); }, [&] { faults_->end(); });
   return failed ? failed : faults_->problem();
+}
+
+std::optional<std::string> Runner::Parts::simulate(const Plan& plan, FaultInjector* faults) {
+  simulation_->attach(fibers_, faults);
+  std::optional<std::string> failed;
+  run_to_end([&] { failed = cascade_.run(plan, faults); }, [&] { simulation_->detach(); });
+  return failed;
 }
 
 std::optional<std::string> Runner::Parts::replay(const Plan& plan, const History& recorded,
@@ -562,6 +579,7 @@ Plan Runner::explicit_plan(const Plan& plan) const { return parts_->explicit_pla
 HistoryFile Runner::history_file(const Plan& plan) const { return parts_->history_file(plan); }
 std::string Runner::network_log() const { return parts_->network_log(); }
 const BackendDeclaration& Runner::declared() const { return parts_->declared(); }
+Simulated* Runner::simulation() const { return parts_->simulation(); }
 std::vector<std::string> Runner::nodes_that_can_lag() const { return parts_->nodes_that_can_lag(); }
 Watch Runner::watched_by(WatchList& watches) const {
   return Watch(

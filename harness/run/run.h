@@ -22,6 +22,7 @@
 
 namespace causalcheck {
 
+class Simulated;
 class Watch;
 class WatchList;
 
@@ -44,6 +45,7 @@ struct TestReach {
   bool faults_above_adapter = false;  // requests are lost between harness and adapter, not below it
   bool on_threads = false;
   bool fails_over = false;  // it has several nodes, which can undergo long faults
+  bool simulated = false;   // an adapter program in lock step
   bool operator==(const TestReach&) const = default;
 };
 
@@ -148,6 +150,8 @@ class Runner {
   [[nodiscard]] std::string network_log() const;
 
   [[nodiscard]] const BackendDeclaration& declared() const;
+  /// Null unless the backend is an adapter program in lock step.
+  [[nodiscard]] Simulated* simulation() const;
   /// Those that a replay may let lag (CallDelays). None of a feed, where what is late counts as
   /// missing.
   [[nodiscard]] std::vector<std::string> nodes_that_can_lag() const;

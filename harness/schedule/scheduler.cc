@@ -36,7 +36,7 @@ void DeterministicScheduler::Impl::begin(Choices& choices, const Strategy& strat
   now_ = Time::zero();
   next_due_ = Time::max();
   count_ = 0;
-  live_ = 0;
+  live_ = in_background_ = 0;
   sleepers_.clear();
   cancelling_ = false;
   ended_below_ = 0;
@@ -61,13 +61,26 @@ FiberId DeterministicScheduler::Impl::spawn(std::uint32_t client, std::string na
   ++live_;
   task.client = client;
   task.state = State::kReady;
-  task.wake_came = false;
+  task.wake_came = task.in_background = task.has_alarm = false;
   task.depth = 0;
   task.until = now_;
   task.name = std::move(name);
   task.body = std::move(body);
   task.place = board_.add(task.id, client, task.name);
   if (!cancelling_) picker_.add(task.id, client);
+  return task.id;
+}
+
+FiberId DeterministicScheduler::Impl::spawn_background(std::uint32_t client, std::string name,
+                                                       std::function<void()> body) {
+  Task& task = *tasks_[spawn(client, std::move(name), std::move(body))];
+  if (!cancelling_) picker_.remove(task.id, client);
+  task.in_background = true;
+  ++in_background_;
+  task.state = State::kParked;
+  task.since = now_;
+  task.waits_for = "background work";
+  board_.waits(task.place, task.waits_for);
   return task.id;
 }
 
@@ -118,6 +131,8 @@ void DeterministicScheduler::Impl::end(Task& task) {
   if (task.state == State::kReady && !cancelling_) picker_.remove(task.id, task.client);
   task.state = State::kEnded;
   --live_;
+  if (task.in_background) --in_background_;
+  if (in_background_ > 0 && live_ == in_background_) cancelling_ = true;
   task.worker = nullptr;
   task.body = nullptr;
   board_.remove(task.place);
@@ -241,11 +256,39 @@ void DeterministicScheduler::Impl::wake(FiberId id) {
   picker_.add(id, task.client);
 }
 
+void DeterministicScheduler::Impl::wake_at(FiberId id, Time time) {
+  assert(id < count_ && tasks_[id]->state != State::kSleeping);
+  if (cancelling_) return;
+  Task& task = *tasks_[id];
+  if (std::exchange(task.has_alarm, false)) {
+    std::erase_if(sleepers_, [id](const auto& sleeper) { return sleeper.second == id; });
+    std::make_heap(sleepers_.begin(), sleepers_.end(), std::greater<>());
+  }
+  if (time <= now_) {
+    if (task.state == State::kParked) wake(id);
+  } else if (time != Time::max()) {
+    task.has_alarm = true;
+    sleepers_.emplace_back(std::min(time, kForever), id);
+    std::push_heap(sleepers_.begin(), sleepers_.end(), std::greater<>());
+  }
+  next_due_ = sleepers_.empty() ? Time::max() : sleepers_.front().first;
+}
+
+void DeterministicScheduler::Impl::advance_to(Time time) {
+  if (cancelling_) return;
+  now_ = std::max(now_, std::min(time, kForever));
+  if (now_ >= next_due_) wake_sleepers();
+}
+
 void DeterministicScheduler::Impl::wake_sleepers() {
   while (!sleepers_.empty() && sleepers_.front().first <= now_) {
     Task& task = *tasks_[sleepers_.front().second];
     std::pop_heap(sleepers_.begin(), sleepers_.end(), std::greater<>());
     sleepers_.pop_back();
+    if (std::exchange(task.has_alarm, false)) {
+      if (task.state != State::kParked) continue;
+      task.until = now_;
+    }
     task.state = State::kReady;
     board_.waits(task.place, nullptr);
     picker_.add(task.id, task.client);
@@ -295,6 +338,8 @@ FiberId DeterministicScheduler::Impl::pick_in_program(FiberId current) {
   if (candidates_.empty()) return kNobody;
   std::sort(candidates_.begin(), candidates_.end(),
             [&](FiberId a, FiberId b) { return std::pair(due(a), a) < std::pair(due(b), b); });
+  // The alarm of a parked fiber comes first: the clock has to move there.
+  if (next_due_ < due(candidates_.front())) return kNobody;
   const Time horizon = due(candidates_.front()) + Picker::kLongestStall;
   while (due(candidates_.back()) > horizon) candidates_.pop_back();
 
@@ -365,6 +410,12 @@ FiberId DeterministicScheduler::spawn(std::uint32_t client, std::string name,
                                       std::function<void()> body) {
   return impl_->spawn(client, std::move(name), std::move(body));
 }
+FiberId DeterministicScheduler::spawn_background(std::uint32_t client, std::string name,
+                                                 std::function<void()> body) {
+  return impl_->spawn_background(client, std::move(name), std::move(body));
+}
+void DeterministicScheduler::wake_at(FiberId fiber, Time time) { impl_->wake_at(fiber, time); }
+void DeterministicScheduler::advance_to(Time time) { impl_->advance_to(time); }
 void DeterministicScheduler::run() { impl_->run(); }
 Runtime& DeterministicScheduler::runtime_of(std::uint32_t client, Time wall_offset) {
   return impl_->runtime_of(client, wall_offset);

@@ -231,6 +231,14 @@ class DeterministicScheduler final : public Scheduler {
   /// From the next step on, a run that takes more steps than `steps_max` fails as a livelock.
   void limit_steps(std::uint64_t steps_max);
 
+  /// Adds a fiber that starts parked, and is cancelled when only such fibers are left.
+  FiberId spawn_background(std::uint32_t client, std::string name, std::function<void()> body);
+  /// Wakes `fiber` at `time` if it is parked then; at once if that time has come. Replaces an
+  /// earlier such call, and Time::max() only withdraws it. REQUIRES: `fiber` does not sleep.
+  void wake_at(FiberId fiber, Time time);
+  /// The running step lasts until `time`. Nobody else runs meanwhile.
+  void advance_to(Time time);
+
   FiberId spawn(std::uint32_t client, std::string name, std::function<void()> body) override;
   void run() override;
 

@@ -32,6 +32,7 @@ class DeterministicScheduler::Impl {
   void begin_program(Choices& choices);
   void limit_steps(std::uint64_t steps_max) { steps_max_ = steps_max; }
   FiberId spawn(std::uint32_t client, std::string name, std::function<void()> body);
+  FiberId spawn_background(std::uint32_t client, std::string name, std::function<void()> body);
   void run();
   Runtime& runtime_of(std::uint32_t client, Time wall_offset);
 
@@ -39,6 +40,8 @@ class DeterministicScheduler::Impl {
   void sleep_until(Time time);
   void park(const char* waits_for);
   void wake(FiberId id);
+  void wake_at(FiberId id, Time time);
+  void advance_to(Time time);
   std::uint32_t choose(std::uint32_t n) {
     RarePaths* const paths = picker_.rare_paths();
     if (paths == nullptr || running_ == nullptr) return picker_.draw(*choices_, n);
@@ -85,6 +88,8 @@ class DeterministicScheduler::Impl {
     std::uint32_t client = 0;
     State state = State::kEnded;
     bool wake_came = false;
+    bool in_background = false;
+    bool has_alarm = false;  // it is among the sleepers because of wake_at
     std::uint8_t place = StatusBoard::kNone;
     std::int32_t depth = 0;  // operations it is inside of
     Worker* worker = nullptr;
@@ -148,6 +153,7 @@ class DeterministicScheduler::Impl {
   std::vector<std::unique_ptr<Task>> tasks_{};  // those beyond count_ are left over from other runs
   FiberId count_ = 0;
   FiberId live_ = 0;
+  FiberId in_background_ = 0;  // of the live ones
   Task* running_ = nullptr;
   std::vector<std::pair<Time, FiberId>> sleepers_{};  // a heap, the first one due on top
 

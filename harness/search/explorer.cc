@@ -62,6 +62,7 @@ void Explorer::program_ends() {
 
 std::uint32_t Explorer::pick(std::span<const std::uint32_t> fibers) {
   end_step();
+  if (std::ranges::max(fibers) >= kTracedFibers) cannot_reduce();
   if (!run_.guided) return 0;
   const FiberSet ways = run_.sleepers.worth_trying(fibers);
   if (run_.depth == path_.size() && !add_fork_of_fibers(ways)) {
@@ -154,6 +155,12 @@ void Explorer::falls_asleep() {
   run_.slept = true;
   run_.sleepers.falls_asleep(run_.fiber);
   if (reduces()) run_.guided = false;  // it starts over anyway
+}
+
+void Explorer::cannot_reduce() {
+  if (!run_.guided || !reduces()) return;
+  run_.slept = true;
+  run_.guided = false;  // it starts over
 }
 
 void Explorer::fault_may_strike(FaultSet kinds) {

@@ -69,6 +69,7 @@ class Explorer final : public Guide {
   void call_begins() override;
   void call_ends() override;
   void falls_asleep() override;
+  void cannot_reduce() override;
   [[nodiscard]] std::uint32_t draw(std::uint32_t n) override;
   void pause_may_follow() override { run_.next_draw = Draw::kPause; }
   void fault_may_strike(FaultSet kinds) override;

@@ -169,7 +169,7 @@ class ProgramSearch::Runs final : public GuidedRuns {
     Attempt<bool> more = explorer_.advance(history);
     if (!more) return more;
     const bool done = !*more || verdict == Verdict::kBreaks;
-    if (!done) return !search_.spent();
+    if (!done) return !search_.spent() && ++runs_ != search_.scope_.runs_per_program;
     const std::lock_guard lock(search_.mutex_);
     search_.position_.programs[plan_.seed - 1] = {true, explorer_.explored()};
     search_.position_.begun.erase(plan_.seed - 1);
@@ -180,6 +180,7 @@ class ProgramSearch::Runs final : public GuidedRuns {
   ProgramSearch& search_;
   const Plan plan_;
   Explorer& explorer_;
+  std::uint64_t runs_ = 0;
 };
 
 ExplorerOptions ProgramSearch::how_to_explore(const CallProgram& program) const {

@@ -24,6 +24,8 @@ struct SearchScope {
   /// there.
   bool resumes = true;
   std::optional<std::uint64_t> runs_max{};
+  /// A program is left unfinished after so many runs, and the next one begins.
+  std::optional<std::uint64_t> runs_per_program{};
 };
 
 /// The programs of one size, or all.

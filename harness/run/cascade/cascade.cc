@@ -48,6 +48,8 @@ std::optional<std::string> Cascade::run(const Plan& plan, FaultInjector* faults)
   could_ = {};
   faults_ = faults;
   calls_.begin(faults);
+  // A simulated run must not depend on the runs before it, and waiting costs it little.
+  if (simulation_ != nullptr) calls_.convergence_times() = {};
   prepare(plan);
   const bool in_real_time = declared_.execution == Execution::kThreads;
   const Time recovery = std::max(times_.call_deadline, calls_.catch_up());

@@ -17,6 +17,8 @@
 
 namespace causalcheck {
 
+class Simulated;
+
 /// How long the calls of a run may take, and how long its readers wait. Virtual time under the
 /// deterministic scheduler.
 struct CascadeTimes {
@@ -100,6 +102,8 @@ class Cascade {
   /// For a backend that answers within microseconds by the real clock: there the pauses in which
   /// nobody has anything to do would be most of a run.
   void hurry(bool in_a_hurry) { in_a_hurry_ = in_a_hurry; }
+  /// Lets `simulation`, if not null, pause the clients between their calls.
+  void pace_by(Simulated* simulation) { simulation_ = simulation; }
 
  private:
   using Client = CascadeClient;
@@ -208,6 +212,7 @@ class Cascade {
   bool in_a_hurry_ = false;
   Time hurried_{};  // the length of all runs in a hurry,
   Time waited_{};   // and of the silences in them
+  Simulated* simulation_ = nullptr;
   bool stopping_ = false;
   bool late_ones_joined_ = false;
   std::string open_problem_{};  // of the last session that could not be opened

@@ -5,6 +5,7 @@
 
 #include "harness/run/cascade/cascade.h"
 #include "harness/run/subscriptions.h"
+#include "harness/simulated.h"
 
 namespace causalcheck {
 namespace {
@@ -294,6 +295,7 @@ void Cascade::answer_news(Client& client, const Observed& observed) {
 // Does what had to wait until no call of the client is open. Backs off first if the call failed
 // while the store recovers from a fault.
 void Cascade::settle(Client& client) {
+  if (simulation_ != nullptr && running()) simulation_->between_calls();
   if (const Time pause = monitor_.take_pause(); pause > Time::zero()) {
     client.runtime->sleep_until(client.runtime->now() + pause);
   }
