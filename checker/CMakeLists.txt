@@ -42,6 +42,7 @@ causalcheck_add_library(
     rows/growing_array.h
     judge/isolation_levels.cc judge/isolation_levels.h
     judge/key_guarantees.cc judge/key_guarantees.h
+    judge/replica_logs.cc judge/replica_logs.h
     judge/keyed_view.cc judge/keyed_view.h
     judge/known_topics.cc
     rows/number_rows.cc rows/number_rows.h

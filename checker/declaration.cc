@@ -157,6 +157,11 @@ std::optional<Revisions> parse_revisions(std::string_view text) {
   return value_of(kRevisions, text);
 }
 
+std::optional<bool> parse_partial_replicas(std::string_view text) {
+  if (text != "full" && text != "partial") return std::nullopt;
+  return text == "partial";
+}
+
 const std::vector<Guarantee>& all_guarantees() {
   static const std::vector<Guarantee> all = [] {
     std::vector<Guarantee> ids;

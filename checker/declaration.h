@@ -162,6 +162,8 @@ std::optional<Retries> parse_retries(std::string_view text);
 std::optional<Keeps> parse_keeps(std::string_view text);
 std::optional<Deletes> parse_deletes(std::string_view text);
 std::optional<Revisions> parse_revisions(std::string_view text);
+/// True for "partial", false for "full".
+std::optional<bool> parse_partial_replicas(std::string_view text);
 
 /// Every guarantee, in report order.
 const std::vector<Guarantee>& all_guarantees();

@@ -111,6 +111,7 @@ causalcheck_add_library(
     faults/link_faults.h
     faults/long_fault_driver.cc faults/long_fault_driver.h
     faults/folder_faults.cc
+    faults/long_fault_options.cc faults/long_fault_options.h
     faults/node_faults.cc
     faults/proxied.h
     faults/request_fate.cc faults/request_fate.h

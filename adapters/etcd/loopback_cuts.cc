@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "adapters/servers/programs.h"
+#include "adapters/servers/server.h"
 #include "adapters/servers/spawn.h"
 
 namespace causalcheck {
@@ -33,7 +34,7 @@ LoopbackCuts::LoopbackCuts(std::vector<LoopbackPeer> peers, pid_t nft, int to_nf
       from_nft_(from_nft) {}
 
 Result<std::unique_ptr<LoopbackCuts>> LoopbackCuts::make(std::vector<LoopbackPeer> peers) {
-  if (::geteuid() != 0) return unavailable("only root may set rules of nftables");
+  if (!can_change_user()) return unavailable("only root may set rules of nftables");
   const Result<std::filesystem::path> program = find_program("nft", "nftables");
   if (program.has_error()) return program.error();
   std::array<int, 2> down{};

@@ -1,7 +1,6 @@
 #include "adapters/etcd/started_etcd.h"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <chrono>
 #include <filesystem>
@@ -17,6 +16,8 @@ using std::chrono::seconds;
 
 constexpr seconds kStartWait{20};
 constexpr seconds kTryWait{1};
+// Twice the election timeout.
+constexpr seconds kFailover{1};
 // No user of the system has these numbers.
 constexpr std::uint32_t kFirstUser = 65001;
 
@@ -61,7 +62,7 @@ Result<ServerCommand> command_of(const EtcdProcesses& processes, std::size_t ind
   ServerCommand command;
   command.name = name;
   command.folder = processes.folder.path();
-  if (::geteuid() == 0) command.user = fmt::format("#{}", kFirstUser + index);
+  if (can_change_user()) command.user = fmt::format("#{}", kFirstUser + index);
   const std::string data = processes.folder.path() + "/" + name;
   fs::create_directory(data);
   fs::permissions(data, fs::perms::owner_all);
@@ -99,7 +100,7 @@ std::vector<LoopbackPeer> peers_of(const EtcdProcesses& processes) {
 
 StartedEtcd::StartedEtcd(const EtcdSettings& settings, EtcdNodes nodes, EtcdProcesses processes)
     : EtcdBackend(settings, std::move(nodes), processes.names),
-      NodeFaults({false, processes.cuts != nullptr, settings.nodes > 1}),
+      NodeFaults({false, processes.cuts != nullptr, settings.nodes > 1, kFailover}),
       processes_(std::move(processes)) {}
 
 StartedEtcd::~StartedEtcd() = default;
@@ -167,6 +168,17 @@ void StartedEtcd::let_the_first_lead() {
   }
 }
 
+Result<std::string> StartedEtcd::leader() {
+  std::vector<std::string> leaders;
+  for (std::size_t i = 0; i < processes_.servers.size(); ++i) {
+    const Result<bool> leads = node(i).leads(kTryWait);
+    if (leads.has_value() && *leads) leaders.push_back(processes_.names[i]);
+  }
+  // One that was replaced may not know it yet.
+  if (leaders.size() != 1) return Error(ErrorCode::kUnavailable, "an election is under way");
+  return leaders.front();
+}
+
 Result<void> StartedEtcd::reset(const RunInfo& run) {
   for (std::size_t i = 0; i < processes_.servers.size(); ++i) {
     if (processes_.servers[i]->alive()) continue;
@@ -183,6 +195,11 @@ Result<void> StartedEtcd::inject(NodeFault fault, std::string_view node, Time de
   if (fault == NodeFault::kResume) return processes_.servers[*index]->resume();
   if (fault == NodeFault::kCut) return processes_.cuts->cut(*index);
   if (fault == NodeFault::kHeal) return processes_.cuts->heal(*index);
+  if (fault == NodeFault::kStart) return start_again(*index);
+  if (fault == NodeFault::kKill) {
+    processes_.take_down(*index);
+    return {};
+  }
   if (fault == NodeFault::kCrash) {
     processes_.kill(*index);
     return start_again(*index);

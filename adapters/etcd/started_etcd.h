@@ -45,6 +45,7 @@ class StartedEtcd : public EtcdBackend, public NodeFaults {
 
   [[nodiscard]] BackendDeclaration declare() const override;
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
+  [[nodiscard]] Result<std::string> leader() override;
   [[nodiscard]] std::vector<ServerLog> server_logs() const override { return processes_.logs(); }
   [[nodiscard]] std::string url() const override { return processes_.url; }
   [[nodiscard]] std::optional<std::string> went_down() const override { return processes_.died(); }

@@ -37,7 +37,9 @@ Result<ExecHello> hello_of(ExecChannel& channel, seconds wait) {
         "the child's answer to hello lacks \"protocol\" and what it declares; see "
         "docs/exec-protocol.md");
   }
-  if (answer->hello->in_turn) answer->hello->declared.limit = kInTurn;
+  if (std::string& limit = answer->hello->declared.limit; answer->hello->in_turn) {
+    limit.append(limit.empty() ? "" : "; ").append(kInTurn);
+  }
   return *std::move(answer->hello);
 }
 
@@ -55,6 +57,7 @@ Result<std::unique_ptr<ExecBackend>> ExecBackend::start(const std::string& spec,
 FaultPowers ExecBackend::fault_powers(FaultPowers own) {
   if (!hello_.crashes) own.crash = nullptr;
   if (!hello_.pauses) own.pause = nullptr;
+  if (!hello_.partitions) own.partition = nullptr;
   return own;
 }
 

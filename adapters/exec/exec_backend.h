@@ -12,6 +12,7 @@
 #include "adapters/exec/exec_channel.h"
 #include "harness/backend.h"
 #include "harness/backend_powers.h"
+#include "harness/faults/fails_over.h"
 #include "harness/record/listed_entries.h"
 #include "harness/reports_crashes.h"
 #include "harness/schedule/loop/event_loop.h"
@@ -36,6 +37,8 @@ class ExecBackend : public Backend,
                     public Crashable,
                     public Pausable,
                     public SharesOneThread,
+                    public Partitionable,
+                    public FailsOver,
                     public LendsFaultPowers {
  public:
   /// Starts `command` and has it say hello. `spec` names it in messages.
@@ -58,7 +61,7 @@ class ExecBackend : public Backend,
   /// What the program wrote to standard error in the last run.
   [[nodiscard]] std::vector<ServerLog> server_logs() const override;
   [[nodiscard]] std::vector<ListedEntry> take_listed() override;
-  /// Crash and pause only where the program offers them.
+  /// Crash, pause and partition only where the program offers them.
   [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override;
   [[nodiscard]] Result<void> crash_and_restart(std::string_view node, Runtime& runtime) override;
   [[nodiscard]] Result<void> pause(std::string_view node) override {
@@ -67,6 +70,16 @@ class ExecBackend : public Backend,
   [[nodiscard]] Result<void> resume(std::string_view node) override {
     return ask_of_node("resume", node);
   }
+  [[nodiscard]] Result<void> cut(std::string_view node) override {
+    return ask_of_node("cut", node);
+  }
+  [[nodiscard]] Result<void> heal(std::string_view node) override {
+    return ask_of_node("heal", node);
+  }
+  [[nodiscard]] FailoverTraits failover_traits() const override;
+  [[nodiscard]] Result<std::string> leader() override;
+  [[nodiscard]] Result<void> begin_outage(const Outage& outage) override;
+  [[nodiscard]] Result<void> end_outage(const Outage& outage) override;
 
   /// Ends the child at once by SIGKILL. The next `reset` starts it again, for the same run as well.
   void kill() {

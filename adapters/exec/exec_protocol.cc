@@ -80,9 +80,9 @@ void take_earlier(const JsonNode& line, ExecFrame& frame) {
   }
 }
 
-constexpr std::array<std::string_view, 8> kPowers{
-    "crash",   "pause",        kCommitIf,       kPollAll,
-    kTransact, kTransactReads, kTransactWrites, kTransactReadThenWrite};
+constexpr std::array<std::string_view, 10> kPowers{
+    "crash",  "pause",   "partition",    "leader",        kCommitIf,
+    kPollAll, kTransact, kTransactReads, kTransactWrites, kTransactReadThenWrite};
 
 bool has_power(const JsonNode& line, std::string_view name) {
   const JsonNode powers = line["powers"];
@@ -111,6 +111,8 @@ void take_powers(const JsonNode& line, ExecHello& hello) {
   }
   hello.crashes = has_power(line, "crash");
   hello.pauses = has_power(line, "pause");
+  hello.partitions = has_power(line, "partition");
+  hello.names_leader = has_power(line, "leader");
   hello.sessions = session_powers_of(line);
 }
 
@@ -123,6 +125,7 @@ Declaration promises_in(const JsonNode& line, Declaration d) {
   line.given("keeps").read(d.keeps, &parse_keeps, "log, latest or cache");
   line.given("deletes").read(d.deletes, &parse_deletes, "marked, nothing or none");
   line.given("revisions").read(d.revisions, &parse_revisions, "for-ever, until-deleted or none");
+  line.given("replicas").read(d.partial_replicas, &parse_partial_replicas, "full or partial");
   // Of a write that was replaced nothing shows any more, and not its place either.
   const bool is_register = d.slots == Slots::kNone && d.reads == Reads::kLatest;
   if (is_register) d.claims = {Guarantee::kReadYourWrites, Guarantee::kMonotonicReads};
@@ -152,6 +155,14 @@ ExecHello hello_in_line(const JsonNode& line) {
   if (hello.nodes.empty()) line["nodes"].refuse("a list of one name or more");
   hello.declares_scope = static_cast<bool>(line.given("scope"));
   hello.process_per_client = line.given("process_per_client").flag();
+  if (const JsonNode failover = line.given("failover_ms")) {
+    hello.failover = std::chrono::milliseconds(failover.number(1, 60'000));
+  }
+  if (const JsonNode apart = line.given("reads_nodes"); apart && !apart.flag()) {
+    hello.declared.limit =
+        "the nodes were not compared: the adapter has no getAt or readAt (get_at, read_at) to read "
+        "one node alone";
+  }
   hello.pushes = line.given("push").flag();
   hello.in_turn = line.given("in_turn").flag();
   take_powers(line, hello);
@@ -180,6 +191,7 @@ ExecFrame frame_of(const JsonNode& line) {
   frame.has_entries = line["entries"].parsed().is_array();
   line.given("resume").read(frame.resume);
   if (line.given("powers")) frame.powers = session_powers_of(line);
+  line.given("leader").read(frame.leader);
   if (line.given("protocol")) frame.hello = hello_in_line(line);
   return frame;
 }

@@ -87,6 +87,9 @@ struct ExecHello {
   ExecSessionPowers sessions{};  // all of them have these
   bool declares_scope = false;
   bool process_per_client = false;
+  bool partitions = false;
+  bool names_leader = false;
+  std::optional<Time> failover{};
 };
 
 /// What the answer to a request has to have, when its outcome is ok: without it "there is nothing"
@@ -117,6 +120,7 @@ struct ExecFrame {
   std::string resume{};
   std::optional<ExecHello> hello{};
   std::vector<Entry> earlier{};  // what a poll that read a whole log found in front of `entry`
+  std::string leader{};
 };
 
 /// Takes a line apart. Unknown fields are ignored.

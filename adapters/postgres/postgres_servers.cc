@@ -229,7 +229,7 @@ Result<void> PostgresServers::start_again(Member& member) {
   return up;
 }
 
-Result<void> PostgresServers::go_down(PostgresRole role, bool loses_power) {
+Result<void> PostgresServers::go_down(PostgresRole role, bool loses_power, bool stays_down) {
   const std::scoped_lock lock(mutex_);
   Member& struck = member(role);
   const bool takes_over = settings_.failover == PostgresFailover::kPromote && has_standby_ &&
@@ -237,11 +237,28 @@ Result<void> PostgresServers::go_down(PostgresRole role, bool loses_power) {
   for (const PostgresRole one : {PostgresRole::kPrimary, PostgresRole::kStandby}) {
     if (&member(one) == &struck) nodes_.down(one);
   }
-  set_.kill(index_of(struck));
+  stays_down ? set_.take_down(index_of(struck)) : set_.kill(index_of(struck));
   Result<void> back = loses_power ? set_.disks[index_of(struck)]->lose_power() : Result<void>();
+  if (stays_down && !takes_over) {
+    down_ = &struck;
+    return back;
+  }
   if (back.has_value()) back = takes_over ? promote() : start_again(struck);
   tell_nodes();
   return back;
+}
+
+Result<void> PostgresServers::bring_up() {
+  const std::scoped_lock lock(mutex_);
+  if (down_ == nullptr) return {};
+  Result<void> back = start_again(*std::exchange(down_, nullptr));
+  tell_nodes();
+  return back;
+}
+
+bool PostgresServers::has_failed_over() const {
+  const std::scoped_lock lock(mutex_);
+  return settings_.standby && !has_standby_;
 }
 
 Result<void> PostgresServers::promote() {

@@ -38,6 +38,13 @@ class PostgresServers {
   [[nodiscard]] Result<void> crash(PostgresRole role) { return go_down(role, false); }
   /// The same with what it had synced. For disk=loop.
   [[nodiscard]] Result<void> lose_power(PostgresRole role) { return go_down(role, true); }
+  /// The two halves of these, for a server that stays down for a while.
+  [[nodiscard]] Result<void> take_down(PostgresRole role, bool loses_power) {
+    return go_down(role, loses_power, true);
+  }
+  [[nodiscard]] Result<void> bring_up();
+  /// Whether the standby has taken over since the last `repair`.
+  [[nodiscard]] bool has_failed_over() const;
   [[nodiscard]] Result<void> pause(PostgresRole role);
   [[nodiscard]] Result<void> resume(PostgresRole role);
   /// Nothing passes between the two, while clients still reach them. There has to be a standby by
@@ -75,7 +82,7 @@ class PostgresServers {
   /// Copies the primary into `member` and has it stream from there.
   [[nodiscard]] Result<void> launch_standby(Member& member);
   /// Kills it, and starts it or has its standby take over.
-  [[nodiscard]] Result<void> go_down(PostgresRole role, bool loses_power);
+  [[nodiscard]] Result<void> go_down(PostgresRole role, bool loses_power, bool stays_down = false);
   [[nodiscard]] Result<void> start_again(Member& member);
   [[nodiscard]] Result<void> promote();
   void tell_nodes();
@@ -95,6 +102,7 @@ class PostgresServers {
   std::vector<Member> members_{};
   std::size_t primary_ = 0;   // its index
   bool has_standby_ = false;  // the other one is a standby
+  Member* down_ = nullptr;    // until `bring_up`
 };
 
 }  // namespace causalcheck

@@ -31,11 +31,18 @@ Result<void> StartedPostgresBackend::inject(NodeFault fault, std::string_view no
   if (role.has_error()) return role.error();
   if (fault == NodeFault::kCrash) return servers_->crash(*role);
   if (fault == NodeFault::kPowerLoss) return servers_->lose_power(*role);
+  if (fault == NodeFault::kKill) return servers_->take_down(*role, false);
+  if (fault == NodeFault::kPowerOff) return servers_->take_down(*role, true);
+  if (fault == NodeFault::kStart) return servers_->bring_up();
   if (fault == NodeFault::kPause) return servers_->pause(*role);
   if (fault == NodeFault::kResume) return servers_->resume(*role);
   if (fault == NodeFault::kCut) return servers_->cut(*role);
   // There is one link between the two, whichever is named.
   return fault == NodeFault::kHeal ? servers_->heal() : servers_->slow(delay);
+}
+
+Result<std::string> StartedPostgresBackend::leader() {
+  return servers_->has_failed_over() ? nodes().back() : nodes().front();
 }
 
 std::string StartedPostgresBackend::url() const {

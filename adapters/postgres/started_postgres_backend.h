@@ -20,6 +20,8 @@ class StartedPostgresBackend : public PostgresBackend, public NodeFaults {
       const PostgresSettings& settings);
 
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
+  /// By the role that it had when the run began.
+  [[nodiscard]] Result<std::string> leader() override;
   using NodeFaults::catch_up;
   [[nodiscard]] std::optional<std::string> went_down() const override { return servers_->dead(); }
   [[nodiscard]] std::vector<ServerLog> server_logs() const override { return servers_->logs(); }

@@ -197,12 +197,29 @@ Result<void> RedisServers::rejoin(std::size_t node) {
 Result<void> RedisServers::go_down(std::size_t node, bool loses_power) {
   const std::lock_guard lock(mutex_);
   set_.kill(node);
+  if (const Result<void> done = after_kill(node, loses_power); done.has_error()) return done;
+  return come_back(node);
+}
+
+Result<void> RedisServers::take_down(std::size_t node, bool loses_power) {
+  const std::lock_guard lock(mutex_);
+  set_.take_down(node);
+  return after_kill(node, loses_power);
+}
+
+Result<void> RedisServers::bring_up(std::size_t node) {
+  const std::lock_guard lock(mutex_);
+  return come_back(node);
+}
+
+Result<void> RedisServers::after_kill(std::size_t node, bool loses_power) {
   if (node == nodes_->primary()) {
     if (const Result<void> done = promote_another(); done.has_error()) return done;
   }
-  if (loses_power) {
-    if (const Result<void> done = set_.disks[node]->lose_power(); done.has_error()) return done;
-  }
+  return loses_power ? set_.disks[node]->lose_power() : Result<void>();
+}
+
+Result<void> RedisServers::come_back(std::size_t node) {
   if (const Result<void> up = restart(node); up.has_error()) return up;
   if (const Result<void> told = follow(node); told.has_error()) return told;
   return wait_for_links();

@@ -55,6 +55,9 @@ class RedisServers {
   [[nodiscard]] Result<void> crash(std::size_t node) { return go_down(node, false); }
   /// The same with what it had synced. For servers with disk=loop.
   [[nodiscard]] Result<void> lose_power(std::size_t node) { return go_down(node, true); }
+  /// The two halves of these, for a node that stays down for a while.
+  [[nodiscard]] Result<void> take_down(std::size_t node, bool loses_power);
+  [[nodiscard]] Result<void> bring_up(std::size_t node);
   /// SIGSTOP. With failover=promote a replica takes the place of a primary.
   [[nodiscard]] Result<void> pause(std::size_t node);
   /// SIGCONT. One whose place was taken is told to follow the new primary: what it acknowledged in
@@ -86,6 +89,8 @@ class RedisServers {
   [[nodiscard]] Result<void> start_one(std::size_t node, RedisAddress& address);
   [[nodiscard]] Result<void> restart(std::size_t node);
   [[nodiscard]] Result<void> go_down(std::size_t node, bool loses_power);
+  [[nodiscard]] Result<void> after_kill(std::size_t node, bool loses_power);
+  [[nodiscard]] Result<void> come_back(std::size_t node);
   [[nodiscard]] bool in_reach(std::size_t node) const {
     return !all_[node].paused && !(set_.links != nullptr && set_.links->is_cut(node));
   }

@@ -21,10 +21,18 @@ Result<void> StartedRedis::inject(NodeFault fault, std::string_view node, Time d
   if (servers_ == nullptr) return Error(ErrorCode::kRejected, "no run has begun");
   if (fault == NodeFault::kCrash) return servers_->crash(*index);
   if (fault == NodeFault::kPowerLoss) return servers_->lose_power(*index);
+  if (fault == NodeFault::kKill) return servers_->take_down(*index, false);
+  if (fault == NodeFault::kPowerOff) return servers_->take_down(*index, true);
+  if (fault == NodeFault::kStart) return servers_->bring_up(*index);
   if (fault == NodeFault::kPause) return servers_->pause(*index);
   if (fault == NodeFault::kResume) return servers_->resume(*index);
   if (fault == NodeFault::kCut) return servers_->cut(*index);
   return fault == NodeFault::kHeal ? servers_->heal(*index) : servers_->slow(*index, delay);
+}
+
+Result<std::string> StartedRedis::leader() {
+  if (servers_ == nullptr) return Error(ErrorCode::kRejected, "no run has begun");
+  return nodes()[servers_->nodes().primary()];
 }
 
 std::optional<std::string> StartedRedis::went_down() const {

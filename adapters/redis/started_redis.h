@@ -20,6 +20,7 @@ class StartedRedis : public RedisBackend, public NodeFaults {
         NodeFaults({settings.loop_disk, settings.replicas > 0, settings.replicas > 0}) {}
 
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
+  [[nodiscard]] Result<std::string> leader() override;
   [[nodiscard]] std::optional<std::string> went_down() const override;
   [[nodiscard]] std::vector<ServerLog> server_logs() const override;
 

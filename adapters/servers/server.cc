@@ -7,6 +7,7 @@
 
 #include <cerrno>
 #include <charconv>
+#include <cstdint>
 #include <fstream>
 #include <iterator>
 #include <optional>
@@ -46,7 +47,12 @@ Result<std::unique_ptr<Server>> Server::start(ServerCommand command, const Ready
                                               std::chrono::milliseconds limit) {
   if (command.argv.empty()) return unavailable(command.name + ": there is no program to start");
   const std::filesystem::path log = command.folder / (command.name + ".log");
-  std::vector<std::string> words = {command.folder.string(), log.string(), command.user};
+  std::vector<std::string> words = {command.folder.string(), log.string(),
+                                    can_change_user() ? command.user : ""};
+  // User 0 of a namespace cannot become another user, but can look like one in a nested namespace.
+  if (!command.user.empty() && ::geteuid() == 0 && !can_change_user()) {
+    words.insert(words.end(), {"unshare", "--map-user=65534", "--map-group=65534", "--"});
+  }
   words.insert(words.end(), command.argv.begin(), command.argv.end());
   Result<std::unique_ptr<Supervisor>> supervisor = Supervisor::start(words);
   if (supervisor.has_error()) return supervisor.error();
@@ -59,6 +65,7 @@ Result<void> Server::start_again(const Ready& ready, std::chrono::milliseconds l
   using Clock = std::chrono::steady_clock;
   const Clock::time_point until = Clock::now() + limit;
   const Result<std::string> begun = supervisor_->ask("start");
+  taken_down_ = false;
   if (begun.has_error()) {
     return unavailable(
         fmt::format("{} could not be started: {}", command_.name, begun.error().text));
@@ -84,6 +91,11 @@ Result<void> Server::start_again(const Ready& ready, std::chrono::milliseconds l
 
 // A supervisor that does not answer any more has ended, and its server with it.
 void Server::kill() { static_cast<void>(supervisor_->ask("kill")); }
+
+void Server::take_down() {
+  taken_down_ = true;
+  kill();
+}
 
 Result<void> Server::pause() { return nothing_of(supervisor_->ask("pause")); }
 
@@ -113,7 +125,7 @@ std::string Server::last_words() const {
 
 ServerLog Server::server_log() const {
   std::string start = fmt::format("cd {} &&", shell_word(command_.folder.string()));
-  if (!command_.user.empty() && ::geteuid() == 0) {
+  if (!command_.user.empty() && can_change_user()) {
     const std::string user = command_.user.substr(command_.user.starts_with('#') ? 1 : 0);
     start += fmt::format(" setpriv --reuid={0} --regid={0} --clear-groups", user);
   }
@@ -121,8 +133,18 @@ ServerLog Server::server_log() const {
   return {command_.name, std::move(start), log()};
 }
 
+bool can_change_user() {
+  if (::geteuid() != 0) return false;
+  std::ifstream map("/proc/self/uid_map");
+  std::uint64_t users = 0;
+  for (std::uint64_t inside = 0, outside = 0, count = 0; map >> inside >> outside >> count;) {
+    users += count;
+  }
+  return users != 1;
+}
+
 Result<void> give_to(const std::filesystem::path& path, const std::string& user) {
-  if (user.empty() || ::geteuid() != 0) return {};
+  if (user.empty() || !can_change_user()) return {};
   const std::optional<uid_t> number = user_number(user);
   if (!number) return unavailable(fmt::format("there is no user '{}'", user));
   gid_t group = *number;

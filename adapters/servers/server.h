@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <filesystem>
 #include <functional>
@@ -42,6 +43,9 @@ class Server {
 
   /// SIGKILL to all of it; returns when none is left.
   void kill();
+  /// The same for a long fault: until `start_again`, its end is no death that has to be reported.
+  void take_down();
+  [[nodiscard]] bool is_taken_down() const { return taken_down_; }
   /// After `kill`, or when it ended by itself. Its log is appended to. Errors: as of `start`.
   [[nodiscard]] Result<void> start_again(const Ready& ready, std::chrono::milliseconds limit);
   /// SIGSTOP and SIGCONT to all of it. Errors: kUnavailable when it does not run.
@@ -67,10 +71,14 @@ class Server {
 
   const ServerCommand command_;
   const std::unique_ptr<Supervisor> supervisor_;
+  std::atomic<bool> taken_down_{false};
 };
 
 /// Makes `path` and all that is in it belong to `user`, as ServerCommand::user names one; does
 /// nothing when we are not root or `user` is empty. Errors: kUnavailable.
 [[nodiscard]] Result<void> give_to(const std::filesystem::path& path, const std::string& user);
+
+/// Whether this process is root, and not only user 0 of a namespace that has no other users.
+[[nodiscard]] bool can_change_user();
 
 }  // namespace causalcheck

@@ -40,6 +40,12 @@ void ServerNodes::kill(std::size_t node) {
   if (links != nullptr) links->lose(node);
 }
 
+void ServerNodes::take_down(std::size_t node) {
+  if (links != nullptr) links->lose(node);
+  servers[node]->take_down();
+  if (links != nullptr) links->lose(node);
+}
+
 Result<void> ServerNodes::sync_disks() {
   for (const std::unique_ptr<LoopDisk>& disk : disks) {
     if (Result<void> synced = disk->sync(); synced.has_error()) return synced;
@@ -49,7 +55,7 @@ Result<void> ServerNodes::sync_disks() {
 
 std::optional<std::string> ServerNodes::died(std::optional<std::size_t> retired) const {
   for (std::size_t i = 0; i < servers.size(); ++i) {
-    if (i == retired || servers[i]->alive()) continue;
+    if (i == retired || servers[i]->alive() || servers[i]->is_taken_down()) continue;
     return fmt::format("{} {}; the end of its log:\n{}", servers[i]->command().name,
                        servers[i]->state(), servers[i]->last_words());
   }
@@ -67,6 +73,31 @@ FaultPowers NodeFaults::fault_powers(FaultPowers own) {
   if (!offers_.partition) own.partition = nullptr;
   if (!offers_.lag) own.lag = nullptr;
   return own;
+}
+
+FailoverTraits NodeFaults::failover_traits() const {
+  FailoverTraits traits;
+  traits.failover = offers_.failover;
+  traits.kinds = {FaultKind::kCrash, FaultKind::kPause};
+  if (offers_.power) traits.kinds.insert(FaultKind::kPowerLoss);
+  if (offers_.partition) traits.kinds.insert(FaultKind::kPartition);
+  traits.names_leader = true;
+  return traits;
+}
+
+Result<void> NodeFaults::begin_outage(const Outage& outage) {
+  const NodeFault fault = outage.kind == FaultKind::kPause       ? NodeFault::kPause
+                          : outage.kind == FaultKind::kPartition ? NodeFault::kCut
+                          : outage.kind == FaultKind::kCrash     ? NodeFault::kKill
+                                                                 : NodeFault::kPowerOff;
+  return for_each_node(outage, [&](const std::string& node) { return inject(fault, node, {}); });
+}
+
+Result<void> NodeFaults::end_outage(const Outage& outage) {
+  const NodeFault fault = outage.kind == FaultKind::kPause       ? NodeFault::kResume
+                          : outage.kind == FaultKind::kPartition ? NodeFault::kHeal
+                                                                 : NodeFault::kStart;
+  return for_each_node(outage, [&](const std::string& node) { return inject(fault, node, {}); });
 }
 
 Result<void> NodeFaults::inject_if(bool offered, NodeFault fault, std::string_view node,

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -11,6 +12,7 @@
 #include "adapters/servers/server.h"
 #include "adapters/servers/server_folder.h"
 #include "harness/backend_powers.h"
+#include "harness/faults/fails_over.h"
 #include "harness/faults/laggable.h"
 #include "harness/proxy/node_links.h"
 #include "harness/reports_crashes.h"
@@ -33,6 +35,8 @@ struct ServerNodes {
   [[nodiscard]] Result<void> link(Time low, Time high);
   /// SIGKILL. What the node has sent and nobody has received yet is lost.
   void kill(std::size_t node);
+  /// The same for a long fault: `died` passes over the node until it is started again.
+  void take_down(std::size_t node);
   /// What is on the disks now survives a loss of power.
   [[nodiscard]] Result<void> sync_disks();
   /// The first server but `retired` that has ended, with the end of its log.
@@ -40,7 +44,19 @@ struct ServerNodes {
   [[nodiscard]] std::vector<ServerLog> logs() const;
 };
 
-enum class NodeFault : std::uint8_t { kCrash, kPowerLoss, kPause, kResume, kCut, kHeal, kSlow };
+enum class NodeFault : std::uint8_t {
+  kCrash,
+  kPowerLoss,
+  kPause,
+  kResume,
+  kCut,
+  kHeal,
+  kSlow,
+  // The two halves of a crash or a power loss that lasts.
+  kKill,
+  kPowerOff,
+  kStart
+};
 
 /// The capabilities of a backend on ServerNodes. Every one can crash and pause its nodes.
 class NodeFaults : public Crashable,
@@ -48,6 +64,7 @@ class NodeFaults : public Crashable,
                    public Pausable,
                    public Partitionable,
                    public Laggable,
+                   public FailsOver,
                    public ReportsCrashes,
                    public OwnsServers,
                    public LendsFaultPowers {
@@ -77,12 +94,17 @@ class NodeFaults : public Crashable,
     return slow(node, Time::zero());
   }
   [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override;
+  [[nodiscard]] FailoverTraits failover_traits() const override;
+  [[nodiscard]] Result<void> begin_outage(const Outage& outage) override;
+  [[nodiscard]] Result<void> end_outage(const Outage& outage) override;
 
  protected:
   struct Offers {
     bool power = false;
     bool partition = false;
     bool lag = false;
+    /// The default suits a store whose replica is promoted by the harness, at once.
+    Time failover = std::chrono::milliseconds(250);
   };
   explicit NodeFaults(Offers offers) : offers_(offers) {}
   /// `fault` is one that is offered. `delay` goes with kSlow.

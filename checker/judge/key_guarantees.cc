@@ -8,6 +8,7 @@
 
 #include "checker/judge/keyed_view.h"
 #include "checker/judge/register_witness.h"
+#include "checker/judge/replica_logs.h"
 #include "checker/keys/judge.h"
 #include "checker/timeline.h"
 
@@ -84,7 +85,9 @@ void judge_memory(const KeyedView& view, Report& report) {
 /// Replicas are the nodes and the clients: a client with a cache of its own is one.
 void judge_convergence(const History& history, KeyedView view, Report& report) {
   std::vector<OperationIndex> lines = final_reads_of_clients(history);
-  lines.insert(lines.end(), view.final_lines.begin(), view.final_lines.end());
+  if (!history.declared.partial_replicas || history.nodes.size() < 2) {
+    lines.insert(lines.end(), view.final_lines.begin(), view.final_lines.end());
+  }
   // A write of unknown outcome may land between two final reads, so its value proves nothing.
   std::vector<std::pair<TopicId, keys::Value>> may_land;
   std::vector<bool> written(history.topics.size(), false);
@@ -221,9 +224,13 @@ void take_answer(const keys::Judgement& found, std::string_view idle, Judgement&
 void judge_as_keys(const History& history, GuaranteeSet ids, Report& report) {
   for (const Guarantee id : all_guarantees()) {
     if (!ids.contains(id) || !report[id].why.empty()) continue;
+    if (id == Guarantee::kConvergence) compare_replica_logs(history, report[id]);
+    if (report[id].answer == Answer::kBreaks) continue;
     const bool of_lists = id == Guarantee::kVersionOrder;
     std::optional<KeyedView> view = keyed_view(history, {.versions = !of_lists, .lists = of_lists});
-    if (!view) {
+    if (!view && id == Guarantee::kConvergence && report[id].judged > 0) {
+      report[id].answer = Answer::kHolds;
+    } else if (!view) {
       report[id].why = kFeedHasNoKeys;
     } else if (id == Guarantee::kRealTime) {
       judge_linearizability(history, *std::move(view), report);

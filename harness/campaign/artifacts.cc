@@ -77,6 +77,7 @@ std::string judging_flags(const PlanOptions& plan, const SettingsOverride& setti
     add("faults", faults);
   }
   if (plan.file_system != FileSystem::kJournal) add("file-system", to_string(plan.file_system));
+  if (!plan.long_faults.asked.empty()) add("long-faults", plan.long_faults.asked);
   for (const auto& [name, value] : plan.environment) add("env", name + '=' + value);
   if (settings.reads) add("reads", to_string(*settings.reads));
   if (settings.slots) add("slots", to_string(*settings.slots));

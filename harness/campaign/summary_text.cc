@@ -15,6 +15,24 @@ constexpr FaultSet kFaultsOfRequests{
     FaultKind::kDropRequest, FaultKind::kDropAnswer, FaultKind::kLateRequest, FaultKind::kRefuse,
     FaultKind::kReset,       FaultKind::kTruncate,   FaultKind::kFlip};
 
+void add_untested_failovers(const CampaignSummary& summary, FaultSet asked,
+                            std::vector<Untested>& all) {
+  constexpr FaultSet kOfNodes{FaultKind::kPartition, FaultKind::kPause, FaultKind::kCrash,
+                              FaultKind::kPowerLoss};
+  const LongFaultTally& tally = summary.long_faults;
+  if (!summary.reach.fails_over || (asked & kOfNodes).empty() || tally.leader_changes > 0) return;
+  const char* const why =
+      tally.faults == 0 ? "no fault of a node outlasted an election; see --long-faults"
+      : tally.leader_known == 0
+          ? "no leader was known, so faults hit nodes at random and no change was seen; give the "
+            "adapter a findLeader method"
+      : tally.at_leader == 0
+          ? "the leader never changed, since no long fault hit it; make more runs"
+          : "the leader never changed. If this store elects leaders, declare a longer failover "
+            "time";
+  all.push_back({"failovers", std::string("failovers: ") + why});
+}
+
 void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& all) {
   FaultSet asked;
   FaultSet unsupported;
@@ -33,6 +51,7 @@ void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& 
   if (asked.contains(FaultKind::kPartition) && summary.reach.cuts_clients_only) {
     all.push_back({"node-partitions", "partitions between nodes: only clients were cut off"});
   }
+  add_untested_failovers(summary, asked, all);
   if (!(asked & kFaultsOfRequests).empty() && summary.reach.faults_above_adapter) {
     all.push_back({"adapter-retries",
                    "retries in the adapter or its client library: requests and answers were lost "

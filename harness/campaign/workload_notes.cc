@@ -120,7 +120,15 @@ std::vector<std::string> workload_notes(const Plan& plan, const History& history
             : "if this store is a cache that may evict keys, pass --keeps cache, or in C++ set "
               "settings.keeps to Keeps::kCache");
   }
-  if (cause.guarantee == Guarantee::kConvergence && plan.converges) {
+  const bool is_of_node = std::ranges::any_of(cause.operations, [&](OperationIndex i) {
+    return history.operations[i].is_drain() && history.nodes.size() > 1;
+  });
+  if (cause.guarantee == Guarantee::kConvergence && plan.converges && is_of_node) {
+    notes.emplace_back(
+        "the nodes were read again and again, and still differed. If they need longer, declare "
+        "lag_ms; if a node need not hold every write, as with shards or quorums without repair, "
+        "declare replicas: \"partial\" in the adapter");
+  } else if (cause.guarantee == Guarantee::kConvergence && plan.converges) {
     notes.emplace_back(
         "the reads were repeated, and still differed. If the store needs longer, declare lag_ms; "
         "if its clients need never agree, declare waived: [\"convergence\"]");

@@ -140,8 +140,13 @@ std::optional<std::size_t> LongFaultDriver::find_leader() {
       return power_.leader();
     }();
     scheduler_.note_progress();
-    const auto found = name.has_value() ? std::ranges::find(nodes_, *name) : nodes_.end();
-    if (found != nodes_.end()) return static_cast<std::size_t>(found - nodes_.begin());
+    if (name.has_value()) {
+      const auto found = std::ranges::find(nodes_, *name);
+      if (found != nodes_.end()) return static_cast<std::size_t>(found - nodes_.begin());
+      problem_ = fmt::format("the adapter says that '{}' leads, which is none of its nodes: {}",
+                             *name, fmt::join(nodes_, ", "));
+      return std::nullopt;
+    }
     if (runtime_.now() >= until) return std::nullopt;
     runtime_.sleep_until(runtime_.now() + kLeaderPollInterval);
   }

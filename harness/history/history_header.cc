@@ -166,6 +166,7 @@ Attempt<ParsedBackend> parse_backend(JsonFieldReader& reader, std::string_view t
   take("deletes", parse_deletes, R"("marked", "nothing" or "none")", declared.deletes);
   take("revisions", parse_revisions, R"("for-ever", "until-deleted" or "none")",
        declared.revisions);
+  take("replicas", parse_partial_replicas, R"("full" or "partial")", declared.partial_replicas);
   declared.claims = members.guarantees("claims");
   declared.level = raised(declared.level, declared.claims);
   declared.offers = members.guarantees("offers");
@@ -257,6 +258,7 @@ void append_backend(std::string& out, const HistoryFile& file, std::uint64_t ver
   if (declared.retries != Retries::kUndeclared) {
     out += fmt::format(R"(,"retries":"{}")", to_string(declared.retries));
   }
+  if (declared.partial_replicas) out += R"(,"replicas":"partial")";
   if (of_keys) {
     const Keeps keeps = keeps_only_latest(declared) ? Keeps::kLatest : Keeps::kLog;
     out += fmt::format(R"(,"keeps":"{}")", to_string(may_forget(declared) ? Keeps::kCache : keeps));

@@ -4,9 +4,11 @@
 #include <chrono>
 #include <optional>
 #include <set>
+#include <string_view>
 #include <utility>
 
 #include "checker/judge/key_guarantees.h"
+#include "checker/judge/replica_logs.h"
 #include "harness/run/subscriptions.h"
 
 namespace causalcheck {
@@ -23,7 +25,8 @@ class Agreement {
   void reach() {
     for (TopicId topic = 0; topic < listings_.size(); ++topic) list(topic);
     if (const std::set<TopicId> topics = disputed(); !topics.empty()) {
-      if (end_.recorder.has_violation()) {
+      // After a long fault the nodes are awaited anyway: a rollback may still be under way.
+      if (end_.recorder.has_violation() && end_.calls.catch_up() == Time::zero()) {
         end_.recorder.withdraw_claim(Guarantee::kConvergence);
       } else {
         wait(topics);
@@ -64,6 +67,23 @@ class Agreement {
     return are_siblings ? std::nullopt : end_.recorder.value_of(topic, listed->back());
   }
 
+  [[nodiscard]] bool is_feed() const { return history().declared.reads == Reads::kFeed; }
+
+  [[nodiscard]] std::vector<OperationIndex> final_reads() const {
+    return is_feed() ? std::vector<OperationIndex>() : final_reads_of_clients(history());
+  }
+
+  [[nodiscard]] bool logs_differ(TopicId topic) const {
+    std::set<std::set<std::string_view>> logs;
+    for (const Result<std::vector<Entry>>& listed : listings_[topic]) {
+      if (listed.has_error() || std::ranges::any_of(*listed, &Entry::unreadable)) continue;
+      std::set<std::string_view> payloads;
+      for (const Entry& entry : *listed) payloads.insert(entry.payload);
+      logs.insert(std::move(payloads));
+    }
+    return logs.size() > 1;
+  }
+
   [[nodiscard]] std::set<TopicId> disputed() const {
     std::vector<std::optional<MessageId>> first(listings_.size());
     std::set<TopicId> topics;
@@ -72,10 +92,12 @@ class Agreement {
       if (!first[topic]) first[topic] = shown;
       if (first[topic] != shown) topics.insert(topic);
     };
-    for (const OperationIndex i : final_reads_of_clients(history())) {
+    for (const OperationIndex i : final_reads()) {
       compare(history().operations[i].topic, shown_by(history().operations[i]));
     }
     for (TopicId topic = 0; topic < listings_.size(); ++topic) {
+      if (replicates_whole_logs(history()) && logs_differ(topic)) topics.insert(topic);
+      if (is_feed() || (history().declared.partial_replicas && end_.nodes.size() > 1)) continue;
       for (const auto& listed : listings_[topic]) compare(topic, shown_by(topic, listed));
     }
     return topics;
@@ -93,7 +115,7 @@ class Agreement {
   // A client whose read fails is asked no more, and the checker leaves out its final reads.
   void read_again(const std::set<TopicId>& topics) {
     std::set<ClientId> failed;
-    for (const OperationIndex i : final_reads_of_clients(history())) {
+    for (const OperationIndex i : final_reads()) {
       const Operation before = history().operations[i];
       if (!topics.contains(before.topic) || failed.contains(before.client)) continue;
       const FinalReader reader = end_.reader_of(before.client);
@@ -118,7 +140,7 @@ class Agreement {
 }  // namespace
 
 bool compares_final_reads(const History& history) {
-  return history.declared.reads == Reads::kLatest &&
+  return (history.declared.reads == Reads::kLatest || history.nodes.size() > 1) &&
          is_claimed(history.declared, Guarantee::kConvergence);
 }
 
@@ -131,7 +153,8 @@ bool wait_for_agreement(const RunEnd& end, const std::function<bool()>& agree) {
                               ? std::min(kUndeclaredLag, kLongestAgreementPause + 4 * seen.longest)
                               : kUndeclaredLag;
   const Time began = runtime.now();
-  const Time until = began + (end.lag_max > Time::zero() ? end.lag_max : undeclared);
+  const Time lag = end.lag_max > Time::zero() ? end.lag_max : undeclared;
+  const Time until = began + std::max(lag, end.calls.catch_up());
   for (Time pause = kFirstAgreementPause;; pause = std::min(2 * pause, kLongestAgreementPause)) {
     runtime.sleep_until(std::min(runtime.now() + pause, until));
     const bool is_last = runtime.now() >= until;

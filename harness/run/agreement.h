@@ -39,7 +39,11 @@ struct RunEnd {
 /// lag or else for five seconds. A repeated read is recorded only if its answer is new, so a store
 /// that never converges leaves the same history however long it was given.
 ///
-/// A run in which something else has broken does not wait, and is not checked for convergence.
+/// Nodes that keep whole logs have to list the same messages. After a long fault they get
+/// BackendCalls::catch_up, if that is longer.
+///
+/// Any other run in which something else has broken does not wait, and is not checked for
+/// convergence.
 void drain_once_agreed(const RunEnd& end);
 
 }  // namespace causalcheck

@@ -63,7 +63,8 @@ TestReach reach_of(Backend& backend) {
                                powers.proxied == nullptr && powers.simulation == nullptr;
   reach.simulated = powers.simulation != nullptr;
   reach.on_threads = powers.declared.execution == Execution::kThreads;
-  reach.fails_over = powers.failover != nullptr;
+  reach.fails_over =
+      powers.failover != nullptr && !powers.failover->failover_traits().kinds.empty();
   return reach;
 }
 

@@ -16,6 +16,7 @@
 #include "harness/campaign/run_facts.h"
 #include "harness/files/files.h"
 #include "harness/history/history_file.h"
+#include "harness/plan/long_fault.h"
 
 namespace causalcheck {
 namespace {
@@ -105,6 +106,8 @@ Attempt<void> look_at(const CampaignOptions& options, FoundViolation& found) {
       options, found.plan, found.plan_run ? &found.plan_run->history : nullptr, found.fingerprint);
   if (!replayed) return replayed.error();
   found.folder_replays = replayed->replays;
+  // Each further try would start a cluster and wait for an election.
+  if (has_long_fault(found.plan)) return {};
   found.command_replays = run_seed(options, found, found.plan_run ? kSeedTries : 1);
   const bool alone = replayed->at_once || replayed->by_chance || found.command_replays.fails > 0;
   if (alone || found.seed == options.first_seed || options.stopped()) return {};

@@ -21,6 +21,7 @@
 #include "harness/cli/print/json/campaign_json.h"
 #include "harness/cli/progress.h"
 #include "harness/faults/fault_powers.h"
+#include "harness/faults/long_fault_options.h"
 #include "harness/plan/variety.h"
 #include "harness/search/search_subject.h"
 #include "harness/speaks_exec.h"
@@ -104,6 +105,13 @@ Result<Tested> choose_subject(const FuzzArguments& a, CampaignOptions& options) 
   const Attempt<std::vector<std::string>> faults = choose_faults(a.faults, **first);
   if (!faults) return rejected("--faults: " + faults.error().text);
   options.plan.faults = *faults;
+  const auto long_faults = choose_long_faults(a.long_faults, *faults, **first);
+  if (!long_faults) return rejected("--long-faults: " + long_faults.error().text);
+  options.plan.long_faults = *long_faults;
+  // Ten seconds would be one or two runs.
+  if (long_faults->one_in == 1 && a.time.empty() && options.time) {
+    options.time = std::chrono::minutes(1);
+  }
   const BackendDeclaration declared = (*first)->declare();
   const Declaration checked = apply(options.settings, declared.promises);
   const auto variety = choose_variety(a, **first, checked);
@@ -273,6 +281,11 @@ void add_fuzz(CLI::App& program, Action& action) {
                    "Faults to inject: none, light, heavy, or a list; see docs/faults.md")
       ->type_name("PROFILE|LIST")
       ->capture_default_str();
+  command
+      ->add_option("--long-faults", a->long_faults,
+                   "Runs in which a fault of a node outlasts an election: none, some (one in "
+                   "eight) or all. Default: all for cluster:, else some; see docs/clusters.md")
+      ->type_name("SHARE");
   command
       ->add_option("--env", a->environment,
                    "An environment variable that the backend needs. Plans and `Again:` lines "

@@ -80,6 +80,15 @@ std::string fault_lines(const CampaignSummary& s) {
         counted(tally.runs_armed, "run"), times(tally.fired), times(tally.hit),
         100 * per_run(tally.runs_hit, s));
   }
+  if (const LongFaultTally& tally = s.long_faults; tally.faults > 0) {
+    text +=
+        fmt::format("  {:<20} {}, {} of them at the leader, the longest {:.1f} s; {}\n",
+                    "long faults", grouped(tally.faults), grouped(tally.at_leader),
+                    std::chrono::duration<double>(tally.longest).count(),
+                    tally.leader_known == 0     ? "the leader was not known"
+                    : tally.leader_changes == 0 ? "no leader change"
+                                                : counted(tally.leader_changes, "leader change"));
+  }
   return text.empty() ? text : "\n  faults\n" + text;
 }
 

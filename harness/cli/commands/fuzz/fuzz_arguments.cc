@@ -176,7 +176,10 @@ bool begins_small(const FuzzArguments& a, const CampaignOptions& options) {
 std::string command_of(const FuzzArguments& a, const CampaignOptions& options) {
   std::string command = seeds_command(options, {options.first_seed, options.runs});
   if (a.every_interleaving && options.runs) command += " --runs " + std::to_string(*options.runs);
-  if (options.time) command += " --time " + shell_word(a.time.empty() ? kDefaultTime : a.time);
+  if (options.time) {
+    const auto seconds = std::chrono::ceil<std::chrono::seconds>(*options.time).count();
+    command += " --time " + shell_word(a.time.empty() ? std::to_string(seconds) + "s" : a.time);
+  }
   if (options.subject_kind == SubjectKind::kBackend && options.shard == 0) {
     // The command names its seed, so its own default may be another.
     const bool small = begins_small(a, options);

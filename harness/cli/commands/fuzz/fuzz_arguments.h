@@ -29,6 +29,7 @@ struct FuzzArguments {
   std::uint32_t jobs = 1;
   std::string shard{};
   std::string faults = "none";
+  std::string long_faults{};
   std::string small_first{};
   std::string strategy{};
   bool every_interleaving = false;

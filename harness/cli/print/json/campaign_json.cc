@@ -204,6 +204,14 @@ ordered_json campaign_members(const CampaignOptions& options, const CampaignResu
   }
   json["guarantees"] = tallies_json(s, result.declared.promises.offers);
   json["faults"] = faults_json(s);
+  if (const LongFaultTally& tally = s.long_faults; tally.faults > 0) {
+    json["long_faults"] = {
+        {"count", tally.faults},
+        {"at_leader", tally.at_leader},
+        {"leader_known", tally.leader_known},
+        {"leader_changes", tally.leader_changes},
+        {"longest_ms", std::chrono::floor<std::chrono::milliseconds>(tally.longest).count()}};
+  }
   json["calls"] = calls_json(s.calls);
   json["not_tested"] = not_tested_json(s);
   if (ordered_json latency = latency_json(s.latencies); !latency.empty()) {
