@@ -446,7 +446,7 @@ function program() {
 
 /** @param {string} adapter */
 function backendOf(adapter) {
-  const isFile = /\.[cm]?[jt]s$/.test(adapter) && !adapter.startsWith('exec:');
+  const isFile = /\.[cm]?[jt]s$/.test(adapter) && !/^(exec|sync):/.test(adapter);
   return isFile ? `exec:node ${shellWord(path.relative('.', adapter))}` : adapter;
 }
 

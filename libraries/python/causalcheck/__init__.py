@@ -634,7 +634,7 @@ def _program() -> str:
 
 def _backend_of(adapter: str | os.PathLike[str]) -> str:
     name = os.fspath(adapter)
-    if not name.endswith(".py") or name.startswith("exec:"):
+    if not name.endswith(".py") or name.startswith(("exec:", "sync:")):
         return name
     is_first = os.path.dirname(shutil.which("python3") or "") == os.path.dirname(sys.executable)
     return "exec:" + shlex.join(["python3" if is_first else sys.executable, os.path.relpath(name)])
