@@ -1,0 +1,62 @@
+"""scripts/setup and scripts/build where there is no apt or no root. Stand-ins replace every tool that installs or builds."""
+
+import shutil
+
+from tests.program import SOURCE, ProgramTest
+
+HINT = "micromamba create -y -f environment.yml"
+
+
+class Setup(ProgramTest):
+    def setUp(self) -> None:
+        super().setUp()
+        shutil.copytree(SOURCE / "scripts", self.folder / "scripts")
+        (self.folder / "bin").mkdir()
+        for name in "bash", "cat", "dirname", "env", "mkdir", "rm", "sed", "touch":
+            (self.folder / "bin" / name).symlink_to(shutil.which(name) or name)
+        self.env = {"PATH": str(self.folder / "bin")}
+
+    def stand_in(self, name: str, body: str = "") -> None:
+        self.write(f"bin/{name}", f'#!/bin/sh\necho "{name} $*" >>calls\n{body}\n')
+        (self.folder / "bin" / name).chmod(0o755)
+
+    def as_user_of_debian(self) -> None:
+        self.stand_in("id", "echo 1000")
+        for name in "apt-get", "apt-cache", "dpkg", "dpkg-query":
+            self.stand_in(name)
+
+    def make_conda_environment(self) -> None:
+        (self.folder / "include/boost").mkdir(parents=True)
+        self.write("include/xxhash.h", "")
+        self.stand_in("g++")
+        self.stand_in("micromamba")
+        self.env["CONDA_PREFIX"] = str(self.folder)
+
+    def test_without_apt(self) -> None:
+        self.assertIn(HINT, self.sh("scripts/setup", 1))
+        for name in "g++", "cmake", "ninja":
+            self.stand_in(name)
+        self.sh("scripts/setup")  # the system's own packages may do
+
+    def test_without_root(self) -> None:
+        self.as_user_of_debian()
+        self.assertIn(HINT, self.sh("scripts/setup", 1))
+        self.assertIn(HINT, self.sh("scripts/setup", 1, CONDA_PREFIX=str(self.folder)), "in some other environment")
+        self.stand_in("sudo", "exit 1")
+        self.assertIn(HINT, self.sh("scripts/setup", 1))
+
+    def test_conda_needs_no_apt(self) -> None:
+        self.as_user_of_debian()
+        self.make_conda_environment()
+        self.sh("scripts/setup && scripts/setup postgres")
+        self.assertRegex(self.read("calls"), rf"\Amicromamba install .*--prefix {self.folder} .* postgresql\n\Z")
+
+    def test_a_build_is_configured_again_in_another_environment(self) -> None:
+        self.stand_in("cmake", 'mkdir -p build/release; touch build/release/build.ninja; echo "$CMAKE_PREFIX_PATH" >prefix')
+        self.stand_in("ninja")
+        self.make_conda_environment()
+        self.sh("scripts/build release && scripts/build release", CONDA_PREFIX="")
+        self.assertEqual(self.read("calls").count("--fresh"), 1)
+        self.sh("scripts/build release && scripts/build release")
+        self.assertEqual(self.read("calls").count("--fresh"), 2)
+        self.assertEqual(self.read("prefix"), f"{self.folder}\n")
