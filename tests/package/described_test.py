@@ -22,6 +22,14 @@ class Described(ProgramTest):
             for flag in flags:
                 self.assertIn(flag.replace("-", "\\-"), self.read(f"causalcheck-{command}.1"))
 
+    def test_fuzz_lists_its_flags_in_groups(self) -> None:
+        blocks = re.findall(r"(?m)^(\w[\w ]*):\n((?:  .*\n)+)", self.sh("causalcheck fuzz --help"))
+        groups = {heading: re.findall(r"(?m)^  (?:-\w,)?(--[a-z-]+)", rows) for heading, rows in blocks}
+        self.assertEqual(groups["Options"], ["--help"])
+        for heading, flag in (("Budget", "--time"), ("Workload and faults", "--faults"), ("Checks", "--claim"),
+                              ("Failures", "--corpus"), ("Output", "--json"), ("Scheduling and model checking", "--calls")):
+            self.assertIn(flag, groups[heading])
+
     def test_values(self) -> None:
         self.assertEqual(self.completed("fuzz --keep-going mem"), ["memory"])
         self.assertEqual(self.completed("fuzz memory --faults hea"), ["heavy"])
