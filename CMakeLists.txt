@@ -35,6 +35,7 @@ endif()
 # Boost.Context and header-only Boost.System; 1.81 is what Debian 12 has beside 1.74.
 find_package(Boost 1.81 REQUIRED COMPONENTS context)
 find_package(fmt REQUIRED)
+find_package(Iconv REQUIRED)  # part of glibc, but a library of its own in conda-forge
 find_package(nlohmann_json REQUIRED)
 find_package(simdjson REQUIRED)
 find_package(Threads REQUIRED)

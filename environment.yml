@@ -19,6 +19,7 @@ dependencies:
   - cli11
   - fmt
   - libboost-devel>=1.81
+  - libiconv
   - libseccomp
   - nlohmann_json
   - pugixml

@@ -286,7 +286,7 @@ causalcheck_add_library(
     Boost::context
     nlohmann_json::nlohmann_json
     simdjson::simdjson
-    ZLIB::ZLIB
+    Iconv::Iconv ZLIB::ZLIB
     zstd)
 
 # The commit is looked up at each build; what includes it is compiled again only when it is another one.
