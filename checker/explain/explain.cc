@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "checker/explain/explain_keys.h"
+#include "checker/explain/whole_run.h"
 #include "checker/explain_transactions.h"
 #include "checker/judge/evidence.h"
 #include "checker/judge/fault_overlap.h"
@@ -69,8 +70,17 @@ std::string span(Position start, Position end) {
   return '[' + std::to_string(start) + ".." + (end == kNever ? "" : std::to_string(end)) + ']';
 }
 
-std::string at_slot(const Operation& o) {
-  return o.slot == kNoSlot ? std::string() : " at slot " + std::to_string(o.slot);
+std::string at_slot(const Operation& o, const History& history) {
+  if (o.slot == kNoSlot) return {};
+  return (is_of_key_value_store(history) ? " at revision " : " at slot ") + std::to_string(o.slot);
+}
+
+/// What a client did to write, or to read, in the words of its kind of store.
+std::string published(const History& history) {
+  return is_of_key_value_store(history) ? "put" : "published";
+}
+std::string observed(const History& history) {
+  return is_of_key_value_store(history) ? "read" : "observed";
 }
 
 /// " in transaction 3", or nothing where `o` is on its own.
@@ -78,8 +88,22 @@ std::string transaction_of(const Operation& o) {
   return o.transaction == 0 ? "" : " in transaction " + std::to_string(o.transaction);
 }
 
+/// "B put(t0, B1)", "A get(t0)", "the final get(t0)"
+std::string key_call(const Operation& o, const History& history) {
+  const std::string key = visible(history.topics[o.topic]);
+  if (o.is_drain()) {
+    return "the final get(" + key + ')' +
+           (o.node == 0 ? "" : " at " + visible(history.nodes[o.node - 1]));
+  }
+  const std::string call = !o.is_write() ? "get(" + key + ')'
+                           : o.is_delete ? "delete(" + key + ") as " + name(o.message, history)
+                                         : "put(" + key + ", " + name(o.message, history) + ')';
+  return client(o.client, history) + ' ' + call + condition_of(o, history) + transaction_of(o);
+}
+
 /// "B published B1 on chat", "A read chat"
 std::string asked(const Operation& o, const History& history) {
+  if (is_of_key_value_store(history)) return key_call(o, history);
   const std::string topic = topic_name(o.topic, history);
   const std::string who = client(o.client, history);
   if (o.is_drain() && o.node != 0) {
@@ -106,35 +130,49 @@ struct Involved {
     return (*this)[i].topic < history.topics.size() ? topic_name((*this)[i].topic, history)
                                                     : std::string();
   }
+  [[nodiscard]] std::string slot(std::size_t i) const { return at_slot((*this)[i], history); }
+  /// "B observed A1", "B got A1 from key t0"
+  [[nodiscard]] std::string got(std::size_t i) const {
+    if (!is_of_key_value_store(history)) return who(i) + " observed " + message(i);
+    return who(i) + " got " + message(i) + " from key " + key(i);
+  }
+  [[nodiscard]] std::string got_nothing(std::size_t i) const {
+    return who(i) + (is_of_key_value_store(history) ? " got nothing from key " + key(i)
+                                                    : " found nothing on " + topic(i));
+  }
+  [[nodiscard]] std::string key(std::size_t i) const {
+    return (*this)[i].topic < history.topics.size() ? visible(history.topics[(*this)[i].topic])
+                                                    : std::string();
+  }
   [[nodiscard]] std::size_t size() const { return violation.operations.size(); }
+
+  /// How the later message of a pair is tied to the earlier one.
+  [[nodiscard]] std::string tie(const std::string& later, const std::string& earlier) const {
+    switch (violation.guarantee) {
+      case Guarantee::kFifo:
+      case Guarantee::kMonotonicWrites:
+        return later + ", which the same client " + published(history) + " after " + earlier;
+      case Guarantee::kWritesFollowReads:
+        return later + ", whose author had " + observed(history) + ' ' + earlier;
+      default:
+        return later + ", which depends on " + earlier;
+    }
+  }
 };
 
-/// How the later message of a pair is tied to the earlier one.
-std::string tie(const Violation& v, const std::string& later, const std::string& earlier) {
-  switch (v.guarantee) {
-    case Guarantee::kFifo:
-    case Guarantee::kMonotonicWrites:
-      return later + ", which the same client published after " + earlier;
-    case Guarantee::kWritesFollowReads:
-      return later + ", whose author had observed " + earlier;
-    default:
-      return later + ", which depends on " + earlier;
-  }
-}
-
-std::string against_order(const Violation& v, const Involved& ops) {
-  if (ops.size() < 2) return ops.who(0) + " observed " + ops.message(0) + " too late";
+std::string against_order(const Involved& ops) {
+  if (ops.size() < 2) return ops.got(0) + " too late";
   const Operation& first = ops[0];
   const std::string m = ops.message(1);
+  const std::string saw = observed(ops.history);
   if (first.client != ops[1].client) {  // latest, across topics: it never saw the message itself
-    return ops.who(1) + " observed " + m + ", although what it had observed before depends on " +
-           tie(v, ops.message(0), m);
+    return ops.got(1) + ", although what it had " + saw + " before depends on " +
+           ops.tie(ops.message(0), m);
   }
   if (first.is_write()) {
-    return ops.who(1) + " observed " + m + " after its own " + tie(v, ops.message(0), m) +
-           ", was acknowledged";
+    return ops.got(1) + " after its own " + ops.tie(ops.message(0), m) + ", was acknowledged";
   }
-  return ops.who(1) + " observed " + tie(v, ops.message(0), m) + ", before " + m;
+  return ops.who(1) + ' ' + saw + ' ' + ops.tie(ops.message(0), m) + ", before " + m;
 }
 
 std::string effect_without_cause(const Violation& v, const Involved& ops) {
@@ -146,14 +184,14 @@ std::string effect_without_cause(const Violation& v, const Involved& ops) {
   if (effect.is_drain() && !v.chain.empty() &&
       ops.history.operations[v.chain.back().learned_from].message == cause.message) {
     return ops.message(1) + " survived, but not the acknowledged " +
-           tie(v, ops.message(0), ops.message(1));
+           ops.tie(ops.message(0), ops.message(1));
   }
   if (effect.is_drain() && final_outcome(cause) == Outcome::kInfo) {
-    return where + " holds " + tie(v, ops.message(1), ops.message(0)) + ", but " + ops.message(0) +
+    return where + " holds " + ops.tie(ops.message(1), ops.message(0)) + ", but " + ops.message(0) +
            " was rolled back after it had been read";
   }
   return where + (effect.is_drain() ? " holds " : " was given ") +
-         tie(v, ops.message(1), ops.message(0)) + ", but never " + ops.message(0) + " itself";
+         ops.tie(ops.message(1), ops.message(0)) + ", but never " + ops.message(0) + " itself";
 }
 
 }  // namespace
@@ -175,14 +213,14 @@ std::string answer_of(const Operation& o, const History& history) {
   const bool open = o.end == kNever;
   if (o.is_write() && !o.is_drain()) {
     if (open) return "no answer";
-    if (o.outcome == Outcome::kOk) return "acknowledged" + at_slot(o);
+    if (o.outcome == Outcome::kOk) return "acknowledged" + at_slot(o, history);
     return o.outcome == Outcome::kFail ? "failed" : "outcome unknown";
   }
   if (open || o.outcome == Outcome::kInfo) {
-    return (o.undecodable ? "an answer that cannot be decoded" : "no answer") + at_slot(o);
+    return (o.undecodable ? "an answer that cannot be decoded" : "no answer") + at_slot(o, history);
   }
   if (o.outcome == Outcome::kFail) return "refused";
-  return name(o.message, history) + (o.is_delete ? " (a delete)" : "") + at_slot(o);
+  return name(o.message, history) + (o.is_delete ? " (a delete)" : "") + at_slot(o, history);
 }
 
 std::string call_of(const Operation& o, const History& history) {
@@ -197,37 +235,36 @@ std::string sentence(const Violation& v, const History& history) {
   const Involved ops{history, v};
   switch (v.reason) {
     case Reason::kObservedAgainstOrder:
-      return against_order(v, ops);
+      return against_order(ops);
     case Reason::kReadOlder:
     case Reason::kReadSmallerSlot: {
       if (ops.size() > 2) {  // the larger one is known by way of another topic
-        return ops.who(2) + " observed " + ops.message(2) + at_slot(ops[2]) + " after it knew " +
-               tie(v, ops.message(1), ops.message(0)) + at_slot(ops[0]);
+        return ops.got(2) + ops.slot(2) + " after it knew " +
+               ops.tie(ops.message(1), ops.message(0)) + ops.slot(0);
       }
       if (ops[0].message == kNothing) {
-        return ops.who(1) + " observed " + ops.message(1) + " again, after it had found " +
-               ops.topic(0) + " empty";
+        return ops.got(1) + " again, after it had found " + ops.topic(0) + " empty";
       }
       const bool own = ops[0].is_write();
       const std::string before =
-          own ? "its own " + ops.message(0) + " was acknowledged" + at_slot(ops[0])
-              : "it had observed " + ops.message(0) + at_slot(ops[0]);
-      return ops.who(1) + " observed " + ops.message(1) + at_slot(ops[1]) + " after " + before;
+          own ? "its own " + ops.message(0) + " was acknowledged" + ops.slot(0)
+              : "it had " + observed(history) + ' ' + ops.message(0) + ops.slot(0);
+      return ops.got(1) + ops.slot(1) + " after " + before;
     }
     case Reason::kReadNothing:
       if (ops.size() > 2) {
-        return ops.who(2) + " found nothing on " + ops.topic(2) + " after it knew " +
-               tie(v, ops.message(1), ops.message(0)) + " there";
+        return ops.got_nothing(2) + " after it knew " + ops.tie(ops.message(1), ops.message(0)) +
+               " there";
       }
-      if (ops.size() < 2) {
-        return ops.who(0) + " found nothing on " + ops.topic(0) +
+      if (ops.size() < 2 || (ops[0].is_delete && keeps_only_latest(history.declared))) {
+        return ops.got_nothing(ops.size() < 2 ? 0 : 1) +
                ", though it knew of a later write for every delete there";
       }
-      return ops.who(1) + " found nothing on " + ops.topic(1) + " after " +
+      return ops.got_nothing(1) + " after " +
              (ops[0].is_write() ? "its own " + ops.message(0) + " was acknowledged there"
-                                : "it had observed " + ops.message(0) + " there");
+                                : "it had " + observed(history) + ' ' + ops.message(0) + " there");
     case Reason::kFirstSlotsAgainstOrder:
-      return "in the log, " + tie(v, ops.message(1), ops.message(0)) + ", lies in front of it";
+      return "in the log, " + ops.tie(ops.message(1), ops.message(0)) + ", lies in front of it";
     case Reason::kEffectWithoutCause:
       return effect_without_cause(v, ops);
     case Reason::kNoCommonOrder:
@@ -238,23 +275,27 @@ std::string sentence(const Violation& v, const History& history) {
     case Reason::kMissingAtDrain:
       if (keeps_only_latest(history.declared)) {
         return "the final read of " + ops.topic(0) + " found nothing, though " + ops.message(0) +
-               " was acknowledged" + at_slot(ops[0]) + " and no delete explains that";
+               " was acknowledged" + ops.slot(0) + " and no delete explains that";
       }
-      return "the acknowledged " + ops.message(0) + at_slot(ops[0]) +
-             " is not in the durable log of " + ops.topic(0);
+      return "the acknowledged " + ops.message(0) + ops.slot(0) + " is not in the durable log of " +
+             ops.topic(0);
     case Reason::kReplacedAtDrain:
       if (keeps_only_latest(history.declared)) {
-        return "the final read of " + ops.topic(0) + " found " + ops.message(1) + at_slot(ops[1]) +
-               ", which is older than the acknowledged " + ops.message(0) + at_slot(ops[0]);
+        return "the final read of " + ops.topic(0) + " found " + ops.message(1) + ops.slot(1) +
+               ", which is older than the acknowledged " + ops.message(0) + ops.slot(0);
       }
-      return "the acknowledged " + ops.message(0) + at_slot(ops[0]) +
-             " is not in the durable log of " + ops.topic(0) + ", which holds " + ops.message(1) +
+      return "the acknowledged " + ops.message(0) + ops.slot(0) + " is not in the durable log of " +
+             ops.topic(0) + ", which holds " + ops.message(1) +
              (ops[1].slot == ops[0].slot && ops[0].slot != kNoSlot ? " there"
-                                                                   : at_slot(ops[1]) + " instead");
+                                                                   : ops.slot(1) + " instead");
     case Reason::kNeverDelivered:
       return ops.who(1) + " reads " + ops.topic(0) + " and was never handed the acknowledged " +
              ops.message(0);
     case Reason::kSlotHeldTwoMessages:
+      if (is_of_key_value_store(history)) {
+        return "revision " + std::to_string(ops[1].slot) + " of key " + ops.key(1) +
+               " had two values: " + ops.message(0) + " and " + ops.message(1);
+      }
       return "slot " + std::to_string(ops[1].slot) + " of " + ops.topic(1) +
              " held two messages: " + ops.message(0) + " and " + ops.message(1);
     case Reason::kIdStoodForTwoMessages:
@@ -277,17 +318,22 @@ std::string sentence(const Violation& v, const History& history) {
       return ops.who(1) + " was given " + ops.message(1) +
              " with another payload than the one that was written";
     case Reason::kUndecodable:
+      if (is_of_key_value_store(history)) {
+        return (ops[0].is_drain() ? "the final read" : ops.who(0)) + " got a value from key " +
+               ops.key(0) +
+               " that nobody put there, or that cannot be decoded, and no fault was at work";
+      }
       return ops.who(0) + " was given an answer that cannot be decoded, and no fault was at work";
     case Reason::kAgainstRealTime: {
-      const std::string then = ops[1].message == kNothing
-                                   ? " found nothing on " + ops.topic(1)
-                                   : (ops[1].is_write() ? " published " : " observed ") +
-                                         ops.message(1) + at_slot(ops[1]);
+      const std::string then = ops[1].message == kNothing ? ops.got_nothing(1)
+                               : ops[1].is_write() ? ops.who(1) + ' ' + published(history) + ' ' +
+                                                         ops.message(1) + ops.slot(1)
+                                                   : ops.got(1) + ops.slot(1);
       const std::string before = ops[0].is_write()
                                      ? "'s " + ops.message(0) + " had been acknowledged"
-                                     : " had observed " + ops.message(0);
-      return ops.who(1) + then + ", though " + ops.who(0) + before + at_slot(ops[0]) + " before " +
-             ops.who(1) + (ops[1].is_write() ? " called" : " asked");
+                                     : " had " + observed(history) + ' ' + ops.message(0);
+      return then + ", though " + ops.who(0) + before + ops.slot(0) + " before " + ops.who(1) +
+             (ops[1].is_write() ? " called" : " asked");
     }
     case Reason::kReplacedTwice: {
       const MessageId expected = ops[0].expected;
@@ -333,9 +379,10 @@ std::string because(const Clause& clause, const History& history) {
   const std::string who = client(o.client, history);
   switch (clause.why) {
     case Principle::kClientOrder:
-      return who + (o.is_write() ? " published " : " observed ") + message_of(o, history) + " next";
+      return who + ' ' + (o.is_write() ? published(history) : observed(history)) + ' ' +
+             message_of(o, history) + " next";
     case Principle::kSendBeforeReceive:
-      return who + " observed " + message_of(o, history);
+      return who + ' ' + observed(history) + ' ' + message_of(o, history);
     case Principle::kObservedOrder:
       return who + " came to know them in this order";
   }
@@ -353,6 +400,7 @@ void add_clause(std::string& text, const Clause& clause, const History& history)
 
 /// "B published B1 [3..6]"
 std::string in_short(const Operation& o, const History& history) {
+  if (is_of_key_value_store(history)) return call_of(o, history);
   return client(o.client, history) +
          (o.is_write() ? " published " + message_of(o, history)
                        : " read " + topic_name(o.topic, history)) +
@@ -469,6 +517,17 @@ std::string reconnected_among(std::vector<OperationIndex> shown, const History& 
   return lines;
 }
 
+/// The operations that show `v`, or all of a short run.
+std::string operations_text(const Violation& v, const History& history) {
+  std::vector<OperationIndex> shown = v.operations;
+  if (const OperationIndex i = decisive_of(v, history); i != kNoOperation) shown.push_back(i);
+  if (std::string whole = whole_run_text(history, shown); !whole.empty()) return whole;
+  std::string text = shown.empty() ? "" : "  operations:\n";
+  for (const OperationIndex i : shown)
+    text += "    " + describe(history.operations[i], history) + '\n';
+  return text;
+}
+
 /// The sentence, `others`, which are lines of their own, and the proof.
 std::string explain(const Violation& v, const History& history, const std::string& others) {
   const std::vector<OperationIndex> evidence = evidence_of(v, history, timeline_of(history));
@@ -486,13 +545,7 @@ std::string explain(const Violation& v, const History& history, const std::strin
   }
   for (const Clause& clause : v.chain) add_clause(text, clause, history);
   text += cycle_lines(v, history);
-  if (!v.operations.empty()) text += "  operations:\n";
-  for (const OperationIndex i : v.operations) {
-    text += "    " + describe(history.operations[i], history) + '\n';
-  }
-  if (const OperationIndex i = decisive_of(v, history); i != kNoOperation) {
-    text += "    " + describe(history.operations[i], history) + '\n';
-  }
+  text += operations_text(v, history);
   text += installations_of(v, history) + restarted_among(evidence, history) +
           reconnected_among(evidence, history);
   const std::vector<std::string> faults = faults_at_work(v, evidence, history);
@@ -533,8 +586,16 @@ std::vector<const Violation*> by_cause(const Report& report) {
 }
 
 std::string explain_violations(const Report& report, const History& history) {
-  const std::vector<const Violation*> violations = by_cause(report);
+  std::vector<const Violation*> violations = by_cause(report);
   if (violations.empty()) return {};
+  // A value that the final read misses may well be stored, behind a stale cache.
+  if (is_of_key_value_store(history) && violations.front()->guarantee == Guarantee::kNoLostWrites) {
+    const auto stale = std::ranges::find_if(violations, [](const Violation* v) {
+      return v->guarantee == Guarantee::kReadYourWrites ||
+             v->guarantee == Guarantee::kMonotonicReads;
+    });
+    if (stale != violations.end()) std::rotate(violations.begin(), stale, stale + 1);
+  }
   const Violation& cause = *violations.front();
   std::set<std::string> told{sentence(cause, history)};
   std::string others;

@@ -3,92 +3,86 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
 #include <set>
 #include <utility>
 
 #include "checker/explain.h"
-#include "checker/timeline.h"
 #include "harness/record/shaped_value.h"
 
 namespace causalcheck {
 namespace {
 
-/// The messages that `violation` names. For an answer that nobody can decode: the last one that was
-/// written to its topic by then.
+/// The messages that `violation` names, and the one that each of its keys was last given before the
+/// read in question: a value that was mangled or dropped has no name in the answer.
 std::set<MessageId> messages_involved(const Violation& violation, const History& history) {
   std::set<MessageId> messages;
   for (const OperationIndex i : violation.operations) {
     const Operation& named = history.operations[i];
-    MessageId message = named.message;
+    messages.insert(named.message);
+    const bool is_final = violation.reason == Reason::kMissingAtDrain;
+    if (!is_final && (named.is_write() || named.message != kNothing)) continue;
+    const Operation* last = nullptr;
+    const Operation* before_last = nullptr;
     for (const Operation& o : history.operations) {
-      if (named.undecodable && o.is_write() && o.topic == named.topic && o.start < named.end) {
-        message = o.message;
-      }
+      if (!o.is_write() || o.topic != named.topic || !(is_final || o.start < named.end)) continue;
+      before_last = std::exchange(last, &o);
     }
-    messages.insert(message);
+    if (last != nullptr) messages.insert(last->message);
+    // Either of two overlapping writes may have come last.
+    if (before_last != nullptr && before_last->end > last->start)
+      messages.insert(before_last->message);
   }
   return messages;
 }
 
-std::string stored_name(MessageId message, const History& history) {
-  return message == kNothing ? "nothing" : history.messages[message];
-}
-
-std::string span_text(Position start, Position end) {
-  return end == kNever ? fmt::format("[{}..]", start) : fmt::format("[{}..{}]", start, end);
-}
-
-/// "A put(t0, A1) -> ok, revision 3"
-std::string key_call_text(const Operation& o, const History& history) {
-  std::string call = o.is_drain() ? "final" : history.clients[o.client];
-  call += !o.is_write() ? " get(" : o.is_delete ? " delete(" : " put(";
-  call += history.topics[o.topic];
-  if (o.is_write() && !o.is_delete) call += ", " + stored_name(o.message, history);
-  call += ')';
-  if (o.is_drain() && o.node != 0) call += " at " + history.nodes[o.node - 1];
-  if (o.is_conditional()) call += " if it holds " + stored_name(o.expected, history);
-  if (o.transaction != 0) call += fmt::format(" in transaction {}", o.transaction);
-  if (o.undecodable) return call + " -> a value that nobody wrote";
-  if (final_outcome(o) == Outcome::kFail) return call + " -> refused";
-  if (final_outcome(o) == Outcome::kInfo) return call + " -> unknown";
-  call += " -> " + (o.is_write() ? "ok" : stored_name(o.is_delete ? kNothing : o.message, history));
-  return o.slot == kNoSlot ? call : fmt::format("{}, revision {}", call, o.slot);
-}
-
-/// Every call of a short run on a key-value store, with overlaps, reconnects and faults.
-void add_whole_run(const History& history, std::vector<std::string>& notes) {
-  constexpr std::ptrdiff_t kCallsShownMax = 10;
-  const auto is_call = [](const Operation& o) { return !o.is_drain(); };
-  if (std::ranges::count_if(history.operations, is_call) > kCallsShownMax) return;
-  std::multimap<Position, std::string> lines;
-  std::map<ClientId, std::uint32_t> sessions;
-  std::set<TopicId> used;
-  Position open_until = 0;
-  for (const OperationIndex i : by_start(history)) {
-    const Operation& o = history.operations[i];
-    if (o.is_drain()) {
-      if (used.contains(o.topic)) lines.emplace(o.start, key_call_text(o, history));
-      continue;
-    }
-    used.insert(o.topic);
-    std::uint32_t& session = sessions.try_emplace(o.client, o.session).first->second;
-    if (std::exchange(session, o.session) != o.session) {
-      lines.emplace(o.start, history.clients[o.client] + " reconnects");
-    }
-    const bool overlaps = o.start < open_until && o.transaction == 0;
-    lines.emplace(o.start,
-                  fmt::format("{} {}{}", key_call_text(o, history), span_text(o.start, o.end),
-                              overlaps ? ", while an earlier call is open" : ""));
-    open_until = std::max(open_until, o.end);
+std::string via_text(Via via) {
+  switch (via) {
+    case Via::kListing:
+      return "is taken from a listing";
+    case Via::kSubscription:
+      return "is the last notification of a subscription that did not catch up";
+    case Via::kLongExpiry:
+      return "expires after an hour";
+    case Via::kShortExpiry:
+      return "is a put of a marker that expires after 2 ms";
+    case Via::kAwaitedExpiry:
+      return "is a put of a marker that expires after 2 ms, which the client waits out";
+    case Via::kPlain:
+      break;
   }
-  for (const FaultWindow& fault : history.faults) {
-    lines.emplace(fault.start,
-                  fmt::format("fault: {}{}{} {}", fault.kind, fault.target.empty() ? "" : " of ",
-                              fault.target, span_text(fault.start, fault.end)));
+  return {};
+}
+
+/// How the run used optional methods: all of it if that is little, else in the calls of
+/// `violation`.
+void add_methods(const Plan& plan, const History& history, const Violation& violation,
+                 std::vector<std::string>& notes) {
+  constexpr std::ptrdiff_t kListedMax = 10;
+  const auto varies = [](const PlannedCall& call) { return call.variant != CallVariant{}; };
+  const bool lists_all = std::ranges::count_if(plan.calls, varies) <= kListedMax;
+  std::set<Position> named;
+  for (const OperationIndex i : violation.operations) named.insert(history.operations[i].start);
+  for (const PlannedCall& call : plan.calls) {
+    if (!varies(call) || !(lists_all || named.contains(call.at))) continue;
+    const auto o = std::ranges::find(history.operations, call.at, &Operation::start);
+    if (o == history.operations.end()) continue;
+    if (call.variant.before != Upkeep::kNone) {
+      notes.push_back(
+          fmt::format("the store is {} before {}",
+                      call.variant.before == Upkeep::kReopen ? "reopened" : "maintained",
+                      call_of(*o, history)));
+    }
+    if (call.variant.via != Via::kPlain) {
+      notes.push_back(call_of(*o, history) + ' ' + via_text(call.variant.via));
+    }
   }
-  notes.emplace_back("the whole run:");
-  for (const auto& [at, line] : lines) notes.push_back("  " + line);
+  if (!lists_all) notes.emplace_back("plan.json lists the other calls that use optional methods");
+  const auto is_final = [&](OperationIndex i) { return history.operations[i].is_drain(); };
+  if (plan.workload.reopen_permille.value_or(0) > 0 &&
+      (violation.reason == Reason::kMissingAtDrain ||
+       std::ranges::any_of(violation.operations, is_final))) {
+    notes.emplace_back("the store is reopened before the final read");
+  }
 }
 
 }  // namespace
@@ -100,19 +94,21 @@ std::vector<std::string> workload_notes(const Plan& plan, const History& history
   if (violations.empty()) return notes;
   const Violation& cause = *violations.front();
   const std::set<MessageId> involved = messages_involved(cause, history);
+  bool has_literal = false;  // then that explains a missing value better than an eviction
   for (const Operation& write : history.operations) {
     if (!write.is_write() || !involved.contains(write.message)) continue;
     const auto call = std::ranges::find(plan.calls, write.start, &PlannedCall::at);
     if (call == plan.calls.end() || call->value.is_ordinary()) continue;
     notes.push_back(fmt::format("the value of {} is {}", history.messages[write.message],
                                 value_text(call->value)));
+    has_literal = has_literal || is_literal(call->value.kind);
   }
   const bool is_gone =
       cause.reason == Reason::kMissingAtDrain || cause.reason == Reason::kReadNothing;
-  const bool is_plain_store =
-      (plan.converges || plan.topics_apart) && keeps_only_latest(history.declared);
-  if (is_plain_store) add_whole_run(history, notes);
-  if (is_gone && is_plain_store) {
+  const bool is_plain_store = (plan.converges || plan.topics_apart) &&
+                              keeps_only_latest(history.declared) && history.faults.empty();
+  add_methods(plan, history, cause, notes);
+  if (is_gone && is_plain_store && !has_literal) {
     notes.emplace_back(
         plan.converges
             ? "if this store is a cache that may evict keys, declare keeps: \"cache\" in its "

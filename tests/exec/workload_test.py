@@ -14,7 +14,7 @@ def put(session, key, value):
     if how == "limited" and (len(value) > 5000 or not value): raise ValueError("does not fit")
     if how == "flaky" and len(log) % 4 == 3: log.append(log[-1]); raise ValueError("busy")
     if how == "dies" and len(value) > 5000: sys.exit(1)
-    if how == "no-truncate": value += values.get(key, "")[max(len(value), 200):]
+    if how == "no-truncate": value += values.get(key, "")[max(len(value), 2200):]
     if how == "latin-1": value = value.encode("latin-1", "replace").decode("latin-1")
     if how == "first-line": value = value.split("\\n")[0]
     values.pop(key, None)
@@ -77,7 +77,9 @@ class Workload(ProgramTest):
     def test_shrinking_keeps_only_the_value_that_matters(self) -> None:
         found = self.fuzz("falsy", "--runs 400 --shrink-runs 400", 1)["violations"][0]
         self.assertRegex(found["notes"][0], "the value of .* is the empty string")
-        self.assertRegex("\n".join(found["notes"]), r"(?s)the whole run:.* put\(t\d+, .*-> ok.* get\(t\d+\) -> nothing")
+        explained = self.sh(f"causalcheck explain {found['shrunk']['artifact']}", 1)
+        self.assertRegex(explained, r"(?s)the whole run.*\* \w+ put\(t\d+, \w+\): acknowledged.* get\(t\d+\): nothing")
+        self.assertNotRegex(explained.partition("fingerprint")[0], "publish|slot|durable log")
         calls = json.loads(self.read(f"{found['shrunk']['artifact']}/plan.json"))["calls"]
         self.assertEqual([call.get("value") for call in calls if "value" in call or "bytes" in call], ["empty"])
         self.sh(f"causalcheck replay {found['shrunk']['artifact']}", 1)
@@ -120,7 +122,7 @@ class Workload(ProgramTest):
         found = self.fuzz("never", f"{flags} --runs 20", 1, lag_ms=50)["violations"][0]
         self.assertEqual(found["guarantee"], "convergence")
         self.sh(f"causalcheck replay {found['artifact']} --times 1", 1)
-        self.fuzz("never", f"{flags} --runs 5", waived=["convergence"])
+        self.fuzz("never", "--vary keys --runs 8", waived=["convergence"])
         self.assertEqual(self.fuzz("slow", f"{flags} --runs 3")["guarantees"]["convergence"]["verdict"], "holds")
 
     def test_nobody_waits_once_they_agree(self) -> None:

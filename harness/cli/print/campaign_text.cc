@@ -122,11 +122,26 @@ std::string latency_lines(const CampaignSummary& s) {
   return text;
 }
 
+/// How often each optional method was called with success.
+std::string method_lines(const CampaignSummary& s) {
+  std::string used;
+  for (std::size_t i = 0; i < kCallTypeCount; ++i) {
+    const auto type = static_cast<CallType>(i);
+    if (!is_optional_method(type) || s.calls[i].succeeded == 0) continue;
+    used += fmt::format("{}{} {}", used.empty() ? "" : ", ", to_string(type),
+                        times(s.calls[i].succeeded));
+  }
+  return used.empty() ? used : fmt::format("  {:<20} {}\n", "optional methods", used);
+}
+
 /// The errors that no fault was in force at. Without faults, latency_lines has those on threads.
 std::string call_error_lines(const CampaignSummary& s) {
-  if (s.reach.on_threads && std::ranges::none_of(s.faults, &FaultTally::asked)) return {};
+  const bool has_latency_lines =
+      s.reach.on_threads && std::ranges::none_of(s.faults, &FaultTally::asked);
   std::string text;
   for (std::size_t i = 0; i < kCallTypeCount; ++i) {
+    const bool is_timed = static_cast<CallType>(i) <= CallType::kList;
+    if (has_latency_lines && is_timed) continue;
     const auto add = [&](const CallErrors& errors, std::string_view when) {
       if (errors.calls == 0) return;
       text += fmt::format("  {:<20} {} of {} {} calls {}, the first: {}\n", "errors",
@@ -201,7 +216,7 @@ std::string statistics_lines(const CampaignSummary& s, bool threads) {
       grouped(c.foreign_observes), per_run(c.foreign_observes, s), switches, grouped(c.overlaps),
       grouped(c.reads_nothing), grouped(c.repeats), grouped(c.skipped), grouped(c.duplicates),
       grouped(c.info), grouped(c.fail));
-  text += call_error_lines(s) + holds_text(s.holds);
+  text += method_lines(s) + call_error_lines(s) + holds_text(s.holds);
   text += threads ? latency_lines(s) + std::string(kOnThreads) : on_fibers(s);
   return text;
 }
