@@ -35,6 +35,8 @@ class EtcdClient {
   [[nodiscard]] EtcdNode& reader();
   /// Whether a read is content with what one node has.
   [[nodiscard]] bool is_serializable() const { return settings_.read == EtcdRead::kSerializable; }
+  /// Whether the harness started the cluster. Compaction drops the history of all its keys.
+  [[nodiscard]] bool owns_cluster() const { return settings_.authorities.empty(); }
 
  private:
   [[nodiscard]] EtcdNodes& nodes() { return routed_.empty() ? nodes_ : routed_; }

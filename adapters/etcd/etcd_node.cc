@@ -55,6 +55,40 @@ std::int64_t store_revision(const json& answer) {
   return revision;
 }
 
+EtcdValue value_of_pair(const json& pair) {
+  EtcdValue value{bytes(pair, "key"), bytes(pair, "value"), number(pair, "create_revision"),
+                  number(pair, "mod_revision")};
+  if (value.key.empty() || value.revision <= 0 || value.modified < value.revision) {
+    throw NoneOfEtcds{};
+  }
+  return value;
+}
+
+// A watch answers with a line that it was created, and then with one for each batch of events.
+// Empty until there is a second line.
+std::string_view first_batch(std::string_view stream) {
+  const std::size_t created = stream.find('\n');
+  const std::size_t end =
+      created == std::string_view::npos ? created : stream.find('\n', created + 1);
+  return end == std::string_view::npos ? std::string_view()
+                                       : stream.substr(created + 1, end - created);
+}
+
+std::optional<std::vector<EtcdValue>> events_of(const json& answer) {
+  const json* result = find(answer, "result");
+  if (result == nullptr) throw NoneOfEtcds{};
+  if (number(*result, "compact_revision") > 0) return std::nullopt;
+  const json* events = find(*result, "events");
+  if (events == nullptr || !events->is_array()) throw NoneOfEtcds{};
+  std::vector<EtcdValue> values;
+  for (const json& event : *events) {
+    const json* pair = find(event, "kv");
+    if (pair == nullptr) throw NoneOfEtcds{};
+    values.push_back(value_of_pair(*pair));
+  }
+  return values;
+}
+
 std::vector<EtcdValue> values_of(const json& answer) {
   static_cast<void>(store_revision(answer));
   std::vector<EtcdValue> values;
@@ -62,14 +96,7 @@ std::vector<EtcdValue> values_of(const json& answer) {
   if (found == nullptr) return values;
   if (!found->is_array()) throw NoneOfEtcds{};
   values.reserve(found->size());
-  for (const json& one : *found) {
-    EtcdValue value{bytes(one, "key"), bytes(one, "value"), number(one, "create_revision"),
-                    number(one, "mod_revision")};
-    if (value.key.empty() || value.revision <= 0 || value.modified < value.revision) {
-      throw NoneOfEtcds{};
-    }
-    values.push_back(std::move(value));
-  }
+  for (const json& one : *found) values.push_back(value_of_pair(one));
   return values;
 }
 
@@ -151,10 +178,11 @@ bool is_refusal(int status, std::string_view reason) {
 
 template <class Take>
 auto ask(HttpOrigin& origin, std::string target, const json& question, nanoseconds limit,
-         const Take& take) -> Result<decltype(take(question))> {
+         const Take& take, bool is_watch = false) -> Result<decltype(take(question))> {
   const std::string body = question.dump();
-  const Result<HttpAnswer> answer =
-      origin.send({"POST", std::move(target), {{"Content-Type", "application/json"}}, body}, limit);
+  HttpRequest request{"POST", std::move(target), {{"Content-Type", "application/json"}}, body};
+  if (is_watch) request.is_enough = [](std::string_view got) { return !first_batch(got).empty(); };
+  const Result<HttpAnswer> answer = origin.send(request, limit);
   if (answer.has_error()) return answer.error();
   if (answer->status != 200) {
     const std::string reason = reason_in(*answer);
@@ -162,7 +190,8 @@ auto ask(HttpOrigin& origin, std::string target, const json& question, nanosecon
         is_refusal(answer->status, reason) ? ErrorCode::kRejected : ErrorCode::kConnectionLost,
         fmt::format("{}: {}", origin.authority(), complaint(*answer, reason)));
   }
-  const json parsed = json::parse(answer->body, nullptr, false);
+  const json parsed =
+      json::parse(is_watch ? first_batch(answer->body) : answer->body, nullptr, false);
   try {
     return take(parsed);
   } catch (const NoneOfEtcds&) {
@@ -283,6 +312,27 @@ Result<std::vector<EtcdValue>> EtcdNode::range(const EtcdRange& range, nanosecon
   }
   if (range.limit > 0) question["limit"] = std::to_string(range.limit);
   return ask(origin_, "/v3/kv/range", question, limit, &values_of);
+}
+
+Result<std::optional<std::vector<EtcdValue>>> EtcdNode::watch(std::string_view prefix,
+                                                              std::int64_t since,
+                                                              nanoseconds limit) {
+  const json question = {{"create_request",
+                          {{"key", to_base64(prefix)},
+                           {"range_end", to_base64(end_of(prefix))},
+                           {"start_revision", std::to_string(since)}}}};
+  return ask(origin_, "/v3/watch", question, limit, &events_of, true);
+}
+
+Result<void> EtcdNode::compact(nanoseconds limit) {
+  const Result<std::int64_t> now =
+      ask(origin_, "/v3/kv/range", {{"key", to_base64("/")}}, limit / 2, &store_revision);
+  if (now.has_error()) return now.error();
+  const Result<std::int64_t> done =
+      ask(origin_, "/v3/kv/compaction", {{"revision", std::to_string(*now)}}, limit / 2,
+          &store_revision);
+  if (done.has_error()) return done.error();
+  return {};
 }
 
 Result<std::int64_t> EtcdNode::remove(std::string_view prefix, nanoseconds limit) {

@@ -84,6 +84,13 @@ class EtcdNode {
   /// Errors: see above.
   [[nodiscard]] Result<std::vector<EtcdValue>> range(const EtcdRange& range,
                                                      std::chrono::nanoseconds limit);
+  /// The first puts that a watch of `prefix` from revision `since` on delivers; waits for some.
+  /// Nullopt when that revision was compacted. Errors: see above.
+  [[nodiscard]] Result<std::optional<std::vector<EtcdValue>>> watch(std::string_view prefix,
+                                                                    std::int64_t since,
+                                                                    std::chrono::nanoseconds limit);
+  /// Drops the history of the whole store. Errors: see above; kRejected when there is none to drop.
+  [[nodiscard]] Result<void> compact(std::chrono::nanoseconds limit);
   /// Removes what starts with `prefix`. The revision of the store after it. Errors: see above.
   [[nodiscard]] Result<std::int64_t> remove(std::string_view prefix,
                                             std::chrono::nanoseconds limit);

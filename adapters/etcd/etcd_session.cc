@@ -22,6 +22,10 @@ constexpr std::uint32_t kBatch = 64;
 // ends: given up halfway it would bring nothing, ever.
 constexpr Time kLookLeast = std::chrono::milliseconds(400);
 
+// etcd serves a watch of past revisions from a loop that runs ten times a second, so few use one.
+constexpr std::uint32_t kWatchOneIn = 32;
+constexpr Time kWatchLimit = std::chrono::seconds(3);
+
 }  // namespace
 
 Entry entry_of(const EtcdRun& run, EtcdValue value) {
@@ -85,6 +89,12 @@ Result<std::vector<Delivered>> EtcdSession::next_values(Time deadline) {
   Result<std::vector<EtcdValue>> values =
       asked.range(next, std::max(deadline - runtime_.now(), kLookLeast));
   if (values.has_error()) return std::move(values).error();
+  if (!values->empty() && client_.owns_cluster() && runtime_.choose(kWatchOneIn) == 1) {
+    auto watched = asked.watch(run_.prefix, position_ + 1, kWatchLimit);
+    if (watched.has_error()) return std::move(watched).error();
+    // Behind a compaction a watcher has to list, as this one just did.
+    if (watched->has_value()) *values = **std::move(watched);
+  }
   std::vector<Delivered> batch;
   bool malformed = false;
   for (EtcdValue& value : *values) {

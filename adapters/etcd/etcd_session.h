@@ -12,6 +12,7 @@
 #include "adapters/etcd/etcd_settings.h"
 #include "harness/backend.h"
 #include "harness/key_value/key_value_backend.h"
+#include "harness/optional_methods.h"
 
 namespace causalcheck {
 
@@ -37,8 +38,9 @@ struct EtcdRun {
 /// The message that `value` holds, at its slot. Unreadable when it holds none.
 [[nodiscard]] Entry entry_of(const EtcdRun& run, EtcdValue value);
 
-/// One client of a log in etcd.
-class EtcdSession final : public Session {
+/// One client of a log in etcd. In a cluster that the harness started, it compacts the history, and
+/// takes some messages of a feed from a watch.
+class EtcdSession final : public Session, public OptionalMethods {
  public:
   /// All but `client` outlive the session.
   EtcdSession(const EtcdSettings& settings, EtcdRun& run, EtcdClient client, Runtime& runtime)
@@ -55,6 +57,12 @@ class EtcdSession final : public Session {
   [[nodiscard]] Result<std::optional<Entry>> poll(std::string_view topic, Time deadline) override;
   [[nodiscard]] Result<std::vector<Delivered>> receive(Time deadline) override;
   [[nodiscard]] Result<ResumeToken> close() override;
+  [[nodiscard]] MethodSet methods() const override {
+    return client_.owns_cluster() ? MethodSet{Method::kMaintain} : MethodSet{};
+  }
+  [[nodiscard]] Result<void> maintain(Time deadline) override {
+    return client_.writer().compact(deadline - runtime_.now());
+  }
 
  private:
   [[nodiscard]] const std::string* folder_of(std::string_view topic) const;

@@ -9,6 +9,7 @@
 #include "adapters/etcd/etcd_client.h"
 #include "adapters/etcd/etcd_session.h"
 #include "harness/backend.h"
+#include "harness/key_value_methods.h"
 #include "harness/key_value_store.h"
 #include "harness/key_value_transactions.h"
 
@@ -26,7 +27,9 @@ namespace causalcheck {
 class EtcdValues final : public KeyValues,
                          public ComparesAndSets,
                          public GetsMany,
-                         public TransactsKeys {
+                         public TransactsKeys,
+                         public Maintains,
+                         public LimitsMethods {
  public:
   /// `run` outlives this object.
   EtcdValues(const EtcdRun& run, EtcdClient client) : run_(run), client_(std::move(client)) {}
@@ -44,6 +47,10 @@ class EtcdValues final : public KeyValues,
       const std::vector<std::string_view>& keys, Runtime& runtime, Time deadline) override;
   [[nodiscard]] Result<std::vector<StepAnswer>> transact(const std::vector<KeyStep>& steps,
                                                          Runtime& runtime, Time deadline) override;
+  [[nodiscard]] Result<void> maintain(Runtime& runtime, Time deadline) override {
+    return client_.writer().compact(deadline - runtime.now());
+  }
+  [[nodiscard]] bool allows(Method) const override { return client_.owns_cluster(); }
 
  private:
   [[nodiscard]] Result<Ack> change(EtcdChange change, Runtime& runtime, Time deadline);

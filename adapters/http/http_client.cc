@@ -89,11 +89,12 @@ class HttpClient::Impl {
     set(CURLOPT_CUSTOMREQUEST, request.method.c_str());
     answer_ = {};
     connections_ = 0;
-    is_too_large_ = false;
+    is_too_large_ = has_enough_ = false;
+    request_ = &request;
     complaint_[0] = '\0';
     const CURLcode code = curl_easy_perform(easy_.get());
     set(CURLOPT_HTTPHEADER, static_cast<curl_slist*>(nullptr));
-    if (code != CURLE_OK) return problem(code);
+    if (code != CURLE_OK && !has_enough_) return problem(code);
     long status = 0;
     curl_easy_getinfo(easy_.get(), CURLINFO_RESPONSE_CODE, &status);
     answer_.status = static_cast<int>(status);
@@ -119,7 +120,9 @@ class HttpClient::Impl {
     client.is_too_large_ = count > client.answer_bytes_max_ - client.answer_.body.size();
     if (client.is_too_large_) return 0;
     client.answer_.body.append(data, count);
-    return count;
+    const auto& is_enough = client.request_->is_enough;
+    client.has_enough_ = is_enough && is_enough(client.answer_.body);
+    return client.has_enough_ ? 0 : count;
   }
 
   // Called once there is a connection and before the request goes out on it. A second time means
@@ -163,6 +166,8 @@ class HttpClient::Impl {
   HttpAnswer answer_{};
   int connections_ = 0;  // that the present request was to go out on
   bool is_too_large_ = false;
+  bool has_enough_ = false;
+  const HttpRequest* request_ = nullptr;  // while it is being sent
 };
 
 HttpClient::HttpClient(HttpServer server, std::size_t answer_bytes_max)

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -19,6 +20,8 @@ struct HttpRequest {
   std::string target{};  // path and query, encoded: "/bucket/key?list-type=2"
   std::vector<std::pair<std::string, std::string>> headers{};
   std::string_view body{};
+  /// For a response that is a stream: it ends, with its connection, once this accepts its body.
+  std::function<bool(std::string_view)> is_enough{};
 };
 
 /// An answer that came whole.

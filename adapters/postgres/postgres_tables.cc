@@ -69,6 +69,8 @@ void PostgresTables::use_keys(std::string_view rows, std::string_view settings) 
   remove_if = fmt::format("{} AND value = $2::bytea RETURNING {}", erase, settings);
   value = fmt::format("SELECT value FROM {} WHERE key = $1", rows);
   values = fmt::format("SELECT value, key FROM {} WHERE key = ANY($1::text[])", rows);
+  // Truncating takes an exclusive lock, which a standby would cancel its readers for.
+  vacuum = fmt::format("VACUUM (TRUNCATE false) {}", rows);
 }
 
 std::string settings_of_a_commit(PostgresCommit commit) {

@@ -48,6 +48,7 @@ struct PostgresTables {
   /// The value of the key $1; the value and the key of all those in the array $1.
   std::string value{};
   std::string values{};
+  std::string vacuum{};
 
  private:
   void use_log(std::string_view runs, std::string_view messages, std::string_view settings);

@@ -11,6 +11,7 @@
 #include "harness/backend.h"
 #include "harness/key_value_store.h"
 #include "harness/key_value_transactions.h"
+#include "harness/store_upkeep.h"
 
 namespace causalcheck {
 
@@ -26,7 +27,8 @@ inline Entry entry_of_value(std::string_view value) { return {std::string(value)
 class PostgresValues final : public KeyValues,
                              public ComparesAndSets,
                              public GetsMany,
-                             public TransactsKeys {
+                             public TransactsKeys,
+                             public Maintains {
  public:
   /// All but `way` outlive this object.
   PostgresValues(const PostgresSettings& settings, PostgresNodes& nodes, PostgresWay way,
@@ -46,6 +48,10 @@ class PostgresValues final : public KeyValues,
   [[nodiscard]] TransactionKinds kinds() const override { return {.read_then_write = true}; }
   [[nodiscard]] Result<std::vector<StepAnswer>> transact(const std::vector<KeyStep>& steps,
                                                          Runtime& runtime, Time deadline) override;
+  /// VACUUM of our own table.
+  [[nodiscard]] Result<void> maintain(Runtime&, Time deadline) override {
+    return client_.run_alone(run_.tables.vacuum, deadline);
+  }
 
  private:
   [[nodiscard]] Result<Ack> change(const std::string& sql, std::span<const PostgresValue> values,

@@ -132,6 +132,35 @@ Result<std::optional<Entry>> RedisValues::get(std::string_view key, Runtime&, Ti
   return entry_of("GET", *answer, certain_until, ErrorCode::kRejected);
 }
 
+Result<Ack> RedisValues::put_expiring(std::string_view key, std::string_view value,
+                                      std::chrono::milliseconds ttl, Runtime&, Time deadline) {
+  const Result<RedisReply> done = client_.write(
+      words_of_set(name_of(key), value, std::to_string(ttl.count())), client_.real(deadline));
+  if (done.has_error()) return done.error();
+  if (!is_ok(*done)) return undecodable_answer("SET");
+  return Ack{};
+}
+
+Result<std::vector<ListedKey>> RedisValues::list(std::string_view prefix, Runtime&, Time deadline) {
+  const std::string start = name_of(prefix);
+  RedisConnection& server = client_.reader();  // a cursor belongs to one server
+  std::vector<ListedKey> keys;
+  std::string cursor = "0";
+  do {
+    const Result<RedisReply> page = last_answer(server, {{"SCAN", cursor}}, client_.real(deadline));
+    if (page.has_error()) return page.error();
+    if (!page->is_list() || page->size() != 2 || !page->at(0).is_text() || !page->at(1).is_list()) {
+      return undecodable_answer("SCAN");
+    }
+    for (std::size_t i = 0; i < page->at(1).size(); ++i) {
+      const std::string_view name = page->at(1).at(i).text();
+      if (name.starts_with(start)) keys.push_back({std::string(name.substr(prefix_.size()))});
+    }
+    cursor = page->at(0).text();
+  } while (cursor != "0");
+  return keys;
+}
+
 Result<Ack> RedisValues::remove(std::string_view key, Runtime&, Time deadline) {
   const std::string name = name_of(key);
   const Result<RedisReply> done = client_.write({"DEL", name}, client_.real(deadline));

@@ -11,6 +11,7 @@
 
 #include "adapters/redis/redis_client.h"
 #include "harness/backend.h"
+#include "harness/key_value_methods.h"
 #include "harness/key_value_store.h"
 #include "harness/key_value_transactions.h"
 
@@ -62,7 +63,10 @@ class RedisExpiry {
 class RedisValues final : public KeyValues,
                           public ComparesAndSets,
                           public GetsMany,
-                          public TransactsKeys {
+                          public TransactsKeys,
+                          public ListsKeys,
+                          public ExpiresKeys,
+                          public LimitsMethods {
  public:
   /// The name of a key starts with `prefix`. `expiry` outlives this object.
   RedisValues(std::string prefix, RedisExpiry& expiry, RedisClient client)
@@ -80,6 +84,16 @@ class RedisValues final : public KeyValues,
       const std::vector<std::string_view>& keys, Runtime& runtime, Time deadline) override;
   [[nodiscard]] Result<std::vector<StepAnswer>> transact(const std::vector<KeyStep>& steps,
                                                          Runtime& runtime, Time deadline) override;
+  [[nodiscard]] Result<std::vector<ListedKey>> list(std::string_view prefix, Runtime& runtime,
+                                                    Time deadline) override;
+  [[nodiscard]] Result<Ack> put_expiring(std::string_view key, std::string_view value,
+                                         std::chrono::milliseconds ttl, Runtime& runtime,
+                                         Time deadline) override;
+  /// SCAN goes through all keys of a server, so only of our own. Where every key expires, neither
+  /// method could tell what went missing.
+  [[nodiscard]] bool allows(Method) const override {
+    return client_.settings().running.empty() && !expiry_.life();
+  }
 
  private:
   /// The answers to `requests`, each about one key, which `server` makes as one.

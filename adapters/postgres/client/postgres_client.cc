@@ -118,6 +118,15 @@ Result<PostgresRows> PostgresClient::transact_on(
   return answer;
 }
 
+Result<void> PostgresClient::run_alone(const std::string& sql, Time deadline) {
+  const Result<PostgresConnection*> server = connect(writer_, deadline);
+  if (server.has_error()) return server.error();
+  const Result<PostgresRows> done = (*server)->run(sql.c_str(), real(deadline));
+  if (done.has_value()) return {};
+  if (done.error().code != ErrorCode::kRejected) writer_.connection.reset();
+  return done.error();
+}
+
 Result<PostgresRows> PostgresClient::read(const std::string& sql,
                                           std::span<const PostgresValue> values, Time deadline) {
   const Result<PostgresConnection*> connection = connect(reader(), deadline);

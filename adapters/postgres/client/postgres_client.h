@@ -46,6 +46,8 @@ class PostgresClient {
   /// Runs one statement on the server whose turn it is to be read.
   [[nodiscard]] Result<PostgresRows> read(const std::string& sql,
                                           std::span<const PostgresValue> values, Time deadline);
+  /// Runs a statement on the primary that cannot be part of a transaction.
+  [[nodiscard]] Result<void> run_alone(const std::string& sql, Time deadline);
 
  private:
   struct Line {
