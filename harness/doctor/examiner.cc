@@ -20,14 +20,24 @@ Result<void> Examiner::begin() {
   if (made.has_error()) return made.error();
   const auto* owner = powers_of(**made).servers;
   if (owner != nullptr) shared_ = owner->url();
-  const bool is_program = dynamic_cast<const SpeaksExec*>(made->get()) != nullptr;
-  keeps_ = (owner == nullptr || is_program) && powers_of(**made).reports_crashes != nullptr;
+  is_program_ = dynamic_cast<const SpeaksExec*>(made->get()) != nullptr;
+  keeps_ = (owner == nullptr || is_program_) && powers_of(**made).reports_crashes != nullptr;
   if (!shared_.empty()) {
     started_ = *std::move(made);
   } else if (keeps_) {
     kept_ = *std::move(made);
   }
   return {};
+}
+
+std::vector<MissingMethod> Examiner::missing() {
+  if (!is_program_) return {};
+  if (kept_ == nullptr) {
+    Result<std::unique_ptr<Backend>> made = make_(name_);
+    if (made.has_error()) return {};
+    kept_ = *std::move(made);
+  }
+  return missing_methods(*kept_);
 }
 
 CheckResult Examiner::run(const DoctorCheck& check) {

@@ -6,6 +6,7 @@
 
 #include "harness/backend.h"
 #include "harness/doctor/doctor.h"
+#include "harness/doctor/missing_methods.h"
 
 namespace causalcheck {
 
@@ -31,14 +32,18 @@ class Examiner {
   /// As run_check.
   [[nodiscard]] CheckResult run(const DoctorCheck& check);
 
+  /// The optional methods that an adapter program lacks. Empty for any other backend.
+  [[nodiscard]] std::vector<MissingMethod> missing();
+
  private:
   const std::string name_;
   const MakeBackendByName make_;
   const SettingsOverride settings_;
   std::unique_ptr<Backend> started_{};  // whose servers the checks use, if any
   std::string shared_{};                // what names these
-  bool keeps_ = false;                  // backends for the next check
-  bool resets_ = true;                  // a reset leaves nothing, as far as is known
+  bool is_program_ = false;
+  bool keeps_ = false;  // backends for the next check
+  bool resets_ = true;  // a reset leaves nothing, as far as is known
   std::unique_ptr<Backend> kept_{};
 };
 

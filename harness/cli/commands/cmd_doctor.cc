@@ -164,10 +164,20 @@ std::string summary_of(const Examination& all) {
   return text;
 }
 
-std::string summary_json(const Examination& all, const std::string& backend) {
+std::string missing_text(const std::vector<MissingMethod>& missing) {
+  std::string text;
+  for (const MissingMethod& one : missing)
+    text += fmt::format("  {:<16} {}\n", one.name, one.finds);
+  return text.empty() ? text
+                      : "\nIf the store has them, these optional methods would also find:\n" + text;
+}
+
+std::string summary_json(const Examination& all, const std::string& backend,
+                         const std::vector<MissingMethod>& missing) {
   nlohmann::ordered_json json{
       {"backend", backend}, {"checks", all.checks}, {"failed", all.failed.size()}};
   if (!all.failed.empty()) json["mend_first"] = all.failed[first_to_mend(all.failed)]->name;
+  for (const MissingMethod& one : missing) json["missing_methods"][one.name] = one.finds;
   json["left_out"] = all.left_out;
   json["interrupted"] = all.interrupted;
   return json_object(std::move(json));
@@ -188,7 +198,10 @@ ExitCode run_doctor(const DoctorArguments& a) {
   }
   if (!a.json) print(a.backend + "\n");
   const Examination all = examine(*checks, examiner, a, interrupt);
-  print(a.json ? summary_json(all, a.backend) : summary_of(all));
+  const bool passed = a.only.empty() && all.failed.empty() && !all.interrupted;
+  const std::vector<MissingMethod> missing =
+      passed ? examiner.missing() : std::vector<MissingMethod>();
+  print(a.json ? summary_json(all, a.backend, missing) : missing_text(missing) + summary_of(all));
   if (!all.failed.empty()) return ExitCode::kBreaks;
   return all.interrupted ? exit_code_of_interrupt() : ExitCode::kHolds;
 }
