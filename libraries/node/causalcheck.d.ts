@@ -28,6 +28,8 @@ export interface Keys {
   transact?(steps: Step[]): Soon<ReadonlyArray<unknown> | void>;
   /** A put whose value expires after `ms` milliseconds, unless a later write replaces it. */
   putExpiring?(key: string, value: string, ms: number): unknown;
+  /** Calls `handler` for the changes of `key` from now on, with null for a delete. Only the last call is checked. */
+  subscribe?(key: string, handler: (found: Found) => void): Soon<Subscription>;
 }
 
 /** A store in which every message stays. */
@@ -48,7 +50,7 @@ export interface Powers {
    */
   connect?(client: string, token?: unknown): Soon<Store>;
   close?(): unknown;
-  /** Closes the store cleanly and opens it again, before the final read. All connections and subscriptions have ended. */
+  /** Closes the store cleanly and opens it again. No call is open, and all connections and subscriptions have ended. */
   reopen?(): unknown;
   /** Compacts, vacuums or checkpoints, while other clients go on. */
   maintain?(): unknown;
@@ -78,6 +80,10 @@ export interface Declaration {
   concurrency?: 'none' | 'read-during-commit' | 'pipelined';
   /** How long an acknowledged write may take to show. */
   lag_ms?: number;
+  /** 'cache' for a store that may evict keys: a read that finds nothing is then always legal. */
+  keeps?: 'latest' | 'cache' | 'log';
+  /** Starts this program once more for each client. The processes share whatever files or servers they use. */
+  process_per_client?: boolean;
 }
 
 /** Throw it where a call certainly did not happen and never will. Any other error leaves that open. */

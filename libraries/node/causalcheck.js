@@ -3,7 +3,6 @@
 const {spawn} = require('node:child_process');
 const fs = require('node:fs');
 const path = require('node:path');
-const {setTimeout: sleep} = require('node:timers/promises');
 
 /** @typedef {import('./causalcheck').Store} Store */
 /** @typedef {import('./causalcheck').Keys} Keys */
@@ -16,7 +15,7 @@ const {setTimeout: sleep} = require('node:timers/promises');
  * Each `op` has some of these members.
  * @typedef {{id: number, session: number, op: string, run: string, topics: string[], client: string, node: string,
  *            topic: string, payload: Payload, delete: boolean, if: {payload: Payload} | null,
- *            steps: Step[], resume: string | null}} Request
+ *            steps: Step[], resume: string | null, ttl_ms?: number}} Request
  */
 /**
  * One subscription. `calls` has the arguments of its handler that are not yet passed on.
@@ -27,7 +26,7 @@ const {setTimeout: sleep} = require('node:timers/promises');
  * `next` is the position from which each topic of a log is still to be passed on; `resume` is what it began as.
  * `received` has the times at which its last two receives began.
  * @typedef {{client: string, connection?: Promise<Store>, watches: Map<string, Watch>, next: Record<string, number>,
- *            resume: string, received: number[], writes: number}} Session
+ *            resume: string, received: number[]}} Session
  */
 
 class Rejected extends Error {}
@@ -39,32 +38,24 @@ const BYTES = 'causalcheck-base64:';
 /** @param {Payload} payload */
 const toValue = (payload) => (typeof payload === 'string' ? payload : BYTES + payload.base64);
 
-/** @param {unknown} value @returns {Payload} */
-function toPayload(value) {
-  const text = value instanceof Uint8Array ? Buffer.from(value).toString() : value;
-  if (typeof text !== 'string') throw new TypeError(`a read gave a value of type ${typeof text}, not a string`);
-  return text.startsWith(BYTES) ? {base64: text.slice(BYTES.length)} : text;
-}
-
 /** @param {unknown} position */
 const toSlot = (position) => /** @type {number} */ (typeof position === 'bigint' ? Number(position) : position);
 
-const KEY_POWERS = {putIf: 'commit_if', getMany: 'poll_all', list: 'poll_all', transact: 'transact_read_then_write'};
+const POWERS = {maintain: 'maintain', reopen: 'reopen'};
+const KEY_POWERS = {putIf: 'commit_if', getMany: 'poll_all', transact: 'transact_read_then_write', list: 'list',
+                    subscribe: 'subscribe', putExpiring: 'expiry'};
 
-// The value of a put that stands for a delete. It expires at once, and reads take it for nothing.
-const EXPIRED = 'causalcheck: a value past its expiry';
-const TTL_MS = 2;
-const EXPIRY_WAIT_MS = 3000;  // some stores count in whole seconds
-const WRITES_PER_MAINTENANCE = 8;
 const GRACE_MS = 500;  // the protocol ignores no response that comes sooner
 
 /** What the methods of a store tell of it. @param {Store} store @param {Declaration} declaration */
 function declared(store, declaration) {
   const powers = store.crash && store.restart ? ['crash'] : [];
+  for (const [method, power] of Object.entries({...POWERS, ...('put' in store ? KEY_POWERS : {})})) {
+    const offered = Reflect.get(store, method);
+    // subscribe(listener) is a common method with another meaning.
+    if (typeof offered === 'function' && !(method === 'subscribe' && offered.length === 1)) powers.push(power);
+  }
   if ('put' in store && 'get' in store) {
-    for (const [method, power] of Object.entries(KEY_POWERS)) {
-      if (typeof Reflect.get(store, method) === 'function' && !powers.includes(power)) powers.push(power);
-    }
     // What the protocol assumes of keys without revisions. The other two session guarantees need a whole log.
     const claims = declaration.slots ? {claims: ['read-your-writes', 'monotonic-reads']} : {};
     return {protocol: 2, keeps: 'latest', deletes: store.delete ? 'nothing' : 'none', powers, ...claims};
@@ -96,8 +87,8 @@ class Adapter {
   /** @type {string[]} */
   #topics = [];
   #run = '';
-  #reopened = false;
-  #maintaining = false;
+  /** @type {Set<string>} the values of this run that are JSON text */
+  #json = new Set();
 
   /** @param {Store} store @param {Declaration} declaration */
   constructor(store, declaration) {
@@ -105,7 +96,6 @@ class Adapter {
     this.hello = {...declared(store, declaration), ...declaration};
     this.hasSlots = (this.hello.slots ?? 'none') !== 'none';
     this.subscribes = this.hello.reads === 'feed' && 'subscribe' in store;
-    this.expires = 'putExpiring' in store && !this.hasSlots;
   }
 
   /** The line that answers `request`. @param {Request} request */
@@ -136,7 +126,7 @@ class Adapter {
         await this.#endRun().catch(console.error);
         this.#run = request.run;
         this.#topics = request.topics;
-        this.#reopened = false;
+        this.#json.clear();
         this.#tokens = new Map();
         this.#reported.clear();
         return {};
@@ -146,7 +136,7 @@ class Adapter {
       case 'close':
         return {resume: await this.#close(request.session)};
       case 'drain':
-        return {entries: await this.#finalRead(this.#key(request.topic))};
+        return {entries: await this.#entries(this.store, this.#key(request.topic))};
       case 'crash':
         await this.store.crash?.(request.node);
         return {};
@@ -174,15 +164,27 @@ class Adapter {
       case 'commit':
       case 'commit_if':
         this.#written.add(key);
-        if (this.store.maintain && ++session.writes % WRITES_PER_MAINTENANCE === 0) await this.#maintain(store);
-        return this.#acknowledged(await this.#write(store, key, request, session.client));
+        return this.#acknowledged(await this.#write(store, key, request));
       case 'poll':
         return this.#polled(key, await this.#entries(store, key));
       case 'poll_all': {
         const asked = request.topics.map((topic) => this.#key(topic));
-        if (!keys.getMany || (keys.list && asked.length % 2 === 0)) return {entries: await this.#list(keys, asked)};
         return {entries: oneForEach('getMany', await keys.getMany(asked), asked).map((found) => this.#entry(found))};
       }
+      case 'list':
+        return {entries: await this.#list(keys, request.topics.map((topic) => this.#key(topic)))};
+      case 'subscribe':
+        for (const topic of request.topics) await this.#watch(session, store, topic);
+        return {};
+      case 'notified':
+        return {entries: session.watches.get(request.topic)?.calls.slice(-1).map(([found]) => this.#entry(found)) ?? []};
+      case 'maintain':
+        await (store.maintain ? store.maintain() : this.store.maintain?.());
+        return {};
+      case 'reopen':
+        for (const open of this.#sessions.values()) await this.#disconnect(open);
+        await this.store.reopen?.();
+        return {};
       case 'transact':
         return this.#transact(keys, request.steps);
       case 'receive':
@@ -192,40 +194,10 @@ class Adapter {
     }
   }
 
-  /** Not while another client does. @param {Store} store */
-  async #maintain(store) {
-    if (this.#maintaining) return;
-    this.#maintaining = true;
-    try {
-      await (store.maintain ? store.maintain() : this.store.maintain?.());
-    } catch (cause) {
-      // A Rejected would pass for an unmet condition of the write that follows.
-      throw new Error(`maintain failed: ${cause}`, {cause});
-    } finally {
-      this.#maintaining = false;
-    }
-  }
-
-  /** @param {string} key */
-  async #finalRead(key) {
-    if (this.store.reopen && !this.#reopened) {
-      for (const session of this.#sessions.values()) await this.#disconnect(session);
-      await this.store.reopen();
-      this.#reopened = true;
-    }
-    if (!this.expires || this.hello.lag_ms) return this.#entries(this.store, key);
-    for (const until = performance.now() + EXPIRY_WAIT_MS; ; await sleep(TTL_MS)) {
-      const isLate = performance.now() > until;
-      const found = await /** @type {Keys} */ (this.store).get(key);
-      if (found === null || found === undefined) return [];
-      const payload = toPayload(found);
-      if (payload !== EXPIRED || isLate) return [{payload}];
-    }
-  }
-
-  /** Returns what the store returned. @param {Store} store @param {string} key @param {Request} request @param {string} client */
-  async #write(store, key, request, client) {
+  /** Returns what the store returned. @param {Store} store @param {string} key @param {Request} request */
+  async #write(store, key, request) {
     const value = toValue(request.payload);
+    if (/^(\{|0$|false$)/.test(value)) this.#json.add(value);
     if (!('put' in store)) return store.commit(key, value);
     if (request.op === 'commit_if') {
       const done = await store.putIf?.(key, request.delete ? null : value, request.if && toValue(request.if.payload));
@@ -235,12 +207,20 @@ class Adapter {
     }
     if (request.delete) {
       if (!store.delete) throw new Rejected('the store has no delete');
-      if (!this.expires || !store.putExpiring || !/^[AB]/.test(client)) return store.delete(key);
-      // It depends on the client, so that a replay does the same. A leaves a pending timer, and B an expired value.
-      await store.putExpiring(key, EXPIRED, TTL_MS);
-      return client.startsWith('B') ? sleep(TTL_MS + 1) : undefined;
+      return store.delete(key);
     }
-    return store.put(key, value);
+    return request.ttl_ms === undefined ? store.put(key, value) : store.putExpiring?.(key, value, request.ttl_ms);
+  }
+
+  /** @param {unknown} value as a read returned it @returns {Payload} */
+  #payload(value) {
+    const text = value instanceof Uint8Array ? Buffer.from(value).toString() : value;
+    if (typeof text === 'string') return text.startsWith(BYTES) ? {base64: text.slice(BYTES.length)} : text;
+    const problem = `a read gave a value of type ${typeof text}, not a string`;
+    if (this.#json.size > 0 && this.#json.has(JSON.stringify(text))) {
+      throw new Undecodable(`${problem}: the store parsed the string that was put`);
+    }
+    throw new TypeError(problem);
   }
 
   /** @param {unknown} position */
@@ -251,19 +231,16 @@ class Adapter {
   /** What a read of a key found. @param {unknown} found @returns {Entry | null} */
   #entry(found) {
     if (found === null || found === undefined) return null;
-    if (!this.hasSlots) {
-      const payload = toPayload(found);
-      return payload === EXPIRED ? null : {payload};
-    }
+    if (!this.hasSlots) return {payload: this.#payload(found)};
     const {value, revision} = Object(found);
     if (revision === undefined) throw new TypeError('with slots declared, a read has to return {value, revision}');
-    return {payload: toPayload(value), slot: toSlot(revision)};
+    return {payload: this.#payload(value), slot: toSlot(revision)};
   }
 
   /** @param {Store} store @param {string} key @returns {Promise<Entry[]>} */
   async #entries(store, key) {
     if (!('put' in store)) {
-      return Array.from(await store.read(key), (value, slot) => ({payload: toPayload(value), ...this.#acknowledged(slot)}));
+      return Array.from(await store.read(key), (value, slot) => ({payload: this.#payload(value), ...this.#acknowledged(slot)}));
     }
     const entry = this.#entry(await store.get(key));
     return entry ? [entry] : [];
@@ -294,7 +271,8 @@ class Adapter {
     const listing = await store.list(this.#key(''));
     for await (const item of Symbol.asyncIterator in listing ? listing : [...listing]) {
       if (typeof item === 'string') names.add(item);
-      else found.set(item[0], item[1]);
+      else if (Array.isArray(item)) found.set(item[0], item[1]);
+      else throw new TypeError('list has to return keys, or [key, value] pairs');
     }
     for (const key of keys) if (names.has(key)) found.set(key, await store.get(key));
     return keys.map((key) => this.#entry(found.get(key)));
@@ -345,7 +323,7 @@ class Adapter {
       const slot = toSlot(position);
       if (slot < sources[i].from) return [];
       next[topic] = Math.max(next[topic] ?? 0, slot + 1);
-      return [{topic, payload: toPayload(value), ...this.#acknowledged(slot)}];
+      return [{topic, payload: this.#payload(value), ...this.#acknowledged(slot)}];
     }));
     for (const source of sources) source.calls = [];
     session.next = next;
@@ -356,7 +334,7 @@ class Adapter {
   async #open({session: number, client, resume}) {
     /** @type {Session} */
     const session = {client, watches: new Map(), next: JSON.parse(resume || '{}'), resume: resume ?? '',
-                     received: [Infinity, performance.now()], writes: 0};
+                     received: [Infinity, performance.now()]};
     this.#sessions.set(number, session);
     const store = this.store.connect ? await this.#connect(session) : this.store;
     if (this.subscribes) await Promise.all(this.#topics.map((topic) => this.#watch(session, store, topic)));

@@ -31,6 +31,7 @@ class Store {
   // list(prefix)                   keys, or [key, value] pairs
   // transact(steps)                several gets, puts and deletes as one transaction
   // putExpiring(key, value, ms)    a put with a time to live
+  // subscribe(key, handler)        calls handler(value) for each change of the key
   // reopen()                       closes the store cleanly and opens it again
   // maintain()                     compacts or vacuums
 }

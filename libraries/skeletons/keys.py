@@ -29,6 +29,7 @@ class Store:
     # list(prefix)                    keys, or (key, value) pairs
     # transact(steps)                 several gets, puts and deletes as one transaction
     # put_expiring(key, value, ms)    a put with a time to live
+    # subscribe(key, handler)         calls handler(value) for each change of the key
     # reopen()                        closes the store cleanly and opens it again
     # maintain()                      compacts or vacuums
 

@@ -6,6 +6,7 @@ from tests.program import SOURCE, ProgramTest
 
 NODE_STORE = """
 const {serve} = require('causalcheck');
+const fs = require('node:fs');
 const method = process.argv[2], bug = process.argv[3] === 'bug';
 const values = new Map(), first = new Map(), handlers = new Map(), timers = new Map(), logs = {};
 const pause = () => new Promise((done) => setTimeout(done, 1));
@@ -14,6 +15,7 @@ function write(key, value) {
   if (!(bug && method === 'old-timer')) clearTimeout(timers.get(key));
   if (!first.has(key)) first.set(key, value);
   if (value === undefined) values.delete(key); else values.set(key, value);
+  if (!(bug && value === undefined)) for (const handler of handlers.get(key) ?? []) setImmediate(handler, value);
 }
 const keys = {put: write, get: (key) => values.get(key), delete: (key) => write(key)};
 function subscribe(key, handler) {
@@ -42,6 +44,17 @@ const stores = {
     }
     return results;
   }}],
+  subscribe: [{...keys, subscribe}, {lag_ms: 500}],
+  parses: [{...keys, get: (key) => (bug && values.get(key)?.[0] === '{' ? JSON.parse(values.get(key)) : values.get(key))}],
+  unrelated: [{...keys, list: () => [{name: 'a'}], subscribe: (listener) => listener, maintain() { throw new Error('no'); }}],
+  processes: [{
+    put(key, value) {
+      fs.writeFileSync(`${process.pid}.new`, value);
+      fs.renameSync(`${process.pid}.new`, key);
+      write(key, value);
+    },
+    get: (key) => (bug && values.get(key)) || (fs.existsSync(key) ? fs.readFileSync(key) : null),
+  }, {process_per_client: true, lag_ms: 20}],
   expiry: [{...keys, putExpiring}],
   'old-timer': [{...keys, putExpiring}],
   reopen: [{...keys, connect: () => (++connections, {...keys, close: () => void --connections}), async reopen() {
@@ -70,7 +83,7 @@ const stores = {
 serve(...stores[method]);
 """
 PYTHON_STORE = """
-import collections, itertools, sys, threading, time
+import collections, itertools, json, os, sys, threading, time
 from causalcheck import serve
 method, bug = sys.argv[1], sys.argv[2] == "bug"
 values, first, ends, revisions = {}, {}, {}, itertools.count(1)
@@ -95,6 +108,31 @@ class Transact(Keys):
     def transact(self, steps):
         if bug: return [(getattr(self, op)(*given), time.sleep(0.001))[0] for op, *given in steps]
         with lock: return [getattr(self, op)(*given) for op, *given in steps]
+class Subscribe(Keys):
+    def put(self, key, value):
+        with lock:
+            values[key] = value
+            for handler in [] if bug and value is None else handlers[key]: handler(value)
+    def delete(self, key): self.put(key, None)
+    def subscribe(self, key, handler):
+        with lock: handlers[key].append(handler)
+class Parses(Keys):
+    def get(self, key):
+        value = values.get(key)
+        return json.loads(value) if bug and value and value[0] == "{" else value
+class Unrelated(Keys):
+    def list(self): return []
+    def subscribe(self, listener): pass
+    def maintain(self): raise ValueError("no")
+class Processes:
+    def put(self, key, value):
+        with open(f"{os.getpid()}.new", "wb") as file: file.write(value.encode())
+        os.rename(file.name, key)
+        values[key] = value
+    def get(self, key):
+        if bug and key in values: return values[key]
+        if os.path.exists(key):
+            with open(key, "rb") as file: return file.read()
 class Expiry(Keys):
     def put_expiring(self, key, value, ms):
         with lock:
@@ -141,7 +179,9 @@ class Feed:
             handlers[topic].append(handler)
             return lambda: handlers[topic].remove(handler)
 store = Expiry if method == "old-timer" else globals()[method.title().replace("-", "")]
-serve(store(), threads=True, **{"revisions": {"slots": "sparse"}, "no-positions": {"slots": "none"}}.get(method, {}))
+declared = {"revisions": {"slots": "sparse"}, "no-positions": {"slots": "none"}, "subscribe": {"lag_ms": 500},
+            "processes": {"process_per_client": True, "lag_ms": 20}}
+serve(store(), threads=True, **declared.get(method, {}))
 """
 
 
@@ -155,8 +195,9 @@ class Methods(ProgramTest):
         (self.folder / "node_modules" / "causalcheck").symlink_to(SOURCE / "libraries" / "node")
         self.env |= {"PYTHONPATH": str(SOURCE / "libraries" / "python"), "PYTHONDONTWRITEBYTECODE": "1"}
 
-    def expect_found(self, method: str, guarantee: str = "", control: str = "") -> None:
-        """The store holds without its bug, and no call fails. With it, it breaks: `guarantee`, if one is named."""
+    def expect_found(self, method: str, guarantee: str = "", control: str = "", note: str = "") -> None:
+        """The store holds without its bug, and no call fails. With it, it breaks: `guarantee`, if one is named.
+        A failure that is explained with `note` also replays."""
         flags = "--seed 1 --topics 3 --events 60 --shrink-time 0"
         for program in "node store.cjs", "python3 store.py":
             with self.subTest(program):
@@ -165,12 +206,15 @@ class Methods(ProgramTest):
                 faulty = self.result(f"fuzz 'exec:{program} {method} bug' {flags} --runs 500", 1)
                 if guarantee:
                     self.assertEqual(faulty["guarantees"][guarantee]["verdict"], "breaks")
+                if note:
+                    self.assertIn(note, "\n".join(faulty["violations"][0]["notes"]))
+                    self.sh(f"causalcheck replay {faulty['violations'][0]['artifact']}", 1)
 
     def test_get_many(self) -> None:
         self.expect_found("get-many")
 
     def test_list(self) -> None:
-        self.expect_found("list")
+        self.expect_found("list", note="is taken from a listing")
         self.expect_found("list-keys")
 
     def test_transact(self) -> None:
@@ -195,4 +239,25 @@ class Methods(ProgramTest):
         self.expect_found("maintain")
 
     def test_reopen(self) -> None:
-        self.expect_found("reopen")
+        self.expect_found("reopen", note="the store is reopened before")
+
+    def test_subscribe_to_keys(self) -> None:
+        self.expect_found("subscribe", note="the last notification of a subscription")
+
+    def test_a_process_for_each_client(self) -> None:
+        self.expect_found("processes")
+
+    def test_a_string_that_comes_back_parsed(self) -> None:
+        self.expect_found("parses", "integrity", note="is JSON text")
+
+    def test_methods_with_another_meaning_are_not_tested(self) -> None:
+        for program in "node store.cjs", "python3 store.py":
+            result = self.result(f"fuzz 'exec:{program} unrelated correct' --seed 1 --runs 12")
+            self.assertRegex("\n".join(one["text"] for one in result["not_tested"]),
+                             r"(?s)list: no success in .*maintain: no success in .*the first error: .*no")
+
+    def test_doctor_says_what_the_missing_methods_would_find(self) -> None:
+        missing = self.result("doctor 'exec:node store.cjs list correct'")["missing_methods"]
+        self.assertEqual(missing["reopen"], "data that a clean close and open loses")
+        self.assertNotIn("list", missing)
+        self.assertNotIn("delete", missing)

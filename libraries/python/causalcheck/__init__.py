@@ -42,6 +42,8 @@ class Keys(Protocol):
     transact(steps) -> list: runs ("get", key), ("put", key, value) and ("delete", key) in order as one transaction,
         and returns a result for each. Raise Rejected for a conflict.
     put_expiring(key, value, ms): a put whose value expires after `ms` milliseconds, unless a later write replaces it.
+    subscribe(key, handler): calls handler(value) for the changes of the key from now on, with None for a delete. Only
+        the last call is checked. It may return a function that ends the subscription.
 
     With slots="sparse", every write returns its revision, and every value that is read is (value, revision).
     """
@@ -145,23 +147,12 @@ def _to_value(payload: str | dict[str, str]) -> str:
     return payload if isinstance(payload, str) else _BYTES + payload["base64"]
 
 
-def _to_payload(value: object) -> str | dict[str, str]:
-    text = str(value, "utf-8", "replace") if isinstance(value, (bytes, bytearray, memoryview)) else value
-    if not isinstance(text, str):
-        raise TypeError(f"a read gave a value of type {type(text).__name__}, not a string")
-    return {"base64": text.removeprefix(_BYTES)} if text.startswith(_BYTES) else text
-
-
 def _to_slot(position: Any) -> Any:
     return operator.index(position) if hasattr(position, "__index__") else position
 
 
-_KEY_POWERS = {"put_if": "commit_if", "get_many": "poll_all", "list": "poll_all", "transact": "transact_read_then_write"}
-# The value of a put that stands for a delete. It expires at once, and reads take it for nothing.
-_EXPIRED = "causalcheck: a value past its expiry"
-_TTL_MS = 2
-_EXPIRY_WAIT_S = 3  # some stores count in whole seconds
-_WRITES_PER_MAINTENANCE = 8
+_KEY_POWERS = {"put_if": "commit_if", "get_many": "poll_all", "transact": "transact_read_then_write", "list": "list",
+               "subscribe": "subscribe", "put_expiring": "expiry"}
 _GRACE_S = 0.5  # the protocol ignores no response that comes sooner
 
 
@@ -170,6 +161,7 @@ def _declared(store: object, declaration: _Json) -> _Json:
     if isinstance(store, type) or not (_has(store, "put", "get") or _has(store, "commit", "read")):
         raise TypeError("serve(MyStore()) needs an object with put and get, or with commit and read")
     powers = ["crash"] if _has(store, "crash", "restart") else []
+    powers += [method for method in ("maintain", "reopen") if _has(store, method)]
     if not _has(store, "put"):
         # Topics are followed one by one, so a feed says nothing of the order across them.
         reads = declaration.get("reads", "feed" if _has(store, "subscribe") or declaration.get("slots") == "none" else "")
@@ -236,7 +228,6 @@ class _Session:
         self.watches: dict[str, _Watch] = {}
         self.restarts = 0  # of the store, when the subscriptions were made
         self.received = (float("inf"), time.monotonic())  # when its last two receives began
-        self.writes = 0
 
 
 class _Adapter:
@@ -250,10 +241,7 @@ class _Adapter:
         self.has_slots = self.hello.get("slots", "none") != "none"
         self.is_feed = self.hello.get("reads") == "feed"
         self.subscribes = self.is_feed and _has(store, "subscribe")
-        self.expires = _has(store, "put_expiring") and not self.has_slots
-        self.maintains = _has(store, "maintain")
-        self.maintaining = threading.Lock()
-        self.reopened = False
+        self.json: set[str] = set()  # the values of this run that are JSON text
         self.connects = _has(store, "connect")
         self.sessions: dict[int, _Session] = {}
         self.restarts = 0
@@ -327,7 +315,7 @@ class _Adapter:
         if op == "hello":
             return self.hello
         if op == "drain":
-            return {"entries": self.final_read(key)}
+            return {"entries": self.entries(self.store, key)}
         if op == "close":
             return {"resume": self.close(request["session"])}
         if op == "open":
@@ -335,7 +323,7 @@ class _Adapter:
         elif op == "reset":
             self.end_run()
             self.run, self.topics, self.tokens, self.reported = request["run"], request["topics"], {}, {}
-            self.reopened = False
+            self.json = set()
         elif op in ("crash", "restart"):
             self.call(self.store, op, request["node"])
             self.restarts += 1
@@ -353,53 +341,37 @@ class _Adapter:
             raise Rejected(f"session {request['session']} is not open")
         store = self.connection(session)
         if op in ("commit", "commit_if"):
-            session.writes += 1
-            if self.maintains and session.writes % _WRITES_PER_MAINTENANCE == 0:
-                self.maintain(store)
-            return self.acknowledged(self.write(store, key, request, session.client))
+            return self.acknowledged(self.write(store, key, request))
         if op == "poll":
             return self.polled(key, self.entries(store, key))
         if op == "poll_all":
             keys = [self.key(topic) for topic in request["topics"]]
-            if not _has(store, "get_many") or (_has(store, "list") and len(keys) % 2 == 0):
-                return {"entries": self.listed(store, keys)}
             return {"entries": [*map(self.entry, _one_for_each("get_many", self.call(store, "get_many", keys), keys))]}
         if op == "transact":
             return self.transact(store, request["steps"])
         if op == "receive":
             return {"entries": self.receive(session)}
-        raise Rejected(f"there is no {op}")
-
-    def maintain(self, store: object) -> None:
-        """Not while another client does."""
-        if not self.maintaining.acquire(blocking=False):
-            return
-        try:
+        if op == "list":
+            return {"entries": self.listed(store, [self.key(topic) for topic in request["topics"]])}
+        if op == "notified":
+            watch = session.watches.get(request["topic"])
+            return {"entries": [self.entry(watch.calls[-1][0])] if watch and watch.calls else []}
+        if op == "subscribe":
+            for topic in request["topics"]:
+                self.watch(session, topic)
+        elif op == "maintain":
             self.call(store if _has(store, "maintain") else self.store, "maintain")
-        except Exception as error:  # a Rejected would pass for an unmet condition of the write that follows
-            raise RuntimeError(f"maintain failed: {error!r}") from error
-        finally:
-            self.maintaining.release()
+        elif op == "reopen":
+            self.reopen(session)
+        else:
+            raise Rejected(f"there is no {op}")
+        return {}
 
-    def final_read(self, key: str) -> list[_Json]:
-        if _has(self.store, "reopen") and not self.reopened:
-            self.reopen()
-            self.reopened = True
-        if not self.expires or self.hello.get("lag_ms"):
-            return self.entries(self.store, key)
-        until = time.monotonic() + _EXPIRY_WAIT_S
-        while True:
-            is_late = time.monotonic() > until
-            found = self.call(self.store, "get", key)
-            if found is None:
-                return []
-            if is_late or _to_payload(found) != _EXPIRED:
-                return [{"payload": _to_payload(found)}]
-            time.sleep(_TTL_MS / 1000)
-
-    def write(self, store: object, key: str, request: _Json, client: str) -> object:
+    def write(self, store: object, key: str, request: _Json) -> object:
         """Returns what the store returned."""
         value = _to_value(request["payload"])
+        if value.startswith("{") or value in ("0", "false"):
+            self.json.add(value)
         if self.is_log:
             return self.call(store, "commit", key, value)
         if request["op"] == "commit_if":
@@ -410,15 +382,21 @@ class _Adapter:
             if (done is True) == self.has_slots:
                 raise TypeError(f"put_if has to return {'the revision' if self.has_slots else 'True'} or False")
             return done
-        if not request["delete"]:
-            return self.call(store, "put", key, value)
-        if not self.expires or not client.startswith(("A", "B")):
+        if request["delete"]:
             return self.call(store, "delete", key)
-        # It depends on the client, so that a replay does the same. A leaves a pending timer, and B an expired value.
-        self.call(store, "put_expiring", key, _EXPIRED, _TTL_MS)
-        if client.startswith("B"):
-            time.sleep((_TTL_MS + 1) / 1000)
-        return None
+        if "ttl_ms" in request:
+            return self.call(store, "put_expiring", key, value, request["ttl_ms"])
+        return self.call(store, "put", key, value)
+
+    def payload(self, value: object) -> str | dict[str, str]:
+        """`value` is as a read returned it."""
+        text = str(value, "utf-8", "replace") if isinstance(value, (bytes, bytearray, memoryview)) else value
+        if isinstance(text, str):
+            return {"base64": text.removeprefix(_BYTES)} if text.startswith(_BYTES) else text
+        problem = f"a read gave a value of type {type(text).__name__}, not a string"
+        if json.dumps(text, separators=(",", ":"), default=repr) in self.json:
+            raise Undecodable(f"{problem}: the store parsed the string that was put")
+        raise TypeError(problem)
 
     def acknowledged(self, position: object) -> _Json:
         return {"slot": _to_slot(position)} if self.has_slots else {}
@@ -428,16 +406,15 @@ class _Adapter:
         if found is None:
             return None
         if not self.has_slots:
-            payload = _to_payload(found)
-            return None if payload == _EXPIRED else {"payload": payload}
+            return {"payload": self.payload(found)}
         if isinstance(found, (str, bytes)) or not isinstance(found, Sequence) or len(found) != 2:
             raise TypeError("with slots declared, a read has to return (value, revision)")
-        return {"payload": _to_payload(found[0]), "slot": _to_slot(found[1])}
+        return {"payload": self.payload(found[0]), "slot": _to_slot(found[1])}
 
     def entries(self, store: object, key: str) -> list[_Json]:
         if self.is_log:
             values = enumerate(self.call(store, "read", key))
-            return [{"payload": _to_payload(value), **self.acknowledged(slot)} for slot, value in values]
+            return [{"payload": self.payload(value), **self.acknowledged(slot)} for slot, value in values]
         entry = self.entry(self.call(store, "get", key))
         return [entry] if entry else []
 
@@ -497,7 +474,7 @@ class _Adapter:
                 calls, start = [(value, slot) for slot, value in enumerate(values)], session.next.get(topic, 0)
             for value, slot in calls:
                 if slot >= start:
-                    entries.append({"topic": topic, "payload": _to_payload(value), **self.acknowledged(slot)})
+                    entries.append({"topic": topic, "payload": self.payload(value), **self.acknowledged(slot)})
                     following[topic] = max(following.get(topic, 0), slot + 1)
         for watch, count in taken:
             for _ in range(count):
@@ -544,9 +521,9 @@ class _Adapter:
             if token is not None:
                 session.tokens[session.client] = token
 
-    def reopen(self) -> None:
+    def reopen(self, caller: _Session) -> None:
         for number, session in list(self.sessions.items()):
-            if number in self.threads:
+            if number in self.threads and session is not caller:
                 self.threads[number].submit(self.disconnect, session).result()
             else:
                 self.disconnect(session)
@@ -596,7 +573,7 @@ def serve(
     connect(client) or connect(client, token): returns a store that is a connection for this client alone. It is called
         again after a call of unknown outcome, with what `close` of the last connection returned: a session token.
     close(): of a connection, and at the end of the store itself.
-    reopen(): closes the store cleanly and opens it again, before the final read. All connections have been closed.
+    reopen(): closes the store cleanly and opens it again. No call is open, and all connections have been closed.
     maintain(): compacts, vacuums or checkpoints, while other clients go on.
     crash(node), restart(node): for `--faults crash`.
 
