@@ -44,12 +44,12 @@ class Skeletons(ProgramTest):
             # It shows only if calls overlap. The control pauses too, but keeps the lock.
             (imports | {compared: f"s.lock.Unlock()\n{pause}s.lock.Lock()\n{compared}"}, "no-lost-updates"),
             ({'"sync"\n': '"sync"\n"time"\n"fmt"\n', compared: f'fmt.Println("noise")\n{pause}{compared}'}, None),
-            ({"return s.values[key], nil": 'return bytes.Replace(s.values[key], []byte("\\n"), nil, -1), nil'}, "integrity"),
+            ({"return value, found": 'return bytes.ReplaceAll(value, []byte("\\n"), nil), found'}, "integrity"),
             ({"value\n\treturn nil": "value\n\treturn ErrRejected"}, "outcome"),
         ):
             with self.subTest(broken):
                 self.expect(backend, "go build", "store.go", changes, broken)
-        self.write("store.go", self.read("store.go").replace("return s.values[key], nil", "return nil, nil"))
+        self.write("store.go", self.read("store.go").replace("return value, found", "return value, found && false"))
         self.assertIn("--- FAIL: TestAdapter/holds", self.sh("go test", 1))
 
     def test_rust(self) -> None:

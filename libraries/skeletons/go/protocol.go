@@ -20,8 +20,8 @@ import (
 // io.Closer, it is closed at the end.
 type Store interface {
 	Put(ctx context.Context, key string, value []byte) error
-	// Get returns nil and no error if the key is absent.
-	Get(ctx context.Context, key string) ([]byte, error)
+	// Get returns no error if the key is absent. A value may be empty.
+	Get(ctx context.Context, key string) (value []byte, found bool, err error)
 	// Delete succeeds if the key is absent, too.
 	Delete(ctx context.Context, key string) error
 }
@@ -29,7 +29,7 @@ type Store interface {
 // ConditionalStore is a Store that has compare-and-set.
 type ConditionalStore interface {
 	// PutIf writes value only if the key holds expected, and reports whether it wrote. For both,
-	// nil means that the key is absent.
+	// nil means that the key is absent, and an empty slice is a value.
 	PutIf(ctx context.Context, key string, value, expected []byte) (bool, error)
 }
 
@@ -189,8 +189,8 @@ func (a *adapter) perform(ctx context.Context, r request, key string) (fields, e
 		}
 		return nil, err
 	case "poll", "drain":
-		value, err := a.store.Get(ctx, key)
-		if err != nil || value == nil {
+		value, found, err := a.store.Get(ctx, key)
+		if err != nil || !found {
 			return fields{"entry": nil, "entries": []fields{}}, err
 		}
 		entry := fields{"payload": payload(value)}

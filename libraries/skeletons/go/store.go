@@ -22,10 +22,11 @@ func (s *memoryStore) Put(_ context.Context, key string, value []byte) error {
 	return nil
 }
 
-func (s *memoryStore) Get(_ context.Context, key string) ([]byte, error) {
+func (s *memoryStore) Get(_ context.Context, key string) ([]byte, bool, error) {
 	s.lock.Lock()
 	defer s.lock.Unlock()
-	return s.values[key], nil
+	value, found := s.values[key]
+	return value, found, nil
 }
 
 func (s *memoryStore) Delete(_ context.Context, key string) error {
@@ -35,11 +36,12 @@ func (s *memoryStore) Delete(_ context.Context, key string) error {
 	return nil
 }
 
-// PutIf is compare-and-set. Remove it if your store has none.
+// PutIf is compare-and-set, in which nil means absent. Remove it if your store has none.
 func (s *memoryStore) PutIf(_ context.Context, key string, value, expected []byte) (bool, error) {
 	s.lock.Lock()
 	defer s.lock.Unlock()
-	if !bytes.Equal(s.values[key], expected) {
+	current, found := s.values[key]
+	if found != (expected != nil) || !bytes.Equal(current, expected) {
 		return false, nil
 	}
 	if value == nil {
