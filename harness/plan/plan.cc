@@ -164,6 +164,15 @@ void draw_variety(const PlanOptions& options, const Variety& variety, Plan& plan
       variety.bursts && draws.one_in(plan.events > options.events ? 2 : 5)) {
     workload.burst_max = std::max(1U, plan.events / draws.one_of<2>({2, 12}));
   }
+  // The writes of one client have a known order, so no concurrent write can excuse a wrong read.
+  if (ShapeDraws draws = stream(6);
+      variety.bursts && plan.clients > 1 && workload.burst_max == 0 && draws.one_in(4)) {
+    workload.only_read = plan.clients - 1;
+    workload.only_write = 0;
+    workload.join_late = draws.one_in(2) ? plan.clients - 1 : 0;
+    workload.burst_max = 1;
+    if (options.deletes) workload.delete_permille = draws.one_of<3>({0, 150, 300});
+  }
 }
 
 // What the clients of a run with this seed do when they can. A stream of its own, so that a seed

@@ -1,6 +1,6 @@
-// Keyv over a Map, or with the argument `sql` over a model of its SQL stores, in which each statement takes a
-// millisecond and a delete is two statements. Calls are made in turn: in every version, a get that removes an expired
-// value races with a put.
+// Keyv over a Map with a getMany, as its server stores have, or with the argument `sql` over a model of its SQL stores,
+// in which each statement takes a millisecond and a delete is two statements. Calls are made in turn: in every version,
+// a get that removes an expired value races with a put.
 'use strict';
 const {serve} = require('../../libraries/node');
 const {setTimeout: sleep} = require('node:timers/promises');
@@ -8,7 +8,7 @@ const exported = require('keyv');
 const {inTurn} = require('./parts.js');
 
 const Keyv = exported.default ?? exported;
-const rows = new Map();
+const rows = Object.assign(new Map(), {getMany: async (keys) => keys.map((key) => rows.get(key))});
 const sql = {
   get: (key) => sleep(1).then(() => rows.get(key)),
   set: (key, value) => sleep(1).then(() => rows.set(key, value)),

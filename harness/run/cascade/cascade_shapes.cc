@@ -2,6 +2,7 @@
 // A knob that is 0 draws nothing, so the choices of other plans keep their meaning.
 #include <algorithm>
 #include <bit>
+#include <utility>
 
 #include "harness/run/cascade/cascade.h"
 
@@ -12,6 +13,7 @@ constexpr std::uint32_t kColdRewritePermille = 200;
 constexpr std::uint32_t kColdReadPermille = 150;
 constexpr std::uint32_t kBurstPermille = 100;
 constexpr std::uint32_t kSmallestSizeBits = 7;
+constexpr std::uint32_t kReadBackPermille = 700;
 // The recorder keeps every value until the run is over.
 constexpr std::uint64_t kSizedBytesOfARunMax = std::uint64_t{4} << 20U;
 
@@ -24,6 +26,11 @@ std::uint32_t draw_size(Choices& choices, std::uint32_t most) {
   const bool is_near = choices.next(4) == 0;
   const std::uint32_t size = is_near ? power - 1 + choices.next(3) : power + choices.next(power);
   return std::min(size, most);
+}
+
+// Its only writer works like a sequential program: it writes, mostly reads that back, and goes on.
+bool has_one_writer(const Plan& plan) {
+  return plan.workload.burst_max > 0 && plan.workload.only_read + 1 == plan.clients;
 }
 
 }  // namespace
@@ -64,6 +71,13 @@ ValueShape Cascade::draw_value(Client& client) {
 // cold, or part of a burst, whose last write leaves the readers a backlog.
 bool Cascade::writes_on(Client& client, TopicId topic) {
   if (topic >= hot_topics()) return true;
+  if (has_one_writer(*plan_)) {
+    if (!client.reads || !client.choices->chance(kReadBackPermille)) return true;
+    client.views[topic].looks = true;
+    client.burst_left = 1;
+    rouse(client.main);
+    return false;
+  }
   if (client.burst_left > 0) return --client.burst_left > 0;
   const std::uint32_t most = plan_->workload.burst_max;
   if (most == 0 || !client.choices->chance(kBurstPermille)) return false;
@@ -71,8 +85,10 @@ bool Cascade::writes_on(Client& client, TopicId topic) {
   return true;
 }
 
-// Now and then a reader looks at a cold topic: one written long ago, or the next one to be written.
+// After a read, the only writer goes on. Now and then a reader looks at a cold topic: one written
+// long ago, or the next one to be written.
 void Cascade::look_at_cold_topic(Client& client) {
+  if (has_one_writer(*plan_) && std::exchange(client.burst_left, 0) > 0) owe(client, 1);
   const std::uint32_t hot = hot_topics();
   if (hot == plan_->topics || !client.choices->chance(kColdReadPermille)) return;
   client.views[hot + client.choices->next(topics_in_use() - hot)].looks = true;
