@@ -74,6 +74,8 @@ causalcheck_add_library(
     campaign/artifacts.cc campaign/artifacts.h
     campaign/backend_subject.cc
     campaign/broken_text.cc campaign/broken_text.h
+    campaign/simulation/program_shrink.cc campaign/simulation/program_shrink.h
+    campaign/simulation/step_text.cc campaign/simulation/step_text.h
     campaign/campaign.cc campaign/campaign.h
     campaign/campaign_shrink.cc campaign/campaign_shrink.h
     campaign/campaign_summary.cc campaign/campaign_summary.h

@@ -11,5 +11,11 @@ causalcheck_add_adapter(
     exec_requests.cc exec_requests.h
     exec_server.cc exec_server.h
     exec_session.cc exec_session.h
+    lock_step/gatekeeper.cc lock_step/gatekeeper.h
+    lock_step/lock_step_backend.cc lock_step/lock_step_backend.h
+    lock_step/step_protocol.cc lock_step/step_protocol.h
+    lock_step/stepper.cc lock_step/stepper.h
+    lock_step/storage_faults.cc lock_step/storage_faults.h
+    lock_step/transcript.cc lock_step/transcript.h
   DEPS    Boost::filesystem $<TARGET_NAME_IF_EXISTS:Boost::process> fmt::fmt nlohmann_json::nlohmann_json
   SPEC    "exec:$<TARGET_FILE:example_store>")

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "adapters/exec/exec_session.h"
+#include "adapters/exec/lock_step/lock_step_backend.h"
 
 namespace causalcheck {
 namespace {
@@ -49,8 +50,12 @@ Result<std::unique_ptr<ExecBackend>> ExecBackend::start(const std::string& spec,
                                                         const std::string& command) {
   auto channel = std::make_unique<ExecChannel>(spec, command);
   if (const Result<bool> started = channel->start(); started.has_error()) return started.error();
-  Result<ExecHello> hello = hello_of(*channel, kHelloWait);
+  Result<ExecHello> hello = hello_of(*channel, adapter_is_debugged ? kDebuggerWait : kHelloWait);
   if (hello.has_error()) return hello.error();
+  if (ExecChannel& link = *channel; hello->lock_step != nullptr) {
+    return std::unique_ptr<ExecBackend>(
+        std::make_unique<LockStepBackend>(link, std::move(channel), *hello));
+  }
   return std::make_unique<ExecBackend>(std::move(channel), *std::move(hello));
 }
 

@@ -6,9 +6,11 @@
 #include <cstdio>
 #include <utility>
 
+#include "adapters/exec/lock_step/step_protocol.h"
 #include "harness/json/json_text.h"
 #include "harness/schedule/loop/event_loop.h"
 #include "harness/secrets.h"
+#include "harness/simulated.h"
 
 namespace causalcheck {
 namespace {
@@ -235,15 +237,7 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
   }
   Waiting waiting = std::move(mine->second);
   waiting_.erase(mine);
-  if (waiting.answered) {
-    ExecFrame& frame = waiting.frame;
-    if (frame.outcome == Outcome::kOk) return std::move(frame);
-    const ErrorCode code = frame.outcome == Outcome::kFail ? ErrorCode::kRejected
-                           : frame.undecodable             ? ErrorCode::kUndecodable
-                                                           : ErrorCode::kConnectionLost;
-    return Error(code, frame.text.empty() ? "the child says no more"
-                                          : shown(scrub_secrets(frame.text), kWordsLineMax));
-  }
+  if (waiting.answered) return result_of(std::move(waiting.frame));
   throw_if_broken();
   if (waiting.lost) return Error(ErrorCode::kConnectionLost, "the child " + how_ + last_words());
   given_up_.emplace(call.id, true);
@@ -251,6 +245,44 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
   // Of one that answers, this request is what it trips over.
   if (lines_ > 0) text += "; the request: " + request_shown(line);
   return Error(ErrorCode::kDeadline, text + why_no_answer());
+}
+
+Result<ExecFrame> ExecChannel::result_of(ExecFrame answer) {
+  if (answer.outcome == Outcome::kOk) return answer;
+  const ErrorCode code = answer.outcome == Outcome::kFail ? ErrorCode::kRejected
+                         : answer.undecodable             ? ErrorCode::kUndecodable
+                                                          : ErrorCode::kConnectionLost;
+  return Error(code, answer.text.empty() ? "the child says no more"
+                                         : shown(scrub_secrets(answer.text), kWordsLineMax));
+}
+
+Result<void> ExecChannel::converse(const std::string& line,
+                                   const std::function<Attempt<bool>(const std::string&)>& take) {
+  const std::lock_guard lock(mutex_);
+  throw_if_broken();
+  if (!alive_) return Error(ErrorCode::kUnavailable, "the child has ended");
+  const Clock::time_point asked = Clock::now();
+  // In halves, so that a process that was suspended for a while gets a second chance.
+  const Clock::duration half = adapter_is_debugged ? kDebuggerWait : stretched(patience_);
+  int halves = 0;
+  Child::Got got = child_->write(line, asked + half) ? Child::Got::kLine : Child::Got::kEnd;
+  for (std::string said; got != Child::Got::kEnd && halves < 2;) {
+    got = child_->read_line(said, Clock::now() + half);
+    halves += got == Child::Got::kTooLate ? 1 : 0;
+    if (got != Child::Got::kLine || said.empty()) continue;
+    ++lines_;
+    const Attempt<bool> is_last = take(said);
+    if (!is_last) break_off(said, is_last.error().text);
+    throw_if_broken();
+    if (*is_last) return {};
+  }
+  if (got == Child::Got::kEnd) {
+    lose_child();
+  } else {
+    overdue_ = {request_shown(line), asked};
+    end_silent_child();
+  }
+  return Error(ErrorCode::kConnectionLost, "the child " + how_ + last_words());
 }
 
 Result<std::vector<Delivered>> ExecChannel::take_delivered(std::uint64_t session,

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <condition_variable>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -58,8 +59,26 @@ class ExecChannel {
   [[nodiscard]] Result<ExecFrame> ask(std::uint64_t session, std::chrono::nanoseconds wait,
                                       Write write, ExecBrings brings = ExecBrings::kPlain) {
     ExecCall call{next_id(), session, milliseconds_of(wait)};
+    if (carrier_ != nullptr && lines_ > 0) return carrier_->carry(call, write(call), wait, brings);
     return exchange(call, write(call), Clock::now() + wait, brings);
   }
+
+  /// Takes the place of `ask` for every request after hello, on one thread.
+  class Carrier {
+   public:
+    virtual ~Carrier() = default;
+    [[nodiscard]] virtual Result<ExecFrame> carry(const ExecCall& call, const std::string& line,
+                                                  std::chrono::nanoseconds wait,
+                                                  ExecBrings brings) = 0;
+  };
+  void carry_by(Carrier* carrier) { carrier_ = carrier; }
+  /// For a Carrier: writes `line`, and hands each line of the child to `take` until that returns
+  /// true. A line that it refuses ends the child and throws AdapterMisuse.
+  /// Errors: kUnavailable when it was not sent, kConnectionLost when the child ended or hung.
+  [[nodiscard]] Result<void> converse(const std::string& line,
+                                      const std::function<Attempt<bool>(const std::string&)>& take);
+  /// What `ask` returns for this answer.
+  [[nodiscard]] static Result<ExecFrame> result_of(ExecFrame answer);
 
   /// What was handed over to `session` unasked; waits for it until `wait` has passed.
   [[nodiscard]] Result<std::vector<Delivered>> take_delivered(std::uint64_t session,
@@ -127,6 +146,7 @@ class ExecChannel {
   const std::string spec_;
   const std::string command_;
   const std::chrono::milliseconds patience_;
+  Carrier* carrier_ = nullptr;
   std::atomic<double> stretch_{1};
   std::mutex writing_{};       // taken before `mutex_`, never the other way round
   bool fiber_writes_ = false;  // used by the fibers of a loop alone

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "adapters/exec/exec_payload.h"
+#include "adapters/exec/lock_step/step_protocol.h"
 #include "harness/json/json_node.h"
 #include "harness/json/json_text.h"
 #include "harness/text/base64.h"
@@ -165,6 +166,12 @@ ExecHello hello_in_line(const JsonNode& line) {
   }
   hello.pushes = line.given("push").flag();
   hello.in_turn = line.given("in_turn").flag();
+  if (const JsonNode lock_step = line.given("lock_step")) {
+    hello.lock_step = std::make_shared<LockStepHello>(lock_step_hello_of(lock_step));
+    if (hello.pushes || hello.process_per_client) {
+      lock_step.refuse("left out if push or process_per_client is declared");
+    }
+  }
   take_powers(line, hello);
   return hello;
 }

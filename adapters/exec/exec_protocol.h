@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -76,6 +77,8 @@ struct ExecCall {
 [[nodiscard]] std::string node_line(const ExecCall& call, std::string_view op,
                                     std::string_view node);
 
+struct LockStepHello;
+
 /// What a child says of itself.
 struct ExecHello {
   BackendDeclaration declared{};
@@ -90,6 +93,7 @@ struct ExecHello {
   bool partitions = false;
   bool names_leader = false;
   std::optional<Time> failover{};
+  std::shared_ptr<const LockStepHello> lock_step{};  // null unless it is a simulation
 };
 
 /// What the answer to a request has to have, when its outcome is ok: without it "there is nothing"

@@ -11,6 +11,7 @@
 
 #include "checker/explain.h"
 #include "harness/campaign/run_facts.h"
+#include "harness/campaign/simulation/step_text.h"
 #include "harness/files/files.h"
 #include "harness/files/folders.h"
 #include "harness/plan/plan_file.h"
@@ -199,7 +200,7 @@ void remove_artifact(const std::string& folder) {
   std::error_code ignored;
   if (!fs::is_directory(folder, ignored)) return;
   for (const char* const file :
-       {kReportFile, kHistoryFile, kPlanFile, kPageFile, kReplaysFile, kRunFactsFile}) {
+       {kReportFile, kHistoryFile, kPlanFile, kPageFile, kReplaysFile, kRunFactsFile, kStepsFile}) {
     fs::remove(fs::path(folder) / file, ignored);
   }
   fs::remove(folder, ignored);  // fails while somebody else's files are in it

@@ -5,10 +5,12 @@
 
 #include "checker/explain.h"
 #include "harness/backend_powers.h"
+#include "harness/campaign/again/afresh.h"
 #include "harness/campaign/again/look_again.h"
 #include "harness/campaign/campaign_shrink.h"
 #include "harness/campaign/run_again.h"
 #include "harness/campaign/run_facts.h"
+#include "harness/campaign/simulation/step_text.h"
 #include "harness/campaign/subject.h"
 #include "harness/campaign/workload_notes.h"
 #include "harness/owns_folder.h"
@@ -39,6 +41,14 @@ class BackendWorker final : public Worker {
   [[nodiscard]] Backend* backend() const { return backend_.get(); }
   [[nodiscard]] BackendDeclaration declared() const override { return session_->runner.declared(); }
   [[nodiscard]] bool abandoned() const override { return session_->runner.abandoned(); }
+
+  [[nodiscard]] bool may_leak() const override { return session_->runner.simulation() != nullptr; }
+  std::vector<std::string> take_problems() override {
+    if (!may_leak()) return {};
+    for (std::string& one : runner().simulation()->take_warnings())
+      problems_.push_back(std::move(one));
+    return std::exchange(problems_, {});
+  }
 
   void attach(const std::string& name, WatchList& watches) override {
     name_ = name;
@@ -110,6 +120,7 @@ class BackendWorker final : public Worker {
     return result;
   }
   std::optional<std::string> difference(const Plan& again, RunResult& second);
+  std::vector<SimulatedStep> confirm(FoundViolation& found);
 
   const CampaignOptions& options_;
   const BackendSubject::Guided& guided_;
@@ -120,6 +131,8 @@ class BackendWorker final : public Worker {
   Plan plan_{};
   const History* recorded_ = nullptr;
   std::unique_ptr<GuidedRuns> runs_{};
+  std::vector<std::string> problems_{};
+  bool has_other_steps_ = false;  // two runs with one history did
 };
 
 // Runs `again` and says where its history is not that of the run before.
@@ -127,9 +140,20 @@ std::optional<std::string> BackendWorker::difference(const Plan& again, RunResul
   // Values are compared: equal ones have equal bytes.
   const History before = runner().history();
   const std::vector<std::uint32_t> consumed = runner().consumed();
+  const Simulated* const simulation = runner().simulation();
+  const auto steps = simulation == nullptr ? std::vector<SimulatedStep>() : simulation->steps();
   second = watched([&] { return runner().run(again); });
   if (second.failure) return "that the second failed: " + second.failure->text;
-  if (runner().history() == before && runner().consumed() == consumed) return std::nullopt;
+  const bool is_same = runner().history() == before && runner().consumed() == consumed;
+  if (auto step =
+          simulation == nullptr ? std::nullopt : first_other_step(steps, simulation->steps())) {
+    if (!is_same) return step;
+    if (!std::exchange(has_other_steps_, true)) {
+      problems_.push_back(fmt::format(
+          "two runs of one plan have the same history, but differ in {}\n{}", *step, kLeakAdvice));
+    }
+  }
+  if (is_same) return std::nullopt;
   if (runner().history() == before) return "the choices consumed; the histories are the same";
   // Under one header, so that the first line that differs is the first operation that does.
   HistoryFile file = runner().history_file(again);
@@ -138,12 +162,32 @@ std::optional<std::string> BackendWorker::difference(const Plan& again, RunResul
   return first_difference(to_jsonl(file), second_text);
 }
 
+// Runs a simulated failure again in a new process. Returns its steps, traced if that went well.
+std::vector<SimulatedStep> BackendWorker::confirm(FoundViolation& found) {
+  const std::vector<SimulatedStep>& steps = runner().simulation()->steps();
+  Attempt<FreshReplays> fresh = replay_afresh(options_, found.plan, nullptr, found.fingerprint);
+  if (!fresh) {
+    problems_.push_back("the failure was not confirmed in a new process: " + fresh.error().text);
+    return steps;
+  }
+  if (fresh->replays.tries == 0) return steps;  // the campaign was interrupted
+  found.folder_replays = fresh->replays;
+  const std::optional<std::string> step = first_other_step(steps, fresh->steps);
+  if (!step) return std::move(fresh->steps);
+  problems_.push_back(fmt::format("in a new process the failing run {} differs in {}\n{}",
+                                  fresh->at_once ? "breaks again, but" : "does not break, and",
+                                  *step, kLeakAdvice));
+  return steps;
+}
+
 Attempt<SavedRun> BackendWorker::save(const Report& report, FoundViolation& found) {
   const bool deterministic = declared().execution == Execution::kDeterministic;
   found.strategy = plan_.strategy.kind;
   found.explanation = explain_violations(report, runner().history());
   found.plan = runner().explicit_plan(plan_);
   found.notes = workload_notes(found.plan, runner().history(), report);
+  const auto steps = may_leak() ? confirm(found) : std::vector<SimulatedStep>();
+  add_step_notes(steps, found.notes);
   found.plan_hash = plan_hash(found.plan);
   if (options_.tries_again && !deterministic) found.plan_run = runner().history_file(plan_);
   if (options_.out.empty()) return SavedRun{};
@@ -159,6 +203,7 @@ Attempt<SavedRun> BackendWorker::save(const Report& report, FoundViolation& foun
     };
     note(write_run_facts(folder, run_facts(options_.plan.backend, found.command)));
     note(write_network_log(folder, runner().network_log()));
+    note(write_steps(folder, steps));
     if (const auto* owner = powers_of(*backend_).servers; owner != nullptr) {
       note(write_server_logs(folder, owner->server_logs()));
     }
@@ -167,7 +212,7 @@ Attempt<SavedRun> BackendWorker::save(const Report& report, FoundViolation& foun
   };
   Attempt<SavedRun> saved =
       save_run(options_.out, artifact_name(options_.plan.backend, plan_.seed), make, add);
-  if (!saved || !deterministic) return saved;
+  if (!saved || !deterministic || may_leak()) return saved;
   RunResult second;
   if (const auto differs = difference(found.plan, second)) {
     saved->problems.push_back(fmt::format(

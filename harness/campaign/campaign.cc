@@ -12,6 +12,7 @@
 
 #include "harness/campaign/artifacts.h"
 #include "harness/campaign/intermission.h"
+#include "harness/campaign/simulation/step_text.h"
 #include "harness/campaign/subject.h"
 #include "harness/campaign/summary_text.h"
 #include "harness/text/words.h"
@@ -41,6 +42,7 @@ class Campaign {
     std::vector<std::string> problems{};
     BackendDeclaration declared{};
     std::uint32_t overdue = 0;  // runs in a row that did not end in their time
+    bool has_leaked = false;
     // For the progress; written by the job alone.
     alignas(64) std::atomic<std::uint64_t> runs{0};
     std::atomic<std::uint64_t> events{0};
@@ -56,6 +58,7 @@ class Campaign {
   void count(Job& job, const Worker& worker, RunResult& result);
   void note_violation(Job& job, Worker& worker, std::uint64_t index, const Report& report);
   void note_problem(Job& job, std::string problem);
+  void note_leak(Job& job, const Worker& worker, std::string text, RunResult& repeated);
   void fail(std::uint64_t index, RunFailure failure);
   void wait();
   void report_progress() const;
@@ -226,6 +229,7 @@ bool Campaign::run_seed(Job& job, Worker& worker, std::uint64_t index) {
   if (!worker.select(seed_of(index))) return true;
   while (true) {
     const std::optional<Verdict> verdict = run_one(job, worker, index);
+    for (std::string& problem : worker.take_problems()) note_problem(job, std::move(problem));
     if (!verdict) return false;
     const Attempt<bool> more = worker.has_more(*verdict);
     if (!more) {
@@ -266,7 +270,11 @@ std::optional<Verdict> Campaign::run_one(Job& job, Worker& worker, std::uint64_t
     RunResult second;
     if (const std::optional<std::string> differs = worker.repeat(second)) {
       std::string text = fmt::format("two runs of one plan differ, first in {}\n{}", *differs,
-                                     kNondeterminismAdvice);
+                                     worker.may_leak() ? kLeakAdvice : kNondeterminismAdvice);
+      if (worker.may_leak() && !second.failure && second.report.verdict != Verdict::kBreaks) {
+        note_leak(job, worker, std::move(text), second);
+        return result.report.verdict;
+      }
       if (!second.failure && second.report.verdict == Verdict::kBreaks) count(job, worker, second);
       if (second.failure || second.report.verdict != Verdict::kBreaks) {
         fail(index, {RunFailure::Kind::kInternal, std::move(text)});
@@ -330,6 +338,15 @@ void Campaign::note_violation(Job& job, Worker& worker, std::uint64_t index, con
   for (std::string& problem : saved->problems) note_problem(job, std::move(problem));
   const std::lock_guard lock(mutex_);
   locks_.push_back(std::move(saved->lock));
+}
+
+// The campaign goes on, because it may still find a violation. But it can no longer hold.
+void Campaign::note_leak(Job& job, const Worker& worker, std::string text, RunResult& repeated) {
+  repeated.report.cut_off = true;
+  repeated.report.verdict = Verdict::kUnknown;
+  repeated.report.why = text;
+  count(job, worker, repeated);
+  if (!std::exchange(job.has_leaked, true)) note_problem(job, std::move(text));
 }
 
 void Campaign::note_problem(Job& job, std::string problem) {

@@ -19,6 +19,8 @@
 #include "harness/campaign/artifacts.h"
 #include "harness/campaign/run_facts.h"
 #include "harness/campaign/shrink.h"
+#include "harness/campaign/simulation/program_shrink.h"
+#include "harness/campaign/simulation/step_text.h"
 #include "harness/campaign/workload_notes.h"
 #include "harness/files/files.h"
 #include "harness/history/history_file.h"
@@ -123,8 +125,8 @@ Attempt<ShrinkResult> search(const CampaignOptions& options, Backend* backend,
   };
   const bool has_to_be_steady = options.tries_again && found.plan_run;
   if (has_to_be_steady) how.time /= 5;
-  ShrinkResult shrunk =
-      shrink(runner->runner(), draw_plan(options.plan, found.seed), found.fingerprint, how);
+  ShrinkResult shrunk = (runner->runner().simulation() != nullptr ? shrink_simulated : shrink)(
+      runner->runner(), draw_plan(options.plan, found.seed), found.fingerprint, how);
   if (has_to_be_steady) keep_the_steadiest(options, *runner, found, how, shrunk);
   return shrunk;
 }
@@ -178,6 +180,7 @@ Attempt<void> shrink_one(const CampaignOptions& options, Backend* backend, bool 
     return not_shrunk(
         fmt::format("it did not fail in the same way again ({} tries)", shrunk->tries));
   }
+  std::vector<SimulatedStep> steps;
   if (options.tries_again && !options.stopped()) {
     const Attempt<FreshReplays> fresh =
         replay_afresh(options, shrunk->plan, &shrunk->history.history, found.fingerprint);
@@ -187,8 +190,11 @@ Attempt<void> shrink_one(const CampaignOptions& options, Backend* backend, bool 
     }
     shrunk->fails = fresh->replays.fails;
     shrunk->tries = fresh->replays.tries;
+    steps = fresh->steps;
   }
-  return keep(options, found, *shrunk, folder, on_threads);
+  const Attempt<void> kept = keep(options, found, *shrunk, folder, on_threads);
+  if (found.shrunk_comes_first()) add_step_notes(steps, found.notes);
+  return kept && !found.shrunk_folder.empty() ? write_steps(found.shrunk_folder, steps) : kept;
 }
 
 }  // namespace

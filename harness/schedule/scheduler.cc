@@ -286,6 +286,7 @@ void DeterministicScheduler::Impl::wake_sleepers() {
     std::pop_heap(sleepers_.begin(), sleepers_.end(), std::greater<>());
     sleepers_.pop_back();
     if (std::exchange(task.has_alarm, false)) {
+      if (&task == running_ && task.state == State::kReady) task.wake_came = true;  // it parks
       if (task.state != State::kParked) continue;
       task.until = now_;
     }

@@ -16,8 +16,12 @@ constexpr std::uint64_t kRunsOneIn = 5;  // a small run costs a quarter of a usu
 constexpr std::uint64_t kSmallRunsMax = 2000;
 constexpr std::uint32_t kSmallCalls = 5;
 constexpr std::uint32_t kSmallEvents = 12;
+// A simulated program makes few runs in a second, and its races show soonest on one key.
+constexpr std::int64_t kSimulatedTimeOneIn = 5;
+constexpr std::uint64_t kSimulatedRunsPerProgram = 200;
+constexpr std::uint32_t kSimulatedSmallEvents = 8;
 
-CampaignOptions first_moments(const CampaignOptions& options) {
+CampaignOptions first_moments(const CampaignOptions& options, bool simulated) {
   CampaignOptions first = options;
   first.jobs = 1;
   first.shards = 1;
@@ -28,16 +32,17 @@ CampaignOptions first_moments(const CampaignOptions& options) {
   first.runs = options.runs
                    ? std::clamp<std::uint64_t>(*options.runs / kRunsOneIn, 1, kSmallRunsMax)
                    : kSmallRunsMax;
-  if (options.time) first.time = *options.time / kTimeOneIn;
+  if (options.time) first.time = *options.time / (simulated ? kSimulatedTimeOneIn : kTimeOneIn);
   return first;
 }
 
 // A backend that cannot be searched, one that waits by yielding for instance, may well be fuzzed.
-CampaignResult run_small_programs(CampaignOptions options, SmallFirst& first) {
+CampaignResult run_small_programs(CampaignOptions options, bool simulated, SmallFirst& first) {
   options.plan.clients = std::min(options.plan.clients, 2U);
   options.plan.topics = std::min(options.plan.topics, 2U);
-  Attempt<SearchResult> searched = search_every_interleaving(
-      options, {.calls = kSmallCalls, .resumes = false, .runs_max = options.runs});
+  SearchScope scope{.calls = kSmallCalls, .resumes = false, .runs_max = options.runs};
+  if (simulated) scope.runs_per_program = kSimulatedRunsPerProgram;
+  Attempt<SearchResult> searched = search_every_interleaving(options, scope);
   if (!searched || searched->campaign.failure) {
     const std::string why = searched ? searched->campaign.failure->text : searched.error().text;
     first.problem = why.substr(0, why.find('\n'));
@@ -48,10 +53,14 @@ CampaignResult run_small_programs(CampaignOptions options, SmallFirst& first) {
   return std::move(searched->campaign);
 }
 
-CampaignResult run_small_plans(CampaignOptions options, SmallFirst& first) {
-  if (options.plan.events <= kSmallEvents) return {};
-  first.events = options.plan.events = kSmallEvents;
-  if (options.plan.variety) options.plan.variety->events = false;
+CampaignResult run_small_plans(CampaignOptions options, bool simulated, SmallFirst& first) {
+  const std::uint32_t events = simulated ? kSimulatedSmallEvents : kSmallEvents;
+  if (options.plan.events <= events) return {};
+  first.events = options.plan.events = events;
+  if (std::optional<Variety>& variety = options.plan.variety) {
+    variety->events = false;
+    if (simulated) variety->keys = variety->sizes = variety->values = variety->bursts = false;
+  }
   CampaignResult result = run_campaign(options);
   first.plans = result.summary.runs;
   return result;
@@ -88,14 +97,16 @@ std::string SmallFirst::text() const {
   return line + (broke ? ": one broke\n" : "\n");
 }
 
-OpenedCampaign run_small_first(const CampaignOptions& options) {
+OpenedCampaign run_small_first(const CampaignOptions& options, bool simulated) {
   const auto began = std::chrono::steady_clock::now();
   OpenedCampaign opened;
   const bool has_stopped = options.earlier != nullptr && !options.earlier->found.empty() &&
                            options.on_violation == OnViolation::kStop;
   if (has_stopped) return {run_campaign(options)};
-  CampaignResult early = run_small_programs(first_moments(options), opened.first);
-  if (early.found.empty()) early = run_small_plans(first_moments(options), opened.first);
+  CampaignResult early =
+      run_small_programs(first_moments(options, simulated), simulated, opened.first);
+  if (early.found.empty())
+    early = run_small_plans(first_moments(options, simulated), simulated, opened.first);
   opened.first.broke = !early.found.empty();
   if (early.failure || (opened.first.broke && options.on_violation == OnViolation::kStop)) {
     opened.campaign = std::move(early);

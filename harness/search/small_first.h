@@ -28,7 +28,9 @@ struct OpenedCampaign {
 /// bugs show there soonest. Each of the two gets a twentieth of the time, and as many runs as cost
 /// about a twentieth of those that were asked for; 2,000 at most. These runs are not in the
 /// summary, unless one of them broke. Three backends are made for one, so this is not for servers.
+/// For a `simulated` adapter program each of the two gets a fifth of the time.
 /// REQUIRES: `options` are those of the first shard.
-[[nodiscard]] OpenedCampaign run_small_first(const CampaignOptions& options);
+[[nodiscard]] OpenedCampaign run_small_first(const CampaignOptions& options,
+                                             bool simulated = false);
 
 }  // namespace causalcheck

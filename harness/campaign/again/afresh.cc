@@ -26,6 +26,8 @@ Attempt<FreshReplays> replay_afresh(const CampaignOptions& options, const Plan& 
   // On threads it may show itself in another of the ways in which it showed itself then.
   std::set<std::string> classes{std::string(kind)};
   if (recorded != nullptr) classes.merge(classes_of(check(*recorded, options.grounding)));
+  Simulated* const simulation = fresh.runner().simulation();
+  if (simulation != nullptr) simulation->trace();
   FreshReplays came;
   came.can_lag = !fresh.runner().nodes_that_can_lag().empty();
   Replays& replays = came.replays;
@@ -39,6 +41,7 @@ Attempt<FreshReplays> replay_afresh(const CampaignOptions& options, const Plan& 
     ++replays.tries;
     if (fails) ++replays.fails;
   }
+  if (simulation != nullptr) came.steps = simulation->steps();
   return came;
 }
 

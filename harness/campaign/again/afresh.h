@@ -4,12 +4,14 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "checker/history.h"
 #include "harness/campaign/artifacts.h"
 #include "harness/campaign/campaign.h"
 #include "harness/plan/plan.h"
 #include "harness/refusal.h"
+#include "harness/simulated.h"
 #include "harness/text/words.h"
 
 namespace causalcheck {
@@ -17,9 +19,10 @@ namespace causalcheck {
 /// How a run fared that was made again on a backend made anew, as `causalcheck replay` does it.
 struct FreshReplays {
   Replays replays{};
-  bool at_once = false;    // it failed in the first run that this backend ever made
-  bool by_chance = false;  // it failed, and later it did not
-  bool can_lag = false;    // a replay could let nodes of this backend lag
+  bool at_once = false;                // it failed in the first run that this backend ever made
+  bool by_chance = false;              // it failed, and later it did not
+  bool can_lag = false;                // a replay could let nodes of this backend lag
+  std::vector<SimulatedStep> steps{};  // of a simulation, traced
 };
 
 /// Runs `plan` again on a backend made anew, on threads several times and with the calls of

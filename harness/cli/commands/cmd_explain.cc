@@ -1,5 +1,6 @@
 #include <CLI/CLI.hpp>
 #include <cstdio>
+#include <filesystem>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <utility>
@@ -8,6 +9,7 @@
 #include "checker/checker.h"
 #include "checker/explain.h"
 #include "checker/holdback/holdback.h"
+#include "harness/campaign/simulation/step_text.h"
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/documents/commands.h"
 #include "harness/cli/options/checked_file.h"
@@ -17,6 +19,7 @@
 #include "harness/cli/print/json/keyed_report_json.h"
 #include "harness/cli/print/json/report_json.h"
 #include "harness/cli/run_files.h"
+#include "harness/files/files.h"
 #include "harness/record/hold_events.h"
 #include "harness/report/html_report.h"
 
@@ -105,6 +108,11 @@ ExitCode run_explain(const ExplainArguments& arguments) {
     print_json(arguments, runs.front(), file->own, report);
   } else {
     print_text(arguments, file->own, report, judging->grounding);
+    // The artifact of a simulated run has its storage calls beside its history.
+    const auto steps = std::filesystem::path(runs.front().path).replace_filename(kStepsFile);
+    if (runs.front().path != arguments.path) {
+      if (const Attempt<std::string> text = read_file(steps.string())) print('\n' + *text);
+    }
   }
   return exit_code_of(report.verdict);
 }

@@ -63,6 +63,7 @@ void tell_interruption(CampaignResult& result) {
 /// What `fuzz` tests, as far as the options do not say.
 struct Tested {
   bool small_first = false;
+  bool simulated = false;
   std::shared_ptr<SearchSubject> search{};
 };
 
@@ -123,10 +124,15 @@ Result<Tested> choose_subject(const FuzzArguments& a, CampaignOptions& options) 
     options.plan.topics = kTopicsForIsolation;
   }
   const Execution execution = declared.execution;
-  if (const auto fit = check_limits(options.limits, execution); !fit) {
+  Tested tested;
+  tested.simulated = powers_of(**first).simulation != nullptr;
+  if (const auto fit = check_limits(options.limits, execution); !fit && !tested.simulated) {
     return rejected(fit.error().text);
   }
-  Tested tested;
+  if (tested.simulated && !a.events_given) {
+    constexpr std::uint32_t kSimulatedEvents = 24;  // each takes several steps of another process
+    options.plan.events = kSimulatedEvents;
+  }
   if (a.every_interleaving) {
     const auto search = use_search(scope_of(a, options), **first, options);
     if (!search) return rejected("--every-interleaving: " + search.error().text);
@@ -160,7 +166,7 @@ void run_with_progress(CampaignOptions options, const Tested& tested, Logbook& l
   options.on_problem = [&](const std::string& problem) { progress.complain_now(problem); };
   options.on_search = options.on_problem;
   if (tested.small_first) {
-    OpenedCampaign opened = run_small_first(options);
+    OpenedCampaign opened = run_small_first(options, tested.simulated);
     outcome.searched.first = std::move(opened.first);
     outcome.campaign = std::move(opened.campaign);
   } else {

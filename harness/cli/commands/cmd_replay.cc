@@ -13,6 +13,7 @@
 #include "harness/campaign/again/classes.h"
 #include "harness/campaign/again/delays.h"
 #include "harness/campaign/run_again.h"
+#include "harness/campaign/simulation/step_text.h"
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/commands/replay/recorded.h"
 #include "harness/cli/documents/commands.h"
@@ -42,6 +43,7 @@ struct ReplayArguments {
   std::vector<std::string> environment{};
   std::uint32_t times = 0;  // 0: what suits the backend
   bool json = false;
+  bool debug = false;
 };
 
 /// Says that nothing could be run: with --json as an object too.
@@ -116,6 +118,14 @@ void pass_on(const std::vector<ServerLog>& logs) {
   }
 }
 
+void add_steps(Simulated& simulation, Shown& shown) {
+  const std::vector<std::string> lines = step_lines(simulation.steps());
+  shown.text += '\n';
+  for (const std::string& line : lines) shown.text += line + '\n';
+  shown.json["steps"] = lines;
+  for (const std::string& warning : simulation.take_warnings()) complain(warning);
+}
+
 ExitCode run_replay(const ReplayArguments& a) {
   const Attempt<Judging> judging = understand(a.words);
   if (!judging) return refuse(judging.error().text);
@@ -128,12 +138,18 @@ ExitCode run_replay(const ReplayArguments& a) {
       set_environment(a.environment, recorded->plan.environment);
   if (!environment) return refuse(environment.error().text);
   const std::string spec = a.backend.empty() ? hide_secrets(recorded->plan.backend) : a.backend;
+  adapter_is_debugged = a.debug;
   Result<std::unique_ptr<Backend>> backend = backend_of(spec);
   if (!backend) {
     return refuse_recorded_backend(a, spec, backend.error().text, exit_code_of(backend.error()));
   }
   const auto* owner = powers_of(**backend).servers;
-  if (const auto fit = check_limits(*limits, (*backend)->declare().execution); !fit) {
+  Simulated* const simulation = powers_of(**backend).simulation;
+  if (simulation != nullptr) {
+    simulation->trace();
+  } else if (a.debug) {
+    return refuse("--debug applies only to an adapter program that calls simulate");
+  } else if (const auto fit = check_limits(*limits, (*backend)->declare().execution); !fit) {
     return refuse(fit.error().text);
   }
   RunnerOptions options = judged_alike(*recorded, *judging);
@@ -181,6 +197,7 @@ ExitCode run_replay(const ReplayArguments& a) {
     // What holds in one run that came out well says nothing.
     if (tally.is_missed()) shown.text.resize(shown.text.find('\n') + 1);
     if (a.json) shown.json = report_members(made.report, runner.history());
+    if (simulation != nullptr) add_steps(*simulation, shown);
   }
   pass_on(shown.logs);
   print(a.json ? replay_to_json(std::move(shown.json), tally) : replay_to_text(tally) + shown.text);
@@ -214,6 +231,9 @@ void add_replay(CLI::App& program, Action& action) {
       ->type_name("NAME[=VALUE]")
       ->allow_extra_args(false)
       ->take_all();
+  command->add_flag("--debug", a->debug,
+                    "Wait without limit for a simulated adapter, so that it can stand at a "
+                    "breakpoint; name the debugger in --backend");
   add_file_options(*command, a->words);
   add_claim_options(*command, a->words);
   add_timeout_options(*command, a->limits);
