@@ -1,0 +1,364 @@
+// SimulatedS3 of simulation.d.ts.
+'use strict';
+const {createHash} = require('node:crypto');
+const {Readable} = require('node:stream');
+const {throughGates, callSite, shown, warn, faults} = require('./simulation-steps.js');
+const {trueTime} = require('./simulation-world.js');
+
+/** @typedef {import('./simulation').S3Response} Response */
+/** @typedef {{method: string, bucket: string, key: string, query: URLSearchParams, headers: Record<string, string>, body: Buffer}} Request */
+/**
+ * A delete marker has no body. A version that a later write replaced is kept for stale listings, and is `gone`.
+ * @typedef {{number: number, id: string, time: number, body?: Buffer, etag?: string, headers: Record<string, string>, gone?: boolean}} Version
+ */
+/** @typedef {{versioning: boolean, objects: Map<string, Version[]>}} Bucket */
+
+const KEPT_HEADERS = /^(x-amz-meta-.*|content-(type|language|disposition|encoding)|cache-control|expires)$/;
+const UNSUPPORTED = ['uploads', 'uploadId', 'acl', 'tagging', 'lifecycle', 'policy', 'cors', 'attributes', 'select', 'location'];
+const ENTITIES = {amp: '&', lt: '<', gt: '>', quot: '"', apos: "'"};
+
+/** @param {unknown} text */
+const escaped = (text) => String(text).replace(/[&<>\r]/g, (c) => ({'&': '&amp;', '<': '&lt;', '>': '&gt;'})[c] ?? '&#13;');
+/** @param {string} text */
+const unescaped = (text) => text.replace(/&(#x?)?(\w+);/g, (_, mark, name) =>
+  (mark ? String.fromCodePoint(parseInt(name, mark === '#x' ? 16 : 10)) : Reflect.get(ENTITIES, name)));
+/** An XML element for each member that is defined. @param {Record<string, unknown>} members */
+const elements = (members) => Object.entries(members).map(([name, value]) => (value === undefined || value === null ? '' : `<${name}>${escaped(value)}</${name}>`)).join('');
+/** @param {string} a @param {string} b */
+const inByteOrder = (a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b));
+
+/** @param {number} status @param {Record<string, string>} [headers] @param {Uint8Array} [body] @returns {Response} */
+const reply = (status, headers = {}, body = Buffer.alloc(0)) =>
+  ({status, headers: {date: new Date(trueTime()).toUTCString(), 'content-length': String(body.length), ...headers}, body});
+/** @param {number} status @param {string} root @param {string} content */
+const xml = (status, root, content) =>
+  reply(status, {'content-type': 'application/xml'}, Buffer.from(`<?xml version="1.0" encoding="UTF-8"?>\n<${root}>${content}</${root}>`));
+/** @param {number} status @param {string} code */
+const failure = (status, code) => xml(status, 'Error', elements({Code: code, Message: code}));
+
+/** @param {string} condition @param {Version | undefined} version */
+const matches = (condition, version) => version !== undefined &&
+  condition.split(',').some((tag) => tag.trim() === '*' || `"${tag.trim().replace(/^W\/|"/g, '')}"` === version.etag);
+
+/** The content of a body that the AWS SDK has streamed. @param {Buffer} body */
+function withoutChunks(body) {
+  const parts = [];
+  for (let at = 0, size; (size = parseInt(body.toString('latin1', at, at + 16), 16)) > 0; at += size + 2) {
+    at = body.indexOf('\r\n', at) + 2;
+    parts.push(body.subarray(at, at + size));
+  }
+  return Buffer.concat(parts);
+}
+
+/** @param {import('./simulation').S3Request} request @returns {Request} */
+function parsed({method, url, headers = {}, body = ''}) {
+  // Not URL.pathname, which would resolve the dots in a key.
+  const [, host, pathname, search] = /^\w+:\/\/([^/?]*)\/?([^?]*)\??(.*)$/s.exec(url) ?? [];
+  if (host === undefined) throw new TypeError(`SimulatedS3: ${url} is no URL`);
+  const inHost = /^(.+)\.(s3[.-]|\w+\.r2\.)/.exec(host)?.[1];
+  const [bucket, ...rest] = inHost ? [inHost, pathname] : pathname.split('/');
+  const bytes = Buffer.from(body), isChunked = headers['content-encoding']?.includes('aws-chunked');
+  return {method, bucket, key: decodeURIComponent(rest.join('/')), query: new URLSearchParams(search), headers,
+          body: isChunked ? withoutChunks(bytes) : bytes};
+}
+
+class Buckets {
+  /** @type {Map<string, Bucket>} */
+  #buckets = new Map();
+  #writes = 0;
+
+  /** @param {boolean} versioning @param {number} pageSize */
+  constructor(versioning, pageSize) {
+    this.versioning = versioning;
+    this.pageSize = pageSize;
+  }
+
+  /** @param {Request} request @param {boolean} isStale @returns {Response} */
+  answer(request, isStale) {
+    const response = this.#route(this.#bucket(request.bucket), request, isStale);
+    return request.method === 'HEAD' ? {...response, body: Buffer.alloc(0)} : response;
+  }
+
+  /** @param {string} name */
+  #bucket(name) {
+    const bucket = this.#buckets.get(name) ?? {versioning: this.versioning, objects: new Map()};
+    this.#buckets.set(name, bucket);
+    return bucket;
+  }
+
+  /** @param {Bucket} bucket @param {Request} request @param {boolean} isStale */
+  #route(bucket, request, isStale) {
+    const {method, key, query, body} = request;
+    const unsupported = UNSUPPORTED.find((name) => query.has(name));
+    if (unsupported === undefined && request.bucket) {
+      if (key && (method === 'GET' || method === 'HEAD')) return this.#get(bucket, request);
+      if (key && method === 'PUT') return this.#put(bucket, request);
+      if (key && method === 'DELETE') return this.#delete(bucket, key, query.get('versionId'), request.headers['if-match']);
+      if (method === 'POST' && query.has('delete')) return this.#deleteMany(bucket, body.toString());
+      if (method === 'PUT' && query.has('versioning')) bucket.versioning = body.includes('Enabled');
+      if (method === 'PUT' || method === 'HEAD') return reply(200);
+      if (method === 'GET' && query.has('versioning')) {
+        return xml(200, 'VersioningConfiguration', bucket.versioning ? elements({Status: 'Enabled'}) : '');
+      }
+      if (method === 'GET') return query.has('versions') ? this.#listVersions(bucket, request) : this.#list(bucket, request, isStale);
+    }
+    warn(`SimulatedS3 does not implement ${method} ${unsupported ? `?${unsupported}` : `of ${key ? 'an object' : 'a bucket'}`}, and answers 501`);
+    return failure(501, 'NotImplemented');
+  }
+
+  /** The newest version, or the one with this id. @param {Bucket} bucket @param {string} key @param {string | null} [id] */
+  #version(bucket, key, id = null) {
+    return bucket.objects.get(key)?.filter((version) => !version.gone && (id === null || version.id === id)).at(-1);
+  }
+
+  /** @param {Bucket} bucket @param {string} key @param {Buffer | undefined} body @param {Record<string, string>} headers */
+  #add(bucket, key, body, headers) {
+    const number = ++this.#writes, versions = bucket.objects.get(key) ?? [];
+    const id = bucket.versioning ? `v${String(number).padStart(8, '0')}` : 'null';
+    for (const version of versions) version.gone ||= version.id === id;
+    const etag = body && `"${createHash('md5').update(body).digest('hex')}"`;
+    const gone = !body && !versions.some((version) => !version.gone) && !bucket.versioning;
+    /** @type {Version} */
+    const version = {number, id, time: Math.floor(trueTime() / 1000) * 1000, body, etag, headers, gone};
+    bucket.objects.set(key, [...versions, version]);
+    return version;
+  }
+
+  /** @param {Version} version @returns {Record<string, string>} */
+  static #identity({id, etag}) {
+    return {...(etag && {etag}), ...(id !== 'null' && {'x-amz-version-id': id})};
+  }
+
+  /** @param {Bucket} bucket @param {Request} request */
+  #get(bucket, {key, query, headers}) {
+    const version = this.#version(bucket, key, query.get('versionId'));
+    if (!version?.body) {
+      if (!query.has('versionId')) return failure(404, 'NoSuchKey');
+      return version ? failure(405, 'MethodNotAllowed') : failure(404, 'NoSuchVersion');
+    }
+    if (headers['if-match'] && !matches(headers['if-match'], version)) return failure(412, 'PreconditionFailed');
+    const told = {...Buckets.#identity(version), 'last-modified': new Date(version.time).toUTCString()};
+    if (headers['if-none-match'] && matches(headers['if-none-match'], version)) return reply(304, told);
+    const all = {'content-type': 'binary/octet-stream', 'accept-ranges': 'bytes', ...version.headers, ...told};
+    const [, from, to] = /^bytes=(\d*)-(\d*)$/.exec(headers.range ?? '') ?? [];
+    if (!from && !to) return reply(200, all, Buffer.from(version.body));
+    const size = version.body.length;
+    const first = from ? Number(from) : Math.max(0, size - Number(to)), last = from && to ? Math.min(Number(to), size - 1) : size - 1;
+    if (first > last) return failure(416, 'InvalidRange');
+    return reply(206, {...all, 'content-range': `bytes ${first}-${last}/${size}`}, Buffer.from(version.body.subarray(first, last + 1)));
+  }
+
+  /** The error if a write's If-Match is not met. @param {string | undefined} condition @param {Version | undefined} current */
+  static #unmet(condition, current) {
+    if (condition && !current?.body) return failure(404, 'NoSuchKey');
+    return condition && !matches(condition, current) ? failure(412, 'PreconditionFailed') : undefined;
+  }
+
+  /** @param {Bucket} bucket @param {Request} request */
+  #put(bucket, {key, headers, body}) {
+    const current = this.#version(bucket, key);
+    if (headers['if-none-match'] && headers['if-none-match'].replaceAll('"', '') !== '*') return failure(501, 'NotImplemented');
+    if (headers['if-none-match'] && current?.body) return failure(412, 'PreconditionFailed');
+    const unmet = Buckets.#unmet(headers['if-match'], current);
+    if (unmet) return unmet;
+    const kept = Object.fromEntries(Object.entries(headers).filter(([name, value]) => KEPT_HEADERS.test(name) && value !== 'aws-chunked'));
+    if (!headers['x-amz-copy-source']) return reply(200, Buckets.#identity(this.#add(bucket, key, body, kept)));
+    const [place, id = null] = headers['x-amz-copy-source'].replace(/^\//, '').split('?versionId=');
+    const [name, ...rest] = decodeURIComponent(place).split('/');
+    const source = this.#version(this.#bucket(name), rest.join('/'), id);
+    if (!source?.body) return failure(404, 'NoSuchKey');
+    const changed = Buckets.#unmet(headers['x-amz-copy-source-if-match'], source);
+    if (changed) return changed;
+    const copy = this.#add(bucket, key, source.body, headers['x-amz-metadata-directive'] === 'REPLACE' ? kept : source.headers);
+    const response = xml(200, 'CopyObjectResult', elements({ETag: copy.etag, LastModified: new Date(copy.time).toISOString()}));
+    return {...response, headers: {...response.headers, ...Buckets.#identity(copy)}};
+  }
+
+  /** @param {Bucket} bucket @param {string} key @param {string | null} id @param {string | undefined} condition */
+  #delete(bucket, key, id, condition) {
+    const version = this.#version(bucket, key, id);
+    const unmet = Buckets.#unmet(condition, version);
+    if (unmet) return unmet;
+    if (id !== null) {
+      if (version) version.gone = true;
+      return reply(204, {'x-amz-version-id': id});
+    }
+    const marker = this.#add(bucket, key, undefined, {});
+    return reply(204, marker.gone ? {} : {...Buckets.#identity(marker), 'x-amz-delete-marker': 'true'});
+  }
+
+  /** @param {Bucket} bucket @param {string} body */
+  #deleteMany(bucket, body) {
+    const results = [...body.matchAll(/<Object>(.*?)<\/Object>/gs)].map(([, object]) => {
+      const [key, id, etag] = ['Key', 'VersionId', 'ETag'].map((name) => new RegExp(`<${name}>(.*?)</`, 's').exec(object)?.[1])
+        .map((text) => text && unescaped(text));
+      const {status} = this.#delete(bucket, key ?? '', id ?? null, etag);
+      if (status !== 204) return `<Error>${elements({Key: key, Code: status === 404 ? 'NoSuchKey' : 'PreconditionFailed'})}</Error>`;
+      return body.includes('<Quiet>true') ? '' : `<Deleted>${elements({Key: key, VersionId: id})}</Deleted>`;
+    });
+    return xml(200, 'DeleteResult', results.join(''));
+  }
+
+  /** What both kinds of listing begin with. @param {Bucket} bucket @param {URLSearchParams} query */
+  #listing(bucket, query) {
+    const prefix = query.get('prefix') ?? '', encodes = query.get('encoding-type') === 'url';
+    return {
+      prefix,
+      keys: [...bucket.objects.keys()].filter((key) => key.startsWith(prefix)).sort(inByteOrder),
+      limit: Math.min(Number(query.get('max-keys') ?? 1000), this.pageSize),
+      coded: (/** @type {string | undefined} */ text) => (encodes && text ? encodeURIComponent(text).replaceAll('%2F', '/') : text),
+      head: {MaxKeys: query.get('max-keys') ?? 1000, EncodingType: query.get('encoding-type')},
+    };
+  }
+
+  /** @param {Version} version */
+  static #described({time, etag, body}) {
+    return {LastModified: new Date(time).toISOString(), ETag: etag, Size: body?.length, StorageClass: body && 'STANDARD'};
+  }
+
+  /** A stale listing lacks the last write under its prefix. @param {Bucket} bucket @param {Request} request @param {boolean} isStale */
+  #list(bucket, {query, bucket: name}, isStale) {
+    const {prefix, keys, limit, coded, head} = this.#listing(bucket, query);
+    const delimiter = query.get('delimiter') ?? '', token = query.get('continuation-token');
+    const after = token ? Buffer.from(token, 'base64url').toString() : query.get('start-after') ?? query.get('marker') ?? '';
+    const newest = (/** @type {string} */ key) => bucket.objects.get(key)?.at(-1)?.number ?? 0;
+    const lastWrite = isStale ? keys.reduce((most, key) => Math.max(most, newest(key)), 0) : -1;
+    /** @type {Map<string, Version | undefined>} a common prefix has no version */
+    const rows = new Map();
+    for (const key of keys) {
+      const version = newest(key) === lastWrite ? bucket.objects.get(key)?.at(-2) : this.#version(bucket, key);
+      const cut = delimiter ? key.indexOf(delimiter, prefix.length) : -1;
+      const row = cut < 0 ? key : key.slice(0, cut + delimiter.length);
+      if (version?.body && inByteOrder(key, after) > 0 && row !== after) rows.set(row, cut < 0 ? version : undefined);
+    }
+    const page = [...rows].slice(0, limit), last = page.length < rows.size ? page.at(-1)?.[0] : undefined;
+    const next = query.get('list-type') === '2'
+      ? {KeyCount: page.length, ContinuationToken: token, NextContinuationToken: last && Buffer.from(last).toString('base64url')}
+      : {Marker: coded(after), NextMarker: coded(last)};
+    return xml(200, 'ListBucketResult',
+      elements({Name: name, Prefix: coded(prefix), Delimiter: coded(delimiter || undefined), ...head, IsTruncated: last !== undefined, ...next}) +
+      page.map(([key, version]) => (version ? `<Contents>${elements({Key: coded(key), ...Buckets.#described(version)})}</Contents>` : '')).join('') +
+      page.map(([key, version]) => (version ? '' : `<CommonPrefixes>${elements({Prefix: coded(key)})}</CommonPrefixes>`)).join(''));
+  }
+
+  /** @param {Bucket} bucket @param {Request} request */
+  #listVersions(bucket, {query, bucket: name}) {
+    const {prefix, keys, limit, coded, head} = this.#listing(bucket, query);
+    const after = query.get('key-marker') ?? '';
+    const marker = bucket.objects.get(after)?.filter(({id}) => id === query.get('version-id-marker')).at(-1)?.number ?? 0;
+    const rows = keys.flatMap((key) => (bucket.objects.get(key) ?? []).filter(({gone}) => !gone).reverse()
+      .map((version, age) => ({key, version, age}))
+      .filter(({version}) => inByteOrder(key, after) > 0 || (key === after && version.number < marker)));
+    const page = rows.slice(0, limit), last = page.length < rows.length ? page.at(-1) : undefined;
+    return xml(200, 'ListVersionsResult',
+      elements({Name: name, Prefix: coded(prefix), ...head, IsTruncated: last !== undefined,
+                NextKeyMarker: coded(last?.key), NextVersionIdMarker: last?.version.id}) +
+      page.map(({key, version, age}) => {
+        const tag = version.body ? 'Version' : 'DeleteMarker';
+        return `<${tag}>${elements({Key: coded(key), VersionId: version.id, IsLatest: age === 0, ...Buckets.#described(version)})}</${tag}>`;
+      }).join(''));
+  }
+}
+
+/** @param {string} fault */
+function socketError(fault) {
+  const code = fault === 'refuse' ? 'ECONNREFUSED' : fault === 'reset' || fault === 'truncate' ? 'ECONNRESET' : 'ETIMEDOUT';
+  return Object.assign(new Error(`${code} (injected: ${fault})`), {code});
+}
+
+/** An aborted request may still take effect. @template T @param {() => Promise<T>} send @param {any} signal @returns {Promise<T>} */
+function abortable(send, signal) {
+  if (!signal) return send();
+  const reason = () => signal.reason ?? Object.assign(new Error('Request aborted'), {name: 'AbortError'});
+  if (signal.aborted) return Promise.reject(reason());
+  return new Promise((resolve, reject) => {
+    const abort = () => reject(reason());
+    signal.addEventListener?.('abort', abort, {once: true});
+    send().then(resolve, reject).finally(() => signal.removeEventListener?.('abort', abort));
+  });
+}
+
+/** @param {Response & {isCut?: boolean}} response @param {() => unknown} error */
+async function* bodyOf({body, isCut}, error) {
+  yield isCut ? body.subarray(0, body.length >> 1) : body;
+  if (isCut) throw error();
+}
+
+class SimulatedS3 {
+  endpoint = 'http://s3.simulated.invalid';
+  #buckets;
+
+  constructor({versioning = false, pageSize = 1000} = {}) {
+    this.#buckets = new Buckets(versioning, pageSize);
+    for (const fault of ['truncate', 'throttle', 'conflict', 'stale-list']) faults.add(fault);
+  }
+
+  /** @param {import('./simulation').S3Request} request */
+  respond(request) {
+    return this.#buckets.answer(parsed(request), false);
+  }
+
+  /**
+   * @param {import('./simulation').S3Request} sent @param {string} where @param {(fault: string) => unknown} error
+   * @returns {Promise<Response & {isCut?: boolean}>}
+   */
+  #send(sent, where, error) {
+    const request = parsed(sent), {method, key, headers, body} = request;
+    const reads = method === 'GET' || method === 'HEAD';
+    const conditions = ['if-match', 'if-none-match'].filter((name) => headers[name]);
+    const effect = (/** @type {string | undefined} */ fault) => {
+      if (fault === 'throttle') return failure(503, 'SlowDown');
+      if (fault === 'conflict') return failure(409, conditions.length > 0 ? 'ConditionalRequestConflict' : 'OperationAborted');
+      const response = this.#buckets.answer(request, fault === 'stale-list');
+      return {...response, isCut: fault === 'truncate'};
+    };
+    const place = `${request.bucket}/${key}`;
+    const text = `${method} ${place}${key ? '' : `?${request.query.get('prefix') ?? ''}`}`;
+    const brief = (/** @type {Uint8Array} */ bytes) => /causalcheck \w{16} \w{8} \w \S+ \d+ /.exec(Buffer.from(bytes).toString())?.[0] ?? '';
+    return throughGates({
+      kind: !reads ? 'write' : key || method === 'HEAD' ? 'read' : 'list',
+      key: key && !headers['x-amz-copy-source'] ? place : undefined,
+      s3: true, text, where, effect, error,
+      detail: () => [text.length > 70 ? `${method} ...${text.slice(-60)}` : text, ...conditions, brief(body)].join(' ').trimEnd(),
+      told: (response) => `${response.status} ${key || !reads ? brief(response.body) : shown(keysIn(response.body))}`.trimEnd(),
+    });
+  }
+
+  fetch = async (/** @type {any} */ input, /** @type {any} */ init) => {
+    const {Request, Response, ReadableStream} = /** @type {any} */ (globalThis);
+    const where = callSite();
+    const request = input instanceof Request && !init ? input : new Request(input, init);
+    const body = request.body ? Buffer.from(await request.arrayBuffer()) : undefined;
+    const sent = {method: request.method, url: request.url, headers: Object.fromEntries(request.headers), body};
+    const error = (/** @type {string} */ fault) => new TypeError('fetch failed', {cause: socketError(fault)});
+    const response = await abortable(() => this.#send(sent, where, error), init?.signal ?? request.signal);
+    if (response.body.length === 0 && response.isCut) throw error('truncate');
+    if (!response.isCut) return new Response(response.body.length === 0 ? null : response.body, response);
+    const parts = bodyOf(response, () => new TypeError('terminated', {cause: socketError('truncate')}));
+    const pull = async (/** @type {any} */ controller) => controller.enqueue((await parts.next()).value);
+    return new Response(new ReadableStream({pull}), response);
+  };
+
+  requestHandler = {
+    handle: async (/** @type {any} */ request, /** @type {any} */ {abortSignal} = {}) => {
+      const where = callSite();
+      const query = new URLSearchParams(Object.entries(request.query ?? {}).map(([name, value]) => /** @type {[string, string]} */ ([name, String(value ?? '')])));
+      const headers = Object.fromEntries(Object.entries(request.headers).map(([name, value]) => [name.toLowerCase(), String(value)]));
+      const parts = [];
+      for await (const part of request.body?.[Symbol.asyncIterator] ? request.body : [request.body ?? '']) parts.push(Buffer.from(part));
+      const sent = {method: request.method, url: `http://${request.hostname}${request.path}?${query}`, headers, body: Buffer.concat(parts)};
+      const response = await abortable(() => this.#send(sent, where, socketError), abortSignal);
+      const body = Readable.from(bodyOf(response, () => socketError('truncate')), {objectMode: false});
+      return {response: {statusCode: response.status, headers: response.headers, body}};
+    },
+    updateHttpClientConfig() {},
+    httpHandlerConfigs: () => ({}),
+  };
+}
+
+/** The last parts of the keys in a listing. @param {Uint8Array} body */
+function keysIn(body) {
+  return [...Buffer.from(body).toString().matchAll(/<Key>(?:[^<]*\/)?([^<]*)<\/Key>/g)].map(([, key]) => key);
+}
+
+module.exports = {SimulatedS3};

@@ -1,0 +1,406 @@
+// The program's side of docs/lock-step-protocol.md: read a line, run until nothing more can happen, write a report.
+'use strict';
+const fs = require('node:fs');
+const path = require('node:path');
+const {fileURLToPath} = require('node:url');
+const {inspect} = require('node:util');
+const {owner, real, skews, jobs, nextTimer, fireTimer, setTime, resetWorld} = require('./simulation-world.js');
+
+/** @typedef {{fault?: string, through?: boolean}} Opening */
+/**
+ * One call of what lies below the code under test.
+ * @typedef {object} StorageCall
+ * @property {'read' | 'write' | 'list'} kind
+ * @property {string | undefined} key the one thing that it touches, if there is only one
+ * @property {string} text
+ * @property {(fault?: string) => unknown} effect
+ * @property {(fault: string) => unknown} error
+ * @property {() => string} detail `text` with all arguments
+ * @property {(result: any) => string} [told]
+ * @property {string} [where]
+ * @property {boolean} [s3]
+ */
+
+const TICK_MS = 250;
+const TICKS_TO_BLAME_A_HANDLE = 2;
+const TICKS_TO_GIVE_UP_ON_IDLE = 12;
+const REAL_WAIT_MS = 2000;  // for a storage call that waits for a socket,
+const REAL_WAIT_BESIDE_TIMERS_MS = 50;  // or perhaps for a virtual timer
+const FREE_PASSES = 1000;
+const NOBODY = {client: '', request: 0};
+
+const state = {
+  tracing: false,
+  /** Outside a run, so many storage calls may still pass without a gate. */
+  freePasses: 100 * FREE_PASSES,
+  /** @type {Map<number, (opening: Opening) => void>} */
+  gates: new Map(),
+  lastGate: 0,
+  effects: 0,  // under way
+  requests: 0,  // open
+  /** What keeps the event loop from ever being empty. */
+  outside: '',
+  /** @type {Set<string>} that can strike */
+  faults: new Set(['delay', 'drop-request', 'drop-answer', 'late-request', 'refuse', 'reset', 'partition', 'flip']),
+  responses: '',
+  /** @type {{gates: object[], timer_us?: number, results?: object[], notes?: string[], warnings?: string[]}} */
+  report: {gates: []},
+};
+
+/** @param {string} text */
+const warn = (text) => void (state.report.warnings ??= []).push(text);
+
+/** @param {unknown} value */
+function shown(value) {
+  if (value instanceof Uint8Array) return JSON.stringify(Buffer.from(value.subarray(0, 4000)).toString());
+  if (value instanceof Error) return String(value);
+  return inspect(value, {depth: 3, breakLength: Infinity, compact: true, maxStringLength: 4000, maxArrayLength: 8});
+}
+
+/** The place that makes a storage call, and the nearest one outside node_modules. Empty unless the run is traced. */
+function callSite() {
+  if (!state.tracing) return '';
+  const limit = Error.stackTraceLimit;
+  Error.stackTraceLimit = 60;
+  const stack = String(new Error().stack);
+  Error.stackTraceLimit = limit;
+  const places = stack.split('\n').flatMap((line) => {
+    const [, name, row] = /(?:\(|at (?:async )?)((?:file:\/\/)?\/.*):(\d+):\d+\)?$/.exec(line) ?? [];
+    const file = name?.startsWith('file:') ? fileURLToPath(name) : name;
+    const isOurs = file && path.dirname(file) === __dirname && /^(causalcheck|simulation(-\w+)?)\.js$/.test(path.basename(file));
+    return file && !isOurs ? [`${path.relative('.', file)}:${row}`] : [];
+  });
+  const own = places.find((place) => !place.includes('node_modules/'));
+  const first = (places[0] ?? '').replace(/.*node_modules\//, '');
+  return own === undefined || own === places[0] ? first : `${first}, from ${own}`;
+}
+
+/** @param {{id: number} & Record<string, unknown>} gate @returns {Promise<Opening>} */
+function stopAt(gate) {
+  state.report.gates.push(gate);
+  return new Promise((open) => state.gates.set(gate.id, open));
+}
+
+/** @param {StorageCall} call @param {number} id @param {string} [fault] @returns {Promise<{value?: any, error?: unknown}>} */
+async function takeEffect(call, id, fault) {
+  const gates = state.gates;
+  ++state.effects;
+  let outcome;
+  try {
+    outcome = {value: await call.effect(fault)};
+  } catch (error) {
+    outcome = {error};
+  }
+  if (gates !== state.gates) return new Promise(() => {});  // its run is over
+  --state.effects;
+  if (state.tracing) {
+    const text = 'error' in outcome ? `throws ${shown(outcome.error)}` : (call.told ?? shown)(outcome.value);
+    (state.report.results ??= []).push({id, text});
+  }
+  return outcome;
+}
+
+/** Stops `call` before its effect and before its response, and acts out the fault that strikes it. @param {StorageCall} call */
+async function throughGates(call) {
+  if (state.freePasses > 0) {
+    --state.freePasses;
+    return call.effect();
+  }
+  const id = ++state.lastGate;
+  const {client, request} = owner.getStore() ?? NOBODY;
+  const {kind, key, text, s3} = call;
+  const traced = state.tracing ? {detail: call.detail(), where: call.where ?? callSite()} : undefined;
+  const {fault, through} = await stopAt({id, request, client, kind, key, text, s3, ...traced});
+  if (fault === 'late-request') stopAt({id}).then(() => takeEffect(call, id));
+  if (fault === 'late-request' || fault === 'refuse' || fault === 'drop-request') throw call.error(fault);
+  const outcome = await takeEffect(call, id, fault);
+  if (!through) await stopAt({id});
+  if (fault === 'drop-answer' || fault === 'reset') throw call.error(fault);
+  if ('error' in outcome) throw outcome.error;
+  return outcome.value;
+}
+
+/** Blocking input and output, which keeps nothing open in the event loop. */
+class Pipe {
+  // Node.js makes its own descriptors non-blocking.
+  #input = Pipe.#reopened('/dev/stdin', 'r', 0);
+  #output = Pipe.#reopened('/dev/stdout', 'a', 1);
+  #buffer = Buffer.allocUnsafe(1 << 16);
+  #size = 0;
+
+  /** @param {string} name @param {string} flags @param {number} descriptor */
+  static #reopened(name, flags, descriptor) {
+    return fs.fstatSync(descriptor).isFIFO() && fs.existsSync(name) ? fs.openSync(name, flags) : descriptor;
+  }
+
+  /** @param {number} ms */
+  static sleep(ms) {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+  }
+
+  /** @param {() => number} transfer */
+  static #blocking(transfer) {
+    for (;;) {
+      try {
+        return transfer();
+      } catch (error) {
+        if (Object(error).code !== 'EAGAIN' && Object(error).code !== 'EINTR') throw error;
+        Pipe.sleep(0.1);
+      }
+    }
+  }
+
+  /** The next line, parsed; a shutdown at the end of the input. */
+  read() {
+    let end = this.#size === 0 ? -1 : this.#buffer.indexOf(10);
+    while (end < 0 || end >= this.#size) {
+      if (this.#size === this.#buffer.length) this.#buffer = Buffer.concat([this.#buffer], 2 * this.#size);
+      const from = this.#size;
+      this.#size += Pipe.#blocking(() => fs.readSync(this.#input, this.#buffer, from, this.#buffer.length - from, null));
+      if (this.#size === from) return {op: 'shutdown'};
+      end = this.#buffer.indexOf(10, from);
+    }
+    const line = this.#buffer.toString('utf8', 0, end);
+    if (end + 1 < this.#size) this.#buffer.copyWithin(0, end + 1, this.#size);
+    this.#size -= end + 1;
+    return JSON.parse(line);
+  }
+
+  /** @param {string} text */
+  write(text) {
+    const bytes = Buffer.from(text);
+    for (let at = 0; at < bytes.length;) at += Pipe.#blocking(() => fs.writeSync(this.#output, bytes, at));
+  }
+}
+
+/** What is open in the event loop and will not end by itself, in words. */
+function openHandles() {
+  const handles = Reflect.get(process, '_getActiveHandles')().filter((/** @type {any} */ handle) => ![0, 1, 2].includes(handle.fd));
+  const names = handles.map((/** @type {any} */ handle) =>
+    `an open ${handle.constructor.name}${handle.remotePort ? ` to ${handle.remoteAddress}:${handle.remotePort}` : ''}`);
+  if (activeResources().includes('Timeout')) names.push('a real timer, set before causalcheck/simulation was imported');
+  return [...new Set(names)].join(' and ');
+}
+
+/** @returns {string[]} */
+const activeResources = () => Reflect.get(process, 'getActiveResourcesInfo')();
+
+/**
+ * Resumes `control` whenever the process is idle. That is when the event loop is empty, which Node.js tells by
+ * `beforeExit`. With an open socket it never is, and idleness has to be estimated.
+ * @param {Iterator<void>} control
+ */
+function whenIdle(control) {
+  let ticks = 0;
+  const nothing = () => {};
+  const goOn = () => {
+    ticks = 0;
+    if (jobs.waiting.length > 0) jobs.waiting.shift()?.();
+    else control.next();
+    if (state.outside) estimate(real.now(), 0);
+    else setImmediate(nothing);
+  };
+  const estimate = (/** @type {number} */ since, /** @type {number} */ quiet) => setImmediate(() => {
+    const waited = real.now() - since;
+    const active = activeResources();
+    const patience = nextTimer() === undefined ? REAL_WAIT_MS : REAL_WAIT_BESIDE_TIMERS_MS;
+    const awaitsEffect = state.effects > 0 && state.report.gates.length === 0 && waited < patience;
+    const isBusy = jobs.running > 0 || awaitsEffect || active.some((name) => /Req|Connect|Write/.test(name)) ||
+      (active.includes('Immediate') && waited < REAL_WAIT_BESIDE_TIMERS_MS);
+    if (isBusy) estimate(since, 0);
+    else if (quiet < 2) estimate(since, quiet + 1);
+    else goOn();
+  });
+  process.removeAllListeners('beforeExit').on('beforeExit', function idle() {
+    // Other listeners would take each step for the end of the process.
+    if (process.listenerCount('beforeExit') > 1) process.removeAllListeners('beforeExit').on('beforeExit', idle);
+    goOn();
+  });
+  real.setInterval(() => {
+    if (state.outside || ++ticks < TICKS_TO_BLAME_A_HANDLE || jobs.running > 0) return;
+    state.outside = openHandles() || (ticks < TICKS_TO_GIVE_UP_ON_IDLE ? '' : 'a loop or a native module');
+    if (!state.outside) return;
+    warn(`${state.outside} keeps the event loop busy. What it does is outside the simulation, so runs may not replay exactly`);
+    estimate(real.now(), 0);
+  }, TICK_MS).unref();
+  setImmediate(nothing);
+}
+
+/** @param {string} what @returns {(error: unknown) => void} */
+const noteAs = (what) => (error) => {
+  console.error(error);
+  if (state.freePasses === 0) (state.report.notes ??= []).push(`${what}: ${error}`);
+};
+const noteUncaught = noteAs('uncaught exception');
+
+function fireTimerSafely() {
+  try {
+    fireTimer();
+  } catch (error) {
+    noteUncaught(error);
+  }
+}
+
+/** Runs `work` outside a run: gates are open, and timers fire at once. Returns whether it has ended. @param {() => unknown} work */
+function* freely(work) {
+  /** @type {PromiseSettledResult<unknown> | undefined} */
+  let result;
+  owner.run(NOBODY, () => Promise.allSettled([(async () => work())()]).then(([settled]) => (result = settled)));
+  yield;
+  for (let turns = 0; !result && turns < FREE_PASSES && (nextTimer() !== undefined || state.outside); ++turns) {
+    if (nextTimer() === undefined) Pipe.sleep(10);
+    else fireTimerSafely();
+    yield;
+  }
+  return /** @type {PromiseSettledResult<unknown> | undefined} */ (result);
+}
+
+/** Answers the requests of a campaign, with a new store for each run. */
+class Runs {
+  /** @type {any} */
+  #adapter;
+  /** @type {Set<number>} */
+  #sessions = new Set();
+  /** @type {unknown} */
+  #closed;
+  #pipe = new Pipe();
+
+  /** @param {() => Promise<any>} makeAdapter @param {boolean} isolated */
+  constructor(makeAdapter, isolated) {
+    this.makeAdapter = makeAdapter;
+    this.isolated = isolated;
+  }
+
+  *serve() {
+    for (;;) {
+      const line = this.#pipe.read();
+      if (line.op) {
+        yield* this.#answerPlainly(line);
+        continue;
+      }
+      if (line.seed !== undefined) yield* this.#reset(line);
+      this.#apply(line);
+      yield;
+      this.#report();
+    }
+  }
+
+  /** @param {{id: number, op: string}} request */
+  *#answerPlainly({id, op}) {
+    if (op === 'shutdown') {
+      yield* this.#endRun();
+      process.exit();
+    }
+    /** @type {object} */
+    let answer = {outcome: 'fail', text: 'this adapter calls simulate, which needs a newer causalcheck'};
+    if (op === 'hello') {
+      const made = yield* freely(() => this.#makeStore());
+      if (made?.status !== 'fulfilled') {
+        console.error(made?.reason ?? 'the function that was given to simulate does not return');
+        process.exit(1);
+      }
+      answer = {outcome: 'ok', ...this.#adapter.hello, lock_step: {version: 1, isolated: this.isolated, faults: [...state.faults]}};
+    }
+    this.#pipe.write(`${JSON.stringify({id, ...answer})}\n`);
+  }
+
+  async #makeStore() {
+    const adapter = await this.makeAdapter();
+    if (adapter.store === this.#closed) {
+      throw new TypeError('simulate needs a new store for each run: write simulate(() => new MyStore())');
+    }
+    return (this.#adapter = adapter);
+  }
+
+  // What waits at a gate or for a timer never goes on. Only the close methods are called, for files and their locks.
+  *#endRun() {
+    const adapter = this.#adapter, sessions = this.#sessions;
+    this.#adapter = undefined;
+    this.#sessions = new Set();
+    Object.assign(state, {gates: new Map(), effects: 0, freePasses: FREE_PASSES});
+    resetWorld('0');
+    if (adapter?.store.connect) {
+      yield* freely(() => Promise.all([...sessions].map((session) => adapter.answer({id: 0, session, op: 'close'}))));
+    }
+    if (typeof adapter?.store.close !== 'function') return;
+    const closed = yield* freely(() => (this.#closed = adapter.store).close());
+    if (closed?.status === 'rejected') warn(`close failed at the end of a run: ${closed.reason}`);
+  }
+
+  /** @param {{seed: string, trace: boolean}} line */
+  *#reset({seed, trace}) {
+    yield* this.#endRun();
+    resetWorld(seed);
+    const report = {gates: [], warnings: state.report.warnings};
+    Object.assign(state, {gates: new Map(), lastGate: 0, effects: 0, requests: 0, freePasses: 0, tracing: trace, responses: '', report});
+  }
+
+  /** @param {any} line */
+  #apply(line) {
+    if (line.timer) return fireTimerSafely();
+    setTime(line.now_us);
+    if (line.request) return this.#begin(line.request, line.client ?? '', line.skew_ms ?? 0);
+    const open = state.gates.get(line.open);
+    state.gates.delete(line.open);
+    return open?.(line);
+  }
+
+  /** @param {{id: number, session: number, op: string}} request @param {string} client @param {number} skew */
+  #begin(request, client, skew) {
+    if (skew) skews.set(client, skew);
+    else skews.delete(client);
+    if (request.op === 'open') this.#sessions.add(request.session);
+    ++state.requests;
+    const gates = state.gates;
+    const respond = (/** @type {string} */ response) => {
+      if (gates !== state.gates) return;  // its run is over
+      --state.requests;
+      state.responses += `${response}\n`;
+    };
+    const fail = (/** @type {unknown} */ error) => {
+      console.error(error);
+      return JSON.stringify({id: request.id, outcome: 'info', text: String(error)});
+    };
+    owner.run({client, request: request.id}, () => {
+      if (request.op !== 'reset') return this.#adapter.answer(request).then(respond);
+      return this.#makeStore().then((adapter) => adapter.answer(request), fail).then(respond);
+    });
+  }
+
+  #report() {
+    if (state.outside && state.requests > 0 && state.gates.size === 0) {
+      // The request may wait for real input, so it is not deadlocked.
+      stopAt({id: ++state.lastGate, text: 'waits for real input'}).then(() => Pipe.sleep(1));
+    }
+    state.report.timer_us = nextTimer();
+    this.#pipe.write(`${state.responses}${JSON.stringify(state.report)}\n`);
+    state.responses = '';
+    state.report = {gates: []};
+  }
+}
+
+// A module may wait for a timer while it is loaded.
+let timersAtStart = FREE_PASSES;
+function fireTimerAtStart() {
+  if (nextTimer() === undefined || --timersAtStart < 0) return;
+  fireTimer();
+  setImmediate(() => {});
+}
+process.on('beforeExit', fireTimerAtStart);
+
+/** @param {() => Promise<any>} makeAdapter @param {boolean} isolated */
+function serveInLockStep(makeAdapter, isolated) {
+  const runs = new Runs(makeAdapter, isolated);
+  process.stdout.write = process.stderr.write.bind(process.stderr);
+  process.on('unhandledRejection', noteAs('unhandled rejection')).on('uncaughtException', noteUncaught);
+  whenIdle(function* () {
+    try {
+      yield* runs.serve();
+    } catch (error) {
+      console.error(error);
+      process.exit(1);
+    }
+  }());
+}
+
+module.exports = {serveInLockStep, throughGates, callSite, shown, warn, faults: state.faults};

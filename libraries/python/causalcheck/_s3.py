@@ -1,0 +1,387 @@
+"""S3 in memory. It answers as libraries/node/simulation-s3.js does."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import html
+import importlib
+import io
+import re
+import time
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass, field
+from typing import Any
+from urllib.parse import parse_qsl, quote, unquote, urlsplit
+
+from ._steps import Runs, StorageCall, faults, network_error, through_gates, through_gates_blocking
+from ._world import owner
+
+_KEPT_HEADERS = re.compile(r"x-amz-meta-.*|content-(type|language|disposition|encoding)|cache-control|expires")
+_UNSUPPORTED = "uploads uploadId acl tagging lifecycle policy cors attributes select location".split()
+
+
+@dataclass
+class S3Response:
+    status: int
+    headers: dict[str, str]  # with names in lower case
+    body: bytes
+
+
+@dataclass
+class _Version:
+    number: int
+    id: str
+    time: int
+    body: bytes | None  # a delete marker has none
+    etag: str | None
+    headers: dict[str, str]
+    gone: bool  # a later write has replaced it; it is kept for stale listings
+
+    def identity(self) -> dict[str, str]:
+        told = {"etag": self.etag, "x-amz-version-id": None if self.id == "null" else self.id}
+        return {name: value for name, value in told.items() if value}
+
+    def described(self) -> str:
+        modified = time.strftime("%Y-%m-%dT%H:%M:%S.000Z", time.gmtime(self.time))
+        if self.body is None:
+            return _elements(LastModified=modified)
+        return _elements(LastModified=modified, ETag=self.etag, Size=len(self.body), StorageClass="STANDARD")
+
+
+@dataclass
+class _Bucket:
+    versioning: bool
+    objects: dict[str, list[_Version]] = field(default_factory=dict)
+
+    def version(self, key: str, wanted: str | None = None) -> _Version | None:
+        """The newest one, or the one with this id."""
+        found = [one for one in self.objects.get(key, ()) if not one.gone and wanted in (None, one.id)]
+        return found[-1] if found else None
+
+
+class _Request:
+    def __init__(self, method: str, url: str, headers: Mapping[str, str], body: bytes) -> None:
+        parts = urlsplit(url)
+        in_host = re.match(r"(.+)\.(s3[.-]|\w+\.r2\.)", parts.netloc)
+        self.bucket, _, key = (in_host[1] + parts.path if in_host else parts.path[1:]).partition("/")
+        self.method, self.key = method, unquote(key)
+        self.query = dict(parse_qsl(parts.query, keep_blank_values=True))
+        self.headers = {name.lower(): value for name, value in headers.items()}
+        self.body = _without_chunks(body) if "aws-chunked" in self.headers.get("content-encoding", "") else body
+
+    def coded(self, text: str | None) -> str | None:
+        return quote(text, safe="/!*'()") if text and self.query.get("encoding-type") == "url" else text
+
+
+def _without_chunks(body: bytes) -> bytes:
+    """The content of a body that the AWS SDK has streamed."""
+    stream, parts = io.BytesIO(body), []
+    while size := int(stream.readline().split(b";")[0].strip() or b"0", 16):
+        parts.append(stream.read(size))
+        stream.readline()
+    return b"".join(parts)
+
+
+def _now() -> int:
+    """Without any client's skew."""
+    token = owner.set(("", 0))
+    try:
+        return int(time.time())
+    finally:
+        owner.reset(token)
+
+
+def _http_date(seconds: int) -> str:
+    return time.strftime("%a, %d %b %Y %H:%M:%S GMT", time.gmtime(seconds))
+
+
+def _elements(**members: object) -> str:
+    texts = {name: str(one).lower() if isinstance(one, bool) else one for name, one in members.items()}
+    escaped = {name: html.escape(str(text), quote=False) for name, text in texts.items() if text is not None}
+    return "".join(f"<{name}>{text}</{name}>" for name, text in escaped.items()).replace("\r", "&#13;")
+
+
+def _reply(status: int, headers: Mapping[str, str] | None = None, body: bytes = b"") -> S3Response:
+    return S3Response(status, {"date": _http_date(_now()), "content-length": str(len(body)), **(headers or {})}, body)
+
+
+def _xml(status: int, root: str, content: str, **headers: str) -> S3Response:
+    text = f'<?xml version="1.0" encoding="UTF-8"?>\n<{root}>{content}</{root}>'
+    return _reply(status, {"content-type": "application/xml", **headers}, text.encode())
+
+
+def _failure(status: int, code: str) -> S3Response:
+    return _xml(status, "Error", _elements(Code=code, Message=code))
+
+
+def _matches(condition: str, version: _Version) -> bool:
+    tags = [tag.strip().removeprefix("W/").replace('"', "") for tag in condition.split(",")]
+    return any(tag == "*" or f'"{tag}"' == version.etag for tag in tags)
+
+
+def _unmet(condition: str | None, current: _Version | None) -> S3Response | None:
+    """The error if a write's If-Match is not met."""
+    if not condition:
+        return None
+    if current is None or current.body is None:
+        return _failure(404, "NoSuchKey")
+    return None if _matches(condition, current) else _failure(412, "PreconditionFailed")
+
+
+def _message_in(body: bytes) -> str:
+    found = re.search(rb"causalcheck \w{16} \w{8} \w \S+ \d+", body)
+    return found[0].decode() if found else ""
+
+
+class _Buckets:
+    def __init__(self, versioning: bool, page_size: int) -> None:
+        self.versioning = versioning
+        self.page_size = page_size
+        self.buckets: dict[str, _Bucket] = {}
+        self.writes = 0
+
+    def bucket(self, name: str) -> _Bucket:
+        return self.buckets.setdefault(name, _Bucket(self.versioning))
+
+    def answer(self, request: _Request, is_stale: bool = False) -> S3Response:
+        response = self.route(self.bucket(request.bucket), request, is_stale)
+        return S3Response(response.status, response.headers, b"") if request.method == "HEAD" else response
+
+    def route(self, bucket: _Bucket, request: _Request, is_stale: bool) -> S3Response:
+        method, key, query = request.method, request.key, request.query
+        unsupported = [name for name in _UNSUPPORTED if name in query]
+        if request.bucket and not unsupported:
+            if key and method in ("GET", "HEAD"):
+                return self.get(bucket, request)
+            if key and method == "PUT":
+                return self.put(bucket, request)
+            if key and method == "DELETE":
+                return self.delete(bucket, key, query.get("versionId"), request.headers.get("if-match"))
+            if method == "POST" and "delete" in query:
+                return self.delete_many(bucket, request.body.decode())
+            if method == "PUT" and "versioning" in query:
+                bucket.versioning = b"Enabled" in request.body
+            if method in ("PUT", "HEAD"):
+                return _reply(200)
+            if method == "GET" and "versioning" in query:
+                return _xml(200, "VersioningConfiguration", _elements(Status="Enabled" if bucket.versioning else None))
+            if method == "GET" and "versions" in query:
+                return self.list_versions(bucket, request)
+            if method == "GET":
+                return self.list_objects(bucket, request, is_stale)
+        if Runs.current:
+            what = f"?{unsupported[0]}" if unsupported else "of an object" if key else "of a bucket"
+            Runs.current.warn(f"SimulatedS3 does not implement {method} {what}, and answers 501")
+        return _failure(501, "NotImplemented")
+
+    def add(self, bucket: _Bucket, key: str, body: bytes | None, headers: dict[str, str]) -> _Version:
+        self.writes += 1
+        versions = bucket.objects.setdefault(key, [])
+        name = f"v{self.writes:08}" if bucket.versioning else "null"
+        for version in versions:
+            version.gone = version.gone or version.id == name
+        etag = None if body is None else f'"{hashlib.md5(body, usedforsecurity=False).hexdigest()}"'
+        gone = body is None and not bucket.versioning and bucket.version(key) is None
+        versions.append(_Version(self.writes, name, _now(), body, etag, headers, gone))
+        return versions[-1]
+
+    def get(self, bucket: _Bucket, request: _Request) -> S3Response:
+        headers, version = request.headers, bucket.version(request.key, request.query.get("versionId"))
+        if version is None or version.body is None:
+            if "versionId" not in request.query:
+                return _failure(404, "NoSuchKey")
+            return _failure(405, "MethodNotAllowed") if version else _failure(404, "NoSuchVersion")
+        if unmet := _unmet(headers.get("if-match"), version):
+            return unmet
+        told = {**version.identity(), "last-modified": _http_date(version.time)}
+        if "if-none-match" in headers and _matches(headers["if-none-match"], version):
+            return _reply(304, told)
+        told = {"content-type": "binary/octet-stream", "accept-ranges": "bytes", **version.headers, **told}
+        asked = re.fullmatch(r"bytes=(\d*)-(\d*)", headers.get("range", ""))
+        if not asked or not any(asked.groups()):
+            return _reply(200, told, version.body)
+        size = len(version.body)
+        first = int(asked[1]) if asked[1] else max(0, size - int(asked[2]))
+        last = min(int(asked[2]), size - 1) if all(asked.groups()) else size - 1
+        if first > last:
+            return _failure(416, "InvalidRange")
+        return _reply(206, {**told, "content-range": f"bytes {first}-{last}/{size}"}, version.body[first : last + 1])
+
+    def put(self, bucket: _Bucket, request: _Request) -> S3Response:
+        headers, current = request.headers, bucket.version(request.key)
+        if headers.get("if-none-match", "*").replace('"', "") != "*":
+            return _failure(501, "NotImplemented")
+        if "if-none-match" in headers and current and current.body is not None:
+            return _failure(412, "PreconditionFailed")
+        if unmet := _unmet(headers.get("if-match"), current):
+            return unmet
+        kept = {name: one for name, one in headers.items() if _KEPT_HEADERS.fullmatch(name) and one != "aws-chunked"}
+        if "x-amz-copy-source" not in headers:
+            return _reply(200, self.add(bucket, request.key, request.body, kept).identity())
+        place, _, wanted = headers["x-amz-copy-source"].removeprefix("/").partition("?versionId=")
+        name, _, key = unquote(place).partition("/")
+        source = self.bucket(name).version(key, wanted or None)
+        if source is None or source.body is None:
+            return _failure(404, "NoSuchKey")
+        if unmet := _unmet(headers.get("x-amz-copy-source-if-match"), source):
+            return unmet
+        replaces = headers.get("x-amz-metadata-directive") == "REPLACE"
+        copy = self.add(bucket, request.key, source.body, kept if replaces else source.headers)
+        modified = time.strftime("%Y-%m-%dT%H:%M:%S.000Z", time.gmtime(copy.time))
+        return _xml(200, "CopyObjectResult", _elements(ETag=copy.etag, LastModified=modified), **copy.identity())
+
+    def delete(self, bucket: _Bucket, key: str, wanted: str | None, condition: str | None) -> S3Response:
+        version = bucket.version(key, wanted)
+        if unmet := _unmet(condition, version):
+            return unmet
+        if wanted is not None:
+            if version:
+                version.gone = True
+            return _reply(204, {"x-amz-version-id": wanted})
+        marker = self.add(bucket, key, None, {})
+        return _reply(204, {} if marker.gone else {**marker.identity(), "x-amz-delete-marker": "true"})
+
+    def delete_many(self, bucket: _Bucket, body: str) -> S3Response:
+        results = ""
+        for one in re.findall(r"<Object>(.*?)</Object>", body, re.S):
+            told = {name: html.unescape(text) for name, text in re.findall(r"<(\w+)>(.*?)</", one, re.S)}
+            key, wanted = told.get("Key", ""), told.get("VersionId")
+            status = self.delete(bucket, key, wanted, told.get("ETag")).status
+            if status != 204:
+                code = "NoSuchKey" if status == 404 else "PreconditionFailed"
+                results += f"<Error>{_elements(Key=key, Code=code)}</Error>"
+            elif "<Quiet>true" not in body:
+                results += f"<Deleted>{_elements(Key=key, VersionId=wanted)}</Deleted>"
+        return _xml(200, "DeleteResult", results)
+
+    def listing(self, bucket: _Bucket, request: _Request) -> tuple[list[str], int, str]:
+        """The keys under the prefix, the size of a page, and the settings that a listing repeats."""
+        prefix, asked = request.query.get("prefix", ""), int(request.query.get("max-keys", 1000))
+        head = _elements(MaxKeys=asked, EncodingType=request.query.get("encoding-type"))
+        return sorted(key for key in bucket.objects if key.startswith(prefix)), min(asked, self.page_size), head
+
+    def list_objects(self, bucket: _Bucket, request: _Request, is_stale: bool) -> S3Response:
+        """A stale listing lacks the last write under its prefix."""
+        keys, limit, head = self.listing(bucket, request)
+        query, coded = request.query, request.coded
+        prefix, delimiter, token = query.get("prefix", ""), query.get("delimiter"), query.get("continuation-token")
+        after = query.get("start-after", query.get("marker", ""))
+        after = base64.urlsafe_b64decode(token + "==").decode() if token else after
+        last_write = max((bucket.objects[key][-1].number for key in keys if is_stale), default=0)
+        rows: dict[str, _Version | None] = {}  # a common prefix has no version
+        for key in keys:
+            versions = [None, *bucket.objects[key]]
+            version = versions[-2] if bucket.objects[key][-1].number == last_write else bucket.version(key)
+            cut = key.find(delimiter, len(prefix)) if delimiter else -1
+            row = key if cut < 0 else key[: cut + len(delimiter or "")]
+            if version and version.body is not None and key > after and row != after:
+                rows[row] = version if cut < 0 else None
+        page = list(rows.items())[:limit]
+        last = page[-1][0] if 0 < len(page) < len(rows) else None
+        text = _elements(Name=request.bucket, Prefix=coded(prefix), Delimiter=coded(delimiter or None)) + head
+        text += _elements(IsTruncated=last is not None)
+        if query.get("list-type") == "2":
+            following = last and base64.urlsafe_b64encode(last.encode()).decode().rstrip("=")
+            text += _elements(KeyCount=len(page), ContinuationToken=token, NextContinuationToken=following)
+        else:
+            text += _elements(Marker=coded(after), NextMarker=coded(last))
+        for key, version in page:
+            text += f"<Contents>{_elements(Key=coded(key))}{version.described()}</Contents>" if version else ""
+        for key, version in page:
+            text += "" if version else f"<CommonPrefixes>{_elements(Prefix=coded(key))}</CommonPrefixes>"
+        return _xml(200, "ListBucketResult", text)
+
+    def list_versions(self, bucket: _Bucket, request: _Request) -> S3Response:
+        keys, limit, head = self.listing(bucket, request)
+        after, wanted = request.query.get("key-marker", ""), request.query.get("version-id-marker")
+        marker = max((one.number for one in bucket.objects.get(after, ()) if one.id == wanted), default=0)
+        rows = [
+            (key, version, age)
+            for key in keys
+            for age, version in enumerate(one for one in reversed(bucket.objects[key]) if not one.gone)
+            if key > after or (key == after and version.number < marker)
+        ]
+        page = rows[:limit]
+        text = _elements(Name=request.bucket, Prefix=request.coded(request.query.get("prefix", ""))) + head
+        text += _elements(IsTruncated=0 < len(page) < len(rows))
+        if 0 < len(page) < len(rows):
+            text += _elements(NextKeyMarker=request.coded(page[-1][0]), NextVersionIdMarker=page[-1][1].id)
+        for key, version, age in page:
+            tag = "DeleteMarker" if version.body is None else "Version"
+            named = _elements(Key=request.coded(key), VersionId=version.id, IsLatest=age == 0)
+            text += f"<{tag}>{named}{version.described()}</{tag}>"
+        return _xml(200, "ListVersionsResult", text)
+
+
+class _RawBody(io.BytesIO):
+    """What botocore reads a response from."""
+
+    def stream(self) -> Iterator[bytes]:
+        yield self.read()
+
+
+class SimulatedS3:
+    """S3 in memory, with gated requests: conditional reads and writes, ranges, copies, versions and paged listings.
+
+    Buckets exist once they are named. Signatures are not checked, and multipart uploads are refused with 501.
+    `versioning` is the default of every bucket, and a listing has at most `page_size` entries.
+    """
+
+    endpoint = "http://s3.simulated.invalid"  # for the client's settings; any other URL works too
+
+    def __init__(self, *, versioning: bool = False, page_size: int = 1000) -> None:
+        self._buckets = _Buckets(versioning, page_size)
+        faults.extend(name for name in ("truncate", "throttle", "conflict", "stale-list") if name not in faults)
+
+    def respond(self, method: str, url: str, headers: Mapping[str, str] | None = None, body: bytes = b"") -> S3Response:
+        """Answers at once, without gates or faults."""
+        return self._buckets.answer(_Request(method, url, headers or {}, body))
+
+    async def request(
+        self, method: str, url: str, headers: Mapping[str, str] | None = None, body: bytes = b""
+    ) -> S3Response:
+        """One HTTP request. A fault of the network raises a ConnectionError."""
+        response: S3Response = await through_gates(self._call(_Request(method, url, headers or {}, body), network_error))
+        return response
+
+    def attach(self, client: Any) -> Any:
+        """Answers the requests of a boto3 client, and returns it. In a coroutine, call it with `asyncio.to_thread`."""
+        wrapped = importlib.import_module("botocore.awsrequest").AWSResponse
+        closed = importlib.import_module("botocore.exceptions").ConnectionClosedError
+
+        def send(request: Any, **_: object) -> Any:
+            body = request.body.read() if hasattr(request.body, "read") else request.body or b""
+            headers = {name: one.decode() if isinstance(one, bytes) else one for name, one in request.headers.items()}
+            sent = _Request(request.method, request.url, headers, body.encode() if isinstance(body, str) else bytes(body))
+            response = through_gates_blocking(self._call(sent, lambda _: closed(endpoint_url=self.endpoint)))
+            return wrapped(request.url, response.status, response.headers, _RawBody(response.body))
+
+        client.meta.events.register("before-send.s3", send)
+        return client
+
+    def _call(self, request: _Request, error: Callable[[str], BaseException]) -> StorageCall:
+        reads, place = request.method in ("GET", "HEAD"), f"{request.bucket}/{request.key}"
+        conditions = [name for name in ("if-match", "if-none-match") if name in request.headers]
+        text = f"{request.method} {place}" + ("" if request.key else f"?{request.query.get('prefix', '')}")
+
+        def effect(fault: str | None) -> S3Response:
+            if fault == "throttle":
+                return _failure(503, "SlowDown")
+            if fault == "conflict":
+                return _failure(409, "ConditionalRequestConflict" if conditions else "OperationAborted")
+            response = self._buckets.answer(request, fault == "stale-list")
+            if fault == "truncate":
+                raise error(fault)
+            return response
+
+        return StorageCall(
+            kind="write" if not reads else "read" if request.key or request.method == "HEAD" else "list",
+            key=place if request.key and "x-amz-copy-source" not in request.headers else None,
+            text=text,
+            detail=lambda: " ".join([text, *conditions, _message_in(request.body)]).rstrip(),
+            effect=effect,
+            error=error,
+            told=lambda response: f"{response.status} {_message_in(response.body)}".rstrip(),
+            s3=True,
+        )
