@@ -6,6 +6,12 @@ foreach(example IN ITEMS PYTHON_LOG=skeletons/log.py PYTHON_KEYS=skeletons/keys.
                          SYNC_ENGINE=skeletons/sync/engine.mjs SYNC_TEST=skeletons/sync/suite.mjs
                          SYNC_TYPES=../adapters/sync/node/engine.d.ts
                          PYTHON_LIBRARY=python/causalcheck/__init__.py
+                         NODE_SIMULATED=skeletons/simulated.js NODE_SIMULATION=node/simulation.js
+                         NODE_SIMULATION_TYPES=node/simulation.d.ts NODE_STEPS=node/simulation-steps.js
+                         NODE_WORLD=node/simulation-world.js NODE_S3=node/simulation-s3.js
+                         PYTHON_SIMULATED=skeletons/simulated.py PYTHON_SIMULATION=python/causalcheck/simulation.py
+                         PYTHON_STEPS=python/causalcheck/_steps.py PYTHON_WORLD=python/causalcheck/_world.py
+                         PYTHON_S3=python/causalcheck/_s3.py
                          NODE_LOG=skeletons/log.js NODE_KEYS=skeletons/keys.js NODE_TEST=skeletons/suite.js
                          NODE_LIBRARY=node/causalcheck.js NODE_TYPES=node/causalcheck.d.ts)
   string(REPLACE "=" ";" example ${example})

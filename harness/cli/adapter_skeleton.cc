@@ -103,6 +103,33 @@ Skeleton node_skeleton(const Names& names, StoreKind kind, const OwnPlace& place
   return skeleton;
 }
 
+Skeleton simulated_python_skeleton(const Names& names, const OwnPlace& place) {
+  Skeleton skeleton = python_skeleton(names, StoreKind::kKeys, place);
+  skeleton.files.front().content = filled(kPythonSimulated, names);
+  skeleton.files.back().path = "causalcheck/__init__.py";
+  skeleton.files.push_back({"causalcheck/simulation.py", std::string(kPythonSimulation)});
+  skeleton.files.push_back({"causalcheck/_steps.py", std::string(kPythonSteps)});
+  skeleton.files.push_back({"causalcheck/_world.py", std::string(kPythonWorld)});
+  skeleton.files.push_back({"causalcheck/_s3.py", std::string(kPythonS3)});
+  return skeleton;
+}
+
+Skeleton simulated_node_skeleton(const Names& names, const OwnPlace& place) {
+  Skeleton skeleton = node_skeleton(names, StoreKind::kKeys, place);
+  skeleton.files.front().content = filled(kNodeSimulated, names);
+  replace_all(skeleton.files.front().content, "../node/", "./");
+  skeleton.files.back().content =
+      R"({"private": true, "type": "commonjs", "devDependencies": {"@sinonjs/fake-timers": "^15.0.0"}})"
+      "\n";
+  skeleton.files.push_back({"simulation.js", std::string(kNodeSimulation)});
+  skeleton.files.push_back({"simulation.d.ts", std::string(kNodeSimulationTypes)});
+  skeleton.files.push_back({"simulation-steps.js", std::string(kNodeSteps)});
+  skeleton.files.push_back({"simulation-world.js", std::string(kNodeWorld)});
+  skeleton.files.push_back({"simulation-s3.js", std::string(kNodeS3)});
+  skeleton.next_steps.insert(0, "npm install\n");
+  return skeleton;
+}
+
 /// The commands that follow the build of a compiled adapter.
 std::string check_binary(const std::string& path) {
   return "causalcheck doctor exec:" + path + "\ncausalcheck fuzz exec:" + path + " --time 10s\n";
@@ -160,6 +187,11 @@ Attempt<Skeleton> adapter_skeleton(std::string_view name, std::string_view langu
         "an adapter's name is of lower-case letters, digits, '-' and '_', begins with a letter and "
         "has at most 40 characters, as my-store; not \"" +
         std::string(name.substr(0, 2 * kLongest)) + "\"");
+  }
+  if (kind == StoreKind::kSimulated) {
+    if (language == "node") return simulated_node_skeleton(names_of(name), place);
+    if (language == "python") return simulated_python_skeleton(names_of(name), place);
+    return Refusal::because("--kind simulated is written in node or python");
   }
   if (kind == StoreKind::kSync) {
     if (language == "node") return sync_skeleton(names_of(name), place);

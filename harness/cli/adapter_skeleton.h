@@ -24,9 +24,10 @@ struct Skeleton {
 };
 
 enum class StoreKind : std::uint8_t {
-  kLog,   // every message stays; in C++ it is made of objects
-  kKeys,  // put, get and delete
-  kSync,  // a sync engine
+  kLog,        // every message stays; in C++ it is made of objects
+  kKeys,       // put, get and delete
+  kSync,       // a sync engine
+  kSimulated,  // keys, under `simulate`
 };
 
 /// A new adapter called `name` for a store of that kind, in `language`. Its commands work as they

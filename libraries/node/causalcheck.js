@@ -473,4 +473,4 @@ async function assertConforms(adapter, ...flags) {
   if (code !== 0) throw new Error(out + errors);
 }
 
-module.exports = {Rejected, Undecodable, serve, assertHolds, assertConforms};
+module.exports = {Rejected, Undecodable, serve, assertHolds, assertConforms, _Adapter: Adapter};

@@ -38,15 +38,17 @@ Attempt<StoreKind> kind_of(std::string word) {
         "  keys  put, get and delete: a write replaces what was there\n"
         "  log   every message stays, as in a queue, a feed or a list\n"
         "  sync  a sync engine or CRDT: replicas edit offline and sync later\n"
-        "keys, log or sync [keys]: ",
+        "  simulated  keys in Node.js or Python code, under deterministic simulation\n"
+        "keys, log, sync or simulated [keys]: ",
         stderr);
     std::getline(std::cin, word);
     if (word.empty()) word = "keys";
   }
   if (word == "keys") return StoreKind::kKeys;
   if (word == "sync") return StoreKind::kSync;
+  if (word == "simulated") return StoreKind::kSimulated;
   if (word == "log" || word.empty()) return StoreKind::kLog;
-  return Refusal::because("--kind " + knows_not({"keys", "log", "sync"}, word));
+  return Refusal::because("--kind " + knows_not({"keys", "log", "sync", "simulated"}, word));
 }
 
 ExitCode run_new_adapter(const NewAdapterArguments& a) {
@@ -54,7 +56,8 @@ ExitCode run_new_adapter(const NewAdapterArguments& a) {
   const Attempt<StoreKind> kind = kind_of(a.kind.empty() && has_one_kind ? "keys" : a.kind);
   if (!kind) return refuse(kind.error().text);
   std::string language = a.language;
-  if (language.empty()) language = *kind == StoreKind::kSync ? "node" : "cpp";
+  const bool is_scripted = *kind == StoreKind::kSync || *kind == StoreKind::kSimulated;
+  if (language.empty()) language = is_scripted ? "node" : "cpp";
   const Attempt<Skeleton> skeleton = adapter_skeleton(a.name, language, *kind, own_place());
   if (!skeleton) return refuse(skeleton.error().text);
   const fs::path folder = a.folder.empty() ? a.name : a.folder;
@@ -94,15 +97,16 @@ void add_new_adapter(CLI::App& program, Action& action) {
       ->required()
       ->type_name("NAME");
   command
-      ->add_option(
-          "--language", a->language,
-          "Language: cpp, python, node, go or rust. The default is cpp, or node for a sync engine")
+      ->add_option("--language", a->language,
+                   "Language: cpp, python, node, go or rust. The default is cpp, or node for the "
+                   "kinds sync and simulated")
       ->type_name("LANGUAGE");
   command
       ->add_option(
           "--kind", a->kind,
-          "Kind of store: keys (put, get and delete), log (append-only) or sync (a "
-          "sync engine, in node). Asked for at a terminal; otherwise log, or keys in go and rust")
+          "Kind of store: keys (put, get and delete), log (append-only), sync (a "
+          "sync engine, in node) or simulated (keys under deterministic simulation, in node or "
+          "python). Asked for at a terminal; otherwise log, or keys in go and rust")
       ->type_name("KIND");
   command->add_option("--dir", a->folder, "Directory to create; by default the name of the adapter")
       ->type_name("DIR");
