@@ -44,7 +44,8 @@ function gatedMethod(object, name, kind, error) {
     const key = isKey && kind !== 'list' ? String(args[0]) : undefined;
     const text = `${name}(${isKey ? args[0] : ''})`;
     const detail = () => `${name}(${args.map(shown).join(', ')})`;
-    if (kind !== 'list') return throughGates({kind, key, text, detail, error, effect: () => object[name](...args)});
+    const told = (/** @type {unknown} */ result) => (result === object ? '' : shown(result));
+    if (kind !== 'list') return throughGates({kind, key, text, detail, error, told, effect: () => object[name](...args)});
     const effect = async () => gathered(await object[name](...args));
     const listing = throughGates({kind, key, text, detail, error, effect, told: ({items, result}) => shown(items ?? result)})
       .then(({items, result}) => (items ? oneByOne(items) : result));
