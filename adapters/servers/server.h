@@ -54,6 +54,8 @@ class Server {
 
   /// Whether the process that was started is there (a paused one is).
   [[nodiscard]] bool alive() const;
+  /// Whether it has ended with exit code 0.
+  [[nodiscard]] bool has_succeeded() const { return state() == "ended with exit code 0"; }
   /// "alive", "ended with exit code 1", "ended by signal 9".
   [[nodiscard]] std::string state() const;
   /// The end of its log.

@@ -1,0 +1,241 @@
+#include "adapters/cluster/cluster_backend.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+
+#include "harness/run/retries.h"
+#include "harness/schedule/steady_runtime.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr Time kShortestCatchUp = std::chrono::seconds(30);
+constexpr Time kProbeWait = std::chrono::seconds(5);
+
+}  // namespace
+
+Result<void> ClusterBackend::start() {
+  program_.reset();
+  nodes_.reset();
+  Result<std::unique_ptr<ClusterNodes>> started = ClusterNodes::start(file_);
+  if (started.has_error()) return started.error();
+  nodes_ = *std::move(started);
+  Result<void> done = start_program();
+  if (done.has_value()) take_declaration();
+  if (done.has_value()) done = await_service();
+  if (done.has_value()) return done;
+  program_.reset();
+  nodes_.reset();
+  return done;
+}
+
+// A program that connects before it says hello may fail until the first election is over.
+Result<void> ClusterBackend::start_program() {
+  SteadyRuntime clock;
+  const Time failover = file_.failover.value_or(FailoverTraits{}.failover);
+  RetryPauses retries(clock, std::min(file_.start_timeout, kProbeWait + 2 * failover));
+  try {
+    while (true) {
+      auto started = ExecBackend::start(file_.adapter, nodes_->adapter_command());
+      if (started.has_value()) {
+        program_ = *std::move(started);
+        return {};
+      }
+      if (const auto dead = nodes_->died()) return Error(ErrorCode::kUnavailable, *dead);
+      if (retries.pause()) continue;
+      return Error(ErrorCode::kUnavailable,
+                   fmt::format("the adapter '{}': {}", file_.adapter, started.error().text));
+    }
+  } catch (const AdapterMisuse& misuse) {
+    return Error(ErrorCode::kUnavailable, misuse.what());
+  }
+}
+
+void ClusterBackend::take_declaration() {
+  declared_ = program_->declare();
+  declares_scope_ = program_->declares_scope();
+  why_no_cuts_ = nodes_->network().why_no_cuts();
+  const auto add_limit = [this](const std::string& text) {
+    declared_.limit.append(declared_.limit.empty() ? "" : "; ").append(text);
+  };
+  if (program_->nodes().size() < nodes().size()) {
+    add_limit("the adapter's hello lists no nodes, so its final reads may all ask the same one");
+  }
+  if (!why_no_cuts_.empty()) add_limit("no partitions, since " + why_no_cuts_);
+
+  traits_ = program_->failover_traits();
+  traits_.failover = file_.failover.value_or(traits_.failover);
+  traits_.catch_up = std::max(kShortestCatchUp, 4 * traits_.failover);
+  traits_.kinds = {FaultKind::kCrash, FaultKind::kPause};
+  traits_.cuts_links = why_no_cuts_.empty();
+  if (traits_.cuts_links) traits_.kinds.insert(FaultKind::kPartition);
+  traits_.stops_all = traits_.in_every_run = true;
+}
+
+Result<void> ClusterBackend::await_service() {
+  SteadyRuntime clock;
+  RetryPauses retries(clock, file_.start_timeout);
+  try {
+    while (true) {
+      const Result<void> served = probe();
+      if (served.has_value()) return served;
+      if (const auto dead = nodes_->died()) return Error(ErrorCode::kUnavailable, *dead);
+      if (retries.pause()) continue;
+      return Error(ErrorCode::kUnavailable,
+                   "the cluster did not serve within \"start_timeout\": " + served.error().text);
+    }
+  } catch (const AdapterMisuse& misuse) {
+    return Error(ErrorCode::kUnavailable, misuse.what());
+  }
+}
+
+// A run of one write, which nobody checks.
+Result<void> ClusterBackend::probe() {
+  const auto failed = [](const std::string& what, const Error& error) {
+    return Error(error.code, fmt::format("{} failed: {}", what, error.text));
+  };
+  SteadyRuntime clock;
+  const RunInfo run{fmt::format("probe-{}", ++probes_), {"t0"}};
+  if (const Result<void> ready = program_->reset(run); !ready)
+    return failed("reset", ready.error());
+  const Result<std::unique_ptr<Session>> session = program_->open({0, "A"}, clock, nullptr);
+  if (session.has_error()) return failed("open", session.error());
+  const Result<Ack> ack =
+      (*session)->commit({run.topics.front(), "probe"}, clock.now() + kProbeWait);
+  const Result<ResumeToken> closed = (*session)->close();
+  if (ack.has_error()) return failed("a write", ack.error());
+  if (closed.has_error()) return failed("close", closed.error());
+  for (const std::string& node : nodes()) {
+    const Result<std::vector<Entry>> listed = drain(run.topics.front(), node, clock);
+    if (listed.has_error()) return failed("a read of " + node, listed.error());
+  }
+  return {};
+}
+
+Result<void> ClusterBackend::reset(const RunInfo& run) {
+  {
+    const std::lock_guard lock(mutex_);
+    failure_.reset();
+  }
+  const bool was_disturbed = disturbed_.exchange(false);
+  if (nodes_ == nullptr || nodes_->died()) {
+    if (Result<void> started = start(); started.has_error()) return started;
+  } else if (was_disturbed) {
+    if (Result<void> served = await_service(); served.has_error()) return served;
+  }
+  return program_->reset(run);
+}
+
+std::vector<std::string> ClusterBackend::nodes() const {
+  std::vector<std::string> names;
+  while (names.size() < file_.nodes) names.push_back(fmt::format("n{}", names.size() + 1));
+  return names;
+}
+
+std::size_t ClusterBackend::index_of(std::string_view node) const {
+  const std::vector<std::string> names = nodes();
+  const auto found = std::ranges::find(names, node);
+  if (found == names.end()) throw AdapterMisuse(fmt::format("'{}' is no node", node));
+  return static_cast<std::size_t>(found - names.begin());
+}
+
+Result<std::vector<Entry>> ClusterBackend::drain(std::string_view topic, std::string_view node,
+                                                 Runtime& runtime) {
+  return program_->drain(topic, nodes_->address(index_of(node)), runtime);
+}
+
+// Servers name their leader by its name, by its address, or by an address with another port.
+Result<std::string> ClusterBackend::leader() {
+  Result<std::string> said = program_->leader();
+  if (said.has_error()) return said;
+  for (const NodePlace& place : nodes_->places()) {
+    if (said->substr(0, said->find(':')) == place.ip) return place.name;
+  }
+  return said;
+}
+
+std::optional<std::string> ClusterBackend::went_down() const {
+  if (nodes_ == nullptr) return std::nullopt;
+  const std::optional<std::string> dead = nodes_->died();
+  return dead ? dead : program_->went_down();
+}
+
+std::optional<StoreFailure> ClusterBackend::failure() const {
+  const std::lock_guard lock(mutex_);
+  return failure_;
+}
+
+std::vector<ServerLog> ClusterBackend::server_logs() const {
+  if (nodes_ == nullptr) return {};
+  std::vector<ServerLog> logs = nodes_->logs();
+  for (ServerLog& log : program_->server_logs()) logs.push_back(std::move(log));
+  return logs;
+}
+
+FaultPowers ClusterBackend::fault_powers(FaultPowers own) {
+  own.no_partitions = why_no_cuts_;
+  if (!why_no_cuts_.empty() || file_.nodes < 2) own.partition = nullptr;
+  return own;
+}
+
+Outage ClusterBackend::of_one(FaultKind kind, std::string_view node) const {
+  Outage outage{kind, {std::string(node)}};
+  for (const std::string& other : nodes()) {
+    if (other == node || kind != FaultKind::kPartition) continue;
+    outage.links.emplace_back(node, other);
+    outage.links.emplace_back(other, node);
+  }
+  return outage;
+}
+
+std::vector<ClusterNetwork::Link> ClusterBackend::links_of(const Outage& outage) const {
+  std::vector<ClusterNetwork::Link> links;
+  for (const auto& [from, to] : outage.links) links.emplace_back(index_of(from), index_of(to));
+  return links;
+}
+
+Result<void> ClusterBackend::crash_and_restart(std::string_view node, Runtime&) {
+  const Outage outage = of_one(FaultKind::kCrash, node);
+  if (Result<void> killed = begin_outage(outage); killed.has_error()) return killed;
+  return end_outage(outage);
+}
+
+Result<void> ClusterBackend::begin_outage(const Outage& outage) {
+  disturbed_ = true;
+  if (outage.kind == FaultKind::kPartition) return nodes_->network().cut(links_of(outage));
+  // Nodes that are killed together all stand still first, so that none sees the others go.
+  Result<void> paused = for_each_node(
+      outage, [this](const std::string& node) { return nodes_->server(index_of(node)).pause(); });
+  if (outage.kind == FaultKind::kPause) return paused;
+  for (const std::string& node : outage.nodes) nodes_->server(index_of(node)).take_down();
+  return paused;
+}
+
+Result<void> ClusterBackend::end_outage(const Outage& outage) {
+  if (outage.kind == FaultKind::kPartition) return nodes_->network().heal(links_of(outage));
+  if (outage.kind != FaultKind::kPause) return restart(outage);
+  return for_each_node(
+      outage, [this](const std::string& node) { return nodes_->server(index_of(node)).resume(); });
+}
+
+// A server that exits on its own data is to blame. One that is slow may have a busy machine.
+Result<void> ClusterBackend::restart(const Outage& outage) {
+  std::vector<std::size_t> indices;
+  for (const std::string& node : outage.nodes) indices.push_back(index_of(node));
+  Result<void> up = nodes_->restart(indices);
+  if (up.has_value()) return up;
+  for (const std::string& node : outage.nodes) {
+    const Server& server = nodes_->server(index_of(node));
+    const std::lock_guard lock(mutex_);
+    if (server.alive() || server.is_taken_down() || failure_) continue;
+    const std::string said = server.last_words();
+    failure_ = {StoreFailure::Kind::kRecovery,
+                fmt::format("node {} did not start again, and {}: {}", node, server.state(),
+                            said.substr(said.rfind('\n') + 1))};
+  }
+  return up;
+}
+
+}  // namespace causalcheck

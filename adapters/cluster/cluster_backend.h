@@ -1,0 +1,98 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "adapters/cluster/cluster_file.h"
+#include "adapters/cluster/cluster_nodes.h"
+#include "adapters/exec/exec_backend.h"
+
+namespace causalcheck {
+
+/// The nodes of a cluster file, and the adapter program through which clients reach them.
+///
+/// The harness calls the nodes n1, n2 and so on. The program knows them by their addresses.
+class ClusterBackend final : public Backend,
+                             public SpeaksExec,
+                             public ReportsCrashes,
+                             public OwnsServers,
+                             public ReadsWholeLogs,
+                             public Crashable,
+                             public Pausable,
+                             public Partitionable,
+                             public FailsOver,
+                             public LendsFaultPowers {
+ public:
+  explicit ClusterBackend(ClusterFile file) : file_(std::move(file)) {}
+
+  /// Starts new nodes and the program, and waits until a write succeeds and every node can be read.
+  /// Nothing else may be called before it has succeeded once.
+  [[nodiscard]] Result<void> start();
+
+  [[nodiscard]] BackendDeclaration declare() const override { return declared_; }
+  [[nodiscard]] bool declares_scope() const override { return declares_scope_; }
+  /// After a fault it first waits as `start` does. A cluster that lost a node is replaced.
+  [[nodiscard]] Result<void> reset(const RunInfo& run) override;
+  [[nodiscard]] Result<std::unique_ptr<Session>> open(const ClientInfo& client, Runtime& runtime,
+                                                      const ResumeToken* resume) override {
+    return program_->open(client, runtime, resume);
+  }
+  [[nodiscard]] std::vector<std::string> nodes() const override;
+  [[nodiscard]] Result<std::vector<Entry>> drain(std::string_view topic, std::string_view node,
+                                                 Runtime& runtime) override;
+  [[nodiscard]] std::vector<ListedEntry> take_listed() override { return program_->take_listed(); }
+
+  [[nodiscard]] std::optional<std::string> went_down() const override;
+  [[nodiscard]] std::optional<StoreFailure> failure() const override;
+  [[nodiscard]] std::vector<ServerLog> server_logs() const override;
+
+  [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override;
+  [[nodiscard]] Result<void> crash_and_restart(std::string_view node, Runtime& runtime) override;
+  [[nodiscard]] Result<void> pause(std::string_view node) override {
+    return begin_outage(of_one(FaultKind::kPause, node));
+  }
+  [[nodiscard]] Result<void> resume(std::string_view node) override {
+    return end_outage(of_one(FaultKind::kPause, node));
+  }
+  [[nodiscard]] Result<void> cut(std::string_view node) override {
+    return begin_outage(of_one(FaultKind::kPartition, node));
+  }
+  [[nodiscard]] Result<void> heal(std::string_view node) override {
+    return end_outage(of_one(FaultKind::kPartition, node));
+  }
+  [[nodiscard]] FailoverTraits failover_traits() const override { return traits_; }
+  [[nodiscard]] Result<std::string> leader() override;
+  [[nodiscard]] Result<void> begin_outage(const Outage& outage) override;
+  [[nodiscard]] Result<void> end_outage(const Outage& outage) override;
+
+ private:
+  [[nodiscard]] Result<void> start_program();
+  void take_declaration();
+  [[nodiscard]] Result<void> await_service();
+  [[nodiscard]] Result<void> probe();
+  [[nodiscard]] Result<void> restart(const Outage& outage);
+  [[nodiscard]] Outage of_one(FaultKind kind, std::string_view node) const;
+  [[nodiscard]] std::size_t index_of(std::string_view node) const;
+  [[nodiscard]] std::vector<ClusterNetwork::Link> links_of(const Outage& outage) const;
+
+  const ClusterFile file_;
+  std::unique_ptr<ClusterNodes> nodes_{};  // both are null after a `start` that failed
+  std::unique_ptr<ExecBackend> program_{};
+  BackendDeclaration declared_{};
+  bool declares_scope_ = false;
+  FailoverTraits traits_{};
+  std::string why_no_cuts_{};
+  std::uint64_t probes_ = 0;
+  std::atomic<bool> disturbed_{false};  // by a fault, since the last reset
+  mutable std::mutex mutex_{};
+  std::optional<StoreFailure> failure_{};  // guarded by `mutex_`
+};
+
+}  // namespace causalcheck

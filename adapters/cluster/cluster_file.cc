@@ -1,0 +1,241 @@
+#include "adapters/cluster/cluster_file.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <functional>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <system_error>
+#include <utility>
+
+#include "harness/files/files.h"
+#include "harness/json/json_document.h"
+#include "harness/json/json_node.h"
+#include "harness/text/nearest_word.h"
+#include "harness/text/shell_word.h"
+#include "harness/text/words.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr std::uint32_t kClusterNodesMax = 9;
+constexpr std::string_view kPlaceholderLetters = "abcdefghijklmnopqrstuvwxyz0123456789_";
+
+/// Replaces the placeholders of one command.
+class Expansion {
+ public:
+  Expansion(const std::vector<NodePlace>& nodes, std::uint16_t port) : nodes_(nodes), port_(port) {}
+
+  // Braces that hold anything but a lower-case name are left to the shell, and so is ${name}.
+  Attempt<std::string> of(std::string_view text, std::optional<std::size_t> self) const {
+    std::string out;
+    for (std::size_t at = 0; at < text.size();) {
+      const bool is_escaped = text.substr(at).starts_with("{{");
+      const std::size_t from = at + (is_escaped ? 2 : 1);
+      const std::size_t end = text.find_first_not_of(kPlaceholderLetters, from);
+      if (text[at] != '{' || out.ends_with('$') || end == std::string_view::npos || end == from ||
+          text[from] < 'a') {
+        out += text[at++];
+        continue;
+      }
+      const std::string name(text.substr(from, end - from));
+      Attempt<std::string> value = std::string("{");
+      if (is_escaped && text.substr(end).starts_with("}}")) {
+        value = "{" + name + "}";
+        at = end + 2;
+      } else if (!is_escaped && text[end] == '}') {
+        value = value_of(name, self);
+        at = end + 1;
+      } else if (!is_escaped && text[end] == ':' && (name == "all" || name == "others")) {
+        const std::size_t close = closing_brace(text, end);
+        if (close == text.size()) return Refusal::because("{" + name + ": has no closing brace");
+        value = list_of(text.substr(end + 1, close - end - 1), name == "others", self);
+        at = close + 1;
+      } else {
+        ++at;
+      }
+      if (!value) return value;
+      out += *value;
+    }
+    return out;
+  }
+
+ private:
+  static std::size_t closing_brace(std::string_view text, std::size_t at) {
+    for (int depth = 1; at < text.size(); ++at) {
+      if (text[at] == '{') ++depth;
+      if (text[at] == '}' && --depth == 0) break;
+    }
+    return at;
+  }
+
+  static Refusal needs_node(std::string_view placeholder) {
+    return Refusal::because(
+        fmt::format("{{{}}} needs a node, and this command belongs to none; use {{n1}} or "
+                    "{{all:...}}",
+                    placeholder));
+  }
+
+  Attempt<std::string> value_of(const std::string& name, std::optional<std::size_t> self) const {
+    const NodePlace& own = nodes_[self.value_or(0)];
+    std::map<std::string, std::string> values{{"name", own.name},
+                                              {"number", std::to_string(self.value_or(0) + 1)},
+                                              {"ip", own.ip},
+                                              {"data", shell_word(own.data)}};
+    if (!self && values.contains(name)) return needs_node(name);
+    values["port"] = std::to_string(port_);
+    for (const NodePlace& node : nodes_) values[node.name] = node.ip;
+    if (values.contains(name)) return values[name];
+    std::vector<std::string> known;
+    for (const auto& entry : values) known.push_back(entry.first);
+    return Refusal::because(fmt::format(
+        "there is no placeholder {{{0}}}; known are {{name}}, {{number}}, {{ip}}, {{port}}, "
+        "{{data}}, {{n1}} to {{{1}}}, {{all:...}} and {{others:...}}, and {{{{{0}}}}} stands for "
+        "the text itself{2}",
+        name, nodes_.back().name, did_you_mean(name, known)));
+  }
+
+  // A template that ends in a space is repeated as it is; any other is joined by commas.
+  Attempt<std::string> list_of(std::string_view each, bool others,
+                               std::optional<std::size_t> self) const {
+    if (others && !self) return needs_node("others:...");
+    std::string out;
+    for (std::size_t node = 0; node < nodes_.size(); ++node) {
+      if (others && node == self) continue;
+      const Attempt<std::string> one = of(each, node);
+      if (!one) return one;
+      out.append(out.empty() || each.ends_with(' ') ? "" : ",").append(*one);
+    }
+    return out;
+  }
+
+  const std::vector<NodePlace>& nodes_;
+  const std::uint16_t port_;
+};
+
+/// Reads the members of a file one by one, so that each problem has its line.
+class ClusterReader {
+ public:
+  ClusterReader(const nlohmann::json& document, ClusterFile& file)
+      : document_(document), file_(file) {}
+
+  Attempt<void> read() {
+    member("nodes", false, [this](const JsonNode& node) {
+      file_.nodes = static_cast<std::uint32_t>(node.number(1, kClusterNodesMax));
+    });
+    member("port", true, [this](const JsonNode& node) {
+      file_.port = static_cast<std::uint16_t>(node.number(1, UINT16_MAX));
+    });
+    member("start", true, [this](const JsonNode& node) { read_start(node); });
+    member("adapter", true, [this](const JsonNode& node) { file_.adapter = command(node, false); });
+    member("setup", false, [this](const JsonNode& node) { file_.setup = command(node, true); });
+    member("init", false, [this](const JsonNode& node) { file_.init = command(node, false); });
+    member("version", false,
+           [this](const JsonNode& node) { file_.version = command(node, false); });
+    member("failover", false, [this](const JsonNode& node) { file_.failover = time(node, 1); });
+    member("start_timeout", false,
+           [this](const JsonNode& node) { file_.start_timeout = time(node, 10); });
+    // A misspelt name explains a missing one, so it comes first.
+    for (const auto& item : document_.items()) {
+      if (std::ranges::count(known_, item.key()) > 0) continue;
+      return at(item.key(),
+                fmt::format("there is no member \"{}\"; known are {}{}", item.key(),
+                            fmt::join(known_, ", "), did_you_mean(item.key(), known_, '"')));
+    }
+    return problem_ ? Attempt<void>(*problem_) : Attempt<void>();
+  }
+
+ private:
+  [[nodiscard]] Refusal at(const std::string& name, const std::string& problem) const {
+    const std::string& text = file_.text;
+    const std::string key = '"' + name + '"';
+    std::size_t found = text.find(key);
+    while (found != std::string::npos &&
+           text[text.find_first_not_of(" \t\r\n", found + key.size())] != ':') {
+      found = text.find(key, found + 1);
+    }
+    const std::string_view before(text.data(), found == std::string::npos ? 0 : found);
+    return Refusal::because(
+        fmt::format("line {}: {}", std::ranges::count(before, '\n') + 1, problem));
+  }
+
+  void member(const std::string& name, bool is_required,
+              const std::function<void(const JsonNode&)>& take) {
+    known_.push_back(name);
+    if (problem_) return;
+    if (!document_.contains(name)) {
+      if (!is_required) return;
+      problem_ = at(name, fmt::format("\"{}\" is missing; a cluster file needs start, port and "
+                                      "adapter",
+                                      name));
+      return;
+    }
+    const Attempt<void> taken =
+        read_json_node(document_, [&](const JsonNode& root) { take(root[name]); });
+    if (!taken) problem_ = at(name, taken.error().text);
+    if (taken && !slip_.empty()) problem_ = at(name, fmt::format("in \"{}\": {}", name, slip_));
+  }
+
+  void read_start(const JsonNode& node) {
+    if (!node.parsed().is_array()) return file_.start.assign(file_.nodes, command(node, true));
+    if (node.parsed().size() != file_.nodes) {
+      node.refuse(fmt::format("one command, or a list of {}, one for each node", file_.nodes));
+    }
+    for (const JsonNode& one : node.list()) file_.start.push_back(command(one, true));
+  }
+
+  std::string command(const JsonNode& node, bool of_node) {
+    std::string text = node.text();
+    if (text.find_first_not_of(' ') == std::string::npos) node.refuse("a shell command");
+    std::vector<NodePlace> nodes;
+    while (nodes.size() < file_.nodes) nodes.push_back({fmt::format("n{}", nodes.size() + 1)});
+    const Attempt<std::string> expanded = expand_placeholders(
+        text, nodes, file_.port, of_node ? std::optional<std::size_t>(0) : std::nullopt);
+    if (!expanded) slip_ = expanded.error().text;
+    return text;
+  }
+
+  static Time time(const JsonNode& node, int minutes_max) {
+    const auto parsed = parse_duration(node.parsed().is_string() ? node.text() : "");
+    if (parsed && *parsed >= std::chrono::milliseconds(1) &&
+        *parsed <= std::chrono::minutes(minutes_max)) {
+      return *parsed;
+    }
+    node.refuse(fmt::format("a time such as \"3s\", up to {}m", minutes_max));
+    return {};
+  }
+
+  const nlohmann::json& document_;
+  ClusterFile& file_;
+  std::vector<std::string> known_{};
+  std::string slip_{};  // in a placeholder
+  std::optional<Refusal> problem_{};
+};
+
+}  // namespace
+
+Attempt<std::string> expand_placeholders(std::string_view command,
+                                         const std::vector<NodePlace>& nodes, std::uint16_t port,
+                                         std::optional<std::size_t> self) {
+  return Expansion(nodes, port).of(command, self);
+}
+
+Attempt<ClusterFile> read_cluster_file(const std::string& path) {
+  Attempt<std::string> text = read_file(path);
+  if (!text) return text.error();
+  std::error_code ignored;
+  ClusterFile file{*std::move(text),
+                   std::filesystem::absolute(path, ignored).parent_path().string()};
+  const Attempt<nlohmann::json> document = parse_json_document(file.text);
+  const Attempt<void> read = !document ? Attempt<void>(document.error())
+                             : document->is_object()
+                                 ? ClusterReader(*document, file).read()
+                                 : Refusal::because("line 1: a cluster file must be a JSON object");
+  if (!read) return Refusal::because(fmt::format("{}, {}", path, read.error().text));
+  return file;
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,47 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "harness/refusal.h"
+#include "harness/runtime.h"
+
+namespace causalcheck {
+
+/// What a cluster file says (docs/clusters.md). Commands are for /bin/sh, and have placeholders.
+struct ClusterFile {
+  std::string text{};    // of the whole file
+  std::string folder{};  // absolute: where the file is, and where its commands run
+  std::uint32_t nodes = 3;
+  std::uint16_t port = 0;
+  std::vector<std::string> start{};  // one for each node
+  std::string adapter{};
+  std::string setup{};  // this one and the next two may be empty
+  std::string init{};
+  std::string version{};
+  std::optional<Time> failover{};
+  Time start_timeout = std::chrono::minutes(1);
+};
+
+/// What the placeholders of one node stand for.
+struct NodePlace {
+  std::string name{};
+  std::string ip{};
+  std::string data{};
+};
+
+/// Errors: the file, the line and what is wrong there.
+[[nodiscard]] Attempt<ClusterFile> read_cluster_file(const std::string& path);
+
+/// `command` with its placeholders replaced. `self` is the node that it is for, if any.
+/// Errors: a placeholder that is unknown, or that needs a node where there is none.
+[[nodiscard]] Attempt<std::string> expand_placeholders(std::string_view command,
+                                                       const std::vector<NodePlace>& nodes,
+                                                       std::uint16_t port,
+                                                       std::optional<std::size_t> self);
+
+}  // namespace causalcheck

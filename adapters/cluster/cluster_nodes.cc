@@ -1,0 +1,170 @@
+#include "adapters/cluster/cluster_nodes.h"
+
+#include <fmt/format.h>
+#include <poll.h>
+
+#include <chrono>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+#include <system_error>
+
+#include "adapters/cluster/run_to_exit.h"
+#include "adapters/servers/programs.h"
+#include "harness/text/shell_word.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr int kPortPollMs = 20;
+constexpr int kInitRetryMs = 200;
+constexpr std::chrono::seconds kVersionWait{10};
+
+// `PROGRAM --version` for the first word of `start`. Empty for a script, which may take that for
+// the order to start.
+std::string guess_version_command(const std::string& start, const std::string& folder) {
+  std::istringstream words(start);
+  std::string word;
+  while (words >> word && (word == "exec" || word.find('=') != std::string::npos)) {
+  }
+  const Result<std::filesystem::path> program = word.find('/') == std::string::npos
+                                                    ? find_program(word, "")
+                                                    : folder / std::filesystem::path(word);
+  if (program.has_error()) return {};
+  std::string magic(4, '\0');
+  std::ifstream(*program, std::ios::binary).read(magic.data(), 4);
+  return magic.ends_with("ELF") ? shell_word(program->string()) + " --version" : "";
+}
+
+}  // namespace
+
+Result<std::unique_ptr<ClusterNodes>> ClusterNodes::start(const ClusterFile& file) {
+  Result<ServerFolder> folder = ServerFolder::make("cluster");
+  if (folder.has_error()) return folder.error();
+  std::unique_ptr<ClusterNodes> nodes(new ClusterNodes(file, *std::move(folder)));
+  const std::string& path = nodes->set_.folder.path();
+  Result<std::unique_ptr<ClusterNetwork>> network = ClusterNetwork::make(file.nodes, path);
+  if (network.has_error()) return network.error();
+  nodes->network_ = *std::move(network);
+  for (std::size_t i = 0; i < file.nodes; ++i) {
+    const std::string name = fmt::format("n{}", i + 1);
+    nodes->places_.push_back({name, nodes->network_->ip(i), fmt::format("{}/{}", path, name)});
+  }
+  Result<void> done{};
+  for (std::size_t i = 0; i < file.nodes && done.has_value(); ++i) done = nodes->launch(i);
+  for (std::size_t i = 0; i < file.nodes && done.has_value(); ++i) done = nodes->await_port(i);
+  if (done.has_value()) done = nodes->run_init();
+  if (done.has_error()) return done.error();
+  return nodes;
+}
+
+// The placeholders were checked when the file was read.
+ServerCommand ClusterNodes::command(std::string name, const std::string& line,
+                                    std::optional<std::size_t> node) const {
+  const std::string expanded = expand_placeholders(line, places_, file_.port, node).value();
+  return {
+      std::move(name),
+      network_->shell(node, fmt::format("cd {} || exit; {}", shell_word(file_.folder), expanded)),
+      set_.folder.path()};
+}
+
+Result<void> ClusterNodes::launch(std::size_t node) {
+  const NodePlace& place = places_[node];
+  std::error_code error;
+  std::filesystem::create_directory(place.data, error);
+  if (!error) std::filesystem::permissions(place.data, std::filesystem::perms::owner_all, error);
+  if (error) {
+    return Error(ErrorCode::kUnavailable,
+                 fmt::format("cannot make the folder {}: {}", place.data, error.message()));
+  }
+  if (!file_.setup.empty()) {
+    const auto ran = run_to_exit(command("setup", file_.setup, node), file_.start_timeout);
+    if (ran.has_error()) {
+      return Error(ErrorCode::kUnavailable,
+                   fmt::format("\"setup\" of {} {}", place.name, ran.error().text));
+    }
+  }
+  Result<std::unique_ptr<Server>> server =
+      Server::start(command(place.name, file_.start[node], node), [] { return true; }, {});
+  if (server.has_error()) return server.error();
+  set_.servers.push_back(*std::move(server));
+  return {};
+}
+
+Result<void> ClusterNodes::await_port(std::size_t node) {
+  using Listening = ClusterNetwork::Listening;
+  const auto until = std::chrono::steady_clock::now() + file_.start_timeout;
+  const Server& one = server(node);
+  Listening listening = Listening::kNo;
+  while (one.alive() && std::chrono::steady_clock::now() < until) {
+    listening = network_->listening(node, file_.port);
+    if (listening == Listening::kYes) return {};
+    ::poll(nullptr, 0, kPortPollMs);
+  }
+  std::string what = fmt::format("{} before it listened on {}", one.state(), address(node));
+  if (one.has_succeeded()) what += "; \"start\" has to keep the server in the foreground";
+  if (one.alive()) {
+    what = fmt::format("did not listen on {} within \"start_timeout\"; {}", address(node),
+                       listening == Listening::kElsewhere
+                           ? "the port is open on another address, so make the server bind to {ip}"
+                           : "check \"port\", and that the server binds to {ip}");
+  }
+  const std::string said = one.last_words();
+  return Error(ErrorCode::kUnavailable,
+               fmt::format("{} {}{}", places_[node].name, what,
+                           said.empty() ? "" : "; the end of its log:\n" + said));
+}
+
+// It is repeated, since an open port does not mean that a server takes commands.
+Result<void> ClusterNodes::run_init() {
+  if (file_.init.empty()) return {};
+  const auto until = std::chrono::steady_clock::now() + file_.start_timeout;
+  while (true) {
+    const auto ran = run_to_exit(command("init", file_.init, {}), file_.start_timeout);
+    if (ran.has_value()) return {};
+    if (const auto dead = died()) return Error(ErrorCode::kUnavailable, *dead);
+    if (std::chrono::steady_clock::now() >= until) {
+      return Error(ErrorCode::kUnavailable, "\"init\" " + ran.error().text);
+    }
+    ::poll(nullptr, 0, kInitRetryMs);
+  }
+}
+
+Result<void> ClusterNodes::restart(const std::vector<std::size_t>& nodes) {
+  for (const std::size_t node : nodes) {
+    if (Result<void> up = server(node).start_again([] { return true; }, {}); !up) return up;
+  }
+  for (const std::size_t node : nodes) {
+    if (Result<void> up = await_port(node); up.has_error()) return up;
+  }
+  return {};
+}
+
+std::string ClusterNodes::address(std::size_t node) const {
+  return fmt::format("{}:{}", places_[node].ip, file_.port);
+}
+
+std::string ClusterNodes::adapter_command() const {
+  std::string line = "exec env CAUSALCHECK_NODES=";
+  for (std::size_t i = 0; i < places_.size(); ++i) line += (i == 0 ? "" : ",") + address(i);
+  for (const std::string& word : command("", file_.adapter, {}).argv)
+    line += " " + shell_word(word);
+  return line;
+}
+
+std::string ClusterNodes::version() const {
+  const std::string line = file_.version.empty()
+                               ? guess_version_command(file_.start.front(), file_.folder)
+                               : file_.version;
+  if (line.empty()) return "unknown; name a command as \"version\" in the cluster file";
+  const Result<std::string> said = run_to_exit(command("version", line, {}), kVersionWait);
+  return said.has_value() ? *said : line + " " + said.error().text;
+}
+
+std::vector<ServerLog> ClusterNodes::logs() const {
+  std::vector<ServerLog> all = set_.logs();
+  all.push_back({"cluster", "version: " + version(), {}, file_.text});
+  return all;
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "adapters/cluster/cluster_file.h"
+#include "adapters/cluster/cluster_network.h"
+#include "adapters/servers/server_nodes.h"
+
+namespace causalcheck {
+
+/// The running nodes of a cluster file, with their folders and their network. They go with this
+/// object, and with this process. Different nodes may be handled from different threads.
+class ClusterNodes {
+ public:
+  /// Runs `setup` and `start` on each node, waits for the ports, and runs `init`. `file` outlives
+  /// this object. Errors: kUnavailable, with the command's last output.
+  [[nodiscard]] static Result<std::unique_ptr<ClusterNodes>> start(const ClusterFile& file);
+
+  [[nodiscard]] const std::vector<NodePlace>& places() const { return places_; }
+  /// "10.77.1.2:2379"
+  [[nodiscard]] std::string address(std::size_t node) const;
+  /// The shell command that runs the adapter program where it reaches the nodes.
+  [[nodiscard]] std::string adapter_command() const;
+  [[nodiscard]] ClusterNetwork& network() { return *network_; }
+  [[nodiscard]] Server& server(std::size_t node) { return *set_.servers[node]; }
+  /// Starts `nodes` again, all before any is waited for: one may need the others to open its port.
+  /// Errors: as of `start`.
+  [[nodiscard]] Result<void> restart(const std::vector<std::size_t>& nodes);
+  [[nodiscard]] std::optional<std::string> died() const { return set_.died(); }
+  /// Those of the nodes, and one with the cluster file and the server's version.
+  [[nodiscard]] std::vector<ServerLog> logs() const;
+
+ private:
+  ClusterNodes(const ClusterFile& file, ServerFolder folder)
+      : file_(file), set_{std::move(folder)} {}
+
+  [[nodiscard]] Result<void> launch(std::size_t node);
+  [[nodiscard]] Result<void> await_port(std::size_t node);
+  [[nodiscard]] Result<void> run_init();
+  [[nodiscard]] std::string version() const;
+  [[nodiscard]] ServerCommand command(std::string name, const std::string& line,
+                                      std::optional<std::size_t> node) const;
+
+  const ClusterFile& file_;
+  ServerNodes set_;
+  std::unique_ptr<ClusterNetwork> network_{};
+  std::vector<NodePlace> places_{};
+};
+
+}  // namespace causalcheck
