@@ -16,6 +16,8 @@ export type Subscription = unknown;
 export interface Keys {
   put(key: string, value: string): unknown;
   get(key: string): Soon<Found>;
+  /** `get` from the data of one node alone, by which replicas are compared in the end. */
+  getAt?(node: string, key: string): Soon<Found>;
   /** Without it no run deletes. */
   delete?(key: string): unknown;
   /** Compare-and-set; false if it did not happen, else true or the revision. null stands for no value, on either side. */
@@ -38,6 +40,8 @@ export interface Log {
   commit(topic: string, message: string): unknown;
   /** All messages of the topic, in order. Every position is checked. */
   read(topic: string): Soon<ReadonlyArray<Value>>;
+  /** `read` from the data of one node alone, by which replicas are compared in the end. */
+  readAt?(node: string, topic: string): Soon<ReadonlyArray<Value>>;
   /** Calls `handler` for every message from the first one on. Without `position`, the calls are counted from 0. */
   subscribe?(topic: string, handler: (message: Value, position?: Position) => void): Soon<Subscription>;
 }
@@ -57,6 +61,14 @@ export interface Powers {
   /** Both for `--faults crash`: stop without a clean shutdown; start with what was durable. */
   crash?(node: string): unknown;
   restart?(node: string): unknown;
+  /** With several `nodes`. Both for `--faults pause`; a cluster file does this and the next for you. */
+  pause?(node: string): unknown;
+  resume?(node: string): unknown;
+  /** Both for `--faults partition`: cut the node off from the other nodes, but not from clients. */
+  cut?(node: string): unknown;
+  heal?(node: string): unknown;
+  /** The node that takes writes now, or nothing during an election. Long faults aim at it. */
+  findLeader?(): Soon<string | null | undefined>;
 }
 
 export type Store = (Keys | Log) & Powers;
@@ -69,6 +81,10 @@ export interface Declaration {
   scope?: 'all' | 'topic';
   retries?: 'none' | 'at-least-once';
   nodes?: string[];
+  /** 'partial' if a node need not hold every write, as with shards or quorums without repair. */
+  replicas?: 'full' | 'partial';
+  /** How long it takes to replace a lost leader. Long faults last up to twice that. Default: 2000. */
+  failover_ms?: number;
   /** 'sparse' for keys with revisions; 'none' for a log whose `commit` returns no position. */
   slots?: 'none' | 'sparse' | 'contiguous';
   revisions?: 'for-ever' | 'until-deleted' | 'none';
@@ -91,6 +107,9 @@ export class Rejected extends Error {}
 
 /** Throw it where the store reports damaged data, such as a wrong checksum. It breaks `integrity`. */
 export class Undecodable extends Error {}
+
+/** The addresses of the nodes of a cluster file, as 'host:port'. Empty without one. */
+export function nodes(): string[];
 
 /** Makes this process the adapter of `store`. From here on `console.log` goes to standard error. */
 export function serve(store: Store, declaration?: Declaration): void;

@@ -47,6 +47,27 @@ const KEY_POWERS = {putIf: 'commit_if', getMany: 'poll_all', transact: 'transact
 
 const GRACE_MS = 500;  // the protocol ignores no response that comes sooner
 
+/** @type {typeof import('./causalcheck').nodes} */
+const nodes = () => process.env.CAUSALCHECK_NODES?.split(',') ?? [];
+
+const NODE_POWERS = {pause: ['pause', 'resume'], partition: ['cut', 'heal'], leader: ['findLeader']};
+
+/** What a store with several nodes adds to `hello`. @param {Store} store @param {Declaration} declaration @param {string[]} powers */
+function replicated(store, declaration, powers) {
+  const names = declaration.nodes ?? nodes();
+  if (names.length < 2) return {};
+  const has = (/** @type {string} */ method) => typeof Reflect.get(store, method) === 'function';
+  const more = Object.entries(NODE_POWERS).filter(([, methods]) => methods.every(has)).map(([power]) => power);
+  return {nodes: names, reads_nodes: has('put' in store ? 'getAt' : 'readAt'), powers: [...powers, ...more]};
+}
+
+/** A store whose reads ask `node` alone, if `store` can do that. @param {Store} store @param {string} node @returns {Store} */
+function replicaOf(store, node) {
+  const {getAt, readAt} = /** @type {Keys & Log} */ (store);
+  if ('put' in store) return getAt ? {put: store.put, get: (key) => getAt.call(store, node, key)} : store;
+  return readAt ? {commit: store.commit, read: (topic) => readAt.call(store, node, topic)} : store;
+}
+
 /** What the methods of a store tell of it. @param {Store} store @param {Declaration} declaration */
 function declared(store, declaration) {
   const powers = store.crash && store.restart ? ['crash'] : [];
@@ -93,7 +114,8 @@ class Adapter {
   /** @param {Store} store @param {Declaration} declaration */
   constructor(store, declaration) {
     this.store = store;
-    this.hello = {...declared(store, declaration), ...declaration};
+    const own = declared(store, declaration);
+    this.hello = {...own, ...replicated(store, declaration, own.powers), ...declaration};
     this.hasSlots = (this.hello.slots ?? 'none') !== 'none';
     this.subscribes = this.hello.reads === 'feed' && 'subscribe' in store;
   }
@@ -136,9 +158,15 @@ class Adapter {
       case 'close':
         return {resume: await this.#close(request.session)};
       case 'drain':
-        return {entries: await this.#entries(this.store, this.#key(request.topic))};
+        return {entries: await this.#entries(replicaOf(this.store, request.node), this.#key(request.topic))};
+      case 'leader':
+        return {leader: (await this.store.findLeader?.()) ?? null};
       case 'crash':
-        await this.store.crash?.(request.node);
+      case 'pause':
+      case 'resume':
+      case 'cut':
+      case 'heal':
+        await this.store[request.op]?.(request.node);
         return {};
       case 'restart':
         await this.store.restart?.(request.node);
@@ -473,4 +501,4 @@ async function assertConforms(adapter, ...flags) {
   if (code !== 0) throw new Error(out + errors);
 }
 
-module.exports = {Rejected, Undecodable, serve, assertHolds, assertConforms, _Adapter: Adapter};
+module.exports = {Rejected, Undecodable, nodes, serve, assertHolds, assertConforms, _Adapter: Adapter};

@@ -13,6 +13,7 @@ import sys
 import threading
 import time
 import traceback
+import types
 import warnings
 from collections import deque
 from collections.abc import AsyncIterable, Awaitable, Callable, Mapping, Sequence
@@ -22,7 +23,7 @@ from typing import TYPE_CHECKING, Any, Protocol, Union
 if TYPE_CHECKING:
     import asyncio
 
-__all__ = ["Keys", "Log", "Rejected", "Undecodable", "assert_conforms", "assert_holds", "serve", "serve_async"]
+__all__ = ["Keys", "Log", "Rejected", "Undecodable", "assert_conforms", "assert_holds", "nodes", "serve", "serve_async"]
 
 _Json = dict[str, Any]
 _Value = Union[str, bytes]
@@ -174,6 +175,32 @@ def _declared(store: object, declaration: _Json) -> _Json:
     return {"protocol": 2, "keeps": "latest", "deletes": deletes, "powers": powers, **claims}
 
 
+def nodes() -> list[str]:
+    """The addresses of the nodes of a cluster file, as "host:port". Empty without one."""
+    return [address for address in os.environ.get("CAUSALCHECK_NODES", "").split(",") if address]
+
+
+_NODE_POWERS = {"pause": ("pause", "resume"), "partition": ("cut", "heal"), "leader": ("find_leader",)}
+
+
+def _replicated(store: object, declaration: _Json, powers: list[str]) -> _Json:
+    """What a store with several nodes adds to hello."""
+    names = declaration.get("nodes", nodes())
+    if len(names) < 2:
+        return {}
+    more = [power for power, methods in _NODE_POWERS.items() if _has(store, *methods)]
+    reads_nodes = _has(store, "get_at" if _has(store, "put") else "read_at")
+    return {"nodes": names, "reads_nodes": reads_nodes, "powers": powers + more}
+
+
+def _replica_of(store: Any, node: str) -> object:
+    """A store whose reads ask `node` alone, if `store` can do that."""
+    read = "get" if _has(store, "put") else "read"
+    if not _has(store, read + "_at"):
+        return store
+    return types.SimpleNamespace(**{read: lambda key: getattr(store, read + "_at")(node, key)})
+
+
 def _is_async(store: object) -> bool:
     methods = ("put", "get", "commit", "read", "connect")
     return any(inspect.iscoroutinefunction(getattr(store, method, None)) for method in methods)
@@ -236,7 +263,8 @@ class _Adapter:
         self.call = call
         writes_async = any(inspect.iscoroutinefunction(getattr(store, method, None)) for method in ("put", "commit"))
         in_turn = not (threads or writes_async or _has(store, "connect"))
-        self.hello: _Json = {**_declared(store, declaration), **declaration, "in_turn": in_turn}
+        own = _declared(store, declaration)
+        self.hello: _Json = {**own, **_replicated(store, declaration, own["powers"]), **declaration, "in_turn": in_turn}
         self.is_log = not _has(store, "put")
         self.has_slots = self.hello.get("slots", "none") != "none"
         self.is_feed = self.hello.get("reads") == "feed"
@@ -315,7 +343,9 @@ class _Adapter:
         if op == "hello":
             return self.hello
         if op == "drain":
-            return {"entries": self.entries(self.store, key)}
+            return {"entries": self.entries(_replica_of(self.store, request.get("node", "")), key)}
+        if op == "leader":
+            return {"leader": self.call(self.store, "find_leader")}
         if op == "close":
             return {"resume": self.close(request["session"])}
         if op == "open":
@@ -327,6 +357,8 @@ class _Adapter:
         elif op in ("crash", "restart"):
             self.call(self.store, op, request["node"])
             self.restarts += 1
+        elif op in ("pause", "resume", "cut", "heal"):
+            self.call(self.store, op, request["node"])
         elif op == "shutdown":
             self.end_run()
             if _has(self.store, "close"):
@@ -576,6 +608,13 @@ def serve(
     reopen(): closes the store cleanly and opens it again. No call is open, and all connections have been closed.
     maintain(): compacts, vacuums or checkpoints, while other clients go on.
     crash(node), restart(node): for `--faults crash`.
+
+    With several `nodes`, or under a cluster file, which pauses and cuts off nodes for you:
+
+    get_at(node, key) or read_at(node, topic): reads the data of one node alone, by which replicas are compared.
+    find_leader(): the node that takes writes now, or None during an election. Long faults aim at it.
+    pause(node), resume(node): for `--faults pause`.
+    cut(node), heal(node): for `--faults partition`. They separate the node from the other nodes, but not from clients.
 
     Calls overlap if the store has `connect`, its methods are `async`, or `threads` allows several threads to call it.
     `declaration` is what it promises, as `hello` of the exec protocol has it: claims=["read-your-writes"], lag_ms=500.

@@ -1,0 +1,2 @@
+causalcheck_add_python_test(cluster/cluster_file_test.py)
+causalcheck_add_python_test(cluster/long_faults_test.py)

@@ -1,0 +1,147 @@
+"""`cluster:FILE`: bad files, the network, faults on etcd and on a toy server, and what is left behind."""
+
+import json
+import os
+import pathlib
+import shutil
+from typing import Any
+
+from tests.program import SOURCE, ProgramTest
+
+HERE = SOURCE / "tests" / "cluster"
+ETCD = f"cluster:{SOURCE}/examples/cluster/etcd/etcd.json"
+TOY = {
+    **json.loads((HERE / "toy.json").read_text()),
+    "adapter": "PYTHONPATH=. python3 -B toy_adapter.py",
+}
+QUICK = "--vary none --shrink-time 0"
+
+
+class ClusterTest(ProgramTest):
+    def setUp(self) -> None:
+        super().setUp()
+        for name in ("toy_node.py", "toy_adapter.py"):
+            shutil.copy(HERE / name, self.folder)
+        shutil.copytree(SOURCE / "libraries/python/causalcheck", self.folder / "causalcheck")
+        (self.folder / "tmp").mkdir()
+        self.env["TMPDIR"] = str(self.folder / "tmp")
+
+    def toy(self, **members: Any) -> str:
+        self.write("toy.json", json.dumps(TOY | members, indent=1))
+        return "cluster:toy.json"
+
+    def needs_namespaces(self) -> None:
+        self.needs(os.system("unshare -Urn ip link add type veth 2>/dev/null") == 0, "user namespace with veth")
+
+
+class Files(ClusterTest):
+    def test_a_bad_file_gets_its_line_and_cause(self) -> None:
+        for members, expected in (
+            ({"prot": 1}, 'toy.json, line 6: there is no member "prot"'),
+            ({"port": "7000"}, "toy.json, line 3: "),
+            ({"start": "server {dat}"}, 'line 2: in "start": there is no placeholder {dat}'),
+            ({"start": "server {all:{ip}"}, "{all: has no closing brace"),
+            ({"start": ["one", "two"]}, "a list of 3, one for each node"),
+            ({"adapter": "client {ip}"}, 'line 4: in "adapter": {ip} needs a node'),
+            ({"failover": 3}, 'a time such as "3s"'),
+            ({"nodes": 0}, "line 6: "),
+        ):
+            with self.subTest(members):
+                self.assertIn(expected, self.sh(f"causalcheck fuzz {self.toy(**members)}", 3))
+        for text, expected in (('{"port": 1}', '"start" is missing'), ('{\n"port": 1,}', "line 2, column"), ("[]", "JSON object")):
+            self.write("bad.json", text)
+            self.assertIn(expected, self.sh("causalcheck fuzz cluster:bad.json", 3))
+
+    def test_placeholders_setup_and_init(self) -> None:
+        setup = "echo {name} {number} {port} {others:{name}} '{{ip}}' '{\"a\":{number}}' ${TMPDIR:+set} >{name}.txt"
+        init = "echo {all:{name}:{port} }>>init.txt; [ $(wc -l <init.txt) = 2 ]"
+        self.sh(f"causalcheck fuzz {self.toy(setup=setup, init=init)} --seed 1 --runs 2 {QUICK}")
+        self.assertEqual(self.read("n2.txt"), 'n2 2 7000 n1,n3 {ip} {"a":2} set\n')
+        self.assertEqual(self.read("init.txt"), "n1:7000 n2:7000 n3:7000\n" * 2)
+
+    def test_a_cluster_that_does_not_start_says_why(self) -> None:
+        for members, expected in (
+            ({"start": "echo no such flag; exit 2"}, "(?s)n1 ended with exit code 2 before it listened.*no such flag"),
+            ({"start": "true"}, "in the foreground"),
+            ({"start": "sleep 100", "start_timeout": "200ms"}, 'did not listen on .*:7000 within "start_timeout"'),
+            ({"setup": "echo full; false"}, '"setup" of n1 ended with exit code 1: full'),
+        ):
+            with self.subTest(members):
+                self.assertRegex(self.sh(f"causalcheck fuzz {self.toy(nodes=1, **members)}", 4), expected)
+        self.assertEqual(os.listdir(self.folder / "tmp"), [])
+
+
+class Network(ClusterTest):
+    def lost_links(self, nodes: int, target: str, pick: int) -> set[str]:
+        fault = {"kind": "partition", "target": target, "pick": pick, "length_ms": 500, "recovery_ms": 500}
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": self.toy(nodes=nodes),
+                                            "events": 30, "faults": ["partition"], "long_fault": fault}))
+        self.write("gaps", "")
+        self.sh("causalcheck replay plan.json --times 1", GAPS="gaps")
+        return set(self.read("gaps").split())
+
+    def test_each_partition_cuts_its_links_and_no_others(self) -> None:
+        self.needs_namespaces()
+        self.assertEqual(self.lost_links(3, "leader", 0), {"n1>n2", "n1>n3", "n2>n1", "n3>n1"})
+        self.assertEqual(self.lost_links(3, "one-way", 0), {"n1>n2", "n1>n3"})
+        self.assertEqual(self.lost_links(3, "bridge", 1), {"n1>n3", "n3>n1"})
+        cut = {f"n{a}>n{b}" for inside in (2, 3) for outside in (1, 4, 5) for a, b in ((inside, outside), (outside, inside))}
+        self.assertEqual(self.lost_links(5, "minority", 0), cut)
+
+    def test_an_ordinary_user_gets_partitions_and_no_route_out(self) -> None:
+        self.needs_namespaces()
+        # In this namespace the program is user 1000 and has no capabilities, whoever runs the test.
+        toy = self.toy(setup="id -u >{name}.id; PATH=$PATH:/usr/sbin ip route >{name}.routes")
+        self.sh(f"unshare --map-user=1000 --map-group=1000 causalcheck fuzz {toy} --faults partition --seed 1 {QUICK} --json >result")
+        self.assertEqual(json.loads(self.read("result"))["long_faults"]["count"], 1)
+        self.assertEqual(self.read("n1.id"), "1000\n")
+        self.assertEqual([line.split()[0] for line in self.read("n1.routes").splitlines()], ["10.77.0.0/16", "10.77.1.0/24"])
+
+    def test_without_namespaces_there_are_crashes_and_pauses(self) -> None:
+        self.write("unshare", "#!/bin/sh\necho 'unshare failed: Operation not permitted' >&2; exit 1\n")
+        (self.folder / "unshare").chmod(0o755)
+        self.env["PATH"] = f"{self.folder}:{self.env['PATH']}"
+        refusal = self.sh(f"causalcheck fuzz {self.toy()} --faults partition", 3)
+        self.assertRegex(refusal, "Operation not permitted; allow user namespaces .* it can undergo .*pause, crash")
+        said = self.sh(f"causalcheck fuzz {self.toy()} --faults crash,pause --seed 1 --runs 2 {QUICK}")
+        self.assertRegex(said, r"long faults +2, ")
+        self.assertRegex(said, r"limit +no partitions, since")
+
+    def test_nothing_is_left_after_kill_9(self) -> None:
+        def processes() -> list[str]:
+            found = []
+            for process in pathlib.Path("/proc").glob("[0-9]*"):
+                try:
+                    if f"TMPDIR={self.env['TMPDIR']}".encode() in (process / "environ").read_bytes():
+                        found.append(process.name)
+                except OSError:  # it has ended, or is somebody else's
+                    pass
+            return found
+
+        fuzz = self.start(f"causalcheck fuzz {self.toy(failover='1m')} --faults pause --seed 1 --time 10m")
+        self.wait_until(lambda: len(self.read("tmp/*/n1/log").splitlines()) > 3)
+        self.assertGreater(len(processes()), 4)
+        fuzz.kill()
+        self.wait_until(lambda: not processes() and not os.listdir(self.folder / "tmp"))
+
+
+class Faults(ClusterTest):
+    def test_a_node_that_does_not_start_again_is_a_finding(self) -> None:
+        result = self.result(f"fuzz {self.toy()} --env TOY=stale-lock --faults crash --seed 1 {QUICK}", 1)
+        self.assertRegex(json.dumps(result["violations"]), "node n. did not start again.*the folder is locked")
+
+    def test_etcd_holds_through_failovers(self) -> None:
+        self.needs_namespaces()
+        self.needs(shutil.which("etcd"), "etcd")
+        result = self.result(f"fuzz {ETCD} --faults partition,crash,pause --seed 3 --runs 3 {QUICK}")
+        self.assertEqual(result["long_faults"]["count"], 3)
+        self.assertGreaterEqual(result["long_faults"]["longest_ms"], 1500)
+        self.assertGreater(result["long_faults"]["leader_changes"], 0)
+
+    def test_stale_reads_of_etcd_are_saved_with_logs_and_version(self) -> None:
+        self.needs_namespaces()
+        self.needs(shutil.which("etcd"), "etcd")
+        result = self.result(f"fuzz {ETCD} --env SERIALIZABLE=1 --faults partition --seed 1 --runs 10 {QUICK}", 1)
+        servers = result["violations"][0]["artifact"] + "/servers"
+        self.assertIn("elected leader", self.read(f"{servers}/n?.log"))
+        self.assertRegex(self.read(f"{servers}/cluster.log"), '(?s)version: etcd Version: 3.*"failover"')

@@ -1,0 +1,64 @@
+"""A server for cluster files: a map in a log file, which is not replicated. TOY names a bug.
+
+With GAPS it sends numbered datagrams to its peers, and notes in that file from whom it missed some.
+"""
+
+import itertools
+import json
+import os
+import socket
+import socketserver
+import sys
+import threading
+import time
+
+name, ip, port, data, *peers = sys.argv[1:]
+bug, path = os.environ.get("TOY"), data + "/log"
+if bug == "stale-lock" and os.path.exists(path):
+    sys.exit("the folder is locked")
+log = open(path, "a+")
+os.fsync(os.open(data, os.O_RDONLY))
+log.seek(0)
+lines = [line for line in log if line.endswith("]\n") and "\0" not in line]
+values = dict(json.loads(line[line.rindex('["key-'):]) for line in lines if '["key-' in line)
+lock = threading.Lock()
+
+
+class Handler(socketserver.StreamRequestHandler):
+    def handle(self) -> None:
+        key, *value = json.loads(self.rfile.readline())
+        with lock:
+            if value:
+                values[key] = value[0]
+                print(json.dumps([key, value[0]]), file=log, flush=True)
+                if bug != "no-fsync":
+                    os.fsync(log.fileno())
+            self.wfile.write(json.dumps(values.get(key)).encode() + b"\n")
+
+
+def send_beats(beats: socket.socket) -> None:
+    for number in itertools.count():
+        for peer in peers:
+            beats.sendto(f"{name} {number}".encode(), (peer, int(port)))
+        time.sleep(0.02)
+
+
+def note_gaps(beats: socket.socket) -> None:
+    last: dict[str, int] = {}
+    while True:
+        sender, number = beats.recv(100).decode().split()
+        if int(number) > last.get(sender, int(number)) + 1:
+            with open(os.environ["GAPS"], "a") as gaps:
+                print(f"{sender}>{name}", file=gaps)
+        last[sender] = int(number)
+
+
+if "GAPS" in os.environ:
+    udp = socket.socket(type=socket.SOCK_DGRAM)
+    udp.bind((ip, int(port)))
+    for work in (send_beats, note_gaps):
+        threading.Thread(target=work, args=(udp,), daemon=True).start()
+print(f"{name} runs as user {os.getuid()}", flush=True)
+socketserver.ThreadingTCPServer.allow_reuse_address = True
+socketserver.ThreadingTCPServer.request_queue_size = 128
+socketserver.ThreadingTCPServer((ip, int(port)), Handler).serve_forever()
