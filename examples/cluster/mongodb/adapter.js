@@ -30,9 +30,12 @@ function connect(_client, times) {
   return {...log(session), close: () => ({clusterTime: session.clusterTime, operationTime: session.operationTime})};
 }
 
+/** @param {MongoClient} client @returns {Promise<MongoClient>} */
+const connected = (client) => client.connect().catch(() => connected(client));
 const settings = {electionTimeoutMillis: 1000, heartbeatIntervalMillis: 200};
 members[hosts[0]].db('admin').command({replSetInitiate: {_id: 'rs', members: hosts.map((host, _id) => ({_id, host})), settings}})
   .catch((error) => error.codeName === 'AlreadyInitialized' || Promise.reject(error))
+  .then(() => Promise.all([set, ...Object.values(members)].map(connected)))
   .then(() => causalcheck.serve({
     ...log(),
     connect,
