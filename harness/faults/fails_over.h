@@ -31,6 +31,7 @@ struct Outage {
   std::vector<std::string> nodes{};
   /// Of a partition, where `cuts_links`: the senders and receivers between which packets are lost.
   std::vector<std::pair<std::string, std::string>> links{};
+  Runtime* runtime = nullptr;  // of a power loss: chooses what survives
 };
 
 /// Optional power: a backend with several nodes that can be kept under a fault for longer than an
@@ -44,6 +45,8 @@ class FailsOver {
   [[nodiscard]] virtual Result<void> begin_outage(const Outage& outage) = 0;
   /// Also called after `begin_outage` has failed.
   [[nodiscard]] virtual Result<void> end_outage(const Outage& outage) = 0;
+  /// What the last power loss took from the disks, in words, where that is known.
+  [[nodiscard]] virtual std::string last_losses() const { return {}; }
 };
 
 /// Calls `action` for each node of `outage`, and returns the first error.

@@ -110,6 +110,7 @@ void LongFaultDriver::conduct() {
 void LongFaultDriver::strike(std::optional<std::size_t> leader) {
   outage_ =
       outage_of(fault_, nodes_, leader.value_or(fault_.pick % nodes_.size()), traits_.cuts_links);
+  outage_->runtime = &runtime_;
   const bool hits_leader = leader && std::ranges::count(outage_->nodes, nodes_[*leader]) > 0;
   const std::size_t window =
       recorder_.begin_fault(fault_.kind, outage_text(*outage_, fault_.target), 0);
@@ -118,6 +119,12 @@ void LongFaultDriver::strike(std::optional<std::size_t> leader) {
   phase_ = Phase::kInEffect;
   if (!problem_) sleep_through(std::chrono::milliseconds(fault_.length_ms));
   tally_ = {.faults = 1, .at_leader = hits_leader ? 1U : 0U, .longest = runtime_.now() - began_at_};
+  const std::string losses = outage_->kind == FaultKind::kPowerLoss ? power_.last_losses() : "";
+  recorder_.describe_fault(
+      window,
+      fmt::format("for {:.1f} s{}{}{}", std::chrono::duration<double>(tally_.longest).count(),
+                  leader ? ", when " + nodes_[*leader] + " was the leader" : "",
+                  losses.empty() ? "" : "; ", losses));
   change_nodes(false);
   recorder_.end_fault(window);
   phase_ = Phase::kRecovering;

@@ -94,6 +94,7 @@ Json call_to_json(const PlannedCall& call) {
   write_word(json, "value", call.value.kind, kValueKindNames);
   write_word(json, "via", call.variant.via, kViaNames);
   write_word(json, "before", call.variant.before, kUpkeepNames);
+  if (call.due_ms != 0) json["due_ms"] = call.due_ms;
   if (call.value.bytes != 0) json["bytes"] = call.value.bytes;
   return json;
 }
@@ -165,6 +166,7 @@ PlannedCall read_call(JsonMembers<> json) {
   read_word(json["value"], call.value.kind, kValueKindNames);
   read_word(json["via"], call.variant.via, kViaNames);
   read_word(json["before"], call.variant.before, kUpkeepNames);
+  json["due_ms"].read(call.due_ms);
   json["bytes"].read(call.value.bytes);
   json.expect_no_more();
   return call;

@@ -98,11 +98,12 @@ class LongFaults(StoreTest):
         self.assertEqual((plan["long_fault"]["kind"], plan["long_fault"]["target"]), ("pause", "leader"))
         self.assertTrue(any(call.get("due_ms", 0) > 100 for call in plan["calls"]))
         self.sh(f"causalcheck replay {artifact} --times 2", 1)
+        self.assertRegex(self.read(f"{artifact}/report.txt"), r"pause of (n.) .*: for [0-9.]+ s, when \1 was the leader")
 
     def test_the_summary_says_when_no_failover_was_tested(self) -> None:
         for bug, flags, expected in (
             ("none", "--long-faults none", "no fault of a node outlasted an election"),
-            ("no-elections", "--long-faults all", "(?s)no leader change.*the leader never changed. If"),
+            ("no-elections", "--long-faults all", "(?s)the leader never changed. If.*no leader change"),
             ("blind", "--long-faults all", "(?s)the nodes were not compared.*no leader was known"),
         ):
             with self.subTest(bug):
