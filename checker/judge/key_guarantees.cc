@@ -98,6 +98,7 @@ void judge_convergence(const History& history, KeyedView view, Report& report) {
   }
   std::ranges::sort(may_land);
   Judgement& judgement = report[Guarantee::kConvergence];
+  const bool has_compared_logs = judgement.judged > 0;
   std::vector<bool> has_first(history.topics.size(), false);
   view.keyed.final_reads.clear();
   for (const OperationIndex i : lines) {
@@ -111,6 +112,10 @@ void judge_convergence(const History& history, KeyedView view, Report& report) {
   }
   view.keyed.rules.claims.insert(keys::Guarantee::kConvergence);
   const keys::Judgement found = ask_key_checker(view, keys::Guarantee::kConvergence);
+  if (found.answer == keys::Answer::kNotApplicable && has_compared_logs) {
+    judgement.answer = Answer::kHolds;
+    return;
+  }
   if (found.answer != keys::Answer::kBreaks) {
     return take_answer(found, "no written key had two final reads", judgement, report);
   }

@@ -126,10 +126,10 @@ class LongFaults(StoreTest):
 
     def test_built_in_servers_fail_over(self) -> None:
         self.needs(shutil.which("etcd") and shutil.which("redis-server"), "etcd or redis-server")
-        for backend in ("etcd", "'redis?replicas=1&failover=promote&wait=1' --claim no-lost-writes"):
-            with self.subTest(backend):
-                result = self.result(f"fuzz {backend} --faults crash --long-faults all --seed 1 --runs 2")
-                self.assertGreater(result["long_faults"]["leader_changes"], 0)
+        flags = "--long-faults all --seed 1 --shrink-time 0"
+        self.assertGreater(self.result(f"fuzz etcd --faults crash --runs 2 {flags}")["long_faults"]["leader_changes"], 0)
+        lossy = self.result(f"fuzz 'redis?replicas=1&failover=promote&lag=20' --faults crash --runs 20 {flags}", 1)
+        self.assertGreater(lossy["long_faults"]["leader_changes"], 0)
 
 
 class Replicas(StoreTest):
