@@ -1,0 +1,24 @@
+# Not an adapter: power loss without root, for any program that keeps its files in one folder.
+causalcheck_add_library(
+  NAME disk
+  SOURCES
+    disk_model.cc disk_model.h
+    file_call.cc file_call.h
+    file_call_listener.cc file_call_listener.h
+    file_image.cc file_image.h
+    folder_image.cc folder_image.h
+    power_cut.cc power_cut.h
+    traced_thread.cc traced_thread.h
+    watched_folder.cc watched_folder.h
+  DEPS causalcheck::harness
+  PRIVATE_DEPS fmt::fmt)
+
+find_path(SECCOMP_INCLUDE_DIR seccomp.h)
+find_library(SECCOMP_LIBRARY seccomp)
+if(SECCOMP_INCLUDE_DIR AND SECCOMP_LIBRARY)
+  target_compile_definitions(causalcheck_disk PRIVATE CAUSALCHECK_HAS_LIBSECCOMP)
+  target_include_directories(causalcheck_disk SYSTEM PRIVATE ${SECCOMP_INCLUDE_DIR})
+  target_link_libraries(causalcheck_disk PRIVATE ${SECCOMP_LIBRARY})
+else()
+  message(STATUS "Power loss without root is left out: no libseccomp; install libseccomp-dev")
+endif()

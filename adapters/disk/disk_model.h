@@ -1,0 +1,119 @@
+#pragma once
+
+#include <sys/stat.h>
+#include <sys/types.h>
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "adapters/disk/file_image.h"
+#include "adapters/disk/folder_image.h"
+#include "adapters/disk/power_cut.h"
+#include "harness/files/file_descriptor.h"
+
+namespace causalcheck {
+
+/// What is durable below one folder, under both models of FileSystem.
+///
+/// It remembers states and not writes: a sync copies the real file, and changes of names are found
+/// by listing the real folder. So it also covers writes through a mapping. It is told of each call
+/// before the call runs. Where the order of concurrent calls is unknown, it takes more to be
+/// durable, and never less. Not thread-safe.
+class DiskModel {
+ public:
+  struct Node;
+  using NodePointer = std::shared_ptr<Node>;
+
+  /// Everything that is in `folder` now is durable. Paths in messages leave out `hidden_prefix`.
+  explicit DiskModel(const std::string& folder, std::string hidden_prefix = {});
+
+  /// `thread` makes another call, so its earlier ones have ended.
+  void catch_up(pid_t thread);
+  /// The file or directory with this status, if it is or was in the folder.
+  [[nodiscard]] NodePointer find(const struct stat& status) const;
+  [[nodiscard]] static const std::string& name_of(const Node& node);
+  /// Follows a file that has no name in the folder, because it may get one. `path` opens it.
+  [[nodiscard]] NodePointer follow_outsider(const std::string& path, const std::string& name);
+
+  /// `thread` is about to create, rename, remove or truncate something.
+  void expect_change(pid_t thread);
+  /// `thread` is about to set the size of `file`.
+  void expect_size(pid_t thread, Node& file, std::uint64_t size);
+  /// `thread` is about to write this range synchronously.
+  void expect_synced_write(pid_t thread, const NodePointer& file, std::uint64_t offset,
+                           std::uint64_t length);
+  void sync(Node& node);
+  void sync_range(Node& file, std::uint64_t offset, std::uint64_t length);
+  void sync_everything();
+
+  /// The folder as `cut` leaves it. Nothing may use the folder any more. Adds what was lost to
+  /// `losses`, in words. Of no use if there is a blind spot afterwards.
+  [[nodiscard]] FolderImage after(const PowerCut& cut, std::vector<std::string>& losses);
+  /// The folder with everything that was written.
+  [[nodiscard]] FolderImage current();
+
+  /// Why this model may be wrong; empty if nothing is known against it.
+  [[nodiscard]] const std::string& blind_spot() const { return blind_spot_; }
+  void note_blind_spot(std::string why);
+
+ private:
+  using Names = std::map<std::string, NodePointer>;
+  using Listing = std::map<NodePointer, Names>;  // by directory
+
+  struct NameEdit {
+    NodePointer directory{};
+    std::string name{};
+    NodePointer node{};  // null: the name is removed
+  };
+  /// A change of metadata that reaches the disk as a whole or not at all.
+  struct Change {
+    std::vector<NameEdit> edits{};
+    NodePointer resized{};
+    std::uint64_t new_size = 0;
+    std::string text{};  // "rename to CURRENT"
+    bool is_rename = false;
+    bool in_journal = false;  // any sync came after it
+    bool synced = false;      // a sync of its directory, or of the resized file, came after it
+    /// The sizes of the files that had grown since their last sync, by Node::number.
+    std::map<std::uint64_t, std::uint64_t> sizes{};
+  };
+  struct SyncedWrite {
+    pid_t thread = 0;
+    NodePointer file{};
+    std::uint64_t offset = 0;
+    std::uint64_t length = 0;
+  };
+  class Rebuilder;
+
+  [[nodiscard]] NodePointer open_node(int directory, const std::string& name, int flags);
+  void list(const NodePointer& directory, const std::string& prefix, Listing& listing);
+  [[nodiscard]] Listing stable_listing();
+  void scan();
+  void record_names(const Listing& listing);
+  void record(Change change);
+  void commit_journal();
+  void read_range(Node& file, std::uint64_t offset, std::uint64_t length);
+  [[nodiscard]] std::vector<bool> survivors(const PowerCut& cut) const;
+  void check_outsiders();
+
+  const std::string hidden_prefix_;
+  std::map<std::pair<dev_t, ino_t>, std::weak_ptr<Node>> nodes_{};
+  std::uint64_t nodes_made_ = 0;
+  NodePointer root_{};
+  std::time_t began_ = 0;             // by the clock of the file system
+  std::vector<NodePointer> files_{};  // that have a name now
+  std::vector<NodePointer> outsiders_{};
+  std::deque<Change> changes_{};  // in order; all before them are durable under both models
+  std::set<pid_t> changing_{};    // threads whose last call may change metadata
+  std::vector<SyncedWrite> synced_writes_{};
+  std::string blind_spot_{};
+};
+
+}  // namespace causalcheck

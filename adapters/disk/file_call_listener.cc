@@ -1,0 +1,134 @@
+#include "adapters/disk/file_call_listener.h"
+
+#include <poll.h>
+#include <sys/eventfd.h>
+#include <sys/ioctl.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <string>
+#include <system_error>
+#include <utility>
+
+namespace causalcheck {
+namespace {
+
+// Newer than the headers that this builds with. Both are optional.
+constexpr unsigned long kIgnoreSignalsOnceReceived = 1UL << 5U;     // Linux 5.19
+constexpr unsigned long kSetListenerFlags = SECCOMP_IOW(4, __u64);  // Linux 6.6
+constexpr unsigned long kWakeOnSameProcessor = 1;
+
+/// Installs the filter for the calling thread. Returns the listener, or -1 with errno set.
+int install_filter(std::vector<sock_filter> program) {
+  if (::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return -1;
+  const sock_fprog filter{static_cast<unsigned short>(program.size()), program.data()};
+  const auto install = [&filter](unsigned long flags) {
+    return static_cast<int>(::syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER,
+                                      SECCOMP_FILTER_FLAG_NEW_LISTENER | flags, &filter));
+  };
+  const int listener = install(kIgnoreSignalsOnceReceived);
+  return listener < 0 && errno == EINVAL ? install(0) : listener;
+}
+
+}  // namespace
+
+FileCallListener::FileCallListener(Handler handler)
+    : handler_(std::move(handler)), stop_(::eventfd(0, EFD_CLOEXEC)) {
+  launcher_ = std::thread([this] { run_jobs(); });
+}
+
+Result<std::unique_ptr<FileCallListener>> FileCallListener::start(Handler handler) {
+  const Result<std::vector<sock_filter>>& filter = file_call_filter();
+  if (filter.has_error()) return filter.error();
+  std::unique_ptr<FileCallListener> self(new FileCallListener(std::move(handler)));
+  int error = self->stop_.is_open() ? 0 : EMFILE;
+  const auto refused = [&error] {
+    return Error(ErrorCode::kUnavailable,
+                 "this system gives no seccomp listener (" +
+                     std::generic_category().message(error) +
+                     "); it needs Linux 5.5, and a sandbox that allows the call seccomp");
+  };
+  if (error != 0) return refused();
+  self->launch([&] {
+    const int listener = install_filter(*filter);
+    if (listener < 0) error = errno;
+    self->listener_ = FileDescriptor(listener);
+  });
+  if (error != 0) return refused();
+  static_cast<void>(::ioctl(self->listener_.get(), kSetListenerFlags, kWakeOnSameProcessor));
+  self->listening_ = std::thread([listener = self.get()] { listener->listen(); });
+  // Before Linux 5.5 a listener cannot let a call run.
+  self->launch([&error] {
+    if (::mkdir("", 0) != 0 && errno == ENOSYS) error = ENOSYS;
+  });
+  if (error != 0) return refused();
+  return self;
+}
+
+FileCallListener::~FileCallListener() {
+  {
+    const std::lock_guard lock(mutex_);
+    ends_ = true;
+  }
+  news_.notify_all();
+  launcher_.join();
+  if (!listening_.joinable()) return;
+  ::eventfd_write(stop_.get(), 1);
+  listening_.join();
+}
+
+void FileCallListener::launch(const std::function<void()>& job) {
+  const std::lock_guard one(launching_);
+  std::future<void> done;
+  {
+    const std::lock_guard lock(mutex_);
+    job_ = std::packaged_task<void()>(job);
+    done = job_.get_future();
+  }
+  news_.notify_all();
+  done.get();
+}
+
+void FileCallListener::run_jobs() {
+  while (true) {
+    std::unique_lock lock(mutex_);
+    news_.wait(lock, [this] { return ends_ || job_.valid(); });
+    if (ends_) return;
+    std::packaged_task<void()> job = std::move(job_);
+    lock.unlock();
+    job();
+  }
+}
+
+void FileCallListener::listen() {
+  while (true) {
+    std::array<pollfd, 2> waiting{{{stop_.get(), POLLIN, 0}, {listener_.get(), POLLIN, 0}}};
+    if (::poll(waiting.data(), waiting.size(), -1) < 0) continue;
+    if (waiting[0].revents != 0 || (waiting[1].revents & POLLHUP) != 0) return;
+    if ((waiting[1].revents & POLLIN) != 0) answer_one();
+  }
+}
+
+// ENOENT means here that the caller was killed or interrupted meanwhile.
+void FileCallListener::answer_one() {
+  seccomp_notif notification{};
+  if (::ioctl(listener_.get(), SECCOMP_IOCTL_NOTIF_RECV, &notification) != 0) return;
+  const Reply reply = handler_(file_call_of(notification));
+  if (reply == Reply::kHold) return;
+  seccomp_notif_resp response{};
+  response.id = notification.id;
+  if (reply == Reply::kRun) response.flags = SECCOMP_USER_NOTIF_FLAG_CONTINUE;
+  if (reply == Reply::kRefuse) response.error = -ENOSYS;
+  while (::ioctl(listener_.get(), SECCOMP_IOCTL_NOTIF_SEND, &response) != 0) {
+    if (errno == EINTR) continue;
+    if (errno != EINVAL || response.flags == 0) return;
+    response.flags = 0;
+    response.error = -ENOSYS;
+  }
+}
+
+}  // namespace causalcheck

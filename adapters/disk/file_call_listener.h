@@ -1,0 +1,61 @@
+#pragma once
+
+#include <condition_variable>
+#include <cstdint>
+#include <functional>
+#include <future>
+#include <memory>
+#include <mutex>
+#include <thread>
+
+#include "adapters/disk/file_call.h"
+#include "harness/files/file_descriptor.h"
+#include "harness/result.h"
+
+namespace causalcheck {
+
+/// Hears of the file calls of some processes before they run, by seccomp user notification.
+///
+/// A seccomp filter belongs to a thread and passes to its children. So one thread of this object
+/// carries the filter and starts the processes, and the rest of this process stays unwatched.
+class FileCallListener {
+ public:
+  enum class Reply : std::uint8_t {
+    kRun,
+    kSucceed,  // return 0 without running it
+    kRefuse,   // ENOSYS
+    kHold,     // the thread waits until it is killed
+  };
+  /// Called from a thread of this object, for one call at a time.
+  using Handler = std::function<Reply(const FileCall&)>;
+
+  /// Errors: kUnavailable, with the reason why this machine gives no listener.
+  [[nodiscard]] static Result<std::unique_ptr<FileCallListener>> start(Handler handler);
+  /// Watched calls of processes that are still there fail from then on.
+  ~FileCallListener();
+  FileCallListener(const FileCallListener&) = delete;
+  FileCallListener& operator=(const FileCallListener&) = delete;
+
+  /// Runs `job` on the thread with the filter, waits for it, and passes on what it throws. The
+  /// processes that it starts, and all their descendants, are watched and cannot gain privileges.
+  void launch(const std::function<void()>& job);
+
+ private:
+  explicit FileCallListener(Handler handler);
+  void run_jobs();
+  void listen();
+  void answer_one();
+
+  const Handler handler_;
+  FileDescriptor listener_{};
+  FileDescriptor stop_{};
+  std::mutex launching_{};  // one job at a time
+  std::mutex mutex_{};
+  std::condition_variable news_{};
+  std::packaged_task<void()> job_{};  // guarded by `mutex_`, like `ends_`
+  bool ends_ = false;
+  std::thread listening_{};
+  std::thread launcher_{};
+};
+
+}  // namespace causalcheck

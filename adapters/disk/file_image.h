@@ -1,0 +1,53 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+namespace causalcheck {
+
+/// The content of a file, in memory. Sparse, and cheap to copy: copies share their blocks.
+class FileImage {
+ public:
+  /// A disk writes so many bytes atomically.
+  static constexpr std::uint64_t kSectorBytes = 512;
+  static constexpr std::uint64_t kToTheEnd = UINT64_MAX;
+
+  [[nodiscard]] std::uint64_t size() const { return size_; }
+  [[nodiscard]] std::uint64_t bytes_stored() const { return blocks_.size() * kBlockBytes; }
+  void resize(std::uint64_t size);
+
+  /// Takes the whole content of the open file. False if it cannot be read.
+  [[nodiscard]] bool load(int file);
+  /// Takes one range of it, and grows as far as that range exists there.
+  [[nodiscard]] bool load(int file, std::uint64_t offset, std::uint64_t length);
+  /// Writes this into an empty file. False with errno set if that fails.
+  [[nodiscard]] bool store(int file) const;
+
+  /// The offsets of the sectors in which the first `limit` bytes of both images differ.
+  [[nodiscard]] std::vector<std::uint64_t> sectors_unlike(const FileImage& other,
+                                                          std::uint64_t limit) const;
+  /// Replaces the sector at `offset`, as far as this image has it, by that of `other`.
+  void copy_sector(const FileImage& other, std::uint64_t offset);
+
+  [[nodiscard]] bool operator==(const FileImage& other) const {
+    return size_ == other.size_ && sectors_unlike(other, size_).empty();
+  }
+
+ private:
+  static constexpr std::uint64_t kBlockBytes = 4096;
+  using Block = std::array<char, kBlockBytes>;
+
+  [[nodiscard]] const Block& block(std::uint64_t index) const;
+  void write(std::uint64_t offset, std::string_view bytes);
+  void zero(std::uint64_t begin, std::uint64_t end);
+
+  std::uint64_t size_ = 0;
+  /// By index. What is missing, or lies beyond the size, is zero.
+  std::map<std::uint64_t, std::shared_ptr<const Block>> blocks_{};
+};
+
+}  // namespace causalcheck

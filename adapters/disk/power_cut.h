@@ -1,0 +1,40 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "adapters/disk/file_image.h"
+#include "harness/file_system.h"
+#include "harness/runtime.h"
+
+namespace causalcheck {
+
+/// What becomes of everything unsynced in one power loss.
+///
+/// The choices name a policy and not a file, so that they mean the same in a replay in which a
+/// background thread has left other files. The defaults lose everything that may be lost.
+struct PowerCut {
+  enum class Names : std::uint8_t { kUndone, kKept, kRenamesUndone, kSomeUndone };
+  enum class Data : std::uint8_t { kDropped, kCutShort, kTorn, kMixed, kKept };
+
+  FileSystem model = FileSystem::kJournal;
+  Names names = Names::kUndone;
+  Data data = Data::kDropped;
+  std::uint32_t seed = 0;  // of what the policies leave open
+
+  /// A number in [0, n) that depends on `seed`, `about` and `index` alone.
+  [[nodiscard]] std::uint64_t pick(std::uint64_t n, std::string_view about,
+                                   std::uint64_t index = 0) const;
+};
+
+[[nodiscard]] PowerCut draw_power_cut(Runtime& runtime, FileSystem model);
+
+/// What `cut` leaves of the file `name`, which held `synced` at its last sync and now holds
+/// `written`. It cannot have grown beyond `size_max`. Adds what was lost to `losses`, in words.
+[[nodiscard]] FileImage surviving_content(const PowerCut& cut, const std::string& name,
+                                          FileImage synced, const FileImage& written,
+                                          std::uint64_t size_max, std::vector<std::string>& losses);
+
+}  // namespace causalcheck

@@ -1,0 +1,84 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "adapters/disk/folder_image.h"
+#include "adapters/disk/power_cut.h"
+#include "harness/result.h"
+
+namespace causalcheck {
+
+/// Before which file call a process is killed.
+struct KillPoint {
+  std::uint32_t calls = 0;   // so many calls that change or sync the folder still run
+  bool from_rename = false;  // they are counted from the next rename or removal
+};
+
+/// A folder that can lose its power, without root, whichever program keeps its files in it.
+///
+///     folder->launch([&] { start_the_server(); });
+///     ...
+///     kill_the_server();
+///     Result<std::string> losses = folder->lose_power(draw_power_cut(runtime, model));
+///
+/// Syncs of the folder's files are noted and never reach the real disk. It changes nothing outside
+/// the folder. Every process that writes to the folder counts as part of the store, and is killed
+/// with it. Thread-safe.
+class WatchedFolder {
+ public:
+  /// Creates the directory `path`, which must not exist; the caller removes it in the end. Paths in
+  /// messages leave out `hidden_prefix`. Errors: kUnavailable.
+  [[nodiscard]] static Result<std::unique_ptr<WatchedFolder>> make(const std::string& path,
+                                                                   std::string hidden_prefix = {});
+  ~WatchedFolder();
+  WatchedFolder(const WatchedFolder&) = delete;
+  WatchedFolder& operator=(const WatchedFolder&) = delete;
+
+  [[nodiscard]] const std::string& path() const;
+  /// Why file calls cannot be watched on this machine; empty if they can. Then `lose_power` fails
+  /// and `aim` does nothing, and the rest works.
+  [[nodiscard]] const std::string& why_unwatched() const;
+
+  /// Runs `start` so that the processes that it starts, and all their descendants, are watched.
+  void launch(const std::function<void()>& start);
+  /// Whether io_uring and kernel AIO fail with ENOSYS, as they do by default, so that programs fall
+  /// back on calls that can be watched. If they are allowed and used, that is a blind spot.
+  void refuse_async_io(bool refuses);
+  [[nodiscard]] bool has_refused_async_io() const;
+
+  /// At `point`, holds that call and all later ones, and calls `kill` from another thread.
+  void aim(KillPoint point, std::function<void()> kill);
+  /// Waits until the point is reached, no file call has come for `quiet`, or `limit` has passed.
+  void await_kill(std::chrono::nanoseconds quiet, std::chrono::nanoseconds limit);
+  /// Ends the aim. If the point was reached, waits for `kill` and says which call was held: "fsync
+  /// of 000003.log". One of the next three functions has to follow then.
+  [[nodiscard]] std::optional<std::string> disarm();
+
+  // Each of these kills the processes that still use the folder, and leaves all of it durable.
+  // Errors: kUnavailable.
+
+  /// Rebuilds the folder as `cut` leaves it, and says what was lost: "rename to CURRENT undone,
+  /// last 212 bytes of 000003.log dropped". With a blind spot nothing is lost.
+  [[nodiscard]] Result<std::string> lose_power(const PowerCut& cut);
+  /// Keeps everything that was written, as after a kill -9 or a clean shutdown.
+  [[nodiscard]] Result<void> keep_everything();
+  /// Empties the folder but for a new directory of this name, if any, and forgets blind spots.
+  [[nodiscard]] Result<void> clear(const std::string& directory = {});
+
+  /// What is in the folder now.
+  [[nodiscard]] FolderImage image() const;
+  /// Why a power loss since the last `clear` was not simulated, if one was not.
+  [[nodiscard]] std::optional<std::string> blind_spot() const;
+
+ private:
+  class Impl;
+  explicit WatchedFolder(std::unique_ptr<Impl> impl);
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace causalcheck
