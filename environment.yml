@@ -32,6 +32,7 @@ dependencies:
   - libcurl
   - libhiredis
   - libpq
+  - libseccomp
   - libsqlite
   - lmdb
   - openssl

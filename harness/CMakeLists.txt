@@ -112,6 +112,7 @@ causalcheck_add_library(
     faults/laggable.h
     faults/link_faults.h
     faults/long_fault_driver.cc faults/long_fault_driver.h
+    faults/file_system_choice.cc faults/file_system_choice.h
     faults/folder_faults.cc
     faults/long_fault_options.cc faults/long_fault_options.h
     faults/node_faults.cc
@@ -258,6 +259,7 @@ causalcheck_add_library(
     schedule/manual_runtime.h
     schedule/scheduler.cc schedule/scheduler.h
     schedule/scheduler_impl.h
+    schedule/stack_guard.cc schedule/stack_guard.h
     schedule/status_board.cc schedule/status_board.h
     schedule/steady_runtime.h
     schedule/suspension_detector.cc schedule/suspension_detector.h

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 #include <system_error>
@@ -180,6 +181,10 @@ BackendDeclaration ChildBackend::declare() const {
 
 Result<void> ChildBackend::reset(const RunInfo& run) {
   run_ = run;
+  {
+    const std::lock_guard lock(mutex_);
+    failure_.reset();
+  }
   return child_->reset(run);
 }
 
@@ -212,6 +217,11 @@ Result<std::vector<Entry>> ChildBackend::drain(std::string_view topic, std::stri
 
 std::optional<std::string> ChildBackend::went_down() const { return child_->went_down(); }
 
+std::optional<StoreFailure> ChildBackend::failure() const {
+  const std::lock_guard lock(mutex_);
+  return failure_;
+}
+
 Result<void> ChildBackend::restart(const std::function<Result<void>()>& meanwhile) {
   const std::lock_guard one(crashing_);
   {
@@ -221,9 +231,16 @@ Result<void> ChildBackend::restart(const std::function<Result<void>()>& meanwhil
   }
   child_->kill();
   Result<void> done = meanwhile();
-  if (done.has_value()) done = child_->reset(run_);
+  const bool is_started = done.has_value();
+  if (is_started) done = child_->reset(run_);
+  const bool has_exited = is_started && done.has_error() && child_->went_down();
   {
     const std::lock_guard lock(mutex_);
+    if (has_exited && !failure_) {
+      std::string why = done.error().text;
+      std::ranges::replace(why, '\n', ' ');
+      failure_ = {StoreFailure::Kind::kRecovery, "the store did not open again: " + why};
+    }
     up_ = true;
   }
   comes_up_.notify_all();

@@ -62,6 +62,7 @@ class ChildBackend : public Backend,
   [[nodiscard]] Result<std::vector<Entry>> drain(std::string_view topic, std::string_view node,
                                                  Runtime& runtime) override;
   [[nodiscard]] std::optional<std::string> went_down() const override;
+  [[nodiscard]] std::optional<StoreFailure> failure() const override;
   [[nodiscard]] Result<void> crash_and_restart(std::string_view node, Runtime& runtime) override;
   [[nodiscard]] Result<void> lose_power(std::string_view node, Runtime& runtime) override;
   [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override;
@@ -86,11 +87,12 @@ class ChildBackend : public Backend,
   std::unique_ptr<ExecBackend> child_{};
   RunInfo run_{};
   std::mutex crashing_{};  // one at a time
-  std::mutex mutex_{};
+  mutable std::mutex mutex_{};
   std::condition_variable comes_up_{};
   // Guarded by `mutex_`.
   bool up_ = true;
   std::uint64_t count_ = 1;
+  std::optional<StoreFailure> failure_{};
 };
 
 }  // namespace causalcheck

@@ -2,9 +2,11 @@ causalcheck_add_adapter(
   NAME    exec
   SOURCES
     child.cc child.h
+    child_deadlock.cc
     exec_adapter.cc exec_adapter.h
     exec_backend.cc exec_backend.h
     exec_channel.cc exec_channel.h
+    exec_channel_store.cc
     exec_failover.cc
     exec_payload.cc exec_payload.h
     exec_protocol.cc exec_protocol.h
@@ -17,5 +19,7 @@ causalcheck_add_adapter(
     lock_step/stepper.cc lock_step/stepper.h
     lock_step/storage_faults.cc lock_step/storage_faults.h
     lock_step/transcript.cc lock_step/transcript.h
-  DEPS    Boost::filesystem $<TARGET_NAME_IF_EXISTS:Boost::process> fmt::fmt nlohmann_json::nlohmann_json
+    folder_backend.cc folder_backend.h
+    session_gate.cc session_gate.h
+  DEPS    causalcheck::disk Boost::filesystem $<TARGET_NAME_IF_EXISTS:Boost::process> fmt::fmt nlohmann_json::nlohmann_json
   SPEC    "exec:$<TARGET_FILE:example_store>")

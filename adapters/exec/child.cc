@@ -20,6 +20,7 @@
 
 #include "harness/schedule/loop/event_loop.h"
 #include "harness/secrets.h"
+#include "harness/text/shell_word.h"
 
 namespace causalcheck {
 namespace {
@@ -129,11 +130,11 @@ bool is_ready(int descriptor, short events, Child::Clock::time_point deadline) {
 class Child::Process {
  public:
   /// `life` ends when this process does.
-  Process(const std::string& command, int input, int output, int words, int life)
+  Process(const std::string& script, int input, int output, int words, int life)
       : guard_(context_, "/bin/sh", {"-c", kGuard, "causalcheck-guard"},
                process::process_stdio{life, nullptr, nullptr}, InGroup()),
-        process_(context_, "/bin/sh", {"-c", in_place_of_shell(command)},
-                 process::process_stdio{input, output, words}, InGroup{guard_.id()}) {}
+        process_(context_, "/bin/sh", {"-c", script}, process::process_stdio{input, output, words},
+                 InGroup{guard_.id()}) {}
 
   [[nodiscard]] bool running() {
     boost::system::error_code ignored;
@@ -146,6 +147,8 @@ class Child::Process {
     process_.wait(ignored);
     guard_.wait(ignored);
   }
+  [[nodiscard]] pid_t id() const { return process_.id(); }
+  [[nodiscard]] int status() const { return process_.native_exit_code(); }
   [[nodiscard]] std::string how() const {
     const int status = process_.native_exit_code();
     if (WIFSIGNALED(status)) return fmt::format("was ended by signal {}", WTERMSIG(status));
@@ -161,14 +164,22 @@ class Child::Process {
 
 Child::Child() = default;
 
+pid_t Child::id() const { return process_->id(); }
+
 Child::~Child() {
   end(Clock::now());
   close_all({input_, output_, words_, life_});
 }
 
-Result<std::unique_ptr<Child>> Child::start(const std::string& command) {
+Result<std::unique_ptr<Child>> Child::start(const std::string& command,
+                                            const std::map<std::string, std::string>& variables) {
   const Result<std::string> whole = reveal_secrets(command);
   if (whole.has_error()) return whole.error();
+  std::string script;
+  for (const auto& [name, value] : variables) {
+    script += fmt::format("export {}={}; ", name, shell_word(value));
+  }
+  script += in_place_of_shell(*whole);
   int input[2] = {-1, -1};
   int output[2] = {-1, -1};
   int life[2] = {-1, -1};
@@ -189,7 +200,7 @@ Result<std::unique_ptr<Child>> Child::start(const std::string& command) {
   ::fcntl(child->words_, F_SETFL, O_APPEND);
   try {
     child->process_ =
-        std::make_unique<Process>(*whole, input[0], output[1], child->words_, life[0]);
+        std::make_unique<Process>(script, input[0], output[1], child->words_, life[0]);
   } catch (const boost::system::system_error& error) {
     return failed(error.what());
   }
@@ -292,6 +303,9 @@ std::string Child::end(Clock::time_point deadline) {
   }
   process_->kill();
   how_ = running ? "closed its output or read no more, and was killed" : process_->how();
+  const int status = process_->status();
+  if (!running && WIFSIGNALED(status)) signal_ = WTERMSIG(status);
+  if (!running && WIFEXITED(status)) exit_code_ = WEXITSTATUS(status);
   return how_;
 }
 

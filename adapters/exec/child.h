@@ -1,7 +1,10 @@
 #pragma once
 
+#include <sys/types.h>
+
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -26,7 +29,9 @@ class Child {
 
   /// Runs `command` by /bin/sh, with the secrets in the place of their placeholders.
   /// Errors: kUnavailable, with the system's reason; kRejected when a secret is missing.
-  [[nodiscard]] static Result<std::unique_ptr<Child>> start(const std::string& command);
+  /// `variables` are added to its environment.
+  [[nodiscard]] static Result<std::unique_ptr<Child>> start(
+      const std::string& command, const std::map<std::string, std::string>& variables = {});
   ~Child();
   Child(const Child&) = delete;
   Child& operator=(const Child&) = delete;
@@ -50,6 +55,12 @@ class Child {
   std::string end(Clock::time_point deadline);
   /// SIGKILL to its group, before it can hear of anything: it must not get to clean up.
   void kill();
+  /// After `end`, if it ended by itself: the signal, or else 0, and the exit code.
+  [[nodiscard]] int signal() const { return signal_; }
+  [[nodiscard]] std::optional<int> exit_code() const { return exit_code_; }
+  /// Whether it has nothing left to be read, and every thread of it waits for another one or for
+  /// input, without a time limit. False where that cannot be seen.
+  [[nodiscard]] bool is_stuck() const;
   /// How much it may say on standard error before what came first is forgotten: call now and then.
   void trim_words();
   /// Trims, and lets `log` begin here.
@@ -60,6 +71,7 @@ class Child {
  private:
   class Process;
   Child();
+  [[nodiscard]] pid_t id() const;
   /// The last `bytes` at most of its standard error from offset `from` on, without secrets.
   [[nodiscard]] std::string words_from(std::int64_t from, std::int64_t bytes) const;
 
@@ -74,6 +86,8 @@ class Child {
   bool ended_ = false;
   std::string how_{};           // once it was ended
   std::int64_t log_begin_ = 0;  // in `words_`
+  int signal_ = 0;
+  std::optional<int> exit_code_{};
 };
 
 }  // namespace causalcheck

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "adapters/exec/exec_backend.h"
+#include "adapters/exec/folder_backend.h"
 
 namespace causalcheck {
 namespace {
@@ -53,7 +54,8 @@ Result<std::unique_ptr<Backend>> make_exec_backend(const BackendUrl& url) {
                  "docs/exec-protocol.md says what that has to do");
   }
   try {
-    Result<std::unique_ptr<ExecBackend>> backend = ExecBackend::start(to_string(url), url.address);
+    Result<std::unique_ptr<ExecBackend>> backend =
+        ExecBackend::start(to_string(url), url.address, setup_with_folder());
     if (backend.has_error()) {
       return Error(backend.error().code,
                    to_string(url) + ": " + backend.error().text + missing_file_hint(url.address));

@@ -6,6 +6,7 @@
 
 #include "adapters/exec/exec_session.h"
 #include "adapters/exec/lock_step/lock_step_backend.h"
+#include "adapters/exec/folder_backend.h"
 
 namespace causalcheck {
 namespace {
@@ -47,8 +48,10 @@ Result<ExecHello> hello_of(ExecChannel& channel, seconds wait) {
 }  // namespace
 
 Result<std::unique_ptr<ExecBackend>> ExecBackend::start(const std::string& spec,
-                                                        const std::string& command) {
+                                                        const std::string& command,
+                                                        ChildSetup setup) {
   auto channel = std::make_unique<ExecChannel>(spec, command);
+  channel->set_setup(std::move(setup));
   if (const Result<bool> started = channel->start(); started.has_error()) return started.error();
   Result<ExecHello> hello = hello_of(*channel, adapter_is_debugged ? kDebuggerWait : kHelloWait);
   if (hello.has_error()) return hello.error();
@@ -56,6 +59,7 @@ Result<std::unique_ptr<ExecBackend>> ExecBackend::start(const std::string& spec,
     return std::unique_ptr<ExecBackend>(
         std::make_unique<LockStepBackend>(link, std::move(channel), *hello));
   }
+  if (hello->in_folder) return FolderBackend::adopt(std::move(channel), *std::move(hello));
   return std::make_unique<ExecBackend>(std::move(channel), *std::move(hello));
 }
 
@@ -78,6 +82,11 @@ std::optional<std::string> ExecBackend::went_down() const {
       return "the process of client " + client + ": " + *how;
   }
   return channel_->ended();
+}
+
+std::optional<StoreFailure> ExecBackend::failure() const {
+  const std::lock_guard lock(listing_);
+  return failure_;
 }
 
 std::vector<ServerLog> ExecBackend::server_logs() const {
@@ -107,7 +116,8 @@ Result<ExecBackend*> ExecBackend::process_of(const ClientInfo& client) {
       return found->second.get();
     }
   }
-  Result<std::unique_ptr<ExecBackend>> started = start(channel_->spec(), channel_->command());
+  Result<std::unique_ptr<ExecBackend>> started =
+      start(channel_->spec(), channel_->command(), channel_->setup());
   if (started.has_error()) return started.error();
   (*started)->serves_one_client_ = true;
   if (const Result<void> ready = (*started)->reset(run_); ready.has_error()) return ready.error();
@@ -116,6 +126,10 @@ Result<ExecBackend*> ExecBackend::process_of(const ClientInfo& client) {
 }
 
 Result<void> ExecBackend::reset(const RunInfo& run) {
+  {
+    const std::lock_guard lock(listing_);
+    failure_.reset();
+  }
   static_cast<void>(take_listed());
   channel_->set_call_timeout(run.call_timeout);
   hangs_in_a_row_ = channel_->hung() ? hangs_in_a_row_ + 1 : 0;
@@ -167,6 +181,7 @@ Result<std::unique_ptr<Session>> ExecBackend::open(const ClientInfo& client, Run
                     [&](const ExecCall& call) { return open_line(call, client, resume); });
   if (answer.has_error()) return answer.error();
   session->add(answer->powers);
+  opened(*session, number, client);
   session->on_earlier([this, reader = client.label](std::string_view topic, Entry entry) {
     const std::lock_guard lock(listing_);
     listed_.push_back({reader, std::string(topic), std::move(entry)});
@@ -191,8 +206,17 @@ Result<void> ExecBackend::ask_of_node(std::string_view op, std::string_view node
   const Result<ExecFrame> answer =
       channel_->ask(0, channel_->stretched(kNodeWait),
                     [&](const ExecCall& call) { return node_line(call, op, node); });
-  if (answer.has_error()) return answer.error();
-  return {};
+  if (answer.has_value()) return {};
+  // A program that is silent or gone has said nothing about its store.
+  if (op == "restart" && answer.error().code != ErrorCode::kDeadline && !channel_->ended()) {
+    const std::lock_guard lock(listing_);
+    const std::string who = node.empty() ? "the store" : fmt::format("node {}", node);
+    if (!failure_) {
+      failure_ = {StoreFailure::Kind::kRecovery,
+                  who + " did not open again after a crash: " + answer.error().text};
+    }
+  }
+  return answer.error();
 }
 
 }  // namespace causalcheck

@@ -21,6 +21,8 @@
 
 namespace causalcheck {
 
+class ExecSession;
+
 /// A backend in another program, in any language, by the protocol of docs/exec-protocol.md.
 ///
 /// The program is kept over runs. When it ends, what was asked of it ended `info`, what is asked of
@@ -45,7 +47,8 @@ class ExecBackend : public Backend,
   /// Errors: kUnavailable when it cannot be run, ends, or says no hello in time.
   /// Throws AdapterMisuse when its hello does not fit.
   [[nodiscard]] static Result<std::unique_ptr<ExecBackend>> start(const std::string& spec,
-                                                                  const std::string& command);
+                                                                  const std::string& command,
+                                                                  ChildSetup setup = {});
 
   [[nodiscard]] BackendDeclaration declare() const override { return hello_.declared; }
   [[nodiscard]] bool declares_scope() const override { return hello_.declares_scope; }
@@ -58,6 +61,8 @@ class ExecBackend : public Backend,
                                                  Runtime& runtime) override;
 
   [[nodiscard]] std::optional<std::string> went_down() const override;
+  /// That a node answered `restart` with an error.
+  [[nodiscard]] std::optional<StoreFailure> failure() const override;
   /// What the program wrote to standard error in the last run.
   [[nodiscard]] std::vector<ServerLog> server_logs() const override;
   [[nodiscard]] std::vector<ListedEntry> take_listed() override;
@@ -87,12 +92,16 @@ class ExecBackend : public Backend,
     channel_->kill();
   }
 
-  ExecBackend(std::unique_ptr<ExecChannel> channel, ExecHello hello)
-      : channel_(std::move(channel)), hello_(std::move(hello)) {}
+  ExecBackend(std::unique_ptr<ExecChannel> own_channel, ExecHello hello)
+      : channel_(std::move(own_channel)), hello_(std::move(hello)) {}
 
  protected:
   /// Asks for `op` of a node: what the powers do.
   [[nodiscard]] Result<void> ask_of_node(std::string_view op, std::string_view node);
+  [[nodiscard]] ExecChannel& channel() const { return *channel_; }
+  /// Called for each session once the program has opened it.
+  virtual void opened(ExecSession& /*session*/, std::uint64_t /*number*/,
+                      const ClientInfo& /*client*/) {}
 
  private:
   [[nodiscard]] Result<ExecBackend*> process_of(const ClientInfo& client);
@@ -103,8 +112,9 @@ class ExecBackend : public Backend,
   bool has_served_ = false;  // this child was reset for a run
   int hangs_in_a_row_ = 0;   // runs
   std::atomic<std::uint64_t> sessions_{0};
-  std::mutex listing_{};
-  std::vector<ListedEntry> listed_{};  // guarded by `listing_`
+  mutable std::mutex listing_{};
+  std::vector<ListedEntry> listed_{};      // guarded by `listing_`
+  std::optional<StoreFailure> failure_{};  // guarded by `listing_`
   RunInfo run_{};
   mutable std::mutex starting_{};
   std::map<std::string, std::unique_ptr<ExecBackend>> of_clients_{};  // guarded by `starting_`

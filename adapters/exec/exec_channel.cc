@@ -23,6 +23,8 @@ constexpr std::chrono::milliseconds kLeastWait{1};
 // One that has not said anything yet may take long to start: then people are told what is waited
 // for.
 constexpr std::chrono::seconds kQuietStart{5};
+// A store that is silent for so long is checked for a deadlock.
+constexpr std::chrono::milliseconds kStuckCheckInterval{100};
 
 // Of what it says on standard error, a line is cut off here.
 constexpr std::size_t kWordsLineMax = 500;
@@ -76,14 +78,15 @@ Result<bool> ExecChannel::start() {
   const std::lock_guard lock(mutex_);
   if (alive_) return false;
   child_.reset();
-  Result<std::unique_ptr<Child>> child = Child::start(command_);
+  Result<std::unique_ptr<Child>> child;
+  launch_([&] { child = Child::start(command_, setup_.variables); });
   if (child.has_error()) return child.error();
   child_ = *std::move(child);
   alive_ = true;
   ++children_;
   lines_ = 0;
   overdue_.reset();
-  hung_ = false;
+  hung_ = was_killed_ = false;
   given_up_.clear();
   delivered_.clear();
   return true;
@@ -108,6 +111,7 @@ void ExecChannel::kill() {
     if (!alive_) return;
     alive_ = false;
     how_ = "was killed";
+    was_killed_ = true;
     lose_waiting();
     child_->kill();
     news_.notify_all();
@@ -213,6 +217,7 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
                  "the child " + (has_exited ? how_ : "takes no more requests") + last_words());
   }
   const auto mine = waiting_.find(call.id);
+  mine->second.sent = true;
   const auto done = [&] { return mine->second.answered || mine->second.lost; };
   if (lines_ == 0) {
     read_until(lock, std::min(deadline, Clock::now() + kQuietStart), done);
@@ -331,8 +336,8 @@ void ExecChannel::read_until(std::unique_lock<std::mutex>& lock, Clock::time_poi
     }
     reading_ = true;
     Child& child = *child_;
-    const auto until =
-        overdue_ ? std::min(deadline, overdue_->asked + stretched(patience_)) : deadline;
+    auto until = overdue_ ? std::min(deadline, overdue_->asked + stretched(patience_)) : deadline;
+    if (gate_ != nullptr) until = std::min(until, Clock::now() + kStuckCheckInterval);
     lock.unlock();
     std::string line;
     const Child::Got got = child.read_line(line, until);
@@ -342,13 +347,23 @@ void ExecChannel::read_until(std::unique_lock<std::mutex>& lock, Clock::time_poi
     if (got == Child::Got::kLine && alive_) take_line(line);
     if (got == Child::Got::kEnd) lose_child();
     if (got == Child::Got::kTooLate && hangs()) end_silent_child();
+    if (got == Child::Got::kTooLate && gate_ != nullptr) end_if_stuck();
     news_.notify_all();
   }
 }
 
+void ExecChannel::await_overdue() {
+  std::unique_lock lock(mutex_);
+  if (overdue_) read_until(lock, Clock::now() + stretched(patience_), [this] { return !overdue_; });
+}
+
+std::string ExecChannel::shown_request(const Waiting& waiting) {
+  return request_shown(*waiting.line);
+}
+
 void ExecChannel::take_line(const std::string& line) {
   ++lines_;
-  overdue_.reset();
+  if (gate_ == nullptr) overdue_.reset();
   if (line.empty()) return;
   Attempt<ExecFrame> frame = parse_frame(line);
   if (!frame) return break_off(line, frame.error().text);
@@ -361,7 +376,10 @@ void ExecChannel::take_line(const std::string& line) {
   }
   const auto waiting = waiting_.find(*frame->id);
   if (waiting == waiting_.end()) {
-    if (given_up_.erase(*frame->id) > 0) return;
+    if (given_up_.erase(*frame->id) > 0) {
+      if (given_up_.empty()) overdue_.reset();
+      return;
+    }
     return break_off(
         line, fmt::format("expected the answer to an open request, got one to {}", *frame->id));
   }
@@ -408,17 +426,17 @@ void ExecChannel::end_silent_child() {
   child_->kill();
   hung_ = true;
   note_end(
-      fmt::format("hung and was killed: in {} s it did not answer this request, nor any after it: "
+      fmt::format("hung and was killed: in {} s it did not answer this request{}: "
                   "{} (--call-timeout gives it longer)",
-                  age.count(), overdue_->request));
+                  age.count(), gate_ == nullptr ? ", nor any after it" : "", overdue_->request));
 }
 
 void ExecChannel::note_end(std::string how) {
   alive_ = false;
   lose_waiting();
   how_ = std::move(how);
-  // Of one that says nothing at all the caller tells.
-  if (lines_ == 0) return;
+  // Of one that says nothing at all the caller tells, and of a store too.
+  if (lines_ == 0 || gate_ != nullptr) return;
   std::string said = how_ + last_words();
   const bool again = said == said_at_end_;
   fmt::print(stderr, "causalcheck: {}: the child {}\n", spec_,

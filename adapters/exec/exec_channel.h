@@ -14,9 +14,26 @@
 
 #include "adapters/exec/child.h"
 #include "adapters/exec/exec_protocol.h"
+#include "harness/files/temporary_folder.h"
 #include "harness/server_logs.h"
 
 namespace causalcheck {
+
+/// What a child gets beside its command.
+struct ChildSetup {
+  std::map<std::string, std::string> variables{};
+  std::shared_ptr<const TemporaryFolder> home{};  // outlives the child
+};
+
+/// How a child ended.
+struct ChildEnd {
+  std::string how{};        // "ended with exit code 7"
+  std::string words{};      // the end of its standard error
+  bool was_killed = false;  // by ExecChannel::kill
+  bool hung = false;
+  int signal = 0;  // where it ended by itself, like `code`
+  std::optional<int> code{};
+};
 
 /// Requests to a child and the answers to them, which may come in any order. From many threads, or
 /// from the fibers of an EventLoop.
@@ -49,6 +66,34 @@ class ExecChannel {
   [[nodiscard]] const std::string& spec() const { return spec_; }
   [[nodiscard]] const std::string& command() const { return command_; }
 
+  /// Before the first `start`.
+  void set_setup(ChildSetup setup) { setup_ = std::move(setup); }
+  [[nodiscard]] const ChildSetup& setup() const { return setup_; }
+
+  /// Decides when the requests of sessions may be sent.
+  class Gate {
+   public:
+    virtual ~Gate() = default;
+    /// Errors: those of the request, which is then not sent. Otherwise `leave` follows its answer.
+    [[nodiscard]] virtual Result<void> enter(std::uint64_t session, Clock::time_point deadline) = 0;
+    virtual void leave() = 0;
+  };
+  /// Runs the function that starts the child.
+  using Launch = std::function<void(const std::function<void()>&)>;
+  /// From here on the child is a store that the caller restarts and reports on. It hangs when any
+  /// one request stays unanswered, and a deadlock is noticed at once. While no request is open.
+  void host_store(Gate* gate, Launch launch);
+  /// The sessions that were added to this child and not removed.
+  [[nodiscard]] std::vector<std::uint64_t> sessions() const;
+  /// None while it runs.
+  [[nodiscard]] std::optional<ChildEnd> end() const;
+  /// Asks the child to shut down, and waits for its exit. No request is open. Errors: as of `ask`.
+  [[nodiscard]] Result<void> shut_down(std::chrono::nanoseconds wait);
+  /// If a request ran out of time: waits until it is answered after all, or the child hangs.
+  void await_overdue();
+  /// After `kill`: waits a while for the other processes of its group to close its output.
+  void await_end_of_output();
+
   /// Starts the child when none runs. True when it did. Errors: kUnavailable.
   [[nodiscard]] Result<bool> start();
 
@@ -60,6 +105,9 @@ class ExecChannel {
                                       Write write, ExecBrings brings = ExecBrings::kPlain) {
     ExecCall call{next_id(), session, milliseconds_of(wait)};
     if (carrier_ != nullptr && lines_ > 0) return carrier_->carry(call, write(call), wait, brings);
+    if (gate_ != nullptr && session != 0) {
+      return exchange_through_gate(call, write(call), Clock::now() + wait, brings);
+    }
     return exchange(call, write(call), Clock::now() + wait, brings);
   }
 
@@ -116,6 +164,7 @@ class ExecChannel {
     bool answered = false;
     bool lost = false;  // the child that it was asked of is no more
     ExecFrame frame{};
+    bool sent = false;
   };
 
   /// The oldest open request when one ran out of time. None once the child says anything.
@@ -131,6 +180,12 @@ class ExecChannel {
   template <class Done>
   void read_until(std::unique_lock<std::mutex>& lock, Clock::time_point deadline, Done done);
   [[nodiscard]] bool send(const std::string& line, std::uint64_t child, Clock::time_point deadline);
+  [[nodiscard]] Result<ExecFrame> exchange_through_gate(const ExecCall& call,
+                                                        const std::string& line,
+                                                        Clock::time_point deadline,
+                                                        ExecBrings brings);
+  [[nodiscard]] static std::string shown_request(const Waiting& waiting);
+  void end_if_stuck();
   void take_line(const std::string& line);
   void break_off(const std::string& line, const std::string& why);
   void lose_child();
@@ -147,6 +202,9 @@ class ExecChannel {
   const std::string command_;
   const std::chrono::milliseconds patience_;
   Carrier* carrier_ = nullptr;
+  ChildSetup setup_{};
+  Gate* gate_ = nullptr;  // set for a store alone
+  Launch launch_ = [](const std::function<void()>& start) { start(); };
   std::atomic<double> stretch_{1};
   std::mutex writing_{};       // taken before `mutex_`, never the other way round
   bool fiber_writes_ = false;  // used by the fibers of a loop alone
@@ -164,6 +222,7 @@ class ExecChannel {
   std::map<std::uint64_t, std::vector<Delivered>> delivered_{};
   std::optional<Overdue> overdue_{};
   bool hung_ = false;
+  bool was_killed_ = false;
   std::string how_{};          // the child ended
   std::string said_at_end_{};  // the last one that ended by itself
   std::string broken_{};

@@ -164,6 +164,7 @@ ExecHello hello_in_line(const JsonNode& line) {
         "the nodes were not compared: the adapter has no getAt or readAt (get_at, read_at) to read "
         "one node alone";
   }
+  hello.in_folder = line.given("folder").flag();
   hello.pushes = line.given("push").flag();
   hello.in_turn = line.given("in_turn").flag();
   if (const JsonNode lock_step = line.given("lock_step")) {

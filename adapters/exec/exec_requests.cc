@@ -134,6 +134,7 @@ std::string hello_answer(std::uint64_t id, const ExecHello& hello) {
     append_json_string(line, node);
   }
   line += ']';
+  if (hello.in_folder) line += ",\"folder\":true";
   if (hello.in_turn) line += ",\"in_turn\":true";
   if (promises.keeps != Keeps::kUndeclared) {
     append_member(line, "keeps", to_string(promises.keeps));

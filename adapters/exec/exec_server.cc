@@ -7,6 +7,7 @@
 #include <condition_variable>
 #include <cstdint>
 #include <deque>
+#include <exception>
 #include <functional>
 #include <map>
 #include <memory>
@@ -102,10 +103,12 @@ Error no_such_session(std::uint64_t number) {
 
 class Server {
  public:
-  Server(Backend& backend, std::ostream& out)
+  Server(Backend& backend, std::ostream& out, bool in_folder)
       : backend_(backend),
         answers_(out),
-        on_threads_(backend.declare().execution == Execution::kThreads) {}
+        on_threads_(backend.declare().execution == Execution::kThreads) {
+    hello_.in_folder = in_folder;
+  }
 
   /// False: it was the last one.
   bool take(ExecRequest request) {
@@ -126,7 +129,7 @@ class Server {
     } else if (request.op == "close") {
       close(request);
     } else if (request.op == "drain") {
-      drain(request);
+      guarded(id, [&] { drain(request); });
     } else if (request.op == "shutdown") {
       sessions_.clear();
       answers_.give(plain_answer(id));
@@ -149,6 +152,15 @@ class Server {
       answers_.give(write());
     } else {
       answers_.give(write(*result));
+    }
+  }
+
+  /// An exception of the store is an error of this one request, with an unknown outcome.
+  void guarded(std::uint64_t id, const std::function<void()>& answer) {
+    try {
+      answer();
+    } catch (const std::exception& error) {
+      answers_.give(error_answer(id, Error(ErrorCode::kConnectionLost, error.what())));
     }
   }
 
@@ -208,7 +220,7 @@ class Server {
     if (!on_threads_) return serve(served, request, deadline);
     Lane& lane = request.writes() ? *served.commits : *served.reads;
     lane.add([this, &served, request = std::move(request), deadline] {
-      serve(served, request, deadline);
+      guarded(request.call.id, [&] { serve(served, request, deadline); });
     });
   }
 
@@ -295,8 +307,8 @@ class Server {
 
 }  // namespace
 
-Attempt<void> serve_exec(Backend& backend, std::istream& in, std::ostream& out) {
-  Server server(backend, out);
+Attempt<void> serve_exec(Backend& backend, std::istream& in, std::ostream& out, bool in_folder) {
+  Server server(backend, out, in_folder);
   std::uint64_t number = 0;
   for (std::string line; std::getline(in, line);) {
     ++number;

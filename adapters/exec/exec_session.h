@@ -48,6 +48,11 @@ class ExecSession final : public Session,
     kinds.read_then_write = kinds.read_then_write || powers.transactions.read_then_write;
     if (!powers.methods.empty()) offered_.methods = powers.methods;
   }
+  /// Offers Method::kReopen by `call`, unless the program offers it itself.
+  void reopen_by(std::function<Result<void>()> call) {
+    if (!offered_.methods.contains(Method::kReopen)) reopen_ = std::move(call);
+    offered_.methods.insert(Method::kReopen);
+  }
   /// Called with each of the earlier entries in the answer to a poll.
   using OnEarlier = std::function<void(std::string_view topic, Entry entry)>;
   void on_earlier(OnEarlier call) { on_earlier_ = std::move(call); }
@@ -71,7 +76,9 @@ class ExecSession final : public Session,
   [[nodiscard]] Result<void> maintain(Time deadline) override {
     return order("maintain", deadline);
   }
-  [[nodiscard]] Result<void> reopen(Time deadline) override { return order("reopen", deadline); }
+  [[nodiscard]] Result<void> reopen(Time deadline) override {
+    return reopen_ ? reopen_() : order("reopen", deadline);
+  }
   [[nodiscard]] Result<void> order(std::string_view op, Time deadline);
   template <class Write>
   [[nodiscard]] Result<Ack> commit_by(Write write, Time deadline);
@@ -83,6 +90,7 @@ class ExecSession final : public Session,
   Runtime& runtime_;
   ExecSessionPowers offered_;
   OnEarlier on_earlier_{};
+  std::function<Result<void>()> reopen_{};
 };
 
 }  // namespace causalcheck

@@ -50,7 +50,7 @@ causalcheck_add_program(
     output.cc output.h
     progress.cc progress.h
     run_files.cc run_files.h
-    skeleton_texts.h
+    skeleton_keys_texts.h skeleton_texts.h
     terminal.cc terminal.h
     commands/cmd_backends.cc
     commands/cmd_check.cc

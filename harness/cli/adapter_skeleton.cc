@@ -4,6 +4,7 @@
 
 #include "harness/campaign/artifacts.h"
 #include "harness/cli/example_stores.h"
+#include "harness/cli/skeleton_keys_texts.h"
 #include "harness/cli/skeleton_texts.h"
 
 namespace causalcheck::cli {
@@ -63,10 +64,13 @@ std::string put_into_path(const OwnPlace& place) {
 Skeleton cpp_skeleton(const Names& names, StoreKind kind, const OwnPlace& place) {
   const bool keys = kind == StoreKind::kKeys;
   Skeleton skeleton;
-  skeleton.files = {{"CMakeLists.txt", filled(kCppCmake, names)},
+  std::string cmake = filled(kCppCmake, names);
+  replace_all(cmake, "@component@", keys ? " folder" : "");
+  replace_all(cmake, "@library@", keys ? " causalcheck::folder" : "");
+  skeleton.files = {{"CMakeLists.txt", cmake},
                     {names.snake + ".cc", filled(keys ? kCppKeysSource : kCppLogSource, names)},
                     {names.snake + ".h", filled(keys ? kCppKeysHeader : kCppLogHeader, names)},
-                    {names.snake + "_test.cc", filled(kCppTest, names)}};
+                    {names.snake + "_test.cc", filled(keys ? kCppKeysTest : kCppTest, names)}};
   skeleton.next_steps = configure(place) +
                         "cmake --build build\n"
                         "ctest --test-dir build --output-on-failure\n";

@@ -9,12 +9,12 @@ inline constexpr std::string_view kCppCmake = R"(cmake_minimum_required(VERSION 
 project(@name@ LANGUAGES CXX)
 
 # -DCMAKE_PREFIX_PATH=... says where CausalCheck was installed.
-find_package(CausalCheck REQUIRED COMPONENTS harness gtest)
+find_package(CausalCheck REQUIRED COMPONENTS harness gtest@component@)
 
 enable_testing()
 include(GoogleTest)
 add_executable(@name@_test @name@.cc @name@.h @name@_test.cc)
-target_link_libraries(@name@_test PRIVATE causalcheck::gtest GTest::gtest_main)
+target_link_libraries(@name@_test PRIVATE causalcheck::gtest@library@ GTest::gtest_main)
 gtest_discover_tests(@name@_test)
 )";
 
@@ -97,79 +97,6 @@ causalcheck::Result<void> @Name@::forget(std::string_view prefix) {
 }
 
 std::unique_ptr<causalcheck::ObjectStore> make_@name@() {
-  return std::make_unique<@Name@>();
-}
-)";
-
-inline constexpr std::string_view kCppKeysHeader = R"(#pragma once
-
-#include <map>
-#include <memory>
-#include <string>
-
-#include "harness/key_value_store.h"
-
-/// The store under test, as the harness sees it: put, get, remove, and forget what a run left. Stores
-/// with revisions, compare-and-set or reads of several keys can say more: see the header above.
-class @Name@ final : public causalcheck::KeyValueStore {
- public:
-  causalcheck::Result<causalcheck::Ack> put(std::string_view key, std::string_view value,
-                                            causalcheck::Runtime& runtime,
-                                            causalcheck::Time deadline) override;
-  causalcheck::Result<std::optional<causalcheck::Entry>> get(std::string_view key,
-                                                             causalcheck::Runtime& runtime,
-                                                             causalcheck::Time deadline) override;
-  causalcheck::Result<causalcheck::Ack> remove(std::string_view key, causalcheck::Runtime& runtime,
-                                               causalcheck::Time deadline) override;
-  causalcheck::Result<void> forget(std::string_view prefix) override;
-
- private:
-  // Stands for your store: put a connection to it here.
-  std::map<std::string, std::string, std::less<>> values_;
-};
-
-std::unique_ptr<causalcheck::KeyValueStore> make_@name@();
-)";
-
-inline constexpr std::string_view kCppKeysSource = R"(#include "@name@.h"
-
-// Every call returns by `deadline` and never retries. What it answers when something goes wrong
-// decides what the harness may conclude:
-//
-//   causalcheck::Error(causalcheck::ErrorCode::kRejected, "...")        it did not happen
-//   causalcheck::Error(causalcheck::ErrorCode::kUnavailable, "...")     it did not happen
-//   causalcheck::Error(causalcheck::ErrorCode::kDeadline, "...")        nobody knows
-//   causalcheck::Error(causalcheck::ErrorCode::kConnectionLost, "...")  nobody knows
-
-causalcheck::Result<causalcheck::Ack> @Name@::put(std::string_view key, std::string_view value,
-                                                  causalcheck::Runtime&, causalcheck::Time) {
-  values_[std::string(key)] = std::string(value);
-  return causalcheck::Ack{};
-}
-
-causalcheck::Result<std::optional<causalcheck::Entry>> @Name@::get(
-    std::string_view key, causalcheck::Runtime&, causalcheck::Time) {
-  const auto found = values_.find(key);
-  if (found == values_.end()) return std::optional<causalcheck::Entry>();
-  causalcheck::Entry entry;
-  entry.payload = found->second;
-  return std::optional<causalcheck::Entry>(entry);
-}
-
-causalcheck::Result<causalcheck::Ack> @Name@::remove(std::string_view key, causalcheck::Runtime&,
-                                                     causalcheck::Time) {
-  values_.erase(std::string(key));
-  return causalcheck::Ack{};
-}
-
-causalcheck::Result<void> @Name@::forget(std::string_view prefix) {
-  std::erase_if(values_, [&](const auto& value) {
-    return value.first.compare(0, prefix.size(), prefix) == 0;
-  });
-  return {};
-}
-
-std::unique_ptr<causalcheck::KeyValueStore> make_@name@() {
   return std::make_unique<@Name@>();
 }
 )";

@@ -93,8 +93,9 @@ void strikes(ExaminedBackend& examined, std::string_view name, const Stop& stop)
   }
   // KeyValueBackend and ObjectLog switch clients between two calls of their store.
   Backend& backend = examined.inner();
-  if (dynamic_cast<Crashable*>(&backend) == nullptr &&
-      dynamic_cast<PowerLosable*>(&backend) == nullptr) {
+  const bool strikes_itself = dynamic_cast<Crashable*>(&backend) != nullptr ||
+                              dynamic_cast<PowerLosable*>(&backend) != nullptr;
+  if (!strikes_itself || powers_of(backend).folder != nullptr) {
     throw CheckSkipped{fmt::format("no call of the store was interrupted by any {}", name)};
   }
   throw CheckFailed{
@@ -114,6 +115,9 @@ void crash(ExaminedBackend& examined) {
 void power_loss(ExaminedBackend& examined) {
   auto* power = powers_of(examined.inner()).power;
   if (power == nullptr) throw CheckSkipped{"it offers no loss of power"};
+  if (powers_of(examined.inner()).folder != nullptr) {
+    throw CheckSkipped{"the harness cuts the power itself; test it with --faults power-loss"};
+  }
   strikes(examined, "loss of power", [&](Runtime& runtime) {
     return power->lose_power(examined.backend().nodes().front(), runtime);
   });

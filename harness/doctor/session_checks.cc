@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <exception>
 #include <memory>
 #include <optional>
 #include <string>
@@ -27,15 +28,35 @@ constexpr std::chrono::seconds kManyRunsTime{3};
 constexpr std::uint32_t kManyQuickRuns = 2000;
 constexpr std::chrono::seconds kManyQuickRunsTime{1};
 
+/// Another backend, reset for a run of its own, while the first one is there.
+std::unique_ptr<Backend> second_backend(ExaminedBackend& examined) {
+  std::string problem;
+  try {
+    std::unique_ptr<Backend> other = examined.make();
+    const Result<void> done = other->reset({fresh_name("other"), {"x", "y"}});
+    if (done.has_value()) return other;
+    problem = examined.said(done.error());
+  } catch (const CheckFailed& failed) {
+    problem = failed.came;
+  } catch (const std::exception& error) {
+    problem = error.what();
+  }
+  // The first one did start and was reset, so the second one met what the first one holds.
+  throw CheckSkipped{
+      "a second copy did not start while the first ran. If the store locks its folder, make it "
+      "from "
+      "the folder that the harness gives it (docs/embedded.md), or keep to --jobs 1. The error: " +
+      problem};
+}
+
 void two_backends(ExaminedBackend& examined) {
   examined.reset("one");
-  const std::unique_ptr<Backend> other = examined.make();
+  const std::unique_ptr<Backend> other = second_backend(examined);
   const auto reset_other = [&](const std::string& run) {
     const Result<void> done = other->reset({fresh_name(run), {"x", "y"}});
     expect(done.has_value(),
            "the reset of a second backend failed: " + examined.said(done.error()));
   };
-  reset_other("other");
   examined.alone([&](Runtime& runtime) {
     Client here = examined.open(0, runtime);
     const Committed done = here.commit("A1");

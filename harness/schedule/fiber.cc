@@ -2,10 +2,11 @@
 
 #include <cxxabi.h>
 #include <sys/mman.h>
-#include <unistd.h>
 
 #include <cassert>
 #include <new>
+
+#include "harness/schedule/stack_guard.h"
 
 namespace causalcheck {
 
@@ -17,11 +18,6 @@ constexpr std::size_t kStackBytes = 1024 * 1024;
 constexpr std::size_t kStackBytes = 256 * 1024;
 #endif
 
-std::size_t page_bytes() {
-  static const auto bytes = static_cast<std::size_t>(sysconf(_SC_PAGESIZE));
-  return bytes;
-}
-
 }  // namespace
 
 Fiber::Fiber() {
@@ -31,7 +27,7 @@ Fiber::Fiber() {
 }
 
 Fiber::Fiber(Main main, void* argument) : life_(Life::kFresh), main_(main), argument_(argument) {
-  const std::size_t guard = page_bytes();
+  const std::size_t guard = kStackGuardBytes;
   void* mapping = mmap(nullptr, guard + kStackBytes, PROT_NONE,
                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_STACK, -1, 0);
   if (mapping == MAP_FAILED) throw std::bad_alloc();
@@ -41,6 +37,7 @@ Fiber::Fiber(Main main, void* argument) : life_(Life::kFresh), main_(main), argu
     throw std::bad_alloc();
   }
   mapping_ = mapping;
+  watch_stack_guard(mapping, kStackBytes);
   stack_low_ = low;
   stack_size_ = kStackBytes;
   context_ = boost::context::detail::make_fcontext(low + kStackBytes, kStackBytes, &Fiber::enter);
@@ -60,7 +57,8 @@ Fiber::~Fiber() {
   // these addresses next, SQLite's shared memory for one, would be accused of running over a stack.
   __asan_unpoison_memory_region(stack_low_, stack_size_);
 #endif
-  munmap(mapping_, page_bytes() + kStackBytes);
+  forget_stack_guard(mapping_);
+  munmap(mapping_, kStackGuardBytes + kStackBytes);
 }
 
 std::size_t Fiber::stack_bytes() { return kStackBytes; }
@@ -69,6 +67,7 @@ std::size_t Fiber::stack_bytes() { return kStackBytes; }
 void Fiber::enter(boost::context::detail::transfer_t from) {
   Fiber& self = *static_cast<Fiber*>(from.data)->left_for_;
   self.arrive(from);
+  prepare_thread_for_overflow();
   Fiber& next = self.main_(self.argument_);
   self.life_ = Life::kEnded;
   self.leave_for(next, nullptr);  // nullptr: its fake stack is not needed again

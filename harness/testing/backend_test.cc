@@ -18,6 +18,7 @@
 #include "harness/campaign/subject.h"
 #include "harness/campaign/summary_text.h"
 #include "harness/faults/fault_powers.h"
+#include "harness/faults/file_system_choice.h"
 #include "harness/files/files.h"
 #include "harness/history/history_file.h"
 #include "harness/plan/plan_file.h"
@@ -143,9 +144,9 @@ CampaignOptions campaign_of(const BackendMaker& make, const BackendTestOptions& 
 }
 
 /// In what the plans on `backend` vary.
-Attempt<std::optional<Variety>> variety_of(const BackendTestOptions& options,
-                                           const Backend& backend) {
-  const bool is_store = dynamic_cast<const KeyValueBackend*>(&backend) != nullptr;
+Attempt<std::optional<Variety>> variety_of(const BackendTestOptions& options, Backend& backend) {
+  const bool is_store = dynamic_cast<const KeyValueBackend*>(&backend) != nullptr ||
+                        powers_of(backend).folder != nullptr;
   if (options.vary.empty() && (!is_store || options.every_interleaving)) {
     return std::optional<Variety>();
   }
@@ -294,6 +295,16 @@ BackendTestResult test_backend(const BackendMaker& make, const BackendTestOption
     Attempt<std::vector<std::string>> faults = choose_faults(options.faults, **first);
     if (!faults) return no_verdict(faults.error().text);
     campaign.plan.faults = *std::move(faults);
+    if (options.execution && options.execution != (*first)->declare().execution) {
+      return no_verdict("execution: this backend declares another one itself");
+    }
+    // CAUSALCHECK_FAULTS may have replaced the fault that the model belongs to.
+    if (options.file_system != FileSystem::kJournal && options.faults == given.faults) {
+      const auto model =
+          choose_file_system(to_string(options.file_system), campaign.plan.faults, **first);
+      if (!model) return no_verdict("file_system: " + model.error().text);
+    }
+    campaign.plan.file_system = options.file_system;
     const Attempt<std::optional<Variety>> variety = variety_of(options, **first);
     if (!variety) return no_verdict("vary: " + variety.error().text);
     campaign.plan.variety = *variety;

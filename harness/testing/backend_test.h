@@ -53,6 +53,9 @@ struct BackendTestOptions {
   std::string vary{};
   /// As `causalcheck fuzz --file-system`: what "power-loss" does to a store made from a folder.
   FileSystem file_system = FileSystem::kJournal;
+  /// Execution::kThreads calls a KeyValueStore from real threads, so that its calls overlap even
+  /// if it never yields. Not set: fibers, unless the backend needs threads.
+  std::optional<Execution> execution{};
 };
 
 /// A backend's test as the test framework knows it.
@@ -73,21 +76,30 @@ struct BackendTestResult {
 
 using BackendMaker = std::function<Result<std::unique_ptr<Backend>>()>;
 
+/// Defined in adapters/folder/gtest.h.
+template <class Make>
+struct FolderStoreTest;
+
 /// `make` as what makes a Backend: it may return a Result<std::unique_ptr<Backend>>, a
 /// std::unique_ptr to a Backend, one to an ObjectStore, which becomes an ObjectLog, or one to a
-/// KeyValueStore, which becomes a KeyValueBackend.
+/// KeyValueStore, which becomes a KeyValueBackend with `execution`. It may also make a
+/// KeyValueStore from a folder.
 template <class Make>
-[[nodiscard]] BackendMaker backend_maker(Make make) {
-  using Made = std::decay_t<std::invoke_result_t<Make&>>;
-  if constexpr (std::is_convertible_v<Made, std::unique_ptr<ObjectStore>>) {
+[[nodiscard]] BackendMaker backend_maker(
+    Make make, [[maybe_unused]] Execution execution = Execution::kDeterministic) {
+  using Made = std::decay_t<typename std::conditional_t<
+      std::is_invocable_v<Make&>, std::invoke_result<Make&>, std::type_identity<void>>::type>;
+  if constexpr (!std::is_invocable_v<Make&>) {
+    return FolderStoreTest<Make>::maker(make);  // needs #include "adapters/folder/gtest.h"
+  } else if constexpr (std::is_convertible_v<Made, std::unique_ptr<ObjectStore>>) {
     return [make]() mutable -> Result<std::unique_ptr<Backend>> {
       return std::unique_ptr<Backend>(
           std::make_unique<ObjectLog>(std::unique_ptr<ObjectStore>(make()), ObjectLogOptions{}));
     };
   } else if constexpr (std::is_convertible_v<Made, std::unique_ptr<KeyValueStore>>) {
-    return [make]() mutable -> Result<std::unique_ptr<Backend>> {
-      return std::unique_ptr<Backend>(
-          std::make_unique<KeyValueBackend>(std::unique_ptr<KeyValueStore>(make())));
+    return [make, execution]() mutable -> Result<std::unique_ptr<Backend>> {
+      return std::unique_ptr<Backend>(std::make_unique<KeyValueBackend>(
+          std::unique_ptr<KeyValueStore>(make()), KeyValueOptions{.execution = execution}));
     };
   } else if constexpr (std::is_convertible_v<Made, std::unique_ptr<Backend>>) {
     return [make]() mutable -> Result<std::unique_ptr<Backend>> {

@@ -45,6 +45,12 @@ inline void expect_holds(const BackendMaker& make, const BackendTestOptions& opt
   }
 }
 
+template <class Make>
+void expect_holds_of(Make make, const BackendTestOptions& options, const char* file, int line) {
+  expect_holds(backend_maker(make, options.execution.value_or(Execution::kDeterministic)), options,
+               file, line);
+}
+
 /// The conformance kit; each check that fails is a failure, and the one to mend first is the first.
 inline void expect_conforms(const BackendMaker& make, const char* file, int line) {
   std::vector<const DoctorCheck*> failed;
@@ -76,11 +82,10 @@ inline void expect_conforms(const BackendMaker& make, const char* file, int line
 /// `make_backend` is anything that causalcheck::backend_maker takes; what follows it initialises
 /// BackendTestOptions, which says how the environment sets seed, runs and time. Works with filters,
 /// sharding and `ctest -j`: each test has its own artifacts, named after it.
-#define CAUSALCHECK_TEST(suite, name, make_backend, ...)                                    \
-  TEST(suite, name) {                                                                       \
-    ::causalcheck::testing_detail::expect_holds(::causalcheck::backend_maker(make_backend), \
-                                                __VA_ARGS__, __FILE__, __LINE__);           \
-  }                                                                                         \
+#define CAUSALCHECK_TEST(suite, name, make_backend, ...)                                           \
+  TEST(suite, name) {                                                                              \
+    ::causalcheck::testing_detail::expect_holds_of(make_backend, __VA_ARGS__, __FILE__, __LINE__); \
+  }                                                                                                \
   static_assert(true, "a semicolon follows")
 
 /// A test that examines a backend check by check, as `causalcheck doctor` does. To be made to pass

@@ -21,6 +21,7 @@
 #include "harness/cli/print/json/campaign_json.h"
 #include "harness/cli/progress.h"
 #include "harness/faults/fault_powers.h"
+#include "harness/faults/file_system_choice.h"
 #include "harness/faults/long_fault_options.h"
 #include "harness/plan/variety.h"
 #include "harness/search/search_subject.h"
@@ -106,6 +107,11 @@ Result<Tested> choose_subject(const FuzzArguments& a, CampaignOptions& options) 
   const Attempt<std::vector<std::string>> faults = choose_faults(a.faults, **first);
   if (!faults) return rejected("--faults: " + faults.error().text);
   options.plan.faults = *faults;
+  if (!a.file_system.empty()) {
+    const Attempt<FileSystem> model = choose_file_system(a.file_system, *faults, **first);
+    if (!model) return rejected("--file-system: " + model.error().text);
+    options.plan.file_system = *model;
+  }
   const auto long_faults = choose_long_faults(a.long_faults, *faults, **first);
   if (!long_faults) return rejected("--long-faults: " + long_faults.error().text);
   options.plan.long_faults = *long_faults;
@@ -292,6 +298,11 @@ void add_fuzz(CLI::App& program, Action& action) {
                    "Runs in which a fault of a node outlasts an election: none, some (one in "
                    "eight) or all. Default: all for cluster:, else some; see docs/clusters.md")
       ->type_name("SHARE");
+  command
+      ->add_option("--file-system", a->file_system,
+                   "What power-loss may do to a store made from a folder: journal, the default, "
+                   "or posix; see docs/embedded.md")
+      ->type_name("MODEL");
   command
       ->add_option("--env", a->environment,
                    "An environment variable that the backend needs. Plans and `Again:` lines "

@@ -30,6 +30,7 @@ struct FuzzArguments {
   std::string shard{};
   std::string faults = "none";
   std::string long_faults{};
+  std::string file_system{};
   std::string small_first{};
   std::string strategy{};
   bool every_interleaving = false;

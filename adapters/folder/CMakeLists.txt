@@ -1,0 +1,8 @@
+# Not an adapter: what puts a C++ store that is made from a folder into a process of its own.
+causalcheck_add_library(
+  NAME folder
+  SOURCES
+    folder_store.cc folder_store.h
+    gtest.h
+  DEPS causalcheck::harness
+  PRIVATE_DEPS causalcheck::adapter_exec fmt::fmt)

@@ -1,0 +1,135 @@
+#include "adapters/folder/folder_store.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <exception>
+#include <iostream>
+#include <sstream>
+#include <streambuf>
+#include <utility>
+
+#include "adapters/exec/exec_server.h"
+#include "adapters/exec/folder_backend.h"
+#include "harness/files/files.h"
+#include "harness/key_value/key_value_backend.h"
+
+namespace causalcheck {
+namespace {
+
+// Set in the child of `folder_store_maker`, whose answers go to this descriptor.
+constexpr const char* kChildVariable = "CAUSALCHECK_STORE_CHILD";
+constexpr int kChildAnswers = 3;
+
+class RequestBuffer final : public std::streambuf {
+ public:
+  explicit RequestBuffer(int file) : file_(file) {}
+
+ private:
+  int_type underflow() override {
+    ssize_t got = 0;
+    do {
+      got = ::read(file_, bytes_.data(), bytes_.size());
+    } while (got < 0 && errno == EINTR);
+    if (got <= 0) return traits_type::eof();
+    setg(bytes_.data(), bytes_.data(), bytes_.data() + got);
+    return traits_type::to_int_type(bytes_[0]);
+  }
+
+  const int file_;
+  std::array<char, 1U << 16U> bytes_{};
+};
+
+class AnswerBuffer final : public std::stringbuf {
+ public:
+  explicit AnswerBuffer(int file) : file_(file) {}
+
+ private:
+  int sync() override {
+    const int error = write_all(file_, view());
+    str({});
+    return error == 0 ? 0 : -1;
+  }
+
+  const int file_;
+};
+
+/// Skips the destructors of static objects, which the store's threads may still use.
+[[noreturn]] void end_child(int code, const std::string& why = {}) {
+  std::cout.flush();
+  std::fflush(stdout);
+  if (!why.empty()) fmt::print(stderr, "{}\n", why);
+  std::fflush(stderr);
+  ::_exit(code);
+}
+
+std::unique_ptr<KeyValueStore> open_or_end(const OpenStore& open, const std::string& folder) {
+  std::string why = "the function that opens the store returned null";
+  try {
+    Result<std::unique_ptr<KeyValueStore>> store = open(folder);
+    if (store.has_value() && *store != nullptr) return *std::move(store);
+    if (store.has_error()) why = store.error().text;
+  } catch (const std::exception& error) {
+    why = error.what();
+  }
+  end_child(EXIT_FAILURE, why);
+}
+
+[[noreturn]] void serve_store(const OpenStore& open, int answers) {
+  const char* const folder = std::getenv("CAUSALCHECK_FOLDER");
+  if (folder == nullptr) {
+    end_child(EXIT_FAILURE,
+              "CAUSALCHECK_FOLDER is not set: run this program by causalcheck fuzz exec:PROGRAM");
+  }
+  // The answers move to descriptor 0: the store cannot print into them there, and writes to the
+  // standard descriptors do not wait for the harness to look at them.
+  std::cout.flush();
+  std::fflush(stdout);
+  const int requests = ::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, kChildAnswers + 1);
+  if (requests < 0 || ::dup2(answers, STDIN_FILENO) < 0 ||
+      ::dup2(STDERR_FILENO, STDOUT_FILENO) < 0) {
+    end_child(EXIT_FAILURE, "the standard streams of the store's process cannot be set up");
+  }
+  if (answers != STDOUT_FILENO) ::close(answers);
+  RequestBuffer request_buffer(requests);
+  AnswerBuffer answer_buffer(STDIN_FILENO);
+  std::istream in(&request_buffer);
+  std::ostream out(&answer_buffer);
+
+  std::unique_ptr<KeyValueStore> opened = open_or_end(open, folder);
+  KeyValueStore* const store = opened.get();
+  KeyValueBackend backend(std::move(opened), {.execution = Execution::kThreads});
+  const Attempt<void> served = serve_exec(backend, in, out, true);
+  // The store alone is closed. The backend's destructor would remove the keys of the run.
+  std::default_delete<KeyValueStore>()(store);
+  if (!served) end_child(EXIT_FAILURE, served.error().text);
+  end_child(EXIT_SUCCESS);
+}
+
+}  // namespace
+
+void serve_folder_store(const OpenStore& open) { serve_store(open, STDOUT_FILENO); }
+
+std::function<Result<std::unique_ptr<Backend>>()> folder_store_maker(const OpenStore& open,
+                                                                     const std::string& command) {
+  if (std::getenv(kChildVariable) != nullptr) serve_store(open, kChildAnswers);
+  return [command]() -> Result<std::unique_ptr<Backend>> {
+    // Until the child serves, what it prints is a test framework's, and of no interest.
+    const std::string script = fmt::format("export {}=1; exec {} {}>&1 >/dev/null", kChildVariable,
+                                           command, kChildAnswers);
+    try {
+      auto backend = ExecBackend::start("the store", script, setup_with_folder());
+      if (backend.has_error()) return backend.error();
+      return std::unique_ptr<Backend>(*std::move(backend));
+    } catch (const AdapterMisuse& misuse) {
+      return Error(ErrorCode::kUnavailable, misuse.what());
+    }
+  };
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,23 @@
+#include "harness/faults/file_system_choice.h"
+
+#include "harness/backend_powers.h"
+#include "harness/plan/fault_kind.h"
+
+namespace causalcheck {
+
+Attempt<FileSystem> choose_file_system(std::string_view word,
+                                       const std::vector<std::string>& faults, Backend& backend) {
+  for (const FileSystem model : {FileSystem::kJournal, FileSystem::kPosix}) {
+    if (word != to_string(model)) continue;
+    if (powers_of(backend).folder == nullptr) {
+      return Refusal::because("it applies to a store made from a folder; see docs/embedded.md");
+    }
+    if (!faults_of(faults).contains(FaultKind::kPowerLoss)) {
+      return Refusal::because("it applies to the fault power-loss, which is not asked for");
+    }
+    return model;
+  }
+  return Refusal::because("say journal or posix");
+}
+
+}  // namespace causalcheck
