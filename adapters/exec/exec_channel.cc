@@ -88,7 +88,7 @@ Result<bool> ExecChannel::start() {
   overdue_.reset();
   hung_ = was_killed_ = false;
   given_up_.clear();
-  delivered_.clear();
+  if (gate_ == nullptr) delivered_.clear();  // the sessions of a store outlive its processes
   return true;
 }
 

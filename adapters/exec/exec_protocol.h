@@ -95,6 +95,7 @@ struct ExecHello {
   std::optional<Time> failover{};
   std::shared_ptr<const LockStepHello> lock_step{};  // null unless it is a simulation
   bool in_folder = false;  // all its data are in $CAUSALCHECK_FOLDER
+  bool closes = false;     // `shutdown` closes that store cleanly
 };
 
 /// What the answer to a request has to have, when its outcome is ok: without it "there is nothing"

@@ -107,7 +107,7 @@ class Server {
       : backend_(backend),
         answers_(out),
         on_threads_(backend.declare().execution == Execution::kThreads) {
-    hello_.in_folder = in_folder;
+    hello_.in_folder = hello_.closes = in_folder;
   }
 
   /// False: it was the last one.

@@ -28,6 +28,7 @@ constexpr std::chrono::seconds kReadableWait{1};
 // How long a cut waits for a rename: while the store is busy with its files, and no longer.
 constexpr std::chrono::milliseconds kQuietFolder{3};
 constexpr std::chrono::milliseconds kRenameWait{50};
+constexpr std::chrono::milliseconds kOthersWait{100};
 constexpr std::uint32_t kRecoveryKillsMax = 2;
 constexpr std::uint64_t kKeptBytesMax = 64U << 20U;
 constexpr std::size_t kEarlierLogBytesMax = 1U << 20U;
@@ -113,12 +114,13 @@ Result<std::unique_ptr<ExecBackend>> FolderBackend::adopt(std::unique_ptr<ExecCh
                          limit.empty() ? "" : "; ", why);
   }
   return std::unique_ptr<ExecBackend>(
-      new FolderBackend(std::move(channel), std::move(hello), *std::move(folder)));
+      new FolderBackend(std::move(channel), hello, *std::move(folder)));
 }
 
-FolderBackend::FolderBackend(std::unique_ptr<ExecChannel> own_channel, ExecHello own_hello,
+FolderBackend::FolderBackend(std::unique_ptr<ExecChannel> own_channel, const ExecHello& own_hello,
                              std::unique_ptr<WatchedFolder> folder)
-    : ExecBackend(std::move(own_channel), std::move(own_hello)),
+    : ExecBackend(std::move(own_channel), own_hello),
+      closes_(own_hello.closes),
       folder_(std::move(folder)),
       no_power_loss_(folder_->why_unwatched()) {
   channel().host_store(&gate_,
@@ -145,7 +147,7 @@ void FolderBackend::opened(ExecSession& session, std::uint64_t number, const Cli
     return;
   }
   gate_.keep(number, client);
-  session.reopen_by([this] { return reopen_cleanly(); });
+  if (closes_) session.reopen_by([this] { return reopen_cleanly(); });
 }
 
 Result<void> FolderBackend::reset(const RunInfo& run) {
@@ -157,6 +159,9 @@ Result<void> FolderBackend::reset(const RunInfo& run) {
   gate_.open();
   gate_.forget_sessions();
   current_run_ = run;
+  // The folder separates the runs. With the same keys a replay fills the same files in the same
+  // way.
+  current_run_.id = "run";
   cuts_ = restarts_ = 0;
   awaits_rename_ = has_lost_power_ = false;
   kept_.clear();
@@ -206,11 +211,10 @@ Result<void> FolderBackend::greet() {
   return {};
 }
 
-Result<void> FolderBackend::restore_sessions(const std::vector<std::uint64_t>& sessions) {
-  for (const std::uint64_t number : sessions) {
+Result<void> FolderBackend::restore_sessions() {
+  for (const std::uint64_t number : channel().sessions()) {
     const std::optional<ClientInfo> client = gate_.renew(number);
     if (!client) continue;
-    channel().add_session(number);
     const Result<ExecFrame> answer =
         channel().ask(number, channel().stretched(kRecoveryWait),
                       [&](const ExecCall& call) { return open_line(call, *client, nullptr); });
@@ -236,17 +240,27 @@ void FolderBackend::aim_at(KillPoint point) {
 }
 
 void FolderBackend::aim_cut(Runtime& runtime) {
-  enum Aim : std::uint8_t { kAfterAnswer, kInCall, kInCallToo, kLateInCall, kAtRename, kAims };
+  enum Aim : std::uint8_t {
+    kAfterAnswer,
+    kAlone,
+    kAloneToo,
+    kAloneLate,
+    kAmongOthers,
+    kAtRename,
+    kAims
+  };
   constexpr std::uint32_t kFewCalls = 3;
   constexpr std::uint32_t kManyCalls = 16;
   // During a clean reopening there is nothing to aim at, and the cut falls after it.
   const std::unique_lock one(restarting_, std::try_to_lock);
   const std::uint32_t aim = runtime.choose(kAims);
   if (aim == kAfterAnswer) return;
-  const std::uint32_t calls = runtime.choose(aim == kLateInCall ? kManyCalls : kFewCalls);
+  const std::uint32_t calls = runtime.choose(aim == kAloneLate ? kManyCalls : kFewCalls);
   if (!one.owns_lock()) return;
   awaits_rename_ = aim == kAtRename;
   gate_.let_through();
+  // With no other request in the store, the same count means the same file call in a replay.
+  if (aim <= kAloneLate) gate_.close_and_wait(kOthersWait);
   aim_at({calls, awaits_rename_});
 }
 
@@ -274,7 +288,6 @@ Result<void> FolderBackend::cut_and_recover(FaultKind kind, Runtime& runtime) {
   is_restarting_ = true;
   take_down();
   if (const std::optional<ChildEnd> end = channel().end(); end && !end->was_killed) return {};
-  const std::vector<std::uint64_t> sessions = channel().sessions();
   last_cut_ = held ? "killed before " + *held : "killed";
   Result<void> recovered;
   for (std::uint32_t kills = 0;; ++kills) {
@@ -291,7 +304,7 @@ Result<void> FolderBackend::cut_and_recover(FaultKind kind, Runtime& runtime) {
     last_cut_ += "; killed again in recovery, before " + *held;
   }
   ++restarts_;
-  if (recovered.has_value()) recovered = restore_sessions(sessions);
+  if (recovered.has_value()) recovered = restore_sessions();
   if (recovered.has_value()) return {};
   return fail_recovery(kind == FaultKind::kCrash ? "a crash" : "a power loss", recovered.error());
 }
@@ -333,7 +346,6 @@ Result<void> FolderBackend::reopen_cleanly() {
     gate_.open();
   });
   gate_.take_over();
-  const std::vector<std::uint64_t> sessions = channel().sessions();
   const Result<void> closed = channel().shut_down(channel().stretched(kCleanCloseWait));
   if (const std::optional<ChildEnd> end = channel().end(); end && (end->hung || end->signal != 0)) {
     return Error(ErrorCode::kConnectionLost, "the store " + end->how);
@@ -343,7 +355,7 @@ Result<void> FolderBackend::reopen_cleanly() {
   if (done.has_error()) return done;
   ++restarts_;
   done = greet();
-  if (done.has_value()) done = restore_sessions(sessions);
+  if (done.has_value()) done = restore_sessions();
   if (done.has_error()) return fail_recovery("a clean shutdown", done.error());
   return closed;
 }

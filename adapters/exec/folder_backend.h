@@ -56,7 +56,7 @@ class FolderBackend final : public ExecBackend, public PowerLosable, public Owns
     FolderImage image{};
   };
 
-  FolderBackend(std::unique_ptr<ExecChannel> own_channel, ExecHello own_hello,
+  FolderBackend(std::unique_ptr<ExecChannel> own_channel, const ExecHello& own_hello,
                 std::unique_ptr<WatchedFolder> folder);
   void opened(ExecSession& session, std::uint64_t number, const ClientInfo& client) override;
 
@@ -67,10 +67,11 @@ class FolderBackend final : public ExecBackend, public PowerLosable, public Owns
   void take_down();
   [[nodiscard]] Result<void> start_process();
   [[nodiscard]] Result<void> greet();
-  [[nodiscard]] Result<void> restore_sessions(const std::vector<std::uint64_t>& sessions);
+  [[nodiscard]] Result<void> restore_sessions();
   [[nodiscard]] Error fail_recovery(std::string_view after, const Error& error);
   void keep_folder(std::string name);
 
+  const bool closes_;
   const std::unique_ptr<WatchedFolder> folder_;
   const std::string no_power_loss_;
   SessionGate gate_{};

@@ -35,6 +35,12 @@ void SessionGate::close() {
   is_closed_ = true;
 }
 
+void SessionGate::close_and_wait(std::chrono::nanoseconds limit) {
+  std::unique_lock lock(mutex_);
+  is_closed_ = true;
+  news_.wait_for(lock, limit, [this] { return inside_ == 0; });
+}
+
 void SessionGate::take_over() {
   std::unique_lock lock(mutex_);
   is_closed_ = true;

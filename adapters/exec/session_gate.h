@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <condition_variable>
 #include <cstdint>
 #include <map>
@@ -27,6 +28,8 @@ class SessionGate final : public ExecChannel::Gate {
   void let_through();
   /// Requests wait from here on.
   void close();
+  /// The same, and waits up to `limit` for those that have passed to return.
+  void close_and_wait(std::chrono::nanoseconds limit);
   /// Once the process has ended: waits for its requests to return. From then on no session is open,
   /// and the calling thread alone may pass.
   void take_over();

@@ -189,7 +189,8 @@ Attempt<SavedRun> BackendWorker::save(const Report& report, FoundViolation& foun
   const auto steps = may_leak() ? confirm(found) : std::vector<SimulatedStep>();
   add_step_notes(steps, found.notes);
   found.plan_hash = plan_hash(found.plan);
-  if (options_.tries_again && !deterministic) found.plan_run = runner().history_file(plan_);
+  const bool replays_calls = options_.tries_again || powers_of(*backend_).folder != nullptr;
+  if (replays_calls && !deterministic) found.plan_run = runner().history_file(plan_);
   if (options_.out.empty()) return SavedRun{};
 
   const auto make = [&](const std::string& folder) {

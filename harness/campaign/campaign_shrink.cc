@@ -13,6 +13,7 @@
 
 #include "checker/checker.h"
 #include "checker/explain.h"
+#include "harness/backend_powers.h"
 #include "harness/campaign/again/afresh.h"
 #include "harness/campaign/again/steady.h"
 #include "harness/campaign/again/watched_runner.h"
@@ -24,6 +25,7 @@
 #include "harness/campaign/workload_notes.h"
 #include "harness/files/files.h"
 #include "harness/history/history_file.h"
+#include "harness/owns_folder.h"
 #include "harness/plan/plan_file.h"
 #include "harness/report/html_report.h"
 
@@ -100,6 +102,22 @@ void keep_the_steadiest(const CampaignOptions& options, WatchedRunner& runner,
   shrunk.tries = steady.replays.tries;
 }
 
+/// Replays `shrunk` until it breaks, and takes that run for it, so that the backend still has what
+/// belongs to its history. False if it did not break, or has no faults.
+bool show_again(WatchedRunner& runner, const FoundViolation& found, ShrinkResult& shrunk) {
+  if (shrunk.plan.faults.empty()) return false;
+  for (std::uint32_t i = 0; i < kTriesOnThreads && !runner.runner().abandoned(); ++i) {
+    const RunResult run = runner.again(shrunk.plan, &shrunk.history.history);
+    if (run.failure || !is_of_class(found.fingerprint, run.report, ShrinkMatch::kAnyBroken))
+      continue;
+    shrunk.history = runner.runner().history_file(shrunk.plan);
+    shrunk.plan = runner.runner().explicit_plan(shrunk.plan);
+    shrunk.report = run.report;
+    return true;
+  }
+  return false;
+}
+
 /// Searches on `backend`, or on one made anew where that is null. Errors: there is none.
 Attempt<ShrinkResult> search(const CampaignOptions& options, Backend* backend,
                              const FoundViolation& found, const std::string& folder) {
@@ -109,8 +127,10 @@ Attempt<ShrinkResult> search(const CampaignOptions& options, Backend* backend,
   } else {
     Result<std::unique_ptr<Backend>> made = options.make_backend();
     if (!made) return Refusal::because(made.error().text);
+    backend = made->get();
     runner.emplace(*std::move(made), options, "shrink");
   }
+  const OwnsFolder* const store = powers_of(*backend).folder;
   ShrinkOptions how = *options.shrink;
   if (!options.known.empty()) how.match = ShrinkMatch::kAnyBroken;
   how.watch = &runner->watch();
@@ -123,11 +143,14 @@ Attempt<ShrinkResult> search(const CampaignOptions& options, Backend* backend,
     saver.look_at(progress);
     if (options.shrink->progress) options.shrink->progress(progress);
   };
-  const bool has_to_be_steady = options.tries_again && found.plan_run;
+  const bool has_to_be_steady = (options.tries_again || store != nullptr) && found.plan_run;
   if (has_to_be_steady) how.time /= 5;
   ShrinkResult shrunk = (runner->runner().simulation() != nullptr ? shrink_simulated : shrink)(
       runner->runner(), draw_plan(options.plan, found.seed), found.fingerprint, how);
   if (has_to_be_steady) keep_the_steadiest(options, *runner, found, how, shrunk);
+  if (store != nullptr && !folder.empty() && show_again(*runner, found, shrunk)) {
+    if (const Attempt<void> saved = store->save_folders(folder); !saved) return saved.error();
+  }
   return shrunk;
 }
 

@@ -12,6 +12,8 @@ namespace {
 
 // A store may have to start several times, on a busy machine.
 constexpr Time kCutLimit = std::chrono::minutes(3);
+constexpr Time kCutPollInterval = std::chrono::milliseconds(1);
+constexpr int kCutPollsMax = 4000;
 
 }  // namespace
 
@@ -23,8 +25,14 @@ bool FaultInjector::cuts_folder(const DrawnFault& fault) const {
 std::optional<FaultInjector::Cut> FaultInjector::aim_cut(FaultedClient& client) {
   if (!cuts_folder(client.strike)) return std::nullopt;
   const FaultKind kind = *std::exchange(client.strike, {}).kind;
-  if (stopped_ || std::exchange(cutting_, true)) return std::nullopt;
+  // Skipping a cut that meets another would make the cuts of a replay depend on its timing.
+  for (int polls = 0; cutting_ && !stopped_ && polls < kCutPollsMax; ++polls) {
+    sleep_for(client, kCutPollInterval);
+  }
+  if (stopped_ || cutting_) return std::nullopt;
+  cutting_ = true;
   const Cut cut{kind, began(kind, nodes_.front())};
+  const BackendScope there(scheduler_);
   powers_.folder->aim_cut(*client.raw);
   return cut;
 }

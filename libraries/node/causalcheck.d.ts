@@ -115,6 +115,12 @@ export function nodes(): string[];
 export function serve(store: Store, declaration?: Declaration): void;
 
 /**
+ * `serve` for a store that keeps all its data in a folder, so that `--faults crash` and `--faults power-loss` work.
+ * @param open opens the store in `folder`, which is empty at the start of a run, and later has what the last process left
+ */
+export function serveFolder(open: (folder: string) => Store | Promise<Store>, declaration?: Declaration): Promise<void>;
+
+/**
  * Fuzzes, and rejects unless the verdict is "holds": with sentence, picture and replay line.
  * @param adapter the file that calls `serve`, or a backend as the command line names it
  * @param flags of `causalcheck fuzz`: '--runs', '50'

@@ -414,6 +414,7 @@ class Adapter {
     const written = this.#written;
     this.#written = new Set();
     for (const session of this.#sessions.keys()) await this.#close(session);
+    if (Reflect.get(this.hello, 'folder')) return;  // the next process has to find the keys
     if ('put' in this.store) for (const key of written) await this.store.delete?.(key);
   }
 }
@@ -437,6 +438,24 @@ function serve(store, declaration = {}) {
       if (request.op === 'shutdown') end();
     }
   });
+}
+
+/** @type {typeof import('./causalcheck').serveFolder} */
+async function serveFolder(open, declaration = {}) {
+  const write = process.stdout.write;
+  process.stdout.write = process.stderr.write.bind(process.stderr);
+  try {
+    const folder = process.env.CAUSALCHECK_FOLDER;
+    if (!folder) throw new Error("CAUSALCHECK_FOLDER is not set: run this by causalcheck fuzz 'exec:node FILE'");
+    const store = await open(folder);
+    const facts = {folder: true, closes: typeof store.close === 'function'};
+    process.stdout.write = write;
+    serve(store, {...declaration, ...facts});
+  } catch (error) {
+    // The report quotes the last lines.
+    const trace = error instanceof Error ? `${error.stack}\n\n\n` : '';
+    process.stderr.write(`${trace}${error}\n`, () => process.exit(1));
+  }
 }
 
 /** @param {string} text */
@@ -501,4 +520,4 @@ async function assertConforms(adapter, ...flags) {
   if (code !== 0) throw new Error(out + errors);
 }
 
-module.exports = {Rejected, Undecodable, nodes, serve, assertHolds, assertConforms, _Adapter: Adapter};
+module.exports = {Rejected, Undecodable, nodes, serve, serveFolder, assertHolds, assertConforms, _Adapter: Adapter};

@@ -14,8 +14,8 @@ must(${program} new-adapter my-store --kind keys --dir ${WORK}/my-store)
 string(REGEX REPLACE "^.*\nNow:\n" "set -e\n" typed "${output}")
 file(WRITE ${WORK}/typed.sh "${typed}")
 must(${CMAKE_COMMAND} -E env CMAKE_GENERATOR=${GENERATOR} CXX=${COMPILER} "CXXFLAGS=${FLAGS}" sh ${WORK}/typed.sh)
-if(NOT output MATCHES "100% tests passed, 0 tests failed out of 3")
-  message(FATAL_ERROR "the skeleton did not run its three tests:\n${output}")
+if(NOT output MATCHES "100% tests passed, 0 tests failed out of 5")
+  message(FATAL_ERROR "the skeleton did not run its five tests:\n${output}")
 endif()
 
 # The pages on adapters and on the library, followed as a user would.

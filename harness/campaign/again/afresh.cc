@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "checker/checker.h"
+#include "harness/backend_powers.h"
 #include "harness/campaign/again/classes.h"
 #include "harness/campaign/again/watched_runner.h"
 
@@ -21,6 +22,7 @@ Attempt<FreshReplays> replay_afresh(const CampaignOptions& options, const Plan& 
                                     const History* recorded, std::string_view kind) {
   Result<std::unique_ptr<Backend>> backend = options.make_backend();
   if (!backend) return Refusal::because(backend.error().text);
+  const bool has_no_past = powers_of(**backend).folder != nullptr;
   WatchedRunner fresh(*std::move(backend), options, "again");
   const auto began = std::chrono::steady_clock::now();
   // On threads it may show itself in another of the ways in which it showed itself then.
@@ -29,6 +31,7 @@ Attempt<FreshReplays> replay_afresh(const CampaignOptions& options, const Plan& 
   Simulated* const simulation = fresh.runner().simulation();
   if (simulation != nullptr) simulation->trace();
   FreshReplays came;
+  came.has_no_past = has_no_past;
   came.can_lag = !fresh.runner().nodes_that_can_lag().empty();
   Replays& replays = came.replays;
   while (replays.tries < times_again(fresh.runner()) && !fresh.runner().abandoned()) {

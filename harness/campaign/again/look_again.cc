@@ -110,7 +110,8 @@ Attempt<void> look_at(const CampaignOptions& options, FoundViolation& found) {
   if (has_long_fault(found.plan)) return {};
   found.command_replays = run_seed(options, found, found.plan_run ? kSeedTries : 1);
   const bool alone = replayed->at_once || replayed->by_chance || found.command_replays.fails > 0;
-  if (alone || found.seed == options.first_seed || options.stopped()) return {};
+  if (alone || replayed->has_no_past || found.seed == options.first_seed || options.stopped())
+    return {};
   if (found.plan_run && replayed->can_lag) {
     const Attempt<bool> lagged = comes_back_with_lag(options, found);
     if (!lagged) return lagged.error();
@@ -160,7 +161,9 @@ std::vector<WayBack> ways_back(const CampaignOptions& options, const FoundViolat
       const Replays& replays = is_shrunk ? found.shrunk_replays : found.folder_replays;
       const std::uint32_t tries = enough_tries(replays);
       std::string command = again_command(options, folder);
-      if (tries > kReplaysOnThreads) command += fmt::format(" --times {}", tries);
+      // A test program has no such flag, and tries often enough by itself.
+      if (tries > kReplaysOnThreads && !options.again.folder)
+        command += fmt::format(" --times {}", tries);
       ways.push_back({std::move(command), replays, folder});
     }
   }

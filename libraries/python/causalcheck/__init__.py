@@ -23,7 +23,8 @@ from typing import TYPE_CHECKING, Any, Protocol, Union
 if TYPE_CHECKING:
     import asyncio
 
-__all__ = ["Keys", "Log", "Rejected", "Undecodable", "assert_conforms", "assert_holds", "nodes", "serve", "serve_async"]
+__all__ = ["Keys", "Log", "Rejected", "Undecodable", "assert_conforms", "assert_holds", "nodes", "serve", "serve_async",
+           "serve_folder"]
 
 _Json = dict[str, Any]
 _Value = Union[str, bytes]
@@ -579,6 +580,8 @@ class _Adapter:
                 thread.submit(self.disconnect, sessions.pop(number))
             thread.shutdown(wait=False)
         written, self.written = self.written, set()
+        if self.hello.get("folder"):
+            written = set()  # the next process has to find the keys
         try:
             for session in sessions.values():
                 self.disconnect(session)
@@ -642,6 +645,37 @@ async def serve_async(store: Keys | Log, *, threads: bool = False, **declaration
 
     loop = asyncio.get_running_loop()
     await _adapter_of(store, loop, threads, declaration).serve_beside(loop)
+
+
+def serve_folder(
+    open_store: Callable[[str], Keys | Log | Awaitable[Keys | Log]], *, threads: bool = False, **declaration: Any
+) -> None:
+    """`serve` for a store that keeps all its data in a folder, so that `--faults crash` and `--faults power-loss` work.
+
+    `open_store` may be a class or a coroutine function. Its folder is empty at the start of a run, and later has what
+    the last process left.
+    """
+    folder = os.environ.get("CAUSALCHECK_FOLDER")
+    if not folder:
+        sys.exit("CAUSALCHECK_FOLDER is not set: run this by causalcheck fuzz 'exec:python3 FILE'")
+    answers, printed = os.dup(1), sys.stdout
+    os.dup2(2, 1)
+    loop = None
+    try:
+        store: Any = open_store(folder)
+        if inspect.isawaitable(store):
+            import asyncio
+
+            loop = asyncio.new_event_loop()
+            store = loop.run_until_complete(store)
+    except Exception as error:
+        traceback.print_exc()
+        print(f"\n\n{error!r}", file=sys.stderr, flush=True)  # the report quotes the last lines
+        os._exit(1)  # threads of the store would keep the process alive
+    printed.flush()
+    os.dup2(answers, 1)
+    os.close(answers)
+    serve(store, threads=threads, loop=loop, **declaration, folder=True, closes=_has(store, "close"))
 
 
 def _program() -> str:

@@ -1,0 +1,32 @@
+# Stores made from a folder. They run programs, which gain nothing from a sanitizer in the harness.
+_causalcheck_name_files(real_stores.cc)
+if(CAUSALCHECK_SANITIZE)
+  return()
+endif()
+
+# The tests that `new-adapter --kind keys` writes, unchanged, on the example engine.
+add_custom_command(
+  OUTPUT skeleton.stamp BYPRODUCTS bitcask_test.cc
+  COMMAND ${CMAKE_COMMAND} -E rm -rf skeleton
+  COMMAND causalcheck new-adapter bitcask --kind keys --dir skeleton > skeleton.stamp
+  COMMAND ${CMAKE_COMMAND} -E copy_if_different skeleton/bitcask_test.cc bitcask_test.cc
+  DEPENDS causalcheck)
+add_executable(skeleton_on_engine skeleton.stamp ${CMAKE_CURRENT_BINARY_DIR}/bitcask_test.cc)
+target_include_directories(skeleton_on_engine PRIVATE ${PROJECT_SOURCE_DIR}/examples/engine)
+target_link_libraries(skeleton_on_engine PRIVATE causalcheck::example_engine causalcheck::gtest GTest::gtest_main)
+_causalcheck_test_options(skeleton_on_engine)
+
+set(tests engine_test folder_test power_loss_test)
+set(programs "EXAMPLE_ENGINE=$<TARGET_FILE:example_engine>" "SKELETON_ON_ENGINE=$<TARGET_FILE:skeleton_on_engine>")
+if(TARGET SQLite::SQLite3 AND TARGET leveldb::leveldb AND TARGET LMDB::lmdb)
+  causalcheck_add_program(NAME real_stores SOURCES real_stores.cc
+                          DEPS causalcheck::folder SQLite::SQLite3 leveldb::leveldb LMDB::lmdb)
+  list(APPEND tests real_stores_test)
+  list(APPEND programs "REAL_STORES=$<TARGET_FILE:real_stores>")
+endif()
+foreach(test IN LISTS tests)
+  causalcheck_add_python_test(folder/${test}.py)
+  if(TEST ${test})
+    set_tests_properties(${test} PROPERTIES ENVIRONMENT "${programs}")
+  endif()
+endforeach()

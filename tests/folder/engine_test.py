@@ -1,0 +1,72 @@
+"""The tests that new-adapter writes, on the example engine and its six bugs.
+
+With CAUSALCHECK_LONG=1 (scripts/nightly durability) it also looks for the races, replays each failure ten times, and
+takes the correct engine through 1,000 cuts.
+"""
+
+import re
+import time
+
+from tests.folder.folder_tests import IS_LONG, FolderTest, built
+
+# The test that finds each bug.
+BUGS = {
+    "no-sync": "SurvivesPowerLoss",
+    "no-directory-sync": "SurvivesPowerLossUnderStrictPosix",
+    "torn-tail": "SurvivesPowerLoss",
+    "dropped-tombstone": "SurvivesCrashes",
+}
+RACES = {"compaction-race": "Holds", "cache-race": "Holds"}
+
+
+class Engine(FolderTest):
+    def gtest(self, name: str, code: int, **env: str) -> str:
+        return self.sh(f"{built('SKELETON_ON_ENGINE')} --gtest_filter=Bitcask.{name}", code, **env)
+
+    def engine(self, bug: str = "") -> str:
+        return f"'exec:ENGINE_BUG={bug} {built('EXAMPLE_ENGINE')}'"
+
+    def expect_found_and_replayed(self, bug: str, test: str, replays: int) -> None:
+        began = time.monotonic()
+        said = self.gtest(test, 1, ENGINE_BUG=bug, CAUSALCHECK_OUT=bug)
+        print(f"{bug}: found and shrunk in {time.monotonic() - began:.1f} s", flush=True)
+        self.assertIn(" breaks: ", said)
+        again = re.search(r"Again: CAUSALCHECK_REPLAY=(\S+)", said)
+        assert again is not None, said
+        for _ in range(replays):
+            self.assertIn(" breaks: ", self.gtest(test, 1, ENGINE_BUG=bug, CAUSALCHECK_REPLAY=again[1]))
+
+    def test_the_correct_engine_passes_the_generated_tests(self) -> None:
+        said = self.gtest("*", 0) if IS_LONG else self.gtest("*", 0, CAUSALCHECK_RUNS="8")
+        self.assertIn("[  PASSED  ] 5 tests.", said)
+
+    def test_a_sharded_test_program_starts_its_store(self) -> None:
+        said = self.gtest("Surv*", 0, CAUSALCHECK_RUNS="3", GTEST_TOTAL_SHARDS="3", GTEST_SHARD_INDEX="1")
+        self.assertIn("[  PASSED  ] 1 test.", said)
+
+    def test_the_generated_tests_find_and_replay_the_bugs(self) -> None:
+        for bug, test in BUGS.items() if IS_LONG else [("no-sync", BUGS["no-sync"])]:
+            with self.subTest(bug):
+                self.expect_found_and_replayed(bug, test, 10 if IS_LONG else 1)
+
+    def test_the_generated_tests_find_the_races(self) -> None:
+        if not IS_LONG:
+            self.skipTest("plain threads find a race by chance; scripts/nightly durability looks for them")
+        for bug, test in RACES.items():
+            with self.subTest(bug):
+                self.expect_found_and_replayed(bug, test, 0)
+
+    def test_the_command_line_finds_the_bugs_of_recovery(self) -> None:
+        for bug, flags in (("no-directory-sync", "--faults power-loss --file-system posix"),
+                           ("torn-tail", "--faults power-loss"), ("dropped-tombstone", "--faults crash")):
+            with self.subTest(bug):
+                self.fuzz(self.engine(bug), flags, 1, runs=1000)
+
+    def test_a_journal_makes_the_directory_sync_unnecessary(self) -> None:
+        self.fuzz(self.engine("no-directory-sync"), "--faults power-loss", 0, runs=200 if IS_LONG else 15)
+
+    def test_the_correct_engine_holds_through_many_cuts(self) -> None:
+        result = self.fuzz(self.engine(), "--faults power-loss --file-system posix", 0, runs=300 if IS_LONG else 15)
+        print(f"the correct engine held through {self.cuts(result)} cuts", flush=True)
+        self.assertGreaterEqual(self.cuts(result), 1000 if IS_LONG else 15)
+        self.fuzz(self.engine(), "--faults heavy", 0, runs=100 if IS_LONG else 40)

@@ -1,0 +1,43 @@
+"""What the tests of stores in a folder share."""
+
+import os
+import pathlib
+import shlex
+from typing import Any
+
+from tests.program import SOURCE, ProgramTest
+
+IS_LONG = bool(os.environ.get("CAUSALCHECK_LONG"))
+
+
+def store(words: str) -> str:
+    """One of stores.py, as a backend."""
+    return shlex.quote(f"exec:python3 -B {SOURCE}/tests/folder/stores.py {words}")
+
+
+def built(variable: str) -> str:
+    """A program that ctest names."""
+    return os.environ[variable]
+
+
+class FolderTest(ProgramTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.outside = self.folder / "outside"
+        self.outside.mkdir()
+        (self.folder / "tmp").mkdir()
+        self.env |= {"OUTSIDE": str(self.outside), "TMPDIR": str(self.folder / "tmp")}
+
+    def fuzz(self, backend: str, flags: str, code: int, runs: int = 0) -> Any:
+        """Runs that are to hold are few; a campaign that is to break ends when it does."""
+        runs = runs or (60 if code == 1 else 3)
+        return self.result(f"fuzz {backend} --seed 1 --runs {runs} --events 60 --shrink-time 0 {flags}", code)
+
+    def sentence(self, result: Any) -> str:
+        return str(result["violations"][0]["sentence"])
+
+    def artifact(self, result: Any) -> pathlib.Path:
+        return self.folder / str(result["violations"][0]["artifact"])
+
+    def cuts(self, result: Any) -> int:
+        return sum(int(fault["fired"]) for fault in result["faults"])

@@ -1,0 +1,71 @@
+"""What a simulated power loss takes, what it leaves, and what it cannot see."""
+
+import json
+
+from tests.folder.folder_tests import FolderTest, store
+
+POSIX = "--faults power-loss --file-system posix"
+
+# Runs its arguments where the call seccomp fails, as in some sandboxes.
+WITHOUT_SECCOMP = """
+import ctypes, errno, os, sys
+library = ctypes.CDLL("libseccomp.so.2")
+library.seccomp_init.restype = ctypes.c_void_p
+rules = ctypes.c_void_p(library.seccomp_init(0x7FFF0000))
+assert library.seccomp_rule_add(rules, 0x50000 | errno.EPERM, library.seccomp_syscall_resolve_name(b"seccomp"), 0) == 0
+assert library.seccomp_load(rules) == 0
+os.execvp(sys.argv[1], sys.argv[1:])
+"""
+
+
+class PowerLoss(FolderTest):
+    def test_every_way_to_sync_holds_under_strict_posix(self) -> None:
+        for words in ("Files nested", "Files staged-outside", "Log o-dsync", "Log rwf-dsync", "Log msync", "Log syncfs"):
+            with self.subTest(words):
+                self.assertGreaterEqual(self.cuts(self.fuzz(store(words), POSIX, 0, runs=2)), 2)
+
+    def test_each_missing_sync_breaks(self) -> None:
+        for words, lost in (("Log", r"bytes of log dropped"), ("Log mmap", r"changed sectors? of log lost"),
+                            ("Files no-file-sync", r"bytes? of \S+ dropped"), ("Files no-directory-sync", r"rename to \S+ undone")):
+            with self.subTest(words):
+                result = self.fuzz(store(words), "--faults power-loss", 1)
+                self.assertRegex((self.artifact(result) / "report.txt").read_text(), rf"power-loss \[.*killed.*{lost}")
+
+    def test_a_kill_alone_loses_nothing_that_was_written(self) -> None:
+        self.fuzz(store("Log"), "--faults crash", 0)
+
+    def test_a_kill_falls_between_the_calls_of_one_write(self) -> None:
+        result = self.fuzz(store("Files in-place"), "--faults crash", 1)
+        self.assertIn("killed before write of", (self.artifact(result) / "report.txt").read_text())
+
+    def test_the_artifact_has_the_model_and_the_damaged_folder(self) -> None:
+        artifact = self.artifact(self.fuzz(store("Log"), POSIX, 1))
+        self.assertEqual(json.loads((artifact / "plan.json").read_text())["file_system"], "posix")
+        self.assertIn("--file-system posix", (artifact / "report.txt").read_text())
+        self.assertTrue((artifact / "folders/cut-1/data/log").is_file())
+        self.assertIn("dropped", self.sh(f"causalcheck check {artifact}/history.jsonl", 1))
+        self.sh(f"causalcheck replay {artifact} --times 2", 1)
+
+    def test_links_and_modes_are_kept_and_nothing_outside_is_touched(self) -> None:
+        (self.outside / "precious").write_text("mine")
+        self.fuzz(store("Links"), POSIX + " --vary keys", 0)
+        self.assertEqual(self.read("outside/*"), "mine")
+        self.assertEqual(list((self.folder / "tmp").iterdir()), [])
+
+    def test_data_outside_the_folder_is_unknown(self) -> None:
+        result = self.fuzz(store("Files audit-outside"), "--faults power-loss", 2, runs=1)
+        self.assertIn("outside/audit, which is outside its folder", result["why"])
+        result = self.fuzz(store("Files outside no-file-sync"), "--faults power-loss", 2, runs=1)
+        self.assertIn("changed no file in CAUSALCHECK_FOLDER", result["why"])
+
+    def test_the_model_is_refused_where_it_cannot_apply(self) -> None:
+        self.assertIn("not asked for", self.sh(f"causalcheck fuzz {store('Log')} --faults crash --file-system posix", 3))
+        self.assertIn("journal or posix", self.sh(f"causalcheck fuzz {store('Log')} --faults power-loss --file-system xfs", 3))
+        self.assertIn("made from a folder", self.sh(f"causalcheck fuzz 'fs?files=simulated' {POSIX}", 3))
+
+    def test_without_seccomp_it_says_so_and_still_crashes(self) -> None:
+        self.write("sandbox.py", WITHOUT_SECCOMP)
+        fuzz = "python3 sandbox.py causalcheck fuzz --seed 1 --shrink-time 0"
+        self.assertIn("no seccomp listener", self.sh(f"{fuzz} {store('Log')} --faults power-loss", 3))
+        self.assertIn("no power loss", self.sh(f"{fuzz} {store('Locking')} --faults crash --runs 2"))
+        self.sh(f"{fuzz} {store('Buffering')} --faults crash --runs 10", 1)

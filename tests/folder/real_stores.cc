@@ -1,0 +1,190 @@
+// Unmodified SQLite, LevelDB and LMDB as stores made from a folder:
+//   real_stores sqlite JOURNAL_MODE SYNCHRONOUS | leveldb yes|no | lmdb
+//   full|nometasync|nosync|mapasync|map
+#include <leveldb/db.h>
+#include <lmdb.h>
+#include <sqlite3.h>
+
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+#include "adapters/folder/folder_store.h"
+
+namespace causalcheck {
+namespace {
+
+using Value = std::optional<std::string>;
+
+/// Its functions throw when the library reports an error.
+class RealStore : public KeyValueStore {
+ public:
+  Result<Ack> put(std::string_view key, std::string_view value, Runtime&, Time) override {
+    write(std::string(key), std::string(value));
+    return Ack{};
+  }
+  Result<Ack> remove(std::string_view key, Runtime&, Time) override {
+    write(std::string(key), std::nullopt);
+    return Ack{};
+  }
+  Result<std::optional<Entry>> get(std::string_view key, Runtime&, Time) override {
+    std::optional<Entry> entry;
+    if (Value value = read(std::string(key))) entry.emplace().payload = *value;
+    return entry;
+  }
+  Result<void> forget(std::string_view) override { return {}; }
+
+ private:
+  virtual void write(std::string key, Value value) = 0;
+  virtual Value read(std::string key) = 0;
+};
+
+class RealSqlite final : public RealStore {
+ public:
+  RealSqlite(const std::string& folder, const std::string& journal,
+             const std::string& synchronous) {
+    require(sqlite3_open((folder + "/db").c_str(), &db_));
+    run("PRAGMA synchronous=" + synchronous, {});
+    run("PRAGMA journal_mode=" + journal, {});
+    run("PRAGMA wal_autocheckpoint=20", {});
+    run("CREATE TABLE IF NOT EXISTS t(k PRIMARY KEY, v)", {});
+  }
+  ~RealSqlite() override { sqlite3_close(db_); }
+
+ private:
+  void require(int code) const {
+    if (code == SQLITE_OK || code == SQLITE_ROW || code == SQLITE_DONE) return;
+    throw std::runtime_error(sqlite3_errmsg(db_));
+  }
+  Value run(const std::string& sql, const std::vector<std::string>& parameters) {
+    const std::lock_guard lock(mutex_);
+    sqlite3_stmt* prepared = nullptr;
+    require(sqlite3_prepare_v2(db_, sql.c_str(), -1, &prepared, nullptr));
+    const std::unique_ptr<sqlite3_stmt, int (*)(sqlite3_stmt*)> statement(prepared,
+                                                                          &sqlite3_finalize);
+    int index = 0;
+    for (const std::string& one : parameters) {
+      require(
+          sqlite3_bind_text(prepared, ++index, one.data(), static_cast<int>(one.size()), nullptr));
+    }
+    Value first;
+    int code = SQLITE_ROW;
+    while ((code = sqlite3_step(prepared)) == SQLITE_ROW) {
+      const auto* const text = reinterpret_cast<const char*>(sqlite3_column_text(prepared, 0));
+      first = text == nullptr ? "" : text;
+    }
+    require(code);
+    return first;
+  }
+  void write(std::string key, Value value) override {
+    if (value) run("REPLACE INTO t VALUES(?, ?)", {key, *value});
+    if (!value) run("DELETE FROM t WHERE k = ?", {key});
+  }
+  Value read(std::string key) override { return run("SELECT v FROM t WHERE k = ?", {key}); }
+
+  sqlite3* db_ = nullptr;
+  std::mutex mutex_{};
+};
+
+class RealLevelDb final : public RealStore {
+ public:
+  RealLevelDb(const std::string& folder, bool syncs) {
+    leveldb::Options options;
+    options.create_if_missing = true;
+    options.write_buffer_size = 0;  // its minimum
+    writing_.sync = syncs;
+    leveldb::DB* opened = nullptr;
+    require(leveldb::DB::Open(options, folder, &opened));
+    db_.reset(opened);
+  }
+
+ private:
+  static void require(const leveldb::Status& status) {
+    if (!status.ok()) throw std::runtime_error(status.ToString());
+  }
+  void write(std::string key, Value value) override {
+    require(value ? db_->Put(writing_, key, *value) : db_->Delete(writing_, key));
+  }
+  Value read(std::string key) override {
+    std::string value;
+    const leveldb::Status status = db_->Get({}, key, &value);
+    if (status.IsNotFound()) return std::nullopt;
+    require(status);
+    return value;
+  }
+
+  std::unique_ptr<leveldb::DB> db_{};
+  leveldb::WriteOptions writing_{};
+};
+
+class RealLmdb final : public RealStore {
+ public:
+  RealLmdb(const std::string& folder, unsigned flags) {
+    require(mdb_env_create(&environment_));
+    require(mdb_env_set_mapsize(environment_, 256U << 20U));
+    require(mdb_env_open(environment_, folder.c_str(), flags | MDB_NOTLS, 0600));
+    // LMDB does not sync a file that it has just created.
+    require(mdb_env_sync(environment_, 1));
+  }
+  ~RealLmdb() override { mdb_env_close(environment_); }
+
+ private:
+  using Transaction = std::unique_ptr<MDB_txn, void (*)(MDB_txn*)>;
+
+  static bool require(int code) {
+    if (code != 0 && code != MDB_NOTFOUND) throw std::runtime_error(mdb_strerror(code));
+    return code == 0;
+  }
+  Transaction begin(unsigned flags, MDB_dbi& table) {
+    MDB_txn* begun = nullptr;
+    require(mdb_txn_begin(environment_, nullptr, flags, &begun));
+    Transaction transaction(begun, &mdb_txn_abort);
+    require(mdb_dbi_open(begun, nullptr, 0, &table));
+    return transaction;
+  }
+  void write(std::string key, Value value) override {
+    MDB_dbi table = 0;
+    Transaction transaction = begin(0, table);
+    MDB_val name{key.size(), key.data()};
+    MDB_val data{value ? value->size() : 0, value ? value->data() : nullptr};
+    require(value ? mdb_put(transaction.get(), table, &name, &data, 0)
+                  : mdb_del(transaction.get(), table, &name, nullptr));
+    require(mdb_txn_commit(transaction.release()));
+  }
+  Value read(std::string key) override {
+    MDB_dbi table = 0;
+    const Transaction transaction = begin(MDB_RDONLY, table);
+    MDB_val name{key.size(), key.data()};
+    MDB_val data{};
+    if (!require(mdb_get(transaction.get(), table, &name, &data))) return std::nullopt;
+    return std::string(static_cast<const char*>(data.mv_data), data.mv_size);
+  }
+
+  MDB_env* environment_ = nullptr;
+};
+
+std::unique_ptr<KeyValueStore> open_real_store(const std::vector<std::string>& words,
+                                               const std::string& folder) {
+  const std::string& name = words.at(1);
+  if (name == "sqlite") return std::make_unique<RealSqlite>(folder, words.at(2), words.at(3));
+  if (name == "leveldb") return std::make_unique<RealLevelDb>(folder, words.at(2) == "yes");
+  const std::map<std::string, unsigned> flags{{"full", 0},
+                                              {"nometasync", MDB_NOMETASYNC},
+                                              {"nosync", MDB_NOSYNC},
+                                              {"map", MDB_WRITEMAP},
+                                              {"mapasync", MDB_WRITEMAP | MDB_MAPASYNC}};
+  return std::make_unique<RealLmdb>(folder, flags.at(words.at(2)));
+}
+
+}  // namespace
+}  // namespace causalcheck
+
+int main(int count, char** arguments) {
+  const std::vector<std::string> words(arguments, arguments + count);
+  causalcheck::serve_folder_store(
+      [&](const std::string& folder) { return causalcheck::open_real_store(words, folder); });
+}

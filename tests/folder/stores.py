@@ -1,0 +1,185 @@
+"""Small stores in a folder, each with one way to be durable or to fail: python3 stores.py NAME [OPTION...]."""
+
+import ctypes
+import fcntl
+import json
+import mmap
+import os
+import pathlib
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import zlib
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "libraries" / "python"))
+from causalcheck import Rejected, serve_folder
+
+OPTIONS = set(sys.argv[2:])
+
+
+def sync(path: pathlib.Path) -> None:
+    file = os.open(path, os.O_RDONLY)
+    os.fsync(file)
+    os.close(file)
+
+
+class Files:
+    """A file for each key, replaced by a rename out of another directory."""
+
+    def __init__(self, folder: str) -> None:
+        self.keys = self.staging = pathlib.Path(os.environ["OUTSIDE"] if "outside" in OPTIONS else folder)
+        if "nested" in OPTIONS:
+            self.keys, self.staging = self.keys / "keys", self.keys / "staging"
+            self.keys.mkdir(exist_ok=True)
+            self.staging.mkdir(exist_ok=True)
+            sync(pathlib.Path(folder))
+        if "staged-outside" in OPTIONS:
+            self.staging = pathlib.Path(os.environ["OUTSIDE"])
+
+    def put(self, key: str, value: str) -> None:
+        new = self.keys / key if "in-place" in OPTIONS else self.staging / "new"
+        if "in-place" not in OPTIONS:
+            new.unlink(missing_ok=True)  # after a power loss it may be a second name of a key's file
+        new.write_bytes(value.encode())
+        if "no-file-sync" not in OPTIONS:
+            sync(new)
+        new.rename(self.keys / key)
+        if "no-directory-sync" not in OPTIONS:
+            sync(self.keys)
+        if "audit-outside" in OPTIONS:
+            audit = pathlib.Path(os.environ["OUTSIDE"], "audit")
+            audit.touch()
+            sync(audit)
+
+    def get(self, key: str) -> bytes | None:
+        return (self.keys / key).read_bytes() if (self.keys / key).exists() else None
+
+
+class Log:
+    """One log of checksummed lines."""
+
+    def __init__(self, folder: str) -> None:
+        path = pathlib.Path(folder, "log")
+        self.file = os.open(path, os.O_RDWR | os.O_CREAT | (os.O_DSYNC if "o-dsync" in OPTIONS else 0))
+        self.values: dict[str, str] = {}
+        self.size = 0
+        for line in path.read_bytes().splitlines(keepends=True):
+            if line[:8] != b"%08x" % zlib.crc32(line[8:]) or not line.endswith(b"\n"):
+                break
+            self.values.update(json.loads(line[8:]))
+            self.size += len(line)
+        os.ftruncate(self.file, self.size)
+        self.map = None
+        if OPTIONS & {"msync", "mmap"}:
+            os.ftruncate(self.file, 16 << 20)
+            self.map = mmap.mmap(self.file, 0)
+        os.fsync(self.file)
+        sync(path.parent)
+
+    def put(self, key: str, value: str) -> None:
+        line = json.dumps({key: value}).encode() + b"\n"
+        line = b"%08x" % zlib.crc32(line) + line
+        if self.map is None:
+            os.pwritev(self.file, [line[:9], line[9:]], self.size, os.RWF_DSYNC if "rwf-dsync" in OPTIONS else 0)
+        else:
+            self.map[self.size : self.size + len(line)] = line
+        if self.map is not None and "msync" in OPTIONS:
+            self.map.flush(self.size - self.size % mmap.PAGESIZE, len(line) + self.size % mmap.PAGESIZE)
+        if "syncfs" in OPTIONS:
+            ctypes.CDLL(None).syncfs(self.file)
+        self.size += len(line)
+        self.values[key] = value
+
+    def get(self, key: str) -> str | None:
+        return self.values.get(key)
+
+
+class Links:
+    """Each value is the target of a symbolic link, in a directory that only its owner may enter."""
+
+    def __init__(self, folder: str) -> None:
+        self.keys = pathlib.Path(folder, "keys")
+        self.keys.mkdir(0o710, exist_ok=True)
+        sync(self.keys.parent)
+        assert self.keys.stat().st_mode & 0o777 == 0o710
+        (self.keys / "new").unlink(missing_ok=True)
+        if not (self.keys / "outside").is_symlink():
+            (self.keys / "outside").symlink_to(os.environ["OUTSIDE"])
+
+    def put(self, key: str, value: str) -> None:
+        if len(value) > 1000:
+            raise Rejected("too long")
+        (self.keys / "new").symlink_to("=" + value)
+        (self.keys / "new").rename(self.keys / key)
+        sync(self.keys)
+
+    def get(self, key: str) -> str | None:
+        return os.readlink(self.keys / key)[1:] if (self.keys / key).is_symlink() else None
+
+
+class Failing(Files):
+    """Fails once it has data."""
+
+    def __init__(self, folder: str) -> None:
+        super().__init__(folder)
+        print("what a store prints is no answer")
+        self.is_reopened = any(self.keys.glob("job*")) or any(self.keys.glob("*-t*"))
+        self.puts = 0
+        if self.is_reopened and "does-not-open" in OPTIONS:
+            raise OSError("torn record")
+
+    def put(self, key: str, value: str) -> None:
+        self.puts += 1
+        if self.puts == 3 and "segfault" in OPTIONS:
+            os.kill(os.getpid(), signal.SIGSEGV)
+        if self.puts == 3 and "out-of-memory" in OPTIONS:
+            os.kill(os.getpid(), signal.SIGKILL)
+        if self.puts == 3 and "deadlock" in OPTIONS:
+            threading.Event().wait()
+        if self.puts == 3 and "slow" in OPTIONS:
+            threading.Event().wait(0.5)
+        super().put(key, value)
+
+    def get(self, key: str) -> bytes | None:
+        if self.is_reopened and "unreadable" in OPTIONS:
+            raise OSError("checksum mismatch")
+        return super().get(key)
+
+
+class Locking(Files):
+    """Locks its folder, or a fixed one, and may leave the lock to a daemon."""
+
+    def __init__(self, folder: str) -> None:
+        super().__init__(folder)
+        self.lock = os.open(self.keys / "LOCK", os.O_RDWR | os.O_CREAT)
+        fcntl.flock(self.lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        if "daemon" in OPTIONS:
+            script = f"echo held >&{self.lock}; echo; exec sleep 600"
+            daemon = subprocess.Popen(["bash", "-c", script], pass_fds=[self.lock], start_new_session=True,
+                                      stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
+            assert daemon.stdout is not None
+            daemon.stdout.readline()
+
+
+class Buffering:
+    """Writes only when it is closed."""
+
+    def __init__(self, folder: str) -> None:
+        self.path = pathlib.Path(folder, "all")
+        self.values: dict[str, str] = json.loads(self.path.read_text()) if self.path.exists() else {}
+
+    def put(self, key: str, value: str) -> None:
+        self.values[key] = value
+
+    def get(self, key: str) -> str | None:
+        return self.values.get(key)
+
+    def close(self) -> None:
+        with tempfile.NamedTemporaryFile("w", dir=self.path.parent, delete=False) as new:
+            json.dump({} if "forgets" in OPTIONS else self.values, new)
+        os.rename(new.name, self.path)
+
+
+serve_folder(globals()[sys.argv[1]])
