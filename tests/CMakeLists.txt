@@ -39,11 +39,8 @@ add_subdirectory(vsync)
 add_subdirectory(bugs)
 add_subdirectory(adapters)
 add_subdirectory(exec)
-<<<<<<< HEAD
 add_subdirectory(cluster)
-=======
 add_subdirectory(folder)
->>>>>>> f8e7dc4 (Serve stores in a folder from Node.js and Python, and test them)
 add_subdirectory(doctor)
 add_subdirectory(cli)
 add_subdirectory(testing)
