@@ -92,6 +92,17 @@ std::vector<std::string> named_and_unchecked(const CampaignSummary& summary) {
   return unchecked;
 }
 
+/// Where overwritten values are gone, the order of writes is checked only under `retries: none`.
+std::string advice_on_retries(const CampaignSummary& summary, const std::vector<Guarantee>& never) {
+  const auto lacks = [&](Guarantee id) { return std::ranges::find(never, id) != never.end(); };
+  if (!lacks(Guarantee::kMonotonicWrites) || !lacks(Guarantee::kWritesFollowReads) ||
+      summary[Guarantee::kMonotonicReads].runs_could_fail == 0) {
+    return {};
+  }
+  return R"(; a store that keeps only the latest value has to declare "retries": "none" for this, )"
+         "if it applies each acknowledged write once";
+}
+
 }  // namespace
 
 CampaignVerdict judge_campaign(const CampaignSummary& summary) {
@@ -145,7 +156,10 @@ CampaignVerdict judge_campaign(const CampaignSummary& summary, bool interleaves,
     if (id == Guarantee::kOutcome || tally.runs_known > 0) continue;
     never.push_back(id);
   }
-  if (!never.empty()) return unknown("never exercised in any run: " + listed(never));
+  if (!never.empty()) {
+    return unknown("never exercised in any run: " + listed(never) +
+                   advice_on_retries(summary, never));
+  }
   if (never_inside) {
     return unknown(
         "the backend yields inside its operations, and no other client ever went on there");
