@@ -1,3 +1,4 @@
+add_subdirectory(remote)
 add_subdirectory(http)
 
 add_subdirectory(bolt_on)

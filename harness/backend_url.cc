@@ -69,6 +69,17 @@ std::optional<Error> add_settings(std::string_view text, std::string_view whole,
   }
 }
 
+// Schemes that other tools use for a backend, and whether they ask for TLS.
+struct SchemeAlias {
+  std::string_view scheme{};
+  std::string_view backend{};
+  bool tls = false;
+};
+constexpr SchemeAlias kSchemeAliases[] = {{"postgresql", "postgres", false},
+                                          {"rediss", "redis", true},
+                                          {"valkey", "redis", false},
+                                          {"valkeys", "redis", true}};
+
 // "latest|feed" taken apart.
 std::vector<std::string_view> values_of(const SettingHelp& setting) {
   std::vector<std::string_view> values;
@@ -150,6 +161,13 @@ Result<BackendUrl> parse_backend_url(std::string_view text) {
   }
   if (rest.substr(0, 2) == "//") rest.remove_prefix(2);
   url.address = rest;
+  for (const SchemeAlias& alias : kSchemeAliases) {
+    if (alias.scheme != name || !has_address) continue;
+    url.name = alias.backend;
+    if (alias.tls && url.settings.emplace("tls", "on").first->second != "on") {
+      return rejected(fmt::format("'{}': {}:// means tls=on; leave tls= out", text, name));
+    }
+  }
   return url;
 }
 

@@ -89,6 +89,33 @@ bool is_harmless(std::string_view value) {
   return is_upper_case || std::getenv(name.c_str()) != nullptr;
 }
 
+/// 5432, "5432", 8080:80/tcp, localhost:5432, 7000-7002, or a placeholder such as {port}.
+bool looks_like_port(std::string_view word) {
+  while (!word.empty() && is_quote(word.front())) word.remove_prefix(1);
+  while (!word.empty() && (is_quote(word.back()) || word.back() == ';')) word.remove_suffix(1);
+  if (word.ends_with("/tcp") || word.ends_with("/udp")) word.remove_suffix(4);
+  if (word.starts_with(kPlaceholderStart)) return false;
+  word = word.substr(word.rfind(':') + 1);
+  return word.find_first_not_of("0123456789,-") == std::string_view::npos ||
+         (word.starts_with('{') && word.ends_with('}')) ||
+         (word.starts_with('$') && is_harmless(word));
+}
+
+/// Whether `command` has a flag such as -u before a user's name. `python3 -u a.py` has none.
+bool names_user(std::string_view command) {
+  for (const std::string_view flag :
+       {" -u ", " -U ", " --user ", " --user=", " --username ", " --username="}) {
+    for (std::size_t at = 0; (at = command.find(flag, at)) != std::string_view::npos;) {
+      at += flag.size();
+      const std::string_view name = command.substr(at, command.find(' ', at) - at);
+      const bool is_script = name.starts_with('-') || name.ends_with(".py") ||
+                             name.find('/') != std::string_view::npos;
+      if (!is_script) return true;
+    }
+  }
+  return false;
+}
+
 /// Finds the secrets in a URL, a connection string or a command line.
 class SecretFinder {
  public:
@@ -167,8 +194,11 @@ class SecretFinder {
     if (login.substr(0, colon).find_first_of("/?") != std::string_view::npos) return std::nullopt;
     if (colon == std::string_view::npos) {
       // Clients of these take a lone user name for a token or a password.
-      const bool is_token = scheme.starts_with("http") || scheme.starts_with("redis") ||
-                            scheme.starts_with("ws") || scheme == "nats";
+      const bool is_redis = scheme.starts_with("redis") || scheme.starts_with("valkey");
+      const bool is_token =
+          scheme.starts_with("http") || is_redis || scheme.starts_with("ws") || scheme == "nats";
+      // The built-in adapter takes it for an ACL user, if it has a password from elsewhere.
+      if (is_redis && begin == 0 && std::getenv("REDISCLI_AUTH") != nullptr) return std::nullopt;
       return is_token && has_slashes ? std::optional(Span{start, resume_}) : std::nullopt;
     }
     // host:5432/db?user=a@b
@@ -179,11 +209,25 @@ class SecretFinder {
     return is_port ? std::nullopt : std::optional(Span{start + colon + 1, resume_});
   }
 
+  /// Whether the -p from `begin` to `at_` takes a password. It far more often takes a port, a
+  /// package or a folder, so it counts only in a command that names a user, and never before a
+  /// port.
+  [[nodiscard]] bool is_password_flag(std::size_t begin) const {
+    if (begin == 0 || text_[begin - 1] != ' ' || char_at(at_) != ' ') return false;
+    const std::size_t value = skip_spaces(at_);
+    if (char_at(value) == '-' || looks_like_port(slice(value, word_end(value)))) return false;
+    constexpr std::string_view kSeparators = ";|&\n";
+    const std::size_t first = text_.find_last_of(kSeparators, begin) + 1;
+    return names_user(slice(first, text_.find_first_of(kSeparators, word_end(value))));
+  }
+
   /// NAME=secret, --name secret or "name": "secret", with the name from `begin` to `at_`.
   std::optional<Span> value_of_name(std::size_t begin) {
     const std::string_view name = slice(begin, at_);
     const char before = begin == 0 ? '\0' : text_[begin - 1];
-    if (!names_secret(name) && !(name == "PWD" && before == ';')) return std::nullopt;
+    const bool is_secret = names_secret(name) || (name == "PWD" && before == ';') ||
+                           (name == "-p" && is_password_flag(begin));
+    if (!is_secret) return std::nullopt;
     std::size_t value = at_ + 1;
     if (name.starts_with('-') && char_at(at_) == ' ') {
       value = skip_spaces(at_);

@@ -4,6 +4,7 @@
 
 #include "adapters/etcd/etcd_backend.h"
 #include "adapters/etcd/started_etcd.h"
+#include "adapters/remote/tls.h"
 
 namespace causalcheck {
 
@@ -11,7 +12,7 @@ const AdapterKind& etcd_adapter() {
   static const AdapterKind kKind = {
       "etcd",
       "keys of an etcd cluster, in the order of their revisions, or as they are",
-      "etcd[://HOST:PORT,...]",
+      "etcd[://[USER@]HOST:PORT,...]",
       {kReadsSetting,
        kKeepsSetting,
        kTransactionsSetting,
@@ -20,7 +21,11 @@ const AdapterKind& etcd_adapter() {
        {"node", "any|own|leader|follower",
         "whom a client asks: another node each time, one of its own, who leads, or who does not to "
         "read and who leads to write"},
-       {"nodes", "3|1", "how many are started, when no address is given"}},
+       {"nodes", "3|1", "how many are started, when no address is given"},
+       kTlsSetting,
+       kCaSetting,
+       kCertSetting,
+       kKeySetting},
       &make_etcd_backend};
   return kKind;
 }

@@ -5,7 +5,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "adapters/etcd/etcd_login.h"
 #include "adapters/etcd/etcd_values.h"
+#include "adapters/remote/clear_text.h"
 #include "adapters/servers/owner_mark.h"
 #include "adapters/servers/retry.h"
 #include "harness/key_value/key_value_session.h"
@@ -50,12 +52,24 @@ EtcdBackend::~EtcdBackend() {
 }
 
 Result<std::unique_ptr<EtcdBackend>> EtcdBackend::connect(const EtcdSettings& settings) {
+  const auto login = std::make_shared<EtcdLogin>(settings.user, settings.password);
   EtcdNodes nodes;
   for (const std::string& authority : settings.authorities) {
-    nodes.push_back(std::make_unique<EtcdNode>(HttpServer{authority, {}}));
+    const HttpServer server{authority, {}, settings.tls};
+    if (!settings.user.empty()) {
+      if (const Attempt<Endpoint> at = parse_endpoint(authority); at && !settings.tls) {
+        warn_of_clear_text(*at, "the password", "add tls=on");
+      }
+      HttpOrigin origin(server);
+      const Result<void> entered = with_retries([&] { return login->log_in(origin, kAskWait); });
+      if (entered.has_error()) {
+        return Error(ErrorCode::kUnavailable, "etcd: " + origin.explain(entered.error()));
+      }
+    }
+    nodes.push_back(std::make_unique<EtcdNode>(server, login));
     const Result<bool> leads = with_retries([&] { return nodes.back()->leads(kAskWait); });
     if (leads.has_error()) {
-      return Error(ErrorCode::kUnavailable, fmt::format("etcd: {}", leads.error().text));
+      return Error(ErrorCode::kUnavailable, "etcd: " + nodes.back()->explain(leads.error()));
     }
   }
   std::unique_ptr<EtcdBackend> backend(
@@ -64,7 +78,12 @@ Result<std::unique_ptr<EtcdBackend>> EtcdBackend::connect(const EtcdSettings& se
     return ready.error();
   }
   if (const Result<void> swept = backend->forget_abandoned(); swept.has_error()) {
-    return swept.error();
+    if (swept.error().code != ErrorCode::kRejected) return swept.error();
+    return Error(ErrorCode::kUnavailable,
+                 fmt::format("etcd: {}. If the cluster has users, write etcd://USER@HOST:PORT and "
+                             "set ETCDCTL_PASSWORD; the user must be allowed to read and write "
+                             "the prefix {}",
+                             swept.error().text, kOurs));
   }
   return backend;
 }
@@ -158,9 +177,9 @@ Result<EtcdNodes> EtcdBackend::routed_for(const ClientInfo& client) const {
   EtcdNodes routed;
   if (routes_ == nullptr) return routed;
   for (const std::unique_ptr<EtcdNode>& one : nodes_) {
-    Result<HttpServer> way = route_to(one->authority(), routes_, client.label);
+    Result<std::unique_ptr<EtcdNode>> way = one->routed(routes_, client.label);
     if (way.has_error()) return way.error();
-    routed.push_back(std::make_unique<EtcdNode>(*std::move(way)));
+    routed.push_back(*std::move(way));
   }
   return routed;
 }

@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "adapters/etcd/etcd_login.h"
 #include "harness/text/base64.h"
 
 namespace causalcheck {
@@ -140,22 +141,6 @@ std::optional<std::int64_t> applied_at(const json& answer) {
   return there ? std::optional(there->revision) : std::nullopt;
 }
 
-// What etcd says is wrong: in `message`, and before 3.6 in `error` as well. Empty: nothing.
-std::string reason_in(const HttpAnswer& answer) {
-  const json body = json::parse(answer.body, nullptr, false);
-  if (!body.is_object()) return {};
-  for (const char* name : {"message", "error", "reason"}) {
-    const auto found = body.find(name);
-    if (found != body.end() && found->is_string()) return found->get<std::string>();
-  }
-  return {};
-}
-
-std::string complaint(const HttpAnswer& answer, const std::string& reason) {
-  if (reason.empty()) return fmt::format("an answer with status {}", answer.status);
-  return fmt::format("{} ({})", reason, answer.status);
-}
-
 // Requests that etcd refuses before they go anywhere. All else that is no 200 may come of a request
 // that is, or will be, applied: "etcdserver: request timed out" is a 503, and of the two that are a
 // 429, "database space exceeded" is also said of a transaction that was applied.
@@ -177,7 +162,7 @@ bool is_refusal(int status, std::string_view reason) {
 }
 
 template <class Take>
-auto ask(HttpOrigin& origin, std::string target, const json& question, nanoseconds limit,
+auto ask(EtcdOrigin& origin, std::string target, const json& question, nanoseconds limit,
          const Take& take, bool is_watch = false) -> Result<decltype(take(question))> {
   const std::string body = question.dump();
   HttpRequest request{"POST", std::move(target), {{"Content-Type", "application/json"}}, body};
@@ -185,17 +170,17 @@ auto ask(HttpOrigin& origin, std::string target, const json& question, nanosecon
   const Result<HttpAnswer> answer = origin.send(request, limit);
   if (answer.has_error()) return answer.error();
   if (answer->status != 200) {
-    const std::string reason = reason_in(*answer);
+    const std::string reason = etcd_reason(*answer);
     return Error(
         is_refusal(answer->status, reason) ? ErrorCode::kRejected : ErrorCode::kConnectionLost,
-        fmt::format("{}: {}", origin.authority(), complaint(*answer, reason)));
+        fmt::format("{}: {}", origin.authority(), etcd_complaint(*answer)));
   }
   const json parsed =
       json::parse(is_watch ? first_batch(answer->body) : answer->body, nullptr, false);
   try {
     return take(parsed);
   } catch (const NoneOfEtcds&) {
-    if (const std::string reason = reason_in(*answer); !reason.empty()) {
+    if (const std::string reason = etcd_reason(*answer); !reason.empty()) {
       return Error(ErrorCode::kConnectionLost, fmt::format("{}: {}", origin.authority(), reason));
     }
     return Error(ErrorCode::kUndecodable,
@@ -211,6 +196,16 @@ std::string end_of(std::string_view prefix) {
 }
 
 }  // namespace
+
+Result<HttpAnswer> EtcdOrigin::send(const HttpRequest& request, nanoseconds limit) {
+  return login ? login->send(http, request, limit) : http.send(request, limit);
+}
+
+Result<std::unique_ptr<EtcdNode>> EtcdNode::routed(Routes* routes, std::string_view client) const {
+  Result<HttpServer> way = reroute(origin_.http.destination(), routes, client);
+  if (way.has_error()) return way.error();
+  return std::make_unique<EtcdNode>(*std::move(way), origin_.login);
+}
 
 Result<std::int64_t> EtcdNode::create(std::string_view key, std::string_view value,
                                       nanoseconds limit) {
@@ -394,7 +389,7 @@ Result<void> EtcdNode::healthy(nanoseconds limit) {
   const Result<HttpAnswer> answer = origin_.send({"GET", "/health", {}, {}}, limit);
   if (answer.has_error()) return answer.error();
   if (answer->status == 200 && answer->body.find("\"true\"") != std::string::npos) return {};
-  std::string why = reason_in(*answer);
+  std::string why = etcd_reason(*answer);
   // Before 3.5 it does not say why.
   if (why.empty()) why = alarms(limit);
   return Error(ErrorCode::kUnavailable, why.empty() ? "it has no leader" : why);

@@ -2,9 +2,11 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "adapters/http/http_origin.h"
@@ -57,6 +59,17 @@ struct EtcdAnswers {
   std::vector<std::optional<EtcdValue>> found{};
 };
 
+class EtcdLogin;
+
+/// The connections to one node, and the login that requests go through, if there is one.
+struct EtcdOrigin {
+  HttpOrigin http;
+  const std::shared_ptr<EtcdLogin> login{};
+
+  [[nodiscard]] Result<HttpAnswer> send(const HttpRequest& request, std::chrono::nanoseconds limit);
+  [[nodiscard]] const std::string& authority() const { return http.authority(); }
+};
+
 /// One node of an etcd cluster, by the JSON gateway of its client port (etcd 3.4 and later).
 ///
 /// For any number of threads. Errors: as HttpClient::send; kRejected when etcd refused the request
@@ -64,7 +77,15 @@ struct EtcdAnswers {
 /// open what became of the request; kUndecodable when the answer is none of etcd's.
 class EtcdNode {
  public:
-  explicit EtcdNode(HttpServer server) : origin_(std::move(server)) {}
+  explicit EtcdNode(HttpServer server) : EtcdNode(std::move(server), nullptr) {}
+  /// With a `login`, requests carry its token and are repeated when they are throttled. So every
+  /// write needs a receipt.
+  EtcdNode(HttpServer server, std::shared_ptr<EtcdLogin> login)
+      : origin_{HttpOrigin(std::move(server)), std::move(login)} {}
+
+  /// The same node as `client`, a label, reaches it by `routes`. Errors: there is no way.
+  [[nodiscard]] Result<std::unique_ptr<EtcdNode>> routed(Routes* routes,
+                                                         std::string_view client) const;
 
   /// Creates `key`, in one transaction that does nothing when it is there already. The revision of
   /// its creation, now or then. Errors: see above.
@@ -105,12 +126,14 @@ class EtcdNode {
   [[nodiscard]] Result<void> healthy(std::chrono::nanoseconds limit);
 
   [[nodiscard]] const std::string& authority() const { return origin_.authority(); }
+  /// As HttpOrigin::explain.
+  [[nodiscard]] std::string explain(const Error& error) { return origin_.http.explain(error); }
 
  private:
   /// The alarms that were raised, for people; empty: none, or it does not say.
   [[nodiscard]] std::string alarms(std::chrono::nanoseconds limit);
 
-  HttpOrigin origin_;
+  EtcdOrigin origin_;
 };
 
 }  // namespace causalcheck

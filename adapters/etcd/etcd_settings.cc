@@ -1,13 +1,40 @@
 #include "adapters/etcd/etcd_settings.h"
 
+#include <cstdlib>
 #include <string_view>
 
 #include "adapters/etcd/etcd_adapter.h"
 #include "adapters/http/http_origin.h"
+#include "adapters/remote/server_list.h"
+#include "adapters/remote/tls.h"
 #include "harness/backend.h"
 #include "harness/key_value/key_value_backend.h"
 
 namespace causalcheck {
+namespace {
+
+Result<void> read_etcd_address(std::string_view address, EtcdSettings& settings) {
+  const ServerList list = split_server_list(address);
+  const char* const password = std::getenv("ETCDCTL_PASSWORD");
+  if (list.has_password || (!list.user.empty() && password == nullptr)) {
+    return Error(ErrorCode::kRejected,
+                 "etcd: write the user as etcd://USER@HOST:PORT, and put the password into the "
+                 "environment variable ETCDCTL_PASSWORD");
+  }
+  if (!list.path.empty()) {
+    return Error(ErrorCode::kRejected, "etcd: an address is [USER@]HOST:PORT,... and has no path");
+  }
+  settings.user = list.user;
+  if (!list.user.empty()) settings.password = password;
+  for (const std::string_view host : list.hosts) {
+    Result<std::string> authority = parse_authority(host, "etcd");
+    if (authority.has_error()) return authority.error();
+    settings.authorities.push_back(*std::move(authority));
+  }
+  return {};
+}
+
+}  // namespace
 
 Declaration promises_of(const EtcdSettings& settings) {
   // A revision counts the writes of everybody.
@@ -42,6 +69,7 @@ Result<EtcdSettings> read_etcd_settings(const BackendUrl& url) {
       reader.is("read", "linearizable") ? EtcdRead::kLinearizable : EtcdRead::kSerializable;
   settings.node = kNode[reader.choice("node")];
   settings.nodes = reader.is("nodes", "3") ? 3 : 1;
+  const TlsSettings tls_settings(reader, url);
   // How many there are is in the address, when one is given.
   const Result<void> fits = refuse_beside_address(url, {"nodes"});
   if (fits.has_error()) return fits.error();
@@ -49,13 +77,12 @@ Result<EtcdSettings> read_etcd_settings(const BackendUrl& url) {
   if (const Result<void> steps = refuse_steps_of_a_log(url); steps.has_error()) {
     return steps.error();
   }
-  std::string_view rest = url.address;
-  while (!rest.empty()) {
-    const std::size_t comma = rest.find(',');
-    Result<std::string> authority = parse_authority(rest.substr(0, comma), "etcd");
-    if (authority.has_error()) return authority.error();
-    settings.authorities.push_back(*std::move(authority));
-    rest = comma == std::string_view::npos ? "" : rest.substr(comma + 1);
+  const auto tls = tls_settings.load();
+  if (tls.has_error()) return tls.error();
+  settings.tls = *tls;
+  if (!url.address.empty()) {
+    const Result<void> named = read_etcd_address(url.address, settings);
+    if (named.has_error()) return named.error();
   }
   const std::size_t count =
       settings.authorities.empty() ? settings.nodes : settings.authorities.size();

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,8 @@
 #include "harness/result.h"
 
 namespace causalcheck {
+
+class TlsContext;
 
 /// Whether a read asks the majority how far the log is, or one node what it has.
 enum class EtcdRead : std::uint8_t { kLinearizable, kSerializable };
@@ -25,6 +28,9 @@ struct EtcdSettings {
   Reads reads = Reads::kLatest;
   EtcdRead read = EtcdRead::kLinearizable;
   EtcdNodeChoice node = EtcdNodeChoice::kAny;
+  std::shared_ptr<const TlsContext> tls{};  // null: plain HTTP
+  std::string user{};                       // empty: no login
+  std::string password{};                   // from the environment; never printed
 };
 
 /// What etcd promises when it is used like this. docs/etcd.md argues each row.

@@ -3,8 +3,11 @@
 #include <curl/curl.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <new>
+
+#include "adapters/remote/tls.h"
 
 namespace causalcheck {
 
@@ -42,11 +45,14 @@ void append(StringList& list, const std::string& line) {
 class HttpClient::Impl {
  public:
   Impl(HttpServer server, std::size_t answer_bytes_max)
-      : authority_(std::move(server.authority)), answer_bytes_max_(answer_bytes_max) {
+      : authority_(std::move(server.authority)),
+        tls_(std::move(server.tls)),
+        answer_bytes_max_(answer_bytes_max) {
     if (!easy_) throw std::bad_alloc();
     set(CURLOPT_NOSIGNAL, 1L);
     set(CURLOPT_NOPROXY, "*");
-    set(CURLOPT_PROTOCOLS_STR, "http");
+    set(CURLOPT_PROTOCOLS_STR, tls_ ? "https" : "http");
+    if (tls_) use_tls(tls_->files());
     set(CURLOPT_FOLLOWLOCATION, 0L);
     set(CURLOPT_PATH_AS_IS, 1L);
     set(CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
@@ -68,7 +74,7 @@ class HttpClient::Impl {
       return Error(ErrorCode::kUnavailable,
                    fmt::format("{}: no time left, nothing was sent", authority_));
     }
-    const std::string url = "http://" + authority_ + request.target;
+    const std::string url = (tls_ ? "https://" : "http://") + authority_ + request.target;
     StringList headers;
     for (const auto& [name, value] : request.headers) {
       // An empty value would make libcurl leave the header out; ';' stands for one that is empty.
@@ -102,6 +108,10 @@ class HttpClient::Impl {
     if (curl_easy_header(easy_.get(), "ETag", 0, CURLH_HEADER, -1, &tag) == CURLHE_OK) {
       answer_.tag = tag->value;
     }
+    curl_off_t wait = 0;
+    curl_easy_getinfo(easy_.get(), CURLINFO_RETRY_AFTER, &wait);
+    constexpr curl_off_t kDay = 86'400;
+    answer_.retry_after = std::chrono::seconds(std::clamp<curl_off_t>(wait, 0, kDay));
     return std::move(answer_);
   }
 
@@ -113,6 +123,19 @@ class HttpClient::Impl {
   template <class Value>
   void set(CURLoption option, Value value) {
     if (curl_easy_setopt(easy_.get(), option, value) != CURLE_OK) throw std::bad_alloc();
+  }
+
+  // libcurl verifies the certificate and its host name unless it is told not to.
+  void use_tls(const TlsFiles& files) {
+    set(CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
+    if (!files.ca.empty()) {
+      set(CURLOPT_CAINFO, files.ca.c_str());
+      // A libcurl that refuses this option has no folder of authorities either.
+      curl_easy_setopt(easy_.get(), CURLOPT_CAPATH, static_cast<char*>(nullptr));
+    }
+    if (files.cert.empty()) return;
+    set(CURLOPT_SSLCERT, files.cert.c_str());
+    set(CURLOPT_SSLKEY, files.key.c_str());
   }
 
   static std::size_t on_body(const char* data, std::size_t, std::size_t count, void* self) {
@@ -142,6 +165,8 @@ class HttpClient::Impl {
       return error(ErrorCode::kUndecodable,
                    fmt::format("an answer of more than {} bytes", answer_bytes_max_));
     }
+    const ErrorCode broken =
+        connections_ == 0 ? ErrorCode::kUnavailable : ErrorCode::kConnectionLost;
     switch (code) {
       case CURLE_OPERATION_TIMEDOUT:
         return error(ErrorCode::kDeadline, complaint);
@@ -149,16 +174,20 @@ class HttpClient::Impl {
       case CURLE_WEIRD_SERVER_REPLY:
       case CURLE_BAD_CONTENT_ENCODING:
         return error(ErrorCode::kUndecodable, complaint);
+      case CURLE_PEER_FAILED_VERIFICATION:
+        return error(broken, certificate_refusal(tls_->files(), complaint));
+      case CURLE_SSL_CONNECT_ERROR:
+        return error(broken, handshake_failure(complaint));
       case CURLE_ABORTED_BY_CALLBACK:
         return error(ErrorCode::kConnectionLost,
                      "the kept connection ended after the request was sent");
       default:
-        return error(connections_ == 0 ? ErrorCode::kUnavailable : ErrorCode::kConnectionLost,
-                     complaint);
+        return error(broken, complaint);
     }
   }
 
   const std::string authority_;
+  const std::shared_ptr<const TlsContext> tls_;
   const std::size_t answer_bytes_max_;
   StringList connect_to_{};
   std::unique_ptr<CURL, Cleanup> easy_{curl_easy_init()};

@@ -14,6 +14,8 @@
 
 namespace causalcheck {
 
+class TlsContext;
+
 /// A request. Host, Content-Length and Connection are the client's business.
 struct HttpRequest {
   std::string method{};  // "GET"
@@ -28,7 +30,8 @@ struct HttpRequest {
 struct HttpAnswer {
   int status = 0;
   std::string body{};
-  std::string tag{};  // its ETag, with the quotes; empty when there is none
+  std::string tag{};                   // its ETag, with the quotes; empty when there is none
+  std::chrono::seconds retry_after{};  // its Retry-After; zero when there is none
   bool operator==(const HttpAnswer&) const = default;
 };
 
@@ -36,6 +39,8 @@ struct HttpAnswer {
 struct HttpServer {
   std::string authority{};  // HOST:PORT, as the server knows itself
   std::string through{};    // HOST:PORT to connect to in its place, a proxy's; empty: none
+  /// Null: plain HTTP. The certificate has to name the host of `authority`.
+  std::shared_ptr<const TlsContext> tls{};
 };
 
 /// One kept-alive HTTP/1.1 connection to one server. For one thread at a time. Move-only.
@@ -56,7 +61,8 @@ class HttpClient {
 
   /// Sends `request` and waits for the whole answer, no longer than `limit`, which is rounded up to
   /// milliseconds. Errors, all of which close the connection:
-  /// kUnavailable: nothing was sent: `limit` was not positive, or there was no connection;
+  /// kUnavailable: nothing was sent: `limit` was not positive, there was no connection, or the
+  /// server's certificate was refused;
   /// kDeadline: no whole answer in time; kConnectionLost: the connection ended before, or in the
   /// middle of the answer; kUndecodable: what came is not HTTP, or is larger than
   /// `answer_bytes_max`.

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "adapters/remote/tls.h"
 #include "harness/proxy/endpoint.h"
 
 namespace causalcheck {
@@ -23,13 +24,22 @@ Result<HttpAnswer> HttpOrigin::send(const HttpRequest& request, std::chrono::nan
   if (answer.has_error()) return answer;
   const std::lock_guard lock(mutex_);
   idle_.push_back(std::move(client));
+  has_answered_ = true;
   return answer;
 }
 
+std::string HttpOrigin::explain(const Error& error) {
+  const std::lock_guard lock(mutex_);
+  return has_answered_ ? error.text : with_tls_advice(error, server_.tls.get());
+}
+
 Result<HttpServer> route_to(const std::string& authority, Routes* routes, std::string_view client) {
-  HttpServer server{authority, {}};
+  return reroute({authority, {}}, routes, client);
+}
+
+Result<HttpServer> reroute(HttpServer server, Routes* routes, std::string_view client) {
   if (routes == nullptr) return server;
-  const Attempt<Endpoint> there = parse_endpoint(authority);
+  const Attempt<Endpoint> there = parse_endpoint(server.authority);
   if (there.has_error()) return Error(ErrorCode::kRejected, there.error().text);
   const Result<Endpoint> way = routes->route(client, *there);
   if (way.has_error()) return way.error();

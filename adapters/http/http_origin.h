@@ -17,6 +17,9 @@ namespace causalcheck {
 /// Errors: kUnavailable, when there is no way.
 [[nodiscard]] Result<HttpServer> route_to(const std::string& authority, Routes* routes,
                                           std::string_view client);
+/// The same for `server`, whose other members stay.
+[[nodiscard]] Result<HttpServer> reroute(HttpServer server, Routes* routes,
+                                         std::string_view client);
 
 /// One HTTP server and the kept-alive connections to it. For any number of threads at once: each
 /// request has a connection for itself, an idle one if there is one.
@@ -35,6 +38,9 @@ class HttpOrigin {
   }
 
   [[nodiscard]] const std::string& authority() const { return server_.authority; }
+  [[nodiscard]] const HttpServer& destination() const { return server_; }
+  /// The text of `error`, a request's. If the server has never answered, it has advice about TLS.
+  [[nodiscard]] std::string explain(const Error& error);
 
  private:
   [[nodiscard]] HttpClient take();
@@ -42,6 +48,7 @@ class HttpOrigin {
   const HttpServer server_;
   std::mutex mutex_{};
   std::vector<HttpClient> idle_{};
+  bool has_answered_ = false;
 };
 
 /// Checks that `text` is HOST:PORT, or a PORT of this machine, and gives it as HOST:PORT.

@@ -15,5 +15,5 @@ causalcheck_add_adapter(
     postgres_tables.cc postgres_tables.h
     postgres_values.cc postgres_values.h
     started_postgres_backend.cc started_postgres_backend.h
-  DEPS     PkgConfig::LIBPQ causalcheck::servers fmt::fmt
+  DEPS     PkgConfig::LIBPQ causalcheck::remote causalcheck::servers fmt::fmt
   SPEC     postgres "postgres?reads=feed" "postgres?keeps=latest")

@@ -10,7 +10,7 @@ const AdapterKind& postgres_adapter() {
   static const AdapterKind kKind = {
       "postgres",
       "rows of a PostgreSQL database, in the order of their commits; a primary and a standby",
-      "postgres[://[USER@]HOST[:PORT][,HOST[:PORT]][/DATABASE]]",
+      "postgres[ql][://[USER@]HOST[:PORT][,HOST[:PORT]][/DATABASE]]",
       {kReadsSetting,
        kKeepsSetting,
        {"read", "primary|standby|any",
@@ -29,7 +29,13 @@ const AdapterKind& postgres_adapter() {
        {"lag", "LOW..HIGH", "milliseconds that the log takes longer to the standby", "0",
         "0..1000"},
        {"fsync", "on|off", "whether anything is forced to the disk"},
-       kDiskSetting},
+       kDiskSetting,
+       {"sslmode", "MODE",
+        "of your server, as in libpq: disable, allow, prefer, require, verify-ca or verify-full"},
+       {"sslrootcert", "FILE", "the certificate authorities to trust, as PEM"},
+       {"sslcert", "FILE", "the client's certificate, as PEM"},
+       {"sslkey", "FILE", "the client's private key, as PEM"},
+       {"channel_binding", "MODE", "as in libpq: disable, prefer or require"}},
       &make_postgres_backend};
   return kKind;
 }

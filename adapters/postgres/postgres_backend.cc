@@ -15,6 +15,8 @@
 #include "adapters/servers/retry.h"
 #include "harness/key_value/key_value_session.h"
 #include "harness/run/call_errors.h"
+#include "harness/run/retries.h"
+#include "harness/schedule/steady_runtime.h"
 
 namespace causalcheck {
 namespace {
@@ -33,6 +35,18 @@ constexpr std::chrono::hours kRenewAfter{1};
 // A server that has taken over has nothing left to replay.
 constexpr const char* kHasApplied =
     "SELECT (NOT pg_is_in_recovery() OR pg_last_wal_replay_lsn() >= $1::pg_lsn)::text";
+
+// A server may be starting, or have no free connection just now.
+Result<PostgresConnection> first_connection(PostgresNodes& nodes, PostgresRole role,
+                                            PostgresClock::time_point until) {
+  SteadyRuntime clock;
+  RetryPauses pauses(clock, seconds(3));
+  while (true) {
+    Result<PostgresConnection> made = nodes.take(role, until);
+    if (made.has_value() || made.error().code == ErrorCode::kRejected || !pauses.pause())
+      return made;
+  }
+}
 
 }  // namespace
 
@@ -59,11 +73,11 @@ PostgresBackend::~PostgresBackend() {
 
 Result<void> PostgresBackend::look_at_servers() {
   const PostgresClock::time_point until = from_now(kSetUpLimit);
-  Result<PostgresConnection> primary = nodes_.take(PostgresRole::kPrimary, until);
+  Result<PostgresConnection> primary = first_connection(nodes_, PostgresRole::kPrimary, until);
   if (primary.has_error()) return no_postgres("postgres: " + primary.error().text);
   Result<PostgresFound> found = look_at_primary(*primary, settings_, until);
   if (found.has_value() && settings_.standby) {
-    Result<PostgresConnection> standby = nodes_.take(PostgresRole::kStandby, until);
+    Result<PostgresConnection> standby = first_connection(nodes_, PostgresRole::kStandby, until);
     if (standby.has_error()) return no_postgres("postgres: " + standby.error().text);
     found = look_at_standby(*standby, *primary, settings_, *std::move(found), until);
     nodes_.give_back(PostgresRole::kStandby, *std::move(standby));
@@ -137,7 +151,9 @@ Result<PostgresConnection> PostgresBackend::connect_to(PostgresRole role,
                                                        PostgresClock::time_point until) {
   while (true) {
     Result<PostgresConnection> made = nodes_.take(role, until);
-    if (made.has_value() || PostgresClock::now() >= until) return made;
+    if (made.has_value() || made.error().code == ErrorCode::kRejected ||
+        PostgresClock::now() >= until)
+      return made;
     ::poll(nullptr, 0, kLookMs);
   }
 }

@@ -1,15 +1,19 @@
 #include "adapters/postgres/postgres_settings.h"
 
 #include <fmt/format.h>
+#include <libpq-fe.h>
 
 #include <algorithm>
 #include <array>
 #include <charconv>
 #include <chrono>
+#include <map>
+#include <memory>
 #include <optional>
 #include <utility>
 
 #include "adapters/postgres/postgres_adapter.h"
+#include "adapters/remote/server_list.h"
 #include "harness/backend.h"
 #include "harness/key_value/key_value_backend.h"
 
@@ -84,14 +88,44 @@ std::optional<std::string> problem_of(const PostgresAddress& address) {
   const char* end = address.port.data() + address.port.size();
   const auto [stop, error] = std::from_chars(address.port.data(), end, number);
   if (address.host.empty()) return "there is no host";
+  if (address.host.starts_with('/')) return "a Unix socket cannot be used";
   if (error != std::errc() || stop != end || number == 0 || number > 65535) {
     return fmt::format("'{}' is no port", address.port);
   }
   return std::nullopt;
 }
 
+using LibpqParameters = std::map<std::string, std::string>;
+
+// The settings that go to libpq as they are. It checks their values.
+LibpqParameters read_tls_parameters(SettingsReader& reader) {
+  LibpqParameters parameters;
+  for (const char* name : {"sslmode", "sslrootcert", "sslcert", "sslkey", "channel_binding"}) {
+    if (std::string value = reader.text(name); !value.empty()) parameters[name] = std::move(value);
+  }
+  return parameters;
+}
+
+// What libpq reads in `address`, a URL without its scheme. Errors: libpq's reason.
+Result<LibpqParameters> parse_with_libpq(std::string_view address) {
+  char* reason = nullptr;
+  const std::unique_ptr<PQconninfoOption, decltype(&PQconninfoFree)> options(
+      PQconninfoParse(fmt::format("postgresql://{}", address).c_str(), &reason), &PQconninfoFree);
+  if (!options) {
+    const std::string text = reason == nullptr ? "out of memory" : reason;
+    PQfreemem(reason);
+    return rejected(text.substr(0, text.find('\n')));
+  }
+  LibpqParameters found;
+  for (const PQconninfoOption* one = options.get(); one->keyword != nullptr; ++one) {
+    if (one->val != nullptr) found[one->keyword] = one->val;
+  }
+  return found;
+}
+
 // [USER@]HOST[:PORT][,HOST[:PORT]][/DATABASE]
-Result<std::vector<PostgresAddress>> addresses_of(std::string_view text) {
+Result<std::vector<PostgresAddress>> addresses_of(std::string_view text,
+                                                  const LibpqParameters& tls) {
   const auto wrong = [](std::string_view why) {
     return rejected(
         fmt::format("postgres: {}; an address is [USER@]HOST[:PORT][/DATABASE], with the standby's "
@@ -99,31 +133,23 @@ Result<std::vector<PostgresAddress>> addresses_of(std::string_view text) {
                     "PGPASSWORD or ~/.pgpass",
                     why));
   };
-  PostgresAddress common;
-  if (const std::size_t at = text.rfind('@'); at != std::string_view::npos) {
-    common.user = text.substr(0, at);
-    text.remove_prefix(at + 1);
-    // Not repeated in the message: it would be in logs then.
-    if (common.user.find(':') != std::string::npos) return wrong("the address holds a password");
-  }
-  if (const std::size_t slash = text.find('/'); slash != std::string_view::npos) {
-    common.database = text.substr(slash + 1);
-    text = text.substr(0, slash);
-  }
+  const ServerList list = split_server_list(text);
+  // Not repeated in the message: it would be in logs then.
+  if (list.has_password) return wrong("the address holds a password");
+  if (list.hosts.size() > 2) return wrong("there are more than two servers");
+  std::string user;  // libpq would end it at its first @
+  for (const char c : list.user) user += c == '@' ? std::string("%40") : std::string(1, c);
   std::vector<PostgresAddress> addresses;
-  while (true) {
-    const std::size_t comma = text.find(',');
-    const std::string_view one = text.substr(0, comma);
-    const std::size_t colon = one.rfind(':');
-    PostgresAddress address = common;
-    address.host = one.substr(0, colon);
-    address.port = colon == std::string_view::npos ? kDefaultPort : one.substr(colon + 1);
+  for (const std::string_view host : list.hosts) {
+    Result<LibpqParameters> parts =
+        parse_with_libpq(fmt::format("{}@{}/{}", user, host, list.path));
+    if (parts.has_error()) return wrong(parts.error().text);
+    parts->emplace("port", kDefaultPort);
+    PostgresAddress address{
+        (*parts)["host"], (*parts)["port"], (*parts)["user"], (*parts)["dbname"], false, tls};
     if (const auto problem = problem_of(address)) return wrong(*problem);
     addresses.push_back(std::move(address));
-    if (comma == std::string_view::npos) break;
-    text.remove_prefix(comma + 1);
   }
-  if (addresses.size() > 2) return wrong("there are more than two servers");
   return addresses;
 }
 
@@ -187,7 +213,12 @@ Result<PostgresSettings> read_postgres_settings(const BackendUrl& url) {
   if (settings.keeps == Keeps::kLog && !is_plain_log) {
     return rejected("postgres: isolation= and condition= are for keys; add keeps=latest");
   }
+  const LibpqParameters tls = read_tls_parameters(reader);
   if (url.address.empty()) {
+    if (!tls.empty()) {
+      return rejected(fmt::format("postgres: {}= is for your own server; give its address",
+                                  tls.begin()->first));
+    }
     const Result<void> topology = read_topology(reader, settings);
     if (const Result<void> known = reader.finish(); known.has_error()) return known.error();
     if (topology.has_error()) return topology.error();
@@ -197,7 +228,7 @@ Result<PostgresSettings> read_postgres_settings(const BackendUrl& url) {
       refuse_beside_address(url, {"disk", "failover", "fsync", "lag", "standby", "sync_state"});
   if (fits.has_error()) return fits.error();
   if (const Result<void> known = reader.finish(); known.has_error()) return known.error();
-  Result<std::vector<PostgresAddress>> addresses = addresses_of(url.address);
+  Result<std::vector<PostgresAddress>> addresses = addresses_of(url.address, tls);
   if (addresses.has_error()) return addresses.error();
   settings.addresses = *std::move(addresses);
   settings.standby = settings.addresses.size() == 2;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,8 @@ struct PostgresAddress {
   std::string database{};  // empty: as libpq has it
   /// A server of ours: nothing in the environment may change how it is reached.
   bool ours = false;
+  /// More of libpq's connection parameters, such as sslmode. May hold a password.
+  std::map<std::string, std::string> parameters{};
 };
 
 /// Who answers reads. kAny: the standby and the primary in turn, the standby first.

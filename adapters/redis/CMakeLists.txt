@@ -13,5 +13,5 @@ causalcheck_add_adapter(
     redis_settings.cc redis_settings.h
     redis_values.cc redis_values.h
     started_redis.cc started_redis.h
-  DEPS     PkgConfig::HIREDIS causalcheck::servers fmt::fmt
+  DEPS     PkgConfig::HIREDIS causalcheck::remote causalcheck::servers fmt::fmt
   SPEC     redis "redis?reads=feed" "redis?keeps=latest")

@@ -10,8 +10,11 @@
 #include "adapters/redis/redis_backend.h"
 #include "adapters/redis/redis_connection.h"
 #include "adapters/redis/redis_eviction.h"
+#include "adapters/redis/redis_session.h"
 #include "adapters/redis/redis_settings.h"
 #include "adapters/redis/started_redis.h"
+#include "adapters/remote/clear_text.h"
+#include "adapters/remote/tls.h"
 #include "adapters/servers/loop_disk.h"
 #include "adapters/servers/programs.h"
 #include "adapters/servers/retry.h"
@@ -19,11 +22,33 @@
 namespace causalcheck {
 namespace {
 
+// A node of a Redis Cluster that does not serve our keys answers "MOVED SLOT HOST:PORT".
+Result<void> refuse_other_shard(RedisConnection& connection,
+                                RedisConnection::Clock::time_point until) {
+  const Result<RedisReply> answer = connection.ask_one({"SMEMBERS", kRedisKeys}, until);
+  if (answer.has_error()) return Error(ErrorCode::kUnavailable, "redis: " + answer.error().text);
+  const std::string_view text = answer->text();
+  if (!answer->is_error() || !text.starts_with("MOVED ")) return {};
+  return Error(ErrorCode::kUnavailable,
+               fmt::format("redis: {} is a node of a Redis Cluster. All keys of a test are in one "
+                           "hash slot, which {} serves; give that address alone",
+                           to_string(connection.address().at), text.substr(text.rfind(' ') + 1)));
+}
+
 // Whether somebody answers there, and would go on answering; and what is not known of it.
 Result<std::optional<std::string>> greet(const RedisAddress& address, RedisKeys keys) {
   constexpr std::chrono::seconds kLimit{5};
   const RedisConnection::Clock::time_point until = RedisConnection::Clock::now() + kLimit;
+  if (!address.tls && !address.password.empty()) {
+    warn_of_clear_text(address.at, "the password", "use rediss://");
+  }
   RedisConnection connection(address);
+  // A refused login is not tried again.
+  if (const Result<void> opened = with_retries([&] { return connection.open(until); });
+      opened.has_error()) {
+    return Error(ErrorCode::kUnavailable,
+                 "redis: " + with_tls_advice(opened.error(), address.tls.get()));
+  }
   const Result<RedisReply> answer = with_retries(
       [&]() -> Result<RedisReply> {
         Result<RedisReply> pong = connection.ask_one({"PING"}, until);
@@ -33,9 +58,12 @@ Result<std::optional<std::string>> greet(const RedisAddress& address, RedisKeys 
       },
       Retry::kRefusalsToo);
   if (answer.has_error()) {
-    return Error(ErrorCode::kUnavailable, "redis: no server answers: " + answer.error().text);
+    return Error(ErrorCode::kUnavailable,
+                 "redis: no server answers: " + with_tls_advice(answer.error(), address.tls.get()));
   }
   if (!answer->is_error()) {
+    const Result<void> serves = refuse_other_shard(connection, until);
+    if (serves.has_error()) return serves.error();
     Result<std::optional<std::string>> evicts = look_for_eviction(connection, keys, until);
     if (evicts.has_error()) return Error(evicts.error().code, "redis: " + evicts.error().text);
     return evicts;
@@ -69,7 +97,7 @@ const AdapterKind& redis_adapter() {
   static const AdapterKind kKind = {
       "redis",
       "lists or plain keys in Redis: servers that are started for it, or yours",
-      "redis[://HOST:PORT[,HOST:PORT...]]",
+      "redis[s][://[USER@]HOST:PORT[,HOST:PORT...][/DATABASE]]",
       {kReadsSetting,
        kKeepsSetting,
        kTransactionsSetting,
@@ -85,7 +113,11 @@ const AdapterKind& redis_adapter() {
        {"appendonly", "yes|no", "whether what is written survives the death of a server"},
        {"appendfsync", "no|everysec|always", "when that file is synced"},
        kDiskSetting,
-       {"failover", "restart|promote", "whether a replica takes over from a primary that dies"}},
+       {"failover", "restart|promote", "whether a replica takes over from a primary that dies"},
+       kTlsSetting,
+       kCaSetting,
+       kCertSetting,
+       kKeySetting},
       &make_redis_backend};
   return kKind;
 }

@@ -13,6 +13,7 @@
 #include <system_error>
 #include <utility>
 
+#include "adapters/remote/tls.h"
 #include "harness/schedule/loop/event_loop.h"
 
 namespace causalcheck {
@@ -53,6 +54,7 @@ bool RedisConnection::is_fresh() const {
 
 void RedisConnection::close() {
   replies_.clear();
+  tls_.reset();
   context_.reset();
 }
 
@@ -83,14 +85,79 @@ Result<void> RedisConnection::connect(Clock::time_point until) {
   }
   const int yes = 1;
   ::setsockopt(context_->fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
-  if (address_.password.empty()) return {};
-  const Result<std::vector<RedisReply>> answer = ask({{"AUTH", address_.password}}, until);
-  if (answer.has_error()) return Error(ErrorCode::kUnavailable, answer.error().text);
-  if (answer->front().is_error()) {
-    return lost(ErrorCode::kUnavailable,
-                fmt::format("the password in REDISCLI_AUTH: {}", answer->front().text()));
+  return {};
+}
+
+// hiredis has TLS only from version 1.0 on, in a library of its own, and writes to the socket
+// itself.
+Result<void> RedisConnection::start_tls(Clock::time_point until) {
+  tls_ = address_.tls->connect(address_.tls_host.empty() ? address_.at.host : address_.tls_host);
+  while (true) {
+    const Result<bool> done = tls_->handshake();
+    if (done.has_error()) return lost(done.error().code, done.error().text);
+    if (Result<void> sent = send(tls_->take_output(), until); sent.has_error()) return sent;
+    if (*done) return {};
+    if (!wait_for_descriptor(context_->fd, POLLIN, until)) {
+      return lost(ErrorCode::kDeadline,
+                  "no answer to the TLS handshake by the deadline; is this a TLS port?");
+    }
+    if (Result<void> fed = feed_tls(); fed.has_error()) return fed;
+  }
+}
+
+Result<void> RedisConnection::log_in(Clock::time_point until) {
+  if (!address_.user.empty() || !address_.password.empty()) {
+    Words words = {"AUTH", address_.password};
+    if (!address_.user.empty()) words.insert(words.begin() + 1, address_.user);
+    const Result<RedisReply> answer = ask_one(words, until);
+    if (answer.has_error()) return answer.error();
+    if (answer->is_error()) {
+      return lost(ErrorCode::kRejected,
+                  fmt::format("the password in REDISCLI_AUTH: {}", answer->text()));
+    }
+  }
+  if (address_.database == 0) return {};
+  const std::string database = std::to_string(address_.database);
+  const Result<RedisReply> answer = ask_one({"SELECT", database}, until);
+  if (answer.has_error()) return answer.error();
+  if (!answer->is_error()) return {};
+  return lost(ErrorCode::kRejected,
+              fmt::format("cannot select database {}: {}{}", database, answer->text(),
+                          answer->text().starts_with("NOAUTH") ? " Set REDISCLI_AUTH" : ""));
+}
+
+Result<void> RedisConnection::open(Clock::time_point until) {
+  if (is_open()) return {};
+  Result<void> done = connect(until);
+  if (done.has_value() && address_.tls) done = start_tls(until);
+  if (done.has_value()) done = log_in(until);
+  if (done.has_error()) close();
+  replies_.clear();
+  return done;
+}
+
+Result<void> RedisConnection::feed_tls() {
+  std::array<char, 16384> bytes{};
+  const ssize_t got = ::recv(context_->fd, bytes.data(), bytes.size(), 0);
+  if (got == 0) return lost(ErrorCode::kConnectionLost, "the server closed the connection");
+  if (got > 0) {
+    tls_->feed({bytes.data(), static_cast<std::size_t>(got)});
+  } else if (errno != EAGAIN && errno != EINTR) {
+    return lost(ErrorCode::kConnectionLost, std::generic_category().message(errno));
   }
   return {};
+}
+
+Result<void> RedisConnection::read_socket() {
+  if (tls_ == nullptr) {
+    if (redisBufferRead(context_.get()) == REDIS_OK) return {};
+    return lost(ErrorCode::kConnectionLost, complaint());
+  }
+  if (Result<void> fed = feed_tls(); fed.has_error()) return fed;
+  const Result<std::string> text = tls_->decrypt();
+  if (text.has_error()) return lost(text.error().code, text.error().text);
+  if (redisReaderFeed(context_->reader, text->data(), text->size()) == REDIS_OK) return {};
+  return lost(ErrorCode::kUndecodable, context_->reader->errstr);
 }
 
 // By ourselves: hiredis would raise SIGPIPE on a connection that the server has closed.
@@ -106,7 +173,9 @@ Result<void> RedisConnection::send(std::string_view bytes, Clock::time_point unt
         return lost(ErrorCode::kDeadline, "could not be sent by the deadline");
       }
     } else if (errno != EINTR) {
-      return lost(begun ? ErrorCode::kConnectionLost : ErrorCode::kUnavailable,
+      // In TLS 1.3 a server that refuses the client's certificate hangs up after the handshake.
+      const bool hung_up_at_once = tls_ != nullptr && answered_at_ == Clock::time_point();
+      return lost(begun || hung_up_at_once ? ErrorCode::kConnectionLost : ErrorCode::kUnavailable,
                   "cannot send: " + std::generic_category().message(errno));
     }
   }
@@ -127,9 +196,7 @@ Result<void> RedisConnection::receive(std::size_t count, Clock::time_point until
     if (!wait_for_descriptor(context_->fd, POLLIN, until)) {
       return lost(ErrorCode::kDeadline, "no answer by the deadline");
     }
-    if (redisBufferRead(context_.get()) != REDIS_OK) {
-      return lost(ErrorCode::kConnectionLost, complaint());
-    }
+    if (Result<void> taken = read_socket(); taken.has_error()) return taken;
   }
 }
 
@@ -137,11 +204,8 @@ Result<std::vector<RedisReply>> RedisConnection::ask(const std::vector<Words>& r
                                                      Clock::time_point until) {
   replies_.clear();
   if (Clock::now() >= until) return Error(ErrorCode::kUnavailable, "no time left to ask");
-  if (context_ == nullptr) {
-    if (const Result<void> connected = connect(until); connected.has_error()) {
-      return connected.error();
-    }
-    replies_.clear();
+  if (const Result<void> opened = open(until); opened.has_error()) {
+    return Error(ErrorCode::kUnavailable, opened.error().text);  // none of `requests` was sent
   }
   std::string bytes;
   std::vector<const char*> words;
@@ -159,6 +223,11 @@ Result<std::vector<RedisReply>> RedisConnection::ask(const std::vector<Words>& r
     if (length < 0) return lost(ErrorCode::kUnavailable, "no memory");
     bytes.append(command, static_cast<std::size_t>(length));
     redisFreeCommand(command);
+  }
+  if (tls_ != nullptr) {
+    const Result<void> encrypted = tls_->encrypt(bytes);
+    if (encrypted.has_error()) return lost(encrypted.error().code, encrypted.error().text);
+    bytes = tls_->take_output();
   }
   if (const Result<void> sent = send(bytes, until); sent.has_error()) return sent.error();
   if (const Result<void> came = receive(requests.size(), until); came.has_error()) {

@@ -16,6 +16,8 @@ struct redisReply;
 
 namespace causalcheck {
 
+class TlsStream;
+
 /// One answer of a Redis server. A view into the connection's last answers.
 class RedisReply {
  public:
@@ -54,6 +56,9 @@ class RedisConnection {
   [[nodiscard]] bool is_open() const { return context_ != nullptr; }
   /// Open, answered a moment ago, and not closed by the server since.
   [[nodiscard]] bool is_fresh() const;
+  /// Connects and logs in, unless it is open. Errors: kRejected when the server refuses the login;
+  /// else as of `ask`, for what the login itself sends.
+  [[nodiscard]] Result<void> open(Clock::time_point until);
   void close();
 
   /// Sends `requests` in one go, having connected before if need be, and returns their answers, as
@@ -72,15 +77,22 @@ class RedisConnection {
   using Reply = std::unique_ptr<redisReply, Freed>;
 
   [[nodiscard]] Result<void> connect(Clock::time_point until);
+  [[nodiscard]] Result<void> start_tls(Clock::time_point until);
+  [[nodiscard]] Result<void> log_in(Clock::time_point until);
   [[nodiscard]] Error lost(ErrorCode code, std::string_view why);
   [[nodiscard]] Result<void> send(std::string_view bytes, Clock::time_point until);
   [[nodiscard]] Result<void> receive(std::size_t count, Clock::time_point until);
+  /// Hands what the socket has to `tls_`.
+  [[nodiscard]] Result<void> feed_tls();
+  /// Hands what the socket has to the parser of answers.
+  [[nodiscard]] Result<void> read_socket();
   [[nodiscard]] std::string complaint() const;
 
   const RedisAddress address_;
   std::unique_ptr<redisContext, Freed> context_{};
   std::vector<Reply> replies_{};
   Clock::time_point answered_at_{};
+  std::unique_ptr<TlsStream> tls_;  // null: plain TCP, or closed
 };
 
 /// Connections that sessions have left to later ones: to connect takes as long as several calls.

@@ -2,11 +2,14 @@
 
 #include <fmt/format.h>
 
+#include <charconv>
 #include <chrono>
 #include <cstdlib>
 #include <string_view>
 
 #include "adapters/redis/redis_adapter.h"
+#include "adapters/remote/server_list.h"
+#include "adapters/remote/tls.h"
 #include "harness/backend.h"
 #include "harness/key_value/key_value_backend.h"
 
@@ -45,24 +48,34 @@ GuaranteeSet offered(const RedisSettings& settings, const Declaration& promises)
   return least;
 }
 
-Result<std::vector<RedisAddress>> parse_addresses(std::string_view text) {
+Result<std::vector<RedisAddress>> parse_addresses(std::string_view text,
+                                                  const std::shared_ptr<const TlsContext>& tls) {
+  constexpr std::uint16_t kRedisPort = 6379;
+  const auto wrong = [](std::string_view why) {
+    return Error(ErrorCode::kRejected,
+                 fmt::format("redis: {}; write the primary first and replicas after it, as in "
+                             "redis://[USER@]127.0.0.1:6379,127.0.0.1:6380[/DATABASE]; a password "
+                             "belongs into the environment variable REDISCLI_AUTH",
+                             why));
+  };
+  std::vector<RedisAddress> addresses;
+  if (text.empty()) return addresses;
+  const ServerList list = split_server_list(text);
   // As redis-cli has it: a password in the environment is in no output and no process list.
   const char* const password = std::getenv("REDISCLI_AUTH");
-  std::vector<RedisAddress> addresses;
-  while (!text.empty()) {
-    const std::size_t comma = text.find(',');
-    const std::string_view one = text.substr(0, comma);
-    const Attempt<Endpoint> at = parse_endpoint(one);
-    if (!at) {
-      return Error(ErrorCode::kRejected,
-                   fmt::format("redis: {}; write the primary first and replicas after it, as in "
-                               "redis://127.0.0.1:6379,127.0.0.1:6380; a password belongs into the "
-                               "environment variable REDISCLI_AUTH",
-                               at.error().text));
-    }
-    addresses.push_back({*at, password == nullptr ? "" : password});
-    if (comma == std::string_view::npos) break;
-    text.remove_prefix(comma + 1);
+  if (list.has_password) return wrong("the address holds a password");
+  if (!list.user.empty() && password == nullptr) return wrong("the user has no password");
+  std::uint32_t database = 0;
+  const char* const end = list.path.data() + list.path.size();
+  const auto [stop, error] = std::from_chars(list.path.data(), end, database);
+  if (!list.path.empty() && (error != std::errc() || stop != end)) {
+    return wrong(fmt::format("'{}' is no database number", list.path));
+  }
+  for (const std::string_view host : list.hosts) {
+    const Attempt<Endpoint> at = parse_endpoint(with_default_port(host, kRedisPort));
+    if (!at) return wrong(at.error().text);
+    addresses.push_back({*at, password == nullptr ? "" : password, std::string(list.user), database,
+                         tls, at->host});
   }
   return addresses;
 }
@@ -106,6 +119,7 @@ Result<RedisSettings> read_redis_settings(const BackendUrl& url) {
   const NumberRange lag = reader.range("lag");
   settings.lag_low = std::chrono::milliseconds(lag.low);
   settings.lag_high = std::chrono::milliseconds(lag.high);
+  const TlsSettings tls_settings(reader, url);
   if (const Result<void> known = reader.finish(); known.has_error()) return known.error();
   if (const Result<void> fits = refuse_steps_of_a_log(url); fits.has_error()) return fits.error();
   if (settings.atomic != RedisAtomic::kMulti &&
@@ -118,7 +132,9 @@ Result<RedisSettings> read_redis_settings(const BackendUrl& url) {
     return Error(ErrorCode::kRejected,
                  "redis: expire= is for keys, and a log has none; add keeps=latest");
   }
-  const Result<std::vector<RedisAddress>> running = parse_addresses(url.address);
+  const auto tls = tls_settings.load();
+  if (tls.has_error()) return tls.error();
+  const Result<std::vector<RedisAddress>> running = parse_addresses(url.address, *tls);
   if (running.has_error()) return running.error();
   settings.running = *running;
   if (!settings.running.empty()) {

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,8 @@
 #include "harness/runtime.h"
 
 namespace causalcheck {
+
+class TlsContext;
 
 /// Who answers a read: the primary, one replica that a client stays with, or another server of all
 /// of them each time.
@@ -28,6 +31,10 @@ enum class RedisAtomic : std::uint8_t { kMulti, kWatch, kScript };
 struct RedisAddress {
   Endpoint at{};
   std::string password{};  // empty: none. From the environment, and in no text of ours
+  std::string user{};      // of an ACL; empty: the default user
+  std::uint32_t database = 0;
+  std::shared_ptr<const TlsContext> tls{};  // null: plain TCP
+  std::string tls_host{};  // what the certificate has to name, also where `at` is a proxy
   bool operator==(const RedisAddress&) const = default;
 };
 

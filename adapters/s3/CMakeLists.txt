@@ -12,7 +12,7 @@ causalcheck_add_adapter(
     s3_values.cc s3_values.h
     sigv4.cc sigv4.h
     started_s3.cc started_s3.h
-  DEPS     causalcheck::http causalcheck::servers fmt::fmt OpenSSL::Crypto pugixml::pugixml
+  DEPS     causalcheck::http causalcheck::remote causalcheck::servers fmt::fmt OpenSSL::Crypto pugixml::pugixml
   SPEC     "s3?server=miniflare" "s3?server=miniflare&keeps=latest")
 if(TARGET causalcheck::adapter_s3)
   target_compile_definitions(causalcheck_adapter_s3 PRIVATE

@@ -1,5 +1,6 @@
 #include "adapters/s3/s3_adapter.h"
 
+#include "adapters/remote/tls.h"
 #include "adapters/s3/started_s3.h"
 
 namespace causalcheck {
@@ -24,7 +25,12 @@ const AdapterKind& s3_adapter() {
        {"probe", "report|strict",
         "whether a store whose creates are not conditional is fuzzed all the same, or refused"},
        {"sign", "yes|no", "whether requests carry a signature, when there are credentials"},
-       {"server", "none|miniflare|s3rver", "the store to start, when no address is given"}},
+       {"server", "none|miniflare|s3rver", "the store to start, when no address is given"},
+       {"style", "path|virtual", "whether requests go to HOST/BUCKET or to BUCKET.HOST"},
+       kTlsSetting,
+       kCaSetting,
+       kCertSetting,
+       kKeySetting},
       &make_s3_backend};
   return kKind;
 }

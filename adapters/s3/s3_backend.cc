@@ -20,7 +20,7 @@ Result<std::pair<std::unique_ptr<S3Store>, std::string>> probed_store(const S3Se
   Result<std::string> finding = probe_conditional_creates(*store);
   if (finding.has_error()) {
     return Error(ErrorCode::kUnavailable,
-                 fmt::format("s3: the start-up probe failed: {}{}", finding.error().text,
+                 fmt::format("s3: the start-up probe failed: {}{}", store->explain(finding.error()),
                              settings.bucket.credentials.empty() &&
                                      finding.error().code == ErrorCode::kRejected
                                  ? " (requests were not signed: AWS_ACCESS_KEY_ID is not set, and "
@@ -79,7 +79,7 @@ template <class Made>
 Result<std::unique_ptr<Session>> S3Backend<Made>::open(const ClientInfo& client, Runtime& runtime,
                                                        const ResumeToken* resume) {
   if (routes_ != nullptr) {
-    Result<HttpServer> way = route_to(s3_.bucket().authority, routes_, client.label);
+    Result<HttpServer> way = reroute(s3_.destination(), routes_, client.label);
     if (way.has_error()) return way.error();
     s3_.send_through(runtime, *std::move(way));
   }

@@ -8,6 +8,8 @@
 #include <string_view>
 #include <utility>
 
+#include "adapters/remote/server_list.h"
+#include "adapters/remote/tls.h"
 #include "adapters/s3/s3_adapter.h"
 
 namespace causalcheck {
@@ -49,6 +51,11 @@ bool is_bucket(std::string_view name) {
          });
 }
 
+bool is_numeric_host(std::string_view authority) {
+  return authority.starts_with('[') ||
+         authority.find_first_not_of("0123456789.:") == std::string_view::npos;
+}
+
 }  // namespace
 
 Result<S3Settings> read_s3_settings(const BackendUrl& url) {
@@ -60,8 +67,18 @@ Result<S3Settings> read_s3_settings(const BackendUrl& url) {
   settings.probe = reader.is("probe", "report") ? S3Probe::kReport : S3Probe::kStrict;
   const bool signs = reader.is("sign", "yes");
   settings.server = kServers[reader.choice("server")];
+  const bool is_virtual_host = reader.is("style", "virtual");
+  const TlsSettings tls_settings(reader, url);
   if (const Result<void> known = reader.finish(); known.has_error()) return known.error();
+  const std::string_view address = url.address;
+  const std::size_t slash = address.find('/');
+  const std::string host(address.substr(0, slash));
+  const auto tls = tls_settings.load(host.ends_with(":443"), "AWS_CA_BUNDLE");
+  if (tls.has_error()) return tls.error();
   if (url.address.empty()) {
+    if (is_virtual_host) {
+      return Error(ErrorCode::kRejected, "s3: style=virtual needs the address of a store");
+    }
     if (settings.server != S3Server::kNone) return settings;
     return Error(ErrorCode::kRejected,
                  "s3: give the address of a store, s3://HOST:PORT/BUCKET, or start one with "
@@ -71,8 +88,6 @@ Result<S3Settings> read_s3_settings(const BackendUrl& url) {
     return Error(ErrorCode::kRejected,
                  "s3: there is an address and a server to start; leave one of them out");
   }
-  const std::string_view address = url.address;
-  const std::size_t slash = address.find('/');
   const std::string_view bucket = slash == std::string_view::npos ? "" : address.substr(slash + 1);
   if (!is_bucket(bucket)) {
     return Error(ErrorCode::kRejected,
@@ -80,12 +95,20 @@ Result<S3Settings> read_s3_settings(const BackendUrl& url) {
                              "a bucket's name has letters, digits, '-', '.' and '_'",
                              address));
   }
-  const Result<std::string> authority = parse_authority(address.substr(0, slash), "s3");
+  const Result<std::string> authority =
+      parse_authority(*tls ? with_default_port(host, 443) : host, "s3");
   if (authority.has_error()) return authority.error();
+  if (is_virtual_host && is_numeric_host(*authority)) {
+    return Error(
+        ErrorCode::kRejected,
+        fmt::format("s3: style=virtual puts the bucket in front of the host's name, and {} "
+                    "has no name; give one, or use style=path",
+                    *authority));
+  }
   const Result<S3Credentials> credentials =
       signs ? credentials_of_environment() : Result<S3Credentials>(S3Credentials());
   if (credentials.has_error()) return credentials.error();
-  settings.bucket = {*authority, std::string(bucket), *credentials};
+  settings.bucket = {*authority, std::string(bucket), *credentials, *tls, is_virtual_host};
   return settings;
 }
 

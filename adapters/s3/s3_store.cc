@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "adapters/http/throttling.h"
+#include "adapters/remote/clear_text.h"
 #include "adapters/servers/owner_mark.h"
 #include "adapters/servers/retry.h"
 #include "harness/schedule/backoff.h"
@@ -46,6 +48,9 @@ std::string text_of(const HttpAnswer& answer) {
   if (const std::string_view region = element(answer, "Region"); !region.empty()) {
     text += fmt::format(" (it is in the region {}: set AWS_REGION)", region);
   }
+  if (answer.status == 400 && code_of(answer).empty()) {
+    text += " (without an S3 error code; a port that expects TLS needs tls=on)";
+  }
   return text;
 }
 
@@ -77,6 +82,20 @@ Error problem_of(const HttpAnswer& answer, std::string_view where) {
                fmt::format("{} answered {}", where, text_of(answer)));
 }
 
+HttpServer server_of(const S3Bucket& bucket) {
+  return {bucket.is_virtual_host ? bucket.name + "." + bucket.authority : bucket.authority,
+          {},
+          bucket.tls};
+}
+
+// Without the scheme's own port: some stores find the bucket, or check the signature, only so.
+std::string_view host_header(const HttpServer& server) {
+  std::string_view host = server.authority;
+  const std::string_view port = server.tls ? ":443" : ":80";
+  if (host.ends_with(port)) host.remove_suffix(port.size());
+  return host;
+}
+
 }  // namespace
 
 Result<Created> created_of(const HttpAnswer& answer, std::string_view where) {
@@ -97,13 +116,29 @@ Result<Created> created_of(const HttpAnswer& answer, std::string_view where) {
   }
 }
 
+S3Store::S3Store(S3Bucket bucket) : bucket_(std::move(bucket)), origin_(server_of(bucket_)) {
+  if (bucket_.tls || bucket_.credentials.empty()) return;
+  if (const Attempt<Endpoint> server = parse_endpoint(bucket_.authority)) {
+    warn_of_clear_text(*server,
+                       bucket_.credentials.session_token.empty()
+                           ? "signed requests and the access key's id"
+                           : "signed requests and the session token",
+                       "add tls=on");
+  }
+}
+
 std::string S3Store::where() const {
   return fmt::format("s3://{}/{}", bucket_.authority, bucket_.name);
 }
 
+std::string S3Store::path_of(std::string_view object) const {
+  const std::string path = "/" + percent_encode(object, Slashes::kKeep);
+  if (bucket_.is_virtual_host) return path;
+  return "/" + bucket_.name + (object.empty() ? "" : path);
+}
+
 std::string S3Store::target_of(std::string_view key) const {
-  return fmt::format("/{}/{}", bucket_.name,
-                     percent_encode(folder_ + std::string(key), Slashes::kKeep));
+  return path_of(folder_ + std::string(key));
 }
 
 void S3Store::use_folder(std::string folder) {
@@ -130,11 +165,15 @@ HttpOrigin& S3Store::origin_of(const Runtime& runtime) {
   return found == routed_.end() ? origin_ : *found->second;
 }
 
-Result<HttpAnswer> S3Store::send(HttpRequest request, const Runtime& runtime, nanoseconds limit) {
+Result<HttpAnswer> S3Store::send(HttpRequest request, const Runtime& runtime, nanoseconds limit,
+                                 Repeat repeat) {
   if (!bucket_.credentials.empty()) {
-    sign_v4(request, bucket_.authority, bucket_.credentials, sigv4_timestamp());
+    sign_v4(request, host_header(destination()), bucket_.credentials, sigv4_timestamp());
   }
-  return origin_of(runtime).send(request, limit);
+  return send_with_backoff(origin_of(runtime), request, limit, [repeat](const HttpAnswer& answer) {
+    if (answer.status != kTooManyRequests) return Throttled::kNo;
+    return repeat == Repeat::kNo ? Throttled::kOnce : Throttled::kRepeatable;
+  });
 }
 
 Result<Created> S3Store::create_if_absent(std::string_view key, std::string_view content,
@@ -195,7 +234,8 @@ Result<std::string> S3Store::put(std::string_view key, std::string_view content,
                                  Time deadline) {
   HttpRequest request{"PUT", target_of(key), {}, content};
   if (!condition.first.empty()) request.headers.push_back(std::move(condition));
-  Result<HttpAnswer> answer = send(std::move(request), runtime, deadline - runtime.now());
+  Result<HttpAnswer> answer =
+      send(std::move(request), runtime, deadline - runtime.now(), Repeat::kNo);
   if (answer.has_error()) return std::move(answer).error();
   const Result<Created> put = created_of(*answer, where());
   if (put.has_error()) return put.error();
@@ -205,7 +245,7 @@ Result<std::string> S3Store::put(std::string_view key, std::string_view content,
 
 Result<void> S3Store::remove(std::string_view key, Runtime& runtime, Time deadline) {
   const Result<HttpAnswer> answer =
-      send({"DELETE", target_of(key), {}, {}}, runtime, deadline - runtime.now());
+      send({"DELETE", target_of(key), {}, {}}, runtime, deadline - runtime.now(), Repeat::kNo);
   if (answer.has_error()) return answer.error();
   if (is_gone(*answer)) return {};
   return problem_of(*answer, where());
@@ -248,7 +288,7 @@ Result<std::vector<S3Object>> S3Store::list_whole(std::string_view kind, std::st
   std::set<std::string> pages;
   std::string next;
   do {
-    const std::string target = fmt::format("/{}?{}&prefix={}{}", bucket_.name, kind,
+    const std::string target = fmt::format("{}?{}&prefix={}{}", path_of({}), kind,
                                            percent_encode(prefix, Slashes::kEncode), next);
     const Result<HttpAnswer> answer =
         send({"GET", target, {}, {}}, runtime,
@@ -280,7 +320,7 @@ Result<void> S3Store::remove_whole(std::string_view prefix,
     });
   };
   if (!keeps_versions_) {
-    const Result<HttpAnswer> answer = ask("GET", fmt::format("/{}?versioning", bucket_.name));
+    const Result<HttpAnswer> answer = ask("GET", path_of({}) + "?versioning");
     if (answer.has_error()) return answer.error();
     keeps_versions_ = answer->status == 200 && keeps_versions(answer->body);
   }
@@ -291,8 +331,7 @@ Result<void> S3Store::remove_whole(std::string_view prefix,
   if (objects.has_error()) return objects.error();
   for (const S3Object& one : *objects) {
     if (spares(one.key)) continue;
-    std::string target =
-        fmt::format("/{}/{}", bucket_.name, percent_encode(one.key, Slashes::kKeep));
+    std::string target = path_of(one.key);
     if (!one.version.empty()) {
       target += "?versionId=" + percent_encode(one.version, Slashes::kEncode);
     }

@@ -24,6 +24,8 @@ struct S3Bucket {
   std::string authority{};  // HOST:PORT
   std::string name{};
   S3Credentials credentials{};
+  std::shared_ptr<const TlsContext> tls{};  // null: plain HTTP
+  bool is_virtual_host = false;             // the bucket is named in the host, not in the path
 };
 
 /// All our keys in a bucket are below it.
@@ -51,10 +53,12 @@ struct S3Content {
 /// with 409 is sent again, as S3 asks for ("retry the upload"): nothing came of it. And one that is
 /// refused because the key is taken looks at what is there: a proxy that lost an answer repeats a
 /// PUT, and then it is our own.
+///
+/// When the store throttles a request, the call pauses and sends it again. `put` and `remove` only
+/// pause: their first copy may have been applied, and a second one could undo a later write.
 class S3Store final : public ObjectStore {
  public:
-  explicit S3Store(S3Bucket bucket)
-      : bucket_(std::move(bucket)), origin_(HttpServer{bucket_.authority, {}}) {}
+  explicit S3Store(S3Bucket bucket);
 
   /// From here on calls with `runtime`, a client's, go this way.
   void send_through(const Runtime& runtime, HttpServer way);
@@ -89,11 +93,19 @@ class S3Store final : public ObjectStore {
   [[nodiscard]] Result<void> forget(std::string_view prefix) override;
 
   [[nodiscard]] const S3Bucket& bucket() const { return bucket_; }
+  /// Where requests go, with the bucket's name in the host if that is its style.
+  [[nodiscard]] const HttpServer& destination() const { return origin_.destination(); }
+  /// As HttpOrigin::explain.
+  [[nodiscard]] std::string explain(const Error& error) { return origin_.explain(error); }
 
  private:
+  enum class Repeat : bool { kNo, kIfThrottled };
   [[nodiscard]] Result<HttpAnswer> send(HttpRequest request, const Runtime& runtime,
-                                        std::chrono::nanoseconds limit);
+                                        std::chrono::nanoseconds limit,
+                                        Repeat repeat = Repeat::kIfThrottled);
   [[nodiscard]] HttpOrigin& origin_of(const Runtime& runtime);
+  /// The target of a request for `object`, a whole key; for the bucket itself if that is empty.
+  [[nodiscard]] std::string path_of(std::string_view object) const;
   [[nodiscard]] std::string target_of(std::string_view key) const;
   [[nodiscard]] std::string where() const;
   /// What a create comes to whose key is taken: by somebody else, or by `content` of ours, which

@@ -1,6 +1,8 @@
 #include "harness/proxy/endpoint.h"
 
+#include <arpa/inet.h>
 #include <fmt/format.h>
+#include <netinet/in.h>
 
 #include <charconv>
 
@@ -50,6 +52,22 @@ Attempt<Endpoint> parse_endpoint(std::string_view text, std::string_view default
     return no_endpoint(text, "the port is no number from 0 to 65535");
   }
   return endpoint;
+}
+
+bool is_localhost(std::string_view host) {
+  return host == "localhost" || host.ends_with(".localhost");
+}
+
+bool is_loopback(const std::string& host) {
+  constexpr unsigned kLoopbackNet = 127;
+  if (in_addr v4{}; ::inet_pton(AF_INET, host.c_str(), &v4) == 1) {
+    return ntohl(v4.s_addr) >> 24U == kLoopbackNet;
+  }
+  if (in6_addr v6{}; ::inet_pton(AF_INET6, host.c_str(), &v6) == 1) {
+    return IN6_IS_ADDR_LOOPBACK(&v6) ||
+           (IN6_IS_ADDR_V4MAPPED(&v6) && v6.s6_addr[12] == kLoopbackNet);
+  }
+  return is_localhost(host);
 }
 
 std::string to_string(const Endpoint& endpoint) {

@@ -26,6 +26,12 @@ inline constexpr std::string_view kLoopback = "127.0.0.1";
 /// `text` for a message, without what stands in front of an '@': a name, and maybe a password.
 [[nodiscard]] std::string without_secret(std::string_view text);
 
+/// Whether `host` is localhost or a name below it, which mean loopback (RFC 6761).
+[[nodiscard]] bool is_localhost(std::string_view host);
+
+/// Whether `host` is such a name or a loopback address. No name is looked up.
+[[nodiscard]] bool is_loopback(const std::string& host);
+
 /// The text that parses to `endpoint`.
 [[nodiscard]] std::string to_string(const Endpoint& endpoint);
 

@@ -44,10 +44,18 @@ void Connection::begin(bool nowhere) {
     side(Direction::kRequests).lane.treat(deaf, now);
     return read(Direction::kRequests);
   }
+  connect(0);
+}
+
+void Connection::connect(std::size_t index) {
   tcp::socket& server = side(Direction::kAnswers).from;
-  server.async_connect(link_.to(), [self = shared_from_this()](const error_code& error) {
+  error_code ignored;  // of the socket of an attempt that failed
+  server.close(ignored);
+  const tcp::endpoint& address = link_.addresses()[index];
+  server.async_connect(address, [self = shared_from_this(), index](const error_code& error) {
     const std::lock_guard lock(self->link_.shared().mutex);
     if (self->ended_) return;
+    if (error && index + 1 < self->link_.addresses().size()) return self->connect(index + 1);
     if (error) {
       self->record_.effects.unreachable = 1;
       self->end(Ending::kReset, fmt::format("the server {} could not be reached: {}",

@@ -89,6 +89,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   [[nodiscard]] Side& other(Direction direction) {
     return sides_[1 - static_cast<std::size_t>(direction)];
   }
+  /// Tries the server's addresses from `index` on.
+  void connect(std::size_t index);
   void read(Direction direction);
   void flush(Direction direction);
   void wrote(Direction direction);

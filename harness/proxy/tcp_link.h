@@ -18,6 +18,9 @@ namespace causalcheck::tcp_proxy {
 class TcpLink final : public ProxyLink {
  public:
   TcpLink(Shared& shared, std::uint64_t seed, tcp::endpoint to, Endpoint leads_to)
+      : TcpLink(shared, seed, std::vector{std::move(to)}, std::move(leads_to)) {}
+  /// For a server with several addresses, which each connection tries in this order.
+  TcpLink(Shared& shared, std::uint64_t seed, std::vector<tcp::endpoint> to, Endpoint leads_to)
       : shared_(shared),
         seed_(seed),
         to_(std::move(to)),
@@ -39,7 +42,8 @@ class TcpLink final : public ProxyLink {
   // For the connections, under the lock.
   [[nodiscard]] Shared& shared() const { return shared_; }
   [[nodiscard]] std::uint64_t seed() const { return seed_; }
-  [[nodiscard]] const tcp::endpoint& to() const { return to_; }
+  [[nodiscard]] const tcp::endpoint& to() const { return to_.front(); }
+  [[nodiscard]] const std::vector<tcp::endpoint>& addresses() const { return to_; }
   [[nodiscard]] bool stands_still() const { return state_ == LinkState::kHalfOpen; }
   [[nodiscard]] const StreamFault& fault_of(Direction direction) const {
     return faults_[static_cast<std::size_t>(direction)];
@@ -65,7 +69,7 @@ class TcpLink final : public ProxyLink {
 
   Shared& shared_;
   const std::uint64_t seed_;
-  const tcp::endpoint to_;
+  const std::vector<tcp::endpoint> to_;
   const Endpoint leads_to_;
   Endpoint listens_on_{};
   tcp::endpoint at_{};

@@ -10,6 +10,7 @@
 #include <mutex>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "harness/plan/split_mix.h"
 #include "harness/proxy/tcp_link.h"
@@ -17,11 +18,16 @@
 namespace causalcheck {
 namespace tcp_proxy {
 
-/// The first address of `endpoint`'s host.
-Result<tcp::endpoint> resolve(asio::io_context& io, const Endpoint& endpoint) {
+/// The addresses of `endpoint`'s host; at least one.
+Result<std::vector<tcp::endpoint>> resolve(asio::io_context& io, const Endpoint& endpoint) {
   error_code error;
   const auto address = asio::ip::make_address(endpoint.host, error);
-  if (!error) return tcp::endpoint(address, endpoint.port);
+  if (!error) return std::vector{tcp::endpoint(address, endpoint.port)};
+  // libcurl takes these names for loopback, and not every resolver does.
+  if (is_localhost(endpoint.host) && endpoint.host != "localhost") {
+    return std::vector{tcp::endpoint(asio::ip::address_v4::loopback(), endpoint.port),
+                       tcp::endpoint(asio::ip::address_v6::loopback(), endpoint.port)};
+  }
   tcp::resolver resolver(io);
   const auto found = resolver.resolve(endpoint.host, std::to_string(endpoint.port),
                                       tcp::resolver::numeric_service, error);
@@ -29,7 +35,7 @@ Result<tcp::endpoint> resolve(asio::io_context& io, const Endpoint& endpoint) {
     return Error(ErrorCode::kRejected,
                  fmt::format("the host \"{}\" is not found: {}", endpoint.host, error.message()));
   }
-  return found.begin()->endpoint();
+  return std::vector<tcp::endpoint>(found.begin(), found.end());
 }
 
 }  // namespace tcp_proxy
@@ -54,14 +60,15 @@ class TcpProxy::Impl {
   Impl& operator=(const Impl&) = delete;
 
   [[nodiscard]] Result<ProxyLink*> add(const Endpoint& listen, const Endpoint& to) {
-    const Result<tcp_proxy::tcp::endpoint> at = tcp_proxy::resolve(shared_.io, listen);
+    const auto at = tcp_proxy::resolve(shared_.io, listen);
     if (at.has_error()) return at.error();
-    const Result<tcp_proxy::tcp::endpoint> server = tcp_proxy::resolve(shared_.io, to);
+    const auto server = tcp_proxy::resolve(shared_.io, to);
     if (server.has_error()) return server.error();
     const std::lock_guard lock(shared_.mutex);
     auto link = std::make_unique<tcp_proxy::TcpLink>(
         shared_, split_mix(seed_ + kSplitMixGamma * (links_.size() + 1)), *server, to);
-    if (const Result<void> listens = link->listen(*at); listens.has_error()) return listens.error();
+    if (const Result<void> listens = link->listen(at->front()); listens.has_error())
+      return listens.error();
     links_.push_back(std::move(link));
     return links_.back().get();
   }

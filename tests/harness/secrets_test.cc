@@ -36,6 +36,9 @@ TEST(Secrets, AreHiddenAndComeBack) {
        "exec:a '{\"password\": \"#\", \"token\":\"%\"}'"},
       {"exec:a 'root:p@tcp(h)/db' 'UID=u;PWD=q;X=1'",
        "exec:a 'root:#@tcp(h)/db' 'UID=u;PWD=%;X=1'"},
+      {"exec:a -u app -p 5432 -p pw b", "exec:a -u app -p 5432 -p # b"},
+      {"exec:a -p 'two words' --user app", "exec:a -p '#' --user app"},
+      {"valkeys://pw@h:1", "valkeys://#@h:1"},
       {"exec:export TOKEN=t; a", "exec:export TOKEN=#; a"},
   };
   for (const auto& [spec, expected] : cases) {
@@ -52,7 +55,10 @@ TEST(Secrets, WhatIsNoneStays) {
         "exec:docker run image:tag@sha256:0a",
         "exec:BYPASS=x USE_TOKEN=1 PWD=/x a --password-file f",
         "exec:a --no-password db --token --fast", "exec:PASSWORD=$DB_PASS a db://u:${PW}@h",
-        "exec:a --password \"$(cat f)\"", "sync:@scope/engine.mjs", "redis?reads=feed"}) {
+        "exec:a --password \"$(cat f)\"",
+        "exec:docker run -u app -p 127.0.0.1:80:80/tcp -p $PORT -p {port} a",
+        "exec:cargo run -p store", "exec:mkdir -p data && a -u app",
+        "exec:python3 -u a.py -p prefix", "sync:@scope/engine.mjs", "redis?reads=feed"}) {
     EXPECT_EQ(mask_secrets(spec), spec);
   }
 }

@@ -17,11 +17,13 @@ if(NOT CAUSALCHECK_SANITIZE)
 endif()
 
 # Tests in Python, of the program from outside. The script `nightly` runs the other ones of this folder.
+causalcheck_add_python_test(adapters/remote_test.py)
 causalcheck_add_python_test(libraries/libraries_test.py)
 causalcheck_add_python_test(libraries/methods_test.py)
 causalcheck_add_python_test(libraries/sync_skeleton_test.py)
 causalcheck_add_python_test(exec/passwords_test.py)
 causalcheck_add_python_test(package/setup_test.py)
+causalcheck_add_python_test(exec/revisions_test.py)
 causalcheck_add_python_test(package/described_test.py)
 causalcheck_add_python_test(shards/shards_test.py)
 causalcheck_add_python_test(shards/subjects_test.py)

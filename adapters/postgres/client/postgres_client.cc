@@ -43,7 +43,7 @@ Result<PostgresConnection*> PostgresClient::connect(Line& line, Time deadline) {
                                           : nodes_.open(line.role, way_, real(limit));
     if (made.has_value()) {
       line.connection.emplace(*std::move(made));
-    } else if (!backoff.sleep(runtime_, limit)) {
+    } else if (made.error().code == ErrorCode::kRejected || !backoff.sleep(runtime_, limit)) {
       return made.error();
     }
   }

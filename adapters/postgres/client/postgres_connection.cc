@@ -11,6 +11,8 @@
 #include <utility>
 #include <vector>
 
+#include "adapters/remote/clear_text.h"
+
 namespace causalcheck {
 namespace {
 
@@ -69,6 +71,37 @@ bool is_rolled_back(std::string_view state) {
          std::find(kClasses.begin(), kClasses.end(), state.substr(0, 2)) != kClasses.end();
 }
 
+// libpq gives the SQLSTATE of a failed connection only in a verbose message: "FATAL:  28P01: ...".
+// Class 28 is a refused login, 3D000 an unknown database, 42501 a missing privilege.
+bool is_login_refused(const PGconn* connection) {
+  const std::string_view message = PQerrorMessage(connection);
+  const auto has = [message](std::string_view state) {
+    return message.find(state) != message.npos;
+  };
+  return PQconnectionNeedsPassword(connection) != 0 || has(":  28000: ") || has(":  28P01: ") ||
+         has(":  3D000: ") || has(":  42501: ");
+}
+
+// A verbose message without the lines that point into the server's source.
+std::string without_locations(std::string message) {
+  for (std::size_t at = 0; (at = message.find("\nLOCATION:", at)) != std::string::npos;) {
+    message.erase(at, message.find('\n', at + 1) - at);
+  }
+  return one_line(message.c_str());
+}
+
+// Only the server's answer tells whether there is TLS and whether a password is asked for.
+void warn_of_clear_login(PGconn* connection) {
+  if (PQstatus(connection) == CONNECTION_BAD || PQconnectionUsedPassword(connection) == 0 ||
+      PQsslInUse(connection) != 0 || PQgssEncInUse(connection) != 0) {
+    return;
+  }
+  const std::string_view port = PQport(connection);
+  Endpoint server{PQhostaddr(connection), 0};
+  std::from_chars(port.data(), port.data() + port.size(), server.port);
+  warn_of_clear_text(server, "the password or its hash", "add sslmode=verify-full");
+}
+
 }  // namespace
 
 std::string_view PostgresRows::bytes(int row, int column) const {
@@ -115,11 +148,12 @@ Result<PostgresConnection> PostgresConnection::open(const PostgresAddress& addre
   words.add("user", address.user);
   words.add("dbname", address.database);
   words.add("application_name", name);
+  for (const auto& [key, value] : address.parameters) words.add(key.c_str(), value);
   // No settings here: a pooler refuses them, or takes them and drops them. Each transaction brings
   // its own (PostgresTables).
   if (address.ours) {
     words.add("options", no_options);
-    words.add("hostaddr", address.host);
+    if (!address.parameters.contains("hostaddr")) words.add("hostaddr", address.host);
     words.add("target_session_attrs", any);
     words.add("channel_binding", disable);
     words.add("sslmode", disable);
@@ -129,21 +163,29 @@ Result<PostgresConnection> PostgresConnection::open(const PostgresAddress& addre
   words.values.push_back(nullptr);
   PostgresConnection made(PQconnectStartParams(words.keys.data(), words.values.data(), 0));
   const auto failed = [&](std::string_view why) {
-    return Error(ErrorCode::kUnavailable,
+    return Error(made.get() != nullptr && is_login_refused(made.get()) ? ErrorCode::kRejected
+                                                                       : ErrorCode::kUnavailable,
                  fmt::format("no connection to {} port {}: {}", address.host, address.port, why));
   };
   if (made.get() == nullptr) return failed("out of memory");
+  const PGVerbosity verbosity = PQsetErrorVerbosity(made.get(), PQERRORS_VERBOSE);
   PostgresPollingStatusType status = PGRES_POLLING_WRITING;
   while (PQstatus(made.get()) != CONNECTION_BAD && status != PGRES_POLLING_OK) {
     if (status == PGRES_POLLING_FAILED) break;
     const short events = status == PGRES_POLLING_READING ? POLLIN : POLLOUT;
     if (!wait(PQsocket(made.get()), events, until)) return failed("no answer in time");
     status = PQconnectPoll(made.get());
+    warn_of_clear_login(made.get());
   }
-  if (PQstatus(made.get()) != CONNECTION_OK) return failed(one_line(PQerrorMessage(made.get())));
+  if (PQstatus(made.get()) != CONNECTION_OK)
+    return failed(without_locations(PQerrorMessage(made.get())));
+  PQsetErrorVerbosity(made.get(), verbosity);
   if (PQsetnonblocking(made.get(), 1) != 0) return failed("libpq refuses not to block");
   return made;
 }
+
+std::string PostgresConnection::host_address() const { return PQhostaddr(get()); }
+std::string PostgresConnection::password() const { return PQpass(get()); }
 
 bool PostgresConnection::is_idle() const {
   return !is_broken() && PQtransactionStatus(get()) == PQTRANS_IDLE;

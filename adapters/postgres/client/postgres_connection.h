@@ -61,7 +61,8 @@ class PostgresRows {
 /// Used by one thread at a time. Move-only.
 class PostgresConnection {
  public:
-  /// Connects. Errors: kUnavailable, with the server's reason.
+  /// Connects. Errors, with the reason: kRejected when the server refuses the login, so that
+  /// another try is of no use; else kUnavailable.
   [[nodiscard]] static Result<PostgresConnection> open(const PostgresAddress& address,
                                                        PostgresClock::time_point until);
 
@@ -80,6 +81,10 @@ class PostgresConnection {
   [[nodiscard]] bool is_still_there();
   /// It is of no use any more.
   [[nodiscard]] bool is_broken() const { return broken_ || PQstatus(get()) != CONNECTION_OK; }
+
+  /// The numeric address that it reached, and the password that libpq found for it; may be empty.
+  [[nodiscard]] std::string host_address() const;
+  [[nodiscard]] std::string password() const;
 
   /// Which state of the servers it was made in; see PostgresNodes.
   std::uint64_t epoch = 0;

@@ -37,24 +37,35 @@ Result<PostgresConnection> PostgresNodes::take(PostgresRole role, PostgresClock:
     epoch = epoch_;
   }
   Result<PostgresConnection> made = PostgresConnection::open(where, until);
-  if (made.has_value()) made->epoch = epoch;
+  if (made.has_error()) return made;
+  made->epoch = epoch;
+  const std::scoped_lock lock(mutex_);
+  if (epoch == epoch_) {
+    place(role).host_address = made->host_address();
+    place(role).password = made->password();
+  }
   return made;
 }
 
 Result<PostgresConnection> PostgresNodes::open(PostgresRole role, const PostgresWay& way,
                                                PostgresClock::time_point until) const {
   PostgresAddress where;
+  Endpoint server;
   {
     const std::scoped_lock lock(mutex_);
     const Place& from = places_[static_cast<std::size_t>(role)];
     if (from.is_down) return Error(ErrorCode::kUnavailable, "the server is down");
     where = from.address;
+    server.host = from.host_address.empty() ? where.host : from.host_address;
+    // libpq would search the password file for the port of the proxy.
+    where.parameters["password"] = from.password;
   }
   // The settings have seen to it that the port is one.
-  const Endpoint server{where.host, static_cast<std::uint16_t>(std::stoul(where.port))};
+  server.port = static_cast<std::uint16_t>(std::stoul(where.port));
   const Result<Endpoint> leads = way.routes->route(way.client, server);
   if (leads.has_error()) return leads.error();
-  where.host = leads->host;
+  // The host stays, for the certificate is checked against it.
+  where.parameters["hostaddr"] = leads->host;
   where.port = std::to_string(leads->port);
   return PostgresConnection::open(where, until);
 }

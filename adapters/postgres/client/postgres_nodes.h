@@ -32,8 +32,8 @@ class PostgresNodes {
   /// Whoever has `role` is down, until the next `move`: nobody tries to connect to it.
   void down(PostgresRole role);
 
-  /// A connection to whoever has `role`, made unless there is one to spare. Errors: kUnavailable,
-  /// at once when it is down.
+  /// A connection to whoever has `role`, made unless there is one to spare. Errors: as
+  /// PostgresConnection::open; kUnavailable at once when it is down.
   [[nodiscard]] Result<PostgresConnection> take(PostgresRole role, PostgresClock::time_point until);
   /// A new one by `way`, which is not given back. Errors: the same.
   [[nodiscard]] Result<PostgresConnection> open(PostgresRole role, const PostgresWay& way,
@@ -48,6 +48,9 @@ class PostgresNodes {
     PostgresAddress address{};
     bool is_down = false;
     std::vector<PostgresConnection> spare{};
+    // Of the last connection that went straight to the server; empty before the first.
+    std::string host_address{};
+    std::string password{};
   };
   [[nodiscard]] Place& place(PostgresRole role) { return places_[static_cast<std::size_t>(role)]; }
 

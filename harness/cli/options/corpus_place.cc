@@ -90,7 +90,7 @@ Attempt<std::string> fetch_corpus(const std::string& place, const std::string& o
   if (!names_bucket(place)) return place;
   const Result<std::unique_ptr<ObjectStore>> bucket = open_bucket(place);
   if (!bucket) return Refusal::because(bucket.error().text);
-  std::string name = place;
+  std::string name = place.substr(0, place.find('?'));
   std::replace(name.begin(), name.end(), '/', '_');
   std::replace(name.begin(), name.end(), ':', '_');
   std::string folder = (fs::path(out) / "copies-of-buckets" / name).string();
