@@ -348,6 +348,8 @@ class SimulatedS3 {
       for await (const part of request.body?.[Symbol.asyncIterator] ? request.body : [request.body ?? '']) parts.push(Buffer.from(part));
       const sent = {method: request.method, url: `http://${request.hostname}${request.path}?${query}`, headers, body: Buffer.concat(parts)};
       const response = await abortable(() => this.#send(sent, where, socketError), abortSignal);
+      // The SDK pipes other bodies without passing errors on, so a cut there would show as a hang.
+      if (response.isCut && !(response.headers['accept-ranges'] && response.body.length > 0)) throw socketError('truncate');
       const body = Readable.from(bodyOf(response, () => socketError('truncate')), {objectMode: false});
       return {response: {statusCode: response.status, headers: response.headers, body}};
     },

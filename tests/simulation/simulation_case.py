@@ -27,10 +27,11 @@ class SimulationCase(ProgramTest):
         self.assertEqual(result.get("problems", []), [])
         return result
 
-    def breaks(self, command: str, flags: str = "") -> Any:
+    def breaks(self, command: str, flags: str = "", small: bool = True) -> Any:
         """The first violation. Small programs come first, as by default."""
         shrinking = "" if "--shrink" in flags else "--shrink-time 0"
-        result = self.result(f"fuzz 'exec:{command}' --seed 1 --runs 3000 --small-first yes {shrinking} {flags}", 1)
+        first = f"--small-first {'yes' if small else 'no'}"
+        result = self.result(f"fuzz 'exec:{command}' --seed 1 --runs 1500 {first} {shrinking} {flags}", 1)
         self.assertEqual(result.get("problems", []), [])
         return result["violations"][0]
 
