@@ -67,7 +67,7 @@ function gated(object, {reads = [], writes = [], lists = [], error = networkErro
     for (const name of names) {
       const method = Reflect.get(object, name);
       if (typeof method !== 'function') throw new TypeError(`gated: the object has no method ${name}`);
-      const iterates = method[Symbol.toStringTag] === 'AsyncGeneratorFunction' && kind === 'read';
+      const iterates = Reflect.get(method, Symbol.toStringTag) === 'AsyncGeneratorFunction' && kind === 'read';
       methods.set(name, gatedMethod(object, name, iterates ? 'list' : kind, error));
     }
   }

@@ -64,8 +64,9 @@ class _Request:
     def __init__(self, method: str, url: str, headers: Mapping[str, str], body: bytes) -> None:
         parts = urlsplit(url)
         in_host = re.match(r"(.+)\.(s3[.-]|\w+\.r2\.)", parts.netloc)
-        self.bucket, _, key = (in_host[1] + parts.path if in_host else parts.path[1:]).partition("/")
-        self.method, self.key = method, unquote(key)
+        place: str = in_host[1] + parts.path if in_host else parts.path[1:]
+        bucket, _, key = place.partition("/")
+        self.method, self.bucket, self.key = method, bucket, unquote(key)
         self.query = dict(parse_qsl(parts.query, keep_blank_values=True))
         self.headers = {name.lower(): value for name, value in headers.items()}
         self.body = _without_chunks(body) if "aws-chunked" in self.headers.get("content-encoding", "") else body
@@ -348,7 +349,7 @@ class SimulatedS3:
     def attach(self, client: Any) -> Any:
         """Answers the requests of a boto3 client, and returns it. In a coroutine, call it with `asyncio.to_thread`."""
         wrapped = importlib.import_module("botocore.awsrequest").AWSResponse
-        closed = importlib.import_module("botocore.exceptions").ConnectionClosedError
+        closed: Callable[..., BaseException] = importlib.import_module("botocore.exceptions").ConnectionClosedError
 
         def send(request: Any, **_: object) -> Any:
             body = request.body.read() if hasattr(request.body, "read") else request.body or b""

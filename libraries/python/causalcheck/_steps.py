@@ -154,7 +154,7 @@ class Runs:
 
     def freely(self, work: Any) -> Generator[None, None, asyncio.Future[Any]]:
         """Runs `work` outside a run: gates are open, and timers fire at once."""
-        future = asyncio.ensure_future(work, loop=self.loop)
+        future: asyncio.Future[Any] = asyncio.ensure_future(work, loop=self.loop)
         yield
         for _ in range(_FREE_PASSES):
             if future.done() or (self.loop.timer_us is None and not self.loop.outside()):
@@ -181,7 +181,7 @@ class Runs:
         adapter = self.adapter = _Adapter(store, _TurnCaller(None, _is_async(store)), False, self.declaration)
         adapter.hello["in_turn"] = True  # it answers in the thread that calls it
         adapter.answers.close()
-        adapter.answers = self.responses  # type: ignore[assignment]
+        adapter.answers = self.responses
         return adapter
 
     def end_run(self) -> Generator[None, None, None]:
@@ -193,14 +193,14 @@ class Runs:
         if adapter is None or not (_has(adapter.store, "close") or _has(adapter.store, "connect")):
             return
 
-        def close() -> None:
+        def close(adapter: _Adapter) -> None:
             for session in adapter.sessions.values():
                 adapter.disconnect(session)
             if _has(adapter.store, "close"):
                 self.closed = adapter.store
                 adapter.call(adapter.store, "close")
 
-        closed = yield from self.freely(self.loop.run_in_executor(None, close))
+        closed = yield from self.freely(self.loop.run_in_executor(None, close, adapter))
         if closed.done() and not closed.cancelled() and closed.exception():
             self.warn(f"close failed at the end of a run: {closed.exception()!r}")
         self.loop.cancel_all()

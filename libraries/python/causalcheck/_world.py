@@ -217,7 +217,7 @@ _entropy = random.Random(0)
 
 
 def _virtual_datetime() -> type:
-    real = datetime.datetime
+    real: Any = datetime.datetime
 
     class Meta(type):
         def __instancecheck__(cls, instance: object) -> bool:
