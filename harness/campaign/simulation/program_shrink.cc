@@ -25,14 +25,19 @@ constexpr std::uint32_t kOtherCallsMax = 5;
 class RandomSchedule final : public Guide {
  public:
   explicit RandomSchedule(Choices& draws)
-      : draws_(draws), fault_one_in_(4U << draws.next(3)), faults_left_(1 + draws.next(2)) {}
+      : draws_(draws),
+        fault_one_in_(4U << draws.next(3)),
+        faults_left_(1 + draws.next(2)),
+        begins_alone_(draws.next(2) == 0) {}
 
   void run_begins(std::string_view) override {}
   void program_begins() override { is_guided_ = true; }
   void program_ends() override { is_guided_ = false; }
   void touched(const Touches&) override {}
   void falls_asleep() override {}
-  void call_begins() override { switch_permille_ = kSwitchPermilles[draws_.next(4)]; }
+  void call_begins() override {
+    switch_permille_ = std::exchange(begins_alone_, false) ? 0 : kSwitchPermilles[draws_.next(4)];
+  }
   void call_ends() override { switch_permille_ = kAlways; }
   void pause_may_follow() override { next_ = Draw::kPause; }
   void fault_may_strike(FaultSet kinds) override {
@@ -43,7 +48,9 @@ class RandomSchedule final : public Guide {
   std::uint32_t pick(std::span<const std::uint32_t> fibers) override {
     if (!is_guided_) return 0;
     auto index = static_cast<std::uint32_t>(std::ranges::find(fibers, fiber_) - fibers.begin());
-    if (index == fibers.size() || draws_.chance(switch_permille_)) {
+    if (index == fibers.size() && begins_alone_) {
+      index = static_cast<std::uint32_t>(std::ranges::min_element(fibers) - fibers.begin());
+    } else if (index == fibers.size() || draws_.chance(switch_permille_)) {
       index = draws_.next(static_cast<std::uint32_t>(fibers.size()));
     }
     fiber_ = fibers[index];
@@ -70,8 +77,9 @@ class RandomSchedule final : public Guide {
   Choices& draws_;
   const std::uint32_t fault_one_in_;
   std::uint32_t faults_left_;
+  bool begins_alone_;  // the first call of the first client, which often sets up the rest
   bool is_guided_ = false;
-  std::uint32_t fiber_ = 0;
+  std::uint32_t fiber_ = UINT32_MAX;
   std::uint32_t switch_permille_ = kAlways;
   Draw next_ = Draw::kOther;
   FaultSet kinds_{};
@@ -82,13 +90,31 @@ struct FailingCall {
   std::string client{};
   TopicId topic = 0;
   ListedCall::Kind kind = ListedCall::Kind::kRead;
-  bool is_named = false;  // by the violation
+  bool is_named = false;  // by the violation, or a source of one that is
 };
+
+/// Adds to `named` what they build on: the write of each value that one reads or expects, and the
+/// call by which a client came to know what it expects.
+void add_sources(const History& history, std::set<OperationIndex>& named) {
+  const std::vector<Operation>& all = history.operations;
+  for (const OperationIndex i : std::set(named)) {
+    const Operation& call = all[i];
+    const MessageId value = call.is_write() ? call.expected : call.message;
+    if (value == kNothing || value == kNoCondition) continue;
+    bool seeks_own = call.is_write();
+    for (OperationIndex k = i; k-- > 0;) {
+      if (all[k].message != value) continue;
+      const bool is_own = all[k].client == call.client && std::exchange(seeks_own, false);
+      if (is_own || all[k].is_write()) named.insert(k);
+    }
+  }
+}
 
 /// Those on the topics of `violation`.
 std::vector<FailingCall> calls_around(const Violation& violation, const History& history) {
   std::set<OperationIndex> named(violation.operations.begin(), violation.operations.end());
   for (const Clause& clause : violation.chain) named.insert(clause.learned_from);
+  add_sources(history, named);
   std::set<TopicId> topics;
   for (const OperationIndex i : named) topics.insert(history.operations[i].topic);
   std::vector<FailingCall> calls;
@@ -123,7 +149,8 @@ CallProgram some_of(const std::vector<FailingCall>& calls, std::uint32_t too_man
     last_named = i;
     if (draws.next(8) != 0) taken.insert(i);
   }
-  for (std::uint32_t more = draws.next(kOtherCallsMax + 1); more > 0; --more) {
+  const std::uint32_t others = draws.next(2) == 0 ? 0 : 1 + draws.next(kOtherCallsMax);
+  for (std::uint32_t more = others; more > 0; --more) {
     taken.insert(draws.next(draws.next(4) == 0 ? count : last_named + 1));
   }
   while (taken.size() >= too_many) {

@@ -1,9 +1,10 @@
-// node baerly.mjs plain|update|insert|log [PACKAGE]: baerly-storage over its own S3 client. Each key is a collection.
-// `update` and `insert` add that kind of conditional write; `log` shows the entries that its commits leave in S3.
-import {simulate, Rejected, SimulatedS3} from 'causalcheck/simulation';
+// node baerly.mjs plain|update|insert|log [PACKAGE]: baerly-storage. Each key is a collection.
+// `plain` and `log` go through its own S3 client, and `log` shows the entries that its commits leave there.
+// `update` and `insert` add that kind of conditional write, over its storage in memory.
+import {simulate, gated, Rejected, SimulatedS3} from 'causalcheck/simulation';
 
 const [how, name = '@gusto/baerly-storage'] = process.argv.slice(2);
-const {Db} = await import(name);
+const {Db, MemoryStorage} = await import(name);
 const {S3HttpStorage} = await import(`${name}/s3`);
 
 const unlessConflict = (promise) => promise.then(() => true, (error) => (error.code === 'Conflict' ? false : Promise.reject(error)));
@@ -40,7 +41,9 @@ function log(rows, s3) {
 
 simulate(() => {
   const s3 = new SimulatedS3();
-  const storage = new S3HttpStorage({endpoint: s3.endpoint, bucket: 'bucket', fetch: s3.fetch});
+  const storage = how === 'plain' || how === 'log'
+    ? new S3HttpStorage({endpoint: s3.endpoint, bucket: 'bucket', fetch: s3.fetch})
+    : gated(new MemoryStorage(), {reads: ['get'], writes: ['put', 'delete'], lists: ['list']});
   const rows = (key) => Db.create({storage, app: 'a', tenant: 't'}).collection(key);
   return how === 'log' ? log(rows, s3) : keys(rows);
 }, {isolated: true, ...(how === 'log' && {retries: 'none'})});
