@@ -1,6 +1,7 @@
 #include "harness/campaign/summary_text.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <chrono>
 
@@ -140,20 +141,25 @@ std::string not_tested_lines(const CampaignSummary& summary) {
   return text;
 }
 
-std::string checked_text(const CampaignSummary& summary) {
+std::string checked_lines(const CampaignSummary& summary) {
   std::vector<Guarantee> checked;
   for (const Guarantee id : all_guarantees()) {
     if (summary[id].answer() == Answer::kHolds && summary[id].runs_could_fail > 0) {
       checked.push_back(id);
     }
   }
-  FaultSet hit;
-  for (std::size_t i = 0; i < kFaultKindCount; ++i) {
-    if (summary.faults[i].hit > 0) hit.insert(static_cast<FaultKind>(i));
+  std::vector<std::string> hit;
+  for (const auto& [name, tally] : summary.asked_faults()) {
+    if (tally.hit > 0) hit.push_back(name);
   }
-  return fmt::format("holds in {}, {}\n  {:<20} {}\n  {:<20} {}\n{}", counted(summary.runs, "run"),
-                     counted(summary.events, "event"), "checked", listed(checked), "faults",
-                     hit.empty() ? "none" : to_string(hit), not_tested_lines(summary));
+  return fmt::format("  {:<20} {}\n  {:<20} {}\n", "checked", listed(checked), "faults",
+                     hit.empty() ? "none" : fmt::format("{}", fmt::join(hit, ", ")));
+}
+
+std::string checked_text(const CampaignSummary& summary) {
+  return fmt::format("holds in {}, {}\n", counted(summary.runs, "run"),
+                     counted(summary.events, "event")) +
+         checked_lines(summary) + not_tested_lines(summary);
 }
 
 std::string rate_text(std::uint32_t ppm) { return fmt::format("{}%", ppm / 10'000.0); }

@@ -19,6 +19,9 @@ struct Untested {
 /// The same as indented lines, each beginning with "not tested".
 [[nodiscard]] std::string not_tested_lines(const CampaignSummary& summary);
 
+/// Two indented lines: the guarantees that could have broken and held, and the faults that hit.
+[[nodiscard]] std::string checked_lines(const CampaignSummary& summary);
+
 /// In a few lines: how many runs there were, which guarantees they checked, and what they did not
 /// test.
 [[nodiscard]] std::string checked_text(const CampaignSummary& summary);

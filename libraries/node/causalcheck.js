@@ -85,7 +85,8 @@ function declared(store, declaration) {
     // Topics are followed one by one, so a feed says nothing of the order across them.
     const reads = declaration.reads ?? (store.subscribe || declaration.slots === 'none' ? 'feed' : 'latest');
     const feed = reads === 'feed' ? {reads, scope: 'topic'} : {};
-    return {protocol: 2, slots: 'contiguous', level: 'total', deletes: 'none', powers, ...feed};
+    const keeps = reads === 'latest' && declaration.slots === 'none' ? 'latest' : 'log';
+    return {protocol: 2, slots: 'contiguous', level: 'total', deletes: 'none', keeps, powers, ...feed};
   }
   throw new TypeError('serve(new MyStore()) needs an object with put and get, or with commit and read');
 }

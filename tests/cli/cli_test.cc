@@ -78,7 +78,7 @@ TEST_F(Program, KeepsACorpusOfWhatFailed) {
 }
 
 TEST_F(Program, ShowsTheQueuesOfABroadcastGroup) {
-  const Ran ran = run("fuzz broadcast --seed 1 --runs 20");
+  const Ran ran = run("fuzz broadcast --seed 1 --runs 20 --verbose");
   EXPECT_EQ(ran.exit_code, 0) << ran.output;
   EXPECT_THAT(ran.output, testing::ContainsRegex("hold-back  +[1-9][0-9]* held, up to [1-9]"));
   EXPECT_THAT(ran.output, testing::Not(HasSubstr("stalled  ")));
@@ -98,8 +98,17 @@ TEST_F(Program, ShowsTheQueuesOfABroadcastGroup) {
           .contains("holds"));
 }
 
-TEST_F(Program, FuzzesUnderFaultsAndSaysWhatTheyDid) {
+TEST_F(Program, SaysInAFewLinesWhatHolds) {
   const Ran ran = run("fuzz memory --faults light --seed 1 --runs 60");
+  EXPECT_EQ(ran.exit_code, 0) << ran.output;
+  EXPECT_THAT(ran.output, testing::ContainsRegex("checked +no-lost-writes, read-your-writes"));
+  EXPECT_THAT(ran.output, testing::ContainsRegex("faults +delay, drop-answer"));
+  EXPECT_THAT(ran.output, testing::ContainsRegex("not checked +delivery"));
+  EXPECT_LE(std::count(ran.output.begin(), ran.output.end(), '\n'), 16) << ran.output;
+}
+
+TEST_F(Program, FuzzesUnderFaultsAndSaysWhatTheyDid) {
+  const Ran ran = run("fuzz memory --faults light --seed 1 --runs 60 --verbose");
   EXPECT_EQ(ran.exit_code, 0) << ran.output;
   EXPECT_THAT(ran.output, HasSubstr("--faults delay,drop-answer")) << "the command says it all";
   EXPECT_THAT(ran.output, testing::ContainsRegex("delay +armed in [0-9]+ runs, fired [1-9]"));

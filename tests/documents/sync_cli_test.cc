@@ -92,7 +92,7 @@ class SyncModules : public SyncCommands {
 };
 
 TEST_F(SyncModules, ARightOneHoldsUnderAllFaults) {
-  expect("fuzz sync:toy.mjs --seed 1 --runs 3 --faults heavy", 0,
+  expect("fuzz sync:toy.mjs --seed 1 --runs 3 --faults heavy --verbose", 0,
          "refusal              armed in 3 runs, fired");
 }
 

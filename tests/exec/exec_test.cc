@@ -319,13 +319,15 @@ TEST_F(Changed, AnAnswerThatLacksWhatItHasToBringIsNoEmptyAnswer) {
 }
 
 TEST_F(Changed, AFeedIsAskedForNews) {
-  const Ran ran = fuzz_with(std::string(kFeed) + kReceive, "--seed 1 --runs 6 --topics 2");
+  const Ran ran =
+      fuzz_with(std::string(kFeed) + kReceive, "--seed 1 --runs 6 --topics 2 --verbose");
   EXPECT_EQ(ran.exit_code, 0) << ran.output;
   EXPECT_TRUE(has(ran.output, "delivery             holds  judged")) << ran.output;
 }
 
 TEST_F(Changed, AFeedMayPushItsNews) {
-  const Ran ran = fuzz_with(std::string(kFeed) + "PUSH = True", "--seed 1 --runs 6 --topics 2");
+  const Ran ran =
+      fuzz_with(std::string(kFeed) + "PUSH = True", "--seed 1 --runs 6 --topics 2 --verbose");
   EXPECT_EQ(ran.exit_code, 0) << ran.output;
   EXPECT_TRUE(has(ran.output, "delivery             holds  judged")) << ran.output;
 }

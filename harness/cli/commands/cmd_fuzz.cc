@@ -69,7 +69,7 @@ struct Tested {
 };
 
 /// In what the plans on `backend` vary. By default those on an adapter program vary in all that no
-/// flag fixes; a log keeps its one topic, since its adapter may have no other.
+/// flag fixes; a log that does not declare `keeps` has one topic, since it may have no other.
 Attempt<std::optional<Variety>> choose_variety(const FuzzArguments& a, const Backend& backend,
                                                const Declaration& checked) {
   const auto* const program = dynamic_cast<const SpeaksExec*>(&backend);
@@ -86,7 +86,8 @@ Attempt<std::optional<Variety>> choose_variety(const FuzzArguments& a, const Bac
   if (is_list && variety->events && a.events_given) {
     return Refusal::because("events cannot vary with --events; leave one out");
   }
-  if (keys_fixed || (a.vary.empty() && !keeps_only_latest(checked))) variety->keys = false;
+  const bool has_topics = keeps_only_latest(checked) || checked.keeps == Keeps::kLog;
+  if (keys_fixed || (a.vary.empty() && !has_topics)) variety->keys = false;
   if (a.events_given) variety->events = false;
   variety->keys_apart = program != nullptr && !program->declares_scope();
   variety->converges = program != nullptr && checked.reads == Reads::kLatest;
@@ -340,6 +341,7 @@ void add_fuzz(CLI::App& program, Action& action) {
       ->type_name("FILE");
   group("Output");
   command->add_flag("--json", a->json, "Print one JSON object");
+  command->add_flag("--verbose", a->verbose, "Print all statistics even if the campaign holds");
   command->add_option("--history", a->history, "Write the history of the first seed to this file")
       ->type_name("FILE");
   command->add_option("--junit", a->junit, "Write a JUnit report with one test case per guarantee")

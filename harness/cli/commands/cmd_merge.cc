@@ -75,7 +75,7 @@ void print_merged(const FuzzArguments& a, const CampaignOptions& options,
   print(shards_text(outcome.shards));
   if (!outcome.corpus.replays.empty())
     print('\n' + corpus_to_text("of the shards", outcome.corpus));
-  print_campaign(options, outcome);
+  print_campaign(a, options, outcome);
   if (!outcome.unwritten.empty()) return;
   print(fmt::format("page    {}/index.html\nJUnit   {}\n", a.html, a.junit));
   if (outcome.saved.empty()) return;
@@ -136,6 +136,8 @@ void add_merge(CLI::App& program, Action& action) {
                    "Add the failures to this corpus instead: a directory, or s3://HOST:PORT/BUCKET")
       ->type_name("DIR");
   command->add_flag("--json", a->files.json, "Print one JSON object");
+  command->add_flag("--verbose", a->files.verbose,
+                    "Print all statistics even if the campaign holds");
   command->footer(
       "  causalcheck fuzz sqlite --seeds 1..400 --shard 1/2 --out shards/1\n"
       "  causalcheck fuzz sqlite --seeds 1..400 --shard 2/2 --out shards/2\n"

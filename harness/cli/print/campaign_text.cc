@@ -71,6 +71,16 @@ std::string holds_text(const HoldTally& holds) {
   return text;
 }
 
+std::string long_fault_line(const LongFaultTally& tally) {
+  if (tally.faults == 0) return {};
+  return fmt::format("  {:<20} {}, {} of them at the leader, the longest {:.1f} s; {}\n",
+                     "long faults", grouped(tally.faults), grouped(tally.at_leader),
+                     std::chrono::duration<double>(tally.longest).count(),
+                     tally.leader_known == 0     ? "the leader was not known"
+                     : tally.leader_changes == 0 ? "no leader change"
+                                                 : counted(tally.leader_changes, "leader change"));
+}
+
 /// How each fault that was asked for fared.
 std::string fault_lines(const CampaignSummary& s) {
   std::string text;
@@ -80,15 +90,7 @@ std::string fault_lines(const CampaignSummary& s) {
         counted(tally.runs_armed, "run"), times(tally.fired), times(tally.hit),
         100 * per_run(tally.runs_hit, s));
   }
-  if (const LongFaultTally& tally = s.long_faults; tally.faults > 0) {
-    text +=
-        fmt::format("  {:<20} {}, {} of them at the leader, the longest {:.1f} s; {}\n",
-                    "long faults", grouped(tally.faults), grouped(tally.at_leader),
-                    std::chrono::duration<double>(tally.longest).count(),
-                    tally.leader_known == 0     ? "the leader was not known"
-                    : tally.leader_changes == 0 ? "no leader change"
-                                                : counted(tally.leader_changes, "leader change"));
-  }
+  text += long_fault_line(s.long_faults);
   return text.empty() ? text : "\n  faults\n" + text;
 }
 
@@ -108,15 +110,17 @@ std::string error_line(TimedCall call, std::string_view outcome, const CallError
 }
 
 /// How long calls took and what went wrong with them, where that was measured.
-std::string latency_lines(const CampaignSummary& s) {
+std::string latency_lines(const CampaignSummary& s, bool errors_only = false) {
   std::string text;
   for (std::size_t i = 0; i < kTimedCallCount; ++i) {
     const auto call = static_cast<TimedCall>(i);
     const CallTally& tally = s.latencies[i];
     if (tally.calls() == 0) continue;
-    text += fmt::format("  {:<20} p50 {}, p99 {}, of {}\n", fmt::format("{} took", to_string(call)),
-                        brief_time(tally.quantile(0.5)), brief_time(tally.quantile(0.99)),
-                        counted(tally.calls(), "call"));
+    if (!errors_only) {
+      text += fmt::format("  {:<20} p50 {}, p99 {}, of {}\n",
+                          fmt::format("{} took", to_string(call)), brief_time(tally.quantile(0.5)),
+                          brief_time(tally.quantile(0.99)), counted(tally.calls(), "call"));
+    }
     text += error_line(call, "failed", tally.failed) + error_line(call, "unknown", tally.unknown);
   }
   return text;
@@ -227,6 +231,34 @@ std::string engine_lines(const CampaignSummary& s) {
                      documents::kDoubledByMoves);
 }
 
+/// What a campaign that holds has tested. Errors are never left out.
+std::string brief_lines(const CampaignSummary& s) {
+  std::vector<Guarantee> unclaimed;
+  for (const Guarantee id : all_guarantees()) {
+    const std::string why = s.why_not(id);
+    if (!why.empty() && !goes_without_saying(why)) unclaimed.push_back(id);
+  }
+  std::string text = checked_lines(s) + long_fault_line(s.long_faults) + method_lines(s) +
+                     call_error_lines(s) + latency_lines(s, true);
+  if (s.holds.stalled > 0) text += holds_text(s.holds);
+  if (!unclaimed.empty()) text += fmt::format("  {:<20} {}\n", "not checked", listed(unclaimed));
+  return text + engine_lines(s);
+}
+
+/// The verdict of each guarantee.
+std::string guarantee_lines(const CampaignResult& result) {
+  const CampaignSummary& s = result.summary;
+  std::string text;
+  for (const Guarantee id : all_guarantees()) {
+    if (breaks_only_when_shrunk(result, id) && !s[id].is_known()) {
+      text += fmt::format("  {:<20} breaks in the shrunk run only\n", to_string(id));
+    } else if (!goes_without_saying(s.why_not(id))) {
+      text += guarantee_line(id, s, result.declared.promises);
+    }
+  }
+  return text;
+}
+
 /// "shrunk from 120 events to 6"
 std::string shrinking_text(const FoundViolation& found) {
   if (found.shrunk_events > found.events) {
@@ -292,7 +324,8 @@ std::string duration_text(std::chrono::nanoseconds time) {
   return fmt::format("{} h {} min", whole / 3600, whole % 3600 / 60);
 }
 
-std::string campaign_to_text(const CampaignOptions& options, const CampaignResult& result) {
+std::string campaign_to_text(const CampaignOptions& options, const CampaignResult& result,
+                             bool verbose) {
   const CampaignSummary& s = result.summary;
   const double seconds = seconds_of(result.elapsed);
   std::string text = fmt::format(
@@ -312,19 +345,15 @@ std::string campaign_to_text(const CampaignOptions& options, const CampaignResul
   }
   text += result.interrupted ? "; interrupted, what was found is kept\n\n" : "\n\n";
 
-  for (const Guarantee id : all_guarantees()) {
-    if (breaks_only_when_shrunk(result, id) && !s[id].is_known()) {
-      text += fmt::format("  {:<20} breaks in the shrunk run only\n", to_string(id));
-      continue;
-    }
-    if (goes_without_saying(s.why_not(id))) continue;
-    text += guarantee_line(id, s, result.declared.promises);
+  const bool is_brief =
+      !verbose && result.verdict.verdict == Verdict::kHolds && result.known.empty();
+  if (is_brief) {
+    text += brief_lines(s);
+  } else {
+    text += guarantee_lines(result) + known_lines(result, options.known_file);
+    text += options.subject_kind == SubjectKind::kSyncEngine ? engine_lines(s)
+                                                             : statistics_lines(s, threads);
   }
-
-  text += known_lines(result, options.known_file);
-
-  text += options.subject_kind == SubjectKind::kSyncEngine ? engine_lines(s)
-                                                           : statistics_lines(s, threads);
   if (!result.declared.limit.empty()) {
     text += fmt::format("  limit                {}\n", result.declared.limit);
   }
@@ -334,7 +363,8 @@ std::string campaign_to_text(const CampaignOptions& options, const CampaignResul
                         grouped(s.vacuous), grouped(s.contaminated), grouped(s.cut_off));
   }
 
-  text += fault_lines(s);
+  text += is_brief ? "  --verbose says why a guarantee was not checked, and adds statistics\n"
+                   : fault_lines(s);
   for (const std::string& problem : result.problems) text += "problem: " + problem + '\n';
   return text;
 }

@@ -8,7 +8,9 @@ namespace causalcheck::cli {
 
 /// What a campaign came to, for people: verdict, what each guarantee met, what was exercised, every
 /// kind of violation with its explanation and how to run it again. Ends with a newline.
-std::string campaign_to_text(const CampaignOptions& options, const CampaignResult& result);
+/// Unless it is `verbose`, a campaign that holds gets a few lines in place of the statistics.
+std::string campaign_to_text(const CampaignOptions& options, const CampaignResult& result,
+                             bool verbose = true);
 
 /// "1.2 s", "3 min 20 s"
 std::string duration_text(std::chrono::nanoseconds time);

@@ -168,7 +168,9 @@ def _declared(store: object, declaration: _Json) -> _Json:
         # Topics are followed one by one, so a feed says nothing of the order across them.
         reads = declaration.get("reads", "feed" if _has(store, "subscribe") or declaration.get("slots") == "none" else "")
         feed = {"reads": reads, "scope": "topic"} if reads == "feed" else {}
-        return {"protocol": 2, "slots": "contiguous", "level": "total", "deletes": "none", "powers": powers, **feed}
+        keeps = "latest" if reads == "latest" and declaration.get("slots") == "none" else "log"
+        return {"protocol": 2, "slots": "contiguous", "level": "total", "deletes": "none", "keeps": keeps,
+                "powers": powers, **feed}
     powers += sorted({power for method, power in _KEY_POWERS.items() if _has(store, method)})
     deletes = "nothing" if _has(store, "delete") else "none"
     # What the protocol assumes of keys without revisions. The other two session guarantees need a whole log.

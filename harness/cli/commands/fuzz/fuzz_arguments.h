@@ -51,6 +51,7 @@ struct FuzzArguments {
   LimitWords limits{};
   bool keep_going = false;
   bool json = false;
+  bool verbose = false;
 };
 
 /// The campaign that `a` asks for, without its backend and what that has to undergo. Whether

@@ -91,7 +91,7 @@ void print_whole(const FuzzArguments& a, const CampaignOptions& options,
     print(json_object(std::move(json)));
     return;
   }
-  print_campaign(options, outcome);
+  print_campaign(a, options, outcome);
   if (outcome.resumed && outcome.resumed->finished) {
     print("This is the result of a finished campaign, from its checkpoint: no seed was run now.\n");
   }
@@ -110,7 +110,7 @@ void print_failed(const FuzzArguments& a, const CampaignOptions& options,
   const std::string seed = "seed " + std::to_string(campaign.failed_seed) + ": ";
   complain((a.every_interleaving ? "" : seed) + campaign.failure->text);
   if (a.json) return print(campaign_to_json(options, campaign, outcome.command));
-  if (!campaign.found.empty()) print_campaign(options, outcome);
+  if (!campaign.found.empty()) print_campaign(a, options, outcome);
   print("Again: " + outcome.command + '\n');
 }
 
@@ -181,9 +181,10 @@ void write_files(const FuzzArguments& a, const CampaignOptions& options, FuzzOut
   }
 }
 
-void print_campaign(const CampaignOptions& options, const FuzzOutcome& outcome) {
+void print_campaign(const FuzzArguments& a, const CampaignOptions& options,
+                    const FuzzOutcome& outcome) {
   const CampaignResult& result = outcome.campaign;
-  print('\n' + campaign_to_text(options, result) + outcome.searched.text(result) + '\n');
+  print('\n' + campaign_to_text(options, result, a.verbose) + outcome.searched.text(result) + '\n');
   for (const FoundViolation& found : result.found) {
     for (const WayBack& way : ways_back(options, found)) print(way.text());
   }

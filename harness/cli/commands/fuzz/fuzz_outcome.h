@@ -59,7 +59,8 @@ void write_corpus(const FuzzArguments& a, const std::vector<CorpusEntry>& entrie
 void write_files(const FuzzArguments& a, const CampaignOptions& options, FuzzOutcome& outcome);
 
 /// Prints verdict, findings and summary, and the commands that show the findings again.
-void print_campaign(const CampaignOptions& options, const FuzzOutcome& outcome);
+void print_campaign(const FuzzArguments& a, const CampaignOptions& options,
+                    const FuzzOutcome& outcome);
 
 /// Prints what a person or a program is told of it.
 void print_outcome(const FuzzArguments& a, const CampaignOptions& options,
