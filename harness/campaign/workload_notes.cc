@@ -94,21 +94,19 @@ std::vector<std::string> workload_notes(const Plan& plan, const History& history
   if (violations.empty()) return notes;
   const Violation& cause = *violations.front();
   const std::set<MessageId> involved = messages_involved(cause, history);
-  bool has_literal = false;  // then that explains a missing value better than an eviction
   for (const Operation& write : history.operations) {
     if (!write.is_write() || !involved.contains(write.message)) continue;
     const auto call = std::ranges::find(plan.calls, write.start, &PlannedCall::at);
     if (call == plan.calls.end() || call->value.is_ordinary()) continue;
     notes.push_back(fmt::format("the value of {} is {}", history.messages[write.message],
                                 value_text(call->value)));
-    has_literal = has_literal || is_literal(call->value.kind);
   }
   const bool is_gone =
       cause.reason == Reason::kMissingAtDrain || cause.reason == Reason::kReadNothing;
   const bool is_plain_store = (plan.converges || plan.topics_apart) &&
                               keeps_only_latest(history.declared) && history.faults.empty();
   add_methods(plan, history, cause, notes);
-  if (is_gone && is_plain_store && !has_literal) {
+  if (is_gone && is_plain_store) {
     notes.emplace_back(
         plan.converges
             ? "if this store is a cache that may evict keys, declare keeps: \"cache\" in its "

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "harness/backend_powers.h"
+#include "harness/doctor/missing_methods.h"
 #include "harness/reports_crashes.h"
 #include "harness/server_logs.h"
 #include "harness/speaks_exec.h"

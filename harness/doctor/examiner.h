@@ -3,12 +3,14 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "harness/backend.h"
 #include "harness/doctor/doctor.h"
-#include "harness/doctor/missing_methods.h"
 
 namespace causalcheck {
+
+struct MissingMethod;
 
 /// Makes the backend that a text names, as the command line takes it.
 using MakeBackendByName = std::function<Result<std::unique_ptr<Backend>>(const std::string& name)>;

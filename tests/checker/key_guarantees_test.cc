@@ -201,7 +201,7 @@ TEST(TrueSentences, TheValueOfAnotherKeyWasWritten) {
   history.payloads_checked = true;
   const Violation violation = *check(history)[Guarantee::kIntegrity].violation;
   EXPECT_EQ(sentence(violation, history), "C read x and was given C1, which was written to y");
-  EXPECT_THAT(explain(violation, history), testing::HasSubstr("C published C1 on y"));
+  EXPECT_THAT(explain(violation, history), testing::HasSubstr("C put(y, C1)"));
 }
 
 TEST(TrueSentences, AReconnectBetweenTheOperationsIsMentioned) {

@@ -18,6 +18,7 @@
 #include "harness/cli/print/json/json_object.h"
 #include "harness/doctor/doctor.h"
 #include "harness/doctor/examiner.h"
+#include "harness/doctor/missing_methods.h"
 #include "harness/refusal.h"
 #include "harness/schedule/watchdog.h"
 #include "harness/text/nearest_word.h"
