@@ -156,5 +156,5 @@ class Replicas(StoreTest):
     def test_a_slow_replica_is_waited_for(self) -> None:
         for shape in ("log", "feed", "keys"):
             with self.subTest(shape):
-                said = self.sh("causalcheck " + self.command("slow", "--runs 2", shape))
+                said = self.sh("causalcheck " + self.command("slow", "--runs 2 --verbose", shape))
                 self.assertRegex(said, "convergence +holds")

@@ -30,7 +30,7 @@ TEST(ExecExamples, HoldInNode) {
 
 TEST(ExecExamples, TheKeyValueStoreHoldsUntilItIgnoresConditions) {
   if (!can_run("python3")) GTEST_SKIP() << "no python3: install the package python3";
-  const std::string flags = "--seed 1 --runs 20 --topics 2 --shrink-time 0";
+  const std::string flags = "--seed 1 --runs 20 --topics 2 --shrink-time 0 --verbose";
   const Ran right = fuzz("python3 " + kExamples + "compare_and_set.py", flags);
   EXPECT_EQ(right.exit_code, 0) << right.output;
   EXPECT_TRUE(has(right.output, "no-lost-updates      holds")) << right.output;
@@ -70,7 +70,7 @@ TEST(ExecExamples, TransactionsReadAndThenWriteAKeyWhereIsolationIsChecked) {
 
 TEST(ExecExamples, TransactionsHoldUntilAReadForgetsAKey) {
   if (!can_run("python3")) GTEST_SKIP() << "no python3: install the package python3";
-  const std::string flags = "--seed 1 --runs 20 --topics 2 --shrink-time 0";
+  const std::string flags = "--seed 1 --runs 20 --topics 2 --shrink-time 0 --verbose";
   const Ran right = fuzz("python3 " + kExamples + "transactions.py", flags);
   EXPECT_EQ(right.exit_code, 0) << right.output;
   EXPECT_TRUE(has(right.output, "read-atomic          holds")) << right.output;
