@@ -27,6 +27,9 @@ struct DiskModel::Node {
   std::uint64_t size = 0;  // at the last scan
   std::uint64_t size_now = 0;
   std::optional<std::uint64_t> expected_size{};
+  // Of one outside the folder. A temporary file is moved in before its thread syncs the next one.
+  pid_t synced_by = 0;
+  bool stays_outside = false;
   // Of a directory.
   Names names{};
   Names durable_names{};  // before all of `changes_`
@@ -197,11 +200,15 @@ DiskModel::NodePointer DiskModel::open_node(int directory, const std::string& na
   return node;
 }
 
-DiskModel::NodePointer DiskModel::follow_outsider(const std::string& path,
+DiskModel::NodePointer DiskModel::follow_outsider(pid_t thread, const std::string& path,
                                                   const std::string& name) {
+  for (const NodePointer& earlier : outsiders_) {
+    earlier->stays_outside = earlier->stays_outside || earlier->synced_by == thread;
+  }
   NodePointer node = open_node(AT_FDCWD, path, O_RDONLY);
   if (node == nullptr || std::ranges::count(outsiders_, node) > 0) return node;
   node->name = name;
+  node->synced_by = thread;
   return outsiders_.emplace_back(std::move(node));
 }
 
@@ -421,8 +428,8 @@ std::vector<bool> DiskModel::survivors(const PowerCut& cut) const {
 void DiskModel::check_outsiders() {
   for (const NodePointer& file : outsiders_) {
     struct stat status {};
-    if (file->was_named || ::fstat(file->file.get(), &status) != 0 || status.st_nlink == 0)
-      continue;
+    if (file->was_named || !file->stays_outside) continue;
+    if (::fstat(file->file.get(), &status) != 0 || status.st_nlink == 0) continue;
     note_blind_spot("the store syncs " + file->name + ", which is outside its folder");
   }
 }

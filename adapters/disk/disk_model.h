@@ -39,8 +39,10 @@ class DiskModel {
   /// The file or directory with this status, if it is or was in the folder.
   [[nodiscard]] NodePointer find(const struct stat& status) const;
   [[nodiscard]] static const std::string& name_of(const Node& node);
-  /// Follows a file that has no name in the folder, because it may get one. `path` opens it.
-  [[nodiscard]] NodePointer follow_outsider(const std::string& path, const std::string& name);
+  /// `thread` syncs a file that has no name in the folder, and may be about to give it one. `path`
+  /// opens it.
+  [[nodiscard]] NodePointer follow_outsider(pid_t thread, const std::string& path,
+                                            const std::string& name);
 
   /// `thread` is about to create, rename, remove or truncate something.
   void expect_change(pid_t thread);

@@ -193,7 +193,8 @@ class WatchedFolder::Impl {
     const bool is_inside = node != nullptr;
     if (!is_inside && S_ISREG(status.st_mode)) {
       std::error_code ignored;
-      node = disk->follow_outsider(reached, std::filesystem::read_symlink(reached, ignored));
+      node = disk->follow_outsider(call.thread, reached,
+                                   std::filesystem::read_symlink(reached, ignored));
     }
     if (node == nullptr) return Reply::kRun;
     if (open) {
@@ -230,7 +231,8 @@ class WatchedFolder::Impl {
       DiskModel::NodePointer node = is_file ? disk->find(status) : nullptr;
       all_inside = all_inside && node != nullptr;
       if (node != nullptr && !admit(call, DiskModel::name_of(*node))) return Reply::kHold;
-      if (node == nullptr && is_file) node = disk->follow_outsider(range.path, range.name);
+      if (node == nullptr && is_file)
+        node = disk->follow_outsider(call.thread, range.path, range.name);
       if (node != nullptr) disk->sync_range(*node, range.offset, range.length);
     }
     return all_inside ? Reply::kSucceed : Reply::kRun;

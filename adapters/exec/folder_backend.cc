@@ -33,7 +33,7 @@ constexpr std::uint32_t kRecoveryKillsMax = 2;
 constexpr std::uint64_t kKeptBytesMax = 64U << 20U;
 constexpr std::size_t kEarlierLogBytesMax = 1U << 20U;
 
-/// ": " and the last lines of `words`, on one line.
+/// ": " and the last lines of the last paragraph of `words`, on one line.
 std::string last_lines(std::string words) {
   constexpr std::size_t kLines = 3;
   constexpr std::size_t kBytesMax = 400;
@@ -43,6 +43,7 @@ std::string last_lines(std::string words) {
     std::string line = words.substr(begin);
     words.resize(begin == 0 ? 0 : begin - 1);
     line.erase(0, line.find_first_not_of(" \t"));
+    if (line.empty() && lines > 0) break;
     if (line.empty()) continue;
     if (lines++ > 0 && text.size() + line.size() > kBytesMax) break;
     text.insert(0, line.substr(0, kBytesMax) + (text.empty() ? "" : " | "));
@@ -100,8 +101,7 @@ Result<std::unique_ptr<ExecBackend>> FolderBackend::adopt(std::unique_ptr<ExecCh
     return Error(ErrorCode::kUnavailable,
                  "the program needs a folder, and none could be made; check TMPDIR");
   }
-  channel->kill();
-  channel->await_end_of_output();
+  channel->stop();  // it is not watched, so it has to end its helpers itself
   const std::string path = channel->setup().home->path() + kWatchedName;
   if (const Result<void> emptied = empty_folder(channel->setup().home->path()); !emptied) {
     return emptied.error();

@@ -175,7 +175,8 @@ void Checker::Impl::judge_exercise(Report& report) const {
     report.cut_off = true;
     report.why = std::move(why);
   }
-  bool fault_hit = !history_->faults_asked;
+  // A restart that availability counts is met by the reads after it.
+  bool fault_hit = !history_->faults_asked || report[Guarantee::kAvailability].judged > 0;
   if (!fault_hit) {
     const FaultOverlap faults(*history_);
     fault_hit = std::any_of(history_->operations.begin(), history_->operations.end(),

@@ -103,13 +103,15 @@ void keep_the_steadiest(const CampaignOptions& options, WatchedRunner& runner,
 }
 
 /// Replays `shrunk` until it breaks, and takes that run for it, so that the backend still has what
-/// belongs to its history. False if it did not break, or has no faults.
+/// belongs to its history. False if it did not break.
 bool show_again(WatchedRunner& runner, const FoundViolation& found, ShrinkResult& shrunk) {
-  if (shrunk.plan.faults.empty()) return false;
+  const bool is_untried = shrunk.tries == 0;
   for (std::uint32_t i = 0; i < kTriesOnThreads && !runner.runner().abandoned(); ++i) {
+    if (is_untried) ++shrunk.tries;
     const RunResult run = runner.again(shrunk.plan, &shrunk.history.history);
     if (run.failure || !is_of_class(found.fingerprint, run.report, ShrinkMatch::kAnyBroken))
       continue;
+    if (is_untried) ++shrunk.fails;
     shrunk.history = runner.runner().history_file(shrunk.plan);
     shrunk.plan = runner.runner().explicit_plan(shrunk.plan);
     shrunk.report = run.report;

@@ -22,6 +22,8 @@ using std::chrono::milliseconds;
 // About how many faults strike where every event makes one request, by run. Runs with few show what
 // one of them does; runs with many, what they do together.
 constexpr std::uint32_t kExpected[] = {1, 2, 5, 12};
+// Only writes draw the cuts of a store in a folder, and many of its bugs take two cuts.
+constexpr std::uint32_t kExpectedLeastInFolder = 5;
 constexpr std::uint32_t kPermilleMax = 250;
 constexpr std::uint32_t kStorageCallsPerEvent = 3;
 // What nobody waits for any more: longer than any request may take.
@@ -70,7 +72,8 @@ Attempt<void> FaultInjector::begin(const Plan& plan, std::function<void()> on_se
   on_settled_ = std::move(on_settled);
   const std::uint32_t expected =
       kExpected[Choices::bounded(choices.unrecorded_bits(), std::size(kExpected))];
-  permille_ = std::clamp(1000 * expected / plan.events, 1U, kPermilleMax);
+  const std::uint32_t least = powers_.folder == nullptr ? 1 : kExpectedLeastInFolder;
+  permille_ = std::clamp(1000 * std::max(expected, least) / plan.events, 1U, kPermilleMax);
   // An operation of a simulated program makes several storage calls, and each may be struck.
   if (powers_.simulation != nullptr) {
     permille_ =
@@ -159,6 +162,11 @@ void FaultInjector::mask_sites() {
   // What packets undergo a whole commit may not: it would be published twice.
   if (powers_.declared.promises.retries != Retries::kAtLeastOnce) {
     commits.erase(FaultKind::kDuplicate);
+  }
+  // A cut is aimed at the file calls of the request that drew it, and a read makes none.
+  if (powers_.folder != nullptr) {
+    reads.erase(FaultKind::kCrash);
+    reads.erase(FaultKind::kPowerLoss);
   }
   set(FaultSite::kCommit, commits);
   set(FaultSite::kRead, reads);

@@ -9,6 +9,7 @@ namespace causalcheck {
 namespace {
 
 bool hits(const FaultWindow& window, const History& history) {
+  if (!window.detail.empty()) return true;  // what it did to the files, later reads meet
   const std::optional<ClientId> client = client_concerned(window, history);
   return std::any_of(
       history.operations.begin(), history.operations.end(),

@@ -453,8 +453,8 @@ async function serveFolder(open, declaration = {}) {
     process.stdout.write = write;
     serve(store, {...declaration, ...facts});
   } catch (error) {
-    // The report quotes the last lines.
-    const trace = error instanceof Error ? `${error.stack}\n\n\n` : '';
+    // The report quotes the last paragraph.
+    const trace = error instanceof Error ? `${error.stack}\n\n` : '';
     process.stderr.write(`${trace}${error}\n`, () => process.exit(1));
   }
 }

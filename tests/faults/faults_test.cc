@@ -401,11 +401,34 @@ TEST(Faults, AServerThatComesBackLateMakesNoCallLate) {
   EXPECT_GT(toy.crashes, 0);
 }
 
-TEST(Faults, AServerThatDoesNotComeBackEndsTheCampaign) {
+TEST(Faults, AStoreThatDoesNotComeBackBreaksAvailability) {
   struct Dead : ToyBackend, Crashable {
     Result<void> crash_and_restart(std::string_view, Runtime&) override {
       return Error(ErrorCode::kUnavailable, "disk full");
     }
+  } toy;
+  Runner runner(toy);
+  PlanOptions options;
+  options.faults = {"crash"};
+  std::string text;
+  for (std::uint64_t seed = 1; seed <= kSeeds && text.empty(); ++seed) {
+    const RunResult result = runner.run(draw_plan(options, seed));
+    ASSERT_FALSE(result.failure) << result.failure->text;
+    const FaultWindow* const failure = failure_in(runner.history());
+    EXPECT_EQ(result.report[Guarantee::kAvailability].answer == Answer::kBreaks,
+              failure != nullptr);
+    if (failure != nullptr) text = failure->detail;
+  }
+  EXPECT_NE(text.find("disk full"), std::string::npos);
+}
+
+// The machine or the harness may be to blame for that.
+TEST(Faults, AServerThatDoesNotComeBackEndsTheCampaign) {
+  struct Dead : ToyBackend, Crashable, ReportsCrashes {
+    Result<void> crash_and_restart(std::string_view, Runtime&) override {
+      return Error(ErrorCode::kUnavailable, "disk full");
+    }
+    [[nodiscard]] std::optional<std::string> went_down() const override { return std::nullopt; }
   } toy;
   Runner runner(toy);
   PlanOptions options;

@@ -60,13 +60,13 @@ class Engine(FolderTest):
         for bug, flags in (("no-directory-sync", "--faults power-loss --file-system posix"),
                            ("torn-tail", "--faults power-loss"), ("dropped-tombstone", "--faults crash")):
             with self.subTest(bug):
-                self.fuzz(self.engine(bug), flags, 1, runs=1000)
+                self.fuzz(self.engine(bug), flags, 1, runs=1000, events=100)
 
     def test_a_journal_makes_the_directory_sync_unnecessary(self) -> None:
-        self.fuzz(self.engine("no-directory-sync"), "--faults power-loss", 0, runs=200 if IS_LONG else 15)
+        self.fuzz(self.engine("no-directory-sync"), "--faults power-loss", 0, runs=200 if IS_LONG else 15, events=100)
 
     def test_the_correct_engine_holds_through_many_cuts(self) -> None:
-        result = self.fuzz(self.engine(), "--faults power-loss --file-system posix", 0, runs=300 if IS_LONG else 15)
+        result = self.fuzz(self.engine(), "--faults power-loss --file-system posix", 0, runs=300 if IS_LONG else 15, events=100)
         print(f"the correct engine held through {self.cuts(result)} cuts", flush=True)
         self.assertGreaterEqual(self.cuts(result), 1000 if IS_LONG else 15)
         self.fuzz(self.engine(), "--faults heavy", 0, runs=100 if IS_LONG else 40)

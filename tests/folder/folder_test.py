@@ -12,7 +12,7 @@ serveFolder(async (folder) => {
   console.log('opening');
   const path = `${folder}/log`, log = fs.openSync(path, 'a+');
   const lines = fs.readFileSync(path, 'utf8').split('\\n');
-  if (lines.pop() && process.argv[2] === 'strict') throw new Error('half a line');
+  lines.pop();  // half a line, if any
   fs.ftruncateSync(log, lines.reduce((size, line) => size + Buffer.byteLength(line) + 1, 0));
   const values = new Map(lines.map((line) => JSON.parse(line)));
   return {
@@ -27,8 +27,6 @@ serveFolder(async (folder) => {
 """
 
 OWN_RESTART = """
-import sys
-sys.path.insert(0, "%s/libraries/python")
 from causalcheck import serve
 class Store(dict):
     def put(self, key, value): self[key] = value
@@ -39,8 +37,7 @@ serve(Store())
 """
 
 FIXED_LOCK = """
-import fcntl, sys
-sys.path.insert(0, "%s/libraries/python")
+import fcntl
 from causalcheck import serve
 lock = open("LOCK", "w")
 fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -78,7 +75,7 @@ class Failures(FolderTest):
         self.assertIn("went down by itself", self.fuzz(store("Failing out-of-memory"), "", 2, runs=1)["why"])
 
     def test_an_adapter_whose_own_restart_fails(self) -> None:
-        self.write("own.py", OWN_RESTART % SOURCE)
+        self.write("own.py", OWN_RESTART)
         self.expect_finding("'exec:python3 -B own.py'", "--faults crash", "did not open again after a crash.*torn record")
 
 
@@ -93,7 +90,7 @@ class Restarts(FolderTest):
     def test_doctor_accepts_a_store_that_locks_its_folder(self) -> None:
         checks = "--check two-backends-do-not-meet --check crash-kills"
         self.assertRegex(self.sh(f"causalcheck doctor {store('Locking')} {checks}"), r"two-backends-do-not-meet +passed")
-        self.write("fixed.py", FIXED_LOCK % SOURCE)
+        self.write("fixed.py", FIXED_LOCK)
         self.assertIn("a second copy did not start", self.sh(f"causalcheck doctor 'exec:python3 -B fixed.py' {checks}"))
 
     def test_node(self) -> None:

@@ -31,7 +31,7 @@ class RealStores(FolderTest):
         for words in SURVIVE + LOSE:
             with self.subTest(words):
                 code, runs = (0, 40 if IS_LONG else 4) if words in SURVIVE else (1, 200)
-                result = self.fuzz(f"'exec:./real_stores {words}'", "--faults power-loss", code, runs)
+                result = self.fuzz(f"'exec:./real_stores {words}'", "--faults power-loss", code, runs, events=40)
                 print(f"{words}: {result['verdict']}, {self.cuts(result)} cuts", flush=True)
 
     def test_it_is_compared_with_a_loop_disk(self) -> None:
@@ -40,6 +40,6 @@ class RealStores(FolderTest):
         rates = []
         for backend in ("'leveldb?keeps=latest&sync=yes&disk=loop'", f"'exec:{built('REAL_STORES')} leveldb yes'"):
             began = time.monotonic()
-            cuts = self.cuts(self.fuzz(backend, "--faults power-loss --vary none", 0, runs=30))
+            cuts = self.cuts(self.fuzz(backend, "--faults power-loss --vary none", 0, runs=30, events=40))
             rates.append(cuts / (time.monotonic() - began))
         print(f"cuts a second: disk=loop {rates[0]:.1f}, folder {rates[1]:.1f}, {rates[1] / rates[0]:.1f} times", flush=True)

@@ -9,11 +9,9 @@ import pathlib
 import signal
 import subprocess
 import sys
-import tempfile
 import threading
 import zlib
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "libraries" / "python"))
 from causalcheck import Rejected, serve_folder
 
 OPTIONS = set(sys.argv[2:])
@@ -125,7 +123,7 @@ class Failing(Files):
     def __init__(self, folder: str) -> None:
         super().__init__(folder)
         print("what a store prints is no answer")
-        self.is_reopened = any(self.keys.glob("job*")) or any(self.keys.glob("*-t*"))
+        self.is_reopened = any(self.keys.glob("run-*"))
         self.puts = 0
         if self.is_reopened and "does-not-open" in OPTIONS:
             raise OSError("torn record")
@@ -156,8 +154,9 @@ class Locking(Files):
         self.lock = os.open(self.keys / "LOCK", os.O_RDWR | os.O_CREAT)
         fcntl.flock(self.lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         if "daemon" in OPTIONS:
-            script = f"echo held >&{self.lock}; echo; exec sleep 600"
-            daemon = subprocess.Popen(["bash", "-c", script], pass_fds=[self.lock], start_new_session=True,
+            script = (f"import os, time\nos.write({self.lock}, b'held')\nprint(flush=True)\n"
+                      f"while os.fstat({self.lock}).st_nlink: time.sleep(0.1)")
+            daemon = subprocess.Popen([sys.executable, "-Sc", script], pass_fds=[self.lock], start_new_session=True,
                                       stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
             assert daemon.stdout is not None
             daemon.stdout.readline()
@@ -177,9 +176,8 @@ class Buffering:
         return self.values.get(key)
 
     def close(self) -> None:
-        with tempfile.NamedTemporaryFile("w", dir=self.path.parent, delete=False) as new:
-            json.dump({} if "forgets" in OPTIONS else self.values, new)
-        os.rename(new.name, self.path)
+        self.path.with_name("new").write_text(json.dumps({} if "forgets" in OPTIONS else self.values))
+        self.path.with_name("new").rename(self.path)
 
 
 serve_folder(globals()[sys.argv[1]])

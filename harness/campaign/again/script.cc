@@ -5,6 +5,8 @@
 #include <set>
 #include <utility>
 
+#include "harness/plan/fault_kind.h"
+
 namespace causalcheck {
 namespace {
 
@@ -68,6 +70,12 @@ Script as_listed(Script script) {
     next += 2;
   }
   return script;
+}
+
+bool loses_power(const ScriptedCall& call) {
+  const std::vector<std::uint32_t>& choices = call.planned.faults;
+  return !choices.empty() &&
+         choices.front() == static_cast<std::uint32_t>(FaultKind::kPowerLoss) + 1;
 }
 
 /// The first call of `conflict`, then `fault`, then the others. The last is made twice, for it may
@@ -143,6 +151,17 @@ std::vector<Script> cores_of(const Script& script) {
     if (bare.empty() || cores.size() == kSingleFaultsMax) break;
     if (!call.meets_fault() || call.end() < bare.front().start()) continue;
     cores.push_back(around_fault(bare, call));
+  }
+  // What a power loss left behind may spoil the writes after it.
+  std::size_t earlier = 0;
+  for (auto call = script.rbegin(); call != script.rend() && !bare.empty(); ++call) {
+    if (!loses_power(*call) || call->start() >= bare.front().start()) continue;
+    if (++earlier > kSingleFaultsMax) break;
+    Script after_loss = one_by_one(bare);
+    after_loss.insert(after_loss.begin(), *call)->in_conflict = false;
+    // Where the conflict ends with a client's read, no restart lies before that.
+    if (!after_loss.back().writes()) after_loss.insert(after_loss.end() - 1, after_loss.front());
+    cores.push_back(as_listed(std::move(after_loss)));
   }
   cores.push_back(bare);
   if (Script all = conflict_of(script); all != bare) cores.push_back(std::move(all));

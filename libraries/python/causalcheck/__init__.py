@@ -672,7 +672,7 @@ def serve_folder(
             store = loop.run_until_complete(store)
     except Exception as error:
         traceback.print_exc()
-        print(f"\n\n{error!r}", file=sys.stderr, flush=True)  # the report quotes the last lines
+        print(f"\n{error!r}", file=sys.stderr, flush=True)  # the report quotes the last paragraph
         os._exit(1)  # threads of the store would keep the process alive
     printed.flush()
     os.dup2(answers, 1)
