@@ -103,8 +103,9 @@ std::vector<scmp_arg_cmp> conditions_of(const CallLayout& layout) {
 Result<std::vector<sock_filter>> build_file_call_filter() {
   const auto failed = [](int negative) {
     return Error(ErrorCode::kUnavailable,
-                 "libseccomp cannot use user notifications, which need Linux 5.5: " +
-                     std::generic_category().message(-negative));
+                 "libseccomp finds no seccomp listener (" +
+                     std::generic_category().message(-negative) +
+                     "); it needs Linux 5.5, and a sandbox that allows the call seccomp");
   };
   if (sizeof(void*) != sizeof(std::uint64_t)) {
     return Error(ErrorCode::kUnavailable, "file calls are watched on 64-bit machines only");
