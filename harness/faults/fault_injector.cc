@@ -72,8 +72,9 @@ Attempt<void> FaultInjector::begin(const Plan& plan, std::function<void()> on_se
   on_settled_ = std::move(on_settled);
   const std::uint32_t expected =
       kExpected[Choices::bounded(choices.unrecorded_bits(), std::size(kExpected))];
-  const std::uint32_t least = powers_.folder == nullptr ? 1 : kExpectedLeastInFolder;
-  permille_ = std::clamp(1000 * std::max(expected, least) / plan.events, 1U, kPermilleMax);
+  const std::uint32_t wanted =
+      powers_.folder == nullptr ? expected : std::max(2 * expected, kExpectedLeastInFolder);
+  permille_ = std::clamp(1000 * wanted / plan.events, 1U, kPermilleMax);
   // An operation of a simulated program makes several storage calls, and each may be struck.
   if (powers_.simulation != nullptr) {
     permille_ =

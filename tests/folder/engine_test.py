@@ -69,4 +69,4 @@ class Engine(FolderTest):
         result = self.fuzz(self.engine(), "--faults power-loss --file-system posix", 0, runs=300 if IS_LONG else 15, events=100)
         print(f"the correct engine held through {self.cuts(result)} cuts", flush=True)
         self.assertGreaterEqual(self.cuts(result), 1000 if IS_LONG else 15)
-        self.fuzz(self.engine(), "--faults heavy", 0, runs=100 if IS_LONG else 40)
+        self.fuzz(self.engine(), "--faults heavy", 0, runs=100 if IS_LONG else 30, events=60)
