@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "adapters/disk/power_cut.h"
 #include "harness/run/retries.h"
 #include "harness/schedule/steady_runtime.h"
 
@@ -16,10 +17,10 @@ constexpr Time kProbeWait = std::chrono::seconds(5);
 
 }  // namespace
 
-Result<void> ClusterBackend::start() {
+Result<void> ClusterBackend::start(bool watched) {
   program_.reset();
   nodes_.reset();
-  Result<std::unique_ptr<ClusterNodes>> started = ClusterNodes::start(file_);
+  Result<std::unique_ptr<ClusterNodes>> started = ClusterNodes::start(file_, watched);
   if (started.has_error()) return started.error();
   nodes_ = *std::move(started);
   Result<void> done = start_program();
@@ -69,6 +70,10 @@ void ClusterBackend::take_declaration() {
   traits_.failover = file_.failover.value_or(traits_.failover);
   traits_.catch_up = std::max(kShortestCatchUp, 4 * traits_.failover);
   traits_.kinds = {FaultKind::kCrash, FaultKind::kPause};
+  const auto uses_data = [](const std::string& line) { return line.find("{data}") != line.npos; };
+  if (nodes_->data(0).why_unwatched().empty() && std::ranges::all_of(file_.start, uses_data)) {
+    traits_.kinds.insert(FaultKind::kPowerLoss);
+  }
   traits_.cuts_links = why_no_cuts_.empty();
   if (traits_.cuts_links) traits_.kinds.insert(FaultKind::kPartition);
   traits_.stops_all = traits_.in_every_run = true;
@@ -120,8 +125,11 @@ Result<void> ClusterBackend::reset(const RunInfo& run) {
     failure_.reset();
   }
   const bool was_disturbed = disturbed_.exchange(false);
-  if (nodes_ == nullptr || nodes_->died()) {
-    if (Result<void> started = start(); started.has_error()) return started;
+  file_system_ = run.power_loss.value_or(file_system_);
+  const bool is_watched = nodes_ != nullptr && nodes_->is_watched();
+  if (nodes_ == nullptr || nodes_->died() || (run.power_loss && !is_watched)) {
+    if (Result<void> started = start(is_watched || run.power_loss); started.has_error())
+      return started;
   } else if (was_disturbed) {
     if (Result<void> served = await_service(); served.has_error()) return served;
   }
@@ -175,6 +183,7 @@ std::vector<ServerLog> ClusterBackend::server_logs() const {
 }
 
 FaultPowers ClusterBackend::fault_powers(FaultPowers own) {
+  if (!traits_.kinds.contains(FaultKind::kPowerLoss)) own.power = nullptr;
   own.no_partitions = why_no_cuts_;
   if (!why_no_cuts_.empty() || file_.nodes < 2) own.partition = nullptr;
   return own;
@@ -202,6 +211,35 @@ Result<void> ClusterBackend::crash_and_restart(std::string_view node, Runtime&) 
   return end_outage(outage);
 }
 
+Result<void> ClusterBackend::lose_power(std::string_view node, Runtime& runtime) {
+  Outage outage = of_one(FaultKind::kPowerLoss, node);
+  outage.runtime = &runtime;
+  const Result<void> lost = begin_outage(outage);
+  const Result<void> back = end_outage(outage);
+  return lost.has_error() ? lost : back;
+}
+
+Result<void> ClusterBackend::cut_power(const Outage& outage) {
+  const PowerCut cut = draw_power_cut(*outage.runtime, file_system_);
+  std::string losses;
+  Result<void> done = for_each_node(outage, [&](const std::string& node) -> Result<void> {
+    WatchedFolder& data = nodes_->data(index_of(node));
+    const Result<std::string> lost = data.lose_power(cut);
+    if (lost.has_error()) return lost.error();
+    if (const auto why = data.blind_spot()) return Error(ErrorCode::kUnavailable, *why);
+    losses += fmt::format("{}{}: {}", losses.empty() ? "" : "; ", node, *lost);
+    return {};
+  });
+  const std::lock_guard lock(mutex_);
+  losses_ = std::move(losses);
+  return done;
+}
+
+std::string ClusterBackend::last_losses() const {
+  const std::lock_guard lock(mutex_);
+  return losses_;
+}
+
 Result<void> ClusterBackend::begin_outage(const Outage& outage) {
   disturbed_ = true;
   if (outage.kind == FaultKind::kPartition) return nodes_->network().cut(links_of(outage));
@@ -210,7 +248,7 @@ Result<void> ClusterBackend::begin_outage(const Outage& outage) {
       outage, [this](const std::string& node) { return nodes_->server(index_of(node)).pause(); });
   if (outage.kind == FaultKind::kPause) return paused;
   for (const std::string& node : outage.nodes) nodes_->server(index_of(node)).take_down();
-  return paused;
+  return paused.has_value() && outage.kind == FaultKind::kPowerLoss ? cut_power(outage) : paused;
 }
 
 Result<void> ClusterBackend::end_outage(const Outage& outage) {

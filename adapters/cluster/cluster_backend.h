@@ -25,6 +25,7 @@ class ClusterBackend final : public Backend,
                              public OwnsServers,
                              public ReadsWholeLogs,
                              public Crashable,
+                             public PowerLosable,
                              public Pausable,
                              public Partitionable,
                              public FailsOver,
@@ -34,11 +35,12 @@ class ClusterBackend final : public Backend,
 
   /// Starts new nodes and the program, and waits until a write succeeds and every node can be read.
   /// Nothing else may be called before it has succeeded once.
-  [[nodiscard]] Result<void> start();
+  [[nodiscard]] Result<void> start(bool watched = false);
 
   [[nodiscard]] BackendDeclaration declare() const override { return declared_; }
   [[nodiscard]] bool declares_scope() const override { return declares_scope_; }
-  /// After a fault it first waits as `start` does. A cluster that lost a node is replaced.
+  /// After a fault it first waits as `start` does. A cluster that lost a node is replaced,
+  /// and so is one that is not watched when a run first arms power-loss.
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
   [[nodiscard]] Result<std::unique_ptr<Session>> open(const ClientInfo& client, Runtime& runtime,
                                                       const ResumeToken* resume) override {
@@ -55,6 +57,7 @@ class ClusterBackend final : public Backend,
 
   [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override;
   [[nodiscard]] Result<void> crash_and_restart(std::string_view node, Runtime& runtime) override;
+  [[nodiscard]] Result<void> lose_power(std::string_view node, Runtime& runtime) override;
   [[nodiscard]] Result<void> pause(std::string_view node) override {
     return begin_outage(of_one(FaultKind::kPause, node));
   }
@@ -71,12 +74,14 @@ class ClusterBackend final : public Backend,
   [[nodiscard]] Result<std::string> leader() override;
   [[nodiscard]] Result<void> begin_outage(const Outage& outage) override;
   [[nodiscard]] Result<void> end_outage(const Outage& outage) override;
+  [[nodiscard]] std::string last_losses() const override;
 
  private:
   [[nodiscard]] Result<void> start_program();
   void take_declaration();
   [[nodiscard]] Result<void> await_service();
   [[nodiscard]] Result<void> probe();
+  [[nodiscard]] Result<void> cut_power(const Outage& outage);
   [[nodiscard]] Result<void> restart(const Outage& outage);
   [[nodiscard]] Outage of_one(FaultKind kind, std::string_view node) const;
   [[nodiscard]] std::size_t index_of(std::string_view node) const;
@@ -89,10 +94,12 @@ class ClusterBackend final : public Backend,
   bool declares_scope_ = false;
   FailoverTraits traits_{};
   std::string why_no_cuts_{};
+  FileSystem file_system_ = FileSystem::kJournal;
   std::uint64_t probes_ = 0;
   std::atomic<bool> disturbed_{false};  // by a fault, since the last reset
   mutable std::mutex mutex_{};
   std::optional<StoreFailure> failure_{};  // guarded by `mutex_`
+  std::string losses_{};                   // guarded by `mutex_`
 };
 
 }  // namespace causalcheck

@@ -38,10 +38,10 @@ std::string guess_version_command(const std::string& start, const std::string& f
 
 }  // namespace
 
-Result<std::unique_ptr<ClusterNodes>> ClusterNodes::start(const ClusterFile& file) {
+Result<std::unique_ptr<ClusterNodes>> ClusterNodes::start(const ClusterFile& file, bool watched) {
   Result<ServerFolder> folder = ServerFolder::make("cluster");
   if (folder.has_error()) return folder.error();
-  std::unique_ptr<ClusterNodes> nodes(new ClusterNodes(file, *std::move(folder)));
+  std::unique_ptr<ClusterNodes> nodes(new ClusterNodes(file, watched, *std::move(folder)));
   const std::string& path = nodes->set_.folder.path();
   Result<std::unique_ptr<ClusterNetwork>> network = ClusterNetwork::make(file.nodes, path);
   if (network.has_error()) return network.error();
@@ -70,13 +70,11 @@ ServerCommand ClusterNodes::command(std::string name, const std::string& line,
 
 Result<void> ClusterNodes::launch(std::size_t node) {
   const NodePlace& place = places_[node];
-  std::error_code error;
-  std::filesystem::create_directory(place.data, error);
-  if (!error) std::filesystem::permissions(place.data, std::filesystem::perms::owner_all, error);
-  if (error) {
-    return Error(ErrorCode::kUnavailable,
-                 fmt::format("cannot make the folder {}: {}", place.data, error.message()));
-  }
+  Result<std::unique_ptr<WatchedFolder>> folder = WatchedFolder::make(place.data);
+  if (folder.has_error()) return folder.error();
+  data_.push_back(*std::move(folder));
+  std::error_code ignored;  // a server that insists on it says so
+  std::filesystem::permissions(place.data, std::filesystem::perms::owner_all, ignored);
   if (!file_.setup.empty()) {
     const auto ran = run_to_exit(command("setup", file_.setup, node), file_.start_timeout);
     if (ran.has_error()) {
@@ -84,8 +82,17 @@ Result<void> ClusterNodes::launch(std::size_t node) {
                    fmt::format("\"setup\" of {} {}", place.name, ran.error().text));
     }
   }
-  Result<std::unique_ptr<Server>> server =
-      Server::start(command(place.name, file_.start[node], node), [] { return true; }, {});
+  Result<std::unique_ptr<Server>> server = Error(ErrorCode::kUnavailable, "it was not started");
+  const auto run = [&] {
+    server = Server::start(command(place.name, file_.start[node], node), [] { return true; }, {});
+  };
+  if (watched_) {
+    // What `setup` wrote counts as synced long ago.
+    if (Result<void> kept = data(node).keep_everything(); kept.has_error()) return kept;
+    data(node).launch(run);
+  } else {
+    run();
+  }
   if (server.has_error()) return server.error();
   set_.servers.push_back(*std::move(server));
   return {};

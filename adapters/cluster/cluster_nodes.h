@@ -8,6 +8,7 @@
 
 #include "adapters/cluster/cluster_file.h"
 #include "adapters/cluster/cluster_network.h"
+#include "adapters/disk/watched_folder.h"
 #include "adapters/servers/server_nodes.h"
 
 namespace causalcheck {
@@ -17,8 +18,14 @@ namespace causalcheck {
 class ClusterNodes {
  public:
   /// Runs `setup` and `start` on each node, waits for the ports, and runs `init`. `file` outlives
-  /// this object. Errors: kUnavailable, with the command's last output.
-  [[nodiscard]] static Result<std::unique_ptr<ClusterNodes>> start(const ClusterFile& file);
+  /// this object. Only `watched` nodes can lose their power, which slows their file calls.
+  /// Errors: kUnavailable, with the command's last output.
+  [[nodiscard]] static Result<std::unique_ptr<ClusterNodes>> start(const ClusterFile& file,
+                                                                   bool watched);
+  // The servers end before whatever watches their folders.
+  ~ClusterNodes() { set_.servers.clear(); }
+  ClusterNodes(const ClusterNodes&) = delete;
+  ClusterNodes& operator=(const ClusterNodes&) = delete;
 
   [[nodiscard]] const std::vector<NodePlace>& places() const { return places_; }
   /// "10.77.1.2:2379"
@@ -26,6 +33,8 @@ class ClusterNodes {
   /// The shell command that runs the adapter program where it reaches the nodes.
   [[nodiscard]] std::string adapter_command() const;
   [[nodiscard]] ClusterNetwork& network() { return *network_; }
+  [[nodiscard]] bool is_watched() const { return watched_; }
+  [[nodiscard]] WatchedFolder& data(std::size_t node) { return *data_[node]; }
   [[nodiscard]] Server& server(std::size_t node) { return *set_.servers[node]; }
   /// Starts `nodes` again, all before any is waited for: one may need the others to open its port.
   /// Errors: as of `start`.
@@ -35,8 +44,8 @@ class ClusterNodes {
   [[nodiscard]] std::vector<ServerLog> logs() const;
 
  private:
-  ClusterNodes(const ClusterFile& file, ServerFolder folder)
-      : file_(file), set_{std::move(folder)} {}
+  ClusterNodes(const ClusterFile& file, bool watched, ServerFolder folder)
+      : file_(file), watched_(watched), set_{std::move(folder)} {}
 
   [[nodiscard]] Result<void> launch(std::size_t node);
   [[nodiscard]] Result<void> await_port(std::size_t node);
@@ -46,7 +55,9 @@ class ClusterNodes {
                                       std::optional<std::size_t> node) const;
 
   const ClusterFile& file_;
+  const bool watched_;
   ServerNodes set_;
+  std::vector<std::unique_ptr<WatchedFolder>> data_{};
   std::unique_ptr<ClusterNetwork> network_{};
   std::vector<NodePlace> places_{};
 };

@@ -130,6 +130,11 @@ class Faults(ClusterTest):
         result = self.result(f"fuzz {self.toy()} --env TOY=stale-lock --faults crash --seed 1 {QUICK}", 1)
         self.assertRegex(json.dumps(result["violations"]), "node n. did not start again.*the folder is locked")
 
+    def test_a_power_loss_takes_what_was_not_synced(self) -> None:
+        fuzz = f"causalcheck fuzz {self.toy()} --faults power-loss --seed 1 {QUICK}"
+        self.assertRegex(self.sh(f"{fuzz} --runs 20 --env TOY=no-fsync", 1), "power-loss of n1.*n1: .*log")
+        self.assertRegex(self.sh(f"{fuzz} --runs 3"), "long faults +3, ")
+
     def test_etcd_holds_through_failovers(self) -> None:
         self.needs_namespaces()
         self.needs(shutil.which("etcd"), "etcd")
