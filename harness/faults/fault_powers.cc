@@ -110,7 +110,8 @@ std::string_view lacks_for(FaultKind kind, const FaultPowers& powers) {
       if (powers.folder != nullptr) return powers.folder->why_no_power_loss();
       return powers.power == nullptr
                  ? "nothing knows what it has synced (disk=loop or files=simulated, where there is "
-                   "such a setting, does; an adapter of yours needs a store made from a folder)"
+                   "such a setting, does; an adapter of yours needs a store made from a folder, or "
+                   "a cluster file whose start command uses {data})"
                  : "";
     case FaultKind::kPartition:
       return powers.no_partitions;

@@ -2,6 +2,7 @@
 
 #include "harness/backend_powers.h"
 #include "harness/plan/fault_kind.h"
+#include "harness/speaks_exec.h"
 
 namespace causalcheck {
 
@@ -9,8 +10,11 @@ Attempt<FileSystem> choose_file_system(std::string_view word,
                                        const std::vector<std::string>& faults, Backend& backend) {
   for (const FileSystem model : {FileSystem::kJournal, FileSystem::kPosix}) {
     if (word != to_string(model)) continue;
-    if (powers_of(backend).folder == nullptr) {
-      return Refusal::because("it applies to a store made from a folder; see docs/embedded.md");
+    const FaultPowers powers = powers_of(backend);
+    const bool is_program = dynamic_cast<const SpeaksExec*>(&backend) != nullptr;
+    if (powers.folder == nullptr && !(is_program && powers.power != nullptr)) {
+      return Refusal::because(
+          "it applies to a store made from a folder, or a cluster file; see docs/embedded.md");
     }
     if (!faults_of(faults).contains(FaultKind::kPowerLoss)) {
       return Refusal::because("it applies to the fault power-loss, which is not asked for");
