@@ -253,6 +253,20 @@ void ExaminedBackend::alone(const std::function<void(Runtime&)>& body) {
   together(1, 0, [&](std::uint32_t, Client& only) { body(only.runtime()); });
 }
 
+Result<std::vector<Entry>> ExaminedBackend::best_listing(Runtime& runtime, std::string_view topic,
+                                                         const AwaitedWrites& writes) {
+  std::vector<Entry> best;
+  for (const std::string& node : backend_->nodes()) {
+    Result<std::vector<Entry>> listed = backend_->drain(topic, node, runtime);
+    if (listed.has_error()) return listed;
+    if (std::pair(writes.are_in(*listed), listed->size()) >
+        std::pair(writes.are_in(best), best.size())) {
+      best = *std::move(listed);
+    }
+  }
+  return best;
+}
+
 std::vector<Entry> ExaminedBackend::drain(Runtime& runtime, std::string_view topic,
                                           const std::vector<std::string>& awaited) {
   AwaitedWrites writes(declared_);
@@ -261,7 +275,11 @@ std::vector<Entry> ExaminedBackend::drain(Runtime& runtime, std::string_view top
   std::vector<Entry> entries;
   for (const std::string& node : backend_->nodes()) {
     auto answer = list_until(
-        runtime, until, [&] { return backend_->drain(topic, node, runtime); },
+        runtime, until,
+        [&] {
+          return declared_.promises.partial_replicas ? best_listing(runtime, topic, writes)
+                                                     : backend_->drain(topic, node, runtime);
+        },
         [&](const std::vector<Entry>& listed) { return writes.are_in(listed); });
     expect_done(answer, fmt::format("draining topic '{}' at node '{}' failed: {}", topic, node,
                                     said(answer.error())));

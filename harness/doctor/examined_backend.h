@@ -19,6 +19,8 @@
 
 namespace causalcheck {
 
+class AwaitedWrites;
+
 /// Thrown by checks: what was seen, which is not what is expected.
 struct CheckFailed {
   std::string came{};
@@ -126,6 +128,9 @@ class ExaminedBackend {
   /// What the log holds once the payloads `awaited` show, or when patience is over.
   [[nodiscard]] std::vector<Entry> drain(Runtime& runtime, std::string_view topic = "x",
                                          const std::vector<std::string>& awaited = {});
+  /// The listing of the node that has `writes`, or else the longest. Errors: the first of any node.
+  [[nodiscard]] Result<std::vector<Entry>> best_listing(Runtime& runtime, std::string_view topic,
+                                                        const AwaitedWrites& writes);
   /// The drain must show these, in the order of their slots, or the newest where only that is kept.
   void expect_drained(Runtime& runtime, std::vector<Committed> commits,
                       std::string_view topic = "x");

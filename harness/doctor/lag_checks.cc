@@ -44,15 +44,12 @@ void drains_in_time(ExaminedBackend& examined, Runtime& runtime) {
     }
     const Time acknowledged = runtime.now();
     writes.add(payloads[i], 2 * i, 2 * i + 1);
+    // One node has to have it in time. The others are waited for at the end of a run.
     const auto is_there = [&](Time until) {
-      bool there = false;
-      for (const std::string& node : examined.backend().nodes()) {
-        const auto listed = list_until(
-            runtime, until, [&] { return examined.backend().drain("x", node, runtime); },
-            [&](const std::vector<Entry>& entries) { return there = writes.are_in(entries); });
-        if (listed.has_error() || !there) return false;
-      }
-      return true;
+      const auto listed = list_until(
+          runtime, until, [&] { return examined.best_listing(runtime, "x", writes); },
+          [&](const std::vector<Entry>& entries) { return writes.are_in(entries); });
+      return listed.has_value() && writes.are_in(*listed);
     };
     if (is_there(acknowledged + examined.declared().lag_max)) continue;
     if (!is_there(acknowledged + examined.declared().lag_max + ExaminedBackend::kLate)) return;

@@ -10,6 +10,7 @@
 #include "harness/doctor/answered.h"
 #include "harness/doctor/checks.h"
 #include "harness/doctor/examined_backend.h"
+#include "harness/faults/fails_over.h"
 #include "harness/record/checked_session.h"
 
 namespace causalcheck {
@@ -104,7 +105,15 @@ void strikes(ExaminedBackend& examined, std::string_view name, const Stop& stop)
                   tries, name)};
 }
 
+/// Only the harness can stop all nodes at once, and then no fault is the adapter's work.
+void skip_for_cluster_file(ExaminedBackend& examined) {
+  const auto* nodes = dynamic_cast<const FailsOver*>(&examined.inner());
+  if (nodes == nullptr || !nodes->failover_traits().stops_all) return;
+  throw CheckSkipped{"the harness does this to the nodes itself; test it with --faults"};
+}
+
 void crash(ExaminedBackend& examined) {
+  skip_for_cluster_file(examined);
   auto* power = powers_of(examined.inner()).crash;
   if (power == nullptr) throw CheckSkipped{"it offers no crash"};
   strikes(examined, "crash", [&](Runtime& runtime) {
@@ -113,6 +122,7 @@ void crash(ExaminedBackend& examined) {
 }
 
 void power_loss(ExaminedBackend& examined) {
+  skip_for_cluster_file(examined);
   auto* power = powers_of(examined.inner()).power;
   if (power == nullptr) throw CheckSkipped{"it offers no loss of power"};
   if (powers_of(examined.inner()).folder != nullptr) {
@@ -134,6 +144,7 @@ void for_all(ExaminedBackend& examined, std::string_view name,
 }
 
 void pause(ExaminedBackend& examined) {
+  skip_for_cluster_file(examined);
   auto* power = powers_of(examined.inner()).pause;
   if (power == nullptr) throw CheckSkipped{"it offers no pause"};
   examined.reset("pause");
@@ -155,6 +166,7 @@ void pause(ExaminedBackend& examined) {
 }
 
 void partition(ExaminedBackend& examined) {
+  skip_for_cluster_file(examined);
   auto* power = powers_of(examined.inner()).partition;
   if (power == nullptr) throw CheckSkipped{"it offers no partition"};
   const std::vector<std::string> nodes = examined.backend().nodes();
