@@ -29,6 +29,7 @@ causalcheck_add_library(
     clocks/logs/snapshot.cc clocks/logs/snapshot.h
     clocks/logs/stamped_log.cc clocks/logs/stamped_log.h
     explain/explain_keys.cc explain/explain_keys.h
+    explain/by_cause.cc
     explain/whole_run.cc explain/whole_run.h
     holdback/delivery_queue.h
     holdback/delivery_rules.cc holdback/delivery_rules.h

@@ -170,7 +170,7 @@ TEST_F(FiberStackDeathTest, EndsTheProcessWhenItOverflowsEvenIntoTheNext) {
       std::_Exit(0);  // no death: it wrote where it should not
     });
   }
-  EXPECT_DEATH(scheduler_.run(), "");
+  EXPECT_DEATH(scheduler_.run(), "stack overflow: a call used more than the [0-9]+ KiB");
 }
 
 TEST_F(FiberStack, IsUsedAgainInRunAfterRun) {
