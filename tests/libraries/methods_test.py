@@ -1,5 +1,6 @@
 """The optional methods of the libraries. A store has the one that its first argument names, and with `bug` a bug in it."""
 
+import json
 import shutil
 
 from tests.program import SOURCE, ProgramTest
@@ -184,6 +185,20 @@ declared = {"revisions": {"slots": "sparse"}, "no-positions": {"slots": "none"},
 serve(store(), threads=True, **declared.get(method, {}))
 """
 
+SLOW_TOKENS = """
+import time
+from causalcheck import serve
+class Store:
+    def connect(self, client, token):
+        print("connected with", token)
+        open("connected", "w").close()
+        return Store()
+    def put(self, key, value): time.sleep(0.5)
+    def get(self, key): pass
+    def close(self): return "written"
+serve(Store())
+"""
+
 
 class Methods(ProgramTest):
     def setUp(self) -> None:
@@ -261,3 +276,14 @@ class Methods(ProgramTest):
         self.assertEqual(missing["reopen"], "data that a clean close and open loses")
         self.assertNotIn("list", missing)
         self.assertNotIn("delete", missing)
+
+    def test_a_new_connection_waits_for_the_token_of_a_slow_one(self) -> None:
+        self.write("slow.py", SLOW_TOKENS)
+        requests = [{"session": 0, "op": "reset", "run": "r", "topics": ["t0"]},
+                    {"session": 1, "op": "open", "client": "A", "resume": None}, "opened",
+                    {"session": 1, "op": "commit", "topic": "t0", "payload": "x", "delete": False},
+                    {"session": 1, "op": "close"},
+                    {"session": 2, "op": "open", "client": "A", "resume": None}]
+        wait = "until [ -e connected ]; do sleep 0.05; done; sleep 0.2"
+        script = "; ".join(wait if one == "opened" else f"echo '{json.dumps({'id': i, **one})}'" for i, one in enumerate(requests))
+        self.assertIn("connected with written", self.sh(f"({script}) | python3 slow.py 2>&1"))

@@ -17,7 +17,7 @@ import types
 import warnings
 from collections import deque
 from collections.abc import AsyncIterable, Awaitable, Callable, Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from typing import TYPE_CHECKING, Any, Protocol, Union
 
 if TYPE_CHECKING:
@@ -278,6 +278,7 @@ class _Adapter:
         self.restarts = 0
         self.topics: list[str] = []
         self.tokens: dict[str, object] = {}  # by client: what the `close` of its last connection returned
+        self.closing: dict[str, Future[None]] = {}  # by client: the last `close`, which may wait behind a slow call
         self.reported: dict[str, dict[int, object]] = {}  # by key and slot: the payload that was last reported there
         self.threads: dict[int, ThreadPoolExecutor] = {}  # one for each session: a connection never changes threads
         self.written: set[str] = set()
@@ -320,8 +321,11 @@ class _Adapter:
             return
         if session not in self.threads:
             self.threads[session] = ThreadPoolExecutor(1)
-        self.threads[session].submit(self.answer, request, key)
+        known = self.sessions.get(session)
+        answered = self.threads[session].submit(self.answer, request, key)
         if request["op"] == "close":
+            if known is not None and known.connection is not None:
+                self.closing[known.client] = answered
             self.threads.pop(session).shutdown(wait=False)
 
     def answer(self, request: _Json, key: str) -> None:
@@ -356,7 +360,7 @@ class _Adapter:
         elif op == "reset":
             self.end_run()
             self.run, self.topics, self.tokens, self.reported = request["run"], request["topics"], {}, {}
-            self.json = set()
+            self.json, self.closing = set(), {}
         elif op in ("crash", "restart"):
             self.call(self.store, op, request["node"])
             self.restarts += 1
@@ -538,6 +542,9 @@ class _Adapter:
         if not self.connects:
             return self.store
         if session.connection is None:
+            closing = self.closing.get(session.client)
+            if closing and not closing.done() and len(_connect_arguments(self.store, session.client, "")) == 2:
+                closing.result()  # without its token, the client could be shown less than it has seen
             arguments = _connect_arguments(self.store, session.client, session.tokens.get(session.client))
             session.connection = self.call(self.store, "connect", *arguments)
         return session.connection
