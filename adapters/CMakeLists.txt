@@ -23,6 +23,7 @@ add_subdirectory(s3)
 add_subdirectory(scenarios)
 add_subdirectory(sites)
 add_subdirectory(sqlite)
+add_subdirectory(threads)
 add_subdirectory(vsync)
 
 # The one list of adapters: what causalcheck_add_adapter made, and what it left out for want of a library. Of an

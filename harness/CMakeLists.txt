@@ -63,6 +63,7 @@ causalcheck_add_library(
     settings.cc settings.h
     simulated.h
     speaks_exec.h
+    takes_turns.h
     transactions.h
     call_variant.h
     key_value_methods.h
@@ -90,6 +91,7 @@ causalcheck_add_library(
     campaign/shrinker.cc campaign/shrinker.h
     campaign/summary_text.cc campaign/summary_text.h
     campaign/subject.h
+    campaign/threads/thread_shares.cc campaign/threads/thread_shares.h
     campaign/workload_notes.cc campaign/workload_notes.h
     campaign/again/afresh.cc campaign/again/afresh.h
     campaign/again/classes.h

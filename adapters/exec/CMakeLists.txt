@@ -21,5 +21,6 @@ causalcheck_add_adapter(
     lock_step/transcript.cc lock_step/transcript.h
     folder_backend.cc folder_backend.h
     session_gate.cc session_gate.h
+    turns_backend.cc turns_backend.h
   DEPS    causalcheck::disk Boost::filesystem $<TARGET_NAME_IF_EXISTS:Boost::process> fmt::fmt nlohmann_json::nlohmann_json
   SPEC    "exec:$<TARGET_FILE:example_store>")

@@ -5,8 +5,9 @@
 #include <utility>
 
 #include "adapters/exec/exec_session.h"
-#include "adapters/exec/lock_step/lock_step_backend.h"
 #include "adapters/exec/folder_backend.h"
+#include "adapters/exec/lock_step/lock_step_backend.h"
+#include "adapters/exec/turns_backend.h"
 
 namespace causalcheck {
 namespace {
@@ -56,6 +57,10 @@ Result<std::unique_ptr<ExecBackend>> ExecBackend::start(const std::string& spec,
   Result<ExecHello> hello = hello_of(*channel, adapter_is_debugged ? kDebuggerWait : kHelloWait);
   if (hello.has_error()) return hello.error();
   if (ExecChannel& link = *channel; hello->lock_step != nullptr) {
+    if (hello->in_folder && link.setup().home != nullptr) {
+      return std::unique_ptr<ExecBackend>(
+          std::make_unique<TurnsBackend>(link, std::move(channel), *hello));
+    }
     return std::unique_ptr<ExecBackend>(
         std::make_unique<LockStepBackend>(link, std::move(channel), *hello));
   }

@@ -166,6 +166,7 @@ ExecHello hello_in_line(const JsonNode& line) {
   }
   hello.in_folder = line.given("folder").flag();
   hello.closes = line.given("closes").flag();
+  hello.can_take_turns = line.given("turns").flag();
   hello.pushes = line.given("push").flag();
   hello.in_turn = line.given("in_turn").flag();
   if (const JsonNode lock_step = line.given("lock_step")) {

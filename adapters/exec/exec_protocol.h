@@ -94,8 +94,9 @@ struct ExecHello {
   bool names_leader = false;
   std::optional<Time> failover{};
   std::shared_ptr<const LockStepHello> lock_step{};  // null unless it is a simulation
-  bool in_folder = false;  // all its data are in $CAUSALCHECK_FOLDER
-  bool closes = false;     // `shutdown` closes that store cleanly
+  bool in_folder = false;                            // all its data are in $CAUSALCHECK_FOLDER
+  bool closes = false;                               // `shutdown` closes that store cleanly
+  bool can_take_turns = false;                       // it obeys kThreadsVariable
 };
 
 /// What the answer to a request has to have, when its outcome is ok: without it "there is nothing"

@@ -136,6 +136,7 @@ std::string hello_answer(std::uint64_t id, const ExecHello& hello) {
   line += ']';
   if (hello.in_folder) line += ",\"folder\":true";
   if (hello.closes) line += ",\"closes\":true";
+  if (hello.can_take_turns) line += ",\"turns\":true";
   if (hello.in_turn) line += ",\"in_turn\":true";
   if (promises.keeps != Keeps::kUndeclared) {
     append_member(line, "keeps", to_string(promises.keeps));

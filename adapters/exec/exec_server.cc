@@ -33,14 +33,15 @@ constexpr std::chrono::milliseconds kOneLook{20};
 /// Where answers go, from any thread, a whole line at a time.
 class Answers {
  public:
-  explicit Answers(std::ostream& out) : out_(out) {}
+  Answers(std::ostream& out, bool locks) : out_(out), locks_(locks) {}
   void give(const std::string& line) {
-    const std::lock_guard one(mutex_);
+    const auto one = locks_ ? std::unique_lock(mutex_) : std::unique_lock<std::mutex>();
     out_ << line << std::flush;
   }
 
  private:
   std::ostream& out_;
+  const bool locks_;
   std::mutex mutex_{};
 };
 
@@ -103,11 +104,16 @@ Error no_such_session(std::uint64_t number) {
 
 class Server {
  public:
-  Server(Backend& backend, std::ostream& out, bool in_folder)
+  /// With `callers`, the runtime of those who call `take`, it starts no threads.
+  Server(Backend& backend, std::ostream& out, ExecHello hello, Runtime* callers = nullptr)
       : backend_(backend),
-        answers_(out),
-        on_threads_(backend.declare().execution == Execution::kThreads) {
-    hello_.in_folder = hello_.closes = in_folder;
+        answers_(out, callers == nullptr),
+        on_threads_(callers == nullptr && backend.declare().execution == Execution::kThreads),
+        callers_(callers),
+        hello_(std::move(hello)) {}
+
+  void take_guarded(const ExecRequest& request) {
+    guarded(request.call.id, [&] { take(request); });
   }
 
   /// False: it was the last one.
@@ -117,7 +123,7 @@ class Server {
     if (request.op == "hello") {
       hello_.declared = backend_.declare();
       hello_.nodes = backend_.nodes();
-      hello_.in_turn = !on_threads_;
+      hello_.in_turn = !on_threads_ && callers_ == nullptr;
       answers_.give(hello_answer(id, hello_));
     } else if (request.op == "reset") {
       sessions_.clear();
@@ -142,6 +148,7 @@ class Server {
 
  private:
   [[nodiscard]] Runtime& runtime() {
+    if (callers_ != nullptr) return *callers_;
     return on_threads_ ? static_cast<Runtime&>(*real_time_) : turn_time_;
   }
 
@@ -297,18 +304,27 @@ class Server {
   Backend& backend_;
   Answers answers_;
   const bool on_threads_;
+  Runtime* const callers_;
   // Each run begins at 0.
   std::optional<SteadyRuntime> real_time_{std::in_place};
   // Passes with each request and each sleep: nobody has to wait.
   ManualRuntime turn_time_{};
-  ExecHello hello_{};
+  ExecHello hello_;
   std::map<std::uint64_t, OpenSession> sessions_{};
 };
 
 }  // namespace
 
-Attempt<void> serve_exec(Backend& backend, std::istream& in, std::ostream& out, bool in_folder) {
-  Server server(backend, out, in_folder);
+std::function<void(const ExecRequest&)> request_server(Backend& backend, Runtime& runtime,
+                                                       std::ostream& out) {
+  const auto server = std::make_shared<Server>(backend, out, ExecHello{}, &runtime);
+  return [server](const ExecRequest& request) { server->take_guarded(request); };
+}
+
+Attempt<void> serve_exec(Backend& backend, std::istream& in, std::ostream& out, bool in_folder,
+                         bool can_take_turns) {
+  Server server(backend, out,
+                {.in_folder = in_folder, .closes = in_folder, .can_take_turns = can_take_turns});
   std::uint64_t number = 0;
   for (std::string line; std::getline(in, line);) {
     ++number;

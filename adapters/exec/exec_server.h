@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <istream>
 #include <ostream>
 
@@ -14,10 +15,19 @@ namespace causalcheck {
 /// A backend that declares threads is called from two for each session, one of which commits; its
 /// answers come in any order. One that does not is called from this thread, in turn, and says so.
 /// The powers of `backend` are not passed on: what kills this process is a better crash.
-/// With `in_folder` its hello declares that all its data are in $CAUSALCHECK_FOLDER.
+/// With `in_folder` its hello declares that all its data are in $CAUSALCHECK_FOLDER, and with
+/// `can_take_turns` that the program can also run one thread at a time.
 ///
 /// Errors: a line that does not fit, with its number and the reason.
 [[nodiscard]] Attempt<void> serve_exec(Backend& backend, std::istream& in, std::ostream& out,
-                                       bool in_folder = false);
+                                       bool in_folder = false, bool can_take_turns = false);
+
+struct ExecRequest;
+
+/// Serves each request on the thread that passes it, with no thread or lock of its own. Calls may
+/// overlap only inside `backend` and `runtime`. The arguments outlive the function.
+[[nodiscard]] std::function<void(const ExecRequest&)> request_server(Backend& backend,
+                                                                     Runtime& runtime,
+                                                                     std::ostream& out);
 
 }  // namespace causalcheck

@@ -91,6 +91,21 @@ ChildSetup setup_with_folder() {
           .home = std::make_shared<TemporaryFolder>(*std::move(home))};
 }
 
+Result<void> empty_folder_of(const ChildSetup& setup) {
+  if (Result<void> emptied = empty_folder(setup.home->path()); !emptied) return emptied;
+  const Attempt<void> made = make_folders(setup.home->path() + kWatchedName + '/' + kDataName);
+  if (!made) return Error(ErrorCode::kUnavailable, made.error().text);
+  return {};
+}
+
+std::optional<StoreFailure> failure_at(const ChildEnd& end) {
+  if (end.was_killed || was_ended_from_outside(end)) return std::nullopt;
+  if (end.hung) return StoreFailure{StoreFailure::Kind::kHang, "the store " + end.how};
+  if (end.signal == 0 && !end.code) return std::nullopt;
+  return StoreFailure{StoreFailure::Kind::kCrash,
+                      "the store crashed: it " + end.how + last_lines(end.words)};
+}
+
 Result<std::unique_ptr<ExecBackend>> FolderBackend::adopt(std::unique_ptr<ExecChannel> channel,
                                                           ExecHello hello) {
   if (const std::string_view conflict = conflict_with_folder(hello); !conflict.empty()) {
@@ -121,6 +136,7 @@ FolderBackend::FolderBackend(std::unique_ptr<ExecChannel> own_channel, const Exe
                              std::unique_ptr<WatchedFolder> folder)
     : ExecBackend(std::move(own_channel), own_hello),
       closes_(own_hello.closes),
+      can_take_turns_(own_hello.can_take_turns),
       folder_(std::move(folder)),
       no_power_loss_(folder_->why_unwatched()) {
   channel().host_store(&gate_,
@@ -384,12 +400,7 @@ std::optional<StoreFailure> FolderBackend::failure() const {
     if (store_failure_) return store_failure_;
   }
   const std::optional<ChildEnd> end = channel().end();
-  if (is_restarting_ || !end || end->was_killed || was_ended_from_outside(*end))
-    return std::nullopt;
-  if (end->hung) return StoreFailure{StoreFailure::Kind::kHang, "the store " + end->how};
-  if (end->signal == 0 && !end->code) return std::nullopt;
-  return StoreFailure{StoreFailure::Kind::kCrash,
-                      "the store crashed: it " + end->how + last_lines(end->words)};
+  return is_restarting_ || !end ? std::nullopt : failure_at(*end);
 }
 
 std::optional<std::string> FolderBackend::went_down() const {
@@ -409,6 +420,22 @@ std::vector<ServerLog> FolderBackend::server_logs() const {
   std::vector<ServerLog> logs = ExecBackend::server_logs();
   logs.front().text = earlier_logs_ + logs.front().text.value_or("");
   return logs;
+}
+
+TakesTurns::Maker FolderBackend::maker_with_threads(std::string_view mode) const {
+  if (!can_take_turns_) return nullptr;
+  return [spec = channel().spec(), command = channel().command(),
+          value = std::string(mode)]() -> Result<std::unique_ptr<Backend>> {
+    ChildSetup setup = setup_with_folder();
+    setup.variables[kThreadsVariable] = value;
+    try {
+      auto backend = ExecBackend::start(spec, command, std::move(setup));
+      if (backend.has_error()) return backend.error();
+      return std::unique_ptr<Backend>(*std::move(backend));
+    } catch (const AdapterMisuse& misuse) {
+      return Error(ErrorCode::kUnavailable, misuse.what());
+    }
+  };
 }
 
 Attempt<void> FolderBackend::save_folders(const std::string& artifact) const {

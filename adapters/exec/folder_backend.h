@@ -15,17 +15,26 @@
 #include "adapters/exec/session_gate.h"
 #include "harness/owns_folder.h"
 #include "harness/plan/fault_kind.h"
+#include "harness/takes_turns.h"
 
 namespace causalcheck {
 
 /// The setup of a program that gets a folder of its own in $CAUSALCHECK_FOLDER. Where no temporary
 /// folder can be made, the program gets none.
 [[nodiscard]] ChildSetup setup_with_folder();
+/// Leaves the folder of such a setup as it was made. REQUIRES: it has one.
+[[nodiscard]] Result<void> empty_folder_of(const ChildSetup& setup);
+
+/// The failure of a store whose process ended so. None if the store is not to blame.
+[[nodiscard]] std::optional<StoreFailure> failure_at(const ChildEnd& end);
 
 /// An adapter program whose hello declares `folder`: all its data are in the folder that it was
 /// given. Each run has an empty folder and a new process. The harness kills that process, cuts its
 /// power and restarts it by itself, and a process that fails breaks `availability`.
-class FolderBackend final : public ExecBackend, public PowerLosable, public OwnsFolder {
+class FolderBackend final : public ExecBackend,
+                            public PowerLosable,
+                            public OwnsFolder,
+                            public TakesTurns {
  public:
   /// Takes over from the process that said `hello`. Errors: kRejected when the declaration does not
   /// go with a folder; kUnavailable.
@@ -49,6 +58,7 @@ class FolderBackend final : public ExecBackend, public PowerLosable, public Owns
   [[nodiscard]] std::optional<std::string> blind_spot() const override;
   [[nodiscard]] const std::string& why_no_power_loss() const override { return no_power_loss_; }
   [[nodiscard]] Attempt<void> save_folders(const std::string& artifact) const override;
+  [[nodiscard]] Maker maker_with_threads(std::string_view mode) const override;
 
  private:
   struct KeptFolder {
@@ -72,6 +82,7 @@ class FolderBackend final : public ExecBackend, public PowerLosable, public Owns
   void keep_folder(std::string name);
 
   const bool closes_;
+  const bool can_take_turns_;
   const std::unique_ptr<WatchedFolder> folder_;
   const std::string no_power_loss_;
   SessionGate gate_{};

@@ -4,5 +4,6 @@ causalcheck_add_library(
   SOURCES
     folder_store.cc folder_store.h
     gtest.h
+    thread_library.h
   DEPS causalcheck::harness
   PRIVATE_DEPS causalcheck::adapter_exec fmt::fmt)

@@ -12,12 +12,15 @@
 #include <iostream>
 #include <sstream>
 #include <streambuf>
+#include <string_view>
 #include <utility>
 
 #include "adapters/exec/exec_server.h"
 #include "adapters/exec/folder_backend.h"
+#include "adapters/folder/thread_library.h"
 #include "harness/files/files.h"
 #include "harness/key_value/key_value_backend.h"
+#include "harness/takes_turns.h"
 
 namespace causalcheck {
 namespace {
@@ -80,6 +83,31 @@ std::unique_ptr<KeyValueStore> open_or_end(const OpenStore& open, const std::str
   end_child(EXIT_FAILURE, why);
 }
 
+/// Null unless the program links causalcheck::threads, and that can work.
+const ThreadLibrary* thread_library() {
+  return &causalcheck_thread_library == nullptr ? nullptr : causalcheck_thread_library();
+}
+
+[[noreturn]] void serve_in_mode(std::string_view mode, const OpenStore& open, const char* folder,
+                                std::istream& in, std::ostream& out) {
+  if (mode != kThreadsInTurns && mode != kThreadsInSearch) {
+    end_child(EXIT_FAILURE, fmt::format("{} is '{}'; expected {}, {} or {}", kThreadsVariable, mode,
+                                        kPlainThreads, kThreadsInTurns, kThreadsInSearch));
+  }
+  if (thread_library() == nullptr) {
+    end_child(EXIT_FAILURE,
+              fmt::format("{}={} needs a program that links causalcheck::threads and has no thread "
+                          "or memory sanitizer; see docs/threads.md",
+                          kThreadsVariable, mode));
+  }
+  const auto make = [&] {
+    return std::make_unique<KeyValueBackend>(open_or_end(open, folder), KeyValueOptions{});
+  };
+  const Attempt<void> served = thread_library()->serve(make, mode == kThreadsInSearch, in, out);
+  if (!served) end_child(EXIT_FAILURE, served.error().text);
+  end_child(EXIT_SUCCESS);
+}
+
 [[noreturn]] void serve_store(const OpenStore& open, int answers) {
   const char* const folder = std::getenv("CAUSALCHECK_FOLDER");
   if (folder == nullptr) {
@@ -101,10 +129,15 @@ std::unique_ptr<KeyValueStore> open_or_end(const OpenStore& open, const std::str
   std::istream in(&request_buffer);
   std::ostream out(&answer_buffer);
 
+  const char* const variable = std::getenv(kThreadsVariable);
+  const std::string mode = variable == nullptr ? "" : variable;
+  if (!mode.empty() && mode != kPlainThreads) serve_in_mode(mode, open, folder, in, out);
+
   std::unique_ptr<KeyValueStore> opened = open_or_end(open, folder);
   KeyValueStore* const store = opened.get();
   KeyValueBackend backend(std::move(opened), {.execution = Execution::kThreads});
-  const Attempt<void> served = serve_exec(backend, in, out, true);
+  const Attempt<void> served =
+      serve_exec(backend, in, out, true, mode.empty() && thread_library() != nullptr);
   // The store alone is closed. The backend's destructor would remove the keys of the run.
   std::default_delete<KeyValueStore>()(store);
   if (!served) end_child(EXIT_FAILURE, served.error().text);

@@ -12,6 +12,7 @@
 #include "harness/campaign/run_facts.h"
 #include "harness/campaign/simulation/step_text.h"
 #include "harness/campaign/subject.h"
+#include "harness/campaign/threads/thread_shares.h"
 #include "harness/campaign/workload_notes.h"
 #include "harness/owns_folder.h"
 #include "harness/plan/plan_file.h"
@@ -225,6 +226,12 @@ Attempt<SavedRun> BackendWorker::save(const Report& report, FoundViolation& foun
 
 }  // namespace
 
+std::unique_ptr<Worker> make_seeded_worker(const CampaignOptions& options,
+                                           std::unique_ptr<Backend> backend) {
+  static const BackendSubject::Guided kNoGuide;
+  return std::make_unique<BackendWorker>(options, kNoGuide, std::move(backend));
+}
+
 Result<std::unique_ptr<Worker>> BackendSubject::make_worker(const CampaignOptions& options) {
   Result<std::unique_ptr<Backend>> made = options.make_backend();
   if (!made) return made.error();
@@ -261,6 +268,7 @@ std::function<Result<std::unique_ptr<Backend>>()> first_then(
 
 std::shared_ptr<Subject> subject_of(const CampaignOptions& options) {
   if (options.subject != nullptr) return options.subject;
+  if (!options.guided) return make_seeded_subject();
   return std::make_shared<BackendSubject>(options.guided);
 }
 

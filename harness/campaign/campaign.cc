@@ -264,7 +264,7 @@ std::optional<Verdict> Campaign::run_one(Job& job, Worker& worker, std::uint64_t
   count(job, worker, result);
   const std::uint64_t number = guided_ ? job.summary.runs - 1 : index;
   const bool compares =
-      number % kCompareOneIn == 0 && job.declared.execution == Execution::kDeterministic;
+      number % kCompareOneIn == 0 && worker.declared().execution == Execution::kDeterministic;
   // A run that breaks is saved before any other replaces its history; saving it repeats it.
   if (compares && result.report.verdict != Verdict::kBreaks) {
     RunResult second;

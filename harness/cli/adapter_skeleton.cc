@@ -67,6 +67,7 @@ Skeleton cpp_skeleton(const Names& names, StoreKind kind, const OwnPlace& place)
   std::string cmake = filled(kCppCmake, names);
   replace_all(cmake, "@component@", keys ? " folder" : "");
   replace_all(cmake, "@library@", keys ? " causalcheck::folder" : "");
+  replace_all(cmake, "@threads@", keys ? filled(kCppKeysThreads, names) : "");
   skeleton.files = {{"CMakeLists.txt", cmake},
                     {names.snake + ".cc", filled(keys ? kCppKeysSource : kCppLogSource, names)},
                     {names.snake + ".h", filled(keys ? kCppKeysHeader : kCppLogHeader, names)},

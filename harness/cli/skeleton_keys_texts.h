@@ -5,6 +5,14 @@
 // What `causalcheck new-adapter --kind keys` writes in C++: @name@ and @Name@ are filled in.
 namespace causalcheck::cli {
 
+inline constexpr std::string_view kCppKeysThreads =
+    R"(# Lets most runs have one thread at a time, so that races replay exactly. It replaces the pthread
+# functions in this program: remove these lines to keep plain threads.
+if(TARGET causalcheck::threads)
+  target_link_libraries(@name@_test PRIVATE causalcheck::threads)
+endif()
+)";
+
 inline constexpr std::string_view kCppKeysHeader = R"(#pragma once
 
 #include <memory>

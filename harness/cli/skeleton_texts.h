@@ -15,7 +15,7 @@ enable_testing()
 include(GoogleTest)
 add_executable(@name@_test @name@.cc @name@.h @name@_test.cc)
 target_link_libraries(@name@_test PRIVATE causalcheck::gtest@library@ GTest::gtest_main)
-gtest_discover_tests(@name@_test)
+@threads@gtest_discover_tests(@name@_test)
 )";
 
 inline constexpr std::string_view kCppLogHeader = R"(#pragma once

@@ -24,6 +24,7 @@
 #include "harness/plan/plan_file.h"
 #include "harness/plan/variety.h"
 #include "harness/search/search_text.h"
+#include "harness/takes_turns.h"
 #include "harness/text/words.h"
 
 namespace causalcheck {
@@ -210,6 +211,15 @@ ReplayTries try_replay(Runner& runner, const Plan& plan, const History* recorded
   return tries;
 }
 
+/// `make`, or what makes its store with threads in the mode that `variables` name.
+BackendMaker maker_for(const Environment& variables, const BackendMaker& make) {
+  const auto mode = variables.find(kThreadsVariable);
+  if (mode == variables.end() || mode->second == kPlainThreads) return make;
+  const Result<std::unique_ptr<Backend>> plain = make();
+  const BackendMaker in_turns = plain ? maker_with_threads(**plain, mode->second) : nullptr;
+  return in_turns ? in_turns : make;
+}
+
 /// Makes the run again that lies in the artifact at `folder`.
 BackendTestResult replay(const std::string& folder, const BackendMaker& make,
                          const BackendTestOptions& options, const BackendTestName& name,
@@ -222,7 +232,7 @@ BackendTestResult replay(const std::string& folder, const BackendMaker& make,
                     "test with --gtest_filter",
                     folder, plan->plan.backend, name.name));
   }
-  Result<std::unique_ptr<Backend>> backend = make();
+  Result<std::unique_ptr<Backend>> backend = maker_for(plan->plan.environment, make)();
   if (!backend) return no_verdict("the backend could not be made: " + backend.error().text);
   RunnerOptions runner_options;
   runner_options.settings = options.settings;
@@ -291,11 +301,23 @@ BackendTestResult test_backend(const BackendMaker& make, const BackendTestOption
   }
   CampaignOptions campaign = campaign_of(make, options, name);
   // If there is no backend, the campaign says why.
-  if (Result<std::unique_ptr<Backend>> first = make()) {
+  Result<std::unique_ptr<Backend>> first = make();
+  if (const char* mode = environment(kThreadsVariable)) {
+    campaign.plan.environment[kThreadsVariable] = mode;
+  } else if (first && options.every_interleaving) {
+    if (const BackendMaker in_turns = maker_with_threads(**first, kThreadsInSearch)) {
+      campaign.plan.environment[kThreadsVariable] = kThreadsInSearch;
+      campaign.make_backend = in_turns;
+      first = in_turns();
+    }
+  }
+  if (first) {
     Attempt<std::vector<std::string>> faults = choose_faults(options.faults, **first);
     if (!faults) return no_verdict(faults.error().text);
     campaign.plan.faults = *std::move(faults);
-    if (options.execution && options.execution != (*first)->declare().execution) {
+    const bool is_in_turns = campaign.plan.environment.contains(kThreadsVariable) &&
+                             powers_of(**first).simulation != nullptr;
+    if (options.execution && options.execution != (*first)->declare().execution && !is_in_turns) {
       return no_verdict("execution: this backend declares another one itself");
     }
     // CAUSALCHECK_FAULTS may have replaced the fault that the model belongs to.
@@ -308,7 +330,7 @@ BackendTestResult test_backend(const BackendMaker& make, const BackendTestOption
     const Attempt<std::optional<Variety>> variety = variety_of(options, **first);
     if (!variety) return no_verdict("vary: " + variety.error().text);
     campaign.plan.variety = *variety;
-    campaign.make_backend = first_then(*std::move(first), make);
+    campaign.make_backend = first_then(*std::move(first), campaign.make_backend);
   } else {
     campaign.make_backend = [error = first.error()] {
       return Result<std::unique_ptr<Backend>>(error);

@@ -1,5 +1,5 @@
 # Stores made from a folder. They run programs, which gain nothing from a sanitizer in the harness.
-_causalcheck_name_files(real_stores.cc)
+_causalcheck_name_files(real_stores.cc threaded_stores.cc)
 if(CAUSALCHECK_SANITIZE)
   return()
 endif()
@@ -18,9 +18,15 @@ _causalcheck_test_options(skeleton_on_engine)
 
 set(tests engine_test folder_test power_loss_test)
 set(programs "EXAMPLE_ENGINE=$<TARGET_FILE:example_engine>" "SKELETON_ON_ENGINE=$<TARGET_FILE:skeleton_on_engine>")
+if(TARGET causalcheck::threads)
+  causalcheck_add_program(NAME threaded_stores SOURCES threaded_stores.cc DEPS causalcheck::threads)
+  list(APPEND tests turns_test)
+  list(APPEND programs "THREADED_STORES=$<TARGET_FILE:threaded_stores>")
+endif()
 if(TARGET SQLite::SQLite3 AND TARGET leveldb::leveldb AND TARGET LMDB::lmdb)
   causalcheck_add_program(NAME real_stores SOURCES real_stores.cc
-                          DEPS causalcheck::folder SQLite::SQLite3 leveldb::leveldb LMDB::lmdb)
+                          DEPS causalcheck::folder $<TARGET_NAME_IF_EXISTS:causalcheck::threads>
+                               SQLite::SQLite3 leveldb::leveldb LMDB::lmdb)
   list(APPEND tests real_stores_test)
   list(APPEND programs "REAL_STORES=$<TARGET_FILE:real_stores>")
 endif()

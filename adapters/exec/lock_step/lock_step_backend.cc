@@ -78,6 +78,11 @@ Result<void> LockStepBackend::reset(const RunInfo& run) {
   return reset_as(run, kSameRunId + (needs_new_keys_ ? std::to_string(resets_) : ""));
 }
 
+Result<void> LockStepBackend::reset_new_process(const RunInfo& run) {
+  deadlock_.reset();
+  return reset_as(run, kSameRunId);
+}
+
 Result<std::unique_ptr<Session>> LockStepBackend::open(const ClientInfo& client, Runtime& runtime,
                                                        const ResumeToken* resume) {
   if (gatekeeper_) gatekeeper_->know(client.label, client.id);

@@ -20,7 +20,7 @@ namespace causalcheck {
 ///
 /// In a run a Gatekeeper orders the steps. Outside of one, as in a reset or under `doctor`, gates
 /// open in the order in which they appeared.
-class LockStepBackend final : public ExecBackend, public Simulated, private ExecChannel::Carrier {
+class LockStepBackend : public ExecBackend, public Simulated, private ExecChannel::Carrier {
  public:
   /// `link` is what `channel` points to. REQUIRES: hello.lock_step.
   LockStepBackend(ExecChannel& link, std::unique_ptr<ExecChannel> channel, const ExecHello& hello);
@@ -48,6 +48,10 @@ class LockStepBackend final : public ExecBackend, public Simulated, private Exec
   [[nodiscard]] std::vector<std::string> take_warnings() override {
     return program_.take_warnings();
   }
+
+ protected:
+  /// `reset` of a program that was killed and has kept no data.
+  [[nodiscard]] Result<void> reset_new_process(const RunInfo& run);
 
  private:
   /// Who makes a request.

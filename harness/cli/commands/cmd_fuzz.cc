@@ -16,6 +16,7 @@
 #include "harness/cli/interrupt.h"
 #include "harness/cli/options/backend_of.h"
 #include "harness/cli/options/corpus_place.h"
+#include "harness/cli/options/environment.h"
 #include "harness/cli/output.h"
 #include "harness/cli/print/corpus_text.h"
 #include "harness/cli/print/json/campaign_json.h"
@@ -26,6 +27,7 @@
 #include "harness/plan/variety.h"
 #include "harness/search/search_subject.h"
 #include "harness/speaks_exec.h"
+#include "harness/takes_turns.h"
 #include "harness/text/words.h"
 
 namespace causalcheck::cli {
@@ -104,6 +106,12 @@ Result<Tested> choose_subject(const FuzzArguments& a, CampaignOptions& options) 
     return used ? Result<Tested>(Tested{}) : used.error();
   }
   Result<std::unique_ptr<Backend>> first = backend_of(a.backend);
+  if (first && a.every_interleaving && maker_with_threads(**first, kThreadsInSearch)) {
+    options.plan.environment[kThreadsVariable] = kThreadsInSearch;
+    const Attempt<Environment> set = set_environment({}, options.plan.environment);
+    if (!set) return rejected(set.error().text);
+    first = backend_of(a.backend);
+  }
   if (!first) return first.error();
   const Attempt<std::vector<std::string>> faults = choose_faults(a.faults, **first);
   if (!faults) return rejected("--faults: " + faults.error().text);
