@@ -1,6 +1,6 @@
 """The tests that new-adapter writes, on the example engine and its six bugs.
 
-With CAUSALCHECK_LONG=1 (scripts/nightly durability) it also looks for the races, replays each failure ten times, and
+With CAUSALCHECK_LONG=1 (scripts/nightly durability) it looks for all six bugs, replays each failure ten times, and
 takes the correct engine through 1,000 cuts.
 """
 
@@ -50,11 +50,9 @@ class Engine(FolderTest):
                 self.expect_found_and_replayed(bug, test, 10 if IS_LONG else 1)
 
     def test_the_generated_tests_find_the_races(self) -> None:
-        if not IS_LONG:
-            self.skipTest("plain threads find a race by chance; scripts/nightly durability looks for them")
         for bug, test in RACES.items():
             with self.subTest(bug):
-                self.expect_found_and_replayed(bug, test, 0)
+                self.expect_found_and_replayed(bug, test, 10)
 
     def test_the_command_line_finds_the_bugs_of_recovery(self) -> None:
         for bug, flags in (("no-directory-sync", "--faults power-loss --file-system posix"),
