@@ -23,6 +23,7 @@ bool is_named_history(std::filesystem::path path) {
 
 /// Whether the end of a recorded run is missing: it has a drain there (docs/history-format.md).
 bool is_cut_off(const History& history) {
+  if (failure_in(history) != nullptr) return false;  // a store that is down has no final read
   return history.has_header && std::none_of(history.operations.begin(), history.operations.end(),
                                             [](const Operation& o) { return o.is_drain(); });
 }
