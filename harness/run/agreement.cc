@@ -118,6 +118,11 @@ class Agreement {
     for (const OperationIndex i : final_reads()) {
       const Operation before = history().operations[i];
       if (!topics.contains(before.topic) || failed.contains(before.client)) continue;
+      // A client that has caught up is left alone: its next read may go to another replica.
+      const auto agrees = [&](const Result<std::vector<Entry>>& listed) {
+        return shown_by(before.topic, listed) == shown_by(before);
+      };
+      if (std::ranges::all_of(listings_[before.topic], agrees)) continue;
       const FinalReader reader = end_.reader_of(before.client);
       if (reader.session == nullptr) continue;
       const Result<std::optional<Entry>> answer = end_.calls.probe(

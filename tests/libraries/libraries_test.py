@@ -88,7 +88,7 @@ class Store(Log):
     def connect(self, client): return View()
 serve(Store(), retries="none", **({"claims": [], "level": "fifo", "waived": ["fifo"]} if how == "lags" else {}))
 """
-# A replica that is only as far as the session token demands. With `drops`, connect ignores the token.
+# A replica that is only as far as the session token demands, and so never converges. With `drops`, connect ignores the token.
 NODE_SESSIONS = """
 import {serve} from './causalcheck.js';
 const how = process.argv[2], writes = [];
@@ -98,7 +98,7 @@ function connect(_client, token) {
   return {put: (key, value) => (version = writes.push({key, value})), close: () => ({version}),
           get: (key) => at(version = Math.max(version, writes.length - 4), key)};
 }
-serve({put() {}, get: (key) => at(writes.length, key), connect});
+serve({put() {}, get: (key) => at(writes.length, key), connect}, {waived: ['convergence']});
 """
 PYTHON_SESSIONS = """
 import sys
@@ -118,7 +118,7 @@ class Store:
     def put(self, key, value): pass
     def get(self, key): return at(len(writes), key)
     def connect(self, client, token): return Connection(token["version"] if token and how != "drops" else 0)
-serve(Store())
+serve(Store(), waived=["convergence"])
 """
 # A store whose writes are applied by a task of the loop that made it. With `loses`, that task drops them.
 PYTHON_TASKS = """
@@ -169,7 +169,7 @@ class Libraries(ProgramTest):
             self.assertEqual(result["guarantees"][guarantee]["verdict"], "breaks")
 
     def expect_whole_failure(self, output: str) -> None:
-        self.assertRegex(output, r"read-your-writes breaks.*: \w+ found nothing")
+        self.assertRegex(output, r"read-your-writes breaks.*: \w+ got nothing from key")
         self.assertIn("the conflict:", output)
         self.assertRegex(output, r"Page: /.*/report\.html")
         replay = re.findall(r"Again: (causalcheck replay \S+)", output)[0]
