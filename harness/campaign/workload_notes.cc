@@ -7,30 +7,35 @@
 #include <utility>
 
 #include "checker/explain.h"
+#include "checker/timeline.h"
 #include "harness/record/shaped_value.h"
 
 namespace causalcheck {
 namespace {
 
-/// The messages that `violation` names, and the one that each of its keys was last given before the
-/// read in question: a value that was mangled or dropped has no name in the answer.
+/// The messages that `violation` names, and those that a read without a known answer may have met:
+/// a value that was mangled or dropped has no name.
 std::set<MessageId> messages_involved(const Violation& violation, const History& history) {
   std::set<MessageId> messages;
+  const bool is_final = violation.reason == Reason::kMissingAtDrain;
   for (const OperationIndex i : violation.operations) {
     const Operation& named = history.operations[i];
     messages.insert(named.message);
-    const bool is_final = violation.reason == Reason::kMissingAtDrain;
     if (!is_final && (named.is_write() || named.message != kNothing)) continue;
-    const Operation* last = nullptr;
-    const Operation* before_last = nullptr;
+    const auto is_of_key = [&](const Operation& o) {
+      return o.is_write() && o.topic == named.topic;
+    };
+    Position replaced_before = 0;  // the start of the last write that was over by then
     for (const Operation& o : history.operations) {
-      if (!o.is_write() || o.topic != named.topic || !(is_final || o.start < named.end)) continue;
-      before_last = std::exchange(last, &o);
+      if (is_of_key(o) && final_outcome(o) == Outcome::kOk && (is_final || o.end < named.start)) {
+        replaced_before = std::max(replaced_before, o.start);
+      }
     }
-    if (last != nullptr) messages.insert(last->message);
-    // Either of two overlapping writes may have come last.
-    if (before_last != nullptr && before_last->end > last->start)
-      messages.insert(before_last->message);
+    for (const Operation& o : history.operations) {
+      if (is_of_key(o) && o.end > replaced_before && (is_final || o.start < named.end)) {
+        messages.insert(o.message);
+      }
+    }
   }
   return messages;
 }
