@@ -38,6 +38,17 @@ void expect_alive(ExaminedBackend& examined, Runtime& runtime, std::string_view 
   throw CheckFailed{fmt::format("after {} three sessions could not commit", after)};
 }
 
+/// The one stop of a check may strike the opening of a session, too.
+void open_despite_stop(Client& client) {
+  bool was_struck = false;
+  try {
+    client.open();
+  } catch (const CheckFailed&) {
+    was_struck = true;
+  }
+  if (was_struck) client.open();
+}
+
 using Stop = std::function<Result<void>(Runtime&)>;
 
 /// `stop` strikes while others commit; that has to be felt by somebody.
@@ -64,7 +75,7 @@ void strikes(ExaminedBackend& examined, std::string_view name, const Stop& stop)
                fmt::format("the {} failed: {}", name, examined.said(done.error())));
         return;
       }
-      client.open();
+      open_despite_stop(client);
       // On threads a stop takes longer than a few commits, which would all be answered before it
       // strikes: they go on until one of them fails, or the stop is over.
       bool struck = !examined.on_threads();
@@ -75,7 +86,7 @@ void strikes(ExaminedBackend& examined, std::string_view name, const Stop& stop)
         --in_flight;
         if (!answers[id].back().error) continue;
         struck = true;
-        client.open();
+        open_despite_stop(client);
       }
     });
     examined.alone([&](Runtime& runtime) {
