@@ -107,7 +107,7 @@ class LongFaults(StoreTest):
             ("blind", "--long-faults all", "(?s)the nodes were not compared.*no leader was known"),
         ):
             with self.subTest(bug):
-                self.assertRegex(self.sh("causalcheck " + self.command(bug, f"--faults pause --runs 3 {flags}")), expected)
+                self.assertRegex(self.sh("causalcheck " + self.command(bug, f"--faults pause --runs 3 --verbose {flags}")), expected)
 
     def test_what_cannot_apply_is_refused(self) -> None:
         self.assertIn("need several nodes", self.sh("causalcheck fuzz memory --faults pause --long-faults all", 3))

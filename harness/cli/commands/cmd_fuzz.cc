@@ -88,7 +88,8 @@ Attempt<std::optional<Variety>> choose_variety(const FuzzArguments& a, const Bac
   if (is_list && variety->events && a.events_given) {
     return Refusal::because("events cannot vary with --events; leave one out");
   }
-  const bool has_topics = keeps_only_latest(checked) || checked.keeps == Keeps::kLog;
+  const bool has_topics =
+      keeps_only_latest(checked) || backend.declare().promises.keeps == Keeps::kLog;
   if (keys_fixed || (a.vary.empty() && !has_topics)) variety->keys = false;
   if (a.events_given) variety->events = false;
   variety->keys_apart = program != nullptr && !program->declares_scope();
@@ -387,7 +388,7 @@ void add_fuzz(CLI::App& program, Action& action) {
         {"--seed",       "--seeds", "--runs",        "--time",        "--clients", "--events",
          "--faults",     "--env",   "--claim",       "--jobs",        "--shard",   "--resume",
          "--keep-going", "--out",   "--shrink-time", "--shrink-runs", "--corpus",  "--known",
-         "--history",    "--junit", "--html",        "--prometheus",  "--json"},
+         "--history",    "--junit", "--html",        "--prometheus",  "--json",    "--verbose"},
         [a] { return run_fuzz(*a); });
   });
 }
