@@ -20,6 +20,7 @@ causalcheck_add_adapter(
     lock_step/storage_faults.cc lock_step/storage_faults.h
     lock_step/transcript.cc lock_step/transcript.h
     folder_backend.cc folder_backend.h
+    folder_cuts.cc folder_cuts.h
     session_gate.cc session_gate.h
     turns_backend.cc turns_backend.h
   DEPS    causalcheck::disk Boost::filesystem $<TARGET_NAME_IF_EXISTS:Boost::process> fmt::fmt nlohmann_json::nlohmann_json

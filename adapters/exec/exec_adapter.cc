@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "adapters/exec/exec_backend.h"
-#include "adapters/exec/folder_backend.h"
+#include "adapters/exec/folder_cuts.h"
 
 namespace causalcheck {
 namespace {

@@ -57,10 +57,7 @@ Result<std::unique_ptr<ExecBackend>> ExecBackend::start(const std::string& spec,
   Result<ExecHello> hello = hello_of(*channel, adapter_is_debugged ? kDebuggerWait : kHelloWait);
   if (hello.has_error()) return hello.error();
   if (ExecChannel& link = *channel; hello->lock_step != nullptr) {
-    if (hello->in_folder && link.setup().home != nullptr) {
-      return std::unique_ptr<ExecBackend>(
-          std::make_unique<TurnsBackend>(link, std::move(channel), *hello));
-    }
+    if (hello->in_folder) return TurnsBackend::adopt(std::move(channel), *hello);
     return std::unique_ptr<ExecBackend>(
         std::make_unique<LockStepBackend>(link, std::move(channel), *hello));
   }

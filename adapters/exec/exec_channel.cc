@@ -263,7 +263,7 @@ Result<ExecFrame> ExecChannel::result_of(ExecFrame answer) {
 
 Result<void> ExecChannel::converse(const std::string& line,
                                    const std::function<Attempt<bool>(const std::string&)>& take) {
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   throw_if_broken();
   if (!alive_) return Error(ErrorCode::kUnavailable, "the child has ended");
   const Clock::time_point asked = Clock::now();
@@ -272,7 +272,15 @@ Result<void> ExecChannel::converse(const std::string& line,
   int halves = 0;
   Child::Got got = child_->write(line, asked + half) ? Child::Got::kLine : Child::Got::kEnd;
   for (std::string said; got != Child::Got::kEnd && halves < 2;) {
+    reading_ = true;  // another thread may kill the child meanwhile
+    lock.unlock();
     got = child_->read_line(said, Clock::now() + half);
+    lock.lock();
+    reading_ = false;
+    if (!alive_) {
+      news_.notify_all();
+      return Error(ErrorCode::kConnectionLost, "the child " + how_);
+    }
     halves += got == Child::Got::kTooLate ? 1 : 0;
     if (got != Child::Got::kLine || said.empty()) continue;
     ++lines_;

@@ -2,61 +2,17 @@
 
 #include <fmt/format.h>
 
-#include <chrono>
-#include <csignal>
-#include <filesystem>
-#include <system_error>
+#include <functional>
 #include <utility>
 
 #include "adapters/exec/exec_session.h"
-#include "harness/files/folders.h"
-#include "harness/files/temporary_folder.h"
-#include "harness/schedule/backoff.h"
 
 namespace causalcheck {
 namespace {
 
-// The store's folder lies inside the watched one, so that the store may also replace it, sync its
-// parent, or put files next to it.
-constexpr const char* kWatchedName = "/disk";
-constexpr const char* kDataName = "data";
-
-constexpr std::chrono::seconds kRecoveryWait{40};
-constexpr std::chrono::seconds kCleanCloseWait{10};
-// A final read that fails for so long after a restart shows that the store has not recovered.
-constexpr std::chrono::seconds kReadableWait{1};
 // How long a cut waits for a rename: while the store is busy with its files, and no longer.
 constexpr std::chrono::milliseconds kQuietFolder{3};
 constexpr std::chrono::milliseconds kRenameWait{50};
-constexpr std::chrono::milliseconds kOthersWait{100};
-constexpr std::uint32_t kRecoveryKillsMax = 2;
-constexpr std::uint64_t kKeptBytesMax = 64U << 20U;
-constexpr std::size_t kEarlierLogBytesMax = 1U << 20U;
-
-/// ": " and the last lines of the last paragraph of `words`, on one line.
-std::string last_lines(std::string words) {
-  constexpr std::size_t kLines = 3;
-  constexpr std::size_t kBytesMax = 400;
-  std::string text;
-  for (std::size_t lines = 0; lines < kLines && !words.empty();) {
-    const std::size_t begin = words.rfind('\n') + 1;
-    std::string line = words.substr(begin);
-    words.resize(begin == 0 ? 0 : begin - 1);
-    line.erase(0, line.find_first_not_of(" \t"));
-    if (line.empty() && lines > 0) break;
-    if (line.empty()) continue;
-    if (lines++ > 0 && text.size() + line.size() > kBytesMax) break;
-    text.insert(0, line.substr(0, kBytesMax) + (text.empty() ? "" : " | "));
-  }
-  return text.empty() ? text : ": " + text;
-}
-
-/// Whether a user or the kernel's out-of-memory killer ended the process.
-bool was_ended_from_outside(const ChildEnd& end) {
-  constexpr int kShellSignalBase = 128;
-  const int signal = end.signal != 0 ? end.signal : end.code.value_or(0) - kShellSignalBase;
-  return signal == SIGKILL || signal == SIGTERM || signal == SIGINT || signal == SIGHUP;
-}
 
 std::string_view conflict_with_folder(const ExecHello& hello) {
   if (hello.pushes) return "push";
@@ -65,46 +21,7 @@ std::string_view conflict_with_folder(const ExecHello& hello) {
   return hello.crashes ? "the power crash: the harness kills and restarts the process itself" : "";
 }
 
-/// Runs `action` when it goes out of scope.
-template <class Action>
-class AtScopeEnd {
- public:
-  explicit AtScopeEnd(Action action) : action_(std::move(action)) {}
-  ~AtScopeEnd() { action_(); }
-  AtScopeEnd(const AtScopeEnd&) = delete;
-  AtScopeEnd& operator=(const AtScopeEnd&) = delete;
-
- private:
-  Action action_;
-};
-
 }  // namespace
-
-ChildSetup setup_with_folder() {
-  Result<TemporaryFolder> home = TemporaryFolder::make("store");
-  if (home.has_error()) return {};
-  std::error_code error;
-  const std::string data =
-      std::filesystem::absolute(home->path() + kWatchedName + '/' + kDataName, error);
-  if (error || !make_folders(data)) return {};
-  return {.variables = {{"CAUSALCHECK_FOLDER", data}},
-          .home = std::make_shared<TemporaryFolder>(*std::move(home))};
-}
-
-Result<void> empty_folder_of(const ChildSetup& setup) {
-  if (Result<void> emptied = empty_folder(setup.home->path()); !emptied) return emptied;
-  const Attempt<void> made = make_folders(setup.home->path() + kWatchedName + '/' + kDataName);
-  if (!made) return Error(ErrorCode::kUnavailable, made.error().text);
-  return {};
-}
-
-std::optional<StoreFailure> failure_at(const ChildEnd& end) {
-  if (end.was_killed || was_ended_from_outside(end)) return std::nullopt;
-  if (end.hung) return StoreFailure{StoreFailure::Kind::kHang, "the store " + end.how};
-  if (end.signal == 0 && !end.code) return std::nullopt;
-  return StoreFailure{StoreFailure::Kind::kCrash,
-                      "the store crashed: it " + end.how + last_lines(end.words)};
-}
 
 Result<std::unique_ptr<ExecBackend>> FolderBackend::adopt(std::unique_ptr<ExecChannel> channel,
                                                           ExecHello hello) {
@@ -112,16 +29,7 @@ Result<std::unique_ptr<ExecBackend>> FolderBackend::adopt(std::unique_ptr<ExecCh
     return Error(ErrorCode::kRejected,
                  fmt::format("a program that declares folder cannot also have {}", conflict));
   }
-  if (channel->setup().home == nullptr) {
-    return Error(ErrorCode::kUnavailable,
-                 "the program needs a folder, and none could be made; check TMPDIR");
-  }
-  channel->stop();  // it is not watched, so it has to end its helpers itself
-  const std::string path = channel->setup().home->path() + kWatchedName;
-  if (const Result<void> emptied = empty_folder(channel->setup().home->path()); !emptied) {
-    return emptied.error();
-  }
-  auto folder = WatchedFolder::make(path, std::string(kDataName) + '/');
+  auto folder = watch_folder_of(*channel);
   if (folder.has_error()) return folder.error();
   if (const std::string& why = (*folder)->why_unwatched(); !why.empty()) {
     std::string& limit = hello.declared.limit;
@@ -135,291 +43,55 @@ Result<std::unique_ptr<ExecBackend>> FolderBackend::adopt(std::unique_ptr<ExecCh
 FolderBackend::FolderBackend(std::unique_ptr<ExecChannel> own_channel, const ExecHello& own_hello,
                              std::unique_ptr<WatchedFolder> folder)
     : ExecBackend(std::move(own_channel), own_hello),
+      FolderCuts(channel(), std::move(folder), [](const std::function<void()>& start) { start(); }),
       closes_(own_hello.closes),
-      can_take_turns_(own_hello.can_take_turns),
-      folder_(std::move(folder)),
-      no_power_loss_(folder_->why_unwatched()) {
-  channel().host_store(&gate_,
-                       [this](const std::function<void()>& start) { folder_->launch(start); });
-}
-
-FolderBackend::~FolderBackend() {
-  static_cast<void>(folder_->disarm());
-  channel().kill();
-}
+      can_take_turns_(own_hello.can_take_turns) {}
 
 FaultPowers FolderBackend::fault_powers(FaultPowers own) {
   FaultPowers powers = ExecBackend::fault_powers(own);
   powers.crash = own.crash;
-  if (!no_power_loss_.empty()) powers.power = nullptr;
+  if (!why_no_power_loss().empty()) powers.power = nullptr;
   return powers;
 }
 
 void FolderBackend::opened(ExecSession& session, std::uint64_t number, const ClientInfo& client) {
-  const OptionalMethods* const methods = session.powers().methods;
-  // A new process would not know the position in a feed, or a subscription.
-  if (declare().promises.reads == Reads::kFeed ||
-      (methods != nullptr && methods->methods().contains(Method::kSubscribe))) {
-    return;
+  if (keep_session(session, number, client, declare().promises.reads) && closes_) {
+    session.reopen_by([this] { return reopen_cleanly(); });
   }
-  gate_.keep(number, client);
-  if (closes_) session.reopen_by([this] { return reopen_cleanly(); });
 }
 
 Result<void> FolderBackend::reset(const RunInfo& run) {
-  const std::lock_guard one(restarting_);
   static_cast<void>(take_listed());
-  static_cast<void>(folder_->disarm());
-  channel().set_call_timeout(run.call_timeout);
-  take_down();
-  gate_.open();
-  gate_.forget_sessions();
-  current_run_ = run;
-  // The folder separates the runs. With the same keys a replay fills the same files in the same
-  // way.
-  current_run_.id = "run";
-  cuts_ = restarts_ = 0;
-  awaits_rename_ = has_lost_power_ = false;
-  kept_.clear();
-  folder_->refuse_async_io(run.power_loss.has_value());
-  Result<void> ready = folder_->clear(kDataName);
-  if (ready.has_value()) ready = start_process();
-  earlier_logs_.clear();
-  if (ready.has_value()) ready = greet();
-  {
-    const std::lock_guard lock(failing_);
-    store_failure_.reset();
-  }
-  if (ready.has_error() && run.power_loss && folder_->has_refused_async_io()) {
-    return Error(
-        ready.error().code,
-        ready.error().text +
-            "\nio_uring and kernel AIO are switched off under power-loss, which cannot see "
-            "them; use --faults crash, or the store's other kind of I/O");
-  }
-  if (ready.has_value() && !uses_folder_) untouched_ = folder_->image();
-  return ready;
+  return begin_run(run);
 }
 
-void FolderBackend::take_down() {
-  gate_.close();
-  channel().kill();
-  if (!no_power_loss_.empty()) channel().await_end_of_output();
-}
-
-Result<void> FolderBackend::start_process() {
-  if (earlier_logs_.size() < kEarlierLogBytesMax) {
-    earlier_logs_ += channel().log().text.value_or("") + "[the store was started again]\n";
-  }
-  const Result<bool> started = channel().start();
-  if (started.has_error()) return started.error();
-  return {};
-}
-
-Result<void> FolderBackend::greet() {
-  const std::chrono::nanoseconds wait = channel().stretched(kRecoveryWait);
+Result<void> FolderBackend::greet(const RunInfo& run, std::chrono::nanoseconds wait) {
   Result<ExecFrame> answer = channel().ask(0, wait, &hello_line);
   if (answer.has_value()) {
-    answer = channel().ask(0, wait,
-                           [&](const ExecCall& call) { return reset_line(call, current_run_); });
+    answer = channel().ask(0, wait, [&](const ExecCall& call) { return reset_line(call, run); });
   }
   if (answer.has_error()) return answer.error();
   return {};
 }
 
-Result<void> FolderBackend::restore_sessions() {
-  for (const std::uint64_t number : channel().sessions()) {
-    const std::optional<ClientInfo> client = gate_.renew(number);
-    if (!client) continue;
-    const Result<ExecFrame> answer =
-        channel().ask(number, channel().stretched(kRecoveryWait),
-                      [&](const ExecCall& call) { return open_line(call, *client, nullptr); });
-    if (answer.has_error()) return answer.error();
-  }
-  return {};
-}
-
-Error FolderBackend::fail_recovery(std::string_view after, const Error& error) {
-  const std::optional<ChildEnd> end = channel().end();
-  if (end && was_ended_from_outside(*end)) return error;
-  take_down();
-  const std::string what =
-      end ? "it " + end->how + last_lines(end->words) : error.text.substr(0, error.text.find('\n'));
-  const std::lock_guard lock(failing_);
-  store_failure_ = {StoreFailure::Kind::kRecovery,
-                    fmt::format("the store did not open again after {}: {}", after, what)};
-  return Error(error.code, store_failure_->text);
-}
-
-void FolderBackend::aim_at(KillPoint point) {
-  folder_->aim(point, [this] { take_down(); });
-}
-
-void FolderBackend::aim_cut(Runtime& runtime) {
-  enum Aim : std::uint8_t {
-    kAfterAnswer,
-    kAlone,
-    kAloneToo,
-    kAloneLate,
-    kAmongOthers,
-    kAtRename,
-    kAims
-  };
-  constexpr std::uint32_t kFewCalls = 3;
-  constexpr std::uint32_t kManyCalls = 16;
-  // During a clean reopening there is nothing to aim at, and the cut falls after it.
-  const std::unique_lock one(restarting_, std::try_to_lock);
-  const std::uint32_t aim = runtime.choose(kAims);
-  if (aim == kAfterAnswer) return;
-  const std::uint32_t calls = runtime.choose(aim == kAloneLate ? kManyCalls : kFewCalls);
-  if (!one.owns_lock()) return;
-  awaits_rename_ = aim == kAtRename;
-  gate_.let_through();
-  // With no other request in the store, the same count means the same file call in a replay.
-  if (aim <= kAloneLate) gate_.close_and_wait(kOthersWait);
-  aim_at({calls, awaits_rename_});
-}
-
 Result<void> FolderBackend::crash_and_restart(std::string_view, Runtime& runtime) {
-  return cut_and_recover(FaultKind::kCrash, runtime);
+  return make_cut(FaultKind::kCrash, runtime);
 }
 
 Result<void> FolderBackend::lose_power(std::string_view, Runtime& runtime) {
-  return cut_and_recover(FaultKind::kPowerLoss, runtime);
+  return make_cut(FaultKind::kPowerLoss, runtime);
 }
 
-Result<void> FolderBackend::cut_and_recover(FaultKind kind, Runtime& runtime) {
-  constexpr std::uint32_t kOneRecoveryIn = 4;
-  constexpr std::uint32_t kRecoveryCalls = 12;
-  const std::lock_guard one(restarting_);
-  if (std::exchange(awaits_rename_, false)) folder_->await_kill(kQuietFolder, kRenameWait);
-  std::optional<std::string> held = folder_->disarm();
-  if (!held) channel().await_overdue();
-  const AtScopeEnd open_gate([this] {
-    is_restarting_ = false;
-    gate_.open();
-  });
-  last_cut_ = "the store was down already";
-  if (went_down()) return {};
-  is_restarting_ = true;
-  take_down();
-  if (const std::optional<ChildEnd> end = channel().end(); end && !end->was_killed) return {};
-  last_cut_ = held ? "killed before " + *held : "killed";
-  Result<void> recovered;
-  for (std::uint32_t kills = 0;; ++kills) {
-    gate_.take_over();
-    if (Result<void> done = damage_folder(kind, runtime); done.has_error()) return done;
-    if (kills < kRecoveryKillsMax && runtime.choose(kOneRecoveryIn) == 1) {
-      aim_at({runtime.choose(kRecoveryCalls)});
-    }
-    const Result<void> started = start_process();
-    if (started.has_value()) recovered = greet();
-    held = folder_->disarm();
-    if (started.has_error()) return started;
-    if (!held) break;
-    last_cut_ += "; killed again in recovery, before " + *held;
-  }
-  ++restarts_;
-  if (recovered.has_value()) recovered = restore_sessions();
-  if (recovered.has_value()) return {};
-  return fail_recovery(kind == FaultKind::kCrash ? "a crash" : "a power loss", recovered.error());
-}
-
-Result<void> FolderBackend::damage_folder(FaultKind kind, Runtime& runtime) {
-  if (!uses_folder_ && untouched_) uses_folder_ = !folder_->image().has_data_of(*untouched_);
-  if (kind == FaultKind::kCrash) {
-    if (Result<void> kept = folder_->keep_everything(); kept.has_error()) return kept;
-  } else {
-    has_lost_power_ = true;
-    const FileSystem model = current_run_.power_loss.value_or(FileSystem::kJournal);
-    const Result<std::string> losses = folder_->lose_power(draw_power_cut(runtime, model));
-    if (losses.has_error()) return losses.error();
-    last_cut_ += ": " + *losses;
-  }
-  keep_folder(fmt::format("cut-{}", ++cuts_));
-  const bool is_strict = current_run_.power_loss == FileSystem::kPosix && kind != FaultKind::kCrash;
-  last_cut_ += fmt::format(" (cut-{}{})", cuts_, is_strict ? ", strict POSIX" : "");
-  return {};
-}
-
-void FolderBackend::keep_folder(std::string name) {
-  kept_.push_back({std::move(name), folder_->image()});
-  std::uint64_t bytes = 0;
-  for (const KeptFolder& kept : kept_) bytes += kept.image.bytes_stored();
-  for (; bytes > kKeptBytesMax && kept_.size() > 1; kept_.pop_front()) {
-    bytes -= kept_.front().image.bytes_stored();
-  }
-}
-
-Result<void> FolderBackend::reopen_cleanly() {
-  const std::lock_guard one(restarting_);
-  if (const std::optional<std::string> down = went_down()) {
-    return Error(ErrorCode::kUnavailable, *down);
-  }
-  is_restarting_ = true;
-  const AtScopeEnd open_gate([this] {
-    is_restarting_ = false;
-    gate_.open();
-  });
-  gate_.take_over();
-  const Result<void> closed = channel().shut_down(channel().stretched(kCleanCloseWait));
-  if (const std::optional<ChildEnd> end = channel().end(); end && (end->hung || end->signal != 0)) {
-    return Error(ErrorCode::kConnectionLost, "the store " + end->how);
-  }
-  Result<void> done = folder_->keep_everything();
-  if (done.has_value()) done = start_process();
-  if (done.has_error()) return done;
-  ++restarts_;
-  done = greet();
-  if (done.has_value()) done = restore_sessions();
-  if (done.has_error()) return fail_recovery("a clean shutdown", done.error());
-  return closed;
+Result<void> FolderBackend::make_cut(FaultKind kind, Runtime& runtime) {
+  if (awaits_rename()) watched_folder().await_kill(kQuietFolder, kRenameWait);
+  return cut_and_recover(kind, runtime);
 }
 
 Result<std::vector<Entry>> FolderBackend::drain(std::string_view topic, std::string_view node,
                                                 Runtime& runtime) {
   channel().await_overdue();
-  Result<std::vector<Entry>> entries = ExecBackend::drain(topic, node, runtime);
-  if (entries.has_value() || restarts_ == 0) return entries;
-  const Time until = runtime.now() + channel().stretched(kReadableWait) + declare().lag_max;
-  for (Backoff backoff; entries.has_error() && !went_down() && runtime.now() < until;) {
-    static_cast<void>(backoff.sleep(runtime, until));
-    entries = ExecBackend::drain(topic, node, runtime);
-  }
-  if (entries.has_value() || went_down()) return entries;
-  const std::lock_guard lock(failing_);
-  store_failure_ = {StoreFailure::Kind::kRecovery,
-                    fmt::format("the store opened again, but {} can no longer be read: {}", topic,
-                                entries.error().text)};
-  return entries;
-}
-
-std::optional<StoreFailure> FolderBackend::failure() const {
-  {
-    const std::lock_guard lock(failing_);
-    if (store_failure_) return store_failure_;
-  }
-  const std::optional<ChildEnd> end = channel().end();
-  return is_restarting_ || !end ? std::nullopt : failure_at(*end);
-}
-
-std::optional<std::string> FolderBackend::went_down() const {
-  if (const std::optional<StoreFailure> failed = failure()) return failed->text;
-  const std::optional<ChildEnd> end = channel().end();
-  if (is_restarting_ || !end || end->was_killed) return std::nullopt;
-  return channel().ended();
-}
-
-std::optional<std::string> FolderBackend::blind_spot() const {
-  if (std::optional<std::string> why = folder_->blind_spot()) return why;
-  if (!has_lost_power_ || uses_folder_) return std::nullopt;
-  return "the writes changed no file in CAUSALCHECK_FOLDER, so a power loss there proves nothing";
-}
-
-std::vector<ServerLog> FolderBackend::server_logs() const {
-  std::vector<ServerLog> logs = ExecBackend::server_logs();
-  logs.front().text = earlier_logs_ + logs.front().text.value_or("");
-  return logs;
+  return read_after_restarts(topic, runtime, declare().lag_max,
+                             [&] { return ExecBackend::drain(topic, node, runtime); });
 }
 
 TakesTurns::Maker FolderBackend::maker_with_threads(std::string_view mode) const {
@@ -436,19 +108,6 @@ TakesTurns::Maker FolderBackend::maker_with_threads(std::string_view mode) const
       return Error(ErrorCode::kUnavailable, misuse.what());
     }
   };
-}
-
-Attempt<void> FolderBackend::save_folders(const std::string& artifact) const {
-  const std::string place = artifact + "/folders";
-  std::error_code ignored;
-  std::filesystem::remove_all(place, ignored);  // of an earlier run; writing below then fails
-  for (const KeptFolder& kept : kept_) {
-    const std::string path = place + '/' + kept.name;
-    if (const Attempt<void> made = make_folders(path); !made) return made;
-    const Result<void> written = kept.image.export_to(path);
-    if (written.has_error()) return Refusal::because(written.error().text);
-  }
-  return {};
 }
 
 }  // namespace causalcheck

@@ -5,10 +5,13 @@
 #include <functional>
 #include <utility>
 
-#include "adapters/exec/folder_backend.h"
+#include "adapters/exec/exec_session.h"
 
 namespace causalcheck {
 namespace {
+
+// How many steps a cut waits for a rename, while any thread of the store has work.
+constexpr int kRenameStepsMax = 200;
 
 // A store may order or hash by address. Where the system forbids this, runs may not repeat, which
 // the campaign notices.
@@ -23,11 +26,19 @@ void launch_at_fixed_addresses(const std::function<void()>& start) {
 
 }  // namespace
 
-TurnsBackend::TurnsBackend(ExecChannel& link, std::unique_ptr<ExecChannel> own_channel,
-                           const ExecHello& hello)
-    : LockStepBackend(link, std::move(own_channel), hello) {
-  link.host_store(&gate_, &launch_at_fixed_addresses);
+Result<std::unique_ptr<ExecBackend>> TurnsBackend::adopt(std::unique_ptr<ExecChannel> channel,
+                                                         const ExecHello& hello) {
+  auto folder = watch_folder_of(*channel);
+  if (folder.has_error()) return folder.error();
+  ExecChannel& link = *channel;
+  return std::unique_ptr<ExecBackend>(
+      new TurnsBackend(link, std::move(channel), hello, *std::move(folder)));
 }
+
+TurnsBackend::TurnsBackend(ExecChannel& link, std::unique_ptr<ExecChannel> own_channel,
+                           const ExecHello& hello, std::unique_ptr<WatchedFolder> folder)
+    : LockStepBackend(link, std::move(own_channel), hello),
+      FolderCuts(link, std::move(folder), &launch_at_fixed_addresses) {}
 
 BackendDeclaration TurnsBackend::declare() const {
   BackendDeclaration declared = LockStepBackend::declare();
@@ -37,17 +48,66 @@ BackendDeclaration TurnsBackend::declare() const {
   return declared;
 }
 
+FaultPowers TurnsBackend::fault_powers(FaultPowers own) {
+  FaultPowers powers = LockStepBackend::fault_powers(own);
+  powers.crash = own.crash;
+  if (!why_no_power_loss().empty()) powers.power = nullptr;
+  return powers;
+}
+
 Result<void> TurnsBackend::reset(const RunInfo& run) {
-  kill();
-  if (Result<void> emptied = empty_folder_of(channel().setup()); !emptied) return emptied;
-  return reset_new_process(run);
+  static_cast<void>(take_listed());
+  forget_run();
+  return begin_run(run);
+}
+
+void TurnsBackend::opened(ExecSession& session, std::uint64_t number, const ClientInfo& client) {
+  keep_session(session, number, client, declare().promises.reads);
+}
+
+// All fibers share one thread, so the gate never makes one wait.
+Result<void> TurnsBackend::admit(std::uint64_t session) {
+  if (session == 0) return {};
+  Result<void> entered = session_gate().enter(session, ExecChannel::Clock::now());
+  if (entered.has_value()) session_gate().leave();
+  return entered;
+}
+
+void TurnsBackend::aim_cut(Runtime& runtime) {
+  expect_kill();
+  FolderCuts::aim_cut(runtime);
+}
+
+Result<void> TurnsBackend::crash_and_restart(std::string_view, Runtime& runtime) {
+  return make_cut(FaultKind::kCrash, runtime);
+}
+
+Result<void> TurnsBackend::lose_power(std::string_view, Runtime& runtime) {
+  return make_cut(FaultKind::kPowerLoss, runtime);
+}
+
+Result<void> TurnsBackend::make_cut(FaultKind kind, Runtime& runtime) {
+  if (awaits_rename()) let_others_work(kRenameStepsMax);
+  return restart_by([&] { return cut_and_recover(kind, runtime); });
+}
+
+Result<std::vector<Entry>> TurnsBackend::drain(std::string_view topic, std::string_view node,
+                                               Runtime& runtime) {
+  return read_after_restarts(topic, runtime, declare().lag_max,
+                             [&] { return LockStepBackend::drain(topic, node, runtime); });
+}
+
+// A silent process has lost control too, which is not the store's fault.
+bool TurnsBackend::has_lost_control() const { return why_lost().has_value() || channel().hung(); }
+
+std::optional<std::string> TurnsBackend::went_down() const {
+  if (std::optional<std::string> why = why_lost()) return why;
+  return why_down();
 }
 
 std::optional<StoreFailure> TurnsBackend::failure() const {
   if (std::optional<StoreFailure> deadlock = LockStepBackend::failure()) return deadlock;
-  const std::optional<ChildEnd> end = channel().end();
-  // A silent process has lost control, which is not the store's fault.
-  return end && !end->hung ? failure_at(*end) : std::nullopt;
+  return store_failure();
 }
 
 }  // namespace causalcheck

@@ -1,28 +1,52 @@
 #pragma once
 
+#include <chrono>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <vector>
 
+#include "adapters/exec/folder_cuts.h"
 #include "adapters/exec/lock_step/lock_step_backend.h"
-#include "adapters/exec/session_gate.h"
 
 namespace causalcheck {
 
 /// A store in a folder whose threads take turns (docs/threads.md): its hello declares `folder` and
 /// `lock_step`. Each run has an empty folder and a new process, since threads outlive a run.
-class TurnsBackend final : public LockStepBackend {
+///
+/// Only one thread makes file calls at a time, so a cut falls at the same call in every replay.
+class TurnsBackend final : public LockStepBackend, public FolderCuts {
  public:
-  /// `link` is what `own_channel` points to. REQUIRES: its setup has a folder.
-  TurnsBackend(ExecChannel& link, std::unique_ptr<ExecChannel> own_channel, const ExecHello& hello);
-  ~TurnsBackend() override { kill(); }
+  /// Takes over from the process that said `hello`. Errors: kUnavailable.
+  [[nodiscard]] static Result<std::unique_ptr<ExecBackend>> adopt(
+      std::unique_ptr<ExecChannel> channel, const ExecHello& hello);
 
   [[nodiscard]] BackendDeclaration declare() const override;
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
+  [[nodiscard]] Result<std::vector<Entry>> drain(std::string_view topic, std::string_view node,
+                                                 Runtime& runtime) override;
+  [[nodiscard]] std::optional<std::string> went_down() const override;
   [[nodiscard]] std::optional<StoreFailure> failure() const override;
+  [[nodiscard]] std::vector<ServerLog> server_logs() const override { return {log_of_run()}; }
+  [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override;
+
+  void aim_cut(Runtime& runtime) override;
+  [[nodiscard]] Result<void> crash_and_restart(std::string_view node, Runtime& runtime) override;
+  [[nodiscard]] Result<void> lose_power(std::string_view node, Runtime& runtime) override;
 
  private:
-  SessionGate gate_{};  // stays open
+  /// `link` is what `own_channel` points to.
+  TurnsBackend(ExecChannel& link, std::unique_ptr<ExecChannel> own_channel, const ExecHello& hello,
+               std::unique_ptr<WatchedFolder> folder);
+  void opened(ExecSession& session, std::uint64_t number, const ClientInfo& client) override;
+  [[nodiscard]] Result<void> admit(std::uint64_t session) override;
+  [[nodiscard]] Result<void> greet(const RunInfo& run, std::chrono::nanoseconds wait) override {
+    return greet_new_process(run, wait);
+  }
+  [[nodiscard]] bool has_lost_control() const override;
+  [[nodiscard]] Result<void> make_cut(FaultKind kind, Runtime& runtime);
 };
 
 }  // namespace causalcheck

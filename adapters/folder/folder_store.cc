@@ -15,8 +15,9 @@
 #include <string_view>
 #include <utility>
 
+#include "adapters/exec/exec_backend.h"
 #include "adapters/exec/exec_server.h"
-#include "adapters/exec/folder_backend.h"
+#include "adapters/exec/folder_cuts.h"
 #include "adapters/folder/thread_library.h"
 #include "harness/files/files.h"
 #include "harness/key_value/key_value_backend.h"

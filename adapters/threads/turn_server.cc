@@ -46,6 +46,11 @@ constexpr const char* kUncontrolledThread =
     "the process has a thread that was not started by pthread_create while or after the store was "
     "opened";
 
+/// Rounded up.
+Instant in_microseconds(Instant time) {
+  return (time + kNanosecondsPerMicrosecond - 1) / kNanosecondsPerMicrosecond;
+}
+
 class TurnRuntime final : public Runtime {
  public:
   Time now() override { return Time(turns::now()); }
@@ -90,6 +95,7 @@ class TurnServer {
     if (line.contains("now_us")) {
       step(line);
     } else if (const ExecRequest request = request_in(line); request.op == "hello") {
+      turns::advance_to(line.value("clock_us", Instant{0}) * kNanosecondsPerMicrosecond);
       greet(request);
     } else {
       // The store is not closed: its threads may stand anywhere, and its folder is thrown away.
@@ -107,6 +113,7 @@ class TurnServer {
   }
 
   void greet(const ExecRequest& hello) {
+    const Instant opens_by = turns::now() + kOpeningTimeMax;
     const Caller& opener = start(0, false, {hello.call.id, turns::kNever, [this, hello] {
                                               backend_ = open_();
                                               serve_ =
@@ -116,7 +123,7 @@ class TurnServer {
     while (lost_.empty() && !opener.jobs.empty()) {
       if (run_each_once()) {
         turns::advance_to(turns::now() + kNanosecondsPerMicrosecond);
-      } else if (turns::next_timeout() <= kOpeningTimeMax) {
+      } else if (turns::next_timeout() <= opens_by) {
         turns::advance_to(turns::next_timeout());
       } else {
         lost_ = "the store does not finish opening: " + blocked_threads();
@@ -131,7 +138,10 @@ class TurnServer {
     }
     nlohmann::json answer = nlohmann::json::parse(take_answers());
     answer["folder"] = true;
-    answer["lock_step"] = {{"version", 1}, {"step_us", 1}, {"max_wait_us", 500}};
+    answer["lock_step"] = {{"version", 1},
+                           {"step_us", 1},
+                           {"max_wait_us", 500},
+                           {"clock_us", in_microseconds(turns::now())}};
     out_ << answer.dump() << '\n' << std::flush;
   }
 
@@ -162,13 +172,12 @@ class TurnServer {
       turns::configure(seed, is_search_ ? turns::Points::kEveryLock : points);
       is_traced_ = line.value("trace", false);
       is_debugged_ = line.value("debug", false);
-      run_began_ = turns::now();
     }
     if (is_frozen_) {
       out_ << "{\"gates\":[]}\n" << std::flush;
       return;
     }
-    turns::advance_to(run_began_ + line["now_us"].get<Instant>() * kNanosecondsPerMicrosecond);
+    turns::advance_to(line["now_us"].get<Instant>() * kNanosecondsPerMicrosecond);
     if (line.contains("request")) submit(request_in(line["request"]), line.value("client", ""));
     if (line.contains("open")) {
       const auto gate = line["open"].get<std::size_t>();
@@ -289,10 +298,7 @@ class TurnServer {
       return stall_report({});
     }
     std::string line = fmt::format("{{\"gates\":[{}]", fmt::join(gates, ","));
-    if (timeout != turns::kNever) {
-      const Instant rounded_up = timeout - run_began_ + kNanosecondsPerMicrosecond - 1;
-      line += fmt::format(",\"timer_us\":{}", rounded_up / kNanosecondsPerMicrosecond);
-    }
+    if (timeout != turns::kNever) line += fmt::format(",\"timer_us\":{}", in_microseconds(timeout));
     return line + "}\n";
   }
 
@@ -321,7 +327,6 @@ class TurnServer {
   std::map<std::pair<std::uint64_t, bool>, Caller> callers_{};  // by session, and whether it writes
   std::set<std::size_t> gates_{};  // that the harness knows: the places of threads, from 1
   std::map<const void*, std::size_t> objects_{};
-  Instant run_began_ = 0;
   std::string lost_{};
   bool is_traced_ = false;
   bool is_debugged_ = false;

@@ -76,7 +76,7 @@ Attempt<void> FaultInjector::begin(const Plan& plan, std::function<void()> on_se
       powers_.folder == nullptr ? expected : std::max(2 * expected, kExpectedLeastInFolder);
   permille_ = std::clamp(1000 * wanted / plan.events, 1U, kPermilleMax);
   // An operation of a simulated program makes several storage calls, and each may be struck.
-  if (powers_.simulation != nullptr) {
+  if (powers_.simulation != nullptr && powers_.folder == nullptr) {
     permille_ =
         std::clamp(1000 * expected / (kStorageCallsPerEvent * plan.events), 1U, kPermilleMax);
   }

@@ -61,6 +61,11 @@ void Gatekeeper::between_calls() {
   runtime_.sleep_until(timer - offset_ + hello_.step);
 }
 
+void Gatekeeper::catch_up() {
+  pass_time(std::max(now(), program_.now()));
+  wake_lanes();
+}
+
 Gatekeeper::Lane& Gatekeeper::lane_of(const Gate& gate) {
   const GateReport& report = gate.report;
   if (const auto call = calls_.find(report.request); call != calls_.end()) return call->second;

@@ -34,6 +34,10 @@ class Gatekeeper {
   void await(std::uint64_t request, Time wait);
   /// Sometimes sleeps until the program's next timer has fired.
   void between_calls();
+  [[nodiscard]] FiberId fiber() const { return scheduler_.current(); }
+  void sleep_for(Time time) { runtime_.sleep_until(scheduler_.now() + time); }
+  /// After steps that somebody else has made.
+  void catch_up();
 
  private:
   /// A fiber that opens gates.

@@ -14,6 +14,9 @@ constexpr const char* kSameRunId = "run";
 // Whether data outlives a reset is looked at after the first few runs, and now and then.
 constexpr std::uint64_t kFirstResetsProbed = 3;
 constexpr std::uint64_t kProbeOneIn = 256;
+// A program's own clock may be a little ahead of the steps, and must not go back in a restart.
+constexpr Time kRestartTime = std::chrono::milliseconds(10);
+constexpr Time kRestartPollInterval = std::chrono::microseconds(20);
 
 }  // namespace
 
@@ -78,9 +81,52 @@ Result<void> LockStepBackend::reset(const RunInfo& run) {
   return reset_as(run, kSameRunId + (needs_new_keys_ ? std::to_string(resets_) : ""));
 }
 
-Result<void> LockStepBackend::reset_new_process(const RunInfo& run) {
+void LockStepBackend::forget_run() {
   deadlock_.reset();
-  return reset_as(run, kSameRunId);
+  killer_.reset();
+  is_restarting_ = false;
+  sessions_of_run_.clear();
+  next_caller_ = {};
+  program_.begin_run(start_, kSameRunId);
+}
+
+Result<void> LockStepBackend::greet_new_process(const RunInfo& run, Time wait) {
+  if (is_restarting_) program_.note_kill();
+  const Time clock = is_restarting_ ? program_.now() + kRestartTime : Time::zero();
+  const Time hello_wait = start_.debug ? kDebuggerWait : wait;
+  Result<ExecFrame> answer =
+      link_.ask(0, hello_wait, [&](const ExecCall& call) { return hello_line_at(call, clock); });
+  if (answer.has_error()) {
+    // A store that cannot open ends its process.
+    if (!link_.ended()) program_.lose_control(answer.error().text);
+    return answer.error();
+  }
+  if (!answer->hello || answer->hello->lock_step == nullptr) {
+    throw AdapterMisuse("the child declares something else than when it was first started");
+  }
+  program_.begin_process(start_, std::max(clock, answer->hello->lock_step->clock));
+  answer = link_.ask(0, wait, [&](const ExecCall& call) { return reset_line(call, run); });
+  if (answer.has_error()) return answer.error();
+  return {};
+}
+
+void LockStepBackend::expect_kill() {
+  if (gatekeeper_) killer_ = gatekeeper_->fiber();
+}
+
+void LockStepBackend::let_others_work(int steps) {
+  for (; gatekeeper_ && steps > 0 && !program_.gates().empty(); --steps) {
+    gatekeeper_->sleep_for(declared_.step);
+  }
+}
+
+Result<void> LockStepBackend::restart_by(const std::function<Result<void>()>& restart) {
+  is_restarting_ = true;
+  Result<void> done = restart();
+  is_restarting_ = false;
+  killer_.reset();
+  if (gatekeeper_) gatekeeper_->catch_up();
+  return done;
 }
 
 Result<std::unique_ptr<Session>> LockStepBackend::open(const ClientInfo& client, Runtime& runtime,
@@ -96,8 +142,13 @@ Result<std::vector<Entry>> LockStepBackend::drain(std::string_view topic, std::s
   return ExecBackend::drain(topic, node, runtime);
 }
 
+std::optional<std::string> LockStepBackend::why_lost() const {
+  if (program_.lost().empty()) return std::nullopt;
+  return "the simulation lost control: " + program_.lost();
+}
+
 std::optional<std::string> LockStepBackend::went_down() const {
-  if (!program_.lost().empty()) return "the simulation lost control: " + program_.lost();
+  if (std::optional<std::string> why = why_lost()) return why;
   return ExecBackend::went_down();
 }
 
@@ -117,12 +168,24 @@ LockStepBackend::Caller LockStepBackend::caller_of(std::uint64_t session) {
   return session == 0 ? next : sessions_of_run_.try_emplace(session, std::move(next)).first->second;
 }
 
+// Returns the program's time.
+Time LockStepBackend::await_turn() {
+  while (true) {
+    const Time now = gatekeeper_->before_request();
+    if (!killer_ || killer_ == gatekeeper_->fiber() || !program_.has_ended()) return now;
+    gatekeeper_->sleep_for(kRestartPollInterval);
+  }
+}
+
 Result<ExecFrame> LockStepBackend::carry(const ExecCall& call, const std::string& line, Time wait,
                                          ExecBrings brings) {
   const Caller caller = caller_of(call.session);
   wait = std::max(wait, Time::zero()) + ExecChannel::kGrace;
-  if (gatekeeper_) {
-    const Time now = gatekeeper_->before_request();
+  if (is_restarting_) {
+    carry_in_order(call, line, wait, brings, {caller.client, nullptr});
+  } else if (gatekeeper_) {
+    const Time now = await_turn();
+    if (const Result<void> admitted = admit(call.session); !admitted) return admitted.error();
     // Clients often share one object, and its clock must not jump unless that was asked for.
     const bool is_skewed = caller.runtime != nullptr && faults_.arms(FaultKind::kSkew);
     const Time skew = is_skewed ? caller.runtime->wall_now() - caller.runtime->now() : Time::zero();
@@ -130,6 +193,7 @@ Result<ExecFrame> LockStepBackend::carry(const ExecCall& call, const std::string
     program_.send(call, line, brings, caller.client, skew, now);
     gatekeeper_->await(call.id, wait);
   } else {
+    if (const Result<void> admitted = admit(call.session); !admitted) return admitted.error();
     carry_in_order(call, line, wait, brings, caller);
   }
   std::optional<Result<ExecFrame>> result = program_.take(call.id);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -50,8 +51,24 @@ class LockStepBackend : public ExecBackend, public Simulated, private ExecChanne
   }
 
  protected:
-  /// `reset` of a program that was killed and has kept no data.
-  [[nodiscard]] Result<void> reset_new_process(const RunInfo& run);
+  // For a program that is started anew for each run, and killed within a run.
+
+  /// Before the first process of a run.
+  void forget_run();
+  /// Says hello to a process that has just been started, and resets it. Its clock goes on from that
+  /// of the run's last process, whose open requests end with kConnectionLost.
+  [[nodiscard]] Result<void> greet_new_process(const RunInfo& run, Time wait);
+  /// The calling fiber is going to call `restart_by`. If the program ends before that, the requests
+  /// of other fibers wait.
+  void expect_kill();
+  /// Sleeps while the program has open gates, for at most so many steps.
+  void let_others_work(int steps);
+  /// Runs `restart`, and no other fiber meanwhile.
+  [[nodiscard]] Result<void> restart_by(const std::function<Result<void>()>& restart);
+  /// Errors: why a request of `session` is not sent.
+  [[nodiscard]] virtual Result<void> admit(std::uint64_t /*session*/) { return {}; }
+  /// Why the program has lost control in this run, if it has.
+  [[nodiscard]] std::optional<std::string> why_lost() const;
 
  private:
   /// Who makes a request.
@@ -62,6 +79,7 @@ class LockStepBackend : public ExecBackend, public Simulated, private ExecChanne
 
   [[nodiscard]] Result<ExecFrame> carry(const ExecCall& call, const std::string& line, Time wait,
                                         ExecBrings brings) override;
+  [[nodiscard]] Time await_turn();
   [[nodiscard]] Caller caller_of(std::uint64_t session);
   void carry_in_order(const ExecCall& call, const std::string& line, Time wait, ExecBrings brings,
                       const Caller& caller);
@@ -84,6 +102,8 @@ class LockStepBackend : public ExecBackend, public Simulated, private ExecChanne
   RunInfo last_run_{};
   std::uint64_t resets_ = 0;
   bool needs_new_keys_ = false;
+  std::optional<FiberId> killer_{};
+  bool is_restarting_ = false;
 };
 
 }  // namespace causalcheck

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/exec/exec_payload.h"
+#include "adapters/exec/exec_protocol.h"
 #include "harness/json/json_node.h"
 
 namespace causalcheck {
@@ -82,6 +83,9 @@ LockStepHello lock_step_hello_of(const JsonNode& declared) {
   if (const JsonNode wait = declared.given("max_wait_us")) {
     hello.max_wait = microseconds_in(wait, 1, 2 * kStepMicrosecondsMax);
   }
+  if (const JsonNode clock = declared.given("clock_us")) {
+    hello.clock = microseconds_in(clock, 0, kTimerMicrosecondsMax);
+  }
   hello.isolated = declared.given("isolated").flag();
   declared.given("faults").read_set(hello.faults, &parse_fault_kind, "the name of a fault");
   return hello;
@@ -99,6 +103,12 @@ Attempt<StepReport> parse_step_report(std::string_view line) {
       read_json_node(parsed, [&](const JsonNode& node) { report = step_report_of(node); });
   if (!read) return read.error();
   return report;
+}
+
+std::string hello_line_at(const ExecCall& call, Time clock) {
+  std::string line = hello_line(call);
+  return line.insert(line.rfind('}'),
+                     ",\"clock_us\":" + std::to_string(clock / std::chrono::microseconds(1)));
 }
 
 std::string reset_step_line(std::string_view request, const RunStart& start) {

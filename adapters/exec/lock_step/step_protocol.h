@@ -17,6 +17,7 @@ namespace causalcheck {
 // The lines of docs/lock-step-protocol.md.
 
 class JsonNode;
+struct ExecCall;
 
 /// How long a program under a debugger may take for its hello and for each step.
 inline constexpr std::chrono::seconds kDebuggerWait = std::chrono::hours(24);
@@ -27,6 +28,7 @@ struct LockStepHello {
   Time max_wait = std::chrono::milliseconds(128);  // until others make way for a call
   bool isolated = false;                           // clients share nothing but the keys of gates
   FaultSet faults{};
+  Time clock{};  // of a store in a folder, once it is open
 };
 [[nodiscard]] LockStepHello lock_step_hello_of(const JsonNode& declared);
 
@@ -67,6 +69,9 @@ struct RunStart {
   bool trace = false;
   bool debug = false;
 };
+
+/// The hello for a store in a folder, whose clock is to start at `clock`.
+[[nodiscard]] std::string hello_line_at(const ExecCall& call, Time clock);
 
 /// Each returns one line with its end. `request` is a line of the exec protocol.
 [[nodiscard]] std::string reset_step_line(std::string_view request, const RunStart& start);

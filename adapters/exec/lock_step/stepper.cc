@@ -36,12 +36,26 @@ void Stepper::begin_run(const RunStart& start, std::string run) {
   transcript_.begin(std::move(run));
 }
 
+void Stepper::note_kill() {
+  transcript_.add(
+      {.kind = SimulatedStep::Kind::kNote, .at = now_, .text = "the process is killed"});
+  end(Error(ErrorCode::kConnectionLost, "the child was killed"));
+}
+
+void Stepper::begin_process(const RunStart& start, Time time) {
+  start_ = start;
+  now_ = time;
+  effects_.clear();
+  ended_.reset();
+}
+
 void Stepper::send(const ExecCall& call, const std::string& line, ExecBrings brings,
                    const std::string& client, Time skew, Time time) {
   now_ = std::max(now_, time);
   requests_[call.id] = {brings, client};
   transcript_.add({.kind = SimulatedStep::Kind::kCall, .at = now_, .client = client, .text = line});
   const std::optional<RunStart> start = std::exchange(start_, std::nullopt);
+  if (ended_) requests_[call.id].response = *ended_;
   step(start ? reset_step_line(line, *start) : request_step_line(now_, line, client, skew));
 }
 
@@ -114,7 +128,7 @@ Attempt<void> Stepper::take_response(const std::string& line) {
   transcript_.add(
       {.kind = SimulatedStep::Kind::kReturn, .at = now_, .client = request.client, .text = line});
   if (request.is_awaited) {
-    request.response = *std::move(frame);
+    request.response = ExecChannel::result_of(*std::move(frame));
   } else {
     requests_.erase(found);
   }
@@ -140,8 +154,11 @@ void Stepper::take_report(StepReport report) {
     transcript_.add({.kind = SimulatedStep::Kind::kNote, .at = now_, .text = std::move(note)});
   }
   for (const std::string& warning : report.warnings) warn(warning);
-  if (report.lost.empty()) return;
-  lost_ = shown(scrub_secrets(report.lost), kWarningBytesMax);
+  if (!report.lost.empty()) lose_control(report.lost);
+}
+
+void Stepper::lose_control(const std::string& why) {
+  lost_ = shown(scrub_secrets(why), kWarningBytesMax);
   channel_.kill();
   end(Error(ErrorCode::kConnectionLost, "the simulation lost control: " + lost_));
 }
@@ -157,6 +174,9 @@ void Stepper::add_gate(GateReport report) {
 }
 
 void Stepper::end(Error error) {
+  for (auto& [id, request] : requests_) {
+    if (!request.response) request.response = error;
+  }
   ended_ = std::move(error);
   timer_ = Time::max();
   for (Gate& gate : std::exchange(gates_, {})) {
@@ -166,7 +186,7 @@ void Stepper::end(Error error) {
 }
 
 bool Stepper::is_over(std::uint64_t request) const {
-  return ended_ || requests_.at(request).response;
+  return requests_.at(request).response.has_value();
 }
 
 std::optional<Result<ExecFrame>> Stepper::take(std::uint64_t request) {
@@ -174,8 +194,7 @@ std::optional<Result<ExecFrame>> Stepper::take(std::uint64_t request) {
     requests_.at(request).is_awaited = false;
     return std::nullopt;
   }
-  std::optional<ExecFrame> response = std::move(requests_.extract(request).mapped().response);
-  return response ? ExecChannel::result_of(*std::move(response)) : Result<ExecFrame>(*ended_);
+  return std::move(requests_.extract(request).mapped().response);
 }
 
 void Stepper::warn(const std::string& warning) {

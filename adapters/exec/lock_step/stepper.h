@@ -35,6 +35,12 @@ class Stepper {
 
   /// Forgets the last run. The next request has to be the reset. `run` is the prefix of its keys.
   void begin_run(const RunStart& start, std::string run);
+  /// The program's process was killed, which ends its open requests.
+  void note_kill();
+  /// A new process takes over at `time`. The next request has to be the reset.
+  void begin_process(const RunStart& start, Time time);
+  /// Kills the program, and gives `why` as the reason.
+  void lose_control(const std::string& why);
 
   void send(const ExecCall& call, const std::string& line, ExecBrings brings,
             const std::string& client, Time skew, Time time);
@@ -48,6 +54,7 @@ class Stepper {
   /// When the next timer is due; Time::max() if there is none.
   [[nodiscard]] Time timer() const { return timer_; }
   [[nodiscard]] Time now() const { return now_; }
+  [[nodiscard]] bool has_ended() const { return ended_.has_value(); }
   /// Whether the request has its response, or never will because the program has ended.
   [[nodiscard]] bool is_over(std::uint64_t request) const;
   /// The response, or the error that the program has ended. None while the request is open, in
@@ -65,7 +72,7 @@ class Stepper {
     ExecBrings brings = ExecBrings::kPlain;
     std::string client{};
     bool is_awaited = true;
-    std::optional<ExecFrame> response{};
+    std::optional<Result<ExecFrame>> response{};
   };
 
   void step(const std::string& line);

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "harness/plan/fault_kind.h"
 #include "harness/takes_turns.h"
 #include "harness/text/words.h"
 
@@ -22,6 +23,9 @@ namespace {
 // they find replays exactly.
 constexpr std::uint64_t kSeedsPerBlock = 32;
 constexpr std::uint64_t kPlainOneIn = 4;
+// The last half does, if there are faults that only runs on plain threads undergo.
+constexpr std::uint64_t kPlainOneInWithOtherFaults = 2;
+constexpr FaultSet kFaultsInTurns{FaultKind::kCrash, FaultKind::kPowerLoss};
 
 bool was_in_turns(const FoundViolation& found) {
   const auto mode = found.plan.environment.find(kThreadsVariable);
@@ -38,7 +42,8 @@ class ThreadShares {
     turns.tries_again = true;  // which traces the steps of the shrunk run
     // A campaign's first seed runs in turns.
     turns.again.seed = [options](std::uint64_t seed) { return again_command(options, seed); };
-    if (has_faults()) return;
+    turns.plan.faults = names_of(faults_of(options.plan.faults) & kFaultsInTurns);
+    if (has_only_other_faults()) return;
     plain.plan.environment[kThreadsVariable] = kPlainThreads;
     if (!options.again.seed) return;
     plain.again.seed = [command = options.again.seed](std::uint64_t seed) {
@@ -47,15 +52,16 @@ class ThreadShares {
   }
 
   [[nodiscard]] bool takes_turns(std::uint64_t seed) const {
-    if (has_faults() || !why_lost().empty()) return false;
+    if (has_only_other_faults() || !why_lost().empty()) return false;
+    const std::uint64_t one_in = has_other_faults() ? kPlainOneInWithOtherFaults : kPlainOneIn;
     const bool is_late = plain.time && std::chrono::steady_clock::now() - began_ >
-                                           *plain.time - *plain.time / kPlainOneIn;
-    if (is_late && turn_runs > 0 && plain_runs * (kPlainOneIn - 1) < turn_runs) return false;
+                                           *plain.time - *plain.time / static_cast<int>(one_in);
+    if (is_late && turn_runs > 0 && plain_runs * (one_in - 1) < turn_runs) return false;
     const std::uint64_t seeds = plain.runs.value_or(UINT64_MAX) / plain.shards;
     const std::uint64_t block = std::min(seeds, kSeedsPerBlock);
     if (block < 2) return true;
     const std::uint64_t place = (seed - plain.first_seed) / plain.shards % block;
-    return place < block - std::max<std::uint64_t>(block / kPlainOneIn, 1);
+    return place < block - std::max<std::uint64_t>(block / one_in, 1);
   }
 
   /// True the first time.
@@ -68,7 +74,8 @@ class ThreadShares {
 
   /// For the summary of a campaign with so many runs.
   [[nodiscard]] std::string text(std::uint64_t runs) const {
-    if (has_faults()) return "runs with faults use plain threads, and may not replay exactly";
+    if (has_only_other_faults())
+      return "these faults need plain threads, which may not replay exactly";
     // Runs of other shards, or from before a checkpoint, were not counted here.
     const bool has_counts = plain.shards == 1 && turn_runs + plain_runs == runs;
     std::string said = fmt::format(
@@ -88,7 +95,12 @@ class ThreadShares {
   std::atomic<bool> has_differed{false};
 
  private:
-  [[nodiscard]] bool has_faults() const { return !plain.plan.faults.empty(); }
+  [[nodiscard]] bool has_other_faults() const {
+    return turns.plan.faults.size() < plain.plan.faults.size();
+  }
+  [[nodiscard]] bool has_only_other_faults() const {
+    return has_other_faults() && turns.plan.faults.empty();
+  }
   [[nodiscard]] std::string why_lost() const {
     const std::lock_guard lock(mutex_);
     return why_lost_;

@@ -1,0 +1,379 @@
+#include "adapters/exec/folder_cuts.h"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <csignal>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "harness/files/folders.h"
+#include "harness/files/temporary_folder.h"
+#include "harness/record/session_powers.h"
+#include "harness/schedule/backoff.h"
+
+namespace causalcheck {
+namespace {
+
+// The store's folder lies inside the watched one, so that the store may also replace it, sync its
+// parent, or put files next to it.
+constexpr const char* kWatchedName = "/disk";
+constexpr const char* kDataName = "data";
+
+constexpr std::chrono::seconds kRecoveryWait{40};
+constexpr std::chrono::seconds kCleanCloseWait{10};
+// A final read that fails for so long after a restart shows that the store has not recovered.
+constexpr std::chrono::seconds kReadableWait{1};
+constexpr std::chrono::milliseconds kOthersWait{100};
+constexpr std::uint32_t kRecoveryKillsMax = 2;
+constexpr std::uint64_t kKeptBytesMax = 64U << 20U;
+constexpr std::size_t kEarlierLogBytesMax = 1U << 20U;
+
+/// ": " and the last lines of the last paragraph of `words`, on one line.
+std::string last_lines(std::string words) {
+  constexpr std::size_t kLines = 3;
+  constexpr std::size_t kBytesMax = 400;
+  std::string text;
+  for (std::size_t lines = 0; lines < kLines && !words.empty();) {
+    const std::size_t begin = words.rfind('\n') + 1;
+    std::string line = words.substr(begin);
+    words.resize(begin == 0 ? 0 : begin - 1);
+    line.erase(0, line.find_first_not_of(" \t"));
+    if (line.empty() && lines > 0) break;
+    if (line.empty()) continue;
+    if (lines++ > 0 && text.size() + line.size() > kBytesMax) break;
+    text.insert(0, line.substr(0, kBytesMax) + (text.empty() ? "" : " | "));
+  }
+  return text.empty() ? text : ": " + text;
+}
+
+/// Whether a user or the kernel's out-of-memory killer ended the process.
+bool was_ended_from_outside(const ChildEnd& end) {
+  constexpr int kShellSignalBase = 128;
+  const int signal = end.signal != 0 ? end.signal : end.code.value_or(0) - kShellSignalBase;
+  return signal == SIGKILL || signal == SIGTERM || signal == SIGINT || signal == SIGHUP;
+}
+
+/// The failure of a store whose process ended so. None if the store is not to blame.
+std::optional<StoreFailure> failure_at(const ChildEnd& end) {
+  if (end.was_killed || was_ended_from_outside(end)) return std::nullopt;
+  if (end.hung) return StoreFailure{StoreFailure::Kind::kHang, "the store " + end.how};
+  if (end.signal == 0 && !end.code) return std::nullopt;
+  return StoreFailure{StoreFailure::Kind::kCrash,
+                      "the store crashed: it " + end.how + last_lines(end.words)};
+}
+
+/// Runs `action` when it goes out of scope.
+template <class Action>
+class AtScopeEnd {
+ public:
+  explicit AtScopeEnd(Action action) : action_(std::move(action)) {}
+  ~AtScopeEnd() { action_(); }
+  AtScopeEnd(const AtScopeEnd&) = delete;
+  AtScopeEnd& operator=(const AtScopeEnd&) = delete;
+
+ private:
+  Action action_;
+};
+
+}  // namespace
+
+ChildSetup setup_with_folder() {
+  Result<TemporaryFolder> home = TemporaryFolder::make("store");
+  if (home.has_error()) return {};
+  std::error_code error;
+  const std::string data =
+      std::filesystem::absolute(home->path() + kWatchedName + '/' + kDataName, error);
+  if (error || !make_folders(data)) return {};
+  return {.variables = {{"CAUSALCHECK_FOLDER", data}},
+          .home = std::make_shared<TemporaryFolder>(*std::move(home))};
+}
+
+Result<std::unique_ptr<WatchedFolder>> watch_folder_of(ExecChannel& channel) {
+  if (channel.setup().home == nullptr) {
+    return Error(ErrorCode::kUnavailable,
+                 "the program needs a folder, and none could be made; check TMPDIR");
+  }
+  channel.stop();  // it is not watched, so it has to end its helpers itself
+  const std::string& home = channel.setup().home->path();
+  if (const Result<void> emptied = empty_folder(home); !emptied) return emptied.error();
+  return WatchedFolder::make(home + kWatchedName, std::string(kDataName) + '/');
+}
+
+FolderCuts::FolderCuts(ExecChannel& process, std::unique_ptr<WatchedFolder> folder,
+                       const ExecChannel::Launch& launch)
+    : process_(process), folder_(std::move(folder)), no_power_loss_(folder_->why_unwatched()) {
+  process_.host_store(&gate_, [this, launch](const std::function<void()>& start) {
+    folder_->launch([&] { launch(start); });
+  });
+}
+
+FolderCuts::~FolderCuts() {
+  static_cast<void>(folder_->disarm());
+  process_.kill();
+}
+
+bool FolderCuts::keep_session(Session& session, std::uint64_t number, const ClientInfo& client,
+                              Reads reads) {
+  // A new process would not know the position in a feed, or a subscription.
+  if (reads == Reads::kFeed || powers_of(session).has(Method::kSubscribe)) return false;
+  gate_.keep(number, client);
+  return true;
+}
+
+Result<void> FolderCuts::begin_run(const RunInfo& run) {
+  const std::lock_guard one(restarting_);
+  static_cast<void>(folder_->disarm());
+  process_.set_call_timeout(run.call_timeout);
+  take_down();
+  gate_.open();
+  gate_.forget_sessions();
+  current_run_ = run;
+  // The folder separates the runs. With the same keys a replay fills the same files in the same
+  // way.
+  current_run_.id = "run";
+  cuts_ = restarts_ = 0;
+  awaits_rename_ = false;
+  has_lost_power_ = false;
+  kept_.clear();
+  folder_->refuse_async_io(run.power_loss.has_value());
+  Result<void> ready = folder_->clear(kDataName);
+  if (ready.has_value()) ready = start_process();
+  earlier_logs_.clear();
+  if (ready.has_value()) ready = greet_process();
+  {
+    const std::lock_guard lock(failing_);
+    store_failure_.reset();
+  }
+  if (ready.has_error() && run.power_loss && folder_->has_refused_async_io()) {
+    return Error(
+        ready.error().code,
+        ready.error().text +
+            "\nio_uring and kernel AIO are switched off under power-loss, which cannot see "
+            "them; use --faults crash, or the store's other kind of I/O");
+  }
+  if (ready.has_value() && !uses_folder_) untouched_ = folder_->image();
+  return ready;
+}
+
+void FolderCuts::take_down() {
+  gate_.close();
+  process_.kill();
+  if (!no_power_loss_.empty()) process_.await_end_of_output();
+}
+
+Result<void> FolderCuts::start_process() {
+  if (earlier_logs_.size() < kEarlierLogBytesMax) {
+    earlier_logs_ += process_.log().text.value_or("") + "[the store was started again]\n";
+  }
+  const Result<bool> started = process_.start();
+  if (started.has_error()) return started.error();
+  return {};
+}
+
+Result<void> FolderCuts::greet_process() {
+  return greet(current_run_, process_.stretched(kRecoveryWait));
+}
+
+Result<void> FolderCuts::restore_sessions() {
+  for (const std::uint64_t number : process_.sessions()) {
+    const std::optional<ClientInfo> client = gate_.renew(number);
+    if (!client) continue;
+    const Result<ExecFrame> answer =
+        process_.ask(number, process_.stretched(kRecoveryWait),
+                     [&](const ExecCall& call) { return open_line(call, *client, nullptr); });
+    if (answer.has_error()) return answer.error();
+  }
+  return {};
+}
+
+Error FolderCuts::fail_recovery(std::string_view after, const Error& error) {
+  const std::optional<ChildEnd> end = process_.end();
+  if ((end && was_ended_from_outside(*end)) || has_lost_control()) return error;
+  take_down();
+  const std::string what =
+      end ? "it " + end->how + last_lines(end->words) : error.text.substr(0, error.text.find('\n'));
+  const std::lock_guard lock(failing_);
+  store_failure_ = {StoreFailure::Kind::kRecovery,
+                    fmt::format("the store did not open again after {}: {}", after, what)};
+  return Error(error.code, store_failure_->text);
+}
+
+void FolderCuts::aim_at(KillPoint point) {
+  folder_->aim(point, [this] { take_down(); });
+}
+
+void FolderCuts::aim_cut(Runtime& runtime) {
+  enum Aim : std::uint8_t {
+    kAfterAnswer,
+    kAlone,
+    kAloneToo,
+    kAloneLate,
+    kAmongOthers,
+    kAtRename,
+    kAims
+  };
+  constexpr std::uint32_t kFewCalls = 3;
+  constexpr std::uint32_t kManyCalls = 16;
+  // During a clean reopening there is nothing to aim at, and the cut falls after it.
+  const std::unique_lock one(restarting_, std::try_to_lock);
+  const std::uint32_t aim = runtime.choose(kAims);
+  if (aim == kAfterAnswer) return;
+  const std::uint32_t calls = runtime.choose(aim == kAloneLate ? kManyCalls : kFewCalls);
+  if (!one.owns_lock()) return;
+  awaits_rename_ = aim == kAtRename;
+  gate_.let_through();
+  // With no other request in the store, the same count means the same file call in a replay.
+  if (aim <= kAloneLate) gate_.close_and_wait(kOthersWait);
+  aim_at({calls, awaits_rename_});
+}
+
+Result<void> FolderCuts::cut_and_recover(FaultKind kind, Runtime& runtime) {
+  constexpr std::uint32_t kOneRecoveryIn = 4;
+  constexpr std::uint32_t kRecoveryCalls = 12;
+  const std::lock_guard one(restarting_);
+  awaits_rename_ = false;
+  std::optional<std::string> held = folder_->disarm();
+  if (!held) process_.await_overdue();
+  const AtScopeEnd open_gate([this] {
+    is_restarting_ = false;
+    gate_.open();
+  });
+  last_cut_ = "the store was down already";
+  if (why_down()) return {};
+  is_restarting_ = true;
+  take_down();
+  if (const std::optional<ChildEnd> end = process_.end(); end && !end->was_killed) return {};
+  last_cut_ = held ? "killed before " + *held : "killed";
+  Result<void> recovered;
+  for (std::uint32_t kills = 0;; ++kills) {
+    gate_.take_over();
+    if (Result<void> done = damage_folder(kind, runtime); done.has_error()) return done;
+    if (kills < kRecoveryKillsMax && runtime.choose(kOneRecoveryIn) == 1) {
+      aim_at({runtime.choose(kRecoveryCalls)});
+    }
+    const Result<void> started = start_process();
+    if (started.has_value()) recovered = greet_process();
+    held = folder_->disarm();
+    if (started.has_error()) return started;
+    if (!held) break;
+    last_cut_ += "; killed again in recovery, before " + *held;
+  }
+  ++restarts_;
+  if (recovered.has_value()) recovered = restore_sessions();
+  if (recovered.has_value()) return {};
+  return fail_recovery(kind == FaultKind::kCrash ? "a crash" : "a power loss", recovered.error());
+}
+
+Result<void> FolderCuts::damage_folder(FaultKind kind, Runtime& runtime) {
+  if (!uses_folder_ && untouched_) uses_folder_ = !folder_->image().has_data_of(*untouched_);
+  if (kind == FaultKind::kCrash) {
+    if (Result<void> kept = folder_->keep_everything(); kept.has_error()) return kept;
+  } else {
+    has_lost_power_ = true;
+    const FileSystem model = current_run_.power_loss.value_or(FileSystem::kJournal);
+    const Result<std::string> losses = folder_->lose_power(draw_power_cut(runtime, model));
+    if (losses.has_error()) return losses.error();
+    last_cut_ += ": " + *losses;
+  }
+  keep_folder(fmt::format("cut-{}", ++cuts_));
+  const bool is_strict = current_run_.power_loss == FileSystem::kPosix && kind != FaultKind::kCrash;
+  last_cut_ += fmt::format(" (cut-{}{})", cuts_, is_strict ? ", strict POSIX" : "");
+  return {};
+}
+
+void FolderCuts::keep_folder(std::string name) {
+  kept_.push_back({std::move(name), folder_->image()});
+  std::uint64_t bytes = 0;
+  for (const KeptFolder& kept : kept_) bytes += kept.image.bytes_stored();
+  for (; bytes > kKeptBytesMax && kept_.size() > 1; kept_.pop_front()) {
+    bytes -= kept_.front().image.bytes_stored();
+  }
+}
+
+Result<void> FolderCuts::reopen_cleanly() {
+  const std::lock_guard one(restarting_);
+  if (const std::optional<std::string> down = why_down()) {
+    return Error(ErrorCode::kUnavailable, *down);
+  }
+  is_restarting_ = true;
+  const AtScopeEnd open_gate([this] {
+    is_restarting_ = false;
+    gate_.open();
+  });
+  gate_.take_over();
+  const Result<void> closed = process_.shut_down(process_.stretched(kCleanCloseWait));
+  if (const std::optional<ChildEnd> end = process_.end(); end && (end->hung || end->signal != 0)) {
+    return Error(ErrorCode::kConnectionLost, "the store " + end->how);
+  }
+  Result<void> done = folder_->keep_everything();
+  if (done.has_value()) done = start_process();
+  if (done.has_error()) return done;
+  ++restarts_;
+  done = greet_process();
+  if (done.has_value()) done = restore_sessions();
+  if (done.has_error()) return fail_recovery("a clean shutdown", done.error());
+  return closed;
+}
+
+FolderCuts::Entries FolderCuts::read_after_restarts(std::string_view topic, Runtime& runtime,
+                                                    Time lag_max,
+                                                    const std::function<Entries()>& read) {
+  Entries entries = read();
+  if (entries.has_value() || restarts_ == 0) return entries;
+  const Time until = runtime.now() + process_.stretched(kReadableWait) + lag_max;
+  for (Backoff backoff; entries.has_error() && !why_down() && runtime.now() < until;) {
+    static_cast<void>(backoff.sleep(runtime, until));
+    entries = read();
+  }
+  if (entries.has_value() || why_down()) return entries;
+  const std::lock_guard lock(failing_);
+  store_failure_ = {StoreFailure::Kind::kRecovery,
+                    fmt::format("the store opened again, but {} can no longer be read: {}", topic,
+                                entries.error().text)};
+  return entries;
+}
+
+std::optional<StoreFailure> FolderCuts::store_failure() const {
+  {
+    const std::lock_guard lock(failing_);
+    if (store_failure_) return store_failure_;
+  }
+  const std::optional<ChildEnd> end = process_.end();
+  return is_restarting_ || !end || has_lost_control() ? std::nullopt : failure_at(*end);
+}
+
+std::optional<std::string> FolderCuts::why_down() const {
+  if (const std::optional<StoreFailure> failed = store_failure()) return failed->text;
+  const std::optional<ChildEnd> end = process_.end();
+  if (is_restarting_ || !end || end->was_killed) return std::nullopt;
+  return process_.ended();
+}
+
+std::optional<std::string> FolderCuts::blind_spot() const {
+  if (std::optional<std::string> why = folder_->blind_spot()) return why;
+  if (!has_lost_power_ || uses_folder_) return std::nullopt;
+  return "the writes changed no file in CAUSALCHECK_FOLDER, so a power loss there proves nothing";
+}
+
+ServerLog FolderCuts::log_of_run() const {
+  ServerLog log = process_.log();
+  log.text = earlier_logs_ + log.text.value_or("");
+  return log;
+}
+
+Attempt<void> FolderCuts::save_folders(const std::string& artifact) const {
+  const std::string place = artifact + "/folders";
+  std::error_code ignored;
+  std::filesystem::remove_all(place, ignored);  // of an earlier run; writing below then fails
+  for (const KeptFolder& kept : kept_) {
+    const std::string path = place + '/' + kept.name;
+    if (const Attempt<void> made = make_folders(path); !made) return made;
+    const Result<void> written = kept.image.export_to(path);
+    if (written.has_error()) return Refusal::because(written.error().text);
+  }
+  return {};
+}
+
+}  // namespace causalcheck

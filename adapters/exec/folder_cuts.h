@@ -1,0 +1,114 @@
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "adapters/disk/watched_folder.h"
+#include "adapters/exec/exec_channel.h"
+#include "adapters/exec/session_gate.h"
+#include "harness/owns_folder.h"
+#include "harness/plan/fault_kind.h"
+#include "harness/reports_crashes.h"
+
+namespace causalcheck {
+
+/// The setup of a program that gets a folder of its own in $CAUSALCHECK_FOLDER. Where no temporary
+/// folder can be made, the program gets none.
+[[nodiscard]] ChildSetup setup_with_folder();
+
+/// Ends the process of `channel`, which has said hello, and watches its folder from then on.
+/// Errors: kUnavailable.
+[[nodiscard]] Result<std::unique_ptr<WatchedFolder>> watch_folder_of(ExecChannel& channel);
+
+/// Kills the process of a store in a folder, cuts its power and starts it again. This is the part
+/// of a backend that is the same on plain threads (FolderBackend) and in turns (TurnsBackend).
+class FolderCuts : public PowerLosable, public OwnsFolder {
+ public:
+  ~FolderCuts() override;
+
+  void aim_cut(Runtime& runtime) override;
+  [[nodiscard]] std::string last_cut() const override { return last_cut_; }
+  [[nodiscard]] std::optional<std::string> blind_spot() const override;
+  [[nodiscard]] const std::string& why_no_power_loss() const override { return no_power_loss_; }
+  [[nodiscard]] Attempt<void> save_folders(const std::string& artifact) const override;
+
+ protected:
+  /// `launch` runs the function that starts the process.
+  FolderCuts(ExecChannel& process, std::unique_ptr<WatchedFolder> folder,
+             const ExecChannel::Launch& launch);
+
+  /// Says hello to a new process, and resets it for `run`.
+  [[nodiscard]] virtual Result<void> greet(const RunInfo& run, std::chrono::nanoseconds wait) = 0;
+  /// Whether the harness, and not the store, is why the process does not answer.
+  [[nodiscard]] virtual bool has_lost_control() const { return false; }
+
+  /// Starts a new process on an empty folder.
+  [[nodiscard]] Result<void> begin_run(const RunInfo& run);
+  /// Whether the cut that was aimed last waits for a rename.
+  [[nodiscard]] bool awaits_rename() const { return awaits_rename_; }
+  [[nodiscard]] WatchedFolder& watched_folder() const { return *folder_; }
+  [[nodiscard]] Result<void> cut_and_recover(FaultKind kind, Runtime& runtime);
+  [[nodiscard]] Result<void> reopen_cleanly();
+
+  /// Opens `session` again in each later process, if nothing of it is lost that way. Says whether.
+  bool keep_session(Session& session, std::uint64_t number, const ClientInfo& client, Reads reads);
+  [[nodiscard]] SessionGate& session_gate() { return gate_; }
+
+  using Entries = Result<std::vector<Entry>>;
+  /// Repeats `read` while it fails after a restart. If it keeps failing, the store has failed.
+  [[nodiscard]] Entries read_after_restarts(std::string_view topic, Runtime& runtime, Time lag_max,
+                                            const std::function<Entries()>& read);
+  [[nodiscard]] std::optional<StoreFailure> store_failure() const;
+  /// Why the store is down, unless the harness has killed it.
+  [[nodiscard]] std::optional<std::string> why_down() const;
+  /// What all processes of this run wrote to standard error.
+  [[nodiscard]] ServerLog log_of_run() const;
+
+ private:
+  struct KeptFolder {
+    std::string name{};
+    FolderImage image{};
+  };
+
+  [[nodiscard]] Result<void> damage_folder(FaultKind kind, Runtime& runtime);
+  void aim_at(KillPoint point);
+  void take_down();
+  [[nodiscard]] Result<void> start_process();
+  [[nodiscard]] Result<void> greet_process();
+  [[nodiscard]] Result<void> restore_sessions();
+  [[nodiscard]] Error fail_recovery(std::string_view after, const Error& error);
+  void keep_folder(std::string name);
+
+  ExecChannel& process_;
+  const std::unique_ptr<WatchedFolder> folder_;
+  const std::string no_power_loss_;
+  SessionGate gate_{};
+  std::atomic<bool> awaits_rename_{false};
+
+  std::mutex restarting_{};  // one cut or reopening at a time; guards the next group
+  RunInfo current_run_{};
+  std::uint32_t cuts_ = 0;  // of this run, like the next five
+  std::uint32_t restarts_ = 0;
+  bool has_lost_power_ = false;
+  std::string last_cut_{};
+  std::string earlier_logs_{};
+  std::deque<KeptFolder> kept_{};
+  /// The folder as the store made it, until any run is seen to change it.
+  std::optional<FolderImage> untouched_{};
+  bool uses_folder_ = false;
+
+  mutable std::mutex failing_{};
+  std::optional<StoreFailure> store_failure_{};  // guarded by `failing_`
+  std::atomic<bool> is_restarting_{false};
+};
+
+}  // namespace causalcheck
