@@ -144,8 +144,8 @@ class Agreement {
 
 }  // namespace
 
-bool compares_final_reads(const History& history) {
-  return (history.declared.reads == Reads::kLatest || history.nodes.size() > 1) &&
+bool compares_final_reads(const Plan& plan, const History& history) {
+  return plan.converges && (history.declared.reads == Reads::kLatest || history.nodes.size() > 1) &&
          is_claimed(history.declared, Guarantee::kConvergence);
 }
 
@@ -174,7 +174,13 @@ bool wait_for_agreement(const RunEnd& end, const std::function<bool()>& agree) {
   }
 }
 
-void drain_once_agreed(const RunEnd& end) {
+void end_run(const Plan& plan, OptionalMethods* reopener, const RunEnd& end) {
+  if (reopener != nullptr && power_use(plan).reopen_permille > 0) {
+    end.calls.methods().upkeep(Upkeep::kReopen, *reopener, end.call_deadline);
+  }
+  if (!compares_final_reads(plan, end.recorder.history())) {
+    return end.calls.drain(end.topics, end.nodes, end.runtime, end.call_deadline, end.recorder);
+  }
   end.calls.begin_drain();
   Agreement(end).reach();
   end.calls.end_drain();

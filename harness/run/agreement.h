@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "harness/backend.h"
+#include "harness/plan/plan.h"
 #include "harness/record/recorder.h"
 #include "harness/run/backend_calls.h"
 
@@ -28,13 +29,15 @@ struct RunEnd {
   std::function<FinalReader(ClientId)> reader_of{};
 };
 
-/// Whether the run of `history` ends with drain_once_agreed, if its plan has `converges`.
-[[nodiscard]] bool compares_final_reads(const History& history);
+/// Whether a run of `plan` with this history ends by waiting for its final reads to agree.
+[[nodiscard]] bool compares_final_reads(const Plan& plan, const History& history);
 
 /// Asks `agree` after longer and longer pauses, for the declared lag or else for five seconds.
 [[nodiscard]] bool wait_for_agreement(const RunEnd& end, const std::function<bool()>& agree);
 
-/// Records the drain, as BackendCalls::drain does, once the clients' final reads and the nodes
+/// Reopens the store through `reopener`, if there is one and `plan` reopens, and records the drain.
+///
+/// With compares_final_reads, it does so once the clients' final reads and the nodes
 /// agree on every topic. Until then it repeats the reads of the topics in dispute, for the declared
 /// lag or else for five seconds. A repeated read is recorded only if its answer is new, so a store
 /// that never converges leaves the same history however long it was given.
@@ -44,6 +47,6 @@ struct RunEnd {
 ///
 /// Any other run in which something else has broken does not wait, and is not checked for
 /// convergence.
-void drain_once_agreed(const RunEnd& end);
+void end_run(const Plan& plan, OptionalMethods* reopener, const RunEnd& end);
 
 }  // namespace causalcheck

@@ -45,7 +45,6 @@ void Replayer::prepare(const Plan& plan, const History& recorded) {
   declared_ = backend_.declare();
   nodes_ = backend_.nodes();
   topics_ = recorder_.history().topics;
-  awaits_agreement_ = plan.converges && compares_final_reads(recorder_.history());
   plan_clients_ = plan.clients;
   known_ = plan.clients;
   cursor_ = 0;
@@ -523,7 +522,8 @@ void Replayer::after_event() {
 
 // As in the cascade: final reads that are compared come after the lag that the backend declares.
 void Replayer::let_replicas_catch_up(Runtime& runtime) {
-  if (declared_.lag_max == Time::zero() || awaits_agreement_) return;
+  if (declared_.lag_max == Time::zero() || compares_final_reads(*plan_, recorder_.history()))
+    return;
   if (!is_claimed(recorder_.history().declared, Guarantee::kConvergence)) return;
   if (!caught_up_at_) caught_up_at_ = runtime.now() + declared_.lag_max;
   runtime.sleep_until(*caught_up_at_);
@@ -541,17 +541,12 @@ void Replayer::drain() {
   const auto reopener = std::ranges::find_if(clients_, [](const Client& client) {
     return client.session != nullptr && client.powers.has(Method::kReopen);
   });
-  if (reopener != clients_.end() && power_use(*plan_).reopen_permille > 0) {
-    calls_.methods().upkeep(Upkeep::kReopen, *reopener->powers.methods, times_.call_deadline);
-  }
-  if (!awaits_agreement_) {
-    return calls_.drain(topics_, nodes_, runtime, times_.call_deadline, recorder_);
-  }
   const auto reader_of = [this](ClientId id) {
     return FinalReader{clients_[id].session.get(), clients_[id].runtime};
   };
-  drain_once_agreed({calls_, recorder_, runtime, topics_, nodes_, times_.call_deadline,
-                     declared_.lag_max, reader_of});
+  end_run(*plan_, reopener == clients_.end() ? nullptr : reopener->powers.methods,
+          {calls_, recorder_, runtime, topics_, nodes_, times_.call_deadline, declared_.lag_max,
+           reader_of});
 }
 
 void Replayer::end_sessions() {

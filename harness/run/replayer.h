@@ -147,7 +147,6 @@ class Replayer {
   FaultInjector* faults_ = nullptr;
   Steering* steering_ = nullptr;
   bool calls_planned_ = false;
-  bool awaits_agreement_ = false;
   Time patience_{};  // with a turn: the step limit, and what the delays of the plan may add
   BackendDeclaration declared_{};
   std::uint64_t events_ = 0;  // of the plan

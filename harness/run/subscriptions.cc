@@ -48,7 +48,7 @@ std::vector<Lagging> subscribed_reads(const RunEnd& end) {
 void subscribe_if_planned(const Plan& plan, BackendCalls& calls, ClientId client, Session& session,
                           const History& history, Time limit) {
   // A subscription may miss changes during a fault or a reopening.
-  if (!plan.converges || !plan.faults.empty() || !compares_final_reads(history)) return;
+  if (!plan.faults.empty() || !compares_final_reads(plan, history)) return;
   const SessionPowers powers = powers_of(session);
   const PowerUse use = power_use(plan);
   if (!powers.has(Method::kSubscribe) || use.subscribes == 0) return;

@@ -295,35 +295,28 @@ void Cascade::wait_for_all(Client& client) {
   scheduler_.park("the end of all publishes");
 }
 
-bool Cascade::awaits_agreement() const {
-  return plan_->converges && compares_final_reads(recorder_.history());
-}
-
 // Final reads that are compared with each other come after the lag that the backend declares.
 void Cascade::let_replicas_catch_up(Runtime& runtime) {
-  if (declared_.lag_max == Time::zero() || failure_ || awaits_agreement()) return;
+  if (declared_.lag_max == Time::zero() || failure_ ||
+      compares_final_reads(*plan_, recorder_.history()))
+    return;
   if (!is_claimed(recorder_.history().declared, Guarantee::kConvergence)) return;
   runtime.sleep_until(runtime.now() + declared_.lag_max);
 }
 
 void Cascade::drain() {
   Runtime& runtime = scheduler_.runtime_of(plan_->clients, Time::zero());
-  for (std::uint32_t i = 0; i < plan_->clients && power_use_.reopen_permille > 0; ++i) {
-    const Client& client = clients_[i];
-    if (client.session == nullptr || !client.powers.has(Method::kReopen)) continue;
-    calls_.methods().upkeep(Upkeep::kReopen, *client.powers.methods, times_.call_deadline);
-    break;
-  }
-  if (!awaits_agreement()) {
-    return calls_.drain(topics_, nodes_, runtime, times_.call_deadline, recorder_);
-  }
-  const auto reader_of = [this](ClientId id) {
-    const auto active = clients_.begin() + plan_->clients;
+  const auto active = clients_.begin() + plan_->clients;
+  const auto reopener = std::find_if(clients_.begin(), active, [](const Client& client) {
+    return client.session != nullptr && client.powers.has(Method::kReopen);
+  });
+  const auto reader_of = [this, active](ClientId id) {
     const auto client = std::ranges::find(clients_.begin(), active, id, &Client::id);
     return client == active ? FinalReader{} : FinalReader{client->session.get(), client->runtime};
   };
-  drain_once_agreed({calls_, recorder_, runtime, topics_, nodes_, times_.call_deadline,
-                     declared_.lag_max, reader_of});
+  end_run(*plan_, reopener == active ? nullptr : reopener->powers.methods,
+          {calls_, recorder_, runtime, topics_, nodes_, times_.call_deadline, declared_.lag_max,
+           reader_of});
 }
 
 }  // namespace causalcheck

@@ -136,14 +136,13 @@ class Cascade {
   [[nodiscard]] std::uint32_t chance_of(FaultKind kind, std::uint32_t workload) const;
   void after_event();
   void keep_pace(const Client& client);
-  [[nodiscard]] bool awaits_agreement() const;
   // cascade_shapes.cc
   [[nodiscard]] std::uint32_t hot_topics() const;
   [[nodiscard]] std::uint32_t topics_in_use() const;
   TopicId draw_topic(Client& client);
   ValueShape draw_value(Client& client);
   bool writes_on(Client& client, TopicId topic);
-  void look_at_cold_topic(Client& client);
+  void go_on_after_read(Client& client);
   void look_at_hot_topics(Client& client) const;
   void forget_views(Client& client) const;
   // cascade_methods.cc

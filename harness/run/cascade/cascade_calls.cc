@@ -279,7 +279,7 @@ void Cascade::observe(Client& client, TopicId topic) {
   client.views[topic].read = std::max(client.views[topic].read, observed.slot);
   answer_news(client, observed);
   if (client.choices->chance(plan_->workload.reread_permille)) client.views[topic].looks = true;
-  look_at_cold_topic(client);
+  go_on_after_read(client);
 }
 
 // A client publishes for each message that is new to it.

@@ -87,7 +87,7 @@ bool Cascade::writes_on(Client& client, TopicId topic) {
 
 // After a read, the only writer goes on. Now and then a reader looks at a cold topic: one written
 // long ago, or the next one to be written.
-void Cascade::look_at_cold_topic(Client& client) {
+void Cascade::go_on_after_read(Client& client) {
   if (has_one_writer(*plan_) && std::exchange(client.burst_left, 0) > 0) owe(client, 1);
   const std::uint32_t hot = hot_topics();
   if (hot == plan_->topics || !client.choices->chance(kColdReadPermille)) return;
