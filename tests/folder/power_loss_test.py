@@ -43,7 +43,9 @@ class PowerLoss(FolderTest):
         self.assertEqual(json.loads((artifact / "plan.json").read_text())["file_system"], "posix")
         self.assertIn("--file-system posix", (artifact / "report.txt").read_text())
         self.assertTrue((artifact / "folders/cut-1/data/log").is_file())
-        self.assertIn("dropped", self.sh(f"causalcheck check {artifact}/history.jsonl", 1))
+        # Which cut loses the write, and so whether it drops or zeroes it, depends on the order of the threads.
+        self.assertRegex(self.sh(f"causalcheck check {artifact}/history.jsonl", 1),
+                         r"power-loss \[.*killed.* of log (dropped|lost).*\(cut-\d+, strict POSIX\)")
         self.sh(f"causalcheck replay {artifact} --times 2", 1)
 
     def test_links_and_modes_are_kept_and_nothing_outside_is_touched(self) -> None:
