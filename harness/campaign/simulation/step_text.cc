@@ -62,10 +62,9 @@ std::vector<std::string> step_lines(const std::vector<SimulatedStep>& steps,
                          (step.text == "receive" && returned == "returns nothing");
     if (!is_idle) lines.push_back(step_line(step, step.text + ' ' + returned));
   }
+  // The first steps of a long run say nothing about its failure.
   if (lines.size() > lines_max) {
-    const std::size_t more = lines.size() - lines_max;
-    lines.resize(lines_max);
-    lines.push_back(fmt::format("  and {} in {}", counted(more, "more line"), kStepsFile));
+    return {fmt::format("{} lists the {} of this run", kStepsFile, counted(lines.size(), "step"))};
   }
   if (lines.empty()) return lines;
   lines.insert(lines.begin(),

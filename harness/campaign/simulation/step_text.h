@@ -20,7 +20,7 @@ inline constexpr std::string_view kLeakAdvice =
     "or input that is not gated, such as a socket.";
 
 /// A heading, and a line for each call, storage call and return, in the order of their effects.
-/// Beyond `lines_max` the rest is only counted.
+/// If there are more than `lines_max`, they are only counted.
 [[nodiscard]] std::vector<std::string> step_lines(const std::vector<SimulatedStep>& steps,
                                                   std::size_t lines_max = SIZE_MAX);
 
