@@ -128,7 +128,9 @@ std::unique_ptr<causalcheck::KeyValueStore> make_@name@(const std::string& folde
 }
 )";
 
-inline constexpr std::string_view kCppKeysTest = R"(#include "adapters/folder/gtest.h"
+inline constexpr std::string_view kCppKeysTest = R"(#include <chrono>
+
+#include "adapters/folder/gtest.h"
 #include "@name@.h"
 
 // Check by check, what every adapter has to do. Make this one pass first.
@@ -141,15 +143,18 @@ CAUSALCHECK_TEST(@Name@, Holds, make_@name@,
 
 // The rest need a store made from a folder. This one is killed with SIGKILL: inside calls, during
 // recovery, and before the final read.
-CAUSALCHECK_TEST(@Name@, SurvivesCrashes, make_@name@, {.runs = 400, .faults = "crash"});
+CAUSALCHECK_TEST(@Name@, SurvivesCrashes, make_@name@,
+                 {.runs = 400, .time = std::chrono::seconds(30), .faults = "crash"});
 
 // The same, and what was not synced is lost or torn, as on ext4 or XFS.
-CAUSALCHECK_TEST(@Name@, SurvivesPowerLoss, make_@name@, {.runs = 400, .faults = "power-loss"});
+CAUSALCHECK_TEST(@Name@, SurvivesPowerLoss, make_@name@,
+                 {.runs = 400, .time = std::chrono::seconds(30), .faults = "power-loss"});
 
 // Also, a new or renamed file may vanish until its directory is synced. Remove this test if your
 // store is meant for journalling file systems only, as LevelDB is.
 CAUSALCHECK_TEST(@Name@, SurvivesPowerLossUnderStrictPosix, make_@name@,
-                 {.runs = 400, .faults = "power-loss", .file_system = causalcheck::FileSystem::kPosix});
+                 {.runs = 400, .time = std::chrono::seconds(30), .faults = "power-loss",
+                  .file_system = causalcheck::FileSystem::kPosix});
 )";
 
 }  // namespace causalcheck::cli
