@@ -54,11 +54,11 @@ class Engine(FolderTest):
             with self.subTest(bug):
                 self.expect_found_and_replayed(bug, test, 10)
 
-    def test_the_command_line_finds_the_bugs_of_recovery(self) -> None:
+    def test_plain_threads_find_the_bugs_of_recovery(self) -> None:
         for bug, flags in (("no-directory-sync", "--faults power-loss --file-system posix"),
                            ("torn-tail", "--faults power-loss"), ("dropped-tombstone", "--faults crash")):
             with self.subTest(bug):
-                self.fuzz(self.engine(bug), flags, 1, runs=1000, events=100)
+                self.fuzz(self.engine(bug), f"{flags} --env CAUSALCHECK_THREADS=plain", 1, runs=1000, events=100)
 
     def test_a_journal_makes_the_directory_sync_unnecessary(self) -> None:
         self.fuzz(self.engine("no-directory-sync"), "--faults power-loss", 0, runs=200 if IS_LONG else 15, events=100)

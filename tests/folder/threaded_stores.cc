@@ -9,6 +9,7 @@
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
+#include <cstdint>
 #include <cstdlib>
 #include <deque>
 #include <filesystem>
@@ -23,6 +24,7 @@
 #include <optional>
 #include <shared_mutex>
 #include <string>
+#include <string_view>
 #include <thread>
 #include <utility>
 
@@ -43,6 +45,12 @@ std::atomic<int> counter{0};
 
 void require(bool holds) {
   if (!holds) std::abort();
+}
+
+/// A crash leaves the old or the new text.
+void replace_file(const std::string& path, std::string_view text) {
+  std::ofstream(path + ".new") << text;
+  std::filesystem::rename(path + ".new", path);
 }
 
 void locked(const Work& work) {
@@ -140,6 +148,28 @@ void at_random(const Work& work) {
   locked(work);
 }
 
+std::string clock_file() { return std::string(std::getenv("CAUSALCHECK_FOLDER")) + "/clock"; }
+
+/// Crashes if the clock is behind what any process has read from it.
+void note_clock() {
+  const std::int64_t now = std::chrono::system_clock::now().time_since_epoch().count();
+  std::int64_t before = 0;
+  std::ifstream(clock_file()) >> before;
+  require(now >= before);
+  replace_file(clock_file(), std::to_string(now));
+}
+
+void with_clock(const Work& work) {
+  std::this_thread::sleep_for(100ms);
+  locked(&note_clock);
+  locked(work);
+}
+
+void poll_in_recovery() {
+  if (std::filesystem::exists(clock_file())) with_poll([] {});
+  note_clock();
+}
+
 void in_order(std::mutex& outer, std::mutex& inner, const Work& work) {
   const std::lock_guard one(outer);
   const std::lock_guard two(inner);
@@ -167,11 +197,12 @@ void alone(const Work& gap, const Work& work) {
   locked(work);
 }
 
-/// How a store makes its reads and writes, and what its background thread does.
+/// How a store makes its reads and writes, what its background thread does, and how it opens.
 struct Manner {
   std::function<void(const Work&)> write = &locked;
   std::function<void(const Work&)> read = write;
   Work background{};
+  Work opening{};
 };
 
 Manner manner_of(const std::string& name) {
@@ -197,6 +228,8 @@ Manner manner_of(const std::string& name) {
       {"spin", {[](const Work& work) { spinning(false, work); }}},
       {"poll", {&with_poll, &locked}},
       {"poll-at-start", {&locked, &locked, [] { ::poll(nullptr, 0, -1); }}},
+      {"poll-in-recovery", {&locked, &locked, {}, &poll_in_recovery}},
+      {"clock", {&with_clock, &locked, {}, &note_clock}},
       {"older-thread", {&as_task, &locked}},
       {"bug-lock-order", {forwards, backwards}},
       {"bug-lock-order-ticking", {forwards, backwards, &tick}},
@@ -211,11 +244,12 @@ class ThreadedStore final : public KeyValueStore {
  public:
   ThreadedStore(Manner manner, std::string folder)
       : manner_(std::move(manner)), folder_(std::move(folder)) {
+    if (manner_.opening) manner_.opening();
     if (manner_.background) std::thread(manner_.background).detach();
   }
 
   Result<Ack> put(std::string_view key, std::string_view value, Runtime&, Time) override {
-    manner_.write([&] { std::ofstream(path_of(key)) << value; });
+    manner_.write([&] { replace_file(path_of(key), value); });
     return Ack{};
   }
   Result<Ack> remove(std::string_view key, Runtime&, Time) override {

@@ -68,9 +68,30 @@ class Turns(FolderTest):
     def test_a_store_with_random_numbers_holds_with_a_warning(self) -> None:
         self.assertIn("not every run in turns repeated", self.campaign(self.store("random"), 0, 3)["limit"])
 
-    def test_runs_with_faults_use_plain_threads(self) -> None:
-        result = self.fuzz(f"'exec:{built('EXAMPLE_ENGINE')}'", "--faults crash", 0)
-        self.assertIn("runs with faults use plain threads", result["limit"])
+    def test_a_cut_falls_at_the_same_file_call_in_a_replay(self) -> None:
+        for bug, faults in (("torn-tail", "power-loss"), ("no-directory-sync", "power-loss --file-system posix"),
+                            ("dropped-tombstone", "crash")):
+            with self.subTest(bug):
+                result = self.fuzz(f"'exec:ENGINE_BUG={bug} {built('EXAMPLE_ENGINE')}'",
+                                   f"--faults {faults} --env CAUSALCHECK_THREADS=turns", 1, runs=1000, events=100)
+                self.assertIn("the process is killed", (self.artifact(result) / "steps.txt").read_text())
+                self.assertTrue((self.artifact(result) / "folders/cut-1/data").is_dir())
+                self.expect_exact_replay(result)
+
+    def test_other_faults_than_cuts_need_plain_threads(self) -> None:
+        mutex = self.store("mutex")
+        self.assertEqual(self.shares(self.campaign(mutex, 0, 4, "--faults crash")), (3, 1))
+        self.assertEqual(self.shares(self.campaign(mutex, 0, 8, "--faults crash,delay")), (4, 4))
+        self.assertIn("these faults need plain threads", self.campaign(mutex, 0, 3, "--faults delay")["limit"])
+
+    def test_the_clock_goes_on_across_a_restart(self) -> None:
+        result = self.campaign(self.store("clock"), 0, 3, "--faults crash --env CAUSALCHECK_THREADS=turns")
+        self.assertGreaterEqual(self.cuts(result), 3)
+        self.assertNotIn("differ", self.read("said"))
+
+    def test_an_uncontrolled_wait_in_recovery_is_not_held_against_the_store(self) -> None:
+        result = self.campaign(self.store("poll-in-recovery"), 0, 3, "--faults crash")
+        self.assertRegex(result["limit"], "turns were given up: .*waits in poll")
 
     def test_an_unknown_mode_is_refused(self) -> None:
         said = self.sh(f"! causalcheck fuzz 'exec:{self.store('mutex')}' --runs 1 --env CAUSALCHECK_THREADS=some")
