@@ -350,6 +350,7 @@ std::string scrub_secrets(std::string_view text) {
     const std::string_view variable = *entry;
     const std::size_t equals = variable.find('=');
     const std::string_view value = variable.substr(equals + 1);
+    if (text.find(value) == std::string_view::npos) continue;  // much quicker than the next test
     if (names_secret(variable.substr(0, equals)) && !is_harmless(value)) known.emplace_back(value);
   }
   // One secret may be part of another.
