@@ -241,7 +241,7 @@ Result<void> FolderCuts::cut_and_recover(FaultKind kind, Runtime& runtime) {
     gate_.open();
   });
   last_cut_ = "the store was down already";
-  if (why_down()) return {};
+  if (is_down()) return {};
   is_restarting_ = true;
   take_down();
   if (const std::optional<ChildEnd> end = process_.end(); end && !end->was_killed) return {};
@@ -323,11 +323,11 @@ FolderCuts::Entries FolderCuts::read_after_restarts(std::string_view topic, Runt
   Entries entries = read();
   if (entries.has_value() || restarts_ == 0) return entries;
   const Time until = runtime.now() + process_.stretched(kReadableWait) + lag_max;
-  for (Backoff backoff; entries.has_error() && !why_down() && runtime.now() < until;) {
+  for (Backoff backoff; entries.has_error() && !is_down() && runtime.now() < until;) {
     static_cast<void>(backoff.sleep(runtime, until));
     entries = read();
   }
-  if (entries.has_value() || why_down()) return entries;
+  if (entries.has_value() || is_down()) return entries;
   const std::lock_guard lock(failing_);
   store_failure_ = {StoreFailure::Kind::kRecovery,
                     fmt::format("the store opened again, but {} can no longer be read: {}", topic,

@@ -79,6 +79,7 @@ class FolderCuts : public PowerLosable, public OwnsFolder {
     FolderImage image{};
   };
 
+  [[nodiscard]] bool is_down() const { return has_lost_control() || why_down().has_value(); }
   [[nodiscard]] Result<void> damage_folder(FaultKind kind, Runtime& runtime);
   void aim_at(KillPoint point);
   void take_down();
