@@ -81,7 +81,7 @@ class Turns(FolderTest):
     def test_other_faults_than_cuts_need_plain_threads(self) -> None:
         mutex = self.store("mutex")
         self.assertEqual(self.shares(self.campaign(mutex, 0, 4, "--faults crash")), (3, 1))
-        self.assertEqual(self.shares(self.campaign(mutex, 0, 8, "--faults crash,delay")), (4, 4))
+        self.assertEqual(self.shares(self.campaign(mutex, 0, 8, "--faults crash,delay")), (2, 6))
         self.assertIn("these faults need plain threads", self.campaign(mutex, 0, 3, "--faults delay")["limit"])
 
     def test_the_clock_goes_on_across_a_restart(self) -> None:

@@ -22,9 +22,8 @@ namespace {
 // Of each block of seeds the last quarter runs on plain threads. Turns come first, because what
 // they find replays exactly.
 constexpr std::uint64_t kSeedsPerBlock = 32;
-constexpr std::uint64_t kPlainOneIn = 4;
-// The last half does, if there are faults that only runs on plain threads undergo.
-constexpr std::uint64_t kPlainOneInWithOtherFaults = 2;
+constexpr std::uint32_t kQuarters = 4;
+// With other faults than these, three quarters do: each of those faults has to hit some call.
 constexpr FaultSet kFaultsInTurns{FaultKind::kCrash, FaultKind::kPowerLoss};
 
 bool was_in_turns(const FoundViolation& found) {
@@ -53,15 +52,16 @@ class ThreadShares {
 
   [[nodiscard]] bool takes_turns(std::uint64_t seed) const {
     if (has_only_other_faults() || !why_lost().empty()) return false;
-    const std::uint64_t one_in = has_other_faults() ? kPlainOneInWithOtherFaults : kPlainOneIn;
+    const std::uint32_t plain_quarters = has_other_faults() ? kQuarters - 1 : 1;
+    const std::uint32_t turn_quarters = kQuarters - plain_quarters;
     const bool is_late = plain.time && std::chrono::steady_clock::now() - began_ >
-                                           *plain.time - *plain.time / static_cast<int>(one_in);
-    if (is_late && turn_runs > 0 && plain_runs * (one_in - 1) < turn_runs) return false;
+                                           *plain.time / kQuarters * turn_quarters;
+    if (is_late && plain_runs * turn_quarters < turn_runs * plain_quarters) return false;
     const std::uint64_t seeds = plain.runs.value_or(UINT64_MAX) / plain.shards;
     const std::uint64_t block = std::min(seeds, kSeedsPerBlock);
     if (block < 2) return true;
     const std::uint64_t place = (seed - plain.first_seed) / plain.shards % block;
-    return place < block - std::max<std::uint64_t>(block / one_in, 1);
+    return place < block - std::max<std::uint64_t>(block * plain_quarters / kQuarters, 1);
   }
 
   /// True the first time.
@@ -81,7 +81,9 @@ class ThreadShares {
     std::string said = fmt::format(
         "{} had one thread at a time, which cannot interleave atomics; {} had plain threads, "
         "which may not replay exactly",
-        has_counts ? counted(turn_runs, "run") : "up to 3 runs in 4",
+        has_counts           ? counted(turn_runs, "run")
+        : has_other_faults() ? "about 1 run in 4"
+                             : "up to 3 runs in 4",
         has_counts ? grouped(plain_runs) : "the others");
     if (has_differed) said += "; not every run in turns repeated";
     if (const std::string why = why_lost(); !why.empty()) said += "; turns were given up: " + why;
