@@ -168,6 +168,27 @@ TEST(EtcdNode, AsksForTheNewestKeyOfAPrefix) {
                     HasSubstr(R"("limit":"1")")));
 }
 
+/// What a watch makes of the first batch that follows its creation.
+Result<std::optional<std::vector<EtcdValue>>> watched(const std::string& batch) {
+  ByteServer server({{http(200, "{\"result\":{\"created\":true}}\n" + batch + "\n")}});
+  return EtcdNode({server.authority(), {}}).watch("a/", 4, kFar);
+}
+
+TEST(EtcdNode, AWatchBringsItsEventsOrNothingBehindACompaction) {
+  const auto events = watched(R"({"result":{"events":[{"kv":{"key":"YS9r","value":"dg==",)"
+                              R"("create_revision":"4","mod_revision":"4"}}]}})");
+  ASSERT_TRUE(events.has_value() && events->has_value());
+  ASSERT_EQ((*events)->size(), 1U);
+  EXPECT_EQ((*events)->front().key, "a/k");
+  EXPECT_EQ((*events)->front().revision, 4);
+
+  const auto compacted = watched(R"({"result":{"canceled":true,"compact_revision":"7"}})");
+  ASSERT_TRUE(compacted.has_value());
+  EXPECT_FALSE(compacted->has_value());
+
+  EXPECT_TRUE(watched(R"({"result":{"events":[{}]}})").has_error());
+}
+
 TEST(EtcdNode, ARangeWithAMalformedValueIsNoAnswer) {
   for (const char* kvs :
        {R"([{"key":"YQ==","value":"!","create_revision":"1","mod_revision":"1"}])",

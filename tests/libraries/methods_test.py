@@ -1,5 +1,6 @@
 """The optional methods of the libraries. A store has the one that its first argument names, and with `bug` a bug in it."""
 
+import glob
 import json
 import shutil
 
@@ -264,6 +265,16 @@ class Methods(ProgramTest):
 
     def test_a_string_that_comes_back_parsed(self) -> None:
         self.expect_found("parses", "integrity", note="is JSON text")
+
+    def test_built_in_servers_scan_vacuum_and_compact(self) -> None:
+        initdb = shutil.which("initdb") or glob.glob("/usr/lib/postgresql/*/bin/initdb")
+        for server, program, method in (("redis", shutil.which("redis-server"), "list"), ("postgres", initdb, "maintain"),
+                                        ("etcd", shutil.which("etcd"), "maintain")):
+            with self.subTest(server):
+                self.needs(program, server)
+                calls = self.result(f"fuzz '{server}?keeps=latest' --seed 1 --runs 8 --events 40")["calls"][method]
+                self.assertGreater(calls["succeeded"], 0)
+                self.assertNotIn("unexplained", calls)
 
     def test_methods_with_another_meaning_are_not_tested(self) -> None:
         for program in "node store.cjs", "python3 store.py":
