@@ -12,6 +12,7 @@
 #include "checker/explain.h"
 #include "harness/campaign/run_facts.h"
 #include "harness/campaign/simulation/step_text.h"
+#include "harness/campaign/workload_notes.h"
 #include "harness/files/files.h"
 #include "harness/files/folders.h"
 #include "harness/plan/plan_file.h"
@@ -100,11 +101,12 @@ std::string replay_command(std::string_view folder) {
 Artifact make_artifact(const Plan& plan, const HistoryFile& history, const Report& report,
                        Grounding grounding, std::string_view commands) {
   const std::string made_by = to_string(run_facts(plan.backend, commands));
+  const std::string explanation =
+      explain(report, history.history) + notes_section(plan, history.history, report);
   Artifact artifact;
-  artifact.report =
-      fmt::format("{0}\n{1}\nbackend {2}, seed {3}, plan {4}, strategy {5}\n{6}\n\n{0}", commands,
-                  explain(report, history.history), plan.backend, plan.seed, plan_hash(plan),
-                  to_string(plan.strategy.kind), made_by);
+  artifact.report = fmt::format(
+      "{0}\n{1}\nbackend {2}, seed {3}, plan {4}, strategy {5}\n{6}\n\n{0}", commands, explanation,
+      plan.backend, plan.seed, plan_hash(plan), to_string(plan.strategy.kind), made_by);
   artifact.history = to_jsonl(history);
   artifact.plan = plan_to_json(plan);
   artifact.page = html_report({artifact_name(plan.backend, plan.seed),

@@ -59,7 +59,7 @@ std::string via_text(Via via) {
 }
 
 /// How the run used optional methods: all of it if that is little, else in the calls of
-/// `violation`.
+/// `violation`, with the last reopening between them.
 void add_methods(const Plan& plan, const History& history, const Violation& violation,
                  std::vector<std::string>& notes) {
   constexpr std::ptrdiff_t kListedMax = 10;
@@ -67,6 +67,12 @@ void add_methods(const Plan& plan, const History& history, const Violation& viol
   const bool lists_all = std::ranges::count_if(plan.calls, varies) <= kListedMax;
   std::set<Position> named;
   for (const OperationIndex i : violation.operations) named.insert(history.operations[i].start);
+  const auto reopens_between = [&](const PlannedCall& call) {
+    return call.variant.before == Upkeep::kReopen && !named.empty() && *named.begin() < call.at &&
+           call.at < *named.rbegin();
+  };
+  const auto reopening = std::find_if(plan.calls.rbegin(), plan.calls.rend(), reopens_between);
+  if (reopening != plan.calls.rend()) named.insert(reopening->at);
   for (const PlannedCall& call : plan.calls) {
     if (!varies(call) || !(lists_all || named.contains(call.at))) continue;
     const auto o = std::ranges::find(history.operations, call.at, &Operation::start);
@@ -133,6 +139,11 @@ std::vector<std::string> workload_notes(const Plan& plan, const History& history
         "if its clients need never agree, declare waived: [\"convergence\"]");
   }
   return notes;
+}
+
+std::string notes_section(const Plan& plan, const History& history, const Report& report) {
+  const std::string lines = note_lines(workload_notes(plan, history, report));
+  return lines.empty() ? lines : "\nnotes:\n" + lines;
 }
 
 std::string note_lines(const std::vector<std::string>& notes) {

@@ -14,6 +14,10 @@ namespace causalcheck {
 [[nodiscard]] std::vector<std::string> workload_notes(const Plan& plan, const History& history,
                                                       const Report& report);
 
+/// workload_notes as a paragraph that follows an explanation; empty if there are none.
+[[nodiscard]] std::string notes_section(const Plan& plan, const History& history,
+                                        const Report& report);
+
 /// The notes as indented lines.
 [[nodiscard]] std::string note_lines(const std::vector<std::string>& notes);
 

@@ -224,7 +224,9 @@ class Methods(ProgramTest):
                     self.assertEqual(faulty["guarantees"][guarantee]["verdict"], "breaks")
                 if note:
                     self.assertIn(note, "\n".join(faulty["violations"][0]["notes"]))
-                    self.sh(f"causalcheck replay {faulty['violations'][0]['artifact']}", 1)
+                    artifact = faulty["violations"][0]["artifact"]
+                    self.assertIn(note, self.read(f"{artifact}/report.txt"))
+                    self.assertIn("\nnotes:\n", self.sh(f"causalcheck replay {artifact}", 1))
 
     def test_get_many(self) -> None:
         self.expect_found("get-many")

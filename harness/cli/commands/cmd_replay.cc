@@ -14,6 +14,7 @@
 #include "harness/campaign/again/delays.h"
 #include "harness/campaign/run_again.h"
 #include "harness/campaign/simulation/step_text.h"
+#include "harness/campaign/workload_notes.h"
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/commands/replay/recorded.h"
 #include "harness/cli/documents/commands.h"
@@ -193,6 +194,8 @@ ExitCode run_replay(const ReplayArguments& a) {
       made.report.why = why_missed(times, spec, times_again(runner) > 1);
     }
     shown = {made.report.verdict, explain(made.report, runner.history()), {}, {}};
+    shown.text +=
+        notes_section(runner.explicit_plan(recorded->plan), runner.history(), made.report);
     if (owner != nullptr) shown.logs = owner->server_logs();
     // What holds in one run that came out well says nothing.
     if (tally.is_missed()) shown.text.resize(shown.text.find('\n') + 1);
