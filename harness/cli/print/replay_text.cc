@@ -36,7 +36,8 @@ std::string compared(const ReplayTally& t) {
                              too)
                : fmt::format("nothing broke then{}", too);
   }
-  if (t.same_violation == 0) return fmt::format("not reproduced ({} tries)", t.tries);
+  if (t.same_violation == 0)
+    return fmt::format("not reproduced ({} {})", t.tries, t.tries == 1 ? "try" : "tries");
   return fmt::format("same violation ({} of {}){}", t.same_violation, t.tries, too);
 }
 
