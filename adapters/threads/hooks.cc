@@ -92,6 +92,9 @@ int released(const void* object, int result) {
   return result;
 }
 
+Action file_call(const char* name, int file) { return {.text = name, .file = file}; }
+Action file_call(const char* name, const char* path) { return {.text = name, .path = path}; }
+
 /// A pthread_once whose function is running.
 class RunningOnce {
  public:
@@ -143,10 +146,10 @@ class RunningOnce {
   static Type controlled_##name parameters
 
 // Threads race through files, too. A call that is missing here only loses interleavings.
-#define FILE_HOOK(Type, name, parameters, arguments) \
-  HOOK(Type, name, parameters, arguments) {          \
-    minor_point({#name});                            \
-    return real_##name() arguments;                  \
+#define FILE_HOOK(Type, name, target, parameters, arguments) \
+  HOOK(Type, name, parameters, arguments) {                  \
+    minor_point(file_call(#name, target));                   \
+    return real_##name() arguments;                          \
   }
 
 // NOLINTEND(bugprone-macro-parentheses)
@@ -379,18 +382,21 @@ HOOK(time_t, time, (time_t * copy), (copy)) {
 
 // Files.
 
-FILE_HOOK(ssize_t, write, (int file, const void* bytes, size_t size), (file, bytes, size))
-FILE_HOOK(ssize_t, pread, (int file, void* bytes, size_t size, off_t at), (file, bytes, size, at))
-FILE_HOOK(ssize_t, pread64, (int file, void* bytes, size_t size, off64_t at),
+FILE_HOOK(ssize_t, write, file, (int file, const void* bytes, size_t size), (file, bytes, size))
+FILE_HOOK(ssize_t, pread, file, (int file, void* bytes, size_t size, off_t at),
           (file, bytes, size, at))
-FILE_HOOK(ssize_t, pwrite, (int file, const void* bytes, size_t size, off_t at),
+FILE_HOOK(ssize_t, pread64, file, (int file, void* bytes, size_t size, off64_t at),
           (file, bytes, size, at))
-FILE_HOOK(ssize_t, pwrite64, (int file, const void* bytes, size_t size, off64_t at),
+FILE_HOOK(ssize_t, pwrite, file, (int file, const void* bytes, size_t size, off_t at),
           (file, bytes, size, at))
-FILE_HOOK(int, fsync, (int file), (file))
-FILE_HOOK(int, fdatasync, (int file), (file))
-FILE_HOOK(int, rename, (const char* from, const char* to), (from, to))
-FILE_HOOK(int, unlink, (const char* path), (path))
-FILE_HOOK(int, remove, (const char* path), (path))
+FILE_HOOK(ssize_t, pwrite64, file, (int file, const void* bytes, size_t size, off64_t at),
+          (file, bytes, size, at))
+FILE_HOOK(int, ftruncate, file, (int file, off_t size), (file, size))
+FILE_HOOK(int, ftruncate64, file, (int file, off64_t size), (file, size))
+FILE_HOOK(int, fsync, file, (int file), (file))
+FILE_HOOK(int, fdatasync, file, (int file), (file))
+FILE_HOOK(int, rename, from, (const char* from, const char* to), (from, to))
+FILE_HOOK(int, unlink, path, (const char* path), (path))
+FILE_HOOK(int, remove, path, (const char* path), (path))
 
 }  // namespace causalcheck::turns

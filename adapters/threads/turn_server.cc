@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <deque>
+#include <filesystem>
 #include <functional>
 #include <istream>
 #include <map>
@@ -18,6 +19,7 @@
 #include <stdexcept>
 #include <string>
 #include <string_view>
+#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -49,6 +51,17 @@ constexpr const char* kUncontrolledThread =
 /// Rounded up.
 Instant in_microseconds(Instant time) {
   return (time + kNanosecondsPerMicrosecond - 1) / kNanosecondsPerMicrosecond;
+}
+
+/// " of 3.log" for a file call, else nothing.
+std::string file_of(const turns::Action& action) {
+  std::error_code ignored;
+  const std::filesystem::path path =
+      action.path != nullptr ? action.path
+      : action.file >= 0
+          ? std::filesystem::read_symlink(fmt::format("/proc/self/fd/{}", action.file), ignored)
+          : std::filesystem::path();
+  return path.has_filename() ? " of " + path.filename().string() : std::string();
 }
 
 class TurnRuntime final : public Runtime {
@@ -267,7 +280,7 @@ class TurnServer {
     }
     append_member(gate, "text", thread.next.text);
     const std::string detail = text_of(thread.next);
-    if (is_traced_) append_member(gate, "detail", detail);
+    if (is_traced_) append_member(gate, "detail", detail + file_of(thread.next));
     return gate + '}';
   }
 

@@ -24,6 +24,8 @@ inline constexpr Instant kNever = std::numeric_limits<Instant>::max();
 struct Action {
   const char* text = "start";
   const void* object = nullptr;
+  int file = -1;  // of a file call, unless it has a path
+  const char* path = nullptr;
 };
 
 struct Thread {

@@ -78,6 +78,11 @@ class Turns(FolderTest):
                 self.assertTrue((self.artifact(result) / "folders/cut-1/data").is_dir())
                 self.expect_exact_replay(result)
 
+    def test_steps_name_their_files(self) -> None:
+        result = self.fuzz(f"'exec:ENGINE_BUG=no-sync {built('EXAMPLE_ENGINE')}'",
+                           "--faults power-loss --env CAUSALCHECK_THREADS=turns --keep-going", 1, runs=6)
+        self.assertRegex(self.sh(f"causalcheck replay {self.artifact(result)} || true"), r"write of \d+\.log")
+
     def test_other_faults_than_cuts_need_plain_threads(self) -> None:
         mutex = self.store("mutex")
         self.assertEqual(self.shares(self.campaign(mutex, 0, 4, "--faults crash")), (3, 1))
