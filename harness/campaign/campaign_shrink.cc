@@ -92,8 +92,15 @@ void keep_the_steadiest(const CampaignOptions& options, WatchedRunner& runner,
   runs.push_back({found.plan, *found.plan_run, check(found.plan_run->history, options.grounding),
                   found.folder_replays});
   const std::uint64_t runs_left = how.runs_max - std::min(how.runs_max, shrunk.runs);
-  SteadyRun steady = make_steady(runner, runs, found.fingerprint,
-                                 {options.shrink->time - how.time, runs_left, how.stop, how.match});
+  const auto began = std::chrono::steady_clock::now() - how.time;
+  const auto progress = [&](std::uint64_t replays) {
+    if (!options.shrink->progress) return;
+    options.shrink->progress({shrunk.runs + replays, shrunk.events_before, shrunk.events,
+                              std::chrono::steady_clock::now() - began, &shrunk.plan});
+  };
+  SteadyRun steady =
+      make_steady(runner, runs, found.fingerprint,
+                  {options.shrink->time - how.time, runs_left, how.stop, how.match, progress});
   shrunk.events = steady.events();
   shrunk.plan = std::move(steady.plan);
   shrunk.history = std::move(steady.history);

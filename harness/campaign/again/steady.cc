@@ -143,6 +143,7 @@ class DelaySearch {
     for (std::uint32_t i = 0; i < times && (i == 0 || !is_over()); ++i) {
       const RunResult made = runner_.again(calls.plan, &calls.history);
       ++runs_;
+      if (limits_.progress) limits_.progress(runs_);
       ++candidate.replays.tries;
       if (made.failure || !is_of_class(kind_, made.report, limits_.match)) return false;
       ++candidate.replays.fails;

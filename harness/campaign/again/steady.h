@@ -3,6 +3,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,7 @@ struct SteadyLimits {
   std::uint64_t runs = 0;
   const std::atomic<bool>* stop = nullptr;  // may be null
   ShrinkMatch match = ShrinkMatch::kAnyBroken;
+  std::function<void(std::uint64_t runs)> progress{};  // after each run
 };
 
 /// Looks for a small run that comes back each time, else for the one that comes back most often.
