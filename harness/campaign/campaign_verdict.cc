@@ -52,8 +52,9 @@ std::string calls_against(CallType type, const CallOutcomes& c, std::uint32_t ma
   if (seen > share && (errors.calls >= kErrorsToHaveARate || max_error_ppm == 0)) {
     return fmt::format(
         "{} of {} {} calls ({:.1f} %) failed with no fault to explain it, more than "
-        "--max-error-rate {} allows; the first error: {}",
+        "--max-error-rate {} allows{}; the first error: {}",
         grouped(errors.calls), grouped(c.calls), name, 100 * seen, rate_text(max_error_ppm),
+        name == "read" ? " (if they met damaged data, let the adapter report Undecodable)" : "",
         errors.first);
   }
   if (is_persistent(c.final_series.calls, share)) {

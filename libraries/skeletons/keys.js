@@ -2,7 +2,8 @@
 // An adapter for `causalcheck fuzz 'exec:node @name@_adapter.js'`. Let its methods talk to your store.
 //
 // An error means that nobody knows whether the call happened. Where it certainly did not, throw a
-// causalcheck.Rejected. causalcheck.d.ts lists the other methods that a store may have.
+// causalcheck.Rejected, and where a read meets damaged data, a causalcheck.Undecodable.
+// causalcheck.d.ts lists the other methods that a store may have.
 'use strict';
 const causalcheck = require('./causalcheck.js');
 
