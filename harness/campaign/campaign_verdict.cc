@@ -54,7 +54,8 @@ std::string calls_against(CallType type, const CallOutcomes& c, std::uint32_t ma
         "{} of {} {} calls ({:.1f} %) failed with no fault to explain it, more than "
         "--max-error-rate {} allows{}; the first error: {}",
         grouped(errors.calls), grouped(c.calls), name, 100 * seen, rate_text(max_error_ppm),
-        type == CallType::kRead ? " (if they met damaged data, let the adapter report Undecodable)" : "",
+        type == CallType::kRead ? " (if they met damaged data, let the adapter report Undecodable)"
+                                : "",
         errors.first);
   }
   if (is_persistent(c.final_series.calls, share)) {
