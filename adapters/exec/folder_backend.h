@@ -42,6 +42,9 @@ class FolderBackend final : public ExecBackend, public FolderCuts, public TakesT
                 std::unique_ptr<WatchedFolder> folder);
   void opened(ExecSession& session, std::uint64_t number, const ClientInfo& client) override;
   [[nodiscard]] Result<void> greet(const RunInfo& run, std::chrono::nanoseconds wait) override;
+  [[nodiscard]] Result<void> close_store(std::chrono::nanoseconds wait) override {
+    return channel().shut_down(wait);
+  }
   [[nodiscard]] Result<void> make_cut(FaultKind kind, Runtime& runtime);
 
   const bool closes_;

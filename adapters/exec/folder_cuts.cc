@@ -294,16 +294,15 @@ void FolderCuts::keep_folder(std::string name) {
 
 Result<void> FolderCuts::reopen_cleanly() {
   const std::lock_guard one(restarting_);
-  if (const std::optional<std::string> down = why_down()) {
-    return Error(ErrorCode::kUnavailable, *down);
-  }
+  if (is_down()) return Error(ErrorCode::kUnavailable, why_down().value_or("the store is down"));
   is_restarting_ = true;
   const AtScopeEnd open_gate([this] {
     is_restarting_ = false;
     gate_.open();
   });
   gate_.take_over();
-  const Result<void> closed = process_.shut_down(process_.stretched(kCleanCloseWait));
+  const Result<void> closed = close_store(process_.stretched(kCleanCloseWait));
+  if (has_lost_control()) return closed;
   if (const std::optional<ChildEnd> end = process_.end(); end && (end->hung || end->signal != 0)) {
     return Error(ErrorCode::kConnectionLost, "the store " + end->how);
   }

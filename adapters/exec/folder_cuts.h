@@ -48,6 +48,8 @@ class FolderCuts : public PowerLosable, public OwnsFolder {
 
   /// Says hello to a new process, and resets it for `run`.
   [[nodiscard]] virtual Result<void> greet(const RunInfo& run, std::chrono::nanoseconds wait) = 0;
+  /// Has the process close its store, and ends it.
+  [[nodiscard]] virtual Result<void> close_store(std::chrono::nanoseconds wait) = 0;
   /// Whether the harness, and not the store, is why the process does not answer.
   [[nodiscard]] virtual bool has_lost_control() const { return false; }
 

@@ -38,7 +38,8 @@ Result<std::unique_ptr<ExecBackend>> TurnsBackend::adopt(std::unique_ptr<ExecCha
 TurnsBackend::TurnsBackend(ExecChannel& link, std::unique_ptr<ExecChannel> own_channel,
                            const ExecHello& hello, std::unique_ptr<WatchedFolder> folder)
     : LockStepBackend(link, std::move(own_channel), hello),
-      FolderCuts(link, std::move(folder), &launch_at_fixed_addresses) {}
+      FolderCuts(link, std::move(folder), &launch_at_fixed_addresses),
+      closes_(hello.closes) {}
 
 BackendDeclaration TurnsBackend::declare() const {
   BackendDeclaration declared = LockStepBackend::declare();
@@ -62,7 +63,11 @@ Result<void> TurnsBackend::reset(const RunInfo& run) {
 }
 
 void TurnsBackend::opened(ExecSession& session, std::uint64_t number, const ClientInfo& client) {
-  keep_session(session, number, client, declare().promises.reads);
+  if (!keep_session(session, number, client, declare().promises.reads) || !closes_) return;
+  session.reopen_by([this] {
+    await_open_requests();
+    return restart_by([this] { return reopen_cleanly(); });
+  });
 }
 
 // All fibers share one thread, so the gate never makes one wait.

@@ -45,8 +45,13 @@ class TurnsBackend final : public LockStepBackend, public FolderCuts {
   [[nodiscard]] Result<void> greet(const RunInfo& run, std::chrono::nanoseconds wait) override {
     return greet_new_process(run, wait);
   }
+  [[nodiscard]] Result<void> close_store(std::chrono::nanoseconds wait) override {
+    return shut_down(wait);
+  }
   [[nodiscard]] bool has_lost_control() const override;
   [[nodiscard]] Result<void> make_cut(FaultKind kind, Runtime& runtime);
+
+  const bool closes_;
 };
 
 }  // namespace causalcheck

@@ -101,10 +101,15 @@ const ThreadLibrary* thread_library() {
                           "or memory sanitizer; see docs/threads.md",
                           kThreadsVariable, mode));
   }
+  KeyValueStore* store = nullptr;
   const auto make = [&] {
-    return std::make_unique<KeyValueBackend>(open_or_end(open, folder), KeyValueOptions{});
+    std::unique_ptr<KeyValueStore> opened = open_or_end(open, folder);
+    store = opened.get();
+    return std::make_unique<KeyValueBackend>(std::move(opened), KeyValueOptions{});
   };
-  const Attempt<void> served = thread_library()->serve(make, mode == kThreadsInSearch, in, out);
+  const auto close = [&] { std::default_delete<KeyValueStore>()(store); };
+  const Attempt<void> served =
+      thread_library()->serve(make, close, mode == kThreadsInSearch, in, out);
   if (!served) end_child(EXIT_FAILURE, served.error().text);
   end_child(EXIT_SUCCESS);
 }

@@ -13,9 +13,11 @@ namespace causalcheck {
 struct ThreadLibrary {
   /// Opens the store, or ends the process.
   using Open = std::function<std::unique_ptr<Backend>()>;
+  /// Destroys the store that was opened, and nothing else.
+  using Close = std::function<void()>;
   /// Serves one run in lock step, with one thread running at a time. With `is_search` threads
   /// switch before every lock, and nowhere else. Errors: a line that does not fit.
-  Attempt<void> (*serve)(const Open& open, bool is_search, std::istream& in,
+  Attempt<void> (*serve)(const Open& open, const Close& close, bool is_search, std::istream& in,
                          std::ostream& out) = nullptr;
 };
 

@@ -99,8 +99,9 @@ struct Caller {
 
 class TurnServer {
  public:
-  TurnServer(ThreadLibrary::Open open, bool is_search, std::ostream& out)
-      : open_(std::move(open)), is_search_(is_search), out_(out) {}
+  TurnServer(ThreadLibrary::Open open, ThreadLibrary::Close close, bool is_search,
+             std::ostream& out)
+      : open_(std::move(open)), close_(std::move(close)), is_search_(is_search), out_(out) {}
 
   /// False after the last line.
   bool take(const std::string& text) {
@@ -151,6 +152,7 @@ class TurnServer {
     }
     nlohmann::json answer = nlohmann::json::parse(take_answers());
     answer["folder"] = true;
+    answer["closes"] = true;
     answer["lock_step"] = {{"version", 1},
                            {"step_us", 1},
                            {"max_wait_us", 500},
@@ -207,6 +209,7 @@ class TurnServer {
     const Instant patience =
         std::max(kHangsAfter, request.call.deadline_ms * kHangNanosecondsPerDeadlineMs);
     const auto work = [this, request, session, closes] {
+      if (request.op == "shutdown") return close_store(request.call.id);
       // A read that the harness has given up may still use the session.
       const auto reader = callers_.find({session, false});
       while (closes && reader != callers_.end() && !reader->second.jobs.empty()) {
@@ -217,6 +220,18 @@ class TurnServer {
     turns::count_call();
     start(session, closes || request.writes(), {request.call.id, turns::now() + patience, work})
         .client = client;
+  }
+
+  /// The harness kills the process once it has the answer.
+  void close_store(std::uint64_t request) {
+    for (auto& [key, caller] : callers_) {
+      while (!caller.jobs.empty() && caller.jobs.front().request != request) {
+        turns::block({"close the store", &caller.jobs});
+      }
+    }
+    serve_ = nullptr;  // which ends the sessions
+    close_();
+    answers_ << plain_answer(request);
   }
 
   /// Queues `job`. A caller that has nothing else to do runs up to its first point.
@@ -331,6 +346,7 @@ class TurnServer {
   }
 
   const ThreadLibrary::Open open_;
+  const ThreadLibrary::Close close_;
   const bool is_search_;
   std::ostream& out_;
   std::ostringstream answers_{};
@@ -353,10 +369,10 @@ bool can_take_turns() {
          ::dlsym(RTLD_DEFAULT, "__msan_init") == nullptr;
 }
 
-Attempt<void> serve_in_turns(const ThreadLibrary::Open& open, bool is_search, std::istream& in,
-                             std::ostream& out) {
+Attempt<void> serve_in_turns(const ThreadLibrary::Open& open, const ThreadLibrary::Close& close,
+                             bool is_search, std::istream& in, std::ostream& out) {
   turns::begin();
-  static auto* const server = new TurnServer(open, is_search, out);  // its threads never end
+  static auto* const server = new TurnServer(open, close, is_search, out);  // its threads never end
   try {
     for (std::string line; std::getline(in, line) && server->take(line);) {
     }

@@ -170,6 +170,20 @@ void poll_in_recovery() {
   note_clock();
 }
 
+void drop_data_unless_closed() {
+  const std::string folder = std::getenv("CAUSALCHECK_FOLDER");
+  if (std::filesystem::remove(folder + "/closed")) return;
+  std::filesystem::remove_all(folder);
+  std::filesystem::create_directory(folder);
+}
+
+void flush_slowly() {
+  std::thread([] {
+    std::this_thread::sleep_for(1s);
+    replace_file(std::string(std::getenv("CAUSALCHECK_FOLDER")) + "/closed", "");
+  }).join();
+}
+
 void in_order(std::mutex& outer, std::mutex& inner, const Work& work) {
   const std::lock_guard one(outer);
   const std::lock_guard two(inner);
@@ -197,12 +211,14 @@ void alone(const Work& gap, const Work& work) {
   locked(work);
 }
 
-/// How a store makes its reads and writes, what its background thread does, and how it opens.
+/// How a store makes its reads and writes, what its background thread does, and how it opens and
+/// closes.
 struct Manner {
   std::function<void(const Work&)> write = &locked;
   std::function<void(const Work&)> read = write;
   Work background{};
   Work opening{};
+  Work closing{};
 };
 
 Manner manner_of(const std::string& name) {
@@ -230,6 +246,8 @@ Manner manner_of(const std::string& name) {
       {"poll-at-start", {&locked, &locked, [] { ::poll(nullptr, 0, -1); }}},
       {"poll-in-recovery", {&locked, &locked, {}, &poll_in_recovery}},
       {"clock", {&with_clock, &locked, {}, &note_clock}},
+      {"flush-at-close", {&locked, &locked, {}, &drop_data_unless_closed, &flush_slowly}},
+      {"poll-at-close", {&locked, &locked, {}, {}, [] { with_poll([] {}); }}},
       {"older-thread", {&as_task, &locked}},
       {"bug-lock-order", {forwards, backwards}},
       {"bug-lock-order-ticking", {forwards, backwards, &tick}},
@@ -247,6 +265,11 @@ class ThreadedStore final : public KeyValueStore {
     if (manner_.opening) manner_.opening();
     if (manner_.background) std::thread(manner_.background).detach();
   }
+  ~ThreadedStore() override {
+    if (manner_.closing) manner_.closing();
+  }
+  ThreadedStore(const ThreadedStore&) = delete;
+  ThreadedStore& operator=(const ThreadedStore&) = delete;
 
   Result<Ack> put(std::string_view key, std::string_view value, Runtime&, Time) override {
     manner_.write([&] { replace_file(path_of(key), value); });

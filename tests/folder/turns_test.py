@@ -74,9 +74,20 @@ class Turns(FolderTest):
             with self.subTest(bug):
                 result = self.fuzz(f"'exec:ENGINE_BUG={bug} {built('EXAMPLE_ENGINE')}'",
                                    f"--faults {faults} --env CAUSALCHECK_THREADS=turns", 1, runs=1000, events=100)
-                self.assertIn("the process is killed", (self.artifact(result) / "steps.txt").read_text())
+                self.assertIn("the store is started again", (self.artifact(result) / "steps.txt").read_text())
                 self.assertTrue((self.artifact(result) / "folders/cut-1/data").is_dir())
                 self.expect_exact_replay(result)
+
+    def test_a_clean_restart_replays_exactly(self) -> None:
+        result = self.fuzz(f"'exec:ENGINE_BUG=dropped-tombstone {built('EXAMPLE_ENGINE')}'",
+                           "--env CAUSALCHECK_THREADS=turns", 1, runs=1000, events=100)
+        self.assertIn("the store is reopened before", (self.artifact(result) / "report.txt").read_text())
+        self.expect_exact_replay(result)
+
+    def test_a_store_that_flushes_when_it_closes_is_given_the_time(self) -> None:
+        result = self.campaign(self.store("flush-at-close"), 0, 12, "--env CAUSALCHECK_THREADS=turns")
+        self.assertGreater(result["calls"]["reopen"]["succeeded"], 0)
+        self.assertRegex(self.campaign(self.store("poll-at-close"), 0, 12)["limit"], "turns were given up: .*waits in poll")
 
     def test_steps_name_their_files(self) -> None:
         result = self.fuzz(f"'exec:ENGINE_BUG=no-sync {built('EXAMPLE_ENGINE')}'",

@@ -91,7 +91,7 @@ void LockStepBackend::forget_run() {
 }
 
 Result<void> LockStepBackend::greet_new_process(const RunInfo& run, Time wait) {
-  if (is_restarting_) program_.note_kill();
+  if (is_restarting_) program_.note_restart();
   const Time clock = is_restarting_ ? program_.now() + kRestartTime : Time::zero();
   const Time hello_wait = start_.debug ? kDebuggerWait : wait;
   Result<ExecFrame> answer =
@@ -118,6 +118,21 @@ void LockStepBackend::let_others_work(int steps) {
   for (; gatekeeper_ && steps > 0 && !program_.gates().empty(); --steps) {
     gatekeeper_->sleep_for(declared_.step);
   }
+}
+
+void LockStepBackend::await_open_requests() {
+  while (gatekeeper_ && program_.has_open_request()) gatekeeper_->sleep_for(kRestartPollInterval);
+}
+
+Result<void> LockStepBackend::shut_down(Time wait) {
+  const Result<ExecFrame> answer =
+      link_.ask(0, wait, [](const ExecCall& call) { return plain_line(call, "shutdown"); });
+  if (answer.has_error() && !link_.ended()) {
+    program_.lose_control("the store does not finish closing: " + answer.error().text);
+  }
+  link_.kill();
+  if (answer.has_error()) return answer.error();
+  return {};
 }
 
 Result<void> LockStepBackend::restart_by(const std::function<Result<void>()>& restart) {

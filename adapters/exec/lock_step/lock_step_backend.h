@@ -63,6 +63,11 @@ class LockStepBackend : public ExecBackend, public Simulated, private ExecChanne
   void expect_kill();
   /// Sleeps while the program has open gates, for at most so many steps.
   void let_others_work(int steps);
+  /// Sleeps until no fiber waits for a response.
+  void await_open_requests();
+  /// Inside `restart_by`: has the program close its store, and kills it. One that does not answer
+  /// in time has lost control.
+  [[nodiscard]] Result<void> shut_down(Time wait);
   /// Runs `restart`, and no other fiber meanwhile.
   [[nodiscard]] Result<void> restart_by(const std::function<Result<void>()>& restart);
   /// Errors: why a request of `session` is not sent.

@@ -36,9 +36,9 @@ void Stepper::begin_run(const RunStart& start, std::string run) {
   transcript_.begin(std::move(run));
 }
 
-void Stepper::note_kill() {
+void Stepper::note_restart() {
   transcript_.add(
-      {.kind = SimulatedStep::Kind::kNote, .at = now_, .text = "the process is killed"});
+      {.kind = SimulatedStep::Kind::kNote, .at = now_, .text = "the store is started again"});
   end(Error(ErrorCode::kConnectionLost, "the child was killed"));
 }
 
@@ -183,6 +183,10 @@ void Stepper::end(Error error) {
     if (gate.fate) faults_.finish(*gate.fate);
   }
   for (auto& [id, gate] : std::exchange(between_gates_, {})) faults_.finish(*gate.fate);
+}
+
+bool Stepper::has_open_request() const {
+  return std::ranges::any_of(requests_, [](const auto& one) { return one.second.is_awaited; });
 }
 
 bool Stepper::is_over(std::uint64_t request) const {

@@ -36,7 +36,7 @@ class Stepper {
   /// Forgets the last run. The next request has to be the reset. `run` is the prefix of its keys.
   void begin_run(const RunStart& start, std::string run);
   /// The program's process was killed, which ends its open requests.
-  void note_kill();
+  void note_restart();
   /// A new process takes over at `time`. The next request has to be the reset.
   void begin_process(const RunStart& start, Time time);
   /// Kills the program, and gives `why` as the reason.
@@ -54,6 +54,8 @@ class Stepper {
   /// When the next timer is due; Time::max() if there is none.
   [[nodiscard]] Time timer() const { return timer_; }
   [[nodiscard]] Time now() const { return now_; }
+  /// Whether anybody has yet to take a response.
+  [[nodiscard]] bool has_open_request() const;
   [[nodiscard]] bool has_ended() const { return ended_.has_value(); }
   /// Whether the request has its response, or never will because the program has ended.
   [[nodiscard]] bool is_over(std::uint64_t request) const;
