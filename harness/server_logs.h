@@ -14,6 +14,8 @@ struct ServerLog {
   std::filesystem::path log{};
   /// What it printed in the last run, where that is known. It stands in for `log`.
   std::optional<std::string> text{};
+  /// It is the standard error of an adapter program, which `replay` prints.
+  bool is_of_adapter = false;
 };
 
 /// Optional power: a backend that started servers of its own.

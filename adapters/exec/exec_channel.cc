@@ -143,7 +143,7 @@ void ExecChannel::begin_log() {
 
 ServerLog ExecChannel::log() const {
   const std::lock_guard lock(mutex_);
-  return {"adapter", command_, {}, child_ == nullptr ? std::string() : child_->log()};
+  return {"adapter", command_, {}, child_ == nullptr ? std::string() : child_->log(), true};
 }
 
 std::optional<std::string> ExecChannel::ended() const {

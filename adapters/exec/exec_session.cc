@@ -53,20 +53,11 @@ Result<std::optional<Entry>> ExecSession::poll(std::string_view topic, Time dead
   return std::move(answer->entry);
 }
 
-Result<std::vector<std::optional<Entry>>> ExecSession::poll_all(
-    const std::vector<std::string_view>& topics, Time deadline) {
+Result<std::vector<std::optional<Entry>>> ExecSession::read_topics(
+    std::string_view op, const std::vector<std::string_view>& topics, Time deadline) {
   Result<ExecFrame> answer = channel_.ask(
-      number_, left(deadline), [&](const ExecCall& call) { return poll_all_line(call, topics); },
+      number_, left(deadline), [&](const ExecCall& call) { return topics_line(call, op, topics); },
       ExecBrings::kFound);
-  if (answer.has_error()) return std::move(answer).error();
-  return found_by(*std::move(answer));
-}
-
-Result<std::vector<std::optional<Entry>>> ExecSession::list(
-    const std::vector<std::string_view>& topics, Time deadline) {
-  Result<ExecFrame> answer = channel_.ask(
-      number_, left(deadline),
-      [&](const ExecCall& call) { return topics_line(call, "list", topics); }, ExecBrings::kFound);
   if (answer.has_error()) return std::move(answer).error();
   return found_by(*std::move(answer));
 }

@@ -61,13 +61,17 @@ class ExecSession final : public Session,
   [[nodiscard]] Result<Ack> commit_if(const Message& message, const Entry* expected,
                                       Time deadline) override;
   [[nodiscard]] Result<std::vector<std::optional<Entry>>> poll_all(
-      const std::vector<std::string_view>& topics, Time deadline) override;
+      const std::vector<std::string_view>& topics, Time deadline) override {
+    return read_topics(kPollAll, topics, deadline);
+  }
   [[nodiscard]] TransactionKinds kinds() const override { return offered_.transactions; }
   [[nodiscard]] Result<std::vector<StepAnswer>> transact(const std::vector<TransactionStep>& steps,
                                                          Time deadline) override;
   [[nodiscard]] MethodSet methods() const override { return offered_.methods; }
   [[nodiscard]] Result<std::vector<std::optional<Entry>>> list(
-      const std::vector<std::string_view>& topics, Time deadline) override;
+      const std::vector<std::string_view>& topics, Time deadline) override {
+    return read_topics("list", topics, deadline);
+  }
   [[nodiscard]] Result<void> subscribe(const std::vector<std::string_view>& topics,
                                        Time deadline) override;
   [[nodiscard]] Result<Notified> notified(std::string_view topic, Time deadline) override;
@@ -79,6 +83,8 @@ class ExecSession final : public Session,
   [[nodiscard]] Result<void> reopen(Time deadline) override {
     return reopen_ ? reopen_() : order("reopen", deadline);
   }
+  [[nodiscard]] Result<std::vector<std::optional<Entry>>> read_topics(
+      std::string_view op, const std::vector<std::string_view>& topics, Time deadline);
   [[nodiscard]] Result<void> order(std::string_view op, Time deadline);
   template <class Write>
   [[nodiscard]] Result<Ack> commit_by(Write write, Time deadline);

@@ -43,19 +43,12 @@ Result<std::unique_ptr<ExecBackend>> FolderBackend::adopt(std::unique_ptr<ExecCh
 FolderBackend::FolderBackend(std::unique_ptr<ExecChannel> own_channel, const ExecHello& own_hello,
                              std::unique_ptr<WatchedFolder> folder)
     : ExecBackend(std::move(own_channel), own_hello),
-      FolderCuts(channel(), std::move(folder), [](const std::function<void()>& start) { start(); }),
-      closes_(own_hello.closes),
+      FolderCuts(channel(), own_hello, std::move(folder),
+                 [](const std::function<void()>& start) { start(); }),
       can_take_turns_(own_hello.can_take_turns) {}
 
-FaultPowers FolderBackend::fault_powers(FaultPowers own) {
-  FaultPowers powers = ExecBackend::fault_powers(own);
-  powers.crash = own.crash;
-  if (!why_no_power_loss().empty()) powers.power = nullptr;
-  return powers;
-}
-
 void FolderBackend::opened(ExecSession& session, std::uint64_t number, const ClientInfo& client) {
-  if (keep_session(session, number, client, declare().promises.reads) && closes_) {
+  if (keep_session(session, number, client, declare().promises.reads)) {
     session.reopen_by([this] { return reopen_cleanly(); });
   }
 }
@@ -72,14 +65,6 @@ Result<void> FolderBackend::greet(const RunInfo& run, std::chrono::nanoseconds w
   }
   if (answer.has_error()) return answer.error();
   return {};
-}
-
-Result<void> FolderBackend::crash_and_restart(std::string_view, Runtime& runtime) {
-  return make_cut(FaultKind::kCrash, runtime);
-}
-
-Result<void> FolderBackend::lose_power(std::string_view, Runtime& runtime) {
-  return make_cut(FaultKind::kPowerLoss, runtime);
 }
 
 Result<void> FolderBackend::make_cut(FaultKind kind, Runtime& runtime) {

@@ -31,10 +31,14 @@ class FolderBackend final : public ExecBackend, public FolderCuts, public TakesT
   [[nodiscard]] std::optional<std::string> went_down() const override { return why_down(); }
   [[nodiscard]] std::optional<StoreFailure> failure() const override { return store_failure(); }
   [[nodiscard]] std::vector<ServerLog> server_logs() const override { return {log_of_run()}; }
-  [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override;
+  [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override {
+    return with_cuts(ExecBackend::fault_powers(own), own);
+  }
 
-  [[nodiscard]] Result<void> crash_and_restart(std::string_view node, Runtime& runtime) override;
-  [[nodiscard]] Result<void> lose_power(std::string_view node, Runtime& runtime) override;
+  [[nodiscard]] Result<void> crash_and_restart(std::string_view /*node*/,
+                                               Runtime& runtime) override {
+    return make_cut(FaultKind::kCrash, runtime);
+  }
   [[nodiscard]] Maker maker_with_threads(std::string_view mode) const override;
 
  private:
@@ -45,9 +49,8 @@ class FolderBackend final : public ExecBackend, public FolderCuts, public TakesT
   [[nodiscard]] Result<void> close_store(std::chrono::nanoseconds wait) override {
     return channel().shut_down(wait);
   }
-  [[nodiscard]] Result<void> make_cut(FaultKind kind, Runtime& runtime);
+  [[nodiscard]] Result<void> make_cut(FaultKind kind, Runtime& runtime) override;
 
-  const bool closes_;
   const bool can_take_turns_;
 };
 

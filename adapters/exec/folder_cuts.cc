@@ -101,9 +101,12 @@ Result<std::unique_ptr<WatchedFolder>> watch_folder_of(ExecChannel& channel) {
   return WatchedFolder::make(home + kWatchedName, std::string(kDataName) + '/');
 }
 
-FolderCuts::FolderCuts(ExecChannel& process, std::unique_ptr<WatchedFolder> folder,
-                       const ExecChannel::Launch& launch)
-    : process_(process), folder_(std::move(folder)), no_power_loss_(folder_->why_unwatched()) {
+FolderCuts::FolderCuts(ExecChannel& process, const ExecHello& hello,
+                       std::unique_ptr<WatchedFolder> folder, const ExecChannel::Launch& launch)
+    : process_(process),
+      folder_(std::move(folder)),
+      no_power_loss_(folder_->why_unwatched()),
+      closes_(hello.closes) {
   process_.host_store(&gate_, [this, launch](const std::function<void()>& start) {
     folder_->launch([&] { launch(start); });
   });
@@ -119,7 +122,13 @@ bool FolderCuts::keep_session(Session& session, std::uint64_t number, const Clie
   // A new process would not know the position in a feed, or a subscription.
   if (reads == Reads::kFeed || powers_of(session).has(Method::kSubscribe)) return false;
   gate_.keep(number, client);
-  return true;
+  return closes_;
+}
+
+FaultPowers FolderCuts::with_cuts(FaultPowers inherited, const FaultPowers& own) const {
+  inherited.crash = own.crash;
+  if (!no_power_loss_.empty()) inherited.power = nullptr;
+  return inherited;
 }
 
 Result<void> FolderCuts::begin_run(const RunInfo& run) {

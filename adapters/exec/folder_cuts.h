@@ -15,6 +15,7 @@
 #include "adapters/disk/watched_folder.h"
 #include "adapters/exec/exec_channel.h"
 #include "adapters/exec/session_gate.h"
+#include "harness/faults/fault_powers.h"
 #include "harness/owns_folder.h"
 #include "harness/plan/fault_kind.h"
 #include "harness/reports_crashes.h"
@@ -36,6 +37,9 @@ class FolderCuts : public PowerLosable, public OwnsFolder {
   ~FolderCuts() override;
 
   void aim_cut(Runtime& runtime) override;
+  [[nodiscard]] Result<void> lose_power(std::string_view /*node*/, Runtime& runtime) final {
+    return make_cut(FaultKind::kPowerLoss, runtime);
+  }
   [[nodiscard]] std::string last_cut() const override { return last_cut_; }
   [[nodiscard]] std::optional<std::string> blind_spot() const override;
   [[nodiscard]] const std::string& why_no_power_loss() const override { return no_power_loss_; }
@@ -43,16 +47,20 @@ class FolderCuts : public PowerLosable, public OwnsFolder {
 
  protected:
   /// `launch` runs the function that starts the process.
-  FolderCuts(ExecChannel& process, std::unique_ptr<WatchedFolder> folder,
+  FolderCuts(ExecChannel& process, const ExecHello& hello, std::unique_ptr<WatchedFolder> folder,
              const ExecChannel::Launch& launch);
 
   /// Says hello to a new process, and resets it for `run`.
   [[nodiscard]] virtual Result<void> greet(const RunInfo& run, std::chrono::nanoseconds wait) = 0;
   /// Has the process close its store, and ends it.
   [[nodiscard]] virtual Result<void> close_store(std::chrono::nanoseconds wait) = 0;
+  /// Waits for the moment that was aimed at, and calls `cut_and_recover`.
+  [[nodiscard]] virtual Result<void> make_cut(FaultKind kind, Runtime& runtime) = 0;
   /// Whether the harness, and not the store, is why the process does not answer.
   [[nodiscard]] virtual bool has_lost_control() const { return false; }
 
+  /// `inherited` with the crash of `own`, and without power loss where it cannot be simulated.
+  [[nodiscard]] FaultPowers with_cuts(FaultPowers inherited, const FaultPowers& own) const;
   /// Starts a new process on an empty folder.
   [[nodiscard]] Result<void> begin_run(const RunInfo& run);
   /// Whether the cut that was aimed last waits for a rename.
@@ -61,7 +69,8 @@ class FolderCuts : public PowerLosable, public OwnsFolder {
   [[nodiscard]] Result<void> cut_and_recover(FaultKind kind, Runtime& runtime);
   [[nodiscard]] Result<void> reopen_cleanly();
 
-  /// Opens `session` again in each later process, if nothing of it is lost that way. Says whether.
+  /// Opens `session` again in each later process, if nothing of it is lost that way. Returns
+  /// whether the session may then ask for `reopen_cleanly`.
   bool keep_session(Session& session, std::uint64_t number, const ClientInfo& client, Reads reads);
   [[nodiscard]] SessionGate& session_gate() { return gate_; }
 
@@ -94,6 +103,7 @@ class FolderCuts : public PowerLosable, public OwnsFolder {
   ExecChannel& process_;
   const std::unique_ptr<WatchedFolder> folder_;
   const std::string no_power_loss_;
+  const bool closes_;
   SessionGate gate_{};
   std::atomic<bool> awaits_rename_{false};
 

@@ -38,8 +38,7 @@ Result<std::unique_ptr<ExecBackend>> TurnsBackend::adopt(std::unique_ptr<ExecCha
 TurnsBackend::TurnsBackend(ExecChannel& link, std::unique_ptr<ExecChannel> own_channel,
                            const ExecHello& hello, std::unique_ptr<WatchedFolder> folder)
     : LockStepBackend(link, std::move(own_channel), hello),
-      FolderCuts(link, std::move(folder), &launch_at_fixed_addresses),
-      closes_(hello.closes) {}
+      FolderCuts(link, hello, std::move(folder), &launch_at_fixed_addresses) {}
 
 BackendDeclaration TurnsBackend::declare() const {
   BackendDeclaration declared = LockStepBackend::declare();
@@ -49,13 +48,6 @@ BackendDeclaration TurnsBackend::declare() const {
   return declared;
 }
 
-FaultPowers TurnsBackend::fault_powers(FaultPowers own) {
-  FaultPowers powers = LockStepBackend::fault_powers(own);
-  powers.crash = own.crash;
-  if (!why_no_power_loss().empty()) powers.power = nullptr;
-  return powers;
-}
-
 Result<void> TurnsBackend::reset(const RunInfo& run) {
   static_cast<void>(take_listed());
   forget_run();
@@ -63,7 +55,7 @@ Result<void> TurnsBackend::reset(const RunInfo& run) {
 }
 
 void TurnsBackend::opened(ExecSession& session, std::uint64_t number, const ClientInfo& client) {
-  if (!keep_session(session, number, client, declare().promises.reads) || !closes_) return;
+  if (!keep_session(session, number, client, declare().promises.reads)) return;
   session.reopen_by([this] {
     await_open_requests();
     return restart_by([this] { return reopen_cleanly(); });
@@ -81,14 +73,6 @@ Result<void> TurnsBackend::admit(std::uint64_t session) {
 void TurnsBackend::aim_cut(Runtime& runtime) {
   expect_kill();
   FolderCuts::aim_cut(runtime);
-}
-
-Result<void> TurnsBackend::crash_and_restart(std::string_view, Runtime& runtime) {
-  return make_cut(FaultKind::kCrash, runtime);
-}
-
-Result<void> TurnsBackend::lose_power(std::string_view, Runtime& runtime) {
-  return make_cut(FaultKind::kPowerLoss, runtime);
 }
 
 Result<void> TurnsBackend::make_cut(FaultKind kind, Runtime& runtime) {

@@ -30,11 +30,15 @@ class TurnsBackend final : public LockStepBackend, public FolderCuts {
   [[nodiscard]] std::optional<std::string> went_down() const override;
   [[nodiscard]] std::optional<StoreFailure> failure() const override;
   [[nodiscard]] std::vector<ServerLog> server_logs() const override { return {log_of_run()}; }
-  [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override;
+  [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override {
+    return with_cuts(LockStepBackend::fault_powers(own), own);
+  }
 
   void aim_cut(Runtime& runtime) override;
-  [[nodiscard]] Result<void> crash_and_restart(std::string_view node, Runtime& runtime) override;
-  [[nodiscard]] Result<void> lose_power(std::string_view node, Runtime& runtime) override;
+  [[nodiscard]] Result<void> crash_and_restart(std::string_view /*node*/,
+                                               Runtime& runtime) override {
+    return make_cut(FaultKind::kCrash, runtime);
+  }
 
  private:
   /// `link` is what `own_channel` points to.
@@ -49,9 +53,7 @@ class TurnsBackend final : public LockStepBackend, public FolderCuts {
     return shut_down(wait);
   }
   [[nodiscard]] bool has_lost_control() const override;
-  [[nodiscard]] Result<void> make_cut(FaultKind kind, Runtime& runtime);
-
-  const bool closes_;
+  [[nodiscard]] Result<void> make_cut(FaultKind kind, Runtime& runtime) override;
 };
 
 }  // namespace causalcheck

@@ -43,11 +43,9 @@ std::vector<Plan> simpler_shapes(const Plan& plan) {
       &Workload::delete_permille,  &Workload::answer_permille,  &Workload::reread_permille,
       &Workload::filler_bytes,     &Workload::awkward_permille, &Workload::sized_permille,
       &Workload::burst_max,        &Workload::cold_permille,    &Workload::hot_topics};
-  static constexpr std::array kPowerKnobs{
-      &Workload::conditional_permille, &Workload::read_many_permille,
-      &Workload::transaction_permille, &Workload::list_permille,
-      &Workload::expiry_permille,      &Workload::maintain_permille,
-      &Workload::reopen_permille,      &Workload::subscribes};
+  std::vector power_knobs{&Workload::conditional_permille, &Workload::read_many_permille,
+                          &Workload::transaction_permille};
+  for (const MethodKnob& knob : kMethodKnobs) power_knobs.push_back(knob.told);
   std::vector<Plan> shapes;
   // Keeps `changed` unless it is what is there already.
   const auto add = [&](Plan changed) {
@@ -72,7 +70,7 @@ std::vector<Plan> simpler_shapes(const Plan& plan) {
   Workload none;
   for (const auto knob : kKnobs) none.*knob = 0;
   // What was never told was never used.
-  for (const auto knob : kPowerKnobs) {
+  for (const auto knob : power_knobs) {
     if (plan.workload.*knob) none.*knob = 0;
   }
   add(with(&Plan::workload, none));
@@ -81,7 +79,7 @@ std::vector<Plan> simpler_shapes(const Plan& plan) {
     changed.workload.*knob = 0;
     add(std::move(changed));
   }
-  for (const auto knob : kPowerKnobs) {
+  for (const auto knob : power_knobs) {
     if (!(plan.workload.*knob)) continue;
     Plan changed = plan;
     changed.workload.*knob = 0;

@@ -47,11 +47,15 @@ FaultPowers LockStepBackend::fault_powers(FaultPowers own) {
   return own;
 }
 
-Result<void> LockStepBackend::reset_as(RunInfo run, const std::string& id) {
-  run.id = id;
+void LockStepBackend::begin_run_as(const std::string& id) {
   sessions_of_run_.clear();
   next_caller_ = {};
   program_.begin_run(start_, id);
+}
+
+Result<void> LockStepBackend::reset_as(RunInfo run, const std::string& id) {
+  run.id = id;
+  begin_run_as(id);
   return ExecBackend::reset(run);
 }
 
@@ -85,9 +89,7 @@ void LockStepBackend::forget_run() {
   deadlock_.reset();
   killer_.reset();
   is_restarting_ = false;
-  sessions_of_run_.clear();
-  next_caller_ = {};
-  program_.begin_run(start_, kSameRunId);
+  begin_run_as(kSameRunId);
 }
 
 Result<void> LockStepBackend::greet_new_process(const RunInfo& run, Time wait) {

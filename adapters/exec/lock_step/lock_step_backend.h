@@ -90,6 +90,7 @@ class LockStepBackend : public ExecBackend, public Simulated, private ExecChanne
                       const Caller& caller);
   bool step_in_order(Time limit);
   [[nodiscard]] Error unanswered(const std::string& line, const Caller& caller, Time wait);
+  void begin_run_as(const std::string& id);
   [[nodiscard]] Result<void> reset_as(RunInfo run, const std::string& id);
   [[nodiscard]] bool keeps_data();
 

@@ -112,7 +112,7 @@ struct Shown {
 /// Passes on what the adapter wrote to standard error in the run that is shown.
 void pass_on(const std::vector<ServerLog>& logs) {
   for (const ServerLog& log : logs) {
-    if (!log.name.starts_with("adapter") || !log.text || log.text->empty()) continue;
+    if (!log.is_of_adapter || !log.text || log.text->empty()) continue;
     std::string text = "standard error of the " + log.name + " in this run:";
     for (const std::string& line : lines_of(*log.text)) text += "\n  " + visible(line);
     complain(text);
