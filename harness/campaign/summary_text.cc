@@ -52,6 +52,12 @@ void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& 
   if (asked.contains(FaultKind::kPartition) && summary.reach.cuts_clients_only) {
     all.push_back({"node-partitions", "partitions between nodes: only clients were cut off"});
   }
+  if (summary.reach.owns_folder && !asked.contains(FaultKind::kCrash) &&
+      !asked.contains(FaultKind::kPowerLoss)) {
+    all.push_back(
+        {"recovery",
+         "crash recovery: the store was never killed; fuzz it with --faults crash,power-loss"});
+  }
   add_untested_failovers(summary, asked, all);
   if (!(asked & kFaultsOfRequests).empty() && summary.reach.faults_above_adapter) {
     all.push_back({"adapter-retries",

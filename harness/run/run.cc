@@ -61,6 +61,7 @@ TestReach reach_of(Backend& backend) {
   reach.cuts_clients_only = powers.partition == nullptr && powers.links == nullptr;
   reach.faults_above_adapter = powers.store == nullptr && powers.links == nullptr &&
                                powers.proxied == nullptr && powers.simulation == nullptr;
+  reach.owns_folder = powers.folder != nullptr;
   reach.simulated = powers.simulation != nullptr;
   reach.on_threads = powers.declared.execution == Execution::kThreads;
   reach.fails_over =

@@ -66,7 +66,7 @@ CAUSALCHECK_STORED(CallOutcomes, 0, calls, succeeded, refused, unexplained, reco
                    final_series, outages_ended, outages_open);
 CAUSALCHECK_STORED(ValueOutcomes, 0, accepted, longest_accepted, refused, shortest_refused);
 CAUSALCHECK_STORED(TestReach, 0, unsupported, cuts_clients_only, faults_above_adapter, on_threads,
-                   fails_over, simulated);
+                   fails_over, simulated, owns_folder);
 CAUSALCHECK_STORED(RunLimits, 0, max_error_ppm, call_timeout, stall_timeout);
 CAUSALCHECK_STORED(RunFailure, 2, kind, text);
 CAUSALCHECK_STORED(Replays, 2, fails, tries);

@@ -84,6 +84,11 @@ class Restarts(FolderTest):
         self.fuzz(store("Buffering"), "", 0, runs=6)
         self.fuzz(store("Buffering forgets"), "", 1)
 
+    def test_recovery_is_not_tested_until_the_store_is_killed(self) -> None:
+        for flags, is_listed in (("", True), ("--faults crash", False)):
+            untested = [one["id"] for one in self.fuzz(store("Log"), flags, 0)["not_tested"]]
+            self.assertEqual("recovery" in untested, is_listed)
+
     def test_a_daemon_of_the_store_is_killed_with_it(self) -> None:
         self.fuzz(store("Locking daemon"), "--faults crash", 0, runs=2)
 

@@ -117,9 +117,6 @@ Result<Tested> choose_subject(const FuzzArguments& a, CampaignOptions& options) 
   const Attempt<std::vector<std::string>> faults = choose_faults(a.faults, **first);
   if (!faults) return rejected("--faults: " + faults.error().text);
   options.plan.faults = *faults;
-  if (faults->empty() && powers_of(**first).folder != nullptr && !a.json && !a.every_interleaving) {
-    complain("the store is not killed in these runs; --faults crash,power-loss tests its recovery");
-  }
   if (!a.file_system.empty()) {
     const Attempt<FileSystem> model = choose_file_system(a.file_system, *faults, **first);
     if (!model) return rejected("--file-system: " + model.error().text);
