@@ -538,7 +538,7 @@ std::string explain_violations(const Report& report, const History& history) {
     if (v == &cause) continue;
     const std::string other = sentence(*v, history);
     others += std::string(to_string(v->guarantee)) + " breaks, too" +
-              (told.insert(other).second ? ": " + other : "") + '\n';
+              (told.insert(other).second ? ": " + other : ", for the same reason") + '\n';
   }
   return '\n' + explain(cause, history, others);
 }

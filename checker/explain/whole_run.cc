@@ -41,7 +41,10 @@ std::string overlaps_text(const Operation& o, const History& history) {
   }
   std::string text;
   for (const ClientId id : others) {
-    text += (text.empty() ? ", overlapping " : " and ") + told::client(id, history);
+    const char* const separator = id == *others.begin()    ? ", overlapping "
+                                  : id == *others.rbegin() ? " and "
+                                                           : ", ";
+    text += separator + told::client(id, history);
   }
   return text;
 }

@@ -77,9 +77,23 @@ OperationIndex written_to_other_topic(const Operation& read, const History& hist
   return kNoOperation;
 }
 
+/// The last write to the topic of `read` that was called before `read` returned.
+OperationIndex last_write_before(const Operation& read, const History& history) {
+  OperationIndex last = kNoOperation;
+  for (OperationIndex i = 0; i < history.operations.size(); ++i) {
+    const Operation& o = history.operations[i];
+    if (!o.is_write() || o.is_drain() || o.topic != read.topic || o.start >= read.end) continue;
+    if (last == kNoOperation || o.start > history.operations[last].start) last = i;
+  }
+  return last;
+}
+
 }  // namespace
 
 OperationIndex decisive_of(const Violation& v, const History& history) {
+  if (v.reason == Reason::kUndecodable && !v.operations.empty()) {
+    return last_write_before(history.operations[v.operations.back()], history);
+  }
   if (v.reason == Reason::kNobodyWrote && !v.operations.empty()) {
     return written_to_other_topic(history.operations[v.operations.back()], history);
   }

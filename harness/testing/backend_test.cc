@@ -178,7 +178,7 @@ std::string violation_failure(const CampaignOptions& campaign, const CampaignRes
     if (id == first || !result.summary[id].claimed || result.summary[id].runs_broken == 0) continue;
     const std::string sentence = broken_text(campaign, result, id).sentence;
     text += fmt::format("{} breaks, too{}\n", to_string(id),
-                        told.insert(sentence).second ? ": " + sentence : "");
+                        told.insert(sentence).second ? ": " + sentence : ", for the same reason");
   }
   return text;
 }

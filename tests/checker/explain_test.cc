@@ -35,6 +35,16 @@ TEST(Explain, ShowsWhatAReaderWasHandedFromBehindTheMissingMessage) {
               HasSubstr("A read t: B2 at slot 1"));
 }
 
+TEST(Explain, ShowsTheLastWriteBeforeAReadThatCannotBeDecoded) {
+  History history = history_of("A!@0 A!@1 B<-% A!@2 _<A1@0 _<A2@1 _<A3@2");
+  history.payloads_checked = true;
+  const Judgement judgement = check(history)[Guarantee::kIntegrity];
+  ASSERT_EQ(judgement.answer, Answer::kBreaks);
+  const std::string text = explain(*judgement.violation, history);
+  EXPECT_THAT(text, HasSubstr("A published A2"));
+  EXPECT_THAT(text, testing::Not(HasSubstr("A published A3")));
+}
+
 TEST(Explain, CallsADeleteADeleteEverywhere) {
   const std::string text = told("A!@0 A!d@1 A<A1@0 _<A1@0 _<A2d@1", Guarantee::kReadYourWrites);
   EXPECT_THAT(text, HasSubstr("after its own delete A2 was acknowledged"));

@@ -55,6 +55,15 @@ TEST(CampaignText, ShowsAShrunkRunThatFailsReliably) {
               HasSubstr("from 120 events to 6; it failed again in 9 of 10 replays.\n"));
 }
 
+TEST(CampaignText, SpellsOutTheProgramOfAFailure) {
+  CampaignResult result = shrunk_on_threads(9);
+  result.found[0].plan.program = parse_program("wd,-,rc").value();
+  EXPECT_THAT(campaign_to_text({}, result),
+              HasSubstr("program wd,-,rc (A: write, delete; C: read, compare-and-set), 1 run"));
+  result.found[0].plan.program = parse_program("w1,r").value();
+  EXPECT_THAT(campaign_to_text({}, result), HasSubstr("(A: write t1; B: read t0)"));
+}
+
 TEST(CampaignText, DoesNotSayHoldsOfWhatTheShownRunBreaks) {
   for (const std::uint32_t fails : {9U, 1U}) {  // whether the shrunk run is the one shown
     CampaignResult result = shrunk_on_threads(fails);
@@ -139,8 +148,8 @@ CampaignResult timed_on_threads() {
 TEST(CampaignText, SaysHowLongCallsTookWhereThatIsMeasured) {
   const CampaignResult result = timed_on_threads();
   const std::string text = campaign_to_text({}, result);
-  EXPECT_THAT(text, HasSubstr("  commit took          p50 50 ms, p99 101 ms, of 100 calls\n"
-                              "  poll took            p50 7.2 us, p99 7.2 us, of 1 call\n"));
+  EXPECT_THAT(text, HasSubstr("  write took           p50 50 ms, p99 101 ms, of 100 calls\n"
+                              "  read took            p50 7.2 us, p99 7.2 us, of 1 call\n"));
   EXPECT_THAT(text, Not(HasSubstr("receive took")));
   const auto latency = nlohmann::json::parse(campaign_to_json({}, result, "")).at("latency");
   EXPECT_EQ(latency.size(), 2U);
@@ -160,7 +169,7 @@ TEST(CampaignText, QuotesTheFirstErrorOfEachKindOfCall) {
   more.failed.first = "later";
   commits.merge(more);
   EXPECT_THAT(campaign_to_text({}, result),
-              HasSubstr("  commit failed        4 times, the first: disk full\n  poll took "));
+              HasSubstr("  write failed         4 times, the first: disk full\n  read took "));
   const auto json = nlohmann::json::parse(campaign_to_json({}, result, ""));
   EXPECT_EQ(json.at("latency").at("commit").at("failed").at("first"), "disk full");
   EXPECT_FALSE(json.at("latency").at("commit").contains("unknown"));

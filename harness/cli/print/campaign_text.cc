@@ -1,6 +1,7 @@
 #include "harness/cli/print/campaign_text.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -102,10 +103,17 @@ std::string indented(std::string text) {
   return text;
 }
 
+/// "write". JSON and metrics keep the names of the Session's methods.
+std::string_view call_name(TimedCall call) {
+  return to_string(call == TimedCall::kCommit ? CallType::kWrite
+                   : call == TimedCall::kPoll ? CallType::kRead
+                                              : CallType::kReceive);
+}
+
 /// What went wrong with calls of one kind: "300 times, the first: disk full".
 std::string error_line(TimedCall call, std::string_view outcome, const CallErrors& errors) {
   if (errors.calls == 0) return {};
-  return fmt::format("  {:<20} {}, the first: {}\n", fmt::format("{} {}", to_string(call), outcome),
+  return fmt::format("  {:<20} {}, the first: {}\n", fmt::format("{} {}", call_name(call), outcome),
                      times(errors.calls), indented(errors.first));
 }
 
@@ -118,7 +126,7 @@ std::string latency_lines(const CampaignSummary& s, bool errors_only = false) {
     if (tally.calls() == 0) continue;
     if (!errors_only) {
       text += fmt::format("  {:<20} p50 {}, p99 {}, of {}\n",
-                          fmt::format("{} took", to_string(call)), brief_time(tally.quantile(0.5)),
+                          fmt::format("{} took", call_name(call)), brief_time(tally.quantile(0.5)),
                           brief_time(tally.quantile(0.99)), counted(tally.calls(), "call"));
     }
     text += error_line(call, "failed", tally.failed) + error_line(call, "unknown", tally.unknown);
@@ -211,7 +219,8 @@ std::string statistics_lines(const CampaignSummary& s, bool threads) {
               : fmt::format("{} switches inside operations ({:.1f} a run), ",
                             grouped(s.switches_inside), per_run(s.switches_inside, s));
   std::string text = fmt::format(
-      "\n  clauses              P1 {}, P2 {}, P3 {}\n"
+      "\n  ordering constraints {} program order (P1), {} write before read (P2), {} observed "
+      "order (P3)\n"
       "  cross-client         {} observations of another client's message ({:.1f} a run)\n"
       "  interleaving         {}{} overlapping calls\n"
       "  reads                {} found nothing, {} repeats, {} values skipped, {} duplicates\n"
@@ -270,6 +279,25 @@ std::string shrinking_text(const FoundViolation& found) {
                      found.shrink_finished ? "" : "; smaller may be possible");
 }
 
+/// "A: write, delete; B: read"
+std::string program_in_words(const CallProgram& program) {
+  std::vector<std::string> clients;
+  for (ClientId client = 0; client < program.size(); ++client) {
+    std::vector<std::string> calls;
+    for (const ListedCall& call : program[client]) {
+      const CallType type = call.kind == ListedCall::Kind::kWrite    ? CallType::kWrite
+                            : call.kind == ListedCall::Kind::kRead   ? CallType::kRead
+                            : call.kind == ListedCall::Kind::kDelete ? CallType::kDelete
+                                                                     : CallType::kCompareAndSet;
+      calls.emplace_back(to_string(type));
+      if (topics_in(program) > 1) calls.back() += fmt::format(" t{}", call.topic);
+    }
+    if (calls.empty()) continue;
+    clients.push_back(fmt::format("{}: {}", client_label(client), fmt::join(calls, ", ")));
+  }
+  return fmt::format("{}", fmt::join(clients, "; "));
+}
+
 /// One kind of violation: by its shrunk run, where there is one that fails reliably. What went
 /// wrong stands first, what made it last.
 std::string violation_text(const FoundViolation& found, const PlanOptions& plan, bool threads) {
@@ -284,7 +312,8 @@ std::string violation_text(const FoundViolation& found, const PlanOptions& plan,
     if (plan.strategy) text += fmt::format("--strategy {}, ", to_string(*plan.strategy));
     if (!threads && !of_engine) text += fmt::format("{} scheduling, ", to_string(found.strategy));
   } else {
-    text += fmt::format("  program {}; ", program_text(found.plan.program));
+    text += fmt::format("  program {} ({}), ", program_text(found.plan.program),
+                        program_in_words(found.plan.program));
   }
   text += counted(found.runs, "run") + " of this kind";
   if (shrunk) text += ", " + shrinking_text(found);
