@@ -82,7 +82,7 @@ int main() {
   }
   fmt::print("| {} clients | calls a second | of which whole runs reach |\n| --- | --- | --- |\n",
              kClients);
-  fmt::print("| whole runs on `redis`, made and judged | {:.0f} | |\n", median(ours));
+  fmt::print("| whole runs on `redis`, run and checked | {:.0f} | |\n", median(ours));
   for (const auto& [what, rate] :
        {std::pair{"the same commands", median(same)}, {"SET and GET", median(simplest)}}) {
     fmt::print("| `redis-benchmark`, {} | {:.0f} | {:.0f} % |\n", what, rate,

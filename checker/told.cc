@@ -29,7 +29,7 @@ std::string name(MessageId message, const History& history) {
 }
 
 std::string client(ClientId id, const History& history) {
-  return id == kDrainClient ? "the drain" : in_a_sentence("client", history.clients[id]);
+  return id == kDrainClient ? "the final read" : in_a_sentence("client", history.clients[id]);
 }
 
 std::string topic_name(TopicId id, const History& history) {

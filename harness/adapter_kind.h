@@ -40,18 +40,16 @@ struct AdapterKind {
 /// Settings that many have.
 inline constexpr SettingHelp kReadsSetting{
     "reads", "latest|feed",
-    "poll the freshest message of a topic, or be handed all messages one after another"};
+    "what a read returns: a topic's newest message, or each message in turn"};
 inline constexpr SettingHelp kKeepsSetting{
-    "keeps", "log|latest",
-    "a log of all messages, or a plain store: each topic is a key that is overwritten and deleted"};
+    "keeps", "log|latest", "an append-only log, or a key-value store with one key per topic"};
 inline constexpr SettingHelp kExecutionSetting{
     "execution", "deterministic|threads",
-    "whether the clients are fibers of one thread or have a thread each"};
+    "deterministic simulation on fibers, or one thread per client"};
 inline constexpr SettingHelp kProcessSetting{
     "process", "own|child",
-    "whether it lives in this process, or in one of its own that can be killed"};
+    "run the store in this process, or in a child process that can be killed"};
 inline constexpr SettingHelp kDiskSetting{
-    "disk", "real|loop",
-    "whether its data are on a disk of this machine, or on one that can lose its power"};
+    "disk", "real|loop", "keep data on the real disk, or on a loop device that can lose power"};
 
 }  // namespace causalcheck

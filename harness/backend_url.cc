@@ -57,12 +57,12 @@ std::optional<Error> add_settings(std::string_view text, std::string_view whole,
     const std::size_t equals = pair.find('=');
     if (equals == std::string_view::npos || !is_key(pair.substr(0, equals))) {
       return rejected(
-          fmt::format("'{}': '{}' is no setting; write settings as ?a=b&c=d", whole, pair));
+          fmt::format("'{}': '{}' is not a setting; write settings as ?a=b&c=d", whole, pair));
     }
     const std::string_view key = pair.substr(0, equals);
     if (!url.settings.emplace(key, pair.substr(equals + 1)).second) {
       return rejected(
-          fmt::format("'{}': the setting '{}' is there twice; give it once", whole, key));
+          fmt::format("'{}': the setting '{}' appears twice; give it once", whole, key));
     }
     if (end == std::string_view::npos) return std::nullopt;
     text.remove_prefix(end + 1);
@@ -114,7 +114,7 @@ NumberRange limits_of(const SettingHelp& setting) {
   std::string_view text = setting.limits.empty() ? setting.values : setting.limits;
   const std::optional<NumberRange> limits = take_range(text);
   if (!limits || !text.empty()) {
-    throw std::logic_error(fmt::format("the setting '{}' is no number", setting.name));
+    throw std::logic_error(fmt::format("the setting '{}' is not a number", setting.name));
   }
   return *limits;
 }
@@ -153,7 +153,7 @@ Result<BackendUrl> parse_backend_url(std::string_view text) {
     const std::string_view tail = rest.substr(last + 1);
     if (!has_address || (tail.find('/') == std::string_view::npos && !tail.empty())) {
       return rejected(fmt::format(
-          "'{0}': '{1}' after the ? is no setting; write settings as ?a=b&c=d{2}", text, tail,
+          "'{0}': '{1}' after the ? is not a setting; write settings as ?a=b&c=d{2}", text, tail,
           has_address ? " (where '?" + std::string(tail) +
                             "' belongs to the address, add a setting after it)"
                       : std::string()));
@@ -190,10 +190,10 @@ Result<void> refuse_beside_address(const BackendUrl& url, std::initializer_list<
   if (url.address.empty()) return {};
   for (const char* key : keys) {
     if (!url.settings.contains(key)) continue;
-    return rejected(fmt::format(
-        "{}: {}= is for servers that we start, and the address names one that runs; leave either "
-        "out",
-        url.name, key));
+    return rejected(
+        fmt::format("{}: {}= applies to servers that CausalCheck starts, but the address names a "
+                    "running one; remove one of them",
+                    url.name, key));
   }
   return {};
 }
@@ -258,8 +258,8 @@ bool SettingsReader::keeps_latest() {
   if (const auto reads = url_.settings.find("reads");
       reads != url_.settings.end() && reads->second == "feed") {
     problems_.emplace_back(
-        "keeps=latest has no feed: what was overwritten can be handed to nobody; leave reads=feed "
-        "out, or use keeps=log");
+        "keeps=latest has no feed: overwritten values cannot be delivered; leave reads=feed out, "
+        "or use keeps=log");
   }
   return true;
 }

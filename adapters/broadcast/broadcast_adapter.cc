@@ -13,21 +13,21 @@ const AdapterKind& broadcast_adapter() {
       "broadcast",
       {{"order", "causal|immediate|fifo|total", "the order in which each process delivers"},
        {"clocks", "vector|matrix",
-        "what processes count: what they have; or what each of the others has, too, to forget what "
-        "everybody has"},
-       {"processes", "1..256", "how many may take part at a time; no limit when absent"},
+        "vector clocks, or matrix clocks, which also let processes discard stable messages"},
+       {"processes", "1..256", "maximum group size; unlimited by default"},
        // By default a few dozen scheduling steps, so that two answers to one message often overtake
        // each other. An hour is longer than any run.
-       {"delay", "LOW..HIGH", "microseconds a packet travels", "5..150", "0..3600000000"},
+       {"delay", "LOW..HIGH", "packet latency in microseconds", "5..150", "0..3600000000"},
        kLossSetting,
        kDuplicateSetting,
        kPartitionSetting,
        kCutSetting,
        kLinksSetting,
-       {"retransmit", "on|off", "whether what was not acknowledged is sent again"},
-       {"cap", "0..1000000", "broadcasts that may wait at a process", "1024, 0 for no limit"},
+       {"retransmit", "on|off", "whether unacknowledged messages are sent again"},
+       {"cap", "0..1000000", "capacity of a process's hold-back queue", "1024, 0 for no limit"},
        {"at_cap", "block|drop|deliver",
-        "what becomes of one too many: it comes again, is forgotten, or the oldest is let go"}},
+        "when that queue is full: refuse the message until it is sent again, drop it, or deliver "
+        "the oldest"}},
       &make_broadcast_backend};
   return kKind;
 }

@@ -23,7 +23,7 @@ Result<std::size_t> parse_position(const ResumeToken& token, std::string_view la
   }
   return Error(
       ErrorCode::kRejected,
-      fmt::format("'{}' is no resume token of {} in a broadcast group", token.bytes, label));
+      fmt::format("'{}' is not a resume token of {} in a broadcast group", token.bytes, label));
 }
 
 BroadcastSession::BroadcastSession(Group& group, ProcessId process,
@@ -64,7 +64,7 @@ Result<Ack> BroadcastSession::commit(const Message& message, Time deadline) {
 
 Result<std::optional<Entry>> BroadcastSession::poll(std::string_view, Time) {
   return Error(ErrorCode::kRejected,
-               "a broadcast group is a feed: there is no freshest message to poll");
+               "a broadcast group is a feed: there is no latest message to read");
 }
 
 Result<std::vector<Delivered>> BroadcastSession::receive(Time deadline) {

@@ -145,7 +145,7 @@ std::vector<std::string> ClusterBackend::nodes() const {
 std::size_t ClusterBackend::index_of(std::string_view node) const {
   const std::vector<std::string> names = nodes();
   const auto found = std::ranges::find(names, node);
-  if (found == names.end()) throw AdapterMisuse(fmt::format("'{}' is no node", node));
+  if (found == names.end()) throw AdapterMisuse(fmt::format("'{}' is not a node", node));
   return static_cast<std::size_t>(found - names.begin());
 }
 

@@ -142,7 +142,7 @@ class ClusterReader {
     for (const auto& item : document_.items()) {
       if (std::ranges::count(known_, item.key()) > 0) continue;
       return at(item.key(),
-                fmt::format("there is no member \"{}\"; known are {}{}", item.key(),
+                fmt::format("there is no field \"{}\"; known are {}{}", item.key(),
                             fmt::join(known_, ", "), did_you_mean(item.key(), known_, '"')));
     }
     return problem_ ? Attempt<void>(*problem_) : Attempt<void>();

@@ -11,17 +11,16 @@ namespace causalcheck {
 const AdapterKind& etcd_adapter() {
   static const AdapterKind kKind = {
       "etcd",
-      "keys of an etcd cluster, in the order of their revisions, or as they are",
+      "an etcd cluster, as a log ordered by revision or as a key-value store",
       "etcd[://[USER@]HOST:PORT,...]",
       {kReadsSetting,
        kKeepsSetting,
        kTransactionsSetting,
-       {"read", "linearizable|serializable",
-        "whether a read asks the majority, or takes what one node has"},
+       {"read", "linearizable|serializable", "quorum reads, or local reads from one node"},
        {"node", "any|own|leader|follower",
-        "whom a client asks: another node each time, one of its own, who leads, or who does not to "
-        "read and who leads to write"},
-       {"nodes", "3|1", "how many are started, when no address is given"},
+        "the node that a client uses: a different one each time, a fixed one, the leader, or a "
+        "follower for reads and the leader for writes"},
+       {"nodes", "3|1", "number of nodes to start, if no address is given"},
        kTlsSetting,
        kCaSetting,
        kCertSetting,

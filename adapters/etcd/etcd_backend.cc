@@ -205,7 +205,7 @@ Result<std::unique_ptr<Session>> EtcdBackend::open(const ClientInfo& client, Run
 Result<std::size_t> EtcdBackend::find(std::string_view node) const {
   const auto found = std::find(names_.begin(), names_.end(), node);
   if (found == names_.end()) {
-    return Error(ErrorCode::kRejected, fmt::format("'{}' is no node of this cluster", node));
+    return Error(ErrorCode::kRejected, fmt::format("'{}' is not a node of this cluster", node));
   }
   return static_cast<std::size_t>(found - names_.begin());
 }

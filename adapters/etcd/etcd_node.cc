@@ -184,7 +184,7 @@ auto ask(EtcdOrigin& origin, std::string target, const json& question, nanosecon
       return Error(ErrorCode::kConnectionLost, fmt::format("{}: {}", origin.authority(), reason));
     }
     return Error(ErrorCode::kUndecodable,
-                 fmt::format("{}: an answer that is none of etcd's", origin.authority()));
+                 fmt::format("{}: a response that is not from etcd", origin.authority()));
   }
 }
 

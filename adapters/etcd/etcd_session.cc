@@ -74,7 +74,7 @@ Result<std::optional<Entry>> EtcdSession::poll(std::string_view topic, Time dead
   if (values->empty()) return std::optional<Entry>();
   Entry entry = entry_of(run_, std::move(values->front()));
   if (entry.unreadable) {
-    return Error(ErrorCode::kUndecodable, "the newest value is none that we write");
+    return Error(ErrorCode::kUndecodable, "the newest value was not written by CausalCheck");
   }
   return std::optional<Entry>(std::move(entry));
 }
@@ -111,7 +111,7 @@ Result<std::vector<Delivered>> EtcdSession::next_values(Time deadline) {
     position_ = revision;
   }
   if (batch.empty() && malformed) {
-    return Error(ErrorCode::kUndecodable, "the next value is none that we write");
+    return Error(ErrorCode::kUndecodable, "the next value was not written by CausalCheck");
   }
   return batch;
 }

@@ -28,16 +28,16 @@ constexpr seconds kNodeWait{10};
 constexpr int kHangsInARowMax = 2;
 
 constexpr const char* kInTurn =
-    "the child works strictly in turn: no two operations are ever inside it at once";
+    "the adapter handles one request at a time, so no two operations overlap in it";
 
 Result<ExecHello> hello_of(ExecChannel& channel, seconds wait) {
   Result<ExecFrame> answer = channel.ask(0, channel.stretched(wait), &hello_line);
   if (answer.has_error()) {
-    return Error(ErrorCode::kUnavailable, "no hello from the child: " + answer.error().text);
+    return Error(ErrorCode::kUnavailable, "no hello from the adapter: " + answer.error().text);
   }
   if (!answer->hello) {
     throw AdapterMisuse(
-        "the child's answer to hello lacks \"protocol\" and what it declares; see "
+        "the adapter's response to hello lacks \"protocol\" and what it declares; see "
         "docs/exec-protocol.md");
   }
   if (std::string& limit = answer->hello->declared.limit; answer->hello->in_turn) {
@@ -136,20 +136,20 @@ Result<void> ExecBackend::reset(const RunInfo& run) {
   channel_->set_call_timeout(run.call_timeout);
   hangs_in_a_row_ = channel_->hung() ? hangs_in_a_row_ + 1 : 0;
   if (hangs_in_a_row_ >= kHangsInARowMax) {
-    throw AdapterMisuse(fmt::format("{} runs one after another came to nothing: {}",
-                                    hangs_in_a_row_, channel_->ended().value_or("")));
+    throw AdapterMisuse(fmt::format("{} consecutive runs failed: {}", hangs_in_a_row_,
+                                    channel_->ended().value_or("")));
   }
   const Result<bool> started = channel_->start();
   if (started.has_error()) return started.error();
   if (*started) {
     has_served_ = false;
     if (!std::exchange(killed_, false)) {
-      fmt::print(stderr, "causalcheck: the child was started again for the next run\n");
+      fmt::print(stderr, "causalcheck: the adapter was restarted for the next run\n");
     }
     const Result<ExecHello> again = hello_of(*channel_, kHelloAgainWait);
     if (again.has_error()) return again.error();
     if (!(again->declared.promises == hello_.declared.promises)) {
-      throw AdapterMisuse("the child declares something else than when it was first started");
+      throw AdapterMisuse("the adapter's declaration changed since it was first started");
     }
   }
   if (has_served_) channel_->begin_log();  // the first run keeps what was printed at the start

@@ -31,8 +31,8 @@ constexpr std::size_t kWordsLineMax = 500;
 
 // For a child that has not printed a single line.
 constexpr const char* kSilentHint =
-    "; it has printed nothing at all: it is still starting, or it keeps back what it prints, as "
-    "most languages do with what goes into a pipe, so flush standard output after each line";
+    "; it has printed nothing at all: it is still starting, or it buffers its output, as most "
+    "languages do for a pipe, so flush standard output after each line";
 
 // What is shown of a request or of an answer.
 constexpr std::size_t kLineShownMax = 300;
@@ -134,7 +134,7 @@ void ExecChannel::lose_waiting() {
 std::string ExecChannel::last_words() const {
   if (child_ == nullptr) return {};
   const std::string words = child_->last_words();
-  return words.empty() ? std::string() : "; the last it said on standard error:" + indented(words);
+  return words.empty() ? std::string() : "; the end of its standard error:" + indented(words);
 }
 
 void ExecChannel::begin_log() {
@@ -149,7 +149,7 @@ ServerLog ExecChannel::log() const {
 std::optional<std::string> ExecChannel::ended() const {
   const std::lock_guard lock(mutex_);
   if (child_ == nullptr || alive_) return std::nullopt;
-  return "the child " + how_ + last_words();
+  return "the adapter " + how_ + last_words();
 }
 
 bool ExecChannel::hung() const {
@@ -167,8 +167,10 @@ std::string ExecChannel::why_no_answer() const {
   // What has come of a line belongs to who reads.
   const std::string_view begun = reading_ ? std::string_view() : child_->unfinished();
   if (!begun.empty()) {
-    why = "; it has begun a line and not ended it: each answer ends with a newline; the line: " +
-          shown(scrub_secrets(begun), kLineShownMax);
+    why =
+        "; it has begun a line and not ended it: each response must end with a newline; the "
+        "line: " +
+        shown(scrub_secrets(begun), kLineShownMax);
   } else if (lines_ == 0) {
     why = kSilentHint;
   }
@@ -201,7 +203,7 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
   {
     std::unique_lock lock(mutex_);
     throw_if_broken();
-    if (!alive_) return Error(ErrorCode::kUnavailable, "the child has ended");
+    if (!alive_) return Error(ErrorCode::kUnavailable, "the adapter has exited");
     waiting_.emplace(call.id, Waiting{.brings = brings, .line = &line, .asked = Clock::now()});
     asked = children_;
   }
@@ -214,7 +216,7 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
     // Whether it exits before this request or after it is chance: both are told in the same words.
     const bool has_exited = children_ == asked && how_.starts_with("ended with");
     return Error(ErrorCode::kConnectionLost,
-                 "the child " + (has_exited ? how_ : "takes no more requests") + last_words());
+                 "the adapter " + (has_exited ? how_ : "takes no more requests") + last_words());
   }
   const auto mine = waiting_.find(call.id);
   mine->second.sent = true;
@@ -223,8 +225,9 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
     read_until(lock, std::min(deadline, Clock::now() + kQuietStart), done);
     if (!done() && alive_ && Clock::now() < deadline) {
       const auto left = std::chrono::ceil<std::chrono::seconds>(deadline - Clock::now());
-      fmt::print(stderr, "causalcheck: {}: the child does not answer yet; waiting {} s more{}\n",
-                 spec_, left.count(), why_no_answer());
+      fmt::print(stderr,
+                 "causalcheck: {}: the adapter has not responded yet; waiting {} s more{}\n", spec_,
+                 left.count(), why_no_answer());
     }
   }
   read_until(lock, deadline + kGrace, done);
@@ -244,7 +247,7 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
   waiting_.erase(mine);
   if (waiting.answered) return result_of(std::move(waiting.frame));
   throw_if_broken();
-  if (waiting.lost) return Error(ErrorCode::kConnectionLost, "the child " + how_ + last_words());
+  if (waiting.lost) return Error(ErrorCode::kConnectionLost, "the adapter " + how_ + last_words());
   given_up_.emplace(call.id, true);
   std::string text = fmt::format("no answer within {} ms", call.deadline_ms + kGrace.count());
   // Of one that answers, this request is what it trips over.
@@ -257,7 +260,7 @@ Result<ExecFrame> ExecChannel::result_of(ExecFrame answer) {
   const ErrorCode code = answer.outcome == Outcome::kFail ? ErrorCode::kRejected
                          : answer.undecodable             ? ErrorCode::kUndecodable
                                                           : ErrorCode::kConnectionLost;
-  return Error(code, answer.text.empty() ? "the child says no more"
+  return Error(code, answer.text.empty() ? "the adapter closed its output"
                                          : shown(scrub_secrets(answer.text), kWordsLineMax));
 }
 
@@ -265,7 +268,7 @@ Result<void> ExecChannel::converse(const std::string& line,
                                    const std::function<Attempt<bool>(const std::string&)>& take) {
   std::unique_lock lock(mutex_);
   throw_if_broken();
-  if (!alive_) return Error(ErrorCode::kUnavailable, "the child has ended");
+  if (!alive_) return Error(ErrorCode::kUnavailable, "the adapter has exited");
   const Clock::time_point asked = Clock::now();
   // In halves, so that a process that was suspended for a while gets a second chance.
   const Clock::duration half = adapter_is_debugged ? kDebuggerWait : stretched(patience_);
@@ -279,7 +282,7 @@ Result<void> ExecChannel::converse(const std::string& line,
     reading_ = false;
     if (!alive_) {
       news_.notify_all();
-      return Error(ErrorCode::kConnectionLost, "the child " + how_);
+      return Error(ErrorCode::kConnectionLost, "the adapter " + how_);
     }
     halves += got == Child::Got::kTooLate ? 1 : 0;
     if (got != Child::Got::kLine || said.empty()) continue;
@@ -295,7 +298,7 @@ Result<void> ExecChannel::converse(const std::string& line,
     overdue_ = {request_shown(line), asked};
     end_silent_child();
   }
-  return Error(ErrorCode::kConnectionLost, "the child " + how_ + last_words());
+  return Error(ErrorCode::kConnectionLost, "the adapter " + how_ + last_words());
 }
 
 Result<std::vector<Delivered>> ExecChannel::take_delivered(std::uint64_t session,
@@ -304,12 +307,12 @@ Result<std::vector<Delivered>> ExecChannel::take_delivered(std::uint64_t session
   throw_if_broken();
   const auto mine = delivered_.find(session);
   if (mine == delivered_.end() || !alive_) {
-    return Error(ErrorCode::kUnavailable, "the child has ended");
+    return Error(ErrorCode::kUnavailable, "the adapter has exited");
   }
   read_until(lock, Clock::now() + wait, [&] { return !mine->second.empty(); });
   throw_if_broken();
   if (mine->second.empty() && !alive_) {
-    return Error(ErrorCode::kConnectionLost, "the child " + how_ + last_words());
+    return Error(ErrorCode::kConnectionLost, "the adapter " + how_ + last_words());
   }
   return std::exchange(mine->second, {});
 }
@@ -389,10 +392,10 @@ void ExecChannel::take_line(const std::string& line) {
       return;
     }
     return break_off(
-        line, fmt::format("expected the answer to an open request, got one to {}", *frame->id));
+        line, fmt::format("expected the response to an open request, got one to {}", *frame->id));
   }
   if (waiting->second.answered) {
-    return break_off(line, fmt::format("expected one answer to request {}, got two", *frame->id));
+    return break_off(line, fmt::format("expected one response to request {}, got two", *frame->id));
   }
   if (const std::optional<std::string> why = lacks(*frame, waiting->second.brings)) {
     return break_off(line, *why);
@@ -405,10 +408,10 @@ void ExecChannel::break_off(const std::string& line, const std::string& why) {
   alive_ = false;
   lose_waiting();
   child_->end(Clock::now());
-  how_ = "was ended for what it printed";
-  broken_ = fmt::format("{}: line {} of what the child printed does not fit: {}; the line: {}{}",
-                        spec_, lines_, scrub_secrets(why),
-                        shown(scrub_secrets(line), kLineShownMax), last_words());
+  how_ = "was killed for invalid output";
+  broken_ = fmt::format("{}: line {} of the adapter's output is invalid: {}; the line: {}{}", spec_,
+                        lines_, scrub_secrets(why), shown(scrub_secrets(line), kLineShownMax),
+                        last_words());
 }
 
 // It ended, or has to: nothing can come from it any more.
@@ -447,7 +450,7 @@ void ExecChannel::note_end(std::string how) {
   if (lines_ == 0 || gate_ != nullptr) return;
   std::string said = how_ + last_words();
   const bool again = said == said_at_end_;
-  fmt::print(stderr, "causalcheck: {}: the child {}\n", spec_,
+  fmt::print(stderr, "causalcheck: {}: the adapter {}\n", spec_,
              again ? how_ + ", and said the same as before" : said);
   said_at_end_ = std::move(said);
 }

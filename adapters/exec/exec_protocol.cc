@@ -311,16 +311,17 @@ Attempt<ExecFrame> parse_frame(std::string_view line) {
 std::optional<std::string> lacks(const ExecFrame& answer, ExecBrings brings) {
   if (answer.outcome != Outcome::kOk) return std::nullopt;
   if (brings == ExecBrings::kSlot && !answer.slot) {
-    return "expected a whole number as \"slot\" in the answer to this commit, for hello declares "
-           "slots, and it has none. A store without positions declares \"slots\": \"none\"";
+    return "expected a whole number as \"slot\" in the response to this commit, because hello "
+           "declares slots, but it has none. A store without positions declares \"slots\": "
+           "\"none\"";
   }
   if (brings == ExecBrings::kEntry && !answer.has_entry) {
-    return "expected \"entry\" in the answer to this request, null when there is nothing, and it "
+    return "expected \"entry\" in the response to this request (null for a missing value), but it "
            "has none";
   }
   const bool brings_list = brings == ExecBrings::kEntries || brings == ExecBrings::kFound;
   if (brings_list && !answer.has_entries) {
-    return "expected a list as \"entries\" in the answer to this request, and it has none";
+    return "expected a list as \"entries\" in the response to this request, but it has none";
   }
   if (brings != ExecBrings::kFound && !answer.nothing_at.empty()) {
     return fmt::format("expected {}, got null", kEntryExpected);

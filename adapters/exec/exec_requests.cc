@@ -19,7 +19,7 @@ using nlohmann::json;
 std::string payload_of(const json& value) {
   if (value.is_string()) return value.get<std::string>();
   std::optional<std::string> bytes = from_base64(value.at("base64").get<std::string>());
-  if (!bytes) throw std::invalid_argument("what stands as \"base64\" is none");
+  if (!bytes) throw std::invalid_argument("the value of \"base64\" is not valid base64");
   return *std::move(bytes);
 }
 

@@ -332,7 +332,7 @@ Attempt<void> serve_exec(Backend& backend, std::istream& in, std::ostream& out, 
     Attempt<ExecRequest> request = parse_request(line);
     if (!request) {
       return Refusal::because(
-          fmt::format("line {} is no request: {}", number, request.error().text));
+          fmt::format("line {} is not a request: {}", number, request.error().text));
     }
     if (!server.take(*std::move(request))) break;
   }

@@ -41,7 +41,7 @@ Result<Ack> ExecSession::commit_if(const Message& message, const Entry* expected
 
 Result<std::optional<Entry>> ExecSession::poll(std::string_view topic, Time deadline) {
   if (hello_.declared.promises.reads == Reads::kFeed) {
-    return Error(ErrorCode::kRejected, "poll is not possible: the child declares reads: feed");
+    return Error(ErrorCode::kRejected, "poll is not possible: the adapter declares reads: feed");
   }
   Result<ExecFrame> answer = channel_.ask(
       number_, left(deadline), [&](const ExecCall& call) { return poll_line(call, topic); },
@@ -119,7 +119,8 @@ Result<std::vector<StepAnswer>> ExecSession::transact(const std::vector<Transact
 
 Result<std::vector<Delivered>> ExecSession::receive(Time deadline) {
   if (hello_.declared.promises.reads == Reads::kLatest) {
-    return Error(ErrorCode::kRejected, "receive is not possible: the child declares reads: latest");
+    return Error(ErrorCode::kRejected,
+                 "receive is not possible: the adapter declares reads: latest");
   }
   if (hello_.pushes) return channel_.take_delivered(number_, left(deadline));
   Backoff backoff;

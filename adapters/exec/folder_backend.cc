@@ -18,7 +18,8 @@ std::string_view conflict_with_folder(const ExecHello& hello) {
   if (hello.pushes) return "push";
   if (hello.process_per_client) return "process_per_client";
   if (hello.nodes.size() > 1) return "several nodes";
-  return hello.crashes ? "the power crash: the harness kills and restarts the process itself" : "";
+  return hello.crashes ? "the capability crash: the harness kills and restarts the process itself"
+                       : "";
 }
 
 }  // namespace

@@ -16,16 +16,15 @@ namespace causalcheck {
 const AdapterKind& fs_adapter() {
   static const AdapterKind kKind = {
       "fs",
-      "local files, synced before they are acknowledged: a log, or one for each key",
+      "local files, synced before a write is acknowledged: a log, or one file per key",
       "fs[:DIR]",
       {kReadsSetting,
        kKeepsSetting,
        kExecutionSetting,
        kProcessSetting,
        kDiskSetting,
-       {"files", "real|simulated",
-        "the system's, or files in memory of a machine that can lose power"},
-       {"sync", "both|file|folder|none", "what is synced before a commit is acknowledged"}},
+       {"files", "real|simulated", "real files, or an in-memory file system that can lose power"},
+       {"sync", "both|file|folder|none", "what is synced before a write is acknowledged"}},
       &make_fs_backend};
   return kKind;
 }

@@ -51,8 +51,9 @@ Result<std::string> parse_authority(std::string_view text, std::string_view adap
   const Attempt<Endpoint> endpoint = parse_endpoint(text);
   if (endpoint.has_error() || endpoint->port == 0 ||
       endpoint->host.find_first_of("/@?# ") != std::string::npos) {
-    return Error(ErrorCode::kRejected, fmt::format("{}: '{}' is no HOST:PORT, as in 127.0.0.1:8080",
-                                                   adapter, without_secret(text)));
+    return Error(ErrorCode::kRejected,
+                 fmt::format("{}: '{}' is not HOST:PORT, as in 127.0.0.1:8080", adapter,
+                             without_secret(text)));
   }
   return to_string(*endpoint);
 }

@@ -30,7 +30,7 @@ Result<Ack> KvSession::commit(const Message& message, Time deadline) {
     if (next.has_error()) return next.error();
     if (*next) {
       const std::optional<Slot> number = kv_number_of(**next);
-      if (!number) return Error(ErrorCode::kRejected, "the next position is no number");
+      if (!number) return Error(ErrorCode::kRejected, "the next position is not a number");
       slot = *number;
     }
     std::string value = kv_number(*topic) + (message.is_delete ? 'd' : 'w');
@@ -55,7 +55,7 @@ Result<std::optional<Entry>> KvSession::poll(std::string_view topic, Time deadli
   if (head.has_error()) return head.error();
   if (!*head) return std::optional<Entry>();
   const std::optional<Slot> position = kv_number_of(**head);
-  if (!position) return Error(ErrorCode::kUndecodable, "the head of the topic is no number");
+  if (!position) return Error(ErrorCode::kUndecodable, "the head of the topic is not a number");
   runtime_.yield();
   const std::string key = keys_.message(*position);
   Result<std::optional<std::string>> value = store_.get(key);

@@ -94,8 +94,8 @@ const AdapterKind& lmdb_adapter() {
                                      kProcessSetting,
                                      kDiskSetting,
                                      {"sync", "full|nometasync|nosync|mapasync",
-                                      "what a transaction waits for: all is on disk, all but the "
-                                      "last root, nothing, nothing and the pages are mapped"}},
+                                      "what a commit syncs: everything, all but the meta page, "
+                                      "nothing, or nothing with a writable memory map"}},
                                     &make_lmdb_backend};
   return kKind;
 }

@@ -12,7 +12,7 @@ namespace causalcheck {
 const AdapterKind& memory_adapter() {
   static const AdapterKind kKind = {
       "memory",
-      "objects in the memory of this process: the reference",
+      "an in-memory store, the reference backend",
       "memory",
       {kReadsSetting, kKeepsSetting, kTransactionsSetting, kExecutionSetting},
       &make_memory_backend};

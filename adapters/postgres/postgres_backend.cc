@@ -143,7 +143,7 @@ Result<PostgresRole> PostgresBackend::find(std::string_view node) const {
   if (node == "primary" || node.empty()) return PostgresRole::kPrimary;
   if (node == "standby" && settings_.standby) return PostgresRole::kStandby;
   return Error(ErrorCode::kRejected,
-               fmt::format("'{}' is no node: there is {}", node,
+               fmt::format("'{}' is not a node: there is {}", node,
                            settings_.standby ? "primary and standby" : "primary only"));
 }
 

@@ -84,7 +84,7 @@ Result<PostgresFound> look_at_standby(PostgresConnection& standby, PostgresConne
       until);
   if (role.has_error()) return role.error();
   if (role->bytes(0, 0) != "true") {
-    return no_postgres("the second address is no standby: it is not in recovery");
+    return no_postgres("the second address is not a standby: it is not in recovery");
   }
   const Result<PostgresRows> rows = primary.run(
       "SELECT coalesce(application_name, ''), coalesce(sync_state, '') FROM pg_stat_replication",

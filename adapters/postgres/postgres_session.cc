@@ -52,7 +52,7 @@ Result<std::optional<Entry>> PostgresSession::poll(std::string_view topic, Time 
   if (rows->size() == 0) return std::optional<Entry>();
   Entry entry = rows->message(0, 0);
   if (entry.unreadable) {
-    return Error(ErrorCode::kUndecodable, "the last row is none that we write");
+    return Error(ErrorCode::kUndecodable, "the last row was not written by CausalCheck");
   }
   return std::optional<Entry>(std::move(entry));
 }
@@ -79,7 +79,7 @@ Result<std::vector<Delivered>> PostgresSession::receive(Time deadline) {
       return batch;
     }
     if (rows->size() > 0) {
-      return Error(ErrorCode::kUndecodable, "the next row is none that we write");
+      return Error(ErrorCode::kUndecodable, "the next row was not written by CausalCheck");
     }
     if (!backoff.sleep(runtime_, deadline) || runtime_.now() >= deadline) return batch;
   }

@@ -90,7 +90,7 @@ std::optional<std::string> problem_of(const PostgresAddress& address) {
   if (address.host.empty()) return "there is no host";
   if (address.host.starts_with('/')) return "a Unix socket cannot be used";
   if (error != std::errc() || stop != end || number == 0 || number > 65535) {
-    return fmt::format("'{}' is no port", address.port);
+    return fmt::format("'{}' is not a port", address.port);
   }
   return std::nullopt;
 }
@@ -127,11 +127,10 @@ Result<LibpqParameters> parse_with_libpq(std::string_view address) {
 Result<std::vector<PostgresAddress>> addresses_of(std::string_view text,
                                                   const LibpqParameters& tls) {
   const auto wrong = [](std::string_view why) {
-    return rejected(
-        fmt::format("postgres: {}; an address is [USER@]HOST[:PORT][/DATABASE], with the standby's "
-                    "HOST[:PORT] behind a comma where reads go to one; a password belongs into "
-                    "PGPASSWORD or ~/.pgpass",
-                    why));
+    return rejected(fmt::format(
+        "postgres: {}; an address is [USER@]HOST[:PORT][/DATABASE], then a comma and the standby's "
+        "HOST[:PORT] if reads go to one; put a password in PGPASSWORD or ~/.pgpass",
+        why));
   };
   const ServerList list = split_server_list(text);
   // Not repeated in the message: it would be in logs then.
@@ -166,13 +165,13 @@ Result<void> read_topology(SettingsReader& reader, PostgresSettings& settings) {
   settings.lag_low = std::chrono::milliseconds(lag.low);
   settings.lag_high = std::chrono::milliseconds(lag.high);
   if (lag.high > 0 && !settings.standby) {
-    return rejected("postgres: lag= is of the way to a standby; add standby=1");
+    return rejected("postgres: lag= needs a standby; add standby=1");
   }
   settings.loop_disk = reader.is("disk", "loop");
   if (wants_standby && !settings.standby) {
     return rejected(
-        "postgres: standby=0 leaves nobody for what read=standby, read=any and failover=promote "
-        "ask for; leave it out");
+        "postgres: standby=0 conflicts with read=standby, read=any and failover=promote; leave it "
+        "out");
   }
   return {};
 }

@@ -68,11 +68,10 @@ Result<std::optional<std::string>> greet(const RedisAddress& address, RedisKeys 
     if (evicts.has_error()) return Error(evicts.error().code, "redis: " + evicts.error().text);
     return evicts;
   }
-  return Error(
-      ErrorCode::kUnavailable,
-      fmt::format("redis: the server at {} says: {} Its password belongs into the environment "
-                  "variable REDISCLI_AUTH",
-                  to_string(address.at), answer->text()));
+  return Error(ErrorCode::kUnavailable,
+               fmt::format("redis: the server at {} says: {} Put its password in the environment "
+                           "variable REDISCLI_AUTH",
+                           to_string(address.at), answer->text()));
 }
 
 Result<std::unique_ptr<Backend>> connect(RedisSettings settings) {
@@ -96,24 +95,25 @@ Result<std::unique_ptr<Backend>> connect(RedisSettings settings) {
 const AdapterKind& redis_adapter() {
   static const AdapterKind kKind = {
       "redis",
-      "lists or plain keys in Redis: servers that are started for it, or yours",
+      "lists or plain keys in Redis, on local servers that are started for you or on your own",
       "redis[s][://[USER@]HOST:PORT[,HOST:PORT...][/DATABASE]]",
       {kReadsSetting,
        kKeepsSetting,
        kTransactionsSetting,
        {"atomic", "multi|watch|script",
-        "what makes a whole transaction one: MULTI, reads under WATCH and then MULTI, or a script"},
-       {"expire", "0..600000",
-        "with keeps=latest: milliseconds after which a key is gone by itself", "0: it stays"},
+        "how a transaction is made atomic: MULTI, WATCH and then MULTI, or a script"},
+       {"expire", "0..600000", "with keeps=latest: time to live of a key in milliseconds",
+        "0: it stays"},
        {"read", "primary|replica|any",
-        "who answers reads: the primary, one replica per client, or any server each time"},
-       {"wait", "0..5", "replicas that must have a commit before it is acknowledged", "0"},
+        "which node serves reads: the primary, one replica per client, or any server each time"},
+       {"wait", "0..5", "replicas that must have a write before it is acknowledged", "0"},
        {"replicas", "0..5", "how many replicas are started", "0"},
-       {"lag", "LOW..HIGH", "milliseconds that a commit takes longer to a replica", "0", "0..1000"},
-       {"appendonly", "yes|no", "whether what is written survives the death of a server"},
+       {"lag", "LOW..HIGH", "replication lag in milliseconds", "0", "0..1000"},
+       {"appendonly", "yes|no", "whether writes go to an append-only file, and so survive a crash"},
        {"appendfsync", "no|everysec|always", "when that file is synced"},
        kDiskSetting,
-       {"failover", "restart|promote", "whether a replica takes over from a primary that dies"},
+       {"failover", "restart|promote",
+        "after the primary crashes: restart it, or promote a replica"},
        kTlsSetting,
        kCaSetting,
        kCertSetting,

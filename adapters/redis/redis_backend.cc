@@ -70,7 +70,7 @@ Result<std::size_t> RedisBackend::find(std::string_view node) const {
   for (std::size_t i = 0; i <= settings_.replicas; ++i) {
     if (redis_node_name(i) == node) return i;
   }
-  return Error(ErrorCode::kRejected, fmt::format("'{}' is no server of this log", node));
+  return Error(ErrorCode::kRejected, fmt::format("'{}' is not a server of this log", node));
 }
 
 RedisConnection& RedisBackend::admin(std::size_t node) {

@@ -29,7 +29,7 @@ std::optional<std::int64_t> take_number(std::string_view& text) {
 }
 
 Error undecodable(std::string_view what) {
-  return Error(ErrorCode::kUndecodable, fmt::format("{} is none that we write", what));
+  return Error(ErrorCode::kUndecodable, fmt::format("{} was not written by CausalCheck", what));
 }
 
 }  // namespace

@@ -54,8 +54,8 @@ Result<std::vector<RedisAddress>> parse_addresses(std::string_view text,
   const auto wrong = [](std::string_view why) {
     return Error(ErrorCode::kRejected,
                  fmt::format("redis: {}; write the primary first and replicas after it, as in "
-                             "redis://[USER@]127.0.0.1:6379,127.0.0.1:6380[/DATABASE]; a password "
-                             "belongs into the environment variable REDISCLI_AUTH",
+                             "redis://[USER@]127.0.0.1:6379,127.0.0.1:6380[/DATABASE]; put a "
+                             "password in the environment variable REDISCLI_AUTH",
                              why));
   };
   std::vector<RedisAddress> addresses;
@@ -69,7 +69,7 @@ Result<std::vector<RedisAddress>> parse_addresses(std::string_view text,
   const char* const end = list.path.data() + list.path.size();
   const auto [stop, error] = std::from_chars(list.path.data(), end, database);
   if (!list.path.empty() && (error != std::errc() || stop != end)) {
-    return wrong(fmt::format("'{}' is no database number", list.path));
+    return wrong(fmt::format("'{}' is not a database number", list.path));
   }
   for (const std::string_view host : list.hosts) {
     const Attempt<Endpoint> at = parse_endpoint(with_default_port(host, kRedisPort));

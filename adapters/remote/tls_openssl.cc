@@ -55,7 +55,8 @@ class OpenSslStream final : public TlsStream {
 
   Result<bool> handshake() override {
     if (!checks_host_) {
-      return Error(ErrorCode::kUnavailable, fmt::format("'{}' is no host name for TLS", host_));
+      return Error(ErrorCode::kUnavailable,
+                   fmt::format("'{}' is not a valid host name for TLS", host_));
     }
     ERR_clear_error();
     const int done = SSL_do_handshake(ssl_.get());

@@ -12,18 +12,18 @@ const AdapterKind& replicated_adapter() {
       "replicated",
       {kReadsSetting,
        {"read", "leader|follower|any",
-        "who answers reads: the leader, one replica per client, or a different one each time"},
-       {"ack", "majority|leader", "how many must have a commit before it is acknowledged"},
-       {"token", "no|yes", "whether a read waits until the replica is where the session is"},
+        "which node serves reads: the leader, one replica per client, or a different one each "
+        "time"},
+       {"ack", "majority|leader", "who must have a write before it is acknowledged"},
+       {"token", "no|yes", "whether a read waits for the replica to catch up with the session"},
        {"promote", "yes|no", "whether a follower takes over from a leader that dies or hangs"},
-       {"failover", "0..300", "commits in 1000 at which the leader dies by itself", "0"},
-       {"replicas", "1..9", "how many there are", "3"},
+       {"failover", "0..300", "spontaneous leader crashes per 1000 writes", "0"},
+       {"replicas", "1..9", "number of replicas", "3"},
        // A microsecond is what a scheduling step takes: a client often reads again before a
        // follower has caught up.
-       {"lag", "LOW..HIGH", "microseconds until a follower has what the leader has", "0..60",
-        "0..1000000"},
-       {"loss", "0..300", "records in 1000 that are lost on their way, and sent again", "0"},
-       {"claim", "offered|log", "whether it claims what it gives, or what a single log would"}},
+       {"lag", "LOW..HIGH", "replication lag in microseconds", "0..60", "0..1000000"},
+       {"loss", "0..300", "replication records per 1000 that are lost and sent again", "0"},
+       {"claim", "offered|log", "claim the guarantees of its settings, or those of a single log"}},
       &make_replicated_backend};
   return kKind;
 }

@@ -68,7 +68,7 @@ Result<std::vector<Entry>> ReplicatedBackend::drain(std::string_view topic, std:
 Result<ReplicaId> ReplicatedBackend::find(std::string_view node) const {
   const auto found = std::find(names_.begin(), names_.end(), node);
   if (found == names_.end()) {
-    return Error(ErrorCode::kRejected, fmt::format("'{}' is no replica of this store", node));
+    return Error(ErrorCode::kRejected, fmt::format("'{}' is not a replica of this store", node));
   }
   return static_cast<ReplicaId>(found - names_.begin());
 }

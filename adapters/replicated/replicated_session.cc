@@ -26,7 +26,7 @@ Result<ReplicatedPlace> parse_place(const ResumeToken& token) {
     if (cursor.ec == std::errc() && cursor.ptr == end) return place;
   }
   return Error(ErrorCode::kRejected,
-               fmt::format("'{}' is no resume token of a replicated store", token.bytes));
+               fmt::format("'{}' is not a resume token of a replicated store", token.bytes));
 }
 
 ReplicatedSession::ReplicatedSession(ReplicaGroup& group, const ReplicatedSettings& settings,

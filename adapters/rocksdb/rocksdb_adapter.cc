@@ -93,8 +93,8 @@ const AdapterKind& rocksdb_adapter() {
                                      kProcessSetting,
                                      kDiskSetting,
                                      {"write", "wal|sync|no-wal|manual-flush",
-                                      "what a write waits for: its log is with the system, on "
-                                      "disk, is not written, or waits in the process"}},
+                                      "the write-ahead log: written to the operating system, "
+                                      "synced to disk, disabled, or buffered in the process"}},
                                     &make_rocksdb_backend};
   return kKind;
 }

@@ -18,12 +18,12 @@ Result<std::unique_ptr<Backend>> make(const S3Settings& settings, const BackendU
 const AdapterKind& s3_adapter() {
   static const AdapterKind kKind = {
       "s3",
-      "objects in a bucket of an S3, each claimed by a conditional create, or overwritten",
+      "objects in an S3 bucket: a log of conditional creates, or keys that are overwritten",
       "s3://HOST:PORT/BUCKET",
       {kReadsSetting,
        kKeepsSetting,
        {"probe", "report|strict",
-        "whether a store whose creates are not conditional is fuzzed all the same, or refused"},
+        "whether a store that ignores conditional creates is fuzzed anyway, or refused"},
        {"sign", "yes|no", "whether requests carry a signature, when there are credentials"},
        {"server", "none|miniflare|s3rver", "the store to start, when no address is given"},
        {"style", "path|virtual", "whether requests go to HOST/BUCKET or to BUCKET.HOST"},

@@ -79,7 +79,7 @@ Result<std::filesystem::path> find_mkfs() { return find_program("mkfs.xfs", "xfs
 }  // namespace
 
 std::optional<std::string> LoopDisk::lacks() {
-  if (::geteuid() != 0) return "only root can mount a disk that loses its power";
+  if (::geteuid() != 0) return "only root can mount a loop device";
   if (!may_mount()) return "this root may not mount anything (it lacks CAP_SYS_ADMIN)";
   if (const auto mkfs = find_mkfs(); mkfs.has_error()) return mkfs.error().text;
   if (::access(kControl, R_OK | W_OK) != 0) return fmt::format("there is no {}", kControl);

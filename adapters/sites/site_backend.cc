@@ -46,7 +46,7 @@ Result<std::unique_ptr<Session>> SiteBackend::open(const ClientInfo& client, Run
   });
   if (resume != nullptr && (known == clients_.end() || resume->bytes != client.label)) {
     return Error(ErrorCode::kRejected,
-                 fmt::format("'{}' is no resume token of {}", resume->bytes, client.label));
+                 fmt::format("'{}' is not a resume token of {}", resume->bytes, client.label));
   }
   // What a client depends on is its own, and not its connection's: it may have several.
   KnownClient* mine = known == clients_.end() ? nullptr : &*known;
@@ -110,7 +110,7 @@ std::vector<HoldEvent> hold_events_of(const std::vector<SiteHold>& holds, const 
 Result<SiteId> SiteBackend::find(std::string_view node) const {
   const auto found = std::find(names_.begin(), names_.end(), node);
   if (found != names_.end()) return static_cast<SiteId>(found - names_.begin());
-  return Error(ErrorCode::kRejected, fmt::format("'{}' is no site of this store", node));
+  return Error(ErrorCode::kRejected, fmt::format("'{}' is not a site of this store", node));
 }
 
 Result<void> SiteBackend::crash_and_restart(std::string_view node, Runtime&) {

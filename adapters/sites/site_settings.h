@@ -17,11 +17,10 @@ struct SiteSettings {
 
 /// The settings that such a store lists beside those of its links.
 inline constexpr SettingHelp kSitesSetting{"sites", "1..9",
-                                           "how many there are; each client stays with one", "3"};
+                                           "number of sites; each client stays with one", "3"};
 /// By default a few dozen scheduling steps, so that two messages often overtake each other.
-inline constexpr SettingHelp kSiteDelaySetting{"delay", "LOW..HIGH",
-                                               "microseconds a message travels from site to site",
-                                               "0..60", "0..3600000000"};
+inline constexpr SettingHelp kSiteDelaySetting{
+    "delay", "LOW..HIGH", "latency between sites in microseconds", "0..60", "0..3600000000"};
 
 /// What `reader` has of them and of the links.
 [[nodiscard]] SiteSettings read_site_settings(SettingsReader& reader);

@@ -41,7 +41,7 @@ Result<std::unique_ptr<Backend>> opened(const SqliteOptions& options, bool keeps
 const AdapterKind& sqlite_adapter() {
   static const AdapterKind kKind = {
       "sqlite",
-      "rows of an SQLite database: a log, or one for each key",
+      "rows of an SQLite database: a log, or one row per key",
       "sqlite[:FILE]",
       {kReadsSetting,
        kKeepsSetting,
@@ -50,8 +50,7 @@ const AdapterKind& sqlite_adapter() {
        kProcessSetting,
        kDiskSetting,
        {"synchronous", "full|off|normal|extra", "what survives a power loss (PRAGMA synchronous)"},
-       {"journal", "wal|delete",
-        "the journal's kind (PRAGMA journal_mode); when absent, that of FILE"}},
+       {"journal", "wal|delete", "PRAGMA journal_mode; by default that of FILE"}},
       &make_sqlite_backend};
   return kKind;
 }

@@ -123,7 +123,8 @@ Result<std::optional<Entry>> SqliteSession::poll(std::string_view topic, Time de
     latest_.reset();
     if (code == SQLITE_DONE) return std::optional<Entry>();
     if (code == SQLITE_ROW) {
-      if (!entry) return Error(ErrorCode::kUndecodable, "the last row is none that we write");
+      if (!entry)
+        return Error(ErrorCode::kUndecodable, "the last row was not written by CausalCheck");
       return entry;
     }
     if (!is_busy(code) || !backoff.sleep(runtime_, deadline)) return read_error(reader_, code);
@@ -151,7 +152,8 @@ Result<std::vector<Delivered>> SqliteSession::next_rows(Time deadline) {
       position_ = *batch.back().entry.slot + run_.base + 1;
       return batch;
     }
-    if (malformed) return Error(ErrorCode::kUndecodable, "the next row is none that we write");
+    if (malformed)
+      return Error(ErrorCode::kUndecodable, "the next row was not written by CausalCheck");
     if (code == SQLITE_DONE) return batch;
     if (!is_busy(code) || !backoff.sleep(runtime_, deadline)) return read_error(reader_, code);
   }

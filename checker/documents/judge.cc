@@ -56,7 +56,7 @@ class Judge {
     if (!report_.findings.empty()) {
       report_.verdict = Verdict::kBreaks;
     } else if (history_.events.empty() || history_.events.back().act != Act::kQuiet) {
-      report_.why = "the history ends before all is quiet, so nobody had to agree";
+      report_.why = "the history ends before the final sync, so replicas did not have to agree";
     } else if (surviving_.none()) {
       report_.why = "nothing was written that had to last";
     } else {

@@ -33,7 +33,8 @@ std::string span(Position start, Position end) {
 
 std::string at_slot(const Operation& o, const History& history) {
   if (o.slot == kNoSlot) return {};
-  return (is_of_key_value_store(history) ? " at revision " : " at slot ") + std::to_string(o.slot);
+  return (is_of_key_value_store(history) ? " at revision " : " at offset ") +
+         std::to_string(o.slot);
 }
 
 /// What a client did to write, or to read, in the words of its kind of store.
@@ -173,12 +174,13 @@ std::string condition_of(const Operation& o, const History& history) {
 std::string answer_of(const Operation& o, const History& history) {
   const bool open = o.end == kNever;
   if (o.is_write() && !o.is_drain()) {
-    if (open) return "no answer";
+    if (open) return "no response";
     if (o.outcome == Outcome::kOk) return "acknowledged" + at_slot(o, history);
     return o.outcome == Outcome::kFail ? "failed" : "outcome unknown";
   }
   if (open || o.outcome == Outcome::kInfo) {
-    return (o.undecodable ? "an answer that cannot be decoded" : "no answer") + at_slot(o, history);
+    return (o.undecodable ? "a response that cannot be decoded" : "no response") +
+           at_slot(o, history);
   }
   if (o.outcome == Outcome::kFail) return "refused";
   return name(o.message, history) + (o.is_delete ? " (a delete)" : "") + at_slot(o, history);
@@ -225,11 +227,11 @@ std::string sentence(const Violation& v, const History& history) {
              (ops[0].is_write() ? "its own " + ops.message(0) + " was acknowledged there"
                                 : "it had " + observed(history) + ' ' + ops.message(0) + " there");
     case Reason::kFirstSlotsAgainstOrder:
-      return "in the log, " + ops.tie(ops.message(1), ops.message(0)) + ", lies in front of it";
+      return "in the log, " + ops.tie(ops.message(1), ops.message(0)) + ", comes before it";
     case Reason::kEffectWithoutCause:
       return effect_without_cause(v, ops);
     case Reason::kNoCommonOrder:
-      return "no one order of the topic agrees with what all receivers observed";
+      return "no single order of the topic agrees with what all receivers observed";
     case Reason::kRefutedByRecordedOrder:
       return ops.who(1) + " observed " + ops.message(0) + " before " + ops.message(1) +
              ", which was published earlier in the recorded order";
@@ -250,22 +252,22 @@ std::string sentence(const Violation& v, const History& history) {
              (ops[1].slot == ops[0].slot && ops[0].slot != kNoSlot ? " there"
                                                                    : ops.slot(1) + " instead");
     case Reason::kNeverDelivered:
-      return ops.who(1) + " reads " + ops.topic(0) + " and was never handed the acknowledged " +
+      return ops.who(1) + " reads " + ops.topic(0) + " and never received the acknowledged " +
              ops.message(0);
     case Reason::kSlotHeldTwoMessages:
       if (is_of_key_value_store(history)) {
         return "revision " + std::to_string(ops[1].slot) + " of key " + ops.key(1) +
                " had two values: " + ops.message(0) + " and " + ops.message(1);
       }
-      return "slot " + std::to_string(ops[1].slot) + " of " + ops.topic(1) +
+      return "offset " + std::to_string(ops[1].slot) + " of " + ops.topic(1) +
              " held two messages: " + ops.message(0) + " and " + ops.message(1);
     case Reason::kIdStoodForTwoMessages:
-      return "the id " + ops.message(0) + " stood for two messages";
+      return "the id " + ops.message(0) + " was used for two messages";
     case Reason::kHoleInLog:
-      return "the durable log of " + ops.topic(1) + " has a hole between slots " +
+      return "the durable log of " + ops.topic(1) + " has a gap between offsets " +
              std::to_string(ops[0].slot) + " and " + std::to_string(ops[1].slot);
     case Reason::kMessageInTwoSlots:
-      return ops.message(0) + " is in two slots, " + std::to_string(ops[0].slot) + " and " +
+      return ops.message(0) + " is at two offsets, " + std::to_string(ops[0].slot) + " and " +
              std::to_string(ops[1].slot) + ", though no retries were declared";
     case Reason::kFailedIsVisible:
       return ops.message(0) + " was reported as failed, yet " + ops.who(1) + " found it";
@@ -277,14 +279,14 @@ std::string sentence(const Violation& v, const History& history) {
       return ops.who(0) + " was given " + ops.message(0) + ", which no client of this run wrote";
     case Reason::kPayloadDiffers:
       return ops.who(1) + " was given " + ops.message(1) +
-             " with another payload than the one that was written";
+             " with a different payload from the one written";
     case Reason::kUndecodable:
       if (is_of_key_value_store(history)) {
         return (ops[0].is_drain() ? "the final read" : ops.who(0)) + " got a value from key " +
                ops.key(0) +
-               " that nobody put there, or that cannot be decoded, and no fault was at work";
+               " that nobody put there, or that cannot be decoded, and no fault was active";
       }
-      return ops.who(0) + " was given an answer that cannot be decoded, and no fault was at work";
+      return ops.who(0) + " got a response that cannot be decoded, and no fault was active";
     case Reason::kAgainstRealTime: {
       const std::string then = ops[1].message == kNothing ? ops.got_nothing(1)
                                : ops[1].is_write() ? ops.who(1) + ' ' + published(history) + ' ' +
@@ -331,8 +333,8 @@ std::string sentence(const Violation& v, const History& history) {
 
 std::string_view class_of(const Violation& v) {
   if (v.contradiction) return "contradiction: no order of these events is possible";
-  if (v.broken) return "refuted by the recorded order only: another order might do";
-  return "refuted by what the backend answered";
+  if (v.broken) return "refuted by the recorded order only: another order might satisfy it";
+  return "refuted by the backend's responses";
 }
 
 std::string because(const Clause& clause, const History& history) {
@@ -345,7 +347,7 @@ std::string because(const Clause& clause, const History& history) {
     case Principle::kSendBeforeReceive:
       return who + ' ' + observed(history) + ' ' + message_of(o, history);
     case Principle::kObservedOrder:
-      return who + " came to know them in this order";
+      return who + " saw them in this order";
   }
   return {};
 }
@@ -402,7 +404,7 @@ std::string copies_among(const std::vector<OperationIndex>& events, const Histor
   std::string text;
   for (const auto& [message, at] : slots) {
     if (message == kNothing || at.size() < 2) continue;
-    text += "  " + name(message, history) + " lies at slots";
+    text += "  " + name(message, history) + " is at offsets";
     for (const Slot slot : at) {
       text += (slot == *at.begin()    ? " "
                : slot == *at.rbegin() ? " and "
@@ -455,7 +457,7 @@ std::string restarted_among(const std::vector<OperationIndex>& shown, const Hist
     const Incarnation who = incarnation_of(history.clients[id]);
     if (who.number < 2) continue;
     lines += "  " + client(id, history) + " is " + visible(who.base) +
-             " after a restart, without what it knew\n";
+             " after a restart that lost its state\n";
   }
   return lines;
 }
@@ -471,7 +473,7 @@ std::string reconnected_among(std::vector<OperationIndex> shown, const History& 
     if (o.is_drain()) continue;
     const Operation* const before = std::exchange(previous[o.client], &o);
     if (before == nullptr || before->session == o.session) continue;
-    lines += "  " + client(o.client, history) + " reconnected in between " +
+    lines += "  " + client(o.client, history) + " reconnected between " +
              span(before->start, before->end) + " and " + span(o.start, o.end) +
              ": if the store needs a session token, the adapter has to carry it over\n";
   }
@@ -502,7 +504,7 @@ std::string explain(const Violation& v, const History& history, const std::strin
     add_clause(text, *v.broken, history);
     if (!v.chain.empty()) text += "  and contradicts:\n";
   } else if (!v.chain.empty()) {
-    text += "  the one happens before the other:\n";
+    text += "  the first happens before the second:\n";
   }
   for (const Clause& clause : v.chain) add_clause(text, clause, history);
   text += cycle_lines(v, history);
@@ -510,7 +512,7 @@ std::string explain(const Violation& v, const History& history, const std::strin
   text += installations_of(v, history) + restarted_among(evidence, history) +
           reconnected_among(evidence, history);
   const std::vector<std::string> faults = faults_at_work(v, evidence, history);
-  if (!faults.empty()) text += "  faults at work then:\n";
+  if (!faults.empty()) text += "  faults active at the time:\n";
   for (const std::string& fault : faults) text += "    " + fault + '\n';
   text += "  fingerprint " + fingerprint(v) + '\n';
   return text;
@@ -551,9 +553,9 @@ std::string how_often(const Judgement& j) {
     // What is judged of a run as a whole has no count of its own.
     return j.judged < j.broken
                ? "broken " + times(j.broken)
-               : std::to_string(j.broken) + " of " + std::to_string(j.judged) + " times judged";
+               : std::to_string(j.broken) + " of " + std::to_string(j.judged) + " times checked";
   }
-  return j.judged == 0 ? "nothing in this run could have broken it" : "judged " + times(j.judged);
+  return j.judged == 0 ? "nothing in this run could have broken it" : "checked " + times(j.judged);
 }
 
 std::string explain(const Report& report, const History& history) {

@@ -110,8 +110,8 @@ std::string key_sentence(const Violation& v, const History& history) {
              value_name(history.operations[v.operations[1]], history) + " on " + topic + ", and " +
              replica_name(last, history) + " saw them in the opposite order";
     default:
-      return "no one order of the writes explains all that " + told::client(last.client, history) +
-             " read, up to when " + access_text(last, history);
+      return "no single order of the writes explains all that " +
+             told::client(last.client, history) + " read, up to when " + access_text(last, history);
   }
 }
 

@@ -58,7 +58,7 @@ void judge_linearizability(const History& history, KeyedView view, Report& repor
     record_break(judgement, Guarantee::kRealTime,
                  register_violation(history, operations_of(*found.finding, view)));
   } else if (found.answer == keys::Answer::kHolds && retries == Retries::kAtLeastOnce) {
-    judgement.why = "without slots a second copy cannot be told from a stale read";
+    judgement.why = "without offsets, a duplicate cannot be distinguished from a stale read";
   } else {
     take_answer(found, "no read was called after a write had been acknowledged", judgement, report);
   }

@@ -36,7 +36,7 @@ struct KeyedView {
 };
 
 inline constexpr std::string_view kFeedHasNoKeys =
-    "a feed hands over old messages, so its reads are not reads of keys";
+    "a feed delivers old messages, so its reads are not reads of keys";
 
 /// The one conversion from History to KeyedHistory. Nothing for a feed: kFeedHasNoKeys.
 [[nodiscard]] std::optional<KeyedView> keyed_view(const History& history, KeyedViewOptions options);

@@ -126,7 +126,7 @@ ObservedOrder::Counted ObservedOrder::counted_for(OperationIndex read) const {
 
 std::string_view ObservedOrder::verdict_on(MessageId w, MessageId m, std::uint32_t event) const {
   if (symbol(w).number < symbol(m).number) return "";
-  if (is_copy_[event]) return ", a copy that came again";  // P3 is judged on first copies only
+  if (is_copy_[event]) return ", a duplicate";  // P3 is judged on first copies only
   if (grounding_ == Grounding::kInstrumentation || is_before(m, w)) return " is FALSE";
   return ", called the other way round";
 }

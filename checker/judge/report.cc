@@ -26,7 +26,7 @@ std::string failed_final_read(const History& history,
       const std::string node =
           line.node == 0 ? "" : " at node " + visible(history.nodes[line.node - 1]);
       return "the final read of " + visible(history.topics[line.topic]) + node +
-             " failed, so nobody knows what was lost there";
+             " failed, so lost writes there cannot be detected";
     }
   }
   return {};
@@ -54,28 +54,28 @@ std::string Checker::Impl::inapplicable(Guarantee id) const {
   const auto is_order = [](Guarantee g) {
     return std::find(kOrders.begin(), kOrders.end(), g) != kOrders.end();
   };
-  if (is_order(id) && some_conflicted_) return "one id stood for two messages";
+  if (is_order(id) && some_conflicted_) return "one id was used for two messages";
   if (is_of_documents(id)) return "it is a guarantee of sync engines";
   switch (id) {
     case Guarantee::kNoLostWrites:
       if (std::all_of(drained_.begin(), drained_.end(), [](const auto& d) { return d.empty(); })) {
-        return "nothing was drained";
+        return "there was no final read";
       }
       return {};
     case Guarantee::kReadYourWrites:
-      return feed_ ? "a feed need not hand back own messages" : "";
+      return feed_ ? "a feed need not deliver a client's own messages" : "";
     case Guarantee::kMonotonicReads:
-      return feed_ && !slots_ ? "a feed without slots" : "";
+      return feed_ && !slots_ ? "a feed without offsets" : "";
     case Guarantee::kVirtualSynchrony:
     case Guarantee::kDelivery:
       return feed_ ? "" : "latest reads may skip messages";
     case Guarantee::kIntegrity:
       return history_->payloads_checked ? "" : "the payloads carry no checksum of this run";
     case Guarantee::kRealTime:
-      return slots_ || !feed_ ? "" : "no slots to order by";
+      return slots_ || !feed_ ? "" : "no offsets to order by";
     case Guarantee::kTotal:
       if (!feed_ && !slots_ && declared.retries == Retries::kAtLeastOnce) {
-        return "a second copy cannot be told from a step back";
+        return "a duplicate cannot be distinguished from a stale read";
       }
       return {};
     default:
@@ -87,7 +87,7 @@ std::string Checker::Impl::tell(const Undecided& u) const {
   const Operation& read = op(u.read);
   return "client \"" + visible(history_->clients[read.client]) + "\" read \"" +
          visible(history_->messages[u.other]) + "\" after \"" + visible(history_->messages[u.one]) +
-         "\", both are at slot " + std::to_string(read.slot) +
+         "\", both are at offset " + std::to_string(read.slot) +
          ", and nothing else tells which one is newer";
 }
 
@@ -195,7 +195,7 @@ void Checker::Impl::judge_exercise(Report& report) const {
     report.why = doubt->text;
   } else if (report.cut_off) {
     report.verdict = Verdict::kUnknown;
-    report.why = "the run was cut off: it has a header and no drain";
+    report.why = "the run was cut off: it has a header but no final read";
   } else if (report.vacuous) {
     report.verdict = Verdict::kUnknown;
     report.why =

@@ -28,7 +28,7 @@ constexpr std::array kOfReads{Guarantee::kCausal, Guarantee::kReadYourWrites,
                               Guarantee::kMonotonicReads, Guarantee::kMonotonicWrites,
                               Guarantee::kWritesFollowReads};
 
-constexpr const char* kCircle = "transactions read from each other in a circle";
+constexpr const char* kCircle = "transactions read from each other in a cycle";
 
 constexpr const char* kTooManySessions = "there are too many sessions for so long a history";
 
@@ -117,7 +117,7 @@ class Judge {
         judgement = std::move(whole[id]);
       } else if (appends_.repeats && judgement.answer == Answer::kHolds) {
         judgement.why =
-            "lists with an element that was appended twice were judged by their last one";
+            "lists with an element that was appended twice were checked by their last one";
       }
     }
   }

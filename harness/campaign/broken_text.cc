@@ -45,7 +45,7 @@ BrokenGuarantee broken_text(const CampaignOptions& options, const CampaignResult
   }
   std::string& text = said.explanation;
   if (found != result.found.end()) text += note_lines(found->notes);
-  text += fmt::format("It broke in {} of {} judged; seed{} {}{}.\n", tally.runs_broken,
+  text += fmt::format("It broke in {} of {} checked; seed{} {}{}.\n", tally.runs_broken,
                       counted(tally.runs_judged, "run"), examples.seeds.size() == 1 ? "" : "s",
                       fmt::join(examples.seeds, ", "),
                       tally.runs_broken > examples.seeds.size() ? " and others" : "");

@@ -39,7 +39,7 @@ std::string CampaignSummary::why_not(Guarantee id) const {
   const GuaranteeTally& tally = (*this)[id];
   if (tally.answer() != Answer::kNotApplicable) return {};
   if (is_opt_in(id) && !tally.claimed) return std::string(kNotAskedFor);
-  if (runs == 0 || (runs == cut_off && tally.why_not.empty())) return "nothing was judged";
+  if (runs == 0 || (runs == cut_off && tally.why_not.empty())) return "nothing was checked";
   return tally.why_not.empty() ? "not claimed by the backend" : tally.why_not;
 }
 

@@ -39,7 +39,7 @@ std::string calls_against(CallType type, const CallOutcomes& c, std::uint32_t ma
     if (errors.calls > 0) return never + "; the first error: " + errors.first;
     if (c.refused.calls > 0) return never + "; the first refusal: " + c.refused.first;
     if (c.recovering.calls > 0) return never + "; the first error: " + c.recovering.first;
-    return never + ": a fault struck each of them";
+    return never + ": a fault hit each of them";
   }
   if (c.overdue.calls > 0) {
     return fmt::format(
@@ -119,7 +119,7 @@ CampaignVerdict judge_campaign(const CampaignSummary& summary, bool interleaves,
   };
   if (summary.runs == 0) return unknown("nothing ran");
   if (summary.contaminated + summary.cut_off > 0) {
-    return unknown(fmt::format("{} of {} runs could not be judged: {}",
+    return unknown(fmt::format("{} of {} runs could not be checked: {}",
                                summary.contaminated + summary.cut_off, summary.runs,
                                summary.first_problem));
   }
@@ -135,7 +135,7 @@ CampaignVerdict judge_campaign(const CampaignSummary& summary, bool interleaves,
   }
   if (!unarmed.empty()) {
     return unknown(
-        fmt::format("never armed in {}: {}; each run arms some of the faults, so make more",
+        fmt::format("never armed in {}: {}; each run enables only some faults, so increase --runs",
                     counted(summary.runs, "run"), listed(unarmed)));
   }
   const bool nothing_contended = summary.vacuous == summary.runs;
@@ -163,8 +163,7 @@ CampaignVerdict judge_campaign(const CampaignSummary& summary, bool interleaves,
                    advice_on_retries(summary, never));
   }
   if (never_inside) {
-    return unknown(
-        "the backend yields inside its operations, and no other client ever went on there");
+    return unknown("the backend yields inside its operations, and no other client ever ran there");
   }
   return {Verdict::kHolds, {}};
 }

@@ -149,10 +149,10 @@ CorpusReplay replay_entry(const CorpusEntry& entry, Worker& worker,
   if (!times) return {.text = "it does not run: " + times.error().text};
   CorpusReplay worst;
   worst.outcome = CorpusOutcome::kNotSeen;
-  worst.text = fmt::format(
-      "{}, and is kept; it was: {}",
-      *times > 1 ? fmt::format("did not fail in {} runs", *times) : "does not fail any more",
-      entry.sentence);
+  worst.text =
+      fmt::format("{}, and is kept; it was: {}",
+                  *times > 1 ? fmt::format("did not fail in {} runs", *times) : "no longer fails",
+                  entry.sentence);
   const auto rank = [](const CorpusReplay& one) {
     return std::pair(one.fails(), severity(one.outcome));
   };

@@ -28,7 +28,7 @@ void add_untested_failovers(const CampaignSummary& summary, FaultSet asked,
           ? "no leader was known, so faults hit nodes at random and no change was seen; give the "
             "adapter a findLeader method"
       : tally.at_leader == 0
-          ? "the leader never changed, since no long fault hit it; make more runs"
+          ? "the leader never changed, since no long fault hit it; increase --runs"
           : "the leader never changed. If this store elects leaders, declare a longer failover "
             "time";
   all.push_back({"failovers", std::string("failovers: ") + why});
@@ -61,7 +61,7 @@ void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& 
   add_untested_failovers(summary, asked, all);
   if (!(asked & kFaultsOfRequests).empty() && summary.reach.faults_above_adapter) {
     all.push_back({"adapter-retries",
-                   "retries in the adapter or its client library: requests and answers were lost "
+                   "retries in the adapter or its client library: requests and responses were lost "
                    "above them"});
   }
 }

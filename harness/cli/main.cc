@@ -62,9 +62,10 @@ std::string unexpected(const CLI::App& command, const std::vector<std::string>& 
       whole += ' ' + *word;
     }
     return "'" + first +
-           "' is a word too many. Quote the command: " + shell_word(mask_secrets(whole)) + ".";
+           "' is an unexpected argument. Quote the command: " + shell_word(mask_secrets(whole)) +
+           ".";
   }
-  return "'" + first + "' is a word too many.";
+  return "'" + first + "' is an unexpected argument.";
 }
 
 /// Where to look, after `program` was made of what was typed.
@@ -153,8 +154,8 @@ int run(int argc, const char* const* argv) {
   } catch (const CLI::ArgumentMismatch& error) {  // "--seed: 1 required N missing"
     const std::string_view text = error.what();
     const std::string option(text.substr(0, text.find(':')));
-    return end_with(refuse((option == text ? option : option + " takes a value, and one only") +
-                           ". " + see_help(program)));
+    return end_with(refuse((option == text ? option : option + " takes exactly one value") + ". " +
+                           see_help(program)));
   } catch (const CLI::ParseError& error) {
     // What is missing is often what was misspelt.
     const std::vector<CLI::App*> chosen = program.get_subcommands();
@@ -175,9 +176,9 @@ int main(int argc, char** argv) {
     return causalcheck::cli::run(argc, argv);
   } catch (const std::bad_alloc&) {
     using namespace causalcheck::cli;
-    const ExitCode code = refuse(
-        "there is not enough memory for this: take fewer topics, clients or events at a time",
-        ExitCode::kInternal);
+    const ExitCode code =
+        refuse("there is not enough memory for this: use fewer topics, clients or events",
+               ExitCode::kInternal);
     return static_cast<int>(finish_output(code));
   } catch (const std::exception& error) {
     using namespace causalcheck::cli;

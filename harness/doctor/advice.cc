@@ -31,7 +31,7 @@ std::string Advice::declare_lag(Time lag) const {
   const auto ms = ample(lag).count();
   switch (spoken_) {
     case Spoken::kExec:
-      return fmt::format("\"lag_ms\": {} to the answer to hello", ms);
+      return fmt::format("\"lag_ms\": {} to the response to hello", ms);
     case Spoken::kObjectStore:
       return fmt::format(
           "to the store: causalcheck::Time lag_max() const override {{ return "
@@ -51,13 +51,13 @@ std::string Advice::declare_claims(const GuaranteeSet& claims) const {
     if (!list.empty()) list += ", ";
     list += exec ? fmt::format("\"{}\"", to_string(id)) : enumerator(id);
   }
-  return exec ? fmt::format("\"claims\": [{}] to the answer to hello", list)
+  return exec ? fmt::format("\"claims\": [{}] to the response to hello", list)
               : fmt::format("to declare(): declared.promises.claims = {{{}}};", list);
 }
 
 std::string Advice::declare(std::string_view answer, std::string_view code) const {
   if (spoken_ == Spoken::kObjectStore) return {};
-  return speaks_exec() ? fmt::format("{} to the answer to hello", answer)
+  return speaks_exec() ? fmt::format("{} to the response to hello", answer)
                        : fmt::format("to declare(): {};", code);
 }
 

@@ -35,7 +35,7 @@ void expect_kept(ExaminedBackend& examined, Runtime& runtime, const std::vector<
   const std::vector<Entry> entries = examined.drain(runtime, "x", acknowledged);
   for (const Answered& one : all) {
     expect(one.error || shows(entries, one),
-           fmt::format("the commit of {} was acknowledged, and the drain does not show it",
+           fmt::format("the write of {} was acknowledged, but the final read does not show it",
                        one.payload));
   }
 }
@@ -45,10 +45,9 @@ void expect_no_denial(ExaminedBackend& examined, Runtime& runtime,
   const std::vector<Entry> entries = examined.drain(runtime);
   for (const Answered& one : all) {
     if (!one.error || outcome_of(one.error->code) != Outcome::kFail) continue;
-    expect(!shows(entries, one),
-           fmt::format("the commit of {} ended with {}, which says that it did not happen, and the "
-                       "drain shows it",
-                       one.payload, examined.said(*one.error)));
+    expect(!shows(entries, one), fmt::format("the write of {} ended with {}, which means that it "
+                                             "did not happen, but the final read shows it",
+                                             one.payload, examined.said(*one.error)));
   }
 }
 

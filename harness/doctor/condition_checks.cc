@@ -43,7 +43,7 @@ Committed replace(ExaminedBackend& examined, Client& client, std::string payload
                   const Entry* expected) {
   const Result<Ack> ack = commit_if(examined, client, payload, expected);
   expect(ack.has_value(),
-         fmt::format("{}'s commit of {} on condition {}, which was so, failed: {}", client.label(),
+         fmt::format("{}'s write of {} on condition {}, which was true, failed: {}", client.label(),
                      shown_payload(payload), condition_text(expected), examined.said(ack.error())));
   return {std::move(payload), ack->slot};
 }
@@ -69,7 +69,7 @@ template <class Look>
 void for_each_refused(ExaminedBackend& examined, Client& client, const Entry& replaced, Look look) {
   for (const Entry* const expected : {static_cast<const Entry*>(nullptr), &replaced}) {
     const std::string payload = expected == nullptr ? "B1" : "B2";
-    look(fmt::format("B's commit of {} on condition {}, where 'A2' was there,",
+    look(fmt::format("B's write of {} on condition {}, where 'A2' was there,",
                      shown_payload(payload), condition_text(expected)),
          commit_if(examined, client, payload, expected));
   }
@@ -101,7 +101,7 @@ void changes_nothing(ExaminedBackend& examined) {
     for_each_refused(examined, b, replaced, [](const std::string&, const Result<Ack>&) {});
     const std::optional<Entry> entry = b.read_until("A2");
     expect(entry && entry->payload == "A2",
-           "after two commits whose conditions were not met B read " + or_nothing(entry) +
+           "after two writes whose conditions were not met B read " + or_nothing(entry) +
                " where 'A2' was there");
     examined.expect_drained(runtime, commits);
   });
@@ -132,7 +132,7 @@ void conditional_race(ExaminedBackend& examined) {
         begins = (runtime.now() + std::chrono::milliseconds(1)).count();
       }
       while (begins == 0) {
-        expect(runtime.now() < until, "the others did not come to read 'first'");
+        expect(runtime.now() < until, "the other clients never read 'first'");
         runtime.sleep_until(runtime.now() + std::chrono::microseconds(100));
       }
       runtime.sleep_until(Time(begins));
@@ -175,7 +175,7 @@ void several(ExaminedBackend& examined) {
       }
       if (came == right) {
         expect(answer->front()->slot == y.slot && answer->back()->slot == x.slot,
-               "a read of several topics shows other slots than those that were acknowledged");
+               "a read of several topics shows different offsets from those acknowledged");
         return;
       }
       runtime.sleep_until(runtime.now() + std::chrono::milliseconds(2));
@@ -235,7 +235,7 @@ void steps_in_order(ExaminedBackend& examined) {
                        "{} and {}",
                        or_nothing(y), or_nothing(x)));
     expect(y->slot == written[0].slot && x->slot == written[1].slot,
-           "a transaction was told other slots than reads show");
+           "a transaction returned different offsets from those that reads show");
     if (!kinds.reads) return;
     const Time until = runtime.now() + examined.declared().lag_max + ExaminedBackend::kLate;
     std::string came;
@@ -298,36 +298,34 @@ void is_whole(ExaminedBackend& examined) {
 std::vector<DoctorCheck> condition_checks() {
   return {
       {"condition-met",
-       "a commit on condition succeeds when the topic holds what the client read, what it wrote "
-       "itself, or nothing, as it asked for",
-       "the condition is compared with something else than what reads and commits showed, or "
-       "nothing with an empty value",
+       "a conditional write succeeds when the expected value is there: one that the client read, "
+       "one that it wrote, or none",
+       "the condition is not compared with what reads and writes returned, or a missing value is "
+       "confused with an empty one",
        &met},
       {"condition-refused",
-       "a commit on condition is refused when the topic holds something else; that is an answer, "
-       "and the outcome is fail",
-       "the condition is not passed on, or the answer that it was not met is taken for success",
+       "a conditional write is refused, with the outcome fail, when another value is there",
+       "the condition is not passed on, or a failed condition is treated as success",
        &refused,
        nullptr,
        false,
-       {{}, "`if` of the request is not looked at, or the refusal is answered with `info`"}},
-      {"refusal-changes-nothing", "a commit that was refused leaves what was there",
-       "the value is written first and compared then", &changes_nothing},
+       {{}, "the request's `if` is ignored, or a refusal is reported as `info`"}},
+      {"refusal-changes-nothing", "a refused write leaves the value unchanged",
+       "the value is written before it is compared", &changes_nothing},
       {"condition-has-one-winner",
-       "of clients that all commit on condition that the same is there, one at most succeeds",
+       "of concurrent conditional writes that expect the same value, at most one succeeds",
        "comparing and writing are two steps (no transaction, no lock, no WHERE)",
        &conditional_race},
       {"reads-several",
-       "one request for several topics finds in each what a read of it alone would, in the order "
-       "in which they were asked for, and nothing where there is nothing",
-       "the answer is in the store's own order, or leaves out what is not there", &several},
+       "a batch read returns what single reads would, in the requested order, including missing "
+       "values",
+       "the response is in the store's own order, or omits missing values", &several},
       {"transaction-steps",
-       "a transaction writes each of its topics and finds in each what is there; the answers are "
+       "a transaction writes each of its topics and finds in each what is there; the results are "
        "in the order of its steps",
-       "the answers are in the store's own order, or a step is left out", &steps_in_order},
-      {"transaction-is-whole",
-       "what one transaction writes together, another one that reads it finds together",
-       "the steps are requests of their own, or the isolation level is too low", &is_whole},
+       "the results are in the store's own order, or a step is left out", &steps_in_order},
+      {"transaction-is-whole", "a transaction sees all of another transaction's writes, or none",
+       "the steps are separate requests, or the isolation level is too low", &is_whole},
   };
 }
 

@@ -65,7 +65,7 @@ CheckResult run_check(const DoctorCheck& check, const MakeBackend& make,
   // Checks of powers take it down themselves.
   if (!result.broke_down && check.has_power == nullptr) {
     if (const std::optional<std::string> why = examined->went_down()) {
-      failed("the backend went down by itself: " + *why);
+      failed("the backend went down without an injected fault: " + *why);
       result.broke_down = true;
     }
   }

@@ -40,15 +40,15 @@ void no_time_to_read(ExaminedBackend& examined) {
   if (!examined.declared().promises.claims.contains(Guarantee::kReadYourWrites)) {
     throw CheckSkipped{"it does not claim that a client reads its own writes: it may read nothing"};
   }
-  if (examined.is_feed()) throw CheckSkipped{"it is a feed: it may hand over nothing at any time"};
+  if (examined.is_feed()) throw CheckSkipped{"it is a feed: it may return nothing at any time"};
   examined.reset("no-time-to-read");
   examined.alone([&](Runtime& runtime) {
     Client a = examined.open(0, runtime);
     a.commit("A1");
     const auto answer = a.session().poll("x", runtime.now());
     expect(answer.has_error() || (*answer && (*answer)->payload == "A1"),
-           fmt::format("A1 was acknowledged, and then a poll of the same client without any time "
-                       "answered {}",
+           fmt::format("A1 was acknowledged, and then the same client's read with an expired "
+                       "deadline returned {}",
                        answer.has_error() || !*answer ? "nothing" : describe(**answer)));
     const std::optional<Entry> entry = a.open().read_until("A1");
     expect(entry && entry->payload == "A1", fmt::format("after that the next session read {}",
@@ -136,7 +136,7 @@ std::string_view name_of(Outcome outcome) {
 void injected_errors(ExaminedBackend& examined) {
   auto* backed = powers_of(examined.inner()).store;
   if (backed == nullptr) {
-    throw CheckSkipped{"it is not made of an object store, so that no error can be put below it"};
+    throw CheckSkipped{"it is not built on an object store, so no storage error can be injected"};
   }
   FailingStore failing(backed->store());
   backed->use_store(&failing);
@@ -157,21 +157,21 @@ void injected_errors(ExaminedBackend& examined) {
           failing.fail_next(FailingStore::Call::kCreate, code, applied);
           all.push_back(try_commit(a, "A1", std::chrono::seconds(20)));
           const Outcome said = all.back().error ? outcome_of(all.back().error->code) : Outcome::kOk;
-          expect(said == outcome_of(code), fmt::format("{}: the commit ended {}, and not {}", what,
+          expect(said == outcome_of(code), fmt::format("{}: the write ended {}, and not {}", what,
                                                        name_of(said), name_of(outcome_of(code))));
           a.open();
           all.push_back(try_commit(a, "A2", std::chrono::seconds(20)));
-          expect(!all.back().error, what + ": the next session's commit failed as well");
+          expect(!all.back().error, what + ": the next session's write failed as well");
           if (!examined.is_feed()) {
             failing.fail_next(FailingStore::Call::kGet, code, false);
             // What cannot be decoded may be passed when something newer can.
             const auto answer = a.session().poll("x", a.soon());
             expect(answer.has_error() || (*answer && (*answer)->payload == "A2"),
-                   fmt::format("{} from the store: the poll answered {}", to_string(code),
+                   fmt::format("{} from the store: the read returned {}", to_string(code),
                                answer.has_error() || !*answer ? "nothing" : describe(**answer)));
             const std::optional<Entry> entry = a.open().read_until("A2");
             expect(entry && entry->payload == "A2",
-                   fmt::format("after a failed poll the next one read {}",
+                   fmt::format("after a failed read the next one read {}",
                                entry ? describe(*entry) : "nothing"));
           }
         }
@@ -187,30 +187,29 @@ void injected_errors(ExaminedBackend& examined) {
 std::vector<DoctorCheck> error_checks() {
   return {
       {"no-time-no-lie",
-       "a commit whose deadline has come says what is true: ok and it is there, fail (kRejected, "
-       "kUnavailable) and it is not, or info: that nobody knows",
-       "the deadline is looked at after the request was sent, and answered with kRejected or "
+       "a write past its deadline reports its true outcome: ok if it took effect, fail (kRejected, "
+       "kUnavailable) if it did not, or info if that is unknown",
+       "the deadline is checked after the request was sent, and reported as kRejected or "
        "kUnavailable",
        &no_time,
        nullptr,
        false,
-       {"a commit whose deadline has come says what is true: ok and it is there, fail and it is "
-        "not, or info: that nobody knows",
-        "the deadline is looked at after the request was sent, and answered with fail"}},
+       {"a write past its deadline reports its true outcome: ok if it took effect, fail if it did "
+        "not, or info if that is unknown",
+        "the deadline is checked after the request was sent, and reported as fail"}},
       {"no-time-to-read",
-       "a poll whose deadline has come answers what is there, or an error, and never that there is "
-       "nothing",
-       "a time-out is reported as an empty answer", &no_time_to_read},
+       "a read past its deadline returns the value or an error, never an empty result",
+       "a timeout is reported as an empty result", &no_time_to_read},
       {"short-deadlines",
-       "commits that race with hardly any time say what is true, as the drain then shows",
-       "a time-out is reported as kRejected or kUnavailable, or as an acknowledgement",
+       "concurrent writes with very short deadlines report outcomes that agree with the final read",
+       "a timeout is reported as kRejected or kUnavailable, or as an acknowledgement",
        &short_deadlines,
        nullptr,
        false,
-       {{}, "a time-out is reported as fail, or as ok"}},
+       {{}, "a timeout is reported as fail, or as ok"}},
       {"injected-errors",
-       "every error that the store can give comes out as the outcome it stands for: fail for "
-       "kRejected and kUnavailable, info for all others",
+       "every storage error maps to the right outcome: fail for kRejected and kUnavailable, info "
+       "for all others",
        "a catch-all that turns every error into one; a silent retry", &injected_errors},
   };
 }

@@ -35,7 +35,7 @@ std::string shown_payload(std::string_view payload) {
   Entry entry;
   entry.payload = std::string(payload);
   std::string text = describe(entry);
-  text.resize(text.rfind(" at slot"));
+  text.resize(text.rfind(" at offset"));
   return fmt::format("{} ({} byte{})", text, payload.size(), payload.size() == 1 ? "" : "s");
 }
 
@@ -82,7 +82,7 @@ ExaminedBackend::Client& ExaminedBackend::Client::open(const ResumeToken* resume
 
 Committed ExaminedBackend::Client::commit(std::string payload, std::string_view topic) {
   const Result<Ack> ack = session_->commit({topic, payload, false}, soon());
-  expect_done(ack, fmt::format("{}'s commit of {} failed: {}", label(), shown_payload(payload),
+  expect_done(ack, fmt::format("{}'s write of {} failed: {}", label(), shown_payload(payload),
                                examined_.said(ack.error())));
   return {std::move(payload), ack->slot};
 }
@@ -93,7 +93,7 @@ std::optional<Entry> ExaminedBackend::Client::read(std::string_view topic) {
     return read_feed(topic, std::chrono::milliseconds(examined_.on_threads() ? 200 : 2000));
   }
   const auto answer = session_->poll(topic, soon());
-  expect_done(answer, fmt::format("{}'s poll failed: {}", label(), examined_.said(answer.error())));
+  expect_done(answer, fmt::format("{}'s read failed: {}", label(), examined_.said(answer.error())));
   return *answer;
 }
 
@@ -101,11 +101,10 @@ std::optional<Entry> ExaminedBackend::Client::read_feed(std::string_view topic, 
   const std::vector<Delivered> all = receive(patience);
   if (all.empty()) return std::nullopt;
   if (all.size() > 1) {
-    throw CheckFailed{fmt::format("{} was handed {} messages where one was new: {}, then {}",
-                                  label(), all.size(), describe(all[0].entry),
-                                  describe(all[1].entry))};
+    throw CheckFailed{fmt::format("{} received {} messages where one was new: {}, then {}", label(),
+                                  all.size(), describe(all[0].entry), describe(all[1].entry))};
   }
-  expect(all[0].topic == topic, fmt::format("{} was handed a message of topic '{}', not of '{}'",
+  expect(all[0].topic == topic, fmt::format("{} received a message of topic '{}', not of '{}'",
                                             label(), all[0].topic, topic));
   return all[0].entry;
 }
@@ -197,7 +196,7 @@ std::optional<std::string> ExaminedBackend::went_down() const {
 
 void ExaminedBackend::skip_if_group() const {
   if (dynamic_cast<const ViewReporter*>(inner_.get()) == nullptr) return;
-  throw CheckSkipped{"a member of a group is owed the messages of its own views alone"};
+  throw CheckSkipped{"a group member need only receive the messages of its own views"};
 }
 
 std::unique_ptr<Backend> ExaminedBackend::release() {
@@ -281,8 +280,8 @@ std::vector<Entry> ExaminedBackend::drain(Runtime& runtime, std::string_view top
                                                      : backend_->drain(topic, node, runtime);
         },
         [&](const std::vector<Entry>& listed) { return writes.are_in(listed); });
-    expect_done(answer, fmt::format("draining topic '{}' at node '{}' failed: {}", topic, node,
-                                    said(answer.error())));
+    expect_done(answer, fmt::format("the final read of topic '{}' at node '{}' failed: {}", topic,
+                                    node, said(answer.error())));
     entries = *std::move(answer);
   }
   return entries;
@@ -296,12 +295,13 @@ void ExaminedBackend::expect_drained(Runtime& runtime, std::vector<Committed> co
   if (!has_slots() && !is_feed()) {
     // It shows what survived, which the checker judges.
     expect(commits.empty() || !entries.empty(),
-           fmt::format("the drain of topic '{}' is empty after {} commits", topic, commits.size()));
+           fmt::format("the final read of topic '{}' is empty after {} writes", topic,
+                       commits.size()));
     return;
   }
   std::vector<Committed> drained;
   for (const Entry& entry : entries) {
-    expect(!entry.unreadable, "the drain has an unreadable entry: " + describe(entry));
+    expect(!entry.unreadable, "the final read has an unreadable entry: " + describe(entry));
     drained.push_back({entry.payload, entry.slot});
   }
   const auto before = [](const Committed& a, const Committed& b) {
@@ -313,26 +313,28 @@ void ExaminedBackend::expect_drained(Runtime& runtime, std::vector<Committed> co
     if (drained.size() > 1) drained.erase(drained.begin(), drained.end() - 1);
   }
   if (commits.size() > 1 && drained.size() == 1 && drained[0] == commits.back()) {
-    throw CheckFailed{fmt::format("the drain of topic '{}' shows the newest of {} messages alone",
-                                  topic, commits.size()),
-                      false, advice_->declare_latest()};
+    throw CheckFailed{
+        fmt::format("the final read of topic '{}' shows only the newest of {} messages", topic,
+                    commits.size()),
+        false, advice_->declare_latest()};
   }
   // Without slots there is no order to hold it to.
   if (!has_slots()) std::sort(drained.begin(), drained.end(), before);
   const auto text = [](const Committed& one) {
-    return shown_payload(one.payload) + (one.slot ? fmt::format(" at slot {}", *one.slot) : "");
+    return shown_payload(one.payload) + (one.slot ? fmt::format(" at offset {}", *one.slot) : "");
   };
   for (std::size_t i = 0; i < std::min(commits.size(), drained.size()); ++i) {
     expect(drained[i] == commits[i],
-           fmt::format("the drain of topic '{}' shows {} where {} was acknowledged", topic,
+           fmt::format("the final read of topic '{}' shows {} where {} was acknowledged", topic,
                        text(drained[i]), text(commits[i])));
   }
   if (drained.size() == commits.size()) return;
   const bool is_missing = drained.size() < commits.size();
-  throw CheckFailed{fmt::format(
-      "the drain of topic '{}' shows {} messages, {} were acknowledged; the first one {} is {}",
-      topic, drained.size(), commits.size(), is_missing ? "missing" : "too many",
-      text(is_missing ? commits[drained.size()] : drained[commits.size()]))};
+  throw CheckFailed{
+      fmt::format("the final read of topic '{}' shows {} messages, {} were acknowledged; the first "
+                  "one {} is {}",
+                  topic, drained.size(), commits.size(), is_missing ? "missing" : "too many",
+                  text(is_missing ? commits[drained.size()] : drained[commits.size()]))};
 }
 
 void ExaminedBackend::expect_no_misuse() const {

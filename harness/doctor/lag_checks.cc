@@ -81,7 +81,7 @@ void feeds_in_time(ExaminedBackend& examined, Runtime& runtime) {
   const Time waited = std::max({CascadeTimes{}.final_receive_wait, examined.declared().lag_max,
                                 kCommitsLong * commits[kRounds / 2]});
   if (took[kRounds / 2] <= waited) return;
-  late(examined, "most messages were handed to a reader only", took.back());
+  late(examined, "most messages reached a reader only", took.back());
 }
 
 void shows_in_time(ExaminedBackend& examined) {

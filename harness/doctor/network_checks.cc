@@ -46,7 +46,7 @@ StreamFault cutting_after(std::uint64_t bytes, Ending ending) {
 constexpr Trouble kTroubles[] = {
     {"connections reset and new ones refused",
      [](ClientLinks& links, const std::string& client) { links.turn(client, LinkState::kDown); }},
-    {"connections that lead nowhere",
+    {"half-open connections",
      [](ClientLinks& links, const std::string& client) {
        links.turn(client, LinkState::kHalfOpen);
      }},
@@ -54,15 +54,15 @@ constexpr Trouble kTroubles[] = {
      [](ClientLinks& links, const std::string& client) {
        strike(links, client, Direction::kRequests, swallowing());
      }},
-    {"answers thrown away",
+    {"responses dropped",
      [](ClientLinks& links, const std::string& client) {
        strike(links, client, Direction::kAnswers, swallowing());
      }},
-    {"the connection reset before the answer",
+    {"the connection reset before the response",
      [](ClientLinks& links, const std::string& client) {
        strike(links, client, Direction::kAnswers, cutting_after(0, Ending::kReset));
      }},
-    {"the connection closed within the answer",
+    {"the connection closed during the response",
      [](ClientLinks& links, const std::string& client) {
        strike(links, client, Direction::kAnswers, cutting_after(3, Ending::kClose));
      }},
@@ -81,7 +81,7 @@ void expect_no_empty_answer(ExaminedBackend& examined, Client& client, const Tro
   if (!examined.declared().promises.offers.contains(Guarantee::kReadYourWrites)) return;
   const auto answer = client.session().poll("x", client.runtime().now() + kPatience);
   expect(answer.has_error() || answer->has_value(),
-         fmt::format("with {} a poll answered that there is nothing, and A1 had been acknowledged",
+         fmt::format("with {} a read returned nothing, although A1 had been acknowledged",
                      trouble.what));
 }
 
@@ -93,8 +93,8 @@ void under(ExaminedBackend& examined, ClientLinks& links, const Trouble& trouble
       a.commit("A1");
       all.push_back({"A1", std::nullopt});
       expect(links.effects(a.label()).connections > 0,
-             "a commit was acknowledged, and none of its client's connections goes the way that "
-             "use_routes says");
+             "a write was acknowledged, but none of its client's connections uses the route from "
+             "use_routes");
       trouble.begin(links, a.label());
       all.push_back(try_commit(a, "A2", kPatience));
       // After a commit of unknown outcome the harness opens a new session, if that is possible.
@@ -130,8 +130,8 @@ void network_errors(ExaminedBackend& examined) {
   if (proxied == nullptr || !examined.on_threads()) {
     throw CheckSkipped{
         examined.advice().speaks_exec()
-            ? "nothing of ours is between your program and its store; `causalcheck proxy` can be"
-            : "it does not say how it reaches a server, so that we cannot come in between (Proxied "
+            ? "CausalCheck is not between your program and its store; put `causalcheck proxy` there"
+            : "it does not declare how it reaches a server, so no proxy can be inserted (Proxied "
               "in harness/faults/proxied.h)"};
   }
   for (const Trouble& trouble : kTroubles) {
@@ -147,8 +147,8 @@ void network_errors(ExaminedBackend& examined) {
 std::vector<DoctorCheck> network_checks() {
   return {
       {"network-errors",
-       "whatever befalls the connection to its server, a commit says what is true, a poll never "
-       "that there is nothing, and a new session works",
+       "under any connection fault, a write reports its true outcome, a read is never falsely "
+       "empty, and a new session works",
        "a lost connection is reported as kRejected or kUnavailable though the request had been "
        "sent; the client library sends it again by itself; a broken connection is kept",
        &network_errors},

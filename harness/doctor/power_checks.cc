@@ -32,10 +32,10 @@ void expect_alive(ExaminedBackend& examined, Runtime& runtime, std::string_view 
     const std::vector<Entry> entries = examined.drain(runtime, "x", {payload});
     expect(std::any_of(entries.begin(), entries.end(),
                        [&](const Entry& e) { return e.payload == payload; }),
-           fmt::format("what was acknowledged after {} is not there at the drain", after));
+           fmt::format("what was acknowledged after {} is missing from the final read", after));
     return;
   }
-  throw CheckFailed{fmt::format("after {} three sessions could not commit", after)};
+  throw CheckFailed{fmt::format("after {} three sessions could not write", after)};
 }
 
 /// The one stop of a check may strike the opening of a session, too.
@@ -101,7 +101,7 @@ void strikes(ExaminedBackend& examined, std::string_view name, const Stop& stop)
   if (felt) return;
   if (!was_in_flight) {
     throw CheckSkipped{
-        fmt::format("no commit was in flight at any {}: nothing can be seen of it", name)};
+        fmt::format("no write was in flight at any {}, so it had no visible effect", name)};
   }
   // KeyValueBackend and ObjectLog switch clients between two calls of their store.
   Backend& backend = examined.inner();
@@ -110,10 +110,8 @@ void strikes(ExaminedBackend& examined, std::string_view name, const Stop& stop)
   if (!strikes_itself || powers_of(backend).folder != nullptr) {
     throw CheckSkipped{fmt::format("no call of the store was interrupted by any {}", name)};
   }
-  throw CheckFailed{
-      fmt::format("{} times a {} struck commits in flight, and every one of them was "
-                  "acknowledged all the same",
-                  tries, name)};
+  throw CheckFailed{fmt::format(
+      "{} times a {} hit writes in flight, but every one of them was acknowledged", tries, name)};
 }
 
 /// Only the harness can stop all nodes at once, and then no fault is the adapter's work.
@@ -135,7 +133,7 @@ void crash(ExaminedBackend& examined) {
 void power_loss(ExaminedBackend& examined) {
   skip_for_cluster_file(examined);
   auto* power = powers_of(examined.inner()).power;
-  if (power == nullptr) throw CheckSkipped{"it offers no loss of power"};
+  if (power == nullptr) throw CheckSkipped{"it offers no power loss"};
   if (powers_of(examined.inner()).folder != nullptr) {
     throw CheckSkipped{"the harness cuts the power itself; test it with --faults power-loss"};
   }
@@ -168,7 +166,7 @@ void pause(ExaminedBackend& examined) {
       answered.push_back(try_commit(a, "A2", std::chrono::milliseconds(200)));
       for_all(examined, "the resume", [&](std::string_view node) { return power->resume(node); });
       expect(answered.back().error.has_value(),
-             "a commit was acknowledged while every node was paused");
+             "a write was acknowledged while every node was paused");
     }
     // What landed late after all has done so when this commit is acknowledged.
     expect_alive(examined, runtime, "the pause");
@@ -206,7 +204,7 @@ void partition(ExaminedBackend& examined) {
         must(power->heal(cut), "healing");
       }
       expect(!acknowledged || lacking,
-             fmt::format("with node '{}' cut off a commit was acknowledged and reached every node",
+             fmt::format("with node '{}' cut off a write was acknowledged and reached every node",
                          cut));
       expect_alive(examined, runtime, fmt::format("node '{}' was cut off and healed", cut));
     });
@@ -224,8 +222,8 @@ bool has(const Backend& backend) {
 std::vector<DoctorCheck> power_checks() {
   return {
       {"crash-kills",
-       "a crash is felt by commits in flight, what is then said not to have happened did not, and "
-       "the backend works again after it",
+       "a crash interrupts writes in flight, those reported as failed have no effect, and the "
+       "backend recovers",
        "crash_and_restart does nothing, a wrapper retries what was lost, or a lost connection is "
        "reported as kRejected or kUnavailable",
        &crash,
@@ -236,15 +234,17 @@ std::vector<DoctorCheck> power_checks() {
         "as "
         "fail"}},
       {"power-loss-kills",
-       "a loss of power is felt by commits in flight, what is then said not to have happened did "
-       "not, and the backend works again after it",
+       "a power loss interrupts writes in flight, those reported as failed have no effect, and the "
+       "backend recovers",
        "lose_power does nothing, or a wrapper retries what was lost", &power_loss,
        &has<&FaultPowers::power>},
-      {"pause-pauses", "nothing is acknowledged while every node is paused, and all goes on after",
+      {"pause-pauses",
+       "nothing is acknowledged while every node is paused, and the store resumes afterwards",
        "the wrong process is stopped (a shell and not its child), or a proxy answers", &pause,
        &has<&FaultPowers::pause>},
       {"partition-cuts",
-       "what is committed while a node is cut off does not reach every node, and all goes on after",
+       "a write made while a node is cut off does not reach every node, and the store resumes "
+       "afterwards",
        "one direction only is cut, or connections that were open stay", &partition,
        &has<&FaultPowers::partition>},
   };

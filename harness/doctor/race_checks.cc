@@ -30,15 +30,15 @@ void racing_commits(ExaminedBackend& examined) {
       for (std::size_t i = 0; i < of_one.size(); ++i) {
         for (const Committed& other : all) {
           expect(!examined.has_slots() || other.slot != of_one[i].slot,
-                 fmt::format("{} and {} were both acknowledged at slot {}: two winners",
+                 fmt::format("{} and {} were both acknowledged at offset {}: two winners",
                              other.payload, of_one[i].payload, of_one[i].slot.value_or(-1)));
         }
         all.push_back(of_one[i]);
-        expect(
-            !examined.has_slots() || i == 0 || of_one[i].slot > of_one[i - 1].slot,
-            fmt::format("{} got slot {}, and its author's {} before it slot {}", of_one[i].payload,
-                        of_one[i].slot.value_or(-1), of_one[i == 0 ? 0 : i - 1].payload,
-                        of_one[i == 0 ? 0 : i - 1].slot.value_or(-1)));
+        expect(!examined.has_slots() || i == 0 || of_one[i].slot > of_one[i - 1].slot,
+               fmt::format("{} got offset {}, and its author's {} before it offset {}",
+                           of_one[i].payload, of_one[i].slot.value_or(-1),
+                           of_one[i == 0 ? 0 : i - 1].payload,
+                           of_one[i == 0 ? 0 : i - 1].slot.value_or(-1)));
       }
     }
     examined.alone([&](Runtime& runtime) { examined.expect_drained(runtime, all); });
@@ -46,13 +46,14 @@ void racing_commits(ExaminedBackend& examined) {
     const auto [low, high] = std::minmax_element(
         all.begin(), all.end(), [](const auto& a, const auto& b) { return a.slot < b.slot; });
     expect(*high->slot - *low->slot + 1 == static_cast<Slot>(all.size()),
-           fmt::format("{} commits fill the slots {} to {}: there are holes", all.size(),
+           fmt::format("{} writes span the offsets {} to {}: there are gaps", all.size(),
                        *low->slot, *high->slot));
   }
 }
 
 void interleaves(ExaminedBackend& examined) {
-  if (!examined.declared().interleaves) throw CheckSkipped{"it does not say that it interleaves"};
+  if (!examined.declared().interleaves)
+    throw CheckSkipped{"it does not declare that it interleaves"};
   if (examined.on_threads()) throw CheckSkipped{"what threads do inside a call is not seen"};
   DeterministicScheduler& scheduler = examined.scheduler();
   std::uint64_t switches = 0;
@@ -72,16 +73,16 @@ void interleaves(ExaminedBackend& examined) {
     });
     switches += scheduler.switches_inside();
   }
-  expect(switches > 0, fmt::format("no client was ever let on inside an operation of another one, "
-                                   "in {} races of two",
-                                   ExaminedBackend::kSeeds));
+  expect(switches > 0,
+         fmt::format("no client ever ran inside another client's operation, in {} races of two",
+                     ExaminedBackend::kSeeds));
 }
 
 void never_back(ExaminedBackend& examined) {
   const GuaranteeSet& claims = examined.declared().promises.claims;
   if (examined.is_feed() || !examined.has_slots() || !claims.contains(Guarantee::kReadYourWrites) ||
       !claims.contains(Guarantee::kMonotonicReads)) {
-    throw CheckSkipped{"it is a feed, has no slots, or does not claim so"};
+    throw CheckSkipped{"it is a feed, has no offsets, or does not claim so"};
   }
   for (std::uint64_t seed = 0; seed < ExaminedBackend::kSeeds; ++seed) {
     examined.reset("readers-" + std::to_string(seed));
@@ -92,7 +93,7 @@ void never_back(ExaminedBackend& examined) {
         for (int k = 0; k < 2; ++k) {
           const std::optional<Entry> entry = client.read();
           expect(entry && entry->slot >= known,
-                 fmt::format("{}, which had written or read slot {}, read {}", client.label(),
+                 fmt::format("{}, which had written or read offset {}, read {}", client.label(),
                              known, entry ? describe(*entry) : "nothing"));
           known = *entry->slot;
         }
@@ -102,7 +103,7 @@ void never_back(ExaminedBackend& examined) {
 }
 
 void feed_is_complete(ExaminedBackend& examined) {
-  if (!examined.is_feed()) throw CheckSkipped{"it is no feed"};
+  if (!examined.is_feed()) throw CheckSkipped{"it is not a feed"};
   examined.skip_if_group();
   for (std::uint64_t seed = 0; seed < ExaminedBackend::kSeeds; ++seed) {
     examined.reset("feed-" + std::to_string(seed), {"x"});
@@ -115,7 +116,7 @@ void feed_is_complete(ExaminedBackend& examined) {
       }
       while (handed[id].size() < 6) {
         const std::vector<Delivered> some = client.receive(std::chrono::seconds(20));
-        expect(!some.empty(), fmt::format("{} was handed {} of 6 messages, and then nothing more",
+        expect(!some.empty(), fmt::format("{} received {} of 6 messages, and then nothing more",
                                           client.label(), handed[id].size()));
         for (const Delivered& one : some) handed[id].push_back(one.entry.payload);
       }
@@ -131,8 +132,8 @@ void feed_is_complete(ExaminedBackend& examined) {
     for (std::uint32_t id = 2; id < kRacers; ++id) {
       if (!in_order) std::sort(handed[id].begin(), handed[id].end());
       expect(handed[id] == durable,
-             fmt::format("{} was not handed what the drain shows{}: {} messages and {}, the first "
-                         "{} and {}",
+             fmt::format("{} did not receive what the final read shows{}: {} messages and {}, the "
+                         "first {} and {}",
                          client_label(id), in_order ? ", in its order" : "", handed[id].size(),
                          durable.size(), handed[id].empty() ? "none" : handed[id].front(),
                          durable.empty() ? "none" : durable.front()));
@@ -142,10 +143,10 @@ void feed_is_complete(ExaminedBackend& examined) {
 
 void pipeline(ExaminedBackend& examined) {
   if (examined.declared().concurrency != Concurrency::kPipelined) {
-    throw CheckSkipped{"it does not declare that its sessions take several commits at once"};
+    throw CheckSkipped{"it does not declare that its sessions take several writes at once"};
   }
   if (!examined.has_slots() || examined.on_threads()) {
-    throw CheckSkipped{"it has no slots, or the order of calls of threads is not known"};
+    throw CheckSkipped{"it has no offsets, or the order of calls of threads is not known"};
   }
   for (std::uint64_t seed = 0; seed < ExaminedBackend::kSeeds; ++seed) {
     examined.reset("pipeline-" + std::to_string(seed));
@@ -159,9 +160,9 @@ void pipeline(ExaminedBackend& examined) {
     });
     for (std::size_t i = 1; i < called.size(); ++i) {
       expect(called[i - 1].slot < called[i].slot,
-             fmt::format("the commit called as number {} got slot {}, and the one before it slot "
-                         "{}",
-                         i + 1, *called[i].slot, *called[i - 1].slot));
+             fmt::format(
+                 "the write called as number {} got offset {}, and the one before it offset {}",
+                 i + 1, *called[i].slot, *called[i - 1].slot));
     }
   }
 }
@@ -173,7 +174,7 @@ std::string transcript(ExaminedBackend& examined, const std::string& run) {
     client.open();
     for (int i = 0; i < 2; ++i) {
       const Committed done = client.commit("m", id == 2 ? "y" : "x");
-      lines += fmt::format("{} wrote slot {}\n", client.label(), done.slot.value_or(-1));
+      lines += fmt::format("{} wrote offset {}\n", client.label(), done.slot.value_or(-1));
       std::string seen;
       if (examined.is_feed()) {
         for (const Delivered& one : client.receive(std::chrono::seconds(20))) {
@@ -209,23 +210,24 @@ void one_seed_one_run(ExaminedBackend& examined) {
 std::vector<DoctorCheck> race_checks() {
   return {
       {"racing-commits",
-       "of commits that race for a slot exactly one wins it: each acknowledged commit has a slot "
-       "of its own, over several sessions, and the drain shows all of them",
-       "looking for a free slot and taking it are two steps; the condition of the create is "
+       "concurrent writes from several sessions get distinct offsets, and the final read shows all "
+       "that were acknowledged",
+       "looking for a free offset and taking it are two steps; the condition of the create is "
        "ignored",
        &racing_commits},
-      {"interleaves", "a backend that declares `interleaves` lets others on inside its operations",
-       "no Runtime::yield between the steps of commit and poll", &interleaves},
+      {"interleaves",
+       "a backend that declares `interleaves` lets other clients run inside its operations",
+       "no Runtime::yield between the steps of `commit` and `poll`", &interleaves},
       {"readers-never-go-back",
-       "while others write nobody reads behind what it read or wrote before",
+       "during concurrent writes, no client reads something older than it has read or written",
        "reads are served by a replica or a cache that lags", &never_back},
-      {"feed-is-complete", "everything that was committed is handed to every reader, once",
-       "the cursor is moved past a slot that was taken and not written yet", &feed_is_complete},
-      {"pipeline-keeps-order", "pipelined commits of a session take effect in the order of calls",
-       "each commit goes its own way to the store and nothing keeps them in line", &pipeline},
+      {"feed-is-complete", "every write is delivered to every reader exactly once",
+       "the cursor is moved past an offset that was taken and not written yet", &feed_is_complete},
+      {"pipeline-keeps-order", "pipelined writes of a session take effect in the order of calls",
+       "the writes are sent independently, and nothing keeps them in order", &pipeline},
       {"one-seed-one-run",
        "the same choices give the same run again, after a reset and on a new backend",
-       "time, chance or the order of a hash table that does not come from the Runtime",
+       "time, randomness or hash-table order that does not come from the Runtime",
        &one_seed_one_run},
   };
 }

@@ -64,7 +64,7 @@ void two_backends(ExaminedBackend& examined) {
       const auto there = other->open({0, "A", 1}, runtime, nullptr);
       expect(there.has_value(), "opening a session of a second backend failed");
       const Result<Ack> ack = (*there)->commit({"x", "B1", false}, here.soon());
-      expect(ack.has_value(), "a commit to a second backend failed: " + examined.said(ack.error()));
+      expect(ack.has_value(), "a write to a second backend failed: " + examined.said(ack.error()));
     }
     examined.expect_drained(runtime, {done});
     reset_other("other-2");
@@ -84,7 +84,7 @@ void reconnect(ExaminedBackend& examined) {
     a.open(&token);
     if (examined.is_feed()) {
       const std::optional<Entry> after = a.read();
-      expect(!after, "with its resume token A was handed again " + or_nothing(after));
+      expect(!after, "with its resume token A received again " + or_nothing(after));
     } else {
       const std::optional<Entry> after = a.read_until("B1");
       expect(after && after->payload == "B1",
@@ -127,10 +127,9 @@ void no_blocking(ExaminedBackend& examined) {
     ++commits;
     std::uint32_t waits = 0;
     while (commits < 2) {
-      expect(++waits < 100'000,
-             fmt::format("{} was done, and the other client's commits did not come "
-                         "to an end while {}'s session was open",
-                         client.label(), client.label()));
+      expect(++waits < 100'000, fmt::format("{} was done, and the other client's writes did not "
+                                            "finish while {}'s session was open",
+                                            client.label(), client.label()));
       client.runtime().sleep_until(client.runtime().now() + std::chrono::microseconds(100));
     }
   });
@@ -183,17 +182,17 @@ std::vector<DoctorCheck> session_checks() {
        "the reset of one removes nothing of the other",
        "reset empties the whole store and not just what this object created", &two_backends},
       {"reconnect-resumes",
-       "a client that comes back with its resume token reads on where it was, without a repeat",
+       "a client that reconnects with its resume token continues where it was, without duplicates",
        "close returns an empty token, or open ignores it", &reconnect},
-      {"restart-starts-over", "a client that comes without a token reads from the start",
+      {"restart-starts-over", "a client that connects without a token reads from the start",
        "positions are kept per label and not in the token", &restart},
       {"sessions-do-not-block",
        "a client makes progress while another one's session is open, whatever that one reads",
        "a transaction, cursor or lock is held open between the calls of a session", &no_blocking},
       {"many-runs-are-alike",
-       "a run in a process that has served many others comes out like the first one",
-       "reset leaves something behind that adds up: rows, files, connections, a counter that runs "
-       "over",
+       "a run in a process that has served many others behaves like the first one",
+       "reset leaves something behind that accumulates: rows, files, connections, a counter that "
+       "overflows",
        &many_runs},
   };
 }

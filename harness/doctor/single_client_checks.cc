@@ -11,7 +11,7 @@ namespace {
 using Client = ExaminedBackend::Client;
 
 std::string slot_text(const std::optional<Slot>& slot) {
-  return slot ? fmt::format("slot {}", *slot) : "no slot";
+  return slot ? fmt::format("offset {}", *slot) : "no offset";
 }
 
 /// `who` must have read `sent`.
@@ -53,8 +53,8 @@ void claims(ExaminedBackend& examined) {
   }
   if (idle.empty()) return;
   throw CheckFailed{
-      fmt::format("it claims {}, which shows in slots or in a feed only, and it declares slots: "
-                  "none and reads: latest; `fuzz` would say `unknown` after any number of runs",
+      fmt::format("it claims {}, which needs offsets or a feed, but it declares slots: none and "
+                  "reads: latest; `fuzz` would say `unknown` after any number of runs",
                   idle),
       false, examined.advice().declare_claims(testable)};
 }
@@ -97,9 +97,10 @@ void reset_isolates(ExaminedBackend& examined) {
     examined.alone([&](Runtime& runtime) {
       for (const char* topic : {"x", "y"}) {
         const std::vector<Entry> left = examined.drain(runtime, topic);
-        expect(left.empty(), fmt::format("after the reset topic '{}' still holds {} message{} of "
-                                         "the run before",
-                                         topic, left.size(), left.size() == 1 ? "" : "s"));
+        expect(
+            left.empty(),
+            fmt::format("after the reset topic '{}' still holds {} message{} of the previous run",
+                        topic, left.size(), left.size() == 1 ? "" : "s"));
       }
       Client a = examined.open(0, runtime);
       const std::optional<Entry> entry = a.read();
@@ -109,10 +110,11 @@ void reset_isolates(ExaminedBackend& examined) {
         slots.push_back(a.commit("A of run " + std::to_string(run), topic).slot);
       }
       if (run == 0) first = slots;
-      expect(slots == first || examined.on_threads(),
-             fmt::format("the same commits got other slots after a reset: the first of them {} and "
-                         "before {}",
-                         slots[0].value_or(-1), first[0].value_or(-1)));
+      expect(
+          slots == first || examined.on_threads(),
+          fmt::format(
+              "the same writes got other offsets after a reset: the first of them {} and before {}",
+              slots[0].value_or(-1), first[0].value_or(-1)));
     });
   }
 }
@@ -124,10 +126,10 @@ void the_other_read(ExaminedBackend& examined) {
     a.commit("A1");
     if (examined.is_feed()) {
       expect(a.session().poll("x", a.soon()).has_error(),
-             "poll answered, and the backend declares reads: feed");
+             "`poll` succeeded, but the backend declares reads: feed");
     } else {
       expect(a.session().receive(a.soon()).has_error(),
-             "receive answered, and the backend declares reads: latest");
+             "`receive` succeeded, but the backend declares reads: latest");
     }
   });
 }
@@ -147,8 +149,8 @@ void payloads(ExaminedBackend& examined) {
           expect_read(writer, commits.back());
         } else if (const std::optional<Entry> own = writer.read()) {
           expect(own->payload == payload,
-                 fmt::format("A was handed {} where {} was acknowledged",
-                             shown_payload(own->payload), shown_payload(payload)));
+                 fmt::format("A received {} where {} was acknowledged", shown_payload(own->payload),
+                             shown_payload(payload)));
         }
       }
     }
@@ -175,25 +177,28 @@ void slots(ExaminedBackend& examined) {
       Client& writer = i % 2 == 0 ? a : b;
       const Committed done = writer.commit("m" + std::to_string(i), on_y ? "y" : "x");
       expect(done.slot.has_value() == examined.has_slots(),
-             fmt::format("a commit was acknowledged with {}, and the backend declares slots: {}",
+             fmt::format("a write was acknowledged with {}, and the backend declares slots: {}",
                          slot_text(done.slot), to_string(examined.declared().promises.slots)));
       std::optional<Slot>& last = on_y ? last_y : last_x;
       if (last) {
-        expect(done.slot > last, fmt::format("a commit got slot {} after one at slot {} of the "
-                                             "same topic was acknowledged",
-                                             *done.slot, *last));
-        expect(examined.declared().promises.slots != Slots::kContiguous || *done.slot == *last + 1,
-               fmt::format("slot {} follows slot {}, and the backend declares slots: contiguous",
-                           *done.slot, *last));
+        expect(
+            done.slot > last,
+            fmt::format(
+                "a write got offset {} after one at offset {} of the same topic was acknowledged",
+                *done.slot, *last));
+        expect(
+            examined.declared().promises.slots != Slots::kContiguous || *done.slot == *last + 1,
+            fmt::format("offset {} follows offset {}, and the backend declares slots: contiguous",
+                        *done.slot, *last));
       }
       last = done.slot;
     }
     if (!last_x || !examined.keeps_latest() || !may_delete(examined)) return;
     const Result<Ack> gone = a.session().commit({"x", "gone", true}, a.soon());
-    expect(gone.has_value(), "the commit of a delete failed: " + examined.said(gone.error()));
+    expect(gone.has_value(), "a delete failed: " + examined.said(gone.error()));
     const Committed anew = a.commit("anew", "x");
     if (anew.slot > last_x) return;
-    throw CheckFailed{fmt::format("a commit got slot {} after slot {} of the topic was deleted",
+    throw CheckFailed{fmt::format("a write got offset {} after offset {} of the topic was deleted",
                                   *anew.slot, *last_x),
                       false, examined.advice().declare_restarts()};
   });
@@ -223,7 +228,7 @@ void deletes(ExaminedBackend& examined) {
     writer.commit("A1");
     static_cast<void>(reader.read_until("A1"));
     const Result<Ack> ack = writer.session().commit({"x", "A2", true}, writer.soon());
-    expect(ack.has_value(), "the commit of a delete failed: " + examined.said(ack.error()));
+    expect(ack.has_value(), "a delete failed: " + examined.said(ack.error()));
     const bool either_will_do = declared == Deletes::kUndeclared && examined.keeps_latest();
     if (declared == Deletes::kLeaveNothing || either_will_do) {
       const std::optional<Entry> entry = reader.read_gone("A1");
@@ -243,7 +248,7 @@ void deletes(ExaminedBackend& examined) {
     must(reader.read_until("A2"), "B read ");
     const std::vector<Entry> drained = examined.drain(runtime, "x", {"A2"});
     must(drained.empty() ? std::nullopt : std::optional<Entry>(drained.back()),
-         "the drain ends with ");
+         "the final read ends with ");
   });
 }
 
@@ -267,20 +272,21 @@ std::vector<DoctorCheck> single_client_checks() {
       {"declaration", "what it offers is among what it claims, and it has at least one node",
        "`offers` has a guarantee that neither `level` nor `claims` brings", &declaration},
       {"claims-can-break",
-       "each guarantee it claims can be put to the test with the slots and reads it declares",
+       "each guarantee it claims can be exercised with the `slots` and `reads` it declares",
        "`claims` was left as it is: by default it has all four session guarantees", &claims},
-      {"reads-nothing-at-first", "a topic nobody wrote to reads as nothing and drains as nothing",
-       "reset keeps the data of the run before, or a missing key is answered with an empty value",
+      {"reads-nothing-at-first",
+       "a topic that nobody wrote to is empty, in reads and in the final read",
+       "reset keeps the data of the previous run, or a missing key is returned as an empty value",
        &reads_nothing_at_first, nullptr, true},
       {"reads-back",
        "a short message that was acknowledged is read by its own session and by another one, and "
-       "the drain shows all of them in the order of their slots",
-       "a call fails, and its error says why; a read answers with nothing or with something older; "
-       "the drain leaves something out, or lists in another order",
+       "the final read shows all of them in the order of their offsets",
+       "a call fails, and its error says why; a read returns nothing or something older; the final "
+       "read leaves something out, or lists in another order",
        &reads_back, nullptr, true},
       {"reset-isolates",
-       "after a reset nothing of the run before is read or drained, and the same commits get the "
-       "same slots",
+       "after a reset no data of the previous run is visible, and the same writes get the same "
+       "offsets",
        "names in the store do not begin with the run's id (RunInfo::id), or a counter outlives a "
        "reset",
        &reset_isolates,
@@ -290,22 +296,21 @@ std::vector<DoctorCheck> single_client_checks() {
         "names in the store do not begin with the run's name (`run` of the reset), or a counter "
         "outlives a reset"}},
       {"other-read-refused", "the kind of read it does not declare is an error",
-       "poll (or receive) is left to answer nothing where it should answer kRejected",
-       &the_other_read},
+       "`poll` (or `receive`) returns nothing where it should return kRejected", &the_other_read},
       {"payloads",
-       "what was committed is read back by its own session, by another one and by the drain, byte "
-       "for byte: nothing, 1 MiB, every Unicode plane, quotes, newlines, NUL, all 256 bytes",
+       "a value is read back byte for byte by its own session, by another one and by the final "
+       "read: empty, 1 MiB, every Unicode plane, quotes, newlines, NUL, all 256 bytes",
        "a text column or a C string where bytes are meant; quoting; a limit on the size of a value",
        &payloads},
       {"slots",
-       "slots grow with each acknowledged commit of a topic and are as declared: one after the "
-       "other when contiguous, none when none",
-       "the slot is counted by the session and not by the store, or over all topics at once",
+       "offsets grow with each acknowledged write of a topic and are as declared: consecutive if "
+       "contiguous, absent if none",
+       "the offset is counted by the session and not by the store, or over all topics at once",
        &slots},
       {"open-changes-nothing", "opening and closing sessions changes no data",
        "open writes a marker, or registers the client, in the log itself", &open_changes_nothing},
       {"deletes",
-       "a delete comes back as a delete, with its payload",
+       "a delete is read back as a delete, with its payload",
        "the flag of a delete (Message::is_delete) is not stored beside the payload; or a delete "
        "leaves nothing behind, where a mark with its payload has to stay",
        &deletes,

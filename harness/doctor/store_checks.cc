@@ -26,7 +26,7 @@ class Store {
         folder_(examined.run() + "/"),
         patience_(examined.declared().lag_max + ExaminedBackend::kLate) {
     auto* backed = powers_of(examined.inner()).store;
-    if (backed == nullptr) throw CheckSkipped{"it is not made of an object store"};
+    if (backed == nullptr) throw CheckSkipped{"it is not built on an object store"};
     store_ = &backed->store();
   }
   Created create(std::string_view key, std::string_view content) {
@@ -164,7 +164,7 @@ void forgets(ExaminedBackend& examined) {
     store.expect_list("one", {});
     store.expect_list("two", {"two/x"});
     store.expect_nothing("one/y", "'one/y' is still there after forgetting 'one/'");
-    store.expect_nothing(slot, "a slot is still there after forgetting 'one/'");
+    store.expect_nothing(slot, "a slot object is still there after forgetting 'one/'");
     store.must_create(slot, "again");
     store.expect_content(slot, "again", "after it was forgotten and created again");
   });
@@ -216,9 +216,9 @@ std::vector<DoctorCheck> store_checks() {
       {"store-forgets", "forget removes what has the prefix and nothing else",
        "the prefix is matched without its '/', or the wildcards in it are not escaped", &forgets},
       {"store-has-one-winner",
-       "of K racing creates of a fresh key exactly one is told that it created it, and its content "
-       "stays; over several sessions and over one",
-       "looking and creating are two steps (no O_EXCL, no unique key, no compare-and-set)",
+       "of K concurrent creates of a new key exactly one succeeds, and its content stays; over "
+       "several sessions and over one",
+       "checking and creating are two steps (no O_EXCL, no unique key, no compare-and-set)",
        &one_winner},
   };
   for (DoctorCheck& check : checks) check.is_below = true;

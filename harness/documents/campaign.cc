@@ -53,10 +53,11 @@ std::string Campaign::why_unknown() const {
   if (!error.empty()) return error;
   if (runs == 0) return "no run was made";
   for (const auto& [id, tally] : guarantees) {
-    if (tally.judged == 0) return "no run put " + name_of(id) + " to the test";
+    if (tally.judged == 0)
+      return "no run exercised the guarantee " + name_of(id) + ". Increase --runs";
   }
   for (const auto& [fault, times] : fired) {
-    if (times == 0) return name_of(fault) + " was asked for and never struck: make more runs";
+    if (times == 0) return name_of(fault) + " was requested but never injected. Increase --runs";
   }
   return {};
 }

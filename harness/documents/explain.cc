@@ -159,7 +159,7 @@ std::string sentence(const Finding& finding, const History& history) {
 
 std::string tally_text(const Tally& tally) {
   if (tally.judged == 0) return "nothing could have broken it";
-  std::string text = "judged " + counted(tally.judged, "time");
+  std::string text = "checked " + counted(tally.judged, "time");
   if (tally.runs_judged == 1) return text;
   text += ", in " + counted(tally.runs_judged, "run");
   return tally.runs_broken == 0 ? text : text + "; broke in " + grouped(tally.runs_broken);

@@ -23,7 +23,7 @@ namespace causalcheck::documents {
 [[nodiscard]] std::string tallies_text(const Tallies& tallies);
 /// What is said of Report::doubled_by_moves.
 inline constexpr const char* kDoubledByMoves =
-    "Concurrent moves left an item twice. That is a fault only where `moves` is claimed.";
+    "Concurrent moves left an item twice. That is a violation only if `moves` is claimed.";
 
 /// A sentence for each finding, and the events with the replicas side by side.
 [[nodiscard]] std::string story(const History& history, const Report& report);

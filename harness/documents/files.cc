@@ -144,7 +144,7 @@ class HistoryLines {
 Step step_in(const JsonValue& object, const Plan& plan) {
   Members json(object);
   auto step = deed_in<Step>(json, plan.shape, replica_names(plan.replicas));
-  if (step.act == Act::kQuiet) json["do"].refuse("a step: every run gets quiet by itself");
+  if (step.act == Act::kQuiet) json["do"].refuse("a step: every run ends with a full sync anyway");
   if (has_which(step.act)) step.which = json["which"].number(0, kChoiceMax);
   if (step.act == Act::kSync && json["partly"]) {
     step.partly = static_cast<std::uint32_t>(json["partly"].number(0, kChoiceMax));

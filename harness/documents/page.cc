@@ -87,7 +87,7 @@ std::string report_page(const std::vector<NamedRun>& runs, const std::string& ti
     add_board(out, runs[at].run, at);
     out += "</details>\n";
   }
-  out += "<h2>What was judged</h2>\n<table>\n";
+  out += "<h2>What was checked</h2>\n<table>\n";
   for (const auto& [id, tally] : tallied(first.report)) {
     add(out, "<tr class=\"{}\"><th scope=\"row\">{}</th><td>{}</td><td>{}</td></tr>\n",
         tally.runs_broken > 0 ? "broken" : "", name_of(id), to_string(tally.verdict()),

@@ -101,7 +101,7 @@ class StepSource {
 /// What keeps an engine from taking `step`; empty when nothing does.
 std::string obstacle_to(const Step& step, const Abilities& can) {
   for (const Fault fault : faults_in(step)) {
-    if (!can.faults.contains(fault)) return "cannot undergo " + name_of(fault);
+    if (!can.faults.contains(fault)) return "does not support " + name_of(fault);
   }
   if (step.act == Act::kMove && !can.moves) return "has no moves";
   if ((step.act == Act::kFlush || reopens(step.act)) && !can.stores) return "stores nothing";

@@ -170,9 +170,10 @@ class Player {
     Choices luck(std::uint64_t{partly.value_or(0)});
     for (std::size_t turn = 0; !said[0].empty() || !said[1].empty(); ++turn) {
       if (turn == kTurnsMax) {
-        return Refusal::because(fmt::format(
-            "they still talk after {} turns. A replica with nothing new must answer nothing",
-            turn));
+        return Refusal::because(
+            fmt::format("they still exchange messages after {} turns. A replica with nothing new "
+                        "must send nothing",
+                        turn));
       }
       const std::size_t hearer = 1 - turn % 2;
       Messages sent = std::exchange(said[1 - hearer], {});

@@ -62,7 +62,7 @@ Attempt<void> FaultInjector::begin(const Plan& plan, std::function<void()> on_se
     const auto kind = parse_fault_kind(name);
     if (!kind) return Refusal::because(fmt::format("there is no fault \"{}\"", name));
     if (const std::string_view lacks = lacks_for(*kind, powers_); !lacks.empty()) {
-      return Refusal::because(fmt::format("this backend cannot undergo {}: {}", name, lacks));
+      return Refusal::because(fmt::format("this backend does not support {}: {}", name, lacks));
     }
     armed_.insert(*kind);
   }

@@ -40,7 +40,7 @@ Attempt<void> add_kind(std::string_view word, const FaultPowers& powers, FaultSe
   if (!kind) {
     if (const auto profile = profile_of(word, powers)) {
       return Refusal::because(
-          fmt::format("{} is a profile and stands alone; in a list, name each fault{}{}", word,
+          fmt::format("{} is a profile and cannot be part of a list; name each fault{}{}", word,
                       profile->empty() ? "" : ". Here it stands for ", to_string(*profile)));
     }
     std::vector<std::string> known = names_of(all_faults());
@@ -51,7 +51,7 @@ Attempt<void> add_kind(std::string_view word, const FaultPowers& powers, FaultSe
                     word, to_string(all_faults()), did_you_mean(word, known, '"')));
   }
   if (const std::string_view lacks = lacks_for(*kind, powers); !lacks.empty()) {
-    return Refusal::because(fmt::format("this backend cannot undergo {}: {}; it can undergo {}",
+    return Refusal::because(fmt::format("this backend does not support {}: {}; it supports {}",
                                         word, lacks, to_string(can_undergo(powers))));
   }
   kinds.insert(*kind);
@@ -96,15 +96,15 @@ std::string_view lacks_for(FaultKind kind, const FaultPowers& powers) {
   if (powers.simulation != nullptr) {
     if (kind == FaultKind::kSkew || powers.simulation->storage_faults().contains(kind)) return "";
     if (kind == FaultKind::kDuplicate) return "a storage call is repeated only by its caller";
-    if (kOfStorageCalls.contains(kind)) return "it has no storage call that this could strike";
+    if (kOfStorageCalls.contains(kind)) return "it has no storage call to inject this into";
   }
-  if (kFaultsOfS3.contains(kind)) return "it is no simulation with a SimulatedS3";
+  if (kFaultsOfS3.contains(kind)) return "it is not a simulation with a SimulatedS3";
   switch (kind) {
     case FaultKind::kCrash:
       return powers.crash == nullptr
                  ? "it has no process of its own that could be killed (process=child, where there "
                    "is such a setting, gives it one; an adapter of yours needs a store made from a "
-                   "folder, or the power crash)"
+                   "folder, or the capability crash)"
                  : "";
     case FaultKind::kPowerLoss:
       if (powers.folder != nullptr) return powers.folder->why_no_power_loss();
@@ -124,7 +124,7 @@ std::string_view lacks_for(FaultKind kind, const FaultPowers& powers) {
       const bool allows =
           promises.retries == Retries::kAtLeastOnce && promises.reads == Reads::kFeed;
       if (powers.store != nullptr || powers.links != nullptr || allows) return "";
-      return "it is no object store, has no links, and is no feed that declares retries: "
+      return "it is not an object store, has no links, and is not a feed that declares retries: "
              "at-least-once";
     }
     default:

@@ -21,7 +21,7 @@ Attempt<FileSystem> choose_file_system(std::string_view word,
     }
     return model;
   }
-  return Refusal::because("say journal or posix");
+  return Refusal::because("use journal or posix");
 }
 
 }  // namespace causalcheck

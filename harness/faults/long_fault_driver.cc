@@ -77,7 +77,7 @@ Attempt<void> LongFaultDriver::check(const LongFault& fault, const FailsOver* po
   if ((traits.kinds & faults_of({fault.kind})).empty() || (needs_links && !traits.cuts_links) ||
       (fault.target == OutageTarget::kAll && !traits.stops_all)) {
     return Refusal::because(
-        fmt::format("the nodes of this backend cannot undergo the plan's long fault: {}, {}",
+        fmt::format("the nodes of this backend do not support the plan's long fault: {}, {}",
                     fault.kind, kLongFaultTargets[static_cast<std::size_t>(fault.target)]));
   }
   return {};
@@ -150,7 +150,7 @@ std::optional<std::size_t> LongFaultDriver::find_leader() {
     if (name.has_value()) {
       const auto found = std::ranges::find(nodes_, *name);
       if (found != nodes_.end()) return static_cast<std::size_t>(found - nodes_.begin());
-      problem_ = fmt::format("the adapter says that '{}' leads, which is none of its nodes: {}",
+      problem_ = fmt::format("the adapter names '{}' as leader, which is not one of its nodes: {}",
                              *name, fmt::join(nodes_, ", "));
       return std::nullopt;
     }
@@ -171,7 +171,7 @@ void LongFaultDriver::change_nodes(bool begins) {
   scheduler_.note_progress();
   if (done.has_value() || problem_) return;
   problem_ = fmt::format(fmt::runtime(begins ? "{1} of node '{0}' failed: {2}"
-                                             : "node '{0}' did not come back from {1}: {2}"),
+                                             : "node '{0}' did not recover from {1}: {2}"),
                          fmt::join(outage.nodes, ","), fault_.kind, done.error().text);
 }
 

@@ -14,7 +14,7 @@ Attempt<LongFaultOptions> choose_long_faults(const std::string& word,
                                              Backend& backend) {
   constexpr std::uint32_t kSomeRuns = 8;
   if (!word.empty() && word != "none" && word != "some" && word != "all") {
-    return Refusal::because("say none, some or all");
+    return Refusal::because("use none, some or all");
   }
   const FailsOver* const power = powers_of(backend).failover;
   const FailoverTraits traits = power == nullptr ? FailoverTraits{} : power->failover_traits();

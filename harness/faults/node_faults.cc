@@ -119,7 +119,7 @@ void FaultInjector::close_node(const NodeWindow& window) {
     return powers_.partition->heal(window.node);
   }();
   if (healed.has_error() && !problem_) {
-    problem_ = fmt::format("node '{}' did not come back from {}: {}", window.node,
+    problem_ = fmt::format("node '{}' did not recover from {}: {}", window.node,
                            to_string(window.kind), healed.error().text);
   }
   ended(window.window);

@@ -86,9 +86,10 @@ Attempt<std::size_t> ByteInput::read_packed(char* into, std::size_t room) {
     unpacked_bytes_ += *count;
     if (unpacked_bytes_ > kUnpackedBytesFree &&
         unpacked_bytes_ / kUnpackedTimesMax > packed_bytes_) {
-      return refusal(fmt::format(
-          "unpacks to more than {} times its size, as no log does; unpack it first if it is one",
-          kUnpackedTimesMax));
+      return refusal(
+          fmt::format("decompresses to more than {} times its size, which is unusual for a log; "
+                      "decompress it first if it is one",
+                      kUnpackedTimesMax));
     }
     if (*count > 0) return *count;
     if (taken_ < filled_) {
@@ -101,7 +102,7 @@ Attempt<std::size_t> ByteInput::read_packed(char* into, std::size_t room) {
     filled_ = *more;
     if (*more > 0) continue;
     if (unpacker_->may_end()) return std::size_t{0};
-    return refusal("is cut off: its packed part ends too early");
+    return refusal("is cut off: its compressed data ends too early");
   }
 }
 

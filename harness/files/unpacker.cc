@@ -32,7 +32,7 @@ class Gunzip final : public Unpacker {
       packed.remove_prefix(std::min(packed.find_first_not_of('\0'), packed.size()));
       if (packed.empty()) return 0;
       if (packed.front() != kGzipMark.front()) {
-        return Refusal::because("has something behind its packed part that is no gzip");
+        return Refusal::because("has trailing data that is not gzip");
       }
       ::inflateReset(&stream_);
       at_end_ = false;
@@ -109,7 +109,7 @@ Attempt<std::unique_ptr<Unpacker>> unpacker_for(std::string_view bytes) {
   for (const auto& [mark, name] : kOthers) {
     if (!bytes.starts_with(mark)) continue;
     return Refusal::because(
-        fmt::format("is packed with {}: unpack it first, or pack it with gzip or zstd", name));
+        fmt::format("is compressed with {}: decompress it first, or use gzip or zstd", name));
   }
   return std::unique_ptr<Unpacker>();
 }

@@ -33,7 +33,7 @@ class DbcopReader {
       }
     }
     if (!found && !reader_.has_problem()) {
-      return at_line(1, "expected a JSON object with a member \"data\", a list of sessions");
+      return at_line(1, "expected a JSON object with a field \"data\", a list of sessions");
     }
     if (found) read_sessions();
     if (!reader_.has_problem() && !problem_.empty()) return at_line(reader_.line(), problem_);

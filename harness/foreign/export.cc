@@ -273,11 +273,11 @@ std::string to_jepsen(const History& history, const Versions& versions) {
 
 Attempt<std::string> export_history(const History& history, Format format) {
   if (history.declared.reads == Reads::kFeed && format != Format::kJepsen) {
-    return Refusal::because(fmt::format(
-        "this is the history of a feed, which hands over one message after another, and {} judges "
-        "reads that show the latest value; --format jepsen writes it as Jepsen's Kafka tests do, "
-        "and --format shiviz as a log",
-        to_string(format)));
+    return Refusal::because(
+        fmt::format("this is the history of a feed, which delivers one message after another, and "
+                    "{} checks reads that show the latest value; --format jepsen writes it as "
+                    "Jepsen's Kafka tests do, and --format shiviz as a log",
+                    to_string(format)));
   }
   const bool is_empty = std::all_of(history.operations.begin(), history.operations.end(),
                                     [](const Operation& o) { return o.is_drain(); });

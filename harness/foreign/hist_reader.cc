@@ -38,7 +38,7 @@ class HistReader {
 
  private:
   static constexpr std::string_view kOpen =
-      "a transaction has no ] at its end; a line of dashes stands between sessions";
+      "a transaction has no ] at its end; a line of dashes separates sessions";
 
   /// False at the end of the line, or at a comment.
   bool skip_space() {

@@ -73,7 +73,7 @@ std::string other_model_of(std::string_view function) {
   for (const Model& model : kOtherModels) {
     if (model.function != function) continue;
     return fmt::format(
-        "this is a history of {}, not of keys that are read and written; {} judges it", model.what,
+        "this is a history of {}, not of keys that are read and written; {} checks it", model.what,
         model.judge);
   }
   return {};
@@ -169,7 +169,7 @@ bool JepsenHistory::add(const JepsenLine& line) {
 bool JepsenHistory::call(Process& process, const JepsenLine& line) {
   if (process.called != 0) {
     if (line.process.empty()) {
-      return fail("two operations overlap and have no :process, so nobody knows which is which");
+      return fail("two operations overlap and have no :process, so they cannot be told apart");
     }
     write_down(process, process.writes, Outcome::kInfo, kNever);
   }
@@ -191,7 +191,7 @@ void JepsenHistory::finish() {
   } else if (reads_transactions_ && !has_writes_) {
     recording_.other_model =
         "this is the history of a long-fork test without its writes; elle-cli --model long-fork "
-        "judges it";
+        "checks it";
   }
 }
 

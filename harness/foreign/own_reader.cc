@@ -30,7 +30,7 @@ std::string feed_problem() {
 }
 
 std::string failed_read_problem(std::string_view topic) {
-  return fmt::format("a final read of {} failed, so nobody knows what was lost there",
+  return fmt::format("a final read of {} failed, so lost writes there cannot be detected",
                      shown(topic));
 }
 
@@ -123,7 +123,7 @@ class OwnReader {
     }
     Client& who = clients_[std::string(client)];
     if (*start < who.last_start) {
-      return fail("the operations of a client must stand in the order of their \"start\"");
+      return fail("the operations of a client must be in the order of their \"start\"");
     }
     who.last_start = *start;
     const auto end = end_text == nullptr ? std::nullopt : whole_number(end_text->text);

@@ -44,7 +44,7 @@ Attempt<void> read_steps(std::string_view text, Recording& recording) {
       if (name == "events") {
         recording.other_model =
             "this is a history of inserts and of reads of all that is there; Jepsen's test "
-            "causal-reverse judges it";
+            "causal-reverse checks it";
         return {};
       }
       found = name == "ops";
@@ -57,7 +57,7 @@ Attempt<void> read_steps(std::string_view text, Recording& recording) {
   }
   if (!found || !reader.enter()) {
     if (reader.has_problem()) return at_line(reader.line(), reader.problem());
-    return at_line(1, "expected a JSON object with a member \"ops\", a list of steps");
+    return at_line(1, "expected a JSON object with a field \"ops\", a list of steps");
   }
   while (reader.next()) {
     const std::vector<Form>& forms = reader.forms();

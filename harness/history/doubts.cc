@@ -203,7 +203,7 @@ std::vector<Doubt> DoubtCollector::finished(const History& history,
         odd.meant.object == odd.object
             ? fmt::format("did you mean \"{}\"?", odd.meant.name)
             : fmt::format("\"{}\" belongs into {}", odd.meant.name, object_name(odd.meant.object));
-    doubts.push_back({fmt::format("line {}{}: {} is no member of {}; {}", odd.first_line, more,
+    doubts.push_back({fmt::format("line {}{}: {} is not a field of {}; {}", odd.first_line, more,
                                   causalcheck::quoted(odd.name), object_name(odd.object), meant),
                       odd.meant.decides});
   }

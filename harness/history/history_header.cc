@@ -290,7 +290,7 @@ Attempt<ParsedHeader> parse_header(JsonFieldReader& reader, const std::vector<Js
   HistoryHeader& header = parsed.header;
   parsed.clients = members.names("clients");
   if (std::find(parsed.clients.begin(), parsed.clients.end(), kDrainName) != parsed.clients.end()) {
-    return Refusal::because("\"clients\" must not list \"_drain\", which is no client");
+    return Refusal::because("\"clients\" must not list \"_drain\", which is not a client");
   }
   const auto backend_text = members.text("backend",
                                          "what the backend declares, an object with "

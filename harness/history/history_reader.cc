@@ -119,7 +119,7 @@ class HistoryReader {
       text += **more;
     }
     if (parse_plan(text)) {
-      return input_.refusal_of_file("is a plan and no history; causalcheck replay runs it");
+      return input_.refusal_of_file("is a plan, not a history; causalcheck replay runs it");
     }
     if ((is_list || slip) && !find_json_slip(text)) {
       refusal.text += fmt::format("; a history has one object a line, as jq -c '{}' writes it",
@@ -131,7 +131,7 @@ class HistoryReader {
   Attempt<void> add_operation(std::string_view text, const OperationLine& line) {
     History& history = file_.history;
     if (history.operations.size() >= std::numeric_limits<OperationIndex>::max() - 1) {
-      return Refusal::because("is one operation too many: no more than 4294967294 can be judged");
+      return Refusal::because("is one operation too many: no more than 4294967294 can be checked");
     }
     Operation operation = line.operation;
     if (line.client != kDrainName) operation.client = clients_.index_of(line.client);
@@ -346,7 +346,7 @@ class HistoryReader {
     if (history.views.empty() && history.stalls.empty()) {
       if (history.declared.claims.contains(Guarantee::kVirtualSynchrony)) {
         history.doubts.push_back(
-            {"the header claims virtual-synchrony, and no line tells of a view", true});
+            {"the header claims virtual-synchrony, but no line records a view", true});
       }
       return {};
     }
@@ -383,7 +383,7 @@ class HistoryReader {
     if (const auto group = finish_group(); !group) return group.error();
     if (unread_conditions_ > 0) {
       history.doubts.push_back({fmt::format(
-          "line {}{}: \"if\" is not judged: it counts in a file whose header has \"version\": {} "
+          "line {}{}: \"if\" is not checked: it counts in a file whose header has \"version\": {} "
           "and \"keeps\"",
           first_unread_condition_,
           unread_conditions_ > 1 ? fmt::format(" and {} more", unread_conditions_ - 1) : "",

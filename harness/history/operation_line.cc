@@ -242,13 +242,13 @@ bool read_member(Key key, ondemand::value& value, OperationLine& line) {
 std::optional<LineProblem> contradiction(const OperationLine& line) {
   const Operation& operation = line.operation;
   if (operation.is_write() && line.client == kDrainName) {
-    return problem(Key::kOp, "\"read\" on a line of the drain");
+    return problem(Key::kOp, "\"read\" on a line of the final read");
   }
   if (!operation.is_write() && line.condition) {
     return problem(Key::kCondition, "left out: only a write has a condition");
   }
   if (line.client == kDrainName && !line.transaction.empty()) {
-    return problem(Key::kTransaction, "left out on a line of the drain");
+    return problem(Key::kTransaction, "left out on a line of the final read");
   }
   if (operation.is_write() && line.message.empty()) {
     return problem(Key::kMessage, "the id of a message: a write writes something");
@@ -260,7 +260,7 @@ std::optional<LineProblem> contradiction(const OperationLine& line) {
     return problem(Key::kOutcome, "\"info\": an operation without \"end\" never returned");
   }
   if (operation.undecodable && operation.outcome != Outcome::kInfo) {
-    return problem(Key::kOutcome, "\"info\": the answer was undecodable");
+    return problem(Key::kOutcome, "\"info\": the response was undecodable");
   }
   if (!operation.is_write() && operation.outcome == Outcome::kOk && line.message.empty() &&
       operation.slot != kNoSlot) {

@@ -52,7 +52,7 @@ Attempt<nlohmann::json> parse_json_document(std::string_view text) {
         fmt::format("line {}, column {}: not JSON: {}", slip.line, slip.column, slip.what));
   }
   if (!members.repeated.empty()) {
-    return Refusal::because(members.repeated + " stands twice in one object");
+    return Refusal::because(members.repeated + " appears twice in one object");
   }
   if (members.too_deep) {
     return Refusal::because(fmt::format("is nested more than {} levels deep", kDepthMax));

@@ -37,13 +37,12 @@ Attempt<std::vector<JsonField>> JsonFieldReader::split(std::string_view text) {
     std::string_view key;
     if (const auto error = field.unescaped_key().get(key)) return wrong(error);
     if (!keys.emplace(key).second)
-      return Refusal::because(fmt::format("{} stands twice", quoted(key)));
+      return Refusal::because(fmt::format("{} appears twice", quoted(key)));
     JsonText value;
     if (const auto error = whole_text(field.value(), document).get(value)) return wrong(error);
     fields.push_back({std::string(key), value.text});
   }
-  if (!is_at_end(document))
-    return Refusal::because("must be one JSON object, more follows behind it");
+  if (!is_at_end(document)) return Refusal::because("must be one JSON object, but more follows it");
   return fields;
 }
 

@@ -105,8 +105,8 @@ std::string wrong_word(const std::string& word) {
     return "found " + word + ", a number that JSON does not have";
   }
   const bool is_number = plain.find_first_of("0123456789") < 2 && !plain.empty();
-  if (is_number) return "found " + word + ", which is no number in JSON";
-  return "found " + word + ", and names and texts stand in double quotes";
+  if (is_number) return "found " + word + ", which is not a JSON number";
+  return "found " + word + ", and names and strings need double quotes";
 }
 
 /// Why JSON ends at `at`, where something else begins than it must.
@@ -130,15 +130,14 @@ std::string slip_at(std::string_view text, std::size_t at, const SlipFinder& fin
       return fmt::format("found {}, and JSON has straight double quotes", quote);
     }
   }
-  if (open == '\0' && finder.any) return "something follows behind its end: " + found(rest);
-  if (last == ',' && (closes || next == ','))
-    return fmt::format("a comma too many before {}", next);
+  if (open == '\0' && finder.any) return "something follows its end: " + found(rest);
+  if (last == ',' && (closes || next == ',')) return fmt::format("an extra comma before {}", next);
   if (next == ',' && (last == '{' || last == '[')) {
-    return fmt::format("a comma too many behind {}", last);
+    return fmt::format("an extra comma after {}", last);
   }
   if (last == ':' && (closes || next == ',')) return fmt::format("no value before {}", next);
   if (finder.behind_name && last == '"') {
-    return fmt::format("found {} where a colon must stand", found(rest));
+    return fmt::format("found {} where a colon was expected", found(rest));
   }
   if (last == '{' || last == '\0' || last == '[' || last == ':' || last == ',') {
     return is_word_character(next) ? wrong_word(found(rest)) : "found " + found(rest);
@@ -146,7 +145,7 @@ std::string slip_at(std::string_view text, std::size_t at, const SlipFinder& fin
   if (!closes && next != ';' && next != '=' && next != ':') {
     return fmt::format("a comma is missing before {}", found(rest));
   }
-  return fmt::format("found {} where a comma or {} must stand", found(rest),
+  return fmt::format("found {} where a comma or {} was expected", found(rest),
                      open == '{' ? '}' : ']');
 }
 

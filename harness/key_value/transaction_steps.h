@@ -15,7 +15,7 @@ enum class TransactionSteps : std::uint8_t { kWhole, kApart };
 
 inline constexpr SettingHelp kTransactionsSetting{
     "transactions", "whole|apart",
-    "with keeps=latest: whether the steps of a transaction are one, or requests of their own"};
+    "with keeps=latest: run a transaction atomically, or its steps as separate requests"};
 
 /// What `settings`, of an adapter that lists kTransactionsSetting, say of it.
 [[nodiscard]] inline TransactionSteps transaction_steps(SettingsReader& settings) {

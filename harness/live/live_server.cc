@@ -395,7 +395,7 @@ void accept(tcp::acceptor& acceptor, Shared& shared) {
 Attempt<void> serve_live(const LiveOptions& options) {
   error_code error;
   const asio::ip::address address = asio::ip::make_address(options.address, error);
-  if (error) return Refusal::because("\"" + options.address + "\" is no IP address");
+  if (error) return Refusal::because("\"" + options.address + "\" is not an IP address");
   asio::io_context context(1);
   tcp::acceptor acceptor(context);
   const tcp::endpoint wanted(address, options.port);

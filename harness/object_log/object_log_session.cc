@@ -43,7 +43,8 @@ ObjectLogSession::Place* ObjectLogSession::find(std::string_view topic) {
 
 Result<bool> ObjectLogSession::look(const SlotKey& key, Entry& entry, Time deadline) {
   if (runtime_.now() >= deadline) {
-    return Error(ErrorCode::kDeadline, fmt::format("no time left to look at slot {}", key.slot()));
+    return Error(ErrorCode::kDeadline,
+                 fmt::format("no time left to look at offset {}", key.slot()));
   }
   Result<bool> got = store_.get_into(key.text(), content_, runtime_, deadline);
   if (got.has_error() || !*got) return got;
@@ -157,7 +158,7 @@ Result<ResumeToken> ObjectLogSession::close() {
 
 Result<void> ObjectLogSession::resume(const ResumeToken& token) {
   const Error malformed(ErrorCode::kRejected,
-                        fmt::format("'{}' is no resume token of an object log", token.bytes));
+                        fmt::format("'{}' is not a resume token of an object log", token.bytes));
   std::optional<std::string_view> rest;
   if (!token.bytes.empty()) rest = token.bytes;
   while (rest) {

@@ -12,7 +12,7 @@ Result<std::int64_t> position_of(const ResumeToken& token, std::string_view log)
   const auto [stop, error] = std::from_chars(token.bytes.data(), end, position);
   if (error != std::errc() || stop != end || position < 0) {
     return Error(ErrorCode::kRejected,
-                 fmt::format("'{}' is no resume token of {}", token.bytes, log));
+                 fmt::format("'{}' is not a resume token of {}", token.bytes, log));
   }
   return position;
 }

@@ -393,9 +393,10 @@ Attempt<void> validate(const Environment& environment) {
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_0123456789";
   for (const auto& [name, value] : environment) {
     if (name.empty() || name.find_first_not_of(kOfNames) != std::string::npos) {
-      return Refusal::because(fmt::format(
-          "\"{}\" is no name of an environment variable: those have letters, digits and _",
-          visible(name)));
+      return Refusal::because(
+          fmt::format("\"{}\" is not a valid name for an environment variable: those have letters, "
+                      "digits and _",
+                      visible(name)));
     }
     if (visible(value) != value) {
       return Refusal::because(

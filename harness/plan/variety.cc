@@ -35,7 +35,7 @@ Attempt<Variety> parse_variety(std::string_view list) {
     }
     if (!is_known) {
       return Refusal::because(
-          fmt::format("there is no dimension \"{}\"; say all, none, or a list of keys, sizes, "
+          fmt::format("there is no dimension \"{}\"; use all, none, or a list of keys, sizes, "
                       "values, bursts and events",
                       visible(word)));
     }

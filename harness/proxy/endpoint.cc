@@ -11,7 +11,7 @@ namespace {
 
 Refusal no_endpoint(std::string_view text, std::string_view why) {
   return Refusal::because(
-      fmt::format("\"{}\" is no address: {}; expected HOST:PORT, [IPV6]:PORT or PORT",
+      fmt::format("\"{}\" is not an address: {}; expected HOST:PORT, [IPV6]:PORT or PORT",
                   without_secret(text), why));
 }
 
@@ -24,7 +24,7 @@ std::string without_secret(std::string_view text) {
 
 Attempt<Endpoint> parse_endpoint(std::string_view text, std::string_view default_host) {
   if (text.find('@') != std::string_view::npos) {
-    return no_endpoint(text, "no user and no password belong into it");
+    return no_endpoint(text, "it must not contain a user or password");
   }
   Endpoint endpoint;
   std::string_view port = text;
@@ -38,7 +38,7 @@ Attempt<Endpoint> parse_endpoint(std::string_view text, std::string_view default
     endpoint.host = text.substr(0, colon);
     port = text.substr(colon + 1);
     if (endpoint.host.find(':') != std::string::npos) {
-      return no_endpoint(text, "an IPv6 address stands in brackets");
+      return no_endpoint(text, "an IPv6 address needs brackets");
     }
   }
   if (endpoint.host.empty()) return no_endpoint(text, "the host is missing");
@@ -49,7 +49,7 @@ Attempt<Endpoint> parse_endpoint(std::string_view text, std::string_view default
   const char* const end = port.data() + port.size();
   const auto [at, error] = std::from_chars(port.data(), end, endpoint.port);
   if (error != std::errc() || at != end) {
-    return no_endpoint(text, "the port is no number from 0 to 65535");
+    return no_endpoint(text, "the port is not a number from 0 to 65535");
   }
   return endpoint;
 }

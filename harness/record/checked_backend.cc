@@ -34,7 +34,7 @@ Result<void> CheckedBackend::reset(const RunInfo& run) {
   topics_ = run.topics;
   Result<void> answer = inner_.reset(run);
   if (!same(inner_.declare(), declared_)) {
-    notebook_.note("declare() answered something else than before; it must be constant");
+    notebook_.note("declare() returned something different from before; it must be constant");
   }
   return answer;
 }
@@ -45,7 +45,7 @@ Result<std::unique_ptr<Session>> CheckedBackend::open(const ClientInfo& client, 
   if (answer.has_error()) return answer;
   if (*answer == nullptr) {
     std::string text =
-        fmt::format("open({}) answered neither a session nor an error", client.label);
+        fmt::format("open({}) returned neither a session nor an error", client.label);
     notebook_.note(text);
     return Error(ErrorCode::kUnavailable, std::move(text));
   }
@@ -55,7 +55,7 @@ Result<std::unique_ptr<Session>> CheckedBackend::open(const ClientInfo& client, 
 
 std::vector<std::string> CheckedBackend::nodes() const {
   std::vector<std::string> answer = inner_.nodes();
-  if (answer.empty()) notebook_.note("nodes() answered none; a backend has at least one");
+  if (answer.empty()) notebook_.note("nodes() returned none; a backend has at least one");
   return answer;
 }
 

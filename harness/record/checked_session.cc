@@ -32,7 +32,7 @@ std::string describe(const Error& error) {
 }
 
 std::string describe(const Entry& entry) {
-  return fmt::format("{}{} at slot {}", entry.is_delete ? "delete " : "",
+  return fmt::format("{}{} at offset {}", entry.is_delete ? "delete " : "",
                      entry.unreadable ? "unreadable" : describe_payload(entry.payload),
                      entry.slot ? std::to_string(*entry.slot) : "none");
 }
@@ -51,7 +51,7 @@ void Problems::check_slot(const std::optional<Slot>& slot, Slots declared, std::
 void Problems::check_time(Time answered, Time deadline) {
   // Written so that a deadline of Time::max() does not overflow.
   if (answered - CheckedBackend::kGrace <= deadline) return;
-  add(fmt::format("the answer came {} after the deadline", in_milliseconds(answered - deadline)));
+  add(fmt::format("the response came {} after the deadline", in_milliseconds(answered - deadline)));
 }
 
 std::string Problems::text(std::string_view call, std::string_view answer) const {
@@ -236,7 +236,7 @@ Result<std::vector<Delivered>> CheckedSession::receive(Time deadline) {
     const std::vector<std::string>& topics = backend_.topics_;
     for (const Delivered& delivered : *answer) {
       if (std::find(topics.begin(), topics.end(), delivered.topic) == topics.end()) {
-        problems.add(fmt::format("'{}' is no topic of this run", delivered.topic));
+        problems.add(fmt::format("'{}' is not a topic of this run", delivered.topic));
       }
       problems.check_slot(delivered.entry.slot, declared_.promises.slots, "an entry");
       if (delivered.entry.unreadable) problems.add("only a drain may show unreadable entries");

@@ -64,7 +64,7 @@ Verdict check(const StampedLog& log, Page& page) {
     page.line("causal delivery   n/a: no receive is marked");
     return verdict;
   }
-  page.line(fmt::format("causal delivery   {} ({} of {} judged)",
+  page.line(fmt::format("causal delivery   {} ({} of {} checked)",
                         delivery.found > 0    ? "breaks"
                         : delivery.judged > 0 ? "holds"
                                               : "unknown",
@@ -143,7 +143,7 @@ Attempt<Verdict> cut_at(std::string_view at, const StampedLog& log, Page& page) 
     verdict = Verdict::kBreaks;
   }
   page.line(verdict == Verdict::kHolds ? "Both are consistent cuts."
-                                       : "That is no consistent cut.");
+                                       : "That is not a consistent cut.");
   return verdict;
 }
 
@@ -152,7 +152,7 @@ Verdict races(const StampedLog& log, std::uint64_t window_events, Page& page) {
   options.window_events = window_events;
   const std::optional<Races> found = find_races(log, options);
   if (!found) {
-    page.line("unknown: the clocks know each other in a circle");
+    page.line("unknown: the clocks form a cycle");
     return Verdict::kUnknown;
   }
   if (found->writes == 0) {
@@ -226,7 +226,7 @@ Attempt<Asked> read_history_clocks(std::string text) {
   asked.log.executions.push_back({"", stamped_log_of(history->history)});
   asked.doubts = history->history.doubts;
   if (asked.log.executions.front().log.events().empty()) {
-    return Refusal::because("the history has no publish and no observation");
+    return Refusal::because("the history has no write and no read of a message");
   }
   return asked;
 }

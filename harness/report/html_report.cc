@@ -30,7 +30,7 @@ constexpr std::size_t kLinesMax = 200;  // of lists at the end
 std::string_view heading_of(const Violation& v) {
   if (v.contradiction) return "No order of these events is possible";
   if (v.broken) return "Impossible only in the order this run recorded";
-  return "Refuted by what the backend answered";
+  return "Refuted by the backend's responses";
 }
 
 std::string clause_words(const Clause& clause, const History& history) {
@@ -109,13 +109,13 @@ class ReportPage {
   /// The share of the events that an unknown verdict leaves open.
   void not_judged() {
     if (judged_.contaminated) {
-      add(out_, "<p>None of its {} was judged.</p>\n", plural(timeline_.events.size(), "event"));
+      add(out_, "<p>None of its {} was checked.</p>\n", plural(timeline_.events.size(), "event"));
     } else if (judged_.cut_off) {
       const std::vector<Operation>& all = file_.history.operations;
       const auto acknowledged = std::count_if(all.begin(), all.end(), [](const Operation& o) {
         return o.is_write() && !o.is_drain() && final_outcome(o) == Outcome::kOk;
       });
-      add(out_, "<p>Not judged: whether its {} survived.</p>\n",
+      add(out_, "<p>Not checked: whether its {} survived.</p>\n",
           plural(static_cast<std::size_t>(acknowledged), "acknowledged publish", "es"));
     }
   }
@@ -160,7 +160,7 @@ class ReportPage {
     }
     if (!file_.history.faults.empty()) also(plural(file_.history.faults.size(), "fault"));
     const Declaration& d = file_.history.declared;
-    also(fmt::format("judged: {}, {} reads, {}", to_string(d.level), to_string(d.reads),
+    also(fmt::format("checked: {}, {} reads, {}", to_string(d.level), to_string(d.reads),
                      d.scope == Scope::kAll ? "order across topics" : "order inside a topic"));
     if (file_.header.seed) also(fmt::format("seed {}", *file_.header.seed));
     if (plan) also(fmt::format("{} scheduling", to_string(plan->strategy.kind)));
@@ -186,7 +186,7 @@ class ReportPage {
     }
     if (v.broken || !v.chain.empty()) clauses(picture, index);
     const std::vector<std::string> faults = faults_at_work(v, picture.evidence, shown_);
-    if (!faults.empty()) out_ += "<p>Faults at work then:</p>\n<ul class=\"faults\">\n";
+    if (!faults.empty()) out_ += "<p>Faults active at the time:</p>\n<ul class=\"faults\">\n";
     for (const std::string& fault : faults) add(out_, "<li>{}</li>\n", markup(fault));
     if (!faults.empty()) out_ += "</ul>\n";
     add(out_, "<figure>\n{}</figure>\n",
@@ -261,9 +261,9 @@ class ReportPage {
          "dashed ring: a read that brought no message");
     sign(row([](const auto& r) { return r.in_log; }), "square: a message in the log");
     sign(row([](const auto& r) { return r.in_log && !r.log_text.empty(); }),
-         "<code>#</code>: its slot");
+         "<code>#</code>: its offset");
     sign(row([](const auto& r) { return r.kind == Kind::kDrain; }),
-         "the drain: the log, as it was read when the run was over");
+         "the final read: the log, read after the run");
     sign(true, "number: the place in the recorded order");
     out_ += "</p>\n";
   }
@@ -276,9 +276,11 @@ class ReportPage {
 
   void guarantees() {
     out_ +=
-        "<details class=\"guarantees\"><summary>What was judged</summary>\n<table>\n<thead><tr><th "
-        "scope=\"col\">guarantee</th><th scope=\"col\">verdict</th><th "
-        "scope=\"col\">how</th></tr></thead>\n<tbody>\n";
+        "<details class=\"guarantees\"><summary>What was checked</summary>\n"
+        "<table>\n"
+        "<thead><tr><th scope=\"col\">guarantee</th><th scope=\"col\">verdict</th><th "
+        "scope=\"col\">how</th></tr></thead>\n"
+        "<tbody>\n";
     for (const Guarantee id : all_guarantees()) {
       const Judgement& j = judged_[id];
       if (goes_without_saying(j.why)) continue;

@@ -69,7 +69,7 @@ class BackendCalls {
     constexpr std::uint64_t kEnoughToWonder = 10;
     if (acknowledged_ || faults_ != nullptr || commits_failed_ < kEnoughToWonder) return {};
     return "none of " + std::to_string(commits_failed_) +
-           " commits was acknowledged; the first of them: " + first_failed_commit_;
+           " writes was acknowledged; the first of them: " + first_failed_commit_;
   }
 
   /// How long a node may need to catch up after the long fault of this run. Zero without one.
@@ -106,7 +106,7 @@ class BackendCalls {
     const std::uint64_t called = ++commits_counted_;
     const bool has_condition = call.condition != kNoCondition;
     Result<Ack> answer = timed(
-        TimedCall::kCommit, {CallKind::kOperation, "a commit", topic.c_str(), until},
+        TimedCall::kCommit, {CallKind::kOperation, "a write", topic.c_str(), until},
         [&]() -> Result<Ack> {
           const Message message{topic, call.payload, call.is_delete};
           if (expires) {
@@ -138,7 +138,7 @@ class BackendCalls {
   [[nodiscard]] Result<std::optional<Entry>> poll(Session& session, const std::string& topic,
                                                   OperationIndex operation, Time until) {
     tell(operation);
-    auto answer = timed(TimedCall::kPoll, {CallKind::kOperation, "a poll", topic.c_str(), until},
+    auto answer = timed(TimedCall::kPoll, {CallKind::kOperation, "a read", topic.c_str(), until},
                         [&] { return session.poll(topic, until); });
     count(CallType::kRead, operation, answer);
     if (answer.has_value()) methods_.drop_expired(*answer);
@@ -152,7 +152,7 @@ class BackendCalls {
     tell(calls.first);
     const bool lists = via == Via::kListing && powers.has(Method::kList);
     auto answer =
-        timed(TimedCall::kPoll, {CallKind::kOperation, "a poll of several topics", "", until},
+        timed(TimedCall::kPoll, {CallKind::kOperation, "a read of several topics", "", until},
               [&]() -> Result<std::vector<std::optional<Entry>>> {
                 if (lists) return powers.methods->list(topics, until);
                 if (powers.reads_many == nullptr) return lost_power("reads of several topics");
@@ -286,7 +286,7 @@ class BackendCalls {
     const auto once = [&] {
       while (true) {
         Result<std::vector<Entry>> found =
-            in_backend({CallKind::kOther, "a drain", "", runtime.now() + limit},
+            in_backend({CallKind::kOther, "a final read", "", runtime.now() + limit},
                        [&] { return backend_.drain(name, nodes[node], runtime); });
         // Expiry may lag like everything else in a store that declares a lag.
         if (found.has_value() && lag_ > Time::zero()) std::erase_if(*found, is_expired);
@@ -317,7 +317,7 @@ class BackendCalls {
   /// A poll after the faults have stopped that is no operation of the history yet.
   [[nodiscard]] Result<std::optional<Entry>> probe(Session& session, const std::string& topic,
                                                    Time until) {
-    auto answer = timed(TimedCall::kPoll, {CallKind::kOperation, "a poll", topic.c_str(), until},
+    auto answer = timed(TimedCall::kPoll, {CallKind::kOperation, "a read", topic.c_str(), until},
                         [&] { return session.poll(topic, until); });
     if (answer.has_error()) return answer;
     note_progress();

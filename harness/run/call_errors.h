@@ -11,7 +11,7 @@ namespace causalcheck {
 /// What sessions and backends answer to a call that makes no sense: nothing was done.
 
 inline Error not_a_topic(std::string_view topic) {
-  return Error(ErrorCode::kRejected, fmt::format("'{}' is no topic of this run", topic));
+  return Error(ErrorCode::kRejected, fmt::format("'{}' is not a topic of this run", topic));
 }
 
 /// `call` is for the other kind of reads than those of this `what`, a log for instance.

@@ -315,8 +315,9 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
     cut_off_by("the log could not be listed at the end: " + unlisted, result.report);
   }
   if (const auto why = reporter_ == nullptr ? std::nullopt : reporter_->went_down()) {
-    cut_off_by("the backend went down by itself: " + *why + advice_on_values(recorder_),
-               result.report);
+    cut_off_by(
+        "the backend went down without an injected fault: " + *why + advice_on_values(recorder_),
+        result.report);
   }
   if (const FaultWindow* failure = failure_in(recorder_.history())) {
     cut_off_by(failure->detail, result.report);  // matters where availability is waived
@@ -417,7 +418,7 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     return RunFailure{
         Kind::kOverdue,
         why.empty() ? error.what()
-                    : "the run did not end in its time (--call-timeout, --stall-timeout): " + why};
+                    : "the run did not end in time (--call-timeout, --stall-timeout): " + why};
   } catch (const SchedulerError& error) {
     return RunFailure{Kind::kInternal, error.what()};
   } catch (const AdapterMisuse& misuse) {
@@ -426,7 +427,7 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     return RunFailure{Kind::kMisuse,
                       fmt::format("the adapter threw an exception: {}", error.what())};
   } catch (...) {
-    return RunFailure{Kind::kMisuse, "the adapter threw something that is no exception"};
+    return RunFailure{Kind::kMisuse, "the adapter threw something that is not a std::exception"};
   }
   return std::nullopt;
 }

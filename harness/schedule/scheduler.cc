@@ -182,7 +182,7 @@ void DeterministicScheduler::Impl::step() {
   now_ += kStepCost;
   board_.steps(steps_, now_);
   if (steps_ > steps_max_) [[unlikely]] {
-    std::exception_ptr error = stuck("livelock: the run does not come to an end");
+    std::exception_ptr error = stuck("livelock: the run does not finish");
     if (running_ == nullptr) std::rethrow_exception(error);
     fail(std::move(error));
     throw FiberCancelled();
@@ -389,7 +389,7 @@ void DeterministicScheduler::Impl::describe(const Task& task, std::string& out) 
   } else if (picker_.stalls(task.client)) {
     out += "is stalled";
   } else {
-    out += task.worker == nullptr ? "has not started" : "could go on";
+    out += task.worker == nullptr ? "has not started" : "is runnable";
   }
 }
 

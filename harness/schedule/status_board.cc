@@ -56,7 +56,7 @@ std::string StatusBoard::text() const {
     } else if (what != nullptr) {
       out += fmt::format("waits for {}", what);
     } else {
-      out += "could go on";
+      out += "is runnable";
     }
   }
   return out;

@@ -232,8 +232,8 @@ void ThreadsScheduler::Impl::check_run_limit() {
   std::string text = fmt::format("the run did not end: no call succeeded for {} (--stall-timeout)",
                                  virtual_time(limits_.run));
   if (excused() > Time::zero()) {
-    text += fmt::format(", and {} in which the harness was at work on servers",
-                        virtual_time(excused()));
+    text +=
+        fmt::format(", and {} in which the harness was managing servers", virtual_time(excused()));
   }
   text += "; its threads:";
   describe(text);

@@ -217,9 +217,8 @@ Attempt<bool> Explorer::advance(const History& history) {
   if (run_.diverged || run_.depth < path_.size()) {
     return Refusal::because(
         "two runs with the same choices made different steps. A search needs a backend that takes "
-        "all time and chance from its Runtime, keeps nothing across a reset, and has the same "
-        "names "
-        "in each run for what it touches");
+        "all time and randomness from its Runtime, keeps nothing across a reset, and has the same "
+        "names in each run for what it touches");
   }
   if (const Equivalence needed = needed_by(history); needed != options_.equivalence) {
     options_.equivalence = needed;

@@ -57,8 +57,8 @@ Attempt<std::vector<CallProgram>> programs_for(const Backend& backend,
   const BackendDeclaration declared = backend.declare();
   if (declared.execution != Execution::kDeterministic) {
     return Refusal::because(
-        "this backend runs on threads, where the machine decides who goes on: its interleavings "
-        "cannot be gone through. Fuzz it with seeds");
+        "this backend runs on threads, which the operating system schedules, so its interleavings "
+        "cannot be enumerated. Fuzz it with seeds");
   }
   if (has_any_of("d", scope.only.empty() ? scope.kinds : program_text(scope.only)) &&
       (deletes_of(declared) == Deletes::kNone || !options.plan.deletes)) {

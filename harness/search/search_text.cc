@@ -27,7 +27,7 @@ std::string limits_of(const SearchTally& tally) {
   std::string text;
   if (all.steps_untold > 0) {
     text += fmt::format(
-        "  touches              {:.0f} % of the steps do not say theirs, and conflict with all "
+        "  read and write sets  {:.0f} % of the steps do not declare theirs, and conflict with all "
         "others:\n"
         "                       it took {:.1f} interleavings for each behaviour\n",
         100 * static_cast<double>(all.steps_untold) / static_cast<double>(all.steps),
@@ -35,12 +35,12 @@ std::string limits_of(const SearchTally& tally) {
   }
   if (all.draws > 0) {
     text += fmt::format(
-        "  surprises            at most {} in a run: faults, pauses, draws other than 0\n",
+        "  bound (--surprises)  at most {} per run: faults, pauses, non-default random choices\n",
         tally.scope.surprises);
   }
   if (all.wide_draws > 0 && tally.scope.surprises > 0) {
     text += fmt::format(
-        "  draws                of more than {} values: 0, 1, the middle and the last\n",
+        "  random choices       among more than {} values: 0, 1, the middle and the last\n",
         kValuesTriedMax);
   }
   if (tally.runs_before > 0) {
@@ -65,7 +65,7 @@ std::string conclusion_of(const SearchTally& tally, const CampaignResult& campai
   if (tally.left() > 0) {
     return fmt::format("not finished after {}: {} of {} left{}", runs, grouped(tally.left()),
                        programs,
-                       tally.bookmark.empty() ? "" : "; the same command goes on from here");
+                       tally.bookmark.empty() ? "" : "; the same command resumes from here");
   }
   const std::string all =
       fmt::format("all {} of {}{}", runs, tally.all.programs > 1 ? "all " : "", programs);
@@ -77,7 +77,7 @@ std::string conclusion_of(const SearchTally& tally, const CampaignResult& campai
   const std::string limit =
       tally.all.explored.draws == 0
           ? ""
-          : ", with at most " + counted(tally.scope.surprises, "surprise") + " in each";
+          : ", with at most " + counted(tally.scope.surprises, "non-default choice") + " in each";
   return "holds in " + all + limit + (accepts ? ", known failures aside" : "");
 }
 

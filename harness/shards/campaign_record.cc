@@ -48,7 +48,7 @@ Attempt<CampaignRecord> parse_record(std::string_view text) {
   if (!parsed) return Refusal::because("is damaged: " + parsed.error().text);
   json& file = *parsed;
   if (!file.is_object() || file["format"] != kRecordFormat) {
-    return Refusal::because("is no record of a campaign");
+    return Refusal::because("is not a campaign checkpoint");
   }
   if (!file["version"].is_null() && file["version"] != kRecordVersion) {
     return Refusal::because(

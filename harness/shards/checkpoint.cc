@@ -20,7 +20,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* kStartOver = "To start over, remove that file or name another --out";
+constexpr const char* kStartOver = "To start over, delete that file or name another --out";
 
 bool accepts(const std::vector<KnownFailure>& known, const std::string& fingerprint) {
   const auto one = std::ranges::find(known, fingerprint, &KnownFailure::fingerprint);
@@ -111,7 +111,7 @@ Attempt<void> Checkpoint::lock() {
   if (!lock_.is_open()) return Refusal::because(path + ": " + std::strerror(errno));
   // The file systems of some clusters have no locks, which is no reason not to run.
   if (::flock(lock_.get(), LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) return {};
-  return Refusal::because("the campaign of " + path_ + " is still at work in another process");
+  return Refusal::because("the campaign of " + path_ + " is still running in another process");
 }
 
 /// Errors: the file cannot be read, or is of another campaign.
@@ -135,20 +135,20 @@ Attempt<CampaignRecord> Checkpoint::read_own() const {
     return there;
   }
   return Refusal::because(
-      fmt::format("{} is of another campaign:\n  {}", path_, visible(there->command)));
+      fmt::format("{} belongs to another campaign:\n  {}", path_, visible(there->command)));
 }
 
 void Checkpoint::resume(CampaignRecord there) {
   const std::string runs = counted(there.result.summary.runs, "run");
   const bool is_search = there.subject_kind == SubjectKind::kSearch;
   if (there.finished) {
-    say_(fmt::format("nothing is run: {} is of a finished campaign. {}", path_, kStartOver));
+    say_(fmt::format("This campaign has finished; its checkpoint is {}. {}", path_, kStartOver));
   } else if (there.version.program != record_.version.program) {
-    say_(fmt::format("going on after {} of causalcheck {}. Their counts and findings are kept; {}",
-                     runs, visible(there.version.program),
-                     is_search ? "this version searches every program again"
-                               : "a seed may now draw another plan, so replay them from their "
-                                 "artifacts"));
+    say_(fmt::format(
+        "resuming after {} of causalcheck {}. Their counts and findings are kept; {}", runs,
+        visible(there.version.program),
+        is_search ? "this version searches every program again"
+                  : "a seed may now give another plan, so replay them from their artifacts"));
     there.result.position.clear();
   } else {
     say_("going on after " + runs);

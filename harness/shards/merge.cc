@@ -119,9 +119,9 @@ ShardEnd end_of(const ShardFile& file, std::size_t tries) {
   } else if (!result.position.empty() && !result.interrupted) {
     end.text += "; programs are left to search";
   } else if (result.overdue) {
-    end.text += "; then a run did not end in its time";
+    end.text += "; then a run did not end in time";
   } else {
-    end.text += result.interrupted ? "; it was interrupted" : "; it died, or is still at work";
+    end.text += result.interrupted ? "; it was interrupted" : "; it died, or is still running";
   }
   return end;
 }

@@ -263,17 +263,16 @@ BackendTestResult replay(const std::string& folder, const BackendMaker& make,
   } else if (run.report.cut_off || run.report.contaminated) {
     result.failures.push_back("unknown, " + run.report.why);
   } else if (broke_then && (!tries.repeats || read_replays(folder).has_value())) {
-    result.failures.push_back(fmt::format(
-        "unknown, not reproduced in {} tries. That proves nothing, because this store does not "
-        "repeat its runs. To check a repair, run the test with many seeds:\nAgain: "
-        "CAUSALCHECK_TIME=60s {}",
-        tries.count, name.command));
+    result.failures.push_back(
+        fmt::format("unknown, not reproduced in {} tries. That proves nothing, because this store "
+                    "does not repeat its runs. To check a fix, run the test with many seeds:\n"
+                    "Again: CAUSALCHECK_TIME=60s {}",
+                    tries.count, name.command));
   } else if (broke_then) {
-    say(
-        fmt::format("replay: not reproduced; all {} tries gave one history, in which nothing "
-                    "breaks. That shows "
-                    "a repair only if the store has no threads, clocks or randomness of its own",
-                    tries.count));
+    say(fmt::format(
+        "replay: not reproduced; all {} tries gave one history, in which nothing breaks. That "
+        "shows a fix only if the store has no threads, clocks or randomness of its own",
+        tries.count));
   }
   return result;
 }
@@ -384,8 +383,8 @@ BackendTestResult test_backend(const BackendMaker& make, const BackendTestOption
   }
   if (result.failures.empty() && found.verdict.verdict != Verdict::kHolds) {
     result.failures.push_back(
-        fmt::format("unknown, {}: {} runs say nothing for the backend and "
-                    "nothing against it\nAgain: {}",
+        fmt::format("unknown, {}: {} runs were inconclusive\n"
+                    "Again: {}",
                     found.verdict.why, result.runs, result.command));
   }
   return result;

@@ -68,7 +68,7 @@ inline void expect_conforms(const BackendMaker& make, const char* file, int line
   const std::size_t first = first_to_mend(failed);
   const auto root = texts.begin() + static_cast<std::ptrdiff_t>(first);
   std::rotate(texts.begin(), root, root + 1);
-  if (texts.size() > 1) texts[0] += "\nMend this one first: the others may only follow from it.";
+  if (texts.size() > 1) texts[0] += "\nFix this one first: it may be the cause of the others.";
   for (const std::string& text : texts) ADD_FAILURE_AT(file, line) << text;
 }
 

@@ -101,7 +101,7 @@ function testsOf(model, conflict, selection, settings) {
   if (KINDS[settings.kind]) {
     const words = {
       publish: 'publishes', observe: 'observations', nothing: 'reads that brought no message',
-      drain: 'lines of the drain',
+      drain: 'lines of the final read',
     };
     add(`only ${words[settings.kind]}`, (i) => KINDS[settings.kind](run, i));
   }
@@ -144,7 +144,7 @@ export function textOf(model, i) {
   const { run, line } = model;
   const event = line.eventOf[i];
   const symbol = event !== NONE && line.operation[event] === i ? `${eventSymbol(run, line, event)} ` : '';
-  const slot = run.slot[i] === NONE ? '' : ` at slot ${run.slot[i]}`;
+  const slot = run.slot[i] === NONE ? '' : ` at offset ${run.slot[i]}`;
   return `${symbol}${clientName(run, run.client[i])} ${deed(run, i)} on ${topicName(run, run.topic[i])}${slot}`;
 }
 

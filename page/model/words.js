@@ -25,7 +25,7 @@ export function shortName(names, index) {
   return `${Array.from(name).slice(0, NAME_MAX).join('')}...(${index + 1})`;
 }
 
-export const clientName = (run, c) => (c === NONE ? 'the drain' : shortName(run.clients, c));
+export const clientName = (run, c) => (c === NONE ? 'the final read' : shortName(run.clients, c));
 export const topicName = (run, t) => shortName(run.topics, t);
 export const messageName = (run, m) => (m === NONE ? 'nothing' : shortName(run.messages, m));
 
@@ -48,7 +48,7 @@ export const clauseLabel = (run, clause) => `P${clause.why} ${clauseText(run, cl
 export function verdictOf(clauses, clause, edge) {
   if (edge?.isBroken || clauses.isRefuted(clause)) return '\u2717 FALSE';
   if (clauses.holds(clause)) return '';
-  return clauses.isCopy(clause.learnedAt) ? '(a copy that came again)' : '(called the other way round)';
+  return clauses.isCopy(clause.learnedAt) ? '(a duplicate)' : '(called the other way round)';
 }
 
 export function plural(count, one, many = `${one}s`) {
@@ -65,8 +65,8 @@ export function deed(run, i, max = Infinity) {
     if (run.outcome[i] === 'f') return `${what} (failed)`;
     return run.outcome[i] === 'i' ? `${what} (outcome unknown)` : what;
   }
-  if (run.undecodable[i]) return 'gets an answer that cannot be decoded';
+  if (run.undecodable[i]) return 'gets a response that cannot be decoded';
   if (run.outcome[i] === 'f') return 'is refused a read';
-  if (run.outcome[i] === 'i') return 'gets no answer';
+  if (run.outcome[i] === 'i') return 'gets no response';
   return drain ? `holds ${message}` : `observes ${message}`;
 }

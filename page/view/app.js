@@ -152,10 +152,10 @@ export class App {
     const has = (test) => run.start.some((_, i) => test(i));
     const [name] = run.clients.length > 0 ? [clientName(run, 0)] : [];
     return [
-      'circle: a publish', 'ring: an observation', 'square: in the log, # its slot',
+      'circle: a publish', 'ring: an observation', 'square: in the log, # its offset',
       name && `${symbolText(name, 0)}: before the first event of ${name}`,
       run.clients.some((client) => /~\d+$/.test(client)) && '~2: a client that came back without its state',
-      has((i) => isDrain(run, i)) && 'the drain: the log, as it was read when the run was over',
+      has((i) => isDrain(run, i)) && 'the final read: the log, read after the run',
       waits.length + holds.length > 0 &&
         'H: from here on a causal receiver would hold the message back, until what it depends on has come',
     ].filter(Boolean);

@@ -6,7 +6,7 @@ export const KEYS = [
   ['Left / Right or , / .', 'previous, next event on the same lane'],
   ['[ / ]', 'along P2: to the publish, to the next observation'],
   ['n / p', 'next, previous clause of the conflict, or operation where no clause is broken'],
-  ['c', 'to the broken clause, or the answer that cannot be true'],
+  ['c', 'to the broken clause, or the response that cannot be true'],
   ['Enter / Esc', 'select and show past, future and concurrent / clear'],
   ['/', 'filter'],
   ['g', 'go to a number'],
@@ -29,8 +29,8 @@ export function helpDialog() {
   const dialog = h('dialog', { class: 'help', 'aria-label': 'Keys' }, h('h2', null, 'Keys'),
     h('table', null, h('tbody', null, ...rows)),
     h('p', { class: 'soft' }, 'Circle: publish. Ring: observation. Dashed: failed or of unknown outcome. ' +
-      'Square: in the log, with its slot. Solid arrow: P2, through the log. Lane: P1. Dashed arrow: P3, ' +
-      'with a tick at the row that taught it. Doubled and crossed, FALSE: the broken clause, or the answer that cannot be true.'),
+      'Square: in the log, with its offset. Solid arrow: P2, through the log. Lane: P1. Dashed arrow: P3, ' +
+      'with a tick at the row that taught it. Doubled and crossed, FALSE: the broken clause, or the response that cannot be true.'),
     h('form', { method: 'dialog' }, h('button', null, 'Close')));
   return dialog;
 }

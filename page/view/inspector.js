@@ -32,7 +32,7 @@ export function inspect(app, row) {
   }
   const faults = faultsAt(run, i);
   if (faults.length > 0) {
-    parts.push(h('h4', null, 'Faults at work'), h('ul', { id: 'faults' }, ...faults.map((fault) => h('li', null,
+    parts.push(h('h4', null, 'Active faults'), h('ul', { id: 'faults' }, ...faults.map((fault) => h('li', null,
       `${fault.kind}${fault.target ? ` of ${fault.target}` : ''}, ` +
       `${fault.start}..${fault.end === Infinity ? 'the end' : fault.end}`))));
   }
@@ -45,7 +45,7 @@ const ofThisFile = (run) => (run.leftOut > 0 ? ', of the events in this file' : 
 
 function facts(run, i) {
   const words = [`number ${numberOf(run, i)}`, `topic ${topicName(run, run.topic[i])}`];
-  if (run.slot[i] !== NONE) words.push(`slot ${run.slot[i]}`);
+  if (run.slot[i] !== NONE) words.push(`offset ${run.slot[i]}`);
   if (isConditional(run, i)) words.push(`in place of ${messageName(run, run.replaces[i])}`);
   words.push({ o: 'ok', f: 'failed', i: 'outcome unknown' }[run.outcome[i]]);
   words.push(run.end[i] === Infinity ? `called at ${run.start[i]}, never returned`

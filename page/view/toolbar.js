@@ -34,7 +34,7 @@ export function toolbar(app) {
     run.topics.length > 1
       ? select('topic', settings.topic, [['', 'all'], ...run.topics.map((_, t) => [String(t), topicName(run, t)])], set('topic'))
       : null,
-    select('kind', settings.kind, [['', 'all'], ['publish', 'publishes'], ['observe', 'observations'], ['nothing', 'empty reads'], ['drain', 'drain']], set('kind')),
+    select('kind', settings.kind, [['', 'all'], ['publish', 'publishes'], ['observe', 'observations'], ['nothing', 'empty reads'], ['drain', 'final read']], set('kind')),
     select('outcome', settings.outcome, [['', 'all'], ['o', 'ok'], ['i', 'unknown'], ['f', 'failed']], set('outcome')),
     select('adds', settings.principle, [['', 'anything'], ['1', 'P1'], ['2', 'P2'], ['3', 'P3']], set('principle')),
     select('where', settings.where, [['', 'everywhere'],

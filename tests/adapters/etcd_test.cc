@@ -56,9 +56,10 @@ EtcdSettings settings_of(const std::string& spec) {
 TEST(EtcdSettings, RefuseWhatDoesNotFit) {
   EXPECT_THAT(refusal("etcd?nodes=2"), HasSubstr("nodes"));
   EXPECT_THAT(refusal("etcd?read=stale"), HasSubstr("read"));
-  EXPECT_THAT(refusal("etcd://here"), HasSubstr("'here' is no HOST:PORT"));
-  EXPECT_THAT(refusal("etcd://a:1,,b:2"), HasSubstr("'' is no HOST:PORT"));
-  EXPECT_THAT(refusal("etcd://a:1?nodes=3"), HasSubstr("nodes= is for servers that we start"));
+  EXPECT_THAT(refusal("etcd://here"), HasSubstr("'here' is not HOST:PORT"));
+  EXPECT_THAT(refusal("etcd://a:1,,b:2"), HasSubstr("'' is not HOST:PORT"));
+  EXPECT_THAT(refusal("etcd://a:1?nodes=3"),
+              HasSubstr("nodes= applies to servers that CausalCheck starts"));
   EXPECT_THAT(refusal("etcd?nodes=1&node=follower"), HasSubstr("needs more nodes"));
   EXPECT_THAT(refusal("etcd://a:1?node=follower"), HasSubstr("needs more nodes"));
 }

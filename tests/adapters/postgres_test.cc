@@ -54,10 +54,10 @@ TEST(PostgresSettings, RefusesWhatCannotBe) {
   EXPECT_THAT(postgres_refusal("postgres:?lag=5"), HasSubstr("add standby=1"));
   EXPECT_THAT(postgres_refusal("postgres:?synchronous_commit=maybe"), HasSubstr("remote_apply"));
   EXPECT_THAT(postgres_refusal("postgres://h:1/d?standby=1"),
-              HasSubstr("standby= is for servers that we start"));
+              HasSubstr("standby= applies to servers that CausalCheck starts"));
   EXPECT_THAT(postgres_refusal("postgres://h:1?read=standby"), HasSubstr("HOST:PORT,HOST:PORT"));
-  EXPECT_THAT(postgres_refusal("postgres://h:0"), HasSubstr("'0' is no port"));
-  EXPECT_THAT(postgres_refusal("postgres://h:x"), HasSubstr("'x' is no port"));
+  EXPECT_THAT(postgres_refusal("postgres://h:0"), HasSubstr("'0' is not a port"));
+  EXPECT_THAT(postgres_refusal("postgres://h:x"), HasSubstr("'x' is not a port"));
   EXPECT_THAT(postgres_refusal("postgres://a:1,b:1,c:1"), HasSubstr("more than two"));
   EXPECT_THAT(postgres_refusal("postgres://:1"), HasSubstr("no host"));
 }
@@ -276,7 +276,7 @@ TEST_F(PostgresServerTest, RefusesServersInTheWrongRole) {
   EXPECT_THAT(wrong_way_round.error().text, HasSubstr("is that of a standby"));
   const auto no_standby = make_backend(address() + ",127.0.0.1:" + port(0) + "/postgres");
   ASSERT_TRUE(no_standby.has_error());
-  EXPECT_THAT(no_standby.error().text, HasSubstr("no standby"));
+  EXPECT_THAT(no_standby.error().text, HasSubstr("not a standby"));
 }
 
 // What a role, or a pooler, has for a default does not decide what is tested.

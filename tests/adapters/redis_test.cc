@@ -53,7 +53,7 @@ TEST(RedisSettings, RefuseWhatDoesNotFit) {
   EXPECT_THAT(refusal("redis://127.0.0.1:port"), HasSubstr("127.0.0.1:port"));
   EXPECT_THAT(refusal("redis://me:secret@there:1"), HasSubstr("REDISCLI_AUTH"));
   EXPECT_THAT(refusal("redis://a:1,,b:2"), HasSubstr("the primary first"));
-  EXPECT_THAT(refusal("redis://6379?appendonly=no"), HasSubstr("servers that we start"));
+  EXPECT_THAT(refusal("redis://6379?appendonly=no"), HasSubstr("servers that CausalCheck starts"));
 }
 
 TEST(RedisSettings, TakeAddresses) {

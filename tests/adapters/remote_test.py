@@ -85,7 +85,7 @@ class Settings(RemoteTest):
             f"s3://{at}/team?tls=off&ca=ca.pem": "leave out tls=off",
             f"s3://{at}/team?style=virtual": "has no name",
             f"rediss://{at}?tls=off": "rediss:// means tls=on",
-            f"redis://{at}/first": "'first' is no database number",
+            f"redis://{at}/first": "'first' is not a database number",
             f"valkey://hunter2@{at}": "REDISCLI_AUTH",
             f"postgresql://app:hunter2@{at}": "PGPASSWORD",
             "redis?tls=on": "give the address",

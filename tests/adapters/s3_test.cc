@@ -315,7 +315,7 @@ TEST(S3Settings, RefuseWhatDoesNotFit) {
   EXPECT_THAT(refusal("s3"), HasSubstr("s3://HOST:PORT/BUCKET"));
   EXPECT_THAT(refusal("s3://127.0.0.1:9000"), HasSubstr("names no bucket"));
   EXPECT_THAT(refusal("s3://127.0.0.1:9000/a/b"), HasSubstr("names no bucket"));
-  EXPECT_THAT(refusal("s3://127.0.0.1/bucket"), HasSubstr("is no HOST:PORT"));
+  EXPECT_THAT(refusal("s3://127.0.0.1/bucket"), HasSubstr("is not HOST:PORT"));
   EXPECT_THAT(refusal("s3://127.0.0.1:9000/b?server=s3rver"), HasSubstr("leave one of them out"));
   EXPECT_THAT(refusal("s3?server=minio"), HasSubstr("server"));
 }

@@ -128,7 +128,7 @@ TEST(Scenario, RefusesWhatDoesNotFitAndSaysWhere) {
   EXPECT_EQ(refusal("{"), "line 1, column 2: not JSON: it ends too early: a { is not closed");
   EXPECT_EQ(refusal("{\n \"steps\": [], // none\n}"),
             "line 2, column 15: not JSON: a comment, which JSON does not have");
-  EXPECT_EQ(refusal("{\"steps\":[],\"steps\":[]}"), "\"steps\" stands twice in one object");
+  EXPECT_EQ(refusal("{\"steps\":[],\"steps\":[]}"), "\"steps\" appears twice in one object");
   EXPECT_THAT(refusal("[]"), HasSubstr("object"));
   EXPECT_THAT(refusal(R"({"steps":[]})"),
               HasSubstr("\"processes\" must be a list, and is missing"));

@@ -190,7 +190,7 @@ TEST(JudgeCampaign, AsksForMoreRunsWhereAFaultWasNeverArmed) {
   const CampaignVerdict verdict = judge_campaign(summary, true, 3);
   EXPECT_EQ(verdict.verdict, Verdict::kUnknown);
   EXPECT_EQ(verdict.why,
-            "never armed in 1 run: crash; each run arms some of the faults, so make more");
+            "never armed in 1 run: crash; each run enables only some faults, so increase --runs");
 }
 
 // One client whose backend interleaves: not the backend is to blame.

@@ -39,9 +39,9 @@ TEST(KnownFailures, AreRefusedByLineAndSayWhatToWrite) {
   EXPECT_NE(problem_of("22e700b7 2027-02-30 x").find("as 2027-03-31, not \"2027-02-30\""),
             std::string::npos);
   EXPECT_NE(problem_of("22e700b7 tomorrow x").find("the last day"), std::string::npos);
-  EXPECT_EQ(problem_of("22e700b7 2027-03-31 "), "line 1: at its end belongs a reason");
+  EXPECT_EQ(problem_of("22e700b7 2027-03-31 "), "line 1: it must end with a reason");
   EXPECT_EQ(problem_of("22e700b7 2027-03-31 a\n22e700b7 2027-03-31 b"),
-            "line 2: 22e700b7 stands there twice");
+            "line 2: 22e700b7 appears twice");
 }
 
 /// A campaign on a log whose reads lag.

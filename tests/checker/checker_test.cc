@@ -98,7 +98,7 @@ TEST(WorkedExample, NamesTheFaultsAtWorkAtItsEvents) {
       "]offline:B";
   History history = history_of(text, feed_at(Level::kCausal));
   const auto told = [&] { return explain(*check(history)[Guarantee::kCausal].violation, history); };
-  EXPECT_THAT(told(), testing::HasSubstr("  faults at work then:\n"
+  EXPECT_THAT(told(), testing::HasSubstr("  faults active at the time:\n"
                                          "    delay of C [5..8] while C read t [6..7]\n"
                                          "    crash of n1 [11..15] while A read t [13..14]\n"
                                          "  fingerprint "));
@@ -116,7 +116,7 @@ TEST(Checker, NamesWhatStruckTheBackendAfterALostWriteWasAcknowledged) {
   const History history = history_of(
       "[crash:n1 ]crash:n1 A!@0 [delay:n1 ]delay:n1 [power-loss:n1 ]power-loss:n1 B!@1 _<B1@1", {});
   EXPECT_THAT(explain(*check(history)[Guarantee::kNoLostWrites].violation, history),
-              testing::HasSubstr("  faults at work then:\n"
+              testing::HasSubstr("  faults active at the time:\n"
                                  "    power-loss of n1 [7..8] after A published A1 [3..4]\n"
                                  "  fingerprint "));
 }
@@ -126,7 +126,7 @@ TEST(Checker, SaysWhichMessagesLieInTwoSlots) {
   const std::string_view text = "B!?@0 A<B1@0 A!@1 A<B1@2";
   const History history = history_of(text, {});
   EXPECT_THAT(explain(*check(history)[Guarantee::kCausal].violation, history),
-              testing::HasSubstr(".\n  B1 lies at slots 0 and 2\n"));
+              testing::HasSubstr(".\n  B1 is at offsets 0 and 2\n"));
 }
 
 TEST(Checker, IsExplainedTheSameWayWhateverPathFoundIt) {
@@ -260,7 +260,7 @@ TEST(Checker, TotalSeesAStaleTopicByWhatAnotherTells) {
   ASSERT_EQ(report[Guarantee::kTotal].answer, Answer::kBreaks);
   const Violation& violation = *report[Guarantee::kTotal].violation;
   EXPECT_EQ(sentence(violation, history),
-            "C observed D1 at slot 0 after it knew A2, which depends on A1 at slot 1");
+            "C observed D1 at offset 0 after it knew A2, which depends on A1 at offset 1");
   EXPECT_THAT(texts(violation.chain, history), testing::ElementsAre("P1 A1 < A2"));
   EXPECT_THAT(broken("x:D!@0 y:A!@0 x:A!@1 y:C<A1@0 x:C<D1@0", total), testing::IsEmpty());
 }

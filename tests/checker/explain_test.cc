@@ -25,14 +25,14 @@ std::string told(std::string_view text, Guarantee id, const Declaration& declare
 
 TEST(Explain, ShowsWhatTheLogHasInPlaceOfALostWrite) {
   EXPECT_THAT(told("A!@0 B!@1 _<B1@1", Guarantee::kNoLostWrites),
-              HasSubstr("the drain found on t: B1 at slot 1"));
+              HasSubstr("the final read found on t: B1 at offset 1"));
 }
 
 TEST(Explain, ShowsWhatAReaderWasHandedFromBehindTheMissingMessage) {
   Declaration feed;
   feed.reads = Reads::kFeed;
   EXPECT_THAT(told("B!@0 B!@1 A<B2@1 A<- _<B1@0 _<B2@1", Guarantee::kDelivery, feed),
-              HasSubstr("A read t: B2 at slot 1"));
+              HasSubstr("A read t: B2 at offset 1"));
 }
 
 TEST(Explain, ShowsTheLastWriteBeforeAReadThatCannotBeDecoded) {

@@ -116,10 +116,10 @@ TEST(StampedLogOfAHistory, HasALaneForEachClientAndOneForTheLog) {
   EXPECT_THAT(log.processes, ElementsAre("B", "C", "A", "log"));
   std::vector<std::string> texts;
   for (StampedIndex i = 0; i < log.events().size(); ++i) texts.emplace_back(log.text(i));
-  EXPECT_THAT(texts, ElementsAre("publishes B1 on x", "holds B1 on x at slot 0",
-                                 "observes B1 on x at slot 0", "publishes C2 on x",
-                                 "holds C2 on x at slot 1", "observes C2 on x at slot 1",
-                                 "observes B1 on x at slot 0"));
+  EXPECT_THAT(texts, ElementsAre("publishes B1 on x", "holds B1 on x at offset 0",
+                                 "observes B1 on x at offset 0", "publishes C2 on x",
+                                 "holds C2 on x at offset 1", "observes C2 on x at offset 1",
+                                 "observes B1 on x at offset 0"));
   EXPECT_EQ(log.clock(4), (VectorClock{1, 2, 0, 2}));
   EXPECT_EQ(log.clock(6), (VectorClock{1, 2, 2})) << "nobody learns from the log's lane";
 }

@@ -209,7 +209,7 @@ TEST(TrueSentences, AReconnectBetweenTheOperationsIsMentioned) {
     const History history = history_of(shorthand);
     return explain(check(history), history);
   };
-  EXPECT_THAT(text("A! A<-/2"), testing::HasSubstr("A reconnected in between [1..2] and [3..4]"));
+  EXPECT_THAT(text("A! A<-/2"), testing::HasSubstr("A reconnected between [1..2] and [3..4]"));
   EXPECT_THAT(text("A! A<-"), testing::Not(testing::HasSubstr("reconnected")));
 }
 

@@ -99,14 +99,14 @@ TEST(Sentence, SaysWhatANumberNames) {
   const Report report = check(history);
   const Violation& violation = *report[Guarantee::kReadYourWrites].violation;
   EXPECT_EQ(sentence(violation, history),
-            "client 2 observed message 1 at slot 1 after its own message \"2-b\" was acknowledged "
-            "at slot 2");
+            "client 2 observed message 1 at offset 1 after its own message \"2-b\" was "
+            "acknowledged at offset 2");
   EXPECT_THAT(describe(history.operations.back(), history),
-              HasSubstr("client 2 read topic 7: message 1 at slot 1"));
+              HasSubstr("client 2 read topic 7: message 1 at offset 1"));
   history.clients = {"ann", "bob"};
   history.messages = {"draft", "final"};
   EXPECT_EQ(sentence(violation, history),
-            "bob observed draft at slot 1 after its own final was acknowledged at slot 2");
+            "bob observed draft at offset 1 after its own final was acknowledged at offset 2");
 }
 
 }  // namespace

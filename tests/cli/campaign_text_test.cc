@@ -102,10 +102,10 @@ TEST(CampaignText, KeepsSingularAndPluralApart) {
   causal = {.runs_judged = 1, .runs_could_fail = 1, .judged = 1, .claimed = true};
   const std::string text = campaign_to_text({}, result);
   EXPECT_THAT(text, HasSubstr("  1 run, 100 events in "));
-  EXPECT_THAT(text, HasSubstr("judged once, in 1 run\n"));
+  EXPECT_THAT(text, HasSubstr("checked once, in 1 run\n"));
   causal.judged = 1234;
   causal.runs_could_fail = 2;
-  EXPECT_THAT(campaign_to_text({}, result), HasSubstr("judged 1,234 times, in 2 runs\n"));
+  EXPECT_THAT(campaign_to_text({}, result), HasSubstr("checked 1,234 times, in 2 runs\n"));
 }
 
 TEST(CampaignText, ShowsAKnownFailureAsKnownInEveryFormat) {

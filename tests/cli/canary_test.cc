@@ -21,7 +21,7 @@ class Canary : public ProgramTest {
 
 TEST_F(Canary, FailsInTheRightWay) {
   // Two clients win one slot. The fingerprint is that of the guarantee and its reason.
-  const std::string lost = "no-lost-writes breaks: the acknowledged [A-C][0-9]+ at slot [0-9]+ ";
+  const std::string lost = "no-lost-writes breaks: the acknowledged [A-C][0-9]+ at offset [0-9]+ ";
   const std::string fingerprint = "fingerprint 2dadf57a";
 
   const Ran fuzzed = run("fuzz planted:two-winners --seed 9");

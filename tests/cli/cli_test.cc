@@ -57,7 +57,7 @@ TEST_F(Program, KeepsACorpusOfWhatFailed) {
   std::string text = read("kept/" + saved[0].filename().string());
   const Ran others = run("fuzz planted:stale-follower/twin --seed 7 --runs 5 --corpus kept");
   EXPECT_EQ(others.exit_code, 0) << others.output;
-  EXPECT_THAT(others.output, HasSubstr("0 saved plans; 1 of other backends passed over"));
+  EXPECT_THAT(others.output, HasSubstr("0 saved plans; 1 of other backends skipped"));
 
   // A plan that is not what was saved is said to be so, and the campaign proves nothing any more.
   const std::size_t at = text.find("\"seed\": ");
@@ -124,8 +124,8 @@ TEST_F(Program, FuzzesUnderFaultsAndSaysWhatTheyDid) {
 TEST_F(Program, RefusesFaultsThatTheBackendCannotUndergo) {
   const Ran lacks = run("fuzz memory --faults delay,crash --runs 1");
   EXPECT_EQ(lacks.exit_code, 3);
-  EXPECT_THAT(lacks.output, HasSubstr("cannot undergo crash"));
-  EXPECT_THAT(lacks.output, HasSubstr("it can undergo delay, drop-request"));
+  EXPECT_THAT(lacks.output, HasSubstr("does not support crash"));
+  EXPECT_THAT(lacks.output, HasSubstr("it supports delay, drop-request"));
   const Ran unknown = run("fuzz memory --faults earthquake --runs 1");
   EXPECT_EQ(unknown.exit_code, 3);
   EXPECT_THAT(unknown.output, HasSubstr("there is no fault \"earthquake\""));
@@ -140,7 +140,7 @@ TEST_F(Program, SaysWhetherABreakIsDocumented) {
   const Ran text =
       run("fuzz 'replicated?read=follower&claim=log' --seed 1 --runs 50 --out '' --shrink-time 0");
   EXPECT_EQ(text.exit_code, 1) << text.output;
-  EXPECT_NE(text.output.find("run judged, documented\n"), std::string::npos) << text.output;
+  EXPECT_NE(text.output.find("run checked, documented\n"), std::string::npos) << text.output;
   EXPECT_EQ(text.output.find("not documented"), std::string::npos) << text.output;
   const auto documented = [this](const std::string& backend) {
     const auto json = nlohmann::json::parse(
@@ -302,7 +302,7 @@ TEST_F(Program, WritesANewAdapterWhereNothingIs) {
   EXPECT_THAT(read("my-store/my_store.cc"), testing::Not(HasSubstr("using ")))
       << "the store may be called as something of ours: time, result";
   EXPECT_EQ(run("new-adapter my-store").exit_code, 3);
-  EXPECT_THAT(run("new-adapter my-store").output, HasSubstr("my-store is there already"));
+  EXPECT_THAT(run("new-adapter my-store").output, HasSubstr("my-store already exists"));
 }
 
 // From an empty folder, by a user who has nothing in the PATH.
@@ -348,7 +348,7 @@ TEST_F(Program, SaysWhereAPlanIsNoJsonAndThatAPlanIsNoHistory) {
   EXPECT_THAT(run("replay causalcheck-out").output,
               HasSubstr("name one of them, as causalcheck-out/planted_stale-follower-7"));
   const std::string plan = "causalcheck-out/planted_stale-follower-7/plan.json";
-  EXPECT_THAT(run("check " + plan, "2>&1").output, HasSubstr("is a plan and no history"));
+  EXPECT_THAT(run("check " + plan, "2>&1").output, HasSubstr("is a plan, not a history"));
   write("comma.json", "{\n\"format\": 1,,\n}");
   EXPECT_THAT(run("replay comma.json", "2>&1").output,
               HasSubstr("comma.json: line 2, column 13: "));
@@ -370,7 +370,7 @@ TEST_F(Program, ExaminesAnAdapter) {
   const Ran failed = run("doctor planted:stale-follower --check readers-never-go-back");
   EXPECT_EQ(failed.exit_code, 1);
   for (const char* part :
-       {"FAILED", "expected  while others", "came      A, ", "usually   reads"}) {
+       {"FAILED", "expected  during concurrent writes", "came      A, ", "usually   reads"}) {
     EXPECT_THAT(failed.output, HasSubstr(part));
   }
 }
@@ -388,7 +388,8 @@ TEST_F(Program, TurnsBadInputIntoOneLineAndItsExitCode) {
            Case{"fuzz memory --seed abc", 3, "--seed takes a whole number"},
            Case{"fuzz memory --seeds 9..1", 3, "--seeds takes a range"},
            Case{"fuzz memory --runs -3", 3, "--runs takes a whole number from 1 to"},
-           Case{"fuzz memory --faults light,crash", 3, "light is a profile and stands alone"},
+           Case{"fuzz memory --faults light,crash", 3,
+                "light is a profile and cannot be part of a list"},
            Case{"fuzz memory --time soon", 3, "a time is a number with a unit"},
            Case{"fuzz memory --clients 0", 3, "clients must be from 1"},
            Case{"fuzz memory --claim truth", 3, "no guarantee is called \"truth\""},
@@ -490,7 +491,7 @@ TEST_F(Program, PrintsOneJsonObjectAlsoWhereThereIsNoVerdict) {
   const auto json = nlohmann::json::parse(astray.output);
   EXPECT_EQ(json.at("verdict"), "unknown");
   EXPECT_THAT(json.at("error").at("text"), HasSubstr("the line: astray"));
-  EXPECT_EQ(json.at("guarantees").at("causal").at("why"), "nothing was judged");
+  EXPECT_EQ(json.at("guarantees").at("causal").at("why"), "nothing was checked");
 }
 
 // What may befall it is asked of the backend that then runs: no second server is started for it.
@@ -559,7 +560,7 @@ TEST_F(Program, ProvesItsPowerOnOnePlantedBug) {
   EXPECT_THAT(ran.output,
               HasSubstr("| `two-winners` | none | 2 of 2 | no-lost-writes 2, identity 2 |"));
   EXPECT_THAT(ran.output, HasSubstr("| `two-winners/rare` | none | 2 of 2 |"));
-  EXPECT_THAT(ran.output, HasSubstr("1 of 1 planted bugs are as they must be.\n"));
+  EXPECT_THAT(ran.output, HasSubstr("1 of 1 planted bugs pass.\n"));
   // With the options that the table names, `fuzz` finds it as well.
   const Ran swap = run("selftest --only fifo-swap --starts 1 --shrinks 0 --runs 10", "2>/dev/null");
   EXPECT_THAT(swap.output, HasSubstr("| `fifo-swap` | `--pipeline 3` | 1 of 1 |"));

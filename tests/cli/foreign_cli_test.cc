@@ -84,7 +84,7 @@ TEST_F(ForeignProgram, WhatCannotBeDecidedIsUnknownAndNeverHolds) {
   EXPECT_THAT(unread.output, StartsWith("unknown: no transaction read anything"));
   const Ran elsewhere = run("check half.hist --levels prefix");
   EXPECT_EQ(elsewhere.exit_code, 2);
-  EXPECT_THAT(elsewhere.output, StartsWith("unknown: prefix is not judged here; dbcop"));
+  EXPECT_THAT(elsewhere.output, StartsWith("unknown: prefix is not checked here; dbcop"));
   write("set.edn", "{:type :ok, :f :add, :value 1, :process 0}\n");
   const Ran set = run("check set.edn");
   EXPECT_EQ(set.exit_code, 2);

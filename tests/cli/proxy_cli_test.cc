@@ -131,18 +131,18 @@ TEST_F(ProxyProgram, RefusesWhatCannotBe) {
     EXPECT_EQ(ran.exit_code, code) << arguments;
     return ran.output;
   };
-  EXPECT_THAT(refused("--listen 1 --to 1", 3), HasSubstr("where the proxy listens itself"));
+  EXPECT_THAT(refused("--listen 1 --to 1", 3), HasSubstr("the proxy's own address"));
   EXPECT_THAT(refused("--listen 0 --to 1 --delay 5", 3), HasSubstr("5 of what?"));
   EXPECT_THAT(refused("--listen " + server() + " --to 1", 4),
               HasSubstr("cannot listen on " + server() + ": Address already in use"));
-  EXPECT_THAT(refused("--listen 0 --to nowhere", 3), HasSubstr("\"nowhere\" is no address"));
+  EXPECT_THAT(refused("--listen 0 --to nowhere", 3), HasSubstr("\"nowhere\" is not an address"));
   EXPECT_THAT(refused("--listen 0 --to no.such.host.invalid:1", 3), HasSubstr("is not found"));
   EXPECT_THAT(refused("--listen 0 --to 0", 3), HasSubstr("port 0"));
   EXPECT_THAT(refused("--listen 0", 3), HasSubstr("--to is required"));
   const std::string good = "--listen 0 --to " + server() + " ";
   EXPECT_THAT(refused(good + "--delay soon", 3), HasSubstr("--delay: a time is a number"));
   EXPECT_THAT(refused(good + "--bandwidth 0", 3), HasSubstr("--bandwidth"));
-  EXPECT_THAT(refused(good + "--bandwidth 9999999M", 3), HasSubstr("bytes a second"));
+  EXPECT_THAT(refused(good + "--bandwidth 9999999M", 3), HasSubstr("bytes per second"));
   EXPECT_THAT(refused(good + "--flip x", 3), HasSubstr("--flip takes a whole number"));
   EXPECT_THAT(refused(good + "--way up", 3), HasSubstr("--way"));
   EXPECT_THAT(refused(good + "--for 1s", 3), HasSubstr("--for needs --every"));

@@ -73,23 +73,24 @@ TEST(OtherAnswer, IsNoneWhereOnlyTheOrderDiffers) {
   EXPECT_EQ(difference("A!@3 B<A1@3", "A!@7 B<A1@7", declared), "");
   declared.slots = Slots::kContiguous;
   EXPECT_EQ(difference("A!@0 B<A1@0", "A!@1 B<A1@1", declared),
-            "A published A1 on t [1..2]: acknowledged at slot 0 in the recorded run, acknowledged "
-            "at slot 1 now");
+            "A published A1 on t [1..2]: acknowledged at offset 0 in the recorded run, "
+            "acknowledged at offset 1 now");
 }
 
 TEST(ReplayText, SaysWhichAnswerDifferedAndWhatToDoNext) {
   ReplayTally tally = tally_of(0, 0);
   EXPECT_TRUE(tally.is_missed());
   tally.other_answer = {"B read t [3..4]", "A1", "nothing"};
-  EXPECT_EQ(replay_to_text(tally),
-            "replay: not reproduced (10 tries)\n  the first answer that differed: B read t [3..4]: "
-            "A1 in the recorded run, nothing now\n");
+  EXPECT_EQ(
+      replay_to_text(tally),
+      "replay: not reproduced (10 tries)\n"
+      "  the first response that differed: B read t [3..4]: A1 in the recorded run, nothing now\n");
   EXPECT_EQ(nlohmann::json::parse(replay_to_json({}, tally))["replay"]["first_difference"]["now"],
             "nothing");
   EXPECT_EQ(why_missed(10, "redis", true),
-            "what broke in the recorded run did not break again; chance decides here, so try more "
-            "often, with --times 100; if you repaired the backend, run new seeds: causalcheck fuzz "
-            "redis");
+            "what broke in the recorded run did not break again; this backend is not "
+            "deterministic, so try more replays, with --times 100; if you fixed the backend, run "
+            "new seeds: causalcheck fuzz redis");
   EXPECT_FALSE(tally_of(1, 0).is_missed());
   EXPECT_FALSE(tally_of(0, 1).is_missed());
 }

@@ -38,9 +38,8 @@ TEST_F(SavedFile, WithAMisspeltMemberDoesNotHold) {
   shell("sed s/slot/Slot/ run.jsonl > misspelt.jsonl");
   const Ran told = run("check misspelt.jsonl", "2>&1 >/dev/null");
   EXPECT_EQ(told.exit_code, 2);
-  EXPECT_THAT(told.output,
-              HasSubstr("causalcheck: misspelt.jsonl: line 1 and 3 more: \"Slot\" is no "
-                        "member of an operation; did you mean \"slot\"?\n"));
+  EXPECT_THAT(told.output, HasSubstr("causalcheck: misspelt.jsonl: line 1 and 3 more: \"Slot\" is "
+                                     "not a field of an operation; did you mean \"slot\"?\n"));
   EXPECT_THAT(run("check misspelt.jsonl --json", "2>/dev/null").output,
               HasSubstr(R"(did you mean \"slot\"?")"));
 }

@@ -37,7 +37,7 @@ class ClusterTest(ProgramTest):
 class Files(ClusterTest):
     def test_a_bad_file_gets_its_line_and_cause(self) -> None:
         for members, expected in (
-            ({"prot": 1}, 'toy.json, line 6: there is no member "prot"'),
+            ({"prot": 1}, 'toy.json, line 6: there is no field "prot"'),
             ({"port": "7000"}, "toy.json, line 3: "),
             ({"start": "server {dat}"}, 'line 2: in "start": there is no placeholder {dat}'),
             ({"start": "server {all:{ip}"}, "{all: has no closing brace"),
@@ -102,7 +102,7 @@ class Network(ClusterTest):
         (self.folder / "unshare").chmod(0o755)
         self.env["PATH"] = f"{self.folder}:{self.env['PATH']}"
         refusal = self.sh(f"causalcheck fuzz {self.toy()} --faults partition", 3)
-        self.assertRegex(refusal, "Operation not permitted; allow user namespaces .* it can undergo .*pause, crash")
+        self.assertRegex(refusal, "Operation not permitted; allow user namespaces .* it supports .*pause, crash")
         said = self.sh(f"causalcheck fuzz {self.toy()} --faults crash,pause --seed 1 --runs 2 {QUICK}")
         self.assertRegex(said, r"long faults +2, ")
         self.assertRegex(said, r"limit +no partitions, since")

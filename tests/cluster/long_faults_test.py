@@ -111,10 +111,10 @@ class LongFaults(StoreTest):
 
     def test_what_cannot_apply_is_refused(self) -> None:
         self.assertIn("need several nodes", self.sh("causalcheck fuzz memory --faults pause --long-faults all", 3))
-        self.assertIn("say none, some or all", self.sh("causalcheck fuzz memory --long-faults 3s", 3))
+        self.assertIn("use none, some or all", self.sh("causalcheck fuzz memory --long-faults 3s", 3))
         self.assertIn("--faults has to name one of", self.sh("causalcheck " + self.command("none", "--long-faults all"), 3))
         said = self.sh("causalcheck " + self.command("wrong-name", "--faults pause --long-faults all"), 4)
-        self.assertIn("'somebody' leads, which is none of its nodes: n1, n2, n3", said)
+        self.assertIn("'somebody' as leader, which is not one of its nodes: n1, n2, n3", said)
 
     def test_the_node_library(self) -> None:
         self.needs(shutil.which("node"), "node")

@@ -397,14 +397,14 @@ TEST(Doctor, SaysWhatCame) {
   EXPECT_THAT(run_check(the_check("racing-commits"), sick(Defect::kTwoWinners)).came,
               HasSubstr("two winners"));
   EXPECT_THAT(run_check(the_check("network-errors"), tcp_log(true)).came,
-              HasSubstr("with connections reset and new ones refused: the commit of A2 was "
-                        "acknowledged, and the drain does not show it"));
+              HasSubstr("with connections reset and new ones refused: the write of A2 was "
+                        "acknowledged, but the final read does not show it"));
   EXPECT_THAT(run_check(the_check("sessions-do-not-block"), sick(Defect::kHoldsALock)).came,
-              HasSubstr("did not come to an end while B's session was open"));
+              HasSubstr("did not finish while B's session was open"));
   for (const char* check : {"crash-kills", "power-loss-kills"}) {
     EXPECT_THAT(run_check(the_check(check), sick(Defect::kDeniesWhatACrashInterrupts)).came,
-                HasSubstr("the server went away), which says that it did not happen, and the drain "
-                          "shows it"));
+                HasSubstr("the server went away), which means that it did not happen, but the "
+                          "final read shows it"));
   }
 }
 

@@ -62,10 +62,10 @@ TEST_F(SyncCommands, WhatDoesNotApplyIsRefused) {
   expect("fuzz sync --clients 1", 3, "from 2 to 16");
   expect("fuzz sync --events 2001", 3, "from 1 to 2,000");
   expect("fuzz sync --faults clock-bak", 3, "did you mean \"clock-back\"");
-  expect("fuzz sync --faults refusal", 3, "cannot undergo refusal");
+  expect("fuzz sync --faults refusal", 3, "does not support refusal");
   expect("fuzz 'sync?through=sever'", 3, "server");
   expect("fuzz sync:", 3, "needs a module");
-  expect("fuzz planted:push-twice/rare", 3, "but /twin");
+  expect("fuzz planted:push-twice/rare", 3, "only be followed by /twin");
   expect("fuzz 'sync:read line; echo hello' --json", 4, "it answered hello");
 }
 

@@ -135,9 +135,8 @@ TEST_F(Again, ARepairedStoreIsUnknownAndSaysWhichAnswerChanged) {
   const std::string replay = "replay causalcheck-out/exec_python3_store_of_ours.py-1/shrunk";
   const Ran again = run(replay);
   EXPECT_EQ(again.exit_code, 2) << again.output;
-  EXPECT_THAT(again.output,
-              ContainsRegex("the first answer that differed: . read t0 .*: nothing in "
-                            "the recorded run, [A-C][0-9]+"));
+  EXPECT_THAT(again.output, ContainsRegex("the first response that differed: . read t0 .*: nothing "
+                                          "in the recorded run, [A-C][0-9]+"));
   EXPECT_THAT(again.output, HasSubstr("\nunknown: what broke in the recorded run did not break"));
   EXPECT_THAT(again.output, HasSubstr("causalcheck fuzz 'exec:python3 store_of_ours.py'"));
   const auto json = nlohmann::json::parse(run(replay + " --json", "2>/dev/null").output);

@@ -13,7 +13,7 @@ namespace {
 TEST(ExecExamples, HoldInCpp) {
   const Ran ran = fuzz(CAUSALCHECK_EXAMPLE, "--seed 1 --runs 40 --topics 2");
   EXPECT_EQ(ran.exit_code, 0) << ran.output;
-  EXPECT_TRUE(has(ran.output, "works strictly in turn")) << ran.output;
+  EXPECT_TRUE(has(ran.output, "handles one request at a time")) << ran.output;
 }
 
 TEST(ExecExamples, HoldInPython) {

@@ -74,7 +74,7 @@ TEST(ExecInput, SettingsMayStandInFrontOfTheCommand) {
   std::ofstream(folder.path() + "/closes.sh") << "exec >&-\nsleep 1000\n";
   const Ran closed = fuzz("A=1 sh " + folder.path() + "/closes.sh", "--seed 1 --runs 1");
   EXPECT_EQ(closed.exit_code, 4) << closed.output;
-  EXPECT_TRUE(has(closed.output, "the child closed its output")) << closed.output;
+  EXPECT_TRUE(has(closed.output, "the adapter closed its output")) << closed.output;
 }
 
 // Writing to a pipe that nobody reads would end us.
@@ -85,7 +85,8 @@ TEST(ExecInput, OneThatReadsNoMoreEndsNobodyElse) {
   ASSERT_TRUE(channel.ask(0, std::chrono::minutes(1), &hello_line).has_value());
   const Result<ExecFrame> answer = channel.ask(0, std::chrono::minutes(1), &hello_line);
   ASSERT_TRUE(answer.has_error());
-  EXPECT_TRUE(has(answer.error().text, "the child takes no more requests")) << answer.error().text;
+  EXPECT_TRUE(has(answer.error().text, "the adapter takes no more requests"))
+      << answer.error().text;
 }
 
 TEST(ExecInput, OneThatExitedBeforeARequestIsToldWithItsExitCode) {
@@ -95,7 +96,8 @@ TEST(ExecInput, OneThatExitedBeforeARequestIsToldWithItsExitCode) {
   ASSERT_TRUE(channel.ask(0, std::chrono::minutes(1), &hello_line).has_value());
   const Result<ExecFrame> answer = channel.ask(0, std::chrono::minutes(1), &hello_line);
   ASSERT_TRUE(answer.has_error());
-  EXPECT_TRUE(has(answer.error().text, "the child ended with exit code 3")) << answer.error().text;
+  EXPECT_TRUE(has(answer.error().text, "the adapter ended with exit code 3"))
+      << answer.error().text;
 }
 
 }  // namespace

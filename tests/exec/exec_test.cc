@@ -36,7 +36,7 @@ class Misbehaving : public testing::Test {
 TEST_F(Misbehaving, ALineThatDoesNotFitEndsTheRunAndIsShown) {
   const Ran ran = fuzz(child("echo going astray >&2; echo hello world; sleep 100"), "--runs 3");
   EXPECT_EQ(ran.exit_code, 4) << ran.output;
-  EXPECT_TRUE(has(ran.output, "line 3 of what the child printed")) << ran.output;
+  EXPECT_TRUE(has(ran.output, "line 3 of the adapter's output")) << ran.output;
   EXPECT_TRUE(has(ran.output, "expected one JSON object on a line of its own")) << ran.output;
   EXPECT_TRUE(has(ran.output, "the line: hello world")) << ran.output;
   EXPECT_TRUE(has(ran.output, "going astray")) << ran.output;
@@ -52,7 +52,7 @@ TEST_F(Misbehaving, AFieldOfTheWrongTypeSaysWhatWasExpectedAndWhatCame) {
 TEST_F(Misbehaving, AnAnswerToNothingIsRefused) {
   const Ran ran = fuzz(child(R"(echo "{\"id\":99,\"outcome\":\"ok\"}"; sleep 100)"), "--runs 3");
   EXPECT_EQ(ran.exit_code, 4) << ran.output;
-  EXPECT_TRUE(has(ran.output, "expected the answer to an open request, got one to 99"))
+  EXPECT_TRUE(has(ran.output, "expected the response to an open request, got one to 99"))
       << ran.output;
 }
 
@@ -68,12 +68,12 @@ TEST_F(Misbehaving, OneThatDiesIsStartedAgainForTheNextRun) {
   const Ran ran = fuzz("sh " + path, "--seed 1 --runs 5");
   EXPECT_EQ(ran.exit_code, 2) << "what was open is unknown, and nothing is held against it\n"
                               << ran.output;
-  EXPECT_TRUE(has(ran.output, "the backend went down by itself")) << ran.output;
+  EXPECT_TRUE(has(ran.output, "the backend went down without an injected fault")) << ran.output;
   EXPECT_TRUE(has(ran.output,
-                  "the child ended with exit code 7; the last it said on standard error:"
-                  "\n  out of luck\n"))
+                  "the adapter ended with exit code 7; the end of its standard error:\n"
+                  "  out of luck\n"))
       << ran.output;
-  EXPECT_TRUE(has(ran.output, "the child was started again for the next run")) << ran.output;
+  EXPECT_TRUE(has(ran.output, "the adapter was restarted for the next run")) << ran.output;
   EXPECT_TRUE(has(ran.output, "5 runs")) << ran.output;
   std::ifstream starts(log);
   std::string line;
@@ -88,7 +88,7 @@ TEST_F(Misbehaving, OneThatDiesInTheLastRunIsNotSaidToBeStartedAgain) {
   std::ofstream(path) << "sed -u 30q | " << CAUSALCHECK_EXAMPLE << "\nexit 7\n";
   const Ran ran = fuzz("sh " + path, "--seed 1 --runs 1");
   EXPECT_EQ(ran.exit_code, 2) << ran.output;
-  EXPECT_TRUE(has(ran.output, "the child ended with exit code 7")) << ran.output;
+  EXPECT_TRUE(has(ran.output, "the adapter ended with exit code 7")) << ran.output;
   EXPECT_FALSE(has(ran.output, "started again")) << ran.output;
 }
 
@@ -104,10 +104,10 @@ TEST_F(Misbehaving, OneThatDiesWhileARunBeginsCostsThatRunOnly) {
     const Ran ran = fuzz("sh " + path, "--seed 1 --runs 4");
     EXPECT_EQ(ran.exit_code, 2) << ran.output;
     EXPECT_TRUE(has(ran.output,
-                    "1 of 4 runs could not be judged: the backend went down by itself: "
-                    "the child ended with exit code 9"))
+                    "1 of 4 runs could not be checked: the backend went down without an injected "
+                    "fault: the adapter ended with exit code 9"))
         << ran.output;
-    EXPECT_TRUE(has(ran.output, "no-lost-writes       holds  judged ")) << ran.output;
+    EXPECT_TRUE(has(ran.output, "no-lost-writes       holds  checked ")) << ran.output;
   }
 }
 
@@ -131,8 +131,8 @@ TEST_F(Misbehaving, OneThatHangsCostsThatRunOnly) {
   const Ran ran = fuzz("sh " + path, "--seed 1 --runs 4");
   EXPECT_EQ(ran.exit_code, 2) << ran.output;
   EXPECT_TRUE(has(ran.output,
-                  "1 of 4 runs could not be judged: the backend went down by itself: the child "
-                  "hung and was killed"))
+                  "1 of 4 runs could not be checked: the backend went down without an injected "
+                  "fault: the adapter hung and was killed"))
       << ran.output;
   EXPECT_TRUE(has(ran.output, R"("op":"drain")")) << "the request is shown: " << ran.output;
   EXPECT_TRUE(has(ran.output, "\n  waiting for a lock\n")) << ran.output;
@@ -142,7 +142,7 @@ TEST_F(Misbehaving, OneThatHangsCostsThatRunOnly) {
 TEST_F(Misbehaving, OneThatClosesItsOutputIsNoticed) {
   const Ran ran = fuzz(child("exec >&-; sleep 1000"), "--seed 1 --runs 1");
   EXPECT_EQ(ran.exit_code, 2) << ran.output;
-  EXPECT_TRUE(has(ran.output, "the child closed its output")) << ran.output;
+  EXPECT_TRUE(has(ran.output, "the adapter closed its output")) << ran.output;
 }
 
 // A second Ctrl-C left it running for good.
@@ -196,14 +196,14 @@ TEST_F(Misbehaving, OneThatRefusesEveryCommitIsQuoted) {
                       << "\n";
   const Ran ran = fuzz("sh " + path, "--seed 1 --runs 2");
   EXPECT_EQ(ran.exit_code, 2) << ran.output;
-  EXPECT_TRUE(has(ran.output, " commits was acknowledged; the first of them: disk full\n"))
+  EXPECT_TRUE(has(ran.output, " writes was acknowledged; the first of them: disk full\n"))
       << ran.output;
   EXPECT_TRUE(has(ran.output, "times, the first: disk full\n")) << ran.output;
   // Each of its checks failed for that, and blamed something else.
   const Ran doctor = run_in_shell(kProgram + " doctor 'exec:sh " + path + "' 2>&1");
   EXPECT_EQ(doctor.exit_code, 1) << doctor.output;
   EXPECT_TRUE(has(doctor.output, "disk full")) << doctor.output;
-  EXPECT_TRUE(has(doctor.output, "3 passed, 1 failed, 0 skipped\nMend that first: "))
+  EXPECT_TRUE(has(doctor.output, "3 passed, 1 failed, 0 skipped\nFix that first: "))
       << doctor.output;
 }
 
@@ -214,16 +214,18 @@ TEST_F(Misbehaving, DoctorNamesABrokenProtocolOnceAndStops) {
   EXPECT_EQ(ran.exit_code, 1) << ran.output;
   EXPECT_TRUE(has(ran.output, "the line: hello")) << ran.output;
   EXPECT_FALSE(has(ran.output, "    usually ")) << ran.output;
-  EXPECT_TRUE(has(ran.output, "2 passed, 1 failed, 0 skipped\nMend that first: ")) << ran.output;
+  EXPECT_TRUE(has(ran.output, "2 passed, 1 failed, 0 skipped\nFix that first: ")) << ran.output;
 }
 
 TEST_F(Misbehaving, DoctorNamesOneThatDiesOnceAndStops) {
   const Ran ran =
       run_in_shell(kProgram + " doctor 'exec:" + child("echo boom >&2; exit 3") + "' 2>&1");
   EXPECT_EQ(ran.exit_code, 1) << ran.output;
-  EXPECT_TRUE(has(ran.output, "the backend went down by itself: the child ended with exit code 3"))
+  EXPECT_TRUE(
+      has(ran.output,
+          "the backend went down without an injected fault: the adapter ended with exit code 3"))
       << ran.output;
-  EXPECT_TRUE(has(ran.output, "2 passed, 1 failed, 0 skipped\nMend that first: ")) << ran.output;
+  EXPECT_TRUE(has(ran.output, "2 passed, 1 failed, 0 skipped\nFix that first: ")) << ran.output;
 }
 
 // It was started for every check, also for those that did not apply.
@@ -308,11 +310,12 @@ store.main = loop
 TEST_F(Changed, AnAnswerThatLacksWhatItHasToBringIsNoEmptyAnswer) {
   const Ran poll = fuzz_with("store.poll = lambda request: {'value': 7}", "--seed 1 --runs 3");
   EXPECT_EQ(poll.exit_code, 4) << poll.output;
-  EXPECT_TRUE(has(poll.output, R"(expected "entry" in the answer to this request)")) << poll.output;
+  EXPECT_TRUE(has(poll.output, R"(expected "entry" in the response to this request)"))
+      << poll.output;
   EXPECT_TRUE(has(poll.output, R"("value": 7)")) << "the line is shown: " << poll.output;
   const Ran drain = fuzz_with("store.drain = lambda request: {}", "--seed 1 --runs 3");
   EXPECT_EQ(drain.exit_code, 4) << drain.output;
-  EXPECT_TRUE(has(drain.output, R"(expected a list as "entries" in the answer)")) << drain.output;
+  EXPECT_TRUE(has(drain.output, R"(expected a list as "entries" in the response)")) << drain.output;
   const Ran right = fuzz_with("store.poll = lambda request: {'entry': None}",
                               "--seed 1 --runs 1 --shrink-time 0");
   EXPECT_EQ(right.exit_code, 1) << "that one says that it reads nothing: " << right.output;
@@ -322,14 +325,14 @@ TEST_F(Changed, AFeedIsAskedForNews) {
   const Ran ran =
       fuzz_with(std::string(kFeed) + kReceive, "--seed 1 --runs 6 --topics 2 --verbose");
   EXPECT_EQ(ran.exit_code, 0) << ran.output;
-  EXPECT_TRUE(has(ran.output, "delivery             holds  judged")) << ran.output;
+  EXPECT_TRUE(has(ran.output, "delivery             holds  checked")) << ran.output;
 }
 
 TEST_F(Changed, AFeedMayPushItsNews) {
   const Ran ran =
       fuzz_with(std::string(kFeed) + "PUSH = True", "--seed 1 --runs 6 --topics 2 --verbose");
   EXPECT_EQ(ran.exit_code, 0) << ran.output;
-  EXPECT_TRUE(has(ran.output, "delivery             holds  judged")) << ran.output;
+  EXPECT_TRUE(has(ran.output, "delivery             holds  checked")) << ran.output;
 }
 
 TEST_F(Changed, AFeedThatPushesTooLittleIsCaught) {
@@ -386,7 +389,7 @@ store.commit, store.poll = late(store.commit), late(store.poll)
 TEST(ExecStart, SaysWhyAChildDidNotStart) {
   const Ran ran = fuzz("sh -c \"echo no such store >&2; exit 3\"", "--runs 3");
   EXPECT_EQ(ran.exit_code, 4) << ran.output;
-  EXPECT_TRUE(has(ran.output, "no hello from the child: the child ended with exit code 3"))
+  EXPECT_TRUE(has(ran.output, "no hello from the adapter: the adapter ended with exit code 3"))
       << ran.output;
   EXPECT_TRUE(has(ran.output, "no such store")) << ran.output;
   EXPECT_EQ(fuzz("", "--runs 3").exit_code, 3);
@@ -428,15 +431,15 @@ std::string unanswered_after(const std::string& command) {
 // It was said to have printed nothing at all.
 TEST(ExecChannel, AnAnswerWithoutItsNewlineIsShownAsThat) {
   const std::string text = unanswered_after("printf half");
-  EXPECT_TRUE(has(text, "each answer ends with a newline; the line: half")) << text;
+  EXPECT_TRUE(has(text, "each response must end with a newline; the line: half")) << text;
   EXPECT_FALSE(has(text, "nothing at all")) << text;
 }
 
 // What it was busy with was kept back, and it was told to flush.
 TEST(ExecChannel, OneThatStartsSlowlyIsShownWithWhatItSays) {
   const std::string text = unanswered_after("echo loading >&2");
-  EXPECT_TRUE(has(text, "it is still starting, or it keeps back what it prints")) << text;
-  EXPECT_TRUE(has(text, "the last it said on standard error:\n  loading")) << text;
+  EXPECT_TRUE(has(text, "it is still starting, or it buffers its output")) << text;
+  EXPECT_TRUE(has(text, "the end of its standard error:\n  loading")) << text;
 }
 
 // Who gave up and asked for nothing more left it to be found by others, or by nobody.

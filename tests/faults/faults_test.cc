@@ -151,15 +151,16 @@ TEST(ChooseFaults, SaysWhatANamedKindLacks) {
     const auto chosen = choose_faults(words, plain);
     return chosen.has_value() ? std::string() : chosen.error().text;
   };
-  EXPECT_NE(problem("delay,crash").find("cannot undergo crash: it has no process"),
+  EXPECT_NE(problem("delay,crash").find("does not support crash: it has no process"),
             std::string::npos);
-  EXPECT_NE(problem("crash").find("it can undergo delay, drop-request"), std::string::npos);
+  EXPECT_NE(problem("crash").find("it supports delay, drop-request"), std::string::npos);
   EXPECT_NE(problem("power-loss").find("synced"), std::string::npos);
   EXPECT_NE(problem("skew").find("wall clock"), std::string::npos);
   EXPECT_NE(problem("duplicate").find("at-least-once"), std::string::npos);
   EXPECT_NE(problem("delay,").find("no fault \"\""), std::string::npos);
   EXPECT_NE(problem("earthquake").find("the profiles none, light and heavy"), std::string::npos);
-  EXPECT_NE(problem("light,delay").find("light is a profile and stands alone"), std::string::npos);
+  EXPECT_NE(problem("light,delay").find("light is a profile and cannot be part of a list"),
+            std::string::npos);
 }
 
 TEST(ChooseFaults, AllowsDuplicatesOnlyInAFeedThatDeclaresThem) {
@@ -374,7 +375,7 @@ TEST(Faults, APlanWithAKindThatTheBackendLacksIsRefused) {
   const RunResult result = runner.run(plan);
   ASSERT_TRUE(result.failure.has_value());
   EXPECT_EQ(result.failure->kind, RunFailure::Kind::kBackend);
-  EXPECT_NE(result.failure->text.find("cannot undergo crash"), std::string::npos);
+  EXPECT_NE(result.failure->text.find("does not support crash"), std::string::npos);
   plan.faults = {"earthquake"};
   EXPECT_FALSE(validate(plan).has_value());
   plan.faults = {"delay", "delay"};

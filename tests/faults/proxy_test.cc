@@ -42,14 +42,14 @@ TEST(Endpoints, SayWhatIsWrong) {
     return endpoint ? "it was let in" : endpoint.error().text;
   };
   using testing::HasSubstr;
-  EXPECT_THAT(why("host:port"), HasSubstr("the port is no number from 0 to 65535"));
-  EXPECT_THAT(why("host:65536"), HasSubstr("the port is no number"));
-  EXPECT_THAT(why("65536"), HasSubstr("the port is no number"));
+  EXPECT_THAT(why("host:port"), HasSubstr("the port is not a number from 0 to 65535"));
+  EXPECT_THAT(why("host:65536"), HasSubstr("the port is not a number"));
+  EXPECT_THAT(why("65536"), HasSubstr("the port is not a number"));
   for (const char* const text : {"host:", "", "127.0.0.1", "1 2"}) {
     EXPECT_THAT(why(text), HasSubstr("the port is missing")) << text;
   }
   EXPECT_THAT(why(":7001"), HasSubstr("the host is missing"));
-  EXPECT_THAT(why("::1:7001"), HasSubstr("in brackets"));
+  EXPECT_THAT(why("::1:7001"), HasSubstr("needs brackets"));
   EXPECT_THAT(why("[::1]7001"), HasSubstr("\"]:PORT\" is missing"));
 }
 

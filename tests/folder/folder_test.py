@@ -72,7 +72,7 @@ class Failures(FolderTest):
         self.fuzz(store("Failing slow"), "", 0, runs=1)
 
     def test_a_store_that_is_killed_from_outside_is_not_accused(self) -> None:
-        self.assertIn("went down by itself", self.fuzz(store("Failing out-of-memory"), "", 2, runs=1)["why"])
+        self.assertIn("went down without an injected fault", self.fuzz(store("Failing out-of-memory"), "", 2, runs=1)["why"])
 
     def test_an_adapter_whose_own_restart_fails(self) -> None:
         self.write("own.py", OWN_RESTART)

@@ -86,14 +86,14 @@ TEST(BackendUrl, RefusesAPathInPlaceOfAName) {
 
 TEST(BackendUrl, RefusesASettingWithoutAValue) {
   EXPECT_THAT(refusal("memory?reads"), HasSubstr("'reads'"));
-  EXPECT_THAT(refusal("memory?"), HasSubstr("no setting"));
+  EXPECT_THAT(refusal("memory?"), HasSubstr("is not a setting"));
   EXPECT_THAT(refusal("memory?reads=feed&x"), HasSubstr("'x'"));
   EXPECT_THAT(refusal("memory?reads=feed&"), HasSubstr("''"));
   EXPECT_THAT(refusal("sqlite:f.db?feed"), AllOf(HasSubstr("'feed'"), HasSubstr("address")));
 }
 
 TEST(BackendUrl, RefusesASettingGivenTwice) {
-  EXPECT_THAT(refusal("memory?reads=feed&reads=latest"), HasSubstr("'reads' is there twice"));
+  EXPECT_THAT(refusal("memory?reads=feed&reads=latest"), HasSubstr("'reads' appears twice"));
 }
 
 TEST(BackendUrl, PrintsWhatParsesBack) {

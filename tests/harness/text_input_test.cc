@@ -111,23 +111,23 @@ TEST(TextInput, RefusesWhatIsPackedAndNotWhole) {
     damaged[packed.size() / 2 + 1] ^= 0x55;
     EXPECT_THAT(lines(damaged).back(), StartsWith("? "));
   }
-  EXPECT_THAT(lines(gzip("a\n") + "b\n").back(), HasSubstr("behind its packed part"));
+  EXPECT_THAT(lines(gzip("a\n") + "b\n").back(), HasSubstr("trailing data that is not gzip"));
 }
 
 TEST(TextInput, RefusesWhatUnpacksWithoutEnd) {
   const std::string bomb = zstd(std::string(std::size_t{100} << 20U, ' '));
   ASSERT_LT(bomb.size(), 100'000U);
-  EXPECT_THAT(lines(bomb).back(), HasSubstr("unpacks to more than 250 times its size"));
+  EXPECT_THAT(lines(bomb).back(), HasSubstr("decompresses to more than 250 times its size"));
   // As many blank lines are no harm in a file that has them.
   EXPECT_EQ(lines(gzip(std::string(1'000'000, '\n'))).size(), 1'000'000U);
 }
 
 TEST(TextInput, NamesHowAFileIsPackedThatItDoesNotRead) {
-  EXPECT_THAT(lines("PK\x03\x04 and so on"), ElementsAre(HasSubstr("is packed with zip")));
-  EXPECT_THAT(lines("BZh91AY"), ElementsAre(HasSubstr("is packed with bzip2")));
+  EXPECT_THAT(lines("PK\x03\x04 and so on"), ElementsAre(HasSubstr("is compressed with zip")));
+  EXPECT_THAT(lines("BZh91AY"), ElementsAre(HasSubstr("is compressed with bzip2")));
   EXPECT_THAT(lines("\xFD"
                     "7zXZ\0\0\4"s),
-              ElementsAre(HasSubstr("is packed with xz")));
+              ElementsAre(HasSubstr("is compressed with xz")));
 }
 
 TEST(TextInput, SaysWhereAByteIsThatIsNoText) {

@@ -75,9 +75,10 @@ TEST(MisspeltMember, NeverMakesARunHold) {
 }
 
 TEST(MisspeltMember, IsNamedWithItsLines) {
-  EXPECT_THAT(doubts(replaced(kGoesBack, "\"slot\"", "\"Slot\"")),
-              ElementsAre(R"(line 1 and 4 more: "Slot" is no member of an operation; did you mean )"
-                          R"("slot"?)"));
+  EXPECT_THAT(
+      doubts(replaced(kGoesBack, "\"slot\"", "\"Slot\"")),
+      ElementsAre(R"(line 1 and 4 more: "Slot" is not a field of an operation; did you mean )"
+                  R"("slot"?)"));
 }
 
 TEST(MisplacedMember, NeverMakesARunHold) {

@@ -315,7 +315,7 @@ TEST(Conditions, AreAMemberLikeAnyOtherInFilesThatDoNotKnowThem) {
       EXPECT_FALSE(file.history.operations[0].is_conditional());
       EXPECT_EQ(to_jsonl(file), text);
       ASSERT_EQ(file.history.doubts.size(), 1U);
-      EXPECT_THAT(file.history.doubts[0].text, ::testing::HasSubstr("\"if\" is not judged"));
+      EXPECT_THAT(file.history.doubts[0].text, ::testing::HasSubstr("\"if\" is not checked"));
       EXPECT_FALSE(file.history.doubts[0].decides);
     }
   }

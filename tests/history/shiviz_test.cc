@@ -401,7 +401,7 @@ TEST(ClockReport, ChecksClocksAndDelivery) {
   EXPECT_EQ(answer(fixture("question-before-answer.log"), ClockQuestion::kCheck).text,
             "5 events of 3 processes\n"
             "clocks            holds\n"
-            "causal delivery   holds (3 of 3 receives judged)\n"
+            "causal delivery   holds (3 of 3 receives checked)\n"
             "holds\n");
   const ClockAnswer broken = answer(fixture("answer-before-question.log"), ClockQuestion::kCheck);
   EXPECT_EQ(broken.verdict, Verdict::kBreaks);

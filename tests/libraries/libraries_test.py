@@ -216,7 +216,7 @@ class Libraries(ProgramTest):
         flags = "--seed 1 --events 60 --faults drop-answer --shrink-time 0"
         self.result(f"fuzz 'exec:{command} keeps' {flags} --runs 15")
         dropped = self.sh(f"causalcheck fuzz 'exec:{command} drops' {flags} --runs 200", 1)
-        self.assertIn("reconnected in between", dropped)
+        self.assertIn("reconnected between", dropped)
 
     def test_session_tokens_in_node(self) -> None:
         self.skeleton("node")

@@ -72,5 +72,5 @@ causalcheck.serve(Store())""")
         self.sh("rm slow")
         self.assertEqual(submitter.wait(600), 2, self.read("said"))  # a requeued task waits for two minutes
         self.assertIn("unknown, shard 2 unfinished\n", self.read("night/verdict.txt"))
-        self.assertIn("going on after", self.read("night/logs/3.txt"))
+        self.assertIn("resuming after", self.read("night/logs/3.txt"))
         self.assertIn(": holds\n  900 runs", self.sh(campaign))

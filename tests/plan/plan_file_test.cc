@@ -159,7 +159,7 @@ TEST(PlanFile, RefusesHostileBytes) {
   EXPECT_NE(problem_of("{\"a\":\"\xff\"}"), "");
   const std::string text = plan_to_json(full_plan());
   EXPECT_EQ(problem_of(with(text, "\"events\": 77", "\"events\": 77, \"events\": 78")),
-            "\"events\" stands twice in one object");
+            "\"events\" appears twice in one object");
   for (std::size_t size = 0; size + 2 < text.size(); size += 7) {
     EXPECT_NE(problem_of(text.substr(0, size)), "");
   }
@@ -203,7 +203,7 @@ TEST(PlanFile, KeepsCallsAndEnvironmentAndRefusesWhatDoesNotFit) {
            {R"("calls": [)", R"("calls": [1,)", R"("calls[0]" must be an object)"},
            {R"("EMPTY":"")", R"("EMPTY":1)", R"("environment.EMPTY" must be a string)"},
            {R"("EMPTY":"")", R"("EMPTY":"\u0000")", "one line of plain text"},
-           {"EMPTY", "A=B", "no name of an environment variable"}}) {
+           {"EMPTY", "A=B", "not a valid name for an environment variable"}}) {
     EXPECT_NE(problem_of(with(text, from, to)).find(problem), std::string::npos) << to;
   }
 }

@@ -97,9 +97,9 @@ TEST(Explanation, BeginsWithWhatTheOthersFollowFrom) {
   declared.slots = Slots::kSparse;
   const History history = history_of("A!@0 A!@1 A<A1@0", declared);
   const std::string text = explain(check(history), history);
-  EXPECT_THAT(text,
-              testing::StartsWith("breaks\n\nread-your-writes breaks: A observed A1 at slot 0 "
-                                  "after its own A2 was acknowledged at slot 1.\n"));
+  EXPECT_THAT(text, testing::StartsWith("breaks\n\n"
+                                        "read-your-writes breaks: A observed A1 at offset 0 after "
+                                        "its own A2 was acknowledged at offset 1.\n"));
   EXPECT_THAT(text, HasSubstr("\ncausal breaks, too"));
 }
 
@@ -137,7 +137,7 @@ TEST(Explanation, CountsWhatIsJudgedOfTheRunAsAWhole) {
   total.broken = 1;
   EXPECT_EQ(how_often(total), "broken once");
   total.judged = 3;
-  EXPECT_EQ(how_often(total), "1 of 3 times judged");
+  EXPECT_EQ(how_often(total), "1 of 3 times checked");
 }
 
 TEST(Conflict, HoldsTheEventsOfTheCycleAndNothingElse) {
@@ -227,7 +227,7 @@ TEST(Conflict, NamesTheFaultThatHitAMessageOfIt) {
   EXPECT_THAT(picture_of(file.history), HasSubstr("B published B1 (fault: drop-answer)"));
   const std::string words = "drop-answer of B [1..2] while B published B1 [1..2]";
   EXPECT_THAT(explain(check(file.history), file.history),
-              HasSubstr("faults at work then:\n    " + words));
+              HasSubstr("faults active at the time:\n    " + words));
   EXPECT_THAT(page_of(file), HasSubstr("<li>" + words + "</li>"));
 }
 
@@ -247,7 +247,7 @@ TEST(Conflict, SaysOfAReadThatFoundNothingWhatWasThere) {
   const Report report = check(history);
   ASSERT_NE(first_broken(report), nullptr);
   EXPECT_EQ(sentence(*first_broken(report), history),
-            "C found nothing on t, though A's A1 had been acknowledged at slot 0 before C asked");
+            "C found nothing on t, though A's A1 had been acknowledged at offset 0 before C asked");
   EXPECT_THAT(picture_of(history), HasSubstr("X FALSE: A1 was there"));
 }
 
@@ -355,7 +355,7 @@ TEST(HtmlReport, ExplainsTheSignsOfItsPictureAndNoOthers) {
   const std::string line = legend.substr(0, legend.find('\n'));
   EXPECT_THAT(line, HasSubstr("<code>A1</code>: event 1 of A"));
   EXPECT_THAT(line, HasSubstr("ring: an observation"));
-  for (const char* absent : {"P1", "P3", "dashed", "the drain"}) {
+  for (const char* absent : {"P1", "P3", "dashed", "the final read"}) {
     EXPECT_THAT(line, Not(HasSubstr(absent)));
   }
 }
@@ -367,7 +367,7 @@ TEST(HtmlReport, SaysOfARunThatWasCutOffWhatWasNotJudged) {
   report.verdict = Verdict::kUnknown;
   report.cut_off = true;
   EXPECT_THAT(html_report({"title", {}, Grounding::kHappenedBefore, {{"run", &file, &report}}}),
-              HasSubstr("Not judged: whether its 2 acknowledged publishes survived."));
+              HasSubstr("Not checked: whether its 2 acknowledged publishes survived."));
 }
 
 TEST(HtmlReport, SaysOfARunThatHoldsThatItHolds) {

@@ -204,7 +204,8 @@ TEST(Runner, CutsOffARunWhoseBackendWentDownByItself) {
   ASSERT_FALSE(result.failure.has_value()) << result.failure->text;
   EXPECT_EQ(result.report.verdict, Verdict::kUnknown);
   EXPECT_TRUE(result.report.cut_off);
-  EXPECT_EQ(result.report.why, "the backend went down by itself: it ran out of luck");
+  EXPECT_EQ(result.report.why,
+            "the backend went down without an injected fault: it ran out of luck");
 }
 
 TEST(Runner, KeepsWhatBrokeBeforeItsBackendWentDown) {

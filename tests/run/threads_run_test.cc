@@ -131,7 +131,7 @@ TEST(RunsOnThreads, GoOnAfterOneThatTookTooLong) {
   EXPECT_EQ(result.summary.cut_off, 1U);
   EXPECT_EQ(result.verdict.verdict, Verdict::kUnknown);
   EXPECT_NE(
-      result.verdict.why.find("1 of 5 runs could not be judged: seed 12: the run did not end"),
+      result.verdict.why.find("1 of 5 runs could not be checked: seed 12: the run did not end"),
       std::string::npos)
       << result.verdict.why;
 }
@@ -247,7 +247,7 @@ TEST(RunsOnThreads, EndUnknownWhenAClientNeverComesBack) {
   EXPECT_FALSE(result.failure.has_value());
   EXPECT_TRUE(result.overdue);
   EXPECT_EQ(result.verdict.verdict, Verdict::kUnknown);
-  EXPECT_NE(result.verdict.why.find("is stuck in a commit on t0"), std::string::npos)
+  EXPECT_NE(result.verdict.why.find("is stuck in a write on t0"), std::string::npos)
       << result.verdict.why;
   *released = true;
   std::this_thread::sleep_for(20ms);

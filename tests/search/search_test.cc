@@ -122,7 +122,7 @@ TEST(Search, AllowsAsManySurprisesAsItIsTold) {
   });
   const SearchResult one = searched(options, {.calls = 3});
   EXPECT_EQ(verdict_of(one), Verdict::kHolds);
-  EXPECT_THAT(search_to_text(one.tally, one.campaign), HasSubstr("at most 1 in a run"));
+  EXPECT_THAT(search_to_text(one.tally, one.campaign), HasSubstr("at most 1 per run"));
   EXPECT_EQ(verdict_of(searched(options, {.calls = 3, .surprises = 2})), Verdict::kBreaks);
 }
 

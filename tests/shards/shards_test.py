@@ -74,7 +74,7 @@ class Merge(ProgramTest):
         checksum = zlib.crc32(json.dumps(short, separators=(",", ":")).encode())
         for text, why in (
             (self.read(name)[:500], "is damaged"),
-            ("[]", "is no record"),
+            ("[]", "is not a campaign checkpoint"),
             (json.dumps(record | {"state": short}), "checksum"),
             (json.dumps(record | {"state": short, "checksum": checksum}), "of its state"),
             (json.dumps(record | {"version": 99}), "upgrade causalcheck"),
@@ -96,7 +96,7 @@ class LongCampaign(ProgramTest):
         resumed = self.result(f"{campaign} --resume --out out", 1)
         self.assertEqual(sums(resumed), whole)
         self.sh(f"causalcheck replay {resumed['violations'][0]['shrunk']['artifact']}", 1)
-        self.assertIn("nothing is run", self.sh(f"causalcheck {campaign} --resume --out out", 1))
+        self.assertIn("This campaign has finished", self.sh(f"causalcheck {campaign} --resume --out out", 1))
         self.assertIn("another campaign", self.sh(f"causalcheck {campaign} --topics 2 --resume --out out", 3))
 
     def test_findings_show_while_it_runs_and_outlive_it(self) -> None:
@@ -104,7 +104,7 @@ class LongCampaign(ProgramTest):
         process = self.start(fuzz)
         self.wait_until(lambda: 'verdict="breaks"} 1' in self.read("m.prom"))
         self.assertRegex(self.read("page/index.html"), '(?s)http-equiv="refresh".*What was found.*Interleavings')
-        self.assertIn("still at work", self.sh(fuzz, 3))
+        self.assertIn("still running", self.sh(fuzz, 3))
         process.kill()
         process.wait()
         merged = self.result("merge out", 1)
@@ -112,7 +112,7 @@ class LongCampaign(ProgramTest):
         self.assertTrue(merged["saved"])
         self.start(fuzz)
         self.wait_until(lambda: self.read("said").count("Again:") == 2)
-        self.assertIn("going on after", self.read("said"))
+        self.assertIn("resuming after", self.read("said"))
         self.assertEqual(len({line for line in self.read("said").splitlines() if "Again:" in line}), 1, "its seed")
 
     def test_nothing_holds_before_the_end(self) -> None:

@@ -56,7 +56,7 @@ class Subject:
             self.wait_until(lambda runs=before: self.recorded_runs("out") > runs and self.state()["found"])
             process.kill()
             process.wait()
-        self.assertRegex(self.read("said"), "going on after [1-9]")
+        self.assertRegex(self.read("said"), "resuming after [1-9]")
         state = self.state()
         if not state["position"]:
             self.assertEqual(state["summary"]["runs"], state["seeds_done"], "no seed counts twice")
@@ -87,7 +87,7 @@ class Subject:
         self.assertNotIn(": breaks", said)
         self.assertIn("known until", said)
         self.sh("sed -i -E 's/^(.{8}) 20../\\1 2001/' known")
-        self.assertIn("that day is past", self.sh(f"causalcheck {fuzz}", 1))
+        self.assertIn("expired, so it counts", self.sh(f"causalcheck {fuzz}", 1))
 
     def test_every_output_shows_the_finding(self):
         violations = self.result(f"{self.fuzz} --env COLOUR=red --junit j.xml --html page --prometheus m", 1)["violations"]

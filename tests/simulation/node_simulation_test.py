@@ -37,7 +37,7 @@ class NodeSimulation(SimulationCase):
         found = self.breaks("node stores.mjs s3Log", "--faults stale-list")
         self.assertIn("[stale listing]", "\n".join(found["notes"]))
         said = self.sh("causalcheck fuzz 'exec:node stores.mjs plain' --faults throttle", 3)
-        self.assertIn("no simulation with a SimulatedS3", said)
+        self.assertIn("not a simulation with a SimulatedS3", said)
 
     def test_clocks_differ_only_under_skew(self) -> None:
         self.holds("node stores.mjs lastWriter bug", "--runs 10 --vary none")

@@ -55,7 +55,7 @@ TEST_F(Sample, TheAssertionSaysEverythingAndItsCommandsWork) {
   const std::string text = failure();
   EXPECT_THAT(text,
               AllOf(HasSubstr("sample_suite.cc"), HasSubstr("read-your-writes breaks: "),
-                    HasSubstr("refuted by what the backend answered"), HasSubstr("shrunk from "),
+                    HasSubstr("refuted by the backend's responses"), HasSubstr("shrunk from "),
                     HasSubstr("Artifact: causalcheck-out/Sample")));
   EXPECT_THAT(text, HasSubstr("causal breaks, too"));
   const std::string xml = folder_.read("result.xml");

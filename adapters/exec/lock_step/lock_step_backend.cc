@@ -104,7 +104,7 @@ Result<void> LockStepBackend::greet_new_process(const RunInfo& run, Time wait) {
     return answer.error();
   }
   if (!answer->hello || answer->hello->lock_step == nullptr) {
-    throw AdapterMisuse("the child declares something else than when it was first started");
+    throw AdapterMisuse("the adapter's declaration changed since it was first started");
   }
   program_.begin_process(start_, std::max(clock, answer->hello->lock_step->clock));
   answer = link_.ask(0, wait, [&](const ExecCall& call) { return reset_line(call, run); });

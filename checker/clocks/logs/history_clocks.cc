@@ -169,7 +169,7 @@ class Stamper {
         stamped.writes = static_cast<NameId>(history_.messages.size() + op.topic);
       }
     } else {
-      if (op.slot != kNoSlot) text += " at slot " + std::to_string(op.slot);
+      if (op.slot != kNoSlot) text += " at offset " + std::to_string(op.slot);
       stamped.receives = event.message;
       clocks_[stamped.process].merge(published_[event.message]);
     }
@@ -186,7 +186,7 @@ class Stamper {
     const Operation& send = history_.operations[timeline_.messages[message].send];
     std::string text = "holds " + history_.messages[message] + " on " + history_.topics[send.topic];
     if (places_[message].slot != kNoSlot) {
-      text += " at slot " + std::to_string(places_[message].slot);
+      text += " at offset " + std::to_string(places_[message].slot);
     }
     add(stamped, text);
   }

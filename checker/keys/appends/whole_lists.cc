@@ -48,7 +48,7 @@ class WholeLists {
     std::vector<TransactionIndex> order;
     if (const auto cycle = causes.sort(order)) {
       note(Guarantee::kCausal, named_cycle(causes.steps_of(*cycle)));
-      give_up("transactions read from each other in a circle");
+      give_up("transactions read from each other in a cycle");
     } else {
       std::erase_if(order, [&](TransactionIndex t) { return counts_[t] == 0; });
       find_missing(order);

@@ -245,7 +245,7 @@ class CausalMemory {
 Judgement judge_causal_memory(const KeyedHistory& history, const Sources& sources) {
   for (TransactionIndex t = 0; t < history.transaction_count(); ++t) {
     if (history.transaction_begin[t + 1] - history.transaction_begin[t] > 1) {
-      return {Answer::kNotApplicable, "it speaks of single operations", std::nullopt};
+      return {Answer::kNotApplicable, "it is defined for single operations only", std::nullopt};
     }
   }
   return CausalMemory(history, sources).judge();

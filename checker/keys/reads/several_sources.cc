@@ -113,7 +113,7 @@ Judgement SeveralSources::judge(Guarantee id) {
     return {Answer::kUnknown, "too many reads could show several versions", std::nullopt};
   }
   return {Answer::kHolds,
-          tried_one_by_one_ ? "" : "many reads could show several versions: each was judged alone",
+          tried_one_by_one_ ? "" : "many reads could show several versions: each was checked alone",
           std::nullopt};
 }
 

@@ -68,11 +68,11 @@ Attempt<KnownFailure> parse_line(std::string_view line, std::string_view today) 
   }
   if (!is_day(known.until)) {
     return Refusal::because(
-        fmt::format("behind the fingerprint belongs the last day on which it is accepted, as "
-                    "2027-03-31, not \"{}\"",
+        fmt::format("the fingerprint must be followed by the last day on which it is accepted, "
+                    "such as 2027-03-31, not \"{}\"",
                     known.until));
   }
-  if (known.reason.empty()) return Refusal::because("at its end belongs a reason");
+  if (known.reason.empty()) return Refusal::because("it must end with a reason");
   known.is_over = known.until < today;
   return known;
 }
@@ -119,8 +119,7 @@ Attempt<std::vector<KnownFailure>> parse_known_failures(std::string_view text,
       return other.fingerprint == known->fingerprint;
     });
     if (is_there) {
-      return Refusal::because(
-          fmt::format("line {}: {} stands there twice", number, known->fingerprint));
+      return Refusal::because(fmt::format("line {}: {} appears twice", number, known->fingerprint));
     }
     all.push_back(*std::move(known));
   }
@@ -149,7 +148,7 @@ void accept_known(std::vector<KnownFailure>& known, Report& report) {
   const bool has_verdict = !report.cut_off && !report.vacuous &&
                            std::ranges::none_of(report.guarantees, &Judgement::undecided);
   report.verdict = has_verdict ? Verdict::kHolds : Verdict::kUnknown;
-  if (!has_verdict && report.why.empty()) report.why = "the run did not come to its end";
+  if (!has_verdict && report.why.empty()) report.why = "the run did not finish";
 }
 
 std::string lines_to_accept(const Report& report, const History& history) {

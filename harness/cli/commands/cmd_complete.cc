@@ -81,8 +81,8 @@ ExitCode complete_word(const CLI::App& program, const std::vector<std::string>& 
 void add_complete(CLI::App& program, Action& action) {
   const auto words = std::make_shared<std::vector<std::string>>();
   CLI::App* command =
-      program.add_subcommand("complete", "Print what the last word could become")->group("");
-  command->add_option("words", *words, "What was typed, behind --")->required();
+      program.add_subcommand("complete", "Print completions of the last word")->group("");
+  command->add_option("words", *words, "The command line so far, after --")->required();
   command->callback([&program, &action, words] {
     action = [&program, words] { return complete_word(program, *words); };
   });

@@ -127,7 +127,7 @@ Examination examine(const std::vector<DoctorCheck>& checks, Examiner& examiner,
   Watchdog watchdog(kCheckLimit);
   std::string_view current;
   Watch watch(watchdog.list(), [&] {
-    return fmt::format("the check {} of {} does not come to an end: a call of the backend blocks\n",
+    return fmt::format("the check {} of {} does not finish: a call of the backend blocks\n",
                        current, a.backend);
   });
   Examination all;
@@ -157,9 +157,10 @@ std::string summary_of(const Examination& all) {
   if (all.interrupted) {
     text += fmt::format("{}: {} left out\n", interrupted_by(), counted(all.left_out, "check"));
   } else if (all.left_out > 0) {
-    text += fmt::format("Mend that first: {} more would only say the same.\n", all.left_out);
+    text +=
+        fmt::format("Fix that first: {} more checks would fail in the same way.\n", all.left_out);
   } else if (all.failed.size() > 1) {
-    text += fmt::format("Mend {} first: the others may only follow from it.\n",
+    text += fmt::format("Fix {} first: it may be the cause of the others.\n",
                         all.failed[first_to_mend(all.failed)]->name);
   }
   return text;

@@ -29,7 +29,7 @@ Attempt<std::string> exported(const History& history, const std::string& format)
     return foreign::export_history(history, *foreign);
   }
   const StampedLog log = stamped_log_of(history);
-  if (log.events().empty()) return Refusal::because("no publish and no observation to export");
+  if (log.events().empty()) return Refusal::because("no write and no read of a message to export");
   return to_shiviz(log);
 }
 

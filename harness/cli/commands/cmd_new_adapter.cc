@@ -64,7 +64,7 @@ ExitCode run_new_adapter(const NewAdapterArguments& a) {
   std::error_code error;
   if (fs::exists(folder, error) &&
       !(fs::is_directory(folder, error) && fs::is_empty(folder, error))) {
-    return refuse(folder.string() + " is there already; name another folder with --dir");
+    return refuse(folder.string() + " already exists; name another folder with --dir");
   }
   std::string text = "Written:\n";
   for (const SkeletonFile& file : skeleton->files) {

@@ -105,8 +105,8 @@ ExitCode run_proxy(const ProxyArguments& a) {
   if (!listen) return refuse("--listen: " + listen.error().text);
   const Attempt<Endpoint> to = parse_endpoint(a.to);
   if (!to) return refuse("--to: " + to.error().text);
-  if (to->port == 0) return refuse("--to: nobody can be reached at port 0");
-  if (*to == *listen) return refuse("--to: that is where the proxy listens itself");
+  if (to->port == 0) return refuse("--to: port 0 is not a valid destination");
+  if (*to == *listen) return refuse("--to: that is the proxy's own address");
   const Attempt<ProxyFaults> faults = read_faults(a);
   if (!faults) return refuse(faults.error().text);
 

@@ -79,7 +79,7 @@ std::optional<ExitCode> write_out(const std::string& path, const std::string& te
 
 ExitCode report_foreign(const ReportArguments& a, const CheckedFile& checked) {
   if (!a.compare.empty()) {
-    return refuse("--compare sets two runs of ours side by side, not histories of other tools");
+    return refuse("--compare takes two CausalCheck runs, not histories of other tools");
   }
   const keys::KeyedReport& report = checked.keyed;
   const foreign::ForeignHistory& file = *checked.foreign;

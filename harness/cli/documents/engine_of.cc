@@ -24,7 +24,7 @@ AdapterKind sync_kind() {
           "reference engine, which has these settings (docs/sync-engines.md)",
           "sync[:MODULE.mjs|:COMMAND]",
           {{"document", "all|list|set|map", "what the replicas edit; all: each in turn"},
-           {"through", "peers|server", "whom a replica syncs with"}}};
+           {"through", "peers|server", "whether replicas sync with each other or with a server"}}};
 }
 
 std::optional<documents::SyncBug> planted_in(const std::string& spec) {
@@ -75,13 +75,13 @@ bool is_sync_engine(const std::string& spec) {
 Result<std::unique_ptr<documents::Engine>> engine_of(const std::string& spec,
                                                      const std::atomic<bool>* stop) {
   if (!is_sync_engine(spec)) {
-    return Error(ErrorCode::kRejected, "that is no sync engine: write sync, or sync:MODULE.mjs");
+    return Error(ErrorCode::kRejected, "that is not a sync engine: write sync, or sync:MODULE.mjs");
   }
   if (const auto bug = planted_in(spec)) {
     const std::string plain = "planted:" + bug->name;
     if (spec == plain) return bug->make();
     if (spec == plain + "/twin") return bug->make_twin();
-    return Error(ErrorCode::kRejected, plain + " takes nothing behind it but /twin");
+    return Error(ErrorCode::kRejected, plain + " can only be followed by /twin");
   }
   if (!spec.starts_with(kProgramPrefix)) return reference_of(spec);
   const std::size_t begin = spec.find_first_not_of(' ', kProgramPrefix.size());
@@ -122,7 +122,7 @@ Attempt<documents::Faults> document_faults(const std::string& list,
   for (const documents::Fault fault : *faults) {
     if (possible.contains(fault)) continue;
     return Refusal::because(fmt::format(
-        "--faults: this engine cannot undergo {}. docs/sync-engines.md says what that takes",
+        "--faults: this engine does not support {}; see docs/sync-engines.md for what it needs",
         name_of(fault)));
   }
   return faults;

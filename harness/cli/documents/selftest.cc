@@ -42,7 +42,7 @@ ExitCode selftest_sync_engines(const std::vector<std::string>& only, documents::
     print(fmt::format("{:18}{:23}{:10}{:>6}{:>7}{:>11}  {:14}{}\n", cells...));
     flush_output();
   };
-  row("planted:", "options", "found", "median", "worst", "shrunk to", "twin accused", "result");
+  row("planted:", "options", "found", "median", "worst", "shrunk to", "control fails", "result");
   bool passes = true;
   auto told = nlohmann::ordered_json::array();
   for (const documents::SyncBug& bug : *bugs) {
@@ -66,10 +66,11 @@ ExitCode selftest_sync_engines(const std::vector<std::string>& only, documents::
     told.back()["twin"] = {{"runs", options.twin_runs}, {"accused", result.twin_accused}};
   }
   const bool interrupted = interrupt.requested();
-  print(json ? json_object({{"passes", passes}, {"interrupted", interrupted}, {"bugs", told}})
-             : fmt::format(
-                   "\nTo pass: found in {} runs (median), shrunk to {} events, no twin accused.\n",
-                   documents::kMedianRunsMax, documents::kShrunkEventsMax));
+  print(json
+            ? json_object({{"passes", passes}, {"interrupted", interrupted}, {"bugs", told}})
+            : fmt::format(
+                  "\nTo pass: found in {} runs (median), shrunk to {} events, no false positive.\n",
+                  documents::kMedianRunsMax, documents::kShrunkEventsMax));
   if (!passes) return ExitCode::kBreaks;
   return interrupted ? exit_code_of_interrupt() : ExitCode::kHolds;
 }

@@ -55,11 +55,11 @@ Result<std::unique_ptr<Backend>> backend_of(const std::string& spec) {
     }
     known.emplace_back(bug.name);
   }
-  return Error(ErrorCode::kRejected,
-               "there is no planted bug \"" + url->address + "\"; known are " + listed(known) +
-                   ", and each with /twin behind it without the defect, or with " +
-                   "/rare where it acts at most once a run" +
-                   did_you_mean(url->address, known, '"'));
+  return Error(ErrorCode::kRejected, "there is no planted bug \"" + url->address +
+                                         "\"; known are " + listed(known) +
+                                         ". Append /twin for the bug-free control, or " +
+                                         "/rare for a bug that triggers at most once per run" +
+                                         did_you_mean(url->address, known, '"'));
 }
 
 ExitCode exit_code_of(const Error& error) {

@@ -20,7 +20,7 @@ namespace {
 
 /// Levels that people ask for and others judge.
 constexpr std::array<keys::OtherLevel, 1> kOtherLevels{{
-    {"prefix", "dbcop judges it: dbcop verify --consistency prefix"},
+    {"prefix", "dbcop checks it: dbcop verify --consistency prefix"},
 }};
 
 /// What --levels names.
@@ -129,9 +129,9 @@ Attempt<AnyHistory> read_any_history(const std::string& path, const ForeignWords
                                  !words.initial.empty() || words.search_steps != 0;
   const auto is_not_foreign = [&input] {
     return input->refusal_of_file(
-        "is a history of ours: --claim names what to judge of it. --levels, --versions, "
+        "is a CausalCheck history: use --claim to choose guarantees. --levels, --versions, "
         "--initial and --search-steps are for other tools, or for --format causalcheck, which "
-        "judges topics as keys");
+        "checks topics as keys");
   };
   if (is_ours && !format) {
     if (has_foreign_words) return is_not_foreign();
@@ -195,7 +195,7 @@ keys::KeyedReport judge_foreign(const foreign::ForeignHistory& file, const Forei
   report.others.assign(kOtherLevels.begin(), kOtherLevels.end());
   if (!asked.others.empty() && report.verdict != Verdict::kBreaks) {
     report.verdict = Verdict::kUnknown;
-    report.why = std::string(asked.others.front().id) + " is not judged here; " +
+    report.why = std::string(asked.others.front().id) + " is not checked here; " +
                  std::string(asked.others.front().judge);
   }
   return report;

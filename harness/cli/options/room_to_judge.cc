@@ -49,9 +49,8 @@ std::optional<Refusal> no_room_to_judge(const History& history) {
   if (needs <= has) return std::nullopt;
   constexpr std::uint64_t kMega = 1024 * 1024;
   return Refusal::because(
-      fmt::format("judging {} messages of {} clients takes {} MB of memory or more, and there are "
-                  "{}; judge it in parts, a few "
-                  "topics at a time",
+      fmt::format("checking {} messages of {} clients takes {} MB of memory or more, and there are "
+                  "{}; check it in parts, a few topics at a time",
                   history.messages.size(), history.clients.size(), needs / kMega + 1, has / kMega));
 }
 

@@ -79,7 +79,7 @@ class Page {
     out_ += open ? "<header class=\"verdict unknown\">\n<h1>Running</h1>\n"
                  : verdict_heading(result_.verdict.verdict);
     if (running_) {
-      add(out_, "<p>Still at work at {}. This page refreshes itself.</p>\n",
+      add(out_, "<p>Still running at {}. This page refreshes itself.</p>\n",
           run_facts({}, {}).when);
     }
     for (const std::string& problem : result_.problems) add(out_, "<p>{}</p>\n", markup(problem));
@@ -151,11 +151,13 @@ class Page {
 
   void guarantees() {
     out_ +=
-        "<h2>What was judged</h2>\n<div class=\"wide\"><table>\n<thead><tr><th "
-        "scope=\"col\">guarantee</th><th "
-        "scope=\"col\">came out</th><th scope=\"col\">runs judged</th><th scope=\"col\">could have "
-        "failed in</th><th scope=\"col\">runs broken</th><th scope=\"col\">times "
-        "judged</th><th scope=\"col\">lowest seed that broke it</th></tr></thead>\n<tbody>\n";
+        "<h2>What was checked</h2>\n"
+        "<div class=\"wide\"><table>\n"
+        "<thead><tr><th scope=\"col\">guarantee</th><th scope=\"col\">came out</th><th "
+        "scope=\"col\">runs checked</th><th scope=\"col\">could have failed in</th><th "
+        "scope=\"col\">runs broken</th><th scope=\"col\">times checked</th><th "
+        "scope=\"col\">lowest seed that broke it</th></tr></thead>\n"
+        "<tbody>\n";
     for (const Guarantee id : all_guarantees()) {
       const GuaranteeTally& tally = summary_[id];
       const auto& seeds = result_.examples[static_cast<std::size_t>(id)].seeds;

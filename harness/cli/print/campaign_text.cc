@@ -45,17 +45,17 @@ std::string guarantee_line(Guarantee id, const CampaignSummary& summary,
     line += why;
     // The common order of a feed is searched only where total is claimed.
     if (!tally.claimed && tally.judged > 0 && tally.broken == 0 && id != Guarantee::kTotal) {
-      line += fmt::format("; held without being claimed (judged {})", times(tally.judged));
+      line += fmt::format("; held without being claimed (checked {})", times(tally.judged));
     }
   } else if (tally.runs_broken > 0) {
-    line += fmt::format("in {} of {} judged{}", grouped(tally.runs_broken),
+    line += fmt::format("in {} of {} checked{}", grouped(tally.runs_broken),
                         counted(tally.runs_judged, "run"), documented(id, promises));
   } else if (tally.runs_could_fail == 0) {
     if (tally.named) line = fmt::format("  {:<20} unknown, ", to_string(id));
     line += "nothing in any run could have broken it";
   } else {
-    line +=
-        fmt::format("judged {}, in {}", times(tally.judged), counted(tally.runs_could_fail, "run"));
+    line += fmt::format("checked {}, in {}", times(tally.judged),
+                        counted(tally.runs_could_fail, "run"));
   }
   return line + '\n';
 }
@@ -181,7 +181,7 @@ std::string known_lines(const CampaignResult& result, const std::string& file) {
   std::string text = result.known.empty() ? "" : "\n  known failures\n";
   for (const KnownFailure& known : result.known) {
     text += fmt::format("  {:<20} in {}, {}{}\n", known.fingerprint, counted(known.runs, "run"),
-                        known.text(), known.is_over ? " (that day is past: it counts)" : "");
+                        known.text(), known.is_over ? " (expired, so it counts as a failure)" : "");
   }
   std::string others;
   for (const FoundViolation& found : result.found) {
@@ -193,12 +193,12 @@ std::string known_lines(const CampaignResult& result, const std::string& file) {
     }
   }
   if (others.empty()) return text;
-  return text + "\n  to accept what else broke for a while, add to " + file +
+  return text + "\n  to accept the other failures temporarily, add to " + file +
          " with your reason:\n" + others;
 }
 
 constexpr std::string_view kOnThreads =
-    "  determinism          none: on threads the machine decides who goes on\n";
+    "  determinism          none: the operating system schedules the threads\n";
 
 /// What there is to say of runs under the deterministic scheduler.
 std::string on_fibers(const CampaignSummary& s) {
@@ -207,7 +207,7 @@ std::string on_fibers(const CampaignSummary& s) {
     if (s[kind].runs > 0) text += fmt::format(" {} {},", to_string(kind), grouped(s[kind].runs));
   }
   text.pop_back();
-  return text + fmt::format("\n  determinism          {} made twice, the same bytes\n",
+  return text + fmt::format("\n  determinism          {} repeated, with identical histories\n",
                             counted(s.compared, "run"));
 }
 
@@ -215,7 +215,7 @@ std::string on_fibers(const CampaignSummary& s) {
 std::string statistics_lines(const CampaignSummary& s, bool threads) {
   const Counts& c = s.counts;
   const std::string switches =
-      threads ? "clients on threads, one commit of each at a time, "
+      threads ? "clients on threads, one write each at a time, "
               : fmt::format("{} switches inside operations ({:.1f} a run), ",
                             grouped(s.switches_inside), per_run(s.switches_inside, s));
   std::string text = fmt::format(
@@ -271,7 +271,7 @@ std::string guarantee_lines(const CampaignResult& result) {
 /// "shrunk from 120 events to 6"
 std::string shrinking_text(const FoundViolation& found) {
   if (found.shrunk_events > found.events) {
-    return fmt::format("calls repeated so that it comes back: {} in place of {}",
+    return fmt::format("calls repeated to make it reproduce: {} in place of {}",
                        counted(found.shrunk_events, "event"), grouped(found.events));
   }
   return fmt::format("shrunk from {} to {}{}", counted(found.events, "event"),
@@ -335,7 +335,7 @@ std::string violation_text(const FoundViolation& found, const PlanOptions& plan,
       found.fingerprint ==
       fingerprint(Violation{.guarantee = Guarantee::kIntegrity, .reason = Reason::kNobodyWrote});
   if (found.guarantee == Guarantee::kIntegrity && !is_intact && plan.faults.empty() && !of_engine) {
-    text += "  whether payloads change on their way: causalcheck doctor " +
+    text += "  to check whether values are corrupted: causalcheck doctor " +
             shell_word(plan.backend) + " --check payloads\n";
   }
   if (!found.folder.empty()) text += "  artifact " + found.folder + '\n';

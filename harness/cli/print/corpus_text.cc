@@ -35,7 +35,7 @@ std::string corpus_to_text(const std::string& folder, const CorpusResult& result
     }
   }
   if (result.of_other_backends > 0) {
-    text += fmt::format("; {} of other backends passed over", result.of_other_backends);
+    text += fmt::format("; {} of other backends skipped", result.of_other_backends);
   }
   text += '\n';
   for (const CorpusReplay& replay : result.replays) {

@@ -76,7 +76,7 @@ std::string campaign_to_prometheus(const CampaignOptions& options, const Campaig
   m.family("events_total", "Publishes and observations.").sample(s.events);
   m.family("overlaps_total", "Calls made while another client's was open.")
       .sample(s.counts.overlaps);
-  m.family("switches_total", "Times that another client went on inside an operation.")
+  m.family("switches_total", "Times that another client ran inside an operation.")
       .sample(s.switches_inside);
   by_guarantee(m.family("guarantee_judged_total", "Times that it could have broken."), s,
                &GuaranteeTally::judged);

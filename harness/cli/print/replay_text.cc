@@ -73,7 +73,7 @@ std::string replay_to_text(const ReplayTally& t) {
     text += fmt::format("  with {}={}\n", name, shell_word(value));
   for (const std::string& delay : t.delays) text += "  held back: " + visible(delay) + '\n';
   if (t.other_answer) {
-    text += "  the first answer that differed: " + t.other_answer->sentence() + '\n';
+    text += "  the first response that differed: " + t.other_answer->sentence() + '\n';
   }
   return text;
 }
@@ -81,11 +81,10 @@ std::string replay_to_text(const ReplayTally& t) {
 std::string why_missed(std::uint32_t tries, std::string_view backend, bool chance) {
   std::string text = "what broke in the recorded run did not break again; ";
   if (chance) {
-    text += fmt::format("chance decides here, so try more often, with --times {}; ",
+    text += fmt::format("this backend is not deterministic, so try more replays, with --times {}; ",
                         std::max(kTimesLeast, 10 * tries));
   }
-  return text + "if you repaired the backend, run new seeds: causalcheck fuzz " +
-         shell_word(backend);
+  return text + "if you fixed the backend, run new seeds: causalcheck fuzz " + shell_word(backend);
 }
 
 std::string replay_to_json(nlohmann::ordered_json report, const ReplayTally& tally) {

@@ -138,8 +138,7 @@ std::string conclusion(const SelftestResult& result) {
   const auto number = [&result](bool (*of)(const SelftestRow&)) {
     return std::count_if(result.rows.begin(), result.rows.end(), of);
   };
-  std::string text =
-      fmt::format("{} of {} planted bugs are as they must be", number(is_good), result.rows.size());
+  std::string text = fmt::format("{} of {} planted bugs pass", number(is_good), result.rows.size());
   if (const auto open = number([](const SelftestRow& row) { return !row.complete(); }); open > 0) {
     text += fmt::format("; interrupted: {} not finished", open);
   }
@@ -150,15 +149,15 @@ std::string conclusion(const SelftestResult& result) {
 
 std::string selftest_to_text(const SelftestResult& result) {
   std::string text =
-      fmt::format("| planted bug | {} | legal twin |\n| --- | {}--- |\n", kFormHeader,
+      fmt::format("| planted bug | {} | bug-free control |\n| --- | {}--- |\n", kFormHeader,
                   "--- | --- | --- | --- | --- | --- | --- | --- | --- | ");
   bool any_rare = false;
   for (const SelftestRow& row : result.rows) {
-    text += fmt::format("| `{}`{} | {} | accused in {} of {} runs, {} of them hit by faults{} |\n",
-                        row.bug.name, unless_complete(row.found.complete),
-                        form_columns(row.bug, row.found), grouped(row.twin.accused),
-                        grouped(row.twin.runs), grouped(row.twin.hit),
-                        unless_complete(row.twin.complete));
+    text += fmt::format(
+        "| `{}`{} | {} | false positives in {} of {} runs, {} of them hit by faults{} |\n",
+        row.bug.name, unless_complete(row.found.complete), form_columns(row.bug, row.found),
+        grouped(row.twin.accused), grouped(row.twin.runs), grouped(row.twin.hit),
+        unless_complete(row.twin.complete));
     any_rare = any_rare || row.rare.has_value();
   }
   if (any_rare) {

@@ -223,7 +223,7 @@ class ExecutionReader {
       if (first_named_[process] == 0 && tick > 0) first_named_[process] = line;
       entries.push_back({process, tick});
     }
-    if (!is_at_end(document)) return refused("has something behind its closing brace");
+    if (!is_at_end(document)) return refused("has text after its closing brace");
     std::sort(entries.begin(), entries.end(),
               [](const ClockEntry& a, const ClockEntry& b) { return a.process < b.process; });
     const auto twice = std::adjacent_find(

@@ -20,7 +20,7 @@ namespace {
 constexpr std::size_t kNameCharactersMax = 40;
 
 std::string row_text(const Operation& o, const History& history) {
-  const std::string who = o.is_drain() ? "the drain" : history.clients[o.client];
+  const std::string who = o.is_drain() ? "the final read" : history.clients[o.client];
   const std::string message = o.message == kNothing ? "nothing" : history.messages[o.message];
   if (o.is_write() && !o.is_drain()) {
     const std::string what = o.is_delete ? " published the delete " : " published ";
@@ -30,8 +30,8 @@ std::string row_text(const Operation& o, const History& history) {
             : outcome == Outcome::kFail ? ", which failed"
                                         : ", outcome unknown");
   }
-  if (o.undecodable) return who + " got an answer that cannot be decoded";
-  if (final_outcome(o) != Outcome::kOk) return who + " got no answer";
+  if (o.undecodable) return who + " got a response that cannot be decoded";
+  if (final_outcome(o) != Outcome::kOk) return who + " got no response";
   return who + (o.is_drain() ? " found " : " observed ") + message;
 }
 
@@ -118,13 +118,13 @@ std::string refutation_of(const Violation& violation, const History& history) {
     case Reason::kNeverDelivered:
       return message(0) + " never came";
     case Reason::kSlotHeldTwoMessages:
-      return message(0) + " is in that slot";
+      return message(0) + " is at that offset";
     case Reason::kIdStoodForTwoMessages:
       return "the id of two messages";
     case Reason::kHoleInLog:
-      return "there is a hole before it";
+      return "there is a gap before it";
     case Reason::kMessageInTwoSlots:
-      return "it has another slot, too";
+      return "it also has another offset";
     case Reason::kFailedIsVisible:
       return "it had failed";
     case Reason::kNobodyWrote:
@@ -135,7 +135,7 @@ std::string refutation_of(const Violation& violation, const History& history) {
     case Reason::kPayloadDiffers:
       return "not the payload that was written";
     case Reason::kUndecodable:
-      return "no fault was at work";
+      return "no fault was active";
     case Reason::kAgainstRealTime:
       if (message(1) == "nothing") return message(0) + " was there";
       return (history.operations[violation.operations[1]].is_write() ? "it lies before "

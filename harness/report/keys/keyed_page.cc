@@ -73,9 +73,12 @@ std::string keyed_page(const KeyedReport& report, const KeyedHistory& history,
   out += "</header>\n";
   for (std::size_t at = 0; at < groups.size(); ++at) add_finding(out, groups[at], history, at + 1);
   out +=
-      "<section class=\"guarantees\">\n<h2>What was judged</h2>\n<table>\n<thead><tr><th "
-      "scope=\"col\">guarantee</th><th scope=\"col\">verdict</th><th "
-      "scope=\"col\">why</th></tr></thead>\n<tbody>\n";
+      "<section class=\"guarantees\">\n"
+      "<h2>What was checked</h2>\n"
+      "<table>\n"
+      "<thead><tr><th scope=\"col\">guarantee</th><th scope=\"col\">verdict</th><th "
+      "scope=\"col\">why</th></tr></thead>\n"
+      "<tbody>\n";
   for (std::size_t at = 0; at < kGuaranteeCount; ++at) {
     const auto id = static_cast<Guarantee>(at);
     const Judgement& judgement = report.verdicts[id];

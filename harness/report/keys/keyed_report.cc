@@ -95,7 +95,7 @@ KeyedReport keyed_report(const KeyedHistory& history, Verdicts verdicts, Guarant
       report.why = fmt::format("{} was not decided: {}", to_string(id), judgement.why);
     }
   }
-  if (!breaks && !holds && report.why.empty()) report.why = "nothing could be judged";
+  if (!breaks && !holds && report.why.empty()) report.why = "nothing could be checked";
   if (!breaks && report.why.empty() && !was_tested(history, verdicts, deciding)) {
     report.why = "no transaction read anything, so nothing could show a violation";
   }
@@ -256,7 +256,7 @@ std::string explain(const KeyedReport& report, const KeyedHistory& history) {
     if (group.guarantees.size() == 1) continue;
     std::vector<std::string> others = group.names();
     others.erase(others.begin());
-    text += "  breaks by the same: " + listed(others) + '\n';
+    text += "  breaks for the same reason: " + listed(others) + '\n';
   }
   return text;
 }

@@ -150,7 +150,7 @@ std::string KeyedWords::done(OperationIndex operation) const {
       }
       return (o.value == kNoValue ? "found " : "read ") + version(operation);
     case Action::kReadOther:
-      return "found something else than " + version(operation);
+      return "found something other than " + version(operation);
   }
   return {};
 }
@@ -201,7 +201,7 @@ std::string KeyedWords::sentence(Guarantee guarantee, const Finding& finding) co
     return cycle_in_words(finding);
   }
   if (finding.reason == Reason::kCycle || all.empty()) {
-    return fmt::format("{} transactions come one before the other, round in a circle",
+    return fmt::format("{} transactions must each precede the next, in a cycle",
                        std::max<std::size_t>(steps.size(), 1));
   }
   const std::string first = operation(all.front());
@@ -211,7 +211,7 @@ std::string KeyedWords::sentence(Guarantee guarantee, const Finding& finding) co
     case Reason::kNobodyWrote:
       return first + ", which nobody wrote";
     case Reason::kAborted:
-      return first + ", which only a transaction wrote that was aborted";
+      return first + ", which only an aborted transaction wrote";
     case Reason::kOlder:
       return first + ", " + counts_because(guarantee, other);
     case Reason::kCameBack:

@@ -407,7 +407,7 @@ describe('without scripts', () => {
     assert.match(text, /Violated/);
     assert.match(text, /A observed C2, which depends on B1, before B1\./);
     assert.match(text, /No order of these events is possible/);
-    assert.match(text, /A read chat: C2 at slot 2 \[7\.\.8\]/);
+    assert.match(text, /A read chat: C2 at offset 2 \[7\.\.8\]/);
     assert.equal(await browser.run('return document.documentElement.classList.contains("scripted")'), false);
     assert.equal(await browser.run('return document.querySelector("#v1 svg").getBoundingClientRect().height > 100'), true);
     await browser.screenshot(join(shots, 'dinner-no-scripts.png'));

@@ -12,7 +12,7 @@ const all = [...fixtures(), ...random(400)];
 function truth(clauses, clause) {
   if (clauses.isRefuted(clause)) return ' is FALSE)';
   if (clauses.holds(clause)) return ')';
-  return clauses.isCopy(clause.learnedAt) ? ', a copy that came again)' : ', called the other way round)';
+  return clauses.isCopy(clause.learnedAt) ? ', a duplicate)' : ', called the other way round)';
 }
 
 /** The clause lines of the live annotation, by event. */

@@ -24,7 +24,7 @@ std::uint64_t fresh_seed() { return std::random_device{}() % 1'000'000'000; }
 std::optional<Refusal> take_extent(const FuzzArguments& a, CampaignOptions& options) {
   if (!a.seeds.empty() && !(a.seed.empty() && a.runs.empty())) {
     return Refusal::because(
-        "--seeds says first seed and runs at once; leave out --seed and --runs");
+        "--seeds sets both the first seed and the number of runs; leave out --seed and --runs");
   }
   options.first_seed = a.seed.empty() ? fresh_seed() : 0;
   if (!a.seed.empty()) {
@@ -63,13 +63,13 @@ std::optional<Refusal> take_extent(const FuzzArguments& a, CampaignOptions& opti
 /// Understands what comes before the seeds, or in their place.
 std::optional<Refusal> take_search(const FuzzArguments& a, CampaignOptions& options) {
   if (!a.small_first.empty() && a.small_first != "yes" && a.small_first != "no") {
-    return Refusal::because("--small-first: say yes or no");
+    return Refusal::because("--small-first: use yes or no");
   }
   if (!a.strategy.empty() && a.strategy != "plain") {
     const std::optional<StrategyKind> kind = parse_strategy_kind(a.strategy);
     if (!kind || kind == StrategyKind::kDetours || kind == StrategyKind::kSearch) {
       return Refusal::because(
-          "--strategy: say rare-paths, plain, swarm, uniform, priorities, stall, stay or "
+          "--strategy: use rare-paths, plain, swarm, uniform, priorities, stall, stay or "
           "partial-order");
     }
     options.plan.strategy = kind;

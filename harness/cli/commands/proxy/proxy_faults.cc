@@ -12,8 +12,7 @@ namespace {
 Attempt<void> read_time(std::string_view option, const std::string& text, Time& into) {
   if (text.empty()) return {};
   if (text.find_first_not_of("0123456789") == std::string::npos) {
-    return Refusal::because(
-        fmt::format("{}: {} of what? A time has a unit here, as 20ms", option, text));
+    return Refusal::because(fmt::format("{}: {} needs a unit, such as 20ms", option, text));
   }
   const Attempt<Time> time = parse_duration(text);
   if (!time) return Refusal::because(fmt::format("{}: {}", option, time.error().text));
@@ -30,7 +29,7 @@ Attempt<std::uint64_t> parse_bandwidth(std::string_view text) {
   const Attempt<std::uint64_t> number = parse_count(text, "--bandwidth");
   if (!number) return number.error();
   if (*number > 1'000'000'000'000 / unit) {
-    return Refusal::because("--bandwidth is in bytes a second, as 500, 100K or 2M");
+    return Refusal::because("--bandwidth is in bytes per second, such as 500, 100K or 2M");
   }
   return *number * unit;
 }

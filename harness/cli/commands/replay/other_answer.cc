@@ -61,7 +61,7 @@ std::optional<OtherAnswer> other_drain(const Compared& runs) {
     for (std::size_t i = 0; i < std::max(lines.size(), others.size()); ++i) {
       const bool both = i < lines.size() && i < others.size();
       if (both && runs.same_answer(*lines[i], *others[i])) continue;
-      return OtherAnswer{"the drain of " + std::string(topic),
+      return OtherAnswer{"the final read of " + std::string(topic),
                          i < lines.size() ? answer_of(*lines[i], runs.then) : "nothing more",
                          i < others.size() ? answer_of(*others[i], runs.now) : "nothing more"};
     }

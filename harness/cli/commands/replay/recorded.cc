@@ -56,7 +56,7 @@ Attempt<Recorded> with_plan(Recorded recorded, const Attempt<LoadedPlan>& loaded
     return Refusal::because(path + ": the plan's hash is " + loaded->hash + ", but it says " +
                             loaded->stored_hash +
                             ": it was changed, or saved by another version. It would run something "
-                            "else; remove its \"hash\" to run it all the same");
+                            "else; remove its \"hash\" to run it anyway");
   }
   if (is_history && recorded.file->header.plan_hash != loaded->hash) {
     return Refusal::because(path + ": the header's plan_hash is " +
@@ -115,7 +115,7 @@ Attempt<Recorded> recorded_at(const std::string& path) {
     if (!file) return file.error();
     if (is_cut_off(file->history)) {
       complain(history_path +
-               " is cut off: it has no drain at its end, so there is nothing to compare with");
+               " is cut off: it has no final read, so there is nothing to compare with");
     } else {
       Attempt<std::string> text = read_text(history_path);
       if (!text) return text.error();
