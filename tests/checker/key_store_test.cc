@@ -84,7 +84,7 @@ TEST(SameSlot, LeavesTheOrderToWhatHappenedBefore) {
 TEST(SameSlot, DecidesNothingWhereNothingElseDoes) {
   const Report report = check(history_of("A!@5 B!@5 A<B1@5 _<A1@5 _<B1@5", stamped_by_a_clock()));
   EXPECT_EQ(report.verdict, Verdict::kUnknown);
-  EXPECT_THAT(report.why, HasSubstr("slot 5"));
+  EXPECT_THAT(report.why, HasSubstr("offset 5"));
   EXPECT_EQ(report[Guarantee::kReadYourWrites].answer, Answer::kNotApplicable);
   EXPECT_EQ(report[Guarantee::kMonotonicReads].answer, Answer::kHolds);
 }

@@ -132,7 +132,7 @@ TEST_F(ProxyProgram, RefusesWhatCannotBe) {
     return ran.output;
   };
   EXPECT_THAT(refused("--listen 1 --to 1", 3), HasSubstr("the proxy's own address"));
-  EXPECT_THAT(refused("--listen 0 --to 1 --delay 5", 3), HasSubstr("5 of what?"));
+  EXPECT_THAT(refused("--listen 0 --to 1 --delay 5", 3), HasSubstr("5 needs a unit"));
   EXPECT_THAT(refused("--listen " + server() + " --to 1", 4),
               HasSubstr("cannot listen on " + server() + ": Address already in use"));
   EXPECT_THAT(refused("--listen 0 --to nowhere", 3), HasSubstr("\"nowhere\" is not an address"));

@@ -134,7 +134,7 @@ TEST_F(SavedFile, IsRefusedBeforeItTakesMoreMemoryThanThereIs) {
       run_in_shell("cd '" + folder_.path() + "'; for more in 1 2 3 4 5 6 7 8 9 10 11 12; do " +
                    "(ulimit -v $((60000 + 25000 * more)); '" CAUSALCHECK_PROGRAM
                    "' check large.jsonl) 2>&1 | grep 'MB of memory' && break; done");
-  EXPECT_THAT(refused.output, HasSubstr("judging 60000 messages of 120 clients takes 6"));
+  EXPECT_THAT(refused.output, HasSubstr("checking 60000 messages of 120 clients takes 6"));
 }
 #endif
 

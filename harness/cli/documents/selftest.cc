@@ -42,7 +42,7 @@ ExitCode selftest_sync_engines(const std::vector<std::string>& only, documents::
     print(fmt::format("{:18}{:23}{:10}{:>6}{:>7}{:>11}  {:14}{}\n", cells...));
     flush_output();
   };
-  row("planted:", "options", "found", "median", "worst", "shrunk to", "control fails", "result");
+  row("planted:", "options", "found", "median", "worst", "shrunk to", "false alarms", "result");
   bool passes = true;
   auto told = nlohmann::ordered_json::array();
   for (const documents::SyncBug& bug : *bugs) {
