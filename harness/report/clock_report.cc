@@ -143,7 +143,7 @@ Attempt<Verdict> cut_at(std::string_view at, const StampedLog& log, Page& page) 
     verdict = Verdict::kBreaks;
   }
   page.line(verdict == Verdict::kHolds ? "Both are consistent cuts."
-                                       : "That is not a consistent cut.");
+                                       : "That is no consistent cut.");
   return verdict;
 }
 

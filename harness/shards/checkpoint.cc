@@ -151,7 +151,7 @@ void Checkpoint::resume(CampaignRecord there) {
                   : "a seed may now give another plan, so replay them from their artifacts"));
     there.result.position.clear();
   } else {
-    say_("going on after " + runs);
+    say_("resuming after " + runs);
   }
   if (!there.finished) there.version = record_.version;
   record_ = std::move(there);
