@@ -15,7 +15,7 @@ string(REGEX REPLACE "^.*\nNow:\n" "set -e\n" typed "${output}")
 file(WRITE ${WORK}/typed.sh "${typed}")
 must(${CMAKE_COMMAND} -E env CMAKE_GENERATOR=${GENERATOR} CXX=${COMPILER} "CXXFLAGS=${FLAGS}" CAUSALCHECK_RUNS=20
      sh ${WORK}/typed.sh)
-if(NOT output MATCHES "100% tests passed, 0 tests failed out of 5")
+if(NOT output MATCHES "100% tests passed(, 0 tests failed)? out of 5")
   message(FATAL_ERROR "the skeleton did not run its five tests:\n${output}")
 endif()
 

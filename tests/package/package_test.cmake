@@ -22,7 +22,7 @@ must_build(${SOURCE}/outside ${WORK}/build)
 must(${WORK}/build/outside)
 must(${program} backends)
 must(${CMAKE_CTEST_COMMAND} --test-dir ${WORK}/build -j 4 --output-on-failure)
-if(NOT output MATCHES "100% tests passed, 0 tests failed out of 11")
+if(NOT output MATCHES "100% tests passed(, 0 tests failed)? out of 11")
   message(FATAL_ERROR "the suites did not run their eleven tests:\n${output}")
 endif()
 
