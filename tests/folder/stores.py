@@ -17,6 +17,18 @@ from causalcheck import Rejected, serve_folder
 OPTIONS = set(sys.argv[2:])
 
 
+class Piece(ctypes.Structure):
+    _fields_ = (("data", ctypes.c_char_p), ("size", ctypes.c_size_t))
+
+
+def write_with_dsync(file: int, pieces: list[bytes], offset: int) -> None:
+    """Python from conda-forge lacks os.RWF_DSYNC."""
+    rwf_dsync = 2
+    vector = (Piece * len(pieces))(*((piece, len(piece)) for piece in pieces))
+    written = ctypes.CDLL(None).pwritev2(file, vector, len(pieces), ctypes.c_int64(offset), rwf_dsync)
+    assert written == sum(map(len, pieces))
+
+
 def sync(path: pathlib.Path) -> None:
     file = os.open(path, os.O_RDONLY)
     os.fsync(file)
@@ -79,8 +91,10 @@ class Log:
     def put(self, key: str, value: str) -> None:
         line = json.dumps({key: value}).encode() + b"\n"
         line = b"%08x" % zlib.crc32(line) + line
-        if self.map is None:
-            os.pwritev(self.file, [line[:9], line[9:]], self.size, os.RWF_DSYNC if "rwf-dsync" in OPTIONS else 0)
+        if "rwf-dsync" in OPTIONS:
+            write_with_dsync(self.file, [line[:9], line[9:]], self.size)
+        elif self.map is None:
+            os.pwritev(self.file, [line[:9], line[9:]], self.size)
         else:
             self.map[self.size : self.size + len(line)] = line
         if self.map is not None and "msync" in OPTIONS:
