@@ -70,6 +70,8 @@ class ExaminedBackend {
     Committed commit(std::string payload, std::string_view topic = "x");
     /// What it reads next of `topic`: the freshest, or the first of what comes soon.
     std::optional<Entry> read(std::string_view topic = "x");
+    /// The same of a feed, where something may come within `patience`.
+    std::optional<Entry> read_feed(std::string_view topic, Time patience);
     /// What it reads of `topic` once that is `payload`, or when patience is over: reads may lag,
     /// and whether they may is for the checker to judge.
     std::optional<Entry> read_until(std::string_view payload, std::string_view topic = "x");
@@ -87,8 +89,6 @@ class ExaminedBackend {
    private:
     template <class IsRight>
     std::optional<Entry> read_patiently(std::string_view topic, IsRight is_right);
-    /// The same of a feed, where something may come within `patience`.
-    std::optional<Entry> read_feed(std::string_view topic, Time patience);
 
     ExaminedBackend& examined_;
     ClientInfo info_;

@@ -141,13 +141,20 @@ void payloads(ExaminedBackend& examined) {
     {
       Client writer = examined.open(0, runtime);
       Client reader = examined.open(1, runtime);
+      bool delivers_own = false;
       for (const std::string& payload : awkward_payloads()) {
         commits.push_back(writer.commit(payload));
         expect_read(reader, commits.back());
-        // A feed need not hand back what is one's own.
         if (!examined.is_feed()) {
           expect_read(writer, commits.back());
-        } else if (const std::optional<Entry> own = writer.read()) {
+          continue;
+        }
+        // A feed need not deliver a client's own messages. One that does gets as long as any other
+        // call, because a large message can take longer than a check for "nothing new" waits.
+        const std::optional<Entry> own =
+            delivers_own ? writer.read_feed("x", ExaminedBackend::kLimit) : writer.read();
+        delivers_own = own.has_value();
+        if (own) {
           expect(own->payload == payload,
                  fmt::format("A received {} where {} was acknowledged", shown_payload(own->payload),
                              shown_payload(payload)));

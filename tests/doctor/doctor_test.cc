@@ -416,6 +416,12 @@ TEST(Doctor, ManyRunsThatWereFewAreSaidToBe) {
   EXPECT_EQ(run_check(check, sick(Defect::kNone)).came, "");
 }
 
+TEST(Doctor, AFeedMayTakeSecondsToEchoALargeValue) {
+  const CheckResult result =
+      run_check(the_check("payloads"), sick(Defect::kEchoesLargeValuesSlowly, Reads::kFeed));
+  EXPECT_EQ(result.outcome, CheckOutcome::kPassed) << result.came;
+}
+
 std::set<std::string_view> failures(const MakeBackend& make) {
   std::set<std::string_view> failed;
   for (const DoctorCheck& check : doctor_checks()) {

@@ -40,6 +40,7 @@ enum class Defect : std::uint8_t {
   kHoldsALock,
   kFillsUp,
   kIsSlow,
+  kEchoesLargeValuesSlowly,
   kTwoWinners,
   kNeverYields,
   kLags,
@@ -160,6 +161,7 @@ class SickBackend final : public Backend,
 
     [[nodiscard]] Result<Ack> commit(const Message& message, Time deadline) override {
       SickBackend& b = backend_;
+      has_written_ = true;
       if (runtime_.now() >= deadline) {
         if (b.is(Defect::kDeniesWhatItDid)) b.append(message);
         return Error(ErrorCode::kUnavailable, "no time left");
@@ -271,6 +273,10 @@ class SickBackend final : public Backend,
           if (backend_.is(Defect::kSkipsInTheFeed) && next == 2 && log.size() > 3) ++next;
           for (; next < log.size(); ++next) batch.push_back({topic, log[next]});
         }
+        if (backend_.is(Defect::kEchoesLargeValuesSlowly) && has_written_ && !batch.empty() &&
+            batch.back().entry.payload.size() > 100'000) {
+          runtime_.sleep_until(runtime_.now() + std::chrono::seconds(5));
+        }
         if (!batch.empty() || runtime_.now() >= deadline) return batch;
         runtime_.sleep_until(std::min(deadline, runtime_.now() + std::chrono::milliseconds(1)));
       }
@@ -299,6 +305,7 @@ class SickBackend final : public Backend,
     SickBackend& backend_;
     Runtime& runtime_;
     std::map<std::string, std::size_t> next_{};
+    bool has_written_ = false;
   };
 
   [[nodiscard]] bool is(Defect defect) const { return defect_ == defect; }
