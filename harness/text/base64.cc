@@ -1,5 +1,6 @@
 #include "harness/text/base64.h"
 
+#include <array>
 #include <cstdint>
 
 namespace causalcheck {
@@ -7,6 +8,14 @@ namespace {
 
 constexpr std::string_view kDigits =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+constexpr std::uint8_t kNoDigit = 64;
+
+constexpr std::array<std::uint8_t, 256> kDigitValues = [] {
+  std::array<std::uint8_t, 256> values{};
+  values.fill(kNoDigit);
+  for (std::uint8_t i = 0; i < kNoDigit; ++i) values[static_cast<unsigned char>(kDigits[i])] = i;
+  return values;
+}();
 
 }  // namespace
 
@@ -33,9 +42,9 @@ std::optional<std::string> from_base64(std::string_view text) {
   std::uint32_t group = 0;
   std::uint32_t bits = 0;
   for (const char c : text) {
-    const std::size_t digit = kDigits.find(c);
-    if (digit == std::string_view::npos) return std::nullopt;
-    group = group << 6U | static_cast<std::uint32_t>(digit);
+    const std::uint32_t digit = kDigitValues[static_cast<unsigned char>(c)];
+    if (digit == kNoDigit) return std::nullopt;
+    group = group << 6U | digit;
     bits += 6;
     if (bits < 8) continue;
     bits -= 8;

@@ -207,7 +207,11 @@ TEST(Base64, GoesBothWays) {
   for (const std::string bytes : {"", "a", "ab", "abc", "\xFF\x00\x10"}) {
     EXPECT_EQ(from_base64(to_base64(bytes)), bytes);
   }
+  std::string all_bytes;
+  for (int byte = 0; byte < 256; ++byte) all_bytes += static_cast<char>(byte);
+  EXPECT_EQ(from_base64(to_base64(all_bytes)), all_bytes);
   EXPECT_EQ(to_base64("ab"), "YWI=");
+  EXPECT_EQ(from_base64("YW\xFF="), std::nullopt);
   EXPECT_EQ(from_base64("YW"), std::nullopt);
   EXPECT_EQ(from_base64("Y!I="), std::nullopt);
 }
