@@ -59,6 +59,7 @@ struct ExecCall {
 [[nodiscard]] std::string commit_if_line(const ExecCall& call, const Message& message,
                                          const Entry* expected);
 [[nodiscard]] std::string poll_line(const ExecCall& call, std::string_view topic);
+/// topics_line for "poll_all". Kept for programs written against an earlier release.
 [[nodiscard]] std::string poll_all_line(const ExecCall& call,
                                         const std::vector<std::string_view>& topics);
 /// For "list" and "subscribe".

@@ -281,6 +281,7 @@ std::string shrinking_text(const FoundViolation& found) {
 
 /// "A: write, delete; B: read"
 std::string program_in_words(const CallProgram& program) {
+  const bool names_topics = topics_in(program) > 1;
   std::vector<std::string> clients;
   for (ClientId client = 0; client < program.size(); ++client) {
     std::vector<std::string> calls;
@@ -290,7 +291,7 @@ std::string program_in_words(const CallProgram& program) {
                             : call.kind == ListedCall::Kind::kDelete ? CallType::kDelete
                                                                      : CallType::kCompareAndSet;
       calls.emplace_back(to_string(type));
-      if (topics_in(program) > 1) calls.back() += fmt::format(" t{}", call.topic);
+      if (names_topics) calls.back() += fmt::format(" t{}", call.topic);
     }
     if (calls.empty()) continue;
     clients.push_back(fmt::format("{}: {}", client_label(client), fmt::join(calls, ", ")));
