@@ -157,7 +157,7 @@ void several(ExaminedBackend& examined) {
     Client client = examined.open(0, runtime);
     ReadsMany* const power = powers_of(client.session()).reads_many;
     if (power == nullptr || examined.is_feed()) {
-      throw CheckSkipped{"its sessions do not read several topics at once"};
+      throw CheckSkipped{examined.worded("its sessions do not read several topics at once")};
     }
     const Committed x = client.commit("in x", "x");
     const Committed y = client.commit("in y", "y");
@@ -168,21 +168,22 @@ void several(ExaminedBackend& examined) {
     do {
       const auto answer = power->poll_all(topics, client.soon());
       expect(answer.has_value(),
-             "a read of several topics failed: " + examined.said(answer.error()));
+             examined.worded("a read of several topics failed: ") + examined.said(answer.error()));
       came.clear();
       for (const std::optional<Entry>& entry : *answer) {
         came.push_back(entry ? entry->payload : "nothing");
       }
       if (came == right) {
         expect(answer->front()->slot == y.slot && answer->back()->slot == x.slot,
-               "a read of several topics shows different offsets from those acknowledged");
+               examined.worded(
+                   "a read of several topics shows different offsets from those acknowledged"));
         return;
       }
       runtime.sleep_until(runtime.now() + std::chrono::milliseconds(2));
     } while (runtime.now() < until);
     std::string text;
     for (const std::string& one : came) text += (text.empty() ? "" : ", ") + shown_payload(one);
-    throw CheckFailed{"a read of topics 'y', 'z' and 'x' found " + text +
+    throw CheckFailed{"a read of 'y', 'z' and 'x' found " + text +
                       ", where 'in y', nothing and 'in x' were there"};
   });
 }
@@ -231,7 +232,7 @@ void steps_in_order(ExaminedBackend& examined) {
     const auto y = client.read_until("in y", "y");
     const auto x = client.read_until("in x", "x");
     expect(y && y->payload == "in y" && x && x->payload == "in x",
-           fmt::format("a transaction wrote 'in y' to topic 'y' and 'in x' to 'x', and reads found "
+           fmt::format("a transaction wrote 'in y' to 'y' and 'in x' to 'x', and reads found "
                        "{} and {}",
                        or_nothing(y), or_nothing(x)));
     expect(y->slot == written[0].slot && x->slot == written[1].slot,
@@ -282,7 +283,7 @@ void is_whole(ExaminedBackend& examined) {
       while (id != 0 && !is_over) {
         const auto found = transact(examined, client, {{"x"}, {"y"}});
         expect(found_by(found[0]) == found_by(found[1]),
-               fmt::format("one transaction wrote the same to topics 'x' and 'y' each time, and "
+               fmt::format("one transaction wrote the same to 'x' and 'y' each time, and "
                            "another one found {} in 'x' and {} in 'y'",
                            found_by(found[0]), found_by(found[1])));
         met = met || (found[0].entry && !is_over);

@@ -43,6 +43,8 @@ CheckResult run_check(const DoctorCheck& check, const MakeBackend& make,
       if (!check.exec.expected.empty()) result.expected = check.exec.expected;
       if (!check.exec.cause.empty()) result.cause = check.exec.cause;
     }
+    result.expected = examined->worded(result.expected);
+    result.cause = examined->worded(result.cause);
     check.examine(*examined);
     examined->expect_no_misuse();
     result.came = examined->remark();

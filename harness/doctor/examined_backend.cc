@@ -194,6 +194,19 @@ std::optional<std::string> ExaminedBackend::went_down() const {
   return reporter == nullptr ? std::nullopt : reporter->went_down();
 }
 
+std::string ExaminedBackend::worded(std::string text) const {
+  if (declared_.promises.keeps != Keeps::kLatest) return text;
+  constexpr std::string_view kTopic = "topic";
+  for (auto at = text.find(kTopic); at != std::string::npos; at = text.find(kTopic, at)) {
+    text.replace(at, kTopic.size(), "key");
+  }
+  return text;
+}
+
+std::string ExaminedBackend::named(std::string_view topic) const {
+  return fmt::format("{} '{}'", worded("topic"), topic);
+}
+
 void ExaminedBackend::skip_if_group() const {
   if (dynamic_cast<const ViewReporter*>(inner_.get()) == nullptr) return;
   throw CheckSkipped{"a group member need only receive the messages of its own views"};
@@ -280,7 +293,7 @@ std::vector<Entry> ExaminedBackend::drain(Runtime& runtime, std::string_view top
                                                      : backend_->drain(topic, node, runtime);
         },
         [&](const std::vector<Entry>& listed) { return writes.are_in(listed); });
-    expect_done(answer, fmt::format("the final read of topic '{}' at node '{}' failed: {}", topic,
+    expect_done(answer, fmt::format("the final read of {} at node '{}' failed: {}", named(topic),
                                     node, said(answer.error())));
     entries = *std::move(answer);
   }
@@ -294,9 +307,9 @@ void ExaminedBackend::expect_drained(Runtime& runtime, std::vector<Committed> co
   const std::vector<Entry> entries = drain(runtime, topic, awaited);
   if (!has_slots() && !is_feed()) {
     // It shows what survived, which the checker judges.
-    expect(commits.empty() || !entries.empty(),
-           fmt::format("the final read of topic '{}' is empty after {} writes", topic,
-                       commits.size()));
+    expect(
+        commits.empty() || !entries.empty(),
+        fmt::format("the final read of {} is empty after {} writes", named(topic), commits.size()));
     return;
   }
   std::vector<Committed> drained;
@@ -313,10 +326,9 @@ void ExaminedBackend::expect_drained(Runtime& runtime, std::vector<Committed> co
     if (drained.size() > 1) drained.erase(drained.begin(), drained.end() - 1);
   }
   if (commits.size() > 1 && drained.size() == 1 && drained[0] == commits.back()) {
-    throw CheckFailed{
-        fmt::format("the final read of topic '{}' shows only the newest of {} messages", topic,
-                    commits.size()),
-        false, advice_->declare_latest()};
+    throw CheckFailed{fmt::format("the final read of {} shows only the newest of {} messages",
+                                  named(topic), commits.size()),
+                      false, advice_->declare_latest()};
   }
   // Without slots there is no order to hold it to.
   if (!has_slots()) std::sort(drained.begin(), drained.end(), before);
@@ -325,15 +337,15 @@ void ExaminedBackend::expect_drained(Runtime& runtime, std::vector<Committed> co
   };
   for (std::size_t i = 0; i < std::min(commits.size(), drained.size()); ++i) {
     expect(drained[i] == commits[i],
-           fmt::format("the final read of topic '{}' shows {} where {} was acknowledged", topic,
+           fmt::format("the final read of {} shows {} where {} was acknowledged", named(topic),
                        text(drained[i]), text(commits[i])));
   }
   if (drained.size() == commits.size()) return;
   const bool is_missing = drained.size() < commits.size();
   throw CheckFailed{
-      fmt::format("the final read of topic '{}' shows {} messages, {} were acknowledged; the first "
+      fmt::format("the final read of {} shows {} messages, {} were acknowledged; the first "
                   "one {} is {}",
-                  topic, drained.size(), commits.size(), is_missing ? "missing" : "too many",
+                  named(topic), drained.size(), commits.size(), is_missing ? "missing" : "too many",
                   text(is_missing ? commits[drained.size()] : drained[commits.size()]))};
 }
 

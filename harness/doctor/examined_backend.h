@@ -158,6 +158,10 @@ class ExaminedBackend {
   /// The words in which the adapter's author is spoken to.
   [[nodiscard]] const Advice& advice() const { return *advice_; }
   [[nodiscard]] std::string said(const Error& error) const { return advice_->describe(error); }
+  /// A text of ours, with "key" in place of "topic" for a key-value store.
+  [[nodiscard]] std::string worded(std::string text) const;
+  /// "topic 'x'", or "key 'x'".
+  [[nodiscard]] std::string named(std::string_view topic) const;
 
  private:
   // More than any check needs: what spins for ever comes to an end here.

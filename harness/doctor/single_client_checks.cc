@@ -65,7 +65,8 @@ void reads_nothing_at_first(ExaminedBackend& examined) {
     Client a = examined.open(0, runtime);
     for (int i = 0; i < 2; ++i) {
       const std::optional<Entry> entry = a.read();
-      expect(!entry.has_value(), "A read " + or_nothing(entry) + " from a topic nobody wrote to");
+      expect(!entry.has_value(),
+             "A read " + or_nothing(entry) + examined.worded(" from a topic nobody wrote to"));
     }
     examined.expect_drained(runtime, {});
   });
@@ -97,10 +98,9 @@ void reset_isolates(ExaminedBackend& examined) {
     examined.alone([&](Runtime& runtime) {
       for (const char* topic : {"x", "y"}) {
         const std::vector<Entry> left = examined.drain(runtime, topic);
-        expect(
-            left.empty(),
-            fmt::format("after the reset topic '{}' still holds {} message{} of the previous run",
-                        topic, left.size(), left.size() == 1 ? "" : "s"));
+        expect(left.empty(),
+               fmt::format("after the reset {} still holds {} message{} of the previous run",
+                           examined.named(topic), left.size(), left.size() == 1 ? "" : "s"));
       }
       Client a = examined.open(0, runtime);
       const std::optional<Entry> entry = a.read();
@@ -188,11 +188,10 @@ void slots(ExaminedBackend& examined) {
                          slot_text(done.slot), to_string(examined.declared().promises.slots)));
       std::optional<Slot>& last = on_y ? last_y : last_x;
       if (last) {
-        expect(
-            done.slot > last,
-            fmt::format(
-                "a write got offset {} after one at offset {} of the same topic was acknowledged",
-                *done.slot, *last));
+        expect(done.slot > last,
+               fmt::format(
+                   "a write got offset {} after one at offset {} of the same {} was acknowledged",
+                   *done.slot, *last, examined.worded("topic")));
         expect(
             examined.declared().promises.slots != Slots::kContiguous || *done.slot == *last + 1,
             fmt::format("offset {} follows offset {}, and the backend declares slots: contiguous",
@@ -205,8 +204,8 @@ void slots(ExaminedBackend& examined) {
     expect(gone.has_value(), "a delete failed: " + examined.said(gone.error()));
     const Committed anew = a.commit("anew", "x");
     if (anew.slot > last_x) return;
-    throw CheckFailed{fmt::format("a write got offset {} after offset {} of the topic was deleted",
-                                  *anew.slot, *last_x),
+    throw CheckFailed{fmt::format("a write got offset {} after offset {} of {} was deleted",
+                                  *anew.slot, *last_x, examined.named("x")),
                       false, examined.advice().declare_restarts()};
   });
 }

@@ -391,6 +391,19 @@ TEST(Doctor, NamesTheLineForRevisionsThatStartOver) {
   EXPECT_EQ(run_check(the_check("slots"), make, declared).outcome, CheckOutcome::kPassed);
 }
 
+TEST(Doctor, SpeaksOfKeysToAKeyValueStore) {
+  const MakeBackend make = []() -> Result<std::unique_ptr<Backend>> {
+    return std::unique_ptr<Backend>(
+        std::make_unique<KeyValueBackend>(std::make_unique<CountsAnew>()));
+  };
+  const CheckResult result = run_check(the_check("slots"), make);
+  EXPECT_THAT(result.came, HasSubstr("of key 'x' was deleted"));
+  EXPECT_THAT(result.expected, HasSubstr("write of a key"));
+  EXPECT_THAT(result.cause, HasSubstr("over all keys"));
+  EXPECT_THAT(run_check(the_check("slots"), sick(Defect::kNone)).expected,
+              HasSubstr("write of a topic"));
+}
+
 TEST(Doctor, SaysWhatCame) {
   EXPECT_THAT(run_check(the_check("payloads"), sick(Defect::kCutsAtNul)).came,
               HasSubstr("B read 'a' (1 byte) where 'a\\x00b\\x00' (4 bytes) was acknowledged"));
