@@ -148,7 +148,13 @@ void at_random(const Work& work) {
   locked(work);
 }
 
-std::string clock_file() { return std::string(std::getenv("CAUSALCHECK_FOLDER")) + "/clock"; }
+std::string store_folder() {
+  const char* const folder = std::getenv("CAUSALCHECK_FOLDER");
+  if (folder == nullptr) std::abort();
+  return folder;
+}
+
+std::string clock_file() { return store_folder() + "/clock"; }
 
 /// Crashes if the clock is behind what any process has read from it.
 void note_clock() {
@@ -171,7 +177,7 @@ void poll_in_recovery() {
 }
 
 void drop_data_unless_closed() {
-  const std::string folder = std::getenv("CAUSALCHECK_FOLDER");
+  const std::string folder = store_folder();
   if (std::filesystem::remove(folder + "/closed")) return;
   std::filesystem::remove_all(folder);
   std::filesystem::create_directory(folder);
@@ -180,7 +186,7 @@ void drop_data_unless_closed() {
 void flush_slowly() {
   std::thread([] {
     std::this_thread::sleep_for(1s);
-    replace_file(std::string(std::getenv("CAUSALCHECK_FOLDER")) + "/closed", "");
+    replace_file(store_folder() + "/closed", "");
   }).join();
 }
 
