@@ -289,16 +289,31 @@ std::vector<OperationIndex> Checker::Impl::publishes_of(const Violation& violati
 const Violation* Checker::Impl::first_violation() {
   if (dirty_) rebuild();
   const Declaration& declared = history_->declared;
+  // A value that came back after the empty read `other` was deleted only if some delete took place.
+  const auto awaits_delete = [&](const Finding& finding) {
+    if (finding.reason != Reason::kReadOlder || finding.other == kNoOperation) return false;
+    const Operation& empty = op(finding.other);
+    for (OperationIndex i = 0; i < fed_.size(); ++i) {
+      const Operation& o = op(i);
+      const bool deletes = o.is_write() && o.is_delete && o.topic == empty.topic;
+      if (deletes && o.start <= empty.end && was_completed(i) && o.outcome != Outcome::kFail) {
+        return false;
+      }
+    }
+    return true;
+  };
   for (const Guarantee guarantee : found_order_) {
     if (!is_claimed(declared, guarantee)) continue;
+    const Finding& finding = findings_[static_cast<std::size_t>(guarantee)].front();
     if (!first_ || first_->guarantee != guarantee) {
-      first_ = describe(guarantee, findings_[static_cast<std::size_t>(guarantee)].front());
+      first_ = describe(guarantee, finding);
       rests_on_ = publishes_of(*first_);
     }
     // Only the end shows whether slots decide, where they start over after a delete, and in
     // which view a message was sent.
     first_->pending = (numbered_ && declared.revisions == Revisions::kUntilDeleted) ||
                       (is_of_a_group(*history_) && kInsideViews.contains(guarantee)) ||
+                      awaits_delete(finding) ||
                       std::any_of(rests_on_.begin(), rests_on_.end(),
                                   [&](OperationIndex i) { return !was_completed(i); });
     return &*first_;

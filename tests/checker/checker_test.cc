@@ -305,7 +305,8 @@ class GrowingHistory : public testing::Test {
     history_.topics = {"t"};
     checker_.begin(history_);
   }
-  OperationIndex call(ClientId client, OperationKind kind, MessageId message) {
+  OperationIndex call(ClientId client, OperationKind kind, MessageId message,
+                      bool is_delete = false) {
     while (history_.messages.size() <= message && message != kNothing) {
       history_.messages.push_back("m" + std::to_string(history_.messages.size()));
     }
@@ -313,6 +314,7 @@ class GrowingHistory : public testing::Test {
     operation.start = ++now_;
     operation.client = client;
     operation.kind = kind;
+    operation.is_delete = is_delete;
     operation.message = kind == OperationKind::kWrite ? message : kNothing;
     history_.operations.push_back(operation);
     const auto index = static_cast<OperationIndex>(history_.operations.size() - 1);
@@ -368,6 +370,29 @@ TEST_F(GrowingHistory, PendingViolationGoesAwayWhenThePublishEndsUnknown) {
   const Report report = checker_.finish();
   EXPECT_EQ(report.verdict, Verdict::kHolds);
   EXPECT_EQ(report, check(history_));
+}
+
+TEST_F(GrowingHistory, ValueThatComesBackIsPendingWhileTheDeleteIsOpen) {
+  Declaration declared;
+  declared.slots = Slots::kNone;
+  declared.deletes = Deletes::kLeaveNothing;
+  declared.claims = {Guarantee::kMonotonicReads};
+  for (const Outcome outcome : {Outcome::kOk, Outcome::kInfo, Outcome::kFail}) {
+    history_ = {};
+    begin(declared);
+    end(call(kA, OperationKind::kWrite, kFirst), Outcome::kOk);
+    const OperationIndex removal = call(kB, OperationKind::kWrite, kSecond, true);
+    read(kA, kNothing);
+    read(kA, kFirst);
+    ASSERT_NE(checker_.first_violation(), nullptr);
+    EXPECT_TRUE(checker_.first_violation()->pending);
+    end(removal, outcome);
+    const Violation* const first = checker_.first_violation();
+    const bool stays = outcome != Outcome::kFail;
+    EXPECT_EQ(first != nullptr && first->guarantee == Guarantee::kMonotonicReads && !first->pending,
+              stays);
+    EXPECT_EQ(checker_.finish()[Guarantee::kMonotonicReads].answer == Answer::kBreaks, stays);
+  }
 }
 
 TEST_F(GrowingHistory, PublishThatNeverReturnsEndsUnknown) {
