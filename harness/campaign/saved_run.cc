@@ -5,6 +5,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include <boost/algorithm/string/replace.hpp>
 #include <cerrno>
 #include <filesystem>
 #include <optional>
@@ -57,14 +58,6 @@ Attempt<std::vector<std::string>> fill(
   return problems;
 }
 
-/// `text` with the name that the folder is to have in place of the one that it had.
-std::string renamed(std::string text, const std::string& from, const std::string& to) {
-  for (std::size_t at = 0; (at = text.find(from, at)) != std::string::npos; at += to.size()) {
-    text.replace(at, from.size(), to);
-  }
-  return text;
-}
-
 /// A new folder beside `folder`.
 Attempt<std::string> folder_beside(const std::string& folder) {
   const fs::path path(folder);
@@ -91,7 +84,7 @@ Attempt<std::optional<SavedRun>> save_new(
   Attempt<std::vector<std::string>> problems = fill(*beside, artifact, add);
   if (!problems) {
     fs::remove_all(*beside, ignored);
-    return Refusal::because(renamed(problems.error().text, *beside, folder));
+    return Refusal::because(boost::replace_all_copy(problems.error().text, *beside, folder));
   }
   if (::rename(beside->c_str(), folder.c_str()) != 0) {
     const int error = errno;
@@ -102,7 +95,7 @@ Attempt<std::optional<SavedRun>> save_new(
   }
   const FileDescriptor parent = open_folder(fs::path(folder).parent_path().string());
   if (parent.is_open()) ::fsync(parent.get());
-  for (std::string& problem : *problems) problem = renamed(std::move(problem), *beside, folder);
+  for (std::string& problem : *problems) boost::replace_all(problem, *beside, folder);
   return std::optional(
       SavedRun{folder, *std::move(problems), lock ? *std::move(lock) : FileDescriptor()});
 }

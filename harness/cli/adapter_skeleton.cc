@@ -1,5 +1,6 @@
 #include "harness/cli/adapter_skeleton.h"
 
+#include <boost/algorithm/string/replace.hpp>
 #include <cctype>
 
 #include "harness/campaign/artifacts.h"
@@ -30,16 +31,10 @@ Names names_of(std::string_view name) {
   return names;
 }
 
-void replace_all(std::string& text, std::string_view old, std::string_view by) {
-  for (std::size_t at = text.find(old); at != std::string::npos; at = text.find(old, at)) {
-    text.replace(at, old.size(), by);
-  }
-}
-
 std::string filled(std::string_view text, const Names& names) {
   std::string out(text);
-  replace_all(out, "@name@", names.snake);
-  replace_all(out, "@Name@", names.title);
+  boost::replace_all(out, "@name@", names.snake);
+  boost::replace_all(out, "@Name@", names.title);
   return out;
 }
 
@@ -65,9 +60,9 @@ Skeleton cpp_skeleton(const Names& names, StoreKind kind, const OwnPlace& place)
   const bool keys = kind == StoreKind::kKeys;
   Skeleton skeleton;
   std::string cmake = filled(kCppCmake, names);
-  replace_all(cmake, "@component@", keys ? " folder" : "");
-  replace_all(cmake, "@library@", keys ? " causalcheck::folder" : "");
-  replace_all(cmake, "@threads@", keys ? filled(kCppKeysThreads, names) : "");
+  boost::replace_all(cmake, "@component@", keys ? " folder" : "");
+  boost::replace_all(cmake, "@library@", keys ? " causalcheck::folder" : "");
+  boost::replace_all(cmake, "@threads@", keys ? filled(kCppKeysThreads, names) : "");
   skeleton.files = {{"CMakeLists.txt", cmake},
                     {names.snake + ".cc", filled(keys ? kCppKeysSource : kCppLogSource, names)},
                     {names.snake + ".h", filled(keys ? kCppKeysHeader : kCppLogHeader, names)},
@@ -122,7 +117,7 @@ Skeleton simulated_python_skeleton(const Names& names, const OwnPlace& place) {
 Skeleton simulated_node_skeleton(const Names& names, const OwnPlace& place) {
   Skeleton skeleton = node_skeleton(names, StoreKind::kKeys, place);
   skeleton.files.front().content = filled(kNodeSimulated, names);
-  replace_all(skeleton.files.front().content, "../node/", "./");
+  boost::replace_all(skeleton.files.front().content, "../node/", "./");
   skeleton.files.back().content =
       R"({"private": true, "type": "commonjs", "devDependencies": {"@sinonjs/fake-timers": "^15.0.0"}})"
       "\n";
@@ -171,7 +166,7 @@ Skeleton sync_skeleton(const Names& names, const OwnPlace& place) {
   Skeleton skeleton;
   const std::string module = names.snake + "_engine.mjs";
   std::string engine = filled(kSyncEngine, names);
-  replace_all(engine, "../../../adapters/sync/node/", "./");  // where engine.d.ts is
+  boost::replace_all(engine, "../../../adapters/sync/node/", "./");  // where engine.d.ts is
   skeleton.files = {{module, engine},
                     {names.snake + ".test.mjs", filled(kSyncTest, names)},
                     {"engine.d.ts", std::string(kSyncTypes)}};

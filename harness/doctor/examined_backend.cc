@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/algorithm/string/replace.hpp>
 #include <exception>
 #include <thread>
 #include <utility>
@@ -195,11 +196,7 @@ std::optional<std::string> ExaminedBackend::went_down() const {
 }
 
 std::string ExaminedBackend::worded(std::string text) const {
-  if (declared_.promises.keeps != Keeps::kLatest) return text;
-  constexpr std::string_view kTopic = "topic";
-  for (auto at = text.find(kTopic); at != std::string::npos; at = text.find(kTopic, at)) {
-    text.replace(at, kTopic.size(), "key");
-  }
+  if (declared_.promises.keeps == Keeps::kLatest) boost::replace_all(text, "topic", "key");
   return text;
 }
 

@@ -378,25 +378,22 @@ TEST(Doctor, AsksForNoDeletesWhereThereAreNone) {
   }
 }
 
+Result<std::unique_ptr<Backend>> counts_anew() {
+  return std::unique_ptr<Backend>(
+      std::make_unique<KeyValueBackend>(std::make_unique<CountsAnew>()));
+}
+
 TEST(Doctor, NamesTheLineForRevisionsThatStartOver) {
-  const MakeBackend make = []() -> Result<std::unique_ptr<Backend>> {
-    return std::unique_ptr<Backend>(
-        std::make_unique<KeyValueBackend>(std::make_unique<CountsAnew>()));
-  };
-  const CheckResult result = run_check(the_check("slots"), make);
+  const CheckResult result = run_check(the_check("slots"), counts_anew);
   EXPECT_EQ(result.outcome, CheckOutcome::kFailed);
   EXPECT_THAT(result.add, HasSubstr("declared.promises.revisions"));
   SettingsOverride declared;
   declared.revisions = Revisions::kUntilDeleted;
-  EXPECT_EQ(run_check(the_check("slots"), make, declared).outcome, CheckOutcome::kPassed);
+  EXPECT_EQ(run_check(the_check("slots"), counts_anew, declared).outcome, CheckOutcome::kPassed);
 }
 
 TEST(Doctor, SpeaksOfKeysToAKeyValueStore) {
-  const MakeBackend make = []() -> Result<std::unique_ptr<Backend>> {
-    return std::unique_ptr<Backend>(
-        std::make_unique<KeyValueBackend>(std::make_unique<CountsAnew>()));
-  };
-  const CheckResult result = run_check(the_check("slots"), make);
+  const CheckResult result = run_check(the_check("slots"), counts_anew);
   EXPECT_THAT(result.came, HasSubstr("of key 'x' was deleted"));
   EXPECT_THAT(result.expected, HasSubstr("write of a key"));
   EXPECT_THAT(result.cause, HasSubstr("over all keys"));
