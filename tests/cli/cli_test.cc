@@ -107,6 +107,13 @@ TEST_F(Program, SaysInAFewLinesWhatHolds) {
   EXPECT_LE(std::count(ran.output.begin(), ran.output.end(), '\n'), 16) << ran.output;
 }
 
+TEST_F(Program, EndsTheSummaryOfAPassingCampaignWithTheHintAboutVerbose) {
+  const Ran ran = run("fuzz memory --seed 1 --runs 300 --small-first yes");
+  EXPECT_EQ(ran.exit_code, 0) << ran.output;
+  EXPECT_THAT(ran.output,
+              testing::ContainsRegex("\n  small first [^\n]*\n  --verbose [^\n]*\n\nAgain: "));
+}
+
 TEST_F(Program, FuzzesUnderFaultsAndSaysWhatTheyDid) {
   const Ran ran = run("fuzz memory --faults light --seed 1 --runs 60 --verbose");
   EXPECT_EQ(ran.exit_code, 0) << ran.output;

@@ -355,7 +355,7 @@ std::string duration_text(std::chrono::nanoseconds time) {
 }
 
 std::string campaign_to_text(const CampaignOptions& options, const CampaignResult& result,
-                             bool verbose) {
+                             bool verbose, std::string_view more_rows) {
   const CampaignSummary& s = result.summary;
   const double seconds = seconds_of(result.elapsed);
   std::string text = fmt::format(
@@ -392,6 +392,7 @@ std::string campaign_to_text(const CampaignOptions& options, const CampaignResul
     text += fmt::format("  without a verdict    {} vacuous, {} contaminated, {} cut off\n",
                         grouped(s.vacuous), grouped(s.contaminated), grouped(s.cut_off));
   }
+  text += more_rows;
 
   text += is_brief ? "  --verbose says why a guarantee was not checked, and adds statistics\n"
                    : fault_lines(s);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "harness/campaign/campaign.h"
 
@@ -9,8 +10,9 @@ namespace causalcheck::cli {
 /// What a campaign came to, for people: verdict, what each guarantee met, what was exercised, every
 /// kind of violation with its explanation and how to run it again. Ends with a newline.
 /// Unless it is `verbose`, a campaign that holds gets a few lines in place of the statistics.
+/// `more_rows` are added to the table of what was tested.
 std::string campaign_to_text(const CampaignOptions& options, const CampaignResult& result,
-                             bool verbose = true);
+                             bool verbose = true, std::string_view more_rows = {});
 
 /// "1.2 s", "3 min 20 s"
 std::string duration_text(std::chrono::nanoseconds time);

@@ -24,6 +24,7 @@
 #include "harness/files/files.h"
 #include "harness/files/folders.h"
 #include "harness/report/annotation.h"
+#include "harness/search/search_text.h"
 
 namespace causalcheck::cli {
 namespace {
@@ -184,7 +185,11 @@ void write_files(const FuzzArguments& a, const CampaignOptions& options, FuzzOut
 void print_campaign(const FuzzArguments& a, const CampaignOptions& options,
                     const FuzzOutcome& outcome) {
   const CampaignResult& result = outcome.campaign;
-  print('\n' + campaign_to_text(options, result, a.verbose) + outcome.searched.text(result) + '\n');
+  const Searched& searched = outcome.searched;
+  print('\n' +
+        campaign_to_text(options, result, a.verbose, searched.first ? searched.first->text() : "") +
+        '\n');
+  if (searched.every) print(search_to_text(*searched.every, result) + '\n');
   for (const FoundViolation& found : result.found) {
     for (const WayBack& way : ways_back(options, found)) print(way.text());
   }

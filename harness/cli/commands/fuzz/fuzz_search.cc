@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "harness/cli/options/values.h"
-#include "harness/search/search_text.h"
 
 namespace causalcheck::cli {
 namespace {
@@ -62,11 +61,6 @@ void add_search_options(CLI::App& fuzz, FuzzArguments& a) {
   }
   for (const char* name : {"--clients", "--calls", "--call-kinds"})
     program->excludes(fuzz.get_option(name));
-}
-
-std::string Searched::text(const CampaignResult& campaign) const {
-  if (every) return '\n' + search_to_text(*every, campaign);
-  return first ? first->text() : std::string();
 }
 
 void Searched::add_to(nlohmann::ordered_json& json) const {

@@ -23,8 +23,6 @@ struct Searched {
   std::optional<SearchTally> every{};
   std::optional<SmallFirst> first{};
 
-  /// The lines behind the summary of `campaign`.
-  [[nodiscard]] std::string text(const CampaignResult& campaign) const;
   void add_to(nlohmann::ordered_json& json) const;
 };
 
