@@ -135,6 +135,19 @@ void draw_keys(ShapeDraws& draws, const PlanOptions& options, Plan& plan) {
   if (options.deletes && draws.one_in(4)) plan.workload.delete_permille = 200;
 }
 
+// Like the user of a cache, the only writer misses one key and puts it again, many times. That put
+// races with a store that removes the old value in the background. Readers join late, because their
+// reads would start the removal too early.
+void refill_one_key(Plan& plan) {
+  Workload& workload = plan.workload;
+  workload.join_late = plan.clients - 1;
+  workload.delete_permille = 300;
+  workload.expiry_permille = 900;
+  if (plan.topics == 1) return;
+  workload.hot_topics = 1;
+  workload.cold_permille = 100;
+}
+
 // Each dimension has a stream of its own, so that fixing one leaves the others of a seed as they
 // were.
 void draw_variety(const PlanOptions& options, const Variety& variety, Plan& plan) {
@@ -172,6 +185,8 @@ void draw_variety(const PlanOptions& options, const Variety& variety, Plan& plan
     workload.join_late = draws.one_in(2) ? plan.clients - 1 : 0;
     workload.burst_max = 1;
     if (options.deletes) workload.delete_permille = draws.one_of<3>({0, 150, 300});
+    const bool has_deletes = options.deletes && workload.delete_permille > 0;
+    if (variety.keys && has_deletes && draws.one_in(2)) refill_one_key(plan);
   }
 }
 

@@ -6,10 +6,12 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "harness/key_value/key_value_backend.h"
 #include "harness/plan/plan_file.h"
+#include "harness/plan/variety.h"
 #include "harness/run/run.h"
 
 namespace causalcheck {
@@ -133,6 +135,75 @@ TEST_P(OptionalMethod, ItsBugIsFoundAndTheSavedPlanRepeatsIt) {
 INSTANTIATE_TEST_SUITE_P(Each, OptionalMethod,
                          testing::Values(Method::kList, Method::kSubscribe, Method::kExpiry,
                                          Method::kMaintain, Method::kReopen));
+
+/// A get that meets an expired value starts to remove it, and that ends just after the next call.
+/// With `has_bug` it removes whatever the key has by then.
+class RemovesInTheBackground final : public KeyValueStore, public ExpiresKeys {
+ public:
+  explicit RemovesInTheBackground(bool has_bug) : has_bug_(has_bug) {}
+
+  Result<Ack> put(std::string_view key, std::string_view value, Runtime& runtime,
+                  Time deadline) override {
+    return put_expiring(key, value, std::chrono::hours(24), runtime, deadline);
+  }
+  Result<Ack> put_expiring(std::string_view key, std::string_view value,
+                           std::chrono::milliseconds ttl, Runtime& runtime, Time) override {
+    rows_[std::string(key)] = {std::string(value), runtime.now() + ttl};
+    finish_removal(runtime.now());
+    return Ack{};
+  }
+  Result<std::optional<Entry>> get(std::string_view key, Runtime& runtime, Time) override {
+    finish_removal(runtime.now());
+    const auto row = rows_.find(std::string(key));
+    if (row == rows_.end()) return std::optional<Entry>();
+    if (runtime.now() < row->second.end) return std::optional(Entry{row->second.value});
+    removing_ = row->first;
+    return std::optional<Entry>();
+  }
+  Result<Ack> remove(std::string_view key, Runtime& runtime, Time) override {
+    rows_.erase(std::string(key));
+    finish_removal(runtime.now());
+    return Ack{};
+  }
+  Result<void> forget(std::string_view) override {
+    rows_.clear();
+    removing_.clear();
+    return {};
+  }
+
+ private:
+  struct Row {
+    std::string value;
+    Time end;
+  };
+
+  void finish_removal(Time now) {
+    const auto row = rows_.find(std::exchange(removing_, {}));
+    if (row != rows_.end() && (has_bug_ || row->second.end <= now)) rows_.erase(row);
+  }
+
+  const bool has_bug_;
+  std::map<std::string, Row> rows_{};
+  std::string removing_{};
+};
+
+TEST(Expiry, VariedRunsOftenPutAKeyRightAfterItExpired) {
+  PlanOptions options;
+  options.variety = parse_variety("keys,bursts").value();
+  const auto broken_runs = [&](bool has_bug) {
+    KeyValueBackend backend(std::make_unique<RemovesInTheBackground>(has_bug));
+    Runner runner(backend);
+    int broken = 0;
+    for (std::uint64_t seed = 1; seed <= 500; ++seed) {
+      const RunResult result = runner.run(draw_plan(options, seed));
+      EXPECT_FALSE(result.failure) << result.failure->text;
+      if (result.report.verdict == Verdict::kBreaks) ++broken;
+    }
+    return broken;
+  };
+  EXPECT_GE(broken_runs(true), 10) << "one run in 50 at least";
+  EXPECT_EQ(broken_runs(false), 0);
+}
 
 }  // namespace
 }  // namespace causalcheck
