@@ -192,7 +192,10 @@ TEST(S3Store, AConflictIsTriedAgainUntilTheDeadline) {
             "taken");
   EXPECT_EQ(created_by({conflict, http_response(412, ""), http_response(200, "mine")}), "created");
   EXPECT_EQ(created_by({conflict, http_response(403, "")}), "rejected");
-  EXPECT_EQ(created_by(std::vector<std::string>(5000, conflict)), "connection-lost");
+  // The deadline falls between two requests or into the last one. Either way the outcome is
+  // unknown.
+  EXPECT_THAT(created_by(std::vector<std::string>(5000, conflict)),
+              testing::AnyOf("connection-lost", "deadline"));
 }
 
 TEST(S3Store, ACreateWhoseAnswerIsCutOrLateMayHaveHappened) {
