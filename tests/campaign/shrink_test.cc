@@ -18,6 +18,7 @@
 #include "harness/campaign/shrinker.h"
 #include "harness/plan/plan_file.h"
 #include "tests/toy_backend.h"
+#include "tests/untimed_shrink.h"
 
 namespace causalcheck {
 namespace {
@@ -69,7 +70,7 @@ TEST(Shrink, BringsAStaleFollowerDownToAHandfulOfEvents) {
     const Plan failing = failing_plan(runner, seed);
     seed = failing.seed + 1;
     const std::string kind = kind_of(runner, failing);
-    const ShrinkResult shrunk = shrink(runner, failing, kind, {});
+    const ShrinkResult shrunk = shrink(runner, failing, kind, untimed_shrink());
     EXPECT_LE(shrunk.events, 8U) << failing.seed;
     EXPECT_GE(shrunk.events_before, 100U) << failing.seed;
     EXPECT_TRUE(shrunk.fixed_point);
@@ -96,9 +97,8 @@ TEST(Shrink, StartsOverWhereWhatIsLeftOfAPlanLeadsNowhere) {
     options.backend = name;
     const Plan plan = draw_plan(options, static_cast<std::uint64_t>(seed));
     const std::string kind = fingerprint(*runner.run(plan).report[Guarantee::kCausal].violation);
-    ShrinkOptions how;
+    ShrinkOptions how = untimed_shrink();
     how.match = ShrinkMatch::kAnyBroken;
-    how.time = std::chrono::minutes(10);  // on a busy machine, too, the search decides
     const ShrinkResult shrunk = shrink(runner, runner.explicit_plan(plan), kind, how);
     EXPECT_LE(shrunk.events, 8U) << name << ", seed " << seed;
     EXPECT_EQ(shrunk.fails, 1U);
@@ -122,7 +122,7 @@ TEST(PlainShape, IsValidForAnyNumberOfClients) {
 TEST(Shrink, GivesAPlanThatReplaysByteForByteFromItsFile) {
   StaleFollower follower;
   Runner runner(follower);
-  const ShrinkResult shrunk = shrink(runner, failing_plan(runner), "", {});
+  const ShrinkResult shrunk = shrink(runner, failing_plan(runner), "", untimed_shrink());
   const auto loaded = parse_plan(plan_to_json(shrunk.plan));
   ASSERT_TRUE(loaded.has_value()) << loaded.error().text;
   EXPECT_EQ(loaded->plan, shrunk.plan);
@@ -136,7 +136,7 @@ TEST(Shrink, GivesAPlanThatReplaysByteForByteFromItsFile) {
 TEST(Shrink, CountsTheEventsOfTheHistoryItGives) {
   StaleFollower follower;
   Runner runner(follower);
-  const ShrinkResult shrunk = shrink(runner, failing_plan(runner), "", {});
+  const ShrinkResult shrunk = shrink(runner, failing_plan(runner), "", untimed_shrink());
   ASSERT_EQ(shrunk.plan.topics, 1U);
   std::uint64_t events = 0;
   std::map<ClientId, std::optional<MessageId>> answered;
@@ -154,8 +154,8 @@ TEST(Shrink, GivesTheSameResultEachTime) {
   StaleFollower follower;
   Runner runner(follower);
   const Plan failing = failing_plan(runner, 7);
-  const ShrinkResult first = shrink(runner, failing, "", {});
-  const ShrinkResult second = shrink(runner, failing, "", {});
+  const ShrinkResult first = shrink(runner, failing, "", untimed_shrink());
+  const ShrinkResult second = shrink(runner, failing, "", untimed_shrink());
   EXPECT_EQ(first.plan, second.plan);
   EXPECT_EQ(first.runs, second.runs);
   EXPECT_EQ(to_jsonl(first.history), to_jsonl(second.history));
@@ -164,8 +164,8 @@ TEST(Shrink, GivesTheSameResultEachTime) {
 TEST(Shrink, FindsNothingMoreInItsOwnResult) {
   StaleFollower follower;
   Runner runner(follower);
-  const ShrinkResult first = shrink(runner, failing_plan(runner), "", {});
-  EXPECT_EQ(shrink(runner, first.plan, "", {}).plan, first.plan);
+  const ShrinkResult first = shrink(runner, failing_plan(runner), "", untimed_shrink());
+  EXPECT_EQ(shrink(runner, first.plan, "", untimed_shrink()).plan, first.plan);
 }
 
 TEST(Shrink, TakesAPlanThatHasOnlyItsSeed) {
@@ -174,8 +174,8 @@ TEST(Shrink, TakesAPlanThatHasOnlyItsSeed) {
   const Plan failing = failing_plan(runner);
   Plan lazy = failing;
   lazy.choices.reset();
-  const ShrinkResult shrunk = shrink(runner, lazy, "", {});
-  EXPECT_EQ(shrunk.plan, shrink(runner, failing, "", {}).plan);
+  const ShrinkResult shrunk = shrink(runner, lazy, "", untimed_shrink());
+  EXPECT_EQ(shrunk.plan, shrink(runner, failing, "", untimed_shrink()).plan);
   EXPECT_EQ(shrunk.plan.seed, failing.seed);
 }
 
@@ -187,7 +187,7 @@ TEST(Shrink, KeepsWhatTheViolationNeeds) {
   };
   Runner runner(toy);
   const Plan failing = failing_plan(runner);
-  const ShrinkResult shrunk = shrink(runner, failing, "", {});
+  const ShrinkResult shrunk = shrink(runner, failing, "", untimed_shrink());
   EXPECT_EQ(shrunk.report.counts.publishes, 5U) << "the fifth commit is the one that is lost";
   EXPECT_EQ(shrunk.fails, 1U);
 }
@@ -311,7 +311,7 @@ TEST(Shrink, MakesNoMoreRunsThanItMay) {
   const Plan failing = failing_plan(runner);
   std::uint64_t events = 1'000;
   for (const std::uint64_t runs : {1U, 5U, 20U, 40U}) {
-    ShrinkOptions options;
+    ShrinkOptions options = untimed_shrink();
     options.runs_max = runs;
     const ShrinkResult shrunk = shrink(runner, failing, "", options);
     EXPECT_LE(shrunk.runs, runs);
@@ -378,7 +378,7 @@ TEST(Shrink, SaysHowOftenItsResultFailed) {
     while (first_broken(result.report) == nullptr) result = runner.run(failing);
     return result.report;
   }()));
-  ShrinkOptions options;
+  ShrinkOptions options = untimed_shrink();
   options.tries = 4;
   const ShrinkResult shrunk = shrink(runner, failing, kind, options);
   EXPECT_EQ(shrunk.tries, 4U);

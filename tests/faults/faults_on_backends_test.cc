@@ -17,6 +17,7 @@
 #include "harness/object_log/object_log.h"
 #include "harness/run/run.h"
 #include "tests/toy_backend.h"
+#include "tests/untimed_shrink.h"
 
 namespace causalcheck {
 namespace {
@@ -223,9 +224,7 @@ TEST(FaultsAndShrinking, OnlyTheFaultThatItTakesIsLeft) {
     ASSERT_FALSE(result.failure.has_value()) << result.failure->text;
     if (result.report.verdict != Verdict::kBreaks) continue;
     const Plan failing = runner.explicit_plan(draw_plan(options, seed));
-    ShrinkOptions budget;
-    budget.time = std::chrono::seconds(20);
-    const ShrinkResult small = shrink(runner, failing, {}, budget);
+    const ShrinkResult small = shrink(runner, failing, {}, untimed_shrink());
     EXPECT_EQ(small.plan.faults, std::vector<std::string>{"crash"}) << "seed " << seed;
     EXPECT_LE(small.events, 4U) << "seed " << seed;
     EXPECT_EQ(small.fails, small.tries);

@@ -13,6 +13,7 @@
 #include "harness/run/run.h"
 #include "tests/toy_backend.h"
 #include "tests/toy_registers.h"
+#include "tests/untimed_shrink.h"
 
 namespace causalcheck {
 namespace {
@@ -163,7 +164,7 @@ TEST(Powers, ALostUpdateShrinksToTheTwoThatReplacedTheSame) {
   ASSERT_TRUE(failing.has_value());
   const RunResult result = runner.run(*failing);
   const std::string kind = fingerprint(*result.report[Guarantee::kNoLostUpdates].violation);
-  ShrinkOptions how;
+  ShrinkOptions how = untimed_shrink();
   how.runs_max = 20'000;
   how.match = ShrinkMatch::kAnyBroken;
   const ShrinkResult shrunk = shrink(runner, *failing, kind, how);

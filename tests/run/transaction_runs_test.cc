@@ -11,6 +11,7 @@
 #include "harness/history/history_file.h"
 #include "harness/plan/plan_file.h"
 #include "harness/run/run.h"
+#include "tests/untimed_shrink.h"
 
 namespace causalcheck {
 namespace {
@@ -98,7 +99,7 @@ TEST(Transactions, AFracturedReadShrinksToTheTwoThatMet) {
     const Report report = runner.run(plan).report;
     if (report[Guarantee::kReadAtomic].answer != Answer::kBreaks) continue;
     const std::string kind = fingerprint(*report[Guarantee::kReadAtomic].violation);
-    ShrinkOptions how;
+    ShrinkOptions how = untimed_shrink();
     how.runs_max = 2'000;
     how.match = ShrinkMatch::kAnyBroken;
     const ShrinkResult shrunk = shrink(runner, plan, kind, how);
