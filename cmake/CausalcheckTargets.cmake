@@ -53,7 +53,7 @@ function(_causalcheck_common target)
     target_compile_options(${target} PUBLIC
       -fsanitize=${CAUSALCHECK_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)
     target_link_options(${target} PUBLIC -fsanitize=${CAUSALCHECK_SANITIZE})
-    # Such a build is not optimised, which halves its time, but for what tests do thousands of times.
+    # A preset with -O0 builds in half the time, but needs this for what tests do thousands of times.
     if(target IN_LIST CAUSALCHECK_BUSY_TARGETS)
       target_compile_options(${target} PRIVATE -O1)
     endif()
