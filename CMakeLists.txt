@@ -73,6 +73,14 @@ endif()
 find_package(GTest)
 find_package(rapidcheck)
 
+if(PROJECT_IS_TOP_LEVEL)
+  include(CompilerCache)
+endif()
+# fmt checks each format string at compile time, which is slow. The other builds, two of them in CI, still do it.
+if(CAUSALCHECK_QUICK_BUILD AND fmt_VERSION VERSION_LESS 11)
+  add_compile_definitions(FMT_CONSTEVAL=)
+endif()
+
 # The headers that most files include are read once.
 if(PROJECT_IS_TOP_LEVEL AND CMAKE_UNITY_BUILD)
   set(common_headers

@@ -3,19 +3,70 @@
 # A unit holds the files of one target below one folder, such as harness/campaign or harness/cli/print. Their
 # file-local names must differ. The rule looks at paths alone, so an edit never moves a file to another unit.
 
-option(CAUSALCHECK_QUICK_BUILD "Compile code that no run spends time in with -Og, which halves its build time" OFF)
-set(CAUSALCHECK_COLD_CODE
-  "adapters/(child|etcd|exec|http|leveldb|lmdb|postgres|redis|rocksdb|s3|scenarios|servers|sync)"
-  "checker/(explain|shorthand)"
-  "fixtures/sync"
-  "harness/(campaign|cli|doctor|documents|live|proxy|report|shards|testing)")
-list(JOIN CAUSALCHECK_COLD_CODE "|" CAUSALCHECK_COLD_CODE)
+option(CAUSALCHECK_QUICK_BUILD "Compile code that no run and no check spends time in with -Og, in half the time" OFF)
 
-# What every run goes through is one unit, so that the compiler can inline across its files. scripts/profile compiles
-# it with a profile.
+# The code that every run goes through. It is one unit, so that the compiler can inline across its files, and
+# scripts/profile compiles it with a profile. A quick build splits it in three, so that an edit compiles less.
 set(CAUSALCHECK_RUN_CODE
   "adapters/memory|checker/(declaration|history|judge|rows)|harness/(faults|key_value|object_log|plan|record|run|schedule)/")
 set(CAUSALCHECK_RUN_CODE_OPTIONS "" CACHE STRING "More compiler options for that unit, such as -O1 under a sanitizer")
+
+# The code that the core program (harness/cli/core) leaves out of the targets that it takes its units from.
+set(CAUSALCHECK_LATE_CODE
+  "harness/cli/(documents/(commands|engine_of|results|selftest|sync_subject)|print/selftest_text)"
+  "harness/documents/([^f]|files)"
+  "harness/(foreign|proxy)/"
+  "harness/history/shiviz/shiviz_(expression|reader)")
+
+# The code that a quick build compiles with -Og.
+set(CAUSALCHECK_COLD_CODE
+  "adapters/(adapters|child|cluster|disk|etcd|exec|http|leveldb|lmdb|postgres|redis|remote|rocksdb|s3|scenarios|servers|sqlite|sync)"
+  "checker/(clocks|explain|holdback|shorthand|timeline|told|views|visible)"
+  "fixtures/sync"
+  "harness/(campaign|cli|doctor|documents|live|proxy|report|search|shards|testing|text)/"
+  "harness/(backend_url|guarantee_ids|object_store|secrets|settings)"
+  "harness/(faults/(long_fault|wire/)|foreign/export|history/(json|shiviz)/|json/json_(document|node|slip))"
+  "harness/(plan/plan_file|record/hold_events)")
+
+# Sets `result` to whether the path begins with one of the patterns.
+function(_causalcheck_matches result path)
+  set(${result} FALSE PARENT_SCOPE)
+  foreach(pattern IN LISTS ARGN)
+    if(path MATCHES "^${pattern}")
+      set(${result} TRUE PARENT_SCOPE)
+    endif()
+  endforeach()
+endfunction()
+
+# Sets `group` to the name of a file's unit within its target, and `is_cold` and `is_late` as the lists above say.
+function(_causalcheck_unit_of path)
+  string(REGEX MATCH "^(harness/cli|[^/]+)/([^/]+/)?" folder ${path})
+  string(MAKE_C_IDENTIFIER ${folder} group)
+  if(path MATCHES "^(${CAUSALCHECK_RUN_CODE})")
+    set(group run_)
+  endif()
+  set(is_cold FALSE)
+  set(is_late FALSE)
+  if(CAUSALCHECK_QUICK_BUILD)
+    _causalcheck_matches(is_cold ${path} ${CAUSALCHECK_COLD_CODE})
+    _causalcheck_matches(is_late ${path} ${CAUSALCHECK_LATE_CODE})
+    # Small folders share a unit, and with it their instances of templates.
+    if(is_cold AND is_late)
+      set(group late_)
+    elseif(is_cold AND NOT path MATCHES "^harness/(campaign|cli/commands/cmd_|report)")
+      set(group cold_)
+    elseif(path MATCHES "^harness/(faults|key_value|object_log)/")
+      set(group stores_)
+    elseif(path MATCHES "^harness/(plan/|schedule/|[^/]+$)")
+      set(group schedule_)
+    elseif(path MATCHES "^harness/(files|history|json)/")
+      set(group formats_)
+    elseif(path MATCHES "^checker/[^/]+$")
+      set(group run_)
+    endif()
+  endif()
+  return(PROPAGATE group is_cold is_late)
+endfunction()
 
 function(_causalcheck_group_sources target)
   if(NOT CMAKE_UNITY_BUILD)
@@ -29,25 +80,29 @@ function(_causalcheck_group_sources target)
   foreach(file IN LISTS ARGN)
     cmake_path(ABSOLUTE_PATH file BASE_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} NORMALIZE OUTPUT_VARIABLE path)
     cmake_path(RELATIVE_PATH path BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
-    # version.cc changes with every commit. Generated files do not exist yet.
-    if(NOT path MATCHES "\\.cc$" OR path STREQUAL harness/version.cc OR NOT EXISTS ${PROJECT_SOURCE_DIR}/${path})
+    set(object_folder ${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${target}.dir)
+    if(NOT path MATCHES "\\.cc$" OR path STREQUAL harness/cli/main.cc)
+      continue()  # the core program has a main of its own
+    endif()
+    # version.cc changes with every commit. Generated files are compiled alone, too.
+    if(path STREQUAL harness/version.cc OR path MATCHES "page_assets.cc$")
+      cmake_path(GET path FILENAME name)
+      set_property(TARGET ${target} APPEND PROPERTY CAUSALCHECK_CORE_OBJECTS ${object_folder}/${name}.o)
       continue()
     endif()
-    if(path MATCHES "^(${CAUSALCHECK_RUN_CODE})")
-      set(group run)
-    else()
-      string(REGEX MATCH "^(harness/cli|[^/]+)/([^/]+/)?" folder ${path})
-      string(MAKE_C_IDENTIFIER ${folder}${target} group)
+    _causalcheck_unit_of(${path})
+    set_property(SOURCE ${file} PROPERTY UNITY_GROUP ${group}${target})
+    set(unit ${object_folder}/Unity/unity_${group}${target}_cxx.cxx)
+    if(NOT is_late)
+      set_property(TARGET ${target} APPEND PROPERTY CAUSALCHECK_CORE_OBJECTS ${unit}.o)
     endif()
-    set_property(SOURCE ${file} PROPERTY UNITY_GROUP ${group})
-    set(unit ${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${target}.dir/Unity/unity_${group}_cxx.cxx)
-    if(CAUSALCHECK_QUICK_BUILD AND path MATCHES "^(${CAUSALCHECK_COLD_CODE})")
+    if(is_cold)
       set_property(SOURCE ${unit} PROPERTY COMPILE_OPTIONS -Og)
-    elseif(group STREQUAL run AND CAUSALCHECK_PROFILE)
+    elseif(group STREQUAL run_ AND CAUSALCHECK_PROFILE)
       # With a profile g++ 12 sees an overflow in the four bytes of fmt's fill character.
       set_property(SOURCE ${unit} PROPERTY COMPILE_OPTIONS
                    -fprofile-${CAUSALCHECK_PROFILE} -fprofile-partial-training -fprofile-correction -Wno-stringop-overflow)
-    elseif(group STREQUAL run AND CAUSALCHECK_RUN_CODE_OPTIONS)
+    elseif(group STREQUAL run_ AND CAUSALCHECK_RUN_CODE_OPTIONS)
       set_property(SOURCE ${unit} PROPERTY COMPILE_OPTIONS ${CAUSALCHECK_RUN_CODE_OPTIONS})
       set_property(SOURCE ${unit} PROPERTY SKIP_PRECOMPILE_HEADERS ON)  # they were compiled with other options
     endif()

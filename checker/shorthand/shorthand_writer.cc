@@ -23,9 +23,9 @@ struct Mark {
   std::string text{};
 };
 
-class Writer {
+class ShorthandWriter {
  public:
-  explicit Writer(const History& history) : history_(history) { name_messages(); }
+  explicit ShorthandWriter(const History& history) : history_(history) { name_messages(); }
 
   std::string write() {
     std::vector<Mark> marks = marks_in_order();
@@ -158,6 +158,6 @@ class Writer {
 
 }  // namespace
 
-std::string to_shorthand(const History& history) { return Writer(history).write(); }
+std::string to_shorthand(const History& history) { return ShorthandWriter(history).write(); }
 
 }  // namespace causalcheck

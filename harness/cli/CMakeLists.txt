@@ -48,6 +48,7 @@ causalcheck_add_program(
     interrupt.cc interrupt.h
     main.cc
     output.cc output.h
+    program.cc program.h
     progress.cc progress.h
     run_files.cc run_files.h
     skeleton_keys_texts.h skeleton_texts.h
@@ -78,6 +79,7 @@ causalcheck_add_program(
     commands/proxy/proxy_faults.cc commands/proxy/proxy_faults.h
     commands/replay/recorded.cc commands/replay/recorded.h
     documents/commands.cc documents/commands.h
+    documents/dispatch.cc
     documents/engine_of.cc documents/engine_of.h
     documents/results.cc documents/results.h
     documents/selftest.cc
@@ -105,3 +107,5 @@ target_include_directories(causalcheck PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/gener
 add_custom_command(TARGET causalcheck POST_BUILD
   COMMAND ${CMAKE_COMMAND} -E create_symlink $<TARGET_FILE:causalcheck> ${PROJECT_BINARY_DIR}/causalcheck VERBATIM)
 causalcheck_install(causalcheck RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+
+add_subdirectory(core)

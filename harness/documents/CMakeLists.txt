@@ -6,6 +6,7 @@ causalcheck_add_library(
     campaign.cc campaign.h
     engine.h
     explain.cc explain.h
+    file_marks.cc file_marks.h
     files.cc files.h
     json_value.cc json_value.h
     page.cc page.h

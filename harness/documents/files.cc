@@ -1,10 +1,10 @@
 #include "harness/documents/files.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <limits>
 #include <utility>
 
+#include "harness/documents/file_marks.h"
 #include "harness/documents/json_value.h"
 #include "harness/files/text_input.h"
 #include "harness/text/words.h"
@@ -12,11 +12,8 @@
 namespace causalcheck::documents {
 namespace {
 
-constexpr const char* kHistoryMark = "sync_history";
-constexpr const char* kPlanMark = "sync_plan";
 constexpr std::uint64_t kSpanMsMax = 3650 * kDayMs;
 constexpr std::uint64_t kChoiceMax = std::numeric_limits<std::uint32_t>::max();
-constexpr std::size_t kPlanBytesMax = std::size_t{1} << 20U;
 
 using Names = std::vector<std::string>;
 
@@ -155,33 +152,6 @@ Step step_in(const JsonValue& object, const Plan& plan) {
 
 bool is_blank(std::string_view line) { return line.find_first_not_of(" \t") == line.npos; }
 
-/// Whether the object that the file begins with has the member `mark`. It need not be well formed,
-/// so that a slip in it is told by the right reader.
-bool begins_with_mark(const std::string& path, std::string_view mark) {
-  std::error_code ignored;
-  if (!std::filesystem::is_regular_file(path, ignored)) return false;  // a pipe is read only once
-  Attempt<TextInput> input = TextInput::open(path);
-  int depth = 0;
-  for (std::size_t bytes = 0; input && bytes < kPlanBytesMax;) {
-    const auto next = input->next();
-    if (!next || !*next) break;
-    const std::string_view line = (*next)->substr(0, kPlanBytesMax);
-    bytes += line.size() + 1;
-    for (std::size_t at = 0; at < line.size(); ++at) {
-      if (line[at] == '{') ++depth;
-      if (line[at] == '}') --depth;
-      if (depth <= 0 && !is_blank(line.substr(at, 1))) return false;
-      if (line[at] != '"') continue;
-      const std::size_t begin = ++at;
-      while (at < line.size() && line[at] != '"') at += line[at] == '\\' ? 2U : 1U;
-      const std::size_t behind = line.find_first_not_of(" \t", at + 1);
-      const bool is_name = depth == 1 && behind != line.npos && line[behind] == ':';
-      if (is_name && line.substr(begin, at - begin) == mark) return true;
-    }
-  }
-  return false;
-}
-
 }  // namespace
 
 std::string history_text(const History& history) {
@@ -219,9 +189,6 @@ std::string plan_text(const Plan& plan) {
   }
   return json.json("steps", json_list(steps)).str() + '\n';
 }
-
-bool is_history_file(const std::string& path) { return begins_with_mark(path, kHistoryMark); }
-bool is_plan_file(const std::string& path) { return begins_with_mark(path, kPlanMark); }
 
 Attempt<History> load_history(const std::string& path) {
   Attempt<TextInput> input = TextInput::open(path);

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <CLI/App.hpp>
-#include <algorithm>
 #include <filesystem>
 #include <nlohmann/json.hpp>
 #include <utility>
@@ -182,14 +180,6 @@ ExitCode serve_documents(LiveOptions options, std::uint32_t clients, std::uint32
   return served ? ExitCode::kHolds : refuse(served.error().text, ExitCode::kBackend);
 }
 
-bool has_document_file(const std::string& path) {
-  return has_document_history(path) || documents::is_plan_file(path);
-}
-
-bool has_document_history(const std::string& path) {
-  return documents::is_history_file(recorded_history(path));
-}
-
 Attempt<ExitCode> check_document(const std::string& path, const std::string& claim,
                                  std::string& text, nlohmann::ordered_json& json) {
   const auto run = judged_file(recorded_history(path), claim);
@@ -197,29 +187,6 @@ Attempt<ExitCode> check_document(const std::string& path, const std::string& cla
   text = explain(run->history, run->report, false);
   json = document_json(*run);
   return exit_code_of(run->report.verdict);
-}
-
-std::function<ExitCode()> sync_action(const CLI::App& command,
-                                      const std::vector<std::string>& flags,
-                                      std::function<ExitCode()> run) {
-  for (const CLI::Option* option : command.get_options()) {
-    if (option->get_positional() || option->count() == 0) continue;
-    if (std::ranges::count(flags, option->get_name()) > 0) continue;
-    return [why = option->get_name() + " does not apply to sync engines; for them " +
-                  command.get_name() + " takes " + listed(flags)] { return refuse(why); };
-  }
-  return run;
-}
-
-std::function<ExitCode()> unless_sync(const CLI::App& command, const std::string& subject,
-                                      std::function<ExitCode()> run) {
-  const bool names_backend = command.get_option_no_throw("backend") != nullptr;
-  if (!(names_backend ? is_sync_engine(subject) : has_document_file(subject))) return run;
-  return [name = command.get_name()] {
-    return refuse(
-        name +
-        " does not apply to sync engines; fuzz, replay, check, explain, report and serve do");
-  };
 }
 
 }  // namespace causalcheck::cli

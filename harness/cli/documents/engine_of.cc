@@ -68,9 +68,7 @@ Attempt<std::set<Enum>> values_in(const std::string& flag, const std::string& li
 
 }  // namespace
 
-bool is_sync_engine(const std::string& spec) {
-  return spec.substr(0, spec.find_first_of(":?")) == "sync" || planted_in(spec);
-}
+bool is_planted_engine(const std::string& spec) { return planted_in(spec).has_value(); }
 
 Result<std::unique_ptr<documents::Engine>> engine_of(const std::string& spec,
                                                      const std::atomic<bool>* stop) {

@@ -12,6 +12,9 @@
 /// What the words of a command line mean for a sync engine.
 namespace causalcheck::cli {
 
+/// Whether `spec` names a planted bug of the reference sync engine, or its control.
+[[nodiscard]] bool is_planted_engine(const std::string& spec);
+
 /// Errors: kRejected when `spec` is wrong, kUnavailable when its program does not start.
 [[nodiscard]] Result<std::unique_ptr<documents::Engine>> engine_of(
     const std::string& spec, const std::atomic<bool>* stop = nullptr);

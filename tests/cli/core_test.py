@@ -1,0 +1,57 @@
+"""The core program, which scripts/fuzz builds first, beside the full one."""
+
+import os
+import shlex
+
+from tests.program import SOURCE, ProgramTest
+
+CORE = shlex.quote(os.environ.get("CORE_PROGRAM", str(SOURCE / "build/release/harness/cli/core/causalcheck")))
+BUILD_THE_REST = shlex.quote(str(SOURCE / "harness/cli/core/build-the-rest"))
+
+
+class Core(ProgramTest):
+    def both(self, arguments, code=0):
+        """Checks that both programs print the same, and returns whether the core handed over."""
+        self.sh(f"{CORE} {arguments} >core 2>said", code)
+        self.sh(f"causalcheck {arguments} >full 2>/dev/null", code)
+        self.assertEqual(self.read("core"), self.read("full"), arguments)
+        return "commit.h" in self.read("said") or "causalcheck_commit" in self.read("said")  # every build looks that up
+
+    def test_help_and_completion_need_no_build(self):
+        for arguments in "--help", "fuzz --help", "help replay", "complete -- ''", "complete -- fuzz ''":
+            self.assertFalse(self.both(arguments), arguments)
+
+    def test_an_unknown_backend_is_refused_with_all_names(self):
+        self.assertEqual(self.sh(f"{CORE} fuzz rediss", 3), self.sh("causalcheck fuzz rediss", 3))
+
+    def test_a_seed_gives_the_same_history_in_both(self):
+        self.sh(f"{CORE} fuzz memory --seed 3 --history core.jsonl || [ $? = 2 ]")
+        self.sh("causalcheck fuzz memory --seed 3 --history full.jsonl || [ $? = 2 ]")
+        self.assertEqual(self.read("core.jsonl"), self.read("full.jsonl"))
+        self.assertFalse(self.both("explain core.jsonl"))
+
+    def test_what_is_left_out_is_handed_over(self):
+        for arguments in "backends --json", "serve --help", "help selftest":
+            self.assertTrue(self.both(arguments), arguments)
+        self.assertIn("replicated: holds", self.sh(f"{CORE} fuzz replicated --seed 1 --runs 50"))
+
+    def test_a_saved_run_may_name_a_backend_that_is_left_out(self):
+        self.sh(f"{CORE} fuzz planted:stale-follower --seed 7 --runs 50 --shrink-time 0 --out out", 1)
+        plan = next(self.folder.glob("out/*/plan.json"))
+        self.assertTrue(self.both(f"replay {plan.parent}", 1))
+
+
+class BuildTheRest(ProgramTest):
+    def build_with(self, cmake):
+        self.write("cmake", f"#!/bin/sh\n{cmake}\n")
+        return f"chmod +x cmake; mkdir -p 'a build/harness/cli'; {BUILD_THE_REST} ./cmake 'a build'"
+
+    def test_arguments_input_and_output_reach_the_full_program(self):
+        self.write("program", '#!/bin/sh\nprintf "%s|" "$@"; cat; exit 2\n')
+        command = self.build_with('cat; echo building; install program "$2/harness/cli/causalcheck"')
+        self.sh(f"({command} fuzz 'exec:node a.js') <<<input >out 2>said", 2)
+        self.assertEqual(self.read("out"), "fuzz|exec:node a.js|input\n")
+        self.assertRegex(self.read("said"), "needs the rest of the program.*\nbuilding")
+
+    def test_a_failed_build_is_no_verdict(self):
+        self.assertIn("the build failed", self.sh(self.build_with("exit 1") + " backends", 5))
