@@ -164,6 +164,24 @@ function(_causalcheck_test_options target)
   endif()
 endfunction()
 
+# causalcheck_tests_need(<test>... TARGETS <target>...)
+#
+# Notes what `scripts/test -R` has to build for these ctest entries. For an entry without a note it builds everything.
+function(causalcheck_tests_need)
+  cmake_parse_arguments(PARSE_ARGV 0 ARG "" "" "TARGETS")
+  list(JOIN ARG_TARGETS " " targets)
+  foreach(test IN LISTS ARG_UNPARSED_ARGUMENTS)
+    set_property(GLOBAL APPEND_STRING PROPERTY CAUSALCHECK_TEST_NEEDS "${test} ${targets}\n")
+  endforeach()
+endfunction()
+
+# causalcheck_leave_out_test(<test> <why>): a ctest entry that is skipped, and says why.
+function(causalcheck_leave_out_test test why)
+  add_test(NAME ${test} COMMAND sh -c "echo \"NOT RUN: $0\" && [ -z \"$CAUSALCHECK_CI\" ] && exit 77" "${why}")
+  set_tests_properties(${test} PROPERTIES SKIP_RETURN_CODE 77)
+  causalcheck_tests_need(${test})
+endfunction()
+
 # causalcheck_add_tests(NAME <name> SOURCES <file>... [THREADS <file>...] [DEPS <target>...]
 #                       [LONG <file>...] [OPTIONAL <file> <target>...] [DEFINES <name=value>...]
 #                       [PROGRAMS <target>...] [SANITIZED])
@@ -218,6 +236,7 @@ function(causalcheck_add_tests)
     cmake_path(GET source FILENAME file)
     cmake_path(GET source STEM test)
     add_test(NAME ${test} COMMAND ${ARG_NAME} ${file})
+    causalcheck_tests_need(${test} TARGETS ${ARG_NAME})
     # Of a test that fails, what failed: a long log of what passed is cut short by whoever shows it.
     set_tests_properties(${test} PROPERTIES TIMEOUT 1800 ENVIRONMENT GTEST_BRIEF=1)
     set(labels "")
@@ -251,10 +270,11 @@ function(causalcheck_add_python_test file)
   cmake_path(GET file STEM test)
   find_program(PYTHON_PROGRAM python3)
   if(NOT PYTHON_PROGRAM)
-    message(STATUS "The test ${test} is left out: it needs python3")
+    causalcheck_leave_out_test(${test} "it needs python3; scripts/setup ci installs it")
     return()
   endif()
   add_test(NAME ${test} COMMAND ${PYTHON_PROGRAM} -B -m unittest tests/${file} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  causalcheck_tests_need(${test} TARGETS causalcheck)
   set_tests_properties(${test} PROPERTIES TIMEOUT 900 LABELS "${ARG_LABELS}"
     ENVIRONMENT_MODIFICATION "PATH=path_list_prepend:$<TARGET_FILE_DIR:causalcheck>")
 endfunction()
@@ -285,6 +305,7 @@ function(causalcheck_add_adapter)
   if(CAUSALCHECK_TESTS)
     # The program `conformance_test` is made in tests/, where this name is looked up in the end.
     add_test(NAME ${ARG_NAME}_conformance COMMAND conformance_test ${ARG_SPEC})
+    causalcheck_tests_need(${ARG_NAME}_conformance TARGETS conformance_test)
     # 77: what it needs to run is not here.
     set_tests_properties(${ARG_NAME}_conformance PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 1800
                                                             ENVIRONMENT GTEST_BRIEF=1)

@@ -53,3 +53,7 @@ add_subdirectory(tidy)
 if(CAUSALCHECK_MUTANTS)
   add_subdirectory(mutants)
 endif()
+
+# For scripts/test: on each line a test and the targets that it needs.
+get_property(needs GLOBAL PROPERTY CAUSALCHECK_TEST_NEEDS)
+file(WRITE ${PROJECT_BINARY_DIR}/test_needs.txt "${needs}")

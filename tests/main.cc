@@ -27,10 +27,18 @@ std::string tests_of(std::string_view file) {
   return filter;
 }
 
+/// Prints why a test was skipped, on a line that scripts/test collects.
+class SkipPrinter final : public testing::EmptyTestEventListener {
+  void OnTestPartResult(const testing::TestPartResult& result) override {
+    if (result.skipped()) std::cout << "NOT RUN: " << result.message() << '\n';
+  }
+};
+
 }  // namespace
 
 int main(int argc, char** argv) {
   testing::InitGoogleMock(&argc, argv);
+  testing::UnitTest::GetInstance()->listeners().Append(new SkipPrinter);  // GoogleTest owns it
   if (argc > 1) {
     const std::string filter = tests_of(argv[1]);
     if (filter.empty()) {

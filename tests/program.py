@@ -9,7 +9,7 @@ import tempfile
 import time
 import unittest
 from collections.abc import Callable
-from typing import Any
+from typing import Any, NoReturn
 
 SOURCE = pathlib.Path(__file__).resolve().parent.parent
 
@@ -59,6 +59,10 @@ class ProgramTest(unittest.TestCase):
 
     def recorded_runs(self, out: str) -> int:
         return int(json.loads(self.read(f"{out}/campaign-*.json") or "{}").get("runs", 0))
+
+    def skipTest(self, reason: Any) -> NoReturn:
+        print(f"\nNOT RUN: {reason}", flush=True)  # scripts/test collects these lines
+        super().skipTest(reason)
 
     def needs(self, is_there: object, what: str) -> None:
         if not is_there:

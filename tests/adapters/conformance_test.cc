@@ -60,7 +60,7 @@ void leave_out_what_cannot_run() {
   std::erase_if(specs(), [](const std::string& spec) {
     const Result<void>& begun = examiners().of(spec).begun;
     const bool missing = begun.has_error() && begun.error().code == ErrorCode::kUnavailable;
-    if (missing) std::cerr << "skipped: " << spec << " cannot run: " << begun.error().text << "\n";
+    if (missing) std::cerr << "NOT RUN: " << spec << " cannot run: " << begun.error().text << "\n";
     return missing;
   });
 }

@@ -21,3 +21,10 @@ causalcheck_add_tests(NAME cli_tests
 if(TEST cli_test)
   set_tests_properties(cli_test PROPERTIES COST 800)  # long, so it begins early
 endif()
+
+if(TARGET causalcheck_core)
+  causalcheck_add_python_test(cli/core_test.py)
+  causalcheck_tests_need(core_test TARGETS causalcheck_core)
+  # It runs the build tool, of which a folder takes one at a time.
+  set_tests_properties(core_test PROPERTIES ENVIRONMENT "CORE_PROGRAM=$<TARGET_FILE:causalcheck_core>" RESOURCE_LOCK build)
+endif()

@@ -8,7 +8,7 @@ find_program(NODE_PROGRAM node)
 if(PYTHON_PROGRAM AND NODE_PROGRAM)
   set(any_language README docs/manual/add-an-adapter-in-any-language)
 else()
-  message(STATUS "The README and the page on other languages are not run: they need python3 and node")
+  causalcheck_leave_out_test(manual_README "pages that need python3 and node; scripts/setup ci installs them")
 endif()
 # The program itself is what the sanitizers see elsewhere.
 if(NOT CAUSALCHECK_SANITIZE)
@@ -19,6 +19,7 @@ if(NOT CAUSALCHECK_SANITIZE)
                         docs/manual/replay-and-shrink docs/manual/what-is-checked ${any_language})
     string(REGEX REPLACE "[-/]" "_" name ${page})
     add_test(NAME manual_${name} COMMAND manual_test ${PROJECT_SOURCE_DIR}/${page}.md)
+    causalcheck_tests_need(manual_${name} TARGETS manual_test causalcheck)
     set_tests_properties(manual_${name} PROPERTIES TIMEOUT 900
       ENVIRONMENT_MODIFICATION "PATH=path_list_prepend:$<TARGET_FILE_DIR:causalcheck>")
   endforeach()
@@ -26,6 +27,7 @@ if(NOT CAUSALCHECK_SANITIZE)
     # What the page of all commands says is what this program says. `scripts/reference` writes it anew.
     add_test(NAME manual_reference
       COMMAND ${PYTHON_PROGRAM} ${PROJECT_SOURCE_DIR}/scripts/reference --check)
+    causalcheck_tests_need(manual_reference TARGETS causalcheck)
     set_tests_properties(manual_reference PROPERTIES TIMEOUT 300
       ENVIRONMENT "CAUSALCHECK=$<TARGET_FILE:causalcheck>")
   endif()

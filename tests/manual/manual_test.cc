@@ -107,7 +107,9 @@ class Manual : public testing::TestWithParam<std::string> {
           run(breaks ? std::regex_replace(match.str(1), kTime, "--time 3m") + " --shrink-time 0"
                      : match.str(1));
       if (ran.exit_code == 4 && std::getenv("CAUSALCHECK_CI") == nullptr) {
-        std::cout << "Skipped, its server did not start: " << line << "\n" << ran.output;
+        std::cout << "NOT RUN: a command whose server did not start; scripts/setup ci installs it\n"
+                  << line << "\n"
+                  << ran.output;
         continue;
       }
       EXPECT_EQ(ran.exit_code, breaks ? 1 : 0) << line << "\n" << ran.output;

@@ -8,6 +8,9 @@ set_tests_properties(page_test PROPERTIES
   SKIP_RETURN_CODE 77 TIMEOUT 900)
 add_test(NAME page_types_test COMMAND ${PROJECT_SOURCE_DIR}/page/test/run types)
 set_tests_properties(page_types_test PROPERTIES SKIP_RETURN_CODE 77)
+causalcheck_tests_need(page_test TARGETS page_facts)
+causalcheck_tests_need(page_types_test)
+causalcheck_tests_need(page_browser_test TARGETS causalcheck)
 # In a headless Chromium; where there is none it is skipped, but under CAUSALCHECK_CI it fails. It leaves
 # a screenshot of every fixture in the build folder, for people to look at.
 add_test(NAME page_browser_test COMMAND ${PROJECT_SOURCE_DIR}/page/test/run browser)
