@@ -1,4 +1,4 @@
-# Builds the projects outside/ and light/ against the installed package, and runs them.
+# Builds the projects outside/, light/ and threads/ against the installed package, and runs them.
 include(${CMAKE_CURRENT_LIST_DIR}/install.cmake)
 
 # Exactly the listed headers are installed, and the old paths of those that moved.
@@ -31,6 +31,8 @@ foreach(library IN ITEMS CURL OpenSSL PkgConfig RocksDB SQLite3 leveldb pugixml 
   list(APPEND not_there -DCMAKE_DISABLE_FIND_PACKAGE_${library}=ON)
 endforeach()
 must_build(${SOURCE}/light ${WORK}/harness -DCOMPONENT=harness ${not_there})
+must_build(${SOURCE}/threads ${WORK}/threads ${not_there})
+must(${program} fuzz exec:${WORK}/threads/store --env CAUSALCHECK_THREADS=turns --seed 1 --events 20 --out ${WORK}/out)
 foreach(library IN ITEMS Boost Threads ZLIB fmt nlohmann_json simdjson)
   list(APPEND not_there -DCMAKE_DISABLE_FIND_PACKAGE_${library}=ON)
 endforeach()

@@ -1,12 +1,14 @@
 # What users of the released version have and keep: fixtures/release/README.md. The sanitizers see in other
 # tests what these commands do.
-_causalcheck_name_files(exec_store.cc released_commands_test.cc released_files_test.cc)
+_causalcheck_name_files(exec_store.cc released_commands_test.cc released_files_test.cc threads_store.cc)
 if(NOT CAUSALCHECK_SANITIZE)
   causalcheck_add_program(NAME released_store SOURCES exec_store.cc)
+  causalcheck_add_program(NAME released_threads SOURCES threads_store.cc DEPS causalcheck::threads)
   causalcheck_add_tests(NAME release_tests
     SOURCES released_commands_test.cc released_files_test.cc
     DEPS causalcheck::documents causalcheck::harness nlohmann_json::nlohmann_json
     DEFINES CAUSALCHECK_CPP_STORE="$<TARGET_FILE:released_store>"
-    PROGRAMS causalcheck released_store)
+            CAUSALCHECK_THREADS_STORE="$<TARGET_FILE:released_threads>"
+    PROGRAMS causalcheck released_store released_threads)
   set_tests_properties(released_commands_test released_files_test PROPERTIES LABELS release)
 endif()

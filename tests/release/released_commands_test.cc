@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <map>
@@ -26,6 +27,9 @@ namespace fs = std::filesystem;
 
 const std::string kFirstRelease = CAUSALCHECK_SOURCE_DIR "/fixtures/release";
 const std::string kSecondRelease = kFirstRelease + "/e0d7f7b";
+const std::string kThirdRelease = kFirstRelease + "/023a68c";
+// `simulate` in Node.js needs a package from here, which scripts/setup installs.
+const std::string kNodeModules = CAUSALCHECK_SOURCE_DIR "/tests/simulation/node_modules";
 
 /// The lines of one of its tables, without comments.
 std::vector<std::string> lines_of(const std::string& release, const std::string& table) {
@@ -86,6 +90,7 @@ Ran run(const Typed& typed, const std::string& folder) {
   std::string script = "cd '" + folder + "'; CPP_STORE='" CAUSALCHECK_CPP_STORE "'; ";
   script += "LIBRARIES='" CAUSALCHECK_SOURCE_DIR "/libraries'; ";
   script += "PATH='" + fs::path(CAUSALCHECK_PROGRAM).parent_path().string() + "':$PATH; ";
+  script += "PATH='" + fs::path(CAUSALCHECK_THREADS_STORE).parent_path().string() + "':$PATH; ";
   if (goes_on) {
     script += command + " >said 2>&1 & until [ -s said ]; do sleep 0.02; done; " +
               "kill $!; wait $!; code=$?; cat said; exit $code";
@@ -143,8 +148,8 @@ void expect_members(const std::string& release, const std::string& subcommand,
 /// Expects docs/json.md to name each of `members`, but where names are ids: of guarantees, of
 /// kinds.
 void expect_documented(const std::set<std::string>& members) {
-  static const std::set<std::string> kOfIds{"guarantees", "faults",     "latency",
-                                            "reported",   "strategies", "calls"};
+  static const std::set<std::string> kOfIds{"guarantees", "faults", "latency",        "reported",
+                                            "strategies", "calls",  "missing_methods"};
   std::ifstream file(CAUSALCHECK_SOURCE_DIR "/docs/json.md");
   std::set<std::string> documented;  // the words in its code spans
   bool in_code = false;
@@ -175,12 +180,17 @@ class Released : public testing::TestWithParam<Section> {};
 
 TEST_P(Released, IsUnderstoodAsItWas) {
   const std::string& release = GetParam().first;
+  const bool needs_node_modules = GetParam().second == "simulate-node";
+  if (needs_node_modules && !fs::exists(kNodeModules) && std::getenv("CAUSALCHECK_CI") == nullptr) {
+    GTEST_SKIP() << "there is no " << kNodeModules;
+  }
   std::set<std::string> members;
   const std::vector<Typed> lines = typed_by_section(release).at(GetParam().second);
   for (const Typed& typed : lines) {
     SCOPED_TRACE("causalcheck " + typed.command);
     const ScratchFolder folder;
     fs::copy(release, folder.path(), fs::copy_options::recursive);
+    if (needs_node_modules) fs::create_directory_symlink(kNodeModules, folder / "node_modules");
     const Ran ran = run(typed, folder.path());
     EXPECT_EQ(ran.exit_code, typed.exit_code) << ran.output << folder.read("errors");
     for (const std::string& shown : typed.shows) expect_shown(shown, ran.output, folder);
@@ -205,9 +215,11 @@ std::string section_name(const testing::TestParamInfo<Section>& section) {
 }
 INSTANTIATE_TEST_SUITE_P(First, Released, sections_of(kFirstRelease), section_name);
 INSTANTIATE_TEST_SUITE_P(Second, Released, sections_of(kSecondRelease), section_name);
+INSTANTIATE_TEST_SUITE_P(Third, Released, sections_of(kThirdRelease), section_name);
 
 class ReleasedBackends : public testing::TestWithParam<std::string> {};
-INSTANTIATE_TEST_SUITE_P(Each, ReleasedBackends, testing::Values(kFirstRelease, kSecondRelease));
+INSTANTIATE_TEST_SUITE_P(Each, ReleasedBackends,
+                         testing::Values(kFirstRelease, kSecondRelease, kThirdRelease));
 
 TEST_P(ReleasedBackends, AreThereWithTheirSettings) {
   const Json answer = Json::parse(run_in_shell("'" CAUSALCHECK_PROGRAM "' backends --json").output);

@@ -31,6 +31,16 @@ std::vector<std::string> stored(const std::string& folder, const std::string& na
   return paths;
 }
 
+/// The same of several folders.
+std::vector<std::string> stored_in(const std::vector<std::string>& folders,
+                                   const std::string& name) {
+  std::vector<std::string> paths;
+  for (const std::string& folder : folders) {
+    for (const std::string& path : stored(folder, name)) paths.push_back(path);
+  }
+  return paths;
+}
+
 /// Whether everything in `old` is in `now`, which may say more. Null says as much as no member.
 bool has_all(const Json& now, const Json& old) {
   if (old.is_object() && now.is_object()) {
@@ -54,10 +64,8 @@ std::vector<Json> json_lines_of(const std::string& text) {
 }
 
 TEST(Released, HistoriesAreReadWhole) {
-  std::vector<std::string> paths = stored("histories", ".jsonl");
-  for (const std::string& path : stored("runs", ".jsonl")) paths.push_back(path);
-  for (const std::string& path : stored("e0d7f7b/runs", ".jsonl")) paths.push_back(path);
-  for (const std::string& path : paths) {
+  for (const std::string& path :
+       stored_in({"histories", "runs", "e0d7f7b/runs", "023a68c/runs"}, ".jsonl")) {
     SCOPED_TRACE(path);
     const Attempt<HistoryFile> file = read_history(path);
     ASSERT_TRUE(file) << file.error().text;
@@ -83,9 +91,8 @@ TEST(Released, PlansAreReadWhole) {
 }
 
 TEST(Released, EntriesOfACorpusAreReadWhole) {
-  std::vector<std::string> paths = stored("corpus", ".json");
-  for (const std::string& path : stored("e0d7f7b/corpus", ".json")) paths.push_back(path);
-  for (const std::string& path : paths) {
+  for (const std::string& path :
+       stored_in({"corpus", "e0d7f7b/corpus", "023a68c/corpus"}, ".json")) {
     SCOPED_TRACE(path);
     const std::string text = read_file(path).value();
     const Attempt<CorpusEntry> entry = parse_corpus_entry(text);
@@ -95,7 +102,7 @@ TEST(Released, EntriesOfACorpusAreReadWhole) {
 }
 
 TEST(Released, PlansKeepTheirBytes) {
-  for (const std::string& path : stored("e0d7f7b/runs", "plan.json")) {
+  for (const std::string& path : stored_in({"e0d7f7b/runs", "023a68c/runs"}, "plan.json")) {
     const Attempt<LoadedPlan> plan = read_plan(path);
     ASSERT_TRUE(plan) << plan.error().text;
     EXPECT_TRUE(plan->as_saved()) << path;

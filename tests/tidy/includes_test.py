@@ -60,9 +60,10 @@ class InstalledHeaders(unittest.TestCase):
         self.assertEqual(set(MOVED.values()) - INSTALLED, set())
 
     def test_every_released_path_is_installed(self):
-        released = set(lines_of("fixtures/release/e0d7f7b/headers.txt"))
-        self.assertEqual(len(released), 567)
-        self.assertEqual(released - INSTALLED - MOVED.keys(), set())
+        for release, count in (("e0d7f7b", 567), ("023a68c", 38)):
+            released = set(lines_of(f"fixtures/release/{release}/headers.txt"))
+            self.assertEqual(len(released), count)
+            self.assertEqual(released - INSTALLED - MOVED.keys(), set())
 
 
 class Layers(unittest.TestCase):
