@@ -1,12 +1,18 @@
 // Replaces the functions of the C library by which threads meet and wait. A thread that is not
 // controlled gets the real ones. For a controlled one, locks stay real but are only ever tried, and
-// condition variables, futexes and time are modelled.
+// condition variables, futexes and time, also that of files, are modelled.
 #include <dlfcn.h>
+#include <fcntl.h>
 #include <linux/futex.h>
 #include <pthread.h>
 #include <semaphore.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/sysmacros.h>
 #include <sys/time.h>
+#include <sys/timeb.h>
+#include <sys/times.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -15,8 +21,11 @@
 #include <cstdio>
 #include <cstring>
 #include <ctime>
+#include <utility>
 #include <vector>
 
+#include "adapters/threads/file_times.h"
+#include "adapters/threads/outside_wakers.h"
 #include "adapters/threads/turns.h"
 
 namespace causalcheck::turns {
@@ -34,12 +43,20 @@ void* real_function(const char* name) {
 
 namespace {
 
-// Every clock begins on 1 January 2030, so it does not matter which one a deadline is meant for.
-constexpr Instant kEpochSeconds = 1'893'456'000;
 constexpr Instant kHorizonSeconds = 1'000'000'000;  // later is never
-constexpr Instant kClockReading = 250;              // so that a loop that waits for the clock ends
 constexpr Instant kMicrosecond = 1000;
+constexpr Instant kMillisecond = 1000 * kMicrosecond;
 constexpr timespec kLongAgo{};
+
+/// `real_function`, looked up once. The cache has no guard, which might wait.
+void* cached_function(void*& cache, const char* name) {
+  void* function = __atomic_load_n(&cache, __ATOMIC_RELAXED);
+  if (function == nullptr) {
+    function = real_function(name);
+    __atomic_store_n(&cache, function, __ATOMIC_RELAXED);
+  }
+  return function;
+}
 
 Instant after(Instant start, Instant seconds, Instant nanoseconds) {
   if (seconds > kHorizonSeconds) return kNever;
@@ -55,13 +72,10 @@ Instant relative(const timespec* time) {
   return time == nullptr ? kNever : after(now(), time->tv_sec, time->tv_nsec);
 }
 
-timespec read_clock() {
-  advance_to(now() + kClockReading);
-  return {kEpochSeconds + now() / kSecond, now() % kSecond};
-}
+timespec read_calendar() { return calendar_time(read_clock()); }
 
 int sleep_until(Instant time) {
-  block({"wake from sleep"}, time);
+  block({"wake from sleep", nullptr, Wait::kSleep}, time);
   return 0;
 }
 
@@ -123,17 +137,12 @@ class RunningOnce {
 // NOLINTBEGIN(bugprone-macro-parentheses)
 
 // Declares hook_NAME under the symbol NAME, which keeps it apart from the attributes and inline
-// versions in the C library's headers, and real_NAME. The cache has no guard, which might wait.
+// versions in the C library's headers, and real_NAME.
 #define DECLARE_HOOK(Type, name, parameters)                                         \
   __attribute__((visibility("default"))) Type hook_##name parameters __asm__(#name); \
   static auto real_##name() {                                                        \
     static void* cache = nullptr;                                                    \
-    void* function = __atomic_load_n(&cache, __ATOMIC_RELAXED);                      \
-    if (function == nullptr) {                                                       \
-      function = real_function(#name);                                               \
-      __atomic_store_n(&cache, function, __ATOMIC_RELAXED);                          \
-    }                                                                                \
-    return reinterpret_cast<decltype(&hook_##name)>(function);                       \
+    return reinterpret_cast<decltype(&hook_##name)>(cached_function(cache, #name));  \
   }
 
 // The body that follows is what a controlled thread does.
@@ -151,6 +160,25 @@ class RunningOnce {
     minor_point(file_call(#name, target));                   \
     return real_##name() arguments;                          \
   }
+
+// The call may lead to a signal, whichever thread makes it.
+#define SIGNAL_HOOK(Type, name, signals, parameters, arguments) \
+  DECLARE_HOOK(Type, name, parameters)                          \
+  Type hook_##name parameters {                                 \
+    if (signals) expect_signal();                               \
+    return real_##name() arguments;                             \
+  }
+
+// Defines NAME and NAME64. Programs that were built before glibc 2.33 call __XNAME and __XNAME64,
+// which have a version number in front of the same parameters.
+#define STAT_HOOKS(name, xname, call, ...)                 \
+  STAT_HOOK(name, call, __VA_ARGS__)                       \
+  STAT_HOOK(name##64, call, __VA_ARGS__)                   \
+  STAT_HOOK(__##xname, call, int /*version*/, __VA_ARGS__) \
+  STAT_HOOK(__##xname##64, call, int /*version*/, __VA_ARGS__)
+#define STAT_HOOK(name, call, ...)                                                   \
+  __attribute__((visibility("default"))) int hook##name(__VA_ARGS__) __asm__(#name); \
+  int hook##name(__VA_ARGS__) { return call; }
 
 // NOLINTEND(bugprone-macro-parentheses)
 
@@ -188,7 +216,8 @@ static int try_mutex(pthread_mutex_t* mutex);
 
 HOOK(int, pthread_mutex_timedlock, (pthread_mutex_t * mutex, Deadline deadline),
      (mutex, deadline)) {
-  return acquire({"lock mutex", mutex}, deadline, [mutex] { return try_mutex(mutex); });
+  return acquire({"lock mutex", mutex, Wait::kLock}, deadline,
+                 [mutex] { return try_mutex(mutex); });
 }
 HOOK(int, pthread_mutex_clocklock,
      (pthread_mutex_t * mutex, [[maybe_unused]] clockid_t clock, Deadline deadline),
@@ -224,12 +253,12 @@ HOOK(int, pthread_rwlock_trywrlock, (pthread_rwlock_t * lock), (lock)) {
 }
 HOOK(int, pthread_rwlock_timedrdlock, (pthread_rwlock_t * lock, Deadline deadline),
      (lock, deadline)) {
-  return acquire({"take shared lock", lock}, deadline,
+  return acquire({"take shared lock", lock, Wait::kLock}, deadline,
                  [lock] { return real_pthread_rwlock_tryrdlock()(lock); });
 }
 HOOK(int, pthread_rwlock_timedwrlock, (pthread_rwlock_t * lock, Deadline deadline),
      (lock, deadline)) {
-  return acquire({"take exclusive lock", lock}, deadline,
+  return acquire({"take exclusive lock", lock, Wait::kLock}, deadline,
                  [lock] { return real_pthread_rwlock_trywrlock()(lock); });
 }
 HOOK(int, pthread_rwlock_clockrdlock,
@@ -255,7 +284,7 @@ HOOK(int, pthread_rwlock_unlock, (pthread_rwlock_t * lock), (lock)) {
 // Spin locks, which are volatile.
 
 HOOK(int, pthread_spin_lock, (pthread_spinlock_t * lock), (lock)) {
-  return acquire({"take spin lock", const_cast<int*>(lock)}, nullptr,
+  return acquire({"take spin lock", const_cast<int*>(lock), Wait::kLock}, nullptr,
                  [lock] { return ::pthread_spin_trylock(lock); });
 }
 HOOK(int, pthread_spin_unlock, (pthread_spinlock_t * lock), (lock)) {
@@ -271,8 +300,10 @@ HOOK(int, pthread_cond_timedwait,
   point({"begin to wait on condition", condition});
   if (const int error = real_pthread_mutex_unlock()(mutex); error != 0) return error;
   wake(mutex);
-  const bool is_signalled = block({"wake on condition", condition}, absolute(deadline));
-  const int error = retry({"lock mutex", mutex}, nullptr, [mutex] { return try_mutex(mutex); });
+  const bool is_signalled =
+      block({"wake on condition", condition, Wait::kEvent}, absolute(deadline));
+  const int error =
+      retry({"lock mutex", mutex, Wait::kLock}, nullptr, [mutex] { return try_mutex(mutex); });
   return error != 0 || is_signalled ? error : ETIMEDOUT;
 }
 HOOK(int, pthread_cond_clockwait,
@@ -287,17 +318,17 @@ HOOK(int, pthread_cond_wait, (pthread_cond_t * condition, pthread_mutex_t* mutex
 }
 HOOK(int, pthread_cond_signal, (pthread_cond_t * condition), (condition)) {
   wake(condition, 1);
-  return 0;
+  return real_pthread_cond_signal()(condition);  // for a waiter in another process
 }
 HOOK(int, pthread_cond_broadcast, (pthread_cond_t * condition), (condition)) {
   wake(condition);
-  return 0;
+  return real_pthread_cond_broadcast()(condition);
 }
 
 // Semaphores.
 
 HOOK(int, sem_timedwait, (sem_t * semaphore, Deadline deadline), (semaphore, deadline)) {
-  return as_errno(acquire({"take semaphore", semaphore}, deadline,
+  return as_errno(acquire({"take semaphore", semaphore, Wait::kEvent}, deadline,
                           [semaphore] { return ::sem_trywait(semaphore) == 0 ? 0 : EBUSY; }));
 }
 HOOK(int, sem_clockwait, (sem_t * semaphore, [[maybe_unused]] clockid_t clock, Deadline deadline),
@@ -316,8 +347,11 @@ HOOK(int, sem_post, (sem_t * semaphore), (semaphore)) {
 static long wait_on_futex(const int* word, int expected, Instant until) {
   point({"begin to wait on futex", word});
   if (__atomic_load_n(word, __ATOMIC_SEQ_CST) != expected) return as_errno(EAGAIN);
-  return as_errno(block({"wake on futex", word}, until) ? 0 : ETIMEDOUT);
+  return as_errno(block({"wake on futex", word, Wait::kEvent}, until) ? 0 : ETIMEDOUT);
 }
+
+static int with_virtual_times(int directory, const char* path, int flags, unsigned mask,
+                              struct statx* status);
 
 DECLARE_HOOK(long, syscall, (long number, ...))
 long hook_syscall(long number, ...) {
@@ -327,25 +361,49 @@ long hook_syscall(long number, ...) {
   va_start(list, number);
   for (void*& one : all) one = va_arg(list, void*);
   va_end(list);
-  if (number == SYS_futex && is_controlled()) {
+  const auto pass_on = [&] {
+    return real_syscall()(number, all[0], all[1], all[2], all[3], all[4], all[5]);
+  };
+  const auto as_int = [&](std::size_t i) {
+    return static_cast<int>(reinterpret_cast<long>(all[i]));
+  };
+  if (!is_controlled()) return pass_on();
+  if (number == SYS_clock_gettime) {
+    *static_cast<timespec*>(all[1]) = read_calendar();
+    return 0;
+  }
+  if (number == SYS_statx) {
+    return with_virtual_times(as_int(0), static_cast<const char*>(all[1]), as_int(2),
+                              static_cast<unsigned>(as_int(3)), static_cast<struct statx*>(all[4]));
+  }
+  if (number == SYS_futex) {
     const auto* const word = static_cast<const int*>(all[0]);
-    const auto value = static_cast<int>(reinterpret_cast<long>(all[2]));
+    const int value = as_int(2);
     const auto* const timeout = static_cast<Deadline>(all[3]);
-    switch (static_cast<int>(reinterpret_cast<long>(all[1])) & FUTEX_CMD_MASK) {
+    switch (as_int(1) & FUTEX_CMD_MASK) {
       case FUTEX_WAIT:
         return wait_on_futex(word, value, relative(timeout));
       case FUTEX_WAIT_BITSET:
         return wait_on_futex(word, value, absolute(timeout));
-      case FUTEX_WAKE:
-        return wake(word, std::max(value, 1));
-      case FUTEX_WAKE_BITSET:
-        return wake(word);  // those with other bits wake spuriously, which a futex may
+      case FUTEX_WAKE:  // the real call is for waiters in other processes
+        return wake(word, std::max(value, 1)) + std::max(pass_on(), 0L);
+      case FUTEX_WAKE_BITSET:  // those with other bits wake spuriously, which a futex may
+        return wake(word) + std::max(pass_on(), 0L);
       default:
         give_up("makes a futex call other than wait and wake");
     }
   }
-  return real_syscall()(number, all[0], all[1], all[2], all[3], all[4], all[5]);
+  return pass_on();
 }
+
+// Signals.
+
+SIGNAL_HOOK(unsigned, alarm, seconds != 0, (unsigned seconds), (seconds))
+SIGNAL_HOOK(useconds_t, ualarm, delay != 0, (useconds_t delay, useconds_t period), (delay, period))
+SIGNAL_HOOK(int, setitimer, true, (int timer, const itimerval* value, itimerval* old),
+            (timer, value, old))
+SIGNAL_HOOK(int, kill, signal != 0, (pid_t process, int signal), (process, signal))
+SIGNAL_HOOK(int, pthread_kill, signal != 0, (pthread_t handle, int signal), (handle, signal))
 
 // Time.
 
@@ -358,6 +416,9 @@ HOOK(int, clock_nanosleep,
      (clock, flags, time, left)) {
   return sleep_until((flags & TIMER_ABSTIME) != 0 ? absolute(time) : relative(time));
 }
+HOOK(int, thrd_sleep, (const timespec* length, [[maybe_unused]] timespec* left), (length, left)) {
+  return sleep_until(relative(length));
+}
 HOOK(int, usleep, (unsigned microseconds), (microseconds)) {
   return sleep_until(now() + microseconds * kMicrosecond);
 }
@@ -366,19 +427,105 @@ HOOK(unsigned, sleep, (unsigned seconds), (seconds)) {
   return 0;
 }
 HOOK(int, clock_gettime, ([[maybe_unused]] clockid_t clock, timespec* time), (clock, time)) {
-  *time = read_clock();
+  *time = read_calendar();
   return 0;
 }
 HOOK(int, gettimeofday, (timeval * time, [[maybe_unused]] void* zone), (time, zone)) {
-  const timespec reading = read_clock();
+  const timespec reading = read_calendar();
   if (time != nullptr) *time = {reading.tv_sec, reading.tv_nsec / kMicrosecond};
   return 0;
 }
 HOOK(time_t, time, (time_t * copy), (copy)) {
-  const time_t seconds = read_clock().tv_sec;
+  const time_t seconds = read_calendar().tv_sec;
   if (copy != nullptr) *copy = seconds;
   return seconds;
 }
+HOOK(int, timespec_get, (timespec * time, int base), (time, base)) {
+  const int result = real_timespec_get()(time, base);
+  if (result != 0) *time = read_calendar();
+  return result;
+}
+HOOK(int, ftime, (timeb * time), (time)) {
+  const timespec reading = read_calendar();
+  *time = {reading.tv_sec, static_cast<unsigned short>(reading.tv_nsec / kMillisecond), 0, 0};
+  return 0;
+}
+HOOK(clock_t, clock, (), ()) { return read_clock() / (kSecond / CLOCKS_PER_SEC); }
+HOOK(clock_t, times, (tms * used), (used)) {
+  const clock_t ticks = read_clock() / (kSecond / ::sysconf(_SC_CLK_TCK));
+  if (used != nullptr) *used = {ticks, 0, 0, 0};
+  return ticks;
+}
+
+// File times. These calls are no scheduling points.
+
+/// Calls `read`, which fills `status` and returns 0 or -1, until the times are virtual.
+template <class Read>
+static int read_virtual_times(struct stat& status, Read read) {
+  if (read() != 0) return -1;
+  if (awaits_stamp(status)) {
+    stamp_files();
+    if (read() != 0) return -1;
+  }
+  convert_times(status);
+  return 0;
+}
+
+static int with_virtual_times(int directory, const char* path, int flags, unsigned mask,
+                              struct statx* status) {
+  struct stat plain {};
+  const std::array times{std::pair(&status->stx_atime, &plain.st_atim),
+                         std::pair(&status->stx_mtime, &plain.st_mtim),
+                         std::pair(&status->stx_ctime, &plain.st_ctim)};
+  const int result = read_virtual_times(plain, [&] {
+    // Linux leaves out times that nobody asks for.
+    if (real_syscall()(SYS_statx, directory, path, flags, mask | STATX_BASIC_STATS, status) != 0) {
+      return -1;
+    }
+    plain.st_dev = makedev(status->stx_dev_major, status->stx_dev_minor);
+    plain.st_mode = status->stx_mode;
+    plain.st_nlink = status->stx_nlink;
+    for (const auto& [extended, time] : times) *time = {extended->tv_sec, extended->tv_nsec};
+    return 0;
+  });
+  if (result != 0) return result;
+  for (const auto& [extended, time] : times) {
+    extended->tv_sec = time->tv_sec;
+    extended->tv_nsec = static_cast<std::uint32_t>(time->tv_nsec);
+  }
+  // The time of birth cannot be set, and many file systems have none.
+  status->stx_mask &= ~STATX_BTIME;
+  status->stx_btime = status->stx_ctime;
+  return 0;
+}
+
+HOOK(int, statx, (int directory, const char* path, int flags, unsigned mask, struct statx* status),
+     (directory, path, flags, mask, status)) {
+  return with_virtual_times(directory, path, flags, mask, status);
+}
+
+#ifdef SYS_newfstatat  // a 64-bit system, where stat and stat64 are the same
+
+static int stat_at(int directory, const char* path, struct stat* status, int flags) {
+  using StatAt = int (*)(int, const char*, struct stat*, int);
+  static void* cache = nullptr;
+  void* const real = cached_function(cache, "fstatat");  // null before glibc 2.33
+  const auto read = [&] {
+    if (real != nullptr) return reinterpret_cast<StatAt>(real)(directory, path, status, flags);
+    return static_cast<int>(real_syscall()(SYS_newfstatat, directory, path, status, flags));
+  };
+  return is_controlled() ? read_virtual_times(*status, read) : read();
+}
+
+STAT_HOOKS(stat, xstat, stat_at(AT_FDCWD, path, status, 0), const char* path, struct stat* status)
+STAT_HOOKS(lstat, lxstat, stat_at(AT_FDCWD, path, status, AT_SYMLINK_NOFOLLOW), const char* path,
+           struct stat* status)
+STAT_HOOKS(fstat, fxstat, file < 0 ? as_errno(EBADF) : stat_at(file, "", status, AT_EMPTY_PATH),
+           int file, struct stat* status)
+STAT_HOOKS(fstatat, fxstatat, stat_at(directory, path, status, flags), int directory,
+           const char* path, struct stat* status, int flags)
+
+#endif
 
 // Files.
 

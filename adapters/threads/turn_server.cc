@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <cstdlib>
 #include <deque>
 #include <filesystem>
 #include <functional>
@@ -27,6 +28,8 @@
 #include "adapters/exec/exec_requests.h"
 #include "adapters/exec/exec_server.h"
 #include "adapters/folder/thread_library.h"
+#include "adapters/threads/file_times.h"
+#include "adapters/threads/outside_wakers.h"
 #include "adapters/threads/turns.h"
 #include "harness/json/json_text.h"
 #include "harness/plan/split_mix.h"
@@ -43,6 +46,8 @@ constexpr Instant kHangNanosecondsPerDeadlineMs = 1'500'000;
 // Before hello, threads run in a fixed order until the store is open, and then until they rest.
 constexpr Instant kOpeningTimeMax = 600 * turns::kSecond;
 constexpr int kSettlingRounds = 1000;
+// A call that waits longer than this may be polling for the work of another process.
+constexpr Instant kLongWait = turns::kSecond / 10;
 
 constexpr const char* kUncontrolledThread =
     "the process has a thread that was not started by pthread_create while or after the store was "
@@ -51,6 +56,12 @@ constexpr const char* kUncontrolledThread =
 /// Rounded up.
 Instant in_microseconds(Instant time) {
   return (time + kNanosecondsPerMicrosecond - 1) / kNanosecondsPerMicrosecond;
+}
+
+std::string folder_of_store() {
+  const char* const folder = std::getenv("CAUSALCHECK_FOLDER");
+  if (folder == nullptr) throw std::invalid_argument("CAUSALCHECK_FOLDER is not set");
+  return folder;
 }
 
 /// " of 3.log" for a file call, else nothing.
@@ -80,6 +91,7 @@ struct Caller {
     std::uint64_t request = 0;
     Instant hangs_at = turns::kNever;
     std::function<void()> work{};
+    Instant began = turns::now();
   };
 
   static void* work_for_ever(void* self) {
@@ -110,6 +122,7 @@ class TurnServer {
       step(line);
     } else if (const ExecRequest request = request_in(line); request.op == "hello") {
       turns::advance_to(line.value("clock_us", Instant{0}) * kNanosecondsPerMicrosecond);
+      turns::begin_file_times(folder_);
       greet(request);
     } else {
       // The store is not closed: its threads may stand anywhere, and its folder is thrown away.
@@ -137,6 +150,8 @@ class TurnServer {
     while (lost_.empty() && !opener.jobs.empty()) {
       if (run_each_once()) {
         turns::advance_to(turns::now() + kNanosecondsPerMicrosecond);
+      } else if (loses_control_in(idleness())) {
+        break;
       } else if (turns::next_timeout() <= opens_by) {
         turns::advance_to(turns::next_timeout());
       } else {
@@ -174,10 +189,37 @@ class TurnServer {
 
   void run(turns::Thread& thread) {
     const std::string why = turns::run(thread, is_debugged_);
-    if (why.empty()) return;
+    if (!why.empty()) lose_control(thread, why);
+  }
+
+  void lose_control(const turns::Thread& thread, const std::string& why) {
     lost_ = (thread.number == 0 ? "a call of the store "
                                 : "the store's thread " + name_of(thread) + ' ') +
             why;
+  }
+
+  /// For a store in which no thread is ready.
+  [[nodiscard]] turns::Idleness idleness() const {
+    Instant began = turns::kNever;
+    for (const auto& [key, caller] : callers_) {
+      if (!caller.jobs.empty()) began = std::min(began, caller.jobs.front().began);
+    }
+    if (began == turns::kNever) return turns::Idleness::kNoCall;
+    const Instant timeout = turns::next_timeout();
+    if (timeout == turns::kNever) return turns::Idleness::kStall;
+    return timeout - began > kLongWait ? turns::Idleness::kLongWait : turns::Idleness::kShortWait;
+  }
+
+  /// Whether something that takes no turns may end a wait.
+  bool loses_control_in(turns::Idleness idleness) {
+    for (const turns::Thread& thread : turns::threads()) {
+      if (!thread.is_blocked) continue;
+      const std::string waker = turns::outside_waker(thread, idleness, folder_);
+      if (waker.empty()) continue;
+      lose_control(thread, fmt::format("waits to {}, and {}", thread.next.text, waker));
+      return true;
+    }
+    return false;
   }
 
   void step(const nlohmann::json& line) {
@@ -325,6 +367,7 @@ class TurnServer {
     if (gates_.empty() && timeout == turns::kNever && hangs_at != turns::kNever) {
       return stall_report({});
     }
+    if (gates_.empty() && loses_control_in(idleness())) return loss_report();
     std::string line = fmt::format("{{\"gates\":[{}]", fmt::join(gates, ","));
     if (timeout != turns::kNever) line += fmt::format(",\"timer_us\":{}", in_microseconds(timeout));
     return line + "}\n";
@@ -336,6 +379,7 @@ class TurnServer {
       lost_ = kUncontrolledThread;
       return loss_report();
     }
+    if (loses_control_in(turns::Idleness::kStall)) return loss_report();
     std::string line = "{\"gates\":[]" + members;
     if (!std::exchange(has_stalled_, true)) {
       line += ",\"notes\":[";
@@ -349,6 +393,7 @@ class TurnServer {
   const ThreadLibrary::Close close_;
   const bool is_search_;
   std::ostream& out_;
+  const std::string folder_ = folder_of_store();
   std::ostringstream answers_{};
   TurnRuntime runtime_{};
   std::unique_ptr<Backend> backend_{};
@@ -372,8 +417,9 @@ bool can_take_turns() {
 Attempt<void> serve_in_turns(const ThreadLibrary::Open& open, const ThreadLibrary::Close& close,
                              bool is_search, std::istream& in, std::ostream& out) {
   turns::begin();
-  static auto* const server = new TurnServer(open, close, is_search, out);  // its threads never end
   try {
+    static auto* const server =
+        new TurnServer(open, close, is_search, out);  // its threads never end
     for (std::string line; std::getline(in, line) && server->take(line);) {
     }
   } catch (const std::exception& error) {

@@ -12,6 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "adapters/threads/file_times.h"
+
 namespace causalcheck::turns {
 namespace {
 
@@ -21,6 +23,13 @@ constexpr std::uint64_t kStrideMax = 64;
 constexpr std::int64_t kYieldsWithoutSleep = 16;
 constexpr Instant kSleepPerYield = 100;
 constexpr Instant kYieldSleepMax = kSecond / 1000;
+// A reading takes time, so that a loop that waits for the clock ends. After a time slice of
+// readings in one turn the thread is taken to spin, and sleeps after every few more.
+constexpr Instant kClockReading = 250;
+constexpr std::int64_t kReadingsPerSlice = kSecond / 200 / kClockReading;
+constexpr std::int64_t kReadingsPerSpinSleep = 32;
+// File times are as exact as a kernel's tick.
+constexpr Instant kFileTick = kSecond / 1000;
 
 // The controller looks at a thread that keeps the turn, and gives up after a second of real waiting
 // in the whole run, or one of computing in one turn. Waiting for a processor is neither.
@@ -70,6 +79,7 @@ void hand_back(Action next) {
   const int error = errno;
   Thread* const thread = std::exchange(self, nullptr);
   thread->next = next;
+  thread->clock_readings = 0;
   give_turn(state->controller_turn);
   take_turn(thread->turn);
   self = thread;
@@ -178,6 +188,11 @@ void await_exit(const Thread& thread) {
 
 }  // namespace
 
+timespec calendar_time(Instant time) {
+  const Instant since_1970 = kEpochSeconds * kSecond + time;
+  return {since_1970 / kSecond, since_1970 % kSecond};
+}
+
 void begin() {
   state = new State;
   if (::pthread_key_create(&state->exit_key, &leave) != 0) std::abort();
@@ -235,10 +250,8 @@ int create(pthread_t* handle, const pthread_attr_t* attributes, void* (*body)(vo
   thread.argument = argument;
   using Create = int (*)(pthread_t*, const pthread_attr_t*, void* (*)(void*), void*);
   const auto real_create = reinterpret_cast<Create>(real_function("pthread_create"));
-  // A sanitizer waits for the new thread in there.
-  Thread* const creator = std::exchange(self, nullptr);
+  const Uncontrolled uncontrolled;  // a sanitizer waits for the new thread in there
   const int error = real_create(&thread.handle, attributes, &enter, &thread);
-  self = creator;
   if (error == 0) {
     *handle = thread.handle;
   } else {
@@ -250,6 +263,7 @@ int create(pthread_t* handle, const pthread_attr_t* attributes, void* (*body)(vo
 Instant now() { return state->time; }
 
 void advance_to(Instant time) {
+  if (time / kFileTick > state->time / kFileTick) stamp_files();
   state->time = std::max(state->time, time);
   for (Thread& thread : state->all) {
     if (!thread.is_blocked || thread.until > state->time) continue;
@@ -271,6 +285,13 @@ int wake(const void* object, int limit) {
   return woken;
 }
 
+Uncontrolled::Uncontrolled() : thread_(std::exchange(self, nullptr)), error_(errno) {}
+
+Uncontrolled::~Uncontrolled() {
+  self = thread_;
+  errno = error_;
+}
+
 bool is_controlled() { return self != nullptr; }
 
 void point(Action next) {
@@ -290,9 +311,20 @@ void yield() {
   if (yields <= kYieldsWithoutSleep) {
     hand_back({"yield"});
   } else {
-    block({"yield"}, now() + std::min(yields * kSleepPerYield, kYieldSleepMax));
+    block({"yield", nullptr, Wait::kSleep},
+          now() + std::min(yields * kSleepPerYield, kYieldSleepMax));
   }
   self->yields = yields;
+}
+
+Instant read_clock() {
+  const std::int64_t readings = ++self->clock_readings;
+  if (readings >= kReadingsPerSlice && readings % kReadingsPerSpinSleep == 0) {
+    block({"read the clock", nullptr, Wait::kSleep}, now() + kYieldSleepMax);
+    self->clock_readings = readings;
+  }
+  advance_to(now() + kClockReading);
+  return now();
 }
 
 bool block(Action action, Instant until) {

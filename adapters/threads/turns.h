@@ -6,24 +6,39 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <ctime>
 #include <deque>
 #include <limits>
 #include <string>
 
 // Real threads, one at a time. One thread, the controller, gives the turn to a controlled thread,
 // which hands it back at its next scheduling point. Only the holder of the turn may call anything
-// here but `is_controlled` and `real_function`, so nothing is locked.
+// here but `is_controlled`, `Uncontrolled` and `real_function`, so nothing is locked.
 namespace causalcheck::turns {
 
 /// Virtual time in nanoseconds since `begin`.
 using Instant = std::int64_t;
 inline constexpr Instant kSecond = 1'000'000'000;
 inline constexpr Instant kNever = std::numeric_limits<Instant>::max();
+/// Every clock begins on 1 January 2030, so it does not matter which one a deadline is meant for.
+inline constexpr Instant kEpochSeconds = 1'893'456'000;
+
+/// `time` as the store's clocks show it.
+[[nodiscard]] timespec calendar_time(Instant time);
+
+/// What a blocked thread waits for.
+enum class Wait : std::uint8_t {
+  kOwn,  // something of this library, or the end of a thread
+  kLock,
+  kEvent,  // a semaphore, condition or futex
+  kSleep,
+};
 
 /// What a thread does next: "lock mutex", and that mutex.
 struct Action {
   const char* text = "start";
   const void* object = nullptr;
+  Wait wait = Wait::kOwn;
   int file = -1;  // of a file call, unless it has a path
   const char* path = nullptr;
 };
@@ -47,6 +62,7 @@ struct Thread {
   int destructor_rounds = 0;
   std::uint64_t points = 0;  // since it last blocked, like `yields`
   std::int64_t yields = 0;
+  std::int64_t clock_readings = 0;  // in this turn
 };
 
 /// Where a thread that could go on hands the turn back.
@@ -85,6 +101,19 @@ void advance_to(Instant time);
 /// Makes up to `limit` threads ready that are blocked on `object`, and returns how many.
 int wake(const void* object, int limit = std::numeric_limits<int>::max());
 
+/// While it exists, the calling thread gets the real functions of the C library. It keeps errno.
+class Uncontrolled {
+ public:
+  Uncontrolled();
+  ~Uncontrolled();
+  Uncontrolled(const Uncontrolled&) = delete;
+  Uncontrolled& operator=(const Uncontrolled&) = delete;
+
+ private:
+  Thread* const thread_;
+  const int error_;
+};
+
 // For controlled threads.
 
 [[nodiscard]] bool is_controlled();
@@ -94,6 +123,8 @@ void minor_point(Action next);
 /// A point that is never skipped. A thread that keeps yielding sleeps instead, for longer each
 /// time.
 void yield();
+/// Advances the time a little, and returns it. A thread that spins on the clock passes the turn.
+[[nodiscard]] Instant read_clock();
 /// Until `wake` of the action's object, or `until`. False if the time came first.
 bool block(Action action, Instant until = kNever);
 void await_end(pthread_t handle);

@@ -9,6 +9,7 @@
 #include "checker/explain.h"
 #include "checker/timeline.h"
 #include "harness/record/shaped_value.h"
+#include "harness/takes_turns.h"
 
 namespace causalcheck {
 namespace {
@@ -96,6 +97,15 @@ void add_methods(const Plan& plan, const History& history, const Violation& viol
   }
 }
 
+/// Whether a store whose threads took turns crashed, hung, or failed a call without a fault.
+bool may_be_caused_by_turns(const Plan& plan, const History& history) {
+  const auto mode = plan.environment.find(kThreadsVariable);
+  if (mode == plan.environment.end() || mode->second == kPlainThreads) return false;
+  const auto is_error = [](const Operation& one) { return one.outcome == Outcome::kInfo; };
+  return failure_in(history) != nullptr ||
+         (history.faults.empty() && std::ranges::any_of(history.operations, is_error));
+}
+
 }  // namespace
 
 std::vector<std::string> workload_notes(const Plan& plan, const History& history,
@@ -117,6 +127,13 @@ std::vector<std::string> workload_notes(const Plan& plan, const History& history
   const bool is_plain_store = (plan.converges || plan.topics_apart) &&
                               keeps_only_latest(history.declared) && history.faults.empty();
   add_methods(plan, history, cause, notes);
+  if (may_be_caused_by_turns(plan, history)) {
+    notes.push_back(fmt::format(
+        "threads took turns on a virtual clock. That alone can cause a deadlock, abort or timeout "
+        "in a store that limits a spin by counting, or reads the time from the processor or "
+        "another process. To test without turns, fuzz with --env {}={}",
+        kThreadsVariable, kPlainThreads));
+  }
   if (is_gone && is_plain_store) {
     notes.emplace_back(
         plan.converges

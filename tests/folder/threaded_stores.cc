@@ -1,16 +1,30 @@
 // Small stores that use threads in every way: threaded_stores NAME. Those named bug-* are
 // wrong, and the others correct.
+#include <fcntl.h>
+#include <linux/futex.h>
 #include <poll.h>
+#include <pthread.h>
 #include <semaphore.h>
 #include <sys/eventfd.h>
+#include <sys/mman.h>
 #include <sys/random.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/time.h>
+#include <sys/times.h>
+#include <sys/wait.h>
+#include <threads.h>
 #include <unistd.h>
 
 #include <atomic>
+#include <cerrno>
 #include <chrono>
 #include <condition_variable>
+#include <csignal>
 #include <cstdint>
+#include <cstdio>
 #include <cstdlib>
+#include <ctime>
 #include <deque>
 #include <filesystem>
 #include <fstream>
@@ -21,12 +35,14 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <new>
 #include <optional>
 #include <shared_mutex>
 #include <string>
 #include <string_view>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "adapters/folder/folder_store.h"
 
@@ -154,6 +170,168 @@ std::string store_folder() {
   return folder;
 }
 
+std::chrono::nanoseconds age_of(const std::string& path) {
+  const std::filesystem::file_time_type written = std::filesystem::last_write_time(path);
+  return std::filesystem::file_time_type::clock::now() - written;
+}
+
+/// The modification time of `path`, by each call that returns it.
+std::vector<timespec> times_of(const std::string& path) {
+  std::vector<timespec> times;
+  struct stat status {};
+  const auto note = [&](int result) {
+    require(result == 0);
+    times.push_back(status.st_mtim);
+  };
+  const int file = ::open(path.c_str(), O_RDONLY);
+  note(::fstat(file, &status));
+  ::close(file);
+  note(::stat(path.c_str(), &status));
+  note(::lstat(path.c_str(), &status));
+  note(::fstatat(AT_FDCWD, path.c_str(), &status, 0));
+  struct statx extended {};
+  require(::statx(AT_FDCWD, path.c_str(), 0, STATX_MTIME, &extended) == 0);
+  times.push_back({extended.stx_mtime.tv_sec, extended.stx_mtime.tv_nsec});
+  return times;
+}
+
+void require_age(const std::string& path, std::chrono::nanoseconds age) {
+  const std::vector<timespec> times = times_of(path);
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  for (const timespec& time : times) {
+    require(std::chrono::abs(now - time.tv_sec * 1s - time.tv_nsec * 1ns - age) < 20ms);
+  }
+  require(std::chrono::abs(age_of(path) - age) < 20ms);
+}
+
+void check_file_times() {
+  const std::string folder = store_folder() + "/times";
+  const std::string path = folder + "/file";
+  std::filesystem::remove_all(folder);
+  std::filesystem::create_directory(folder);
+  std::FILE* const stream = std::fopen(path.c_str(), "w");  // which makes no replaceable call
+  std::fclose(stream);
+  std::this_thread::sleep_for(100ms);
+  require_age(path, 100ms);
+  require_age(folder, 100ms);
+  std::ofstream(path) << "new";
+  require_age(path, 0ms);
+  std::filesystem::last_write_time(path, std::filesystem::file_time_type::clock::now() - 48h);
+  require_age(path, 48h);
+  require(::utimensat(AT_FDCWD, path.c_str(), nullptr, 0) == 0);
+  require_age(path, 0ms);
+  struct stat status {};
+  require(::stat(path.c_str(), &status) == 0);
+  require(std::time(nullptr) - status.st_ctime <= 1 && std::time(nullptr) - status.st_atime <= 1);
+
+  const std::string outside = store_folder() + "-outside";
+  std::ofstream(outside) << "new";
+  require(std::chrono::abs(age_of(outside)) < 10s);
+}
+
+void check_clocks() {
+  timespec standard{};
+  timespec raw{};
+  require(std::timespec_get(&standard, TIME_UTC) == TIME_UTC);
+  require(::syscall(SYS_clock_gettime, CLOCK_REALTIME, &raw) == 0);
+  require(std::abs(std::time(nullptr) - standard.tv_sec) <= 1);
+  require(std::abs(raw.tv_sec - standard.tv_sec) <= 1);
+  tms used{};
+  const clock_t ticks = ::times(&used);
+  const timespec pause{0, 200'000'000};
+  require(::thrd_sleep(&pause, nullptr) == 0);
+  require(::times(&used) - ticks >= ::sysconf(_SC_CLK_TCK) / 10);
+}
+
+template <class Read>
+void spinning_with_watchdog(Read seconds_now, const Work& work) {
+  for (const double began = seconds_now(); counter.exchange(1) == 1;) {
+    require(seconds_now() - began < 0.5);
+  }
+  std::this_thread::sleep_for(10us);
+  locked(work);
+  counter = 0;
+}
+
+double steady_seconds() {
+  return std::chrono::duration<double>(std::chrono::steady_clock::now().time_since_epoch()).count();
+}
+
+double processor_seconds() { return static_cast<double>(std::clock()) / CLOCKS_PER_SEC; }
+
+/// What a call waits on, in memory that child processes share.
+struct Shared {
+  sem_t semaphore{};
+  pthread_mutex_t mutex{};
+  pthread_cond_t condition{};
+  std::atomic<int> is_done{0};
+};
+
+Shared* shared = nullptr;
+
+void map_shared() {
+  shared = new (::mmap(nullptr, sizeof(Shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS,
+                       -1, 0)) Shared;
+  sem_init(&shared->semaphore, 1, 0);
+  pthread_mutexattr_t of_mutex{};
+  pthread_mutexattr_init(&of_mutex);
+  pthread_mutexattr_setpshared(&of_mutex, PTHREAD_PROCESS_SHARED);
+  pthread_mutex_init(&shared->mutex, &of_mutex);
+  pthread_condattr_t of_condition{};
+  pthread_condattr_init(&of_condition);
+  pthread_condattr_setpshared(&of_condition, PTHREAD_PROCESS_SHARED);
+  pthread_cond_init(&shared->condition, &of_condition);
+}
+
+/// Forks a process that ends every kind of wait on `shared`, and calls `wait` until it has.
+void await_child(const Work& wait) {
+  shared->is_done = 0;
+  const pid_t child = ::fork();
+  if (child == 0) {
+    ::usleep(2000);
+    pthread_mutex_lock(&shared->mutex);
+    shared->is_done = 1;
+    pthread_mutex_unlock(&shared->mutex);
+    pthread_cond_signal(&shared->condition);
+    sem_post(&shared->semaphore);
+    ::syscall(SYS_futex, &shared->is_done, FUTEX_WAKE, 1, nullptr, nullptr, 0);
+    ::_exit(0);
+  }
+  do {
+    wait();
+  } while (shared->is_done == 0);
+  ::waitpid(child, nullptr, 0);
+}
+
+void take_semaphore(sem_t* semaphore) {
+  timespec until{};
+  ::clock_gettime(CLOCK_REALTIME, &until);
+  until.tv_sec += 5;
+  while (sem_timedwait(semaphore, &until) != 0) require(errno == EINTR);
+}
+
+void wait_on_shared_condition() {
+  pthread_mutex_lock(&shared->mutex);
+  if (shared->is_done == 0) pthread_cond_wait(&shared->condition, &shared->mutex);
+  pthread_mutex_unlock(&shared->mutex);
+}
+
+void wait_on_shared_futex() {
+  ::syscall(SYS_futex, &shared->is_done, FUTEX_WAIT, 0, nullptr, nullptr, 0);
+}
+
+void poll_slowly() { std::this_thread::sleep_for(150ms); }
+
+sem_t signalled;
+
+void await_timer_signal() {
+  sem_init(&signalled, 0, 0);
+  std::signal(SIGALRM, [](int) { sem_post(&signalled); });
+  const itimerval soon{{}, {0, 20'000}};
+  ::setitimer(ITIMER_REAL, &soon, nullptr);
+  take_semaphore(&signalled);
+}
+
 std::string clock_file() { return store_folder() + "/clock"; }
 
 /// Crashes if the clock is behind what any process has read from it.
@@ -162,6 +340,8 @@ void note_clock() {
   std::int64_t before = 0;
   std::ifstream(clock_file()) >> before;
   require(now >= before);
+  // The file's own time outlasts a restart, too.
+  require(before == 0 || age_of(clock_file()) < std::chrono::nanoseconds(now - before) + 1ms);
   replace_file(clock_file(), std::to_string(now));
 }
 
@@ -227,6 +407,29 @@ struct Manner {
   Work closing{};
 };
 
+/// Calls `before` under the lock of each write.
+Manner writing_after(const Work& before, Work opening = {}) {
+  const auto write = [before](const Work& work) {
+    locked([&] {
+      before();
+      work();
+    });
+  };
+  return {write, &locked, {}, std::move(opening)};
+}
+
+Manner with_child(const Work& wait) {
+  return writing_after([wait] { await_child(wait); }, &map_shared);
+}
+
+/// Finds nothing once its folder has been unchanged for `limit`.
+Manner forgetting_after(std::chrono::nanoseconds limit) {
+  return {&locked, [limit](const Work& work) {
+            std::this_thread::sleep_for(100ms);
+            if (age_of(store_folder()) < limit) locked(work);
+          }};
+}
+
 Manner manner_of(const std::string& name) {
   const auto forwards = [](const Work& work) { in_order(first_mutex, second_mutex, work); };
   const auto backwards = [](const Work& work) { in_order(second_mutex, first_mutex, work); };
@@ -255,6 +458,19 @@ Manner manner_of(const std::string& name) {
       {"flush-at-close", {&locked, &locked, {}, &drop_data_unless_closed, &flush_slowly}},
       {"poll-at-close", {&locked, &locked, {}, {}, [] { with_poll([] {}); }}},
       {"older-thread", {&as_task, &locked}},
+      {"file-times", writing_after(&check_file_times)},
+      {"retention", forgetting_after(24h)},
+      {"clocks", writing_after(&check_clocks)},
+      {"watchdog", {[](const Work& work) { spinning_with_watchdog(&steady_seconds, work); }}},
+      {"processor-watchdog",
+       {[](const Work& work) { spinning_with_watchdog(&processor_seconds, work); }}},
+      {"child-semaphore", with_child([] { take_semaphore(&shared->semaphore); })},
+      {"child-condition", with_child(&wait_on_shared_condition)},
+      {"child-futex", with_child(&wait_on_shared_futex)},
+      {"child-polled", with_child(&poll_slowly)},
+      {"timer-signal", writing_after(&await_timer_signal)},
+      {"bug-retention", forgetting_after(50ms)},
+      {"bug-no-child", writing_after([] { sem_wait(&shared->semaphore); }, &map_shared)},
       {"bug-lock-order", {forwards, backwards}},
       {"bug-lock-order-ticking", {forwards, backwards, &tick}},
       {"bug-lost-wake-up", {&with_lost_wake_up, &locked}},

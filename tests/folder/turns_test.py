@@ -7,6 +7,7 @@ from typing import Any
 from tests.folder.folder_tests import IS_LONG, FolderTest, built
 
 SHARES = r"(\d+) runs? had one thread at a time, which cannot interleave atomics; (\d+) had plain threads"
+TURNS_NOTE = "threads took turns on a virtual clock"
 
 
 class Turns(FolderTest):
@@ -41,19 +42,23 @@ class Turns(FolderTest):
         result = self.campaign(self.store("bug-atomics"), 1, 12)
         self.assertEqual(self.shares(result)[0], 9)
         self.assertIn("the store crashed", self.sentence(result))
+        self.assertNotIn(TURNS_NOTE, str(result["violations"]))
 
     def test_a_deadlock_is_a_finding(self) -> None:
         for name, wait in (("bug-lock-order", "waits to lock mutex"), ("bug-lock-order-ticking", "waits to lock mutex"),
-                           ("bug-lost-wake-up", "waits to wake on condition")):
+                           ("bug-lost-wake-up", "waits to wake on condition"),
+                           ("bug-no-child", "waits to take semaphore")):
             with self.subTest(name):
                 result = self.campaign(self.store(name), 1, 100)
                 self.assertIn("deadlock", self.sentence(result))
+                self.assertIn(TURNS_NOTE, (self.artifact(result) / "report.txt").read_text())
                 self.assertIn(wait, (self.artifact(result) / "steps.txt").read_text())
                 self.expect_exact_replay(result)
 
     def test_a_crash_is_a_finding(self) -> None:
         result = self.campaign(self.store("bug-crash"), 1, 100)
         self.assertIn("the store crashed", self.sentence(result))
+        self.assertIn(TURNS_NOTE, str(result["violations"][0]["notes"]))
         self.expect_exact_replay(result)
 
     def test_an_uncontrolled_wait_is_named_and_plain_threads_go_on(self) -> None:
@@ -64,6 +69,27 @@ class Turns(FolderTest):
                 self.assertIn(why, result["limit"])
                 self.assertRegex(self.read("said"), f"the campaign uses plain threads: .*{why}")
                 self.assertEqual(sum(self.shares(result)), 5)
+
+    def test_clocks_and_file_times_agree_and_repeat(self) -> None:
+        for name in ("file-times", "retention", "clocks", "watchdog", "processor-watchdog"):
+            with self.subTest(name):
+                self.campaign(self.store(name), 0, 20 if IS_LONG else 2, "--env CAUSALCHECK_THREADS=turns")
+                self.assertNotIn("differ", self.read("said"))
+
+    def test_files_age_on_the_virtual_clock(self) -> None:
+        result = self.campaign(self.store("bug-retention"), 1, 3, "--env CAUSALCHECK_THREADS=turns")
+        self.assertNotIn(TURNS_NOTE, str(result["violations"]))
+        self.expect_exact_replay(result)
+
+    def test_a_wait_that_is_ended_from_outside_goes_to_plain_threads(self) -> None:
+        for name, why in (("child-semaphore", "take semaphore, and another process"),
+                          ("child-condition", "wake on condition, and another process"),
+                          ("child-futex", "wake on futex, and another process"),
+                          ("child-polled", "polling for a child process"),
+                          ("timer-signal", "take semaphore, and a signal handler")):
+            with self.subTest(name):
+                result = self.fuzz(f"'exec:{self.store(name)}'", "--vary none", 0, runs=2, events=12)
+                self.assertRegex(result["limit"], f"turns were given up: .*{why}")
 
     def test_a_store_with_random_numbers_holds_with_a_warning(self) -> None:
         self.assertIn("not every run in turns repeated", self.campaign(self.store("random"), 0, 3)["limit"])
