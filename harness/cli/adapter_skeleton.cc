@@ -56,20 +56,25 @@ std::string put_into_path(const OwnPlace& place) {
   return place.path.empty() ? "" : "export PATH=" + shell_word(place.path) + ":\"$PATH\"\n";
 }
 
+/// The commands that follow the build of a compiled adapter.
+std::string check_binary(const std::string& path) {
+  return "causalcheck doctor exec:" + path + "\ncausalcheck fuzz exec:" + path + " --time 10s\n";
+}
+
 Skeleton cpp_skeleton(const Names& names, StoreKind kind, const OwnPlace& place) {
   const bool keys = kind == StoreKind::kKeys;
   Skeleton skeleton;
-  std::string cmake = filled(kCppCmake, names);
-  boost::replace_all(cmake, "@component@", keys ? " folder" : "");
-  boost::replace_all(cmake, "@library@", keys ? " causalcheck::folder" : "");
-  boost::replace_all(cmake, "@threads@", keys ? filled(kCppKeysThreads, names) : "");
-  skeleton.files = {{"CMakeLists.txt", cmake},
+  skeleton.files = {{"CMakeLists.txt", filled(keys ? kCppKeysCmake : kCppLogCmake, names)},
                     {names.snake + ".cc", filled(keys ? kCppKeysSource : kCppLogSource, names)},
                     {names.snake + ".h", filled(keys ? kCppKeysHeader : kCppLogHeader, names)},
-                    {names.snake + "_test.cc", filled(keys ? kCppKeysTest : kCppTest, names)}};
-  skeleton.next_steps = configure(place) +
-                        "cmake --build build\n"
-                        "ctest --test-dir build --output-on-failure\n";
+                    {names.snake + "_test.cc", filled(keys ? kCppKeysTest : kCppLogTest, names)}};
+  skeleton.next_steps = configure(place) + "cmake --build build\n";
+  if (keys) {
+    // Not main.cc: that is the store's own file if the adapter is called main.
+    skeleton.files.push_back({names.snake + "_main.cc", filled(kCppKeysMain, names)});
+    skeleton.next_steps += put_into_path(place) + check_binary("build/" + names.snake + "_adapter");
+  }
+  skeleton.next_steps += "ctest --test-dir build --output-on-failure\n";
   return skeleton;
 }
 
@@ -128,11 +133,6 @@ Skeleton simulated_node_skeleton(const Names& names, const OwnPlace& place) {
   skeleton.files.push_back({"simulation-s3.js", std::string(kNodeS3)});
   skeleton.next_steps.insert(0, "npm install\n");
   return skeleton;
-}
-
-/// The commands that follow the build of a compiled adapter.
-std::string check_binary(const std::string& path) {
-  return "causalcheck doctor exec:" + path + "\ncausalcheck fuzz exec:" + path + " --time 10s\n";
 }
 
 Skeleton go_skeleton(const Names& names, const OwnPlace& place) {

@@ -5,12 +5,40 @@
 // What `causalcheck new-adapter --kind keys` writes in C++: @name@ and @Name@ are filled in.
 namespace causalcheck::cli {
 
-inline constexpr std::string_view kCppKeysThreads =
-    R"(# Lets most runs have one thread at a time, so that races replay exactly. It replaces the pthread
-# functions in this program: remove these lines to keep plain threads.
+inline constexpr std::string_view kCppKeysCmake = R"(cmake_minimum_required(VERSION 3.25)
+project(@name@ LANGUAGES CXX)
+
+# -DCMAKE_PREFIX_PATH=... says where CausalCheck was installed.
+find_package(CausalCheck REQUIRED COMPONENTS harness gtest folder)
+
+# The store, for both programs below. Add your own sources and libraries here.
+add_library(@name@_store STATIC @name@.cc @name@.h)
+target_link_libraries(@name@_store PUBLIC causalcheck::folder)
+# This library lets most runs have one thread at a time, so that races replay exactly. It replaces
+# the pthread functions in both programs: remove these lines to keep plain threads.
 if(TARGET causalcheck::threads)
-  target_link_libraries(@name@_test PRIVATE causalcheck::threads)
+  target_link_libraries(@name@_store PUBLIC causalcheck::threads)
 endif()
+
+# The program for `causalcheck fuzz exec:build/@name@_adapter`.
+add_executable(@name@_adapter @name@_main.cc)
+target_link_libraries(@name@_adapter PRIVATE @name@_store)
+
+enable_testing()
+include(GoogleTest)
+add_executable(@name@_test @name@_test.cc)
+target_link_libraries(@name@_test PRIVATE @name@_store causalcheck::gtest GTest::gtest_main)
+gtest_discover_tests(@name@_test)
+)";
+
+inline constexpr std::string_view kCppKeysMain =
+    R"(// The adapter program. CausalCheck starts it, kills it and starts it again:
+//
+//   causalcheck fuzz exec:build/@name@_adapter --faults power-loss
+#include "adapters/folder/folder_store.h"
+#include "@name@.h"
+
+int main() { causalcheck::serve_folder_store(&make_@name@); }
 )";
 
 inline constexpr std::string_view kCppKeysHeader = R"(#pragma once
@@ -22,8 +50,14 @@ inline constexpr std::string_view kCppKeysHeader = R"(#pragma once
 
 #include "harness/key_value_store.h"
 
-/// The store under test, as the harness sees it: put, get and remove, from many threads at once. Stores
-/// with revisions, compare-and-set or reads of several keys can say more: see the header above.
+/// The store under test, as the harness sees it: put, get and remove, from many threads at once.
+/// Override `revisions` if it numbers its versions. To have more of it tested, also derive from:
+///
+///   causalcheck::ComparesAndSets  compare-and-set         harness/key_value_store.h
+///   causalcheck::GetsMany         reads of several keys   harness/key_value_store.h
+///   causalcheck::ListsKeys        a listing or iterator   harness/key_value_methods.h
+///   causalcheck::Maintains        compaction              harness/store_upkeep.h
+///   causalcheck::TransactsKeys    transactions            harness/key_value_transactions.h
 class @Name@ final : public causalcheck::KeyValueStore {
  public:
   explicit @Name@(std::string folder) : folder_(std::move(folder)) {}

@@ -2,20 +2,20 @@
 
 #include <string_view>
 
-// What `causalcheck new-adapter` writes in C++: @name@ and @Name@ are filled in.
+// What `causalcheck new-adapter --kind log` writes in C++: @name@ and @Name@ are filled in.
 namespace causalcheck::cli {
 
-inline constexpr std::string_view kCppCmake = R"(cmake_minimum_required(VERSION 3.25)
+inline constexpr std::string_view kCppLogCmake = R"(cmake_minimum_required(VERSION 3.25)
 project(@name@ LANGUAGES CXX)
 
 # -DCMAKE_PREFIX_PATH=... says where CausalCheck was installed.
-find_package(CausalCheck REQUIRED COMPONENTS harness gtest@component@)
+find_package(CausalCheck REQUIRED COMPONENTS harness gtest)
 
 enable_testing()
 include(GoogleTest)
 add_executable(@name@_test @name@.cc @name@.h @name@_test.cc)
-target_link_libraries(@name@_test PRIVATE causalcheck::gtest@library@ GTest::gtest_main)
-@threads@gtest_discover_tests(@name@_test)
+target_link_libraries(@name@_test PRIVATE causalcheck::gtest GTest::gtest_main)
+gtest_discover_tests(@name@_test)
 )";
 
 inline constexpr std::string_view kCppLogHeader = R"(#pragma once
@@ -101,7 +101,7 @@ std::unique_ptr<causalcheck::ObjectStore> make_@name@() {
 }
 )";
 
-inline constexpr std::string_view kCppTest = R"(#include "harness/testing/gtest.h"
+inline constexpr std::string_view kCppLogTest = R"(#include "harness/testing/gtest.h"
 #include "@name@.h"
 
 // Check by check, what every adapter has to do. Make this one pass first.

@@ -4,20 +4,26 @@ if(CAUSALCHECK_SANITIZE)
   return()
 endif()
 
-# The tests that `new-adapter --kind keys` writes, unchanged, on the example engine.
+# The tests and the main that `new-adapter --kind keys` writes, unchanged, on the example engine.
 add_custom_command(
-  OUTPUT skeleton.stamp BYPRODUCTS bitcask_test.cc
+  OUTPUT skeleton.stamp BYPRODUCTS bitcask_main.cc bitcask_test.cc
   COMMAND ${CMAKE_COMMAND} -E rm -rf skeleton
   COMMAND causalcheck new-adapter bitcask --kind keys --dir skeleton > skeleton.stamp
-  COMMAND ${CMAKE_COMMAND} -E copy_if_different skeleton/bitcask_test.cc bitcask_test.cc
+  COMMAND ${CMAKE_COMMAND} -E copy_if_different skeleton/bitcask_main.cc skeleton/bitcask_test.cc .
   DEPENDS causalcheck)
 add_executable(skeleton_on_engine skeleton.stamp ${CMAKE_CURRENT_BINARY_DIR}/bitcask_test.cc)
 target_include_directories(skeleton_on_engine PRIVATE ${PROJECT_SOURCE_DIR}/examples/engine)
 target_link_libraries(skeleton_on_engine PRIVATE causalcheck::example_engine causalcheck::gtest GTest::gtest_main)
 _causalcheck_test_options(skeleton_on_engine)
+add_executable(skeleton_main_on_engine ${CMAKE_CURRENT_BINARY_DIR}/bitcask_main.cc)
+add_dependencies(skeleton_main_on_engine skeleton_on_engine)  # which has the file written
+target_include_directories(skeleton_main_on_engine PRIVATE ${PROJECT_SOURCE_DIR}/examples/engine)
+target_link_libraries(skeleton_main_on_engine PRIVATE causalcheck::example_engine)
+_causalcheck_test_options(skeleton_main_on_engine)
 
 set(tests engine_test folder_test power_loss_test)
-set(programs "EXAMPLE_ENGINE=$<TARGET_FILE:example_engine>" "SKELETON_ON_ENGINE=$<TARGET_FILE:skeleton_on_engine>")
+set(programs "EXAMPLE_ENGINE=$<TARGET_FILE:example_engine>" "SKELETON_ON_ENGINE=$<TARGET_FILE:skeleton_on_engine>"
+             "SKELETON_MAIN_ON_ENGINE=$<TARGET_FILE:skeleton_main_on_engine>")
 if(TARGET causalcheck::threads)
   causalcheck_add_program(NAME threaded_stores SOURCES threaded_stores.cc DEPS causalcheck::threads)
   list(APPEND tests turns_test)

@@ -1,4 +1,4 @@
-"""The tests that new-adapter writes, on the example engine and its six bugs.
+"""The tests and the main that new-adapter writes, on the example engine and its six bugs.
 
 With CAUSALCHECK_LONG=1 (scripts/nightly durability) it looks for all six bugs, replays each failure ten times, and
 takes the correct engine through 1,000 cuts.
@@ -39,6 +39,11 @@ class Engine(FolderTest):
     def test_the_correct_engine_passes_the_generated_tests(self) -> None:
         said = self.gtest("*", 0) if IS_LONG else self.gtest("*", 0, CAUSALCHECK_RUNS="8")
         self.assertIn("[  PASSED  ] 5 tests.", said)
+
+    def test_the_generated_main_is_a_program_for_fuzz(self) -> None:
+        program = built("SKELETON_MAIN_ON_ENGINE")
+        self.assertGreater(self.cuts(self.fuzz(f"exec:{program}", "--faults power-loss", 0, runs=15, events=100)), 0)
+        self.fuzz(f"'exec:ENGINE_BUG=no-sync {program}'", "--faults power-loss", 1, events=100)
 
     def test_a_sharded_test_program_starts_its_store(self) -> None:
         said = self.gtest("Surv*", 0, CAUSALCHECK_RUNS="3", GTEST_TOTAL_SHARDS="3", GTEST_SHARD_INDEX="1")

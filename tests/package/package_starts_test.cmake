@@ -9,14 +9,18 @@ if(NOT installed STREQUAL "bin/light")
   message(FATAL_ERROR "a project that fetches CausalCheck installed ${installed}")
 endif()
 
-# What new-adapter prints in the end is typed as it is.
+# What new-adapter prints in the end is typed as it is, but with fewer runs.
 must(${program} new-adapter my-store --kind keys --dir ${WORK}/my-store)
 string(REGEX REPLACE "^.*\nNow:\n" "set -e\n" typed "${output}")
+string(REPLACE "--time 10s" "--seed 1 --runs 20" typed "${typed}")
 file(WRITE ${WORK}/typed.sh "${typed}")
 must(${CMAKE_COMMAND} -E env CMAKE_GENERATOR=${GENERATOR} CXX=${COMPILER} "CXXFLAGS=${FLAGS}" CAUSALCHECK_RUNS=20
      sh ${WORK}/typed.sh)
 if(NOT output MATCHES "100% tests passed(, 0 tests failed)? out of 5")
   message(FATAL_ERROR "the skeleton did not run its five tests:\n${output}")
+endif()
+if(NOT output MATCHES "exec:build/my_store_adapter: holds")
+  message(FATAL_ERROR "the skeleton's program was not fuzzed:\n${output}")
 endif()
 
 # The pages on adapters and on the library, followed as a user would.

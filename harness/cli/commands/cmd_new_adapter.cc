@@ -36,7 +36,7 @@ Attempt<StoreKind> kind_of(std::string word) {
     std::fputs(
         "What kind of store is it?\n"
         "  keys  put, get and delete: a write replaces what was there\n"
-        "  log   every message stays, as in a queue, a feed or a list\n"
+        "  log   every message stays, as in a feed or an append-only list\n"
         "  sync  a sync engine or CRDT: replicas edit offline and sync later\n"
         "  simulated  keys in Node.js or Python code, under deterministic simulation\n"
         "keys, log, sync or simulated [keys]: ",
@@ -113,7 +113,8 @@ void add_new_adapter(CLI::App& program, Action& action) {
   command->footer(
       "  causalcheck new-adapter my-store\n"
       "  causalcheck new-adapter my-store --kind keys --language python\n\n"
-      "cpp gives a CMake project with a GoogleTest suite, which uses the installed package. "
+      "cpp gives a CMake project with a GoogleTest suite, which uses the installed package; "
+      "with --kind keys it also builds a program for `causalcheck fuzz`. "
       "The other languages give a program to fill in, its test, and the code that implements "
       "the protocol. The command prints the files it wrote and what to run next.");
   command->callback([&action, a] { action = [a] { return run_new_adapter(*a); }; });
