@@ -12,8 +12,8 @@ else()
 endif()
 # The program itself is what the sanitizers see elsewhere.
 if(NOT CAUSALCHECK_SANITIZE)
-  foreach(page IN ITEMS docs/adapters docs/embedded docs/json docs/unknown docs/manual/first-fuzz
-                        docs/manual/every-interleaving
+  foreach(page IN ITEMS docs/adapters docs/embedded docs/install docs/json docs/unknown
+                        docs/manual/first-fuzz docs/manual/every-interleaving
                         docs/manual/fuzz-in-ci docs/manual/key-value-stores docs/manual/read-a-failure
                         docs/manual/long-campaigns docs/manual/many-machines
                         docs/manual/replay-and-shrink docs/manual/what-is-checked ${any_language})
@@ -22,6 +22,12 @@ if(NOT CAUSALCHECK_SANITIZE)
     set_tests_properties(manual_${name} PROPERTIES TIMEOUT 900
       ENVIRONMENT_MODIFICATION "PATH=path_list_prepend:$<TARGET_FILE_DIR:causalcheck>")
   endforeach()
+  # That page installs a package from npm, so it needs a network: it is skipped unless CAUSALCHECK_CI is set.
+  add_test(NAME manual_docs_simulation
+    COMMAND sh -c "[ -n \"$CAUSALCHECK_CI\" ] || exit 77; exec \"$0\" \"$1\""
+            $<TARGET_FILE:manual_test> ${PROJECT_SOURCE_DIR}/docs/simulation.md)
+  set_tests_properties(manual_docs_simulation PROPERTIES TIMEOUT 900 SKIP_RETURN_CODE 77
+    ENVIRONMENT_MODIFICATION "PATH=path_list_prepend:$<TARGET_FILE_DIR:causalcheck>")
   if(PYTHON_PROGRAM)
     # What the page of all commands says is what this program says. `scripts/reference` writes it anew.
     add_test(NAME manual_reference

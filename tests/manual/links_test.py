@@ -1,4 +1,4 @@
-"""Links of the manual, and pages that the sources name, lead somewhere."""
+"""Links of the manual, and pages that the sources name, lead somewhere; and tests run the pages with commands."""
 
 import pathlib
 import re
@@ -48,6 +48,12 @@ def broken_links(page: pathlib.Path) -> list[str]:
     return broken
 
 
+def stale_figures(page: pathlib.Path) -> list[str]:
+    """The figures such as "18 of 20" in the text of a link, which the page that it leads to does not have in bold."""
+    quoted = re.findall(r"\[(\d+ of \d+)[^\]]*\]\((?!https?:)([^)#\s]*)", prose(page))
+    return [figure for figure, path in quoted if f"**{figure}**" not in (page.parent / path if path else page).read_text()]
+
+
 class Links(unittest.TestCase):
     def test_a_missing_page_or_heading_is_found(self) -> None:
         with tempfile.TemporaryDirectory() as folder:
@@ -59,6 +65,24 @@ class Links(unittest.TestCase):
         pages = [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")]
         self.assertGreater(len(pages), 20)
         self.assertEqual([f"{page.relative_to(ROOT)}: {link}" for page in pages for link in broken_links(page)], [])
+
+    def test_a_stale_figure_is_found(self) -> None:
+        with tempfile.TemporaryDirectory() as folder:
+            page = pathlib.Path(folder, "a.md")
+            page.write_text("# A\n**2 of 3** [2 of 3](#a) [2 of 3 bugs](a.md#a) [1 of 3 bugs](a.md#a)\n")
+            self.assertEqual(stale_figures(page), ["1 of 3"])
+
+    def test_quoted_figures_are_those_of_their_pages(self) -> None:
+        for page in [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")]:
+            self.assertEqual(stale_figures(page), [], page)
+
+    def test_each_page_with_a_prompt_is_named_by_a_test(self) -> None:
+        scripts = [*ROOT.glob("tests/*/CMakeLists.txt"), *ROOT.glob("tests/*/*.cmake")]
+        named = {name for script in scripts for name in re.findall(r"docs/[a-z0-9/-]+", script.read_text())}
+        pages = {str(page.relative_to(ROOT).with_suffix("")) for page in ROOT.glob("docs/**/*.md")
+                 if "```console" in page.read_text()}
+        self.assertGreater(len(pages), 15)
+        self.assertEqual(pages - named, set())
 
     def test_the_contents_list_every_page(self) -> None:
         contents = ROOT / "docs/README.md"
