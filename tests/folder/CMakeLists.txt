@@ -4,7 +4,7 @@ if(CAUSALCHECK_SANITIZE)
   return()
 endif()
 
-# The tests and the main that `new-adapter --kind keys` writes, unchanged, on the example engine.
+# The tests that `new-adapter --kind keys` writes, unchanged, on the example engine.
 add_custom_command(
   OUTPUT skeleton.stamp BYPRODUCTS bitcask_main.cc bitcask_test.cc
   COMMAND ${CMAKE_COMMAND} -E rm -rf skeleton
@@ -15,6 +15,7 @@ add_executable(skeleton_on_engine skeleton.stamp ${CMAKE_CURRENT_BINARY_DIR}/bit
 target_include_directories(skeleton_on_engine PRIVATE ${PROJECT_SOURCE_DIR}/examples/engine)
 target_link_libraries(skeleton_on_engine PRIVATE causalcheck::example_engine causalcheck::gtest GTest::gtest_main)
 _causalcheck_test_options(skeleton_on_engine)
+# The main that it writes, on the same engine.
 add_executable(skeleton_main_on_engine ${CMAKE_CURRENT_BINARY_DIR}/bitcask_main.cc)
 add_dependencies(skeleton_main_on_engine skeleton_on_engine)  # which has the file written
 target_include_directories(skeleton_main_on_engine PRIVATE ${PROJECT_SOURCE_DIR}/examples/engine)
