@@ -23,6 +23,13 @@ struct EarlyRead {
   keys::Value value = keys::kNoValue;
 };
 
+/// A write of one key. Sorted, the first write of each value comes before its others.
+struct TimedWrite {
+  keys::Value value = keys::kNoValue;
+  std::pair<Position, OperationIndex> began{};  // its call, and its place in its transaction
+  auto operator<=>(const TimedWrite&) const = default;
+};
+
 /// By key, the reads that no write explains and then the other first reads; one for each value.
 /// Without times the order of the file stands in for them.
 std::vector<std::vector<EarlyRead>> early_reads(const keys::KeyedHistory& history) {
@@ -42,30 +49,29 @@ std::vector<std::vector<EarlyRead>> early_reads(const keys::KeyedHistory& histor
       }
     }
   };
-  // The first write of each value, by its call and its place in its transaction.
-  std::map<std::pair<keys::KeyIndex, keys::Value>, std::pair<Position, OperationIndex>> first_write;
+  // Sorted arrays by key: one tree of all writes takes longer than checking the history.
+  std::vector<std::vector<TimedWrite>> writes(history.key_count());
   std::vector<Position> first_end(history.key_count(), kNever);
   std::vector<char> is_list(history.key_count(), 0);
   each_operation([&](auto t, OperationIndex at, const keys::KeyedOperation& operation) {
     if (history.is_append(at) || !history.list_of(at).empty()) is_list[operation.key] = 1;
     if (operation.is_read()) return;
-    const std::pair write{called[t], at};
-    auto& first = first_write.try_emplace({operation.key, operation.value}, write).first->second;
-    first = std::min(first, write);
+    writes[operation.key].push_back({operation.value, {called[t], at}});
     if (history.outcomes[t] != Outcome::kOk) return;
     first_end[operation.key] = std::min(first_end[operation.key], ended[t]);
   });
+  for (std::vector<TimedWrite>& of_key : writes) std::sort(of_key.begin(), of_key.end());
   std::vector<std::vector<EarlyRead>> reads(history.key_count());
   each_operation([&](auto t, OperationIndex at, const keys::KeyedOperation& operation) {
     const keys::Value expected =
         history.expected.empty() ? keys::kUnconditional : history.expected[at];
     const keys::Value value = operation.action == keys::Action::kRead ? operation.value : expected;
     if (value == keys::kUnconditional || history.outcomes[t] != Outcome::kOk) return;
-    const auto write = first_write.find({operation.key, value});
-    EarlyRead read{
-        false, ended[t], at, write != first_write.end(), called[t] <= first_end[operation.key],
-        value};
-    read.is_explained = read.is_written && write->second < std::pair{ended[t], at};
+    const std::vector<TimedWrite>& of_key = writes[operation.key];
+    const auto write = std::ranges::lower_bound(of_key, value, {}, &TimedWrite::value);
+    const bool is_written = write != of_key.end() && write->value == value;
+    EarlyRead read{false, ended[t], at, is_written, called[t] <= first_end[operation.key], value};
+    read.is_explained = read.is_written && write->began < std::pair{ended[t], at};
     if (is_list[operation.key] == 0 && (read.is_first || !read.is_explained)) {
       reads[operation.key].push_back(read);
     }
