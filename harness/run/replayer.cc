@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "harness/faults/long_fault_driver.h"
+#include "harness/json/json_text.h"
 #include "harness/run/agreement.h"
 #include "harness/run/subscriptions.h"
+#include "harness/text/refusal.h"
 
 namespace causalcheck {
 namespace {
@@ -17,6 +19,26 @@ constexpr Time kTurnPollInterval = std::chrono::microseconds(50);
 constexpr Time kLateInterval = std::chrono::milliseconds(2);
 // A call that is slowed down at each step or message has about so many, at most.
 constexpr std::uint32_t kStepsOfACall = 16;
+
+// The clients' calls in `recorded`, with topics numbered as in `names`. A history that was read
+// from a file numbers them by first use, so only the names tell which topic a call had.
+Attempt<History> calls_by_topic_name(History recorded, const std::vector<std::string>& names) {
+  std::map<std::string_view, TopicId> ids;
+  for (TopicId id = 0; id < names.size(); ++id) ids.emplace(names[id], id);
+  std::erase_if(recorded.operations, [](const Operation& o) { return o.is_drain(); });
+  for (Operation& operation : recorded.operations) {
+    const std::string& name = recorded.topics[operation.topic];
+    const auto id = ids.find(name);
+    if (id == ids.end()) {
+      return Refusal::because("the recorded history uses " + shown(name) +
+                              ", which is not a key of its plan; restore the plan's \"topics\", or "
+                              "move the history away to run the plan alone");
+    }
+    operation.topic = id->second;
+  }
+  recorded.topics = names;
+  return recorded;
+}
 
 }  // namespace
 
@@ -31,12 +53,14 @@ Replayer::Replayer(Backend& backend, Scheduler& scheduler, Recorder& recorder, C
 
 std::optional<std::string> Replayer::run(const Plan& plan, const History& recorded,
                                          FaultInjector* faults, Steering* steering) {
+  const Attempt<History> calls = calls_by_topic_name(recorded, recorder_.history().topics);
+  if (!calls) return calls.error().text;
   plan_ = &plan;
   steering_ = steering;
   faults_ = faults;
   events_ = plan.events;
   calls_.begin(faults);
-  prepare(plan, recorded);
+  prepare(plan, *calls);
   run_to_end([this] { scheduler_.run(); }, [this] { end_sessions(); });
   return failure_;
 }
@@ -98,7 +122,6 @@ void Replayer::read_acts(const History& recorded) {
   std::vector<std::optional<std::size_t>> last_read(recorded.clients.size());  // places in acts
   std::map<std::uint32_t, std::size_t> transactions;                           // the same
   for (const Operation& operation : recorded.operations) {
-    if (operation.is_drain()) continue;
     const bool is_write = operation.is_write();
     Act act;
     act.kind = is_write ? Act::Kind::kWrite : feed ? Act::Kind::kReceive : Act::Kind::kPoll;
