@@ -85,6 +85,7 @@ causalcheck_add_library(
     campaign/intermission.h
     campaign/run_again.h
     campaign/run_facts.cc campaign/run_facts.h
+    campaign/same_backend.cc campaign/same_backend.h
     campaign/saved_run.cc campaign/saved_run.h
     campaign/shrink.cc campaign/shrink.h
     campaign/shrink_shape.cc
@@ -96,7 +97,9 @@ causalcheck_add_library(
     campaign/again/afresh.cc campaign/again/afresh.h
     campaign/again/classes.h
     campaign/again/delays.cc campaign/again/delays.h
+    campaign/again/from_files.h
     campaign/again/look_again.cc campaign/again/look_again.h
+    campaign/again/recorded.cc campaign/again/recorded.h
     campaign/again/script.cc campaign/again/script.h
     campaign/again/series.cc campaign/again/series.h
     campaign/again/steady.cc campaign/again/steady.h
@@ -241,6 +244,7 @@ causalcheck_add_library(
     run/subscriptions.cc run/subscriptions.h
     run/call_monitor.cc run/call_monitor.h
     run/call_outcomes.cc run/call_outcomes.h
+    run/checked_in.h
     run/fresh_name.cc run/fresh_name.h
     run/late_listing.cc run/late_listing.h
     run/replayer.cc run/replayer.h

@@ -5,8 +5,9 @@
 
 #include "checker/explain.h"
 #include "harness/backend_powers.h"
-#include "harness/campaign/again/afresh.h"
+#include "harness/campaign/again/from_files.h"
 #include "harness/campaign/again/look_again.h"
+#include "harness/campaign/again/recorded.h"
 #include "harness/campaign/campaign_shrink.h"
 #include "harness/campaign/run_again.h"
 #include "harness/campaign/run_facts.h"
@@ -76,17 +77,15 @@ class BackendWorker final : public Worker {
   Attempt<std::uint32_t> select(const CorpusEntry& entry) override {
     if (!entry.sync_plan.empty()) return Refusal::because("it is the plan of a sync engine");
     runs_.reset();
-    RunnerOptions how = judged_as(options_, name_);
-    how.settings = settings_of(entry.judged_by);
-    how.grounding = entry.grounding;
-    session_.emplace(*backend_, how, *watches_);
-    plan_ = entry.plan;
-    recorded_ = entry.run ? &entry.run->history : nullptr;
+    recorded_ = recorded_in(entry);
+    session_.emplace(*backend_, recorded_.checked_alike(judged_as(options_, name_)), *watches_);
+    plan_ = recorded_.plan;
     return times_again(runner());
   }
 
   RunResult run() override {
-    if (runs_ == nullptr) return watched([&] { return run_again(runner(), plan_, recorded_); });
+    if (runs_ == nullptr)
+      return watched([&] { return run_again(runner(), plan_, recorded_.calls()); });
     return watched([&] { return runner().run(runs_->plan(), runs_->guide()); });
   }
   Attempt<bool> has_more(Verdict verdict) override {
@@ -130,7 +129,7 @@ class BackendWorker final : public Worker {
   WatchList* watches_ = nullptr;
   std::optional<Watched> session_{};
   Plan plan_{};
-  const History* recorded_ = nullptr;
+  Recorded recorded_{};  // of a corpus entry
   std::unique_ptr<GuidedRuns> runs_{};
   std::vector<std::string> problems_{};
   bool has_other_steps_ = false;  // two runs with one history did
@@ -166,7 +165,8 @@ std::optional<std::string> BackendWorker::difference(const Plan& again, RunResul
 // Runs a simulated failure again in a new process. Returns its steps, traced if that went well.
 std::vector<SimulatedStep> BackendWorker::confirm(FoundViolation& found) {
   const std::vector<SimulatedStep>& steps = runner().simulation()->steps();
-  Attempt<FreshReplays> fresh = replay_afresh(options_, found.plan, nullptr, found.fingerprint);
+  Attempt<FreshReplays> fresh =
+      replay_from_files(options_, {}, found.plan, nullptr, found.fingerprint);
   if (!fresh) {
     problems_.push_back("the failure was not confirmed in a new process: " + fresh.error().text);
     return steps;
@@ -215,8 +215,11 @@ Attempt<SavedRun> BackendWorker::save(const Report& report, FoundViolation& foun
   Attempt<SavedRun> saved =
       save_run(options_.out, artifact_name(options_.plan.backend, plan_.seed), make, add);
   if (!saved || !deterministic || may_leak()) return saved;
+  const Attempt<Recorded> read_back = recorded_at(saved->folder);
   RunResult second;
-  if (const auto differs = difference(found.plan, second)) {
+  if (!read_back) {
+    saved->problems.push_back("the saved run cannot be replayed: " + read_back.error().text);
+  } else if (const auto differs = difference(read_back->plan, second)) {
     saved->problems.push_back(fmt::format(
         "seed {} does not run in the same way from its saved plan; they differ first in {}\n{}",
         plan_.seed, *differs, kNondeterminismAdvice));

@@ -451,7 +451,10 @@ std::string again_command(const CampaignOptions& options, const std::string& fol
   if (options.again.folder) return options.again.folder(folder);
   RunLimits timeouts = options.limits;
   timeouts.max_error_ppm.reset();  // one run has no error rate
-  return replay_command(folder) + limit_flags(timeouts);
+  // The files of an artifact do not hold the grounding.
+  const bool by_calls = options.grounding == Grounding::kInstrumentation;
+  return replay_command(folder) + limit_flags(timeouts) +
+         (by_calls ? " --grounding instrumentation" : "");
 }
 
 std::chrono::milliseconds run_limit(const CampaignOptions& options) {

@@ -14,7 +14,7 @@
 #include "checker/checker.h"
 #include "checker/explain.h"
 #include "harness/backend_powers.h"
-#include "harness/campaign/again/afresh.h"
+#include "harness/campaign/again/from_files.h"
 #include "harness/campaign/again/steady.h"
 #include "harness/campaign/again/watched_runner.h"
 #include "harness/campaign/artifacts.h"
@@ -163,9 +163,8 @@ Attempt<ShrinkResult> search(const CampaignOptions& options, Backend* backend,
   return shrunk;
 }
 
-/// Notes in `found` what it was shrunk to, and writes that beside its artifact.
-Attempt<void> keep(const CampaignOptions& options, FoundViolation& found,
-                   const ShrinkResult& shrunk, const std::string& folder, bool on_threads) {
+/// Notes in `found` what it was shrunk to.
+void note_shrunk(FoundViolation& found, const ShrinkResult& shrunk, bool on_threads) {
   found.events = shrunk.events_before;
   found.shrunk_events = shrunk.events;
   found.shrink_runs = shrunk.runs;
@@ -179,15 +178,13 @@ Attempt<void> keep(const CampaignOptions& options, FoundViolation& found,
     found.notes = workload_notes(shrunk.plan, shrunk.history.history, shrunk.report);
     if (on_threads) found.plan_run = shrunk.history;
   }
-  if (found.folder.empty()) return {};
-  const std::string commands =
-      fmt::format("{}\n{}\n", again_command(options, folder), found.command);
-  const auto written = write_artifact(
-      found.folder, kFolder,
-      make_artifact(shrunk.plan, shrunk.history, shrunk.report, options.grounding, commands));
-  if (!written) return written.error();
-  found.shrunk_folder = *written;
-  const auto told = write_run_facts(*written, run_facts(options.plan.backend, found.command));
+}
+
+/// Writes the files that tell of the shrunk run in `found.shrunk_folder`, which has its artifact.
+Attempt<void> describe_shrunk(const CampaignOptions& options, const FoundViolation& found,
+                              const ShrinkResult& shrunk, std::string_view commands) {
+  const auto told =
+      write_run_facts(found.shrunk_folder, run_facts(options.plan.backend, found.command));
   if (!told) return told;
   if (!found.shrunk_replays.doubt().empty()) {
     const auto kept = write_replays(found.shrunk_folder, found.shrunk_replays);
@@ -201,7 +198,7 @@ Attempt<void> shrink_one(const CampaignOptions& options, Backend* backend, bool 
                          FoundViolation& found) {
   const std::string folder = found.folder.empty() ? std::string() : shrunk_folder_of(found.folder);
   const auto not_shrunk = [&](std::string_view why) {
-    if (!folder.empty()) remove_artifact(folder);  // the plan saved on the way
+    if (!folder.empty()) remove_artifact(folder);  // whatever was saved on the way
     return Refusal::because(fmt::format("seed {} was not shrunk: {}", found.seed, why));
   };
   Attempt<ShrinkResult> shrunk = search(options, backend, found, folder);
@@ -212,10 +209,18 @@ Attempt<void> shrink_one(const CampaignOptions& options, Backend* backend, bool 
     return not_shrunk(
         fmt::format("it did not fail in the same way again ({} tries)", shrunk->tries));
   }
+  // Saved first, so that the replays below are those of the files.
+  const std::string commands =
+      fmt::format("{}\n{}\n", again_command(options, folder), found.command);
+  const Attempt<std::string> written =
+      folder.empty() ? Attempt<std::string>(folder)
+                     : write_artifact(found.folder, kFolder,
+                                      make_artifact(shrunk->plan, shrunk->history, shrunk->report,
+                                                    options.grounding, commands));
   std::vector<SimulatedStep> steps;
   if (options.tries_again && !options.stopped()) {
-    const Attempt<FreshReplays> fresh =
-        replay_afresh(options, shrunk->plan, &shrunk->history.history, found.fingerprint);
+    const Attempt<FreshReplays> fresh = replay_from_files(
+        options, written ? *written : "", shrunk->plan, &shrunk->history, found.fingerprint);
     if (!fresh) return not_shrunk(fresh.error().text);
     if (fresh->replays.fails == 0 && shrunk->fails == shrunk->tries) {
       return not_shrunk("a smaller run failed only after many others in the same process");
@@ -224,9 +229,13 @@ Attempt<void> shrink_one(const CampaignOptions& options, Backend* backend, bool 
     shrunk->tries = fresh->replays.tries;
     steps = fresh->steps;
   }
-  const Attempt<void> kept = keep(options, found, *shrunk, folder, on_threads);
+  note_shrunk(found, *shrunk, on_threads);
   if (found.shrunk_comes_first()) add_step_notes(steps, found.notes);
-  return kept && !found.shrunk_folder.empty() ? write_steps(found.shrunk_folder, steps) : kept;
+  if (!written) return written.error();
+  if (written->empty()) return {};
+  found.shrunk_folder = *written;
+  const Attempt<void> described = describe_shrunk(options, found, *shrunk, commands);
+  return described ? write_steps(found.shrunk_folder, steps) : described;
 }
 
 }  // namespace

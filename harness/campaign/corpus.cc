@@ -11,14 +11,17 @@
 #include <system_error>
 #include <utility>
 
+#include "checker/visible.h"
 #include "harness/campaign/again/classes.h"
 #include "harness/campaign/artifacts.h"
+#include "harness/campaign/same_backend.h"
 #include "harness/campaign/shrink.h"
 #include "harness/campaign/subject.h"
 #include "harness/files/files.h"
 #include "harness/files/folders.h"
 #include "harness/json/json_node.h"
 #include "harness/plan/plan_file.h"
+#include "harness/run/checked_in.h"
 #include "harness/secrets.h"
 #include "harness/settings.h"
 #include "harness/text/hex_hash.h"
@@ -87,14 +90,13 @@ void read_entry_head(JsonMembers<> json, CorpusEntry& entry) {
   json.expect_no_more();
 }
 
-// Whether `text` names another backend than `backend`, whatever else it says.
-bool is_of_another_backend(std::string_view text, std::string_view backend) {
+// The backend that the entry in `text` names, whatever else it says.
+std::optional<std::string> backend_named_in(std::string_view text) {
   const OrderedJson json = OrderedJson::parse(text, nullptr, false);
   const OrderedJson::json_pointer place(json.contains("sync_plan") ? "/engine" : "/plan/backend");
-  if (!json.contains(place)) return false;
+  if (!json.contains(place) || !json.at(place).is_string()) return std::nullopt;
   // An entry of an earlier version may hold a password.
-  const OrderedJson& saved = json.at(place);
-  return !saved.is_string() || mask_secrets(saved.get<std::string>()) != mask_secrets(backend);
+  return mask_secrets(json.at(place).get<std::string>());
 }
 
 // What counts where the runs of one plan come out differently.
@@ -346,6 +348,16 @@ std::string_view to_string(CorpusOutcome outcome) {
   return "?";
 }
 
+std::string CorpusReplay::command() const {
+  return replay_command(path) + (backend.empty() ? "" : " --backend " + shell_word(backend));
+}
+
+std::string SkippedEntry::text() const {
+  return fmt::format(
+      "it was saved for another backend, {}. To run it on this one: {} --backend BACKEND",
+      visible(backend), replay_command(path));
+}
+
 std::uint64_t CorpusResult::count(CorpusOutcome outcome) const {
   return static_cast<std::uint64_t>(std::count_if(
       replays.begin(), replays.end(), [&](const CorpusReplay& r) { return r.outcome == outcome; }));
@@ -380,10 +392,13 @@ Attempt<CorpusResult> replay_corpus(const std::string& folder, const CampaignOpt
   if (!paths) return paths.error();
   CorpusResult result;
   CorpusReplayer replayer(options);
+  const std::string backend = mask_secrets(options.plan.backend);
   for (const std::string& path : *paths) {
     const auto text = read_file(path);
-    if (text && is_of_another_backend(*text, options.plan.backend)) {
+    const std::optional<std::string> saved_for = text ? backend_named_in(*text) : std::nullopt;
+    if (saved_for && !is_same_backend(*saved_for, backend)) {
       ++result.of_other_backends;
+      result.skipped.push_back({path, *saved_for});
       continue;
     }
     const auto entry = text ? parse_corpus_entry(*text) : Attempt<CorpusEntry>(text.error());
@@ -398,6 +413,7 @@ Attempt<CorpusResult> replay_corpus(const std::string& folder, const CampaignOpt
     Attempt<CorpusReplay> replay = replayer.replay(*entry);
     if (!replay) return replay.error();
     replay->path = path;
+    if (saved_for != backend) replay->backend = backend;
     result.replays.push_back(*std::move(replay));
   }
   return result;
@@ -413,7 +429,9 @@ std::vector<CorpusEntry> corpus_entries(const CampaignOptions& options,
     if (is_there || found.runs_before > 0) continue;  // a plan is one run
     CorpusEntry entry{found.fingerprint,
                       found.shrunk_comes_first() ? found.shrunk_sentence : found.sentence,
-                      apply(options.settings, promises_of(result.declared)),
+                      found.plan_run
+                          ? found.plan_run->history.declared
+                          : checked_in(found.plan, options.settings, promises_of(result.declared)),
                       options.grounding,
                       found.plan,
                       found.plan_run};

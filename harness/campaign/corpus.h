@@ -59,23 +59,36 @@ struct CorpusReplay {
   std::string fingerprint{};  // of the violation that it shows now
   std::string text{};         // what it shows now, or why it could not be replayed, for people
   bool is_known = false;      // what it shows is accepted (CampaignOptions::known)
+  /// The backend that ran it, if the entry spells that differently, as with another interpreter.
+  std::string backend{};
+  /// The command that runs it again in the same way.
+  [[nodiscard]] std::string command() const;
   [[nodiscard]] bool fails() const {
     if (is_known) return false;
     return outcome == CorpusOutcome::kFailsStill || outcome == CorpusOutcome::kFailsOtherwise;
   }
 };
 
+/// An entry that did not run, because it was saved for another backend.
+struct SkippedEntry {
+  std::string path{};
+  std::string backend{};  // that it was saved for, without passwords
+  /// Why it was skipped and how to run it, for people.
+  [[nodiscard]] std::string text() const;
+};
+
 /// What replaying a folder came to.
 struct CorpusResult {
   std::vector<CorpusReplay> replays{};  // by path
   std::uint64_t of_other_backends = 0;  // passed over
+  std::vector<SkippedEntry> skipped{};  // the same, by path
   [[nodiscard]] std::uint64_t count(CorpusOutcome outcome) const;
   /// kBreaks when any fails, else kUnknown when one was not replayed, else kHolds.
   [[nodiscard]] Verdict verdict() const;
 };
 
-/// Runs every entry of `folder` (its *.json, by name) that was saved for the campaign's backend, as
-/// the backend was named: once each, and on threads until one fails as it was saved, up to
+/// Runs every entry of `folder` (its *.json, by name) that was saved for the campaign's backend,
+/// under any interpreter: once each, and on threads until one fails as it was saved, up to
 /// kReplaysOnThreads times, with the environment variables that it was saved with. A folder that is
 /// not there has no entries. Errors: it cannot be listed; the backend cannot be made.
 [[nodiscard]] Attempt<CorpusResult> replay_corpus(const std::string& folder,

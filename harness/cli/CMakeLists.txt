@@ -76,7 +76,6 @@ causalcheck_add_program(
     commands/fuzz/fuzz_search.cc commands/fuzz/fuzz_search.h
     commands/fuzz/logbook.cc commands/fuzz/logbook.h
     commands/proxy/proxy_faults.cc commands/proxy/proxy_faults.h
-    commands/replay/recorded.cc commands/replay/recorded.h
     documents/commands.cc documents/commands.h
     documents/engine_of.cc documents/engine_of.h
     documents/results.cc documents/results.h

@@ -24,6 +24,7 @@
 #include "harness/record/recorder.h"
 #include "harness/record/shaped_value.h"
 #include "harness/reports_crashes.h"
+#include "harness/run/checked_in.h"
 #include "harness/run/fresh_name.h"
 #include "harness/run/replayer.h"
 #include "harness/run/retries.h"
@@ -32,6 +33,7 @@
 #include "harness/schedule/suspension_detector.h"
 #include "harness/schedule/watchdog.h"
 #include "harness/simulated.h"
+#include "harness/text/hex_hash.h"
 
 namespace causalcheck {
 namespace {
@@ -50,6 +52,14 @@ constexpr std::uint32_t kDeathsAtStartMax = 3;
 
 // A run is made so often while the process keeps being suspended.
 constexpr std::uint32_t kTriesWhenSuspended = 10;
+
+// A run's id is part of every key. Ids have one length in every command and process, so that a
+// failure that depends on the length of a key also shows in a replay.
+std::string padded_run_id(const std::string& prefix, std::uint64_t number) {
+  constexpr std::size_t kIdBytes = 28;
+  return fmt::format("{}-{:0>{}}", prefix, number,
+                     kIdBytes - std::min(prefix.size() + 1, kIdBytes - 1));
+}
 
 TestReach reach_of(Backend& backend) {
   const FaultPowers powers = powers_of(backend);
@@ -93,15 +103,6 @@ void cut_off_by(std::string why, Report& report) {
   if (report.verdict == Verdict::kBreaks) return;
   report.verdict = Verdict::kUnknown;
   report.why = std::move(why);
-}
-
-// What the backend promises, as the settings and the plan have it checked.
-Declaration checked_in(const Plan& plan, const SettingsOverride& settings, Declaration promises) {
-  if (plan.topics_apart) promises.scope = Scope::kTopic;
-  Declaration checked = apply(settings, promises);
-  const bool claims_replaced = (settings.claims && !settings.claim_all) || settings.claim_offered;
-  if (plan.converges && !claims_replaced) checked.claims.insert(Guarantee::kConvergence);
-  return checked;
 }
 
 // Gives the calls of `plan` the values that `recorder` wrote, and the methods that they used.
@@ -152,7 +153,7 @@ class Runner::Parts {
         options_(std::move(options)),
         declared_(backend_.declare()),
         on_threads_(declared_.execution == Execution::kThreads),
-        namespace_(fresh_name(options_.instance)),
+        namespace_(options_.instance + '-' + hex_hash(fresh_name(options_.instance))),
         threads_(on_threads_ ? std::make_unique<ThreadsScheduler>(limits_of(options_)) : nullptr),
         scheduler_(on_threads_ ? static_cast<Scheduler&>(*threads_) : fibers_),
         checker_(options_.grounding),
@@ -435,7 +436,7 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
 // Each try has an id of its own: the one before may have left half a namespace.
 Result<void> Runner::Parts::reset() {
   const auto once = [this] {
-    info_.id = fmt::format("{}-{}", namespace_, ++runs_);
+    info_.id = padded_run_id(namespace_, ++runs_);
     Result<void> ready = backend_.reset(info_);
     ++resets_;
     return ready;

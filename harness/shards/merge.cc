@@ -76,6 +76,13 @@ void add_replays(CorpusResult& all, const CorpusResult& shard) {
       *same = replay;
     }
   }
+  for (const SkippedEntry& entry : shard.skipped) {
+    const auto is_same = [&](const SkippedEntry& other) {
+      return fs::path(other.path).filename() == fs::path(entry.path).filename();
+    };
+    if (std::ranges::none_of(all.skipped, is_same)) all.skipped.push_back(entry);
+  }
+  all.of_other_backends = all.skipped.size();
 }
 
 /// The command of the whole campaign, without what says where its files go.

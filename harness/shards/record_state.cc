@@ -82,8 +82,9 @@ CAUSALCHECK_STORED(CampaignResult, 13, summary, verdict, found, examples, known,
                    failed_seed, problems, interrupted, overdue, elapsed, declared, seeds_done,
                    position);
 CAUSALCHECK_STORED(CampaignProgress, 7, runs, events, broke, faults, elapsed, left, stage);
-CAUSALCHECK_STORED(CorpusReplay, 5, path, outcome, fingerprint, text, is_known);
-CAUSALCHECK_STORED(CorpusResult, 2, replays, of_other_backends);
+CAUSALCHECK_STORED(CorpusReplay, 5, path, outcome, fingerprint, text, is_known, backend);
+CAUSALCHECK_STORED(SkippedEntry, 0, path, backend);
+CAUSALCHECK_STORED(CorpusResult, 2, replays, of_other_backends, skipped);
 CAUSALCHECK_STORED(SubjectVersion, 0, program, build, sources, executables);
 CAUSALCHECK_STORED(CampaignRecord, 17, command, kind, seed_was_named, plan, settings, grounding,
                    known_file, first_seed, runs, time, shard, shards, on_violation, finished,

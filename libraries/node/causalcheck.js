@@ -500,12 +500,15 @@ async function told({sentence, artifact, again}) {
 /** @type {typeof import('./causalcheck').assertHolds} */
 async function assertHolds(adapter, ...flags) {
   const {code, out, errors} = await causalcheck('fuzz', backendOf(adapter), '--json', ...flags);
+  const result = JSON.parse(out || '{}');
+  for (const skipped of result.corpus_skipped ?? []) process.emitWarning(`causalcheck skipped ${skipped.path}: ${skipped.text}`);
   if (code === 0) return;
-  const {backend = 'the adapter', verdict = 'no verdict', why, violations = [], corpus = [], latency = {}} = JSON.parse(out || '{}');
+  const {backend = 'the adapter', verdict = 'no verdict', why, violations = [], corpus = [], latency = {}} = result;
   const lines = [`${backend}: ${verdict}${why ? `, ${why}` : ''}`];
   for (const saved of corpus) {
     if (saved.outcome === 'not seen') continue;
-    lines.push(`${saved.outcome}: ${saved.text}\nAgain: ${shellWord(program())} replay ${shellWord(saved.path)}`);
+    const here = saved.backend ? ` --backend ${shellWord(saved.backend)}` : '';
+    lines.push(`${saved.outcome}: ${saved.text}\nAgain: ${shellWord(program())} replay ${shellWord(saved.path)}${here}`);
   }
   for (const violation of violations) lines.push(await told(violation));
   for (const [call, {unknown}] of Object.entries(latency)) {

@@ -5,8 +5,11 @@
 #include <functional>
 #include <memory>
 
+#include "harness/campaign/again/look_again.h"
 #include "harness/campaign/again/series.h"
 #include "harness/campaign/campaign.h"
+#include "harness/files/files.h"
+#include "harness/files/temporary_folder.h"
 #include "tests/toy_backend.h"
 
 namespace causalcheck {
@@ -60,6 +63,32 @@ TEST(LookAgain, CountsHowOftenAViolationThatStandsAloneCameBack) {
   EXPECT_EQ(ways_back(options, found).back().text(),
             "Again: " + found.command + "\n  broke again when it was tried\n");
   EXPECT_FALSE(shortest_series(forgets_after(1000), 50, {}).has_value());
+}
+
+TEST(LookAgain, ReplaysTheSavedFilesAndNotWhatIsInMemory) {
+  const TemporaryFolder out = TemporaryFolder::make("again-test").value();
+  CampaignOptions options = forgets_after(0);
+  options.out = out.path();
+  CampaignResult result = run_campaign(options);
+  ASSERT_EQ(result.found.size(), 1U);
+  FoundViolation& found = result.found[0];
+  EXPECT_EQ(found.folder_replays.fails, 1U);
+  EXPECT_TRUE(result.problems.empty());
+
+  ASSERT_TRUE(write_file_atomically(found.folder + "/plan.json", "{").has_value());
+  found.folder_replays = {};
+  look_again(options, result);
+  EXPECT_EQ(found.folder_replays.tries, 0U);
+  ASSERT_EQ(result.problems.size(), 1U);
+  EXPECT_NE(result.problems[0].find("plan.json"), std::string::npos) << result.problems[0];
+}
+
+TEST(LookAgain, OffersAReplayWithTheGroundingOfTheCampaign) {
+  CampaignOptions options;
+  EXPECT_EQ(again_command(options, "out/x"), "causalcheck replay out/x");
+  options.grounding = Grounding::kInstrumentation;
+  EXPECT_EQ(again_command(options, "out/x"),
+            "causalcheck replay out/x --grounding instrumentation");
 }
 
 TEST(LookAgain, LeavesOutWhatNeverWorkedUnlessNothingDid) {

@@ -15,6 +15,8 @@
 #include "adapters/memory/memory_adapter.h"
 #include "fixtures/bugs/log_server.h"
 #include "fixtures/bugs/stale_follower.h"
+#include "harness/campaign/again/recorded.h"
+#include "harness/campaign/same_backend.h"
 #include "harness/files/files.h"
 #include "harness/files/temporary_folder.h"
 #include "harness/plan/plan_file.h"
@@ -268,6 +270,58 @@ TEST_F(CorpusTest, OtherBackendsArePassedOverAndCounted) {
   ASSERT_TRUE(result.has_value());
   EXPECT_THAT(result->replays, IsEmpty());
   EXPECT_EQ(result->of_other_backends, 1U);
+  ASSERT_THAT(result->skipped, SizeIs(1));
+  EXPECT_EQ(result->skipped[0].backend, "log");
+}
+
+TEST(SameBackend, WhereverTheInterpreterIsAndWhateverItsVersion) {
+  for (const char* other :
+       {"exec:python a.py", "exec:/home/me/.venv/bin/python3.12 a.py", "exec:python3.13t ./a.py",
+        "exec:'/my env/bin/python' 'a.py'", "exec:my\\ env/bin/pypy3  a.py"}) {
+    EXPECT_TRUE(is_same_backend("exec:python3 a.py", other)) << other;
+  }
+  for (const char* other : {"exec:nodejs a.js", "exec:/opt/node-v20/bin/node a.js",
+                            "exec:node-22 a.js", "exec:\"$HOME/bin/node18\" a.js"}) {
+    EXPECT_TRUE(is_same_backend("exec:node a.js", other)) << other;
+  }
+  for (const std::string before : {"exec:A=/b ", "exec:env A=1 ", "exec:cd b && ",
+                                   "exec:cd b; exec ", "exec:uv run ", "sync:"}) {
+    EXPECT_TRUE(is_same_backend(before + "python3 a.py", before + "/v/bin/python a.py")) << before;
+  }
+}
+
+TEST(SameBackend, NotWithAnotherProgramOrOtherArguments) {
+  const std::pair<const char*, const char*> pairs[] = {
+      {"exec:python3 a.py", "exec:python3 b.py"},
+      {"exec:python3 a.py", "exec:python3 a.py --cache"},
+      {"exec:python3 a", "exec:node a"},
+      {"exec:python3 a.py", "sync:python3 a.py"},
+      {"exec:python3 a.py 'x y'", "exec:python3 a.py x y"},
+      {"exec:python3 a.py /data/node1", "exec:python3 a.py /data/node2"},
+      {"exec:A=/x/python3 ./store", "exec:A=/y/python3 ./store"},
+      {"exec:old/store", "exec:new/store"},
+      {"exec:node_store", "exec:node"},
+      {"redis?replicas=2", "redis"}};
+  for (const auto& [one, other] : pairs) EXPECT_FALSE(is_same_backend(one, other)) << other;
+}
+
+TEST_F(CorpusTest, AnEntryKeepsTheClaimAndTheScopeThatItsPlanAdded) {
+  CampaignResult result{.found = {FoundViolation{}, FoundViolation{}}};
+  result.found[0].plan.converges = result.found[0].plan.topics_apart = true;
+  const std::vector<CorpusEntry> entries = corpus_entries(options(), result, {});
+  const SettingsOverride added = recorded_in(entries.at(0)).checked_alike({}).settings;
+  EXPECT_TRUE(added.claims->contains(Guarantee::kConvergence));
+  EXPECT_EQ(added.scope, Scope::kTopic);
+  const SettingsOverride plain = recorded_in(entries.at(1)).checked_alike({}).settings;
+  EXPECT_FALSE(plain.claims->contains(Guarantee::kConvergence));
+  EXPECT_EQ(plain.scope, Scope::kAll);
+
+  // Earlier versions saved a violation of convergence without that claim.
+  CorpusEntry earlier = entries.at(1);
+  earlier.fingerprint =
+      fingerprint({.guarantee = Guarantee::kConvergence, .reason = Reason::kReplicasDiffer});
+  EXPECT_TRUE(
+      recorded_in(earlier).checked_alike({}).settings.claims->contains(Guarantee::kConvergence));
 }
 
 TEST_F(CorpusTest, OtherBackendsArePassedOverWhateverElseIsWrongWithTheirPlans) {

@@ -8,7 +8,10 @@
 #include "checker/checker.h"
 #include "harness/backend_powers.h"
 #include "harness/campaign/again/classes.h"
+#include "harness/campaign/again/from_files.h"
+#include "harness/campaign/again/recorded.h"
 #include "harness/campaign/again/watched_runner.h"
+#include "harness/plan/plan_file.h"
 
 namespace causalcheck {
 namespace {
@@ -16,18 +19,15 @@ namespace {
 // A slow server is not asked ten times.
 constexpr std::chrono::seconds kReplayTime{5};
 
-}  // namespace
-
-Attempt<FreshReplays> replay_afresh(const CampaignOptions& options, const Plan& plan,
-                                    const History* recorded, std::string_view kind) {
+// A run fails if it shows one of `classes`: on threads, chance decides among those of one cause.
+Attempt<FreshReplays> replay_on_new_backend(const CampaignOptions& options, const Plan& plan,
+                                            const History* recorded,
+                                            const std::set<std::string>& classes) {
   Result<std::unique_ptr<Backend>> backend = options.make_backend();
   if (!backend) return Refusal::because(backend.error().text);
   const bool has_no_past = powers_of(**backend).folder != nullptr;
   WatchedRunner fresh(*std::move(backend), options, "again");
   const auto began = std::chrono::steady_clock::now();
-  // On threads it may show itself in another of the ways in which it showed itself then.
-  std::set<std::string> classes{std::string(kind)};
-  if (recorded != nullptr) classes.merge(classes_of(check(*recorded, options.grounding)));
   Simulated* const simulation = fresh.runner().simulation();
   if (simulation != nullptr) simulation->trace();
   FreshReplays came;
@@ -46,6 +46,33 @@ Attempt<FreshReplays> replay_afresh(const CampaignOptions& options, const Plan& 
   }
   if (simulation != nullptr) came.steps = simulation->steps();
   return came;
+}
+
+}  // namespace
+
+Attempt<FreshReplays> replay_afresh(const CampaignOptions& options, const Plan& plan,
+                                    const History* recorded, std::string_view kind) {
+  std::set<std::string> classes{std::string(kind)};
+  if (recorded != nullptr) classes.merge(classes_of(check(*recorded, options.grounding)));
+  return replay_on_new_backend(options, plan, recorded, classes);
+}
+
+Attempt<FreshReplays> replay_from_files(const CampaignOptions& options, const std::string& folder,
+                                        const Plan& plan, const HistoryFile* history,
+                                        std::string_view kind) {
+  const Attempt<Recorded> saved =
+      folder.empty() ? recorded_in("the failing run",
+                                   history != nullptr ? to_jsonl(*history) : plan_to_json(plan))
+                     : recorded_at(folder);
+  if (!saved) return saved.error();
+  const RunnerOptions how = saved->checked_alike(judged_as(options, {}));
+  std::set<std::string> classes = saved->classes(how);
+  classes.emplace(kind);
+  CampaignOptions as_saved = options;
+  as_saved.settings = how.settings;
+  // A copy of the maker would start with a copy of its state.
+  as_saved.make_backend = [&options] { return options.make_backend(); };
+  return replay_on_new_backend(as_saved, saved->plan, saved->calls(), classes);
 }
 
 FreshSeeds run_afresh(const CampaignOptions& options, const SeedRange& seeds, std::string_view kind,

@@ -11,6 +11,7 @@
 
 #include "checker/checker.h"
 #include "harness/campaign/again/afresh.h"
+#include "harness/campaign/again/from_files.h"
 #include "harness/campaign/again/series.h"
 #include "harness/campaign/again/steady.h"
 #include "harness/campaign/run_facts.h"
@@ -100,10 +101,11 @@ Attempt<bool> comes_back_with_lag(const CampaignOptions& options, const FoundVio
   return fresh->at_once || fresh->by_chance;
 }
 
-/// Errors: no backend could be made, or the artifact not be written.
+/// Errors: no backend could be made, or the artifact not be read or written.
 Attempt<void> look_at(const CampaignOptions& options, FoundViolation& found) {
-  const Attempt<FreshReplays> replayed = replay_afresh(
-      options, found.plan, found.plan_run ? &found.plan_run->history : nullptr, found.fingerprint);
+  const Attempt<FreshReplays> replayed =
+      replay_from_files(options, found.folder, found.plan,
+                        found.plan_run ? &*found.plan_run : nullptr, found.fingerprint);
   if (!replayed) return replayed.error();
   found.folder_replays = replayed->replays;
   // Each further try would start a cluster and wait for an election.

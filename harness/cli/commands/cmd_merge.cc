@@ -73,7 +73,7 @@ void print_merged_json(const CampaignOptions& options, const FuzzOutcome& outcom
 void print_merged(const FuzzArguments& a, const CampaignOptions& options,
                   const FuzzOutcome& outcome) {
   print(shards_text(outcome.shards));
-  if (!outcome.corpus.replays.empty())
+  if (!outcome.corpus.replays.empty() || !outcome.corpus.skipped.empty())
     print('\n' + corpus_to_text("of the shards", outcome.corpus));
   print_campaign(a, options, outcome);
   if (!outcome.unwritten.empty()) return;

@@ -12,11 +12,11 @@
 #include "harness/backend_powers.h"
 #include "harness/campaign/again/classes.h"
 #include "harness/campaign/again/delays.h"
+#include "harness/campaign/again/recorded.h"
 #include "harness/campaign/run_again.h"
 #include "harness/campaign/simulation/step_text.h"
 #include "harness/campaign/workload_notes.h"
 #include "harness/cli/commands/commands.h"
-#include "harness/cli/commands/replay/recorded.h"
 #include "harness/cli/documents/commands.h"
 #include "harness/cli/interrupt.h"
 #include "harness/cli/options/backend_of.h"
@@ -52,31 +52,6 @@ ExitCode refuse_recorded_backend(const ReplayArguments& a, const std::string& ba
                                  const std::string& why, ExitCode code) {
   if (a.json) print(failure_to_json(backend, why));
   return refuse(why, code);
-}
-
-/// How the run is judged: as it was then, but for what the command line says.
-RunnerOptions judged_alike(Recorded& recorded, const Judging& judging) {
-  RunnerOptions options;
-  options.settings = judging.settings;
-  if (recorded.file) {
-    Declaration& declared = recorded.file->history.declared;
-    declared = apply(judging.settings, declared);
-    options.settings = settings_of(declared);
-  }
-  options.grounding = judging.grounding;
-  if (recorded.entry && judging.settings == SettingsOverride{}) {
-    options.settings = settings_of(recorded.entry->judged_by);
-    options.grounding = recorded.entry->grounding;
-  }
-  options.instance = "replay";
-  return options;
-}
-
-/// What broke in what was recorded, as classes.
-std::set<std::string> recorded_classes(const Recorded& recorded, Grounding grounding) {
-  if (recorded.entry) return {recorded.entry->fingerprint};
-  if (recorded.history) return classes_of(check(recorded.file->history, grounding));
-  return {};
 }
 
 ReplayTally::Against compared_with(const Recorded& recorded) {
@@ -133,8 +108,9 @@ ExitCode run_replay(const ReplayArguments& a) {
   const Attempt<RunLimits> limits = parse_limits(a.limits);
   if (!limits) return refuse(limits.error().text);
   const InterruptGuard interrupt;
-  Attempt<Recorded> recorded = recorded_at(a.path);
+  const Attempt<Recorded> recorded = recorded_at(a.path);
   if (!recorded) return refuse(recorded.error().text);
+  if (!recorded->warning.empty()) complain(recorded->warning);
   const Attempt<Environment> environment =
       set_environment(a.environment, recorded->plan.environment);
   if (!environment) return refuse(environment.error().text);
@@ -153,10 +129,13 @@ ExitCode run_replay(const ReplayArguments& a) {
   } else if (const auto fit = check_limits(*limits, (*backend)->declare().execution); !fit) {
     return refuse(fit.error().text);
   }
-  RunnerOptions options = judged_alike(*recorded, *judging);
-  options.asked = *limits;
+  const RunnerOptions options = recorded->checked_alike({.settings = judging->settings,
+                                                         .grounding = judging->grounding,
+                                                         .instance = "replay",
+                                                         .asked = *limits},
+                                                        judging->settings);
   Runner runner(*std::move(backend), options);
-  const std::set<std::string> classes_then = recorded_classes(*recorded, options.grounding);
+  const std::set<std::string> classes_then = recorded->classes(options);
 
   ReplayTally tally;
   tally.against = compared_with(*recorded);

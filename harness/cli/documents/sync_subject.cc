@@ -219,11 +219,13 @@ Attempt<void> SyncSubject::shrink_one(const CampaignOptions& options, documents:
     return has_budget;
   });
   if (small.plan == recorded.plan) return {};
+  const Attempt<documents::Plan> as_saved = documents::parse_plan(plan_text(small.plan));
+  if (!as_saved) return as_saved.error();
   Replays& replays = found.shrunk_replays;
   const auto until = Stopwatch::now() + options.shrink->time;
   while (replays.tries < tries_for(engine) && !options.stopped() && Stopwatch::now() < until) {
     ++replays.tries;
-    if (fails_like(run_plan(engine, small.plan), recorded)) ++replays.fails;
+    if (fails_like(run_plan(engine, *as_saved), recorded)) ++replays.fails;
   }
   found.events = now.events_before;
   found.shrunk_events = small.history.events.size();

@@ -4,7 +4,6 @@
 
 #include <nlohmann/json.hpp>
 
-#include "harness/campaign/artifacts.h"
 #include "harness/cli/print/json/json_object.h"
 
 namespace causalcheck::cli {
@@ -20,6 +19,15 @@ Json entries(const CorpusResult& result) {
   for (const CorpusReplay& replay : result.replays) {
     list.push_back(
         {{"path", replay.path}, {"outcome", to_string(replay.outcome)}, {"text", replay.text}});
+    if (!replay.backend.empty()) list.back()["backend"] = replay.backend;
+  }
+  return list;
+}
+
+Json skipped_entries(const CorpusResult& result) {
+  Json list = Json::array();
+  for (const SkippedEntry& entry : result.skipped) {
+    list.push_back({{"path", entry.path}, {"backend", entry.backend}, {"text", entry.text()}});
   }
   return list;
 }
@@ -41,7 +49,10 @@ std::string corpus_to_text(const std::string& folder, const CorpusResult& result
   for (const CorpusReplay& replay : result.replays) {
     text +=
         fmt::format("  {:<15} {}\n    {}\n", to_string(replay.outcome), replay.path, replay.text);
-    if (replay.fails()) text += fmt::format("    Again: {}\n", replay_command(replay.path));
+    if (replay.fails()) text += fmt::format("    Again: {}\n", replay.command());
+  }
+  for (const SkippedEntry& entry : result.skipped) {
+    text += fmt::format("  {:<15} {}\n    {}\n", "skipped", entry.path, entry.text());
   }
   return text;
 }
@@ -53,6 +64,7 @@ std::string corpus_to_json(const CampaignOptions& options, const CorpusResult& r
                       {"backend", options.plan.backend},
                       {"command", command},
                       {"corpus", entries(result)},
+                      {"corpus_skipped", skipped_entries(result)},
                       {"saved", Json::array()}});
 }
 
@@ -63,6 +75,7 @@ void add_corpus(Json& campaign, Verdict verdict, const CorpusResult& result,
     campaign["why"] = why;
   }
   campaign["corpus"] = entries(result);
+  campaign["corpus_skipped"] = skipped_entries(result);
   campaign["saved"] = saved;
 }
 

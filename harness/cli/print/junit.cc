@@ -103,7 +103,7 @@ std::string first_line(std::string_view text) {
 // What a saved plan came to, for people; with the command where that shows it again.
 std::string replay_text(const CorpusReplay& replay) {
   return fmt::format("{}: {}{}", to_string(replay.outcome), replay.text,
-                     replay.fails() ? "\nAgain: " + replay_command(replay.path) + "\n" : "");
+                     replay.fails() ? "\nAgain: " + replay.command() + "\n" : "");
 }
 
 void add_saved_plan(Suite& suite, const CampaignOptions& options, const CorpusReplay& replay) {
@@ -192,6 +192,9 @@ std::string campaign_to_junit(const CampaignOptions& options, const CampaignResu
                fmt::format("in {}, {}", counted(known.runs, "run"), known.text()));
   }
   for (const CorpusReplay& replay : corpus.replays) add_saved_plan(suite, options, replay);
+  for (const SkippedEntry& entry : corpus.skipped) {
+    suite.skip(suite.add(options.plan.backend, "saved plan " + entry.path), entry.text());
+  }
   for (const ShardEnd& end : shards) {
     if (end.finished()) continue;
     suite.report_error(suite.add(options.plan.backend, end.name()), end.state_name(),
@@ -214,6 +217,11 @@ std::string campaign_to_annotations(const CampaignOptions& options, const Campai
     lines +=
         annotation(replay.fails() ? AnnotationLevel::kError : AnnotationLevel::kWarning,
                    fmt::format("{}: saved plan {}", backend, replay.path), replay_text(replay));
+  }
+  for (const SkippedEntry& entry : corpus.skipped) {
+    lines +=
+        annotation(AnnotationLevel::kWarning, fmt::format("{}: saved plan {}", backend, entry.path),
+                   "skipped: " + entry.text());
   }
   if (result.failure) {
     return lines +

@@ -724,14 +724,17 @@ def assert_holds(adapter: str | os.PathLike[str], *flags: str) -> None:
     """
     __tracebackhide__ = True  # for pytest
     done = _causalcheck("fuzz", _backend_of(adapter), "--json", *flags)
+    result = json.loads(done.stdout or "{}")
+    for skipped in result.get("corpus_skipped", []):
+        warnings.warn(f"causalcheck skipped {skipped['path']}: {skipped['text']}", stacklevel=2)
     if done.returncode == 0:
         return
-    result = json.loads(done.stdout or "{}")
     why = f", {result['why']}" if "why" in result else ""
     lines = [f"{result.get('backend', 'the adapter')}: {result.get('verdict', 'no verdict')}{why}"]
     for saved in result.get("corpus", []):
         if saved["outcome"] != "not seen":
-            replay = shlex.join([_program(), "replay", saved["path"]])
+            backend = ["--backend", saved["backend"]] if "backend" in saved else []
+            replay = shlex.join([_program(), "replay", saved["path"], *backend])
             lines.append(f"{saved['outcome']}: {saved['text']}\nAgain: {replay}")
     lines += map(_told, result.get("violations", []))
     for call, tally in result.get("latency", {}).items():

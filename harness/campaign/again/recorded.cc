@@ -1,4 +1,4 @@
-#include "harness/cli/commands/replay/recorded.h"
+#include "harness/campaign/again/recorded.h"
 
 #include <algorithm>
 #include <filesystem>
@@ -7,12 +7,13 @@
 #include <system_error>
 #include <utility>
 
-#include "harness/cli/output.h"
+#include "checker/checker.h"
+#include "harness/campaign/again/classes.h"
 #include "harness/files/files.h"
 #include "harness/files/text_input.h"
 #include "harness/plan/plan_file.h"
 
-namespace causalcheck::cli {
+namespace causalcheck {
 namespace {
 
 /// Whether `path` is called as histories are: run.jsonl, or packed run.jsonl.gz.
@@ -21,11 +22,12 @@ bool is_named_history(std::filesystem::path path) {
   return path.extension() == ".jsonl";
 }
 
-/// Whether the end of a recorded run is missing: it has a drain there (docs/history-format.md).
+/// Whether the end of a recorded run is missing: it has a drain there (docs/history-format.md). A
+/// run that breaks before its final read fails has all that a replay needs.
 bool is_cut_off(const History& history) {
   if (failure_in(history) != nullptr) return false;  // a store that is down has no final read
-  return history.has_header && std::none_of(history.operations.begin(), history.operations.end(),
-                                            [](const Operation& o) { return o.is_drain(); });
+  return history.has_header && std::ranges::none_of(history.operations, &Operation::is_drain) &&
+         check(history).verdict != Verdict::kBreaks;
 }
 
 /// Whether `bytes` begin with the header of a history.
@@ -36,11 +38,7 @@ bool begins_as_history(std::string_view bytes) {
 Attempt<Recorded> recorded_in_entry(const std::string& path, std::string_view bytes) {
   Attempt<CorpusEntry> entry = parse_corpus_entry(bytes);
   if (!entry) return Refusal::because(path + ": " + entry.error().text);
-  Recorded recorded;
-  recorded.plan = entry->plan;
-  recorded.file = entry->run;
-  recorded.entry = *std::move(entry);
-  return recorded;
+  return recorded_in(*std::move(entry));
 }
 
 /// `recorded` with its plan. `path` holds that, or `is_history`. Errors: it is not what was saved.
@@ -67,26 +65,66 @@ Attempt<Recorded> with_plan(Recorded recorded, const Attempt<LoadedPlan>& loaded
   return recorded;
 }
 
-/// A plan, a history or an entry of a corpus that comes through standard input.
-Attempt<Recorded> recorded_in_input() {
-  const std::string name = "standard input";
-  Attempt<std::string> bytes = read_file("-");
-  if (!bytes) return bytes.error();
-  if (is_corpus_entry(*bytes)) return recorded_in_entry(name, *bytes);
-  if (!begins_as_history(*bytes)) return with_plan({}, parse_plan(*bytes), name, false);
+/// The declaration that `entry` was checked against. Entries of earlier versions lack the claim of
+/// convergence that their plan had added.
+Declaration declaration_of(const CorpusEntry& entry) {
+  Declaration declared = entry.judged_by;
+  for (const Reason reason : {Reason::kReplicasDiffer, Reason::kReplicaLacksWrite}) {
+    if (entry.fingerprint ==
+        fingerprint({.guarantee = Guarantee::kConvergence, .reason = reason})) {
+      declared.claims.insert(Guarantee::kConvergence);
+    }
+  }
+  return declared;
+}
+
+}  // namespace
+
+RunnerOptions Recorded::checked_alike(RunnerOptions options,
+                                      const SettingsOverride& overrides) const {
+  if (file) {
+    options.settings = settings_of(apply(overrides, file->history.declared));
+  } else if (entry) {
+    options.settings = settings_of(apply(overrides, declaration_of(*entry)));
+  }
+  if (entry && overrides == SettingsOverride{}) options.grounding = entry->grounding;
+  return options;
+}
+
+std::set<std::string> Recorded::classes(const RunnerOptions& options) const {
+  if (entry) return {entry->fingerprint};
+  if (!history) return {};
+  History checked = file->history;
+  checked.declared = apply(options.settings, checked.declared);
+  return classes_of(check(checked, options.grounding));
+}
+
+Recorded recorded_in(CorpusEntry entry) {
   Recorded recorded;
-  recorded.history = *bytes;
-  Attempt<HistoryFile> file = parse_history(*std::move(bytes));
+  recorded.plan = entry.plan;
+  recorded.file = entry.run;
+  recorded.entry = std::move(entry);
+  return recorded;
+}
+
+Attempt<Recorded> recorded_in(const std::string& name, std::string bytes) {
+  if (is_corpus_entry(bytes)) return recorded_in_entry(name, bytes);
+  if (!begins_as_history(bytes)) return with_plan({}, parse_plan(bytes), name, false);
+  Recorded recorded;
+  recorded.history = bytes;
+  Attempt<HistoryFile> file = parse_history(std::move(bytes));
   if (!file) return Refusal::because(name + ": " + file.error().text);
   recorded.file = *std::move(file);
   const Attempt<LoadedPlan> loaded = plan_of_config(recorded.file->header.config);
   return with_plan(std::move(recorded), loaded, name, true);
 }
 
-}  // namespace
-
 Attempt<Recorded> recorded_at(const std::string& path) {
-  if (path == "-") return recorded_in_input();
+  if (path == "-") {
+    Attempt<std::string> bytes = read_file(path);
+    if (!bytes) return bytes.error();
+    return recorded_in("standard input", *std::move(bytes));
+  }
   namespace fs = std::filesystem;
   std::error_code ignored;
   const bool folder = fs::is_directory(path, ignored);
@@ -114,8 +152,8 @@ Attempt<Recorded> recorded_at(const std::string& path) {
     Attempt<HistoryFile> file = read_history(history_path);
     if (!file) return file.error();
     if (is_cut_off(file->history)) {
-      complain(history_path +
-               " is cut off: it has no final read, so there is nothing to compare with");
+      recorded.warning =
+          history_path + " is cut off: it has no final read, so there is nothing to compare with";
     } else {
       Attempt<std::string> text = read_text(history_path);
       if (!text) return text.error();
@@ -128,4 +166,4 @@ Attempt<Recorded> recorded_at(const std::string& path) {
   return with_plan(std::move(recorded), loaded, plan_path, is_history);
 }
 
-}  // namespace causalcheck::cli
+}  // namespace causalcheck
