@@ -25,7 +25,7 @@ export interface Keys {
   /** One result for each key, in their order. They need not come from one snapshot. */
   getMany?(keys: string[]): Soon<ReadonlyArray<Found>>;
   /** At least the keys that begin with `prefix`, alone or with their values. It is held to the promises of `get`. */
-  list?(prefix: string): Soon<Iterable<string | readonly [string, Found]> | AsyncIterable<string | readonly [string, Found]>>;
+  list?(prefix: string): Soon<Iterable<Value | readonly [Value, Found]> | AsyncIterable<Value | readonly [Value, Found]>>;
   /** Runs the steps in order as one transaction, and returns a result for each. Throw `Rejected` for a conflict. */
   transact?(steps: Step[]): Soon<ReadonlyArray<unknown> | void>;
   /** A put whose value expires after `ms` milliseconds, unless a later write replaces it. */
@@ -73,7 +73,7 @@ export interface Powers {
 
 export type Store = (Keys | Log) & Powers;
 
-/** What the store promises: members of `hello` in the exec protocol. */
+/** What the store promises: members of `hello` in the exec protocol. Any other name is refused. */
 export interface Declaration {
   claims?: string[];
   waived?: string[];

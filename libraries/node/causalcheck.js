@@ -68,6 +68,65 @@ function replicaOf(store, node) {
   return readAt ? {commit: store.commit, read: (topic) => readAt.call(store, node, topic)} : store;
 }
 
+/** The fields of `hello` in the exec protocol. */
+const FIELDS = ['claims', 'waived', 'offers', 'level', 'scope', 'retries', 'slots', 'reads', 'keeps', 'deletes', 'revisions',
+                'powers', 'concurrency', 'lag_ms', 'nodes', 'replicas', 'failover_ms', 'reads_nodes', 'process_per_client',
+                'in_turn', 'push', 'protocol', 'folder', 'closes', 'turns', 'lock_step'];
+
+/** Optional methods, each with the names that stores commonly have for it. @type {Record<string, string[]>} */
+const OTHER_NAMES = {delete: ['del', 'remove', 'removeItem', 'erase', 'unset'], putIf: ['cas', 'compareAndSet', 'compareAndSwap', 'setIf'],
+                     getMany: ['mget', 'multiGet', 'getMulti'], list: ['listKeys'], transact: ['transaction', 'txn'],
+                     putExpiring: ['setex', 'putWithTtl'], subscribe: [], maintain: ['compact', 'vacuum'], reopen: [],
+                     connect: [], restart: [], findLeader: [], getAt: [], readAt: []};
+
+/** @param {string} name */
+const folded = (name) => name.toLowerCase().replace(/[^a-z0-9]/g, '');
+
+/** The edit distance of two names, ignoring case and underscores. A swap is one edit. @param {string} one @param {string} other */
+function distance(one, other) {
+  const a = folded(one), b = folded(other);
+  const rows = [Array.from({length: b.length + 1}, (_, j) => j)];
+  for (let i = 1; i <= a.length; i++) {
+    const row = (rows[i] = [i]);
+    for (let j = 1; j <= b.length; j++) {
+      row[j] = Math.min(rows[i - 1][j] + 1, row[j - 1] + 1, rows[i - 1][j - 1] + Number(a[i - 1] !== b[j - 1]));
+      if (i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1]) row[j] = Math.min(row[j], rows[i - 2][j - 2] + 1);
+    }
+  }
+  return rows[a.length][b.length];
+}
+
+/** Throws unless each name in `options` is `known`. @param {string} caller @param {object} options @param {string[]} known */
+function refuseUnknown(caller, options, known) {
+  const name = Object.keys(options).find((given) => !known.includes(given));
+  if (name === undefined) return;
+  const away = (/** @type {string} */ other) => Math.min(distance(name, other), folded(other).startsWith(folded(name)) ? 2 : Infinity);
+  const nearest = known.reduce((best, other) => (away(other) < away(best) ? other : best));
+  const advice = away(nearest) <= Math.max(2, name.length / 3) ? `did you mean '${nearest}'?` : `it takes ${known.join(', ')}`;
+  throw new TypeError(`${caller} has no option '${name}'; ${advice}`);
+}
+
+/** The optional methods that `store` lacks, each with a method of a similar name that it has. @param {Store} store */
+function nearMisses(store) {
+  /** @type {string[]} */
+  const names = [];
+  for (let owner = store; owner && owner !== Object.prototype; owner = Object.getPrototypeOf(owner)) {
+    for (const [name, {value}] of Object.entries(Object.getOwnPropertyDescriptors(owner))) {
+      if (typeof value === 'function' && !name.startsWith('_')) names.push(name);
+    }
+  }
+  const misses = Object.entries(OTHER_NAMES).flatMap(([method, others]) => {
+    if (typeof Reflect.get(store, method) === 'function') return [];
+    const isNear = (/** @type {string} */ name) =>
+      distance(name, method) <= Number(method.length > 5) || others.some((other) => folded(other) === folded(name));
+    return names.filter(isNear).slice(0, 1).map((name) => [method, name]);
+  });
+  return misses.length > 0 ? {near_misses: Object.fromEntries(misses)} : {};
+}
+
+/** @param {unknown} value */
+const decoded = (value) => (value instanceof Uint8Array ? Buffer.from(value).toString() : value);
+
 /** What the methods of a store tell of it. @param {Store} store @param {Declaration} declaration */
 function declared(store, declaration) {
   const powers = store.crash && store.restart ? ['crash'] : [];
@@ -114,9 +173,10 @@ class Adapter {
 
   /** @param {Store} store @param {Declaration} declaration */
   constructor(store, declaration) {
+    refuseUnknown('serve', declaration, FIELDS);
     this.store = store;
     const own = declared(store, declaration);
-    this.hello = {...own, ...replicated(store, declaration, own.powers), ...declaration};
+    this.hello = {...own, ...replicated(store, declaration, own.powers), ...nearMisses(store), ...declaration};
     this.hasSlots = (this.hello.slots ?? 'none') !== 'none';
     this.subscribes = this.hello.reads === 'feed' && 'subscribe' in store;
   }
@@ -243,7 +303,7 @@ class Adapter {
 
   /** @param {unknown} value as a read returned it @returns {Payload} */
   #payload(value) {
-    const text = value instanceof Uint8Array ? Buffer.from(value).toString() : value;
+    const text = decoded(value);
     if (typeof text === 'string') return text.startsWith(BYTES) ? {base64: text.slice(BYTES.length)} : text;
     const problem = `a read gave a value of type ${typeof text}, not a string`;
     if (this.#json.size > 0 && this.#json.has(JSON.stringify(text))) {
@@ -294,13 +354,13 @@ class Adapter {
 
   /** What a listing has for each of `keys`. @param {Required<Keys>} store @param {string[]} keys */
   async #list(store, keys) {
-    /** @type {Map<string, unknown>} */
+    /** @type {Map<unknown, unknown>} */
     const found = new Map();
     const names = new Set();
     const listing = await store.list(this.#key(''));
     for await (const item of Symbol.asyncIterator in listing ? listing : [...listing]) {
-      if (typeof item === 'string') names.add(item);
-      else if (Array.isArray(item)) found.set(item[0], item[1]);
+      if (typeof item === 'string' || item instanceof Uint8Array) names.add(decoded(item));
+      else if (Array.isArray(item)) found.set(decoded(item[0]), item[1]);
       else throw new TypeError('list has to return keys, or [key, value] pairs');
     }
     for (const key of keys) if (names.has(key)) found.set(key, await store.get(key));
@@ -448,6 +508,7 @@ async function serveFolder(open, declaration = {}) {
   try {
     const folder = process.env.CAUSALCHECK_FOLDER;
     if (!folder) throw new Error("CAUSALCHECK_FOLDER is not set: run this by causalcheck fuzz 'exec:node FILE'");
+    refuseUnknown('serveFolder', declaration, FIELDS);
     const store = await open(folder);
     const facts = {folder: true, closes: typeof store.close === 'function'};
     process.stdout.write = write;
@@ -521,4 +582,5 @@ async function assertConforms(adapter, ...flags) {
   if (code !== 0) throw new Error(out + errors);
 }
 
-module.exports = {Rejected, Undecodable, nodes, serve, serveFolder, assertHolds, assertConforms, _Adapter: Adapter};
+module.exports = {Rejected, Undecodable, nodes, serve, serveFolder, assertHolds, assertConforms, _Adapter: Adapter,
+                  _refuseUnknown: refuseUnknown, _FIELDS: FIELDS};

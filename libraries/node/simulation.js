@@ -5,12 +5,14 @@ const {SimulatedS3} = require('./simulation-s3.js');
 const library = require('./causalcheck.js');
 
 const {Rejected, Undecodable} = library;
+const refuseUnknown = Reflect.get(library, '_refuseUnknown');
 
 /** @type {typeof import('./simulation').simulate} */
 function simulate(make, {isolated = false, ...declaration} = {}) {
   if (typeof make !== 'function') {
     throw new TypeError('simulate needs a function that makes the store: write simulate(() => new MyStore())');
   }
+  refuseUnknown('simulate', declaration, [...Reflect.get(library, '_FIELDS'), 'isolated']);
   const Adapter = Reflect.get(library, '_Adapter');
   serveInLockStep(async () => new Adapter(await make(), declaration), isolated);
 }
@@ -60,7 +62,8 @@ function gatedMethod(object, name, kind, error) {
 }
 
 /** @type {typeof import('./simulation').gated} */
-function gated(object, {reads = [], writes = [], lists = [], error = networkError} = {}) {
+function gated(object, {reads = [], writes = [], lists = [], error = networkError, ...others} = {}) {
+  refuseUnknown('gated', others, ['reads', 'writes', 'lists', 'error']);
   /** @type {Map<string | symbol, unknown>} */
   const methods = new Map();
   for (const [kind, names] of /** @type {const} */ ([['read', reads], ['write', writes], ['list', lists]])) {

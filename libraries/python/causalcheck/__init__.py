@@ -158,6 +158,68 @@ _KEY_POWERS = {"put_if": "commit_if", "get_many": "poll_all", "transact": "trans
 _GRACE_S = 0.5  # the protocol ignores no response that comes sooner
 
 
+# The fields of `hello` in the exec protocol.
+_FIELDS = ("claims", "waived", "offers", "level", "scope", "retries", "slots", "reads", "keeps", "deletes", "revisions",
+           "powers", "concurrency", "lag_ms", "nodes", "replicas", "failover_ms", "reads_nodes", "process_per_client",
+           "in_turn", "push", "protocol", "folder", "closes", "turns", "lock_step")
+# Optional methods, each with the names that stores commonly have for it, as `_folded` returns them.
+_OTHER_NAMES = {"delete": "del remove removeitem erase unset", "put_if": "cas compareandset compareandswap setif",
+                "get_many": "mget multiget getmulti", "list": "listkeys", "transact": "transaction txn",
+                "put_expiring": "setex putwithttl", "subscribe": "", "maintain": "compact vacuum", "reopen": "",
+                "connect": "", "restart": "", "find_leader": "", "get_at": "", "read_at": ""}
+
+
+def _folded(name: str) -> str:
+    return name.lower().replace("_", "")
+
+
+def _distance(one: str, other: str) -> int:
+    """The edit distance of two names, ignoring case and underscores. A swap is one edit."""
+    a, b = _folded(one), _folded(other)
+    rows = [list(range(len(b) + 1))]
+    for i in range(1, len(a) + 1):
+        row = [i]
+        for j in range(1, len(b) + 1):
+            row.append(min(rows[-1][j] + 1, row[-1] + 1, rows[-1][j - 1] + (a[i - 1] != b[j - 1])))
+            if i > 1 and j > 1 and (a[i - 1], a[i - 2]) == (b[j - 2], b[j - 1]):
+                row[j] = min(row[j], rows[-2][j - 2] + 1)
+        rows.append(row)
+    return rows[-1][-1]
+
+
+def _refuse_unknown(caller: str, declaration: Mapping[str, object], *options: str) -> None:
+    """Raises unless each name in `declaration` is a field of hello. `options` are the other keywords of `caller`."""
+    known = (*options, *_FIELDS)
+    for name in declaration:
+        if name in known:
+            continue
+        away = {other: _distance(name, other) for other in known}
+        away.update({other: min(away[other], 2) for other in known if _folded(other).startswith(_folded(name))})
+        nearest = min(known, key=away.__getitem__)
+        is_near = away[nearest] <= max(2, len(name) // 3)
+        advice = f"did you mean '{nearest}'?" if is_near else f"it takes {', '.join(known)}"
+        raise TypeError(f"{caller} has no option '{name}'; {advice}")
+
+
+def _near_misses(store: object) -> _Json:
+    """The optional methods that `store` lacks, each with a method of a similar name that it has."""
+    names = {name: _folded(name) for name in dir(store) if not name.startswith("_")}
+    misses = {}
+    for method, others in _OTHER_NAMES.items():
+        if _has(store, method):
+            continue
+        edits = int(len(_folded(method)) > 5)
+        for name, folded in names.items():
+            is_slip = abs(len(folded) - len(_folded(method))) <= edits and _distance(name, method) <= edits
+            if (is_slip or folded in others.split()) and _has(store, name):
+                misses[method] = name
+    return {"near_misses": misses} if misses else {}
+
+
+def _decoded(value: object) -> object:
+    return str(value, "utf-8", "replace") if isinstance(value, (bytes, bytearray, memoryview)) else value
+
+
 def _declared(store: object, declaration: _Json) -> _Json:
     """What the methods of a store tell of it."""
     if isinstance(store, type) or not (_has(store, "put", "get") or _has(store, "commit", "read")):
@@ -267,7 +329,8 @@ class _Adapter:
         writes_async = any(inspect.iscoroutinefunction(getattr(store, method, None)) for method in ("put", "commit"))
         in_turn = not (threads or writes_async or _has(store, "connect"))
         own = _declared(store, declaration)
-        self.hello: _Json = {**own, **_replicated(store, declaration, own["powers"]), **declaration, "in_turn": in_turn}
+        found = {**own, **_replicated(store, declaration, own["powers"]), **_near_misses(store)}
+        self.hello: _Json = {**found, **declaration, "in_turn": in_turn}
         self.is_log = not _has(store, "put")
         self.has_slots = self.hello.get("slots", "none") != "none"
         self.is_feed = self.hello.get("reads") == "feed"
@@ -429,7 +492,7 @@ class _Adapter:
 
     def payload(self, value: object) -> str | dict[str, str]:
         """`value` is as a read returned it."""
-        text = str(value, "utf-8", "replace") if isinstance(value, (bytes, bytearray, memoryview)) else value
+        text = _decoded(value)
         if isinstance(text, str):
             return {"base64": text.removeprefix(_BYTES)} if text.startswith(_BYTES) else text
         problem = f"a read gave a value of type {type(text).__name__}, not a string"
@@ -464,7 +527,8 @@ class _Adapter:
             items = self.call.in_loop(lambda: _gathered(listing))
         else:
             items = list(listing.items() if isinstance(listing, Mapping) else listing)
-        found = {item[0]: item[1] for item in items if not isinstance(item, str)}
+        items = [*map(_decoded, items)]
+        found = {_decoded(item[0]): item[1] for item in items if not isinstance(item, str)}
         return [self.entry(self.call(store, "get", key) if key in items else found.get(key)) for key in keys]
 
     def transact(self, store: object, asked: list[_Json]) -> _Json:
@@ -630,10 +694,12 @@ def serve(
 
     Calls overlap if the store has `connect`, its methods are `async`, or `threads` allows several threads to call it.
     `declaration` is what it promises, as `hello` of the exec protocol has it: claims=["read-your-writes"], lag_ms=500.
+    Any other keyword is refused.
 
     Coroutines run in `loop`, by default in the event loop of the calling thread. Inside a coroutine, `serve` keeps that
     loop running until the campaign ends, with or without `await`.
     """
+    _refuse_unknown("serve", declaration, "threads", "loop")
     here = _loop_of_thread()
     loop = loop or here
     is_inside = loop is not None and loop is here and loop.is_running()
@@ -652,6 +718,7 @@ async def serve_async(store: Keys | Log, *, threads: bool = False, **declaration
     """`serve` as a coroutine. It works with every event loop, uvloop included."""
     import asyncio
 
+    _refuse_unknown("serve_async", declaration, "threads")
     loop = asyncio.get_running_loop()
     await _adapter_of(store, loop, threads, declaration).serve_beside(loop)
 
@@ -664,6 +731,7 @@ def serve_folder(
     `open_store` may be a class or a coroutine function. Its folder is empty at the start of a run, and later has what
     the last process left.
     """
+    _refuse_unknown("serve_folder", declaration, "threads")
     folder = os.environ.get("CAUSALCHECK_FOLDER")
     if not folder:
         sys.exit("CAUSALCHECK_FOLDER is not set: run this by causalcheck fuzz 'exec:python3 FILE'")

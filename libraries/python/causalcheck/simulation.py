@@ -8,7 +8,7 @@ import sys
 from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Callable, Iterable, Iterator
 from typing import Any
 
-from . import Keys, Log, Rejected, Undecodable
+from . import Keys, Log, Rejected, Undecodable, _refuse_unknown
 from ._s3 import S3Response, SimulatedS3
 from ._steps import Runs, StorageCall, network_error, shown, through_gates, through_gates_blocking
 from ._world import current_worker
@@ -30,6 +30,7 @@ def simulate(
     """
     if not callable(make):
         raise TypeError("simulate needs a function that makes the store: write simulate(MyStore)")
+    _refuse_unknown("simulate", declaration, "isolated")
     if "PYTHONHASHSEED" not in os.environ and sys.gettrace() is None:
         arguments = getattr(sys, "orig_argv", [sys.executable, *sys.argv])
         os.execve(sys.executable, [sys.executable, *arguments[1:]], {**os.environ, "PYTHONHASHSEED": "0"})
