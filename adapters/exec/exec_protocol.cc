@@ -9,9 +9,11 @@
 
 #include "adapters/exec/exec_payload.h"
 #include "adapters/exec/lock_step/step_protocol.h"
+#include "checker/visible.h"
 #include "harness/json/json_node.h"
 #include "harness/json/json_text.h"
 #include "harness/text/base64.h"
+#include "harness/text/slips.h"
 
 namespace causalcheck {
 namespace {
@@ -175,8 +177,53 @@ ExecHello hello_in_line(const JsonNode& line) {
       lock_step.refuse("left out if push or process_per_client is declared");
     }
   }
+  line.given("near_misses").read(hello.near_misses);
   take_powers(line, hello);
   return hello;
+}
+
+bool is_valid_hello(const json& line) {
+  return static_cast<bool>(
+      read_json_node(line, [](const JsonNode& node) { static_cast<void>(hello_in_line(node)); }));
+}
+
+/// `name` in lower case, without underscores and hyphens.
+std::string folded_field(std::string_view name) {
+  std::string folded;
+  for (const char c : name) {
+    if (c != '_' && c != '-') folded += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  }
+  return folded;
+}
+
+/// The protocol lets a program add fields of its own. So a field counts as misspelt only if its
+/// name is near to one that `hello` lacks, and its value would be valid there.
+Attempt<void> refuse_misspelt_fields(const json& hello) {
+  static const std::vector<std::string> kFields{
+      "claims",    "waived", "offers",      "level",       "scope",
+      "retries",   "slots",  "reads",       "keeps",       "deletes",
+      "revisions", "powers", "lag_ms",      "concurrency", "nodes",
+      "replicas",  "folder", "failover_ms", "reads_nodes", "process_per_client",
+      "lock_step", "push",   "in_turn",     "closes",      "turns"};
+  for (const auto& [name, value] : hello.items()) {
+    if (value.is_null() || std::ranges::find(kFields, name) != kFields.end()) continue;
+    const std::string given = folded_field(name);
+    for (const std::string& field : kFields) {
+      const std::string known = folded_field(field);
+      const bool is_near =
+          (given.size() > 2 && known.starts_with(given)) ||
+          (given.size() <= known.size() + 2 && slips(given, known) <= (known.size() > 6 ? 2U : 1U));
+      if (!is_near || hello.contains(field)) continue;
+      json meant = hello;
+      // One guarantee or capability may stand without its list. Any string would do as a node.
+      const bool takes_words = field == "claims" || field == "waived" || field == "powers";
+      meant[field] = takes_words && value.is_string() ? json::array({value}) : value;
+      if (!is_valid_hello(meant)) continue;
+      return Refusal::because(
+          fmt::format(R"(hello has no field "{}"; did you mean "{}"?)", visible(name), field));
+    }
+  }
+  return {};
 }
 
 ExecFrame frame_of(const JsonNode& line) {
@@ -305,6 +352,9 @@ Attempt<ExecFrame> parse_frame(std::string_view line) {
   ExecFrame frame;
   const auto read = read_json_node(parsed, [&](const JsonNode& node) { frame = frame_of(node); });
   if (!read) return read.error();
+  if (frame.hello) {
+    if (const auto spelt = refuse_misspelt_fields(parsed); !spelt) return spelt.error();
+  }
   return frame;
 }
 

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -98,6 +99,7 @@ struct ExecHello {
   bool in_folder = false;                            // all its data are in $CAUSALCHECK_FOLDER
   bool closes = false;                               // `shutdown` closes that store cleanly
   bool can_take_turns = false;                       // it obeys kThreadsVariable
+  std::map<std::string, std::string> near_misses{};  // as SpeaksExec has them
 };
 
 /// What the answer to a request has to have, when its outcome is ok: without it "there is nothing"
@@ -131,7 +133,7 @@ struct ExecFrame {
   std::string leader{};
 };
 
-/// Takes a line apart. Unknown fields are ignored.
+/// Takes a line apart. Unknown fields are ignored, except for a misspelt one in a hello.
 /// Errors: what was expected and what came, for people; of a hello, what it lacks.
 [[nodiscard]] Attempt<ExecFrame> parse_frame(std::string_view line);
 
