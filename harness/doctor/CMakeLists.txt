@@ -10,6 +10,7 @@ causalcheck_add_library(
     error_checks.cc
     examiner.cc examiner.h
     lag_checks.cc
+    limits.cc limits.h
     missing_methods.cc missing_methods.h
     network_checks.cc
     examined_backend.cc examined_backend.h

@@ -1,8 +1,11 @@
 // What one client, or one after another, must find.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "harness/doctor/checks.h"
 #include "harness/doctor/examined_backend.h"
+#include "harness/doctor/limits.h"
 #include "harness/record/checked_session.h"
 
 namespace causalcheck {
@@ -134,7 +137,7 @@ void the_other_read(ExaminedBackend& examined) {
   });
 }
 
-void payloads(ExaminedBackend& examined) {
+void read_back_payloads(ExaminedBackend& examined, const std::vector<std::string>& values) {
   examined.reset("payloads");
   examined.alone([&](Runtime& runtime) {
     std::vector<Committed> commits;
@@ -142,7 +145,7 @@ void payloads(ExaminedBackend& examined) {
       Client writer = examined.open(0, runtime);
       Client reader = examined.open(1, runtime);
       bool delivers_own = false;
-      for (const std::string& payload : awkward_payloads()) {
+      for (const std::string& payload : values) {
         commits.push_back(writer.commit(payload));
         expect_read(reader, commits.back());
         if (!examined.is_feed()) {
@@ -163,6 +166,11 @@ void payloads(ExaminedBackend& examined) {
     }
     examined.expect_drained(runtime, commits);
   });
+}
+
+void payloads(ExaminedBackend& examined) {
+  check_within_limits(examined, CheckInput::kValue, awkward_payloads(),
+                      [&](const auto& values) { read_back_payloads(examined, values); });
 }
 
 /// Whether a delete is no reason for slots to start over.
@@ -258,17 +266,48 @@ void deletes(ExaminedBackend& examined) {
   });
 }
 
-void topics_apart(ExaminedBackend& examined) {
-  const std::vector<std::string> topics = {"x", "x/y", "", "X", "%", "log"};
+/// Names that become one if case, accents, separators, escapes or blanks are ignored, or if long
+/// ones are cut short.
+std::vector<std::string> similar_topics() {
+  std::vector<std::string> topics = {"x",   "X",     "x ",  "",    "%",        "log",
+                                     "x/y", "x_y",   "x-y", "x.y", "x:y",      "x y",
+                                     "xy",  "x%2Fy", "y",   "e",   "\xC3\xA9", "\xC3\xA8"};
+  for (const std::size_t length : {40U, 120U, 300U}) {
+    for (const char last : {'a', 'b'}) topics.push_back(std::string(length - 1, 'k') + last);
+  }
+  return topics;
+}
+
+// All are written before any is read, or a write could not show that it replaced another one.
+void write_then_read_all(ExaminedBackend& examined, const std::vector<std::string>& topics) {
   examined.reset("topics", topics);
   examined.alone([&](Runtime& runtime) {
     Client client = examined.open(0, runtime);
+    std::vector<Committed> commits;
     for (const std::string& topic : topics) {
-      const Committed done = client.commit("in " + topic, topic);
-      examined.expect_drained(runtime, {done}, topic);
-      if (!examined.is_feed()) expect_read(client, done, topic);
+      commits.push_back(client.commit("number " + std::to_string(commits.size()), topic));
+    }
+    for (std::size_t i = 0; i < topics.size(); ++i) {
+      std::vector<Entry> found = examined.drain(runtime, topics[i], {commits[i].payload});
+      if (!examined.is_feed()) {
+        if (std::optional<Entry> entry = client.read(topics[i])) found.push_back(*entry);
+      }
+      for (const Entry& entry : found) {
+        const auto source = static_cast<std::size_t>(
+            std::ranges::find(commits, entry.payload, &Committed::payload) - commits.begin());
+        if (source == i || source == commits.size()) continue;
+        throw CheckFailed{fmt::format("{} shows what was written to {}", shown_topic(topics[i]),
+                                      shown_topic(topics[source]))};
+      }
+      examined.expect_drained(runtime, {commits[i]}, topics[i]);
+      if (!examined.is_feed()) expect_read(client, commits[i], topics[i]);
     }
   });
+}
+
+void topics_apart(ExaminedBackend& examined) {
+  check_within_limits(examined, CheckInput::kTopic, similar_topics(),
+                      [&](const auto& topics) { write_then_read_all(examined, topics); });
 }
 
 }  // namespace
@@ -305,8 +344,9 @@ std::vector<DoctorCheck> single_client_checks() {
        "`poll` (or `receive`) returns nothing where it should return kRejected", &the_other_read},
       {"payloads",
        "a value is read back byte for byte by its own session, by another one and by the final "
-       "read: empty, 1 MiB, every Unicode plane, quotes, newlines, NUL, all 256 bytes",
-       "a text column or a C string where bytes are meant; quoting; a limit on the size of a value",
+       "read: empty, 1 MiB, every Unicode plane, quotes, newlines, NUL, all 256 bytes; or it is "
+       "refused each time, and nothing changes",
+       "a text column or a C string where bytes are meant; quoting; a long value is cut short",
        &payloads},
       {"slots",
        "offsets grow with each acknowledged write of a topic and are as declared: consecutive if "
@@ -326,7 +366,9 @@ std::vector<DoctorCheck> single_client_checks() {
         "`delete` of the request is not stored beside the payload; or a delete leaves nothing "
         "behind, where a mark with its payload has to stay"}},
       {"topics-apart", "what is written to one topic shows in no other, whatever their names are",
-       "topic names are joined with '/' and not escaped, or the case of letters is ignored",
+       "topic names are joined with '/' and not escaped, the case of letters is ignored, "
+       "characters "
+       "are replaced, or long names are cut short",
        &topics_apart},
   };
 }

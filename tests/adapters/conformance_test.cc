@@ -88,6 +88,10 @@ TEST_P(Conformance, Check) {
   EXPECT_EQ(result.outcome, CheckOutcome::kPassed)
       << "expected: " << result.expected << "\ncame:     " << result.came
       << "\nusually:  " << result.cause << "\nadd:      " << result.add;
+  // A user's store may refuse some values. The built-in backends take them all.
+  if (check.name == "payloads") {
+    EXPECT_EQ(result.came, "");
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(Adapter, Conformance,
