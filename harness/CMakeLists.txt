@@ -82,6 +82,7 @@ causalcheck_add_library(
     campaign/campaign_summary.cc campaign/campaign_summary.h
     campaign/campaign_verdict.cc
     campaign/corpus.cc campaign/corpus.h
+    campaign/coverage_text.cc campaign/coverage_text.h
     campaign/intermission.h
     campaign/run_again.h
     campaign/run_facts.cc campaign/run_facts.h
@@ -241,15 +242,18 @@ causalcheck_add_library(
     run/subscriptions.cc run/subscriptions.h
     run/call_monitor.cc run/call_monitor.h
     run/call_outcomes.cc run/call_outcomes.h
+    run/coverage.cc run/coverage.h
     run/fresh_name.cc run/fresh_name.h
     run/late_listing.cc run/late_listing.h
     run/replayer.cc run/replayer.h
     run/retries.h
     run/run.cc run/run.h
     run/steering.cc run/steering.h
+    run/store_limit.h
     run/cascade/cascade.cc run/cascade/cascade.h
     run/cascade/cascade_calls.cc
     run/cascade/cascade_client.h
+    run/cascade/cascade_limits.cc
     run/cascade/cascade_methods.cc
     run/cascade/cascade_program.cc
     run/cascade/cascade_shapes.cc

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <map>
+#include <string>
 #include <string_view>
 
 namespace causalcheck {
@@ -11,6 +13,8 @@ class SpeaksExec {
   virtual ~SpeaksExec() = default;
   /// Whether the program said itself where it keeps order, and did not leave that to the default.
   [[nodiscard]] virtual bool declares_scope() const { return false; }
+  /// The optional methods that its store lacks, each with a method of a similar name that it has.
+  [[nodiscard]] virtual std::map<std::string, std::string> near_misses() const { return {}; }
 };
 
 }  // namespace causalcheck

@@ -39,6 +39,9 @@ class ClusterBackend final : public Backend,
 
   [[nodiscard]] BackendDeclaration declare() const override { return declared_; }
   [[nodiscard]] bool declares_scope() const override { return declares_scope_; }
+  [[nodiscard]] std::map<std::string, std::string> near_misses() const override {
+    return near_misses_;
+  }
   /// After a fault it first waits as `start` does. A cluster that lost a node is replaced,
   /// and so is one that is not watched when a run first arms power-loss.
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
@@ -92,6 +95,7 @@ class ClusterBackend final : public Backend,
   std::unique_ptr<ExecBackend> program_{};
   BackendDeclaration declared_{};
   bool declares_scope_ = false;
+  std::map<std::string, std::string> near_misses_{};
   FailoverTraits traits_{};
   std::string why_no_cuts_{};
   FileSystem file_system_ = FileSystem::kJournal;

@@ -52,6 +52,9 @@ class ExecBackend : public Backend,
 
   [[nodiscard]] BackendDeclaration declare() const override { return hello_.declared; }
   [[nodiscard]] bool declares_scope() const override { return hello_.declares_scope; }
+  [[nodiscard]] std::map<std::string, std::string> near_misses() const override {
+    return hello_.near_misses;
+  }
   [[nodiscard]] bool shares_one_thread() const override { return true; }
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
   [[nodiscard]] Result<std::unique_ptr<Session>> open(const ClientInfo& client, Runtime& runtime,

@@ -69,6 +69,7 @@ void CampaignSummary::add(const RunResult& run) {
   interleaves = interleaves || run.interleaves;
   overlaps_inside += run.overlaps_inside;
   long_faults.merge(run.long_faults);
+  coverage.merge(run.coverage);
   reach = run.reach;
   max_error_ppm = run.max_error_ppm;
   if (run.holds) {
@@ -124,6 +125,7 @@ void CampaignSummary::merge(const CampaignSummary& other) {
   interleaves = interleaves || other.interleaves;
   overlaps_inside += other.overlaps_inside;
   long_faults.merge(other.long_faults);
+  coverage.merge(other.coverage);
   for (std::size_t i = 0; i < kFaultKindCount; ++i) faults[i].merge(other.faults[i]);
   for (std::size_t i = 0; i < kTimedCallCount; ++i) latencies[i].merge(other.latencies[i]);
   for (std::size_t i = 0; i < kGuaranteeCount; ++i) {

@@ -92,6 +92,7 @@ struct CampaignSummary {
   std::uint64_t doubled_by_moves = 0;  // runs in which concurrent moves left an item twice
   AllValueOutcomes values{};
   LongFaultTally long_faults{};
+  Coverage coverage{};
 
   /// These were asked for, as PlanOptions::faults names them.
   void ask_faults(const std::vector<std::string>& names);

@@ -7,6 +7,7 @@
 
 #include "harness/campaign/campaign_summary.h"
 #include "harness/campaign/summary_text.h"
+#include "harness/run/coverage.h"
 #include "harness/text/words.h"
 
 namespace causalcheck {
@@ -25,6 +26,19 @@ constexpr double kMillion = 1e6;
 bool is_persistent(std::uint64_t errors, double share) {
   constexpr double kNegligible = 1e-9;
   return errors >= kErrorsToPersist && std::pow(share, static_cast<double>(errors)) < kNegligible;
+}
+
+/// What the adapter may have to do about the unexplained errors of one type.
+std::string_view advice_on_errors(CallType type, const CallOutcomes& c) {
+  if (type != CallType::kRead) {
+    return 2 * c.avoidable > c.unexplained.calls
+               ? " (if they are conflicts, let the adapter retry them: only a compare-and-set or "
+                 "a transaction is expected to conflict)"
+               : "";
+  }
+  return c.avoidable == c.unexplained.calls
+             ? kMissingKeyAdvice
+             : " (if they met damaged data, let the adapter report Undecodable)";
 }
 
 /// Why the calls of one type rule out `holds`; empty if they do not.
@@ -54,9 +68,7 @@ std::string calls_against(CallType type, const CallOutcomes& c, std::uint32_t ma
         "{} of {} {} calls ({:.1f} %) failed with no fault to explain it, more than "
         "--max-error-rate {} allows{}; the first error: {}",
         grouped(errors.calls), grouped(c.calls), name, 100 * seen, rate_text(max_error_ppm),
-        type == CallType::kRead ? " (if they met damaged data, let the adapter report Undecodable)"
-                                : "",
-        errors.first);
+        advice_on_errors(type, c), errors.first);
   }
   if (is_persistent(c.final_series.calls, share)) {
     return fmt::format(

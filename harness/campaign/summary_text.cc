@@ -5,6 +5,7 @@
 
 #include <chrono>
 
+#include "harness/campaign/coverage_text.h"
 #include "harness/record/shaped_value.h"
 #include "harness/text/words.h"
 
@@ -109,6 +110,7 @@ std::vector<Untested> not_tested(const CampaignSummary& summary) {
   if (summary.runs == summary.cut_off || summary.clients == 0) return all;
   add_untested_faults(summary, all);
   add_refused_values(summary.values, all);
+  add_untested_workload(summary, all);
   if (summary.overlaps_inside == 0) {
     all.push_back({"overlapping-calls",
                    summary.reach.simulated
@@ -150,6 +152,7 @@ std::string not_tested_lines(const CampaignSummary& summary) {
 std::string checked_lines(const CampaignSummary& summary) {
   std::vector<Guarantee> checked;
   for (const Guarantee id : all_guarantees()) {
+    if (id == Guarantee::kNoLostUpdates && leaves_out_lost_updates(summary)) continue;
     if (summary[id].answer() == Answer::kHolds && summary[id].runs_could_fail > 0) {
       checked.push_back(id);
     }

@@ -52,6 +52,8 @@ class BackendCalls {
     acknowledged_at_ = Time::zero();
     commits_counted_ = 0;
     values_ = {};
+    refused_writes_.clear();
+    expiring_writes_ = 0;
     methods_.begin(monitor_, faults != nullptr);
   }
 
@@ -101,6 +103,7 @@ class BackendCalls {
       until = scheduler_.now() + limit;
     }
     const bool expires = call.variant.via != Via::kPlain && powers.has(Method::kExpiry);
+    if (expires) ++expiring_writes_;
     if (expires && call.is_delete) methods_.expect_expired_values();
     tell(call.operation);
     const std::uint64_t called = ++commits_counted_;
@@ -327,6 +330,34 @@ class BackendCalls {
   [[nodiscard]] MethodCalls& methods() { return methods_; }
   [[nodiscard]] ConvergenceTimes& convergence_times() { return convergence_times_; }
 
+  /// The write of an unusual value that ended in an error which no fault explains.
+  struct RefusedWrite {
+    CallType type = CallType::kWrite;
+    OperationIndex operation = 0;
+    ValueKind kind = ValueKind::kPlain;
+    std::string payload{};
+    Error error{};
+  };
+  /// Those of this run. Each is yet to be counted, by `count_limit` or as an error.
+  [[nodiscard]] std::vector<RefusedWrite> take_refused_writes() {
+    return std::exchange(refused_writes_, {});
+  }
+  /// Counts `write` as one that met the store's limit on values of `kind`.
+  void count_limit(ValueKind kind, const RefusedWrite& write) {
+    values_[static_cast<std::size_t>(kind)].merge(
+        {.refused = {1, write.error.text}, .shortest_refused = write.payload.size()});
+  }
+  /// A write after the final read, which is no operation of the history.
+  [[nodiscard]] Result<Ack> probe_write(Session& session, const Message& message, Time until) {
+    Result<Ack> answer = in_backend({CallKind::kOther, "a write that tests a limit", "", until},
+                                    [&] { return session.commit(message, until); });
+    if (answer.has_value()) note_progress();
+    return answer;
+  }
+  /// Whether the final read was made, and the store is still up.
+  [[nodiscard]] bool store_answers() const { return drain_problem_.empty() && !is_down(); }
+  [[nodiscard]] std::uint64_t expiring_writes() const { return expiring_writes_; }
+
   /// What became of the writes of unusual values since the last call of this.
   [[nodiscard]] AllValueOutcomes take_values() { return std::exchange(values_, {}); }
 
@@ -390,11 +421,11 @@ class BackendCalls {
     }
   }
 
-  // Counts the write of an unusual value. True if its error shows a limit of the store.
+  // Counts the write of an unusual value. True if its error may show a limit of the store.
   bool count_value(CallType type, const WriteCall& call, const Result<Ack>& answer) {
-    ValueOutcomes& outcomes = values_[static_cast<std::size_t>(call.value.kind)];
     if (answer.has_value()) {
-      outcomes.merge({.accepted = 1, .longest_accepted = call.payload.size()});
+      values_[static_cast<std::size_t>(call.value.kind)].merge(
+          {.accepted = 1, .longest_accepted = call.payload.size()});
       return false;
     }
     const Error error = answer.error();
@@ -403,7 +434,8 @@ class BackendCalls {
         !monitor_->is_unexplained(type, call.operation, scheduler_.now())) {
       return false;
     }
-    outcomes.merge({.refused = {1, error.text}, .shortest_refused = call.payload.size()});
+    refused_writes_.push_back(
+        {type, call.operation, call.value.kind, std::string(call.payload), error});
     return true;
   }
 
@@ -463,6 +495,8 @@ class BackendCalls {
   std::string first_failed_commit_{};
   bool acknowledged_ = false;  // some commit was
   AllValueOutcomes values_{};
+  std::vector<RefusedWrite> refused_writes_{};
+  std::uint64_t expiring_writes_ = 0;
   ConvergenceTimes convergence_times_{};
 
   // Where the backend lags; else nothing is kept.

@@ -5,6 +5,7 @@
 
 #include "checker/judge/fault_overlap.h"
 #include "harness/plan/fault_kind.h"
+#include "harness/run/coverage.h"
 
 namespace causalcheck {
 namespace {
@@ -28,6 +29,11 @@ bool has_aftermath(const FaultWindow& window) {
 
 void count_error(CallErrors& errors, const Error& error) {
   if (errors.calls++ == 0) errors.first = error.text;
+}
+
+bool is_rejected_write(CallType type, const Error& error) {
+  return (type == CallType::kWrite || type == CallType::kDelete) &&
+         error.code == ErrorCode::kRejected;
 }
 
 }  // namespace
@@ -58,6 +64,7 @@ void CallMonitor::count_apart(CallType type, const Error* error) {
     ++outcomes.succeeded;
     return;
   }
+  if (is_rejected_write(type, *error)) ++outcomes.avoidable;
   const bool is_busy = type == CallType::kMaintain && error->code == ErrorCode::kRejected;
   (is_busy ? outcomes.refused : outcomes.unexplained).merge({1, error->text});
 }
@@ -125,6 +132,11 @@ void CallMonitor::failed(CallType type, OperationIndex operation, const Error& e
   const Time failing_for = now - client.failing_since;
   const bool is_late = cause == Cause::kRecovery && recovery_ && failing_for >= *recovery_;
   if (cause == Cause::kNone || is_late) {
+    const bool all_avoidable = outcomes.avoidable == outcomes.unexplained.calls;
+    if (is_rejected_write(type, error) ||
+        (type == CallType::kRead && all_avoidable && may_find_no_value(*history_, call))) {
+      ++outcomes.avoidable;
+    }
     count_error(outcomes.unexplained, error);
     count_error(series.unexplained, error);
     if (is_late && now - series.since >= *recovery_) {

@@ -35,6 +35,8 @@ class CallMonitor {
   void failed(CallType type, OperationIndex operation, const Error& error, Time now);
   /// Counts a call that is no operation of the history. `error` is null if it succeeded.
   void count_apart(CallType type, const Error* error);
+  /// The same for one whose error a fault may explain.
+  void count_excused(CallType type) { ++outcomes_of(type).calls; }
   /// Whether no injected fault can account for an error of `operation`.
   [[nodiscard]] bool is_unexplained(CallType type, OperationIndex operation, Time now) {
     return cause_of(type, history_->operations[operation], now) == Cause::kNone;

@@ -24,6 +24,7 @@ void CallOutcomes::merge(const CallOutcomes& other) {
   if (other.final_series.calls > final_series.calls) final_series = other.final_series;
   outages_ended += other.outages_ended;
   outages_open.merge(other.outages_open);
+  avoidable += other.avoidable;
 }
 
 void ValueOutcomes::merge(const ValueOutcomes& other) {
@@ -34,6 +35,18 @@ void ValueOutcomes::merge(const ValueOutcomes& other) {
     shortest_refused = other.shortest_refused;
   }
   refused.merge(other.refused);
+}
+
+void Coverage::merge(const Coverage& other) {
+  offered_calls |= other.offered_calls;
+  offered_faults |= other.offered_faults;
+  offers_expiry = offers_expiry || other.offers_expiry;
+  expiring_writes += other.expiring_writes;
+  lacks_delete = lacks_delete || other.lacks_delete;
+  lacks_read_then_write = lacks_read_then_write || other.lacks_read_then_write;
+  topics = std::max(topics, other.topics);
+  keys_alive = std::max(keys_alive, other.keys_alive);
+  near_misses.insert(other.near_misses.begin(), other.near_misses.end());
 }
 
 }  // namespace causalcheck

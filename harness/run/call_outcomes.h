@@ -3,6 +3,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -51,6 +52,9 @@ struct CallOutcomes {
   /// Series of `recovering` errors on one key that a success ended, and that the run's end did.
   std::uint64_t outages_ended = 0;
   CallErrors outages_open{};
+  /// The unexplained errors that an adapter may have caused: a plain write that was rejected, as a
+  /// conflict is, or a read of a key that may have had no value.
+  std::uint64_t avoidable = 0;
 
   void merge(const CallOutcomes& other);
   bool operator==(const CallOutcomes&) const = default;
@@ -59,8 +63,8 @@ struct CallOutcomes {
 /// By CallType.
 using AllCallOutcomes = std::array<CallOutcomes, kCallTypeCount>;
 
-/// What became of the writes of one kind of value, other than ordinary ones. An error that no fault
-/// explains shows a limit of the store, and is not counted in CallOutcomes. Lengths are in bytes.
+/// What became of the writes of one kind of value, other than ordinary ones. A refusal counts here,
+/// and not in CallOutcomes, once it has proved to be a limit of the store. Lengths are in bytes.
 struct ValueOutcomes {
   std::uint64_t accepted = 0;
   std::uint64_t longest_accepted = 0;
@@ -73,5 +77,27 @@ struct ValueOutcomes {
 
 /// By ValueKind.
 using AllValueOutcomes = std::array<ValueOutcomes, kValueKindNames.size()>;
+
+/// What the store offered, and how far a run or a campaign went. The defaults state nothing, as is
+/// right for a checkpoint that is older than a member.
+struct Coverage {
+  std::uint32_t offered_calls = 0;   // a bit for each CallType
+  std::uint32_t offered_faults = 0;  // by an adapter program; a bit for each FaultKind
+  bool offers_expiry = false;
+  std::uint64_t expiring_writes = 0;
+  bool lacks_delete = false;           // of a key-value store
+  bool lacks_read_then_write = false;  // its transactions cannot write a key that they read
+  std::uint32_t topics = 0;            // the most that a run had
+  std::uint32_t keys_alive = 0;        // the most keys that had a value at once; 0 for a log
+  /// The methods that an adapter lacks, each with a similar name that it has: "delete", "del".
+  std::map<std::string, std::string> near_misses{};
+
+  void offer(CallType type) { offered_calls |= 1U << static_cast<unsigned>(type); }
+  [[nodiscard]] bool offers(CallType type) const {
+    return (offered_calls >> static_cast<unsigned>(type) & 1U) != 0;
+  }
+  void merge(const Coverage& other);
+  bool operator==(const Coverage&) const = default;
+};
 
 }  // namespace causalcheck

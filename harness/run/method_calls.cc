@@ -46,7 +46,9 @@ auto MethodCalls::call(CallType type, const char* what, Time limit, Call make) {
   if (monitor_ == nullptr) return answer;
   if (answer.has_value()) {
     monitor_->count_apart(type, nullptr);
-  } else if (!has_faults_) {
+  } else if (has_faults_) {
+    monitor_->count_excused(type);
+  } else {
     const Error error = answer.error();
     monitor_->count_apart(type, &error);
   }

@@ -24,6 +24,7 @@
 #include "harness/record/recorder.h"
 #include "harness/record/shaped_value.h"
 #include "harness/reports_crashes.h"
+#include "harness/run/coverage.h"
 #include "harness/run/fresh_name.h"
 #include "harness/run/replayer.h"
 #include "harness/run/retries.h"
@@ -130,6 +131,18 @@ std::string advice_on_values(const Recorder& recorder) {
   return {};
 }
 
+std::string final_read_failure(const History& history, const std::string& error) {
+  if (!keeps_only_latest(history.declared)) {
+    return "the log could not be listed at the end: " + error;
+  }
+  const bool only_without_value = std::ranges::all_of(history.operations, [&](const Operation& o) {
+    return !o.is_drain() || o.outcome == Outcome::kOk || may_find_no_value(history, o);
+  });
+  const bool advises = only_without_value && history.faults.empty();
+  return fmt::format("a key could not be read at the end{}: {}", advises ? kMissingKeyAdvice : "",
+                     error);
+}
+
 }  // namespace
 
 /// What a Runner is made of. Kept apart, so that it can outlive the Runner when a thread still uses
@@ -149,6 +162,7 @@ class Runner::Parts {
         folder_(powers_of(backend).folder),
         simulation_(powers_of(backend).simulation),
         reach_(reach_of(backend)),
+        coverage_(coverage_of(backend)),
         options_(std::move(options)),
         declared_(backend_.declare()),
         on_threads_(declared_.execution == Execution::kThreads),
@@ -222,6 +236,7 @@ class Runner::Parts {
   const OwnsFolder* const folder_;
   Simulated* const simulation_;
   const TestReach reach_;
+  const Coverage coverage_;
   RunnerOptions options_;
   const BackendDeclaration declared_;
   const bool on_threads_;
@@ -305,15 +320,15 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   if (recorded == nullptr) {
     result.calls = cascade_.take_outcomes();
     result.values = cascade_.take_values();
+    result.coverage = coverage_;
+    add_coverage(cascade_, recorder_.history(), result.coverage);
     if (std::string why = cascade_.unacknowledged(); !why.empty()) {
       cut_off_by(std::move(why), result.report);
     }
   }
   const std::string& unlisted =
       recorded == nullptr ? cascade_.drain_problem() : replayer_.drain_problem();
-  if (!unlisted.empty()) {
-    cut_off_by("the log could not be listed at the end: " + unlisted, result.report);
-  }
+  if (!unlisted.empty()) cut_off_by(final_read_failure(history(), unlisted), result.report);
   if (const auto why = reporter_ == nullptr ? std::nullopt : reporter_->went_down()) {
     cut_off_by(
         "the backend went down without an injected fault: " + *why + advice_on_values(recorder_),

@@ -74,6 +74,7 @@ struct RunResult {
   std::optional<std::uint32_t> max_error_ppm{};  // as RunLimits has it
   AllValueOutcomes values{};                     // not of a replay
   LongFaultTally long_faults{};
+  Coverage coverage{};  // not of a replay
 };
 
 /// The limits that a user may set. Each has a default.

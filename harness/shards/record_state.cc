@@ -56,14 +56,16 @@ CAUSALCHECK_STORED(CampaignSummary, 19, runs, held, broke, vacuous, contaminated
                    first_problem, events, switches_inside, runs_with_switches, steps, virtual_time,
                    compared, counts, guarantees, strategies, holds, faults, latencies, calls,
                    clients, interleaves, overlaps_inside, reach, max_error_ppm, engine_faults,
-                   doubled_by_moves, values, long_faults);
+                   doubled_by_moves, values, long_faults, coverage);
 CAUSALCHECK_STORED(CampaignVerdict, 2, verdict, why);
 CAUSALCHECK_STORED(HoldMetrics, 9, delivered, held, dropped, refused, given_up, duplicates,
                    retransmitted, depth_max, age_max);
 CAUSALCHECK_STORED(FaultTally, 5, asked, runs_armed, runs_hit, fired, hit);
 CAUSALCHECK_STORED(CallErrors, 2, calls, first);
 CAUSALCHECK_STORED(CallOutcomes, 0, calls, succeeded, refused, unexplained, recovering, overdue,
-                   final_series, outages_ended, outages_open);
+                   final_series, outages_ended, outages_open, avoidable);
+CAUSALCHECK_STORED(Coverage, 0, offered_calls, offered_faults, offers_expiry, expiring_writes,
+                   lacks_delete, lacks_read_then_write, topics, keys_alive, near_misses);
 CAUSALCHECK_STORED(ValueOutcomes, 0, accepted, longest_accepted, refused, shortest_refused);
 CAUSALCHECK_STORED(TestReach, 0, unsupported, cuts_clients_only, faults_above_adapter, on_threads,
                    fails_over, simulated, owns_folder);

@@ -311,7 +311,8 @@ std::string untested_by(const CampaignOptions& options) {
 
 TEST(NotTested, AreRacesInsideAStoreThatNeverYields) {
   EXPECT_THAT(untested_by(campaign_on(never_fails())), HasSubstr("no two calls overlapped"));
-  EXPECT_EQ(untested_by(campaign_on(never_fails(), Execution::kDeterministic, true)), "");
+  EXPECT_EQ(untested_by(campaign_on(never_fails(), Execution::kDeterministic, true)),
+            "  not tested           more than 1 key: no run had more with a value at once\n");
 }
 
 TEST(NotTested, AreFaultsThatDoNotReachTheStore) {

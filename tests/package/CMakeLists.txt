@@ -19,6 +19,8 @@ endif()
 # Tests in Python, of the program from outside. The script `nightly` runs the other ones of this folder.
 causalcheck_add_python_test(adapters/remote_test.py)
 causalcheck_add_python_test(libraries/libraries_test.py)
+causalcheck_add_python_test(libraries/claims_test.py)
+causalcheck_add_python_test(libraries/store_limits_test.py)
 causalcheck_add_python_test(libraries/methods_test.py)
 causalcheck_add_python_test(libraries/sync_skeleton_test.py)
 causalcheck_add_python_test(exec/passwords_test.py)

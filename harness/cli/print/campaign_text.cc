@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "harness/campaign/broken_text.h"
+#include "harness/campaign/coverage_text.h"
 #include "harness/campaign/summary_text.h"
 #include "harness/campaign/workload_notes.h"
 #include "harness/documents/explain.h"
@@ -56,6 +57,9 @@ std::string guarantee_line(Guarantee id, const CampaignSummary& summary,
   } else {
     line += fmt::format("checked {}, in {}", times(tally.judged),
                         counted(tally.runs_could_fail, "run"));
+    if (id == Guarantee::kNoLostUpdates && leaves_out_lost_updates(summary)) {
+      line += "; for compare-and-set only";
+    }
   }
   return line + '\n';
 }

@@ -9,6 +9,8 @@
 
 #include "harness/campaign/artifacts.h"
 #include "harness/campaign/broken_text.h"
+#include "harness/campaign/coverage_text.h"
+#include "harness/campaign/summary_text.h"
 #include "harness/report/annotation.h"
 #include "harness/text/words.h"
 
@@ -93,6 +95,8 @@ void add_guarantee(Suite& suite, const CampaignOptions& options, const CampaignR
     suite.skip(test, why);
   } else if (tally.runs_could_fail == 0) {
     suite.skip(test, "nothing in any run could have broken it");
+  } else if (id == Guarantee::kNoLostUpdates && leaves_out_lost_updates(result.summary)) {
+    suite.skip(test, "it held for compare-and-set, and was not checked for transactions");
   }
 }
 
@@ -134,6 +138,9 @@ void add_campaign(Suite& suite, const CampaignOptions& options, const CampaignRe
   } else if (result.interrupted) {
     const std::string text = "interrupted before its end; what was found until then is kept";
     suite.report_error(test, "interrupted", text, text + again);
+  }
+  if (const std::string untested = not_tested_lines(result.summary); !untested.empty()) {
+    add_text(test.append_child("system-out"), untested);
   }
 }
 

@@ -317,6 +317,7 @@ void Cascade::drain() {
   end_run(*plan_, reopener == active ? nullptr : reopener->powers.methods,
           {calls_, recorder_, runtime, topics_, nodes_, times_.call_deadline, declared_.lag_max,
            reader_of});
+  count_refused_writes();
 }
 
 }  // namespace causalcheck

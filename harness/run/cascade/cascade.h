@@ -61,6 +61,7 @@ struct CascadeTimes {
 /// opens a new one that goes on where the old one was.
 ///
 /// A plan whose shape was drawn has cold topics, bursts and unusual values: cascade_shapes.cc.
+/// After the final read, a value that was refused is tried again: cascade_limits.cc.
 /// Some calls go through the OptionalMethods of a session: cascade_methods.cc.
 ///
 /// Where the plan has a program, nobody reacts: each client makes its listed calls on one fiber.
@@ -93,8 +94,10 @@ class Cascade {
     bool read_many = false;
     bool transact = false;
     MethodSet use{};
+    TransactionKinds transactions{false, false, false};
   };
   [[nodiscard]] const Could& could() const { return could_; }
+  [[nodiscard]] std::uint64_t expiring_writes() const { return calls_.expiring_writes(); }
   [[nodiscard]] std::string unanswered() const { return calls_.unanswered(); }
   [[nodiscard]] std::string unacknowledged() const { return calls_.unacknowledged(); }
   [[nodiscard]] const std::string& drain_problem() const { return calls_.drain_problem(); }
@@ -148,6 +151,10 @@ class Cascade {
   // cascade_methods.cc
   CallVariant draw_variant(Client& client, const WriteCall& call);
   [[nodiscard]] bool draws_listing(Client& client) const;
+  // cascade_limits.cc
+  void count_refused_writes();
+  [[nodiscard]] bool is_limit(const Operation& write, std::string_view payload);
+  [[nodiscard]] Result<Ack> probe_write(Client& client, TopicId topic, std::string_view payload);
   // cascade_program.cc
   void conduct();
   void follow_list(Client& client);

@@ -338,6 +338,9 @@ bool Cascade::connect(Client& client) {
         could_.write_conditionally || client.powers.conditional_writes != nullptr;
     could_.read_many = could_.read_many || client.powers.reads_many != nullptr;
     could_.transact = could_.transact || client.powers.transactions != nullptr;
+    if (client.powers.transactions != nullptr) {
+      could_.transactions = client.powers.transactions->kinds();
+    }
     client.reconnects = false;
     rouse_all(client);
     return true;

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <vector>
+
+#include "harness/campaign/campaign_summary.h"
+#include "harness/campaign/summary_text.h"
+
+namespace causalcheck {
+
+/// Whether transactions wrote, and nothing would have shown that they lose updates. What held of
+/// `no-lost-updates` is then about compare-and-set alone.
+[[nodiscard]] bool leaves_out_lost_updates(const CampaignSummary& summary);
+
+/// Adds what the workload left out: methods, deletes, more keys, more clients.
+void add_untested_workload(const CampaignSummary& summary, std::vector<Untested>& all);
+
+}  // namespace causalcheck
