@@ -266,12 +266,12 @@ void deletes(ExaminedBackend& examined) {
   });
 }
 
-/// Names that become one if case, accents, separators, escapes or blanks are ignored, or if long
-/// ones are cut short.
+/// Names that become one if case, accents, separators or escapes are ignored, or if long ones are
+/// cut short. None has a blank, which many text protocols cannot carry.
 std::vector<std::string> similar_topics() {
-  std::vector<std::string> topics = {"x",   "X",     "x ",  "",    "%",        "log",
-                                     "x/y", "x_y",   "x-y", "x.y", "x:y",      "x y",
-                                     "xy",  "x%2Fy", "y",   "e",   "\xC3\xA9", "\xC3\xA8"};
+  std::vector<std::string> topics = {"x",   "X",   "",         "%",       "log", "x/y",
+                                     "x_y", "x-y", "x.y",      "x:y",     "xy",  "x%2Fy",
+                                     "y",   "e",   "\xC3\xA9", "\xC3\xA8"};
   for (const std::size_t length : {40U, 120U, 300U}) {
     for (const char last : {'a', 'b'}) topics.push_back(std::string(length - 1, 'k') + last);
   }

@@ -9,7 +9,7 @@ STORE = """
 import causalcheck, random, sys
 how, rows, gone, chance = sys.argv[1], {}, set(), random.Random(1)
 FOLDS = {"case": str.lower, "cuts": lambda key: key[:250], "slash": lambda key: key.replace("/", "_"),
-         "blank": str.rstrip, "one": lambda key: key.rpartition("-")[0][:12]}
+         "accent": lambda key: key.encode("ascii", "replace"), "one": lambda key: key.rpartition("-")[0][:12]}
 name = FOLDS.get(how, str)
 
 class Store:
@@ -82,6 +82,6 @@ class StoreLimits(ProgramTest):
 
     def test_doctor_fails_a_store_that_folds_keys_together(self) -> None:
         self.assertNotIn("a limit", self.doctor("correct", "topics-apart"))
-        for how in "case", "cuts", "slash", "blank", "one":
+        for how in "case", "cuts", "slash", "accent", "one":
             with self.subTest(how):
                 self.assertIn("shows what was written to '", self.doctor(how, "topics-apart", 1))
