@@ -5,11 +5,13 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/algorithm/string/replace.hpp>
 #include <cctype>
 #include <cstdlib>
 #include <map>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <vector>
 
 namespace causalcheck {
@@ -20,11 +22,18 @@ constexpr std::string_view kPlaceholderStart = "${CAUSALCHECK_SECRET";
 constexpr std::string_view kBlanks = " \t\r\n";
 // A shorter secret is scrubbed only where it looks like one: it is part of too many other words.
 constexpr std::size_t kScrubbedLengthLeast = 4;
+// These keep the search linear in a long line.
+constexpr std::size_t kLoginBytesMax = 16U << 10U;
+constexpr std::size_t kCommandContextBytes = 4U << 10U;
+
+/// The kind of text that is searched. Each has the forms of secret of those before it, and more.
+enum class SecretSource { kSpec, kOutput, kScript };
 
 /// The secrets that this process knows, by the variable that their placeholder names.
 struct Vault {
   std::mutex mutex{};
   std::map<std::string, std::string, std::less<>> secrets{};
+  std::set<std::string> of_scripts{};  // these have no placeholder
 };
 
 Vault& vault() {
@@ -116,7 +125,7 @@ bool names_user(std::string_view command) {
   return false;
 }
 
-/// Finds the secrets in a URL, a connection string or a command line.
+/// Finds the secrets in a URL, a connection string, a command line or configuration text.
 class SecretFinder {
  public:
   struct Span {
@@ -124,7 +133,8 @@ class SecretFinder {
     std::size_t end = 0;
   };
 
-  explicit SecretFinder(std::string_view text) : text_(text) {}
+  SecretFinder(std::string_view text, SecretSource source, bool with_variables = false)
+      : text_(text), source_(source), with_variables_(with_variables) {}
 
   /// The next one; nullopt after the last.
   std::optional<Span> next() {
@@ -143,7 +153,11 @@ class SecretFinder {
       at_ = name_end(begin);
       std::optional<Span> found = password_in_address(begin);
       if (!found) found = value_of_name(begin);
-      if (!found || is_harmless(slice(found->begin, found->end))) continue;
+      if (!found && source_ != SecretSource::kSpec) found = value_of_setting(begin);
+      if (!found && source_ == SecretSource::kScript) found = value_of_client_flag(begin);
+      if (!found) continue;
+      const std::string_view value = slice(found->begin, found->end);
+      if (is_harmless(value) && !(with_variables_ && value.starts_with('$'))) continue;
       at_ = std::max(at_, resume_);
       return found;
     }
@@ -176,6 +190,8 @@ class SecretFinder {
   /// start of a spec) or a user (user:secret@tcp(host), as Go's MySQL driver has it).
   std::optional<Span> password_in_address(std::size_t begin) {
     if (char_at(at_) != ':') return std::nullopt;
+    if (next_mark_ <= at_) next_mark_ = text_.find('@', at_);
+    if (next_mark_ - at_ > kLoginBytesMax) return std::nullopt;
     const std::string scheme = lower_case(slice(begin, at_));
     const bool has_slashes = text_.substr(at_).starts_with("://");
     const std::size_t start = at_ + (has_slashes ? 3 : 1);
@@ -216,9 +232,15 @@ class SecretFinder {
     if (begin == 0 || text_[begin - 1] != ' ' || char_at(at_) != ' ') return false;
     const std::size_t value = skip_spaces(at_);
     if (char_at(value) == '-' || looks_like_port(slice(value, word_end(value)))) return false;
+    return names_user(command_around(begin, word_end(value)));
+  }
+
+  [[nodiscard]] std::string_view command_around(std::size_t begin, std::size_t end) const {
     constexpr std::string_view kSeparators = ";|&\n";
-    const std::size_t first = text_.find_last_of(kSeparators, begin) + 1;
-    return names_user(slice(first, text_.find_first_of(kSeparators, word_end(value))));
+    const std::string_view before = slice(begin - std::min(begin, kCommandContextBytes), begin);
+    const std::string_view after = text_.substr(end, kCommandContextBytes);
+    return slice(begin - before.size() + (before.find_last_of(kSeparators) + 1),
+                 end + std::min(after.find_first_of(kSeparators), after.size()));
   }
 
   /// NAME=secret, --name secret or "name": "secret", with the name from `begin` to `at_`.
@@ -238,7 +260,10 @@ class SecretFinder {
     } else if (char_at(at_) != '=') {
       return std::nullopt;
     }
-    if (is_quote(char_at(value)) && char_at(value) != quote_) return quoted(value, false);
+    const bool may_nest = source_ == SecretSource::kScript;
+    if (is_quote(char_at(value)) && (may_nest || char_at(value) != quote_)) {
+      return quoted(value, false);
+    }
     std::size_t end = word_end(value);
     // '--password=two words'
     if (quote_ != '\0' && before == quote_ && name.starts_with('-') && value == at_ + 1) {
@@ -252,6 +277,74 @@ class SecretFinder {
     }
     resume_ = end;
     return Span{value, end};
+  }
+
+  /// `name: secret`, `name = secret`, `name 'secret'`, `name secret`, `<name>secret</name>` or
+  /// `IDENTIFIED BY 'secret'`. Output is mostly prose, so fewer names and forms count there.
+  std::optional<Span> value_of_setting(std::size_t begin) {
+    const std::string name = lower_case(slice(begin, at_));
+    const char before = begin == 0 ? '\0' : text_[begin - 1];
+    const bool in_script = source_ == SecretSource::kScript;
+    const bool is_sql =
+        name == "by" && is_quote(char_at(skip_spaces(at_))) && follows_identified(begin);
+    const bool is_directive =
+        name.ends_with("requirepass") || name.ends_with("masterauth") || name == "bearer";
+    if (!is_sql && !is_directive && (before == '/' || !names_secret(slice(begin, at_)))) {
+      return std::nullopt;
+    }
+    const bool is_prose = name == "token" || name == "auth" || name == "pass" || name == "pw" ||
+                          name == "pwd" || name.starts_with("credential");
+    if (name.starts_with('-') || (is_prose && !in_script)) return std::nullopt;
+    if (before == '<' && char_at(at_) == '>') {
+      resume_ = std::min(text_.find_first_of("<\n", at_), text_.size());
+      return Span{at_ + 1, resume_};
+    }
+    std::size_t value = skip_spaces(at_ + (is_quote(before) && char_at(at_) == before ? 1 : 0));
+    const bool has_sign = char_at(value) == ':' || char_at(value) == '=';
+    if (has_sign) value = skip_spaces(value + 1);
+    if (!has_sign && char_at(at_) != ' ') return std::nullopt;
+    if (is_quote(char_at(value))) return quoted(value, false);
+    if (!has_sign && !is_directive && (is_prose || !in_script)) return std::nullopt;
+    if (!has_sign && std::string_view("<>|&;-").find(char_at(value)) != std::string_view::npos) {
+      return std::nullopt;
+    }
+    // Redis Sentinel names the master first.
+    if (name == "auth-pass" && !has_sign) value = skip_spaces(word_end(value));
+    resume_ = word_end(value);
+    return Span{value, resume_};
+  }
+
+  [[nodiscard]] bool follows_identified(std::size_t begin) const {
+    constexpr std::size_t kClauseBytes = 60;  // IDENTIFIED WITH caching_sha2_password BY
+    return lower_case(slice(begin - std::min(begin, kClauseBytes), begin)).find("identified") !=
+           std::string::npos;
+  }
+
+  /// `mysql -pSECRET`, `redis-cli -a SECRET`, or `--user NAME:SECRET` as curl and etcdctl take it.
+  std::optional<Span> value_of_client_flag(std::size_t begin) {
+    if (begin == 0 || text_[begin - 1] != ' ' || text_[begin] != '-') return std::nullopt;
+    const std::string_view flag = slice(begin, at_);
+    const auto runs = [&](std::string_view program) {
+      return command_around(begin, at_).find(program) != std::string_view::npos;
+    };
+    std::size_t value = skip_spaces(at_ + 1);
+    if (flag.starts_with("-p") && char_at(begin + 2) != ' ' && (runs("mysql") || runs("mariadb"))) {
+      value = begin + 2;
+    } else if (flag == "-u" || flag == "--user") {
+      const Span login = word_or_quoted(value);
+      const std::size_t colon = slice(login.begin, login.end).find(':');
+      if (colon == std::string_view::npos || char_at(login.begin + colon + 1) == '/') return {};
+      return Span{login.begin + colon + 1, login.end};
+    } else if (flag != "-a" || !runs("-cli")) {
+      return std::nullopt;
+    }
+    return word_or_quoted(value);
+  }
+
+  Span word_or_quoted(std::size_t at) {
+    if (is_quote(char_at(at))) return quoted(at, false);
+    resume_ = word_end(at);
+    return {std::min(at, resume_), resume_};
   }
 
   /// What stands between the quote at `open` and its partner. `ends_name`: the name was in quotes
@@ -268,6 +361,9 @@ class SecretFinder {
   }
 
   const std::string_view text_;
+  const SecretSource source_;
+  const bool with_variables_;  // $NAME in the place of a secret is found too
+  std::size_t next_mark_ = 0;  // the first @ from `at_` on
   std::size_t at_ = 0;
   std::size_t resume_ = 0;  // where to go on after the secret that was found
   char quote_ = '\0';       // that is open at `at_`
@@ -275,11 +371,11 @@ class SecretFinder {
 
 /// `text` with `replace(secret, its number from 1)` in the place of each secret.
 template <class Replace>
-std::string replace_secrets(std::string_view text, const Replace& replace) {
+std::string replace_secrets(std::string_view text, SecretSource source, const Replace& replace) {
   std::string result;
   std::size_t done = 0;
   std::size_t count = 0;
-  SecretFinder finder(text);
+  SecretFinder finder(text, source);
   while (const std::optional<SecretFinder::Span> span = finder.next()) {
     const std::string_view secret = text.substr(span->begin, span->end - span->begin);
     result += text.substr(done, span->begin - done);
@@ -291,15 +387,73 @@ std::string replace_secrets(std::string_view text, const Replace& replace) {
 }
 
 std::string with_placeholders(std::string_view text, std::string_view stem, bool remembers) {
-  return replace_secrets(text, [&](std::string_view secret, std::size_t number) {
-    const std::string variable =
-        number == 1 ? std::string(stem) : fmt::format("{}_{}", stem, number);
-    if (remembers) remember_secret(variable, secret);
-    return "${" + variable + "}";
-  });
+  return replace_secrets(text, SecretSource::kSpec,
+                         [&](std::string_view secret, std::size_t number) {
+                           const std::string variable =
+                               number == 1 ? std::string(stem) : fmt::format("{}_{}", stem, number);
+                           if (remembers) remember_secret(variable, secret);
+                           return "${" + variable + "}";
+                         });
+}
+
+std::string with_stars(std::string_view text, SecretSource source) {
+  return replace_secrets(text, source,
+                         [](std::string_view, std::size_t) { return std::string("***"); });
+}
+
+/// `script` as a nested shell or printf passes it on.
+std::string without_escapes(std::string_view script) {
+  std::string text(script);
+  boost::replace_all(text, R"('\'')", "'");
+  boost::replace_all(text, R"(\")", "\"");
+  boost::replace_all(text, R"(\n)", "\n");
+  return text;
+}
+
+/// What a program may be given where `script` has the secret `word`.
+std::vector<std::string> values_of(std::string_view word, std::string_view script) {
+  if (word.starts_with("$(")) return {};
+  if (!word.starts_with('$') || !(is_harmless(word) || word.starts_with("${"))) {
+    std::string bare(word);
+    std::erase_if(bare, [](char c) { return c == '\\' || is_quote(c); });
+    bare.erase(bare.find_last_not_of(";,)}") + 1);
+    return {std::string(word), bare};
+  }
+  word.remove_prefix(word.starts_with("${") ? 2 : 1);
+  const std::string name(word.begin(), std::ranges::find_if_not(word, in_variable_name));
+  if (name.empty()) return {};
+  std::vector<std::string> values;
+  if (const char* const inherited = std::getenv(name.c_str())) values.emplace_back(inherited);
+  if (const std::string_view rest = word.substr(name.size()); rest.starts_with(":-")) {
+    values.emplace_back(rest.substr(2, rest.rfind('}') - 2));
+  }
+  if (const std::size_t set = script.find(name + '='); set != std::string_view::npos) {
+    const std::string_view value = script.substr(set + name.size() + 1);
+    const bool is_quoted = !value.empty() && is_quote(value.front());
+    values.emplace_back(is_quoted ? value.substr(1, value.find(value.front(), 1) - 1)
+                                  : value.substr(0, value.find_first_of(" ;\n")));
+  }
+  return values;
 }
 
 }  // namespace
+
+void learn_secrets(std::string_view script) {
+  for (const std::string& text : {std::string(script), without_escapes(script)}) {
+    SecretFinder finder(text, SecretSource::kScript, true);
+    while (const std::optional<SecretFinder::Span> span = finder.next()) {
+      const std::string word = text.substr(span->begin, span->end - span->begin);
+      const std::lock_guard lock(vault().mutex);
+      for (std::string& value : values_of(word, text)) {
+        if (!is_harmless(value)) vault().of_scripts.insert(std::move(value));
+      }
+    }
+  }
+}
+
+std::string scrub_script(std::string_view script) {
+  return with_stars(scrub_secrets(script), SecretSource::kScript);
+}
 
 std::string mask_secrets(std::string_view spec) {
   return with_placeholders(spec, kSecretVariable, false);
@@ -345,6 +499,7 @@ std::string scrub_secrets(std::string_view text) {
   {
     const std::lock_guard lock(vault().mutex);
     for (const auto& [variable, secret] : vault().secrets) known.push_back(secret);
+    known.insert(known.end(), vault().of_scripts.begin(), vault().of_scripts.end());
   }
   for (char** entry = environ; *entry != nullptr; ++entry) {
     const std::string_view variable = *entry;
@@ -358,11 +513,9 @@ std::string scrub_secrets(std::string_view text) {
             [](const std::string& a, const std::string& b) { return a.size() > b.size(); });
   for (const std::string& secret : known) {
     if (secret.size() < kScrubbedLengthLeast) break;
-    for (std::size_t at = 0; (at = result.find(secret, at)) != std::string::npos; at += 3) {
-      result.replace(at, secret.size(), "***");
-    }
+    if (result.find(secret) != std::string::npos) boost::replace_all(result, secret, "***");
   }
-  return replace_secrets(result, [](std::string_view, std::size_t) { return std::string("***"); });
+  return with_stars(result, SecretSource::kOutput);
 }
 
 }  // namespace causalcheck

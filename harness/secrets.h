@@ -27,6 +27,13 @@ namespace causalcheck {
 /// Errors: kRejected when there is neither, with how to supply it.
 [[nodiscard]] Result<std::string> reveal_secrets(std::string_view text);
 
+/// Remembers, for `scrub_secrets`, the secrets in a shell script that is run as it stands. They may
+/// also be in configuration text or SQL that the script passes on.
+void learn_secrets(std::string_view script);
+
+/// Such a script with *** for its secrets.
+[[nodiscard]] std::string scrub_script(std::string_view script);
+
 /// For output of other programs: `text` with *** for every secret that this process knows or has in
 /// its environment, and for whatever looks like one.
 [[nodiscard]] std::string scrub_secrets(std::string_view text);

@@ -11,9 +11,12 @@
 #include <fstream>
 #include <iterator>
 #include <optional>
+#include <sstream>
 #include <system_error>
 #include <utility>
 
+#include "harness/json/json_text.h"
+#include "harness/secrets.h"
 #include "harness/text/shell_word.h"
 
 namespace causalcheck {
@@ -119,8 +122,13 @@ std::string Server::last_words() const {
   std::string words{std::istreambuf_iterator<char>(file), {}};
   // Whole lines, if there is more than one.
   if (begin > 0 && words.find('\n') != std::string::npos) words.erase(0, words.find('\n') + 1);
-  while (!words.empty() && words.back() == '\n') words.pop_back();
-  return words;
+  std::string text;
+  std::istringstream lines(scrub_secrets(words));
+  for (std::string line; std::getline(lines, line);) {
+    text += shown(line, line.size()) + '\n';
+  }
+  while (!text.empty() && text.back() == '\n') text.pop_back();
+  return text;
 }
 
 ServerLog Server::server_log() const {
@@ -129,7 +137,7 @@ ServerLog Server::server_log() const {
     const std::string user = command_.user.substr(command_.user.starts_with('#') ? 1 : 0);
     start += fmt::format(" setpriv --reuid={0} --regid={0} --clear-groups", user);
   }
-  for (const std::string& word : command_.argv) start += " " + shell_word(word);
+  for (const std::string& word : command_.argv) start += " " + shell_word(scrub_script(word));
   return {command_.name, std::move(start), log()};
 }
 

@@ -18,6 +18,7 @@
 #include "harness/plan/plan_file.h"
 #include "harness/plan/variety.h"
 #include "harness/report/html_report.h"
+#include "harness/secrets.h"
 
 namespace causalcheck {
 namespace {
@@ -152,7 +153,7 @@ Attempt<void> write_server_logs(const std::string& folder, const std::vector<Ser
     const Attempt<std::string> said = server.text ? *server.text : end_of_log(server.log);
     if (!said) return said.error();
     const auto written = write_file_atomically((place / (server.name + ".log")).string(),
-                                               server.start_command + "\n" + *said);
+                                               server.start_command + "\n" + scrub_secrets(*said));
     if (!written) return written.error();
   }
   return {};

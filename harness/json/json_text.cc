@@ -94,7 +94,7 @@ std::string shown(std::string_view text, std::size_t bytes_max) {
     if (length == 0 && cut && is_begun(text)) break;  // in the middle of a character
     if (length == 0) append_byte(line, text.front());
     const std::string_view one = text.substr(0, length);
-    if (length > 0) line += is_control(one) ? " " : one;
+    if (length > 0) line += is_control(one) ? " " : length == 1 ? std::string(one) : visible(one);
     text.remove_prefix(std::max<std::size_t>(length, 1));
   }
   if (cut) line += "...";

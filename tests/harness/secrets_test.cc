@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdlib>
 #include <string>
 #include <utility>
 
@@ -73,6 +74,42 @@ TEST(Secrets, AreScrubbedFromOutput) {
   EXPECT_EQ(hide_variable("MY_TOKEN", "s3 cret"), "${CAUSALCHECK_SECRET_MY_TOKEN}");
   EXPECT_EQ(hide_variable("MODE", "cached"), "cached");
   EXPECT_EQ(scrub_secrets("denied: s3 cret at db://u:other@h"), "denied: *** at db://u:***@h");
+}
+
+// # stands for a password that no other case has.
+TEST(Secrets, OfAScriptAreScrubbedWhereverTheyAppear) {
+  ::setenv("FROM_VAULT", "inherited-value", 1);
+  learn_secrets("server --password \"$FROM_VAULT\"");
+  EXPECT_EQ(scrub_secrets("got inherited-value"), "got ***");
+  int number = 10;
+  for (std::string script :
+       {"server --password #", "DB_PASSWORD=# client", "client postgres://app:#@{n1}/db",
+        R"(printf 'port 1\nrequirepass #\nbind x\n' >conf)", "cat >c <<E\nuser: a\npassword: #\nE",
+        "echo 'auth_token = \"#\"'", "echo '<password>#</password>'", "echo password # >conf",
+        "psql -c \"ALTER USER a PASSWORD '#'\"", "mysql -e \"CREATE USER a IDENTIFIED BY '#';\"",
+        "mysql -uroot -p# db", "redis-cli -a # ping", "etcdctl --user root:# get k",
+        R"(sh -c "server --password \"#\"")", R"(sh -c 'server --password '\''#'\''')",
+        "echo sentinel auth-pass main #", "curl -H 'Authorization: Bearer #' x",
+        "server --password ${NOT_SET:-#}", "X='#'; server --password $X"}) {
+    const std::string password = "open" + std::to_string(number++) + "sesame";
+    script.replace(script.find('#'), 1, password);
+    EXPECT_EQ(scrub_secrets("got " + password), "got " + password);
+    learn_secrets(script);
+    EXPECT_EQ(scrub_secrets("got " + password), "got ***") << script;
+    EXPECT_EQ(scrub_script(script).find(password), std::string::npos) << script;
+  }
+}
+
+TEST(Secrets, OtherScriptsAndProseStay) {
+  for (const char* script :
+       {"mongod --auth --bind_ip {ip}", "cat password > copy", "mkdir {data}/secret other",
+        "server --password-file file", "ls -a dir"}) {
+    EXPECT_EQ(scrub_script(script), script);
+  }
+  for (const char* said : {"password authentication failed", "unexpected token: brace"}) {
+    EXPECT_EQ(scrub_secrets(said), said);
+  }
+  EXPECT_EQ(scrub_secrets("password: a1\nrequirepass b2\n"), "password: ***\nrequirepass ***\n");
 }
 
 }  // namespace
