@@ -103,6 +103,8 @@ class BackendWorker final : public Worker {
     return describe_broken(violation, session_->runner.history());
   }
   Attempt<SavedRun> save(const Report& report, FoundViolation& found) override;
+  Attempt<SavedRun> save_unknown(const std::string& out, const std::string& why,
+                                 const std::string& command) override;
 
  private:
   struct Watched {
@@ -122,6 +124,8 @@ class BackendWorker final : public Worker {
   }
   std::optional<std::string> difference(const Plan& again, RunResult& second);
   std::vector<SimulatedStep> confirm(FoundViolation& found);
+  Attempt<SavedRun> write_run(const std::string& out, const Plan& plan, const Report& report,
+                              const std::string& command, const std::vector<SimulatedStep>& steps);
 
   const CampaignOptions& options_;
   const BackendSubject::Guided& guided_;
@@ -194,26 +198,7 @@ Attempt<SavedRun> BackendWorker::save(const Report& report, FoundViolation& foun
   if (replays_calls && !deterministic) found.plan_run = runner().history_file(plan_);
   if (options_.out.empty()) return SavedRun{};
 
-  const auto make = [&](const std::string& folder) {
-    return make_artifact(found.plan, runner().history_file(plan_), report, options_.grounding,
-                         fmt::format("{}\n{}\n", again_command(options_, folder), found.command));
-  };
-  const auto add = [&](const std::string& folder) {
-    std::vector<std::string> problems;
-    const auto note = [&problems](const Attempt<void>& written) {
-      if (!written) problems.push_back(written.error().text);
-    };
-    note(write_run_facts(folder, run_facts(options_.plan.backend, found.command)));
-    note(write_network_log(folder, runner().network_log()));
-    note(write_steps(folder, steps));
-    if (const auto* owner = powers_of(*backend_).servers; owner != nullptr) {
-      note(write_server_logs(folder, owner->server_logs()));
-    }
-    if (const auto* store = powers_of(*backend_).folder) note(store->save_folders(folder));
-    return problems;
-  };
-  Attempt<SavedRun> saved =
-      save_run(options_.out, artifact_name(options_.plan.backend, plan_.seed), make, add);
+  Attempt<SavedRun> saved = write_run(options_.out, found.plan, report, found.command, steps);
   if (!saved || !deterministic || may_leak()) return saved;
   RunResult second;
   if (const auto differs = difference(found.plan, second)) {
@@ -222,6 +207,41 @@ Attempt<SavedRun> BackendWorker::save(const Report& report, FoundViolation& foun
         plan_.seed, *differs, kNondeterminismAdvice));
   }
   return saved;
+}
+
+Attempt<SavedRun> BackendWorker::save_unknown(const std::string& out, const std::string& why,
+                                              const std::string& command) {
+  Report report = check(runner().history(), options_.grounding);
+  if (report.verdict != Verdict::kBreaks) {
+    report.verdict = Verdict::kUnknown;
+    report.why = why;
+  }
+  return write_run(out, runner().explicit_plan(plan_), report, command,
+                   may_leak() ? runner().simulation()->steps() : std::vector<SimulatedStep>());
+}
+
+Attempt<SavedRun> BackendWorker::write_run(const std::string& out, const Plan& plan,
+                                           const Report& report, const std::string& command,
+                                           const std::vector<SimulatedStep>& steps) {
+  const auto make = [&](const std::string& folder) {
+    return make_artifact(plan, runner().history_file(plan_), report, options_.grounding,
+                         fmt::format("{}\n{}\n", again_command(options_, folder), command));
+  };
+  const auto add = [&](const std::string& folder) {
+    std::vector<std::string> problems;
+    const auto note = [&problems](const Attempt<void>& written) {
+      if (!written) problems.push_back(written.error().text);
+    };
+    note(write_run_facts(folder, run_facts(options_.plan.backend, command)));
+    note(write_network_log(folder, runner().network_log()));
+    note(write_steps(folder, steps));
+    if (const auto* owner = powers_of(*backend_).servers; owner != nullptr) {
+      note(write_server_logs(folder, owner->server_logs()));
+    }
+    if (const auto* store = powers_of(*backend_).folder) note(store->save_folders(folder));
+    return problems;
+  };
+  return save_run(out, artifact_name(options_.plan.backend, plan_.seed), make, add);
 }
 
 }  // namespace

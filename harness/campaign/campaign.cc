@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <condition_variable>
+#include <filesystem>
 #include <limits>
 #include <map>
 #include <mutex>
@@ -43,6 +44,7 @@ class Campaign {
     BackendDeclaration declared{};
     std::uint32_t overdue = 0;  // runs in a row that did not end in their time
     bool has_leaked = false;
+    std::optional<std::uint64_t> last_index{};  // of its last run
     // For the progress; written by the job alone.
     alignas(64) std::atomic<std::uint64_t> runs{0};
     std::atomic<std::uint64_t> events{0};
@@ -57,6 +59,8 @@ class Campaign {
   std::optional<Verdict> run_one(Job& job, Worker& worker, std::uint64_t index);
   void count(Job& job, const Worker& worker, RunResult& result);
   void note_violation(Job& job, Worker& worker, std::uint64_t index, const Report& report);
+  void keep_unknown(Job& job, Worker& worker, std::uint64_t index, const std::string& why);
+  void keep_last_run(Job& job, Worker& worker);
   void note_problem(Job& job, std::string problem);
   void note_leak(Job& job, const Worker& worker, std::string text, RunResult& repeated);
   void fail(std::uint64_t index, RunFailure failure);
@@ -88,6 +92,8 @@ class Campaign {
   std::atomic<std::uint64_t> next_{0};
   std::atomic<std::uint64_t> limit_{0};
   std::atomic<bool> interrupted_{false};
+  std::atomic<std::uint32_t> finished_{0};    // jobs that make no more runs
+  std::atomic<std::size_t> unknown_runs_{0};  // that were to be kept
   std::vector<std::unique_ptr<Job>> jobs_{};
   Workers workers_{};  // one for each job
   Intermission intermission_{options_.jobs, [this] { options_.so_far(collect()); }};
@@ -96,6 +102,7 @@ class Campaign {
   std::condition_variable done_{};
   std::uint32_t working_ = 0;
   std::vector<FileDescriptor> locks_{};  // of the folders of saved runs, until all are shrunk
+  std::vector<std::string> unknown_folders_{};
   std::optional<RunFailure> failure_{};
   std::uint64_t failed_index_ = std::numeric_limits<std::uint64_t>::max();
 };
@@ -128,6 +135,8 @@ void Campaign::go_on_from(const CampaignResult& earlier) {
   job.summary = earlier.summary;
   job.examples = earlier.examples;
   job.problems = earlier.problems;
+  unknown_folders_ = earlier.unknown_folders;
+  unknown_runs_ = unknown_folders_.size();
   for (const FoundViolation& found : earlier.found) job.found[found.fingerprint] = found;
   for (KnownFailure& known : job.known) {
     for (const KnownFailure& was : earlier.known) {
@@ -216,6 +225,7 @@ void Campaign::work(std::uint32_t number, WatchList& watches) {
     const std::uint64_t index = next_.fetch_add(1);
     if (index >= limit_.load() || !run_seed(job, worker, index)) break;
   }
+  if (++finished_ == options_.jobs) keep_last_run(job, worker);
   worker.detach();
   if (options_.so_far) intermission_.leave();
   const std::lock_guard lock(mutex_);
@@ -257,11 +267,19 @@ std::optional<Verdict> Campaign::run_one(Job& job, Worker& worker, std::uint64_t
     result.report.why = fmt::format("seed {}: {}", seed_of(index), result.failure->text);
     result.failure.reset();
   }
+  job.last_index = index;
   if (result.failure) {
+    if (overdue || result.failure->kind == RunFailure::Kind::kBackend) {
+      keep_unknown(job, worker, index, result.failure->text);
+    }
     fail(index, std::move(*result.failure));
     return std::nullopt;
   }
   count(job, worker, result);
+  if (const Report& report = result.report;
+      report.verdict != Verdict::kBreaks && (report.cut_off || report.contaminated)) {
+    keep_unknown(job, worker, index, report.why);
+  }
   const std::uint64_t number = guided_ ? job.summary.runs - 1 : index;
   const bool compares =
       number % kCompareOneIn == 0 && worker.declared().execution == Execution::kDeterministic;
@@ -340,6 +358,32 @@ void Campaign::note_violation(Job& job, Worker& worker, std::uint64_t index, con
   locks_.push_back(std::move(saved->lock));
 }
 
+void Campaign::keep_unknown(Job& job, Worker& worker, std::uint64_t index, const std::string& why) {
+  if (!options_.keeps_unknown_runs || options_.out.empty() || stopped()) return;
+  if (unknown_runs_++ >= kUnknownRunsKept) return;
+  const std::uint64_t seed = seed_of(index);
+  Attempt<SavedRun> saved = worker.save_unknown(
+      std::filesystem::path(options_.out) / kUnknownRunsFolder, why, again_command(options_, seed));
+  if (!saved) {
+    return note_problem(job, fmt::format("seed {} was not saved: {}", seed, saved.error().text));
+  }
+  for (std::string& problem : saved->problems) note_problem(job, std::move(problem));
+  const std::lock_guard lock(mutex_);
+  if (!saved->folder.empty()) unknown_folders_.push_back(saved->folder);
+}
+
+// A campaign can be unknown although each run has a verdict. No other job runs any more.
+void Campaign::keep_last_run(Job& job, Worker& worker) {
+  if (!options_.keeps_unknown_runs || !job.last_index || unknown_runs_ > 0 || failure_) return;
+  if (guided_) return;  // a search has a verdict of its own
+  CampaignSummary summary;
+  for (const auto& one : jobs_) summary.merge(one->summary);
+  if (const CampaignVerdict all = judge_campaign(summary); all.verdict == Verdict::kUnknown) {
+    keep_unknown(job, worker, *job.last_index,
+                 "the last run of a campaign without a verdict: " + all.why);
+  }
+}
+
 // The campaign goes on, because it may still find a violation. But it can no longer hold.
 void Campaign::note_leak(Job& job, const Worker& worker, std::string text, RunResult& repeated) {
   repeated.report.cut_off = true;
@@ -389,6 +433,7 @@ CampaignResult Campaign::collect() {
   std::sort(result.found.begin(), result.found.end(),
             [](const FoundViolation& a, const FoundViolation& b) { return a.seed < b.seed; });
   result.verdict = judge_campaign(result.summary);
+  result.unknown_folders = unknown_folders_;
   result.interrupted = interrupted_;
   result.seeds_done = std::min(next_.load(), limit_.load());
   result.elapsed = Clock::now() - began_;

@@ -129,6 +129,8 @@ struct CampaignOptions {
   /// What is tested, if not the seeded plans on `make_backend`. Its interface is private.
   std::shared_ptr<Subject> subject{};
   SubjectKind subject_kind = SubjectKind::kBackend;
+  /// Whether `out` also gets the runs of CampaignResult::unknown_folders.
+  bool keeps_unknown_runs = false;
 };
 
 /// A kind of violation that a campaign met, and the lowest seed that showed it.
@@ -205,7 +207,14 @@ struct CampaignResult {
   std::uint64_t seeds_done = 0;  // of this shard, from its first on
   /// Where a search has to continue. Empty when nothing is left, and for other subjects.
   std::vector<std::uint64_t> position{};
+  /// The artifacts of the first runs without a verdict, kUnknownRunsKept at most. A campaign that
+  /// is unknown for another reason keeps its last run.
+  std::vector<std::string> unknown_folders{};
 };
+
+inline constexpr std::size_t kUnknownRunsKept = 5;
+/// Their directory, below CampaignOptions::out.
+inline constexpr const char* kUnknownRunsFolder = "unknown";
 
 /// The share of seeds that run twice, whose two histories are then compared: one in this many, and
 /// the first one of each shard always.

@@ -29,6 +29,7 @@ CampaignOptions first_moments(const CampaignOptions& options, bool simulated) {
   first.progress = nullptr;
   first.so_far = nullptr;
   first.earlier = nullptr;
+  first.keeps_unknown_runs = false;
   first.runs = options.runs
                    ? std::clamp<std::uint64_t>(*options.runs / kRunsOneIn, 1, kSmallRunsMax)
                    : kSmallRunsMax;

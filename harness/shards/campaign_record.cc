@@ -70,6 +70,9 @@ Attempt<CampaignRecord> parse_record(std::string_view text) {
 }
 
 void find_artifacts(const fs::path& folder, CampaignResult& result) {
+  for (std::string& kept : result.unknown_folders) {
+    kept = (folder / kUnknownRunsFolder / fs::path(kept).filename()).string();
+  }
   for (FoundViolation& found : result.found) {
     if (found.folder.empty()) continue;
     const fs::path here = folder / fs::path(found.folder).filename();

@@ -144,6 +144,8 @@ void add_shard(MergedCampaign& merged, std::vector<const ShardFile*> tries) {
   all.elapsed = std::max(all.elapsed, best.elapsed);
   add_known(all.known, best.known);
   merged.shards.push_back(end_of(*tries.front(), tries.size()));
+  all.unknown_folders.insert(all.unknown_folders.end(), best.unknown_folders.begin(),
+                             best.unknown_folders.end());
   for (const std::string& problem : best.problems) {
     all.problems.push_back(merged.shards.back().name() + ": " + problem);
   }
@@ -228,6 +230,8 @@ Attempt<MergedCampaign> merge_shards(const ShardFolders& left) {
   for (const std::string& folder : left.absent) all.problems.push_back("there is no " + folder);
   if (times.size() > 1) all.problems.emplace_back("the shards ran with different --time");
   all.verdict = judge_merged(merged, left);
+  // A shard alone may have tested too little.
+  if (all.verdict.verdict == Verdict::kHolds) all.unknown_folders.clear();
   return merged;
 }
 

@@ -80,7 +80,7 @@ CAUSALCHECK_STORED(FoundViolation, 28, seed, plan_events, run, strategy, guarant
                    shrink_finished, shrunk_replays, sync_plan, sync_findings, notes);
 CAUSALCHECK_STORED(CampaignResult, 13, summary, verdict, found, examples, known, failure,
                    failed_seed, problems, interrupted, overdue, elapsed, declared, seeds_done,
-                   position);
+                   position, unknown_folders);
 CAUSALCHECK_STORED(CampaignProgress, 7, runs, events, broke, faults, elapsed, left, stage);
 CAUSALCHECK_STORED(CorpusReplay, 5, path, outcome, fingerprint, text, is_known);
 CAUSALCHECK_STORED(CorpusResult, 2, replays, of_other_backends);

@@ -182,6 +182,12 @@ class SharingWorker final : public Worker {
     if (current_ == plain_.get()) found.command = again_command(shares_.plain, seed_);
     return current_->save(report, found);
   }
+  Attempt<SavedRun> save_unknown(const std::string& out, const std::string& why,
+                                 const std::string& command) override {
+    const bool is_plain = current_ == plain_.get();
+    return current_->save_unknown(out, why,
+                                  is_plain ? again_command(shares_.plain, seed_) : command);
+  }
 
  private:
   bool start_turns() {

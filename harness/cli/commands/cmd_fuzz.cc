@@ -181,6 +181,7 @@ void run_with_progress(CampaignOptions options, const Tested& tested, Logbook& l
   }
   options.on_problem = [&](const std::string& problem) { progress.complain_now(problem); };
   options.on_search = options.on_problem;
+  options.keeps_unknown_runs = true;
   if (tested.small_first) {
     OpenedCampaign opened = run_small_first(options, tested.simulated);
     outcome.searched.first = std::move(opened.first);

@@ -158,6 +158,11 @@ class SyncSubject::SyncWorker final : public Worker {
     if (options_.out.empty()) return SavedRun{};
     return save_document_run(options_.out, last_, found.command);
   }
+  Attempt<SavedRun> save_unknown(const std::string& out, const std::string& /*why*/,
+                                 const std::string& command) override {
+    if (!last_.error.empty()) return SavedRun{};
+    return save_document_run(out, last_, command);
+  }
 
  private:
   SyncSubject& subject_;

@@ -392,6 +392,9 @@ std::string campaign_to_text(const CampaignOptions& options, const CampaignResul
     text += fmt::format("  without a verdict    {} vacuous, {} contaminated, {} cut off\n",
                         grouped(s.vacuous), grouped(s.contaminated), grouped(s.cut_off));
   }
+  for (const std::string& folder : result.unknown_folders) {
+    text += "  history and logs     " + folder + '\n';
+  }
   text += more_rows;
 
   text += is_brief ? "  --verbose says why a guarantee was not checked, and adds statistics\n"

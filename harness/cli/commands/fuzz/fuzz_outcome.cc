@@ -199,6 +199,9 @@ void print_outcome(const FuzzArguments& a, const CampaignOptions& options,
                    const FuzzOutcome& outcome) {
   if (outcome.campaign.failure) {
     print_failed(a, options, outcome);
+    for (const std::string& folder : outcome.campaign.unknown_folders) {
+      complain("the history and logs of a run without a verdict are in " + folder);
+    }
   } else {
     print_whole(a, options, outcome);
   }

@@ -228,6 +228,7 @@ ordered_json campaign_members(const CampaignOptions& options, const CampaignResu
   json["interrupted"] = result.interrupted;
   if (!result.declared.limit.empty()) json["limit"] = result.declared.limit;
   json["problems"] = result.problems;
+  if (!result.unknown_folders.empty()) json["unknown_artifacts"] = result.unknown_folders;
   if (options.subject_kind == SubjectKind::kSyncEngine) adapt_to_sync_engine(json, result);
   return json;
 }
