@@ -51,6 +51,8 @@ causalcheck_add_library(
     key_value_transactions.h
     object_store.cc object_store.h
     overlap_counter.h
+    has_blind_spots.h
+    owns_cluster.h
     owns_folder.h
     reads_many.h
     refusal.h
@@ -243,9 +245,11 @@ causalcheck_add_library(
     run/call_outcomes.cc run/call_outcomes.h
     run/fresh_name.cc run/fresh_name.h
     run/late_listing.cc run/late_listing.h
+    run/recovery.cc run/recovery.h
     run/replayer.cc run/replayer.h
     run/retries.h
     run/run.cc run/run.h
+    run/run_setup.cc run/run_setup.h
     run/steering.cc run/steering.h
     run/cascade/cascade.cc run/cascade/cascade.h
     run/cascade/cascade_calls.cc

@@ -1,8 +1,8 @@
 #pragma once
 
-#include <optional>
 #include <string>
 
+#include "harness/has_blind_spots.h"
 #include "harness/refusal.h"
 #include "harness/runtime.h"
 
@@ -10,17 +10,13 @@ namespace causalcheck {
 
 /// Optional power: a backend that runs a store in a process of its own, on a folder that it made.
 /// A crash or a power loss of such a store is called a cut. One cut is made at a time.
-class OwnsFolder {
+class OwnsFolder : public HasBlindSpots {
  public:
-  virtual ~OwnsFolder() = default;
-
   /// Announces a cut, before a call is sent. The store may then be killed at a file operation that
   /// `runtime` chooses. Crashable::crash_and_restart or PowerLosable::lose_power has to follow.
   virtual void aim_cut(Runtime& runtime) = 0;
   /// Where the last cut fell and what it took: "rename to CURRENT undone, 000003.log dropped".
   [[nodiscard]] virtual std::string last_cut() const = 0;
-  /// Why the power losses of this run prove nothing, if they do not.
-  [[nodiscard]] virtual std::optional<std::string> blind_spot() const = 0;
   /// Why this machine cannot simulate a power loss; empty if it can. Constant.
   [[nodiscard]] virtual const std::string& why_no_power_loss() const = 0;
   /// Writes the folder as each cut of the last run left it into the directory `artifact`.

@@ -6,26 +6,36 @@
 #include <chrono>
 
 #include "adapters/disk/power_cut.h"
+#include "harness/run/recovery.h"
 #include "harness/run/retries.h"
 #include "harness/schedule/steady_runtime.h"
+#include "harness/secrets.h"
 
 namespace causalcheck {
 namespace {
 
 constexpr Time kShortestCatchUp = std::chrono::seconds(30);
 constexpr Time kProbeWait = std::chrono::seconds(5);
+constexpr Time kWriteBehindWait = std::chrono::seconds(2);
+
+RunInfo probe_run(std::uint64_t number) {
+  return {fmt::format("probe-{}", number), {"t0"}, kProbeWait};
+}
 
 }  // namespace
 
 Result<void> ClusterBackend::start(bool watched) {
   program_.reset();
   nodes_.reset();
+  is_spent_ = false;
+  const std::uint64_t earlier_probe = served_probe_;
   Result<std::unique_ptr<ClusterNodes>> started = ClusterNodes::start(file_, watched);
   if (started.has_error()) return started.error();
   nodes_ = *std::move(started);
   Result<void> done = start_program();
   if (done.has_value()) take_declaration();
   if (done.has_value()) done = await_service();
+  if (done.has_value() && watched && !data_elsewhere_) done = locate_data(earlier_probe);
   if (done.has_value()) return done;
   program_.reset();
   nodes_.reset();
@@ -37,9 +47,10 @@ Result<void> ClusterBackend::start_program() {
   SteadyRuntime clock;
   const Time failover = file_.failover.value_or(FailoverTraits{}.failover);
   RetryPauses retries(clock, std::min(file_.start_timeout, kProbeWait + 2 * failover));
+  const std::string name = scrub_script(file_.adapter);
   try {
     while (true) {
-      auto started = ExecBackend::start(file_.adapter, nodes_->adapter_command());
+      auto started = ExecBackend::start(name, nodes_->adapter_command());
       if (started.has_value()) {
         program_ = *std::move(started);
         return {};
@@ -47,7 +58,7 @@ Result<void> ClusterBackend::start_program() {
       if (const auto dead = nodes_->died()) return Error(ErrorCode::kUnavailable, *dead);
       if (retries.pause()) continue;
       return Error(ErrorCode::kUnavailable,
-                   fmt::format("the adapter '{}': {}", file_.adapter, started.error().text));
+                   fmt::format("the adapter '{}': {}", name, scrub_secrets(started.error().text)));
     }
   } catch (const AdapterMisuse& misuse) {
     return Error(ErrorCode::kUnavailable, misuse.what());
@@ -98,36 +109,60 @@ Result<void> ClusterBackend::await_service() {
 
 // A run of one write, which nobody checks.
 Result<void> ClusterBackend::probe() {
-  const auto failed = [](const std::string& what, const Error& error) {
-    return Error(error.code, fmt::format("{} failed: {}", what, error.text));
-  };
-  SteadyRuntime clock;
-  const RunInfo run{fmt::format("probe-{}", ++probes_), {"t0"}};
-  if (const Result<void> ready = program_->reset(run); !ready)
-    return failed("reset", ready.error());
-  const Result<std::unique_ptr<Session>> session = program_->open({0, "A"}, clock, nullptr);
-  if (session.has_error()) return failed("open", session.error());
-  const Result<Ack> ack =
-      (*session)->commit({run.topics.front(), "probe"}, clock.now() + kProbeWait);
-  const Result<ResumeToken> closed = (*session)->close();
-  if (ack.has_error()) return failed("a write", ack.error());
-  if (closed.has_error()) return failed("close", closed.error());
-  for (const std::string& node : nodes()) {
-    const Result<std::vector<Entry>> listed = drain(run.topics.front(), node, clock);
-    if (listed.has_error()) return failed("a read of " + node, listed.error());
+  const RunInfo run = probe_run(++probes_);
+  if (const Result<void> ready = program_->reset(run); !ready) {
+    return Error(ready.error().code, "reset failed: " + ready.error().text);
   }
+  Result<void> served = probe_service(*this, run, nodes());
+  if (served.has_value()) served_probe_ = probes_;
+  return served;
+}
+
+// `earlier_probe` was written to another cluster, which had other data directories.
+Result<void> ClusterBackend::locate_data(std::uint64_t earlier_probe) {
+  if (shows_probe(earlier_probe)) {
+    data_elsewhere_ = "a value outlived the removal of {data}";
+    return {};
+  }
+  const Result<bool> changes = probe_changes_data();
+  if (changes.has_error()) return changes.error();
+  data_elsewhere_ = *changes ? "" : "a write changed no file in {data}";
   return {};
+}
+
+bool ClusterBackend::shows_probe(std::uint64_t number) {
+  SteadyRuntime clock;
+  const RunInfo run = probe_run(number);
+  if (program_->reset(run).has_error()) return false;
+  return std::ranges::any_of(nodes(), [&](const std::string& node) {
+    const Result<std::vector<Entry>> listed = drain(run.topics.front(), node, clock);
+    return listed.has_value() && std::ranges::count(*listed, kProbePayload, &Entry::payload) > 0;
+  });
+}
+
+// A server may write to its files a while after it has acknowledged.
+Result<bool> ClusterBackend::probe_changes_data() {
+  const std::vector<FolderImage> before = nodes_->images();
+  if (Result<void> served = await_service(); served.has_error()) return served.error();
+  SteadyRuntime clock;
+  RetryPauses retries(clock, std::max(kWriteBehindWait, traits_.failover));
+  while (std::ranges::equal(nodes_->images(), before, &FolderImage::has_data_of)) {
+    if (!retries.pause(kWriteBehindWait / 20)) return false;
+  }
+  return true;
 }
 
 Result<void> ClusterBackend::reset(const RunInfo& run) {
   {
     const std::lock_guard lock(mutex_);
+    is_spent_ = is_spent_ || failure_;
     failure_.reset();
   }
+  has_lost_power_ = false;
   const bool was_disturbed = disturbed_.exchange(false);
   file_system_ = run.power_loss.value_or(file_system_);
   const bool is_watched = nodes_ != nullptr && nodes_->is_watched();
-  if (nodes_ == nullptr || nodes_->died() || (run.power_loss && !is_watched)) {
+  if (nodes_ == nullptr || is_spent_ || nodes_->died() || (run.power_loss && !is_watched)) {
     if (Result<void> started = start(is_watched || run.power_loss); started.has_error())
       return started;
   } else if (was_disturbed) {
@@ -172,13 +207,51 @@ std::optional<std::string> ClusterBackend::went_down() const {
 
 std::optional<StoreFailure> ClusterBackend::failure() const {
   const std::lock_guard lock(mutex_);
-  return failure_;
+  return failure_ || program_ == nullptr ? failure_ : program_->failure();
+}
+
+std::optional<std::string> ClusterBackend::blind_spot() const {
+  if (!has_lost_power_) return std::nullopt;
+  for (std::size_t node = 0; node < file_.nodes; ++node) {
+    if (std::optional<std::string> why = nodes_->data(node).blind_spot()) return why;
+  }
+  const std::string evidence = data_elsewhere_.value_or("");
+  if (evidence.empty()) return std::nullopt;
+  return evidence +
+         ", so a power loss there proves nothing; make the server keep all its data in that "
+         "directory";
+}
+
+// Each node has `setup` and a port to wait for; `init`, the adapter and the probes are retried.
+Time ClusterBackend::reset_limit() const {
+  constexpr int kOtherSteps = 10;
+  return (2 * file_.nodes + kOtherSteps) * std::max(file_.start_timeout, kShortestCatchUp);
+}
+
+Time ClusterBackend::recovery_limit() const {
+  return file_.sets_start_timeout ? std::max(file_.start_timeout, 4 * traits_.failover)
+                                  : traits_.catch_up;
+}
+
+Result<std::unique_ptr<Backend>> ClusterBackend::another_adapter() {
+  auto started = ExecBackend::start(scrub_script(file_.adapter), nodes_->adapter_command());
+  if (started.has_error()) return Error(started.error().code, scrub_secrets(started.error().text));
+  return std::unique_ptr<Backend>(*std::move(started));
+}
+
+std::vector<std::string> ClusterBackend::addresses() const {
+  std::vector<std::string> all;
+  while (all.size() < file_.nodes) all.push_back(nodes_->address(all.size()));
+  return all;
 }
 
 std::vector<ServerLog> ClusterBackend::server_logs() const {
   if (nodes_ == nullptr) return {};
   std::vector<ServerLog> logs = nodes_->logs();
-  for (ServerLog& log : program_->server_logs()) logs.push_back(std::move(log));
+  for (ServerLog& log : program_->server_logs()) {
+    log.start_command = scrub_script(file_.adapter);
+    logs.push_back(std::move(log));
+  }
   return logs;
 }
 
@@ -221,12 +294,11 @@ Result<void> ClusterBackend::lose_power(std::string_view node, Runtime& runtime)
 
 Result<void> ClusterBackend::cut_power(const Outage& outage) {
   const PowerCut cut = draw_power_cut(*outage.runtime, file_system_);
+  has_lost_power_ = true;
   std::string losses;
   Result<void> done = for_each_node(outage, [&](const std::string& node) -> Result<void> {
-    WatchedFolder& data = nodes_->data(index_of(node));
-    const Result<std::string> lost = data.lose_power(cut);
+    const Result<std::string> lost = nodes_->data(index_of(node)).lose_power(cut);
     if (lost.has_error()) return lost.error();
-    if (const auto why = data.blind_spot()) return Error(ErrorCode::kUnavailable, *why);
     losses += fmt::format("{}{}: {}", losses.empty() ? "" : "; ", node, *lost);
     return {};
   });
@@ -258,7 +330,7 @@ Result<void> ClusterBackend::end_outage(const Outage& outage) {
       outage, [this](const std::string& node) { return nodes_->server(index_of(node)).resume(); });
 }
 
-// A server that exits on its own data is to blame. One that is slow may have a busy machine.
+// A server is to blame if it exits on its own data, or needs longer than the file allows.
 Result<void> ClusterBackend::restart(const Outage& outage) {
   std::vector<std::size_t> indices;
   for (const std::string& node : outage.nodes) indices.push_back(index_of(node));
@@ -272,6 +344,12 @@ Result<void> ClusterBackend::restart(const Outage& outage) {
     failure_ = {StoreFailure::Kind::kRecovery,
                 fmt::format("node {} did not start again, and {}: {}", node, server.state(),
                             said.substr(said.rfind('\n') + 1))};
+  }
+  const std::string& why = up.error().text;
+  const std::lock_guard lock(mutex_);
+  if (!failure_) {
+    failure_ = {StoreFailure::Kind::kRecovery,
+                "a node did not start again: " + why.substr(0, why.find(';'))};
   }
   return up;
 }

@@ -13,6 +13,8 @@
 #include "adapters/cluster/cluster_file.h"
 #include "adapters/cluster/cluster_nodes.h"
 #include "adapters/exec/exec_backend.h"
+#include "harness/has_blind_spots.h"
+#include "harness/owns_cluster.h"
 
 namespace causalcheck {
 
@@ -23,6 +25,8 @@ class ClusterBackend final : public Backend,
                              public SpeaksExec,
                              public ReportsCrashes,
                              public OwnsServers,
+                             public OwnsCluster,
+                             public HasBlindSpots,
                              public ReadsWholeLogs,
                              public Crashable,
                              public PowerLosable,
@@ -39,7 +43,7 @@ class ClusterBackend final : public Backend,
 
   [[nodiscard]] BackendDeclaration declare() const override { return declared_; }
   [[nodiscard]] bool declares_scope() const override { return declares_scope_; }
-  /// After a fault it first waits as `start` does. A cluster that lost a node is replaced,
+  /// After a fault it first waits as `start` does. A cluster that has failed is replaced,
   /// and so is one that is not watched when a run first arms power-loss.
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
   [[nodiscard]] Result<std::unique_ptr<Session>> open(const ClientInfo& client, Runtime& runtime,
@@ -54,6 +58,13 @@ class ClusterBackend final : public Backend,
   [[nodiscard]] std::optional<std::string> went_down() const override;
   [[nodiscard]] std::optional<StoreFailure> failure() const override;
   [[nodiscard]] std::vector<ServerLog> server_logs() const override;
+  [[nodiscard]] std::optional<std::string> blind_spot() const override;
+
+  [[nodiscard]] Time reset_limit() const override;
+  [[nodiscard]] Time recovery_limit() const override;
+  [[nodiscard]] Result<std::unique_ptr<Backend>> another_adapter() override;
+  [[nodiscard]] std::vector<std::string> addresses() const override;
+  void replace_at_reset() override { is_spent_ = true; }
 
   [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override;
   [[nodiscard]] Result<void> crash_and_restart(std::string_view node, Runtime& runtime) override;
@@ -81,6 +92,9 @@ class ClusterBackend final : public Backend,
   void take_declaration();
   [[nodiscard]] Result<void> await_service();
   [[nodiscard]] Result<void> probe();
+  [[nodiscard]] bool shows_probe(std::uint64_t number);
+  [[nodiscard]] Result<bool> probe_changes_data();
+  [[nodiscard]] Result<void> locate_data(std::uint64_t earlier_probe);
   [[nodiscard]] Result<void> cut_power(const Outage& outage);
   [[nodiscard]] Result<void> restart(const Outage& outage);
   [[nodiscard]] Outage of_one(FaultKind kind, std::string_view node) const;
@@ -96,7 +110,12 @@ class ClusterBackend final : public Backend,
   std::string why_no_cuts_{};
   FileSystem file_system_ = FileSystem::kJournal;
   std::uint64_t probes_ = 0;
-  std::atomic<bool> disturbed_{false};  // by a fault, since the last reset
+  std::uint64_t served_probe_ = 0;  // the last one that succeeded
+  /// Why the data are not in {data}; empty if they are. None before the first watched start.
+  std::optional<std::string> data_elsewhere_{};
+  bool is_spent_ = false;
+  std::atomic<bool> has_lost_power_{false};  // since the last reset
+  std::atomic<bool> disturbed_{false};       // by a fault, since the last reset
   mutable std::mutex mutex_{};
   std::optional<StoreFailure> failure_{};  // guarded by `mutex_`
   std::string losses_{};                   // guarded by `mutex_`

@@ -11,17 +11,22 @@
 #include <system_error>
 #include <utility>
 
-#include "harness/files/files.h"
+#include "adapters/cluster/plain_path.h"
+#include "harness/files/byte_input.h"
 #include "harness/json/json_document.h"
 #include "harness/json/json_node.h"
+#include "harness/json/json_text.h"
+#include "harness/secrets.h"
 #include "harness/text/nearest_word.h"
-#include "harness/text/shell_word.h"
 #include "harness/text/words.h"
 
 namespace causalcheck {
 namespace {
 
 constexpr std::uint32_t kClusterNodesMax = 9;
+constexpr std::size_t kClusterFileBytesMax = 1U << 20U;
+// Linux takes 128 KiB for one argument, and the shell gets a command as one.
+constexpr std::size_t kCommandBytesMax = 120U << 10U;
 constexpr std::string_view kPlaceholderLetters = "abcdefghijklmnopqrstuvwxyz0123456789_";
 
 /// Replaces the placeholders of one command.
@@ -30,14 +35,20 @@ class Expansion {
   Expansion(const std::vector<NodePlace>& nodes, std::uint16_t port) : nodes_(nodes), port_(port) {}
 
   // Braces that hold anything but a lower-case name are left to the shell, and so is ${name}.
-  Attempt<std::string> of(std::string_view text, std::optional<std::size_t> self) const {
+  Attempt<std::string> of(std::string_view text, std::optional<std::size_t> self) {
+    // Nested lists multiply the work even where they come to nothing.
+    bytes_read_ += text.size() + 1;
+    if (text.size() > kCommandBytesMax || bytes_read_ > 2 * kCommandBytesMax) return too_long();
     std::string out;
-    for (std::size_t at = 0; at < text.size();) {
+    for (std::size_t at = 0; at < text.size() && out.size() <= kCommandBytesMax;) {
+      if (text[at] != '{' || out.ends_with('$')) {
+        out += text[at++];
+        continue;
+      }
       const bool is_escaped = text.substr(at).starts_with("{{");
       const std::size_t from = at + (is_escaped ? 2 : 1);
       const std::size_t end = text.find_first_not_of(kPlaceholderLetters, from);
-      if (text[at] != '{' || out.ends_with('$') || end == std::string_view::npos || end == from ||
-          text[from] < 'a') {
+      if (end == std::string_view::npos || end == from || text[from] < 'a') {
         out += text[at++];
         continue;
       }
@@ -60,10 +71,18 @@ class Expansion {
       if (!value) return value;
       out += *value;
     }
+    if (out.size() > kCommandBytesMax) return too_long();
     return out;
   }
 
  private:
+  static Refusal too_long() {
+    return Refusal::because(fmt::format(
+        "the command is longer than the limit of {} KiB, with its placeholders replaced and each "
+        "list written out; nest fewer lists, or move it into a script",
+        kCommandBytesMax >> 10U));
+  }
+
   static std::size_t closing_brace(std::string_view text, std::size_t at) {
     for (int depth = 1; at < text.size(); ++at) {
       if (text[at] == '{') ++depth;
@@ -84,7 +103,7 @@ class Expansion {
     std::map<std::string, std::string> values{{"name", own.name},
                                               {"number", std::to_string(self.value_or(0) + 1)},
                                               {"ip", own.ip},
-                                              {"data", shell_word(own.data)}};
+                                              {"data", own.data}};
     if (!self && values.contains(name)) return needs_node(name);
     values["port"] = std::to_string(port_);
     for (const NodePlace& node : nodes_) values[node.name] = node.ip;
@@ -95,12 +114,12 @@ class Expansion {
         "there is no placeholder {{{0}}}; known are {{name}}, {{number}}, {{ip}}, {{port}}, "
         "{{data}}, {{n1}} to {{{1}}}, {{all:...}} and {{others:...}}, and {{{{{0}}}}} stands for "
         "the text itself{2}",
-        name, nodes_.back().name, did_you_mean(name, known)));
+        shown(name), nodes_.back().name, did_you_mean(name, known)));
   }
 
   // A template that ends in a space is repeated as it is; any other is joined by commas.
   Attempt<std::string> list_of(std::string_view each, bool others,
-                               std::optional<std::size_t> self) const {
+                               std::optional<std::size_t> self) {
     if (others && !self) return needs_node("others:...");
     std::string out;
     for (std::size_t node = 0; node < nodes_.size(); ++node) {
@@ -108,12 +127,14 @@ class Expansion {
       const Attempt<std::string> one = of(each, node);
       if (!one) return one;
       out.append(out.empty() || each.ends_with(' ') ? "" : ",").append(*one);
+      if (out.size() > kCommandBytesMax) return too_long();
     }
     return out;
   }
 
   const std::vector<NodePlace>& nodes_;
   const std::uint16_t port_;
+  std::size_t bytes_read_ = 0;
 };
 
 /// Reads the members of a file one by one, so that each problem has its line.
@@ -136,13 +157,15 @@ class ClusterReader {
     member("version", false,
            [this](const JsonNode& node) { file_.version = command(node, false); });
     member("failover", false, [this](const JsonNode& node) { file_.failover = time(node, 1); });
-    member("start_timeout", false,
-           [this](const JsonNode& node) { file_.start_timeout = time(node, 10); });
+    member("start_timeout", false, [this](const JsonNode& node) {
+      file_.start_timeout = time(node, 10);
+      file_.sets_start_timeout = true;
+    });
     // A misspelt name explains a missing one, so it comes first.
     for (const auto& item : document_.items()) {
       if (std::ranges::count(known_, item.key()) > 0) continue;
       return at(item.key(),
-                fmt::format("there is no field \"{}\"; known are {}{}", item.key(),
+                fmt::format("there is no field \"{}\"; known are {}{}", shown(item.key()),
                             fmt::join(known_, ", "), did_you_mean(item.key(), known_, '"')));
     }
     return problem_ ? Attempt<void>(*problem_) : Attempt<void>();
@@ -190,11 +213,17 @@ class ClusterReader {
   std::string command(const JsonNode& node, bool of_node) {
     std::string text = node.text();
     if (text.find_first_not_of(' ') == std::string::npos) node.refuse("a shell command");
+    // With the longest values, so that no real ones make the command too long.
     std::vector<NodePlace> nodes;
-    while (nodes.size() < file_.nodes) nodes.push_back({fmt::format("n{}", nodes.size() + 1)});
+    while (nodes.size() < file_.nodes) {
+      const std::string name = fmt::format("n{}", nodes.size() + 1);
+      nodes.push_back(
+          {name, "255.255.255.255", std::string(PlainPath::kBytesMax, '/') + '/' + name});
+    }
     const Attempt<std::string> expanded = expand_placeholders(
         text, nodes, file_.port, of_node ? std::optional<std::size_t>(0) : std::nullopt);
     if (!expanded) slip_ = expanded.error().text;
+    if (text.size() <= kCommandBytesMax) learn_secrets(text);
     return text;
   }
 
@@ -215,6 +244,27 @@ class ClusterReader {
   std::optional<Refusal> problem_{};
 };
 
+Attempt<std::string> read_cluster_text(const std::string& path) {
+  Attempt<ByteInput> input = ByteInput::open(path);
+  if (!input) return input.error();
+  std::string text(kClusterFileBytesMax + 1, '\0');
+  for (std::size_t filled = 0; filled < text.size();) {
+    const Attempt<std::size_t> count = input->read(text.data() + filled, text.size() - filled);
+    if (!count) return count.error();
+    if (*count == 0) return text.substr(0, filled);
+    filled += *count;
+  }
+  return Refusal::because(fmt::format("{} is larger than {} MiB, the limit for a cluster file",
+                                      path, kClusterFileBytesMax >> 20U));
+}
+
+// Each command is scrubbed before it is written as JSON, whose escapes could hide a password.
+void scrub_commands(nlohmann::json& value) {
+  if (value.is_string()) value = scrub_script(value.get<std::string>());
+  if (!value.is_structured()) return;
+  for (nlohmann::json& inner : value) scrub_commands(inner);
+}
+
 }  // namespace
 
 Attempt<std::string> expand_placeholders(std::string_view command,
@@ -224,17 +274,19 @@ Attempt<std::string> expand_placeholders(std::string_view command,
 }
 
 Attempt<ClusterFile> read_cluster_file(const std::string& path) {
-  Attempt<std::string> text = read_file(path);
+  Attempt<std::string> text = read_cluster_text(path);
   if (!text) return text.error();
   std::error_code ignored;
   ClusterFile file{*std::move(text),
                    std::filesystem::absolute(path, ignored).parent_path().string()};
-  const Attempt<nlohmann::json> document = parse_json_document(file.text);
+  Attempt<nlohmann::json> document = parse_json_document(file.text);
   const Attempt<void> read = !document ? Attempt<void>(document.error())
                              : document->is_object()
                                  ? ClusterReader(*document, file).read()
                                  : Refusal::because("line 1: a cluster file must be a JSON object");
-  if (!read) return Refusal::because(fmt::format("{}, {}", path, read.error().text));
+  if (!read) return Refusal::because(fmt::format("{}, {}", path, scrub_secrets(read.error().text)));
+  scrub_commands(*document);
+  file.text = document->dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + '\n';
   return file;
 }
 

@@ -14,7 +14,7 @@ namespace causalcheck {
 
 /// What a cluster file says (docs/clusters.md). Commands are for /bin/sh, and have placeholders.
 struct ClusterFile {
-  std::string text{};    // of the whole file
+  std::string text{};    // of the whole file, without its passwords
   std::string folder{};  // absolute: where the file is, and where its commands run
   std::uint32_t nodes = 3;
   std::uint16_t port = 0;
@@ -25,20 +25,23 @@ struct ClusterFile {
   std::string version{};
   std::optional<Time> failover{};
   Time start_timeout = std::chrono::minutes(1);
+  bool sets_start_timeout = false;
 };
 
 /// What the placeholders of one node stand for.
 struct NodePlace {
   std::string name{};
   std::string ip{};
-  std::string data{};
+  std::string data{};  // below a PlainPath
 };
 
+/// Also learns the file's passwords, for `scrub_secrets`.
 /// Errors: the file, the line and what is wrong there.
 [[nodiscard]] Attempt<ClusterFile> read_cluster_file(const std::string& path);
 
 /// `command` with its placeholders replaced. `self` is the node that it is for, if any.
-/// Errors: a placeholder that is unknown, or that needs a node where there is none.
+/// Errors: a placeholder that is unknown, or that needs a node where there is none; a result
+/// that is too long.
 [[nodiscard]] Attempt<std::string> expand_placeholders(std::string_view command,
                                                        const std::vector<NodePlace>& nodes,
                                                        std::uint16_t port,

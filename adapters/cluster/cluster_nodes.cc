@@ -11,6 +11,7 @@
 
 #include "adapters/cluster/run_to_exit.h"
 #include "adapters/servers/programs.h"
+#include "harness/secrets.h"
 #include "harness/text/shell_word.h"
 
 namespace causalcheck {
@@ -41,14 +42,17 @@ std::string guess_version_command(const std::string& start, const std::string& f
 Result<std::unique_ptr<ClusterNodes>> ClusterNodes::start(const ClusterFile& file, bool watched) {
   Result<ServerFolder> folder = ServerFolder::make("cluster");
   if (folder.has_error()) return folder.error();
-  std::unique_ptr<ClusterNodes> nodes(new ClusterNodes(file, watched, *std::move(folder)));
+  Result<PlainPath> plain = PlainPath::to(folder->path());
+  if (plain.has_error()) return plain.error();
+  std::unique_ptr<ClusterNodes> nodes(
+      new ClusterNodes(file, watched, *std::move(folder), *std::move(plain)));
   const std::string& path = nodes->set_.folder.path();
   Result<std::unique_ptr<ClusterNetwork>> network = ClusterNetwork::make(file.nodes, path);
   if (network.has_error()) return network.error();
   nodes->network_ = *std::move(network);
   for (std::size_t i = 0; i < file.nodes; ++i) {
     const std::string name = fmt::format("n{}", i + 1);
-    nodes->places_.push_back({name, nodes->network_->ip(i), fmt::format("{}/{}", path, name)});
+    nodes->places_.push_back({name, nodes->network_->ip(i), nodes->plain_.path() + '/' + name});
   }
   Result<void> done{};
   for (std::size_t i = 0; i < file.nodes && done.has_value(); ++i) done = nodes->launch(i);
@@ -58,25 +62,31 @@ Result<std::unique_ptr<ClusterNodes>> ClusterNodes::start(const ClusterFile& fil
   return nodes;
 }
 
-// The placeholders were checked when the file was read.
+// The placeholders were checked when the file was read. A password may have one in it.
+std::string ClusterNodes::expanded(const std::string& line, std::optional<std::size_t> node) const {
+  std::string script = expand_placeholders(line, places_, file_.port, node).value();
+  learn_secrets(script);
+  return script;
+}
+
 ServerCommand ClusterNodes::command(std::string name, const std::string& line,
                                     std::optional<std::size_t> node) const {
-  const std::string expanded = expand_placeholders(line, places_, file_.port, node).value();
-  return {
-      std::move(name),
-      network_->shell(node, fmt::format("cd {} || exit; {}", shell_word(file_.folder), expanded)),
-      set_.folder.path()};
+  return {std::move(name),
+          network_->shell(node, fmt::format("cd {} || exit; {}", shell_word(file_.folder), line)),
+          set_.folder.path()};
 }
 
 Result<void> ClusterNodes::launch(std::size_t node) {
   const NodePlace& place = places_[node];
-  Result<std::unique_ptr<WatchedFolder>> folder = WatchedFolder::make(place.data);
+  Result<std::unique_ptr<WatchedFolder>> folder =
+      WatchedFolder::make(set_.folder.path() + '/' + place.name);
   if (folder.has_error()) return folder.error();
   data_.push_back(*std::move(folder));
   std::error_code ignored;  // a server that insists on it says so
   std::filesystem::permissions(place.data, std::filesystem::perms::owner_all, ignored);
   if (!file_.setup.empty()) {
-    const auto ran = run_to_exit(command("setup", file_.setup, node), file_.start_timeout);
+    const auto ran =
+        run_to_exit(command("setup", expanded(file_.setup, node), node), file_.start_timeout);
     if (ran.has_error()) {
       return Error(ErrorCode::kUnavailable,
                    fmt::format("\"setup\" of {} {}", place.name, ran.error().text));
@@ -84,7 +94,8 @@ Result<void> ClusterNodes::launch(std::size_t node) {
   }
   Result<std::unique_ptr<Server>> server = Error(ErrorCode::kUnavailable, "it was not started");
   const auto run = [&] {
-    server = Server::start(command(place.name, file_.start[node], node), [] { return true; }, {});
+    server = Server::start(command(place.name, expanded(file_.start[node], node), node),
+                           [] { return true; }, {});
   };
   if (watched_) {
     // What `setup` wrote counts as synced long ago.
@@ -127,7 +138,8 @@ Result<void> ClusterNodes::run_init() {
   if (file_.init.empty()) return {};
   const auto until = std::chrono::steady_clock::now() + file_.start_timeout;
   while (true) {
-    const auto ran = run_to_exit(command("init", file_.init, {}), file_.start_timeout);
+    const auto ran =
+        run_to_exit(command("init", expanded(file_.init, {}), {}), file_.start_timeout);
     if (ran.has_value()) return {};
     if (const auto dead = died()) return Error(ErrorCode::kUnavailable, *dead);
     if (std::chrono::steady_clock::now() >= until) {
@@ -147,6 +159,12 @@ Result<void> ClusterNodes::restart(const std::vector<std::size_t>& nodes) {
   return {};
 }
 
+std::vector<FolderImage> ClusterNodes::images() const {
+  std::vector<FolderImage> all;
+  for (const std::unique_ptr<WatchedFolder>& folder : data_) all.push_back(folder->image());
+  return all;
+}
+
 std::string ClusterNodes::address(std::size_t node) const {
   return fmt::format("{}:{}", places_[node].ip, file_.port);
 }
@@ -154,7 +172,7 @@ std::string ClusterNodes::address(std::size_t node) const {
 std::string ClusterNodes::adapter_command() const {
   std::string line = "exec env CAUSALCHECK_NODES=";
   for (std::size_t i = 0; i < places_.size(); ++i) line += (i == 0 ? "" : ",") + address(i);
-  for (const std::string& word : command("", file_.adapter, {}).argv)
+  for (const std::string& word : command("", expanded(file_.adapter, {}), {}).argv)
     line += " " + shell_word(word);
   return line;
 }
@@ -162,10 +180,10 @@ std::string ClusterNodes::adapter_command() const {
 std::string ClusterNodes::version() const {
   const std::string line = file_.version.empty()
                                ? guess_version_command(file_.start.front(), file_.folder)
-                               : file_.version;
+                               : expanded(file_.version, {});
   if (line.empty()) return "unknown; name a command as \"version\" in the cluster file";
   const Result<std::string> said = run_to_exit(command("version", line, {}), kVersionWait);
-  return said.has_value() ? *said : line + " " + said.error().text;
+  return said.has_value() ? *said : scrub_script(line) + " " + said.error().text;
 }
 
 std::vector<ServerLog> ClusterNodes::logs() const {

@@ -8,6 +8,7 @@
 
 #include "adapters/cluster/cluster_file.h"
 #include "adapters/cluster/cluster_network.h"
+#include "adapters/cluster/plain_path.h"
 #include "adapters/disk/watched_folder.h"
 #include "adapters/servers/server_nodes.h"
 
@@ -36,6 +37,8 @@ class ClusterNodes {
   [[nodiscard]] bool is_watched() const { return watched_; }
   [[nodiscard]] WatchedFolder& data(std::size_t node) { return *data_[node]; }
   [[nodiscard]] Server& server(std::size_t node) { return *set_.servers[node]; }
+  /// What is in each node's data directory now.
+  [[nodiscard]] std::vector<FolderImage> images() const;
   /// Starts `nodes` again, all before any is waited for: one may need the others to open its port.
   /// Errors: as of `start`.
   [[nodiscard]] Result<void> restart(const std::vector<std::size_t>& nodes);
@@ -44,19 +47,22 @@ class ClusterNodes {
   [[nodiscard]] std::vector<ServerLog> logs() const;
 
  private:
-  ClusterNodes(const ClusterFile& file, bool watched, ServerFolder folder)
-      : file_(file), watched_(watched), set_{std::move(folder)} {}
+  ClusterNodes(const ClusterFile& file, bool watched, ServerFolder folder, PlainPath plain)
+      : file_(file), watched_(watched), set_{std::move(folder)}, plain_(std::move(plain)) {}
 
   [[nodiscard]] Result<void> launch(std::size_t node);
   [[nodiscard]] Result<void> await_port(std::size_t node);
   [[nodiscard]] Result<void> run_init();
   [[nodiscard]] std::string version() const;
+  [[nodiscard]] std::string expanded(const std::string& line,
+                                     std::optional<std::size_t> node) const;
   [[nodiscard]] ServerCommand command(std::string name, const std::string& line,
                                       std::optional<std::size_t> node) const;
 
   const ClusterFile& file_;
   const bool watched_;
   ServerNodes set_;
+  const PlainPath plain_;  // to the folder of `set_`
   std::vector<std::unique_ptr<WatchedFolder>> data_{};
   std::unique_ptr<ClusterNetwork> network_{};
   std::vector<NodePlace> places_{};

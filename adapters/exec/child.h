@@ -26,6 +26,8 @@ class Child {
   using Clock = std::chrono::steady_clock;
   /// A longer line does not fit, so that a child that prints without end takes no memory.
   static constexpr std::size_t kLineBytesMax = 64U << 20U;
+  /// The complaint about a line that `read_line` returns with more bytes than that.
+  static constexpr const char* kLineTooLong = "it is longer than 64 MiB, the limit for a response";
 
   /// Runs `command` by /bin/sh, with the secrets in the place of their placeholders.
   /// Errors: kUnavailable, with the system's reason; kRejected when a secret is missing.

@@ -160,7 +160,6 @@ Result<void> ExecBackend::reset(const RunInfo& run) {
   if (answer.has_error() && has_served_) channel_->end_if_silent();
   if (answer.has_error()) return answer.error();
   has_served_ = true;
-  if (!hello_.process_per_client) return {};
   run_ = run;
   for (const auto& [client, process] : of_clients_) {
     if (const Result<void> ready = process->reset(run); ready.has_error()) return ready;
@@ -183,6 +182,7 @@ Result<std::unique_ptr<Session>> ExecBackend::open(const ClientInfo& client, Run
                     [&](const ExecCall& call) { return open_line(call, client, resume); });
   if (answer.has_error()) return answer.error();
   session->add(answer->powers);
+  session->on_failed_reopen([this](const Error& error) { blame_exit(error, "a clean shutdown"); });
   opened(*session, number, client);
   session->on_earlier([this, reader = client.label](std::string_view topic, Entry entry) {
     const std::lock_guard lock(listing_);
@@ -193,9 +193,12 @@ Result<std::unique_ptr<Session>> ExecBackend::open(const ClientInfo& client, Run
 
 Result<std::vector<Entry>> ExecBackend::drain(std::string_view topic, std::string_view node,
                                               Runtime&) {
+  // With a short call timeout, a longer wait would count as a call that is stuck.
+  const Time wait = run_.call_timeout < kDrainWait / 2 ? run_.call_timeout + kDrainWait / 2
+                                                       : channel_->stretched(kDrainWait);
   Result<ExecFrame> answer = channel_->ask(
-      0, channel_->stretched(kDrainWait),
-      [&](const ExecCall& call) { return drain_line(call, topic, node); }, ExecBrings::kEntries);
+      0, wait, [&](const ExecCall& call) { return drain_line(call, topic, node); },
+      ExecBrings::kEntries);
   if (answer.has_error()) channel_->end_if_silent();  // nobody asks it for more in this run
   if (answer.has_error()) return std::move(answer).error();
   std::vector<Entry> entries;
@@ -209,16 +212,29 @@ Result<void> ExecBackend::ask_of_node(std::string_view op, std::string_view node
       channel_->ask(0, channel_->stretched(kNodeWait),
                     [&](const ExecCall& call) { return node_line(call, op, node); });
   if (answer.has_value()) return {};
-  // A program that is silent or gone has said nothing about its store.
-  if (op == "restart" && answer.error().code != ErrorCode::kDeadline && !channel_->ended()) {
-    const std::lock_guard lock(listing_);
+  // A program that is silent has said nothing about its store.
+  if (op != "restart" || answer.error().code == ErrorCode::kDeadline) return answer.error();
+  if (channel_->ended()) {
+    blame_exit(answer.error(), "a crash");
+  } else {
     const std::string who = node.empty() ? "the store" : fmt::format("node {}", node);
-    if (!failure_) {
-      failure_ = {StoreFailure::Kind::kRecovery,
-                  who + " did not open again after a crash: " + answer.error().text};
-    }
+    fail_to_recover(who + " did not open again after a crash: " + answer.error().text);
   }
   return answer.error();
+}
+
+void ExecBackend::blame_exit(const Error& error, std::string_view after) {
+  const std::optional<ChildEnd> end = channel_->end();
+  // With any other code, the program had ended before the request.
+  if (error.code != ErrorCode::kConnectionLost || !end) return;
+  if (end->was_killed || end->hung || end->is_from_outside()) return;
+  fail_to_recover(fmt::format("the store did not open again after {}: the adapter {}", after,
+                              end->in_one_line()));
+}
+
+void ExecBackend::fail_to_recover(std::string text) {
+  const std::lock_guard lock(listing_);
+  if (!failure_) failure_ = {StoreFailure::Kind::kRecovery, std::move(text)};
 }
 
 }  // namespace causalcheck

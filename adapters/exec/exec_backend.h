@@ -61,7 +61,7 @@ class ExecBackend : public Backend,
                                                  Runtime& runtime) override;
 
   [[nodiscard]] std::optional<std::string> went_down() const override;
-  /// That a node answered `restart` with an error.
+  /// That a node answered `restart` with an error, or that the program exited during a restart.
   [[nodiscard]] std::optional<StoreFailure> failure() const override;
   /// What the program wrote to standard error in the last run.
   [[nodiscard]] std::vector<ServerLog> server_logs() const override;
@@ -105,6 +105,9 @@ class ExecBackend : public Backend,
 
  private:
   [[nodiscard]] Result<ExecBackend*> process_of(const ClientInfo& client);
+  /// Blames the store if a request to open it again failed because the program exited.
+  void blame_exit(const Error& error, std::string_view after);
+  void fail_to_recover(std::string text);
 
   const std::unique_ptr<ExecChannel> channel_;
   const ExecHello hello_;

@@ -36,6 +36,13 @@ constexpr const char* kSilentHint =
 
 // What is shown of a request or of an answer.
 constexpr std::size_t kLineShownMax = 300;
+constexpr std::size_t kProblemShownMax = 2000;
+
+// The start of `text`, without secrets. Scrubbing all of a long text would take seconds.
+std::string excerpt_of(std::string_view text, std::size_t bytes_max) {
+  constexpr std::size_t kScrubbedBytes = 32U << 10U;
+  return shown(scrub_secrets(text.substr(0, kScrubbedBytes)), bytes_max);
+}
 
 std::string indented(std::string_view words) {
   std::string text;
@@ -170,7 +177,7 @@ std::string ExecChannel::why_no_answer() const {
     why =
         "; it has begun a line and not ended it: each response must end with a newline; the "
         "line: " +
-        shown(scrub_secrets(begun), kLineShownMax);
+        excerpt_of(begun, kLineShownMax);
   } else if (lines_ == 0) {
     why = kSilentHint;
   }
@@ -261,7 +268,7 @@ Result<ExecFrame> ExecChannel::result_of(ExecFrame answer) {
                          : answer.undecodable             ? ErrorCode::kUndecodable
                                                           : ErrorCode::kConnectionLost;
   return Error(code, answer.text.empty() ? "the adapter closed its output"
-                                         : shown(scrub_secrets(answer.text), kWordsLineMax));
+                                         : excerpt_of(answer.text, kWordsLineMax));
 }
 
 Result<void> ExecChannel::converse(const std::string& line,
@@ -287,7 +294,8 @@ Result<void> ExecChannel::converse(const std::string& line,
     halves += got == Child::Got::kTooLate ? 1 : 0;
     if (got != Child::Got::kLine || said.empty()) continue;
     ++lines_;
-    const Attempt<bool> is_last = take(said);
+    const Attempt<bool> is_last =
+        said.size() > Child::kLineBytesMax ? Refusal::because(Child::kLineTooLong) : take(said);
     if (!is_last) break_off(said, is_last.error().text);
     throw_if_broken();
     if (*is_last) return {};
@@ -376,6 +384,7 @@ void ExecChannel::take_line(const std::string& line) {
   ++lines_;
   if (gate_ == nullptr) overdue_.reset();
   if (line.empty()) return;
+  if (line.size() > Child::kLineBytesMax) return break_off(line, Child::kLineTooLong);
   Attempt<ExecFrame> frame = parse_frame(line);
   if (!frame) return break_off(line, frame.error().text);
   if (!frame->id) {
@@ -410,7 +419,7 @@ void ExecChannel::break_off(const std::string& line, const std::string& why) {
   child_->end(Clock::now());
   how_ = "was killed for invalid output";
   broken_ = fmt::format("{}: line {} of the adapter's output is invalid: {}; the line: {}{}", spec_,
-                        lines_, scrub_secrets(why), shown(scrub_secrets(line), kLineShownMax),
+                        lines_, excerpt_of(why, kProblemShownMax), excerpt_of(line, kLineShownMax),
                         last_words());
 }
 

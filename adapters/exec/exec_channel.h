@@ -33,6 +33,11 @@ struct ChildEnd {
   bool hung = false;
   int signal = 0;  // where it ended by itself, like `code`
   std::optional<int> code{};
+
+  /// Whether a user or the kernel's out-of-memory killer ended the process.
+  [[nodiscard]] bool is_from_outside() const;
+  /// `how` and the last lines of `words`, on one line.
+  [[nodiscard]] std::string in_one_line() const;
 };
 
 /// Requests to a child and the answers to them, which may come in any order. From many threads, or

@@ -1,10 +1,41 @@
 // What an ExecChannel does for a store whose process the harness restarts itself.
 #include <algorithm>
+#include <csignal>
 #include <utility>
 
 #include "adapters/exec/exec_channel.h"
+#include "harness/json/json_text.h"
 
 namespace causalcheck {
+namespace {
+
+/// ": " and the last lines of the last paragraph of `words`, on one line.
+std::string last_lines(std::string words) {
+  constexpr std::size_t kLines = 3;
+  constexpr std::size_t kBytesMax = 400;
+  std::string text;
+  for (std::size_t lines = 0; lines < kLines && !words.empty();) {
+    const std::size_t begin = words.rfind('\n') + 1;
+    std::string line = words.substr(begin);
+    words.resize(begin == 0 ? 0 : begin - 1);
+    line.erase(0, line.find_first_not_of(" \t"));
+    if (line.empty() && lines > 0) break;
+    if (line.empty()) continue;
+    if (lines++ > 0 && text.size() + line.size() > kBytesMax) break;
+    text.insert(0, shown(line, kBytesMax) + (text.empty() ? "" : " | "));
+  }
+  return text.empty() ? text : ": " + text;
+}
+
+}  // namespace
+
+bool ChildEnd::is_from_outside() const {
+  constexpr int kShellSignalBase = 128;
+  const int by = signal != 0 ? signal : code.value_or(0) - kShellSignalBase;
+  return by == SIGKILL || by == SIGTERM || by == SIGINT || by == SIGHUP;
+}
+
+std::string ChildEnd::in_one_line() const { return how + last_lines(words); }
 
 void ExecChannel::host_store(Gate* gate, Launch launch) {
   const std::lock_guard lock(mutex_);

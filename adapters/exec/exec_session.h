@@ -53,6 +53,10 @@ class ExecSession final : public Session,
     if (!offered_.methods.contains(Method::kReopen)) reopen_ = std::move(call);
     offered_.methods.insert(Method::kReopen);
   }
+  /// `call` is told of each error of the program's own `reopen`.
+  void on_failed_reopen(std::function<void(const Error&)> call) {
+    on_failed_reopen_ = std::move(call);
+  }
   /// Called with each of the earlier entries in the answer to a poll.
   using OnEarlier = std::function<void(std::string_view topic, Entry entry)>;
   void on_earlier(OnEarlier call) { on_earlier_ = std::move(call); }
@@ -81,7 +85,10 @@ class ExecSession final : public Session,
     return order("maintain", deadline);
   }
   [[nodiscard]] Result<void> reopen(Time deadline) override {
-    return reopen_ ? reopen_() : order("reopen", deadline);
+    if (reopen_) return reopen_();
+    Result<void> reopened = order("reopen", deadline);
+    if (reopened.has_error() && on_failed_reopen_) on_failed_reopen_(reopened.error());
+    return reopened;
   }
   [[nodiscard]] Result<std::vector<std::optional<Entry>>> read_topics(
       std::string_view op, const std::vector<std::string_view>& topics, Time deadline);
@@ -97,6 +104,7 @@ class ExecSession final : public Session,
   ExecSessionPowers offered_;
   OnEarlier on_earlier_{};
   std::function<Result<void>()> reopen_{};
+  std::function<void(const Error&)> on_failed_reopen_{};
 };
 
 }  // namespace causalcheck

@@ -30,38 +30,12 @@ constexpr std::uint32_t kRecoveryKillsMax = 2;
 constexpr std::uint64_t kKeptBytesMax = 64U << 20U;
 constexpr std::size_t kEarlierLogBytesMax = 1U << 20U;
 
-/// ": " and the last lines of the last paragraph of `words`, on one line.
-std::string last_lines(std::string words) {
-  constexpr std::size_t kLines = 3;
-  constexpr std::size_t kBytesMax = 400;
-  std::string text;
-  for (std::size_t lines = 0; lines < kLines && !words.empty();) {
-    const std::size_t begin = words.rfind('\n') + 1;
-    std::string line = words.substr(begin);
-    words.resize(begin == 0 ? 0 : begin - 1);
-    line.erase(0, line.find_first_not_of(" \t"));
-    if (line.empty() && lines > 0) break;
-    if (line.empty()) continue;
-    if (lines++ > 0 && text.size() + line.size() > kBytesMax) break;
-    text.insert(0, line.substr(0, kBytesMax) + (text.empty() ? "" : " | "));
-  }
-  return text.empty() ? text : ": " + text;
-}
-
-/// Whether a user or the kernel's out-of-memory killer ended the process.
-bool was_ended_from_outside(const ChildEnd& end) {
-  constexpr int kShellSignalBase = 128;
-  const int signal = end.signal != 0 ? end.signal : end.code.value_or(0) - kShellSignalBase;
-  return signal == SIGKILL || signal == SIGTERM || signal == SIGINT || signal == SIGHUP;
-}
-
 /// The failure of a store whose process ended so. None if the store is not to blame.
 std::optional<StoreFailure> failure_at(const ChildEnd& end) {
-  if (end.was_killed || was_ended_from_outside(end)) return std::nullopt;
+  if (end.was_killed || end.is_from_outside()) return std::nullopt;
   if (end.hung) return StoreFailure{StoreFailure::Kind::kHang, "the store " + end.how};
   if (end.signal == 0 && !end.code) return std::nullopt;
-  return StoreFailure{StoreFailure::Kind::kCrash,
-                      "the store crashed: it " + end.how + last_lines(end.words)};
+  return StoreFailure{StoreFailure::Kind::kCrash, "the store crashed: it " + end.in_one_line()};
 }
 
 /// Runs `action` when it goes out of scope.
@@ -199,10 +173,10 @@ Result<void> FolderCuts::restore_sessions() {
 
 Error FolderCuts::fail_recovery(std::string_view after, const Error& error) {
   const std::optional<ChildEnd> end = process_.end();
-  if ((end && was_ended_from_outside(*end)) || has_lost_control()) return error;
+  if ((end && end->is_from_outside()) || has_lost_control()) return error;
   take_down();
   const std::string what =
-      end ? "it " + end->how + last_lines(end->words) : error.text.substr(0, error.text.find('\n'));
+      end ? "it " + end->in_one_line() : error.text.substr(0, error.text.find('\n'));
   const std::lock_guard lock(failing_);
   store_failure_ = {StoreFailure::Kind::kRecovery,
                     fmt::format("the store did not open again after {}: {}", after, what)};

@@ -72,6 +72,9 @@ struct Process {
       }
       got = child->read_line(line, now + kLookForStop);
     }
+    if (line.size() > Child::kLineBytesMax) {
+      return fail(what, std::string("its answer is invalid: ") + Child::kLineTooLong);
+    }
     std::optional<std::string> error;
     const Attempt<void> understood = read_json(line, [&](const JsonValue& answer) {
       if (answer["error"]) {

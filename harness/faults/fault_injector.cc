@@ -87,6 +87,7 @@ Attempt<void> FaultInjector::begin(const Plan& plan, std::function<void()> on_se
   calls_.clear();
   open_windows_.clear();
   node_windows_.clear();
+  healed_at_.reset();
   exchanges_ = 0;
   late_.clear();
   late_open_ = 0;
@@ -144,7 +145,10 @@ Position FaultInjector::current_call() const {
 }
 
 void FaultInjector::end() {
-  if (long_fault_ != nullptr) long_fault_->abort();
+  if (long_fault_ != nullptr) {
+    long_fault_->abort();
+    if (!problem_) problem_ = long_fault_->problem();
+  }
   stop();  // which a run that was given up did not come to
   if (powers_.store != nullptr) powers_.store->use_store(nullptr);
   if (powers_.links != nullptr) powers_.links->use_link_faults(nullptr);

@@ -78,6 +78,10 @@ class FaultInjector final : public LinkFaults {
   [[nodiscard]] LongFaultDriver* long_fault() const { return long_fault_.get(); }
   /// FailoverTraits::catch_up if this run has a long fault, else zero.
   [[nodiscard]] Time catch_up() const;
+  /// When the last fault of a node ended, by the scheduler's clock. None if none has.
+  [[nodiscard]] std::optional<Time> healed_at() const;
+  /// Whether a node is under a fault, or has had less than `recovery` to get over one.
+  [[nodiscard]] bool explains_outage(Time recovery) const;
   /// Why a server did not come back from what was done to it, if one did not.
   [[nodiscard]] const std::optional<std::string>& problem() const { return problem_; }
   /// That a store in this process did not open again after a crash or a power loss.
@@ -221,6 +225,7 @@ class FaultInjector final : public LinkFaults {
   std::vector<NodeWindow> node_windows_{};
   // Something is being done to these at this moment, on threads without the scheduler's lock.
   std::set<std::string> busy_nodes_{};
+  std::optional<Time> healed_at_{};  // of short faults
   std::uint64_t exchanges_ = 0;
   std::vector<Late> late_{};
   std::uint32_t late_open_ = 0;

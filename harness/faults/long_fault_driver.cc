@@ -7,7 +7,9 @@
 #include <chrono>
 #include <utility>
 
+#include "harness/json/json_text.h"
 #include "harness/plan/long_fault.h"
+#include "harness/secrets.h"
 
 namespace causalcheck {
 namespace {
@@ -22,6 +24,7 @@ constexpr Time kShortestCallLimit = std::chrono::milliseconds(200);
 // call at that moment.
 constexpr std::uint32_t kDueAtTrigger = 1;
 constexpr std::uint32_t kDueAtEffect = 2;
+constexpr std::size_t kLeaderShownMax = 200;
 
 // The target of the fault's window in the history.
 std::string outage_text(const Outage& outage, OutageTarget target) {
@@ -151,7 +154,7 @@ std::optional<std::size_t> LongFaultDriver::find_leader() {
       const auto found = std::ranges::find(nodes_, *name);
       if (found != nodes_.end()) return static_cast<std::size_t>(found - nodes_.begin());
       problem_ = fmt::format("the adapter names '{}' as leader, which is not one of its nodes: {}",
-                             *name, fmt::join(nodes_, ", "));
+                             shown(scrub_secrets(*name), kLeaderShownMax), fmt::join(nodes_, ", "));
       return std::nullopt;
     }
     if (runtime_.now() >= until) return std::nullopt;
@@ -162,12 +165,18 @@ std::optional<std::size_t> LongFaultDriver::find_leader() {
 void LongFaultDriver::change_nodes(bool begins) {
   const Outage outage = outage_.value_or(Outage{});
   const Result<void> done = [&] {
-    const OperationScope away(
-        scheduler_, {CallKind::kOther, begins ? "a long fault" : "the end of a long fault", "",
-                     runtime_.now() + kOutageWorkLimit});
+    const BackendCall call{CallKind::kOther, begins ? "a long fault" : "the end of a long fault",
+                           "", runtime_.now() + kOutageWorkLimit};
+    // The scheduler takes a call inside a call for work on servers, which is no stall of the run.
+    const OperationScope outer(scheduler_, call);
+    const HarnessScope here(scheduler_);
+    const OperationScope away(scheduler_, call);
     return begins ? power_.begin_outage(outage) : power_.end_outage(outage);
   }();
-  if (!begins) outage_.reset();
+  if (!begins) {
+    outage_.reset();
+    healed_at_ = scheduler_.now();
+  }
   scheduler_.note_progress();
   if (done.has_value() || problem_) return;
   problem_ = fmt::format(fmt::runtime(begins ? "{1} of node '{0}' failed: {2}"
@@ -236,7 +245,7 @@ Time LongFaultDriver::call_limit() const {
 }
 
 Time LongFaultDriver::shorten(Time deadline) const {
-  if (phase_ != Phase::kStriking && phase_ != Phase::kInEffect) return deadline;
+  if (!is_in_effect()) return deadline;
   return std::min(deadline, runtime_.now() + call_limit());
 }
 
@@ -249,6 +258,7 @@ void LongFaultDriver::abort() {
   phase_ = Phase::kOver;
   if (!outage_) return;
   const Result<void> done = power_.end_outage(*std::exchange(outage_, std::nullopt));
+  healed_at_ = scheduler_.now();
   if (done.has_error() && !problem_) problem_ = done.error().text;
 }
 

@@ -54,6 +54,12 @@ class LongFaultDriver {
   void abort();
 
   [[nodiscard]] bool is_over() const { return phase_ == Phase::kOver; }
+  /// Whether nodes are being kept down or cut off, or are being brought back.
+  [[nodiscard]] bool is_in_effect() const {
+    return phase_ == Phase::kStriking || phase_ == Phase::kInEffect;
+  }
+  /// When the outage ended, by the scheduler's clock. None if there was none, or it goes on.
+  [[nodiscard]] std::optional<Time> healed_at() const { return healed_at_; }
   [[nodiscard]] Time catch_up() const { return traits_.catch_up; }
   [[nodiscard]] const std::optional<std::string>& problem() const { return problem_; }
   [[nodiscard]] const LongFaultTally& tally() const { return tally_; }
@@ -86,6 +92,7 @@ class LongFaultDriver {
   bool stopped_ = false;
   std::uint64_t paced_from_ = 0;  // the count of events
   Time began_at_{};
+  std::optional<Time> healed_at_{};
   std::optional<Outage> outage_{};  // while it has to be ended
   std::map<Position, std::uint32_t> call_times_{};
   LongFaultTally tally_{};

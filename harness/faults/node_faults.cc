@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "harness/faults/fault_injector.h"
+#include "harness/faults/long_fault_driver.h"
 
 namespace causalcheck {
 namespace {
@@ -42,6 +43,19 @@ class AtWork {
 };
 
 }  // namespace
+
+// A run has a long fault or short ones, never both.
+std::optional<Time> FaultInjector::healed_at() const {
+  return long_fault_ == nullptr ? healed_at_ : long_fault_->healed_at();
+}
+
+bool FaultInjector::explains_outage(Time recovery) const {
+  if (problem_) return false;
+  if (!busy_nodes_.empty() || !node_windows_.empty()) return true;
+  if (long_fault_ != nullptr && long_fault_->is_in_effect()) return true;
+  const std::optional<Time> healed = healed_at();
+  return healed && scheduler_.now() < *healed + recovery;
+}
 
 void FaultInjector::strike(FaultedClient& client) {
   if (cuts_folder(client.strike)) {
@@ -97,6 +111,7 @@ void FaultInjector::strike_node(FaultedClient& client, FaultKind kind, const std
     problem_ = fmt::format("{} of node '{}' failed: {}", to_string(kind), node, done.error().text);
   }
   if (kind == FaultKind::kCrash || kind == FaultKind::kPowerLoss || done.has_error()) {
+    healed_at_ = scheduler_.now();
     return ended(window);
   }
   node_windows_.push_back({kind, node, window});
@@ -122,6 +137,7 @@ void FaultInjector::close_node(const NodeWindow& window) {
     problem_ = fmt::format("node '{}' did not recover from {}: {}", window.node,
                            to_string(window.kind), healed.error().text);
   }
+  healed_at_ = scheduler_.now();
   ended(window.window);
 }
 

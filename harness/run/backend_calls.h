@@ -218,8 +218,8 @@ class BackendCalls {
   }
 
   /// The same, and again a few times with longer and longer pauses: a server may be on its way
-  /// back. Under the real clock that goes on for up to `limit`. Each try may take as long. Errors:
-  /// that of the last one.
+  /// back. Under the real clock that goes on for up to `limit`, and for as long as an injected
+  /// fault of a node explains it. Each try may take `limit`. Errors: that of the last one.
   [[nodiscard]] Result<std::unique_ptr<Session>> open_patiently(
       const ClientInfo& client, Runtime& runtime, const std::optional<ResumeToken>& resume,
       Time limit) {
@@ -227,7 +227,11 @@ class BackendCalls {
     Time pause = std::chrono::milliseconds(1);
     Error last(ErrorCode::kUnavailable, "the backend gave none");
     const Time until = runtime.now() + (threads_ == nullptr ? Time::zero() : opens_.of(limit));
-    for (std::uint32_t i = 0; i < kTries || (runtime.now() < until && !is_down()); ++i) {
+    const auto is_worth_waiting = [&] {
+      return runtime.now() < until || (threads_ != nullptr && faults_ != nullptr &&
+                                       faults_->explains_outage(std::max(limit, catch_up())));
+    };
+    for (std::uint32_t i = 0; i < kTries || (is_worth_waiting() && !is_down()); ++i) {
       auto opened = open(client, runtime, resume, runtime.now() + limit);
       if (opened.has_value() && *opened != nullptr) {
         opens_.note(true);

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <atomic>
 #include <cassert>
-#include <chrono>
 #include <exception>
 #include <utility>
 
@@ -25,8 +24,10 @@
 #include "harness/record/shaped_value.h"
 #include "harness/reports_crashes.h"
 #include "harness/run/fresh_name.h"
+#include "harness/run/recovery.h"
 #include "harness/run/replayer.h"
 #include "harness/run/retries.h"
+#include "harness/run/run_setup.h"
 #include "harness/schedule/loop/event_loop.h"
 #include "harness/schedule/steady_runtime.h"
 #include "harness/schedule/suspension_detector.h"
@@ -50,41 +51,6 @@ constexpr std::uint32_t kDeathsAtStartMax = 3;
 
 // A run is made so often while the process keeps being suspended.
 constexpr std::uint32_t kTriesWhenSuspended = 10;
-
-TestReach reach_of(Backend& backend) {
-  const FaultPowers powers = powers_of(backend);
-  const FaultSet supported = can_undergo(powers);
-  TestReach reach;
-  for (std::size_t i = 0; i < kFaultKindCount; ++i) {
-    reach.unsupported[i] = !supported.contains(static_cast<FaultKind>(i));
-  }
-  reach.cuts_clients_only = powers.partition == nullptr && powers.links == nullptr;
-  reach.faults_above_adapter = powers.store == nullptr && powers.links == nullptr &&
-                               powers.proxied == nullptr && powers.simulation == nullptr;
-  reach.owns_folder = powers.folder != nullptr;
-  reach.simulated = powers.simulation != nullptr;
-  reach.on_threads = powers.declared.execution == Execution::kThreads;
-  reach.fails_over =
-      powers.failover != nullptr && !powers.failover->failover_traits().kinds.empty();
-  return reach;
-}
-
-CascadeTimes times_of(const RunnerOptions& options, bool on_threads, bool simulated) {
-  if (!on_threads && !simulated) return options.times.value_or(CascadeTimes{});
-  CascadeTimes times =
-      options.times.value_or(on_threads ? CascadeTimes::for_threads() : CascadeTimes{});
-  times.call_deadline = options.asked.call_timeout.value_or(times.call_deadline);
-  return times;
-}
-
-ThreadsLimits limits_of(const RunnerOptions& options) {
-  ThreadsLimits limits = options.limits;
-  limits.run = options.asked.stall().value_or(limits.run);
-  // A receive, an open or a close has a short deadline of its own, and may be slow all the same.
-  limits.after_deadline =
-      std::max(limits.after_deadline, options.asked.call_timeout.value_or(Time::zero()) / 2);
-  return limits;
-}
 
 // The run came to no proper end: what broke stands, and what held says nothing.
 void cut_off_by(std::string why, Report& report) {
@@ -147,13 +113,16 @@ class Runner::Parts {
         whole_logs_(powers_of(backend).whole_logs),
         overlaps_(powers_of(backend).overlaps),
         folder_(powers_of(backend).folder),
+        cluster_(dynamic_cast<OwnsCluster*>(&backend)),
+        blind_(folder_ != nullptr ? folder_ : dynamic_cast<const HasBlindSpots*>(&backend)),
         simulation_(powers_of(backend).simulation),
         reach_(reach_of(backend)),
         options_(std::move(options)),
         declared_(backend_.declare()),
         on_threads_(declared_.execution == Execution::kThreads),
         namespace_(fresh_name(options_.instance)),
-        threads_(on_threads_ ? std::make_unique<ThreadsScheduler>(limits_of(options_)) : nullptr),
+        threads_(on_threads_ ? std::make_unique<ThreadsScheduler>(limits_of(options_, cluster_))
+                             : nullptr),
         scheduler_(on_threads_ ? static_cast<Scheduler&>(*threads_) : fibers_),
         checker_(options_.grounding),
         recorder_(on_threads_ ? Recorder::Calls::kManyThreads : Recorder::Calls::kOneThread),
@@ -187,7 +156,9 @@ class Runner::Parts {
     return can ? user_backend_.nodes() : std::vector<std::string>();
   }
   [[nodiscard]] std::string status() const { return scheduler_.status(); }
-  [[nodiscard]] Time excused() const { return on_threads_ ? threads_->excused() : Time::zero(); }
+  [[nodiscard]] Time excused() const {
+    return on_threads_ ? threads_->excused() + allowance_.load() : Time::zero();
+  }
   [[nodiscard]] bool abandoned() const { return abandoned_; }
   [[nodiscard]] std::uint64_t progress() const {
     return resets_ + cascade_.progress() + replayer_.progress();
@@ -208,6 +179,7 @@ class Runner::Parts {
   std::optional<std::string> simulate(const Plan& plan, FaultInjector* faults);
   bool died_at_start();
   bool record_store_failure(const Plan& plan);
+  bool record_failed_recovery(const Plan& plan, bool ended_well);
   std::optional<RunFailure> new_misuse();
 
   const std::unique_ptr<Backend> owned_;  // or null
@@ -220,6 +192,8 @@ class Runner::Parts {
   ReadsWholeLogs* const whole_logs_;
   const OverlapCounter* const overlaps_;
   const OwnsFolder* const folder_;
+  OwnsCluster* const cluster_;
+  const HasBlindSpots* const blind_;
   Simulated* const simulation_;
   const TestReach reach_;
   RunnerOptions options_;
@@ -237,6 +211,7 @@ class Runner::Parts {
   Choices choices_{0};                     // of fibers_
   std::vector<std::uint32_t> consumed_{};  // on threads
   const CascadeTimes times_;
+  const Time recovery_limit_ = recovery_limit_of(options_, times_, cluster_);
   Latencies latencies_{};  // of the run that is being made; on threads
   Cascade cascade_;
   Replayer replayer_;
@@ -248,6 +223,8 @@ class Runner::Parts {
   RunInfo info_{};
   bool abandoned_ = false;
   RetryBudget reset_budget_{};
+  Recovery recovery_{};                              // of the last run
+  std::atomic<Time> allowance_{};                    // of the run that is being made
   std::atomic<std::uint64_t> resets_{0};             // that came back
   std::optional<SuspensionDetector> suspensions_{};  // on threads
 };
@@ -295,6 +272,8 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   result.strategy = plan.strategy.kind;
   latencies_ = {};
   keeps_calls_ = on_threads_ && (recorded == nullptr || !plan.calls.empty());
+  recovery_ = {};
+  if (on_threads_) allowance_ = watchdog_allowance(plan, user_backend_, recovery_limit_);
   result.failure = drive(plan, recorded, guide);
   if (abandoned_) return result;
   if (on_threads_) consumed_ = threads_->consumed();
@@ -322,7 +301,8 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   if (const FaultWindow* failure = failure_in(recorder_.history())) {
     cut_off_by(failure->detail, result.report);  // matters where availability is waived
   }
-  if (auto why = folder_ == nullptr ? std::nullopt : folder_->blind_spot()) {
+  if (!recovery_.adapter_problem.empty()) cut_off_by(recovery_.adapter_problem, result.report);
+  if (auto why = blind_ == nullptr ? std::nullopt : blind_->blind_spot()) {
     cut_off_by(*std::move(why), result.report);
   }
   // Said once: in text and pages the other two lines go without saying.
@@ -388,9 +368,6 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
   try {
     const Result<void> ready = reset();
     if (guide != nullptr) guide->run_begins(info_.id);
-    if (ready.has_error() && !died_at_start()) {
-      return RunFailure{Kind::kBackend, "the backend could not be reset: " + ready.error().text};
-    }
     recorded_.id = run_id(plan);
     if (recorded_.clients.size() != plan.clients) recorded_.clients = label_clients(plan);
     recorded_.topics = info_.topics;
@@ -403,12 +380,25 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     recorded_.filler_bytes = plan.workload.filler_bytes;
     recorder_.begin(recorded_, &checker_, holds_, views_);
     begin(plan, recorded != nullptr);
+    if (ready.has_error() && !died_at_start()) {
+      return RunFailure{Kind::kBackend, "the backend could not be reset: " + ready.error().text};
+    }
     if (ready.has_error()) return std::nullopt;  // a run in which nothing happened
-    std::optional<std::string> failed = drive_clients(plan, recorded);
-    if (record_store_failure(plan)) failed.reset();
+    std::optional<std::string> failed;
+    try {
+      failed = drive_clients(plan, recorded);
+    } catch (const ClientStuck&) {
+      throw;
+    } catch (const RunOverdue&) {  // a store that has died stalls its run
+      if (!record_store_failure(plan) && !record_failed_recovery(plan, false)) throw;
+      return std::nullopt;
+    }
+    const bool has_failed = record_store_failure(plan);
+    if (whole_logs_ != nullptr) recorder_.record_listed(whole_logs_->take_listed());
+    const auto& unread = recorded ? replayer_.drain_problem() : cascade_.drain_problem();
+    if (has_failed || record_failed_recovery(plan, !failed && unread.empty())) failed.reset();
     if (failed && !died_at_start()) return RunFailure{Kind::kBackend, std::move(*failed)};
     if (!failed) deaths_at_start_ = 0;
-    if (whole_logs_ != nullptr) recorder_.record_listed(whole_logs_->take_listed());
   } catch (const ClientStuck& error) {
     abandoned_ = true;
     return RunFailure{Kind::kOverdue, error.what()};
@@ -499,6 +489,20 @@ bool Runner::Parts::record_store_failure(const Plan& plan) {
   if (!failure && !plan.faults.empty()) failure = faults_->failure();
   if (failure) recorder_.record_failure(std::string(to_string(failure->kind)), failure->text);
   return failure.has_value();
+}
+
+// True if the run's verdict follows from what became of the store after its nodes were healed.
+bool Runner::Parts::record_failed_recovery(const Plan& plan, bool ended_well) {
+  if (!on_threads_ || plan.faults.empty() || faults_->problem()) return false;
+  const std::optional<Time> healed = faults_->healed_at();
+  if (!healed) return false;
+  const Time limit = std::max(recovery_limit_, cluster_ == nullptr ? faults_->catch_up() : Time());
+  recovery_ = await_recovery(user_backend_,
+                             {info_, history(), ended_well, limit, scheduler_.now() - *healed});
+  if (const std::optional<StoreFailure>& failure = recovery_.failure) {
+    recorder_.record_failure(std::string(to_string(failure->kind)), failure->text);
+  }
+  return recovery_.failure || !recovery_.adapter_problem.empty();
 }
 
 // Whether the backend went down by itself before the clients were under way, and not for the third

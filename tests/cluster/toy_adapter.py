@@ -1,17 +1,26 @@
 """Clients of toy_node.py. The first node has all keys."""
 
 import json
+import os
 import socket
 from typing import Any
 
 import causalcheck
 
+errors: list[OSError] = []
+
 
 def ask(node: str, key: str, *value: str) -> Any:
+    if errors and os.environ.get("TOY") == "never-reconnects":
+        raise errors[0]
     host, port = node.split(":")
-    with socket.create_connection((host, int(port)), timeout=5) as connection:
-        connection.sendall(json.dumps(["key-" + key, *value]).encode() + b"\n")
-        return json.loads(connection.makefile().readline())
+    try:
+        with socket.create_connection((host, int(port)), timeout=5) as connection:
+            connection.sendall(json.dumps(["key-" + key, *value]).encode() + b"\n")
+            return json.loads(connection.makefile().readline())
+    except OSError as error:
+        errors.append(error)
+        raise
 
 
 class Toy:

@@ -14,8 +14,11 @@ import time
 
 name, ip, port, data, *peers = sys.argv[1:]
 bug, path = os.environ.get("TOY"), data + "/log"
-if bug == "stale-lock" and os.path.exists(path):
+after_restart, started = bug if os.path.exists(path) else None, time.monotonic()
+if after_restart == "stale-lock":
     sys.exit("the folder is locked")
+if after_restart == "never-listens":
+    threading.Event().wait()
 log = open(path, "a+")
 os.fsync(os.open(data, os.O_RDONLY))
 log.seek(0)
@@ -27,6 +30,12 @@ lock = threading.Lock()
 class Handler(socketserver.StreamRequestHandler):
     def handle(self) -> None:
         key, *value = json.loads(self.rfile.readline())
+        is_loading = after_restart == "loads" and time.monotonic() < started + 0.5
+        if is_loading or after_restart == "refuses" or (after_restart == "read-only" and value):
+            return
+        if "ACCESS_LOG" in os.environ:
+            with open(os.environ["ACCESS_LOG"], "a") as access:
+                print(key, file=access)
         with lock:
             if value:
                 values[key] = value[0]

@@ -8,3 +8,4 @@ causalcheck_add_tests(NAME exec_tests SANITIZED
 if(TEST exec_test)
   set_tests_properties(again_test exec_test PROPERTIES COST 800)  # long, so they begin early
 endif()
+causalcheck_add_python_test(exec/unhappy_test.py)

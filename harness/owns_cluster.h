@@ -1,0 +1,29 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "harness/backend.h"
+
+namespace causalcheck {
+
+/// Optional power: a backend whose servers run apart from its adapter program, and have served
+/// reads and writes before each run. Called from the thread that makes the runs.
+class OwnsCluster {
+ public:
+  virtual ~OwnsCluster() = default;
+  /// The longest that a `reset` can take, since it may have to start new servers.
+  [[nodiscard]] virtual Time reset_limit() const = 0;
+  /// How long the servers may need to serve again after a fault has healed.
+  [[nodiscard]] virtual Time recovery_limit() const = 0;
+  /// Starts the adapter program once more, for the same servers. The result must not outlive the
+  /// next `reset`. Errors: it does not start.
+  [[nodiscard]] virtual Result<std::unique_ptr<Backend>> another_adapter() = 0;
+  /// The names by which that program knows the nodes.
+  [[nodiscard]] virtual std::vector<std::string> addresses() const = 0;
+  /// Makes the next `reset` start new servers and a new adapter program.
+  virtual void replace_at_reset() = 0;
+};
+
+}  // namespace causalcheck

@@ -1,0 +1,43 @@
+"""A cluster that does not serve after its faults, and clients that connect during one."""
+
+import concurrent.futures
+import json
+from typing import Any
+
+from tests.cluster.toy import QUICK, ClusterTest
+
+
+class Recovery(ClusterTest):
+    def plan(self, backend: str, length_ms: int = 200) -> None:
+        fault = {"kind": "crash", "target": "leader", "after_events": 6, "length_ms": length_ms, "recovery_ms": 100}
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": backend, "events": 30,
+                                            "faults": ["crash"], "long_fault": fault}))
+
+    def test_who_is_blamed(self) -> None:
+        # Each of these mostly waits, so they run together.
+        def run(bug: str) -> Any:
+            limits = "--call-timeout 5s" if bug == "loads" else "--call-timeout 1s --stall-timeout 2s"
+            command = f"causalcheck replay plan.json --times 1 {limits} --json >{bug}.json 2>{bug}.log || true"
+            self.sh(command, TOY=bug)
+            return json.loads(self.read(f"{bug}.json"))
+
+        self.plan(self.toy(nodes=2, start_timeout="6s"))
+        expected = {
+            "loads": ("holds", ""),
+            "refuses": ("breaks", "the cluster did not serve again within 6 s"),
+            "never-listens": ("breaks", "a node did not start again: n1 did not listen"),
+            "never-reconnects": ("unknown", "make the adapter reconnect"),
+        }
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            for (bug, (verdict, text)), result in zip(expected.items(), pool.map(run, expected), strict=True):
+                with self.subTest(bug):
+                    self.assertEqual(result.get("verdict"), verdict, result)
+                    self.assertIn(text, json.dumps(result))
+
+    def test_a_cluster_that_takes_no_writes_is_saved_and_fails_again(self) -> None:
+        toy = self.toy(nodes=1, start_timeout="4s")
+        flags = f"--faults crash --seed 1 --runs 20 --events 30 --call-timeout 500ms {QUICK}"
+        (found,) = self.result(f"fuzz {toy} --env TOY=read-only {flags}", 1)["violations"]
+        self.assertEqual(found["guarantee"], "availability")
+        self.assertIn("n1 runs as user", self.read(found["artifact"] + "/servers/n1.log"))
+        self.assertIn("a write failed", self.sh(f"causalcheck check {found['artifact']}/history.jsonl", 1))

@@ -1,0 +1,32 @@
+"""Runs the toy server from a cluster file, in a scratch folder."""
+
+import json
+import os
+import shutil
+from typing import Any
+
+from tests.program import SOURCE, ProgramTest
+
+HERE = SOURCE / "tests" / "cluster"
+TOY = {
+    **json.loads((HERE / "toy.json").read_text()),
+    "adapter": "PYTHONPATH=. python3 -B toy_adapter.py",
+}
+QUICK = "--vary none --shrink-time 0"
+
+
+class ClusterTest(ProgramTest):
+    def setUp(self) -> None:
+        super().setUp()
+        for name in ("toy_node.py", "toy_adapter.py"):
+            shutil.copy(HERE / name, self.folder)
+        shutil.copytree(SOURCE / "libraries/python/causalcheck", self.folder / "causalcheck")
+        (self.folder / "tmp").mkdir()
+        self.env["TMPDIR"] = str(self.folder / "tmp")
+
+    def toy(self, **members: Any) -> str:
+        self.write("toy.json", json.dumps(TOY | members, indent=1))
+        return "cluster:toy.json"
+
+    def needs_namespaces(self) -> None:
+        self.needs(os.system("unshare -Urn ip link add type veth 2>/dev/null") == 0, "user namespace with veth")
