@@ -280,13 +280,15 @@ std::string sentence(const Violation& v, const History& history) {
     case Reason::kPayloadDiffers:
       return ops.who(1) + " was given " + ops.message(1) +
              " with a different payload from the one written";
-    case Reason::kUndecodable:
+    case Reason::kUndecodable: {
+      const std::string outage(outage_before(ops[0], history));
+      const std::string when = outage.empty() ? ", and no fault was active" : ", after " + outage;
       if (is_of_key_value_store(history)) {
         return (ops[0].is_drain() ? "the final read" : ops.who(0)) + " got a value from key " +
-               ops.key(0) +
-               " that nobody put there, or that cannot be decoded, and no fault was active";
+               ops.key(0) + " that nobody put there, or that cannot be decoded" + when;
       }
-      return ops.who(0) + " got a response that cannot be decoded, and no fault was active";
+      return ops.who(0) + " got a response that cannot be decoded" + when;
+    }
     case Reason::kAgainstRealTime: {
       const std::string then = ops[1].message == kNothing ? ops.got_nothing(1)
                                : ops[1].is_write() ? ops.who(1) + ' ' + published(history) + ' ' +

@@ -31,6 +31,16 @@ std::vector<OperationIndex> struck_by(const FaultWindow& window,
   return struck;
 }
 
+std::string_view outage_before(const Operation& operation, const History& history) {
+  std::string_view outage;
+  for (const FaultWindow& window : history.faults) {
+    if (!operation.is_drain() && window.start > operation.end) continue;
+    if (window.kind == "power-loss") return "a power loss";
+    if (window.kind == "crash") outage = "a crash";
+  }
+  return outage;
+}
+
 FaultOverlap::FaultOverlap(const History& history) {
   for (const FaultWindow& fault : history.faults) {
     const std::optional<ClientId> client = client_concerned(fault, history);

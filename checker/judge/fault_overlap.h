@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <string_view>
 #include <vector>
 
 #include "checker/history.h"
@@ -22,6 +23,9 @@ namespace causalcheck {
 [[nodiscard]] std::vector<OperationIndex> struck_by(const FaultWindow& window,
                                                     const std::vector<OperationIndex>& operations,
                                                     const History& history);
+
+/// "a power loss" or else "a crash", if one began before `operation` ended. Otherwise empty.
+[[nodiscard]] std::string_view outage_before(const Operation& operation, const History& history);
 
 /// Answers whether a fault window of a history overlapped an operation, in O(log faults).
 class FaultOverlap {

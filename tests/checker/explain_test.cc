@@ -45,6 +45,17 @@ TEST(Explain, ShowsTheLastWriteBeforeAReadThatCannotBeDecoded) {
   EXPECT_THAT(text, testing::Not(HasSubstr("A published A3")));
 }
 
+TEST(Explain, NamesTheOutageBeforeAReadThatCannotBeDecoded) {
+  const auto said = [](std::string_view text) {
+    History history = history_of(text);
+    history.payloads_checked = true;
+    return explain(check(history)[Guarantee::kIntegrity].violation.value(), history);
+  };
+  EXPECT_THAT(said("A!@0 [power-loss ]power-loss B<-% _<A1@0"), HasSubstr("after a power loss"));
+  EXPECT_THAT(said("A!@0 [crash ]crash B<-% _<A1@0"), HasSubstr("after a crash"));
+  EXPECT_THAT(said("A!@0 B<-% [crash ]crash _<A1@0"), HasSubstr("no fault was active"));
+}
+
 TEST(Explain, CallsADeleteADeleteEverywhere) {
   const std::string text = told("A!@0 A!d@1 A<A1@0 _<A1@0 _<A2d@1", Guarantee::kReadYourWrites);
   EXPECT_THAT(text, HasSubstr("after its own delete A2 was acknowledged"));

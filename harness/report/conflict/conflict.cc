@@ -134,8 +134,10 @@ std::string refutation_of(const Violation& violation, const History& history) {
       return "nobody wrote it";
     case Reason::kPayloadDiffers:
       return "not the payload that was written";
-    case Reason::kUndecodable:
-      return "no fault was active";
+    case Reason::kUndecodable: {
+      const std::string outage(outage_before(history.operations[violation.operations[0]], history));
+      return outage.empty() ? "no fault was active" : "after " + outage;
+    }
     case Reason::kAgainstRealTime:
       if (message(1) == "nothing") return message(0) + " was there";
       return (history.operations[violation.operations[1]].is_write() ? "it lies before "
