@@ -14,6 +14,9 @@ class OwnsFolder {
  public:
   virtual ~OwnsFolder() = default;
 
+  /// Whether the store's file calls are watched from the next reset on, as they are by default.
+  /// Cuts need that, and it makes syncs cheap.
+  virtual void watch_file_calls(bool watches) = 0;
   /// Announces a cut, before a call is sent. The store may then be killed at a file operation that
   /// `runtime` chooses. Crashable::crash_and_restart or PowerLosable::lose_power has to follow.
   virtual void aim_cut(Runtime& runtime) = 0;

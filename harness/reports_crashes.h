@@ -31,6 +31,9 @@ class ReportsCrashes {
   /// The first failure since the last reset for which the store is to blame, and not its adapter or
   /// the machine. From any thread.
   [[nodiscard]] virtual std::optional<StoreFailure> failure() const { return std::nullopt; }
+  /// How the harness has interfered with the store since the last reset, other than by a fault. A
+  /// run that went wrong is then unknown.
+  [[nodiscard]] virtual std::optional<std::string> interference() const { return std::nullopt; }
 };
 
 // For programs outside: what this is called there.

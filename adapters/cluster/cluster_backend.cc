@@ -133,6 +133,7 @@ Result<void> ClusterBackend::reset(const RunInfo& run) {
   } else if (was_disturbed) {
     if (Result<void> served = await_service(); served.has_error()) return served;
   }
+  for (std::size_t i = 0; i < file_.nodes; ++i) nodes_->data(i).forget_interruption();
   return program_->reset(run);
 }
 
@@ -168,6 +169,13 @@ std::optional<std::string> ClusterBackend::went_down() const {
   if (nodes_ == nullptr) return std::nullopt;
   const std::optional<std::string> dead = nodes_->died();
   return dead ? dead : program_->went_down();
+}
+
+std::optional<std::string> ClusterBackend::interference() const {
+  for (std::size_t i = 0; nodes_ != nullptr && i < file_.nodes; ++i) {
+    if (std::optional<std::string> why = nodes_->data(i).interruption()) return why;
+  }
+  return std::nullopt;
 }
 
 std::optional<StoreFailure> ClusterBackend::failure() const {
@@ -244,8 +252,13 @@ Result<void> ClusterBackend::begin_outage(const Outage& outage) {
   disturbed_ = true;
   if (outage.kind == FaultKind::kPartition) return nodes_->network().cut(links_of(outage));
   // Nodes that are killed together all stand still first, so that none sees the others go.
-  Result<void> paused = for_each_node(
-      outage, [this](const std::string& node) { return nodes_->server(index_of(node)).pause(); });
+  Result<void> paused = for_each_node(outage, [&](const std::string& node) -> Result<void> {
+    // A node that is held inside a synchronous write cannot be stopped, and changes no more files.
+    constexpr std::chrono::milliseconds kWriteWait{100};
+    const bool is_held = outage.kind == FaultKind::kPowerLoss &&
+                         nodes_->data(index_of(node)).hold_synchronous_write(kWriteWait);
+    return is_held ? Result<void>() : nodes_->server(index_of(node)).pause();
+  });
   if (outage.kind == FaultKind::kPause) return paused;
   for (const std::string& node : outage.nodes) nodes_->server(index_of(node)).take_down();
   return paused.has_value() && outage.kind == FaultKind::kPowerLoss ? cut_power(outage) : paused;

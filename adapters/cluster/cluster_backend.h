@@ -53,6 +53,7 @@ class ClusterBackend final : public Backend,
 
   [[nodiscard]] std::optional<std::string> went_down() const override;
   [[nodiscard]] std::optional<StoreFailure> failure() const override;
+  [[nodiscard]] std::optional<std::string> interference() const override;
   [[nodiscard]] std::vector<ServerLog> server_logs() const override;
 
   [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override;

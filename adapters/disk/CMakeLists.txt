@@ -2,12 +2,15 @@
 causalcheck_add_library(
   NAME disk
   SOURCES
+    block_map.cc block_map.h
     disk_model.cc disk_model.h
     file_call.cc file_call.h
     file_call_listener.cc file_call_listener.h
     file_image.cc file_image.h
+    file_write.h
     folder_image.cc folder_image.h
     power_cut.cc power_cut.h
+    store_processes.cc store_processes.h
     traced_thread.cc traced_thread.h
     watched_folder.cc watched_folder.h
   DEPS causalcheck::harness

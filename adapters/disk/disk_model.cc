@@ -14,17 +14,24 @@
 #include <string_view>
 #include <system_error>
 
+#include "adapters/disk/block_map.h"
+
 namespace causalcheck {
 
 struct DiskModel::Node {
   FileDescriptor file{};  // keeps it, and its inode number, after its last name is gone
   std::uint64_t number = 0;
+  dev_t device = 0;
   mode_t type = 0;
   std::string name{};  // its last path, for messages
   bool was_named = false;
   // Of a regular file.
   FileImage synced{};
-  std::uint64_t size = 0;  // at the last scan
+  BlockMap blocks{};
+  std::uint64_t shaped_in =
+      0;  // the last transaction that created it, or changed its size or blocks
+  std::uint64_t linked_in = 0;  // the last one that changed its names; fdatasync ignores it
+  std::uint64_t size = 0;       // at the last scan
   std::uint64_t size_now = 0;
   std::optional<std::uint64_t> expected_size{};
   // Of one outside the folder. A temporary file is moved in before its thread syncs the next one.
@@ -44,6 +51,12 @@ bool has_user_attributes(int file) {
   const ssize_t size = ::flistxattr(file, names.data(), names.size());
   return size > 0 && std::string_view(names.data(), static_cast<std::size_t>(size)).find("user.") !=
                          std::string_view::npos;
+}
+
+bool has_landed(const FileWrite& write, int file) {
+  std::string found(write.bytes.size(), '\0');
+  const ssize_t got = ::pread(file, found.data(), found.size(), static_cast<off_t>(write.offset));
+  return got > 0 && std::cmp_equal(got, found.size()) && found == write.bytes;
 }
 
 }  // namespace
@@ -165,16 +178,26 @@ DiskModel::DiskModel(const std::string& folder, std::string hidden_prefix)
 }
 
 const std::string& DiskModel::name_of(const Node& node) { return node.name; }
+bool DiskModel::was_named(const Node& node) { return node.was_named; }
 
 void DiskModel::note_blind_spot(std::string why) {
   if (blind_spot_.empty()) blind_spot_ = std::move(why);
 }
 
 DiskModel::NodePointer DiskModel::find(const struct stat& status) const {
-  const auto found = nodes_.find({status.st_dev, status.st_ino});
+  return find(status.st_dev, status.st_ino);
+}
+
+DiskModel::NodePointer DiskModel::find(std::optional<dev_t> device, ino_t inode) const {
+  const auto found = device ? nodes_.find({*device, inode})
+                            : std::ranges::find_if(nodes_, [inode](const auto& one) {
+                                return one.first.second == inode && !one.second.expired();
+                              });
   NodePointer node = found == nodes_.end() ? nullptr : found->second.lock();
   return node != nullptr && node->was_named ? node : nullptr;
 }
+
+dev_t DiskModel::device() const { return root_->device; }
 
 DiskModel::NodePointer DiskModel::open_node(int directory, const std::string& name, int flags) {
   FileDescriptor file(::openat(directory, name.c_str(), flags | O_CLOEXEC | O_NONBLOCK));
@@ -190,6 +213,8 @@ DiskModel::NodePointer DiskModel::open_node(int directory, const std::string& na
   auto node = std::make_shared<Node>();
   node->file = std::move(file);
   node->number = ++nodes_made_;
+  node->device = status.st_dev;
+  node->shaped_in = transaction_;
   node->type = status.st_mode & S_IFMT;
   node->size = node->size_now = static_cast<std::uint64_t>(status.st_size);
   // An older file that was moved or linked into the folder reached the disk long ago.
@@ -279,6 +304,8 @@ void DiskModel::scan() {
     const bool has_shrunk = file->size < before;
     if (!has_shrunk && (file->size == before || file->expected_size != file->size)) continue;
     file->expected_size.reset();
+    file->shaped_in = transaction_;
+    file->blocks.release(file->size, FileImage::kToTheEnd);
     record({.resized = file,
             .new_size = file->size,
             .text = (has_shrunk ? "truncation of " : "extension of ") + file->name});
@@ -311,8 +338,12 @@ void DiskModel::record_names(const Listing& listing) {
     change.is_rename = change.is_rename || is_moved;
     words.insert((is_moved ? "rename to " : "creation of ") + node->name);
     node->was_named = true;
+    node->linked_in = transaction_;
   }
-  for (const NodePointer& node : gone) words.insert("removal of " + node->name);
+  for (const NodePointer& node : gone) {
+    words.insert("removal of " + node->name);
+    node->linked_in = transaction_;
+  }
   change.text = fmt::format("{}", fmt::join(words, " and "));
   if (changing_.empty()) note_blind_spot("no watched process made the " + change.text);
   record(std::move(change));
@@ -328,9 +359,21 @@ void DiskModel::record(Change change) {
 void DiskModel::catch_up(pid_t thread) {
   if (!changing_.empty()) scan();
   changing_.erase(thread);
-  std::erase_if(synced_writes_, [&](const SyncedWrite& write) {
-    if (write.thread == thread) read_range(*write.file, write.offset, write.length);
-    return write.thread == thread;
+  settle_writes(thread);
+}
+
+// The writes of `thread`, or without one all writes, have ended. One whose bytes are not where they
+// were expected was short, was moved or has been overwritten. Then its whole possible range is
+// synced as it is now, which is a state that writeback could have produced too.
+void DiskModel::settle_writes(std::optional<pid_t> thread) {
+  std::erase_if(synced_writes_, [&](const SyncedWrite& pending) {
+    const FileWrite& write = pending.write;
+    const bool is_there = has_landed(write, pending.file->file.get());
+    if (!is_there && thread && pending.thread != *thread) return false;
+    const bool is_exact = is_there || write.place == FileWrite::Place::kGiven;
+    sync_range(*pending.file, write.offset, is_exact ? write.length : FileImage::kToTheEnd,
+               write.sync);
+    return true;
   });
 }
 
@@ -344,10 +387,28 @@ void DiskModel::expect_size(pid_t thread, Node& file, std::uint64_t size) {
   file.expected_size = size;
 }
 
-void DiskModel::expect_synced_write(pid_t thread, const NodePointer& file, std::uint64_t offset,
-                                    std::uint64_t length) {
-  sync_range(*file, 0, 0);
-  synced_writes_.push_back({thread, file, offset, length});
+void DiskModel::expect_allocation(pid_t thread, Node& file, std::uint64_t offset,
+                                  std::uint64_t length, bool clears) {
+  expect_size(thread, file, offset + length);
+  file.shaped_in = transaction_;
+  if (clears) file.blocks.release(offset, length);
+}
+
+void DiskModel::expect_write(pid_t thread, const NodePointer& file, FileWrite write) {
+  file->blocks.write(write.offset, write.length);
+  if (write.sync == SyncKind::kNone) return;
+  // Concurrent writes move each other, and one could be mistaken for another with the same bytes.
+  for (SyncedWrite& other : synced_writes_) {
+    if (other.file != file || other.write.place == FileWrite::Place::kGiven) continue;
+    other.write.bytes.clear();
+    write.bytes.clear();
+  }
+  synced_writes_.push_back({thread, file, std::move(write)});
+}
+
+bool DiskModel::is_being_written(const Node& file) const {
+  return std::ranges::any_of(
+      synced_writes_, [&file](const SyncedWrite& pending) { return pending.file.get() == &file; });
 }
 
 void DiskModel::read_range(Node& file, std::uint64_t offset, std::uint64_t length) {
@@ -359,16 +420,19 @@ void DiskModel::read_range(Node& file, std::uint64_t offset, std::uint64_t lengt
   }
 }
 
-void DiskModel::sync_range(Node& file, std::uint64_t offset, std::uint64_t length) {
+void DiskModel::sync_range(Node& file, std::uint64_t offset, std::uint64_t length, SyncKind kind) {
   for (Change& change : changes_) {
     if (change.resized.get() != &file || std::exchange(change.synced, true)) continue;
     file.synced.resize(change.new_size);
   }
+  const std::uint64_t before = file.synced.size();
   read_range(file, offset, length);
-  commit_journal();
+  const bool allocates = file.blocks.allocate(file.synced, offset, length);
+  commit_for(file, kind, allocates || file.synced.size() != before);
 }
 
-void DiskModel::sync(Node& node) {
+void DiskModel::sync(Node& node, SyncKind kind) {
+  const std::uint64_t before = node.synced.size();
   if (S_ISREG(node.type) && !node.synced.load(node.file.get())) {
     note_blind_spot(node.name + " cannot be read: " + errno_text());
   }
@@ -378,17 +442,29 @@ void DiskModel::sync(Node& node) {
       change.synced = true;
     }
   }
-  commit_journal();
+  if (!S_ISREG(node.type)) return commit_journal();
+  const bool allocates = node.blocks.allocate(node.synced, 0, FileImage::kToTheEnd);
+  commit_for(node, kind, allocates || node.synced.size() != before);
+}
+
+// A new modification time does not count: a write within the same clock tick leaves it unchanged.
+void DiskModel::commit_for(const Node& file, SyncKind kind, bool has_grown) {
+  if (!file.was_named && file.device != device()) return;  // it has another journal
+  if (has_grown || file.shaped_in == transaction_ ||
+      (kind == SyncKind::kAll && file.linked_in == transaction_)) {
+    commit_journal();
+  }
 }
 
 void DiskModel::sync_everything() {
-  for (const NodePointer& file : files_) sync(*file);
-  for (const NodePointer& file : outsiders_) sync(*file);
+  for (const NodePointer& file : files_) sync(*file, SyncKind::kAll);
+  for (const NodePointer& file : outsiders_) sync(*file, SyncKind::kAll);
   for (Change& change : changes_) change.synced = true;
   commit_journal();
 }
 
 void DiskModel::commit_journal() {
+  ++transaction_;
   for (Change& change : changes_) change.in_journal = true;
   for (; !changes_.empty() && changes_.front().synced; changes_.pop_front()) {
     for (const NameEdit& edit : changes_.front().edits) {
@@ -436,9 +512,7 @@ void DiskModel::check_outsiders() {
 
 FolderImage DiskModel::after(const PowerCut& cut, std::vector<std::string>& losses) {
   scan();
-  for (const SyncedWrite& write : std::exchange(synced_writes_, {})) {
-    read_range(*write.file, write.offset, write.length);
-  }
+  settle_writes(std::nullopt);
   check_outsiders();
   return Rebuilder(*this, cut, losses).image();
 }

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "adapters/disk/file_image.h"
+#include "adapters/disk/file_write.h"
 #include "adapters/disk/folder_image.h"
 #include "adapters/disk/power_cut.h"
 #include "harness/files/file_descriptor.h"
@@ -26,6 +27,9 @@ namespace causalcheck {
 /// by listing the real folder. So it also covers writes through a mapping. It is told of each call
 /// before the call runs. Where the order of concurrent calls is unknown, it takes more to be
 /// durable, and never less. Not thread-safe.
+///
+/// The journal is that of ext4: all changes of metadata join one running transaction. A sync of a
+/// directory commits it, and so does a sync of a file whose own metadata are in it.
 class DiskModel {
  public:
   struct Node;
@@ -38,7 +42,13 @@ class DiskModel {
   void catch_up(pid_t thread);
   /// The file or directory with this status, if it is or was in the folder.
   [[nodiscard]] NodePointer find(const struct stat& status) const;
+  /// The same by number. Without a device, that of any file in the folder will do.
+  [[nodiscard]] NodePointer find(std::optional<dev_t> device, ino_t inode) const;
+  /// The device of the folder.
+  [[nodiscard]] dev_t device() const;
   [[nodiscard]] static const std::string& name_of(const Node& node);
+  /// Whether `node` is or was in the folder.
+  [[nodiscard]] static bool was_named(const Node& node);
   /// `thread` syncs a file that has no name in the folder, and may be about to give it one. `path`
   /// opens it.
   [[nodiscard]] NodePointer follow_outsider(pid_t thread, const std::string& path,
@@ -48,11 +58,16 @@ class DiskModel {
   void expect_change(pid_t thread);
   /// `thread` is about to set the size of `file`.
   void expect_size(pid_t thread, Node& file, std::uint64_t size);
-  /// `thread` is about to write this range synchronously.
-  void expect_synced_write(pid_t thread, const NodePointer& file, std::uint64_t offset,
-                           std::uint64_t length);
-  void sync(Node& node);
-  void sync_range(Node& file, std::uint64_t offset, std::uint64_t length);
+  /// `thread` is about to call fallocate on this range, which then holds only zeros if it `clears`.
+  void expect_allocation(pid_t thread, Node& file, std::uint64_t offset, std::uint64_t length,
+                         bool clears);
+  /// `thread` is about to make `write`. A synchronous one becomes durable as soon as any later call
+  /// finds its bytes in the file, or else when `thread` makes its next call.
+  void expect_write(pid_t thread, const NodePointer& file, FileWrite write);
+  /// Whether a synchronous write to `file` may still be running.
+  [[nodiscard]] bool is_being_written(const Node& file) const;
+  void sync(Node& node, SyncKind kind);
+  void sync_range(Node& file, std::uint64_t offset, std::uint64_t length, SyncKind kind);
   void sync_everything();
 
   /// The folder as `cut` leaves it. Nothing may use the folder any more. Adds what was lost to
@@ -81,7 +96,7 @@ class DiskModel {
     std::uint64_t new_size = 0;
     std::string text{};  // "rename to CURRENT"
     bool is_rename = false;
-    bool in_journal = false;  // any sync came after it
+    bool in_journal = false;  // its transaction has been committed
     bool synced = false;      // a sync of its directory, or of the resized file, came after it
     /// The sizes of the files that had grown since their last sync, by Node::number.
     std::map<std::uint64_t, std::uint64_t> sizes{};
@@ -89,8 +104,7 @@ class DiskModel {
   struct SyncedWrite {
     pid_t thread = 0;
     NodePointer file{};
-    std::uint64_t offset = 0;
-    std::uint64_t length = 0;
+    FileWrite write{};
   };
   class Rebuilder;
 
@@ -100,6 +114,8 @@ class DiskModel {
   void scan();
   void record_names(const Listing& listing);
   void record(Change change);
+  void settle_writes(std::optional<pid_t> thread);
+  void commit_for(const Node& file, SyncKind kind, bool has_grown);
   void commit_journal();
   void read_range(Node& file, std::uint64_t offset, std::uint64_t length);
   [[nodiscard]] std::vector<bool> survivors(const PowerCut& cut) const;
@@ -108,6 +124,7 @@ class DiskModel {
   const std::string hidden_prefix_;
   std::map<std::pair<dev_t, ino_t>, std::weak_ptr<Node>> nodes_{};
   std::uint64_t nodes_made_ = 0;
+  std::uint64_t transaction_ = 1;  // the number of the running one
   NodePointer root_{};
   std::time_t began_ = 0;             // by the clock of the file system
   std::vector<NodePointer> files_{};  // that have a name now

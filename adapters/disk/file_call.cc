@@ -5,7 +5,6 @@
 #include <fcntl.h>
 #include <seccomp.h>
 #include <sys/mman.h>
-#include <sys/uio.h>
 #include <unistd.h>
 
 #include <array>
@@ -14,7 +13,6 @@
 #include <string>
 #include <system_error>
 
-#include "adapters/disk/file_image.h"
 #include "harness/files/file_descriptor.h"
 
 namespace causalcheck {
@@ -34,7 +32,10 @@ struct CallLayout {
   int flags = kNoArgument;
   int offset = kNoArgument;
   int length = kNoArgument;
-  bool is_vector = false;
+  int address = kNoArgument;
+  int buffers = kNoArgument;
+  int source = kNoArgument;
+  int offset_address = kNoArgument;
 };
 
 constexpr auto kCallLayouts = std::to_array<CallLayout>({
@@ -64,26 +65,60 @@ constexpr auto kCallLayouts = std::to_array<CallLayout>({
     {.name = "rmdir", .kind = CallKindOfFile::kRemove, .path = 0},
     {.name = "truncate", .kind = CallKindOfFile::kTruncatePath, .path = 0},
     {.name = "ftruncate", .kind = CallKindOfFile::kResize, .file = 0, .length = 1},
-    {.name = "fallocate", .kind = CallKindOfFile::kResize, .file = 0, .offset = 2, .length = 3},
-    {.name = "write", .kind = CallKindOfFile::kWrite, .file = 0, .length = 2},
-    {.name = "pwrite64", .kind = CallKindOfFile::kWrite, .file = 0, .offset = 3, .length = 2},
-    {.name = "writev", .kind = CallKindOfFile::kWrite, .file = 0, .is_vector = true},
-    {.name = "pwritev", .kind = CallKindOfFile::kWrite, .file = 0, .offset = 3, .is_vector = true},
+    {.name = "fallocate",
+     .kind = CallKindOfFile::kAllocate,
+     .file = 0,
+     .flags = 1,
+     .offset = 2,
+     .length = 3},
+    {.name = "write", .kind = CallKindOfFile::kWrite, .file = 0, .length = 2, .address = 1},
+    {.name = "pwrite64",
+     .kind = CallKindOfFile::kWrite,
+     .file = 0,
+     .offset = 3,
+     .length = 2,
+     .address = 1},
+    {.name = "writev", .kind = CallKindOfFile::kWrite, .file = 0, .address = 1, .buffers = 2},
+    {.name = "pwritev",
+     .kind = CallKindOfFile::kWrite,
+     .file = 0,
+     .offset = 3,
+     .address = 1,
+     .buffers = 2},
     {.name = "pwritev2",
      .kind = CallKindOfFile::kWrite,
      .file = 0,
      .flags = 5,
      .offset = 3,
-     .is_vector = true},
-    {.name = "sendfile", .kind = CallKindOfFile::kWrite, .file = 0, .length = 3},
-    {.name = "splice", .kind = CallKindOfFile::kWrite, .file = 2},
-    {.name = "copy_file_range", .kind = CallKindOfFile::kWrite, .file = 2},
+     .address = 1,
+     .buffers = 2},
+    {.name = "sendfile",
+     .kind = CallKindOfFile::kWrite,
+     .file = 0,
+     .length = 3,
+     .address = 2,
+     .source = 1},
+    {.name = "splice",
+     .kind = CallKindOfFile::kWrite,
+     .file = 2,
+     .length = 4,
+     .address = 1,
+     .source = 0,
+     .offset_address = 3},
+    {.name = "copy_file_range",
+     .kind = CallKindOfFile::kWrite,
+     .file = 2,
+     .length = 4,
+     .address = 1,
+     .source = 0,
+     .offset_address = 3},
     {.name = "flock", .kind = CallKindOfFile::kLock, .file = 0},
     {.name = "fsync", .kind = CallKindOfFile::kSync, .file = 0},
-    {.name = "fdatasync", .kind = CallKindOfFile::kSync, .file = 0},
-    {.name = "msync", .kind = CallKindOfFile::kSyncMapping, .flags = 2, .length = 1},
+    {.name = "fdatasync", .kind = CallKindOfFile::kSyncData, .file = 0},
+    {.name = "msync", .kind = CallKindOfFile::kSyncMapping, .flags = 2, .length = 1, .address = 0},
     {.name = "sync", .kind = CallKindOfFile::kSyncEverything},
-    {.name = "syncfs", .kind = CallKindOfFile::kSyncEverything},
+    {.name = "syncfs", .kind = CallKindOfFile::kSyncFileSystem, .file = 0},
+    {.name = "rt_sigaction", .kind = CallKindOfFile::kSignalHandler, .address = 1},
 });
 
 /// The conditions under which a call is reported; any one of them is enough. None: always.
@@ -92,11 +127,11 @@ std::vector<scmp_arg_cmp> conditions_of(const CallLayout& layout) {
     const auto bits = static_cast<scmp_datum_t>(flag);
     return scmp_arg_cmp{static_cast<unsigned>(layout.flags), SCMP_CMP_MASKED_EQ, bits, bits};
   };
-  if (layout.kind == CallKindOfFile::kWrite) {
-    return {{static_cast<unsigned>(layout.file), SCMP_CMP_GT, STDERR_FILENO, 0}};
+  if (layout.kind == CallKindOfFile::kSignalHandler) {
+    return {{static_cast<unsigned>(layout.address), SCMP_CMP_NE, 0, 0}};
   }
   if (layout.kind == CallKindOfFile::kSyncMapping) return {has_flag(MS_SYNC)};
-  if (layout.flags == kNoArgument) return {};
+  if (layout.kind != CallKindOfFile::kOpen || layout.flags == kNoArgument) return {};
   return {has_flag(O_WRONLY), has_flag(O_RDWR), has_flag(O_CREAT), has_flag(O_TRUNC)};
 }
 
@@ -170,29 +205,18 @@ FileCall file_call_of(const seccomp_notif& notification) {
     if (path == kNoArgument) continue;
     call.paths.push_back({layout->has_directories ? number(path - 1) : AT_FDCWD, argument(path)});
   }
-  if (layout->offset != kNoArgument && argument(layout->offset) != UINT64_MAX) {
-    call.offset = argument(layout->offset);
-  }
+  if (layout->flags != kNoArgument) call.flags = number(layout->flags);
+  if (layout->offset != kNoArgument) call.offset = argument(layout->offset);
   if (layout->length != kNoArgument) call.length = argument(layout->length);
-  if (call.kind == CallKindOfFile::kOpen) {
-    // Flags that are not in a register are taken to be all that matter.
-    call.open_flags =
-        layout->flags == kNoArgument ? O_CREAT | O_TRUNC | O_DSYNC : number(layout->flags);
-  } else if (call.kind == CallKindOfFile::kResize) {
-    call.length += call.offset.value_or(0);
-  } else if (call.kind == CallKindOfFile::kSyncMapping) {
-    call.address = argument(0);
-  } else if (layout->is_vector) {
-    call.address = argument(1);
-    call.buffers = argument(2);
-  }
-  if (call.kind != CallKindOfFile::kWrite) return call;
-  const int flags = layout->flags == kNoArgument ? 0 : number(layout->flags);
-  call.is_synchronous = (flags & (RWF_DSYNC | RWF_SYNC)) != 0;
-  if ((flags & RWF_APPEND) != 0 || (layout->length == kNoArgument && !layout->is_vector)) {
-    call.offset = 0;  // the range is not known
-    call.length = FileImage::kToTheEnd;
-    call.buffers = 0;
+  if (layout->address != kNoArgument) call.address = argument(layout->address);
+  if (layout->buffers != kNoArgument) call.buffers = argument(layout->buffers);
+  if (layout->source != kNoArgument) call.source = number(layout->source);
+  if (layout->offset_address != kNoArgument) call.offset_address = argument(layout->offset_address);
+  if (call.kind == CallKindOfFile::kSignalHandler) call.signal = number(0);
+  if (call.name == "pwritev2" && call.offset == UINT64_MAX) call.offset.reset();
+  // Flags that are not in a register are taken to be all that matter.
+  if (call.kind == CallKindOfFile::kOpen && layout->flags == kNoArgument) {
+    call.flags = O_CREAT | O_TRUNC;
   }
   return call;
 }

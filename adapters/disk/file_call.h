@@ -24,11 +24,15 @@ struct FileCall {
     kRemove,
     kTruncatePath,
     kResize,
+    kAllocate,
     kWrite,
     kLock,
     kSync,
+    kSyncData,
     kSyncMapping,
+    kSyncFileSystem,
     kSyncEverything,
+    kSignalHandler,  // decides whether a signal makes a watched call fail
   };
   /// A path in the thread's memory, and the directory that it is relative to.
   struct Path {
@@ -41,12 +45,17 @@ struct FileCall {
   pid_t thread = 0;
   int file = -1;
   std::vector<Path> paths{};
-  int open_flags = 0;
-  bool is_synchronous = false;            // a write that asks for it itself
-  std::optional<std::uint64_t> offset{};  // of a write; none: at the file's position
-  std::uint64_t length = 0;               // of a write or a mapping; the new size of a file
-  std::uint64_t address = 0;              // of a mapping, or of a list of buffers
-  std::uint64_t buffers = 0;              // in that list
+  int flags = 0;                           // of an open, pwritev2, fallocate or msync
+  std::optional<std::uint64_t> offset{};   // of a write or of fallocate
+  std::uint64_t offset_address = 0;        // of that offset, if the call takes a pointer
+  std::uint64_t length = 0;                // of a write or a range; the new size of a file
+  std::optional<std::uint64_t> buffers{};  // their number, if a write takes a list
+  std::optional<int> source{};             // the descriptor that a write copies from
+  /// Of the bytes, the list of buffers or the source's offset; of a mapping; of a signal's action.
+  std::uint64_t address = 0;
+  int signal = 0;
+  /// Since the last call that was reported, a signal has ended a thread's wait for the listener.
+  bool follows_interruption = false;
 };
 
 /// The seccomp program that reports these calls to a listener.

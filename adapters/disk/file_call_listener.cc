@@ -23,15 +23,11 @@ constexpr unsigned long kSetListenerFlags = SECCOMP_IOW(4, __u64);  // Linux 6.6
 constexpr unsigned long kWakeOnSameProcessor = 1;
 
 /// Installs the filter for the calling thread. Returns the listener, or -1 with errno set.
-int install_filter(std::vector<sock_filter> program) {
+int install_filter(std::vector<sock_filter> program, unsigned long flags) {
   if (::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return -1;
   const sock_fprog filter{static_cast<unsigned short>(program.size()), program.data()};
-  const auto install = [&filter](unsigned long flags) {
-    return static_cast<int>(::syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER,
-                                      SECCOMP_FILTER_FLAG_NEW_LISTENER | flags, &filter));
-  };
-  const int listener = install(kIgnoreSignalsOnceReceived);
-  return listener < 0 && errno == EINVAL ? install(0) : listener;
+  return static_cast<int>(::syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER,
+                                    SECCOMP_FILTER_FLAG_NEW_LISTENER | flags, &filter));
 }
 
 }  // namespace
@@ -54,17 +50,16 @@ Result<std::unique_ptr<FileCallListener>> FileCallListener::start(Handler handle
   };
   if (error != 0) return refused();
   self->launch([&] {
-    const int listener = install_filter(*filter);
+    int listener = install_filter(*filter, kIgnoreSignalsOnceReceived);
+    self->ignores_signals_once_received_ = listener >= 0;
+    if (listener < 0 && errno == EINVAL) listener = install_filter(*filter, 0);
     if (listener < 0) error = errno;
     self->listener_ = FileDescriptor(listener);
   });
   if (error != 0) return refused();
   static_cast<void>(::ioctl(self->listener_.get(), kSetListenerFlags, kWakeOnSameProcessor));
   self->listening_ = std::thread([listener = self.get()] { listener->listen(); });
-  // Before Linux 5.5 a listener cannot let a call run.
-  self->launch([&error] {
-    if (::mkdir("", 0) != 0 && errno == ENOSYS) error = ENOSYS;
-  });
+  if (!self->probe()) error = ENOSYS;
   if (error != 0) return refused();
   return self;
 }
@@ -93,6 +88,12 @@ void FileCallListener::launch(const std::function<void()>& job) {
   done.get();
 }
 
+bool FileCallListener::probe() {
+  bool has_run = false;
+  launch([&has_run] { has_run = ::mkdir("", 0) == 0 || errno != ENOSYS; });
+  return has_run;
+}
+
 void FileCallListener::run_jobs() {
   while (true) {
     std::unique_lock lock(mutex_);
@@ -117,7 +118,11 @@ void FileCallListener::listen() {
 void FileCallListener::answer_one() {
   seccomp_notif notification{};
   if (::ioctl(listener_.get(), SECCOMP_IOCTL_NOTIF_RECV, &notification) != 0) return;
-  const Reply reply = handler_(file_call_of(notification));
+  FileCall call = file_call_of(notification);
+  // The kernel numbers notifications in order, and drops those that a signal withdraws.
+  call.follows_interruption = next_id_ && *next_id_ != notification.id;
+  next_id_ = notification.id + 1;
+  const Reply reply = handler_(call);
   if (reply == Reply::kHold) return;
   seccomp_notif_resp response{};
   response.id = notification.id;
@@ -125,6 +130,7 @@ void FileCallListener::answer_one() {
   if (reply == Reply::kRefuse) response.error = -ENOSYS;
   while (::ioctl(listener_.get(), SECCOMP_IOCTL_NOTIF_SEND, &response) != 0) {
     if (errno == EINTR) continue;
+    if (errno == ENOENT && !ignores_signals_once_received_) next_id_ = notification.id;
     if (errno != EINVAL || response.flags == 0) return;
     response.flags = 0;
     response.error = -ENOSYS;

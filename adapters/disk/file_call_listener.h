@@ -6,6 +6,7 @@
 #include <future>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <thread>
 
 #include "adapters/disk/file_call.h"
@@ -18,6 +19,9 @@ namespace causalcheck {
 ///
 /// A seccomp filter belongs to a thread and passes to its children. So one thread of this object
 /// carries the filter and starts the processes, and the rest of this process stays unwatched.
+///
+/// A signal can end a thread's wait for the listener. Its call then restarts or, if the handler
+/// lacks SA_RESTART, fails with EINTR. That cannot be prevented, only noticed afterwards.
 class FileCallListener {
  public:
   enum class Reply : std::uint8_t {
@@ -40,6 +44,10 @@ class FileCallListener {
   /// processes that it starts, and all their descendants, are watched and cannot gain privileges.
   void launch(const std::function<void()>& job);
 
+  /// Makes a call that does nothing, so that the handler hears of the interruptions so far. False
+  /// if the listener cannot let a call run, as before Linux 5.5.
+  bool probe();
+
  private:
   explicit FileCallListener(Handler handler);
   void run_jobs();
@@ -49,7 +57,9 @@ class FileCallListener {
   const Handler handler_;
   FileDescriptor listener_{};
   FileDescriptor stop_{};
-  std::mutex launching_{};  // one job at a time
+  bool ignores_signals_once_received_ = false;
+  std::optional<std::uint64_t> next_id_{};  // of a notification
+  std::mutex launching_{};                  // one job at a time
   std::mutex mutex_{};
   std::condition_variable news_{};
   std::packaged_task<void()> job_{};  // guarded by `mutex_`, like `ends_`

@@ -18,6 +18,14 @@ const FileImage::Block& FileImage::block(std::uint64_t index) const {
   return found == blocks_.end() ? kZeros : *found->second;
 }
 
+std::vector<std::uint64_t> FileImage::stored_blocks(std::uint64_t first, std::uint64_t end) const {
+  std::vector<std::uint64_t> indices;
+  for (auto at = blocks_.lower_bound(first); at != blocks_.end() && at->first < end; ++at) {
+    indices.push_back(at->first);
+  }
+  return indices;
+}
+
 void FileImage::write(std::uint64_t offset, std::string_view bytes) {
   while (!bytes.empty()) {
     const std::uint64_t index = offset / kBlockBytes;

@@ -14,10 +14,15 @@ class FileImage {
  public:
   /// A disk writes so many bytes atomically.
   static constexpr std::uint64_t kSectorBytes = 512;
+  /// A file system allocates so many bytes at once.
+  static constexpr std::uint64_t kBlockBytes = 4096;
   static constexpr std::uint64_t kToTheEnd = UINT64_MAX;
 
   [[nodiscard]] std::uint64_t size() const { return size_; }
   [[nodiscard]] std::uint64_t bytes_stored() const { return blocks_.size() * kBlockBytes; }
+  /// The indices in [first, end) of the blocks that have held anything but zeros.
+  [[nodiscard]] std::vector<std::uint64_t> stored_blocks(std::uint64_t first,
+                                                         std::uint64_t end) const;
   void resize(std::uint64_t size);
 
   /// Takes the whole content of the open file. False if it cannot be read.
@@ -38,7 +43,6 @@ class FileImage {
   }
 
  private:
-  static constexpr std::uint64_t kBlockBytes = 4096;
   using Block = std::array<char, kBlockBytes>;
 
   [[nodiscard]] const Block& block(std::uint64_t index) const;

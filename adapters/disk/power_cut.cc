@@ -23,11 +23,15 @@ PowerCut draw_power_cut(Runtime& runtime, FileSystem model) {
                                  Data::kTorn,    Data::kMixed,    Data::kDropped};
   constexpr std::uint32_t kNamePolicies = 4;
   constexpr std::uint32_t kSeeds = 1U << 16U;
+  constexpr std::uint32_t kOneZeroedTailIn = 4;
   PowerCut cut;
   cut.model = model;
   cut.names = static_cast<PowerCut::Names>(runtime.choose(kNamePolicies));
   cut.data = kPolicies.at(runtime.choose(kPolicies.size()));
-  cut.seed = runtime.choose(kSeeds);
+  // Plans saved by earlier versions have only choices below kSeeds.
+  const std::uint32_t choice = runtime.choose(kOneZeroedTailIn * kSeeds);
+  cut.seed = choice % kSeeds;
+  cut.zeroes_tails = choice / kSeeds == kOneZeroedTailIn - 1;
   return cut;
 }
 
@@ -42,8 +46,8 @@ FileImage surviving_content(const PowerCut& cut, const std::string& name, FileIm
   const std::uint64_t appended =
       std::clamp(size_max, synced.size(), written.size()) - synced.size();
 
-  // A journalling file system extends a file only over data that has reached the disk. POSIX also
-  // allows the new size without the data.
+  // A journalling file system adds a block to a file only once its data has reached the disk.
+  // POSIX also allows the new size without the data.
   const bool tears_tail = fate == Data::kTorn && cut.model == FileSystem::kPosix;
   std::uint64_t tail = fate == Data::kDropped ? 0 : appended;
   if (fate == Data::kCutShort || (fate == Data::kTorn && !tears_tail)) {
@@ -71,6 +75,14 @@ FileImage surviving_content(const PowerCut& cut, const std::string& name, FileIm
   if (lost > 0) {
     losses.push_back(fmt::format("{} of {} changed sector{} of {} lost", lost, changed.size(),
                                  changed.size() == 1 ? "" : "s", name));
+  }
+  const std::uint64_t rest_of_block =
+      (FileImage::kBlockBytes - left.size() % FileImage::kBlockBytes) % FileImage::kBlockBytes;
+  const std::uint64_t zeroed = std::min(rest_of_block, synced.size() + appended - left.size());
+  if (cut.zeroes_tails && zeroed > 0) {
+    left.resize(left.size() + zeroed);
+    losses.push_back(
+        fmt::format("{} appended byte{} of {} zeroed", zeroed, zeroed == 1 ? "" : "s", name));
   }
   if (const std::uint64_t dropped = written.size() - left.size(); dropped > 0) {
     losses.push_back(fmt::format("{} {} byte{} of {} dropped", left.size() == 0 ? "all" : "last",

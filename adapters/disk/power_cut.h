@@ -23,6 +23,9 @@ struct PowerCut {
   Names names = Names::kUndone;
   Data data = Data::kDropped;
   std::uint32_t seed = 0;  // of what the policies leave open
+  /// The size of a file runs ahead of its data, to the end of its last block at most. ext4 journals
+  /// an append to an allocated block at once, and writes the block later.
+  bool zeroes_tails = false;
 
   /// A number in [0, n) that depends on `seed`, `about` and `index` alone.
   [[nodiscard]] std::uint64_t pick(std::uint64_t n, std::string_view about,

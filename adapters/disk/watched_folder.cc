@@ -3,34 +3,31 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <poll.h>
+#include <linux/magic.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <condition_variable>
-#include <csignal>
 #include <filesystem>
 #include <future>
-#include <map>
 #include <mutex>
-#include <set>
 #include <system_error>
 #include <utility>
 #include <vector>
 
 #include "adapters/disk/disk_model.h"
 #include "adapters/disk/file_call_listener.h"
+#include "adapters/disk/store_processes.h"
 #include "adapters/disk/traced_thread.h"
 #include "harness/files/file_descriptor.h"
 
 namespace causalcheck {
 namespace {
 
-constexpr int kExitWaitMilliseconds = 30'000;
 constexpr std::size_t kLossesListedMax = 8;
 
 /// The model keeps every file of the folder open.
@@ -52,7 +49,35 @@ std::string losses_text(std::vector<std::string> losses) {
   return fmt::format("{}", fmt::join(losses, ", "));
 }
 
+/// Whether both paths may be on one file system although their device numbers differ, as they do in
+/// the subvolumes of btrfs and the layers of overlayfs.
+bool may_share_file_system(const std::string& one, const std::string& other) {
+  struct statfs first {};
+  struct statfs second {};
+  return ::statfs(one.c_str(), &first) == 0 && ::statfs(other.c_str(), &second) == 0 &&
+         first.f_type == second.f_type &&
+         (first.f_type == BTRFS_SUPER_MAGIC || first.f_type == OVERLAYFS_SUPER_MAGIC);
+}
+
 }  // namespace
+
+/// A synchronous write that was held. Its bytes have reached the page cache, and not yet the disk.
+struct HeldWrite {
+  FileDescriptor file{};
+  FileWrite write{};
+
+  [[nodiscard]] static std::optional<HeldWrite> of(const std::string& path,
+                                                   const FileWrite& write) {
+    const int appends = write.place == FileWrite::Place::kEnd ? O_APPEND : 0;
+    FileDescriptor file(::open(path.c_str(), O_WRONLY | O_CLOEXEC | appends));
+    if (!file.is_open()) return std::nullopt;
+    return HeldWrite{std::move(file), write};
+  }
+  [[nodiscard]] bool apply() const {
+    return ::pwrite(file.get(), write.bytes.data(), write.bytes.size(),
+                    static_cast<off_t>(write.offset)) >= 0;
+  }
+};
 
 class WatchedFolder::Impl {
  public:
@@ -61,6 +86,8 @@ class WatchedFolder::Impl {
 
   Impl(std::string folder, std::string hidden)
       : path(std::move(folder)), hidden_prefix(std::move(hidden)) {
+    std::error_code ignored;
+    real_path = std::filesystem::weakly_canonical(path, ignored);
     disk.emplace(path, hidden_prefix);
     auto started = FileCallListener::start([this](const FileCall& call) { return on_call(call); });
     if (started.has_error()) why_unwatched = started.error().text;
@@ -69,21 +96,14 @@ class WatchedFolder::Impl {
 
   /// Kills what still uses the folder, and waits until its locks are free.
   [[nodiscard]] Result<void> end_processes() {
-    for (const auto& [id, process] : processes) {
-      ::syscall(SYS_pidfd_send_signal, process.get(), SIGKILL, nullptr, 0);
+    if (has_unwatched) processes.search(path);
+    if (const Result<void> ended = processes.end(); ended.has_error()) return ended;
+    is_frozen = has_unwatched = writes_synchronously = false;
+    const std::optional<HeldWrite> held = std::exchange(held_write, std::nullopt);
+    if (held && !held->apply()) {
+      disk->note_blind_spot("an interrupted write could not be made: " +
+                            std::generic_category().message(errno));
     }
-    for (const auto& [id, process] : processes) {
-      pollfd exit{process.get(), POLLIN, 0};
-      int ready = 0;
-      do {
-        ready = ::poll(&exit, 1, kExitWaitMilliseconds);
-      } while (ready < 0 && errno == EINTR);
-      if (ready > 0) continue;
-      return Error(ErrorCode::kUnavailable, fmt::format("process {} outlives SIGKILL", id));
-    }
-    processes.clear();
-    threads.clear();
-    is_frozen = has_synchronous_files = false;
     return {};
   }
 
@@ -95,6 +115,7 @@ class WatchedFolder::Impl {
 
   const std::string path;
   const std::string hidden_prefix;
+  std::string real_path{};  // without symbolic links
   std::string why_unwatched{};
   mutable std::mutex mutex{};  // guards the rest, but for `listener`
   std::condition_variable killed{};
@@ -103,13 +124,17 @@ class WatchedFolder::Impl {
   std::optional<std::string> blind_spot{};
   bool refuses_async_io = true;
   bool has_refused_async_io = false;
-  bool has_synchronous_files = false;
-  std::set<pid_t> threads{};
-  std::map<pid_t, FileDescriptor> processes{};  // pidfds of those that used the folder
+  bool watches_launches = true;
+  bool has_unwatched = false;  // processes
+  bool was_interrupted = false;
+  bool writes_synchronously = false;
+  bool awaits_synchronous_write = false;
+  StoreProcesses processes{};
   std::uint64_t calls = 0;
   std::optional<KillPoint> point{};
   std::function<void()> kill{};
   std::optional<std::string> held_call{};
+  std::optional<HeldWrite> held_write{};
   std::future<void> killing{};
   bool is_frozen = false;
   std::unique_ptr<FileCallListener> listener{};  // ends first
@@ -117,7 +142,14 @@ class WatchedFolder::Impl {
  private:
   Reply on_call(const FileCall& call) {
     const std::lock_guard lock(mutex);
+    // Killing a thread ends its wait too.
+    if (call.follows_interruption && !is_frozen && processes.can_be_interrupted()) {
+      was_interrupted = true;
+    }
     switch (call.kind) {
+      case Kind::kSignalHandler:
+        processes.note_handler(call);
+        return Reply::kRun;
       case Kind::kUnknown:
         disk->note_blind_spot("the store makes system calls of another architecture");
         return Reply::kRun;
@@ -127,10 +159,7 @@ class WatchedFolder::Impl {
         disk->note_blind_spot("the store uses io_uring or kernel AIO");
         return Reply::kRun;
       case Kind::kSyncEverything:
-        disk->catch_up(call.thread);
-        if (!admit(call, "everything")) return Reply::kHold;
-        disk->sync_everything();
-        return Reply::kSucceed;
+        return sync_everything(call);
       case Kind::kSyncMapping:
         return on_mapping(call);
       default:
@@ -139,7 +168,6 @@ class WatchedFolder::Impl {
   }
 
   Reply on_path(const FileCall& call) {
-    has_synchronous_files = has_synchronous_files || (call.open_flags & O_DSYNC) != 0;
     disk->catch_up(call.thread);
     std::optional<std::string> name;
     for (const FileCall::Path& given : call.paths) {
@@ -156,8 +184,8 @@ class WatchedFolder::Impl {
       if (is_inside && !name) name = whole.filename().string();
     }
     if (!name) return Reply::kRun;
-    if (call.kind == Kind::kOpen && (call.open_flags & (O_CREAT | O_TRUNC)) == 0) {
-      remember(call.thread);
+    if (call.kind == Kind::kOpen && (call.flags & (O_CREAT | O_TRUNC)) == 0) {
+      processes.remember(call.thread);
       return Reply::kRun;
     }
     if (!admit(call, *name)) return Reply::kHold;
@@ -173,96 +201,157 @@ class WatchedFolder::Impl {
       if (errno == EACCES || errno == EPERM) cannot_inspect();
       return Reply::kRun;
     }
+    if (call.kind == Kind::kSyncFileSystem) {
+      const bool is_ours = status.st_dev == disk->device() || may_share_file_system(reached, path);
+      return is_ours && can_sync(call) ? sync_everything(call) : Reply::kRun;
+    }
     if (!S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode)) return Reply::kRun;
     disk->catch_up(call.thread);
-    DiskModel::NodePointer node = disk->find(status);
-    if (node != nullptr && call.kind == Kind::kLock) remember(call.thread);
-    if (call.kind == Kind::kLock) return Reply::kRun;
-    if (node != nullptr && !admit(call, DiskModel::name_of(*node))) return Reply::kHold;
-    if (call.kind == Kind::kResize) {
-      if (node != nullptr) disk->expect_size(call.thread, *node, call.length);
-      return Reply::kRun;
+    const DiskModel::NodePointer node = disk->find(status);
+    switch (call.kind) {
+      case Kind::kWrite:
+        return on_write(call, node, static_cast<std::uint64_t>(status.st_size));
+      case Kind::kSync:
+      case Kind::kSyncData:
+        return on_sync(call, node, S_ISREG(status.st_mode));
+      case Kind::kLock:
+        if (node != nullptr) processes.remember(call.thread);
+        return Reply::kRun;
+      default:
+        return node == nullptr ? Reply::kRun : on_resize(call, *node);
     }
-    const bool may_sync = call.is_synchronous || has_synchronous_files;
-    const auto open =
-        call.kind == Kind::kWrite && may_sync ? thread.open_file(call.file) : std::nullopt;
-    if (call.kind == Kind::kWrite &&
-        !(open && (call.is_synchronous || (open->flags & O_DSYNC) != 0))) {
-      return Reply::kRun;
-    }
-    const bool is_inside = node != nullptr;
-    if (!is_inside && S_ISREG(status.st_mode)) {
-      std::error_code ignored;
-      node = disk->follow_outsider(call.thread, reached,
-                                   std::filesystem::read_symlink(reached, ignored));
-    }
-    if (node == nullptr) return Reply::kRun;
-    if (open) {
-      note_synced_write(call, node, *open, status);
-      return Reply::kRun;
-    }
-    disk->sync(*node);
-    return is_inside ? Reply::kSucceed : Reply::kRun;
   }
 
-  void note_synced_write(const FileCall& call, const DiskModel::NodePointer& file,
-                         const TracedThread::OpenFile& open, const struct stat& status) {
-    std::uint64_t offset = call.offset.value_or(open.position);
-    std::optional<std::uint64_t> length = call.length;
-    if (call.buffers > 0)
-      length = TracedThread(call.thread).bytes_in_buffers(call.address, call.buffers);
-    if ((open.flags & O_APPEND) != 0) offset = static_cast<std::uint64_t>(status.st_size);
-    // Another thread may move the position, or the end, before this write runs.
-    if (!call.offset || (open.flags & O_APPEND) != 0) length.reset();
-    disk->expect_synced_write(call.thread, file, offset, length.value_or(FileImage::kToTheEnd));
+  Reply on_resize(const FileCall& call, DiskModel::Node& file) {
+    if (!admit(call, DiskModel::name_of(file))) return Reply::kHold;
+    if (call.kind == Kind::kAllocate) {
+      const bool clears = (call.flags & (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE)) != 0;
+      disk->expect_allocation(call.thread, file, call.offset.value_or(0), call.length, clears);
+    } else {
+      disk->expect_size(call.thread, file, call.length);
+    }
+    return Reply::kRun;
+  }
+
+  // In these, `node` is null for a file outside the folder.
+
+  Reply on_write(const FileCall& call, DiskModel::NodePointer node, std::uint64_t size) {
+    std::optional<FileWrite> write = TracedThread(call.thread).write_of(call, size);
+    if (node != nullptr) {
+      const bool can_tear = write && !write->bytes.empty() && !disk->is_being_written(*node);
+      writes_synchronously = writes_synchronously || can_tear;
+      if (!admit(call, DiskModel::name_of(*node), can_tear ? &*write : nullptr))
+        return Reply::kHold;
+    } else if (write && write->sync != SyncKind::kNone) {
+      node = follow_outsider(call);
+    }
+    if (node != nullptr && write) disk->expect_write(call.thread, node, *std::move(write));
+    return Reply::kRun;
+  }
+
+  Reply on_sync(const FileCall& call, const DiskModel::NodePointer& node, bool is_regular) {
+    const SyncKind kind = call.kind == Kind::kSync ? SyncKind::kAll : SyncKind::kData;
+    if (!can_sync(call)) return Reply::kRun;
+    if (node == nullptr) {
+      const DiskModel::NodePointer outsider = is_regular ? follow_outsider(call) : nullptr;
+      if (outsider != nullptr) disk->sync(*outsider, kind);
+      return Reply::kRun;
+    }
+    if (!admit(call, DiskModel::name_of(*node))) return Reply::kHold;
+    disk->sync(*node, kind);
+    return Reply::kSucceed;
+  }
+
+  Reply sync_everything(const FileCall& call) {
+    disk->catch_up(call.thread);
+    if (!admit(call, "everything")) return Reply::kHold;
+    disk->sync_everything();
+    return Reply::kSucceed;
+  }
+
+  /// Linux refuses to sync a descriptor that was opened with O_PATH.
+  static bool can_sync(const FileCall& call) {
+    const auto open = TracedThread(call.thread).open_file(call.file);
+    return open && (open->flags & O_PATH) == 0;
+  }
+
+  DiskModel::NodePointer follow_outsider(const FileCall& call) {
+    const std::string reached = TracedThread(call.thread).path_of(call.file);
+    std::error_code ignored;
+    return disk->follow_outsider(call.thread, reached,
+                                 std::filesystem::read_symlink(reached, ignored));
   }
 
   Reply on_mapping(const FileCall& call) {
     disk->catch_up(call.thread);
-    const auto ranges = TracedThread(call.thread).mapped(call.address, call.length);
-    if (!ranges) {
+    const auto sync = TracedThread(call.thread).mapping_sync_of(call);
+    if (!sync) {
       if (errno == EACCES || errno == EPERM) cannot_inspect();
       return Reply::kRun;
     }
-    bool all_inside = !ranges->empty();
-    for (const TracedThread::MappedRange& range : *ranges) {
-      struct stat status {};
-      const bool is_file = ::stat(range.path.c_str(), &status) == 0 && S_ISREG(status.st_mode);
-      DiskModel::NodePointer node = is_file ? disk->find(status) : nullptr;
-      all_inside = all_inside && node != nullptr;
-      if (node != nullptr && !admit(call, DiskModel::name_of(*node))) return Reply::kHold;
-      if (node == nullptr && is_file)
-        node = disk->follow_outsider(call.thread, range.path, range.name);
-      if (node != nullptr) disk->sync_range(*node, range.offset, range.length);
+    bool all_inside = true;
+    for (const TracedThread::MappedRange& range : sync->ranges) {
+      // On btrfs and overlayfs a mapping shows another device than stat does.
+      const bool began_inside = range.name.starts_with(real_path + '/');
+      DiskModel::NodePointer node = disk->find(range.device, range.inode);
+      if (node == nullptr && began_inside) node = disk->find(std::nullopt, range.inode);
+      if (node == nullptr) node = open_mapped(call.thread, range, began_inside);
+      const bool is_inside = node != nullptr && DiskModel::was_named(*node);
+      all_inside = all_inside && is_inside;
+      if (is_inside && !admit(call, DiskModel::name_of(*node))) return Reply::kHold;
+      if (node != nullptr) disk->sync_range(*node, range.offset, range.length, SyncKind::kData);
     }
-    return all_inside ? Reply::kSucceed : Reply::kRun;
+    return sync->is_whole && all_inside ? Reply::kSucceed : Reply::kRun;
+  }
+
+  /// Reaches a mapped file by its name. One without a name can still get one through a descriptor.
+  DiskModel::NodePointer open_mapped(pid_t thread, const TracedThread::MappedRange& range,
+                                     bool began_inside) {
+    struct stat status {};
+    if (::stat(range.path.c_str(), &status) == 0 && S_ISREG(status.st_mode)) {
+      const DiskModel::NodePointer node = disk->find(status);
+      return node != nullptr ? node : disk->follow_outsider(thread, range.path, range.name);
+    }
+    if (range.device != disk->device() && !began_inside) return nullptr;
+    for (const std::string& open : TracedThread(thread).open_paths()) {
+      if (::stat(open.c_str(), &status) != 0 || !S_ISREG(status.st_mode)) continue;
+      if (status.st_ino != range.inode) continue;
+      if (status.st_dev == range.device || may_share_file_system(open, path)) {
+        return disk->follow_outsider(thread, open, range.name);
+      }
+    }
+    return nullptr;
   }
 
   void cannot_inspect() {
     disk->note_blind_spot("the open files of the store's process may not be inspected");
   }
 
-  void remember(pid_t thread) {
-    if (!threads.insert(thread).second) return;
-    const std::optional<pid_t> id = TracedThread(thread).process();
-    if (!id || *id == ::getpid() || processes.contains(*id)) return;
-    FileDescriptor process(static_cast<int>(::syscall(SYS_pidfd_open, *id, 0)));
-    if (process.is_open()) processes.emplace(*id, std::move(process));
+  /// Counts a call that changes or syncs the folder. False if it is not to run. `tearable` is its
+  /// write, if that is synchronous and its bytes and place are known.
+  bool admit(const FileCall& call, const std::string& target, const FileWrite* tearable = nullptr) {
+    processes.remember(call.thread);
+    ++calls;
+    if (is_frozen) return false;
+    const bool tears = tearable != nullptr && (awaits_synchronous_write || (point && point->tears));
+    if (!(tears && awaits_synchronous_write) && !reaches_point(call, tears ? 2 : 1)) return true;
+    if (tears) held_write = HeldWrite::of(TracedThread(call.thread).path_of(call.file), *tearable);
+    is_frozen = true;
+    if (std::exchange(point, std::nullopt)) {
+      held_call = fmt::format("{} {} {} {}", held_write ? "during" : "before", call.name,
+                              call.kind == Kind::kRename ? "to" : "of", target);
+      killing = std::async(std::launch::async, kill);
+    }
+    killed.notify_all();
+    return false;
   }
 
-  /// Counts a call that changes or syncs the folder. False if it is not to run.
-  bool admit(const FileCall& call, const std::string& target) {
-    remember(call.thread);
-    ++calls;
-    if (is_frozen || !point) return !is_frozen;
+  bool reaches_point(const FileCall& call, std::uint32_t counts_as) {
+    if (!point) return false;
     if (call.kind == Kind::kRename || call.kind == Kind::kRemove) point->from_rename = false;
-    if (point->from_rename || point->calls-- > 0) return true;
-    point.reset();
-    is_frozen = true;
-    held_call =
-        fmt::format("{} {} {}", call.name, call.kind == Kind::kRename ? "to" : "of", target);
-    killing = std::async(std::launch::async, kill);
-    killed.notify_all();
+    if (point->from_rename) return false;
+    if (point->calls < counts_as) return true;
+    point->calls -= counts_as;
     return false;
   }
 };
@@ -290,8 +379,20 @@ const std::string& WatchedFolder::path() const { return impl_->path; }
 const std::string& WatchedFolder::why_unwatched() const { return impl_->why_unwatched; }
 
 void WatchedFolder::launch(const std::function<void()>& start) {
-  if (impl_->listener == nullptr) return start();
-  impl_->listener->launch(start);
+  if (watches_launches()) return impl_->listener->launch(start);
+  start();
+  const std::lock_guard lock(impl_->mutex);
+  impl_->has_unwatched = true;
+}
+
+void WatchedFolder::watch_launches(bool watches) {
+  const std::lock_guard lock(impl_->mutex);
+  impl_->watches_launches = watches;
+}
+
+bool WatchedFolder::watches_launches() const {
+  const std::lock_guard lock(impl_->mutex);
+  return impl_->watches_launches && impl_->listener != nullptr;
 }
 
 void WatchedFolder::refuse_async_io(bool refuses) {
@@ -328,6 +429,15 @@ std::optional<std::string> WatchedFolder::disarm() {
   lock.unlock();
   if (killing.valid()) killing.get();
   return held;
+}
+
+bool WatchedFolder::hold_synchronous_write(std::chrono::nanoseconds limit) {
+  std::unique_lock lock(impl_->mutex);
+  if (!impl_->writes_synchronously) return false;
+  impl_->awaits_synchronous_write = true;
+  impl_->killed.wait_for(lock, limit, [this] { return impl_->is_frozen; });
+  impl_->awaits_synchronous_write = false;
+  return impl_->is_frozen;
 }
 
 Result<std::string> WatchedFolder::lose_power(const PowerCut& cut) {
@@ -369,6 +479,7 @@ Result<void> WatchedFolder::clear(const std::string& directory) {
   impl_->start_over();
   impl_->unseen.clear();
   impl_->blind_spot.reset();
+  impl_->was_interrupted = false;
   return {};
 }
 
@@ -377,6 +488,24 @@ FolderImage WatchedFolder::image() const { return DiskModel(impl_->path).current
 std::optional<std::string> WatchedFolder::blind_spot() const {
   const std::lock_guard lock(impl_->mutex);
   return impl_->blind_spot;
+}
+
+std::optional<std::string> WatchedFolder::interruption() const {
+  std::unique_lock lock(impl_->mutex);
+  if (!impl_->was_interrupted && impl_->processes.can_be_interrupted()) {
+    lock.unlock();
+    impl_->listener->probe();
+    lock.lock();
+  }
+  if (!impl_->was_interrupted) return std::nullopt;
+  return "a signal interrupted a file call while CausalCheck watched it, so the store may have "
+         "failed on an EINTR that a local disk never gives; install its signal handlers with "
+         "SA_RESTART (in Python: signal.siginterrupt(number, False))";
+}
+
+void WatchedFolder::forget_interruption() {
+  const std::lock_guard lock(impl_->mutex);
+  impl_->was_interrupted = false;
 }
 
 }  // namespace causalcheck

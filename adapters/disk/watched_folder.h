@@ -13,10 +13,12 @@
 
 namespace causalcheck {
 
-/// Before which file call a process is killed.
+/// At which file call a process is killed.
 struct KillPoint {
   std::uint32_t calls = 0;   // so many calls that change or sync the folder still run
   bool from_rename = false;  // they are counted from the next rename or removal
+  /// A synchronous write counts as two calls, a write and its sync, and the kill falls inside it.
+  bool tears = false;
 };
 
 /// A folder that can lose its power, without root, whichever program keeps its files in it.
@@ -46,6 +48,10 @@ class WatchedFolder {
 
   /// Runs `start` so that the processes that it starts, and all their descendants, are watched.
   void launch(const std::function<void()>& start);
+  /// Whether later launches are watched, as they are by default. Otherwise nothing can be aimed at
+  /// them and they cannot lose power.
+  void watch_launches(bool watches);
+  [[nodiscard]] bool watches_launches() const;
   /// Whether io_uring and kernel AIO fail with ENOSYS, as they do by default, so that programs fall
   /// back on calls that can be watched. If they are allowed and used, that is a blind spot.
   void refuse_async_io(bool refuses);
@@ -55,9 +61,12 @@ class WatchedFolder {
   void aim(KillPoint point, std::function<void()> kill);
   /// Waits until the point is reached, no file call has come for `quiet`, or `limit` has passed.
   void await_kill(std::chrono::nanoseconds quiet, std::chrono::nanoseconds limit);
-  /// Ends the aim. If the point was reached, waits for `kill` and says which call was held: "fsync
-  /// of 000003.log". One of the next three functions has to follow then.
+  /// Ends the aim. If the point was reached, waits for `kill` and says where it fell: "before fsync
+  /// of 000003.log". `lose_power`, `keep_everything` or `clear` has to follow then.
   [[nodiscard]] std::optional<std::string> disarm();
+  /// If the store makes synchronous writes, waits up to `limit` for the next one, and holds it and
+  /// all later calls. If that happened, the caller kills the store, and `lose_power` can tear it.
+  [[nodiscard]] bool hold_synchronous_write(std::chrono::nanoseconds limit);
 
   // Each of these kills the processes that still use the folder, and leaves all of it durable.
   // Errors: kUnavailable.
@@ -74,6 +83,10 @@ class WatchedFolder {
   [[nodiscard]] FolderImage image() const;
   /// Why a power loss since the last `clear` was not simulated, if one was not.
   [[nodiscard]] std::optional<std::string> blind_spot() const;
+  /// A sentence for the user, if watching may have made a file call fail with EINTR since the last
+  /// `clear` or `forget_interruption`.
+  [[nodiscard]] std::optional<std::string> interruption() const;
+  void forget_interruption();
 
  private:
   class Impl;

@@ -30,6 +30,9 @@ class FolderBackend final : public ExecBackend, public FolderCuts, public TakesT
                                                  Runtime& runtime) override;
   [[nodiscard]] std::optional<std::string> went_down() const override { return why_down(); }
   [[nodiscard]] std::optional<StoreFailure> failure() const override { return store_failure(); }
+  [[nodiscard]] std::optional<std::string> interference() const override {
+    return watched_folder().interruption();
+  }
   [[nodiscard]] std::vector<ServerLog> server_logs() const override { return {log_of_run()}; }
   [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override {
     return with_cuts(ExecBackend::fault_powers(own), own);

@@ -64,6 +64,13 @@ std::optional<StoreFailure> failure_at(const ChildEnd& end) {
                       "the store crashed: it " + end.how + last_lines(end.words)};
 }
 
+/// A point after fewer than `calls` file calls. One choice also says whether it tears a synchronous
+/// write, and its lower half means what it does in plans saved by earlier versions.
+KillPoint draw_kill_point(Runtime& runtime, std::uint32_t calls) {
+  const std::uint32_t choice = runtime.choose(2 * calls);
+  return {.calls = choice % calls, .tears = choice >= calls};
+}
+
 /// Runs `action` when it goes out of scope.
 template <class Action>
 class AtScopeEnd {
@@ -169,7 +176,7 @@ Result<void> FolderCuts::begin_run(const RunInfo& run) {
 void FolderCuts::take_down() {
   gate_.close();
   process_.kill();
-  if (!no_power_loss_.empty()) process_.await_end_of_output();
+  if (!folder_->watches_launches()) process_.await_end_of_output();
 }
 
 Result<void> FolderCuts::start_process() {
@@ -229,13 +236,14 @@ void FolderCuts::aim_cut(Runtime& runtime) {
   const std::unique_lock one(restarting_, std::try_to_lock);
   const std::uint32_t aim = runtime.choose(kAims);
   if (aim == kAfterAnswer) return;
-  const std::uint32_t calls = runtime.choose(aim == kAloneLate ? kManyCalls : kFewCalls);
+  KillPoint point = draw_kill_point(runtime, aim == kAloneLate ? kManyCalls : kFewCalls);
   if (!one.owns_lock()) return;
-  awaits_rename_ = aim == kAtRename;
+  point.from_rename = aim == kAtRename;
+  awaits_rename_ = point.from_rename;
   gate_.let_through();
   // With no other request in the store, the same count means the same file call in a replay.
   if (aim <= kAloneLate) gate_.close_and_wait(kOthersWait);
-  aim_at({calls, awaits_rename_});
+  aim_at(point);
 }
 
 Result<void> FolderCuts::cut_and_recover(FaultKind kind, Runtime& runtime) {
@@ -254,20 +262,20 @@ Result<void> FolderCuts::cut_and_recover(FaultKind kind, Runtime& runtime) {
   is_restarting_ = true;
   take_down();
   if (const std::optional<ChildEnd> end = process_.end(); end && !end->was_killed) return {};
-  last_cut_ = held ? "killed before " + *held : "killed";
+  last_cut_ = held ? "killed " + *held : "killed";
   Result<void> recovered;
   for (std::uint32_t kills = 0;; ++kills) {
     gate_.take_over();
     if (Result<void> done = damage_folder(kind, runtime); done.has_error()) return done;
     if (kills < kRecoveryKillsMax && runtime.choose(kOneRecoveryIn) == 1) {
-      aim_at({runtime.choose(kRecoveryCalls)});
+      aim_at(draw_kill_point(runtime, kRecoveryCalls));
     }
     const Result<void> started = start_process();
     if (started.has_value()) recovered = greet_process();
     held = folder_->disarm();
     if (started.has_error()) return started;
     if (!held) break;
-    last_cut_ += "; killed again in recovery, before " + *held;
+    last_cut_ += "; killed again in recovery, " + *held;
   }
   ++restarts_;
   if (recovered.has_value()) recovered = restore_sessions();

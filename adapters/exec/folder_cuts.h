@@ -36,6 +36,7 @@ class FolderCuts : public PowerLosable, public OwnsFolder {
  public:
   ~FolderCuts() override;
 
+  void watch_file_calls(bool watches) override { folder_->watch_launches(watches); }
   void aim_cut(Runtime& runtime) override;
   [[nodiscard]] Result<void> lose_power(std::string_view /*node*/, Runtime& runtime) final {
     return make_cut(FaultKind::kPowerLoss, runtime);

@@ -29,6 +29,9 @@ class TurnsBackend final : public LockStepBackend, public FolderCuts {
                                                  Runtime& runtime) override;
   [[nodiscard]] std::optional<std::string> went_down() const override;
   [[nodiscard]] std::optional<StoreFailure> failure() const override;
+  [[nodiscard]] std::optional<std::string> interference() const override {
+    return watched_folder().interruption();
+  }
   [[nodiscard]] std::vector<ServerLog> server_logs() const override { return {log_of_run()}; }
   [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override {
     return with_cuts(LockStepBackend::fault_powers(own), own);

@@ -95,6 +95,32 @@ void cut_off_by(std::string why, Report& report) {
   report.why = std::move(why);
 }
 
+bool cuts_store(const Plan& plan) {
+  const FaultSet armed = faults_of(plan.faults);
+  return armed.contains(FaultKind::kCrash) || armed.contains(FaultKind::kPowerLoss);
+}
+
+bool has_unexplained_errors(const RunResult& result) {
+  return std::ranges::any_of(result.calls,
+                             [](const CallOutcomes& calls) { return calls.unexplained.calls > 0; });
+}
+
+// Makes a run that went wrong unknown, because the harness may be to blame.
+void excuse_store(const std::string& why, RunResult& result) {
+  Report& report = result.report;
+  if (result.failure) result.failure->text += '\n' + why;
+  if (result.failure || report.contaminated) return;
+  if (report.verdict != Verdict::kBreaks && !report.cut_off && !has_unexplained_errors(result)) {
+    return;
+  }
+  for (Judgement& judgement : report.guarantees) {
+    if (judgement.answer != Answer::kBreaks) continue;
+    judgement = {.why = why, .claimed = judgement.claimed, .undecided = true};
+  }
+  report.verdict = Verdict::kUnknown;
+  cut_off_by(why, report);
+}
+
 // What the backend promises, as the settings and the plan have it checked.
 Declaration checked_in(const Plan& plan, const SettingsOverride& settings, Declaration promises) {
   if (plan.topics_apart) promises.scope = Scope::kTopic;
@@ -194,6 +220,7 @@ class Runner::Parts {
   }
 
  private:
+  RunResult run_undisturbed(const Plan& plan, const History* recorded, Guide* guide);
   RunResult run_once(const Plan& plan, const History* recorded, Guide* guide);
   [[nodiscard]] bool may_be_spoilt(const RunResult& result) const;
   [[nodiscard]] Result<void> reset();
@@ -219,7 +246,7 @@ class Runner::Parts {
   const SharesOneThread* const sharing_;
   ReadsWholeLogs* const whole_logs_;
   const OverlapCounter* const overlaps_;
-  const OwnsFolder* const folder_;
+  OwnsFolder* const folder_;
   Simulated* const simulation_;
   const TestReach reach_;
   RunnerOptions options_;
@@ -247,6 +274,7 @@ class Runner::Parts {
   RecordedRun recorded_{};
   RunInfo info_{};
   bool abandoned_ = false;
+  bool has_interfered_ = false;  // with the store, in any run
   RetryBudget reset_budget_{};
   std::atomic<std::uint64_t> resets_{0};             // that came back
   std::optional<SuspensionDetector> suspensions_{};  // on threads
@@ -254,11 +282,11 @@ class Runner::Parts {
 
 // `recorded` is the run to make again, or null.
 RunResult Runner::Parts::run(const Plan& plan, const History* recorded, Guide* guide) {
-  if (!suspensions_) return run_once(plan, recorded, guide);
+  if (!suspensions_) return run_undisturbed(plan, recorded, guide);
   for (std::uint32_t tries = 1;; ++tries) {
     const std::uint64_t suspended = suspensions_->count();
     const std::size_t misuse = misuse_seen_;
-    RunResult result = run_once(plan, recorded, guide);
+    RunResult result = run_undisturbed(plan, recorded, guide);
     if (abandoned_ || suspensions_->count() == suspended || !may_be_spoilt(result)) return result;
     backend_.keep_misuse(misuse_seen_ = misuse);
     if (tries < kTriesWhenSuspended) continue;
@@ -266,6 +294,19 @@ RunResult Runner::Parts::run(const Plan& plan, const History* recorded, Guide* g
                 RunFailure::Kind::kOverdue,
                 fmt::format("this process was suspended or starved in each of {} tries", tries)}};
   }
+}
+
+// A store in a folder that suffers from being watched is watched only for cuts from then on.
+RunResult Runner::Parts::run_undisturbed(const Plan& plan, const History* recorded, Guide* guide) {
+  const bool can_look_away = folder_ != nullptr && !cuts_store(plan);
+  if (folder_ != nullptr) folder_->watch_file_calls(!(can_look_away && has_interfered_));
+  RunResult result = run_once(plan, recorded, guide);
+  const auto why = abandoned_ || reporter_ == nullptr ? std::nullopt : reporter_->interference();
+  if (!why) return result;
+  const bool is_first = !std::exchange(has_interfered_, true);
+  if (is_first && can_look_away && guide == nullptr) return run_undisturbed(plan, recorded, guide);
+  excuse_store(*why, result);
+  return result;
 }
 
 // Whether deadlines that passed while the process stood still could account for `result`.
@@ -277,9 +318,7 @@ bool Runner::Parts::may_be_spoilt(const RunResult& result) const {
            result.report[Guarantee::kConvergence].answer == Answer::kBreaks ||
            result.report[Guarantee::kAvailability].answer == Answer::kBreaks;
   }
-  return result.report.cut_off || std::ranges::any_of(result.calls, [](const CallOutcomes& calls) {
-           return calls.unexplained.calls > 0;
-         });
+  return result.report.cut_off || has_unexplained_errors(result);
 }
 
 RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Guide* guide) {
@@ -381,9 +420,8 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
                             : Choices(plan.seed, std::move(room));
   }
   if (info_.topics.size() != plan.topics) info_.topics = name_topics(plan);
-  const FaultSet armed = faults_of(plan.faults);
   info_.power_loss.reset();
-  if (armed.contains(FaultKind::kPowerLoss)) info_.power_loss = plan.file_system;
+  if (faults_of(plan.faults).contains(FaultKind::kPowerLoss)) info_.power_loss = plan.file_system;
   if (simulation_ != nullptr) simulation_->prepare(plan.seed);
   try {
     const Result<void> ready = reset();
@@ -396,7 +434,7 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     recorded_.topics = info_.topics;
     recorded_.nodes = backend_.nodes();
     recorded_.declared = checked_in(plan, options_.settings, promises_of(declared_));
-    if (folder_ != nullptr && (info_.power_loss || armed.contains(FaultKind::kCrash))) {
+    if (folder_ != nullptr && cuts_store(plan)) {
       recorded_.declared.claims.insert(Guarantee::kAvailability);
     }
     recorded_.faults_asked = !plan.faults.empty();

@@ -25,8 +25,8 @@ class PowerLoss(FolderTest):
                 self.assertGreaterEqual(self.cuts(self.fuzz(store(words), POSIX, 0, runs=2)), 2)
 
     def test_each_missing_sync_breaks(self) -> None:
-        for words, lost in (("Log", r"bytes of log dropped"), ("Log mmap", r"changed sectors? of log lost"),
-                            ("Files no-file-sync", r"bytes? of \S+ dropped"), ("Files no-directory-sync", r"rename to \S+ undone")):
+        for words, lost in (("Log", r"bytes of log (dropped|zeroed)"), ("Log mmap", r"changed sectors? of log lost"),
+                            ("Files no-file-sync", r"bytes? of \S+ (dropped|zeroed)"), ("Files no-directory-sync", r"rename to \S+ undone")):
             with self.subTest(words):
                 result = self.fuzz(store(words), "--faults power-loss", 1)
                 self.assertRegex((self.artifact(result) / "report.txt").read_text(), rf"power-loss \[.*killed.*{lost}")
@@ -38,6 +38,17 @@ class PowerLoss(FolderTest):
         result = self.fuzz(store("Files in-place"), "--faults crash", 1)
         self.assertIn("killed before write of", (self.artifact(result) / "report.txt").read_text())
 
+    def test_a_cut_falls_inside_a_synchronous_write(self) -> None:
+        result = self.fuzz(store("Log o-dsync trusts-tail"), "--faults power-loss", 1)
+        self.assertRegex((self.artifact(result) / "report.txt").read_text(), r"killed during pwritev2? of log: .*bytes? of log (dropped|zeroed)")
+
+    def test_a_store_is_not_blamed_for_the_eintr_that_watching_causes(self) -> None:
+        self.assertIn("SA_RESTART", self.fuzz(store("Signalled"), "--faults crash", 2, runs=1)["why"])
+        self.fuzz(store("Signalled restarts-calls no-file-sync"), "--faults power-loss", 1)
+
+    def test_without_faults_an_interrupted_store_runs_unwatched_and_its_daemon_is_killed(self) -> None:
+        self.fuzz(store("Signalled daemon"), "", 0, runs=2)
+
     def test_the_artifact_has_the_model_and_the_damaged_folder(self) -> None:
         artifact = self.artifact(self.fuzz(store("Log"), POSIX, 1))
         self.assertEqual(json.loads((artifact / "plan.json").read_text())["file_system"], "posix")
@@ -45,7 +56,7 @@ class PowerLoss(FolderTest):
         self.assertTrue((artifact / "folders/cut-1/data/log").is_file())
         # Which cut loses the write, and so whether it drops or zeroes it, depends on the order of the threads.
         self.assertRegex(self.sh(f"causalcheck check {artifact}/history.jsonl", 1),
-                         r"power-loss \[.*killed.* of log (dropped|lost).*\(cut-\d+, strict POSIX\)")
+                         r"power-loss \[.*killed.* of log (dropped|lost|zeroed).*\(cut-\d+, strict POSIX\)")
         self.sh(f"causalcheck replay {artifact} --times 2", 1)
 
     def test_links_and_modes_are_kept_and_nothing_outside_is_touched(self) -> None:

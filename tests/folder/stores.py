@@ -77,6 +77,7 @@ class Log:
         self.size = 0
         for line in path.read_bytes().splitlines(keepends=True):
             if line[:8] != b"%08x" % zlib.crc32(line[8:]) or not line.endswith(b"\n"):
+                assert "trusts-tail" not in OPTIONS, "torn record"
                 break
             self.values.update(json.loads(line[8:]))
             self.size += len(line)
@@ -174,6 +175,30 @@ class Locking(Files):
                                       stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
             assert daemon.stdout is not None
             daemon.stdout.readline()
+
+
+class Signalled(Locking):
+    """Makes file calls under a fast timer before the first put of a run, and exits if one fails."""
+
+    def __init__(self, folder: str) -> None:
+        super().__init__(folder)
+        signal.signal(signal.SIGALRM, lambda *_: None)
+        signal.siginterrupt(signal.SIGALRM, "restarts-calls" not in OPTIONS)
+        self.calls = 0 if any(self.keys.glob("run-*")) else 50 if "restarts-calls" in OPTIONS else 2000
+
+    def put(self, key: str, value: str) -> None:
+        signal.setitimer(signal.ITIMER_REAL, 0.0001, 0.0001)
+        try:
+            while self.calls > 0:
+                self.calls -= 1
+                os.rename(os.environ["OUTSIDE"], os.environ["OUTSIDE"])
+        except OSError:
+            os._exit(70)
+        signal.setitimer(signal.ITIMER_REAL, 0)
+        super().put(key, value)
+
+    def close(self) -> None:
+        os.close(self.lock)
 
 
 class Buffering:

@@ -1,0 +1,101 @@
+#include "adapters/disk/store_processes.h"
+
+#include <fmt/format.h>
+#include <poll.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <charconv>
+#include <csignal>
+#include <filesystem>
+#include <initializer_list>
+#include <system_error>
+#include <utility>
+
+#include "adapters/disk/traced_thread.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr int kExitWaitMilliseconds = 30'000;
+
+/// Whether a healthy process can receive `signal` during a file call. The others end it, or are
+/// raised by the thread's own instruction or call.
+bool can_interrupt(int signal) {
+  constexpr int kSignalMax = 64;
+  const std::initializer_list<int> others{SIGINT, SIGTERM, SIGQUIT, SIGABRT, SIGSEGV, SIGBUS,
+                                          SIGFPE, SIGILL,  SIGTRAP, SIGSYS,  SIGPIPE, SIGXFSZ};
+  return signal >= 1 && signal <= kSignalMax && std::ranges::count(others, signal) == 0;
+}
+
+}  // namespace
+
+void StoreProcesses::remember(pid_t thread) {
+  if (!threads_.insert(thread).second) return;
+  const std::optional<TracedThread::Process> process = TracedThread(thread).process();
+  if (!process || process->id == ::getpid() || processes_.contains(process->id)) return;
+  FileDescriptor handle(static_cast<int>(::syscall(SYS_pidfd_open, process->id, 0)));
+  if (!handle.is_open()) return;
+  processes_.emplace(process->id, std::move(handle));
+  // Handlers are inherited by fork and reset by exec, and neither call is watched.
+  interrupting_.try_emplace(process->id, inheritable_).first->second &= process->caught_signals;
+}
+
+void StoreProcesses::search(const std::string& folder) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  const std::string inside = fs::canonical(folder, error).string() + '/';
+  for (fs::directory_iterator at("/proc", error), end; !error && at != end; at.increment(error)) {
+    const std::string name = at->path().filename();
+    pid_t id = 0;
+    if (std::from_chars(name.data(), name.data() + name.size(), id).ec != std::errc()) continue;
+    const TracedThread process(id);
+    if (process.environment().find(folder) == std::string::npos) continue;
+    const auto is_inside = [&inside](const std::string& file) {
+      std::error_code gone;
+      return (fs::read_symlink(file, gone).string() + '/').starts_with(inside);
+    };
+    if (std::ranges::any_of(process.open_paths(), is_inside)) remember(id);
+  }
+}
+
+Result<void> StoreProcesses::end() {
+  for (const auto& [id, process] : processes_) {
+    ::syscall(SYS_pidfd_send_signal, process.get(), SIGKILL, nullptr, 0);
+  }
+  for (const auto& [id, process] : processes_) {
+    pollfd exit{process.get(), POLLIN, 0};
+    int ready = 0;
+    do {
+      ready = ::poll(&exit, 1, kExitWaitMilliseconds);
+    } while (ready < 0 && errno == EINTR);
+    if (ready > 0) continue;
+    return Error(ErrorCode::kUnavailable, fmt::format("process {} outlives SIGKILL", id));
+  }
+  *this = {};
+  return {};
+}
+
+void StoreProcesses::note_handler(const FileCall& call) {
+  if (!can_interrupt(call.signal)) return;
+  const Signals bit = Signals{1} << static_cast<unsigned>(call.signal - 1);
+  const TracedThread thread(call.thread);
+  const bool interrupts = thread.is_interrupting_handler(call.address);
+  if (!interrupts && (inheritable_ & bit) == 0) return;
+  const std::optional<TracedThread::Process> process = thread.process();
+  if (!process) return;
+  Signals& signals =
+      interrupting_.try_emplace(process->id, inheritable_ & process->caught_signals).first->second;
+  signals = interrupts ? signals | bit : signals & ~bit;
+  inheritable_ |= signals;
+}
+
+bool StoreProcesses::can_be_interrupted() const {
+  return std::ranges::any_of(interrupting_, [this](const auto& one) {
+    return one.second != 0 && processes_.contains(one.first);
+  });
+}
+
+}  // namespace causalcheck
