@@ -34,6 +34,7 @@ constexpr const char* kImages = "/dev/shm";
 constexpr const char* kControl = "/dev/loop-control";
 
 // XFS_IOC_GOINGDOWN of xfs_fs.h, which wants more headers than it is worth: _IOR('X', 125, u32).
+// EXT4_IOC_SHUTDOWN is the same.
 constexpr unsigned long kGoingDown = 0x8004587d;
 constexpr std::uint32_t kWithoutLogFlush = 2;
 
@@ -74,14 +75,17 @@ bool may_mount() {
   return false;
 }
 
-Result<std::filesystem::path> find_mkfs() { return find_program("mkfs.xfs", "xfsprogs"); }
+Result<std::filesystem::path> find_mkfs(LoopDisk::Format format) {
+  return format == LoopDisk::Format::kXfs ? find_program("mkfs.xfs", "xfsprogs")
+                                          : find_program("mkfs.ext4", "e2fsprogs");
+}
 
 }  // namespace
 
-std::optional<std::string> LoopDisk::lacks() {
+std::optional<std::string> LoopDisk::lacks(Format format) {
   if (::geteuid() != 0) return "only root can mount a loop device";
   if (!may_mount()) return "this root may not mount anything (it lacks CAP_SYS_ADMIN)";
-  if (const auto mkfs = find_mkfs(); mkfs.has_error()) return mkfs.error().text;
+  if (const auto mkfs = find_mkfs(format); mkfs.has_error()) return mkfs.error().text;
   if (::access(kControl, R_OK | W_OK) != 0) return fmt::format("there is no {}", kControl);
   struct statvfs space {};
   if (::statvfs(kImages, &space) != 0) return fmt::format("there is no {}", kImages);
@@ -91,8 +95,12 @@ std::optional<std::string> LoopDisk::lacks() {
   return std::nullopt;
 }
 
-LoopDisk::LoopDisk(std::filesystem::path place, std::unique_ptr<Supervisor> supervisor)
-    : place_(std::move(place)), mount_(place_ / "disk"), supervisor_(std::move(supervisor)) {}
+LoopDisk::LoopDisk(Format format, std::filesystem::path place,
+                   std::unique_ptr<Supervisor> supervisor)
+    : format_(format),
+      place_(std::move(place)),
+      mount_(place_ / "disk"),
+      supervisor_(std::move(supervisor)) {}
 
 LoopDisk::~LoopDisk() {
   // The supervisor tries again, and longer, what does not work here.
@@ -100,13 +108,13 @@ LoopDisk::~LoopDisk() {
   if (loop_ >= 0) ::close(loop_);
 }
 
-Result<std::unique_ptr<LoopDisk>> LoopDisk::make() {
-  if (const auto why = lacks()) return Error(ErrorCode::kUnavailable, *why);
+Result<std::unique_ptr<LoopDisk>> LoopDisk::make(Format format) {
+  if (const auto why = lacks(format)) return Error(ErrorCode::kUnavailable, *why);
   Result<std::unique_ptr<Supervisor>> supervisor = Supervisor::start();
   if (supervisor.has_error()) return supervisor.error();
   const Result<std::string> place = (*supervisor)->make_folder("disk");
   if (place.has_error()) return place.error();
-  std::unique_ptr<LoopDisk> disk(new LoopDisk(*place, *std::move(supervisor)));
+  std::unique_ptr<LoopDisk> disk(new LoopDisk(format, *place, *std::move(supervisor)));
   // Servers that run as another user have to get through.
   ::chmod(disk->place_.c_str(), 0711);
   if (::mkdir(disk->mount_.c_str(), 0755) != 0) return failed(disk->mount_.string(), errno);
@@ -119,7 +127,7 @@ Result<std::unique_ptr<LoopDisk>> LoopDisk::make() {
 }
 
 Result<void> LoopDisk::attach() {
-  const Result<std::filesystem::path> mkfs = find_mkfs();
+  const Result<std::filesystem::path> mkfs = find_mkfs(format_);
   if (mkfs.has_error()) return mkfs.error();
   // It never has a name: nothing of it is left when we are killed, at whatever moment.
   const int file = ::open(kImages, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
@@ -127,7 +135,9 @@ Result<void> LoopDisk::attach() {
   const std::string image = fmt::format("/proc/{}/fd/{}", ::getpid(), file);
   Result<void> done;
   if (::ftruncate(file, kImageBytes) != 0) done = failed(image, errno);
-  if (done.has_value()) done = run({mkfs->string(), "-q", "-f", image});
+  // A small ext4 would get smaller blocks than a real one has.
+  const char* const option = format_ == Format::kXfs ? "-f" : "-b4096";
+  if (done.has_value()) done = run({mkfs->string(), "-q", option, image});
   const int control = ::open(kControl, O_RDWR | O_CLOEXEC);
   if (control < 0 && done.has_value()) done = failed(kControl, errno);
   for (int tries = 0; done.has_value() && loop_ < 0; ++tries) {
@@ -156,7 +166,8 @@ Result<void> LoopDisk::attach() {
 }
 
 Result<void> LoopDisk::mount() {
-  if (::mount(device_.c_str(), mount_.c_str(), "xfs", MS_NOATIME, "") != 0) {
+  const char* const type = format_ == Format::kXfs ? "xfs" : "ext4";
+  if (::mount(device_.c_str(), mount_.c_str(), type, MS_NOATIME, "") != 0) {
     return failed(fmt::format("cannot mount {} at {}", device_, mount_.string()), errno);
   }
   mounted_ = true;

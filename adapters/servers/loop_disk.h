@@ -11,10 +11,10 @@
 
 namespace causalcheck {
 
-/// A file system of its own that can lose its power: XFS on a loop device, over a sparse file in
-/// memory that has no name.
+/// A file system of its own that can lose its power: XFS or ext4 on a loop device, over a sparse
+/// file in memory that has no name.
 ///
-/// A loss of power is XFS's shutdown without a flush of its log: what was synced is there when it
+/// A loss of power is a shutdown without a flush of its log: what was synced is there when it
 /// is mounted again, and nothing else need be. It is unmounted and detached when this object, or
 /// this process, ends in whatever way.
 ///
@@ -22,11 +22,13 @@ namespace causalcheck {
 /// `lose_power`, start it again. One call at a time.
 class LoopDisk {
  public:
+  enum class Format : std::uint8_t { kXfs, kExt4 };
+
   /// Why there can be none here, in one line; nullopt when there can.
-  [[nodiscard]] static std::optional<std::string> lacks();
+  [[nodiscard]] static std::optional<std::string> lacks(Format format = Format::kXfs);
 
   /// Makes an empty one. Errors: kUnavailable.
-  [[nodiscard]] static Result<std::unique_ptr<LoopDisk>> make();
+  [[nodiscard]] static Result<std::unique_ptr<LoopDisk>> make(Format format = Format::kXfs);
   ~LoopDisk();
   LoopDisk(const LoopDisk&) = delete;
   LoopDisk& operator=(const LoopDisk&) = delete;
@@ -47,11 +49,12 @@ class LoopDisk {
   [[nodiscard]] Result<void> restore_power();
 
  private:
-  LoopDisk(std::filesystem::path place, std::unique_ptr<Supervisor> supervisor);
+  LoopDisk(Format format, std::filesystem::path place, std::unique_ptr<Supervisor> supervisor);
   [[nodiscard]] Result<void> attach();
   [[nodiscard]] Result<void> mount();
   [[nodiscard]] Result<void> unmount();
 
+  const Format format_;
   const std::filesystem::path place_;  // goes with the supervisor
   const std::filesystem::path mount_;
   const std::unique_ptr<Supervisor> supervisor_;

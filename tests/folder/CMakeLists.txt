@@ -1,8 +1,11 @@
 # Stores made from a folder. They run programs, which gain nothing from a sanitizer in the harness.
-_causalcheck_name_files(real_stores.cc threaded_stores.cc)
+set(disk_test_files disk_model_test.cc ext4_test.cc file_idioms.cc file_idioms.h watched_child.cc watched_child.h)
+_causalcheck_name_files(real_stores.cc threaded_stores.cc ${disk_test_files})
 if(CAUSALCHECK_SANITIZE)
   return()
 endif()
+
+causalcheck_add_tests(NAME disk_tests SOURCES ${disk_test_files} DEPS causalcheck::disk causalcheck::servers)
 
 # The tests that `new-adapter --kind keys` writes, unchanged, on the example engine.
 add_custom_command(
