@@ -12,6 +12,9 @@ namespace causalcheck {
 /// A crash or a power loss of such a store is called a cut. One cut is made at a time.
 class OwnsFolder : public HasBlindSpots {
  public:
+  /// Whether the store's file calls are watched from the next reset on, as they are by default.
+  /// Cuts need that, and it makes syncs cheap.
+  virtual void watch_file_calls(bool watches) = 0;
   /// Announces a cut, before a call is sent. The store may then be killed at a file operation that
   /// `runtime` chooses. Crashable::crash_and_restart or PowerLosable::lose_power has to follow.
   virtual void aim_cut(Runtime& runtime) = 0;
