@@ -250,6 +250,7 @@ causalcheck_add_library(
     run/checked_in.h
     run/coverage.cc run/coverage.h
     run/fresh_name.cc run/fresh_name.h
+    run/inconclusive.cc run/inconclusive.h
     run/late_listing.cc run/late_listing.h
     run/recovery.cc run/recovery.h
     run/replayer.cc run/replayer.h

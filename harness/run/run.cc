@@ -26,6 +26,7 @@
 #include "harness/run/checked_in.h"
 #include "harness/run/coverage.h"
 #include "harness/run/fresh_name.h"
+#include "harness/run/inconclusive.h"
 #include "harness/run/recovery.h"
 #include "harness/run/replayer.h"
 #include "harness/run/retries.h"
@@ -55,49 +56,6 @@ constexpr std::uint32_t kDeathsAtStartMax = 3;
 // A run is made so often while the process keeps being suspended.
 constexpr std::uint32_t kTriesWhenSuspended = 10;
 
-// A run's id is part of every key. Ids have one length in every command and process, so that a
-// failure that depends on the length of a key also shows in a replay.
-std::string padded_run_id(const std::string& prefix, std::uint64_t number) {
-  constexpr std::size_t kIdBytes = 28;
-  return fmt::format("{}-{:0>{}}", prefix, number,
-                     kIdBytes - std::min(prefix.size() + 1, kIdBytes - 1));
-}
-
-// The run came to no proper end: what broke stands, and what held says nothing.
-void cut_off_by(std::string why, Report& report) {
-  if (report.contaminated) return;
-  report.cut_off = true;
-  if (report.verdict == Verdict::kBreaks) return;
-  report.verdict = Verdict::kUnknown;
-  report.why = std::move(why);
-}
-
-bool cuts_store(const Plan& plan) {
-  const FaultSet armed = faults_of(plan.faults);
-  return armed.contains(FaultKind::kCrash) || armed.contains(FaultKind::kPowerLoss);
-}
-
-bool has_unexplained_errors(const RunResult& result) {
-  return std::ranges::any_of(result.calls,
-                             [](const CallOutcomes& calls) { return calls.unexplained.calls > 0; });
-}
-
-// Makes a run that went wrong unknown, because the harness may be to blame.
-void excuse_store(const std::string& why, RunResult& result) {
-  Report& report = result.report;
-  if (result.failure) result.failure->text += '\n' + why;
-  if (result.failure || report.contaminated) return;
-  if (report.verdict != Verdict::kBreaks && !report.cut_off && !has_unexplained_errors(result)) {
-    return;
-  }
-  for (Judgement& judgement : report.guarantees) {
-    if (judgement.answer != Answer::kBreaks) continue;
-    judgement = {.why = why, .claimed = judgement.claimed, .undecided = true};
-  }
-  report.verdict = Verdict::kUnknown;
-  cut_off_by(why, report);
-}
-
 // Gives the calls of `plan` the values that `recorder` wrote, and the methods that they used.
 void note_values(const Recorder& recorder, Plan& plan) {
   std::erase_if(plan.calls, [](const PlannedCall& call) {
@@ -111,29 +69,6 @@ void note_values(const Recorder& recorder, Plan& plan) {
   };
   for (const auto& [operation, value] : recorder.unusual_values()) call_of(operation).value = value;
   for (const auto& [operation, variant] : recorder.variants()) call_of(operation).variant = variant;
-}
-
-// A store that an unusual value brings down can still be tested without such values.
-std::string advice_on_values(const Recorder& recorder) {
-  for (const auto& [operation, value] : recorder.unusual_values()) {
-    if (recorder.history().operations[operation].outcome != Outcome::kInfo) continue;
-    return fmt::format(
-        "\na write of {} was not acknowledged; --vary keys,bursts leaves such values out",
-        value_text(value));
-  }
-  return {};
-}
-
-std::string final_read_failure(const History& history, const std::string& error) {
-  if (!keeps_only_latest(history.declared)) {
-    return "the log could not be listed at the end: " + error;
-  }
-  const bool only_without_value = std::ranges::all_of(history.operations, [&](const Operation& o) {
-    return !o.is_drain() || o.outcome == Outcome::kOk || may_find_no_value(history, o);
-  });
-  const bool advises = only_without_value && history.faults.empty();
-  return fmt::format("a key could not be read at the end{}: {}", advises ? kMissingKeyAdvice : "",
-                     error);
 }
 
 }  // namespace

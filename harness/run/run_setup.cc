@@ -1,5 +1,7 @@
 #include "harness/run/run_setup.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <chrono>
 
@@ -9,6 +11,17 @@
 #include "harness/speaks_exec.h"
 
 namespace causalcheck {
+
+std::string padded_run_id(const std::string& prefix, std::uint64_t number) {
+  constexpr std::size_t kIdBytes = 28;
+  return fmt::format("{}-{:0>{}}", prefix, number,
+                     kIdBytes - std::min(prefix.size() + 1, kIdBytes - 1));
+}
+
+bool cuts_store(const Plan& plan) {
+  const FaultSet armed = faults_of(plan.faults);
+  return armed.contains(FaultKind::kCrash) || armed.contains(FaultKind::kPowerLoss);
+}
 
 TestReach reach_of(Backend& backend) {
   const FaultPowers powers = powers_of(backend);

@@ -14,6 +14,13 @@ namespace causalcheck {
 [[nodiscard]] CascadeTimes times_of(const RunnerOptions& options, bool on_threads, bool simulated);
 [[nodiscard]] ThreadsLimits limits_of(const RunnerOptions& options, const OwnsCluster* cluster);
 
+/// The id of a run, which is part of every key. Ids have one length in every command and process,
+/// so that a failure that depends on the length of a key also shows in a replay.
+[[nodiscard]] std::string padded_run_id(const std::string& prefix, std::uint64_t number);
+
+/// Whether the plan arms a crash or a power loss.
+[[nodiscard]] bool cuts_store(const Plan& plan);
+
 /// How long a store may need to serve again after all faults have healed.
 [[nodiscard]] Time recovery_limit_of(const RunnerOptions& options, const CascadeTimes& times,
                                      const OwnsCluster* cluster);

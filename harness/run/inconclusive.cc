@@ -1,0 +1,63 @@
+#include "harness/run/inconclusive.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "harness/record/shaped_value.h"
+#include "harness/run/coverage.h"
+
+namespace causalcheck {
+
+void cut_off_by(std::string why, Report& report) {
+  if (report.contaminated) return;
+  report.cut_off = true;
+  if (report.verdict == Verdict::kBreaks) return;
+  report.verdict = Verdict::kUnknown;
+  report.why = std::move(why);
+}
+
+bool has_unexplained_errors(const RunResult& result) {
+  return std::ranges::any_of(result.calls,
+                             [](const CallOutcomes& calls) { return calls.unexplained.calls > 0; });
+}
+
+void excuse_store(const std::string& why, RunResult& result) {
+  Report& report = result.report;
+  if (result.failure) result.failure->text += '\n' + why;
+  if (result.failure || report.contaminated) return;
+  if (report.verdict != Verdict::kBreaks && !report.cut_off && !has_unexplained_errors(result)) {
+    return;
+  }
+  for (Judgement& judgement : report.guarantees) {
+    if (judgement.answer != Answer::kBreaks) continue;
+    judgement = {.why = why, .claimed = judgement.claimed, .undecided = true};
+  }
+  report.verdict = Verdict::kUnknown;
+  cut_off_by(why, report);
+}
+
+std::string advice_on_values(const Recorder& recorder) {
+  for (const auto& [operation, value] : recorder.unusual_values()) {
+    if (recorder.history().operations[operation].outcome != Outcome::kInfo) continue;
+    return fmt::format(
+        "\na write of {} was not acknowledged; --vary keys,bursts leaves such values out",
+        value_text(value));
+  }
+  return {};
+}
+
+std::string final_read_failure(const History& history, const std::string& error) {
+  if (!keeps_only_latest(history.declared)) {
+    return "the log could not be listed at the end: " + error;
+  }
+  const bool only_without_value = std::ranges::all_of(history.operations, [&](const Operation& o) {
+    return !o.is_drain() || o.outcome == Outcome::kOk || may_find_no_value(history, o);
+  });
+  const bool advises = only_without_value && history.faults.empty();
+  return fmt::format("a key could not be read at the end{}: {}", advises ? kMissingKeyAdvice : "",
+                     error);
+}
+
+}  // namespace causalcheck

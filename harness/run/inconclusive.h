@@ -1,0 +1,25 @@
+#pragma once
+
+#include <string>
+
+#include "harness/record/recorder.h"
+#include "harness/run/run.h"
+
+// How the result of a run that came to no proper end is amended and explained.
+namespace causalcheck {
+
+/// Marks the run as cut off: what broke stands, and what held says nothing.
+void cut_off_by(std::string why, Report& report);
+
+[[nodiscard]] bool has_unexplained_errors(const RunResult& result);
+
+/// Makes a run that went wrong unknown, because the harness may be to blame.
+void excuse_store(const std::string& why, RunResult& result);
+
+/// A hint for a store that an unusual value may have brought down; empty if there is none.
+[[nodiscard]] std::string advice_on_values(const Recorder& recorder);
+
+/// Why the run has no verdict, after its final read has failed with `error`.
+[[nodiscard]] std::string final_read_failure(const History& history, const std::string& error);
+
+}  // namespace causalcheck
