@@ -24,9 +24,15 @@ causalcheck-fuzz:
   extends: .causalcheck
   parallel: 4
   script:
+    # --every-interleaving takes no seed.
+    - |
+      case ${CAUSALCHECK_FLAGS:-} in
+        *--every-interleaving*) seed= ;;
+        *) seed="--seed ${CI_PIPELINE_IID}00000000" ;;
+      esac
     # Exit code 2: what one shard did not exercise another one may have.
     - >
-      causalcheck fuzz "${CAUSALCHECK_BACKEND:?name what to fuzz}" --seed "${CI_PIPELINE_IID}00000000"
+      causalcheck fuzz "${CAUSALCHECK_BACKEND:?name what to fuzz}" $seed
       --time "${CAUSALCHECK_TIME:-60s}" --shard "${CI_NODE_INDEX:-1}/$CI_NODE_TOTAL"
       --out "causalcheck-out/shards/${CI_NODE_INDEX:-1}" ${CAUSALCHECK_FLAGS:-} || [ $? -eq 2 ]
   artifacts:

@@ -62,6 +62,14 @@ class Recipes(ReleaseTest):
             self.sh("\n".join(lines), code, CI_NODE_INDEX=index)
         self.assertIn('value="100"', self.read(jobs["causalcheck-verdict"]["artifacts"]["reports"]["junit"]))
 
+    def test_gitlab_with_every_interleaving(self) -> None:
+        jobs = recipe("gitlab/causalcheck.yml")
+        self.env |= {"CAUSALCHECK_ARCHIVE": self.archive, "CAUSALCHECK_BACKEND": "memory", "TMPDIR": str(self.folder),
+                     "CAUSALCHECK_FLAGS": "--every-interleaving --clients 2", "CI_PIPELINE_IID": "7", "CI_NODE_TOTAL": "2"}
+        for job, index in ("fuzz", "1"), ("fuzz", "2"), ("verdict", ""):
+            lines = jobs[".causalcheck"]["before_script"] + jobs[f"causalcheck-{job}"]["script"]
+            self.sh("\n".join(lines), CI_NODE_INDEX=index)
+
     def test_kubernetes(self) -> None:
         self.sh("tar -xf *.tar.gz")
         for job, index, code in ("fuzz", "0", 0), ("merge", "", 2), ("fuzz", "1", 0), ("merge", "", 0):
