@@ -169,6 +169,11 @@ std::optional<std::string> LockStepBackend::went_down() const {
   return ExecBackend::went_down();
 }
 
+std::optional<StoreFailure> LockStepBackend::failure() const {
+  if (program_.crash().empty()) return deadlock_;
+  return StoreFailure{StoreFailure::Kind::kCrash, "the store failed: " + program_.crash()};
+}
+
 void LockStepBackend::attach(DeterministicScheduler& scheduler, FaultInjector* faults) {
   faults_.begin(faults);
   gatekeeper_.emplace(scheduler, program_, faults_, declared_, start_.seed);

@@ -34,7 +34,7 @@ class LockStepBackend : public ExecBackend, public Simulated, private ExecChanne
   [[nodiscard]] Result<std::vector<Entry>> drain(std::string_view topic, std::string_view node,
                                                  Runtime& runtime) override;
   [[nodiscard]] std::optional<std::string> went_down() const override;
-  [[nodiscard]] std::optional<StoreFailure> failure() const override { return deadlock_; }
+  [[nodiscard]] std::optional<StoreFailure> failure() const override;
   [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override;
 
   void prepare(std::uint64_t seed) override { start_.seed = seed; }

@@ -54,6 +54,7 @@ StepReport step_report_of(const JsonNode& line) {
   line.given("notes").read(report.notes);
   line.given("warnings").read(report.warnings);
   line.given("lost").read(report.lost);
+  line.given("crash").read(report.crash);
   if (const JsonNode results = line.given("results")) {
     for (const JsonNode& one : results.list()) {
       const std::uint64_t id = one["id"].number(1, UINT64_MAX);

@@ -55,7 +55,8 @@ struct StepReport {
   std::vector<std::pair<std::uint64_t, std::string>> results{};
   std::vector<std::string> notes{};
   std::vector<std::string> warnings{};
-  std::string lost{};  // why the program has lost control
+  std::string lost{};   // why the program has lost control
+  std::string crash{};  // an error that nothing in the store has caught
 };
 
 /// False for an ordinary response.

@@ -33,6 +33,7 @@ void Stepper::begin_run(const RunStart& start, std::string run) {
   requests_.clear();
   ended_.reset();
   lost_.clear();
+  crash_.clear();
   transcript_.begin(std::move(run));
 }
 
@@ -150,10 +151,13 @@ void Stepper::take_report(StepReport report) {
     if (effect != effects_.end()) transcript_.set_result(effect->second, std::move(text));
   }
   for (std::string& note : report.notes) {
-    warn(note);
+    if (report.crash.empty()) warn(note);
     transcript_.add({.kind = SimulatedStep::Kind::kNote, .at = now_, .text = std::move(note)});
   }
   for (const std::string& warning : report.warnings) warn(warning);
+  if (crash_.empty() && !report.crash.empty()) {
+    crash_ = shown(scrub_secrets(report.crash), kWarningBytesMax);
+  }
   if (!report.lost.empty()) lose_control(report.lost);
 }
 

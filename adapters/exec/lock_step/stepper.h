@@ -65,6 +65,8 @@ class Stepper {
 
   /// Why the program lost control in this run; empty if it did not.
   [[nodiscard]] const std::string& lost() const { return lost_; }
+  /// The first error of this run that nothing in the store caught; empty if there was none.
+  [[nodiscard]] const std::string& crash() const { return crash_; }
   [[nodiscard]] const Transcript& transcript() const { return transcript_; }
   void warn(const std::string& warning);
   [[nodiscard]] std::vector<std::string> take_warnings();
@@ -96,6 +98,7 @@ class Stepper {
   std::map<std::uint64_t, Request> requests_{};
   std::optional<Error> ended_{};
   std::string lost_{};
+  std::string crash_{};
   Transcript transcript_{};
   std::set<std::string> warned_{};
   std::vector<std::string> warnings_{};
