@@ -12,6 +12,10 @@ foreach(example IN ITEMS PYTHON_LOG=skeletons/log.py PYTHON_KEYS=skeletons/keys.
                          PYTHON_SIMULATED=skeletons/simulated.py PYTHON_SIMULATION=python/causalcheck/simulation.py
                          PYTHON_STEPS=python/causalcheck/_steps.py PYTHON_WORLD=python/causalcheck/_world.py
                          PYTHON_S3=python/causalcheck/_s3.py
+                         NODE_FILES=node/simulation-files.js NODE_REQUESTS=node/simulation-requests.js
+                         PYTHON_CLOCKS=python/causalcheck/_clocks.py PYTHON_FILES=python/causalcheck/_files.py
+                         PYTHON_REPLACE=python/causalcheck/_replace.py PYTHON_REQUESTS=python/causalcheck/_requests.py
+                         PYTHON_THREADS=python/causalcheck/_threads.py
                          NODE_LOG=skeletons/log.js NODE_KEYS=skeletons/keys.js NODE_TEST=skeletons/suite.js
                          NODE_LIBRARY=node/causalcheck.js NODE_TYPES=node/causalcheck.d.ts)
   string(REPLACE "=" ";" example ${example})

@@ -111,6 +111,11 @@ Skeleton simulated_python_skeleton(const Names& names, const OwnPlace& place) {
   skeleton.files.push_back({"causalcheck/_steps.py", std::string(kPythonSteps)});
   skeleton.files.push_back({"causalcheck/_world.py", std::string(kPythonWorld)});
   skeleton.files.push_back({"causalcheck/_s3.py", std::string(kPythonS3)});
+  skeleton.files.push_back({"causalcheck/_clocks.py", std::string(kPythonClocks)});
+  skeleton.files.push_back({"causalcheck/_files.py", std::string(kPythonFiles)});
+  skeleton.files.push_back({"causalcheck/_replace.py", std::string(kPythonReplace)});
+  skeleton.files.push_back({"causalcheck/_requests.py", std::string(kPythonRequests)});
+  skeleton.files.push_back({"causalcheck/_threads.py", std::string(kPythonThreads)});
   return skeleton;
 }
 
@@ -126,6 +131,8 @@ Skeleton simulated_node_skeleton(const Names& names, const OwnPlace& place) {
   skeleton.files.push_back({"simulation-steps.js", std::string(kNodeSteps)});
   skeleton.files.push_back({"simulation-world.js", std::string(kNodeWorld)});
   skeleton.files.push_back({"simulation-s3.js", std::string(kNodeS3)});
+  skeleton.files.push_back({"simulation-files.js", std::string(kNodeFiles)});
+  skeleton.files.push_back({"simulation-requests.js", std::string(kNodeRequests)});
   skeleton.next_steps.insert(0, "npm install\n");
   return skeleton;
 }

@@ -2,19 +2,24 @@
 'use strict';
 const {createHash} = require('node:crypto');
 const {Readable} = require('node:stream');
+const {Addresses, parsed, operationOf, unimplemented, invalid} = require('./simulation-requests.js');
 const {throughGates, callSite, shown, warn, faults} = require('./simulation-steps.js');
 const {trueTime} = require('./simulation-world.js');
 
 /** @typedef {import('./simulation').S3Response} Response */
-/** @typedef {{method: string, bucket: string, key: string, query: URLSearchParams, headers: Record<string, string>, body: Buffer}} Request */
+/** @typedef {import('./simulation-requests').Request} Request */
+/** @typedef {import('./simulation-requests').Sent} Sent */
 /**
  * A delete marker has no body. A version that a later write replaced is kept for stale listings, and is `gone`.
  * @typedef {{number: number, id: string, time: number, body?: Buffer, etag?: string, headers: Record<string, string>, gone?: boolean}} Version
  */
 /** @typedef {{versioning: boolean, objects: Map<string, Version[]>}} Bucket */
 
+const ENDPOINT = 'http://s3.simulated.invalid';
 const KEPT_HEADERS = /^(x-amz-meta-.*|content-(type|language|disposition|encoding)|cache-control|expires)$/;
-const UNSUPPORTED = ['uploads', 'uploadId', 'acl', 'tagging', 'lifecycle', 'policy', 'cors', 'attributes', 'select', 'location'];
+const STORAGE_HEADERS = /^x-amz-(storage-class|server-side-encryption.*)$/;
+const CHECKSUM_HEADERS = /^x-amz-checksum-(crc|sha)/;
+const KEYS_MAX = 1000;  // in a listing, and in one request that deletes many
 const ENTITIES = {amp: '&', lt: '<', gt: '>', quot: '"', apos: "'"};
 
 /** @param {unknown} text */
@@ -40,26 +45,18 @@ const failure = (status, code) => xml(status, 'Error', elements({Code: code, Mes
 const matches = (condition, version) => version !== undefined &&
   condition.split(',').some((tag) => tag.trim() === '*' || `"${tag.trim().replace(/^W\/|"/g, '')}"` === version.etag);
 
-/** The content of a body that the AWS SDK has streamed. @param {Buffer} body */
-function withoutChunks(body) {
-  const parts = [];
-  for (let at = 0, size; (size = parseInt(body.toString('latin1', at, at + 16), 16)) > 0; at += size + 2) {
-    at = body.indexOf('\r\n', at) + 2;
-    parts.push(body.subarray(at, at + size));
-  }
-  return Buffer.concat(parts);
-}
+/** @param {Record<string, string>} headers @param {...RegExp} names */
+const picked = (headers, ...names) => Object.fromEntries(Object.entries(headers).filter(([name]) => names.some((one) => one.test(name))));
 
-/** @param {import('./simulation').S3Request} request @returns {Request} */
-function parsed({method, url, headers = {}, body = ''}) {
-  // Not URL.pathname, which would resolve the dots in a key.
-  const [, host, pathname, search] = /^\w+:\/\/([^/?]*)\/?([^?]*)\??(.*)$/s.exec(url) ?? [];
-  if (host === undefined) throw new TypeError(`SimulatedS3: ${url} is no URL`);
-  const inHost = /^(.+)\.(s3[.-]|\w+\.r2\.)/.exec(host)?.[1];
-  const [bucket, ...rest] = inHost ? [inHost, pathname] : pathname.split('/');
-  const bytes = Buffer.from(body), isChunked = headers['content-encoding']?.includes('aws-chunked');
-  return {method, bucket, key: decodeURIComponent(rest.join('/')), query: new URLSearchParams(search), headers,
-          body: isChunked ? withoutChunks(bytes) : bytes};
+/**
+ * 412 or 304 if a read's conditions are not met. A condition on the ETag overrides its counterpart on the date.
+ * @param {Record<string, string>} headers @param {string} prefix of their names @param {Version} version
+ */
+function statusByConditions(headers, prefix, version) {
+  const [match, noneMatch, unmodified, modified] =
+    ['match', 'none-match', 'unmodified-since', 'modified-since'].map((name) => headers[`${prefix}if-${name}`]);
+  if (match ? !matches(match, version) : unmodified && version.time > Date.parse(unmodified)) return 412;
+  return (noneMatch ? matches(noneMatch, version) : modified && version.time <= Date.parse(modified)) ? 304 : 200;
 }
 
 class Buckets {
@@ -67,16 +64,26 @@ class Buckets {
   #buckets = new Map();
   #writes = 0;
 
-  /** @param {boolean} versioning @param {number} pageSize */
-  constructor(versioning, pageSize) {
+  /** @param {boolean} versioning @param {number} pageSize @param {string} endpoint */
+  constructor(versioning, pageSize, endpoint) {
     this.versioning = versioning;
-    this.pageSize = pageSize;
+    this.pageSize = Math.min(pageSize, KEYS_MAX);
+    this.addresses = new Addresses(endpoint, (name, directories) => this.#regroup(name, directories));
   }
 
-  /** @param {Request} request @param {boolean} isStale @returns {Response} */
-  answer(request, isStale) {
-    const response = this.#route(this.#bucket(request.bucket), request, isStale);
-    return request.method === 'HEAD' ? {...response, body: Buffer.alloc(0)} : response;
+  /** @param {Sent} sent @param {boolean} isStale @returns {Response} */
+  answer(sent, isStale) {
+    const response = this.#route(this.addresses.resolve(sent), isStale);
+    return sent.method === 'HEAD' ? {...response, body: Buffer.alloc(0)} : response;
+  }
+
+  /** What was taken for buckets has turned out to be directories of the bucket `name`. @param {string} name @param {Set<string>} directories */
+  #regroup(name, directories) {
+    const moved = [...directories].map((directory) => ({directory, objects: [...this.#bucket(directory).objects]}));
+    for (const directory of directories) this.#bucket(directory).objects.clear();
+    for (const {directory, objects} of moved) {
+      for (const [key, versions] of objects) this.#bucket(name).objects.set(`${decodeURIComponent(directory)}/${key}`, versions);
+    }
   }
 
   /** @param {string} name */
@@ -86,24 +93,32 @@ class Buckets {
     return bucket;
   }
 
-  /** @param {Bucket} bucket @param {Request} request @param {boolean} isStale */
-  #route(bucket, request, isStale) {
-    const {method, key, query, body} = request;
-    const unsupported = UNSUPPORTED.find((name) => query.has(name));
-    if (unsupported === undefined && request.bucket) {
-      if (key && (method === 'GET' || method === 'HEAD')) return this.#get(bucket, request);
-      if (key && method === 'PUT') return this.#put(bucket, request);
-      if (key && method === 'DELETE') return this.#delete(bucket, key, query.get('versionId'), request.headers['if-match']);
-      if (method === 'POST' && query.has('delete')) return this.#deleteMany(bucket, body.toString());
-      if (method === 'PUT' && query.has('versioning')) bucket.versioning = body.includes('Enabled');
-      if (method === 'PUT' || method === 'HEAD') return reply(200);
-      if (method === 'GET' && query.has('versioning')) {
-        return xml(200, 'VersioningConfiguration', bucket.versioning ? elements({Status: 'Enabled'}) : '');
-      }
-      if (method === 'GET') return query.has('versions') ? this.#listVersions(bucket, request) : this.#list(bucket, request, isStale);
+  /** @param {Request} request @param {boolean} isStale @returns {Response} */
+  #route(request, isStale) {
+    const {key, query, headers, body} = request;
+    const operation = operationOf(request), missing = unimplemented(request, operation);
+    if (missing || !operation) {
+      warn(`SimulatedS3 does not implement ${missing}, and answers 501. That may cause a failure which S3 would not`);
+      return failure(501, 'NotImplemented');
     }
-    warn(`SimulatedS3 does not implement ${method} ${unsupported ? `?${unsupported}` : `of ${key ? 'an object' : 'a bucket'}`}, and answers 501`);
-    return failure(501, 'NotImplemented');
+    const code = invalid(request), bucket = this.#bucket(request.bucket);
+    if (code) return failure(400, code);
+    return {
+      GetObject: () => this.#get(bucket, request),
+      PutObject: () => this.#put(bucket, request),
+      CopyObject: () => this.#put(bucket, request),
+      DeleteObject: () => this.#delete(bucket, key, query.get('versionId'), headers['if-match']),
+      DeleteObjects: () => this.#deleteMany(bucket, body.toString()),
+      CreateBucket: () => reply(200),
+      HeadBucket: () => reply(200),
+      GetBucketVersioning: () => xml(200, 'VersioningConfiguration', bucket.versioning ? elements({Status: 'Enabled'}) : ''),
+      PutBucketVersioning: () => {
+        bucket.versioning = body.includes('<Status>Enabled');
+        return reply(200);
+      },
+      ListObjects: () => this.#list(bucket, request, isStale),
+      ListObjectVersions: () => this.#listVersions(bucket, request),
+    }[operation]();
   }
 
   /** The newest version, or the one with this id. @param {Bucket} bucket @param {string} key @param {string | null} [id] */
@@ -136,12 +151,18 @@ class Buckets {
       if (!query.has('versionId')) return failure(404, 'NoSuchKey');
       return version ? failure(405, 'MethodNotAllowed') : failure(404, 'NoSuchVersion');
     }
-    if (headers['if-match'] && !matches(headers['if-match'], version)) return failure(412, 'PreconditionFailed');
+    const status = statusByConditions(headers, '', version);
+    if (status === 412) return failure(412, 'PreconditionFailed');
     const told = {...Buckets.#identity(version), 'last-modified': new Date(version.time).toUTCString()};
-    if (headers['if-none-match'] && matches(headers['if-none-match'], version)) return reply(304, told);
-    const all = {'content-type': 'binary/octet-stream', 'accept-ranges': 'bytes', ...version.headers, ...told};
+    if (status === 304) return reply(304, told);
+    const asked = [...query].flatMap(([name, value]) => (name.startsWith('response-') ? [[name.slice('response-'.length), value]] : []));
+    const all = {'content-type': 'binary/octet-stream', 'accept-ranges': 'bytes', ...picked(version.headers, KEPT_HEADERS, STORAGE_HEADERS),
+                 ...told, ...Object.fromEntries(asked)};
     const [, from, to] = /^bytes=(\d*)-(\d*)$/.exec(headers.range ?? '') ?? [];
-    if (!from && !to) return reply(200, all, Buffer.from(version.body));
+    if (!from && !to) {
+      const checksums = headers['x-amz-checksum-mode'] === 'ENABLED' ? picked(version.headers, CHECKSUM_HEADERS) : {};
+      return reply(200, {...all, ...checksums}, Buffer.from(version.body));
+    }
     const size = version.body.length;
     const first = from ? Number(from) : Math.max(0, size - Number(to)), last = from && to ? Math.min(Number(to), size - 1) : size - 1;
     if (first > last) return failure(416, 'InvalidRange');
@@ -157,19 +178,26 @@ class Buckets {
   /** @param {Bucket} bucket @param {Request} request */
   #put(bucket, {key, headers, body}) {
     const current = this.#version(bucket, key);
-    if (headers['if-none-match'] && headers['if-none-match'].replaceAll('"', '') !== '*') return failure(501, 'NotImplemented');
     if (headers['if-none-match'] && current?.body) return failure(412, 'PreconditionFailed');
     const unmet = Buckets.#unmet(headers['if-match'], current);
     if (unmet) return unmet;
-    const kept = Object.fromEntries(Object.entries(headers).filter(([name, value]) => KEPT_HEADERS.test(name) && value !== 'aws-chunked'));
-    if (!headers['x-amz-copy-source']) return reply(200, Buckets.#identity(this.#add(bucket, key, body, kept)));
+    if ('x-amz-copy-source' in headers) return this.#copy(bucket, key, headers);
+    const version = this.#add(bucket, key, body, picked(headers, KEPT_HEADERS, STORAGE_HEADERS, CHECKSUM_HEADERS));
+    return reply(200, {...Buckets.#identity(version), ...picked(headers, CHECKSUM_HEADERS)});
+  }
+
+  /** @param {Bucket} bucket @param {string} key @param {Record<string, string>} headers */
+  #copy(bucket, key, headers) {
     const [place, id = null] = headers['x-amz-copy-source'].replace(/^\//, '').split('?versionId=');
     const [name, ...rest] = decodeURIComponent(place).split('/');
     const source = this.#version(this.#bucket(name), rest.join('/'), id);
     if (!source?.body) return failure(404, 'NoSuchKey');
-    const changed = Buckets.#unmet(headers['x-amz-copy-source-if-match'], source);
-    if (changed) return changed;
-    const copy = this.#add(bucket, key, source.body, headers['x-amz-metadata-directive'] === 'REPLACE' ? kept : source.headers);
+    if (statusByConditions(headers, 'x-amz-copy-source-', source) !== 200) return failure(412, 'PreconditionFailed');
+    const replaces = headers['x-amz-metadata-directive'] === 'REPLACE', storage = picked(headers, STORAGE_HEADERS);
+    const changesNothing = source === this.#version(bucket, key) && id === null && !replaces && Object.keys(storage).length === 0;
+    if (changesNothing) return failure(400, 'InvalidRequest');
+    const kept = {...picked(replaces ? headers : source.headers, KEPT_HEADERS), ...picked(source.headers, CHECKSUM_HEADERS), ...storage};
+    const copy = this.#add(bucket, key, source.body, kept);
     const response = xml(200, 'CopyObjectResult', elements({ETag: copy.etag, LastModified: new Date(copy.time).toISOString()}));
     return {...response, headers: {...response.headers, ...Buckets.#identity(copy)}};
   }
@@ -189,7 +217,9 @@ class Buckets {
 
   /** @param {Bucket} bucket @param {string} body */
   #deleteMany(bucket, body) {
-    const results = [...body.matchAll(/<Object>(.*?)<\/Object>/gs)].map(([, object]) => {
+    const objects = [...body.matchAll(/<Object>(.*?)<\/Object>/gs)];
+    if (objects.length === 0 || objects.length > KEYS_MAX) return failure(400, 'MalformedXML');
+    const results = objects.map(([, object]) => {
       const [key, id, etag] = ['Key', 'VersionId', 'ETag'].map((name) => new RegExp(`<${name}>(.*?)</`, 's').exec(object)?.[1])
         .map((text) => text && unescaped(text));
       const {status} = this.#delete(bucket, key ?? '', id ?? null, etag);
@@ -212,8 +242,8 @@ class Buckets {
   }
 
   /** @param {Version} version */
-  static #described({time, etag, body}) {
-    return {LastModified: new Date(time).toISOString(), ETag: etag, Size: body?.length, StorageClass: body && 'STANDARD'};
+  static #described({time, etag, body, headers}) {
+    return {LastModified: new Date(time).toISOString(), ETag: etag, Size: body?.length, StorageClass: body && (headers['x-amz-storage-class'] ?? 'STANDARD')};
   }
 
   /** A stale listing lacks the last write under its prefix. @param {Bucket} bucket @param {Request} request @param {boolean} isStale */
@@ -285,11 +315,11 @@ async function* bodyOf({body, isCut}, error) {
 }
 
 class SimulatedS3 {
-  endpoint = 'http://s3.simulated.invalid';
   #buckets;
 
-  constructor({versioning = false, pageSize = 1000} = {}) {
-    this.#buckets = new Buckets(versioning, pageSize);
+  constructor({versioning = false, pageSize = KEYS_MAX, endpoint = ENDPOINT} = {}) {
+    this.endpoint = endpoint;
+    this.#buckets = new Buckets(versioning, pageSize, endpoint);
     for (const fault of ['truncate', 'throttle', 'conflict', 'stale-list']) faults.add(fault);
   }
 
@@ -299,18 +329,21 @@ class SimulatedS3 {
   }
 
   /**
-   * @param {import('./simulation').S3Request} sent @param {string} where @param {(fault: string) => unknown} error
+   * @param {Sent} sent @param {string} where @param {(fault: string) => unknown} error
    * @returns {Promise<Response & {isCut?: boolean}>}
    */
   #send(sent, where, error) {
-    const request = parsed(sent), {method, key, headers, body} = request;
+    const request = this.#buckets.addresses.resolve(sent), {method, key, headers, body} = request;
     const reads = method === 'GET' || method === 'HEAD';
     const conditions = ['if-match', 'if-none-match'].filter((name) => headers[name]);
     const effect = (/** @type {string | undefined} */ fault) => {
       if (fault === 'throttle') return failure(503, 'SlowDown');
       if (fault === 'conflict') return failure(409, conditions.length > 0 ? 'ConditionalRequestConflict' : 'OperationAborted');
       const response = this.#buckets.answer(request, fault === 'stale-list');
-      return {...response, isCut: fault === 'truncate'};
+      if (fault !== 'truncate') return response;
+      // The SDK verifies a checksum through a pipe that passes no error on, so the cut would show as a hang.
+      const plain = Object.entries(response.headers).filter(([name]) => !CHECKSUM_HEADERS.test(name));
+      return {...response, headers: Object.fromEntries(plain), isCut: true};
     };
     const place = `${request.bucket}/${key}`;
     const text = `${method} ${place}${key ? '' : `?${request.query.get('prefix') ?? ''}`}`;
@@ -331,7 +364,7 @@ class SimulatedS3 {
     const body = request.body ? Buffer.from(await request.arrayBuffer()) : undefined;
     const sent = {method: request.method, url: request.url, headers: Object.fromEntries(request.headers), body};
     const error = (/** @type {string} */ fault) => new TypeError('fetch failed', {cause: socketError(fault)});
-    const response = await abortable(() => this.#send(sent, where, error), init?.signal ?? request.signal);
+    const response = await abortable(() => this.#send(parsed(sent), where, error), init?.signal ?? request.signal);
     if (response.body.length === 0 && response.isCut) throw error('truncate');
     if (!response.isCut) return new Response(response.body.length === 0 ? null : response.body, response);
     const parts = bodyOf(response, () => new TypeError('terminated', {cause: socketError('truncate')}));
@@ -347,7 +380,8 @@ class SimulatedS3 {
       const parts = [];
       for await (const part of request.body?.[Symbol.asyncIterator] ? request.body : [request.body ?? '']) parts.push(Buffer.from(part));
       const sent = {method: request.method, url: `http://${request.hostname}${request.path}?${query}`, headers, body: Buffer.concat(parts)};
-      const response = await abortable(() => this.#send(sent, where, socketError), abortSignal);
+      const target = request.path.endsWith('/') ? undefined : 'object';  // the SDK ends the path of a bucket with a slash
+      const response = await abortable(() => this.#send(parsed(sent, target), where, socketError), abortSignal);
       // The SDK pipes other bodies without passing errors on, so a cut there would show as a hang.
       if (response.isCut && !(response.headers['accept-ranges'] && response.body.length > 0)) throw socketError('truncate');
       const body = Readable.from(bodyOf(response, () => socketError('truncate')), {objectMode: false});

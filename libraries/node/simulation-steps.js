@@ -1,10 +1,13 @@
 // The program's side of docs/lock-step-protocol.md: read a line, run until nothing more can happen, write a report.
 'use strict';
+const {ChildProcess} = require('node:child_process');
 const fs = require('node:fs');
+const {Socket} = require('node:net');
 const path = require('node:path');
 const {fileURLToPath} = require('node:url');
 const {inspect} = require('node:util');
-const {owner, real, skews, jobs, nextTimer, fireTimer, setTime, resetWorld} = require('./simulation-world.js');
+const {Worker} = require('node:worker_threads');
+const {owner, real, skews, jobs, fileTimes, keepRealClocks, nextTimer, fireTimer, setTime, resetWorld} = require('./simulation-world.js');
 
 /** @typedef {{fault?: string, through?: boolean}} Opening */
 /**
@@ -43,7 +46,10 @@ const state = {
   /** @type {Set<string>} that can strike */
   faults: new Set(['delay', 'drop-request', 'drop-answer', 'late-request', 'refuse', 'reset', 'partition', 'flip']),
   responses: '',
-  /** @type {{gates: object[], timer_us?: number, results?: object[], notes?: string[], warnings?: string[]}} */
+  hasBegun: false,  // the first run
+  /** An error before the first run that would have ended a real process. */
+  crashAtStart: '',
+  /** @type {{gates: object[], timer_us?: number, results?: object[], notes?: string[], warnings?: string[], crash?: string}} */
   report: {gates: []},
 };
 
@@ -182,6 +188,29 @@ function openHandles() {
   return [...new Set(names)].join(' and ');
 }
 
+/** @param {string} what */
+function noteOutside(what) {
+  state.outside = what;
+  warn(`${what} keeps the event loop busy. What it does is outside the simulation, so runs may not replay exactly, and a ` +
+       'virtual timeout may expire before it answers. Confirm a failure with serve in place of simulate');
+}
+
+/**
+ * Child processes, threads and sockets on which `unref` was called. They can end a wait although the event loop is empty.
+ * @type {Map<object, {name: string, isOfStore: boolean}>}
+ */
+const detached = new Map();
+for (const {name, prototype} of /** @type {any[]} */ ([ChildProcess, Worker, Socket])) {
+  const {unref} = prototype;
+  prototype.unref = function () {
+    if (!detached.has(this) && !this.destroyed && ![0, 1, 2].includes(this.fd)) {
+      detached.set(this, {name: `an open ${name}`, isOfStore: owner.getStore() !== undefined});
+      this.once(this instanceof Socket ? 'close' : 'exit', () => detached.delete(this));
+    }
+    return unref.call(this);
+  };
+}
+
 /** @returns {string[]} */
 const activeResources = () => Reflect.get(process, 'getActiveResourcesInfo')();
 
@@ -218,20 +247,35 @@ function whenIdle(control) {
   });
   real.setInterval(() => {
     if (state.outside || ++ticks < TICKS_TO_BLAME_A_HANDLE || jobs.running > 0) return;
-    state.outside = openHandles() || (ticks < TICKS_TO_GIVE_UP_ON_IDLE ? '' : 'a loop or a native module');
-    if (!state.outside) return;
-    warn(`${state.outside} keeps the event loop busy. What it does is outside the simulation, so runs may not replay exactly`);
+    const outside = openHandles() || (ticks < TICKS_TO_GIVE_UP_ON_IDLE ? '' : 'a loop or a native module');
+    if (!outside) return;
+    noteOutside(outside);
     estimate(real.now(), 0);
   }, TICK_MS).unref();
   setImmediate(nothing);
 }
 
-/** @param {string} what @returns {(error: unknown) => void} */
-const noteAs = (what) => (error) => {
+/** @param {string} what @param {unknown} error @param {boolean} isFatal whether it would end a real process */
+function noteError(what, error, isFatal) {
   console.error(error);
-  if (state.freePasses === 0) (state.report.notes ??= []).push(`${what}: ${error}`);
-};
-const noteUncaught = noteAs('uncaught exception');
+  const text = `${what}: ${typeof error === 'string' ? error : shown(error)}`;
+  if (isFatal && !state.hasBegun) state.crashAtStart ||= text;
+  if (state.freePasses > 0) return;
+  (state.report.notes ??= []).push(text);
+  if (isFatal) state.report.crash ??= text;
+}
+
+/** Whether the program has a listener of its own. @param {string} event */
+const isHandled = (event) => process.listenerCount(event) > 1;
+
+/** @param {unknown} error */
+const noteUncaught = (error) => noteError('uncaught exception', error, !isHandled('uncaughtException'));
+
+/** @param {unknown} error */
+function noteRejection(error) {
+  const onlyWarns = /--unhandled-rejections[= ](warn|none)/.test([process.env.NODE_OPTIONS, ...process.execArgv].join(' '));
+  noteError('unhandled rejection', error, !onlyWarns && !isHandled('unhandledRejection') && !isHandled('uncaughtException'));
+}
 
 function fireTimerSafely() {
   try {
@@ -331,7 +375,8 @@ class Runs {
   *#reset({seed, trace}) {
     yield* this.#endRun();
     resetWorld(seed);
-    const report = {gates: [], warnings: state.report.warnings};
+    const report = {gates: [], warnings: state.report.warnings, crash: state.crashAtStart || undefined};
+    state.hasBegun = true;
     Object.assign(state, {gates: new Map(), lastGate: 0, effects: 0, requests: 0, freePasses: 0, tracing: trace, responses: '', report});
   }
 
@@ -368,6 +413,12 @@ class Runs {
   }
 
   #report() {
+    fileTimes.endStep();
+    if (state.requests > 0 && state.gates.size === 0) {
+      // A handle that a tool has opened is of interest only if nothing else can end the wait.
+      const handle = [...detached.values()].find(({isOfStore}) => isOfStore || nextTimer() === undefined);
+      if (handle && !state.outside) noteOutside(handle.name);
+    }
     if (state.outside && state.requests > 0 && state.gates.size === 0) {
       // The request may wait for real input, so it is not deadlocked.
       stopAt({id: ++state.lastGate, text: 'waits for real input'}).then(() => Pipe.sleep(1));
@@ -392,7 +443,10 @@ process.on('beforeExit', fireTimerAtStart);
 function serveInLockStep(makeAdapter, isolated) {
   const runs = new Runs(makeAdapter, isolated);
   process.stdout.write = process.stderr.write.bind(process.stderr);
-  process.on('unhandledRejection', noteAs('unhandled rejection')).on('uncaughtException', noteUncaught);
+  process.on('unhandledRejection', noteRejection).on('uncaughtException', noteUncaught);
+  for (const file of keepRealClocks) {
+    warn(`${path.relative('.', file)} seems to keep a real clock, which may cause a false failure. Import causalcheck/simulation first`);
+  }
   whenIdle(function* () {
     try {
       yield* runs.serve();

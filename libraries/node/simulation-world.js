@@ -4,19 +4,28 @@ const {AsyncLocalStorage, AsyncResource} = require('node:async_hooks');
 const crypto = require('node:crypto');
 const fs = require('node:fs');
 const {createRequire, syncBuiltinESMExports} = require('node:module');
+const os = require('node:os');
 const path = require('node:path');
 const {promisify} = require('node:util');
 const zlib = require('node:zlib');
+const {FileTimes} = require('./simulation-files.js');
 
 /** @typedef {{client: string, request: number}} Owner */
 /** @typedef {(...args: any[]) => any} Method */
 
 /** @type {AsyncLocalStorage<Owner>} for whom the running code works */
 const owner = new AsyncLocalStorage();
-const real = {setInterval, setTimeout, now: Date.now};
+const real = {setInterval, setTimeout, now: Date.now, Date, performance};
 
 const EPOCH_MS = Date.UTC(2030, 0, 1);
 const UPTIME_MS = 1000;  // when a run begins. Some caches take a performance.now() of 0 for "never"
+
+/** The CommonJS modules that were loaded before this one and seem to have kept a real clock or timer. */
+const keepRealClocks = Object.keys(require.cache).filter((file) => {
+  if (!require.cache[file]?.loaded || path.dirname(file) === __dirname || !/\.c?js$/.test(file) || !fs.existsSync(file)) return false;
+  const keeps = /([=:]\s*(Date\.now|process\.(hrtime|uptime)|setTimeout|setInterval)|\}\s*=\s*Date)\s*[,;)}\n]/;
+  return keeps.test(fs.readFileSync(file, 'utf8'));
+});
 
 /** It may be installed beside this library, beside the adapter, or in the current folder. */
 function loadFakeTimers() {
@@ -46,6 +55,16 @@ clock.Date.clock = {
     return clock.now + (skews.size === 0 ? 0 : skews.get(owner.getStore()?.client ?? '') ?? 0);
   },
 };
+
+// A module that was loaded earlier may have kept these objects.
+real.Date.now = () => Date.now();
+for (const one of [performance, real.performance]) {
+  Object.defineProperty(one, 'timeOrigin', {value: EPOCH_MS - UPTIME_MS, configurable: true});
+}
+real.performance.now = () => clock.now - EPOCH_MS + UPTIME_MS;
+process.uptime = os.uptime = () => real.performance.now() / 1000;
+
+const fileTimes = new FileTimes(() => clock.now);
 
 // A fake timer would lose its async context, and could fire with no time passing.
 for (const name of ['setTimeout', 'setInterval']) {
@@ -189,6 +208,7 @@ function resetWorld(newSeed) {
   skews.clear();
   streams.clear();
   jobs.waiting = [];
+  fileTimes.beginRun();
   seed = newSeed;
 }
 
@@ -198,4 +218,4 @@ const fireTimer = () => void clock.next();
 /** The time without any client's skew, in milliseconds since 1970. @returns {number} */
 const trueTime = () => clock.now;
 
-module.exports = {owner, real, skews, jobs, nextTimer, fireTimer, setTime, trueTime, resetWorld};
+module.exports = {owner, real, skews, jobs, fileTimes, keepRealClocks, nextTimer, fireTimer, setTime, trueTime, resetWorld};

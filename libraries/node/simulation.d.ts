@@ -60,12 +60,16 @@ export interface S3Response {
 
 /**
  * S3 in memory, with gated requests: conditional reads and writes, ranges, copies, versions and paged listings.
- * Buckets exist once they are named. Signatures are not checked, and multipart uploads are refused with 501.
+ * Buckets exist once they are named, and signatures are not checked. What it does not implement, such as a multipart
+ * upload, is answered with 501.
  */
 export class SimulatedS3 {
-  /** `versioning` is the default of every bucket. A listing has at most `pageSize` entries, by default 1,000. */
-  constructor(options?: {versioning?: boolean, pageSize?: number});
-  /** A URL for the client's settings. Any other one works too. */
+  /**
+   * `versioning` is the default of every bucket. A listing has at most `pageSize` entries, by default 1,000.
+   * `endpoint` is the URL that your client uses, if that cannot be changed.
+   */
+  constructor(options?: {versioning?: boolean, pageSize?: number, endpoint?: string});
+  /** A URL for the client's settings. With any other one, the requests have to show where the bucket is named. */
   readonly endpoint: string;
   /** Pass it to your client, or assign it to `globalThis.fetch`. */
   readonly fetch: (input: any, init?: any) => Promise<any>;

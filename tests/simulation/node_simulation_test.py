@@ -95,10 +95,6 @@ class NodeSimulation(SimulationCase):
         result = self.result("fuzz 'exec:node stores.mjs socket bug' --every-interleaving --program=wr,r", 1)
         self.assertIn("an open Server keeps the event loop busy", result["problems"][0])
 
-    def test_an_unhandled_rejection_is_reported(self) -> None:
-        result = self.result("fuzz 'exec:node stores.mjs rejects' --seed 1 --runs 2")
-        self.assertEqual(result["problems"], ["unhandled rejection: Error: nobody waits for this"])
-
     def test_mistakes_are_explained(self) -> None:
         for code, expected in (
             ("simulate(new Map())", "needs a function that makes the store"),

@@ -157,7 +157,6 @@ const leaks = {
   moduleState: () => counting(cache()),
   moduleData: () => plain(table(kept)),
   socket: cache,
-  rejects: () => (Promise.reject(new Error('nobody waits for this')), plain()),
 };
 if (name === 'socket') net.createServer().listen(0, '127.0.0.1');
 

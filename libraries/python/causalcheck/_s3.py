@@ -2,23 +2,29 @@
 
 from __future__ import annotations
 
+import asyncio
 import base64
+import email.utils
 import hashlib
 import html
 import importlib
+import inspect
 import io
 import re
 import time
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
-from urllib.parse import parse_qsl, quote, unquote, urlsplit
+from urllib.parse import unquote
 
+from ._clocks import true_time_ns
+from ._requests import Addresses, Request, invalid, operation_of, unimplemented
 from ._steps import Runs, StorageCall, faults, network_error, through_gates, through_gates_blocking
-from ._world import owner
 
 _KEPT_HEADERS = re.compile(r"x-amz-meta-.*|content-(type|language|disposition|encoding)|cache-control|expires")
-_UNSUPPORTED = "uploads uploadId acl tagging lifecycle policy cors attributes select location".split()
+_STORAGE_HEADERS = re.compile(r"x-amz-(storage-class|server-side-encryption.*)")
+_CHECKSUM_HEADERS = re.compile(r"x-amz-checksum-(crc|sha).*")
+_KEYS_MAX = 1000  # in a listing, and in one request that deletes many
 
 
 @dataclass
@@ -46,7 +52,8 @@ class _Version:
         modified = time.strftime("%Y-%m-%dT%H:%M:%S.000Z", time.gmtime(self.time))
         if self.body is None:
             return _elements(LastModified=modified)
-        return _elements(LastModified=modified, ETag=self.etag, Size=len(self.body), StorageClass="STANDARD")
+        storage = self.headers.get("x-amz-storage-class", "STANDARD")
+        return _elements(LastModified=modified, ETag=self.etag, Size=len(self.body), StorageClass=storage)
 
 
 @dataclass
@@ -60,37 +67,8 @@ class _Bucket:
         return found[-1] if found else None
 
 
-class _Request:
-    def __init__(self, method: str, url: str, headers: Mapping[str, str], body: bytes) -> None:
-        parts = urlsplit(url)
-        in_host = re.match(r"(.+)\.(s3[.-]|\w+\.r2\.)", parts.netloc)
-        place: str = in_host[1] + parts.path if in_host else parts.path[1:]
-        bucket, _, key = place.partition("/")
-        self.method, self.bucket, self.key = method, bucket, unquote(key)
-        self.query = dict(parse_qsl(parts.query, keep_blank_values=True))
-        self.headers = {name.lower(): value for name, value in headers.items()}
-        self.body = _without_chunks(body) if "aws-chunked" in self.headers.get("content-encoding", "") else body
-
-    def coded(self, text: str | None) -> str | None:
-        return quote(text, safe="/!*'()") if text and self.query.get("encoding-type") == "url" else text
-
-
-def _without_chunks(body: bytes) -> bytes:
-    """The content of a body that the AWS SDK has streamed."""
-    stream, parts = io.BytesIO(body), []
-    while size := int(stream.readline().split(b";")[0].strip() or b"0", 16):
-        parts.append(stream.read(size))
-        stream.readline()
-    return b"".join(parts)
-
-
 def _now() -> int:
-    """Without any client's skew."""
-    token = owner.set(("", 0))
-    try:
-        return int(time.time())
-    finally:
-        owner.reset(token)
+    return true_time_ns() // 10**9
 
 
 def _http_date(seconds: int) -> str:
@@ -121,6 +99,24 @@ def _matches(condition: str, version: _Version) -> bool:
     return any(tag == "*" or f'"{tag}"' == version.etag for tag in tags)
 
 
+def _picked(headers: Mapping[str, str], *names: re.Pattern[str]) -> dict[str, str]:
+    return {name: value for name, value in headers.items() if any(one.fullmatch(name) for one in names)}
+
+
+def _seconds(date: str) -> int:
+    return email.utils.mktime_tz(email.utils.parsedate_tz(date) or (1970, 1, 1, 0, 0, 0, 0, 0, 0, 0))
+
+
+def _status_by_conditions(headers: Mapping[str, str], prefix: str, version: _Version) -> int:
+    """412 or 304 if a read's conditions are not met. A condition on the ETag overrides its counterpart on the date."""
+    names = ("match", "none-match", "unmodified-since", "modified-since")
+    match, none_match, unmodified, modified = (headers.get(f"{prefix}if-{name}") for name in names)
+    if not _matches(match, version) if match else unmodified and version.time > _seconds(unmodified):
+        return 412
+    is_known = _matches(none_match, version) if none_match else modified and version.time <= _seconds(modified)
+    return 304 if is_known else 200
+
+
 def _unmet(condition: str | None, current: _Version | None) -> S3Response | None:
     """The error if a write's If-Match is not met."""
     if not condition:
@@ -136,45 +132,56 @@ def _message_in(body: bytes) -> str:
 
 
 class _Buckets:
-    def __init__(self, versioning: bool, page_size: int) -> None:
+    def __init__(self, versioning: bool, page_size: int, endpoint: str) -> None:
         self.versioning = versioning
-        self.page_size = page_size
+        self.page_size = min(page_size, _KEYS_MAX)
+        self.addresses = Addresses(endpoint, self.regroup)
         self.buckets: dict[str, _Bucket] = {}
         self.writes = 0
 
     def bucket(self, name: str) -> _Bucket:
         return self.buckets.setdefault(name, _Bucket(self.versioning))
 
-    def answer(self, request: _Request, is_stale: bool = False) -> S3Response:
-        response = self.route(self.bucket(request.bucket), request, is_stale)
+    def regroup(self, name: str, directories: set[str]) -> None:
+        """What was taken for buckets has turned out to be directories of the bucket `name`."""
+        moved = {f"{unquote(one)}/{key}": kept for one in directories for key, kept in self.bucket(one).objects.items()}
+        for directory in directories:
+            self.bucket(directory).objects.clear()
+        self.bucket(name).objects.update(moved)
+
+    def answer(self, request: Request, is_stale: bool = False) -> S3Response:
+        response = self.route(self.addresses.resolve(request), is_stale)
         return S3Response(response.status, response.headers, b"") if request.method == "HEAD" else response
 
-    def route(self, bucket: _Bucket, request: _Request, is_stale: bool) -> S3Response:
-        method, key, query = request.method, request.key, request.query
-        unsupported = [name for name in _UNSUPPORTED if name in query]
-        if request.bucket and not unsupported:
-            if key and method in ("GET", "HEAD"):
-                return self.get(bucket, request)
-            if key and method == "PUT":
-                return self.put(bucket, request)
-            if key and method == "DELETE":
-                return self.delete(bucket, key, query.get("versionId"), request.headers.get("if-match"))
-            if method == "POST" and "delete" in query:
-                return self.delete_many(bucket, request.body.decode())
-            if method == "PUT" and "versioning" in query:
-                bucket.versioning = b"Enabled" in request.body
-            if method in ("PUT", "HEAD"):
-                return _reply(200)
-            if method == "GET" and "versioning" in query:
-                return _xml(200, "VersioningConfiguration", _elements(Status="Enabled" if bucket.versioning else None))
-            if method == "GET" and "versions" in query:
-                return self.list_versions(bucket, request)
-            if method == "GET":
-                return self.list_objects(bucket, request, is_stale)
-        if Runs.current:
-            what = f"?{unsupported[0]}" if unsupported else "of an object" if key else "of a bucket"
-            Runs.current.warn(f"SimulatedS3 does not implement {method} {what}, and answers 501")
-        return _failure(501, "NotImplemented")
+    def route(self, request: Request, is_stale: bool) -> S3Response:
+        operation = operation_of(request)
+        if missing := unimplemented(request, operation):
+            if Runs.current:
+                Runs.current.warn(
+                    f"SimulatedS3 does not implement {missing}, and answers 501. "
+                    "That may cause a failure which S3 would not"
+                )
+            return _failure(501, "NotImplemented")
+        if code := invalid(request):
+            return _failure(400, code)
+        bucket = self.bucket(request.bucket)
+        if operation == "GetObject":
+            return self.get(bucket, request)
+        if operation in ("PutObject", "CopyObject"):
+            return self.put(bucket, request)
+        if operation == "DeleteObject":
+            return self.delete(bucket, request.key, request.query.get("versionId"), request.headers.get("if-match"))
+        if operation == "DeleteObjects":
+            return self.delete_many(bucket, request.body.decode())
+        if operation == "ListObjects":
+            return self.list_objects(bucket, request, is_stale)
+        if operation == "ListObjectVersions":
+            return self.list_versions(bucket, request)
+        if operation == "GetBucketVersioning":
+            return _xml(200, "VersioningConfiguration", _elements(Status="Enabled" if bucket.versioning else None))
+        if operation == "PutBucketVersioning":
+            bucket.versioning = b"<Status>Enabled" in request.body
+        return _reply(200)
 
     def add(self, bucket: _Bucket, key: str, body: bytes | None, headers: dict[str, str]) -> _Version:
         self.writes += 1
@@ -187,20 +194,26 @@ class _Buckets:
         versions.append(_Version(self.writes, name, _now(), body, etag, headers, gone))
         return versions[-1]
 
-    def get(self, bucket: _Bucket, request: _Request) -> S3Response:
+    def get(self, bucket: _Bucket, request: Request) -> S3Response:
         headers, version = request.headers, bucket.version(request.key, request.query.get("versionId"))
         if version is None or version.body is None:
             if "versionId" not in request.query:
                 return _failure(404, "NoSuchKey")
             return _failure(405, "MethodNotAllowed") if version else _failure(404, "NoSuchVersion")
-        if unmet := _unmet(headers.get("if-match"), version):
-            return unmet
+        status = _status_by_conditions(headers, "", version)
+        if status == 412:
+            return _failure(412, "PreconditionFailed")
         told = {**version.identity(), "last-modified": _http_date(version.time)}
-        if "if-none-match" in headers and _matches(headers["if-none-match"], version):
+        if status == 304:
             return _reply(304, told)
-        told = {"content-type": "binary/octet-stream", "accept-ranges": "bytes", **version.headers, **told}
+        kept = _picked(version.headers, _KEPT_HEADERS, _STORAGE_HEADERS)
+        told = {"content-type": "binary/octet-stream", "accept-ranges": "bytes", **kept, **told}
+        query = request.query
+        told.update({name.removeprefix("response-"): query[name] for name in query if name.startswith("response-")})
         asked = re.fullmatch(r"bytes=(\d*)-(\d*)", headers.get("range", ""))
         if not asked or not any(asked.groups()):
+            if headers.get("x-amz-checksum-mode") == "ENABLED":
+                told.update(_picked(version.headers, _CHECKSUM_HEADERS))
             return _reply(200, told, version.body)
         size = len(version.body)
         first = int(asked[1]) if asked[1] else max(0, size - int(asked[2]))
@@ -209,26 +222,31 @@ class _Buckets:
             return _failure(416, "InvalidRange")
         return _reply(206, {**told, "content-range": f"bytes {first}-{last}/{size}"}, version.body[first : last + 1])
 
-    def put(self, bucket: _Bucket, request: _Request) -> S3Response:
+    def put(self, bucket: _Bucket, request: Request) -> S3Response:
         headers, current = request.headers, bucket.version(request.key)
-        if headers.get("if-none-match", "*").replace('"', "") != "*":
-            return _failure(501, "NotImplemented")
         if "if-none-match" in headers and current and current.body is not None:
             return _failure(412, "PreconditionFailed")
         if unmet := _unmet(headers.get("if-match"), current):
             return unmet
-        kept = {name: one for name, one in headers.items() if _KEPT_HEADERS.fullmatch(name) and one != "aws-chunked"}
-        if "x-amz-copy-source" not in headers:
-            return _reply(200, self.add(bucket, request.key, request.body, kept).identity())
+        if "x-amz-copy-source" in headers:
+            return self.copy(bucket, request.key, headers)
+        kept = _picked(headers, _KEPT_HEADERS, _STORAGE_HEADERS, _CHECKSUM_HEADERS)
+        version = self.add(bucket, request.key, request.body, kept)
+        return _reply(200, {**version.identity(), **_picked(headers, _CHECKSUM_HEADERS)})
+
+    def copy(self, bucket: _Bucket, key: str, headers: Mapping[str, str]) -> S3Response:
         place, _, wanted = headers["x-amz-copy-source"].removeprefix("/").partition("?versionId=")
-        name, _, key = unquote(place).partition("/")
-        source = self.bucket(name).version(key, wanted or None)
+        name, _, source_key = unquote(place).partition("/")
+        source = self.bucket(name).version(source_key, wanted or None)
         if source is None or source.body is None:
             return _failure(404, "NoSuchKey")
-        if unmet := _unmet(headers.get("x-amz-copy-source-if-match"), source):
-            return unmet
-        replaces = headers.get("x-amz-metadata-directive") == "REPLACE"
-        copy = self.add(bucket, request.key, source.body, kept if replaces else source.headers)
+        if _status_by_conditions(headers, "x-amz-copy-source-", source) != 200:
+            return _failure(412, "PreconditionFailed")
+        replaces, storage = headers.get("x-amz-metadata-directive") == "REPLACE", _picked(headers, _STORAGE_HEADERS)
+        if source is bucket.version(key) and not (wanted or replaces or storage):
+            return _failure(400, "InvalidRequest")
+        kept = _picked(headers if replaces else source.headers, _KEPT_HEADERS)
+        copy = self.add(bucket, key, source.body, {**kept, **_picked(source.headers, _CHECKSUM_HEADERS), **storage})
         modified = time.strftime("%Y-%m-%dT%H:%M:%S.000Z", time.gmtime(copy.time))
         return _xml(200, "CopyObjectResult", _elements(ETag=copy.etag, LastModified=modified), **copy.identity())
 
@@ -244,8 +262,10 @@ class _Buckets:
         return _reply(204, {} if marker.gone else {**marker.identity(), "x-amz-delete-marker": "true"})
 
     def delete_many(self, bucket: _Bucket, body: str) -> S3Response:
-        results = ""
-        for one in re.findall(r"<Object>(.*?)</Object>", body, re.S):
+        results, objects = "", re.findall(r"<Object>(.*?)</Object>", body, re.S)
+        if not 0 < len(objects) <= _KEYS_MAX:
+            return _failure(400, "MalformedXML")
+        for one in objects:
             told = {name: html.unescape(text) for name, text in re.findall(r"<(\w+)>(.*?)</", one, re.S)}
             key, wanted = told.get("Key", ""), told.get("VersionId")
             status = self.delete(bucket, key, wanted, told.get("ETag")).status
@@ -256,13 +276,13 @@ class _Buckets:
                 results += f"<Deleted>{_elements(Key=key, VersionId=wanted)}</Deleted>"
         return _xml(200, "DeleteResult", results)
 
-    def listing(self, bucket: _Bucket, request: _Request) -> tuple[list[str], int, str]:
+    def listing(self, bucket: _Bucket, request: Request) -> tuple[list[str], int, str]:
         """The keys under the prefix, the size of a page, and the settings that a listing repeats."""
         prefix, asked = request.query.get("prefix", ""), int(request.query.get("max-keys", 1000))
         head = _elements(MaxKeys=asked, EncodingType=request.query.get("encoding-type"))
         return sorted(key for key in bucket.objects if key.startswith(prefix)), min(asked, self.page_size), head
 
-    def list_objects(self, bucket: _Bucket, request: _Request, is_stale: bool) -> S3Response:
+    def list_objects(self, bucket: _Bucket, request: Request, is_stale: bool) -> S3Response:
         """A stale listing lacks the last write under its prefix."""
         keys, limit, head = self.listing(bucket, request)
         query, coded = request.query, request.coded
@@ -293,7 +313,7 @@ class _Buckets:
             text += "" if version else f"<CommonPrefixes>{_elements(Prefix=coded(key))}</CommonPrefixes>"
         return _xml(200, "ListBucketResult", text)
 
-    def list_versions(self, bucket: _Bucket, request: _Request) -> S3Response:
+    def list_versions(self, bucket: _Bucket, request: Request) -> S3Response:
         keys, limit, head = self.listing(bucket, request)
         after, wanted = request.query.get("key-marker", ""), request.query.get("version-id-marker")
         marker = max((one.number for one in bucket.objects.get(after, ()) if one.id == wanted), default=0)
@@ -322,46 +342,96 @@ class _RawBody(io.BytesIO):
         yield self.read()
 
 
+class _AsyncRawBody:
+    """What aiobotocore reads a response from, in place of a response of aiohttp."""
+
+    def __init__(self, url: str, response: S3Response) -> None:
+        self.url, self.status, self.headers = url, response.status, response.headers
+        self.raw_headers = tuple((name.encode(), value.encode()) for name, value in response.headers.items())
+        self.content = asyncio.StreamReader(limit=len(response.body) + 1)
+        self.content.feed_data(response.body)
+        self.content.feed_eof()
+
+    async def read(self) -> bytes:
+        return await self.content.read()
+
+    def close(self) -> None:
+        """There is no connection to give back."""
+
+    release = close
+
+    async def __aenter__(self) -> _AsyncRawBody:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        self.close()
+
+
+def _request_of(prepared: Any, body: Any, event_name: str) -> Request:
+    """`prepared` is a request of botocore."""
+    headers = {name: one.decode() if isinstance(one, bytes) else one for name, one in prepared.headers.items()}
+    target = "object" if re.search(r"\.(Get|Head|Put|Copy|Delete)Object$", event_name) else ""
+    target = "bucket" if re.search(r"\.(\w+Bucket|ListObjects)$", event_name) else target
+    content = body.encode() if isinstance(body, str) else bytes(body or b"")
+    return Request(prepared.method, prepared.url, headers, content, target)
+
+
 class SimulatedS3:
     """S3 in memory, with gated requests: conditional reads and writes, ranges, copies, versions and paged listings.
 
-    Buckets exist once they are named. Signatures are not checked, and multipart uploads are refused with 501.
-    `versioning` is the default of every bucket, and a listing has at most `page_size` entries.
+    Buckets exist once they are named, and signatures are not checked. What it does not implement, such as a multipart
+    upload, is answered with 501. `versioning` is the default of every bucket, and a listing has at most `page_size`
+    entries. `endpoint` is the URL that your client uses, if that cannot be changed.
     """
 
-    endpoint = "http://s3.simulated.invalid"  # for the client's settings; any other URL works too
+    # For the client's settings. With any other URL, the requests have to show where the bucket is named.
+    endpoint = "http://s3.simulated.invalid"
 
-    def __init__(self, *, versioning: bool = False, page_size: int = 1000) -> None:
-        self._buckets = _Buckets(versioning, page_size)
+    def __init__(self, *, versioning: bool = False, page_size: int = _KEYS_MAX, endpoint: str | None = None) -> None:
+        self.endpoint = endpoint or self.endpoint
+        self._buckets = _Buckets(versioning, page_size, self.endpoint)
         faults.extend(name for name in ("truncate", "throttle", "conflict", "stale-list") if name not in faults)
 
     def respond(self, method: str, url: str, headers: Mapping[str, str] | None = None, body: bytes = b"") -> S3Response:
         """Answers at once, without gates or faults."""
-        return self._buckets.answer(_Request(method, url, headers or {}, body))
+        return self._buckets.answer(Request(method, url, headers or {}, body))
 
     async def request(
         self, method: str, url: str, headers: Mapping[str, str] | None = None, body: bytes = b""
     ) -> S3Response:
         """One HTTP request. A fault of the network raises a ConnectionError."""
-        response: S3Response = await through_gates(self._call(_Request(method, url, headers or {}, body), network_error))
+        response: S3Response = await through_gates(self._call(Request(method, url, headers or {}, body), network_error))
         return response
 
     def attach(self, client: Any) -> Any:
-        """Answers the requests of a boto3 client, and returns it. In a coroutine, call it with `asyncio.to_thread`."""
-        wrapped = importlib.import_module("botocore.awsrequest").AWSResponse
-        closed: Callable[..., BaseException] = importlib.import_module("botocore.exceptions").ConnectionClosedError
+        """Answers the requests of a boto3 or aiobotocore client, and returns it.
 
-        def send(request: Any, **_: object) -> Any:
-            body = request.body.read() if hasattr(request.body, "read") else request.body or b""
-            headers = {name: one.decode() if isinstance(one, bytes) else one for name, one in request.headers.items()}
-            sent = _Request(request.method, request.url, headers, body.encode() if isinstance(body, str) else bytes(body))
-            response = through_gates_blocking(self._call(sent, lambda _: closed(endpoint_url=self.endpoint)))
-            return wrapped(request.url, response.status, response.headers, _RawBody(response.body))
+        In a coroutine, call the methods of a boto3 client with `asyncio.to_thread`.
+        """
+        is_async = inspect.iscoroutinefunction(client.close)
+        responses = importlib.import_module("aiobotocore.awsrequest" if is_async else "botocore.awsrequest")
+        errors = importlib.import_module("botocore.exceptions")
 
-        client.meta.events.register("before-send.s3", send)
+        def error(_: str) -> Any:
+            return errors.ConnectionClosedError(endpoint_url=self.endpoint)
+
+        def send(request: Any, event_name: str, **_: object) -> Any:
+            body = request.body.read() if hasattr(request.body, "read") else request.body
+            response = through_gates_blocking(self._call(_request_of(request, body, event_name), error))
+            return responses.AWSResponse(request.url, response.status, response.headers, _RawBody(response.body))
+
+        async def send_async(request: Any, event_name: str, **_: object) -> Any:
+            body = request.body.read() if hasattr(request.body, "read") else request.body
+            body = await body if inspect.isawaitable(body) else body
+            response = await through_gates(self._call(_request_of(request, body, event_name), error))
+            raw = _AsyncRawBody(request.url, response)
+            return responses.AioAWSResponse(request.url, response.status, response.headers, raw)
+
+        client.meta.events.register("before-send.s3", send_async if is_async else send)
         return client
 
-    def _call(self, request: _Request, error: Callable[[str], BaseException]) -> StorageCall:
+    def _call(self, request: Request, error: Callable[[str], BaseException]) -> StorageCall:
+        self._buckets.addresses.resolve(request)
         reads, place = request.method in ("GET", "HEAD"), f"{request.bucket}/{request.key}"
         conditions = [name for name in ("if-match", "if-none-match") if name in request.headers]
         text = f"{request.method} {place}" + ("" if request.key else f"?{request.query.get('prefix', '')}")

@@ -3,19 +3,26 @@
 from __future__ import annotations
 
 import asyncio
+import functools
+import gc
 import inspect
 import io
 import json
 import os
 import reprlib
 import sys
+import threading
 import traceback
 from collections.abc import Callable, Generator
 from dataclasses import dataclass
 from typing import Any
 
 from . import _Adapter, _Caller, _has, _is_async
-from ._world import Loop, LostControl, current_worker, owner, real_monotonic, replace_the_world
+from ._clocks import seed_run, simulate_clocks
+from ._files import FileTimes
+from ._replace import rebind
+from ._threads import for_running_loop, simulate_threads
+from ._world import Loop, Task, current_worker, owner, real_monotonic
 
 _Json = dict[str, Any]
 _FREE_PASSES = 1000
@@ -24,6 +31,9 @@ _REAL_WAIT_BESIDE_TIMERS_S = 0.05  # or perhaps for a virtual timer
 
 # Those that can strike.
 faults = ["delay", "drop-request", "drop-answer", "late-request", "refuse", "reset", "partition", "flip"]
+
+# A thread outside the simulation passes no gates, but its storage calls must not overlap others.
+_one_effect = threading.RLock()
 
 _brief = reprlib.Repr()
 _brief.maxstring = _brief.maxother = 4000
@@ -42,6 +52,10 @@ class StorageCall:
     error: Callable[[str], BaseException]
     told: Callable[[Any], str] = shown
     s3: bool = False
+
+    def perform(self, fault: str | None = None) -> Any:
+        with _one_effect:
+            return self.effect(fault)
 
 
 def _call_site() -> str:
@@ -71,7 +85,7 @@ class _TurnCaller(_Caller):
 
         worker = current_worker()
         assert worker is not None
-        return worker.wait(worker.loop.create_task(call()))
+        return worker.wait(worker.loop.own_task(call()))
 
 
 class Runs:
@@ -83,7 +97,8 @@ class Runs:
         self.make = make
         self.isolated = isolated
         self.declaration = declaration
-        self.loop = Loop()
+        self.loop = Loop(self.lose_control)
+        self.file_times = FileTimes()
         self.output = os.dup(1)
         self.adapter: _Adapter | None = None
         self.closed: object = None
@@ -97,6 +112,8 @@ class Runs:
         self.free_passes = 100 * _FREE_PASSES  # outside a run, so many storage calls may still pass without a gate
         self.tracing = False
         self.warned_of = ""
+        self.has_faults = False  # in this run so far
+        self.unhandled: list[str] = []  # the exceptions of this step that nobody can catch any more
 
     def warn(self, text: str) -> None:
         self.report.setdefault("warnings", []).append(text)
@@ -105,22 +122,35 @@ class Runs:
         Runs.current = self
         os.dup2(2, 1)
         sys.stdout = sys.stderr
-        replace_the_world(self.loop)
+        simulate_threads(self.loop)
+        for kept in rebind([*simulate_clocks(self.loop), *self.file_times.install()]):
+            self.warn(f"{kept}, which may cause a false failure. Import causalcheck.simulation before the store")
         asyncio.set_event_loop(self.loop)
         control = self.serve()
         self.loop.on_idle = lambda: next(control)
         self.loop.set_exception_handler(self.note_exception)
-        try:
-            self.loop.run_forever()
-        except LostControl as lost:
-            self.write(json.dumps({"gates": [], "lost": str(lost)}))
-            sys.stdin.read()
+        self.loop.run_forever()
+
+    def lose_control(self, why: str) -> None:
+        self.write(json.dumps({"gates": [], "lost": why}))
+        sys.stdin.read()
+        os._exit(1)
 
     def note_exception(self, _: object, context: _Json) -> None:
-        # A warning, and no step: the garbage collector decides when this is called.
-        if "exception" in context and not self.free_passes:
-            traceback.print_exception(None, context["exception"], context["exception"].__traceback__)
-            self.warn(f"unhandled exception in the background: {context['exception']!r}")
+        """An exception that ends a task or callback is a failure, unless a fault or virtual time may be its cause."""
+        error, task = context.get("exception"), context.get("future")
+        if error is None or self.free_passes:
+            return
+        traceback.print_exception(None, error, error.__traceback__)
+        is_of_run = task.made_in is self.loop.tasks if isinstance(task, Task) else "handle" in context
+        if is_of_run and not self.has_faults and not isinstance(error, (TimeoutError, asyncio.TimeoutError)):
+            self.unhandled.append(f"unhandled exception in the background: {error!r}")
+        else:
+            self.warn(f"unhandled exception in the background: {error!r}")
+
+    def failed_tasks(self) -> list[Task]:
+        """The tasks of this run whose exception nobody has asked for yet."""
+        return [task for task in self.loop.tasks.values() if getattr(task, "_log_traceback", False)]
 
     def write(self, line: str) -> None:
         data = f"{line}\n".encode()
@@ -128,7 +158,7 @@ class Runs:
             data = data[os.write(self.output, data) :]
 
     def spawn(self, coroutine: Any) -> asyncio.Task[Any]:
-        task = self.loop.create_task(coroutine)
+        task = self.loop.own_task(coroutine)
         self.tasks.add(task)
         task.add_done_callback(self.tasks.discard)
         return task
@@ -152,9 +182,8 @@ class Runs:
         self.loop.stop()
         yield
 
-    def freely(self, work: Any) -> Generator[None, None, asyncio.Future[Any]]:
-        """Runs `work` outside a run: gates are open, and timers fire at once."""
-        future: asyncio.Future[Any] = asyncio.ensure_future(work, loop=self.loop)
+    def freely(self, future: asyncio.Future[Any]) -> Generator[None, None, asyncio.Future[Any]]:
+        """Completes `future` outside a run: gates are open, and timers fire at once."""
         yield
         for _ in range(_FREE_PASSES):
             if future.done() or (self.loop.timer_us is None and not self.loop.outside()):
@@ -167,9 +196,10 @@ class Runs:
     def answer_plainly(self, request: _Json) -> Generator[None, None, None]:
         answer: _Json = {"outcome": "fail", "text": "this adapter calls simulate, which needs a newer causalcheck"}
         if request["op"] == "hello":
-            made = yield from self.freely(self.make_adapter())
+            made = yield from self.freely(self.loop.own_task(self.make_adapter()))
             if not made.done():
                 sys.exit("the function that was given to simulate does not return")
+            gc.freeze()  # the collections of send_report need not look at modules
             lock_step = {"version": 1, "isolated": self.isolated, "faults": faults}
             answer = {"outcome": "ok", **made.result().hello, "in_turn": False, "lock_step": lock_step}
         self.write(json.dumps({"id": request["id"], **answer}))
@@ -187,6 +217,8 @@ class Runs:
     def end_run(self) -> Generator[None, None, None]:
         """Cancels all tasks. Then the close methods are called, for files and their locks."""
         adapter, self.adapter = self.adapter, None
+        for task in self.failed_tasks() if not self.free_passes else ():
+            self.warn(f"unhandled exception in the background: {task.exception()!r}")
         self.free_passes = _FREE_PASSES
         self.loop.cancel_all()
         yield
@@ -200,7 +232,7 @@ class Runs:
                 self.closed = adapter.store
                 adapter.call(adapter.store, "close")
 
-        closed = yield from self.freely(self.loop.run_in_executor(None, close, adapter))
+        closed = yield from self.freely(self.loop.in_worker(functools.partial(close, adapter)))
         if closed.done() and not closed.cancelled() and closed.exception():
             self.warn(f"close failed at the end of a run: {closed.exception()!r}")
         self.loop.cancel_all()
@@ -210,7 +242,11 @@ class Runs:
         yield from self.end_run()
         while self.loop.timers:
             self.loop.timers.pop().cancel()
-        self.loop.begin_run(line["seed"])
+        self.loop.begin_run()
+        self.loop.set_exception_handler(self.note_exception)
+        self.file_times.begin_run()
+        seed_run(line["seed"])
+        self.has_faults = False
         self.loop.is_debugged = line["debug"]
         self.responses = io.StringIO()
         self.report = {"gates": [], "warnings": self.report.get("warnings")}
@@ -236,7 +272,7 @@ class Runs:
         try:
             adapter = await self.make_adapter() if request["op"] == "reset" else self.adapter
             assert adapter is not None
-            await self.loop.run_in_executor(None, adapter.take, request)
+            await self.loop.in_worker(functools.partial(adapter.take, request))
         except Exception as error:
             traceback.print_exc()
             print(json.dumps({"id": request["id"], "outcome": "info", "text": repr(error)}), file=self.responses)
@@ -248,7 +284,10 @@ class Runs:
             return
         if outside != self.warned_of:
             self.warned_of = outside
-            self.warn(f"{outside} is outside the simulation, so runs may not replay exactly")
+            self.warn(
+                f"{outside} is outside the simulation, so runs may not replay exactly, and a virtual timeout may "
+                "expire before it answers. Confirm a failure with serve in place of simulate"
+            )
         began = real_monotonic()
         while real_monotonic() - began < (_REAL_WAIT_S if self.loop.timer_us is None else _REAL_WAIT_BESIDE_TIMERS_S):
             awaits_effect = self.effects > 0 and not self.report["gates"]
@@ -262,7 +301,12 @@ class Runs:
             waited.add_done_callback(lambda _: self.loop.selector.select_really(0.001))
 
     def send_report(self) -> None:
+        self.file_times.end_step()
+        if self.failed_tasks():
+            gc.collect()  # asyncio reports such a task when it is collected: in a replay, in the same step
         report, self.report = self.report, {"gates": []}
+        if self.unhandled:
+            report["notes"], report["crash"], self.unhandled = sorted(self.unhandled), min(self.unhandled), []
         if self.loop.timer_us is not None:
             report["timer_us"] = self.loop.timer_us
         self.write(self.responses.getvalue() + json.dumps(report, separators=(",", ":")))
@@ -293,7 +337,7 @@ class Runs:
         self.effects += 1
         told = ""
         try:
-            value = await _resolved(call.effect(fault))
+            value = await _resolved(call.perform(fault))
             told = call.told(value) if self.tracing else ""
             return value
         except Exception as error:
@@ -309,6 +353,7 @@ class Runs:
     ) -> None:
         opening = await first
         fault = opening.get("fault")
+        self.has_faults = self.has_faults or fault is not None
         if fault in ("refuse", "drop-request", "late-request"):
             if not result.done():
                 result.set_exception(call.error(fault))
@@ -334,13 +379,27 @@ class Runs:
 
 async def through_gates(call: StorageCall) -> Any:
     """Stops `call` before its effect and before its response, and acts out the fault that strikes it."""
-    return await (Runs.current.send(call) if Runs.current else _resolved(call.effect(None)))
+    if Runs.current and Runs.current.loop.is_ours():
+        return await for_running_loop(Runs.current.send(call))
+    return await _resolved(call.perform())
 
 
 def through_gates_blocking(call: StorageCall) -> Any:
     """The same in a plain function that runs in a thread of the simulation. Elsewhere there are no gates."""
     worker = current_worker()
-    return worker.wait(Runs.current.send(call)) if worker and Runs.current else call.effect(None)
+    if worker and Runs.current and not worker.loop.is_blocked:
+        return worker.wait(Runs.current.send(call))
+    result = call.perform()
+    return _finished(result) if inspect.iscoroutine(result) else result
+
+
+def _finished(coroutine: Any) -> Any:
+    """The result of a coroutine that never waits, such as the listing of a plain method."""
+    try:
+        coroutine.send(None)
+    except StopIteration as end:
+        return end.value
+    raise RuntimeError("a gated method that waits has to be called from a coroutine, or through an executor")
 
 
 def network_error(fault: str) -> OSError:

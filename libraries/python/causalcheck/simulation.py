@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import inspect
 import os
 import sys
@@ -11,7 +12,7 @@ from typing import Any
 from . import Keys, Log, Rejected, Undecodable
 from ._s3 import S3Response, SimulatedS3
 from ._steps import Runs, StorageCall, network_error, shown, through_gates, through_gates_blocking
-from ._world import current_worker
+from ._world import RESTARTED, current_worker
 
 __all__ = ["Rejected", "S3Response", "SimulatedS3", "Undecodable", "gated", "simulate"]
 
@@ -32,7 +33,8 @@ def simulate(
         raise TypeError("simulate needs a function that makes the store: write simulate(MyStore)")
     if "PYTHONHASHSEED" not in os.environ and sys.gettrace() is None:
         arguments = getattr(sys, "orig_argv", [sys.executable, *sys.argv])
-        os.execve(sys.executable, [sys.executable, *arguments[1:]], {**os.environ, "PYTHONHASHSEED": "0"})
+        environment = {**os.environ, "PYTHONHASHSEED": "0", RESTARTED: "1"}
+        os.execve(sys.executable, [sys.executable, *arguments[1:]], environment)
     Runs(make, isolated, dict(declaration)).run()
 
 
@@ -58,6 +60,11 @@ class _Listing:
             yield item
 
 
+def _is_in_plain_thread() -> bool:
+    """Whether the caller is a thread that the store has started, with no event loop to await a result."""
+    return bool(Runs.current and not Runs.current.loop.is_ours() and not asyncio._get_running_loop())
+
+
 def _gated_method(method: Any, name: str, kind: str, error: Callable[[str], BaseException]) -> Callable[..., Any]:
     def described(arguments: tuple[Any, ...], options: dict[str, Any]) -> StorageCall:
         first = arguments[0] if arguments else None
@@ -78,7 +85,7 @@ def _gated_method(method: Any, name: str, kind: str, error: Callable[[str], Base
         return await through_gates(described(arguments, options))
 
     def plain(*arguments: Any, **options: Any) -> Any:
-        if current_worker():
+        if current_worker() or _is_in_plain_thread():
             return through_gates_blocking(described(arguments, options))
         return _Listing(described(arguments, options)) if kind == "list" else coroutine(*arguments, **options)
 

@@ -1,0 +1,201 @@
+"""SimulatedS3 of both libraries: the 501 rule, conditions by date, checksums, limits and endpoints.
+
+The expected answers follow the S3 API reference and RFC 7232. The CRCs are the published check values of "123456789".
+"""
+
+import base64
+import hashlib
+import importlib.util
+import json
+import re
+import sys
+from typing import Any
+
+from tests.simulation.simulation_case import SimulationCase
+
+# Each reads scripts, and prints the responses. A script has the options of a new SimulatedS3 and its requests.
+NODE = """
+const {SimulatedS3} = require('causalcheck/simulation');
+console.log(JSON.stringify(require('./scripts.json').map(([options, requests]) => {
+  const s3 = new SimulatedS3(options);
+  return requests.map(([method, url, headers, body]) => s3.respond({method, url, headers, body}))
+    .map(({status, headers, body}) => [status, headers, String(body)]);
+})));
+"""
+PYTHON = """
+import json
+from causalcheck.simulation import SimulatedS3
+def responses(options, requests):
+    s3 = SimulatedS3(**options)
+    found = [s3.respond(method, url, headers, body.encode()) for method, url, headers, body in requests]
+    return [[one.status, one.headers, one.body.decode()] for one in found]
+print(json.dumps([responses(*script) for script in json.load(open("scripts.json"))]))
+"""
+AIOBOTOCORE = """
+from aiobotocore.config import AioConfig
+from aiobotocore.session import get_session
+from causalcheck.simulation import SimulatedS3, simulate
+
+SESSION = get_session()
+SESSION.set_credentials("none", "none")
+
+class Store:
+    async def open(self):
+        s3, config = SimulatedS3(page_size=2), AioConfig(retries={"total_max_attempts": 1})
+        self.client = s3.attach(await SESSION.create_client("s3", "none", endpoint_url=s3.endpoint, config=config).__aenter__())
+        return self
+    async def close(self): await self.client.close()
+    async def put(self, key, value): await self.client.put_object(Bucket="bucket", Key=key, Body=value.encode())
+    async def get(self, key):
+        try:
+            async with (await self.client.get_object(Bucket="bucket", Key=key))["Body"] as body:
+                return await body.read()
+        except self.client.exceptions.NoSuchKey:
+            return None
+    async def list(self, prefix):
+        pages = self.client.get_paginator("list_objects_v2").paginate(Bucket="bucket", Prefix=prefix)
+        return [one["Key"] async for page in pages for one in page.get("Contents", [])]
+
+simulate(lambda: Store().open())
+"""
+
+BUCKET = "http://s3.simulated.invalid/bucket"
+PAST, FUTURE = "Sat, 01 Jan 2000 00:00:00 GMT", "Fri, 01 Jan 2100 00:00:00 GMT"
+BODY = "123456789"
+ETAG = f'"{hashlib.md5(BODY.encode()).hexdigest()}"'
+COPY = {"x-amz-copy-source": "/bucket/k"}
+
+# Method, URL or the rest of it after BUCKET, headers, body, and a pattern for the status, headers and body.
+Step = tuple[str, str, dict[str, str], str, str]
+PUT: Step = ("PUT", "/k", {}, BODY, "200")
+UNCHANGED: Step = ("GET", "/k", {}, "", f"200.* {BODY}$")
+
+
+def encoded(digest: bytes) -> str:
+    return base64.b64encode(digest).decode()
+
+
+class S3Requests(SimulationCase):
+    def assert_scripts(self, *scripts: tuple[dict[str, Any], list[Step]]) -> None:
+        self.install_node_library()
+        self.write("ask.js", NODE)
+        self.write("ask.py", PYTHON)
+        self.write("scripts.json", json.dumps([
+            [options, [[method, url if "://" in url else BUCKET + url, headers, body] for method, url, headers, body, _ in steps]]
+            for options, steps in scripts
+        ]))
+        for command in ("node ask.js", "python3 ask.py"):
+            for (_, steps), responses in zip(scripts, json.loads(self.sh(command)), strict=True):
+                for step, (status, headers, body) in zip(steps, responses, strict=True):
+                    told = f"{status} {json.dumps(headers, sort_keys=True)} {body}"
+                    self.assertRegex(told, re.compile(f"^{step[4]}", re.S), f"{command}: {str(step)[:300]}")
+
+    def test_what_is_not_implemented_is_501_and_changes_nothing(self) -> None:
+        refused = [
+            *(("PUT", f"/k?{name}", {}) for name in ("legal-hold", "retention", "renameObject", "partNumber=1", "versionId=1", "new")),
+            *((method, "/k?torrent", {}) for method in ("GET", "DELETE")),
+            *(("PUT", "/k", {name: "1"}) for name in (
+                "x-amz-write-offset-bytes", "x-amz-object-lock-mode", "x-amz-server-side-encryption-customer-key",
+                "x-amz-checksum-xxhash64", "x-goog-if-generation-match", "content-range", "if-none-match", "x-amz-new")),
+            ("PUT", "/k", {"if-unmodified-since": PAST}),
+            ("PUT", "/k", {"x-amz-storage-class": "GLACIER"}),
+            ("PUT", "/k?x-amz-write-offset-bytes=9", {}),
+            ("PUT", "/copy", {**COPY, "x-amz-copy-source-range": "bytes=0-1"}),
+            ("GET", "/k", {"if-range": ETAG, "range": "bytes=0-1"}),
+            ("GET", "/k", {"if-modified-since": "2000-01-01"}),
+            ("DELETE", "/k", {"x-amz-if-match-size": "1"}),
+            ("DELETE", "/k", {"if-none-match": "*"}),
+            ("DELETE", "", {}),
+            ("POST", "/k", {}),
+            ("POST", "?delete", {}),
+            ("PUT", "?object-lock", {}),
+            ("GET", "?encryption", {}),
+            ("GET", "?versions&delimiter=/", {}),
+        ]
+        body = "<Delete><Object><Key>k</Key><Size>1</Size></Object></Delete>"
+        harmless = {"x-amz-acl": "private", "x-amz-date": "1", "x-own": "1", "x-amz-server-side-encryption": "AES256"}
+        self.assert_scripts(({}, [PUT, *((*one, body, "501") for one in refused), UNCHANGED,
+                                  ("PUT", "/k?x-id=PutObject&X-Amz-Signature=1", harmless, "", "200")]))
+
+    def test_conditions_by_date(self) -> None:
+        steps = [PUT]
+        for conditions, status in (
+            ({"if-modified-since": PAST}, "200"),
+            ({"if-modified-since": FUTURE}, "304"),
+            ({"if-unmodified-since": PAST}, "412"),
+            ({"if-unmodified-since": FUTURE}, "200"),
+            ({"if-unmodified-since": PAST, "if-match": ETAG}, "200"),
+            ({"if-modified-since": PAST, "if-none-match": ETAG}, "304"),
+            ({"if-modified-since": FUTURE, "if-none-match": '"other"'}, "200"),
+        ):
+            of_source = {f"x-amz-copy-source-{name}": value for name, value in conditions.items()}
+            steps += [(method, "/k", conditions, "", status) for method in ("GET", "HEAD")]
+            steps.append(("PUT", "/copy", COPY | of_source, "", status.replace("304", "412")))
+        self.assert_scripts(({}, steps))
+
+    def test_checksums(self) -> None:
+        digests = {
+            "content-md5": hashlib.md5(BODY.encode()).digest(),
+            "x-amz-checksum-crc32": bytes.fromhex("cbf43926"),
+            "x-amz-checksum-crc32c": bytes.fromhex("e3069283"),
+            "x-amz-checksum-crc64nvme": bytes.fromhex("ae8b14860a799888"),
+            "x-amz-checksum-sha1": hashlib.sha1(BODY.encode()).digest(),
+            "x-amz-checksum-sha256": hashlib.sha256(BODY.encode()).digest(),
+        }
+        steps: list[Step] = []
+        for name, digest in digests.items():
+            steps += [("PUT", "/k", {name: encoded(digest)}, BODY, "200"),
+                      ("PUT", "/k", {name: encoded(digest)}, "other", "400.*BadDigest")]
+        streamed, crc = {"content-encoding": "gzip,aws-chunked"}, encoded(digests["x-amz-checksum-crc32"])
+        chunks = f"4\r\n1234\r\n5\r\n56789\r\n0\r\nx-amz-checksum-crc32:{crc}\r\n\r\n"
+        self.assert_scripts(({}, [
+            *steps,
+            ("PUT", "/k", {"content-md5": "short"}, BODY, "400.*InvalidDigest"),
+            ("PUT", "/k", {"x-amz-content-sha256": "0" * 64}, BODY, "400.*XAmzContentSHA256Mismatch"),
+            ("PUT", "/k", streamed, chunks, "200"),
+            ("PUT", "/k", streamed, chunks.replace("1234", "4321"), "400.*BadDigest"),
+            ("GET", "/k", {"x-amz-checksum-mode": "ENABLED"}, "", f'200.*"content-encoding": "gzip".*crc32": "{re.escape(crc)}.* {BODY}$'),
+            ("GET", "/k", {"x-amz-checksum-mode": "ENABLED", "range": "bytes=0-1"}, "", "206(?!.*crc32)"),
+        ]))
+
+    def test_limits(self) -> None:
+        one = "<Object><Key>k</Key></Object>"
+        self.assert_scripts(({}, [
+            ("PUT", "/" + "k" * 1024, {}, "", "200"),
+            ("PUT", "/" + "%C3%A9" * 513, {}, "", "400.*KeyTooLongError"),
+            ("PUT", "/k", {"x-amz-meta-a": "m" * 2047}, BODY, "200"),
+            ("PUT", "/k", {"x-amz-meta-a": "m" * 2048}, "", "400.*MetadataTooLarge"),
+            ("PUT", "/k", COPY, "", "400.*InvalidRequest"),
+            ("GET", "?max-keys=-1", {}, "", "400.*InvalidArgument"),
+            ("POST", "?delete", {}, f"<Delete>{one * 1001}</Delete>", "400.*MalformedXML"),
+            UNCHANGED,
+            ("POST", "?delete", {}, f"<Delete>{one * 1000}</Delete>", "200"),
+        ]))
+
+    def test_any_endpoint(self) -> None:
+        def uses(bucket: str, *keys: str) -> list[Step]:
+            listed = "".join(f".*<Key>{key}</Key>" for key in sorted(keys))
+            return [
+                *(("PUT", f"{bucket}/{key}", {}, BODY, "200") for key in keys),
+                ("GET", f"{bucket}/?list-type=2", {}, "", f"200{listed}"),
+                *(("GET", url, {}, "", f"200.* {BODY}$") for key in keys for url in (f"{bucket}/{key}", f"{BUCKET}/{key}")),
+                ("HEAD", f"{bucket}/none", {}, "", "404"),
+            ]
+
+        hosts = ("localhost:9000", "storage.googleapis.com", "nyc3.digitaloceanspaces.com", "objects.example.com", "s3.amazonaws.com")
+        buckets = [*(f"http://bucket.{host}" for host in hosts), *(f"http://{host}/bucket" for host in (*hosts, "127.0.0.1:9", "[::1]:9"))]
+        own = "https://my.s3.example.com/storage/v1"
+        self.assert_scripts(
+            *(({}, uses(bucket, *keys)) for bucket in buckets for keys in (("k", "a/b"), ("a/b", "k"), ("a/b", "bucket/c"))),
+            ({"endpoint": own}, uses(f"{own}/bucket", "k", "a/b")[:4]),
+            ({}, [("PUT", "http://bucket.localhost:9000/k", {}, "", "200"), ("GET", "/k", {}, "", "200")]),
+            ({}, [("HEAD", "http://bucket.example.com/k", {}, "", "501")]),
+            ({"endpoint": "http://example.com"}, [("HEAD", "http://bucket.example.com/k", {}, "", "404")]),
+        )
+
+    def test_aiobotocore(self) -> None:
+        if importlib.util.find_spec("aiobotocore") is None:
+            self.skipTest("there is no aiobotocore; conda-forge has it")
+        self.write("store.py", AIOBOTOCORE)
+        self.env["AWS_EC2_METADATA_DISABLED"] = "true"
+        self.holds(f"{sys.executable} store.py", "--runs 6 --events 12")
