@@ -14,9 +14,10 @@ set(CAUSALCHECK_RUN_CODE_OPTIONS "" CACHE STRING "More compiler options for that
 # The code that the core program (harness/cli/core) leaves out of the targets that it takes its units from.
 set(CAUSALCHECK_LATE_CODE
   "harness/cli/(documents/(commands|engine_of|results|selftest|sync_subject)|print/selftest_text)"
-  "harness/documents/([^f]|files)"
-  "harness/(foreign|proxy)/"
+  "harness/(documents|foreign|proxy)/"
   "harness/history/shiviz/shiviz_(expression|reader)")
+# The exceptions: every command calls these.
+set(CAUSALCHECK_EARLY_FILES harness/documents/file_marks.cc harness/foreign/foreign_history.cc)
 
 # The code that a quick build compiles with -Og.
 set(CAUSALCHECK_COLD_CODE
@@ -25,7 +26,7 @@ set(CAUSALCHECK_COLD_CODE
   "fixtures/sync"
   "harness/(campaign|cli|doctor|documents|live|proxy|report|search|shards|testing|text)/"
   "harness/(backend_url|guarantee_ids|object_store|secrets|settings)"
-  "harness/(faults/(long_fault|wire/)|foreign/export|history/(json|shiviz)/|json/json_(document|node|slip))"
+  "harness/(faults/(long_fault|wire/)|foreign/(export|foreign_history)|history/(json|shiviz)/|json/json_(document|node|slip))"
   "harness/(plan/plan_file|record/hold_events)")
 
 # Sets `result` to whether the path begins with one of the patterns.
@@ -49,7 +50,9 @@ function(_causalcheck_unit_of path)
   set(is_late FALSE)
   if(CAUSALCHECK_QUICK_BUILD)
     _causalcheck_matches(is_cold ${path} ${CAUSALCHECK_COLD_CODE})
-    _causalcheck_matches(is_late ${path} ${CAUSALCHECK_LATE_CODE})
+    if(NOT path IN_LIST CAUSALCHECK_EARLY_FILES)
+      _causalcheck_matches(is_late ${path} ${CAUSALCHECK_LATE_CODE})
+    endif()
     # Small folders share a unit, and with it their instances of templates.
     if(is_cold AND is_late)
       set(group late_)

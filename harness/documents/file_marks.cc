@@ -4,7 +4,6 @@
 
 #include "harness/documents/files.h"
 #include "harness/files/text_input.h"
-#include "harness/text/words.h"
 
 namespace causalcheck::documents {
 namespace {
@@ -24,7 +23,7 @@ bool begins_with_mark(const std::string& path, std::string_view mark) {
     for (std::size_t at = 0; at < line.size(); ++at) {
       if (line[at] == '{') ++depth;
       if (line[at] == '}') --depth;
-      if (depth <= 0 && !is_blank(line.substr(at, 1))) return false;
+      if (depth <= 0 && line[at] != ' ' && line[at] != '\t') return false;
       if (line[at] != '"') continue;
       const std::size_t begin = ++at;
       while (at < line.size() && line[at] != '"') at += line[at] == '\\' ? 2U : 1U;

@@ -1,12 +1,19 @@
 """The core program, which scripts/fuzz builds first, beside the full one."""
 
+import json
 import os
 import shlex
+import shutil
 
 from tests.program import SOURCE, ProgramTest
 
 CORE = shlex.quote(os.environ.get("CORE_PROGRAM", str(SOURCE / "build/release/harness/cli/core/causalcheck")))
 BUILD_THE_REST = shlex.quote(str(SOURCE / "harness/cli/core/build-the-rest"))
+BUILDS = "write_commit.cmake"  # a step of every build, even if nothing has changed
+LOSES_DELETES = """
+const store = new Map();
+require(%s).serve({put(key, value) { store.set(key, value); }, get: key => store.get(key), delete() {}});
+"""
 
 
 class Core(ProgramTest):
@@ -15,10 +22,10 @@ class Core(ProgramTest):
         self.sh(f"{CORE} {arguments} >core 2>said", code)
         self.sh(f"causalcheck {arguments} >full 2>/dev/null", code)
         self.assertEqual(self.read("core"), self.read("full"), arguments)
-        return "commit.h" in self.read("said") or "causalcheck_commit" in self.read("said")  # every build looks that up
+        return BUILDS in self.read("said")
 
     def test_help_and_completion_need_no_build(self):
-        for arguments in "--help", "fuzz --help", "help replay", "complete -- ''", "complete -- fuzz ''":
+        for arguments in "--help", "fuzz --help", "help replay", "serve --help", "complete -- ''", "complete -- fuzz ''":
             self.assertFalse(self.both(arguments), arguments)
 
     def test_an_unknown_backend_is_refused_with_all_names(self):
@@ -28,10 +35,20 @@ class Core(ProgramTest):
         self.sh(f"{CORE} fuzz memory --seed 3 --history core.jsonl || [ $? = 2 ]")
         self.sh("causalcheck fuzz memory --seed 3 --history full.jsonl || [ $? = 2 ]")
         self.assertEqual(self.read("core.jsonl"), self.read("full.jsonl"))
-        self.assertFalse(self.both("explain core.jsonl"))
+
+    def test_finding_shrinking_and_replaying_need_no_build(self):
+        self.needs(shutil.which("node"), "node")
+        self.write("adapter.js", LOSES_DELETES % json.dumps(str(SOURCE / "libraries/node")))
+        said = self.sh(f"{CORE} fuzz 'exec:node adapter.js' --seed 1 --runs 50 --shrink-runs 20 --out out --corpus corpus "
+                       "--junit junit.xml --html html --faults heavy", 1)
+        said += self.sh(f"{CORE} replay out/exec*", 1)
+        said += self.sh(f"{CORE} new-adapter mine --language node --kind keys")
+        for backend in "memory", "fs", "sqlite", "'fs?process=child' --faults crash":
+            said += self.sh(f"{CORE} fuzz {backend} --seed 1 --runs 2 || [ $? = 2 ]")
+        self.assertNotIn(BUILDS, said)
 
     def test_what_is_left_out_is_handed_over(self):
-        for arguments in "backends --json", "serve --help", "help selftest":
+        for arguments in "backends --json", f"check {SOURCE}/fixtures/release/runs/memory.jsonl":
             self.assertTrue(self.both(arguments), arguments)
         self.assertIn("replicated: holds", self.sh(f"{CORE} fuzz replicated --seed 1 --runs 50"))
 

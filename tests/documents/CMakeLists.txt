@@ -14,7 +14,7 @@ if(NOT CAUSALCHECK_SANITIZE)
   add_test(NAME manual_docs_manual_test_a_sync_engine
     COMMAND sh -c "[ -n \"$CAUSALCHECK_CI\" ] || { echo \"NOT RUN: $2\"; exit 77; }; exec \"$0\" \"$1\""
             $<TARGET_FILE:manual_test> ${PROJECT_SOURCE_DIR}/docs/manual/test-a-sync-engine.md
-            "it installs Yjs from the network. CAUSALCHECK_CI=1 runs it.")
+            "it installs a package from the network. CAUSALCHECK_CI=1 runs it.")
   causalcheck_tests_need(manual_docs_sync_engines manual_docs_manual_test_a_sync_engine TARGETS manual_test causalcheck)
   set_tests_properties(manual_docs_sync_engines manual_docs_manual_test_a_sync_engine PROPERTIES
     TIMEOUT 900 SKIP_RETURN_CODE 77

@@ -25,8 +25,10 @@ if(NOT CAUSALCHECK_SANITIZE)
   endforeach()
   # That page installs a package from npm, so it needs a network: it is skipped unless CAUSALCHECK_CI is set.
   add_test(NAME manual_docs_simulation
-    COMMAND sh -c "[ -n \"$CAUSALCHECK_CI\" ] || exit 77; exec \"$0\" \"$1\""
-            $<TARGET_FILE:manual_test> ${PROJECT_SOURCE_DIR}/docs/simulation.md)
+    COMMAND sh -c "[ -n \"$CAUSALCHECK_CI\" ] || { echo \"NOT RUN: $2\"; exit 77; }; exec \"$0\" \"$1\""
+            $<TARGET_FILE:manual_test> ${PROJECT_SOURCE_DIR}/docs/simulation.md
+            "it installs a package from the network. CAUSALCHECK_CI=1 runs it.")
+  causalcheck_tests_need(manual_docs_simulation TARGETS manual_test causalcheck)
   set_tests_properties(manual_docs_simulation PROPERTIES TIMEOUT 900 SKIP_RETURN_CODE 77
     ENVIRONMENT_MODIFICATION "PATH=path_list_prepend:$<TARGET_FILE_DIR:causalcheck>")
   if(PYTHON_PROGRAM)
