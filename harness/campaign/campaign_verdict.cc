@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "harness/campaign/campaign_summary.h"
+#include "harness/campaign/coverage_text.h"
 #include "harness/campaign/summary_text.h"
 #include "harness/run/coverage.h"
 #include "harness/text/words.h"
@@ -98,6 +99,9 @@ std::vector<std::string> named_and_unchecked(const CampaignSummary& summary) {
   std::vector<std::string> unchecked;
   for (const Guarantee id : all_guarantees()) {
     const GuaranteeTally& tally = summary[id];
+    if (const std::string part = why_partly_checked(summary, id); !part.empty()) {
+      unchecked.push_back(fmt::format("{} ({})", to_string(id), part));
+    }
     if (!tally.named || tally.runs_could_fail > 0 || tally.runs_known > 0) continue;
     const std::string why = summary.why_not(id);
     unchecked.push_back(fmt::format("{} ({})", to_string(id),

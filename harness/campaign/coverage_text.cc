@@ -84,6 +84,18 @@ bool leaves_out_lost_updates(const CampaignSummary& summary) {
          });
 }
 
+std::string why_partly_checked(const CampaignSummary& summary, Guarantee id) {
+  const GuaranteeTally& tally = summary[id];
+  if (id != Guarantee::kNoLostUpdates || !tally.named || tally.runs_could_fail == 0) return {};
+  if (tally.runs_broken > 0 || tally.runs_known > 0) return {};
+  // A transaction that cannot write a key that it read has no update to lose.
+  if (!leaves_out_lost_updates(summary) || summary.coverage.lacks_read_then_write) return {};
+  return fmt::format("it held for compare-and-set, and was not checked for transactions; {}",
+                     claims_an_isolation_level(summary)
+                         ? "none that conflict overlapped and committed"
+                         : "claim snapshot-isolation too, or leave them out with --topics 1");
+}
+
 void add_untested_workload(const CampaignSummary& summary, std::vector<Untested>& all) {
   const Coverage& coverage = summary.coverage;
   if (summary.clients == 1) {

@@ -116,6 +116,14 @@ class Claims(ProgramTest):
         checked = self.result("fuzz 'memory?keeps=latest' --seed 1 --runs 5 --claim snapshot-isolation")
         self.assertEqual(self.untested(checked, "transaction-lost-updates"), "")
 
+    def test_a_named_guarantee_does_not_hold_while_transactions_go_unchecked(self) -> None:
+        result = self.node("{putIf, transact: transactWith(true)}", "--runs 6 --topics 2 --claim no-lost-updates --vary none", 2)
+        self.assertIn("not checked for transactions; claim snapshot-isolation too", result["why"])
+        self.assertEqual(result["guarantees"]["no-lost-updates"]["verdict"], "unknown")
+        for flags in "--topics 2 --claim no-lost-updates,snapshot-isolation", "--topics 1 --claim no-lost-updates":
+            control = self.result(f"fuzz 'memory?keeps=latest' --seed 1 --runs 30 {flags}")
+            self.assertEqual(control["guarantees"]["no-lost-updates"]["verdict"], "holds")
+
     def test_methods_that_were_never_called_are_named(self) -> None:
         methods = "{getMany: (keys) => keys.map((key) => rows.get(key)), subscribe(key, handler) {}, crash() {}, restart() {}}"
         never = self.untested(self.node(methods, "--runs 4 --topics 1 --faults drop-answer"), "never-called")

@@ -51,6 +51,8 @@ std::string guarantee_line(Guarantee id, const CampaignSummary& summary,
   } else if (tally.runs_broken > 0) {
     line += fmt::format("in {} of {} checked{}", grouped(tally.runs_broken),
                         counted(tally.runs_judged, "run"), documented(id, promises));
+  } else if (const std::string part = why_partly_checked(summary, id); !part.empty()) {
+    line = fmt::format("  {:<20} unknown, {}", to_string(id), part);
   } else if (tally.runs_could_fail == 0) {
     if (tally.named) line = fmt::format("  {:<20} unknown, ", to_string(id));
     line += "nothing in any run could have broken it";

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "harness/campaign/coverage_text.h"
 #include "harness/campaign/summary_text.h"
 #include "harness/cli/print/json/json_object.h"
 #include "harness/cli/print/json/report_json.h"
@@ -32,6 +33,10 @@ ordered_json tallies_json(const CampaignSummary& s, const GuaranteeSet& offers) 
       if (tally.runs_broken > 0 && !offers.empty()) {
         entry["documented"] = !offers.contains(id) && id != Guarantee::kConvergence;
       }
+    }
+    if (const std::string why = why_partly_checked(s, id); !why.empty()) {
+      entry["verdict"] = "unknown";
+      entry["why"] = why;
     }
     json[std::string(to_string(id))] = std::move(entry);
   }
