@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
@@ -51,6 +52,15 @@ bool has_user_attributes(int file) {
   const ssize_t size = ::flistxattr(file, names.data(), names.size());
   return size > 0 && std::string_view(names.data(), static_cast<std::size_t>(size)).find("user.") !=
                          std::string_view::npos;
+}
+
+/// Whether `file` was created and last written before `time`. A store can set the modification
+/// time, but not that of birth, where the file system keeps one.
+bool is_older_than(std::time_t time, int file, const struct stat& status) {
+  if (status.st_mtim.tv_sec >= time) return false;
+  struct statx extended {};
+  return ::statx(file, "", AT_EMPTY_PATH, STATX_BTIME, &extended) != 0 ||
+         (extended.stx_mask & STATX_BTIME) == 0 || extended.stx_btime.tv_sec < time;
 }
 
 bool has_landed(const FileWrite& write, int file) {
@@ -218,7 +228,7 @@ DiskModel::NodePointer DiskModel::open_node(int directory, const std::string& na
   node->type = status.st_mode & S_IFMT;
   node->size = node->size_now = static_cast<std::uint64_t>(status.st_size);
   // An older file that was moved or linked into the folder reached the disk long ago.
-  if (S_ISREG(node->type) && status.st_mtim.tv_sec < began_) {
+  if (S_ISREG(node->type) && is_older_than(began_, node->file.get(), status)) {
     read_range(*node, 0, FileImage::kToTheEnd);
   }
   known = node;

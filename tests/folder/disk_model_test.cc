@@ -9,6 +9,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <chrono>
 #include <csignal>
@@ -16,6 +17,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <thread>
 #include <utility>
 
 #include "tests/folder/file_idioms.h"
@@ -71,6 +73,27 @@ TEST_F(Disk, ZeroesAnUnsyncedAppendOnlyWithinTheLastBlock) {
     ASSERT_TRUE(folder().lose_power({.zeroes_tails = true}).has_value());
     EXPECT_EQ(folder_text(folder().path()), left);
   }
+}
+
+TEST_F(Disk, TakesOnlyAFileThatIsReallyOldForDurable) {
+  const ScratchFolder outside;
+  outside.write("old", "kept");
+  struct statx status {};
+  ASSERT_EQ(::statx(AT_FDCWD, (outside / "old").c_str(), 0, STATX_BTIME, &status), 0);
+  if ((status.stx_mask & STATX_BTIME) == 0) GTEST_SKIP() << "files have no time of birth here";
+  std::this_thread::sleep_for(std::chrono::milliseconds(1100));  // the model counts whole seconds
+  begin_with("x");
+  ASSERT_TRUE(child_succeeds(children_.start([&] {
+    std::ofstream(outside / "new") << "lost";
+    const std::array<timespec, 2> long_ago{{{1, 0}, {1, 0}}};
+    if (::utimensat(AT_FDCWD, (outside / "new").c_str(), long_ago.data(), 0) != 0) ::_exit(1);
+    for (const char* const name : {"new", "old"}) {
+      if (::link((outside / name).c_str(), name) != 0) ::_exit(1);
+    }
+    if (::fsync(::open(".", O_RDONLY)) != 0) ::_exit(1);
+  })));
+  ASSERT_TRUE(folder().lose_power({}).has_value());
+  EXPECT_EQ(folder_text(folder().path()), "f=x new= old=kept");
 }
 
 /// Writes 4,096 times "n" to "f" with the system call `name`.
