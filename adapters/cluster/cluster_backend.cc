@@ -6,6 +6,7 @@
 #include <chrono>
 
 #include "adapters/disk/power_cut.h"
+#include "checker/visible.h"
 #include "harness/run/recovery.h"
 #include "harness/run/retries.h"
 #include "harness/schedule/steady_runtime.h"
@@ -128,7 +129,25 @@ Result<void> ClusterBackend::locate_data(std::uint64_t earlier_probe) {
   const Result<bool> changes = probe_changes_data();
   if (changes.has_error()) return changes.error();
   data_elsewhere_ = *changes ? "" : "a write changed no file in {data}";
+  if (!*changes) return {};
+  // What changed may be a mere log.
+  if (const std::optional<std::string> file = file_beside_data()) {
+    data_elsewhere_ = fmt::format("a value went to {}, outside {{data}}", visible(*file));
+  }
   return {};
+}
+
+// The value is no part of any key, which an access log might show. A failed write is not found.
+std::optional<std::string> ClusterBackend::file_beside_data() {
+  constexpr std::string_view kValue = "causalcheck-locates-data";
+  SteadyRuntime clock;
+  const RunInfo run = probe_run(++probes_);
+  if (program_->reset(run).has_error()) return std::nullopt;
+  const Result<std::unique_ptr<Session>> session = program_->open({0, "A"}, clock, nullptr);
+  if (session.has_error()) return std::nullopt;
+  static_cast<void>((*session)->commit({run.topics.front(), kValue}, clock.now() + kProbeWait));
+  static_cast<void>((*session)->close());
+  return nodes_->find_beside_data(kValue);
 }
 
 bool ClusterBackend::shows_probe(std::uint64_t number) {

@@ -98,6 +98,7 @@ class ClusterBackend final : public Backend,
   [[nodiscard]] Result<void> probe();
   [[nodiscard]] bool shows_probe(std::uint64_t number);
   [[nodiscard]] Result<bool> probe_changes_data();
+  [[nodiscard]] std::optional<std::string> file_beside_data();
   [[nodiscard]] Result<void> locate_data(std::uint64_t earlier_probe);
   [[nodiscard]] Result<void> cut_power(const Outage& outage);
   [[nodiscard]] Result<void> restart(const Outage& outage);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <poll.h>
 
+#include <algorithm>
 #include <chrono>
 #include <filesystem>
 #include <fstream>
@@ -35,6 +36,18 @@ std::string guess_version_command(const std::string& start, const std::string& f
   std::string magic(4, '\0');
   std::ifstream(*program, std::ios::binary).read(magic.data(), 4);
   return magic.ends_with("ELF") ? shell_word(program->string()) + " --version" : "";
+}
+
+/// Only the start of a large file is searched: a new cluster has next to no data.
+bool file_holds_text(const std::filesystem::path& file, std::string_view text) {
+  constexpr std::uintmax_t kSearchedBytes = 64U << 20U;
+  std::error_code error;
+  const std::uintmax_t size = std::filesystem::file_size(file, error);
+  if (error) return false;  // it is no regular file, or the server has just removed it
+  std::string bytes(std::min(size, kSearchedBytes), '\0');
+  std::ifstream(file, std::ios::binary)
+      .read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
+  return bytes.find(text) != std::string::npos;
 }
 
 }  // namespace
@@ -163,6 +176,26 @@ std::vector<FolderImage> ClusterNodes::images() const {
   std::vector<FolderImage> all;
   for (const std::unique_ptr<WatchedFolder>& folder : data_) all.push_back(folder->image());
   return all;
+}
+
+std::optional<std::string> ClusterNodes::find_beside_data(std::string_view text) const {
+  namespace fs = std::filesystem;
+  const fs::path folder = set_.folder.path();
+  std::error_code error;
+  fs::recursive_directory_iterator at(folder, fs::directory_options::skip_permission_denied, error);
+  for (; !error && at != fs::recursive_directory_iterator(); at.increment(error)) {
+    const std::string name = at->path().lexically_relative(folder).string();
+    const auto is_of_node = [&name](const NodePlace& place) {
+      return name == place.name || name == place.name + ".log";
+    };
+    std::error_code gone;
+    if (std::ranges::any_of(places_, is_of_node) || at->is_symlink(gone)) {
+      at.disable_recursion_pending();
+    } else if (file_holds_text(at->path(), text)) {
+      return name;
+    }
+  }
+  return std::nullopt;
 }
 
 std::string ClusterNodes::address(std::size_t node) const {

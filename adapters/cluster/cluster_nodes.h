@@ -3,6 +3,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -39,6 +40,9 @@ class ClusterNodes {
   [[nodiscard]] Server& server(std::size_t node) { return *set_.servers[node]; }
   /// What is in each node's data directory now.
   [[nodiscard]] std::vector<FolderImage> images() const;
+  /// The name of a file that holds `text` and lies beside the data directories, as "n1.db" does.
+  /// What the nodes print does not count.
+  [[nodiscard]] std::optional<std::string> find_beside_data(std::string_view text) const;
   /// Starts `nodes` again, all before any is waited for: one may need the others to open its port.
   /// Errors: as of `start`.
   [[nodiscard]] Result<void> restart(const std::vector<std::size_t>& nodes);

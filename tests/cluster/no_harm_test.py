@@ -71,6 +71,7 @@ class PowerLoss(ClusterTest):
         for before, data, evidence in (
             ("echo $$ >{data}/pid", "{data}.db", "a write changed no file in {data}"),
             ("export ACCESS_LOG={data}/access", "db", "a value outlived the removal of {data}"),
+            ("export ACCESS_LOG={data}/access", "{data}-db", "a value went to n1-db/log, outside {data}"),
         ):
             with self.subTest(data):
                 toy = self.toy(nodes=1, start=f"{before}; mkdir -p {data}; " + TOY["start"].replace("{data}", data))
@@ -79,4 +80,5 @@ class PowerLoss(ClusterTest):
                 self.assertIn("n1 runs as user", self.read(result["unknown_artifacts"][0] + "/servers/n1.log"))
 
     def test_data_in_place_holds(self) -> None:
-        self.result(f"fuzz {self.toy(nodes=1)} --faults power-loss --runs 3 {ONE_RUN}")
+        toy = self.toy(nodes=1, start="export ACCESS_LOG={data}.access; " + TOY["start"])
+        self.result(f"fuzz {toy} --faults power-loss --runs 3 {ONE_RUN}")
