@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "adapters/exec/exec_session.h"
@@ -23,6 +24,7 @@ constexpr seconds kResetWait{10};
 constexpr seconds kOpenWait{5};
 constexpr seconds kDrainWait{8};
 constexpr seconds kNodeWait{10};
+constexpr int kRestartCallTimeouts = 3;
 
 // A child that hangs in so many runs one after another will not do better in the next one.
 constexpr int kHangsInARowMax = 2;
@@ -128,13 +130,14 @@ Result<ExecBackend*> ExecBackend::process_of(const ClientInfo& client) {
 }
 
 Result<void> ExecBackend::reset(const RunInfo& run) {
+  bool store_was_blamed = false;
   {
     const std::lock_guard lock(listing_);
-    failure_.reset();
+    store_was_blamed = std::exchange(failure_, std::nullopt).has_value();
   }
   static_cast<void>(take_listed());
   channel_->set_call_timeout(run.call_timeout);
-  hangs_in_a_row_ = channel_->hung() ? hangs_in_a_row_ + 1 : 0;
+  hangs_in_a_row_ = channel_->hung() && !store_was_blamed ? hangs_in_a_row_ + 1 : 0;
   if (hangs_in_a_row_ >= kHangsInARowMax) {
     throw AdapterMisuse(fmt::format("{} consecutive runs failed: {}", hangs_in_a_row_,
                                     channel_->ended().value_or("")));
@@ -208,17 +211,26 @@ Result<std::vector<Entry>> ExecBackend::drain(std::string_view topic, std::strin
 }
 
 Result<void> ExecBackend::ask_of_node(std::string_view op, std::string_view node) {
+  const bool restarts = op == "restart";
+  // A late restart counts against the store, so it gets longer than the other requests.
+  const Time wait = std::max<Time>(channel_->stretched(kNodeWait),
+                                   restarts ? kRestartCallTimeouts * run_.call_timeout : Time());
   const Result<ExecFrame> answer =
-      channel_->ask(0, channel_->stretched(kNodeWait),
-                    [&](const ExecCall& call) { return node_line(call, op, node); });
+      channel_->ask(0, wait, [&](const ExecCall& call) { return node_line(call, op, node); });
   if (answer.has_value()) return {};
-  // A program that is silent has said nothing about its store.
-  if (op != "restart" || answer.error().code == ErrorCode::kDeadline) return answer.error();
-  if (channel_->ended()) {
-    blame_exit(answer.error(), "a crash");
+  if (!restarts) return answer.error();
+  const bool is_late = answer.error().code == ErrorCode::kDeadline;
+  if (is_late) channel_->end_if_silent();
+  const std::string failed = fmt::format("{} did not open again after a crash: ",
+                                         node.empty() ? "the store" : fmt::format("node {}", node));
+  if (const std::optional<ChildEnd> end = channel_->end(); !end) {
+    fail_to_recover(failed + (is_late ? "no answer to restart (--call-timeout gives it longer)"
+                                      : answer.error().text));
+  } else if (end->hung && end->how.find(R"("op":"restart")") != std::string::npos) {
+    // A program that hangs in an earlier request may never have begun with the restart.
+    fail_to_recover(failed + "the adapter " + end->in_one_line());
   } else {
-    const std::string who = node.empty() ? "the store" : fmt::format("node {}", node);
-    fail_to_recover(who + " did not open again after a crash: " + answer.error().text);
+    blame_exit(answer.error(), "a crash");
   }
   return answer.error();
 }

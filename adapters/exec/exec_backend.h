@@ -64,7 +64,7 @@ class ExecBackend : public Backend,
                                                  Runtime& runtime) override;
 
   [[nodiscard]] std::optional<std::string> went_down() const override;
-  /// That a node answered `restart` with an error, or that the program exited during a restart.
+  /// That a node answered `restart` with an error or not at all, or that the program exited then.
   [[nodiscard]] std::optional<StoreFailure> failure() const override;
   /// What the program wrote to standard error in the last run.
   [[nodiscard]] std::vector<ServerLog> server_logs() const override;

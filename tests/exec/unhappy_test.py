@@ -38,6 +38,7 @@ for line in sys.stdin:
     for q in list(waiting):
         if bug == "connects-late" and q.get("client") == "C" and not crashes: continue
         waiting.remove(q)
+        if bug == "hangs-in-restart" and q["op"] == "restart": sys.stdin.read()
         print(json.dumps({"id": q["id"], "outcome": "ok", **answer(q)}), flush=True)
 """
 CRASHES = "--faults crash --long-faults none --runs 10"
@@ -63,6 +64,14 @@ class Unhappy(ProgramTest):
         self.sh(f"causalcheck replay {found['artifact']} --times 3", 1)
         self.finding("exits-after-restart", CRASHES, "answered no call after its restart.*the journal")
         self.finding("exits-in-reopen", "--runs 50", "after a clean shutdown.*the journal")
+
+    def test_a_restart_without_an_answer_breaks_availability(self) -> None:
+        fault = {"kind": "crash", "target": "leader", "after_events": 6, "length_ms": 50, "recovery_ms": 50}
+        self.write("store.py", STORE)
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "events": 30, "faults": ["crash"],
+                                            "backend": "exec:python3 -S store.py hangs-in-restart", "long_fault": fault}))
+        said = self.sh("causalcheck replay plan.json --times 1 --call-timeout 1s", 1)
+        self.assertRegex(said, "availability breaks.*did not open again after a crash")
 
     def test_a_store_that_stays_down_breaks_availability(self) -> None:
         self.finding("stays-down", CRASHES + " --call-timeout 300ms", "the store did not serve again.*a write failed: down")
