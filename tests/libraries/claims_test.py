@@ -117,7 +117,7 @@ class Claims(ProgramTest):
         self.assertEqual(self.untested(checked, "transaction-lost-updates"), "")
 
     def test_a_named_guarantee_does_not_hold_while_transactions_go_unchecked(self) -> None:
-        result = self.node("{putIf, transact: transactWith(true)}", "--runs 6 --topics 2 --claim no-lost-updates --vary none", 2)
+        result = self.node("{putIf, transact: transactWith(true)}", "--runs 12 --topics 2 --claim no-lost-updates --vary none", 2)
         self.assertIn("not checked for transactions; claim snapshot-isolation too", result["why"])
         self.assertEqual(result["guarantees"]["no-lost-updates"]["verdict"], "unknown")
         for flags in "--topics 2 --claim no-lost-updates,snapshot-isolation", "--topics 1 --claim no-lost-updates":
