@@ -73,7 +73,7 @@ export interface Powers {
 
 export type Store = (Keys | Log) & Powers;
 
-/** What the store promises: members of `hello` in the exec protocol. Any other name is refused. */
+/** What the store promises: members of `hello` in the exec protocol. A misspelt name is refused. */
 export interface Declaration {
   claims?: string[];
   waived?: string[];

@@ -96,14 +96,32 @@ function distance(one, other) {
   return rows[a.length][b.length];
 }
 
-/** Throws unless each name in `options` is `known`. @param {string} caller @param {object} options @param {string[]} known */
-function refuseUnknown(caller, options, known) {
-  const name = Object.keys(options).find((given) => !known.includes(given));
-  if (name === undefined) return;
-  const away = (/** @type {string} */ other) => Math.min(distance(name, other), folded(other).startsWith(folded(name)) ? 2 : Infinity);
-  const nearest = known.reduce((best, other) => (away(other) < away(best) ? other : best));
-  const advice = away(nearest) <= Math.max(2, name.length / 3) ? `did you mean '${nearest}'?` : `it takes ${known.join(', ')}`;
-  throw new TypeError(`${caller} has no option '${name}'; ${advice}`);
+/** @param {string} name */
+const stem = (name) => folded(name).replace(/(ies|ing|ed|es|s|y|e)$/, '');
+
+/** Whether `name` may be meant as `known`. Short names get one edit, or `path` would be `push`. @param {string} name @param {string} known */
+function isMisspelling(name, known) {
+  const given = folded(name), right = folded(known);
+  const edits = right.length > 5 && given[0] === right[0] ? 2 : 1;
+  return distance(name, known) <= edits || stem(name) === stem(known) || (given.length > 2 && right.startsWith(given));
+}
+
+/** @type {Set<string>} */
+const warned = new Set();
+
+/**
+ * Throws if a name in `options` is a misspelling of a `known` one that is absent. Any other unknown name gets one warning.
+ * @param {string} caller @param {object} options @param {string[]} known @param {(text: string) => void} warn
+ */
+function checkOptions(caller, options, known, warn = console.error) {
+  const names = Object.keys(options ?? {});
+  for (const name of names.filter((one) => !known.includes(one))) {
+    const [meant] = known.filter((one) => !names.includes(one) && isMisspelling(name, one))
+      .sort((a, b) => distance(name, a) - distance(name, b));
+    if (meant) throw new TypeError(`${caller} has no option '${name}'; did you mean '${meant}'?`);
+    if (!warned.has(name)) warn(`${caller} has no option '${name}', and ignores it`);
+    warned.add(name);
+  }
 }
 
 /** The optional methods that `store` lacks, each with a method of a similar name that it has. @param {Store} store */
@@ -125,7 +143,10 @@ function nearMisses(store) {
 }
 
 /** @param {unknown} value */
-const decoded = (value) => (value instanceof Uint8Array ? Buffer.from(value).toString() : value);
+function decoded(value) {
+  const bytes = value instanceof ArrayBuffer ? new Uint8Array(value) : value;
+  return bytes instanceof Uint8Array ? Buffer.from(bytes).toString() : value;
+}
 
 /** What the methods of a store tell of it. @param {Store} store @param {Declaration} declaration */
 function declared(store, declaration) {
@@ -173,7 +194,6 @@ class Adapter {
 
   /** @param {Store} store @param {Declaration} declaration */
   constructor(store, declaration) {
-    refuseUnknown('serve', declaration, FIELDS);
     this.store = store;
     const own = declared(store, declaration);
     this.hello = {...own, ...replicated(store, declaration, own.powers), ...nearMisses(store), ...declaration};
@@ -359,8 +379,9 @@ class Adapter {
     const names = new Set();
     const listing = await store.list(this.#key(''));
     for await (const item of Symbol.asyncIterator in listing ? listing : [...listing]) {
-      if (typeof item === 'string' || item instanceof Uint8Array) names.add(decoded(item));
-      else if (Array.isArray(item)) found.set(decoded(item[0]), item[1]);
+      const name = decoded(item);
+      if (typeof name === 'string') names.add(name);
+      else if (Array.isArray(item) && item.length > 1) found.set(decoded(item[0]), item[1]);
       else throw new TypeError('list has to return keys, or [key, value] pairs');
     }
     for (const key of keys) if (names.has(key)) found.set(key, await store.get(key));
@@ -482,6 +503,7 @@ class Adapter {
 
 /** @type {typeof import('./causalcheck').serve} */
 function serve(store, declaration = {}) {
+  checkOptions('serve', declaration, FIELDS);
   const adapter = new Adapter(store, declaration);
   const send = process.stdout.write.bind(process.stdout);
   process.stdout.write = process.stderr.write.bind(process.stderr);
@@ -508,7 +530,7 @@ async function serveFolder(open, declaration = {}) {
   try {
     const folder = process.env.CAUSALCHECK_FOLDER;
     if (!folder) throw new Error("CAUSALCHECK_FOLDER is not set: run this by causalcheck fuzz 'exec:node FILE'");
-    refuseUnknown('serveFolder', declaration, FIELDS);
+    checkOptions('serveFolder', declaration, FIELDS);
     const store = await open(folder);
     const facts = {folder: true, closes: typeof store.close === 'function'};
     process.stdout.write = write;
@@ -564,7 +586,7 @@ async function assertHolds(adapter, ...flags) {
   const result = JSON.parse(out || '{}');
   for (const skipped of result.corpus_skipped ?? []) process.emitWarning(`causalcheck skipped ${skipped.path}: ${skipped.text}`);
   if (code === 0) return;
-  const {backend = 'the adapter', verdict = 'no verdict', why, violations = [], corpus = [], latency = {}} = result;
+  const {backend = 'the adapter', verdict = 'no verdict', why, violations = [], corpus = [], latency = {}, problems = []} = result;
   const lines = [`${backend}: ${verdict}${why ? `, ${why}` : ''}`];
   for (const saved of corpus) {
     if (saved.outcome === 'not seen') continue;
@@ -572,6 +594,7 @@ async function assertHolds(adapter, ...flags) {
     lines.push(`${saved.outcome}: ${saved.text}\nAgain: ${shellWord(program())} replay ${shellWord(saved.path)}${here}`);
   }
   for (const violation of violations) lines.push(await told(violation));
+  for (const problem of problems) lines.push(`problem: ${problem}`);
   for (const [call, {unknown}] of Object.entries(latency)) {
     if (unknown) lines.push(`The first error of a ${call}: ${unknown.first}`);
   }
@@ -586,4 +609,4 @@ async function assertConforms(adapter, ...flags) {
 }
 
 module.exports = {Rejected, Undecodable, nodes, serve, serveFolder, assertHolds, assertConforms, _Adapter: Adapter,
-                  _refuseUnknown: refuseUnknown, _FIELDS: FIELDS};
+                  _checkOptions: checkOptions, _FIELDS: FIELDS};

@@ -167,6 +167,9 @@ function unimplemented({method, bucket, key, query, headers, body}, operation) {
   const parameter = [...query].find(([name, value]) => !isIn(`${parameters}|${ANY_PARAMETER}`, name) && !(name === 'delimiter' && !value));
   if (parameter) return `${method} ?${parameter[0]}`;
   if (!operation) return `${method} of ${key ? 'an object' : 'a bucket'}`;
+  if (operation === 'CreateBucket' && body.length > 0 && !body.includes('<CreateBucketConfiguration')) {
+    return 'PUT of an object whose URL has no bucket';
+  }
   const header = Object.keys(headers).sort().find((name) => MEANINGFUL_HEADER.test(name) && (!isIn(`${allowed}|${ANY_HEADER}`, name) ||
     (name.endsWith('modified-since') && !HTTP_DATE.test(headers[name])) ||
     (name === 'if-none-match' && method === 'PUT' && headers[name].replaceAll('"', '') !== '*') ||

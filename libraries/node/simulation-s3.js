@@ -2,6 +2,7 @@
 'use strict';
 const {createHash} = require('node:crypto');
 const {Readable} = require('node:stream');
+const library = require('./causalcheck.js');
 const {Addresses, parsed, operationOf, unimplemented, invalid} = require('./simulation-requests.js');
 const {throughGates, callSite, shown, warn, faults} = require('./simulation-steps.js');
 const {trueTime} = require('./simulation-world.js');
@@ -38,8 +39,10 @@ const reply = (status, headers = {}, body = Buffer.alloc(0)) =>
 /** @param {number} status @param {string} root @param {string} content */
 const xml = (status, root, content) =>
   reply(status, {'content-type': 'application/xml'}, Buffer.from(`<?xml version="1.0" encoding="UTF-8"?>\n<${root}>${content}</${root}>`));
-/** @param {number} status @param {string} code */
-const failure = (status, code) => xml(status, 'Error', elements({Code: code, Message: code}));
+/** @param {number} status @param {string} code @param {string} [message] */
+const failure = (status, code, message = code) => xml(status, 'Error', elements({Code: code, Message: message}));
+/** @param {Response} response of `failure` */
+const messageOf = ({body}) => unescaped(/<Message>(.*)<\/Message>/s.exec(Buffer.from(body).toString())?.[1] ?? 'not implemented by SimulatedS3');
 
 /** @param {string} condition @param {Version | undefined} version */
 const matches = (condition, version) => version !== undefined &&
@@ -99,7 +102,7 @@ class Buckets {
     const operation = operationOf(request), missing = unimplemented(request, operation);
     if (missing || !operation) {
       warn(`SimulatedS3 does not implement ${missing}, and answers 501. That may cause a failure which S3 would not`);
-      return failure(501, 'NotImplemented');
+      return failure(501, 'NotImplemented', `SimulatedS3 does not implement ${missing}`);
     }
     const code = invalid(request), bucket = this.#bucket(request.bucket);
     if (code) return failure(400, code);
@@ -317,7 +320,10 @@ async function* bodyOf({body, isCut}, error) {
 class SimulatedS3 {
   #buckets;
 
-  constructor({versioning = false, pageSize = KEYS_MAX, endpoint = ENDPOINT} = {}) {
+  /** @param {{versioning?: boolean, pageSize?: number, endpoint?: string}} options */
+  constructor(options = {}) {
+    Reflect.get(library, '_checkOptions')('SimulatedS3', options, ['versioning', 'pageSize', 'endpoint'], warn);
+    const {versioning = false, pageSize = KEYS_MAX, endpoint = ENDPOINT} = options;
     this.endpoint = endpoint;
     this.#buckets = new Buckets(versioning, pageSize, endpoint);
     for (const fault of ['truncate', 'throttle', 'conflict', 'stale-list']) faults.add(fault);
@@ -353,7 +359,8 @@ class SimulatedS3 {
       key: key && !headers['x-amz-copy-source'] ? place : undefined,
       s3: true, text, where, effect, error,
       detail: () => [text.length > 70 ? `${method} ...${text.slice(-60)}` : text, ...conditions, brief(body)].join(' ').trimEnd(),
-      told: (response) => `${response.status} ${key || !reads ? brief(response.body) : shown(keysIn(response.body))}`.trimEnd(),
+      told: (response) => (response.status === 501 ? `501 ${messageOf(response)}`
+        : `${response.status} ${key || !reads ? brief(response.body) : shown(keysIn(response.body))}`.trimEnd()),
     });
   }
 

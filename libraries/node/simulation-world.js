@@ -20,11 +20,16 @@ const real = {setInterval, setTimeout, now: Date.now, Date, performance};
 const EPOCH_MS = Date.UTC(2030, 0, 1);
 const UPTIME_MS = 1000;  // when a run begins. Some caches take a performance.now() of 0 for "never"
 
-/** The CommonJS modules that were loaded before this one and seem to have kept a real clock or timer. */
+const KEEPS_A_CLOCK = new RegExp(
+  String.raw`([=:]\s*(Date\.now|performance\.now|process\.(hrtime(\.bigint)?|uptime)|setTimeout|setInterval)|\}\s*=\s*Date)\s*([,;)}\n]|\.bind\()`);
+
+/** The CommonJS modules that ran before this one and seem to have kept a real clock or timer. */
 const keepRealClocks = Object.keys(require.cache).filter((file) => {
-  if (!require.cache[file]?.loaded || path.dirname(file) === __dirname || !/\.c?js$/.test(file) || !fs.existsSync(file)) return false;
-  const keeps = /([=:]\s*(Date\.now|process\.(hrtime|uptime)|setTimeout|setInterval)|\}\s*=\s*Date)\s*[,;)}\n]/;
-  return keeps.test(fs.readFileSync(file, 'utf8'));
+  if (path.dirname(file) === __dirname || !/\.c?js$/.test(file) || !fs.existsSync(file)) return false;
+  const text = fs.readFileSync(file, 'utf8');
+  // A module that is still loading has run as far as its import of this library.
+  const end = require.cache[file]?.loaded ? text.length : text.search(/require\([^)]*simulation/);
+  return KEEPS_A_CLOCK.test(text.slice(0, Math.max(end, 0)));
 });
 
 /** It may be installed beside this library, beside the adapter, or in the current folder. */

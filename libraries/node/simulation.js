@@ -1,18 +1,18 @@
 // Deterministic simulation for CausalCheck. simulation.d.ts says what each function does.
 'use strict';
-const {serveInLockStep, throughGates, shown} = require('./simulation-steps.js');
+const {serveInLockStep, throughGates, shown, warn} = require('./simulation-steps.js');
 const {SimulatedS3} = require('./simulation-s3.js');
 const library = require('./causalcheck.js');
 
 const {Rejected, Undecodable} = library;
-const refuseUnknown = Reflect.get(library, '_refuseUnknown');
+const checkOptions = Reflect.get(library, '_checkOptions');
 
 /** @type {typeof import('./simulation').simulate} */
 function simulate(make, {isolated = false, ...declaration} = {}) {
   if (typeof make !== 'function') {
     throw new TypeError('simulate needs a function that makes the store: write simulate(() => new MyStore())');
   }
-  refuseUnknown('simulate', declaration, [...Reflect.get(library, '_FIELDS'), 'isolated']);
+  checkOptions('simulate', declaration, [...Reflect.get(library, '_FIELDS'), 'isolated'], warn);
   const Adapter = Reflect.get(library, '_Adapter');
   serveInLockStep(async () => new Adapter(await make(), declaration), isolated);
 }
@@ -62,8 +62,9 @@ function gatedMethod(object, name, kind, error) {
 }
 
 /** @type {typeof import('./simulation').gated} */
-function gated(object, {reads = [], writes = [], lists = [], error = networkError, ...others} = {}) {
-  refuseUnknown('gated', others, ['reads', 'writes', 'lists', 'error']);
+function gated(object, options = {}) {
+  checkOptions('gated', options, ['reads', 'writes', 'lists', 'error'], warn);
+  const {reads = [], writes = [], lists = [], error = networkError} = options;
   /** @type {Map<string | symbol, unknown>} */
   const methods = new Map();
   for (const [kind, names] of /** @type {const} */ ([['read', reads], ['write', writes], ['list', lists]])) {

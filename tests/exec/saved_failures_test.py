@@ -115,6 +115,8 @@ class SavedFailures(ProgramTest):
             self.assertEqual([(one["path"], one["backend"]) for one in result["corpus_skipped"]],
                              [(entry, "exec:python3 store.py")])
         arguments = json.dumps(other.split()[1:])
-        self.assertIn(f"skipped {entry}", self.sh(f"python3 -c 'import causalcheck; causalcheck.assert_holds(*{arguments})'"))
+        for flags in "", "-W error":
+            said = self.sh(f"python3 {flags} -c 'import causalcheck; causalcheck.assert_holds(*{arguments})'")
+            self.assertIn(f"UserWarning: causalcheck skipped {entry}", said)
         self.needs(shutil.which("node"), "node")
         self.assertIn(f"skipped {entry}", self.sh(f"node -e 'require(\"{SOURCE}/libraries/node\").assertHolds(...{arguments})'"))

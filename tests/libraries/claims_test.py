@@ -68,16 +68,33 @@ class Claims(ProgramTest):
     def node(self, methods: str, flags: str, code: int = 0) -> Any:
         return self.result(self.command("node store.cjs", methods, flags), code)
 
-    def test_node_refuses_an_unknown_option(self) -> None:
-        for given, advice in (("claim", "did you mean 'claims'"), ("lagMs", "did you mean 'lag_ms'"),
-                              ("colour", "it takes claims, ")):
-            said = self.sh(f"""node store.cjs '{{}}' '{{"{given}": 1}}'""", 1)
-            self.assertIn(f"serve has no option '{given}'; {advice}", said)
+    def test_an_option_of_the_program_gets_one_warning(self) -> None:
+        own = {name: 1 for name in ("name", "path", "state", "mode", "label", "keys", "port", "host", "region", "lag")}
+        declaration = json.dumps({**own, "lag_ms": 0})
+        self.write("folder.cjs", f"require('causalcheck').serveFolder(() => ({{put() {{}}, get() {{}}}}), {declaration});")
+        self.write("folder.py", "import causalcheck\nclass Store(dict): put = print\n"
+                                f"causalcheck.serve_folder(lambda _: Store(), **{declaration})")
+        for command in (f"node store.cjs '{{}}' '{declaration}'", "node folder.cjs", "python3 -W error folder.py"):
+            said = self.sh(command, CAUSALCHECK_FOLDER=".")
+            self.assertEqual(re.findall(r"has no option '(\w+)', and ignores it", said), [*own])
+        self.result(self.command("node store.cjs {}", declaration, "--runs 2"))
+
+    def test_both_libraries_refuse_the_same_misspellings(self) -> None:
+        meant = {"claim": "claims", "Claims": "claims", "cliam": "claims", "claimed": "claims", "lagMs": "lag_ms",
+                 "lag": "lag_ms", "retry": "retries", "waivers": "waived", "procesPerClinet": "process_per_client"}
+        node = "try { require('causalcheck').serve({}, {[name]: 1}); } catch (error) { console.log(error.message); }"
+        self.write("all.cjs", f"for (const name of {[*meant]}) {node}")
+        self.write("all.py", f"import causalcheck\nfor name in {[*meant]}:\n"
+                             "    try: causalcheck.serve(None, **{name: 1})\n    except TypeError as error: print(error)")
+        for command in "node all.cjs", "python3 all.py":
+            self.assertEqual(dict(re.findall(r"serve has no option '(\w+)'; did you mean '(\w+)'", self.sh(command))), meant)
+
+    def test_node_refuses_a_misspelt_option(self) -> None:
         self.sh("""node store.cjs '{}' '{"claims": [], "lag_ms": 1}'""")
         folder = "require('causalcheck').serveFolder(() => ({}), {keep: 'cache'})"
         self.assertIn("did you mean 'keeps'", self.sh(f'node -e "{folder}"', 1, CAUSALCHECK_FOLDER="."))
 
-    def test_python_refuses_an_unknown_option(self) -> None:
+    def test_python_refuses_a_misspelt_option(self) -> None:
         for call, meant in (("serve(None, thread=True)", "threads"), ("serve_folder(dict, waive=[])", "waived"),
                             ("serve_async(None, lagMs=1).send(None)", "lag_ms"),
                             ("simulation.simulate(dict, isolate=True)", "isolated")):
@@ -96,13 +113,20 @@ class Claims(ProgramTest):
         for program, listing, code in (
                 ("node store.cjs", "{list: () => [...rows.keys()].map((key) => Buffer.from(key))}", 0),
                 ("node store.cjs", "{list: () => [...rows].map(([key, value]) => [Buffer.from(key), value])}", 0),
-                ("node store.cjs", "{list: () => [...rows.keys()].slice(1).map((key) => Buffer.from(key))}", 1),
+                ("node store.cjs", "{list: () => [...rows].map(([key, value]) => [new TextEncoder().encode(key).buffer, value])}", 0),
+                ("node store.cjs", "{list: () => [...rows.keys()].slice(0, -1).map((key) => Buffer.from(key))}", 1),
                 ("python3 store.py", "{'list': lambda prefix: [*rows]}", 0),
                 ("python3 store.py", "{'list': lambda prefix: rows}", 0),
                 ("python3 store.py", "{'list': lambda prefix: [*rows][:-1]}", 1)):
             with self.subTest(listing):
                 result = self.result(self.command(program, listing, "--runs 4 --topics 2"), code)
                 self.assertGreater(result["calls"]["list"]["succeeded"], 0)
+
+    def test_rows_without_values_are_no_missing_keys(self) -> None:
+        for program, listing in (("node store.cjs", "{list: () => [...rows.keys()].map((key) => [key])}"),
+                                 ("python3 store.py", "{'list': lambda prefix: [(key,) for key in rows]}")):
+            said = self.sh(f"causalcheck {self.command(program, listing, '--runs 4 --topics 2')} || test $? = 2")
+            self.assertRegex(said, r"list\s+has\s+to\s+return\s+keys")
 
     def test_lost_updates_in_transactions_are_checked_or_named(self) -> None:
         correct = "{delete: remove, putIf, transact: transactWith(false)}"

@@ -1,6 +1,7 @@
 """python3 limits.py NAME [VARIANT]: stores that use executors, clocks, files and tasks. All are correct but `bug`."""
 
 import asyncio
+import collections
 import dataclasses
 import datetime
 import functools
@@ -41,7 +42,7 @@ class Early:
 EARLY = Early()
 EARLY.read()
 if VARIANT == "hidden":
-    HIDDEN = iter(time.time, None)
+    HIDDEN = iter(time.time, None), collections.namedtuple("Settings", "clock")(time.monotonic)
 
 from causalcheck.simulation import gated, simulate  # noqa: E402
 

@@ -21,6 +21,27 @@ class NodeLimits(SimulationCase):
         result = self.result(f"fuzz 'exec:node -r ./early.cjs limits.mjs clocks' --seed 1 {SHORT}")
         self.assertIn("early.cjs seems to keep a real clock", result["problems"][0])
 
+    def test_a_clock_that_the_adapter_keeps_before_its_import_is_named(self) -> None:
+        keeps, imports = "const now = process.hrtime.bigint;\n", "require('causalcheck/simulation');\n"
+        for text, count in (keeps + imports, 1), (imports + keeps, 0):
+            self.write("own.cjs", text + "import('./limits.mjs');")
+            problems = self.result(f"fuzz 'exec:node own.cjs clocks' --seed 1 {SHORT}")["problems"]
+            self.assertEqual(str(problems).count("own.cjs seems to keep a real clock"), count)
+
+    def test_options_are_checked(self) -> None:
+        library = "const {simulate, gated, SimulatedS3} = require('causalcheck/simulation');\n"
+        for call, meant in (("new SimulatedS3({page_size: 2})", "pageSize"), ("new SimulatedS3({versioned: true})", "versioning"),
+                            ("gated(new Map(), {reads: ['get'], write: ['set']})", "writes"),
+                            ("simulate(() => {}, {isolate: true})", "isolated")):
+            self.write("own.cjs", library + call)
+            self.assertIn(f"did you mean '{meant}'?", self.sh("node own.cjs", 1))
+        self.write("own.cjs", library + """simulate(() => {
+            const rows = gated(new Map(), {reads: ['get'], writes: ['set']});
+            return {s3: new SimulatedS3({region: 'mine'}), put: rows.set, get: rows.get};
+        }, {name: 'mine'});""")
+        self.assertCountEqual(self.result(f"fuzz 'exec:node own.cjs' --seed 1 {SHORT}")["problems"],
+                              ["simulate has no option 'name', and ignores it", "SimulatedS3 has no option 'region', and ignores it"])
+
     def test_file_times_are_virtual(self) -> None:
         self.holds("node limits.mjs files", SHORT)
 

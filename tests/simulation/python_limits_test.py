@@ -34,7 +34,9 @@ class PythonLimits(SimulationCase):
         self.holds("python3 limits.py Clocks", SHORT)
 
     def test_a_clock_that_stays_real_is_named(self) -> None:
-        self.assertIn("callable_iterator keeps the real time()", self.problems("Plain hidden"))
+        said = self.problems("Plain hidden")
+        self.assertIn("callable_iterator keeps the real time()", said)
+        self.assertIn("Settings keeps the real monotonic()", said)
 
     def test_file_times_are_virtual(self) -> None:
         self.holds("python3 limits.py Files", SHORT)
@@ -45,7 +47,7 @@ class PythonLimits(SimulationCase):
 
     def test_eager_tasks(self) -> None:
         if sys.version_info < (3, 12):
-            self.skipTest("eager tasks need Python 3.12")
+            self.skipTest("eager tasks need Python 3.12; scripts/simulation python runs this")
         self.holds(f"{sys.executable} limits.py Eager", SHORT)
 
     def test_a_wait_for_a_child_process_takes_real_time(self) -> None:

@@ -58,6 +58,30 @@ class Store:
 
 simulate(lambda: Store().open())
 """
+# Stores that ignore the status of a put. With a query as their argument, it is not implemented.
+CARELESS = {
+    "node careless.js": """
+const {simulate, SimulatedS3} = require('causalcheck/simulation');
+simulate(() => {
+  const s3 = new SimulatedS3(), url = (key) => `${s3.endpoint}/bucket/${key}`;
+  return {
+    put: async (key, body) => void await s3.fetch(url(key) + (process.argv[2] ?? ''), {method: 'PUT', body}),
+    get: (key) => s3.fetch(url(key)).then((found) => (found.ok ? found.text() : null)),
+  };
+});
+""",
+    "python3 careless.py": """
+import sys
+from causalcheck.simulation import SimulatedS3, simulate
+class Store(SimulatedS3):
+    async def put(self, key, value):
+        await self.request("PUT", f"{self.endpoint}/bucket/{key}{''.join(sys.argv[1:])}", body=value.encode())
+    async def get(self, key):
+        found = await self.request("GET", f"{self.endpoint}/bucket/{key}")
+        return found.body if found.status == 200 else None
+simulate(Store)
+""",
+}
 
 BUCKET = "http://s3.simulated.invalid/bucket"
 PAST, FUTURE = "Sat, 01 Jan 2000 00:00:00 GMT", "Fri, 01 Jan 2100 00:00:00 GMT"
@@ -106,6 +130,7 @@ class S3Requests(SimulationCase):
             ("DELETE", "/k", {"x-amz-if-match-size": "1"}),
             ("DELETE", "/k", {"if-none-match": "*"}),
             ("DELETE", "", {}),
+            ("PUT", "", {}),
             ("POST", "/k", {}),
             ("POST", "?delete", {}),
             ("PUT", "?object-lock", {}),
@@ -116,6 +141,18 @@ class S3Requests(SimulationCase):
         harmless = {"x-amz-acl": "private", "x-amz-date": "1", "x-own": "1", "x-amz-server-side-encryption": "AES256"}
         self.assert_scripts(({}, [PUT, *((*one, body, "501") for one in refused), UNCHANGED,
                                   ("PUT", "/k?x-id=PutObject&X-Amz-Signature=1", harmless, "", "200")]))
+
+    def test_the_report_of_a_failure_names_a_501(self) -> None:
+        self.install_node_library()
+        asserts = ("""node -e 'require("causalcheck").assertHolds(...{})'""",
+                   "python3 -c 'import causalcheck; causalcheck.assert_holds(*{})'")
+        for (command, text), asserting in zip(CARELESS.items(), asserts, strict=True):
+            self.write(command.split()[1], text)
+            self.holds(command, "--runs 2 --vary none")
+            out = command.split()[0]
+            words = [f"exec:{command} ?append", "--seed", "1", "--runs", "2", "--shrink-time", "0", "--out", out]
+            self.assertIn("problem: SimulatedS3 does not implement PUT ?append", self.sh(asserting.format(json.dumps(words)), 1))
+            self.assertIn("-> 501 SimulatedS3 does not implement PUT ?append", self.read(f"{out}/*/steps.txt"))
 
     def test_conditions_by_date(self) -> None:
         steps = [PUT]
@@ -195,7 +232,7 @@ class S3Requests(SimulationCase):
 
     def test_aiobotocore(self) -> None:
         if importlib.util.find_spec("aiobotocore") is None:
-            self.skipTest("there is no aiobotocore; conda-forge has it")
+            self.skipTest("there is no aiobotocore; scripts/simulation python runs this")
         self.write("store.py", AIOBOTOCORE)
         self.env["AWS_EC2_METADATA_DISABLED"] = "true"
         self.holds(f"{sys.executable} store.py", "--runs 6 --events 12")

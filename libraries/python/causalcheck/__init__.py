@@ -6,6 +6,7 @@ import inspect
 import json
 import operator
 import os
+import re
 import shlex
 import shutil
 import subprocess
@@ -187,18 +188,29 @@ def _distance(one: str, other: str) -> int:
     return rows[-1][-1]
 
 
-def _refuse_unknown(caller: str, declaration: Mapping[str, object], *options: str) -> None:
-    """Raises unless each name in `declaration` is a field of hello. `options` are the other keywords of `caller`."""
+def _stem(name: str) -> str:
+    return re.sub("(ies|ing|ed|es|s|y|e)$", "", _folded(name))
+
+
+def _is_misspelling(name: str, known: str) -> bool:
+    """Whether `name` may be meant as `known`. Short names get one edit, or `path` would be `push`."""
+    given, right = _folded(name), _folded(known)
+    edits = 2 if len(right) > 5 and given[:1] == right[0] else 1
+    return _distance(name, known) <= edits or _stem(name) == _stem(known) or (len(given) > 2 and right.startswith(given))
+
+
+def _check_options(caller: str, declaration: Mapping[str, object], *options: str) -> list[str]:
+    """Raises if a name is a misspelling of an absent one, and returns a warning for any other that hello lacks.
+
+    `options` are the other keywords of `caller`.
+    """
     known = (*options, *_FIELDS)
-    for name in declaration:
-        if name in known:
-            continue
-        away = {other: _distance(name, other) for other in known}
-        away.update({other: min(away[other], 2) for other in known if _folded(other).startswith(_folded(name))})
-        nearest = min(known, key=away.__getitem__)
-        is_near = away[nearest] <= max(2, len(name) // 3)
-        advice = f"did you mean '{nearest}'?" if is_near else f"it takes {', '.join(known)}"
-        raise TypeError(f"{caller} has no option '{name}'; {advice}")
+    unknown = [name for name in declaration if name not in known]
+    for name in unknown:
+        meant = {one: _distance(name, one) for one in known if one not in declaration and _is_misspelling(name, one)}
+        if meant:
+            raise TypeError(f"{caller} has no option '{name}'; did you mean '{min(meant, key=meant.__getitem__)}'?")
+    return [f"{caller} has no option '{name}', and ignores it" for name in unknown]
 
 
 def _near_misses(store: object) -> _Json:
@@ -528,6 +540,8 @@ class _Adapter:
         else:
             items = list(listing.items() if isinstance(listing, Mapping) else listing)
         items = [*map(_decoded, items)]
+        if any(not isinstance(item, str) and len(item) < 2 for item in items):
+            raise TypeError("list has to return keys, or (key, value) pairs")
         found = {_decoded(item[0]): item[1] for item in items if not isinstance(item, str)}
         return [self.entry(self.call(store, "get", key) if key in items else found.get(key)) for key in keys]
 
@@ -694,12 +708,13 @@ def serve(
 
     Calls overlap if the store has `connect`, its methods are `async`, or `threads` allows several threads to call it.
     `declaration` is what it promises, as `hello` of the exec protocol has it: claims=["read-your-writes"], lag_ms=500.
-    Any other keyword is refused.
+    A misspelt keyword is refused.
 
     Coroutines run in `loop`, by default in the event loop of the calling thread. Inside a coroutine, `serve` keeps that
     loop running until the campaign ends, with or without `await`.
     """
-    _refuse_unknown("serve", declaration, "threads", "loop")
+    for warning in _check_options("serve", declaration, "threads", "loop"):
+        print(warning, file=sys.stderr)
     here = _loop_of_thread()
     loop = loop or here
     is_inside = loop is not None and loop is here and loop.is_running()
@@ -718,7 +733,8 @@ async def serve_async(store: Keys | Log, *, threads: bool = False, **declaration
     """`serve` as a coroutine. It works with every event loop, uvloop included."""
     import asyncio
 
-    _refuse_unknown("serve_async", declaration, "threads")
+    for warning in _check_options("serve_async", declaration, "threads"):
+        print(warning, file=sys.stderr)
     loop = asyncio.get_running_loop()
     await _adapter_of(store, loop, threads, declaration).serve_beside(loop)
 
@@ -731,7 +747,7 @@ def serve_folder(
     `open_store` may be a class or a coroutine function. Its folder is empty at the start of a run, and later has what
     the last process left.
     """
-    _refuse_unknown("serve_folder", declaration, "threads")
+    _check_options("serve_folder", declaration, "threads")  # serve prints the warnings
     folder = os.environ.get("CAUSALCHECK_FOLDER")
     if not folder:
         sys.exit("CAUSALCHECK_FOLDER is not set: run this by causalcheck fuzz 'exec:python3 FILE'")
@@ -784,6 +800,15 @@ def _told(violation: _Json) -> str:
     return f"{explained}\nPage: {os.path.abspath(artifact)}/report.html\n{replay}"
 
 
+def _warn(text: str) -> None:
+    """Under `-W error` the warning is only shown, so that the verdict alone decides the test."""
+    try:
+        warnings.warn(text, stacklevel=3)
+    except UserWarning as warning:
+        caller = sys._getframe(2)
+        warnings.showwarning(warning, UserWarning, caller.f_code.co_filename, caller.f_lineno)
+
+
 def assert_holds(adapter: str | os.PathLike[str], *flags: str) -> None:
     """Fuzzes, and fails unless the verdict is "holds": with sentence, picture and replay line.
 
@@ -794,7 +819,7 @@ def assert_holds(adapter: str | os.PathLike[str], *flags: str) -> None:
     done = _causalcheck("fuzz", _backend_of(adapter), "--json", *flags)
     result = json.loads(done.stdout or "{}")
     for skipped in result.get("corpus_skipped", []):
-        warnings.warn(f"causalcheck skipped {skipped['path']}: {skipped['text']}", stacklevel=2)
+        _warn(f"causalcheck skipped {skipped['path']}: {skipped['text']}")
     if done.returncode == 0:
         return
     why = f", {result['why']}" if "why" in result else ""
@@ -805,6 +830,7 @@ def assert_holds(adapter: str | os.PathLike[str], *flags: str) -> None:
             replay = shlex.join([_program(), "replay", saved["path"], *backend])
             lines.append(f"{saved['outcome']}: {saved['text']}\nAgain: {replay}")
     lines += map(_told, result.get("violations", []))
+    lines += [f"problem: {problem}" for problem in result.get("problems", [])]
     for call, tally in result.get("latency", {}).items():
         if "unknown" in tally:
             lines.append(f"The first error of a {call}: {tally['unknown']['first']}")

@@ -82,7 +82,7 @@ def rebind(replacements: Iterable[Replacement]) -> list[str]:
     holders = gc.get_referrers(*(one.real for one in ours.values()))
     kept = set()
     for holder in holders:
-        is_passive = isinstance(holder, (Replacement, tuple, set, types.FrameType))
+        is_passive = type(holder) in (Replacement, tuple, set, types.FrameType)
         if not is_passive and not _rebind_in(holder, ours):
             name = next(one.__qualname__ for one in gc.get_referents(holder) if id(one) in ours)
             kept.add(f"an object of the class {type(holder).__name__} keeps the real {name}()")

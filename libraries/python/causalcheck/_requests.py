@@ -180,6 +180,8 @@ def unimplemented(request: Request, operation: str | None) -> str | None:
             return f"{method} ?{name}"
     if operation is None:
         return f"{method} of {'an object' if request.key else 'a bucket'}"
+    if operation == "CreateBucket" and request.body and b"<CreateBucketConfiguration" not in request.body:
+        return "PUT of an object whose URL has no bucket"
     for name, value in sorted(request.headers.items()):
         if re.match(_MEANINGFUL_HEADER, name) and (
             not re.fullmatch(f"{allowed}|{_ANY_HEADER}", name)

@@ -90,8 +90,8 @@ def _xml(status: int, root: str, content: str, **headers: str) -> S3Response:
     return _reply(status, {"content-type": "application/xml", **headers}, text.encode())
 
 
-def _failure(status: int, code: str) -> S3Response:
-    return _xml(status, "Error", _elements(Code=code, Message=code))
+def _failure(status: int, code: str, message: str = "") -> S3Response:
+    return _xml(status, "Error", _elements(Code=code, Message=message or code))
 
 
 def _matches(condition: str, version: _Version) -> bool:
@@ -131,6 +131,13 @@ def _message_in(body: bytes) -> str:
     return found[0].decode() if found else ""
 
 
+def _told(response: S3Response) -> str:
+    if response.status != 501:
+        return f"{response.status} {_message_in(response.body)}".rstrip()
+    found = re.search("<Message>(.*)</Message>", response.body.decode(), re.S)
+    return f"501 {html.unescape(found[1]) if found else 'not implemented by SimulatedS3'}"
+
+
 class _Buckets:
     def __init__(self, versioning: bool, page_size: int, endpoint: str) -> None:
         self.versioning = versioning
@@ -161,7 +168,7 @@ class _Buckets:
                     f"SimulatedS3 does not implement {missing}, and answers 501. "
                     "That may cause a failure which S3 would not"
                 )
-            return _failure(501, "NotImplemented")
+            return _failure(501, "NotImplemented", f"SimulatedS3 does not implement {missing}")
         if code := invalid(request):
             return _failure(400, code)
         bucket = self.bucket(request.bucket)
@@ -408,7 +415,7 @@ class SimulatedS3:
 
         In a coroutine, call the methods of a boto3 client with `asyncio.to_thread`.
         """
-        is_async = inspect.iscoroutinefunction(client.close)
+        is_async = inspect.iscoroutinefunction(getattr(client, "close", None))
         responses = importlib.import_module("aiobotocore.awsrequest" if is_async else "botocore.awsrequest")
         errors = importlib.import_module("botocore.exceptions")
 
@@ -453,6 +460,6 @@ class SimulatedS3:
             detail=lambda: " ".join([text, *conditions, _message_in(request.body)]).rstrip(),
             effect=effect,
             error=error,
-            told=lambda response: f"{response.status} {_message_in(response.body)}".rstrip(),
+            told=_told,
             s3=True,
         )

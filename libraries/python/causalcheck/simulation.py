@@ -9,7 +9,7 @@ import sys
 from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Callable, Iterable, Iterator
 from typing import Any
 
-from . import Keys, Log, Rejected, Undecodable, _refuse_unknown
+from . import Keys, Log, Rejected, Undecodable, _check_options
 from ._s3 import S3Response, SimulatedS3
 from ._steps import Runs, StorageCall, network_error, shown, through_gates, through_gates_blocking
 from ._world import RESTARTED, current_worker
@@ -31,12 +31,15 @@ def simulate(
     """
     if not callable(make):
         raise TypeError("simulate needs a function that makes the store: write simulate(MyStore)")
-    _refuse_unknown("simulate", declaration, "isolated")
+    warnings = _check_options("simulate", declaration, "isolated")
     if "PYTHONHASHSEED" not in os.environ and sys.gettrace() is None:
         arguments = getattr(sys, "orig_argv", [sys.executable, *sys.argv])
         environment = {**os.environ, "PYTHONHASHSEED": "0", RESTARTED: "1"}
         os.execve(sys.executable, [sys.executable, *arguments[1:]], environment)
-    Runs(make, isolated, dict(declaration)).run()
+    runs = Runs(make, isolated, dict(declaration))
+    for warning in warnings:
+        runs.warn(warning)
+    runs.run()
 
 
 async def _gathered(listing: Any) -> Any:
