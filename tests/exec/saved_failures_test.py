@@ -49,7 +49,7 @@ class SavedFailures(ProgramTest):
         return [line["topic"] for line in lines if line.get("client", "_drain") != "_drain"]
 
     def expect_to_fail_until_repaired(self, bug: str) -> None:
-        found = self.find(bug)
+        found = self.find(bug, "--clients 1")  # no calls overlap, so every replay takes the same course
         folders = [str(plan.parent.relative_to(self.folder)) for plan in self.folder.glob("out/**/plan.json")]
         self.assertEqual(len(folders), 2, found)
         for folder in folders:
