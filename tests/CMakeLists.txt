@@ -14,6 +14,25 @@ target_precompile_headers(causalcheck_test_main REUSE_FROM test_headers)
 _causalcheck_test_options(causalcheck_test_main)
 _causalcheck_name_files(main.cc)
 
+# Tests start thousands of Python programs. They use the system's interpreter if it is new enough, because a version
+# manager's wrapper takes longer than most of them. The test presets put this folder into PATH.
+file(REMOVE_RECURSE ${CMAKE_CURRENT_BINARY_DIR}/bin)
+execute_process(COMMAND /usr/bin/python3 -c "import sys; sys.exit(sys.version_info < (3, 11))"
+                RESULT_VARIABLE is_unfit OUTPUT_QUIET ERROR_QUIET)
+if(is_unfit EQUAL 0 AND NOT DEFINED ENV{CONDA_PREFIX})
+  set(PYTHON_PROGRAM ${CMAKE_CURRENT_BINARY_DIR}/bin/python3)
+  file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/bin)
+  file(CREATE_LINK /usr/bin/python3 ${PYTHON_PROGRAM} SYMBOLIC)
+endif()
+
+# ctest starts the longest tests first. Until it has measured them, it takes their seconds from this list.
+set(costs ${PROJECT_BINARY_DIR}/Testing/Temporary/CTestCostData.txt)
+if(NOT EXISTS ${costs})
+  file(STRINGS long_tests.txt lines REGEX "^[^#]")
+  list(TRANSFORM lines REPLACE " (.*)" " 1 \\1\n")
+  file(WRITE ${costs} ${lines} "---\n")
+endif()
+
 # One folder here for each room of the product, and one program a folder. What several share stands here:
 _causalcheck_name_files(history_of.h plain_runtime.h program.h scratch_folder.h scripted_store.h
                         started_program.h tcp_log.h tcp_peer.h threaded_log.h toy_backend.h toy_registers.h

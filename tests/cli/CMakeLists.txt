@@ -18,9 +18,6 @@ causalcheck_add_tests(NAME cli_tests
     saved_files_test.cc
   DEPS causalcheck::print
   PROGRAMS causalcheck)
-if(TEST cli_test)
-  set_tests_properties(cli_test PROPERTIES COST 800)  # long, so it begins early
-endif()
 
 if(TARGET causalcheck_core)
   causalcheck_add_python_test(cli/core_test.py)

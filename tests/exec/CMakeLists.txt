@@ -5,8 +5,5 @@ causalcheck_add_tests(NAME exec_tests SANITIZED
   DEPS causalcheck::adapter_exec causalcheck::adapters causalcheck::harness
   DEFINES CAUSALCHECK_EXAMPLE="$<TARGET_FILE:example_store>"
   PROGRAMS causalcheck example_store)
-if(TEST exec_test)
-  set_tests_properties(again_test exec_test PROPERTIES COST 800)  # long, so they begin early
-endif()
 causalcheck_add_python_test(exec/saved_failures_test.py)
 causalcheck_add_python_test(exec/unhappy_test.py)

@@ -12,25 +12,24 @@ else()
 endif()
 # The program itself is what the sanitizers see elsewhere.
 if(NOT CAUSALCHECK_SANITIZE)
+  # These pages install packages from npm, so they run only where nothing may be skipped.
+  set(with_network docs/simulation docs/manual/test-a-sync-engine)
   foreach(page IN ITEMS docs/adapters docs/embedded docs/install docs/json docs/unknown
                         docs/manual/first-fuzz docs/manual/every-interleaving
                         docs/manual/fuzz-in-ci docs/manual/key-value-stores docs/manual/read-a-failure
                         docs/manual/long-campaigns docs/manual/many-machines
-                        docs/manual/replay-and-shrink docs/manual/what-is-checked ${any_language})
+                        docs/manual/replay-and-shrink docs/manual/what-is-checked docs/sync-engines
+                        ${any_language} ${with_network})
     string(REGEX REPLACE "[-/]" "_" name ${page})
-    add_test(NAME manual_${name} COMMAND manual_test ${PROJECT_SOURCE_DIR}/${page}.md)
+    set(wrapper "")
+    if(page IN_LIST with_network)
+      set(wrapper ${CMAKE_CURRENT_SOURCE_DIR}/with-network)
+    endif()
+    add_test(NAME manual_${name} COMMAND ${wrapper} $<TARGET_FILE:manual_test> ${PROJECT_SOURCE_DIR}/${page}.md)
     causalcheck_tests_need(manual_${name} TARGETS manual_test causalcheck)
-    set_tests_properties(manual_${name} PROPERTIES TIMEOUT 900
+    set_tests_properties(manual_${name} PROPERTIES TIMEOUT 900 SKIP_RETURN_CODE 77
       ENVIRONMENT_MODIFICATION "PATH=path_list_prepend:$<TARGET_FILE_DIR:causalcheck>")
   endforeach()
-  # That page installs a package from npm, so it needs a network: it is skipped unless CAUSALCHECK_CI is set.
-  add_test(NAME manual_docs_simulation
-    COMMAND sh -c "[ -n \"$CAUSALCHECK_CI\" ] || { echo \"NOT RUN: $2\"; exit 77; }; exec \"$0\" \"$1\""
-            $<TARGET_FILE:manual_test> ${PROJECT_SOURCE_DIR}/docs/simulation.md
-            "it installs a package from the network. CAUSALCHECK_CI=1 runs it.")
-  causalcheck_tests_need(manual_docs_simulation TARGETS manual_test causalcheck)
-  set_tests_properties(manual_docs_simulation PROPERTIES TIMEOUT 900 SKIP_RETURN_CODE 77
-    ENVIRONMENT_MODIFICATION "PATH=path_list_prepend:$<TARGET_FILE_DIR:causalcheck>")
   if(PYTHON_PROGRAM)
     # What the page of all commands says is what this program says. `scripts/reference` writes it anew.
     add_test(NAME manual_reference

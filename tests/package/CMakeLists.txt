@@ -10,8 +10,8 @@ if(NOT CAUSALCHECK_SANITIZE)
               "-DFLAGS=${CMAKE_CXX_FLAGS} -O0" -DGENERATOR=${CMAKE_GENERATOR}
               -DMANUAL_TEST=$<TARGET_FILE:manual_test>
               -P ${CMAKE_CURRENT_SOURCE_DIR}/${test}.cmake)
-    # Long, so they begin early. To install runs the build tool, of which a folder takes one at a time.
-    set_tests_properties(${test} PROPERTIES LABELS release COST 900 RESOURCE_LOCK build)
+    # To install runs the build tool, of which a folder takes one at a time.
+    set_tests_properties(${test} PROPERTIES LABELS release RESOURCE_LOCK build)
   endforeach()
   set_property(TEST package_starts_test APPEND PROPERTY LABELS slow)
 endif()
