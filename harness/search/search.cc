@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <typeinfo>
 #include <utility>
 
@@ -313,19 +314,19 @@ Attempt<SearchResult> search_every_interleaving(const CampaignOptions& options,
   const auto search = use_search(scope, **backend, campaign);
   if (!search) return search.error();
   campaign.make_backend = first_then(*std::move(backend), options.make_backend);
-  Checkpoint checkpoint(campaign, false, options.on_search);
-  const bool resumes = scope.resumes && !options.out.empty();
+  std::optional<Checkpoint> checkpoint;
   Attempt<void> kept;
-  if (resumes) {
-    kept = checkpoint.open(record_of(campaign), Checkpoint::Mode::kResumeUnfinished);
-    campaign.so_far = [&](const CampaignResult& so_far) { kept = checkpoint.save(so_far); };
+  if (scope.resumes && !options.out.empty()) {
+    checkpoint.emplace(campaign, false, options.on_search);
+    kept = checkpoint->open(record_of(campaign), Checkpoint::Mode::kResumeUnfinished);
+    campaign.so_far = [&](const CampaignResult& so_far) { kept = checkpoint->save(so_far); };
   }
   result.campaign = run_campaign(campaign);
   result.tally = (*search)->tally();
   result.again = campaign.again;
-  if (resumes && kept) kept = checkpoint.close(result.campaign);
+  if (checkpoint && kept) kept = checkpoint->close(result.campaign);
   if (!kept) result.campaign.problems.push_back("the checkpoint: " + kept.error().text);
-  result.tally.bookmark = checkpoint.left_to_resume();
+  if (checkpoint) result.tally.bookmark = checkpoint->left_to_resume();
   result.campaign.summary.runs -= result.tally.runs_before;
   return result;
 }

@@ -44,7 +44,8 @@ class Core(ProgramTest):
         said += self.sh(f"{CORE} replay out/exec*", 1)
         said += self.sh(f"{CORE} new-adapter mine --language node --kind keys")
         for backend in "memory", "fs", "sqlite", "'fs?process=child' --faults crash":
-            said += self.sh(f"{CORE} fuzz {backend} --seed 1 --runs 2 || [ $? = 2 ]")
+            said += self.sh(f"{CORE} fuzz {backend} --time 500ms || [ $? = 2 ]")
+        self.assertIn("small first", said)
         self.assertNotIn(BUILDS, said)
 
     def test_what_is_left_out_is_handed_over(self):
