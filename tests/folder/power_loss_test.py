@@ -35,7 +35,8 @@ class PowerLoss(FolderTest):
         self.fuzz(store("Log"), "--faults crash", 0)
 
     def test_a_kill_falls_between_the_calls_of_one_write(self) -> None:
-        result = self.fuzz(store("Files in-place"), "--faults crash", 1)
+        # With several clients, a kill that was aimed at no file call can fall there too.
+        result = self.fuzz(store("Files in-place"), "--faults crash --clients 1", 1)
         self.assertIn("killed before write of", (self.artifact(result) / "report.txt").read_text())
 
     def test_a_cut_falls_inside_a_synchronous_write(self) -> None:
