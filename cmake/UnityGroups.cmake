@@ -27,7 +27,8 @@ set(CAUSALCHECK_COLD_CODE
   "harness/(campaign|cli|doctor|documents|live|proxy|report|search|shards|testing|text)/"
   "harness/(backend_url|guarantee_ids|object_store|secrets|settings)"
   "harness/(faults/(long_fault|wire/)|foreign/(export|foreign_history)|history/(json|shiviz)/|json/json_(document|node|slip))"
-  "harness/(plan/plan_file|record/hold_events)")
+  "harness/(plan/plan_file|record/hold_events)"
+  "tests/(adapters/conformance_test|manual/|page/|testing/sample_suite)")
 
 # Sets `result` to whether the path begins with one of the patterns.
 function(_causalcheck_matches result path)

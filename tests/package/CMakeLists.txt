@@ -3,11 +3,15 @@
 _causalcheck_name_files(light/main.cc outside/main.cc outside/released_program.cc outside/released_suite_test.cc
                         outside/suite_test.cc)
 if(NOT CAUSALCHECK_SANITIZE)
+  set(flags "${CMAKE_CXX_FLAGS} -O0 -pipe")
+  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+    string(APPEND flags " --param=ggc-min-heapsize=1000000")  # as in our own build: it compiles faster
+  endif()
   foreach(test IN ITEMS package_test package_starts_test)
     add_test(NAME ${test}
       COMMAND ${CMAKE_COMMAND} -DBUILD=${PROJECT_BINARY_DIR} -DSOURCE=${CMAKE_CURRENT_SOURCE_DIR}
               -DWORK=${CMAKE_CURRENT_BINARY_DIR}/${test} -DCOMPILER=${CMAKE_CXX_COMPILER}
-              "-DFLAGS=${CMAKE_CXX_FLAGS} -O0" -DGENERATOR=${CMAKE_GENERATOR}
+              "-DFLAGS=${flags}" -DGENERATOR=${CMAKE_GENERATOR}
               -DMANUAL_TEST=$<TARGET_FILE:manual_test>
               -P ${CMAKE_CURRENT_SOURCE_DIR}/${test}.cmake)
     # To install runs the build tool, of which a folder takes one at a time.
