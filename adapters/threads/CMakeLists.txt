@@ -12,5 +12,7 @@ causalcheck_add_library(
   PRIVATE_DEPS causalcheck::adapter_exec fmt::fmt nlohmann_json::nlohmann_json ${CMAKE_DL_LIBS})
 # No other file may see the declarations of the hooks.
 set_source_files_properties(hooks.cc turns.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
+# A program that links the hooks alone must not get the server, and with it the libraries of the exec adapter.
+set_source_files_properties(turn_server.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # causalcheck::folder refers to the library only weakly, which would not link it.
 target_link_options(causalcheck_threads INTERFACE LINKER:--undefined=causalcheck_thread_library)
