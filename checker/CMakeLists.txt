@@ -10,6 +10,7 @@ causalcheck_add_library(
     explain/explain.cc explain.h
     explain_transactions.cc explain_transactions.h
     history.cc history.h
+    recorded_call.h
     timeline.cc timeline.h
     told.cc told.h
     verdict.cc verdict.h
@@ -30,6 +31,8 @@ causalcheck_add_library(
     clocks/logs/stamped_log.cc clocks/logs/stamped_log.h
     explain/explain_keys.cc explain/explain_keys.h
     explain/by_cause.cc
+    explain/explain_calls.cc explain/explain_calls.h
+    explain/explain_faults.cc
     explain/whole_run.cc explain/whole_run.h
     holdback/delivery_queue.h
     holdback/delivery_rules.cc holdback/delivery_rules.h

@@ -64,6 +64,7 @@ std::string explain(const Violation& violation, const History& history);
 std::vector<const Violation*> by_cause(const Report& report);
 
 /// The violations in `report`: the first one by_cause is explained, the others have a line each.
+/// Without any, the first error of a call that no fault explains.
 std::string explain_violations(const Report& report, const History& history);
 
 /// Everything `report` says of `history`: verdict, violations, and each guarantee a line.

@@ -15,6 +15,16 @@ const FaultWindow* failure_in(const History& history) {
   return nullptr;
 }
 
+// The steps of one call start together, or one right after another.
+const RecordedCall* call_with(const Operation& operation, const History& history) {
+  auto call = std::ranges::upper_bound(history.calls, operation.start, {}, &RecordedCall::start);
+  if (call == history.calls.begin()) return nullptr;
+  --call;
+  const bool is_own = operation.is_drain() ? call->client.empty()
+                                           : call->client == history.clients[operation.client];
+  return is_own && (call->end == 0 || operation.start <= call->end) ? &*call : nullptr;
+}
+
 Incarnation incarnation_of(std::string_view label) {
   const std::size_t tilde = label.rfind('~');
   if (tilde == std::string_view::npos) return {label, 1};

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "checker/declaration.h"
+#include "checker/recorded_call.h"
 
 namespace causalcheck {
 
@@ -148,11 +149,18 @@ struct History {
   std::vector<InstalledView> views{};
   std::vector<SentInView> sent_in{};
   std::vector<StalledMember> stalls{};
+  /// By start. Empty unless the harness recorded the run, and its plan has `records_calls`.
+  std::vector<RecordedCall> calls{};
+  /// The run followed a script, so it has only the final reads that the script lists.
+  bool is_scripted = false;
   bool operator==(const History&) const = default;
 };
 
 /// The first failure of the store that `history` records; null if there is none.
 const FaultWindow* failure_in(const History& history);
+
+/// The call that `operation` is a step of; null if that is not recorded.
+const RecordedCall* call_with(const Operation& operation, const History& history);
 
 /// "A~2" split into its base label and incarnation; "A" is incarnation 1.
 struct Incarnation {

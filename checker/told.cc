@@ -36,4 +36,12 @@ std::string topic_name(TopicId id, const History& history) {
   return in_a_sentence("topic", history.topics[id]);
 }
 
+std::string message_of(const Operation& o, const History& history) {
+  return (o.is_delete ? "delete " : "") + name(o.message, history);
+}
+
+std::string span(Position start, Position end) {
+  return '[' + std::to_string(start) + ".." + (end == kNever ? "" : std::to_string(end)) + ']';
+}
+
 }  // namespace causalcheck::told

@@ -67,7 +67,9 @@ causalcheck_add_library(
     speaks_exec.h
     takes_turns.h
     transactions.h
+    call.h
     call_variant.h
+    verb.h
     key_value_methods.h
     optional_methods.h
     store_upkeep.h
@@ -77,9 +79,18 @@ causalcheck_add_library(
     campaign/artifacts.cc campaign/artifacts.h
     campaign/backend_subject.cc
     campaign/broken_text.cc campaign/broken_text.h
-    campaign/simulation/program_shrink.cc campaign/simulation/program_shrink.h
+    campaign/scripts/delayed_scripts.cc campaign/scripts/delayed_scripts.h
+    campaign/scripts/guesses.cc campaign/scripts/guesses.h
+    campaign/scripts/script_edits.cc campaign/scripts/script_edits.h
+    campaign/scripts/script_shrinker.cc campaign/scripts/script_shrinker.h
+    campaign/scripts/script_trials.cc campaign/scripts/script_trials.h
+    campaign/scripts/simpler_scripts.cc campaign/scripts/simpler_scripts.h
+    campaign/scripts/symptom.cc campaign/scripts/symptom.h
+    campaign/scripts/drop_elements.h
+    campaign/scripts/random_schedule.h
     campaign/simulation/step_text.cc campaign/simulation/step_text.h
     campaign/campaign.cc campaign/campaign.h
+    campaign/campaign_options.cc
     campaign/campaign_shrink.cc campaign/campaign_shrink.h
     campaign/campaign_summary.cc campaign/campaign_summary.h
     campaign/campaign_verdict.cc
@@ -155,6 +166,7 @@ causalcheck_add_library(
     foreign/recognise.cc
     foreign/steps_reader.cc
 
+    history/call_lines.cc history/call_lines.h
     history/doubts.cc history/doubts.h
     history/event_clash.cc history/event_clash.h
     history/history_file.h
@@ -190,6 +202,7 @@ causalcheck_add_library(
     object_log/resume_position.cc object_log/resume_position.h
     object_log/slot_key.h
 
+    plan/call_script.h
     plan/choice_streams.cc plan/choice_streams.h
     plan/choices.cc plan/choices.h
     plan/fault_kind.cc plan/fault_kind.h
@@ -200,6 +213,8 @@ causalcheck_add_library(
     plan/method_knobs.h
     plan/planned_call.h
     plan/program.cc plan/program.h
+    plan/script_file.cc plan/script_file.h
+    plan/script_rules.cc plan/script_rules.h
     plan/split_mix.h
     plan/variety.cc plan/variety.h
 
@@ -212,15 +227,20 @@ causalcheck_add_library(
     proxy/tcp_link.cc proxy/tcp_link.h
     proxy/tcp_proxy.cc proxy/tcp_proxy.h
 
+    record/call_groups.cc record/call_groups.h
+    record/call_session.cc record/call_session.h
     record/checked_backend.cc record/checked_backend.h
     record/checked_session.cc record/checked_session.h
     record/hold_events.cc record/hold_events.h
     record/listed_entries.h
+    record/listed_names.cc record/listed_names.h
     record/payload.cc record/payload.h
+    record/recorded_value.cc record/recorded_value.h
     record/recorder.cc record/recorder.h
+    record/recorder_calls.cc
     record/recorder_listed.cc
     record/recorder_transactions.cc
-    record/session_powers.h
+    record/session_powers.cc record/session_powers.h
     record/shaped_value.cc record/shaped_value.h
 
     report/annotation.cc report/annotation.h
@@ -241,7 +261,7 @@ causalcheck_add_library(
     report/keys/keyed_words.cc report/keys/keyed_words.h
 
     run/agreement.cc run/agreement.h
-    run/backend_calls.h
+    run/backend_calls.cc run/backend_calls.h
     run/call_errors.h
     run/method_calls.cc run/method_calls.h
     run/subscriptions.cc run/subscriptions.h
@@ -252,10 +272,12 @@ causalcheck_add_library(
     run/fresh_name.cc run/fresh_name.h
     run/inconclusive.cc run/inconclusive.h
     run/late_listing.cc run/late_listing.h
+    run/recorded_script.cc run/recorded_script.h
     run/recovery.cc run/recovery.h
     run/replayer.cc run/replayer.h
     run/retries.h
     run/run.cc run/run.h
+    run/run_record.cc run/run_record.h
     run/run_setup.cc run/run_setup.h
     run/steering.cc run/steering.h
     run/store_limit.h
@@ -268,6 +290,7 @@ causalcheck_add_library(
     run/cascade/cascade_shapes.cc
     run/cascade/cascade_transactions.cc
     run/cascade/latency.cc run/cascade/latency.h
+    run/cascade/listed_pause.h
 
     schedule/backoff.h
     schedule/fiber.cc schedule/fiber.h

@@ -45,6 +45,8 @@ struct BackendDeclaration {
   Deletes deletes = Deletes::kUndeclared;
   /// What limits a test of it, if anything does: a sentence for the summary.
   std::string limit{};
+  /// True when each reset makes a new store, so that no run can depend on an earlier one.
+  bool starts_afresh = false;
 };
 
 /// What a delete leaves behind in a backend that declares this, in whichever place it says it.

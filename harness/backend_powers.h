@@ -14,6 +14,7 @@ class ObjectStore;
 class OverlapCounter;
 class OwnsFolder;
 class OwnsServers;
+class PrefixesKeys;
 class Proxied;
 class ReadsWholeLogs;
 class ReportsCrashes;
@@ -41,6 +42,7 @@ struct FaultPowers {
   /// If not empty, why partitions are refused: cutting off clients alone would mislead.
   std::string no_partitions{};
   Simulated* simulation = nullptr;
+  const PrefixesKeys* keys = nullptr;
 };
 
 /// A backend whose capabilities depend on its settings, or on what it wraps.

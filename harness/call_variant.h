@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <chrono>
 #include <cstdint>
 #include <string_view>
 
@@ -21,7 +22,12 @@ enum class Via : std::uint8_t {
 inline constexpr std::array<std::string_view, 6> kViaNames{
     "plain", "listing", "subscription", "long-expiry", "short-expiry", "awaited-expiry"};
 
-/// What a client does to the store just before a write.
+inline constexpr std::chrono::milliseconds kShortTtl{2};
+inline constexpr std::chrono::milliseconds kLongTtl = std::chrono::hours(1);
+/// What a put with kShortTtl writes. A read that still finds it counts as one that finds nothing.
+inline constexpr std::string_view kExpiredPayload = "causalcheck: a value past its expiry";
+
+/// What a client does to the store just before a write, in a plan without `records_calls`.
 enum class Upkeep : std::uint8_t { kNone, kMaintain, kReopen };
 /// By Upkeep, as plan files have them.
 inline constexpr std::array<std::string_view, 3> kUpkeepNames{"none", "maintain", "reopen"};

@@ -61,6 +61,9 @@ class Runtime {
   virtual void touch(const Touches& /*touches*/) {}
   /// A yield at the start of a call or after a sleep, before anything shared was read or written.
   virtual void yield_at_start() { yield(); }
+
+  /// Says which node the open call is sent to, for the history of a run on threads.
+  virtual void note_node(std::string_view /*node*/) {}
 };
 
 }  // namespace causalcheck

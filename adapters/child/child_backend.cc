@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "adapters/child/home.h"
-#include "harness/record/session_powers.h"
+#include "harness/record/call_session.h"
 #include "harness/text/shell_word.h"
 
 namespace causalcheck {
@@ -49,61 +49,23 @@ Result<void> make_folder(const std::filesystem::path& path) {
 }
 
 /// A session in one child. Once that is another one, the session is gone.
-class ChildSession final : public Session,
-                           public LendsPowers,
-                           private ConditionalWrites,
-                           private ReadsMany,
-                           private Transactions {
+class ChildSession final : public WrappingSession {
  public:
   ChildSession(ChildBackend& backend, std::uint64_t child, std::unique_ptr<Session> inner,
                Runtime& runtime)
-      : backend_(backend),
-        child_(child),
-        inner_(std::move(inner)),
-        inner_powers_(powers_of(*inner_)),
-        runtime_(runtime) {}
+      : WrappingSession(std::move(inner)), backend_(backend), child_(child), runtime_(runtime) {}
 
-  Result<Ack> commit(const Message& message, Time deadline) override {
+  Result<Reply> perform(const Call& call, Time deadline) override {
     if (const Result<void> here = still_here(deadline); here.has_error()) return here.error();
-    return inner_->commit(message, deadline);
-  }
-  Result<std::optional<Entry>> poll(std::string_view topic, Time deadline) override {
-    if (const Result<void> here = still_here(deadline); here.has_error()) return here.error();
-    return inner_->poll(topic, deadline);
-  }
-  Result<std::vector<Delivered>> receive(Time deadline) override {
-    if (const Result<void> here = still_here(deadline); here.has_error()) return here.error();
-    return inner_->receive(deadline);
+    return pass_on(call, deadline);
   }
   Result<ResumeToken> close() override {
     const Result<void> here = still_here(runtime_.now() + kOpenLimit);
     if (here.has_error()) return here.error();
-    return inner_->close();
-  }
-  SessionPowers powers() override {
-    return {inner_powers_.conditional_writes != nullptr ? this : nullptr,
-            inner_powers_.reads_many != nullptr ? this : nullptr,
-            inner_powers_.transactions != nullptr ? this : nullptr, inner_powers_.methods};
+    return inner().close();
   }
 
  private:
-  Result<Ack> commit_if(const Message& message, const Entry* expected, Time deadline) override {
-    if (const Result<void> here = still_here(deadline); here.has_error()) return here.error();
-    return inner_powers_.conditional_writes->commit_if(message, expected, deadline);
-  }
-  Result<std::vector<std::optional<Entry>>> poll_all(const std::vector<std::string_view>& topics,
-                                                     Time deadline) override {
-    if (const Result<void> here = still_here(deadline); here.has_error()) return here.error();
-    return inner_powers_.reads_many->poll_all(topics, deadline);
-  }
-  [[nodiscard]] TransactionKinds kinds() const override {
-    return inner_powers_.transactions->kinds();
-  }
-  Result<std::vector<StepAnswer>> transact(const std::vector<TransactionStep>& steps,
-                                           Time deadline) override {
-    if (const Result<void> here = still_here(deadline); here.has_error()) return here.error();
-    return inner_powers_.transactions->transact(steps, deadline);
-  }
   [[nodiscard]] Result<void> still_here(Time deadline) {
     const Result<std::uint64_t> child = backend_.when_up(deadline - runtime_.now());
     if (child.has_error()) return child.error();
@@ -113,8 +75,6 @@ class ChildSession final : public Session,
 
   ChildBackend& backend_;
   const std::uint64_t child_;
-  const std::unique_ptr<Session> inner_;
-  const SessionPowers inner_powers_;
   Runtime& runtime_;
 };
 

@@ -41,6 +41,7 @@ class ExecBackend : public Backend,
                     public SharesOneThread,
                     public Partitionable,
                     public FailsOver,
+                    public PrefixesKeys,
                     public LendsFaultPowers {
  public:
   /// Starts `command` and has it say hello. `spec` names it in messages.
@@ -54,6 +55,9 @@ class ExecBackend : public Backend,
   [[nodiscard]] bool declares_scope() const override { return hello_.declares_scope; }
   [[nodiscard]] std::map<std::string, std::string> near_misses() const override {
     return hello_.near_misses;
+  }
+  [[nodiscard]] std::string key_prefix() const override {
+    return hello_.key_separator ? run_id() + *hello_.key_separator : std::string();
   }
   [[nodiscard]] bool shares_one_thread() const override { return true; }
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
@@ -102,6 +106,8 @@ class ExecBackend : public Backend,
   /// Asks for `op` of a node: what the powers do.
   [[nodiscard]] Result<void> ask_of_node(std::string_view op, std::string_view node);
   [[nodiscard]] ExecChannel& channel() const { return *channel_; }
+  /// The id that the program was given for the current run.
+  [[nodiscard]] virtual std::string run_id() const { return run_.id; }
   /// Called for each session once the program has opened it.
   virtual void opened(ExecSession& /*session*/, std::uint64_t /*number*/,
                       const ClientInfo& /*client*/) {}

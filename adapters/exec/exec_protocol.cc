@@ -12,6 +12,7 @@
 #include "checker/visible.h"
 #include "harness/json/json_node.h"
 #include "harness/json/json_text.h"
+#include "harness/record/call_session.h"
 #include "harness/text/base64.h"
 #include "harness/text/slips.h"
 
@@ -25,11 +26,11 @@ std::string begin_line(const ExecCall& call, std::string_view op) {
                      call.deadline_ms, op);
 }
 
-std::string commit_begin(const ExecCall& call, std::string_view op, const Message& message) {
-  std::string line = begin_line(call, op);
-  append_member(line, "topic", message.topic);
-  append_payload(line, message.payload);
-  return line + (message.is_delete ? ",\"delete\":true" : ",\"delete\":false");
+void append_step(std::string& line, const CallStep& step) {
+  append_member(line, "topic", step.topic);
+  if (step.action == StepAction::kGet) return;
+  append_payload(line, step.payload);
+  line += step.action == StepAction::kDelete ? ",\"delete\":true" : ",\"delete\":false";
 }
 
 template <class Names>
@@ -178,6 +179,8 @@ ExecHello hello_in_line(const JsonNode& line) {
     }
   }
   line.given("near_misses").read(hello.near_misses);
+  line.given("key_separator").read(hello.key_separator);
+  hello.declared.starts_afresh = line.given("new_store_each_run").flag();
   take_powers(line, hello);
   return hello;
 }
@@ -249,6 +252,12 @@ ExecFrame frame_of(const JsonNode& line) {
   line.given("resume").read(frame.resume);
   if (line.given("powers")) frame.powers = session_powers_of(line);
   line.given("leader").read(frame.leader);
+  // An earlier program may have fields of its own with these names.
+  if (line["node"].parsed().is_string()) frame.node = line["node"].text();
+  const JsonNode listed = line["listed"];
+  if (listed.parsed().is_array() && std::ranges::all_of(listed.parsed(), &json::is_string)) {
+    listed.read(frame.listed);
+  }
   if (line.given("protocol")) frame.hello = hello_in_line(line);
   return frame;
 }
@@ -278,22 +287,28 @@ std::string open_line(const ExecCall& call, const ClientInfo& client, const Resu
   return line + "}\n";
 }
 
-std::string commit_line(const ExecCall& call, const Message& message) {
-  return commit_begin(call, "commit", message) + "}\n";
-}
-
-std::string commit_if_line(const ExecCall& call, const Message& message, const Entry* expected) {
-  return commit_begin(call, kCommitIf, message) + ",\"if\":" + entry_text(expected) + "}\n";
-}
-
-std::string poll_line(const ExecCall& call, std::string_view topic) {
-  std::string line = begin_line(call, "poll");
-  append_member(line, "topic", topic);
+std::string call_line(const ExecCall& id, const Call& call) {
+  const VerbRow& row = row_of(call.verb);
+  if (row.takes == VerbTakes::kKeys) {
+    std::vector<std::string_view> topics;
+    for (const CallStep& step : call.steps) topics.push_back(step.topic);
+    return topics_line(id, row.request, topics);
+  }
+  std::string line = begin_line(id, row.request);
+  if (row.takes == VerbTakes::kKey) append_step(line, call.steps[0]);
+  if (row.takes == VerbTakes::kSteps) {
+    line += ",\"steps\":[";
+    for (const CallStep& step : call.steps) {
+      if (line.back() != '[') line += ',';
+      std::string members;
+      append_step(members, step);
+      line += object_of(std::move(members));
+    }
+    line += ']';
+  }
+  if (call.verb == Verb::kPutIf) line += ",\"if\":" + entry_text(call.expected);
+  if (call.verb == Verb::kPutExpiring) line += fmt::format(",\"ttl_ms\":{}", call.ttl.count());
   return line + "}\n";
-}
-
-std::string poll_all_line(const ExecCall& call, const std::vector<std::string_view>& topics) {
-  return topics_line(call, kPollAll, topics);
 }
 
 std::string topics_line(const ExecCall& call, std::string_view op,
@@ -303,30 +318,37 @@ std::string topics_line(const ExecCall& call, std::string_view op,
   return line + "}\n";
 }
 
+std::string commit_line(const ExecCall& call, const Message& message) {
+  return call_line(call, write_call(Verb::kPut, message));
+}
+
+std::string commit_if_line(const ExecCall& call, const Message& message, const Entry* expected) {
+  Call put = write_call(Verb::kPutIf, message);
+  put.expected = expected;
+  return call_line(call, put);
+}
+
+std::string poll_line(const ExecCall& call, std::string_view topic) {
+  return call_line(call, read_call(Verb::kGet, {topic}));
+}
+
+std::string poll_all_line(const ExecCall& call, const std::vector<std::string_view>& topics) {
+  return topics_line(call, kPollAll, topics);
+}
+
 std::string notified_line(const ExecCall& call, std::string_view topic) {
-  std::string line = begin_line(call, "notified");
-  append_member(line, "topic", topic);
-  return line + "}\n";
+  return call_line(call, read_call(Verb::kNotified, {topic}));
 }
 
 std::string expiring_line(const ExecCall& call, const Message& message,
                           std::chrono::milliseconds ttl) {
-  return commit_begin(call, "commit", message) + fmt::format(",\"ttl_ms\":{}}}\n", ttl.count());
+  Call put = write_call(Verb::kPutExpiring, message);
+  put.ttl = ttl;
+  return call_line(call, put);
 }
 
 std::string transact_line(const ExecCall& call, const std::vector<TransactionStep>& steps) {
-  std::string line = begin_line(call, kTransact) + ",\"steps\":[";
-  for (const TransactionStep& step : steps) {
-    if (line.back() != '[') line += ',';
-    std::string members;
-    append_member(members, "topic", step.topic);
-    if (step.write) {
-      append_payload(members, step.write->payload);
-      members += step.write->is_delete ? ",\"delete\":true" : ",\"delete\":false";
-    }
-    line += object_of(std::move(members));
-  }
-  return line + "]}\n";
+  return call_line(call, transaction_call(steps));
 }
 
 std::string drain_line(const ExecCall& call, std::string_view topic, std::string_view node) {

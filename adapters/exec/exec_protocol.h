@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "harness/backend.h"
+#include "harness/call.h"
 #include "harness/optional_methods.h"
 #include "harness/refusal.h"
 #include "harness/transactions.h"
@@ -55,22 +56,24 @@ struct ExecCall {
 [[nodiscard]] std::string reset_line(const ExecCall& call, const RunInfo& run);
 [[nodiscard]] std::string open_line(const ExecCall& call, const ClientInfo& client,
                                     const ResumeToken* resume);
+/// The request for any call of a session.
+[[nodiscard]] std::string call_line(const ExecCall& id, const Call& call);
+/// The next seven are `call_line` for one verb, for programs written against earlier releases.
 [[nodiscard]] std::string commit_line(const ExecCall& call, const Message& message);
 /// `expected`: what the topic has to hold; null: nothing.
 [[nodiscard]] std::string commit_if_line(const ExecCall& call, const Message& message,
                                          const Entry* expected);
 [[nodiscard]] std::string poll_line(const ExecCall& call, std::string_view topic);
-/// topics_line for "poll_all". Kept for programs written against an earlier release.
 [[nodiscard]] std::string poll_all_line(const ExecCall& call,
                                         const std::vector<std::string_view>& topics);
-/// For "list" and "subscribe".
-[[nodiscard]] std::string topics_line(const ExecCall& call, std::string_view op,
-                                      const std::vector<std::string_view>& topics);
 [[nodiscard]] std::string notified_line(const ExecCall& call, std::string_view topic);
 [[nodiscard]] std::string expiring_line(const ExecCall& call, const Message& message,
                                         std::chrono::milliseconds ttl);
 [[nodiscard]] std::string transact_line(const ExecCall& call,
                                         const std::vector<TransactionStep>& steps);
+/// For "poll_all", "list" and "subscribe".
+[[nodiscard]] std::string topics_line(const ExecCall& call, std::string_view op,
+                                      const std::vector<std::string_view>& topics);
 [[nodiscard]] std::string drain_line(const ExecCall& call, std::string_view topic,
                                      std::string_view node);
 /// For "receive", "close", "shutdown", "maintain", "reopen".
@@ -100,6 +103,8 @@ struct ExecHello {
   bool closes = false;                               // `shutdown` closes that store cleanly
   bool can_take_turns = false;                       // it obeys kThreadsVariable
   std::map<std::string, std::string> near_misses{};  // as SpeaksExec has them
+  /// What follows the run's id in each key, before the topic. None: the program does not say.
+  std::optional<std::string> key_separator{};
 };
 
 /// What the answer to a request has to have, when its outcome is ok: without it "there is nothing"
@@ -131,6 +136,8 @@ struct ExecFrame {
   std::optional<ExecHello> hello{};
   std::vector<Entry> earlier{};  // what a poll that read a whole log found in front of `entry`
   std::string leader{};
+  std::string node{};                                // that answered a call
+  std::optional<std::vector<std::string>> listed{};  // as Reply::topics
 };
 
 /// Takes a line apart. Unknown fields are ignored, except for a misspelt one in a hello.

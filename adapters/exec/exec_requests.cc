@@ -9,6 +9,7 @@
 
 #include "adapters/exec/exec_payload.h"
 #include "harness/json/json_text.h"
+#include "harness/record/call_session.h"
 #include "harness/text/base64.h"
 
 namespace causalcheck {
@@ -104,6 +105,53 @@ bool ExecRequest::writes() const {
                      [](const Step& step) { return step.payload.has_value(); });
 }
 
+std::optional<Call> ExecRequest::as_call() const {
+  const auto row = std::ranges::find(kVerbs, op, &VerbRow::request);
+  if (row == kVerbs.end()) return std::nullopt;
+  const Verb verb = ttl ? Verb::kPutExpiring : static_cast<Verb>(row - kVerbs.begin());
+  if (row->effect == VerbEffect::kWrite) {
+    Call write = write_call(verb, {topic, payload, is_delete});
+    write.expected = expected ? &*expected : nullptr;
+    write.ttl = ttl.value_or(write.ttl);
+    return write;
+  }
+  Call made{verb};
+  if (row->takes == VerbTakes::kKey) made.steps.add().topic = topic;
+  for (const std::string& name : topics) made.steps.add().topic = name;
+  for (const Step& step : steps) {
+    CallStep& one = made.steps.add();
+    one.topic = step.topic;
+    if (!step.payload) continue;
+    one.action = step.is_delete ? StepAction::kDelete : StepAction::kPut;
+    one.payload = *step.payload;
+  }
+  return made;
+}
+
+std::string call_answer(std::uint64_t id, const Call& call, Reply reply) {
+  const VerbRow& row = row_of(call.verb);
+  if (row.effect == VerbEffect::kWrite) return commit_answer(id, reply.items[0].ack);
+  if (row.effect == VerbEffect::kMessages)
+    return receive_answer(id, *as_messages(std::move(reply)));
+  if (row.effect == VerbEffect::kNone && call.verb != Verb::kNotified) return plain_answer(id);
+  if (call.verb == Verb::kGet) return poll_answer(id, reply.items[0].entry);
+  if (row.effect == VerbEffect::kAtomic) {
+    std::vector<ExecRequest::Step> steps(call.steps.size());
+    for (std::size_t i = 0; i < steps.size(); ++i) {
+      if (call.steps[i].action != StepAction::kGet) steps[i].payload.emplace();
+    }
+    return transact_answer(id, steps, *as_step_answers(std::move(reply)));
+  }
+  const std::optional<std::vector<std::string>> listed = std::move(reply.topics);
+  std::string line = poll_all_answer(id, *as_entries(std::move(reply)));
+  if (listed) {
+    line.insert(
+        line.rfind('}'),
+        ",\"listed\":" + json(*listed).dump(-1, ' ', false, json::error_handler_t::replace));
+  }
+  return line;
+}
+
 Attempt<ExecRequest> parse_request(std::string_view line) {
   try {
     return request_of(json::parse(line));
@@ -137,6 +185,7 @@ std::string hello_answer(std::uint64_t id, const ExecHello& hello) {
   if (hello.in_folder) line += ",\"folder\":true";
   if (hello.closes) line += ",\"closes\":true";
   if (hello.can_take_turns) line += ",\"turns\":true";
+  if (hello.key_separator) append_member(line, "key_separator", *hello.key_separator);
   if (hello.in_turn) line += ",\"in_turn\":true";
   if (promises.keeps != Keeps::kUndeclared) {
     append_member(line, "keeps", to_string(promises.keeps));

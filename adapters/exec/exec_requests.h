@@ -37,6 +37,8 @@ struct ExecRequest {
   std::vector<Step> steps{};                       // of a transaction
   std::optional<std::chrono::milliseconds> ttl{};  // of a commit
   [[nodiscard]] bool writes() const;
+  /// The call of a session that it asks for, if it is one. It points into this object.
+  [[nodiscard]] std::optional<Call> as_call() const;
 };
 
 /// Errors: what does not fit, for people.
@@ -49,6 +51,8 @@ struct ExecRequest {
 [[nodiscard]] std::string plain_answer(std::uint64_t id);
 [[nodiscard]] std::string error_answer(std::uint64_t id, const Error& error);
 [[nodiscard]] std::string open_answer(std::uint64_t id, const ExecSessionPowers& powers);
+/// The answer to any call of a session.
+[[nodiscard]] std::string call_answer(std::uint64_t id, const Call& call, Reply reply);
 [[nodiscard]] std::string commit_answer(std::uint64_t id, const Ack& ack);
 [[nodiscard]] std::string poll_answer(std::uint64_t id, const std::optional<Entry>& entry);
 [[nodiscard]] std::string poll_all_answer(std::uint64_t id,

@@ -123,6 +123,7 @@ class Server {
     if (request.op == "hello") {
       hello_.declared = backend_.declare();
       hello_.nodes = backend_.nodes();
+      if (dynamic_cast<PrefixesKeys*>(&backend_) != nullptr) hello_.key_separator = "/";
       hello_.in_turn = !on_threads_ && callers_ == nullptr;
       answers_.give(hello_answer(id, hello_));
     } else if (request.op == "reset") {
@@ -231,74 +232,20 @@ class Server {
     });
   }
 
-  /// False if `request` is for none of `methods`.
-  bool serve_method(OptionalMethods& methods, const ExecRequest& request, Time deadline) {
-    const std::uint64_t id = request.call.id;
-    const std::vector<std::string_view> topics(request.topics.begin(), request.topics.end());
-    const auto done = [id] { return plain_answer(id); };
-    if (request.ttl) {
-      give(id,
-           methods.commit_expiring({request.topic, request.payload, false}, *request.ttl, deadline),
-           [id](const Ack& a) { return commit_answer(id, a); });
-    } else if (request.op == "list") {
-      give(id, methods.list(topics, deadline),
-           [id](const std::vector<std::optional<Entry>>& e) { return poll_all_answer(id, e); });
-    } else if (request.op == "subscribe") {
-      give(id, methods.subscribe(topics, deadline), done);
-    } else if (request.op == "notified") {
-      give(id, methods.notified(request.topic, deadline), [id](const Notified& last) {
-        return poll_all_answer(id, std::vector<std::optional<Entry>>(last.any ? 1 : 0, last.entry));
-      });
-    } else if (request.op == "maintain") {
-      give(id, methods.maintain(deadline), done);
-    } else if (request.op == "reopen") {
-      give(id, methods.reopen(deadline), done);
-    } else {
-      return false;
-    }
-    return true;
-  }
-
   void serve(const OpenSession& served, const ExecRequest& request, Time deadline) {
-    Session& session = *served.session;
     const std::uint64_t id = request.call.id;
-    const Message message{request.topic, request.payload, request.is_delete};
-    const auto acknowledged = [id](const Ack& a) { return commit_answer(id, a); };
-    if (served.powers.methods != nullptr &&
-        serve_method(*served.powers.methods, request, deadline)) {
-      return;
-    }
-    if (request.op == "commit") {
-      give(id, session.commit(message, deadline), acknowledged);
-    } else if (request.op == kCommitIf && served.powers.conditional_writes != nullptr) {
-      const Entry* const expected = request.expected ? &*request.expected : nullptr;
-      give(id, served.powers.conditional_writes->commit_if(message, expected, deadline),
-           acknowledged);
-    } else if (request.op == kPollAll && served.powers.reads_many != nullptr) {
-      const std::vector<std::string_view> topics(request.topics.begin(), request.topics.end());
-      give(id, served.powers.reads_many->poll_all(topics, deadline),
-           [id](const std::vector<std::optional<Entry>>& e) { return poll_all_answer(id, e); });
-    } else if (request.op == kTransact && served.powers.transactions != nullptr) {
-      std::vector<TransactionStep> steps;
-      for (const ExecRequest::Step& step : request.steps) {
-        TransactionStep& one = steps.emplace_back(TransactionStep{step.topic, {}});
-        if (step.payload) one.write = Message{step.topic, *step.payload, step.is_delete};
-      }
-      give(id, served.powers.transactions->transact(steps, deadline),
-           [&](const std::vector<StepAnswer>& a) { return transact_answer(id, request.steps, a); });
-    } else if (request.op == "poll") {
-      give(id, session.poll(request.topic, deadline),
-           [id](const std::optional<Entry>& e) { return poll_answer(id, e); });
-    } else if (request.op == "receive") {
-      // Whoever works in turn must not wait: nobody else could bring what is waited for.
-      const Time until =
-          on_threads_ ? deadline : std::min(deadline, runtime().now() + Time(kOneLook));
-      give(id, session.receive(until),
-           [id](const std::vector<Delivered>& d) { return receive_answer(id, d); });
-    } else {
-      answers_.give(error_answer(
+    const std::optional<Call> asked = request.as_call();
+    if (!asked || !served.powers.offers(asked->verb)) {
+      return answers_.give(error_answer(
           id, Error(ErrorCode::kRejected, fmt::format("there is no '{}' here", request.op))));
     }
+    // Whoever works in turn must not wait: nobody else could bring what is waited for.
+    if (asked->verb == Verb::kReceive && !on_threads_) {
+      deadline = std::min(deadline, runtime().now() + Time(kOneLook));
+    }
+    Result<Reply> reply = perform(*served.session, served.powers, *asked, deadline);
+    answers_.give(reply.has_error() ? error_answer(id, reply.error())
+                                    : call_answer(id, *asked, *std::move(reply)));
   }
 
   Backend& backend_;

@@ -10,130 +10,103 @@ namespace {
 
 constexpr std::chrono::seconds kCloseWait{5};
 
-/// What a list says that may have null in it.
-std::vector<std::optional<Entry>> found_by(ExecFrame answer) {
-  std::vector<std::optional<Entry>> found;
-  found.reserve(answer.delivered.size());
-  for (Delivered& delivered : answer.delivered) found.emplace_back(std::move(delivered.entry));
-  for (const std::size_t place : answer.nothing_at) found[place].reset();
-  return found;
+ExecBrings brought_by(Verb verb, bool has_slots) {
+  const VerbRow& row = row_of(verb);
+  switch (row.effect) {
+    case VerbEffect::kWrite:
+      return has_slots ? ExecBrings::kSlot : ExecBrings::kPlain;
+    case VerbEffect::kMessages:
+      return ExecBrings::kEntries;
+    case VerbEffect::kNone:
+      return verb == Verb::kNotified ? ExecBrings::kFound : ExecBrings::kPlain;
+    default:
+      return row.takes == VerbTakes::kKey ? ExecBrings::kEntry : ExecBrings::kFound;
+  }
+}
+
+/// A response that does not fit `call` gives a reply with another number of items, which whoever
+/// checks this session reports.
+Reply reply_in(ExecFrame frame, const Call& call, ExecBrings brings) {
+  if (brings == ExecBrings::kEntries) return reply_with(std::move(frame.delivered));
+  Reply reply;
+  if (brings != ExecBrings::kFound) {
+    if (row_of(call.verb).takes == VerbTakes::kKey) {
+      reply.items.add() = {std::move(frame.entry), {frame.slot}};
+    }
+    return reply;
+  }
+  std::size_t reads = 0;
+  std::size_t writes = 0;
+  const auto add_read = [&] {
+    ReplyItem& item = reply.items.add();
+    if (!std::ranges::binary_search(frame.nothing_at, reads)) {
+      item.entry = std::move(frame.delivered[reads].entry);
+    }
+    ++reads;
+  };
+  for (const CallStep& step : call.steps) {
+    if (step.action != StepAction::kGet) {
+      ReplyItem& item = reply.items.add();
+      if (writes < frame.slots.size()) item.ack.slot = frame.slots[writes++];
+    } else if (reads < frame.delivered.size()) {
+      add_read();
+    }
+  }
+  while (reads < frame.delivered.size()) add_read();
+  if (call.verb == Verb::kList) reply.topics = std::move(frame.listed);
+  return reply;
 }
 
 }  // namespace
 
-template <class Write>
-Result<Ack> ExecSession::commit_by(Write write, Time deadline) {
-  const bool has_slots = hello_.declared.promises.slots != Slots::kNone;
-  Result<ExecFrame> answer = channel_.ask(number_, left(deadline), write,
-                                          has_slots ? ExecBrings::kSlot : ExecBrings::kPlain);
-  if (answer.has_error()) return std::move(answer).error();
-  return Ack{answer->slot};
+CallSession::Offer ExecSession::offer() const {
+  return {offered_.commit_if, offered_.poll_all,
+          offered_.transact() ? std::optional(offered_.transactions) : std::nullopt,
+          offered_.methods};
 }
 
-Result<Ack> ExecSession::commit(const Message& message, Time deadline) {
-  return commit_by([&](const ExecCall& call) { return commit_line(call, message); }, deadline);
-}
-
-Result<Ack> ExecSession::commit_if(const Message& message, const Entry* expected, Time deadline) {
-  return commit_by([&](const ExecCall& call) { return commit_if_line(call, message, expected); },
-                   deadline);
-}
-
-Result<std::optional<Entry>> ExecSession::poll(std::string_view topic, Time deadline) {
-  if (hello_.declared.promises.reads == Reads::kFeed) {
-    return Error(ErrorCode::kRejected, "poll is not possible: the adapter declares reads: feed");
+Result<Reply> ExecSession::perform(const Call& call, Time deadline) {
+  const bool is_feed = hello_.declared.promises.reads == Reads::kFeed;
+  if (call.verb == (is_feed ? Verb::kGet : Verb::kReceive)) {
+    return Error(ErrorCode::kRejected, std::string(row_of(call.verb).request) +
+                                           " is not possible: the adapter declares reads: " +
+                                           (is_feed ? "feed" : "latest"));
   }
+  if (call.verb == Verb::kReceive) return await_messages(call, deadline);
+  if (call.verb == Verb::kReopen && reopen_) {
+    const Result<void> reopened = reopen_();
+    return reopened.has_error() ? Result<Reply>(reopened.error()) : Reply{};
+  }
+  Result<Reply> reply = ask(call, deadline);
+  if (call.verb == Verb::kReopen && reply.has_error() && on_failed_reopen_) {
+    on_failed_reopen_(reply.error());
+  }
+  return reply;
+}
+
+Result<Reply> ExecSession::ask(const Call& call, Time deadline) {
+  const ExecBrings brings = brought_by(call.verb, hello_.declared.promises.slots != Slots::kNone);
   Result<ExecFrame> answer = channel_.ask(
-      number_, left(deadline), [&](const ExecCall& call) { return poll_line(call, topic); },
-      ExecBrings::kEntry);
+      number_, left(deadline), [&](const ExecCall& id) { return call_line(id, call); }, brings);
   if (answer.has_error()) return std::move(answer).error();
+  if (!answer->node.empty()) runtime_.note_node(answer->node);
   for (Entry& entry : answer->earlier) {
-    if (on_earlier_) on_earlier_(topic, std::move(entry));
+    if (on_earlier_ && call.verb == Verb::kGet) on_earlier_(call.steps[0].topic, std::move(entry));
   }
-  return std::move(answer->entry);
+  return reply_in(*std::move(answer), call, brings);
 }
 
-Result<std::vector<std::optional<Entry>>> ExecSession::read_topics(
-    std::string_view op, const std::vector<std::string_view>& topics, Time deadline) {
-  Result<ExecFrame> answer = channel_.ask(
-      number_, left(deadline), [&](const ExecCall& call) { return topics_line(call, op, topics); },
-      ExecBrings::kFound);
-  if (answer.has_error()) return std::move(answer).error();
-  return found_by(*std::move(answer));
-}
-
-Result<void> ExecSession::subscribe(const std::vector<std::string_view>& topics, Time deadline) {
-  const Result<ExecFrame> answer = channel_.ask(number_, left(deadline), [&](const ExecCall& call) {
-    return topics_line(call, "subscribe", topics);
-  });
-  if (answer.has_error()) return answer.error();
-  return {};
-}
-
-Result<Notified> ExecSession::notified(std::string_view topic, Time deadline) {
-  Result<ExecFrame> answer = channel_.ask(
-      number_, left(deadline), [&](const ExecCall& call) { return notified_line(call, topic); },
-      ExecBrings::kFound);
-  if (answer.has_error()) return std::move(answer).error();
-  std::vector<std::optional<Entry>> found = found_by(*std::move(answer));
-  return found.empty() ? Notified{} : Notified{true, std::move(found.back())};
-}
-
-Result<Ack> ExecSession::commit_expiring(const Message& message, std::chrono::milliseconds ttl,
-                                         Time deadline) {
-  return commit_by([&](const ExecCall& call) { return expiring_line(call, message, ttl); },
-                   deadline);
-}
-
-Result<void> ExecSession::order(std::string_view op, Time deadline) {
-  const Result<ExecFrame> answer = channel_.ask(
-      number_, left(deadline), [op](const ExecCall& call) { return plain_line(call, op); });
-  if (answer.has_error()) return answer.error();
-  return {};
-}
-
-Result<std::vector<StepAnswer>> ExecSession::transact(const std::vector<TransactionStep>& steps,
-                                                      Time deadline) {
-  Result<ExecFrame> answer = channel_.ask(
-      number_, left(deadline), [&](const ExecCall& call) { return transact_line(call, steps); },
-      ExecBrings::kFound);
-  if (answer.has_error()) return std::move(answer).error();
-  const std::vector<Slot> slots = std::move(answer->slots);
-  std::vector<std::optional<Entry>> found = found_by(*std::move(answer));
-  std::vector<StepAnswer> answers(steps.size());
-  std::size_t reads = 0;
-  std::size_t writes = 0;
-  for (std::size_t i = 0; i < steps.size(); ++i) {
-    if (steps[i].write) {
-      if (writes < slots.size()) answers[i].ack.slot = slots[writes];
-      ++writes;
-    } else {
-      if (reads < found.size()) answers[i].entry = std::move(found[reads]);
-      ++reads;
-    }
+Result<Reply> ExecSession::await_messages(const Call& call, Time deadline) {
+  if (hello_.pushes) {
+    Result<std::vector<Delivered>> pushed = channel_.take_delivered(number_, left(deadline));
+    if (pushed.has_error()) return std::move(pushed).error();
+    return reply_with(*std::move(pushed));
   }
-  // An answer of other steps is no answer: whoever checks this session says so.
-  if (reads != found.size()) answers.resize(found.size() + writes);
-  return answers;
-}
-
-Result<std::vector<Delivered>> ExecSession::receive(Time deadline) {
-  if (hello_.declared.promises.reads == Reads::kLatest) {
-    return Error(ErrorCode::kRejected,
-                 "receive is not possible: the adapter declares reads: latest");
-  }
-  if (hello_.pushes) return channel_.take_delivered(number_, left(deadline));
-  Backoff backoff;
-  while (true) {
-    Result<ExecFrame> answer = channel_.ask(
-        number_, left(deadline), [](const ExecCall& call) { return plain_line(call, "receive"); },
-        ExecBrings::kEntries);
-    if (answer.has_error()) return std::move(answer).error();
-    if (!answer->delivered.empty()) return std::move(answer->delivered);
+  for (Backoff backoff;;) {
+    Result<Reply> reply = ask(call, deadline);
+    if (reply.has_error() || !reply->items.empty()) return reply;
     // A child that does not wait itself is asked again.
-    if (!backoff.sleep(runtime_, deadline) || runtime_.now() >= deadline) {
-      return std::vector<Delivered>();
-    }
+    if (!backoff.sleep(runtime_, deadline) || runtime_.now() >= deadline) return reply;
   }
 }
 

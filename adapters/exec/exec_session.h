@@ -9,17 +9,12 @@
 
 #include "adapters/exec/exec_channel.h"
 #include "harness/backend.h"
-#include "harness/record/session_powers.h"
+#include "harness/record/call_session.h"
 
 namespace causalcheck {
 
 /// One session of a child: each call is a request.
-class ExecSession final : public Session,
-                          public LendsPowers,
-                          private ConditionalWrites,
-                          private ReadsMany,
-                          private Transactions,
-                          private OptionalMethods {
+class ExecSession final : public CallSession {
  public:
   ExecSession(ExecChannel& channel, const ExecHello& hello, std::uint64_t number, Runtime& runtime)
       : channel_(channel),
@@ -29,14 +24,8 @@ class ExecSession final : public Session,
         offered_(hello.sessions) {}
   ~ExecSession() override { channel_.remove_session(number_); }
 
-  [[nodiscard]] Result<Ack> commit(const Message& message, Time deadline) override;
-  [[nodiscard]] Result<std::optional<Entry>> poll(std::string_view topic, Time deadline) override;
-  [[nodiscard]] Result<std::vector<Delivered>> receive(Time deadline) override;
+  [[nodiscard]] Result<Reply> perform(const Call& call, Time deadline) override;
   [[nodiscard]] Result<ResumeToken> close() override;
-  [[nodiscard]] SessionPowers powers() override {
-    return {offered_.commit_if ? this : nullptr, offered_.poll_all ? this : nullptr,
-            offered_.transact() ? this : nullptr, offered_.methods.empty() ? nullptr : this};
-  }
   /// The child offers these in this session, beside those of all.
   void add(const ExecSessionPowers& powers) {
     offered_.commit_if = offered_.commit_if || powers.commit_if;
@@ -62,39 +51,9 @@ class ExecSession final : public Session,
   void on_earlier(OnEarlier call) { on_earlier_ = std::move(call); }
 
  private:
-  [[nodiscard]] Result<Ack> commit_if(const Message& message, const Entry* expected,
-                                      Time deadline) override;
-  [[nodiscard]] Result<std::vector<std::optional<Entry>>> poll_all(
-      const std::vector<std::string_view>& topics, Time deadline) override {
-    return read_topics(kPollAll, topics, deadline);
-  }
-  [[nodiscard]] TransactionKinds kinds() const override { return offered_.transactions; }
-  [[nodiscard]] Result<std::vector<StepAnswer>> transact(const std::vector<TransactionStep>& steps,
-                                                         Time deadline) override;
-  [[nodiscard]] MethodSet methods() const override { return offered_.methods; }
-  [[nodiscard]] Result<std::vector<std::optional<Entry>>> list(
-      const std::vector<std::string_view>& topics, Time deadline) override {
-    return read_topics("list", topics, deadline);
-  }
-  [[nodiscard]] Result<void> subscribe(const std::vector<std::string_view>& topics,
-                                       Time deadline) override;
-  [[nodiscard]] Result<Notified> notified(std::string_view topic, Time deadline) override;
-  [[nodiscard]] Result<Ack> commit_expiring(const Message& message, std::chrono::milliseconds ttl,
-                                            Time deadline) override;
-  [[nodiscard]] Result<void> maintain(Time deadline) override {
-    return order("maintain", deadline);
-  }
-  [[nodiscard]] Result<void> reopen(Time deadline) override {
-    if (reopen_) return reopen_();
-    Result<void> reopened = order("reopen", deadline);
-    if (reopened.has_error() && on_failed_reopen_) on_failed_reopen_(reopened.error());
-    return reopened;
-  }
-  [[nodiscard]] Result<std::vector<std::optional<Entry>>> read_topics(
-      std::string_view op, const std::vector<std::string_view>& topics, Time deadline);
-  [[nodiscard]] Result<void> order(std::string_view op, Time deadline);
-  template <class Write>
-  [[nodiscard]] Result<Ack> commit_by(Write write, Time deadline);
+  [[nodiscard]] Offer offer() const override;
+  [[nodiscard]] Result<Reply> ask(const Call& call, Time deadline);
+  [[nodiscard]] Result<Reply> await_messages(const Call& call, Time deadline);
   [[nodiscard]] Time left(Time deadline) { return deadline - runtime_.now(); }
 
   ExecChannel& channel_;

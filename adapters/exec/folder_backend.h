@@ -45,6 +45,7 @@ class FolderBackend final : public ExecBackend, public FolderCuts, public TakesT
   [[nodiscard]] Maker maker_with_threads(std::string_view mode) const override;
 
  private:
+  [[nodiscard]] std::string run_id() const override { return kRunId; }
   FolderBackend(std::unique_ptr<ExecChannel> own_channel, const ExecHello& own_hello,
                 std::unique_ptr<WatchedFolder> folder);
   void opened(ExecSession& session, std::uint64_t number, const ClientInfo& client) override;

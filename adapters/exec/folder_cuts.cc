@@ -122,7 +122,7 @@ Result<void> FolderCuts::begin_run(const RunInfo& run) {
   current_run_ = run;
   // The folder separates the runs. With the same keys a replay fills the same files in the same
   // way.
-  current_run_.id = "run";
+  current_run_.id = kRunId;
   cuts_ = restarts_ = 0;
   awaits_rename_ = false;
   has_lost_power_ = false;

@@ -47,6 +47,8 @@ class FolderCuts : public PowerLosable, public OwnsFolder {
   [[nodiscard]] Attempt<void> save_folders(const std::string& artifact) const override;
 
  protected:
+  static constexpr const char* kRunId = "run";
+
   /// `launch` runs the function that starts the process.
   FolderCuts(ExecChannel& process, const ExecHello& hello, std::unique_ptr<WatchedFolder> folder,
              const ExecChannel::Launch& launch);

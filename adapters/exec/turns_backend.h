@@ -44,6 +44,7 @@ class TurnsBackend final : public LockStepBackend, public FolderCuts {
   }
 
  private:
+  [[nodiscard]] std::string run_id() const override { return kRunId; }
   /// `link` is what `own_channel` points to.
   TurnsBackend(ExecChannel& link, std::unique_ptr<ExecChannel> own_channel, const ExecHello& hello,
                std::unique_ptr<WatchedFolder> folder);

@@ -54,6 +54,7 @@ RedisConnection& RedisClient::reader() {
   if (readers_[node] == nullptr) {
     readers_[node] = connection_to(node);
   }
+  runtime_.note_node(redis_node_name(node));
   return *readers_[node];
 }
 

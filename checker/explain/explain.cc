@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "checker/explain/explain_calls.h"
 #include "checker/explain/explain_keys.h"
 #include "checker/explain/whole_run.h"
 #include "checker/explain_transactions.h"
@@ -18,18 +19,10 @@ namespace causalcheck {
 namespace {
 
 using told::client;
+using told::message_of;
 using told::name;
+using told::span;
 using told::topic_name;
-
-/// The message of `o`, which is called a delete where it is one.
-std::string message_of(const Operation& o, const History& history) {
-  return (o.is_delete ? "delete " : "") + name(o.message, history);
-}
-
-/// "[3..9]"; open to the right when it has no end.
-std::string span(Position start, Position end) {
-  return '[' + std::to_string(start) + ".." + (end == kNever ? "" : std::to_string(end)) + ']';
-}
 
 std::string at_slot(const Operation& o, const History& history) {
   if (o.slot == kNoSlot) return {};
@@ -57,9 +50,11 @@ std::string key_call(const Operation& o, const History& history) {
     return "the final get(" + key + ')' +
            (o.node == 0 ? "" : " at " + visible(history.nodes[o.node - 1]));
   }
-  const std::string call = !o.is_write() ? "get(" + key + ')'
-                           : o.is_delete ? "delete(" + key + ") as " + name(o.message, history)
-                                         : "put(" + key + ", " + name(o.message, history) + ')';
+  const std::string method = method_text(o, history);
+  const std::string call = !method.empty() ? method
+                           : !o.is_write() ? "get(" + key + ')'
+                           : o.is_delete   ? "delete(" + key + ") as " + name(o.message, history)
+                                           : "put(" + key + ", " + name(o.message, history) + ')';
   return client(o.client, history) + ' ' + call + condition_of(o, history) + transaction_of(o);
 }
 
@@ -172,6 +167,8 @@ std::string condition_of(const Operation& o, const History& history) {
 }
 
 std::string answer_of(const Operation& o, const History& history) {
+  const RecordedCall* const call = call_with(o, history);
+  if (call != nullptr && call->is_unexplained) return "error: " + visible(call->error);
   const bool open = o.end == kNever;
   if (o.is_write() && !o.is_drain()) {
     if (open) return "no response";
@@ -194,7 +191,9 @@ std::string describe(const Operation& o, const History& history) {
   return asked(o, history) + ": " + answer_of(o, history) + ' ' + span(o.start, o.end);
 }
 
-std::string sentence(const Violation& v, const History& history) {
+namespace {
+
+std::string sentence_of_operations(const Violation& v, const History& history) {
   const Involved ops{history, v};
   switch (v.reason) {
     case Reason::kObservedAgainstOrder:
@@ -333,6 +332,12 @@ std::string sentence(const Violation& v, const History& history) {
   return std::string(to_string(v.reason));
 }
 
+}  // namespace
+
+std::string sentence(const Violation& v, const History& history) {
+  return with_methods(sentence_of_operations(v, history), v, history);
+}
+
 std::string_view class_of(const Violation& v) {
   if (v.contradiction) return "contradiction: no order of these events is possible";
   if (v.broken) return "refuted by the recorded order only: another order might satisfy it";
@@ -363,37 +368,6 @@ void add_clause(std::string& text, const Clause& clause, const History& history)
   text += line + "because " + because(clause, history) + ' ' + span(o.start, o.end) + "\n";
 }
 
-/// "B published B1 [3..6]"
-std::string in_short(const Operation& o, const History& history) {
-  if (is_of_key_value_store(history)) return call_of(o, history);
-  return client(o.client, history) +
-         (o.is_write() ? " published " + message_of(o, history)
-                       : " read " + topic_name(o.topic, history)) +
-         ' ' + span(o.start, o.end);
-}
-
-/// Whether `fault` may have cost a backend `write`, which it had acknowledged.
-bool may_lose(const FaultWindow& fault, const Operation& write) {
-  return fault.start > write.end && (fault.kind == "crash" || fault.kind == "power-loss" ||
-                                     fault.kind == "partition" || fault.kind == "pause");
-}
-
-/// The faults that say what they did and began before `v` showed. Damage to files may show long
-/// after it was done.
-std::vector<std::string> described_faults(const Violation& v, const History& history) {
-  const bool shows_at_end = v.reason == Reason::kStoreFailed || v.reason == Reason::kMissingAtDrain;
-  Position shown = shows_at_end ? kNever : 0;
-  for (const OperationIndex i : v.operations) shown = std::max(shown, history.operations[i].end);
-  std::vector<std::string> lines;
-  for (const FaultWindow& fault : history.faults) {
-    if (fault.detail.empty() || fault.is_failure || fault.start > shown) continue;
-    lines.push_back(visible(fault.kind) + (fault.target.empty() ? "" : " of ") +
-                    visible(fault.target) + ' ' + span(fault.start, fault.end) + ": " +
-                    visible(fault.detail));
-  }
-  return lines;
-}
-
 /// "B1 lies at slots 0 and 2": what a log shows of a message that was committed twice. A line for
 /// each such message among `events`.
 std::string copies_among(const std::vector<OperationIndex>& events, const History& history) {
@@ -417,37 +391,6 @@ std::string copies_among(const std::vector<OperationIndex>& events, const Histor
   }
   return text;
 }
-
-}  // namespace
-
-std::vector<std::string> faults_at_work(const Violation& v,
-                                        const std::vector<OperationIndex>& evidence,
-                                        const History& history) {
-  std::vector<std::string> lines;
-  const bool lost = v.reason == Reason::kMissingAtDrain || v.reason == Reason::kReplacedAtDrain;
-  for (const FaultWindow& fault : history.faults) {
-    if (!fault.detail.empty()) continue;  // see described_faults
-    std::vector<OperationIndex> struck = struck_by(fault, evidence, history);
-    const char* when = " while ";
-    if (struck.empty()) {
-      if (!lost || !may_lose(fault, history.operations[v.operations[0]])) continue;
-      struck = {v.operations[0]};
-      when = " after ";
-    }
-    std::string line = visible(fault.kind);
-    if (!fault.target.empty()) line += " of " + visible(fault.target);
-    line += ' ' + span(fault.start, fault.end) + when;
-    for (const OperationIndex index : struck) {
-      if (index != struck.front()) line += ", ";
-      line += in_short(history.operations[index], history);
-    }
-    lines.push_back(std::move(line));
-  }
-  for (std::string& line : described_faults(v, history)) lines.push_back(std::move(line));
-  return lines;
-}
-
-namespace {
 
 /// "  A~2 is A after a restart" for each such client of these operations.
 std::string restarted_among(const std::vector<OperationIndex>& shown, const History& history) {
@@ -526,7 +469,10 @@ std::string explain(const Violation& v, const History& history) { return explain
 
 std::string explain_violations(const Report& report, const History& history) {
   std::vector<const Violation*> violations = by_cause(report);
-  if (violations.empty()) return {};
+  if (violations.empty()) {
+    const RecordedCall* const failed = first_unexplained_error(history);
+    return failed == nullptr ? std::string() : '\n' + explain_error(*failed, history);
+  }
   // A value that the final read misses may well be stored, behind a stale cache.
   if (is_of_key_value_store(history) && violations.front()->guarantee == Guarantee::kNoLostWrites) {
     const auto stale = std::ranges::find_if(violations, [](const Violation* v) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "checker/explain.h"
+#include "checker/explain/explain_calls.h"
 #include "checker/timeline.h"
 #include "checker/told.h"
 #include "checker/visible.h"
@@ -69,7 +70,8 @@ std::string whole_run_text(const History& history, const std::vector<OperationIn
     const Operation& o = history.operations[i];
     const bool is_involved = std::ranges::find(involved, i) != involved.end();
     const bool finds_nothing = o.message == kNothing && o.outcome == Outcome::kOk;
-    if (!is_involved && finds_nothing && !written.contains(o.topic)) continue;
+    if (!is_involved && finds_nothing && !history.is_scripted && !written.contains(o.topic))
+      continue;
     std::string line = (is_involved ? "  * " : "    ") + describe(o, history);
     if (!o.is_drain()) {
       std::uint32_t& session = sessions.try_emplace(o.client, o.session).first->second;
@@ -79,6 +81,10 @@ std::string whole_run_text(const History& history, const std::vector<OperationIn
       line += overlaps_text(o, history);
     }
     lines.emplace(o.start, std::move(line));
+  }
+  for (const RecordedCall& call : history.calls) {
+    if (has_operations(call)) continue;
+    lines.emplace(call.start, (call.is_unexplained ? "  * " : "    ") + describe(call));
   }
   for (const FaultWindow& fault : history.faults) {
     lines.emplace(fault.start, "    fault: " + visible(fault.kind) +

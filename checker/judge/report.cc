@@ -170,7 +170,7 @@ void Checker::Impl::judge_exercise(Report& report) const {
                                   [](const Judgement& j) { return j.answer == Answer::kBreaks; });
   const bool drained =
       std::any_of(drained_.begin(), drained_.end(), [](const auto& d) { return !d.empty(); });
-  if (history_->has_header && !drained) report.cut_off = true;
+  if (history_->has_header && !drained && !history_->is_scripted) report.cut_off = true;
   if (std::string why = failed_final_read(*history_, drained_); !why.empty()) {
     report.cut_off = true;
     report.why = std::move(why);
@@ -182,7 +182,13 @@ void Checker::Impl::judge_exercise(Report& report) const {
     fault_hit = std::any_of(history_->operations.begin(), history_->operations.end(),
                             [&](const Operation& o) { return !o.is_drain() && faults.touches(o); });
   }
-  report.vacuous = counts_.foreign_observes == 0 || !fault_hit;
+  // A script asks about its own calls, which need not contend.
+  const auto is_answered_read = [](const Operation& o) {
+    return !o.is_write() && o.outcome == Outcome::kOk;
+  };
+  report.vacuous = history_->is_scripted
+                       ? std::ranges::none_of(history_->operations, is_answered_read)
+                       : counts_.foreign_observes == 0 || !fault_hit;
   const auto doubt = std::find_if(history_->doubts.begin(), history_->doubts.end(),
                                   [](const Doubt& d) { return d.decides; });
   if (breaks) {
@@ -199,8 +205,9 @@ void Checker::Impl::judge_exercise(Report& report) const {
   } else if (report.vacuous) {
     report.verdict = Verdict::kUnknown;
     report.why =
-        fault_hit ? "nothing contended: no message was observed by a client other than its sender"
-                  : "nothing contended: no operation overlapped a fault that was asked for";
+        history_->is_scripted ? "no read of the script was answered"
+        : fault_hit ? "nothing contended: no message was observed by a client other than its sender"
+                    : "nothing contended: no operation overlapped a fault that was asked for";
   } else {
     report.verdict = Verdict::kHolds;
   }

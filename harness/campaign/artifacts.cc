@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -167,6 +168,12 @@ Attempt<void> write_network_log(const std::string& folder, std::string_view log)
   if (!error) return {};
   return Refusal::because(
       fmt::format("the file {} could not be removed: {}", file.string(), error.message()));
+}
+
+std::uint32_t Replays::enough_tries() const {
+  if (fails == 0 || fails >= tries) return 1;
+  const double share = static_cast<double>(fails) / static_cast<double>(tries);
+  return static_cast<std::uint32_t>(std::ceil(std::log(0.01) / std::log(1 - share)));
 }
 
 std::string Replays::doubt() const {

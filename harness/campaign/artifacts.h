@@ -87,6 +87,9 @@ struct Replays {
   /// More often than not: then it is the run to look at first. On threads one that failed once by
   /// chance need not fail again.
   [[nodiscard]] bool reliable() const { return fails * 2 > tries; }
+  /// How many tries miss such a failure once in a hundred times. 1 where it always comes back, or
+  /// never did.
+  [[nodiscard]] std::uint32_t enough_tries() const;
   /// "failed again in 3 of 10 replays"; empty when it failed in all of them.
   [[nodiscard]] std::string doubt() const;
 };

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "checker/explain.h"
+#include "checker/explain/explain_calls.h"
 #include "harness/backend_powers.h"
 #include "harness/campaign/again/from_files.h"
 #include "harness/campaign/again/look_again.h"
@@ -80,7 +81,7 @@ class BackendWorker final : public Worker {
     recorded_ = recorded_in(entry);
     session_.emplace(*backend_, recorded_.checked_alike(judged_as(options_, name_)), *watches_);
     plan_ = recorded_.plan;
-    return times_again(runner());
+    return times_again(runner(), plan_);
   }
 
   RunResult run() override {
@@ -89,7 +90,7 @@ class BackendWorker final : public Worker {
     return watched([&] { return runner().run(runs_->plan(), runs_->guide()); });
   }
   Attempt<bool> has_more(Verdict verdict) override {
-    return runs_ == nullptr ? Attempt<bool>(false) : runs_->go_on(runner().history(), verdict);
+    return runs_ == nullptr ? Attempt<bool>(false) : runs_->go_on(runner().bare_history(), verdict);
   }
   std::optional<std::string> repeat(RunResult& second) override {
     return difference(runs_ == nullptr ? plan_ : runner().explicit_plan(plan_), second);
@@ -142,13 +143,14 @@ class BackendWorker final : public Worker {
 // Runs `again` and says where its history is not that of the run before.
 std::optional<std::string> BackendWorker::difference(const Plan& again, RunResult& second) {
   // Values are compared: equal ones have equal bytes.
-  const History before = runner().history();
+  History before = runner().bare_history();
+  before.calls.clear();
   const std::vector<std::uint32_t> consumed = runner().consumed();
   const Simulated* const simulation = runner().simulation();
   const auto steps = simulation == nullptr ? std::vector<SimulatedStep>() : simulation->steps();
   second = watched([&] { return runner().run(again); });
   if (second.failure) return "that the second failed: " + second.failure->text;
-  const bool is_same = runner().history() == before && runner().consumed() == consumed;
+  const bool is_same = runner().bare_history() == before && runner().consumed() == consumed;
   if (auto step =
           simulation == nullptr ? std::nullopt : first_other_step(steps, simulation->steps())) {
     if (!is_same) return step;
@@ -158,9 +160,10 @@ std::optional<std::string> BackendWorker::difference(const Plan& again, RunResul
     }
   }
   if (is_same) return std::nullopt;
-  if (runner().history() == before) return "the choices consumed; the histories are the same";
+  if (runner().bare_history() == before) return "the choices consumed; the histories are the same";
   // Under one header, so that the first line that differs is the first operation that does.
   HistoryFile file = runner().history_file(again);
+  file.history.calls.clear();
   const std::string second_text = to_jsonl(file);
   file.history = before;
   return first_difference(to_jsonl(file), second_text);
@@ -189,13 +192,16 @@ Attempt<SavedRun> BackendWorker::save(const Report& report, FoundViolation& foun
   const bool deterministic = declared().execution == Execution::kDeterministic;
   found.strategy = plan_.strategy.kind;
   found.explanation = explain_violations(report, runner().history());
+  if (const RecordedCall* error =
+          found.is_error ? first_unexplained_error(runner().history()) : nullptr) {
+    found.sentence = error_sentence(*error, runner().history());
+  }
   found.plan = runner().explicit_plan(plan_);
   found.notes = workload_notes(found.plan, runner().history(), report);
   const auto steps = may_leak() ? confirm(found) : std::vector<SimulatedStep>();
   add_step_notes(steps, found.notes);
   found.plan_hash = plan_hash(found.plan);
-  const bool replays_calls = options_.tries_again || powers_of(*backend_).folder != nullptr;
-  if (replays_calls && !deterministic) found.plan_run = runner().history_file(plan_);
+  if (!deterministic) found.plan_run = runner().history_file(plan_);
   if (options_.out.empty()) return SavedRun{};
 
   Attempt<SavedRun> saved = write_run(options_.out, found.plan, report, found.command, steps);

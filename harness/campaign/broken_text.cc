@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "harness/campaign/summary_text.h"
 #include "harness/campaign/workload_notes.h"
 #include "harness/text/words.h"
 
@@ -30,18 +31,20 @@ BrokenGuarantee broken_text(const CampaignOptions& options, const CampaignResult
                                   [&](const FoundViolation& f) { return f.seed == seed; });
   std::string more;  // to be said of the run that explains it
   if (found != result.found.end() && found->shrunk_comes_first()) {
-    const auto same = std::find_if(found->shrunk_broken.begin(), found->shrunk_broken.end(),
-                                   [&](const BrokenGuarantee& b) { return b.guarantee == id; });
+    auto same = std::ranges::find(found->shrunk_broken, id, &BrokenGuarantee::guarantee);
+    // A shrunk script may show the same symptom under another guarantee.
+    if (same == found->shrunk_broken.end() && id == found->guarantee)
+      same = found->shrunk_broken.begin();
     if (same != found->shrunk_broken.end()) {
       said = *same;
-      more = fmt::format("This is the run of seed {} shrunk from {} events to {}{}{}.\n", seed,
-                         found->events, found->shrunk_events,
-                         found->shrunk_replays.doubt().empty() ? "" : "; it ",
+      said.guarantee = id;
+      more = fmt::format("This is the run of seed {} shrunk from {}{}{}.\n", seed,
+                         shrunk_sizes(*found), found->shrunk_replays.doubt().empty() ? "" : "; it ",
                          found->shrunk_replays.doubt());
     }
   } else if (found != result.found.end() && !found->shrunk_explanation.empty()) {
-    more = fmt::format("It was shrunk from {} events to {}, but that run {}.\n", found->events,
-                       found->shrunk_events, found->shrunk_replays.doubt());
+    more = fmt::format("It was shrunk from {}, but that run {}.\n", shrunk_sizes(*found),
+                       found->shrunk_replays.doubt());
   }
   std::string& text = said.explanation;
   if (found != result.found.end()) text += note_lines(found->notes);

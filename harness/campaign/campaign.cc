@@ -15,7 +15,7 @@
 #include "harness/campaign/intermission.h"
 #include "harness/campaign/simulation/step_text.h"
 #include "harness/campaign/subject.h"
-#include "harness/campaign/summary_text.h"
+#include "harness/run/inconclusive.h"
 #include "harness/text/words.h"
 
 namespace causalcheck {
@@ -23,9 +23,6 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::uint32_t kJobsMax = 1024;
-// What a run may take, whatever the limit: a store that syncs each write to a slow disk.
-constexpr std::chrono::milliseconds kRunLimitPerEvent{20};
 // One run that does not end in its time may be the machine's fault; so many in a row are not.
 constexpr std::uint32_t kOverdueInARowMax = 3;
 
@@ -38,6 +35,7 @@ class Campaign {
   struct Job {
     CampaignSummary summary{};
     std::map<std::string, FoundViolation> found{};  // by fingerprint
+    std::optional<FoundViolation> error{};
     AllExamples examples{};
     std::vector<KnownFailure> known{};
     std::vector<std::string> problems{};
@@ -59,6 +57,9 @@ class Campaign {
   std::optional<Verdict> run_one(Job& job, Worker& worker, std::uint64_t index);
   void count(Job& job, const Worker& worker, RunResult& result);
   void note_violation(Job& job, Worker& worker, std::uint64_t index, const Report& report);
+  void note_error(Job& job, Worker& worker, std::uint64_t index, const RunResult& result);
+  void save(Job& job, Worker& worker, std::uint64_t index, const Report& report,
+            FoundViolation& found);
   void keep_unknown(Job& job, Worker& worker, std::uint64_t index, const std::string& why);
   void keep_last_run(Job& job, Worker& worker);
   void note_problem(Job& job, std::string problem);
@@ -93,6 +94,7 @@ class Campaign {
   std::atomic<std::uint64_t> limit_{0};
   std::atomic<bool> interrupted_{false};
   std::atomic<std::uint32_t> finished_{0};    // jobs that make no more runs
+  std::atomic<bool> has_error_{false};        // one job keeps one
   std::atomic<std::size_t> unknown_runs_{0};  // that were to be kept
   std::vector<std::unique_ptr<Job>> jobs_{};
   Workers workers_{};  // one for each job
@@ -137,6 +139,8 @@ void Campaign::go_on_from(const CampaignResult& earlier) {
   job.problems = earlier.problems;
   unknown_folders_ = earlier.unknown_folders;
   unknown_runs_ = unknown_folders_.size();
+  has_error_ = !earlier.errors.empty();
+  if (has_error_) job.error = earlier.errors.front();
   for (const FoundViolation& found : earlier.found) job.found[found.fingerprint] = found;
   for (KnownFailure& known : job.known) {
     for (const KnownFailure& was : earlier.known) {
@@ -166,8 +170,18 @@ CampaignResult Campaign::run() {
     wait();
   }
   CampaignResult result = collect();
-  if (result.found.empty() || result.failure || result.overdue) return result;
+  for (const auto& job : jobs_) {
+    // A violation says more than the error, and mostly has the same cause.
+    std::error_code ignored;
+    if (job->error && result.errors.empty() && !job->error->folder.empty()) {
+      std::filesystem::remove_all(job->error->folder, ignored);
+    }
+  }
+  const bool has_only_errors = !result.errors.empty();
+  if ((result.found.empty() && !has_only_errors) || result.failure || result.overdue) return result;
+  if (has_only_errors) result.found.swap(result.errors);
   subject_->shrink(options_, workers_, result);
+  if (has_only_errors) result.found.swap(result.errors);
   return result;
 }
 
@@ -280,6 +294,9 @@ std::optional<Verdict> Campaign::run_one(Job& job, Worker& worker, std::uint64_t
       report.verdict != Verdict::kBreaks && (report.cut_off || report.contaminated)) {
     keep_unknown(job, worker, index, report.why);
   }
+  if (!result.errors.empty() && result.report.verdict != Verdict::kBreaks) {
+    note_error(job, worker, index, result);
+  }
   const std::uint64_t number = guided_ ? job.summary.runs - 1 : index;
   const bool compares =
       number % kCompareOneIn == 0 && worker.declared().execution == Execution::kDeterministic;
@@ -335,11 +352,6 @@ void Campaign::note_violation(Job& job, Worker& worker, std::uint64_t index, con
   }
   FoundViolation& found = job.found[fingerprint(*broken)];
   if (++found.runs > 1) return;  // a job's seeds ascend: the first one is the lowest
-  intermission_.call();
-  found.seed = seed;
-  found.plan_events = options_.plan.events;
-  found.run = guided_ ? job.summary.runs : index + 1;
-  found.after = Clock::now() - began_;
   found.guarantee = broken->guarantee;
   found.fingerprint = fingerprint(*broken);
   found.sentence = worker.describe(*broken).sentence;
@@ -347,6 +359,33 @@ void Campaign::note_violation(Job& job, Worker& worker, std::uint64_t index, con
     found.to_accept = lines_to_accept(
         report, [&](const Violation& violation) { return worker.describe(violation).sentence; });
   }
+  save(job, worker, index, report, found);
+}
+
+void Campaign::note_error(Job& job, Worker& worker, std::uint64_t index, const RunResult& result) {
+  if (!options_.keeps_unknown_runs || guided_ || has_error_ || !job.found.empty()) return;
+  // An optional method that never works may be one with another meaning.
+  const UnexplainedError& error = result.errors.front();
+  const auto row = std::ranges::find(kVerbs, error.method, &VerbRow::name);
+  const bool has_never_worked =
+      row != kVerbs.end() && is_optional_method(row->type) &&
+      job.summary.calls[static_cast<std::size_t>(row->type)].succeeded == 0;
+  if (has_never_worked || has_error_.exchange(true)) return;
+  job.error = {.fingerprint = error.fingerprint, .runs = 1, .is_error = true};
+  Report report = result.report;
+  report.verdict = Verdict::kUnknown;
+  report.why = kUnexplainedError;
+  save(job, worker, index, report, *job.error);
+}
+
+void Campaign::save(Job& job, Worker& worker, std::uint64_t index, const Report& report,
+                    FoundViolation& found) {
+  const std::uint64_t seed = seed_of(index);
+  intermission_.call();
+  found.seed = seed;
+  found.plan_events = options_.plan.events;
+  found.run = guided_ ? job.summary.runs : index + 1;
+  found.after = Clock::now() - began_;
   found.command = again_command(options_, seed);
   Attempt<SavedRun> saved = worker.save(report, found);
   if (!saved) {
@@ -432,6 +471,9 @@ CampaignResult Campaign::collect() {
   for (auto& [kind, violation] : found) result.found.push_back(std::move(violation));
   std::sort(result.found.begin(), result.found.end(),
             [](const FoundViolation& a, const FoundViolation& b) { return a.seed < b.seed; });
+  for (const auto& job : jobs_) {
+    if (job->error && result.found.empty()) result.errors.push_back(*job->error);
+  }
   result.verdict = judge_campaign(result.summary);
   result.unknown_folders = unknown_folders_;
   result.interrupted = interrupted_;
@@ -475,73 +517,5 @@ double CampaignProgress::events_per_second() const {
 }
 
 CampaignResult run_campaign(const CampaignOptions& options) { return Campaign(options).run(); }
-
-std::string seeds_command(const CampaignOptions& options, const SeedFlags& seeds) {
-  std::string command = "causalcheck fuzz " + shell_word(options.plan.backend);
-  if (options.subject_kind == SubjectKind::kBackend) {
-    command = fuzz_command(options.plan, options.settings, options.grounding, seeds);
-  } else if (options.subject_kind == SubjectKind::kSyncEngine) {
-    command += seed_flags(seeds);
-  }
-  command += options.subject_flags + limit_flags(options.limits);
-  return options.known_file.empty() ? command
-                                    : command + " --known " + shell_word(options.known_file);
-}
-
-std::string again_command(const CampaignOptions& options, std::uint64_t seed) {
-  return options.again.seed ? options.again.seed(seed) : seeds_command(options, {seed, 1});
-}
-
-std::string again_command(const CampaignOptions& options, const std::string& folder) {
-  if (options.again.folder) return options.again.folder(folder);
-  RunLimits timeouts = options.limits;
-  timeouts.max_error_ppm.reset();  // one run has no error rate
-  // The files of an artifact do not hold the grounding.
-  const bool by_calls = options.grounding == Grounding::kInstrumentation;
-  return replay_command(folder) + limit_flags(timeouts) +
-         (by_calls ? " --grounding instrumentation" : "");
-}
-
-std::chrono::milliseconds run_limit(const CampaignOptions& options) {
-  if (const std::optional<Time> stall = options.limits.stall()) {
-    // Calls that are open when a run on threads is given up need time to come back.
-    const Time call = options.limits.call_timeout.value_or(CascadeTimes{}.call_deadline);
-    return std::chrono::ceil<std::chrono::milliseconds>(*stall + 3 * call + options.stuck_after);
-  }
-  return std::max(options.run_limit, kRunLimitPerEvent * options.plan.events);
-}
-
-ThreadsLimits threads_limits(const CampaignOptions& options) {
-  ThreadsLimits limits;
-  limits.after_deadline = options.stuck_after;
-  limits.run = run_limit(options) / 2;
-  return limits;
-}
-
-RunnerOptions judged_as(const CampaignOptions& options, std::string instance) {
-  return {options.settings, options.grounding,       std::move(instance),
-          options.times,    threads_limits(options), options.limits};
-}
-
-Attempt<void> validate(const CampaignOptions& options) {
-  const auto refuse = [](std::string text) -> Attempt<void> {
-    return Refusal::because(std::move(text));
-  };
-  if (const auto ok = validate(options.plan); !ok) return ok;
-  if (options.jobs < 1 || options.jobs > kJobsMax) {
-    return refuse(fmt::format("jobs must be from 1 to {}, not {}", kJobsMax, options.jobs));
-  }
-  if (options.shard >= options.shards) {
-    return refuse(fmt::format("there is no shard {} of {}: they are counted from 0", options.shard,
-                              options.shards));
-  }
-  if (options.runs && *options.runs == 0) return refuse("at least one run is needed");
-  if (options.runs &&
-      *options.runs - 1 > std::numeric_limits<std::uint64_t>::max() - options.first_seed) {
-    return refuse("the seeds end beyond the largest one");
-  }
-  if (options.time && options.time->count() <= 0) return refuse("the time must not be zero");
-  return {};
-}
 
 }  // namespace causalcheck

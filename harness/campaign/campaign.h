@@ -129,7 +129,8 @@ struct CampaignOptions {
   /// What is tested, if not the seeded plans on `make_backend`. Its interface is private.
   std::shared_ptr<Subject> subject{};
   SubjectKind subject_kind = SubjectKind::kBackend;
-  /// Whether `out` also gets the runs of CampaignResult::unknown_folders.
+  /// Whether `out` also gets the runs of CampaignResult::unknown_folders, and
+  /// CampaignResult::errors are kept.
   bool keeps_unknown_runs = false;
 };
 
@@ -177,9 +178,18 @@ struct FoundViolation {
   /// What the history of `plan` does not show: its unusual values, and what to declare.
   std::vector<std::string> notes{};
 
-  /// The shrunk run is the one to look at first.
+  // When it was shrunk as a script; else 0 and empty.
+  std::uint64_t calls = 0;  // of the recorded run, with its final reads
+  std::uint64_t shrunk_calls = 0;
+  std::uint64_t shrunk_faults = 0;
+  std::string shrunk_fingerprint{};  // it may be another violation with the same symptom
+  /// It is no violation, but an error that no fault explains. `guarantee` then says nothing.
+  bool is_error = false;
+
+  /// The shrunk run is the one to look at first. A script says itself how many tries it needs.
   [[nodiscard]] bool shrunk_comes_first() const {
-    return !shrunk_explanation.empty() && shrunk_replays.reliable();
+    return !shrunk_explanation.empty() &&
+           (shrunk_calls > 0 ? shrunk_replays.fails > 0 : shrunk_replays.reliable());
   }
   /// The artifacts of this violation, the one to look at first in front.
   [[nodiscard]] std::vector<std::string> folders() const;
@@ -210,6 +220,9 @@ struct CampaignResult {
   /// The artifacts of the first runs without a verdict, kUnknownRunsKept at most. A campaign that
   /// is unknown for another reason keeps its last run.
   std::vector<std::string> unknown_folders{};
+  /// The first run in which a call failed without a fault, if nothing broke. It is saved and shrunk
+  /// like a violation. The verdict goes by the rate of such errors.
+  std::vector<FoundViolation> errors{};
 };
 
 inline constexpr std::size_t kUnknownRunsKept = 5;

@@ -13,28 +13,34 @@
 
 #include "checker/checker.h"
 #include "checker/explain.h"
+#include "checker/explain/explain_calls.h"
 #include "harness/backend_powers.h"
+#include "harness/campaign/again/classes.h"
 #include "harness/campaign/again/from_files.h"
-#include "harness/campaign/again/steady.h"
 #include "harness/campaign/again/watched_runner.h"
 #include "harness/campaign/artifacts.h"
 #include "harness/campaign/run_facts.h"
+#include "harness/campaign/scripts/script_shrinker.h"
 #include "harness/campaign/shrink.h"
-#include "harness/campaign/simulation/program_shrink.h"
 #include "harness/campaign/simulation/step_text.h"
 #include "harness/campaign/workload_notes.h"
 #include "harness/files/files.h"
 #include "harness/history/history_file.h"
+#include "harness/owns_cluster.h"
 #include "harness/owns_folder.h"
 #include "harness/plan/plan_file.h"
+#include "harness/plan/script_rules.h"
 #include "harness/report/html_report.h"
+#include "harness/run/inconclusive.h"
+#include "harness/speaks_exec.h"
 
 namespace causalcheck {
 namespace {
 
 constexpr const char* kFolder = "shrunk";
-// What fails only now and then on threads gets so many chances.
-constexpr std::uint32_t kTriesOnThreads = 5;
+// State that earlier runs left behind can hardly keep a script of this size from being smaller.
+constexpr std::size_t kTinyScript = 4;
+constexpr std::chrono::seconds kShowAgainTime{10};
 // Between one saved plan and the next: saving syncs the disk.
 constexpr std::chrono::seconds kSaveInterval{1};
 
@@ -44,12 +50,11 @@ class Saver {
   explicit Saver(std::string folder) : folder_(std::move(folder)) {}
 
   void look_at(const ShrinkProgress& progress) {
-    if (folder_.empty()) return;
+    if (folder_.empty() || progress.best == nullptr) return;
     if (saved_at_ && progress.elapsed - *saved_at_ < kSaveInterval) return;
-    if (progress.best->choices == saved_.choices && progress.events == events_) return;
+    if (*progress.best == saved_) return;
     saved_at_ = progress.elapsed;
     saved_ = *progress.best;
-    events_ = progress.events;
     std::error_code error;
     std::filesystem::create_directories(folder_, error);
     // A failure shows again, and is reported, when everything is written at the end.
@@ -60,7 +65,6 @@ class Saver {
   const std::string folder_;
   std::optional<std::chrono::nanoseconds> saved_at_{};
   Plan saved_{};
-  std::uint64_t events_ = 0;
 };
 
 // The recorded run's page once more, with what it was shrunk to: opening with that, if it fails
@@ -80,102 +84,179 @@ Attempt<void> show_both(const CampaignOptions& options, const FoundViolation& fo
   return write_file_atomically(found.folder + "/report.html", html_report(page));
 }
 
-/// Takes for `shrunk` what comes back more often, where there is such a run: a smaller one may need
-/// more luck. `how` is what it was shrunk with.
-void keep_the_steadiest(const CampaignOptions& options, WatchedRunner& runner,
-                        const FoundViolation& found, const ShrinkOptions& how,
-                        ShrinkResult& shrunk) {
-  std::vector<SteadyRun> runs;
-  if (is_of_class(found.fingerprint, shrunk.report, how.match)) {
-    runs.push_back({shrunk.plan, shrunk.history, shrunk.report, {shrunk.fails, shrunk.tries}});
+/// The search for a smaller run of one failure.
+class ShrinkSearch {
+ public:
+  /// It runs on `backend`, or on ones made anew where that is null.
+  ShrinkSearch(const CampaignOptions& options, Backend* backend, const FoundViolation& found,
+               bool is_exact, std::string folder)
+      : options_(options),
+        given_(backend),
+        found_(found),
+        is_exact_(is_exact),
+        folder_(std::move(folder)),
+        how_(*options.shrink) {
+    if (!options.known.empty()) how_.match = ShrinkMatch::kAnyBroken;
+    if (how_.stop == nullptr) how_.stop = options.stop;
+    how_.progress = [this](const ShrinkProgress& progress) {
+      saver_.look_at(progress);
+      if (options_.shrink->progress) options_.shrink->progress(progress);
+    };
   }
-  runs.push_back({found.plan, *found.plan_run, check(found.plan_run->history, options.grounding),
-                  found.folder_replays});
-  const std::uint64_t runs_left = how.runs_max - std::min(how.runs_max, shrunk.runs);
-  const auto began = std::chrono::steady_clock::now() - how.time;
-  const auto progress = [&](std::uint64_t replays) {
-    if (!options.shrink->progress) return;
-    options.shrink->progress({shrunk.runs + replays, shrunk.events_before, shrunk.events,
-                              std::chrono::steady_clock::now() - began, &shrunk.plan});
-  };
-  SteadyRun steady =
-      make_steady(runner, runs, found.fingerprint,
-                  {options.shrink->time - how.time, runs_left, how.stop, how.match, progress});
-  shrunk.events = steady.events();
-  shrunk.plan = std::move(steady.plan);
-  shrunk.history = std::move(steady.history);
-  shrunk.report = std::move(steady.report);
-  shrunk.fails = steady.replays.fails;
-  shrunk.tries = steady.replays.tries;
-}
 
-/// Replays `shrunk` until it breaks, and takes that run for it, so that the backend still has what
-/// belongs to its history. False if it did not break.
-bool show_again(WatchedRunner& runner, const FoundViolation& found, ShrinkResult& shrunk) {
-  const bool is_untried = shrunk.tries == 0;
-  for (std::uint32_t i = 0; i < kTriesOnThreads && !runner.runner().abandoned(); ++i) {
-    if (is_untried) ++shrunk.tries;
-    const RunResult run = runner.again(shrunk.plan, &shrunk.history.history);
-    if (run.failure || !is_of_class(found.fingerprint, run.report, ShrinkMatch::kAnyBroken))
-      continue;
-    if (is_untried) ++shrunk.fails;
-    shrunk.history = runner.runner().history_file(shrunk.plan);
-    shrunk.plan = runner.runner().explicit_plan(shrunk.plan);
-    shrunk.report = run.report;
-    return true;
+  /// Makes all runs on one backend, which is gone afterwards. Errors: nothing failed again.
+  Attempt<ShrinkResult> in_one_process() {
+    if (const Attempt<void> started = start(); !started) return started.error();
+    Runner& runner = runner_->runner();
+    const OwnsFolder* const store = powers_of(*backend_).folder;
+    may_have_past_ = store == nullptr && !runner.declared().starts_afresh && given_ == nullptr &&
+                     runner.simulation() == nullptr &&
+                     dynamic_cast<SpeaksExec*>(backend_) != nullptr &&
+                     dynamic_cast<OwnsCluster*>(backend_) == nullptr;
+    failed_ = as_script(store != nullptr);
+    std::optional<ShrinkResult> shrunk;
+    if (failed_)
+      shrunk = shrink_script([this] { return usable_runner(); }, *failed_, symptom(), how_);
+    if (!shrunk && !found_.plan_run) shrunk = by_choices();
+    Attempt<void> saved;
+    if (shrunk && store != nullptr && !folder_.empty() && show_again(*shrunk)) {
+      saved = store->save_folders(folder_);
+    }
+    runner_.reset();
+    if (!saved) return saved.error();
+    if (!shrunk) return Refusal::because("it did not fail in the same way again");
+    return *std::move(shrunk);
   }
-  return false;
-}
 
-/// Searches on `backend`, or on one made anew where that is null. Errors: there is none.
-Attempt<ShrinkResult> search(const CampaignOptions& options, Backend* backend,
-                             const FoundViolation& found, const std::string& folder) {
-  std::optional<WatchedRunner> runner;
-  if (backend != nullptr) {
-    runner.emplace(*backend, options, "shrink");
-  } else {
-    Result<std::unique_ptr<Backend>> made = options.make_backend();
+  /// Whether what the runs left in the adapter's process may have decided which ones failed.
+  [[nodiscard]] bool may_have_past() const { return may_have_past_; }
+
+  /// Starts a new process for each run. It begins with `from`, or with the recorded run.
+  std::optional<ShrinkResult> in_new_processes(const ShrinkResult* from) {
+    const auto next = [this] { return start() ? usable_runner() : nullptr; };
+    std::optional<ShrinkResult> shrunk = shrink_script(
+        next,
+        from == nullptr ? *failed_ : FailedScript{from->plan, from->history.history, from->report},
+        symptom(), how_);
+    runner_.reset();
+    if (shrunk && from != nullptr) {
+      shrunk->events_before = from->events_before;
+      shrunk->runs += from->runs;
+    }
+    return shrunk;
+  }
+
+  /// The fingerprint of what `shrunk` shows.
+  [[nodiscard]] std::string fingerprint_of(const ShrinkResult& shrunk) const {
+    return shrunk.plan.script.empty() ? found_.fingerprint
+                                      : symptom().fingerprint_in(shrunk.report);
+  }
+  [[nodiscard]] std::uint64_t calls_before() const {
+    return failed_ ? size_of(failed_->plan.script).calls : 0;
+  }
+
+ private:
+  Attempt<void> start() {
+    runner_.reset();  // two backends of one kind may conflict
+    backend_ = given_;
+    if (given_ != nullptr) {
+      runner_.emplace(*given_, options_, "shrink");
+      return {};
+    }
+    Result<std::unique_ptr<Backend>> made = options_.make_backend();
     if (!made) return Refusal::because(made.error().text);
-    backend = made->get();
-    runner.emplace(*std::move(made), options, "shrink");
+    backend_ = made->get();
+    runner_.emplace(*std::move(made), options_, "shrink");
+    return {};
   }
-  const OwnsFolder* const store = powers_of(*backend).folder;
-  ShrinkOptions how = *options.shrink;
-  if (!options.known.empty()) how.match = ShrinkMatch::kAnyBroken;
-  how.watch = &runner->watch();
-  if (how.stop == nullptr) how.stop = options.stop;
-  if (runner->runner().declared().execution == Execution::kThreads) {
-    how.tries = std::max(how.tries, kTriesOnThreads);
+
+  WatchedRunner* usable_runner() { return runner_->runner().abandoned() ? nullptr : &*runner_; }
+  [[nodiscard]] Symptom symptom() const { return {found_.fingerprint, failed_->report, is_exact_}; }
+
+  /// None for a backend in this process, whose runs are fast enough to shrink their choices.
+  std::optional<FailedScript> as_script(bool in_folder) {
+    Runner& runner = runner_->runner();
+    if (found_.plan_run) {
+      const History& history = found_.plan_run->history;
+      return failed_script(found_.plan, history, check(history, options_.grounding), in_folder);
+    }
+    if (runner.simulation() == nullptr) return std::nullopt;
+    const RunResult run = runner_->again(found_.plan, nullptr);
+    if (run.failure || !classes_of(run).contains(found_.fingerprint)) return std::nullopt;
+    return FailedScript{runner.script_plan(found_.plan), runner.history(), run.report};
   }
-  Saver saver(folder);
-  how.progress = [&](const ShrinkProgress& progress) {
-    saver.look_at(progress);
-    if (options.shrink->progress) options.shrink->progress(progress);
-  };
-  const bool has_to_be_steady = (options.tries_again || store != nullptr) && found.plan_run;
-  if (has_to_be_steady) how.time /= 5;
-  ShrinkResult shrunk = (runner->runner().simulation() != nullptr ? shrink_simulated : shrink)(
-      runner->runner(), draw_plan(options.plan, found.seed), found.fingerprint, how);
-  if (has_to_be_steady) keep_the_steadiest(options, *runner, found, how, shrunk);
-  if (store != nullptr && !folder.empty() && show_again(*runner, found, shrunk)) {
-    if (const Attempt<void> saved = store->save_folders(folder); !saved) return saved.error();
+
+  std::optional<ShrinkResult> by_choices() {
+    ShrinkOptions how = how_;
+    how.watch = &runner_->watch();
+    ShrinkResult shrunk =
+        shrink(runner_->runner(), draw_plan(options_.plan, found_.seed), found_.fingerprint, how);
+    std::vector<KnownFailure> known = options_.known;
+    accept_known(known, shrunk.report);
+    const bool is_same =
+        found_.is_error ? shrunk.fails > 0
+                        : is_of_class(found_.fingerprint, shrunk.report, ShrinkMatch::kAnyBroken);
+    return is_same ? std::optional(std::move(shrunk)) : std::nullopt;
   }
-  return shrunk;
-}
+
+  /// Runs `shrunk` until it fails, and takes that run for it, so that the backend still has what
+  /// belongs to its history. False if it did not fail.
+  bool show_again(ShrinkResult& shrunk) {
+    const Symptom same(fingerprint_of(shrunk), shrunk.report, is_exact_);
+    const auto until = std::chrono::steady_clock::now() + kShowAgainTime;
+    for (std::uint32_t i = 0; i < times_again(runner_->runner(), shrunk.plan); ++i) {
+      if (usable_runner() == nullptr || std::chrono::steady_clock::now() > until) break;
+      const RunResult run = runner_->again(shrunk.plan, nullptr);
+      if (!same.is_shown_by(run)) continue;
+      shrunk.history = runner_->runner().history_file(shrunk.plan);
+      shrunk.report = run.report;
+      return true;
+    }
+    return false;
+  }
+
+  const CampaignOptions& options_;
+  Backend* const given_;
+  const FoundViolation& found_;
+  const bool is_exact_;
+  const std::string folder_;
+  ShrinkOptions how_;
+  Saver saver_{folder_};
+  Backend* backend_ = nullptr;
+  std::optional<WatchedRunner> runner_{};
+  std::optional<FailedScript> failed_{};
+  bool may_have_past_ = false;
+};
 
 /// Notes in `found` what it was shrunk to.
-void note_shrunk(FoundViolation& found, const ShrinkResult& shrunk, bool on_threads) {
+void note_shrunk(FoundViolation& found, const ShrinkSearch& search, const ShrinkResult& shrunk,
+                 bool on_threads) {
+  const History& history = shrunk.history.history;
   found.events = shrunk.events_before;
   found.shrunk_events = shrunk.events;
   found.shrink_runs = shrunk.runs;
   found.shrink_finished = shrunk.fixed_point;
   found.shrunk_replays = {shrunk.fails, shrunk.tries};
-  found.shrunk_sentence = sentence(*first_broken(shrunk.report), shrunk.history.history);
-  found.shrunk_explanation = explain_violations(shrunk.report, shrunk.history.history);
-  found.shrunk_broken = broken_guarantees(shrunk.report, shrunk.history.history);
+  if (const Violation* const broken = first_broken(shrunk.report)) {
+    found.shrunk_sentence = sentence(*broken, history);
+  } else if (const RecordedCall* const error = first_unexplained_error(history)) {
+    found.shrunk_sentence = error_sentence(*error, history);
+  }
+  found.shrunk_explanation = explain_violations(shrunk.report, history);
+  found.shrunk_broken = broken_guarantees(shrunk.report, history);
+  if (!shrunk.plan.script.empty()) {
+    const ScriptSize size = size_of(shrunk.plan.script);
+    found.calls = search.calls_before();
+    found.shrunk_calls = size.calls;
+    // In a simulation, the faults of storage calls are choices.
+    found.shrunk_faults = on_threads ? size.faults + (shrunk.plan.long_fault ? 1 : 0)
+                                     : static_cast<std::uint64_t>(std::ranges::count(
+                                           history.faults, false, &FaultWindow::is_failure));
+    found.shrunk_fingerprint = search.fingerprint_of(shrunk);
+  }
   if (found.shrunk_comes_first()) {
     found.plan = shrunk.plan;
-    found.notes = workload_notes(shrunk.plan, shrunk.history.history, shrunk.report);
+    found.notes = workload_notes(shrunk.plan, history, shrunk.report);
     if (on_threads) found.plan_run = shrunk.history;
   }
 }
@@ -193,48 +274,100 @@ Attempt<void> describe_shrunk(const CampaignOptions& options, const FoundViolati
   return show_both(options, found, shrunk, commands);
 }
 
+/// A shrunk run as it was saved, and how it fared when it was read from its files.
+struct Confirmed {
+  ShrinkResult shrunk{};
+  Attempt<std::string> folder{};
+  std::optional<FreshReplays> fresh{};  // none if it was not tried
+
+  [[nodiscard]] bool fails_again() const { return !fresh || fresh->replays.fails > 0; }
+  [[nodiscard]] bool is_sequential() const {
+    return std::ranges::all_of(shrunk.plan.script,
+                               [](const auto& entry) { return entry.start == 0; });
+  }
+};
+
+/// Errors: no backend starts.
+Attempt<Confirmed> confirm(const CampaignOptions& options, const FoundViolation& found,
+                           const ShrinkSearch& search, ShrinkResult shrunk,
+                           const std::string& commands) {
+  std::vector<KnownFailure> known = options.known;
+  accept_known(known, shrunk.report);
+  if (found.is_error) {
+    shrunk.report.verdict = Verdict::kUnknown;
+    shrunk.report.why = kUnexplainedError;
+  }
+  Confirmed made{std::move(shrunk)};
+  if (!found.folder.empty()) {
+    made.folder = write_artifact(found.folder, kFolder,
+                                 make_artifact(made.shrunk.plan, made.shrunk.history,
+                                               made.shrunk.report, options.grounding, commands));
+  }
+  if (!options.tries_again || options.stopped()) return made;
+  Attempt<FreshReplays> fresh =
+      replay_from_files(options, made.folder ? *made.folder : "", made.shrunk.plan,
+                        &made.shrunk.history, search.fingerprint_of(made.shrunk));
+  if (!fresh) return fresh.error();
+  if (fresh->replays.tries > 0) made.fresh = *std::move(fresh);
+  return made;
+}
+
+/// Shrinks in one process. Where that may have misled, it goes on with a new one for each run.
+Attempt<Confirmed> shrink_and_confirm(const CampaignOptions& options, const FoundViolation& found,
+                                      ShrinkSearch& search, const std::string& commands) {
+  Attempt<ShrinkResult> shrunk = search.in_one_process();
+  Attempt<Confirmed> confirmed =
+      shrunk ? confirm(options, found, search, *std::move(shrunk), commands) : shrunk.error();
+  if (!search.may_have_past() || options.stopped()) return confirmed;
+  const bool is_tried = confirmed && confirmed->fresh;
+  const bool stands = is_tried && (confirmed->is_sequential() ? confirmed->fresh->at_once
+                                                              : confirmed->fails_again());
+  if (stands &&
+      (!confirmed->is_sequential() || confirmed->shrunk.plan.script.size() <= kTinyScript)) {
+    return confirmed;
+  }
+  std::optional<ShrinkResult> again =
+      search.in_new_processes(stands ? &confirmed->shrunk : nullptr);
+  const bool is_better =
+      again && (!is_tried || !confirmed->fails_again() || !stands ||
+                again->plan.script.size() < confirmed->shrunk.plan.script.size());
+  if (!is_better && !confirmed) return confirmed;
+  // The search has saved plans of its own in the meantime.
+  return confirm(options, found, search, is_better ? *std::move(again) : confirmed->shrunk,
+                 commands);
+}
+
 /// Errors: why there is no shrunk run, or not all that tells of it.
-Attempt<void> shrink_one(const CampaignOptions& options, Backend* backend, bool on_threads,
-                         FoundViolation& found) {
+Attempt<void> shrink_one(const CampaignOptions& options, Backend* backend,
+                         const CampaignResult& result, FoundViolation& found) {
   const std::string folder = found.folder.empty() ? std::string() : shrunk_folder_of(found.folder);
   const auto not_shrunk = [&](std::string_view why) {
     if (!folder.empty()) remove_artifact(folder);  // whatever was saved on the way
     return Refusal::because(fmt::format("seed {} was not shrunk: {}", found.seed, why));
   };
-  Attempt<ShrinkResult> shrunk = search(options, backend, found, folder);
-  if (!shrunk) return not_shrunk(shrunk.error().text);
-  std::vector<KnownFailure> known = options.known;
-  accept_known(known, shrunk->report);
-  if (!is_of_class(found.fingerprint, shrunk->report, ShrinkMatch::kAnyBroken)) {
-    return not_shrunk(
-        fmt::format("it did not fail in the same way again ({} tries)", shrunk->tries));
-  }
-  // Saved first, so that the replays below are those of the files.
   const std::string commands =
       fmt::format("{}\n{}\n", again_command(options, folder), found.command);
-  const Attempt<std::string> written =
-      folder.empty() ? Attempt<std::string>(folder)
-                     : write_artifact(found.folder, kFolder,
-                                      make_artifact(shrunk->plan, shrunk->history, shrunk->report,
-                                                    options.grounding, commands));
+  // Failures that the user tells apart must not turn into each other.
+  const bool is_exact = !options.known.empty() || options.on_violation == OnViolation::kKeepGoing;
+  ShrinkSearch search(options, backend, found, is_exact, folder);
+  Attempt<Confirmed> confirmed = shrink_and_confirm(options, found, search, commands);
+  if (!confirmed) return not_shrunk(confirmed.error().text);
+  ShrinkResult& shrunk = confirmed->shrunk;
   std::vector<SimulatedStep> steps;
-  if (options.tries_again && !options.stopped()) {
-    const Attempt<FreshReplays> fresh = replay_from_files(
-        options, written ? *written : "", shrunk->plan, &shrunk->history, found.fingerprint);
-    if (!fresh) return not_shrunk(fresh.error().text);
-    if (fresh->replays.fails == 0 && shrunk->fails == shrunk->tries) {
+  if (const std::optional<FreshReplays>& fresh = confirmed->fresh) {
+    if (!confirmed->fails_again() && shrunk.fails == shrunk.tries) {
       return not_shrunk("a smaller run failed only after many others in the same process");
     }
-    shrunk->fails = fresh->replays.fails;
-    shrunk->tries = fresh->replays.tries;
+    shrunk.fails = fresh->replays.fails;
+    shrunk.tries = fresh->replays.tries;
     steps = fresh->steps;
   }
-  note_shrunk(found, *shrunk, on_threads);
+  note_shrunk(found, search, shrunk, result.declared.execution == Execution::kThreads);
   if (found.shrunk_comes_first()) add_step_notes(steps, found.notes);
-  if (!written) return written.error();
-  if (written->empty()) return {};
-  found.shrunk_folder = *written;
-  const Attempt<void> described = describe_shrunk(options, found, *shrunk, commands);
+  if (!confirmed->folder) return confirmed->folder.error();
+  if (confirmed->folder->empty()) return {};
+  found.shrunk_folder = *confirmed->folder;
+  const Attempt<void> described = describe_shrunk(options, found, shrunk, commands);
   return described ? write_steps(found.shrunk_folder, steps) : described;
 }
 
@@ -243,11 +376,10 @@ Attempt<void> shrink_one(const CampaignOptions& options, Backend* backend, bool 
 std::string shrunk_folder_of(const std::string& folder) { return folder + '/' + kFolder; }
 
 void shrink_found(const CampaignOptions& options, Backend* backend, CampaignResult& result) {
-  const bool on_threads = result.declared.execution == Execution::kThreads;
   for (FoundViolation& found : result.found) {
     if (options.stopped()) break;
     if (found.runs_before > 0) continue;
-    const Attempt<void> done = shrink_one(options, backend, on_threads, found);
+    const Attempt<void> done = shrink_one(options, backend, result, found);
     if (done) continue;
     result.problems.push_back(done.error().text);
     if (options.on_problem) options.on_problem(done.error().text);

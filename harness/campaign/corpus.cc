@@ -161,8 +161,11 @@ CorpusReplay replay_entry(const CorpusEntry& entry, Worker& worker,
   bool hit = entry.plan.faults.empty();
   for (std::uint32_t i = 0; i < *times; ++i) {
     const RunResult result = worker.run();
-    hit = hit || std::any_of(result.faults.begin(), result.faults.end(),
-                             [](const FaultCount& fault) { return fault.hit > 0; });
+    hit = hit ||
+          std::any_of(result.faults.begin(), result.faults.end(), [&](const FaultCount& fault) {
+            // A fault of a script may stand between calls.
+            return (entry.plan.script.empty() ? fault.hit : fault.fired) > 0;
+          });
     CorpusReplay replay = judged(result, worker, entry, options.known);
     if (rank(replay) > rank(worst)) worst = std::move(replay);
     if (result.failure || worst.outcome == CorpusOutcome::kFailsStill) break;
@@ -304,14 +307,14 @@ Attempt<CorpusEntry> parse_corpus_entry(std::string_view text) {
   }
   auto loaded = plan_of_config(text);
   if (!loaded) return Refusal::because("its plan: " + loaded.error().text);
-  if (loaded->stored_hash != loaded->hash) {
+  if (loaded->plan.script.empty() && loaded->stored_hash != loaded->hash) {
     return Refusal::because(fmt::format(
         "its plan's hash is {}, but it says \"{}\": it was changed, or saved by another version, "
         "and would run something else",
         loaded->hash, loaded->stored_hash));
   }
   entry.plan = std::move(loaded->plan);
-  if (json.contains("run")) {
+  if (json.contains("run") && entry.plan.script.empty()) {
     std::string lines;
     for (const OrderedJson& line : json["run"]) lines += line.dump() + '\n';
     auto file = parse_history(std::move(lines));
@@ -423,11 +426,13 @@ std::vector<CorpusEntry> corpus_entries(const CampaignOptions& options,
                                         const CampaignResult& result, const CorpusResult& before) {
   std::vector<CorpusEntry> entries;
   for (const FoundViolation& found : result.found) {
-    const bool is_there = std::any_of(
-        before.replays.begin(), before.replays.end(),
-        [&](const CorpusReplay& replay) { return replay.fingerprint == found.fingerprint; });
+    const bool is_script = found.shrunk_comes_first() && !found.shrunk_fingerprint.empty();
+    const std::string& kind = is_script ? found.shrunk_fingerprint : found.fingerprint;
+    const bool is_there = std::ranges::any_of(before.replays, [&](const CorpusReplay& replay) {
+      return replay.fingerprint == found.fingerprint || replay.fingerprint == kind;
+    });
     if (is_there || found.runs_before > 0) continue;  // a plan is one run
-    CorpusEntry entry{found.fingerprint,
+    CorpusEntry entry{kind,
                       found.shrunk_comes_first() ? found.shrunk_sentence : found.sentence,
                       found.plan_run
                           ? found.plan_run->history.declared
@@ -435,6 +440,7 @@ std::vector<CorpusEntry> corpus_entries(const CampaignOptions& options,
                       options.grounding,
                       found.plan,
                       found.plan_run};
+    if (!entry.plan.script.empty()) entry.run.reset();
     if (entry.run) entry.run->header.config.clear();  // the plan again
     if (!found.sync_plan.empty()) {
       const auto quoted = [](const OrderedJson& text) {

@@ -55,12 +55,17 @@ ShrinkTrial trial_of(const RunResult& result, const Runner& runner, std::string_
   ShrinkTrial trial;
   if (result.failure) return trial;
   trial.events = result.report.counts.publishes + result.report.counts.observes;
-  if (result.report.verdict != Verdict::kBreaks) return trial;
+  if (result.report.verdict != Verdict::kBreaks) {
+    if (!classes_of(result).contains(std::string(kind))) return trial;
+    trial.kind = kind;
+    trial.consumed = runner.consumed();
+    return trial;
+  }
   const Violation* violation = first_broken(result.report);
   if (match == ShrinkMatch::kAnyBroken) violation = broken_as(kind, result.report, violation);
   if (violation == nullptr) return trial;
   trial.kind = fingerprint(*violation);
-  trial.events_needed = events_until(*violation, runner.history());
+  trial.events_needed = events_until(*violation, runner.bare_history());
   trial.consumed = runner.consumed();
   return trial;
 }

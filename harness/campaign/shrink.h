@@ -24,7 +24,8 @@ struct ShrinkProgress {
   std::uint64_t events_before = 0;  // of the plan that shrinking began with
   std::uint64_t events = 0;         // of the best one so far
   std::chrono::nanoseconds elapsed{};
-  const Plan* best = nullptr;  // with its choices; gone when the call returns
+  const Plan* best = nullptr;  // with its choices, or null; gone when the call returns
+  bool counts_calls = false;   // of a script, in place of events
 };
 
 /// What a run has to break in order to fail in the class that is looked for.
@@ -47,6 +48,9 @@ struct ShrinkOptions {
   ShrinkMatch match = ShrinkMatch::kFirstBroken;
   /// Armed for each run, when there is one.
   Watch* watch = nullptr;
+  /// A script gets so many candidates even after `time`, up to ten times that, so that the failures
+  /// of slow stores shrink too.
+  std::uint32_t candidates_least = 0;
 };
 
 /// What one run of a candidate came to.

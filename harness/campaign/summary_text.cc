@@ -5,6 +5,7 @@
 
 #include <chrono>
 
+#include "harness/campaign/campaign.h"
 #include "harness/campaign/coverage_text.h"
 #include "harness/record/shaped_value.h"
 #include "harness/text/words.h"
@@ -179,6 +180,15 @@ std::string limit_flags(const RunLimits& limits) {
   if (limits.call_timeout) flags += " --call-timeout " + timeout_text(*limits.call_timeout);
   if (limits.stall_timeout) flags += " --stall-timeout " + timeout_text(*limits.stall_timeout);
   return flags;
+}
+
+std::string shrunk_sizes(const FoundViolation& found) {
+  if (found.shrunk_calls == 0) {
+    return fmt::format("{} to {}", counted(found.events, "event"), grouped(found.shrunk_events));
+  }
+  return fmt::format(
+      "{} to {}{}", counted(found.calls, "call"), grouped(found.shrunk_calls),
+      found.shrunk_faults == 0 ? "" : " and " + counted(found.shrunk_faults, "fault"));
 }
 
 }  // namespace causalcheck

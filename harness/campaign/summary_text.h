@@ -8,6 +8,8 @@
 
 namespace causalcheck {
 
+struct FoundViolation;
+
 /// Something that a reader could take a campaign to have tested, and it has not.
 struct Untested {
   std::string id{};    // for programs; docs/json.md lists them
@@ -31,5 +33,8 @@ struct Untested {
 
 /// The flags that set `limits`, each with a space before it.
 [[nodiscard]] std::string limit_flags(const RunLimits& limits);
+
+/// "136 calls to 3 and 1 fault" for a script, otherwise "120 events to 6".
+[[nodiscard]] std::string shrunk_sizes(const FoundViolation& found);
 
 }  // namespace causalcheck

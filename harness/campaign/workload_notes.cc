@@ -3,10 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <utility>
 
 #include "checker/explain.h"
+#include "checker/explain/explain_calls.h"
+#include "checker/explain/whole_run.h"
 #include "checker/timeline.h"
 #include "harness/record/shaped_value.h"
 #include "harness/takes_turns.h"
@@ -41,60 +44,32 @@ std::set<MessageId> messages_involved(const Violation& violation, const History&
   return messages;
 }
 
-std::string via_text(Via via) {
-  switch (via) {
-    case Via::kListing:
-      return "is taken from a listing";
-    case Via::kSubscription:
-      return "is the last notification of a subscription that did not catch up";
-    case Via::kLongExpiry:
-      return "expires after an hour";
-    case Via::kShortExpiry:
-      return "is a put of a marker that expires after 2 ms";
-    case Via::kAwaitedExpiry:
-      return "is a put of a marker that expires after 2 ms, which the client waits out";
-    case Via::kPlain:
-      break;
-  }
-  return {};
-}
-
-/// How the run used optional methods: all of it if that is little, else in the calls of
-/// `violation`, with the last reopening between them.
-void add_methods(const Plan& plan, const History& history, const Violation& violation,
-                 std::vector<std::string>& notes) {
-  constexpr std::ptrdiff_t kListedMax = 10;
-  const auto varies = [](const PlannedCall& call) { return call.variant != CallVariant{}; };
-  const bool lists_all = std::ranges::count_if(plan.calls, varies) <= kListedMax;
+/// Names the last reopening between the calls of `violation`, in a run too long to be shown whole.
+void add_reopening(const History& history, const Violation& violation,
+                   std::vector<std::string>& notes) {
   std::set<Position> named;
   for (const OperationIndex i : violation.operations) named.insert(history.operations[i].start);
-  const auto reopens_between = [&](const PlannedCall& call) {
-    return call.variant.before == Upkeep::kReopen && !named.empty() && *named.begin() < call.at &&
-           call.at < *named.rbegin();
-  };
-  const auto reopening = std::find_if(plan.calls.rbegin(), plan.calls.rend(), reopens_between);
-  if (reopening != plan.calls.rend()) named.insert(reopening->at);
-  for (const PlannedCall& call : plan.calls) {
-    if (!varies(call) || !(lists_all || named.contains(call.at))) continue;
-    const auto o = std::ranges::find(history.operations, call.at, &Operation::start);
-    if (o == history.operations.end()) continue;
-    if (call.variant.before != Upkeep::kNone) {
-      notes.push_back(
-          fmt::format("the store is {} before {}",
-                      call.variant.before == Upkeep::kReopen ? "reopened" : "maintained",
-                      call_of(*o, history)));
-    }
-    if (call.variant.via != Via::kPlain) {
-      notes.push_back(call_of(*o, history) + ' ' + via_text(call.variant.via));
-    }
+  if (violation.reason == Reason::kMissingAtDrain) named.insert(kNever);
+  if (named.empty() || !whole_run_text(history, {}).empty()) return;
+  const auto reopening =
+      std::find_if(history.calls.rbegin(), history.calls.rend(), [&](const auto& call) {
+        return call.method == row_of(Verb::kReopen).name && *named.begin() <= call.start &&
+               call.start < *named.rbegin();
+      });
+  if (reopening != history.calls.rend()) {
+    notes.push_back("the store is reopened in between: " + describe(*reopening));
   }
-  if (!lists_all) notes.emplace_back("plan.json lists the other calls that use optional methods");
-  const auto is_final = [&](OperationIndex i) { return history.operations[i].is_drain(); };
-  if (plan.workload.reopen_permille.value_or(0) > 0 &&
-      (violation.reason == Reason::kMissingAtDrain ||
-       std::ranges::any_of(violation.operations, is_final))) {
-    notes.emplace_back("the store is reopened before the final read");
-  }
+}
+
+/// The shape of the value of `write`, unless it is an ordinary one.
+std::optional<ValueShape> unusual_shape_of(const Operation& write, const History& history) {
+  const RecordedCall* const call = call_with(write, history);
+  if (call == nullptr || call->steps.size() != 1 || !call->steps[0].value) return std::nullopt;
+  const RecordedValue& value = *call->steps[0].value;
+  const auto kind = std::ranges::find(kValueKindNames, value.shape);
+  if (kind == kValueKindNames.end()) return std::nullopt;
+  return ValueShape{static_cast<ValueKind>(kind - kValueKindNames.begin()),
+                    static_cast<std::uint32_t>(value.bytes)};
 }
 
 /// Whether a store whose threads took turns crashed, hung, or failed a call without a fault.
@@ -117,16 +92,16 @@ std::vector<std::string> workload_notes(const Plan& plan, const History& history
   const std::set<MessageId> involved = messages_involved(cause, history);
   for (const Operation& write : history.operations) {
     if (!write.is_write() || !involved.contains(write.message)) continue;
-    const auto call = std::ranges::find(plan.calls, write.start, &PlannedCall::at);
-    if (call == plan.calls.end() || call->value.is_ordinary()) continue;
-    notes.push_back(fmt::format("the value of {} is {}", history.messages[write.message],
-                                value_text(call->value)));
+    if (const std::optional<ValueShape> shape = unusual_shape_of(write, history)) {
+      notes.push_back(fmt::format("the value of {} is {}", history.messages[write.message],
+                                  value_text(*shape)));
+    }
   }
   const bool is_gone =
       cause.reason == Reason::kMissingAtDrain || cause.reason == Reason::kReadNothing;
   const bool is_plain_store = (plan.converges || plan.topics_apart) &&
                               keeps_only_latest(history.declared) && history.faults.empty();
-  add_methods(plan, history, cause, notes);
+  add_reopening(history, cause, notes);
   if (may_be_caused_by_turns(plan, history)) {
     notes.push_back(fmt::format(
         "threads took turns on a virtual clock. That alone can cause a deadlock, abort or timeout "

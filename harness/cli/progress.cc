@@ -46,9 +46,10 @@ void ProgressLine::show(const CampaignProgress& p) {
 
 void ProgressLine::show(const ShrinkProgress& p) {
   if (!due(p.elapsed)) return;
-  write({fmt::format("shrinking: from {} to {}", counted(p.events_before, "event"),
-                     grouped(p.events)),
-         counted(p.runs, "run"), duration_text(p.elapsed)});
+  write(
+      {fmt::format("shrinking: from {} to {}",
+                   counted(p.events_before, p.counts_calls ? "call" : "event"), grouped(p.events)),
+       counted(p.runs, "run"), duration_text(p.elapsed)});
 }
 
 void ProgressLine::show(const SelftestProgress& p) {

@@ -7,6 +7,7 @@
 #include "harness/campaign/artifacts.h"
 #include "harness/campaign/campaign_shrink.h"
 #include "harness/cli/output.h"
+#include "harness/plan/plan_file.h"
 
 namespace causalcheck::cli {
 namespace {
@@ -43,7 +44,9 @@ std::vector<RunFile> run_files(const std::string& path) {
   if (!fs::exists(shrunk, ignored)) return runs;
   const Replays replays = read_replays(folder).value_or(Replays{1, 1});
   runs.push_back({shrunk, shrunk_run_name(replays)});
-  if (replays.reliable()) std::swap(runs.front(), runs.back());
+  const Attempt<LoadedPlan> plan = read_plan((fs::path(folder) / kPlanFile).string());
+  const bool is_script = plan && !plan->plan.script.empty();
+  if (is_script ? replays.fails > 0 : replays.reliable()) std::swap(runs.front(), runs.back());
   return runs;
 }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "harness/campaign/scripts/drop_elements.h"
+
 namespace causalcheck::documents {
 namespace {
 
@@ -51,13 +53,19 @@ class PlanShrinker {
       : engine_(engine), failing_(failing), may_go_on_(may_go_on), best_(failing) {}
 
   Run run() && {
+    const auto size = [this] { return stopped_ ? 0 : best_.plan.steps.size(); };
     follow_the_finding();
     for (Plan before; before != best_.plan && !stopped_;) {
       before = best_.plan;
-      drop_stretches();
+      drop_stretches(size, [this](std::size_t first, std::size_t count) {
+        adopts(without_steps(best_.plan, first, count));
+      });
       drop_replicas();
       simplify_steps();
-      if (before == best_.plan) drop_pair();
+      if (before != best_.plan) continue;
+      drop_a_pair(size, [this](std::size_t first, std::size_t second) {
+        return adopts(without_steps(without_steps(best_.plan, second, 1), first, 1));
+      });
     }
     return std::move(best_);
   }
@@ -100,23 +108,6 @@ class PlanShrinker {
       if (event.act != Act::kQuiet && !goes(event, at)) plan.steps.push_back(best_.taken[at]);
     }
     if (plan.steps.size() < size()) adopts(plan);
-  }
-
-  void drop_stretches() {
-    for (std::size_t count = (size() + 1) / 2; count > 0; count /= 2) {
-      for (std::size_t end = size(); end >= count && !stopped_; end -= count) {
-        adopts(without_steps(best_.plan, end - count, count));
-      }
-    }
-  }
-
-  /// Some steps only go together, such as an insert and the delete of its item.
-  void drop_pair() {
-    for (std::size_t second = 1; second < size() && !stopped_; ++second) {
-      for (std::size_t first = 0; first < second; ++first) {
-        if (adopts(without_steps(without_steps(best_.plan, second, 1), first, 1))) return;
-      }
-    }
   }
 
   void drop_replicas() {

@@ -95,7 +95,7 @@ typename Request::Answer FaultInjector::exchange(FaultedClient& client, FaultSit
 
   const std::optional<Cut> cut = aim_cut(client);
   typename Request::Answer answer = request.send(deadline);
-  if (cut) make_cut(*cut, *client.raw);
+  if (cut) make_cut(*cut);
   if (client.strike.kind) strike(client);  // at the latest when the answer is on its way
   // The client hears of the first only. Where that was refused nothing is sent again: the second
   // might be let in, and the refusal be a lie.

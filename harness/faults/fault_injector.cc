@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <span>
 #include <utility>
 
 #include "harness/faults/faulty_backend.h"
@@ -85,6 +86,9 @@ Attempt<void> FaultInjector::begin(const Plan& plan, std::function<void()> on_se
   bases_ = recorder_.history().clients;
   clients_.clear();
   calls_.clear();
+  noted_.clear();
+  reaches_all_ = plan.records_calls;
+  is_scripted_ = !plan.script.empty();
   open_windows_.clear();
   node_windows_.clear();
   healed_at_.reset();
@@ -92,6 +96,7 @@ Attempt<void> FaultInjector::begin(const Plan& plan, std::function<void()> on_se
   late_.clear();
   late_open_ = 0;
   problem_.reset();
+  not_injected_.clear();
   failure_.reset();
   cutting_ = false;
   no_client_ = plan.clients;
@@ -133,15 +138,27 @@ Time FaultInjector::during_long_fault(Time deadline) const {
 }
 
 void FaultInjector::calls(OperationIndex operation) {
-  const FiberId fiber = scheduler_.current();
-  if (calls_.size() <= fiber) calls_.resize(fiber + 1, 0);
-  calls_[fiber] = recorder_.history().operations[operation].start;
-  if (long_fault_ != nullptr) long_fault_->note_call(calls_[fiber]);
+  calls_at(recorder_.history().operations[operation].start);
 }
 
-Position FaultInjector::current_call() const {
+void FaultInjector::calls_at(Position start) {
+  FiberCall& call = fiber_call();
+  call.start = start;
+  if (!std::exchange(call.is_planned, false)) call.faults.reset();
+  if (long_fault_ != nullptr) long_fault_->note_call(start);
+}
+
+void FaultInjector::plan_call(const PlannedCall& planned) {
+  FiberCall& call = fiber_call();
+  call.is_planned = true;
+  call.faults.emplace(planned.faults);
+  call.draws = planned.draws;
+}
+
+FaultInjector::FiberCall& FaultInjector::fiber_call() {
   const FiberId fiber = scheduler_.current();
-  return fiber < calls_.size() ? calls_[fiber] : 0;
+  if (calls_.size() <= fiber) calls_.resize(fiber + 1);
+  return calls_[fiber];
 }
 
 void FaultInjector::end() {
@@ -183,11 +200,16 @@ void FaultInjector::mask_sites() {
 // A kind that is not armed is drawn in a saved plan from which the shrinker has taken it. Its
 // parameter is consumed all the same, so that the choices behind it keep their meaning.
 DrawnFault FaultInjector::draw(const FaultedClient& client, FaultSite site) {
-  Choices& choices = scheduler_.choices_of(client.index, ChoiceUse::kFaults);
+  FiberCall& call = fiber_call();
+  Choices& choices =
+      call.faults ? *call.faults : scheduler_.choices_of(client.index, ChoiceUse::kFaults);
   const std::size_t before = choices.consumed().size();
   const DrawnFault fault = draw(choices, site);
-  if (threads_ != nullptr)
-    threads_->note_fault_choices(std::span(choices.consumed()).subspan(before));
+  // Other runs in this process replay from their choices.
+  if (call.start != 0 && (threads_ != nullptr || powers_.simulation != nullptr)) {
+    const auto drawn = std::span(choices.consumed()).subspan(before);
+    for (const std::uint32_t choice : drawn) noted_[call.start].faults.push_back(choice);
+  }
   return fault;
 }
 
@@ -457,5 +479,6 @@ void FaultyRuntime::yield_at_start() {
   client_.raw->yield_at_start();
 }
 std::uint32_t FaultyRuntime::choose(std::uint32_t n) { return client_.raw->choose(n); }
+void FaultyRuntime::note_node(std::string_view node) { client_.raw->note_node(node); }
 
 }  // namespace causalcheck

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -84,16 +85,31 @@ class FaultInjector final : public LinkFaults {
   [[nodiscard]] bool explains_outage(Time recovery) const;
   /// Why a server did not come back from what was done to it, if one did not.
   [[nodiscard]] const std::optional<std::string>& problem() const { return problem_; }
+  /// Where the short node faults start that could not be injected.
+  [[nodiscard]] const std::vector<Position>& not_injected() const { return not_injected_; }
   /// That a store in this process did not open again after a crash or a power loss.
   [[nodiscard]] const std::optional<StoreFailure>& failure() const { return failure_; }
-  /// A store in a folder is killed once more, if a crash or a power loss is armed. No call is open.
+  /// A store in a folder is killed once more, if a crash or a power loss is armed and the plan has
+  /// no script. No call is open.
   void cut_before_final_read();
 
   /// What took effect on each connection of the run, on a real network; empty on none.
   [[nodiscard]] std::string network_log() { return links_ == nullptr ? "" : links_->log(); }
 
-  /// The calling fiber is about to make `operation`.
+  /// The calling fiber is about to make `operation`, or the call that has this start.
   void calls(OperationIndex operation);
+  void calls_at(Position start);
+  /// That next call takes its faults, and the draws of its cuts, from `planned` alone.
+  void plan_call(const PlannedCall& planned);
+  /// The faults that calls drew, and the draws of their cuts, by the start of the call. Those of
+  /// the cut before the final read stand at kNever.
+  [[nodiscard]] const std::map<Position, PlannedCall>& noted_calls() const { return noted_; }
+  /// Whether a call of this verb can meet a fault in this run.
+  [[nodiscard]] bool reaches(Verb verb) const { return reaches_all_ || !row_of(verb).method; }
+  /// Injects a fault that `stands_alone`, between the calls of `client`. Inside an OperationScope.
+  void inject(const ClientInfo& client, Runtime& runtime, const ScriptFault& fault);
+  /// As `stop`, but later calls may meet faults again. Waits until all has `settled`.
+  void heal(Runtime& runtime);
   /// A fault takes effect on `target` from here on; ends by `ended`. `call` as the recorder has it.
   std::size_t began(FaultKind kind, const std::string& target, Position call = 0) {
     return recorder_.begin_fault(std::string(to_string(kind)), target, call);
@@ -153,14 +169,24 @@ class FaultInjector final : public LinkFaults {
     bool on_wire = false;
     LinkEffects before{};  // on the wire
   };
+  class CutRuntime;
   /// A crash or a power loss of a backend that OwnsFolder.
   struct Cut {
     FaultKind kind = FaultKind::kCrash;
     std::size_t window = 0;
+    std::shared_ptr<CutRuntime> runtime{};
+  };
+  /// The call that a fiber is making.
+  struct FiberCall {
+    Position start = 0;
+    bool is_planned = false;
+    std::optional<Choices> faults{};  // if it is planned
+    std::vector<std::uint32_t> draws{};
   };
   class Effect;
 
-  [[nodiscard]] Position current_call() const;
+  [[nodiscard]] FiberCall& fiber_call();
+  [[nodiscard]] Position current_call() { return fiber_call().start; }
   [[nodiscard]] Attempt<void> begin_long_fault(const Plan& plan);
   [[nodiscard]] Time during_long_fault(Time deadline) const;
   void mask_sites();
@@ -183,7 +209,8 @@ class FaultInjector final : public LinkFaults {
   [[nodiscard]] bool cuts_folder(const DrawnFault& fault) const;
   /// Begins the cut that `client` has drawn, if any, so that it can fall inside the next call.
   [[nodiscard]] std::optional<Cut> aim_cut(FaultedClient& client);
-  void make_cut(const Cut& cut, Runtime& runtime);
+  [[nodiscard]] Cut begin_cut(FaultKind kind, Runtime& runtime);
+  void make_cut(const Cut& cut);
   // On a real network.
   [[nodiscard]] bool unleash_on_wire(FaultedClient& client, const DrawnFault& fault);
   void flip(FaultedClient& client, std::size_t window, std::uint32_t how);
@@ -220,7 +247,10 @@ class FaultInjector final : public LinkFaults {
   std::vector<std::string> nodes_{};
   std::vector<std::string> bases_{};  // labels of the plan's clients
   std::deque<FaultedClient> clients_{};
-  std::vector<Position> calls_{};  // by fiber: where the operation it makes began
+  std::deque<FiberCall> calls_{};  // by fiber
+  std::map<Position, PlannedCall> noted_{};
+  bool reaches_all_ = false;
+  bool is_scripted_ = false;
   std::vector<ClientWindow> open_windows_{};
   std::vector<NodeWindow> node_windows_{};
   // Something is being done to these at this moment, on threads without the scheduler's lock.
@@ -230,6 +260,7 @@ class FaultInjector final : public LinkFaults {
   std::vector<Late> late_{};
   std::uint32_t late_open_ = 0;
   std::optional<std::string> problem_{};
+  std::vector<Position> not_injected_{};
   std::optional<StoreFailure> failure_{};
   bool cutting_ = false;
   std::uint32_t no_client_ = 0;  // the scheduler's client for what no client does

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "harness/call.h"
 #include "harness/faults/fails_over.h"
 #include "harness/key_value_store.h"
 #include "harness/owns_folder.h"
@@ -63,10 +64,11 @@ FaultPowers with_interfaces(Object& object, FaultPowers powers) {
   const auto add = [&object]<class Power>(Power*& power) {
     if (power == nullptr) power = dynamic_cast<Power*>(&object);
   };
-  std::apply([&](auto&... power) { (add(power), ...); },
-             std::tie(powers.crash, powers.power, powers.pause, powers.partition, powers.lag,
-                      powers.store, powers.links, powers.proxied, powers.reports_crashes,
-                      powers.servers, powers.whole_logs, powers.folder, powers.failover));
+  std::apply(
+      [&](auto&... power) { (add(power), ...); },
+      std::tie(powers.crash, powers.power, powers.pause, powers.partition, powers.lag, powers.store,
+               powers.links, powers.proxied, powers.reports_crashes, powers.servers,
+               powers.whole_logs, powers.folder, powers.failover, powers.keys));
   return powers;
 }
 

@@ -26,6 +26,7 @@ class FaultyRuntime final : public Runtime {
   void yield() override;
   void yield_at_start() override;
   [[nodiscard]] std::uint32_t choose(std::uint32_t n) override;
+  void note_node(std::string_view node) override;
 
  private:
   FaultInjector& faults_;

@@ -8,7 +8,7 @@
 
 #include "harness/backend.h"
 #include "harness/faults/fault_injector.h"
-#include "harness/record/session_powers.h"
+#include "harness/record/call_session.h"
 #include "harness/schedule/turn_queue.h"
 
 namespace causalcheck {
@@ -44,47 +44,23 @@ class FaultyBackend final : public Backend, public LendsFaultPowers {
 /// A late commit goes through a session of its own: the client has long closed this one by then,
 /// and may have one call at a time only. What a feed handed over in an answer that the client did
 /// not get is kept, and comes with the next one, also in the client's next session.
-class FaultySession final : public Session,
-                            public LendsPowers,
-                            private ConditionalWrites,
-                            private ReadsMany,
-                            private Transactions {
+class FaultySession final : public WrappingSession {
  public:
   FaultySession(FaultInjector& faults, FaultedClient& client, ClientInfo info,
                 std::unique_ptr<Session> inner, const ResumeToken* resume);
 
-  [[nodiscard]] Result<Ack> commit(const Message& message, Time deadline) override;
-  [[nodiscard]] Result<std::optional<Entry>> poll(std::string_view topic, Time deadline) override;
-  [[nodiscard]] Result<std::vector<Delivered>> receive(Time deadline) override;
-  [[nodiscard]] Result<ResumeToken> close() override { return inner_->close(); }
-  [[nodiscard]] SessionPowers powers() override;
+  [[nodiscard]] Result<Reply> perform(const Call& call, Time deadline) override;
+  [[nodiscard]] Result<ResumeToken> close() override { return inner().close(); }
 
  private:
-  struct Commit;
-  struct CommitRequest;
-  struct PollRequest;
-  struct PollAllRequest;
-  struct TransactionRequest;
-  struct ReceiveRequest;
+  struct Request;
 
-  [[nodiscard]] Result<Ack> commit_if(const Message& message, const Entry* expected,
-                                      Time deadline) override;
-  [[nodiscard]] Result<std::vector<std::optional<Entry>>> poll_all(
-      const std::vector<std::string_view>& topics, Time deadline) override;
-  [[nodiscard]] TransactionKinds kinds() const override {
-    return inner_powers_.transactions->kinds();
-  }
-  [[nodiscard]] Result<std::vector<StepAnswer>> transact(const std::vector<TransactionStep>& steps,
-                                                         Time deadline) override;
   /// A session that outlives its client's, for a request that lands late; null when there is none.
   [[nodiscard]] std::shared_ptr<Session> open_for_later();
-  [[nodiscard]] Result<Ack> exchange(const Commit& commit, Time deadline);
 
   FaultInjector& faults_;
   FaultedClient& client_;
   const ClientInfo info_;
-  const std::unique_ptr<Session> inner_;
-  const SessionPowers inner_powers_;
   const std::optional<ResumeToken> resume_;
   const bool pipelined_;
   TurnQueue turns_{Execution::kDeterministic};  // of commits that have not left yet

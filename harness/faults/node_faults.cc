@@ -57,9 +57,24 @@ bool FaultInjector::explains_outage(Time recovery) const {
   return healed && scheduler_.now() < *healed + recovery;
 }
 
+void FaultInjector::inject(const ClientInfo& client, Runtime& runtime, const ScriptFault& fault) {
+  const HarnessScope here(scheduler_);
+  FaultedClient& target = client_of(client, runtime);
+  fiber_call().start = 0;
+  if (!stopped_ && unleash(target, {fault.kind, fault.how}) && target.strike.kind) strike(target);
+}
+
+void FaultInjector::heal(Runtime& runtime) {
+  constexpr Time kSettlePollInterval = std::chrono::milliseconds(2);
+  const bool was_stopped = stopped_;
+  stop();
+  if (!was_stopped) stopped_ = false;
+  while (!settled()) runtime.sleep_until(runtime.now() + kSettlePollInterval);
+}
+
 void FaultInjector::strike(FaultedClient& client) {
   if (cuts_folder(client.strike)) {
-    if (const std::optional<Cut> cut = aim_cut(client)) make_cut(*cut, *client.raw);
+    if (const std::optional<Cut> cut = aim_cut(client)) make_cut(*cut);
     return;
   }
   const DrawnFault fault = std::exchange(client.strike, {});
@@ -107,6 +122,7 @@ void FaultInjector::strike_node(FaultedClient& client, FaultKind kind, const std
     failure_ = {StoreFailure::Kind::kRecovery,
                 "the store did not open again: " + done.error().text};
   }
+  if (done.has_error()) not_injected_.push_back(recorder_.start_of_fault(window));
   if (done.has_error() && !problem_) {
     problem_ = fmt::format("{} of node '{}' failed: {}", to_string(kind), node, done.error().text);
   }

@@ -313,8 +313,18 @@ Attempt<ParsedHeader> parse_header(JsonFieldReader& reader, const std::vector<Js
   if (!backend) return backend.error();
   parsed.declared = backend->declared;
   header.backend_extras = backend->extras;
-  header.extras = members_besides(fields, {"format", "version", "clients", "backend", "seed",
-                                           "plan_hash", "payloads", "faults", "run", "config"});
+  std::vector<std::string_view> known{"format",    "version",  "clients", "backend", "seed",
+                                      "plan_hash", "payloads", "faults",  "run",     "config"};
+  // An earlier file may use these names for something else, which is then kept as it is.
+  const auto is_set = [&](std::string_view key) {
+    const JsonField* const field = find_field(fields, key);
+    if (field == nullptr || field->text != "true") return false;
+    known.push_back(key);
+    return true;
+  };
+  parsed.has_call_lines = is_set("call_lines");
+  parsed.is_scripted = is_set("scripted");
+  header.extras = members_besides(fields, known);
   return parsed;
 }
 
@@ -335,6 +345,8 @@ std::string header_line(const HistoryFile& file) {
     append_list(line, header.faults);
   }
   append_name(line, "run", header.run);
+  if (!file.history.calls.empty()) line += R"(,"call_lines":true)";
+  if (file.history.is_scripted) line += R"(,"scripted":true)";
   if (!header.config.empty()) line += ",\"config\":" + header.config;
   if (!header.extras.empty()) line += "," + header.extras;
   line.push_back('}');

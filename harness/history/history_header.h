@@ -18,6 +18,8 @@ struct ParsedHeader {
   std::vector<std::string> clients{};
   bool payloads_checked = false;
   std::uint64_t version = 0;
+  bool has_call_lines = false;
+  bool is_scripted = false;
 };
 
 /// Understands the members of a header line. `reader` must be the one that split it.

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "harness/files/text_input.h"
+#include "harness/history/call_lines.h"
 #include "harness/history/doubts.h"
 #include "harness/history/event_clash.h"
 #include "harness/history/history_file.h"
@@ -95,8 +96,17 @@ class HistoryReader {
 
  private:
   Attempt<void> read_line(std::string_view line) {
+    if (has_call_lines_ && line.starts_with(kCallLineStart)) return read_call(line);
     const std::optional<LineProblem> problem = operations_.read(line);
     return problem ? read_other(line, *problem) : add_operation(line, operations_.line());
+  }
+
+  Attempt<void> read_call(std::string_view line) {
+    if (const auto fields = fields_.split(line); !fields) return fields.error();
+    Attempt<RecordedCall> call = parse_call_line(line);
+    if (!call) return call.error();
+    file_.history.calls.push_back(*std::move(call));
+    return {};
   }
 
   /// `what` is wrong with `line`. A first line that is wrong may belong to another kind of file.
@@ -186,6 +196,7 @@ class HistoryReader {
       case LineKind::kStall:
         return read_stall(*fields);
       case LineKind::kOther:
+        if (has_call_lines_ && string(*fields, "note") == "call") return read_call(line);
         file_.other_lines.emplace_back(line);
         return {};
       case LineKind::kUnknown:
@@ -212,6 +223,8 @@ class HistoryReader {
     history.has_header = true;
     history.declared = parsed->declared;
     history.payloads_checked = parsed->payloads_checked;
+    history.is_scripted = parsed->is_scripted;
+    has_call_lines_ = parsed->has_call_lines;
     if (parsed->version != kHistoryVersion) operations_.know_conditions();
     if (parsed->version == kHistoryVersionOfTransactions) operations_.know_transactions();
     history.faults_asked = !file_.header.faults.empty();
@@ -371,6 +384,7 @@ class HistoryReader {
   Attempt<HistoryFile> finished() {
     History& history = file_.history;
     if (!history.has_header && shows_slots_) history.declared.slots = Slots::kSparse;
+    std::ranges::stable_sort(history.calls, {}, &RecordedCall::start);
     if (const auto clash = first_event_clash(history)) {
       return input_.refusal_at(
           line_of_operation_[clash->operation],
@@ -410,6 +424,7 @@ class HistoryReader {
   std::uint64_t unread_conditions_ = 0;  // in a file that does not know of them
   std::uint64_t first_unread_condition_ = 0;
   bool any_line_ = false;
+  bool has_call_lines_ = false;
   bool shows_slots_ = false;
 };
 

@@ -3,6 +3,7 @@
 #include <map>
 #include <numeric>
 
+#include "harness/history/call_lines.h"
 #include "harness/history/history_file.h"
 #include "harness/history/history_header.h"
 #include "harness/history/operation_line.h"
@@ -52,6 +53,7 @@ class Writer {
     for (std::size_t i = 0; i < history_.operations.size(); ++i) {
       if (history_.operations[i].is_drain()) write_operation(i);
     }
+    write_calls_up_to(kNever);
     return std::move(out_);
   }
 
@@ -85,6 +87,7 @@ class Writer {
       for (; next != order.end(); ++next) {
         const Between& line = lines[*next];
         if (line.at > position || (line.at == position && line.is_last)) return;
+        write_calls_up_to(line.at - 1);
         (this->*line.write)(line.index);
       }
     };
@@ -98,8 +101,17 @@ class Writer {
     write_up_to(kNever);
   }
 
+  /// A call stands before its operations.
+  void write_calls_up_to(Position position) {
+    for (; calls_ < history_.calls.size() && history_.calls[calls_].start <= position; ++calls_) {
+      out_ += recorded_call_line(history_.calls[calls_]);
+      out_.push_back('\n');
+    }
+  }
+
   void write_operation(std::size_t index) {
     const Operation& operation = history_.operations[index];
+    write_calls_up_to(operation.start);
     out_ += "{\"client\":";
     append_json_string(out_, operation.is_drain()
                                  ? kDrainName
@@ -224,6 +236,7 @@ class Writer {
   const HistoryFile& file_;
   const History& history_;
   std::map<MessageId, std::uint64_t> sent_in_{};
+  std::size_t calls_ = 0;  // that are written
   std::string out_{};
 };
 

@@ -8,6 +8,7 @@
 
 #include "harness/backend.h"
 #include "harness/backend_powers.h"
+#include "harness/call.h"
 #include "harness/key_value/transaction_steps.h"
 #include "harness/key_value_store.h"
 #include "harness/overlap_counter.h"
@@ -56,7 +57,7 @@ class KeyValueKeys {
 /// that order, and are the slots. Without them only answers that contradict each other show it, so
 /// that neither `real-time` nor the order of writes can be put to the test, and they are not
 /// claimed.
-class KeyValueBackend : public Backend, public LendsFaultPowers {
+class KeyValueBackend : public Backend, public LendsFaultPowers, public PrefixesKeys {
  public:
   explicit KeyValueBackend(std::unique_ptr<KeyValueStore> store, KeyValueOptions options = {});
   ~KeyValueBackend() override;
@@ -69,6 +70,7 @@ class KeyValueBackend : public Backend, public LendsFaultPowers {
   /// What is under the topic's key: one entry or none.
   [[nodiscard]] Result<std::vector<Entry>> drain(std::string_view topic, std::string_view node,
                                                  Runtime& runtime) override;
+  [[nodiscard]] std::string key_prefix() const override { return keys_.prefix(); }
   [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override {
     own.overlaps = &inside_;
     return with_powers_of(*store_, own);

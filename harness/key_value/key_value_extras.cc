@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "harness/record/call_session.h"
 #include "harness/run/call_errors.h"
 
 namespace causalcheck {
@@ -28,26 +29,34 @@ KeyValueExtras::KeyValueExtras(KeyValues& store, const KeyValueKeys& keys, Runti
 
 Result<std::vector<std::optional<Entry>>> KeyValueExtras::list(
     const std::vector<std::string_view>& topics, Time deadline) {
+  return as_entries(listing(read_call(Verb::kList, topics), deadline));
+}
+
+Result<Reply> KeyValueExtras::listing(const Call& call, Time deadline) {
   runtime_.yield();
+  const std::string prefix = keys_.prefix();
   const Result<std::vector<ListedKey>> listed =
-      dynamic_cast<ListsKeys&>(store_).list(keys_.prefix(), runtime_, deadline);
+      dynamic_cast<ListsKeys&>(store_).list(prefix, runtime_, deadline);
   if (listed.has_error()) return listed.error();
-  std::vector<std::optional<Entry>> entries;
-  for (const std::string_view topic : topics) {
-    const std::string* const key = keys_.find(topic);
-    if (key == nullptr) return not_a_topic(topic);
+  Reply reply;
+  std::vector<std::string>& names = reply.topics.emplace();
+  for (const ListedKey& one : *listed) {
+    if (one.key.starts_with(prefix)) names.push_back(one.key.substr(prefix.size()));
+  }
+  for (const CallStep& step : call.steps) {
+    const std::string* const key = keys_.find(step.topic);
+    if (key == nullptr) return not_a_topic(step.topic);
     // Of a key that is listed twice, a caller who fills a map keeps the last.
     const auto found = std::find_if(listed->rbegin(), listed->rend(),
                                     [key](const ListedKey& one) { return one.key == *key; });
-    if (found == listed->rend() || found->entry) {
-      entries.push_back(found == listed->rend() ? std::nullopt : found->entry);
-      continue;
-    }
-    Result<std::optional<Entry>> value = store_.get(*key, runtime_, deadline);
+    ReplyItem& item = reply.items.add();
+    if (found == listed->rend()) continue;
+    Result<std::optional<Entry>> value =
+        found->entry ? found->entry : store_.get(*key, runtime_, deadline);
     if (value.has_error()) return std::move(value).error();
-    entries.push_back(*std::move(value));
+    item.entry = *std::move(value);
   }
-  return entries;
+  return reply;
 }
 
 Result<void> KeyValueExtras::subscribe(const std::vector<std::string_view>& topics, Time deadline) {

@@ -5,6 +5,7 @@
 #include <mutex>
 #include <string>
 
+#include "harness/call.h"
 #include "harness/key_value/key_value_backend.h"
 #include "harness/key_value_methods.h"
 #include "harness/optional_methods.h"
@@ -20,6 +21,8 @@ class KeyValueExtras final : public OptionalMethods {
   [[nodiscard]] MethodSet methods() const override { return methods_; }
   [[nodiscard]] Result<std::vector<std::optional<Entry>>> list(
       const std::vector<std::string_view>& topics, Time deadline) override;
+  /// `list`, with the names that the store returned.
+  [[nodiscard]] Result<Reply> listing(const Call& call, Time deadline);
   [[nodiscard]] Result<void> subscribe(const std::vector<std::string_view>& topics,
                                        Time deadline) override;
   [[nodiscard]] Result<Notified> notified(std::string_view topic, Time deadline) override;

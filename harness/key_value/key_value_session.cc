@@ -33,7 +33,16 @@ std::unique_ptr<Session> KeyValueSession::make(std::unique_ptr<KeyValues> store,
 
 SessionPowers KeyValueSession::powers() {
   return {compares_ != nullptr ? this : nullptr, many_ != nullptr ? this : nullptr,
-          transacts_ != nullptr ? this : nullptr, extras_.get()};
+          transacts_ != nullptr ? this : nullptr, extras_.get(),
+          extras_ != nullptr ? this : nullptr};
+}
+
+Result<Reply> KeyValueSession::perform(const Call& call, Time deadline) {
+  const SessionPowers own = powers();
+  if (call.verb == Verb::kList && own.has(Method::kList)) {
+    return static_cast<KeyValueExtras&>(*extras_).listing(call, deadline);
+  }
+  return perform_by_method(*this, own, call, deadline);
 }
 
 Result<const std::string*> KeyValueSession::begin(std::string_view topic, Time deadline,

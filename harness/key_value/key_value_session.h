@@ -18,6 +18,7 @@ namespace causalcheck {
 /// One client of a key-value store, with the optional powers that the store has.
 class KeyValueSession final : public Session,
                               public LendsPowers,
+                              private Performs,
                               private ConditionalWrites,
                               private ReadsMany,
                               private Transactions {
@@ -47,6 +48,8 @@ class KeyValueSession final : public Session,
     const OverlapCounter::Inside inside(counter_);
     return call();
   }
+  /// For the calls whose replies have more than the methods of a session can return.
+  [[nodiscard]] Result<Reply> perform(const Call& call, Time deadline) override;
   [[nodiscard]] Result<Ack> commit_if(const Message& message, const Entry* expected,
                                       Time deadline) override;
   [[nodiscard]] Result<std::vector<std::optional<Entry>>> poll_all(

@@ -11,6 +11,7 @@
 #include "harness/plan/fault_kind.h"
 #include "harness/plan/long_fault.h"
 #include "harness/plan/method_knobs.h"
+#include "harness/plan/script_rules.h"
 #include "harness/plan/split_mix.h"
 
 namespace causalcheck {
@@ -340,6 +341,7 @@ Plan draw_plan(const PlanOptions& options, std::uint64_t seed) {
   ShapeDraws draws(seed);
   Plan plan;
   plan.seed = seed;
+  plan.records_calls = true;
   plan.backend = options.backend;
   plan.environment = options.environment;
   plan.file_system = options.file_system;
@@ -386,6 +388,8 @@ Attempt<void> validate(const Plan& plan) {
   if (const auto ok = validate(plan.environment); !ok) return ok;
   if (const auto ok = validate_strategy(plan); !ok) return ok;
   if (const auto ok = validate_program(plan); !ok) return ok;
+  if (const auto ok = validate_script(plan); !ok) return ok;
+  if (const auto ok = refuse_outside("tries", plan.tries, 0, kPlanTriesMax); !ok) return ok;
   if (plan.long_fault) {
     if (const auto ok = validate(*plan.long_fault); !ok) return ok;
   }

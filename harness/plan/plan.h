@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "harness/file_system.h"
+#include "harness/plan/call_script.h"
 #include "harness/plan/planned_call.h"
 #include "harness/plan/program.h"
 #include "harness/refusal.h"
@@ -118,8 +119,8 @@ struct Plan {
   std::vector<std::int32_t> clock_offsets_ms{};  // per client
   std::vector<std::string> faults{};             // kinds armed in this run
   std::optional<std::vector<std::uint32_t>> choices{};
-  /// Of a recorded run on threads, for a replay of its calls; in their order. Of other runs it only
-  /// says which writes had unusual values, and which calls used optional methods.
+  /// Of a recorded run on threads that has no script, for a replay of its calls. Of other runs it
+  /// only says which writes had unusual values, and which calls used optional methods.
   std::vector<PlannedCall> calls{};
   Environment environment{};
   /// Where not empty, what the clients do: then events, pipeline and workload say nothing.
@@ -131,6 +132,13 @@ struct Plan {
   /// It takes the place of the run's short faults of nodes, if its kind is one of `faults`.
   std::optional<LongFault> long_fault{};
   FileSystem file_system = FileSystem::kJournal;  // of a simulated power loss
+  /// Its history has History::calls, and every verb meets faults. True of all drawn plans; plans
+  /// that were saved without it keep their histories.
+  bool records_calls = false;
+  /// Where not empty, all calls and faults of the run: then the workload says nothing.
+  CallScript script{};
+  /// How many replays miss the failure of `script` once in a hundred times. 0: the usual number.
+  std::uint32_t tries = 0;
   bool operator==(const Plan&) const = default;
 };
 
@@ -187,6 +195,7 @@ inline constexpr std::uint32_t kPlanClientsMax = 256;
 inline constexpr std::uint32_t kPlanTopicsMax = 64;
 inline constexpr std::uint32_t kPlanEventsMax = 10'000'000;
 inline constexpr std::uint32_t kPlanPipelineMax = 64;
+inline constexpr std::uint32_t kPlanTriesMax = 10'000;
 inline constexpr std::uint32_t kPlanFillerBytesMax = 1 << 20;
 inline constexpr std::int32_t kPlanClockOffsetMaxMs = 86'400'000;
 /// clients x topics x events: what the tables of one run grow with.

@@ -13,6 +13,8 @@
 #include "harness/json/json_text.h"
 #include "harness/plan/long_fault.h"
 #include "harness/plan/method_knobs.h"
+#include "harness/plan/script_file.h"
+#include "harness/plan/script_rules.h"
 #include "harness/text/hex_hash.h"
 
 namespace causalcheck {
@@ -59,18 +61,6 @@ constexpr PowerKnob kPowerKnobs[] = {
     {"transaction_permille", &Workload::transaction_permille},
 };
 
-// And of the delays of a call, which are left out when they are 0.
-struct DelayKnob {
-  const char* name;
-  std::uint32_t CallDelays::*value;
-};
-constexpr DelayKnob kDelayKnobs[] = {
-    {"hold_us", &CallDelays::hold_us},
-    {"lag_us", &CallDelays::lag_us},
-    {"pause_us", &CallDelays::pause_us},
-    {"slow_us", &CallDelays::slow_us},
-};
-
 // The first word of an enumeration is left out.
 template <class Word, class Names>
 void write_word(Json& json, const char* member, Word word, const Names& names) {
@@ -87,10 +77,7 @@ Json call_to_json(const PlannedCall& call) {
   Json json = {{"at", call.at}};
   if (!call.draws.empty()) json["draws"] = call.draws;
   if (!call.faults.empty()) json["faults"] = call.faults;
-  for (const DelayKnob& knob : kDelayKnobs) {
-    if (call.delays.*knob.value != 0) json[knob.name] = call.delays.*knob.value;
-  }
-  if (!call.delays.lag_node.empty()) json["lag_node"] = call.delays.lag_node;
+  write_delays(json, call.delays);
   write_word(json, "value", call.value.kind, kValueKindNames);
   write_word(json, "via", call.variant.via, kViaNames);
   write_word(json, "before", call.variant.before, kUpkeepNames);
@@ -143,6 +130,14 @@ Json shape_to_json(const Plan& plan) {
                           {"length_ms", fault->length_ms},
                           {"recovery_ms", fault->recovery_ms}};
   }
+  if (plan.records_calls && plan.script.empty()) json["records_calls"] = true;
+  if (!plan.script.empty()) {
+    for (const ScriptEntry& entry : plan.script)
+      json["script"].push_back(script_entry_to_json(entry));
+    if (plan.workload == Workload{}) json.erase("workload");
+    if (plan.strategy == Strategy{}) json.erase("strategy");
+  }
+  if (plan.tries != 0) json["tries"] = plan.tries;
   if (plan.choices) json["choices"] = *plan.choices;
   for (const PlannedCall& call : plan.calls) json["calls"].push_back(call_to_json(call));
   for (const auto& [name, value] : plan.environment) json["environment"][name] = value;
@@ -161,8 +156,7 @@ PlannedCall read_call(JsonMembers<> json) {
   json["at"].read(call.at);
   json["draws"].read(call.draws);
   json["faults"].read(call.faults);
-  for (const DelayKnob& knob : kDelayKnobs) json[knob.name].read(call.delays.*knob.value);
-  json["lag_node"].read(call.delays.lag_node);
+  read_delays(json, call.delays);
   read_word(json["value"], call.value.kind, kValueKindNames);
   read_word(json["via"], call.variant.via, kViaNames);
   read_word(json["before"], call.variant.before, kUpkeepNames);
@@ -231,6 +225,17 @@ void read_members(JsonMembers<> json, LoadedPlan& loaded) {
     for (const JsonNode& call : calls.list()) plan.calls.push_back(read_call(JsonMembers(call)));
   }
   json["environment"].read(plan.environment);
+  plan.records_calls = json["records_calls"].flag();
+  json["tries"].read(plan.tries);
+  if (const JsonNode script = json["script"]) {
+    for (const JsonNode& entry : script.list(kScriptEntriesMax)) {
+      plan.script.push_back(read_script_entry(JsonMembers(entry)));
+    }
+    // The empty sublist runs, too.
+    if (plan.script.empty()) {
+      plan.script.push_back({.kind = ScriptEntry::Kind::kFinalRead, .steps = {{.key = "t0"}}});
+    }
+  }
   if (const JsonNode text = json["program"]) {
     const Attempt<CallProgram> program = parse_program(text.text());
     if (program) plan.program = *program;
@@ -249,6 +254,7 @@ Attempt<LoadedPlan> plan_of(const Json& json) {
   LoadedPlan loaded;
   const auto read = [&](const JsonNode& node) { read_members(JsonMembers(node), loaded); };
   if (const auto ok = read_json_node(json, read); !ok) return ok.error();
+  fit_to_script(loaded.plan);
   if (const auto ok = validate(loaded.plan); !ok) return ok.error();
   loaded.hash = plan_hash(loaded.plan);
   return loaded;
@@ -260,12 +266,19 @@ std::string plan_hash(const Plan& plan) { return hex_hash(dumped(shape_to_json(p
 
 std::string plan_to_json(const Plan& plan) {
   // One member a line: a person can read and change it, and the long list of choices stays on one.
-  const Json json = plan_and_hash(plan);
+  // A script is there to be edited, so it has no hash, comes last, and has one entry a line.
+  const Json json = plan.script.empty() ? plan_and_hash(plan) : shape_to_json(plan);
   std::string text = "{";
   for (const auto& [name, value] : json.items()) {
+    if (name == "script") continue;
     text += fmt::format("{}\n  \"{}\": {}", text.size() == 1 ? "" : ",", name, dumped(value));
   }
-  return text + "\n}\n";
+  if (plan.script.empty()) return text + "\n}\n";
+  text += ",\n  \"script\": [";
+  for (const Json& entry : json["script"]) {
+    text += fmt::format("{}\n    {}", text.back() == '[' ? "" : ",", dumped(entry));
+  }
+  return text + "\n  ]\n}\n";
 }
 
 Attempt<LoadedPlan> parse_plan(std::string_view text) {

@@ -25,6 +25,41 @@ std::string in_milliseconds(Time time) {
   return fmt::format("{} ms", std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
 }
 
+/// Whether `reply` has the one item for each step that its verb calls for.
+bool fits_steps(const Call& call, const Reply& reply) {
+  const VerbEffect effect = row_of(call.verb).effect;
+  return effect == VerbEffect::kNone || effect == VerbEffect::kMessages ||
+         reply.items.size() == call.steps.size();
+}
+
+/// "commit(x, 'A1')"
+std::string describe_call(const Call& call) {
+  std::vector<std::string> arguments;
+  for (const CallStep& step : call.steps) arguments.emplace_back(step.topic);
+  if (row_of(call.verb).effect == VerbEffect::kWrite) {
+    arguments.push_back(describe_payload(call.steps[0].payload));
+  }
+  return fmt::format("{}({})", row_of(call.verb).request, fmt::join(arguments, ", "));
+}
+
+std::string describe_reply(const Call& call, const Reply& reply) {
+  const VerbRow& row = row_of(call.verb);
+  if (row.effect == VerbEffect::kWrite) {
+    const std::optional<Slot>& slot = reply.items[0].ack.slot;
+    return slot ? fmt::format("slot {}", *slot) : "no slot";
+  }
+  if (row.takes == VerbTakes::kKey) return or_nothing(reply.items[0].entry);
+  if (row.effect != VerbEffect::kMessages || !reply.topics) {
+    return fmt::format("{} {}", reply.items.size(),
+                       row.takes == VerbTakes::kSteps ? "steps" : "entries");
+  }
+  std::string text = fmt::format("{} messages", reply.items.size());
+  for (std::size_t i = 0; i < reply.items.size(); ++i) {
+    text += fmt::format(", {}: {}", (*reply.topics)[i], or_nothing(reply.items[i].entry));
+  }
+  return text;
+}
+
 }  // namespace
 
 std::string describe(const Error& error) {
@@ -91,9 +126,8 @@ void CheckedSession::assert_allowed() const {
 
 CheckedSession::CheckedSession(CheckedBackend& backend, std::unique_ptr<Session> inner,
                                std::string label, Runtime& runtime)
-    : backend_(backend),
-      inner_(std::move(inner)),
-      inner_powers_(powers_of(*inner_)),
+    : WrappingSession(std::move(inner)),
+      backend_(backend),
       label_(std::move(label)),
       runtime_(runtime),
       declared_(backend.declared_) {
@@ -108,153 +142,52 @@ CheckedSession::~CheckedSession() {
   --backend_.notebook_.sessions_open;
 }
 
-SessionPowers CheckedSession::powers() {
-  return {inner_powers_.conditional_writes != nullptr ? this : nullptr,
-          inner_powers_.reads_many != nullptr ? this : nullptr,
-          inner_powers_.transactions != nullptr ? this : nullptr, inner_powers_.methods};
-}
-
-Result<Ack> CheckedSession::commit(const Message& message, Time deadline) {
-  const Open open(*this, commits_open_);
-  Result<Ack> answer = inner_->commit(message, deadline);
-  look_at(answer, deadline, open, "commit", message);
-  return answer;
-}
-
-Result<Ack> CheckedSession::commit_if(const Message& message, const Entry* expected,
-                                      Time deadline) {
-  const Open open(*this, commits_open_);
-  Result<Ack> answer = inner_powers_.conditional_writes->commit_if(message, expected, deadline);
-  look_at(answer, deadline, open, "commit_if", message);
-  return answer;
-}
-
-void CheckedSession::look_at(const Result<Ack>& answer, Time deadline, const Open& open,
-                             std::string_view call, const Message& message) {
+Result<Reply> CheckedSession::perform(const Call& call, Time deadline) {
+  const Open open(*this, call.is_commit() ? commits_open_ : reads_open_);
+  Result<Reply> reply = pass_on(call, deadline);
   Problems problems;
-  problems.check_time(runtime_.now(), open.excused(deadline));
-  if (answer.has_value()) problems.check_slot(answer->slot, declared_.promises.slots, "the ack");
-  if (!problems.empty()) {
-    const std::string shown = answer.has_error() ? describe(answer.error())
-                              : answer->slot     ? fmt::format("slot {}", *answer->slot)
-                                                 : "no slot";
-    backend_.notebook_.note(problems.text(fmt::format("{}.{}({}, {})", label_, call, message.topic,
-                                                      describe_payload(message.payload)),
-                                          shown));
+  // Released adapters were never held to these rules in their optional methods.
+  if (!row_of(call.verb).method) {
+    problems.check_time(runtime_.now(), open.excused(deadline));
+    if (reply.has_value()) check_reply(call, *reply, problems);
   }
-}
-
-Result<std::optional<Entry>> CheckedSession::poll(std::string_view topic, Time deadline) {
-  const Open open(*this, reads_open_);
-  Result<std::optional<Entry>> answer = inner_->poll(topic, deadline);
-  Problems problems;
-  problems.check_time(runtime_.now(), open.excused(deadline));
-  if (answer.has_value()) {
-    if (declared_.promises.reads == Reads::kFeed) {
-      problems.add("a poll of a backend that declares reads: feed must be an error");
-    }
-    if (answer->has_value()) {
-      problems.check_slot((*answer)->slot, declared_.promises.slots, "the entry");
-      if ((*answer)->unreadable) problems.add("only a drain may show unreadable entries");
-    }
-  }
-  if (!problems.empty()) {
-    const std::string shown = answer.has_error()    ? describe(answer.error())
-                              : answer->has_value() ? describe(**answer)
-                                                    : "nothing";
-    backend_.notebook_.note(problems.text(fmt::format("{}.poll({})", label_, topic), shown));
-  }
-  return answer;
-}
-
-Result<std::vector<std::optional<Entry>>> CheckedSession::poll_all(
-    const std::vector<std::string_view>& topics, Time deadline) {
-  const Open open(*this, reads_open_);
-  Result<std::vector<std::optional<Entry>>> answer =
-      inner_powers_.reads_many->poll_all(topics, deadline);
-  Problems problems;
-  problems.check_time(runtime_.now(), open.excused(deadline));
-  std::string shown = answer.has_error() ? describe(answer.error()) : std::string();
-  if (answer.has_value()) {
-    if (answer->size() != topics.size()) {
-      problems.add(fmt::format("{} topics were asked for", topics.size()));
-    }
-    for (const std::optional<Entry>& entry : *answer) {
-      if (!entry) continue;
-      problems.check_slot(entry->slot, declared_.promises.slots, "an entry");
-      if (entry->unreadable) problems.add("only a drain may show unreadable entries");
-    }
-    if (!problems.empty()) shown = fmt::format("{} entries", answer->size());
-  }
-  if (problems.empty()) return answer;
+  const bool fits = reply.has_error() || fits_steps(call, *reply);
+  if (fits && problems.empty()) return reply;
+  const char* const asked = call.verb == Verb::kTransact ? "steps" : "topics";
+  if (!fits) problems.add(fmt::format("{} {} were asked for", call.steps.size(), asked));
   backend_.notebook_.note(
-      problems.text(fmt::format("{}.poll_all({})", label_, fmt::join(topics, ", ")), shown));
-  if (answer.has_value() && answer->size() != topics.size()) {
-    return Error(ErrorCode::kUndecodable, "the answer is not of the topics that were asked for");
-  }
-  return answer;
-}
-
-Result<std::vector<StepAnswer>> CheckedSession::transact(const std::vector<TransactionStep>& steps,
-                                                         Time deadline) {
-  const Open open(*this, writes_any(steps) ? commits_open_ : reads_open_);
-  Result<std::vector<StepAnswer>> answer = inner_powers_.transactions->transact(steps, deadline);
-  Problems problems;
-  problems.check_time(runtime_.now(), open.excused(deadline));
-  const bool fits = answer.has_error() || answer->size() == steps.size();
-  if (!fits) problems.add(fmt::format("{} steps were asked for", steps.size()));
-  for (std::size_t i = 0; answer.has_value() && fits && i < steps.size(); ++i) {
-    const StepAnswer& step = (*answer)[i];
-    if (steps[i].write) {
-      problems.check_slot(step.ack.slot, declared_.promises.slots, "an ack");
-    } else if (step.entry) {
-      problems.check_slot(step.entry->slot, declared_.promises.slots, "an entry");
-      if (step.entry->unreadable) problems.add("only a drain may show unreadable entries");
-    }
-  }
-  if (problems.empty()) return answer;
-  std::vector<std::string_view> topics;
-  for (const TransactionStep& step : steps) topics.push_back(step.topic);
-  backend_.notebook_.note(problems.text(
-      fmt::format("{}.transact({})", label_, fmt::join(topics, ", ")),
-      answer.has_error() ? describe(answer.error()) : fmt::format("{} steps", answer->size())));
+      problems.text(label_ + '.' + describe_call(call),
+                    reply.has_error() ? describe(reply.error()) : describe_reply(call, *reply)));
   if (!fits) {
-    return Error(ErrorCode::kUndecodable, "the answer is not of the steps that were asked for");
+    reply = Error(ErrorCode::kUndecodable,
+                  fmt::format("the answer is not of the {} that were asked for", asked));
   }
-  return answer;
+  return reply;
 }
 
-Result<std::vector<Delivered>> CheckedSession::receive(Time deadline) {
-  const Open open(*this, reads_open_);
-  Result<std::vector<Delivered>> answer = inner_->receive(deadline);
-  Problems problems;
-  problems.check_time(runtime_.now(), open.excused(deadline));
-  if (answer.has_value()) {
-    if (declared_.promises.reads == Reads::kLatest) {
-      problems.add("a receive of a backend that declares reads: latest must be an error");
+void CheckedSession::check_reply(const Call& call, const Reply& reply, Problems& problems) const {
+  const Declaration& promises = declared_.promises;
+  if (call.verb == Verb::kGet && promises.reads == Reads::kFeed) {
+    problems.add("a poll of a backend that declares reads: feed must be an error");
+  }
+  if (call.verb == Verb::kReceive && promises.reads == Reads::kLatest) {
+    problems.add("a receive of a backend that declares reads: latest must be an error");
+  }
+  const bool is_single = row_of(call.verb).takes == VerbTakes::kKey;
+  const bool fits = reply.items.size() == call.steps.size();
+  for (std::size_t i = 0; i < reply.items.size(); ++i) {
+    const ReplyItem& item = reply.items[i];
+    if (call.verb == Verb::kReceive && reply.topics &&
+        std::ranges::find(backend_.topics_, (*reply.topics)[i]) == backend_.topics_.end()) {
+      problems.add(fmt::format("'{}' is not a topic of this run", (*reply.topics)[i]));
     }
-    const std::vector<std::string>& topics = backend_.topics_;
-    for (const Delivered& delivered : *answer) {
-      if (std::find(topics.begin(), topics.end(), delivered.topic) == topics.end()) {
-        problems.add(fmt::format("'{}' is not a topic of this run", delivered.topic));
-      }
-      problems.check_slot(delivered.entry.slot, declared_.promises.slots, "an entry");
-      if (delivered.entry.unreadable) problems.add("only a drain may show unreadable entries");
+    if (fits && call.steps[i].action != StepAction::kGet) {
+      problems.check_slot(item.ack.slot, promises.slots, is_single ? "the ack" : "an ack");
+    } else if (item.entry) {
+      problems.check_slot(item.entry->slot, promises.slots, is_single ? "the entry" : "an entry");
+      if (item.entry->unreadable) problems.add("only a drain may show unreadable entries");
     }
   }
-  if (!problems.empty()) {
-    std::string shown;
-    if (answer.has_error()) {
-      shown = describe(answer.error());
-    } else {
-      shown = fmt::format("{} messages", answer->size());
-      for (const Delivered& delivered : *answer) {
-        shown += fmt::format(", {}: {}", delivered.topic, describe(delivered.entry));
-      }
-    }
-    backend_.notebook_.note(problems.text(fmt::format("{}.receive()", label_), shown));
-  }
-  return answer;
 }
 
 Result<ResumeToken> CheckedSession::close() {
@@ -262,7 +195,7 @@ Result<ResumeToken> CheckedSession::close() {
   assert(commits_open_.load(std::memory_order_relaxed) == 0);
   assert(reads_open_.load(std::memory_order_relaxed) == 0);
   closed_ = true;
-  return inner_->close();
+  return inner().close();
 }
 
 }  // namespace causalcheck

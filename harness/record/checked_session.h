@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "harness/record/call_session.h"
 #include "harness/record/checked_backend.h"
-#include "harness/record/session_powers.h"
 
 namespace causalcheck {
 
@@ -36,33 +36,16 @@ inline std::string or_nothing(const std::optional<Entry>& entry) {
 std::string describe(const Error& error);
 
 /// One session behind a CheckedBackend. See there.
-class CheckedSession final : public Session,
-                             public LendsPowers,
-                             private ConditionalWrites,
-                             private ReadsMany,
-                             private Transactions {
+class CheckedSession final : public WrappingSession {
  public:
   CheckedSession(CheckedBackend& backend, std::unique_ptr<Session> inner, std::string label,
                  Runtime& runtime);
   ~CheckedSession() override;
 
-  [[nodiscard]] Result<Ack> commit(const Message& message, Time deadline) override;
-  [[nodiscard]] Result<std::optional<Entry>> poll(std::string_view topic, Time deadline) override;
-  [[nodiscard]] Result<std::vector<Delivered>> receive(Time deadline) override;
+  [[nodiscard]] Result<Reply> perform(const Call& call, Time deadline) override;
   [[nodiscard]] Result<ResumeToken> close() override;
-  [[nodiscard]] SessionPowers powers() override;
 
  private:
-  [[nodiscard]] Result<Ack> commit_if(const Message& message, const Entry* expected,
-                                      Time deadline) override;
-  [[nodiscard]] Result<std::vector<std::optional<Entry>>> poll_all(
-      const std::vector<std::string_view>& topics, Time deadline) override;
-  [[nodiscard]] TransactionKinds kinds() const override {
-    return inner_powers_.transactions->kinds();
-  }
-  [[nodiscard]] Result<std::vector<StepAnswer>> transact(const std::vector<TransactionStep>& steps,
-                                                         Time deadline) override;
-
   /// Counts a call while it is open.
   class Open {
    public:
@@ -84,12 +67,9 @@ class CheckedSession final : public Session,
   };
 
   void assert_allowed() const;
-  void look_at(const Result<Ack>& answer, Time deadline, const Open& open, std::string_view call,
-               const Message& message);
+  void check_reply(const Call& call, const Reply& reply, Problems& problems) const;
 
   CheckedBackend& backend_;
-  std::unique_ptr<Session> inner_;
-  const SessionPowers inner_powers_;
   const std::string label_;
   Runtime& runtime_;
   const BackendDeclaration& declared_;

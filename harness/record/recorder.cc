@@ -27,6 +27,13 @@ void Recorder::begin(const RecordedRun& run, Checker* checker, HoldReporter* hol
   }
   unusual_values_.clear();
   variants_.clear();
+  other_calls_.clear();
+  details_.clear();
+  odd_replies_.clear();
+  has_expired_values_ = has_unexplained_errors_ = false;
+  records_calls_ = run.records_calls;
+  history_.calls.clear();
+  history_.is_scripted = run.is_scripted;
   history_.clients = run.clients;
   history_.topics = run.topics;
   history_.nodes = run.nodes;
@@ -88,6 +95,11 @@ std::size_t Recorder::begin_fault(std::string kind, std::string target, Position
   faults_.push_back(history_.faults.size());
   history_.faults.push_back({std::move(kind), std::move(target), next_++, kNever, call});
   return faults_.size() - 1;
+}
+
+Position Recorder::start_of_fault(std::size_t fault) {
+  const auto lock = guard();
+  return history_.faults[faults_[fault]].start;
 }
 
 void Recorder::end_fault(std::size_t fault) {
@@ -178,12 +190,13 @@ WriteCall Recorder::begin_write(ClientId client, TopicId topic, bool is_delete,
   const OperationIndex index = write(client, topic, is_delete, condition, 0, value);
   const MessageId message = history_.operations[index].message;
   WriteCall made{index, topic, is_delete, payloads_[message], condition.message, {}, value};
-  if (condition.message < message) {
-    made.expected.payload = payloads_[condition.message];
-    made.expected.is_delete = history_.operations[messages_[condition.message].write].is_delete;
-    if (condition.slot != kNoSlot) made.expected.slot = condition.slot;
-  }
+  if (condition.message < message) made.expected = entry_of(condition);
   return made;
+}
+
+Entry Recorder::entry_of(const Held& held) const {
+  return {payloads_[held.message], held.slot == kNoSlot ? std::nullopt : std::optional(held.slot),
+          history_.operations[messages_[held.message].write].is_delete};
 }
 
 bool Recorder::can_identify(TopicId topic, ValueShape value) const {
@@ -194,7 +207,8 @@ bool Recorder::can_identify(TopicId topic, ValueShape value) const {
 
 // Records the call of a write, with a message and a payload of its own.
 OperationIndex Recorder::write(ClientId client, TopicId topic, bool is_delete,
-                               const Held& condition, std::uint32_t transaction, ValueShape value) {
+                               const Held& condition, std::uint32_t transaction, ValueShape value,
+                               std::string_view text) {
   ClientState& state = clients_[client];
   const std::uint32_t step = state.steps.publish();
   ++events_;
@@ -205,7 +219,10 @@ OperationIndex Recorder::write(ClientId client, TopicId topic, bool is_delete,
   if (payloads_.size() <= message) payloads_.resize(std::size_t{message} + 1);
   std::string& payload = payloads_[message];
   payload.clear();
-  if (value.is_ordinary()) {
+  if (text.data() != nullptr && reporter_ == nullptr && group_ == nullptr) {
+    payload = text;
+    unnumbered_[{payload, topic}] = message;
+  } else if (value.is_ordinary()) {
     append_payload(payload, tag_, {message, label, step, is_delete}, filler_bytes_);
   } else {
     payload = shaped_value(tag_, {message, label, step, is_delete}, value);
@@ -282,8 +299,8 @@ Observed Recorder::complete_read(OperationIndex index, const Result<std::optiona
   const auto lock = guard();
   if (answer.has_value())
     return answered(index, nullptr, answer->has_value() ? &**answer : nullptr);
-  const Error error = answer.error();
-  return answered(index, &error, nullptr);
+  return answered(index, &details_[history_.operations[index].start].error.emplace(answer.error()),
+                  nullptr);
 }
 
 // A read returned: with an error, with what it found, or with nothing.
@@ -299,7 +316,11 @@ Observed Recorder::answered(OperationIndex index, const Error* error, const Entr
     observed.unknown = operation.outcome == Outcome::kInfo;
   } else {
     operation.outcome = Outcome::kOk;
-    if (found != nullptr) fill(operation, *found);
+    if (found != nullptr && has_expired_values_ && found->payload == kExpiredPayload) {
+      note_odd_reply(operation, *found);
+    } else if (found != nullptr) {
+      fill(operation, *found);
+    }
     observed.slot = operation.slot;
     // What is not as it was written cannot be asked for again.
     const bool is_known =
@@ -376,6 +397,7 @@ Observed Recorder::complete_empty(OperationIndex first,
   Observed observed;
   Operation& operation = history_.operations[first];
   if (answer.has_error()) {
+    details_[operation.start].error = answer.error();
     operation.outcome = outcome_of(answer.error().code);
     operation.undecodable = answer.error().code == ErrorCode::kUndecodable;
     observed.failed = true;
@@ -403,6 +425,10 @@ void Recorder::record_drain(TopicId topic, std::uint32_t node,
   };
   if (entries.has_error()) {
     line.outcome = Outcome::kInfo;
+    CallDetail& detail = details_[next_];
+    detail.error = entries.error();
+    detail.is_unexplained = history_.faults.empty() && detail.error->code != ErrorCode::kDeadline;
+    has_unexplained_errors_ = has_unexplained_errors_ || detail.is_unexplained;
     return append(line);
   }
   if (entries->empty()) return append(line);
@@ -454,6 +480,7 @@ bool Recorder::has_violation() {
 // The message that `entry` shows. A payload that is not as it was written is taken apart.
 MessageId Recorder::identify(Operation& operation, const Entry& entry) {
   if (const std::optional<MessageId> same = written_as(operation.topic, entry)) return *same;
+  note_odd_reply(operation, entry);
   const DecodedPayload decoded = decode_payload(entry.payload, tag_);
   if (decoded.origin == PayloadOrigin::kUndecodable) {
     operation.outcome = Outcome::kInfo;

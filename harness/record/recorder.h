@@ -3,7 +3,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -15,6 +17,7 @@
 #include "checker/client_steps.h"
 #include "checker/history.h"
 #include "harness/backend.h"
+#include "harness/call.h"
 #include "harness/call_variant.h"
 #include "harness/record/hold_events.h"
 #include "harness/record/payload.h"
@@ -36,6 +39,8 @@ struct RecordedRun {
   Declaration declared{};            // what is judged
   bool faults_asked = false;
   std::uint32_t filler_bytes = 0;
+  bool records_calls = false;  // as in Plan
+  bool is_scripted = false;
 };
 
 /// What a client was last told that a topic holds: a message, or kNothing; kNoCondition when it
@@ -43,6 +48,27 @@ struct RecordedRun {
 struct Held {
   MessageId message = kNoCondition;
   Slot slot = kNoSlot;
+};
+
+/// A call that a client makes. The client fills in the first group, and `call` with its verb and
+/// each step's action and `topic_id`. Recorder::begin_call adds the rest. It makes the payload of
+/// each write, unless that points to a text already.
+struct ClientCall {
+  ClientId client = 0;
+  Call call{};
+  Held condition{};    // of Verb::kPutIf
+  ValueShape value{};  // of a single put
+  CallVariant variant{};
+
+  OperationIndex first = 0;  // of its operations, which follow on each other
+  Position start = 0;
+  std::unique_ptr<Entry> expected{};  // what `call.expected` points to
+
+  void add(TopicId topic, StepAction action = StepAction::kGet) {
+    CallStep& step = call.steps.add();
+    step.topic_id = topic;
+    step.action = action;
+  }
 };
 
 /// A publish that was recorded and now has to be made.
@@ -126,6 +152,7 @@ class Recorder {
   /// everything. `call` is the start of the operation it acts on; 0: not on a single one. Returns
   /// the number by which `end_fault` ends it; until then it lasts.
   std::size_t begin_fault(std::string kind, std::string target, Position call = 0);
+  [[nodiscard]] Position start_of_fault(std::size_t fault);
   void end_fault(std::size_t fault);
   /// Sets FaultWindow::detail.
   void describe_fault(std::size_t fault, std::string detail);
@@ -136,6 +163,22 @@ class Recorder {
 
   /// What `client` was last told of `topic`.
   [[nodiscard]] Held held(ClientId client, TopicId topic);
+
+  /// Records a call of any verb, before it is made.
+  void begin_call(ClientCall& made);
+  /// Records its return, and may move from `reply`. Returns what its first step taught, and appends
+  /// that of every step to `each`. A call that is never completed has an unknown outcome.
+  Observed complete_call(const ClientCall& made, Result<Reply>& reply,
+                         std::vector<Observed>* each = nullptr);
+  /// Of the call with this start: which node it went to; that no fault explains its error.
+  void note_node(Position call, std::string node);
+  void note_unexplained(Position call);
+  [[nodiscard]] bool has_unexplained_errors() const { return has_unexplained_errors_; }
+  /// Fills History::calls, which a run does not pay for as it goes. Each key gets `key_prefix`.
+  void describe_calls(const std::string& key_prefix,
+                      const std::function<void(std::string&)>& edit_error);
+
+  // The pairs below do the same for one kind of call each.
 
   /// Records the call of a publish, before it is made: makes its message and its payload. It is to
   /// replace what the `condition` says, if that says anything. The payload is an ordinary one where
@@ -226,6 +269,14 @@ class Recorder {
     Position position = 0;  // of the latest event by then
   };
 
+  /// What the operations of a call do not say. Most calls have none.
+  struct CallDetail {
+    std::optional<Error> error{};
+    std::string node{};
+    std::optional<std::vector<std::string>> listed{};
+    bool is_unexplained = false;
+  };
+
   [[nodiscard]] std::unique_lock<std::mutex> guard() {
     return threads_ ? std::unique_lock(mutex_) : std::unique_lock<std::mutex>();
   }
@@ -236,7 +287,16 @@ class Recorder {
   void collect_views(ClientId client);
   void collect_end_of_group();
   OperationIndex write(ClientId client, TopicId topic, bool is_delete, const Held& condition,
-                       std::uint32_t transaction, ValueShape value = {});
+                       std::uint32_t transaction, ValueShape value = {},
+                       std::string_view text = {});
+  void begin_step(ClientCall& made, CallStep& step, std::uint32_t transaction);
+  void begin_other_call(ClientCall& made);
+  [[nodiscard]] Entry entry_of(const Held& held) const;
+  Observed answered_by_name(OperationIndex read, const std::vector<std::string>& names);
+  void note_odd_reply(const Operation& read, const Entry& entry);
+  [[nodiscard]] std::optional<RecordedValue> value_in(const Operation& o) const;
+  [[nodiscard]] RecordedValue value_of_message(MessageId message) const;
+  [[nodiscard]] RecordedCall describe_call(const std::vector<OperationIndex>& group, Via via) const;
   [[nodiscard]] bool can_identify(TopicId topic, ValueShape value) const;
   [[nodiscard]] std::optional<MessageId> written_as(TopicId topic, const Entry& entry) const;
   void written(OperationIndex index, const Error* error, const Ack* ack);
@@ -278,6 +338,13 @@ class Recorder {
   std::vector<std::pair<OperationIndex, CallVariant>> variants_{};
   /// The messages whose payloads do not begin with their number, by payload and topic.
   std::map<std::pair<std::string_view, TopicId>, MessageId> unnumbered_{};
+  bool records_calls_ = false;
+  bool has_expired_values_ = false;
+  bool has_unexplained_errors_ = false;
+  std::vector<RecordedCall> other_calls_{};   // that have no operations
+  std::map<Position, CallDetail> details_{};  // by the start of the call
+  /// What a read returned, where that is not the payload of its message. By its start and topic.
+  std::map<std::pair<Position, TopicId>, std::optional<RecordedValue>> odd_replies_{};
 };
 
 }  // namespace causalcheck

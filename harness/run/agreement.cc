@@ -47,7 +47,7 @@ class Agreement {
 
   void list(TopicId topic) {
     listings_[topic].clear();
-    for (std::uint32_t node = 0; node < end_.nodes.size(); ++node) {
+    for (std::uint32_t node = 0; node < end_.nodes.size() && end_.lists(topic); ++node) {
       listings_[topic].push_back(end_.calls.list(topic, end_.topics[topic], end_.nodes, node,
                                                  end_.runtime, end_.call_deadline, history()));
     }
@@ -122,7 +122,8 @@ class Agreement {
       const auto agrees = [&](const Result<std::vector<Entry>>& listed) {
         return shown_by(before.topic, listed) == shown_by(before);
       };
-      if (std::ranges::all_of(listings_[before.topic], agrees)) continue;
+      if (end_.lists(before.topic) && std::ranges::all_of(listings_[before.topic], agrees))
+        continue;
       const FinalReader reader = end_.reader_of(before.client);
       if (reader.session == nullptr) continue;
       const Result<std::optional<Entry>> answer = end_.calls.probe(
@@ -178,11 +179,19 @@ void end_run(const Plan& plan, OptionalMethods* reopener, const RunEnd& end) {
   if (reopener != nullptr && power_use(plan).reopen_permille > 0) {
     end.calls.methods().upkeep(Upkeep::kReopen, *reopener, end.call_deadline);
   }
-  if (!compares_final_reads(plan, end.recorder.history())) {
-    return end.calls.drain(end.topics, end.nodes, end.runtime, end.call_deadline, end.recorder);
-  }
   end.calls.begin_drain();
-  Agreement(end).reach();
+  if (compares_final_reads(plan, end.recorder.history())) {
+    Agreement(end).reach();
+  } else {
+    for (TopicId topic = 0; topic < end.topics.size(); ++topic) {
+      for (std::uint32_t node = 0; node < end.nodes.size() && end.lists(topic); ++node) {
+        end.recorder.record_drain(
+            topic, node,
+            end.calls.list(topic, end.topics[topic], end.nodes, node, end.runtime,
+                           end.call_deadline, end.recorder.history()));
+      }
+    }
+  }
   end.calls.end_drain();
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <string>
 #include <vector>
@@ -27,6 +28,11 @@ struct RunEnd {
   Time call_deadline{};
   Time lag_max{};
   std::function<FinalReader(ClientId)> reader_of{};
+  const std::vector<TopicId>* final_reads = nullptr;  // the topics to list; null: all
+
+  [[nodiscard]] bool lists(TopicId topic) const {
+    return final_reads == nullptr || std::ranges::count(*final_reads, topic) > 0;
+  }
 };
 
 /// Whether a run of `plan` with this history ends by waiting for its final reads to agree.

@@ -55,6 +55,7 @@ class BackendCalls {
     refused_writes_.clear();
     expiring_writes_ = 0;
     methods_.begin(monitor_, faults != nullptr);
+    methods_.record_into(recorder_, faults);
   }
 
   /// "3 calls had no answer by the deadline, the first of them a commit on t0: no answer within
@@ -86,131 +87,33 @@ class BackendCalls {
 
   /// Where to count the outcomes of calls; null: nowhere.
   void count_into(CallMonitor* monitor) { monitor_ = monitor; }
+  /// Where to record the calls without operations, and what only this class knows of a call.
+  void record_into(Recorder* recorder) { recorder_ = recorder; }
   /// Nothing is tried again on a backend that `reporter`, if not null, says has gone down.
   void ask_before_retries(const ReportsCrashes* reporter) { reporter_ = reporter; }
   /// Grows with each call that the backend answers properly. From any thread.
   [[nodiscard]] std::uint64_t progress() const { return progress_.load(std::memory_order_relaxed); }
 
-  /// `powers` are those of `session`, and have to do for the condition of `call`, if it has one.
-  /// They are copied, here and below: the call uses them outside the scheduler's lock, while
-  /// another thread of the client may restart it and replace them. `runtime` is needed for a call
-  /// with a variant.
+  /// Makes a call that has operations, which the recorder has begun. `powers` are those of
+  /// `session`. They are copied: the call uses them outside the scheduler's lock, while another
+  /// thread of the client may restart it and replace them. `runtime` is needed to await an expiry.
+  [[nodiscard]] Result<Reply> perform(Session& session, SessionPowers powers,
+                                      const ClientCall& made, Time until,
+                                      Runtime* runtime = nullptr);
+
+  // `perform` for one kind of call each, for programs written against earlier releases.
   [[nodiscard]] Result<Ack> commit(Session& session, SessionPowers powers, const std::string& topic,
-                                   const WriteCall& call, Time until, Runtime* runtime = nullptr) {
-    if (call.variant.before != Upkeep::kNone && powers.methods != nullptr) {
-      const Time limit = until - scheduler_.now();
-      methods_.upkeep(call.variant.before, *powers.methods, limit);
-      until = scheduler_.now() + limit;
-    }
-    const bool expires = call.variant.via != Via::kPlain && powers.has(Method::kExpiry);
-    if (expires) ++expiring_writes_;
-    if (expires && call.is_delete) methods_.expect_expired_values();
-    tell(call.operation);
-    const std::uint64_t called = ++commits_counted_;
-    const bool has_condition = call.condition != kNoCondition;
-    Result<Ack> answer = timed(
-        TimedCall::kCommit, {CallKind::kOperation, "a write", topic.c_str(), until},
-        [&]() -> Result<Ack> {
-          const Message message{topic, call.payload, call.is_delete};
-          if (expires) {
-            return MethodCalls::commit_expiring(*powers.methods, message, call.variant.via,
-                                                *runtime, until);
-          }
-          if (!has_condition) return session.commit(message, until);
-          if (powers.conditional_writes == nullptr) return lost_power("conditional writes");
-          return powers.conditional_writes->commit_if(
-              message, call.condition == kNothing ? nullptr : &call.expected, until);
-        },
-        has_condition ? Refusals::kOrdinary : Refusals::kErrors);
-    const CallType type = has_condition    ? CallType::kCompareAndSet
-                          : call.is_delete ? CallType::kDelete
-                                           : CallType::kWrite;
-    if (!call.value.is_ordinary() && count_value(type, call, answer)) return answer;
-    count(type, call.operation, answer);
-    if (answer.has_value()) {
-      acknowledged_ = true;
-      if (lag_ > Time::zero()) await(call.topic, call.payload, call.is_delete, called);
-    } else if (has_condition && answer.error().code == ErrorCode::kRejected) {
-      return answer;  // somebody was faster
-    } else if (++commits_failed_ == 1) {
-      first_failed_commit_ = answer.error().text;
-    }
-    return answer;
-  }
-
+                                   const WriteCall& call, Time until, Runtime* runtime = nullptr);
   [[nodiscard]] Result<std::optional<Entry>> poll(Session& session, const std::string& topic,
-                                                  OperationIndex operation, Time until) {
-    tell(operation);
-    auto answer = timed(TimedCall::kPoll, {CallKind::kOperation, "a read", topic.c_str(), until},
-                        [&] { return session.poll(topic, until); });
-    count(CallType::kRead, operation, answer);
-    if (answer.has_value()) methods_.drop_expired(*answer);
-    return answer;
-  }
-
-  /// One request for several topics.
+                                                  OperationIndex operation, Time until);
   [[nodiscard]] Result<std::vector<std::optional<Entry>>> poll_all(
       SessionPowers powers, const std::vector<std::string_view>& topics, const ReadCalls& calls,
-      Time until, Via via = Via::kPlain) {
-    tell(calls.first);
-    const bool lists = via == Via::kListing && powers.has(Method::kList);
-    auto answer =
-        timed(TimedCall::kPoll, {CallKind::kOperation, "a read of several topics", "", until},
-              [&]() -> Result<std::vector<std::optional<Entry>>> {
-                if (lists) return powers.methods->list(topics, until);
-                if (powers.reads_many == nullptr) return lost_power("reads of several topics");
-                return powers.reads_many->poll_all(topics, until);
-              });
-    if (lists && answer.has_value() && answer->size() != topics.size()) {
-      throw AdapterMisuse("a listing of " + std::to_string(topics.size()) + " topics has " +
-                          std::to_string(answer->size()) +
-                          " entries; expected one or null for each");
-    }
-    count(lists ? CallType::kList : CallType::kMultiRead, calls.first, answer);
-    if (answer.has_error()) return answer;
-    for (std::optional<Entry>& entry : *answer) methods_.drop_expired(entry);
-    return answer;
-  }
-
-  /// One transaction. That it is refused is an ordinary answer: another one was faster.
+      Time until, Via via = Via::kPlain);
   [[nodiscard]] Result<std::vector<StepAnswer>> transact(SessionPowers powers,
                                                          const std::vector<std::string>& topics,
-                                                         const TransactionCall& call, Time until) {
-    tell(call.first);
-    const std::uint64_t called = ++commits_counted_;
-    std::vector<TransactionStep> steps;
-    for (const TransactionCall::Step& step : call.steps) {
-      TransactionStep& one = steps.emplace_back(TransactionStep{topics[step.topic], {}});
-      if (step.writes) one.write = Message{topics[step.topic], step.payload, step.is_delete};
-    }
-    Result<std::vector<StepAnswer>> answer = timed(
-        call.writes() ? TimedCall::kCommit : TimedCall::kPoll,
-        {CallKind::kOperation, "a transaction", "", until},
-        [&]() -> Result<std::vector<StepAnswer>> {
-          if (powers.transactions == nullptr) return lost_power("transactions");
-          return powers.transactions->transact(steps, until);
-        },
-        Refusals::kOrdinary);
-    count(call.writes() ? CallType::kTransaction : CallType::kReadTransaction, call.first, answer);
-    if (answer.has_error()) return answer;
-    for (StepAnswer& step : *answer) methods_.drop_expired(step.entry);
-    if (!call.writes()) return answer;
-    acknowledged_ = true;
-    if (lag_ <= Time::zero()) return answer;
-    for (const TransactionCall::Step& step : call.steps) {
-      if (step.writes) await(step.topic, step.payload, step.is_delete, called);
-    }
-    return answer;
-  }
-
+                                                         const TransactionCall& call, Time until);
   [[nodiscard]] Result<std::vector<Delivered>> receive(Session& session, OperationIndex operation,
-                                                       Time until) {
-    tell(operation);
-    auto answer = timed(TimedCall::kReceive, {CallKind::kOperation, "a receive", "", until},
-                        [&] { return session.receive(until); });
-    count(CallType::kReceive, operation, answer);
-    return answer;
-  }
+                                                       Time until);
 
   [[nodiscard]] Result<std::unique_ptr<Session>> open(const ClientInfo& client, Runtime& runtime,
                                                       const std::optional<ResumeToken>& resume,
@@ -342,7 +245,7 @@ class BackendCalls {
     std::string payload{};
     Error error{};
   };
-  /// Those of this run. Each is yet to be counted, by `count_limit` or as an error.
+  /// Those of this run. Each is yet to be counted, by `count_limit` or `count_error`.
   [[nodiscard]] std::vector<RefusedWrite> take_refused_writes() {
     return std::exchange(refused_writes_, {});
   }
@@ -351,6 +254,7 @@ class BackendCalls {
     values_[static_cast<std::size_t>(kind)].merge(
         {.refused = {1, write.error.text}, .shortest_refused = write.payload.size()});
   }
+  void count_error(const RefusedWrite& write);
   /// A write after the final read, which is no operation of the history.
   [[nodiscard]] Result<Ack> probe_write(Session& session, const Message& message, Time until) {
     Result<Ack> answer = in_backend({CallKind::kOther, "a write that tests a limit", "", until},
@@ -371,14 +275,10 @@ class BackendCalls {
   /// Whether a call that is refused has gone wrong.
   enum class Refusals : std::uint8_t { kErrors, kOrdinary };
 
-  static Error lost_power(const char* power) {
-    return Error(ErrorCode::kUnavailable, std::string("not sent: this session has no ") + power);
-  }
-
-  template <class Call>
-  std::invoke_result_t<Call> in_backend(const BackendCall& described, Call call) {
+  template <class Make>
+  std::invoke_result_t<Make> in_backend(const BackendCall& described, Make call) {
     methods_.enter();
-    std::invoke_result_t<Call> answer = [&] {
+    std::invoke_result_t<Make> answer = [&] {
       const OperationScope away(scheduler_, described);
       return call();
     }();
@@ -388,15 +288,14 @@ class BackendCalls {
 
   // Makes `call`, and notes how long it took where that is asked for. The note is made when the
   // scheduler has the client back: then nothing else of the run happens.
-  template <class Call>
-  std::invoke_result_t<Call> timed(TimedCall kind, const BackendCall& described, Call call,
+  template <class Make>
+  std::invoke_result_t<Make> timed(TimedCall kind, const BackendCall& described, Make call,
                                    Refusals refusals = Refusals::kErrors) {
     std::chrono::nanoseconds took{};
-    std::invoke_result_t<Call> answer = in_backend(described, [&] {
-      if (latencies_ == nullptr) return call();
-      const Clock::time_point began = Clock::now();
-      std::invoke_result_t<Call> made = call();
-      took = Clock::now() - began;
+    std::invoke_result_t<Make> answer = in_backend(described, [&] {
+      const Clock::time_point began = latencies_ == nullptr ? Clock::time_point() : Clock::now();
+      std::invoke_result_t<Make> made = call();
+      if (latencies_ != nullptr) took = Clock::now() - began;
       return made;
     });
     if (latencies_ != nullptr) (*latencies_)[static_cast<std::size_t>(kind)].add(took);
@@ -407,41 +306,10 @@ class BackendCalls {
     return answer;
   }
 
-  template <class Answer>
-  void count(CallType type, OperationIndex operation, const Answer& answer) {
-    const bool may_conflict = type == CallType::kCompareAndSet || type == CallType::kTransaction ||
-                              type == CallType::kReadTransaction;
-    const bool is_refused =
-        answer.has_error() && may_conflict && answer.error().code == ErrorCode::kRejected;
-    if (answer.has_value() || is_refused) note_progress();
-    // Nobody is to wait for the recovery of a store that has failed.
-    if (monitor_ == nullptr || (answer.has_error() && has_failed())) return;
-    if (answer.has_value()) {
-      monitor_->succeeded(type, operation);
-    } else if (is_refused) {
-      monitor_->refused(type, operation, answer.error());
-    } else {
-      monitor_->failed(type, operation, answer.error(), scheduler_.now());
-    }
-  }
-
-  // Counts the write of an unusual value. True if its error may show a limit of the store.
-  bool count_value(CallType type, const WriteCall& call, const Result<Ack>& answer) {
-    if (answer.has_value()) {
-      values_[static_cast<std::size_t>(call.value.kind)].merge(
-          {.accepted = 1, .longest_accepted = call.payload.size()});
-      return false;
-    }
-    const Error error = answer.error();
-    const bool lost_race = type == CallType::kCompareAndSet && error.code == ErrorCode::kRejected;
-    if (lost_race || error.code == ErrorCode::kDeadline || monitor_ == nullptr ||
-        !monitor_->is_unexplained(type, call.operation, scheduler_.now())) {
-      return false;
-    }
-    refused_writes_.push_back(
-        {type, call.operation, call.value.kind, std::string(call.payload), error});
-    return true;
-  }
+  void count(const ClientCall& made, const Result<Reply>& reply);
+  void count_write(const ClientCall& made, const Result<Reply>& reply, std::uint64_t called);
+  bool count_value(const ClientCall& made, const Result<Reply>& reply);
+  void note_unexplained(Position call, const Error& error);
 
   void note_progress() {
     progress_.store(progress() + 1, std::memory_order_relaxed);
@@ -487,6 +355,7 @@ class BackendCalls {
   FaultInjector* faults_ = nullptr;
   Latencies* latencies_ = nullptr;
   CallMonitor* monitor_ = nullptr;
+  Recorder* recorder_ = nullptr;
   const ReportsCrashes* reporter_ = nullptr;
   std::atomic<std::uint64_t> progress_{0};
   RetryBudget opens_{};

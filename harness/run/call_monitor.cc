@@ -119,12 +119,14 @@ void CallMonitor::failed(CallType type, OperationIndex operation, const Error& e
   CallOutcomes& outcomes = outcomes_of(type);
   ++outcomes.calls;
   pause_ = Time::zero();
+  was_unexplained_ = false;
   // The deadline of a receive is the harness's polling interval: a round trip may well take longer.
   if (type == CallType::kReceive && error.code == ErrorCode::kDeadline) {
     return count_error(outcomes.refused, error);
   }
   const Operation& call = history_->operations[operation];
   const Cause cause = cause_of(type, call, now);
+  was_unexplained_ = cause == Cause::kNone;
   if (cause == Cause::kFault) return;
   ClientState& client = state_of(call.client);
   client.health[static_cast<std::size_t>(type)].in_a_row = 0;

@@ -33,6 +33,8 @@ class CallMonitor {
   void succeeded(CallType type, OperationIndex operation);
   void refused(CallType type, OperationIndex operation, const Error& error);
   void failed(CallType type, OperationIndex operation, const Error& error, Time now);
+  /// Whether no fault accounts for the error that `failed` counted last.
+  [[nodiscard]] bool was_unexplained() const { return was_unexplained_; }
   /// Counts a call that is no operation of the history. `error` is null if it succeeded.
   void count_apart(CallType type, const Error* error);
   /// The same for one whose error a fault may explain.
@@ -86,6 +88,7 @@ class CallMonitor {
   std::vector<ClientState> clients_{};
   std::map<std::pair<CallType, TopicId>, Series> series_{};
   Time pause_{};
+  bool was_unexplained_ = false;
 
   // Kept from run to run.
   bool follows_node_fault_ = false;   // a server may still be recovering from the previous run

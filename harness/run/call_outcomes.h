@@ -9,26 +9,9 @@
 
 #include "harness/run/cascade/latency.h"
 #include "harness/value_shape.h"
+#include "harness/verb.h"
 
 namespace causalcheck {
-
-/// The kinds of call whose outcomes are counted separately.
-enum class CallType : std::uint8_t {
-  kWrite,
-  kDelete,
-  kCompareAndSet,
-  kRead,
-  kMultiRead,
-  kTransaction,
-  kReadTransaction,
-  kReceive,
-  kList,
-  kSubscribe,
-  kNotification,
-  kMaintain,
-  kReopen,
-};
-inline constexpr std::size_t kCallTypeCount = 13;
 
 /// Whether it is a call of OptionalMethods. A library finds those by their names, so one that never
 /// works may be a method with another meaning.

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "checker/explain/explain_calls.h"
 #include "harness/record/shaped_value.h"
 #include "harness/run/coverage.h"
 
@@ -23,8 +24,22 @@ bool has_unexplained_errors(const RunResult& result) {
                              [](const CallOutcomes& calls) { return calls.unexplained.calls > 0; });
 }
 
+void add_unexplained_errors(const History& history, RunResult& result) {
+  for (const RecordedCall& call : history.calls) {
+    if (!call.is_unexplained) continue;
+    std::string kind = error_fingerprint(call);
+    if (std::ranges::count(result.errors, kind, &UnexplainedError::fingerprint) > 0) continue;
+    if (result.errors.empty() && history.is_scripted && result.report.verdict != Verdict::kBreaks) {
+      result.report.verdict = Verdict::kUnknown;
+      result.report.why = kUnexplainedError;
+    }
+    result.errors.push_back({std::move(kind), call.method});
+  }
+}
+
 void excuse_store(const std::string& why, RunResult& result) {
   Report& report = result.report;
+  result.errors.clear();
   if (result.failure) result.failure->text += '\n' + why;
   if (result.failure || report.contaminated) return;
   if (report.verdict != Verdict::kBreaks && !report.cut_off && !has_unexplained_errors(result)) {

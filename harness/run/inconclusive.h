@@ -22,4 +22,10 @@ void excuse_store(const std::string& why, RunResult& result);
 /// Why the run has no verdict, after its final read has failed with `error`.
 [[nodiscard]] std::string final_read_failure(const History& history, const std::string& error);
 
+inline constexpr const char* kUnexplainedError = "a call failed, and no fault explains it";
+
+/// Fills in RunResult::errors from the calls of `history`. One run has no error rate, so a script
+/// that has such an error does not hold.
+void add_unexplained_errors(const History& history, RunResult& result);
+
 }  // namespace causalcheck

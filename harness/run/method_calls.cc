@@ -4,14 +4,13 @@
 #include <chrono>
 #include <utility>
 
+#include "harness/faults/fault_injector.h"
+#include "harness/record/call_session.h"
+
 namespace causalcheck {
 namespace {
 
-constexpr std::string_view kExpiredPayload = "causalcheck: a value past its expiry";
-constexpr std::chrono::milliseconds kShortTtl{2};
-constexpr std::chrono::milliseconds kLongTtl = std::chrono::hours(1);
 constexpr Time kExpiryWait = std::chrono::seconds(3);  // some stores count in whole seconds
-constexpr std::size_t kSubscribedTopicsMax = 8;
 
 }  // namespace
 
@@ -36,62 +35,89 @@ void MethodCalls::wake_all() {
   for (const FiberId fiber : std::exchange(waiting_, {})) scheduler_.wake(fiber);
 }
 
-template <class Call>
-auto MethodCalls::call(CallType type, const char* what, Time limit, Call make) {
-  const Time until = scheduler_.now() + limit;
-  auto answer = [&] {
-    const OperationScope away(scheduler_, {CallKind::kOther, what, "", until});
-    return make(until);
-  }();
-  if (monitor_ == nullptr) return answer;
-  if (answer.has_value()) {
-    monitor_->count_apart(type, nullptr);
-  } else if (has_faults_) {
-    monitor_->count_excused(type);
-  } else {
-    const Error error = answer.error();
-    monitor_->count_apart(type, &error);
-  }
-  return answer;
+void MethodCalls::record_into(Recorder* recorder, FaultInjector* faults) {
+  recorder_ = recorder;
+  faults_ = faults;
 }
 
-// An error is counted, and the run goes on: what the store then answers is checked as ever.
-void MethodCalls::upkeep(Upkeep what, OptionalMethods& session, Time limit) {
-  const MethodSet offered = session.methods();
-  if (what == Upkeep::kMaintain && offered.contains(Method::kMaintain) && !maintaining_) {
-    maintaining_ = true;
-    enter();
-    static_cast<void>(call(CallType::kMaintain, "maintenance", limit,
-                           [&](Time until) { return session.maintain(until); }));
-    leave();
-    maintaining_ = false;
-  } else if (what == Upkeep::kReopen && offered.contains(Method::kReopen) && !reopening_) {
-    reopening_ = true;
-    while (open_ > 0) wait("open calls to end, to reopen the store");
-    static_cast<void>(call(CallType::kReopen, "a reopening", limit,
-                           [&](Time until) { return session.reopen(until); }));
-    reopening_ = false;
-    wake_all();
+Result<Reply> MethodCalls::send(const Call& call, const SessionPowers& powers, Time limit) {
+  const VerbRow& row = row_of(call.verb);
+  const Time until = scheduler_.now() + limit;
+  Result<Reply> reply = [&] {
+    const OperationScope away(scheduler_, {CallKind::kOther, row.what, "", until});
+    return causalcheck::perform(no_session(), powers, call, until);
+  }();
+  if (monitor_ == nullptr) return reply;
+  if (reply.has_value()) {
+    monitor_->count_apart(row.type, nullptr);
+  } else if (has_faults_) {
+    monitor_->count_excused(row.type);
+  } else {
+    const Error error = reply.error();
+    monitor_->count_apart(row.type, &error);
   }
+  return reply;
+}
+
+Result<Reply> MethodCalls::perform(ClientCall& made, SessionPowers powers, Time limit) {
+  const Verb verb = made.call.verb;
+  if (verb == Verb::kSubscribe) unsubscribe(made.client);
+  Result<Reply> reply = take_turn(made, powers, limit, recorder_);
+  if (verb != Verb::kSubscribe || reply.has_error() || recorder_ == nullptr) return reply;
+  Subscription& subscription = subscriptions_[made.client];
+  subscription.since = static_cast<OperationIndex>(recorder_->history().operations.size());
+  subscription.topics = static_cast<std::uint32_t>(made.call.steps.size());
+  for (const CallStep& step : made.call.steps) subscription.which.push_back(step.topic_id);
+  return reply;
+}
+
+Result<Reply> MethodCalls::take_turn(ClientCall& made, const SessionPowers& powers, Time limit,
+                                     Recorder* recorder) {
+  const Verb verb = made.call.verb;
+  bool is_other = false;
+  bool& is_busy = verb == Verb::kMaintain ? maintaining_
+                  : verb == Verb::kReopen ? reopening_
+                                          : is_other;
+  if (std::exchange(is_busy, true)) return Reply{};
+  if (recorder != nullptr) recorder->begin_call(made);
+  if (verb == Verb::kMaintain) enter();
+  while (verb == Verb::kReopen && open_ > 0) wait("open calls to end, to reopen the store");
+  if (faults_ != nullptr && faults_->reaches(verb)) faults_->calls_at(made.start);
+  Result<Reply> reply = send(made.call, powers, limit);
+  if (verb == Verb::kMaintain) leave();
+  is_busy = false;
+  if (verb == Verb::kReopen) wake_all();
+  if (recorder == nullptr) return reply;
+  recorder->complete_call(made, reply);
+  if (reply.has_value() || has_faults_) return reply;
+  const ErrorCode code = reply.error().code;
+  const bool is_refused = row_of(verb).may_conflict && code == ErrorCode::kRejected;
+  if (!is_refused && code != ErrorCode::kDeadline) recorder->note_unexplained(made.start);
+  return reply;
+}
+
+void MethodCalls::upkeep(Upkeep what, OptionalMethods& session, Time limit) {
+  const SessionPowers powers{.methods = &session};
+  ClientCall made{.call = {what == Upkeep::kReopen ? Verb::kReopen : Verb::kMaintain}};
+  if (what == Upkeep::kNone || !powers.offers(made.call.verb)) return;
+  static_cast<void>(take_turn(made, powers, limit, nullptr));
 }
 
 void MethodCalls::subscribe(ClientId client, OptionalMethods& session,
                             const std::vector<std::string>& topics, const History& history,
                             Time limit) {
-  subscriptions_.erase(client);
+  unsubscribe(client);
   std::vector<std::string_view> names(topics.begin(), topics.end());
   names.resize(std::min(names.size(), kSubscribedTopicsMax));
-  const Result<void> done = call(CallType::kSubscribe, "a subscription", limit,
-                                 [&](Time until) { return session.subscribe(names, until); });
-  if (done.has_error()) return;
+  if (send(read_call(Verb::kSubscribe, names), {.methods = &session}, limit).has_error()) return;
   subscriptions_[client] = {static_cast<OperationIndex>(history.operations.size()),
                             static_cast<std::uint32_t>(names.size())};
 }
 
 Result<Notified> MethodCalls::notified(OptionalMethods& session, const std::string& topic,
                                        Time limit) {
-  Result<Notified> last = call(CallType::kNotification, "a look at a subscription", limit,
-                               [&](Time until) { return session.notified(topic, until); });
+  Result<Notified> last =
+      as_notification(send(read_call(Verb::kNotified, {topic}), {.methods = &session}, limit));
   if (last.has_value()) drop_expired(last->entry);
   return last;
 }

@@ -9,19 +9,27 @@
 
 #include "harness/call_variant.h"
 #include "harness/optional_methods.h"
+#include "harness/record/recorder.h"
+#include "harness/record/session_powers.h"
 #include "harness/run/call_monitor.h"
 #include "harness/schedule/scheduler.h"
 
 namespace causalcheck {
 
-/// The part of BackendCalls that uses OptionalMethods. Nothing here is an operation of the history.
+class FaultInjector;
+
+/// A run subscribes to so many topics, from the first.
+inline constexpr std::size_t kSubscribedTopicsMax = 8;
+
+/// The part of BackendCalls that makes the calls without operations, and keeps track of expiry.
 /// Called with the scheduler's lock, unless it says otherwise.
 class MethodCalls {
  public:
   /// What one client subscribed to.
   struct Subscription {
     OperationIndex since = 0;  // operations from this one on began after it
-    std::uint32_t topics = 0;  // so many, from the first
+    std::uint32_t topics = 0;  // how many
+    std::vector<TopicId> which{};
   };
 
   explicit MethodCalls(Scheduler& scheduler) : scheduler_(scheduler) {}
@@ -38,10 +46,18 @@ class MethodCalls {
     if (--open_ == 0 && reopening_) wake_all();
   }
 
-  /// Maintains or reopens the store, unless another client does. A reopening waits for open calls.
-  void upkeep(Upkeep what, OptionalMethods& session, Time limit);
+  /// For the rest of this run. Both may be null.
+  void record_into(Recorder* recorder, FaultInjector* faults);
 
-  /// Subscribes a new session of `client` to the first few of `topics`.
+  /// Makes and records a call without operations. It does nothing, and succeeds, if another client
+  /// is making the same maintenance or reopening. A reopening waits for open calls. An error is
+  /// counted, and the run goes on: what the store then answers is checked as ever.
+  Result<Reply> perform(ClientCall& made, SessionPowers powers, Time limit);
+  void unsubscribe(ClientId client) { subscriptions_.erase(client); }
+
+  /// `perform` without recording, for programs written against earlier releases.
+  void upkeep(Upkeep what, OptionalMethods& session, Time limit);
+  /// Likewise, subscribes a new session of `client` to the first few of `topics`.
   void subscribe(ClientId client, OptionalMethods& session, const std::vector<std::string>& topics,
                  const History& history, Time limit);
   [[nodiscard]] const std::map<ClientId, Subscription>& subscriptions() const {
@@ -52,7 +68,7 @@ class MethodCalls {
 
   /// The run is about to write a value that stands for a delete.
   void expect_expired_values() { has_expired_values_ = true; }
-  /// Writes `message` with the expiry of `via`. Inside a call, so without the lock.
+  /// Writes `message` with the expiry of `via`. For programs written against earlier releases.
   [[nodiscard]] static Result<Ack> commit_expiring(OptionalMethods& session, Message message,
                                                    Via via, Runtime& runtime, Time until);
   [[nodiscard]] bool is_expired(const Entry& entry) const;
@@ -67,11 +83,14 @@ class MethodCalls {
  private:
   void wait(const char* what);
   void wake_all();
-  template <class Call>
-  auto call(CallType type, const char* what, Time limit, Call make);
+  Result<Reply> take_turn(ClientCall& made, const SessionPowers& powers, Time limit,
+                          Recorder* recorder);
+  Result<Reply> send(const Call& call, const SessionPowers& powers, Time limit);
 
   Scheduler& scheduler_;
   CallMonitor* monitor_ = nullptr;
+  Recorder* recorder_ = nullptr;
+  FaultInjector* faults_ = nullptr;
   bool has_faults_ = false;
   std::uint32_t open_ = 0;
   bool reopening_ = false;

@@ -20,10 +20,11 @@ namespace {
 // Probes go on for this long even if the run used up the limit: one error may be chance.
 constexpr Time kShortestProbing = std::chrono::seconds(1);
 
-const FaultWindow* last_node_fault(const History& history) {
+const FaultWindow* last_node_fault(const HealedRun& run) {
   const FaultWindow* last = nullptr;
-  for (const FaultWindow& window : history.faults) {
-    if (!client_concerned(window, history) && (last == nullptr || window.end >= last->end)) {
+  for (const FaultWindow& window : run.history.faults) {
+    if (std::ranges::count(run.not_injected, window.start) > 0) continue;
+    if (!client_concerned(window, run.history) && (last == nullptr || window.end >= last->end)) {
       last = &window;
     }
   }
@@ -154,7 +155,7 @@ Result<void> probe_service(Backend& backend, const RunInfo& run,
 Recovery await_recovery(Backend& backend, const HealedRun& run) {
   const bool is_program = dynamic_cast<const SpeaksExec*>(&backend) != nullptr;
   if (!is_program || powers_of(backend).folder != nullptr) return {};
-  const FaultWindow* const fault = last_node_fault(run.history);
+  const FaultWindow* const fault = last_node_fault(run);
   if (fault == nullptr) return {};
   if (run.ended_well && acknowledges_write_from(fault->end, run.history)) return {};
   auto* const cluster = dynamic_cast<OwnsCluster*>(&backend);

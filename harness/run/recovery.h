@@ -24,9 +24,10 @@ inline constexpr std::string_view kProbePayload = "probe";
 struct HealedRun {
   const RunInfo& info;
   const History& history;
-  bool ended_well = false;  // it came to its final read, and that succeeded
-  Time limit{};             // how long the store may need to recover
-  Time elapsed{};           // since the last fault healed
+  bool ended_well = false;               // it came to its final read, and that succeeded
+  Time limit{};                          // how long the store may need to recover
+  Time elapsed{};                        // since the last fault healed
+  std::vector<Position> not_injected{};  // the starts of faults that found the adapter gone
 };
 
 /// Why a store does not serve after its faults. Both members are empty if it does, or if nobody

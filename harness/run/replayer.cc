@@ -1,14 +1,18 @@
 #include "harness/run/replayer.h"
 
 #include <algorithm>
-#include <map>
+#include <set>
 #include <utility>
 
 #include "harness/faults/long_fault_driver.h"
 #include "harness/json/json_text.h"
+#include "harness/plan/guide.h"
+#include "harness/plan/script_rules.h"
 #include "harness/run/agreement.h"
+#include "harness/run/cascade/listed_pause.h"
+#include "harness/run/recorded_script.h"
 #include "harness/run/subscriptions.h"
-#include "harness/text/refusal.h"
+#include "harness/simulated.h"
 
 namespace causalcheck {
 namespace {
@@ -19,25 +23,18 @@ constexpr Time kTurnPollInterval = std::chrono::microseconds(50);
 constexpr Time kLateInterval = std::chrono::milliseconds(2);
 // A call that is slowed down at each step or message has about so many, at most.
 constexpr std::uint32_t kStepsOfACall = 16;
+constexpr Time kInjectionLimit = std::chrono::minutes(3);
 
-// The clients' calls in `recorded`, with topics numbered as in `names`. A history that was read
-// from a file numbers them by first use, so only the names tell which topic a call had.
-Attempt<History> calls_by_topic_name(History recorded, const std::vector<std::string>& names) {
-  std::map<std::string_view, TopicId> ids;
-  for (TopicId id = 0; id < names.size(); ++id) ids.emplace(names[id], id);
-  std::erase_if(recorded.operations, [](const Operation& o) { return o.is_drain(); });
-  for (Operation& operation : recorded.operations) {
-    const std::string& name = recorded.topics[operation.topic];
-    const auto id = ids.find(name);
-    if (id == ids.end()) {
-      return Refusal::because("the recorded history uses " + shown(name) +
-                              ", which is not a key of its plan; restore the plan's \"topics\", or "
-                              "move the history away to run the plan alone");
-    }
-    operation.topic = id->second;
-  }
-  recorded.topics = names;
-  return recorded;
+bool takes_commit_place(const ScriptEntry& entry) {
+  return entry.writes() || entry.is(Verb::kMaintain);
+}
+
+TopicId id_among(const std::vector<std::string>& topics, const std::string& key) {
+  return static_cast<TopicId>(std::ranges::find(topics, key) - topics.begin());
+}
+
+void pause_for(std::uint32_t micros, Runtime& runtime) {
+  if (micros > 0) runtime.sleep_until(runtime.now() + std::chrono::microseconds(micros));
 }
 
 }  // namespace
@@ -49,256 +46,312 @@ Replayer::Replayer(Backend& backend, Scheduler& scheduler, Recorder& recorder, C
       recorder_(recorder),
       times_(times),
       step_limit_(step_limit),
-      calls_(backend, scheduler) {}
+      calls_(backend, scheduler) {
+  calls_.count_into(&monitor_);
+  calls_.record_into(&recorder);
+}
+
+std::optional<std::string> Replayer::run(const Plan& plan, FaultInjector* faults,
+                                         Steering* steering) {
+  return run_script(plan, plan.script, faults, steering);
+}
 
 std::optional<std::string> Replayer::run(const Plan& plan, const History& recorded,
                                          FaultInjector* faults, Steering* steering) {
-  const Attempt<History> calls = calls_by_topic_name(recorded, recorder_.history().topics);
-  if (!calls) return calls.error().text;
+  const std::vector<std::string>& topics = recorder_.history().topics;
+  for (const Operation& o : recorded.operations) {
+    if (o.is_drain() || id_among(topics, recorded.topics[o.topic]) < topics.size()) continue;
+    return "the recorded history uses " + shown(recorded.topics[o.topic]) +
+           ", which is not a key of its plan; restore the plan's \"topics\", or move the history "
+           "away to run the plan alone";
+  }
+  return run_script(plan, script_of_run(plan, recorded, topics), faults, steering);
+}
+
+std::optional<std::string> Replayer::run_script(const Plan& plan, CallScript script,
+                                                FaultInjector* faults, Steering* steering) {
   plan_ = &plan;
   steering_ = steering;
   faults_ = faults;
-  events_ = plan.events;
+  topics_ = recorder_.history().topics;
+  std::set<TopicId> read_finally;
+  std::erase_if(script, [&](const ScriptEntry& entry) {
+    if (entry.kind != ScriptEntry::Kind::kFinalRead) return false;
+    read_finally.insert(id_among(topics_, entry.steps[0].key));
+    return true;
+  });
+  final_reads_.assign(read_finally.begin(), read_finally.end());
+  script_ = with_all_spans(std::move(script));
   calls_.begin(faults);
-  prepare(plan, *calls);
+  if (simulation_ != nullptr) calls_.convergence_times() = {};
+  monitor_.begin(recorder_.history(), std::nullopt);
+  prepare();
   run_to_end([this] { scheduler_.run(); }, [this] { end_sessions(); });
   return failure_;
 }
 
-void Replayer::prepare(const Plan& plan, const History& recorded) {
+void Replayer::prepare() {
   declared_ = backend_.declare();
   nodes_ = backend_.nodes();
-  topics_ = recorder_.history().topics;
-  plan_clients_ = plan.clients;
-  known_ = plan.clients;
-  cursor_ = 0;
-  early_ = 0;
-  keeping_time_ = 0;
+  known_ = plan_->clients;
+  cursor_ = early_ = keeping_time_ = 0;
   moved_at_ = Time::zero();
   waiting_.clear();
   failure_.reset();
-  clients_.clear();
-  for (ClientId id = 0; id < recorded.clients.size(); ++id) {
-    const std::string& label = recorded.clients[id];
-    const std::size_t mark = label.find('~');
-    Client& client = clients_.emplace_back();
-    client.info = {id, label, 1};
-    std::uint32_t base = id;
-    if (mark != std::string::npos) {
-      client.info.incarnation = static_cast<std::uint32_t>(std::stoul(label.substr(mark + 1)));
-      const auto found =
-          std::find(recorded.clients.begin(), recorded.clients.end(), label.substr(0, mark));
-      base = static_cast<std::uint32_t>(found - recorded.clients.begin());
-    }
-    base = std::min(base, plan.clients - 1);
-    const std::int32_t offset =
-        base < plan.clock_offsets_ms.size() ? plan.clock_offsets_ms[base] : 0;
-    client.index = base;
-    client.runtime = &scheduler_.runtime_of(base, std::chrono::milliseconds(offset));
-  }
-  writes_end_ = 0;
-  for (const Operation& o : recorded.operations) {
-    if (o.is_write()) writes_end_ = std::max(writes_end_, o.end == kNever ? o.start : o.end);
-  }
   caught_up_at_.reset();
-  read_acts(recorded);
-  read_plan(plan);
-  find_effects();
-  put_in_order();
-  lanes_left_ = lanes_.size();
-  for (Lane& lane : lanes_) {
-    const Client& client = clients_[lane.client];
-    scheduler_.spawn(client.index, client.info.label, [this, &lane] { work(lane); });
-  }
-  Runtime& runtime = scheduler_.runtime_of(plan_clients_, Time::zero());
-  scheduler_.spawn(plan_clients_, "replay", [this, &runtime] { watch_order(runtime); });
-}
+  const bool is_scripted = !plan_->script.empty();
+  calls_planned_ = is_scripted || (threads_ != nullptr && !plan_->calls.empty());
+  orders_returns_ = threads_ != nullptr || !is_scripted;
+  clients_.clear();
+  for (const std::string& label : recorder_.history().clients) client_named(label);
+  make_lanes();
 
-// Takes the recording apart: reads of one receive are one act, and acts that overlap get lanes of
-// their own.
-void Replayer::read_acts(const History& recorded) {
-  std::vector<Act> acts;
-  const bool feed = declared_.promises.reads == Reads::kFeed;
-  std::vector<std::optional<std::size_t>> last_read(recorded.clients.size());  // places in acts
-  std::map<std::uint32_t, std::size_t> transactions;                           // the same
-  for (const Operation& operation : recorded.operations) {
-    const bool is_write = operation.is_write();
-    Act act;
-    act.kind = is_write ? Act::Kind::kWrite : feed ? Act::Kind::kReceive : Act::Kind::kPoll;
-    act.client = operation.client;
-    act.session = operation.session;
-    act.topic = operation.topic;
-    act.is_delete = operation.is_delete;
-    act.slot = operation.slot;
-    act.message = operation.message;
-    act.expected = operation.expected;
-    act.start = operation.start;
-    act.end = operation.end;
-    act.messages = operation.message != kNothing || operation.undecodable ? 1 : 0;
-    if (operation.transaction != 0) {
-      act.steps.push_back({act.topic, is_write, is_write && act.is_delete, {}});
-      const auto [at, is_first] = transactions.try_emplace(operation.transaction, acts.size());
-      if (is_first) {
-        acts.push_back(act);
-        continue;
-      }
-      Act& whole = acts[at->second];
-      whole.steps.push_back(act.steps.front());
-      if (is_write) whole.kind = Act::Kind::kWrite;
-      if (!is_write) whole.others.push_back({act.topic, act.message});
-      whole.end = std::max(whole.end, act.end);
-      continue;
-    }
-    if (is_write) {
-      acts.push_back(act);
-      continue;
-    }
-    std::optional<std::size_t>& last = last_read[act.client];
-    Act* const before = last ? &acts[*last] : nullptr;
-    if (act.kind == Act::Kind::kPoll && before != nullptr && before->start == act.start) {
-      // One request for several topics is a read of each with one call.
-      before->others.push_back({act.topic, act.message});
-      before->end = std::max(before->end, act.end);
-      continue;
-    }
-    if (act.kind == Act::Kind::kReceive && before != nullptr && before->session == act.session) {
-      // One that brought nothing is a read of each topic with one call; one that brought more than
-      // one message is reads that follow on each other.
-      const bool same_call = before->start == act.start;
-      const bool follows_on =
-          before->messages > 0 && act.messages > 0 && before->end + 1 == act.start;
-      if (same_call || follows_on) {
-        before->end = act.end;
-        before->messages += act.messages;
-        before->message = act.message;
-        continue;
-      }
-    }
-    last = acts.size();
-    acts.push_back(act);
-  }
-  for (const std::optional<std::size_t>& last : last_read) {
-    if (last) acts[*last].is_last_read = true;
-  }
-  for (const Leave& leave : recorded.leaves) {
-    Act act;
-    act.kind = Act::Kind::kLeave;
-    act.client = leave.client;
-    act.session = 0;
-    act.start = act.end = leave.at;
-    acts.push_back(act);
-  }
-  std::sort(acts.begin(), acts.end(), [](const Act& a, const Act& b) { return a.start < b.start; });
-  lanes_.clear();
-  for (Act& act : acts) {
-    const auto lane = std::find_if(lanes_.begin(), lanes_.end(), [&act](const Lane& candidate) {
-      return candidate.client == act.client && candidate.acts.back().end < act.start;
-    });
-    Lane& into = lane != lanes_.end() ? *lane : lanes_.emplace_back();
-    into.client = act.client;
-    into.acts.push_back(act);
-  }
-}
-
-void Replayer::read_plan(const Plan& plan) {
-  calls_planned_ = threads_ != nullptr && !plan.calls.empty();
   std::uint32_t longest = 0;
-  for (Lane& lane : lanes_) {
-    for (Act& act : lane.acts) {
-      const auto call =
-          std::lower_bound(plan.calls.begin(), plan.calls.end(), act.start,
-                           [](const PlannedCall& one, Position start) { return one.at < start; });
-      if (call == plan.calls.end() || call->at != act.start) continue;
-      act.planned = *call;
-      const CallDelays& d = call->delays;
-      longest = std::max(longest, d.pause_us + d.hold_us + kStepsOfACall * (d.slow_us + d.lag_us));
-    }
+  for (const ScriptEntry& entry : script_) {
+    const CallDelays& d = entry.delays;
+    longest = std::max(longest, d.pause_us + d.hold_us + kStepsOfACall * (d.slow_us + d.lag_us));
   }
   patience_ = step_limit_ + std::chrono::microseconds(longest);
   if (faults_ != nullptr && faults_->long_fault() != nullptr) {
     patience_ += faults_->long_fault()->call_limit() + CheckedBackend::kGrace;
   }
+  if (lanes_.empty()) lanes_.emplace_back();  // for the final reads
+  lanes_left_ = lanes_.size();
+  for (Lane& lane : lanes_) {
+    const Client& client = clients_[lane.client];
+    scheduler_.spawn(client.index, client.info.label, [this, &lane] { work(lane); });
+  }
+  if (Guide* const guide = scheduler_.choices_of(0).guide()) guide->program_begins();
+  if (!orders_returns_ || std::ranges::all_of(places_, &Place::is_firm)) return;
+  Runtime& runtime = scheduler_.runtime_of(plan_->clients, Time::zero());
+  scheduler_.spawn(plan_->clients, "replay", [this, &runtime] { watch_order(runtime); });
 }
 
-// Says for each act that overlaps others what it came after.
-void Replayer::find_effects() {
-  std::vector<const Act*> writes;
-  for (const Lane& lane : lanes_) {
-    for (const Act& act : lane.acts) {
-      if (act.kind == Act::Kind::kWrite && act.end != kNever) writes.push_back(&act);
-    }
+ClientId Replayer::client_named(const std::string& label) {
+  for (const Client& client : clients_) {
+    if (client.info.label == label) return client.info.id;
   }
-  for (Lane& lane : lanes_) {
-    for (Act& act : lane.acts) {
-      act.effect_after = act.start;
-      // Then its delays say when it is made.
-      if (act.planned.delays.hold_us > 0 || act.planned.delays.slow_us > 0) continue;
-      for (const Act* write : writes) {
-        const bool is_read = act.kind != Act::Kind::kWrite;
-        const bool lies_below = !is_read && write->topic == act.topic && act.slot != kNoSlot &&
-                                write->slot != kNoSlot && write->slot < act.slot;
-        const auto shows = [write](MessageId message) {
-          return message != kNothing && write->message == message;
-        };
-        const bool was_read =
-            is_read && (shows(act.message) ||
-                        std::any_of(act.others.begin(), act.others.end(),
-                                    [&](const Act::Read& other) { return shows(other.message); }));
-        if ((!lies_below && !was_read) || write->end > act.end) continue;
-        act.effect_after = std::max(act.effect_after, write->end);
-      }
-    }
-  }
+  Client& client = clients_.emplace_back();
+  client.info = {static_cast<ClientId>(clients_.size() - 1), label, incarnation_of(label).number};
+  client.index = std::min(client_index(label).value_or(client.info.id), plan_->clients - 1);
+  const std::vector<std::int32_t>& offsets = plan_->clock_offsets_ms;
+  const std::int32_t offset = client.index < offsets.size() ? offsets[client.index] : 0;
+  client.runtime = &scheduler_.runtime_of(client.index, std::chrono::milliseconds(offset));
+  return client.info.id;
 }
 
-void Replayer::put_in_order() {
-  std::vector<std::pair<Position, std::size_t*>> places;
+// Acts of one client that overlap get lanes of their own.
+void Replayer::make_lanes() {
+  Position writes_end = 0;
+  for (const ScriptEntry& entry : script_) {
+    if (entry.writes()) writes_end = std::max(writes_end, entry.end);
+  }
+  lanes_.clear();
+  places_.assign(2 * script_.size(), {});
+  Position open_until = 0;
+  for (const ScriptEntry& entry : script_) {
+    const Act act{&entry, client_named(entry.client), entry.start - 1, entry.end - 1, entry.sent,
+                  false,  entry.start > writes_end};
+    const bool is_alone = entry.start > open_until && entry.end == entry.start + 1;
+    open_until = std::max(open_until, entry.end);
+    places_[act.begins].is_firm = places_[act.ends].is_firm = is_alone && !plan_->script.empty();
+    const auto lane = std::ranges::find_if(lanes_, [&act](const Lane& candidate) {
+      return candidate.client == act.client && candidate.acts.back().ends < act.begins;
+    });
+    (lane != lanes_.end() ? *lane : lanes_.emplace_back(Lane{act.client})).acts.push_back(act);
+  }
+  std::vector<Act*> last_reads(clients_.size(), nullptr);
   for (Lane& lane : lanes_) {
     for (Act& act : lane.acts) {
-      places.emplace_back(act.start, &act.begins);
-      if (act.end != kNever && act.end != act.start) places.emplace_back(act.end, &act.ends);
+      Act*& last = last_reads[act.client];
+      if (act.entry->is(Verb::kReceive) && (last == nullptr || last->begins < act.begins))
+        last = &act;
     }
   }
-  std::sort(places.begin(), places.end());
-  for (std::size_t i = 0; i < places.size(); ++i) *places[i].second = i;
-  for (Lane& lane : lanes_) {
-    for (Act& act : lane.acts) {
-      const auto after = std::upper_bound(
-          places.begin(), places.end(), act.effect_after,
-          [](Position position, const auto& place) { return position < place.first; });
-      act.calls = static_cast<std::size_t>(after - places.begin());
-    }
+  for (Act* const last : last_reads) {
+    if (last != nullptr) last->is_last_read = true;
   }
-  done_.assign(places.size(), false);
 }
 
 void Replayer::work(Lane& lane) {
   for (const Act& next : lane.acts) {
-    act(next, *clients_[lane.client].runtime);
-    if (steering_ != nullptr)
-      steering_->after_call(clients_[lane.client].info.label, next.planned.delays);
-    if (failure_) break;
+    if (!failure_) act(next);
+  }
+  if (failure_) {
+    cursor_ = places_.size();
+    wake_whose_turn_came();
   }
   if (--lanes_left_ > 0) return;
+  if (Guide* const guide = scheduler_.choices_of(0).guide()) guide->program_ends();
   if (!failure_) return drain();
   if (faults_ != nullptr) faults_->stop();
 }
 
+void Replayer::act(const Act& act) {
+  const ScriptEntry& entry = *act.entry;
+  Client& client = clients_[act.client];
+  Runtime& runtime = *client.runtime;
+  // The first session opens before its turn: that takes time, and is not recorded.
+  const bool is_call = entry.kind == ScriptEntry::Kind::kCall;
+  if (is_call && !client.has_connected && !client.connects) connect(client);
+  await(act.begins);
+  if (failure_) return;
+  keep_time(act, runtime);
+  pause_for(entry.delays.pause_us, runtime);
+  if (steering_ != nullptr) steering_->before_call(client.info.label, entry.delays);
+  // Nothing may be left in the store at a reopening, and what a last receive lacks is missing.
+  const bool needs_quiet = entry.is(Verb::kReopen) || (act.is_last_read && act.follows_all_writes);
+  if (needs_quiet && faults_ != nullptr && (!plan_->script.empty() || entry.is(Verb::kReopen))) {
+    faults_->heal(runtime);
+  }
+  if (entry.kind == ScriptEntry::Kind::kFault) {
+    inject(client, act);
+  } else if (!is_call) {
+    introduce(act.client);
+    recorder_.leave(act.client);
+    done(act.begins);
+    done(act.ends);
+    while (client.commits_open + client.reads_open > 0)
+      runtime.sleep_until(runtime.now() + kTurnPollInterval);
+    calls_.drop(std::move(client.session), runtime.now() + times_.call_deadline);
+  } else if (!be_ready(client, entry)) {
+    if (!failure_) failure_ = "no session for client " + client.info.label + ": " + open_problem_;
+  } else if (entry.has_operations()) {
+    make_call(client, act);
+  } else {
+    make_other_call(client, act);
+  }
+  if (steering_ != nullptr) steering_->after_call(client.info.label, entry.delays);
+}
+
+ClientCall Replayer::call_of(const Act& act) {
+  const ScriptEntry& entry = *act.entry;
+  ClientCall made{.client = act.client, .call = {entry.verb}};
+  for (const ScriptStep& step : entry.steps) {
+    made.add(id_among(topics_, step.key), step.action);
+    if (step.value) made.call.steps[made.call.steps.size() - 1].payload = *step.value;
+    if (entry.steps.size() == 1) made.value = step.shape;
+  }
+  const bool deletes = !entry.steps.empty() && entry.steps[0].action == StepAction::kDelete;
+  if (entry.verb == Verb::kList) made.variant.via = Via::kListing;
+  if (entry.verb == Verb::kPutExpiring) {
+    made.variant.via = !deletes              ? Via::kLongExpiry
+                       : entry.awaits_expiry ? Via::kAwaitedExpiry
+                                             : Via::kShortExpiry;
+  }
+  if (entry.verb != Verb::kPutIf) return made;
+  // A client asks for what it was shown, which may be another message this time.
+  made.condition = entry.expects_nothing ? Held{kNothing}
+                                         : recorder_.held(act.client, made.call.steps[0].topic_id);
+  if (made.condition.message == kNoCondition) made.call.verb = deletes ? Verb::kDelete : Verb::kPut;
+  return made;
+}
+
+// A receive is repeated until as much has come as the entry says, or nothing comes any more.
+void Replayer::make_call(Client& client, const Act& act) {
+  const ScriptEntry& entry = *act.entry;
+  Time limit = times_.call_deadline;
+  if (entry.verb == Verb::kReceive) {
+    // What the last one does not bring counts as missing.
+    limit = entry.messages > 0 || act.is_last_read
+                ? std::max(times_.final_receive_wait, declared_.lag_max)
+                : times_.receive_wait;
+  }
+  const auto count_events = [this] {
+    const bool are_spent = plan_->script.empty() && recorder_.events() >= plan_->events;
+    if (faults_ != nullptr && are_spent) faults_->stop();
+  };
+  std::uint32_t& open = takes_commit_place(entry) ? client.commits_open : client.reads_open;
+  for (std::uint32_t messages = 0;;) {
+    ClientCall made = call_of(act);
+    recorder_.begin_call(made);
+    done(act.begins);
+    count_events();
+    if (messages == 0) hold_back(client, act);
+    plan_call(messages == 0 ? entry : ScriptEntry{});
+    Result<Reply> reply = calls_.perform(*client.session, client.powers, made,
+                                         client.runtime->now() + limit, client.runtime);
+    if (reply.has_error() && outcome_of(reply.error().code) == Outcome::kInfo) {
+      client.must_reconnect = !plan_->script.empty();
+    }
+    // Another call of this client may have to begin before this one is to return.
+    const bool may_go_on = entry.verb == Verb::kReceive && !entry.is_unanswered;
+    if (!may_go_on) --open;
+    if (entry.is_unanswered) break;
+    if (orders_returns_) await(act.ends);
+    const Observed observed = recorder_.complete_call(made, reply);
+    count_events();
+    messages += observed.handed_over;
+    if (may_go_on && observed.handed_over > 0 && messages < entry.messages) continue;
+    if (may_go_on) --open;
+    break;
+  }
+  finish(act);
+}
+
+void Replayer::make_other_call(Client& client, const Act& act) {
+  const ScriptEntry& entry = *act.entry;
+  ClientCall made = call_of(act);
+  done(act.begins);
+  // A recorded run implies these calls whether or not the store has them.
+  const bool is_possible = client.powers.offers(entry.verb) || !plan_->script.empty();
+  const bool is_sound =
+      entry.verb != Verb::kSubscribe || may_subscribe(*plan_, client.powers, recorder_.history());
+  if (is_possible && is_sound) {
+    if (entry.verb == Verb::kMaintain) plan_call(entry);
+    const Result<Reply> reply = calls_.methods().perform(made, client.powers, times_.call_deadline);
+    if (reply.has_error() && faults_ != nullptr &&
+        outcome_of(reply.error().code) == Outcome::kInfo) {
+      client.must_reconnect = true;
+    }
+  }
+  --(takes_commit_place(entry) ? client.commits_open : client.reads_open);
+  finish(act);
+}
+
+void Replayer::inject(Client& client, const Act& act) {
+  introduce(act.client);
+  done(act.begins);
+  if (faults_ != nullptr) {
+    faults_->plan_call(planned_call_of(*act.entry));
+    faults_->calls_at(0);
+    const OperationScope away(
+        scheduler_, {CallKind::kOther, "a fault", "", client.runtime->now() + kInjectionLimit});
+    faults_->inject(client.info, *client.runtime, act.entry->faults[0]);
+  }
+  finish(act);
+}
+
 // The call has begun: waits until it is to be sent.
 void Replayer::hold_back(Client& client, const Act& act) {
-  await(act.calls);
-  if (act.start > writes_end_) let_replicas_catch_up(*client.runtime);
-  if (const std::uint32_t hold = act.planned.delays.hold_us; hold > 0) {
-    client.runtime->sleep_until(client.runtime->now() + std::chrono::microseconds(hold));
+  if (orders_returns_) await(act.sent);
+  if (act.follows_all_writes) let_replicas_catch_up(*client.runtime);
+  pause_for(act.entry->delays.hold_us, *client.runtime);
+}
+
+void Replayer::plan_call(const ScriptEntry& entry) {
+  if (!calls_planned_) return;
+  const PlannedCall planned = planned_call_of(entry);
+  if (threads_ != nullptr) threads_->plan_call(planned);
+  if (faults_ != nullptr) faults_->plan_call(planned);
+}
+
+// In virtual time the plan's choices say how long it takes until the next call.
+void Replayer::finish(const Act& act) {
+  if (!orders_returns_) {
+    const Client& client = clients_[act.client];
+    if (simulation_ != nullptr) simulation_->between_calls();
+    const Time pause = draw_listed_pause(scheduler_.choices_of(client.index));
+    if (pause > Time::zero()) client.runtime->sleep_until(client.runtime->now() + pause);
   }
-  if (calls_planned_) threads_->plan_call(act.planned);
+  done(act.ends);
 }
 
 // A call is made no earlier after the long fault than it was recorded.
 void Replayer::keep_time(const Act& act, Runtime& runtime) {
   if (faults_ == nullptr || faults_->long_fault() == nullptr) return;
   ++keeping_time_;
-  faults_->long_fault()->await(act.planned.due_ms, runtime);
+  faults_->long_fault()->await(act.entry->due_ms, runtime);
   --keeping_time_;
   moved_at_ = clients_time();
 }
@@ -326,9 +379,9 @@ void Replayer::wake_whose_turn_came() {
 }
 
 void Replayer::done(std::size_t place) {
-  done_[place] = true;
+  places_[place].is_done = true;
   if (place != cursor_) return;
-  while (cursor_ < done_.size() && done_[cursor_]) ++cursor_;
+  while (cursor_ < places_.size() && places_[cursor_].is_done) ++cursor_;
   moved_at_ = clients_time();
   wake_whose_turn_came();
 }
@@ -337,210 +390,61 @@ void Replayer::done(std::size_t place) {
 void Replayer::watch_order(Runtime& runtime) {
   while (lanes_left_ > 0) {
     runtime.sleep_until(runtime.now() + kLateInterval);
-    const auto first =
-        std::min_element(waiting_.begin(), waiting_.end(),
-                         [](const Waiting& a, const Waiting& b) { return a.place < b.place; });
+    const auto first = std::ranges::min_element(waiting_, {}, &Waiting::place);
     if (first == waiting_.end() || first->place <= cursor_) continue;
     if (keeping_time_ > 0 || clients_time() - moved_at_ < patience_) continue;
+    if (places_[cursor_].is_firm || places_[first->place].is_firm) continue;
     ++early_;
-    for (std::size_t i = cursor_; i < first->place; ++i) done_[i] = true;
-    cursor_ = first->place;
+    for (; cursor_ < first->place; ++cursor_) places_[cursor_].is_done = true;
+    while (cursor_ < places_.size() && places_[cursor_].is_done) ++cursor_;
     moved_at_ = clients_time();
     wake_whose_turn_came();
   }
 }
 
-void Replayer::act(const Act& act, Runtime& runtime) {
-  Client& client = clients_[act.client];
-  if (act.kind == Act::Kind::kLeave) {
-    await(act.begins);
-    while (known_ <= act.client) recorder_.add_client(clients_[known_++].info.label);
-    recorder_.leave(act.client);
-    done(act.begins);
-    return calls_.drop(std::move(client.session), runtime.now() + times_.call_deadline);
-  }
-  // The first session opens before its turn: that takes time, and is not recorded.
-  if (client.number == 0 && !client.connects) connect(client, act.session);
-  await(act.begins);
-  keep_time(act, runtime);
-  if (const std::uint32_t pause = act.planned.delays.pause_us; pause > 0) {
-    runtime.sleep_until(runtime.now() + std::chrono::microseconds(pause));
-  }
-  if (steering_ != nullptr) steering_->before_call(client.info.label, act.planned.delays);
-  const bool ready = be_ready(client, act);
-  while (known_ <= act.client) recorder_.add_client(clients_[known_++].info.label);
-  if (!ready) {
-    if (!failure_) {
-      failure_ = "no session for client " + client.info.label + ": " + open_problem_;
-    }
-    return;
-  }
-  if (!act.steps.empty()) return transact(client, act);
-  switch (act.kind) {
-    case Act::Kind::kWrite:
-      return write(client, act);
-    case Act::Kind::kPoll:
-      return act.others.empty() && act.planned.variant.via != Via::kListing
-                 ? poll(client, act)
-                 : poll_several(client, act);
-    case Act::Kind::kReceive:
-      return receive(client, act);
-    case Act::Kind::kLeave:
-      return;
-  }
-}
-
-bool Replayer::may_call(const Client& client, const Act& act) const {
-  if (client.connects) return false;
-  const std::uint32_t open = client.commits_open + client.reads_open;
-  if (act.session > client.number || client.session == nullptr) return open == 0;
-  if (declared_.concurrency == Concurrency::kNone) return open == 0;
-  return act.kind == Act::Kind::kWrite ? client.commits_open == 0 : client.reads_open == 0;
-}
-
-// Until the client may make this call, on the session it was made on. Counts the call as open.
-bool Replayer::be_ready(Client& client, const Act& act) {
-  while (!may_call(client, act))
-    client.runtime->sleep_until(client.runtime->now() + kTurnPollInterval);
-  if (act.session > client.number || client.session == nullptr) {
-    connect(client, act.session);
-    if (client.session == nullptr) return false;
-  }
-  ++(act.kind == Act::Kind::kWrite ? client.commits_open : client.reads_open);
+// Until the client may make this call, on a session that is fit for it. Counts the call as open.
+bool Replayer::be_ready(Client& client, const ScriptEntry& entry) {
+  const auto needs_session = [&] {
+    return entry.reconnects || client.must_reconnect || client.session == nullptr;
+  };
+  std::uint32_t& alike = takes_commit_place(entry) ? client.commits_open : client.reads_open;
+  const auto may_call = [&] {
+    const bool is_alone =
+        needs_session() || declared_.concurrency == Concurrency::kNone || entry.is(Verb::kReopen);
+    return !client.connects && (is_alone ? client.commits_open + client.reads_open : alike) == 0;
+  };
+  while (!may_call()) client.runtime->sleep_until(client.runtime->now() + kTurnPollInterval);
+  if (needs_session()) connect(client);
+  if (client.session == nullptr) return false;
+  introduce(client.info.id);
+  ++alike;
   return true;
 }
 
-void Replayer::connect(Client& client, std::uint32_t number) {
+void Replayer::introduce(ClientId client) {
+  while (known_ <= client) recorder_.add_client(clients_[known_++].info.label);
+}
+
+void Replayer::connect(Client& client) {
   client.connects = true;
   const Time until = client.runtime->now() + times_.call_deadline;
-  const bool again = client.session != nullptr;
-  if (again) {
+  if (client.session != nullptr) {
     Result<ResumeToken> token = calls_.close(std::move(client.session), until);
     client.token.reset();
     if (token.has_value()) client.token = std::move(*token);
+    calls_.methods().unsubscribe(client.info.id);
+    if (client.info.id < known_) recorder_.new_session(client.info.id);
   }
   Result<std::unique_ptr<Session>> opened =
       calls_.open_patiently(client.info, *client.runtime, client.token, times_.call_deadline);
-  if (again) recorder_.new_session(client.info.id);
-  if (opened.has_value()) {
-    subscribe_if_planned(*plan_, calls_, client.info.id, **opened, recorder_.history(),
-                         times_.call_deadline);
-  }
-  client.number = number;
-  client.connects = false;
+  client.has_connected = true;
+  client.connects = client.must_reconnect = false;
   if (opened.has_value()) {
     client.session = std::move(*opened);
     client.powers = powers_of(*client.session);
   } else {
     open_problem_ = opened.error().text;
   }
-}
-
-void Replayer::write(Client& client, const Act& act) {
-  // A client asks for what it was shown, which may be another message this time.
-  Held condition{act.expected};
-  if (act.expected != kNothing && act.expected != kNoCondition) {
-    condition = recorder_.held(act.client, act.topic);
-  }
-  WriteCall call =
-      recorder_.begin_write(act.client, act.topic, act.is_delete, condition, act.planned.value);
-  call.variant = act.planned.variant;
-  recorder_.note_variant(call.operation, call.variant);
-  done(act.begins);
-  after_event();
-  hold_back(client, act);
-  const Result<Ack> answer =
-      calls_.commit(*client.session, client.powers, topics_[call.topic], call,
-                    client.runtime->now() + times_.call_deadline, client.runtime);
-  --client.commits_open;
-  if (act.end == kNever) return;  // its answer never reached the client
-  await(act.ends);
-  recorder_.complete_write(call.operation, answer);
-  done(act.ends);
-}
-
-void Replayer::poll(Client& client, const Act& act) {
-  const OperationIndex operation = recorder_.begin_read(act.client, act.topic);
-  done(act.begins);
-  after_event();
-  hold_back(client, act);
-  const Result<std::optional<Entry>> answer = calls_.poll(
-      *client.session, topics_[act.topic], operation, client.runtime->now() + times_.call_deadline);
-  --client.reads_open;
-  if (act.end == kNever) return;
-  await(act.ends);
-  static_cast<void>(recorder_.complete_read(operation, answer));
-  after_event();
-  done(act.ends);
-}
-
-void Replayer::poll_several(Client& client, const Act& act) {
-  std::vector<TopicId> topics{act.topic};
-  std::vector<std::string_view> names{topics_[act.topic]};
-  for (const Act::Read& other : act.others) {
-    topics.push_back(other.topic);
-    names.push_back(topics_[other.topic]);
-  }
-  const ReadCalls calls = recorder_.begin_reads(act.client, topics);
-  recorder_.note_variant(calls.first, act.planned.variant);
-  done(act.begins);
-  after_event();
-  hold_back(client, act);
-  const auto answer =
-      calls_.poll_all(client.powers, names, calls, client.runtime->now() + times_.call_deadline,
-                      act.planned.variant.via);
-  --client.reads_open;
-  if (act.end == kNever) return;
-  await(act.ends);
-  static_cast<void>(recorder_.complete_reads(calls, answer));
-  after_event();
-  done(act.ends);
-}
-
-void Replayer::transact(Client& client, const Act& act) {
-  const TransactionCall call = recorder_.begin_transaction(act.client, act.steps);
-  done(act.begins);
-  after_event();
-  hold_back(client, act);
-  const Result<std::vector<StepAnswer>> answer =
-      calls_.transact(client.powers, topics_, call, client.runtime->now() + times_.call_deadline);
-  --(act.kind == Act::Kind::kWrite ? client.commits_open : client.reads_open);
-  if (act.end == kNever) return;
-  await(act.ends);
-  static_cast<void>(recorder_.complete_transaction(call, answer));
-  after_event();
-  done(act.ends);
-}
-
-// Receives until as much has come as then, or nothing comes any more.
-void Replayer::receive(Client& client, const Act& act) {
-  // What the last one does not bring counts as missing.
-  const Time wait = act.messages > 0 || act.is_last_read
-                        ? std::max(times_.final_receive_wait, declared_.lag_max)
-                        : times_.receive_wait;
-  std::uint32_t handed_over = 0;
-  while (true) {
-    const ReceiveCall call = recorder_.begin_receive(act.client);
-    done(act.begins);
-    if (handed_over == 0) {
-      hold_back(client, act);
-    } else if (calls_planned_) {
-      threads_->plan_call({});
-    }
-    const Result<std::vector<Delivered>> answer =
-        calls_.receive(*client.session, call.operation, client.runtime->now() + wait);
-    if (act.end == kNever) break;
-    await(act.ends);
-    const Observed observed = recorder_.complete_receive(call, answer);
-    handed_over += observed.handed_over;
-    if (observed.handed_over == 0 || handed_over >= act.messages) break;
-  }
-  --client.reads_open;
-  if (act.end != kNever) done(act.ends);
-}
-
-void Replayer::after_event() {
-  if (faults_ != nullptr && recorder_.events() >= events_) faults_->stop();
 }
 
 // As in the cascade: final reads that are compared come after the lag that the backend declares.
@@ -553,23 +457,23 @@ void Replayer::let_replicas_catch_up(Runtime& runtime) {
 }
 
 void Replayer::drain() {
+  Runtime& runtime = scheduler_.runtime_of(plan_->clients, Time::zero());
   if (steering_ != nullptr) steering_->catch_up();
   if (faults_ != nullptr) {
     faults_->stop();
-    Runtime& waiting = *clients_.front().runtime;
-    while (!faults_->settled()) waiting.sleep_until(waiting.now() + kLateInterval);
+    faults_->heal(runtime);
   }
-  Runtime& runtime = scheduler_.runtime_of(plan_clients_, Time::zero());
   let_replicas_catch_up(runtime);
-  const auto reopener = std::ranges::find_if(clients_, [](const Client& client) {
-    return client.session != nullptr && client.powers.has(Method::kReopen);
-  });
   const auto reader_of = [this](ClientId id) {
     return FinalReader{clients_[id].session.get(), clients_[id].runtime};
   };
-  end_run(*plan_, reopener == clients_.end() ? nullptr : reopener->powers.methods,
+  end_run(*plan_, nullptr,
           {calls_, recorder_, runtime, topics_, nodes_, times_.call_deadline, declared_.lag_max,
-           reader_of});
+           reader_of, &final_reads_});
+  // Only a campaign tells limits of the store from its errors.
+  for (const BackendCalls::RefusedWrite& write : calls_.take_refused_writes()) {
+    calls_.count_error(write);
+  }
 }
 
 void Replayer::end_sessions() {

@@ -20,16 +20,13 @@
 
 namespace causalcheck {
 
-/// Makes the calls of a recorded run again, in the recorded order.
+/// Runs a script: a list of calls and faults, which may be those of a recorded run.
 ///
-/// For backends on threads, whose runs a seed does not reproduce. Each call and each return has its
-/// place in the recorded order; a client waits for its turn before it calls and before it takes an
-/// answer in. A turn that does not come within `step_limit` is taken all the same: whoever should
-/// have come first is late or goes another way now. Within its own time a call is made no earlier
-/// than what its recorded answer came after: the write that it read, the writes of smaller slots.
-/// What is published, polled, reconnected, restarted and left is what the recording says; what the
-/// backend answers is its own. What a call draws, and how it is held back, is what the plan's
-/// `calls` say.
+/// Each start and each return has its place in the script's order. A client waits for its turn
+/// before it calls, and on threads before it takes an answer in. Among calls that overlap, a turn
+/// that does not come within `step_limit` is taken all the same: whoever should have come first is
+/// late or goes another way now. A call that overlaps nothing is never overtaken. What the backend
+/// answers is its own.
 class Replayer {
  public:
   static constexpr Time kDefaultStepLimit = std::chrono::milliseconds(100);
@@ -39,52 +36,44 @@ class Replayer {
   Replayer(const Replayer&) = delete;
   Replayer& operator=(const Replayer&) = delete;
 
-  /// Drives one run. The backend was reset, and recorder and scheduler have begun, as for
-  /// Cascade::run, with the clients and topics of `recorded`, which `plan` once made. `faults` and
-  /// `steering`, if any, have begun as well; faults stop when the plan's events are spent. Returns
-  /// the reason when some client could not open its first session. Throws what Scheduler::run
-  /// throws; what Cascade::run says of a ClientStuck holds here too.
+  /// Drives one run of the script of `plan`. The backend was reset, and recorder and scheduler have
+  /// begun, as for Cascade::run. `faults` and `steering`, if any, have begun as well. Returns the
+  /// reason when some client could not open a session. Throws what Scheduler::run throws; what
+  /// Cascade::run says of a ClientStuck holds here too.
+  [[nodiscard]] std::optional<std::string> run(const Plan& plan, FaultInjector* faults,
+                                               Steering* steering);
+  /// The same for a plan without a script, with the calls of `recorded`, which it once made. Faults
+  /// stop when the plan's events are spent.
   [[nodiscard]] std::optional<std::string> run(const Plan& plan, const History& recorded,
                                                FaultInjector* faults = nullptr,
                                                Steering* steering = nullptr);
 
   /// How many calls and returns the last run had to make in their order, and how many of these
   /// turns did not come in time.
-  [[nodiscard]] std::uint64_t turns() const { return done_.size(); }
+  [[nodiscard]] std::uint64_t turns() const { return places_.size(); }
   [[nodiscard]] std::uint64_t turns_taken_early() const { return early_; }
 
   /// As BackendCalls has it.
   [[nodiscard]] const std::string& drain_problem() const { return calls_.drain_problem(); }
   void ask_before_retries(const ReportsCrashes* reporter) { calls_.ask_before_retries(reporter); }
   [[nodiscard]] std::uint64_t progress() const { return calls_.progress(); }
+  /// As Cascade has it.
+  void pace_by(Simulated* simulation) { simulation_ = simulation; }
 
  private:
-  // What a client did, from its call to its return.
+  // An entry of the script, with the places of its start and its end in the order.
   struct Act {
-    enum class Kind : std::uint8_t { kWrite, kPoll, kReceive, kLeave };
-    Kind kind = Kind::kPoll;
+    const ScriptEntry* entry = nullptr;
     ClientId client = 0;
-    std::uint32_t session = 1;
-    TopicId topic = 0;
-    bool is_delete = false;
-    bool is_last_read = false;   // of its client
-    std::uint32_t messages = 0;  // of a receive: handed over
-    Slot slot = kNoSlot;
-    MessageId message = kNothing;
-    MessageId expected = kNoCondition;  // of a write
-    struct Read {
-      TopicId topic = 0;
-      MessageId message = kNothing;
-    };
-    std::vector<Read> others{};                  // that one request made beside this poll
-    std::vector<TransactionCall::Step> steps{};  // of a transaction, all of them
-    PlannedCall planned{};
-    Position start = 0;
-    Position end = kNever;
-    Position effect_after = 0;  // what it is known to have come after, by its answer
-    std::size_t begins = 0;     // its places in the order
+    std::size_t begins = 0;
     std::size_t ends = 0;
-    std::size_t calls = 0;  // all before this is done when the backend is really called
+    std::size_t sent = 0;       // all before this is done when the backend is really called
+    bool is_last_read = false;  // of its client
+    bool follows_all_writes = false;
+  };
+  struct Place {
+    bool is_done = false;
+    bool is_firm = false;  // of a call that overlaps nothing
   };
   // Acts of one client that do not overlap: what one thread does.
   struct Lane {
@@ -102,35 +91,36 @@ class Replayer {
     std::unique_ptr<Session> session{};
     SessionPowers powers{};
     std::optional<ResumeToken> token{};
-    std::uint32_t number = 0;  // of the session
     std::uint32_t commits_open = 0;
     std::uint32_t reads_open = 0;
+    bool has_connected = false;
     bool connects = false;
+    bool must_reconnect = false;  // a call had an unknown outcome
   };
 
-  void prepare(const Plan& plan, const History& recorded);
-  void read_acts(const History& recorded);
-  void read_plan(const Plan& plan);
-  void find_effects();
-  void put_in_order();
+  std::optional<std::string> run_script(const Plan& plan, CallScript script, FaultInjector* faults,
+                                        Steering* steering);
+  void prepare();
+  ClientId client_named(const std::string& label);
+  void make_lanes();
   void work(Lane& lane);
-  void act(const Act& act, Runtime& runtime);
-  void write(Client& client, const Act& act);
-  void poll(Client& client, const Act& act);
-  void poll_several(Client& client, const Act& act);
-  void transact(Client& client, const Act& act);
-  void receive(Client& client, const Act& act);
+  void act(const Act& act);
+  void make_call(Client& client, const Act& act);
+  void make_other_call(Client& client, const Act& act);
+  void inject(Client& client, const Act& act);
+  [[nodiscard]] ClientCall call_of(const Act& act);
   void hold_back(Client& client, const Act& act);
+  void plan_call(const ScriptEntry& entry);
+  void finish(const Act& act);
   void keep_time(const Act& act, Runtime& runtime);
   [[nodiscard]] Time clients_time() const;
   void await(std::size_t place);
   void done(std::size_t place);
   void wake_whose_turn_came();
   void watch_order(Runtime& runtime);
-  bool be_ready(Client& client, const Act& act);
-  void connect(Client& client, std::uint32_t number);
-  [[nodiscard]] bool may_call(const Client& client, const Act& act) const;
-  void after_event();
+  bool be_ready(Client& client, const ScriptEntry& entry);
+  void connect(Client& client);
+  void introduce(ClientId client);
   void let_replicas_catch_up(Runtime& runtime);
   void drain();
   void end_sessions();
@@ -142,25 +132,27 @@ class Replayer {
   const CascadeTimes times_;
   const Time step_limit_;
   BackendCalls calls_;
+  CallMonitor monitor_{};
+  Simulated* simulation_ = nullptr;
 
   const Plan* plan_ = nullptr;
+  CallScript script_{};  // with all spans
   FaultInjector* faults_ = nullptr;
   Steering* steering_ = nullptr;
   bool calls_planned_ = false;
-  Time patience_{};  // with a turn: the step limit, and what the delays of the plan may add
+  bool orders_returns_ = false;  // otherwise the plan's choices do
+  Time patience_{};              // with a turn: the step limit, and what delays may add
   BackendDeclaration declared_{};
-  std::uint64_t events_ = 0;  // of the plan
-  Position writes_end_ = 0;   // of the recording
   std::optional<Time> caught_up_at_{};
-  std::uint32_t plan_clients_ = 0;
   std::vector<std::string> topics_{};
   std::vector<std::string> nodes_{};
+  std::vector<TopicId> final_reads_{};
   std::deque<Lane> lanes_{};
-  std::deque<Client> clients_{};  // by recorded id
+  std::deque<Client> clients_{};  // by id
   ClientId known_ = 0;            // to the recorder
   std::size_t lanes_left_ = 0;
-  std::vector<bool> done_{};  // by place
-  std::size_t cursor_ = 0;    // the first place that is not done
+  std::vector<Place> places_{};
+  std::size_t cursor_ = 0;  // the first place that is not done
   std::vector<Waiting> waiting_{};
   Time moved_at_{};  // when the cursor last moved
   std::uint64_t early_ = 0;

@@ -15,13 +15,11 @@
 #include "harness/owns_folder.h"
 #include "harness/plan/guide.h"
 #include "harness/plan/long_fault.h"
-#include "harness/plan/method_knobs.h"
 #include "harness/plan/plan_file.h"
 #include "harness/record/checked_backend.h"
 #include "harness/record/hold_events.h"
 #include "harness/record/listed_entries.h"
 #include "harness/record/recorder.h"
-#include "harness/record/shaped_value.h"
 #include "harness/reports_crashes.h"
 #include "harness/run/checked_in.h"
 #include "harness/run/coverage.h"
@@ -30,6 +28,7 @@
 #include "harness/run/recovery.h"
 #include "harness/run/replayer.h"
 #include "harness/run/retries.h"
+#include "harness/run/run_record.h"
 #include "harness/run/run_setup.h"
 #include "harness/schedule/loop/event_loop.h"
 #include "harness/schedule/steady_runtime.h"
@@ -55,21 +54,6 @@ constexpr std::uint32_t kDeathsAtStartMax = 3;
 
 // A run is made so often while the process keeps being suspended.
 constexpr std::uint32_t kTriesWhenSuspended = 10;
-
-// Gives the calls of `plan` the values that `recorder` wrote, and the methods that they used.
-void note_values(const Recorder& recorder, Plan& plan) {
-  std::erase_if(plan.calls, [](const PlannedCall& call) {
-    return !call.value.is_ordinary() || call.variant != CallVariant{};
-  });
-  const auto call_of = [&](OperationIndex operation) -> PlannedCall& {
-    const Position at = recorder.history().operations[operation].start;
-    const auto call = std::ranges::lower_bound(plan.calls, at, {}, &PlannedCall::at);
-    return call != plan.calls.end() && call->at == at ? *call
-                                                      : *plan.calls.insert(call, {.at = at});
-  };
-  for (const auto& [operation, value] : recorder.unusual_values()) call_of(operation).value = value;
-  for (const auto& [operation, variant] : recorder.variants()) call_of(operation).variant = variant;
-}
 
 }  // namespace
 
@@ -108,6 +92,7 @@ class Runner::Parts {
     info_.call_timeout = times_.call_deadline;
     cascade_.ask_before_retries(reporter_);
     cascade_.pace_by(simulation_);
+    replayer_.pace_by(simulation_);
     replayer_.ask_before_retries(reporter_);
     if (!on_threads_) return;
     cascade_.measure_into(&latencies_);
@@ -115,9 +100,9 @@ class Runner::Parts {
   }
 
   RunResult run(const Plan& plan, const History* recorded, Guide* guide = nullptr);
-  [[nodiscard]] Plan explicit_plan(const Plan& plan) const;
-  [[nodiscard]] HistoryFile history_file(const Plan& plan) const;
-  [[nodiscard]] const History& history() const { return recorder_.history(); }
+  [[nodiscard]] LastRun last_run();
+  [[nodiscard]] const History& history();
+  [[nodiscard]] const History& bare_history() const { return recorder_.history(); }
   [[nodiscard]] const std::vector<std::uint32_t>& consumed() const {
     return on_threads_ ? consumed_ : choices_.consumed();
   }
@@ -146,14 +131,13 @@ class Runner::Parts {
   [[nodiscard]] bool may_be_spoilt(const RunResult& result) const;
   [[nodiscard]] Result<void> reset();
   std::optional<RunFailure> drive(const Plan& plan, const History* recorded, Guide* guide);
-  void begin(const Plan& plan, bool is_replay);
+  void begin(const Plan& plan);
   std::optional<std::string> drive_clients(const Plan& plan, const History* recorded);
-  std::optional<std::string> replay(const Plan& plan, const History& recorded,
-                                    FaultInjector* faults);
-  [[nodiscard]] const LongFaultDriver* long_fault_of(const Plan& plan) const {
-    return faults_ != nullptr && has_long_fault(plan) ? faults_->long_fault() : nullptr;
+  std::optional<std::string> run_clients(const Plan& plan, const History* recorded,
+                                         FaultInjector* faults);
+  [[nodiscard]] const std::string& drain_problem() const {
+    return is_listed_ ? replayer_.drain_problem() : cascade_.drain_problem();
   }
-  std::optional<std::string> simulate(const Plan& plan, FaultInjector* faults);
   bool died_at_start();
   bool record_store_failure(const Plan& plan);
   bool record_failed_recovery(const Plan& plan, bool ended_well);
@@ -172,6 +156,7 @@ class Runner::Parts {
   OwnsCluster* const cluster_;
   const HasBlindSpots* const blind_;
   Simulated* const simulation_;
+  const PrefixesKeys* const keys_ = powers_of(user_backend_).keys;
   const TestReach reach_;
   const Coverage coverage_;
   RunnerOptions options_;
@@ -197,6 +182,9 @@ class Runner::Parts {
   bool last_on_network_ = false;             // so the last run's faults were
   std::optional<Steering> steering_{};       // made for the first replay
   bool keeps_calls_ = false;  // the explicit plan of the last run says what each call drew
+  bool is_listed_ = false;    // the last run followed a script or a recording
+  bool had_faults_ = false;
+  bool is_described_ = false;  // its history has all the calls that it will have
   RecordedRun recorded_{};
   RunInfo info_{};
   bool abandoned_ = false;
@@ -210,6 +198,7 @@ class Runner::Parts {
 
 // `recorded` is the run to make again, or null.
 RunResult Runner::Parts::run(const Plan& plan, const History* recorded, Guide* guide) {
+  if (!plan.script.empty()) recorded = nullptr;
   if (!suspensions_) return run_undisturbed(plan, recorded, guide);
   for (std::uint32_t tries = 1;; ++tries) {
     const std::uint64_t suspended = suspensions_->count();
@@ -262,6 +251,8 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   result.strategy = plan.strategy.kind;
   latencies_ = {};
   keeps_calls_ = on_threads_ && (recorded == nullptr || !plan.calls.empty());
+  is_listed_ = recorded != nullptr || !plan.script.empty();
+  had_faults_ = is_described_ = false;
   recovery_ = {};
   if (on_threads_) allowance_ = watchdog_allowance(plan, user_backend_, recovery_limit_);
   result.failure = drive(plan, recorded, guide);
@@ -271,7 +262,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   if (result.failure) return result;
   result.report =
       recorder_.touched_the_past() ? checker_.check_whole(recorder_.history()) : checker_.finish();
-  if (recorded == nullptr) {
+  if (!is_listed_) {
     result.calls = cascade_.take_outcomes();
     result.values = cascade_.take_values();
     result.coverage = coverage_;
@@ -280,13 +271,15 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
       cut_off_by(std::move(why), result.report);
     }
   }
-  const std::string& unlisted =
-      recorded == nullptr ? cascade_.drain_problem() : replayer_.drain_problem();
-  if (!unlisted.empty()) cut_off_by(final_read_failure(history(), unlisted), result.report);
+  if (!drain_problem().empty()) {
+    cut_off_by(final_read_failure(bare_history(), drain_problem()), result.report);
+  }
   if (const auto why = reporter_ == nullptr ? std::nullopt : reporter_->went_down()) {
     cut_off_by(
         "the backend went down without an injected fault: " + *why + advice_on_values(recorder_),
         result.report);
+  } else if (plan.records_calls && recorder_.has_unexplained_errors()) {
+    add_unexplained_errors(history(), result);
   }
   if (const FaultWindow* failure = failure_in(recorder_.history())) {
     cut_off_by(failure->detail, result.report);  // matters where availability is waived
@@ -297,7 +290,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   }
   // Said once: in text and pages the other two lines go without saying.
   Judgement& atomic = result.report[Guarantee::kReadAtomic];
-  if (atomic.why == kNoTransactions && recorded == nullptr && cascade_.could().transact &&
+  if (atomic.why == kNoTransactions && !is_listed_ && cascade_.could().transact &&
       plan.topics == 1) {
     atomic.why = "a transaction needs several topics: --topics 2 or more";
   }
@@ -309,7 +302,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   result.steps = scheduler_.steps();
   result.virtual_time = scheduler_.now();
   result.latencies = latencies_;
-  if (recorded != nullptr) {
+  if (recorded != nullptr || (is_listed_ && on_threads_)) {
     result.turns = replayer_.turns();
     result.turns_early = replayer_.turns_taken_early();
   }
@@ -317,14 +310,17 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   if (!plan.faults.empty()) {
     result.faults = count_faults(recorder_.history(), faults_of(plan.faults));
   }
-  if (const LongFaultDriver* driver = long_fault_of(plan)) result.long_faults = driver->tally();
+  if (had_faults_ && faults_->long_fault() != nullptr) {
+    result.long_faults = faults_->long_fault()->tally();
+  }
   return result;
 }
 
 // Starts the scheduler with the plan's choices.
-void Runner::Parts::begin(const Plan& plan, bool is_replay) {
+void Runner::Parts::begin(const Plan& plan) {
   if (on_threads_) {
     threads_->begin(plan);
+    const bool is_replay = is_listed_ && plan.script.empty();
     const bool shares =
         !is_replay && plan.faults.empty() && sharing_ != nullptr && sharing_->shares_one_thread();
     if (shares) threads_->share_one_thread();
@@ -334,23 +330,28 @@ void Runner::Parts::begin(const Plan& plan, bool is_replay) {
     fibers_.begin_program(choices_);
     return fibers_.limit_steps(kStepsOfAProgramMax);
   }
-  fibers_.begin(choices_, plan.strategy);
-  fibers_.limit_steps(std::max<std::uint64_t>(DeterministicScheduler::kDefaultStepsMax,
-                                              plan.events * kStepsPerEventMax));
+  plan.script.empty() ? fibers_.begin(choices_, plan.strategy) : fibers_.begin_program(choices_);
+  const std::uint64_t events = std::max<std::uint64_t>(plan.events, plan.script.size());
+  fibers_.limit_steps(
+      std::max(DeterministicScheduler::kDefaultStepsMax, events * kStepsPerEventMax));
 }
 
 std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* recorded,
                                                Guide* guide) {
   using Kind = RunFailure::Kind;
   if (guide != nullptr) {
-    assert(!on_threads_ && !plan.program.empty());
+    assert(!on_threads_ && (!plan.program.empty() || !plan.script.empty()));
     choices_ = Choices(*guide, choices_.take_consumed());
   } else if (!on_threads_) {
     std::vector<std::uint32_t> room = choices_.take_consumed();
     choices_ = plan.choices ? Choices(*plan.choices, std::move(room))
                             : Choices(plan.seed, std::move(room));
   }
-  if (info_.topics.size() != plan.topics) info_.topics = name_topics(plan);
+  if (info_.topics.size() != plan.topics || recorded_.is_scripted || !plan.script.empty()) {
+    info_.topics = name_topics(plan);
+  }
+  recorded_.is_scripted = !plan.script.empty();
+  recorded_.records_calls = plan.records_calls;
   info_.power_loss.reset();
   if (faults_of(plan.faults).contains(FaultKind::kPowerLoss)) info_.power_loss = plan.file_system;
   if (simulation_ != nullptr) simulation_->prepare(plan.seed);
@@ -368,7 +369,7 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     recorded_.faults_asked = !plan.faults.empty();
     recorded_.filler_bytes = plan.workload.filler_bytes;
     recorder_.begin(recorded_, &checker_, holds_, views_);
-    begin(plan, recorded != nullptr);
+    begin(plan);
     if (ready.has_error() && !died_at_start()) {
       return RunFailure{Kind::kBackend, "the backend could not be reset: " + ready.error().text};
     }
@@ -384,15 +385,15 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     }
     const bool has_failed = record_store_failure(plan);
     if (whole_logs_ != nullptr) recorder_.record_listed(whole_logs_->take_listed());
-    const auto& unread = recorded ? replayer_.drain_problem() : cascade_.drain_problem();
-    if (has_failed || record_failed_recovery(plan, !failed && unread.empty())) failed.reset();
+    const bool ended_well = !failed && drain_problem().empty();
+    if (has_failed || record_failed_recovery(plan, ended_well)) failed.reset();
     if (failed && !died_at_start()) return RunFailure{Kind::kBackend, std::move(*failed)};
     if (!failed) deaths_at_start_ = 0;
   } catch (const ClientStuck& error) {
     abandoned_ = true;
     return RunFailure{Kind::kOverdue, error.what()};
   } catch (const RunOverdue& error) {
-    const std::string why = recorded == nullptr ? cascade_.unanswered() : std::string();
+    const std::string why = is_listed_ ? std::string() : cascade_.unanswered();
     // Then it says nothing more who else was in a call.
     return RunFailure{
         Kind::kOverdue,
@@ -435,41 +436,46 @@ Result<void> Runner::Parts::reset() {
 
 // The reason when the backend could not be driven.
 std::optional<std::string> Runner::Parts::drive_clients(const Plan& plan, const History* recorded) {
-  const auto clients = [&](FaultInjector* faults) {
-    if (simulation_ != nullptr) return simulate(plan, faults);
-    return recorded == nullptr ? cascade_.run(plan, faults) : replay(plan, *recorded, faults);
-  };
   last_on_network_ = false;
-  if (plan.faults.empty()) return clients(nullptr);
+  if (plan.faults.empty()) return run_clients(plan, recorded, nullptr);
   if (faults_ == nullptr) {
     faults_ = std::make_unique<FaultInjector>(backend_, user_backend_, scheduler_, recorder_);
   }
-  const auto begun = faults_->begin(plan, [this, recorded] {
-    if (recorded == nullptr) cascade_.faults_settled();
+  const auto begun = faults_->begin(plan, [this] {
+    if (!is_listed_) cascade_.faults_settled();
   });
   if (!begun) return begun.error().text;
   last_on_network_ = faults_->on_wire();
+  had_faults_ = true;
   std::optional<std::string> failed;
-  run_to_end([&] { failed = clients(faults_.get()); }, [&] { faults_->end(); });
+  run_to_end([&] { failed = run_clients(plan, recorded, faults_.get()); }, [&] { faults_->end(); });
   return failed ? failed : faults_->problem();
 }
 
-std::optional<std::string> Runner::Parts::simulate(const Plan& plan, FaultInjector* faults) {
-  simulation_->attach(fibers_, faults);
+std::optional<std::string> Runner::Parts::run_clients(const Plan& plan, const History* recorded,
+                                                      FaultInjector* faults) {
   std::optional<std::string> failed;
-  run_to_end([&] { failed = cascade_.run(plan, faults); }, [&] { simulation_->detach(); });
-  // Some clients make calls before others have opened their sessions.
-  const bool died_later = failed && !history().operations.empty() && reporter_->went_down();
-  return died_later ? std::nullopt : failed;
-}
-
-std::optional<std::string> Runner::Parts::replay(const Plan& plan, const History& recorded,
-                                                 FaultInjector* faults) {
+  if (simulation_ != nullptr) {
+    simulation_->attach(fibers_, faults);
+    run_to_end(
+        [&] {
+          failed = plan.script.empty() ? cascade_.run(plan, faults)
+                                       : replayer_.run(plan, faults, nullptr);
+        },
+        [&] { simulation_->detach(); });
+    // Some clients make calls before others have opened their sessions.
+    const bool died_later = failed && !bare_history().operations.empty() && reporter_->went_down();
+    return died_later ? std::nullopt : failed;
+  }
+  if (!is_listed_) return cascade_.run(plan, faults);
   if (!steering_) steering_.emplace(user_backend_, scheduler_);
   steering_->begin(plan, last_on_network_);
-  std::optional<std::string> failed;
-  run_to_end([&] { failed = replayer_.run(plan, recorded, faults, &*steering_); },
-             [&] { steering_->end(); });
+  run_to_end(
+      [&] {
+        failed = recorded == nullptr ? replayer_.run(plan, faults, &*steering_)
+                                     : replayer_.run(plan, *recorded, faults, &*steering_);
+      },
+      [&] { steering_->end(); });
   return failed ? failed : steering_->problem();
 }
 
@@ -482,12 +488,16 @@ bool Runner::Parts::record_store_failure(const Plan& plan) {
 
 // True if the run's verdict follows from what became of the store after its nodes were healed.
 bool Runner::Parts::record_failed_recovery(const Plan& plan, bool ended_well) {
-  if (!on_threads_ || plan.faults.empty() || faults_->problem()) return false;
+  if (!on_threads_ || plan.faults.empty()) return false;
+  // A fault that found the adapter gone must not hide that it ended after an earlier restart.
+  const bool found_it_gone = !faults_->not_injected().empty() && cluster_ == nullptr &&
+                             reporter_ != nullptr && reporter_->went_down();
+  if (faults_->problem() && !found_it_gone) return false;
   const std::optional<Time> healed = faults_->healed_at();
   if (!healed) return false;
   const Time limit = std::max(recovery_limit_, cluster_ == nullptr ? faults_->catch_up() : Time());
-  recovery_ = await_recovery(user_backend_,
-                             {info_, history(), ended_well, limit, scheduler_.now() - *healed});
+  recovery_ = await_recovery(user_backend_, {info_, bare_history(), ended_well, limit,
+                                             scheduler_.now() - *healed, faults_->not_injected()});
   if (const std::optional<StoreFailure>& failure = recovery_.failure) {
     recorder_.record_failure(std::string(to_string(failure->kind)), failure->text);
   }
@@ -513,45 +523,31 @@ std::optional<RunFailure> Runner::Parts::new_misuse() {
   return RunFailure{RunFailure::Kind::kMisuse, std::move(text)};
 }
 
-Plan Runner::Parts::explicit_plan(const Plan& plan) const {
-  Plan made = plan;
-  if (keeps_calls_ && !abandoned_) {
-    made.calls.clear();
-    for (const auto& [operation, call] : threads_->noted_calls()) {
-      made.calls.emplace_back(call).at = history().operations[operation].start;
-    }
+// A plan without `records_calls` gets calls only to name its methods and values in explanations.
+const History& Runner::Parts::history() {
+  const bool is_plain = recorder_.variants().empty() && recorder_.unusual_values().empty();
+  if (abandoned_ || (!recorded_.records_calls && is_plain) || std::exchange(is_described_, true)) {
+    return recorder_.history();
   }
-  if (!abandoned_) note_values(recorder_, made);
-  if (const LongFaultDriver* driver = long_fault_of(plan); driver && keeps_calls_ && !abandoned_) {
-    driver->note_times(made);
-  }
-  if (made.choices) return made;
-  made.choices = consumed();
-  const PowerUse use = power_use(plan);
-  if (cascade_.could().write_conditionally) {
-    made.workload.conditional_permille = use.conditional_permille;
-  }
-  if (cascade_.could().read_many) made.workload.read_many_permille = use.read_many_permille;
-  if (cascade_.could().transact && plan.topics > 1) {
-    made.workload.transaction_permille = use.transaction_permille;
-  }
-  for (const MethodKnob& knob : kMethodKnobs) {
-    if (cascade_.could().use.contains(knob.method)) made.workload.*knob.told = use.*knob.used;
-  }
-  return made;
+  // The history of a deterministic run cannot hold what is new in each run.
+  const auto edit = [this](std::string& text) {
+    if (!on_threads_) hide_names_of_run(info_.id, text);
+  };
+  std::string prefix = keys_ == nullptr ? std::string() : keys_->key_prefix();
+  edit(prefix);
+  recorder_.describe_calls(prefix, edit);
+  return recorder_.history();
 }
 
-HistoryFile Runner::Parts::history_file(const Plan& plan) const {
-  const Plan made = explicit_plan(plan);
-  HistoryFile file;
-  file.history = recorder_.history();
-  file.header.seed = made.seed;
-  file.header.plan_hash = plan_hash(made);
-  file.header.run = std::string(RunTag(run_id(made)).text());
-  file.header.config = plan_to_config(made);
-  file.header.faults = made.faults;
-  file.other_lines = recorder_.hold_lines();
-  return file;
+LastRun Runner::Parts::last_run() {
+  return {history(),
+          abandoned_ ? nullptr : &recorder_,
+          keeps_calls_ && !abandoned_ ? threads_.get() : nullptr,
+          had_faults_ && !abandoned_ ? faults_.get() : nullptr,
+          consumed(),
+          cascade_.could(),
+          on_threads_,
+          folder_ != nullptr};
 }
 
 Runner::Runner(Backend& backend, RunnerOptions options)
@@ -573,8 +569,14 @@ RunResult Runner::replay(const Plan& plan, const History& recorded) {
 }
 const History& Runner::history() const { return parts_->history(); }
 const std::vector<std::uint32_t>& Runner::consumed() const { return parts_->consumed(); }
-Plan Runner::explicit_plan(const Plan& plan) const { return parts_->explicit_plan(plan); }
-HistoryFile Runner::history_file(const Plan& plan) const { return parts_->history_file(plan); }
+const History& Runner::bare_history() const { return parts_->bare_history(); }
+Plan Runner::explicit_plan(const Plan& plan) const {
+  return parts_->last_run().explicit_plan(plan);
+}
+Plan Runner::script_plan(const Plan& plan) const { return parts_->last_run().script_plan(plan); }
+HistoryFile Runner::history_file(const Plan& plan) const {
+  return parts_->last_run().history_file(plan);
+}
 std::string Runner::network_log() const { return parts_->network_log(); }
 const BackendDeclaration& Runner::declared() const { return parts_->declared(); }
 Simulated* Runner::simulation() const { return parts_->simulation(); }

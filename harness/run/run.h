@@ -50,6 +50,12 @@ struct TestReach {
   bool operator==(const TestReach&) const = default;
 };
 
+/// An error of a call that no injected fault explains.
+struct UnexplainedError {
+  std::string fingerprint{};  // equal for errors of one kind
+  std::string method{};
+};
+
 /// What one run came to. The history stays with the Runner.
 struct RunResult {
   std::optional<RunFailure> failure{};  // then the rest says nothing
@@ -75,6 +81,8 @@ struct RunResult {
   AllValueOutcomes values{};                     // not of a replay
   LongFaultTally long_faults{};
   Coverage coverage{};  // not of a replay
+  /// The first of each kind, if the plan has `records_calls` and the store stayed up.
+  std::vector<UnexplainedError> errors{};
 };
 
 /// The limits that a user may set. Each has a default.
@@ -129,21 +137,27 @@ class Runner {
   /// Runs `plan`, which must be valid. Never throws what a backend throws: that is misuse. A run on
   /// threads that a suspension of this process has spoilt is made again.
   [[nodiscard]] RunResult run(const Plan& plan);
-  /// The same of a plan with a program and without choices, which `guide` makes. Not on threads.
+  /// The same of a plan with a program or a script and without choices, which `guide` makes. Not on
+  /// threads.
   [[nodiscard]] RunResult run(const Plan& plan, Guide& guide);
 
   /// Runs the calls of `recorded` again, a history of a run of `plan`, in their order (see
-  /// Replayer). For backends on threads; others come out the same by `run`.
+  /// Replayer). For backends on threads; others come out the same by `run`, as a script does.
   [[nodiscard]] RunResult replay(const Plan& plan, const History& recorded);
 
   /// The history of the last run.
   [[nodiscard]] const History& history() const;
+  /// The same without the cost of filling in History::calls, which it may lack.
+  [[nodiscard]] const History& bare_history() const;
   /// The choices it consumed, in order; on threads those of all streams (see ChoiceStreams).
   [[nodiscard]] const std::vector<std::uint32_t>& consumed() const;
   /// `plan`, as the last run ran it, with its choices made explicit: it needs no seed any more, and
   /// running it under the deterministic scheduler gives the same history byte for byte, header and
-  /// all.
+  /// all. On threads that is `script_plan`, if `plan` has `records_calls`.
   [[nodiscard]] Plan explicit_plan(const Plan& plan) const;
+  /// `plan` with the calls and faults of the last run as its script. Without one if they are more
+  /// than kScriptEntriesMax.
+  [[nodiscard]] Plan script_plan(const Plan& plan) const;
   /// The last run's history as a file, with a complete header. `plan` is what was run.
   [[nodiscard]] HistoryFile history_file(const Plan& plan) const;
 

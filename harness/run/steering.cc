@@ -12,9 +12,9 @@ Steering::Steering(Backend& backend, Scheduler& scheduler)
 
 void Steering::begin(const Plan& plan, bool routes_taken) {
   problem_.reset();
-  const auto is_slow = [](const PlannedCall& call) { return call.delays.slow_us > 0; };
+  const auto is_slow = [](const auto& call) { return call.delays.slow_us > 0; };
   routed_ = powers_.proxied != nullptr && !routes_taken &&
-            std::any_of(plan.calls.begin(), plan.calls.end(), is_slow);
+            (std::ranges::any_of(plan.calls, is_slow) || std::ranges::any_of(plan.script, is_slow));
   if (!routed_) return;
   if (links_ == nullptr) links_ = std::make_unique<ClientLinks>();
   links_->begin_log();

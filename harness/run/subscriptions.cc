@@ -38,22 +38,37 @@ std::vector<Lagging> subscribed_reads(const RunEnd& end) {
   for (const OperationIndex i : final_reads_of_clients(history)) {
     const Operation& read = history.operations[i];
     const auto own = subscriptions.find(read.client);
-    if (own != subscriptions.end() && read.topic < own->second.topics) reads.push_back({read, {}});
+    if (own == subscriptions.end()) continue;
+    const std::vector<TopicId>& which = own->second.which;
+    if (which.empty() ? read.topic < own->second.topics
+                      : std::ranges::count(which, read.topic) > 0) {
+      reads.push_back({read, {}});
+    }
   }
   return reads;
 }
 
 }  // namespace
 
+bool may_subscribe(const Plan& plan, const SessionPowers& powers, const History& history) {
+  const bool reopens = plan.script.empty()
+                           ? powers.has(Method::kReopen) && power_use(plan).reopen_permille > 0
+                           : std::ranges::any_of(plan.script, [](const auto& entry) {
+                               return entry.is(Verb::kReopen);
+                             });
+  return plan.faults.empty() && compares_final_reads(plan, history) && !reopens;
+}
+
 void subscribe_if_planned(const Plan& plan, BackendCalls& calls, ClientId client, Session& session,
                           const History& history, Time limit) {
-  // A subscription may miss changes during a fault or a reopening.
-  if (!plan.faults.empty() || !compares_final_reads(plan, history)) return;
+  if (!plan.converges) return;
   const SessionPowers powers = powers_of(session);
-  const PowerUse use = power_use(plan);
-  if (!powers.has(Method::kSubscribe) || use.subscribes == 0) return;
-  if (powers.has(Method::kReopen) && use.reopen_permille > 0) return;
-  calls.methods().subscribe(client, *powers.methods, history.topics, history, limit);
+  if (!powers.has(Method::kSubscribe) || power_use(plan).subscribes == 0) return;
+  if (!may_subscribe(plan, powers, history)) return;
+  ClientCall made{.client = client, .call = {Verb::kSubscribe}};
+  for (TopicId id = 0; id < std::min(history.topics.size(), kSubscribedTopicsMax); ++id)
+    made.add(id);
+  static_cast<void>(calls.methods().perform(made, powers, limit));
 }
 
 void await_subscriptions(const RunEnd& end) {

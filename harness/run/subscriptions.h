@@ -5,6 +5,11 @@
 
 namespace causalcheck {
 
+/// Whether a subscription can be checked in this run. It may miss changes during a fault or a
+/// reopening.
+[[nodiscard]] bool may_subscribe(const Plan& plan, const SessionPowers& powers,
+                                 const History& history);
+
 /// Subscribes a new session of `client` to the run's keys, if it can and `plan` says so.
 void subscribe_if_planned(const Plan& plan, BackendCalls& calls, ClientId client, Session& session,
                           const History& history, Time limit);

@@ -490,6 +490,7 @@ void ThreadsScheduler::begin(const Plan& plan) { impl_->begin(plan); }
 std::vector<std::uint32_t> ThreadsScheduler::consumed() const { return impl_->consumed(); }
 void ThreadsScheduler::note_progress() { impl_->note_progress(); }
 void ThreadsScheduler::calls(std::uint32_t operation) { Impl::calls(operation); }
+std::string ThreadsScheduler::take_node() { return Impl::take_node(); }
 void ThreadsScheduler::plan_call(const PlannedCall& planned) { Impl::plan_call(planned); }
 void ThreadsScheduler::note_fault_choices(std::span<const std::uint32_t> choices) {
   Impl::note_fault_choices(choices);

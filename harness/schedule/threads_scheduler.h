@@ -63,6 +63,8 @@ class ThreadsScheduler final : public Scheduler {
   void plan_call(const PlannedCall& planned);
   /// The call that the fiber is in has drawn these for its faults.
   void note_fault_choices(std::span<const std::uint32_t> choices);
+  /// The node that the fiber's last call was sent to, if the adapter said so (Runtime::note_node).
+  [[nodiscard]] std::string take_node();
   /// The calls of the run that drew something or were delayed, by operation. Not while it goes on.
   [[nodiscard]] const std::map<std::uint32_t, PlannedCall>& noted_calls() const;
 

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "harness/plan/choice_streams.h"
@@ -34,6 +35,7 @@ class ThreadsScheduler::Impl {
   Runtime& runtime_of(std::uint32_t client, Time wall_offset);
   Choices& choices_of(std::uint32_t client, ChoiceUse use);
   static void calls(std::uint32_t operation) { self_->running->call.operation = operation; }
+  [[nodiscard]] static std::string take_node() { return std::exchange(self_->running->node, {}); }
   static void plan_call(const PlannedCall& planned);
   static void note_fault_choices(std::span<const std::uint32_t> choices);
   [[nodiscard]] const std::map<std::uint32_t, PlannedCall>& noted_calls() const { return noted_; }
@@ -80,6 +82,7 @@ class ThreadsScheduler::Impl {
   // What the run knows as a fiber.
   struct Task : Wait {
     OpenCall call{};
+    std::string node{};  // of its last call
     FiberId id = 0;
     std::uint32_t client = 0;
     std::string name{};
@@ -110,6 +113,9 @@ class ThreadsScheduler::Impl {
     void sleep_until(Time time) override { impl_.sleep_until(time); }
     void yield() override { impl_.yield(); }
     std::uint32_t choose(std::uint32_t n) override;
+    void note_node(std::string_view node) override {
+      if (open_call() != nullptr) self_->running->node = node;
+    }
 
    private:
     Impl& impl_;

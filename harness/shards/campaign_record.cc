@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <zlib.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <iterator>
 #include <nlohmann/json.hpp>
@@ -73,8 +74,8 @@ void find_artifacts(const fs::path& folder, CampaignResult& result) {
   for (std::string& kept : result.unknown_folders) {
     kept = (folder / kUnknownRunsFolder / fs::path(kept).filename()).string();
   }
-  for (FoundViolation& found : result.found) {
-    if (found.folder.empty()) continue;
+  const auto find_artifact = [&](FoundViolation& found) {
+    if (found.folder.empty()) return;
     const fs::path here = folder / fs::path(found.folder).filename();
     std::error_code error;
     if (fs::exists(here / kPageFile, error)) {
@@ -84,7 +85,9 @@ void find_artifacts(const fs::path& folder, CampaignResult& result) {
       result.problems.push_back(fmt::format("the artifact {} is gone", visible(here.string())));
       found.folder = found.shrunk_folder = "";
     }
-  }
+  };
+  std::ranges::for_each(result.found, find_artifact);
+  std::ranges::for_each(result.errors, find_artifact);
 }
 
 }  // namespace

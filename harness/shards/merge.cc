@@ -153,6 +153,7 @@ void add_shard(MergedCampaign& merged, std::vector<const ShardFile*> tries) {
   merged.shards.push_back(end_of(*tries.front(), tries.size()));
   all.unknown_folders.insert(all.unknown_folders.end(), best.unknown_folders.begin(),
                              best.unknown_folders.end());
+  if (all.errors.empty()) all.errors = best.errors;
   for (const std::string& problem : best.problems) {
     all.problems.push_back(merged.shards.back().name() + ": " + problem);
   }
@@ -237,6 +238,7 @@ Attempt<MergedCampaign> merge_shards(const ShardFolders& left) {
   for (const std::string& folder : left.absent) all.problems.push_back("there is no " + folder);
   if (times.size() > 1) all.problems.emplace_back("the shards ran with different --time");
   all.verdict = judge_merged(merged, left);
+  if (!all.found.empty()) all.errors.clear();
   // A shard alone may have tested too little.
   if (all.verdict.verdict == Verdict::kHolds) all.unknown_folders.clear();
   return merged;

@@ -44,7 +44,7 @@ CAUSALCHECK_STORED(SettingsOverride, 12, reads, slots, level, scope, retries, cl
 CAUSALCHECK_STORED(Declaration, 11, slots, reads, level, scope, retries, claims, offers, waived,
                    keeps, deletes, revisions, partial_replicas);
 CAUSALCHECK_STORED(BackendDeclaration, 8, promises, execution, concurrency, interleaves,
-                   reads_clock, lag_max, deletes, limit);
+                   reads_clock, lag_max, deletes, limit, starts_afresh);
 CAUSALCHECK_STORED(Counts, 14, operations, publishes, observes, foreign_observes, clauses_p1,
                    clauses_p2, clauses_p3, reads_nothing, repeats, duplicates, skipped, overlaps,
                    info, fail);
@@ -79,10 +79,11 @@ CAUSALCHECK_STORED(FoundViolation, 28, seed, plan_events, run, strategy, guarant
                    sentence, explanation, to_accept, plan_hash, plan, plan_run, command, folder,
                    runs, after, folder_replays, command_replays, runs_before, events, shrunk_events,
                    shrunk_sentence, shrunk_explanation, shrunk_broken, shrunk_folder, shrink_runs,
-                   shrink_finished, shrunk_replays, sync_plan, sync_findings, notes);
+                   shrink_finished, shrunk_replays, sync_plan, sync_findings, notes, calls,
+                   shrunk_calls, shrunk_faults, shrunk_fingerprint, is_error);
 CAUSALCHECK_STORED(CampaignResult, 13, summary, verdict, found, examples, known, failure,
                    failed_seed, problems, interrupted, overdue, elapsed, declared, seeds_done,
-                   position, unknown_folders);
+                   position, unknown_folders, errors);
 CAUSALCHECK_STORED(CampaignProgress, 7, runs, events, broke, faults, elapsed, left, stage);
 CAUSALCHECK_STORED(CorpusReplay, 5, path, outcome, fingerprint, text, is_known, backend);
 CAUSALCHECK_STORED(SkippedEntry, 0, path, backend);

@@ -111,8 +111,13 @@ export class Undecodable extends Error {}
 /** The addresses of the nodes of a cluster file, as 'host:port'. Empty without one. */
 export function nodes(): string[];
 
-/** Makes this process the adapter of `store`. From here on `console.log` goes to standard error. */
-export function serve(store: Store, declaration?: Declaration): void;
+/**
+ * Makes this process the adapter of `store`. From here on `console.log` goes to standard error.
+ *
+ * Given a class or a function, it makes a new store for each run and closes the one before. Runs then share no state,
+ * and shrinking needs no new processes.
+ */
+export function serve(store: Store | (() => Store | Promise<Store>) | (new () => Store), declaration?: Declaration): void;
 
 /**
  * `serve` for a store that keeps all its data in a folder, so that `--faults crash` and `--faults power-loss` work.

@@ -25,7 +25,7 @@ const path = require('node:path');
 /**
  * `next` is the position from which each topic of a log is still to be passed on; `resume` is what it began as.
  * `received` has the times at which its last two receives began.
- * @typedef {{client: string, connection?: Promise<Store>, watches: Map<string, Watch>, next: Record<string, number>,
+ * @typedef {{client: string, connection?: Promise<Store>, connected?: Store, watches: Map<string, Watch>, next: Record<string, number>,
  *            resume: string, received: number[]}} Session
  */
 
@@ -192,10 +192,14 @@ class Adapter {
   /** @type {Set<string>} the values of this run that are JSON text */
   #json = new Set();
 
-  /** @param {Store} store @param {Declaration} declaration */
-  constructor(store, declaration) {
+  /** @type {(() => Promise<Store>) | undefined} */
+  #make;
+
+  /** @param {Store} store @param {Declaration} declaration @param {() => Promise<Store>} [make] for every run but the first */
+  constructor(store, declaration, make) {
     this.store = store;
-    const own = declared(store, declaration);
+    this.#make = make;
+    const own = {...declared(store, declaration), key_separator: '-', ...(make ? {new_store_each_run: true} : {})};
     this.hello = {...own, ...replicated(store, declaration, own.powers), ...nearMisses(store), ...declaration};
     this.hasSlots = (this.hello.slots ?? 'none') !== 'none';
     this.subscribes = this.hello.reads === 'feed' && 'subscribe' in store;
@@ -205,14 +209,21 @@ class Adapter {
   async answer(request) {
     const {id} = request;
     try {
-      return JSON.stringify({id, outcome: 'ok', ...(await this.#perform(request))});
+      const result = await this.#perform(request);
+      return JSON.stringify({id, outcome: 'ok', ...result, node: this.#nodeOf(request)});
     } catch (error) {
-      if (error instanceof Rejected) return JSON.stringify({id, outcome: 'fail', text: error.message});
+      if (error instanceof Rejected) return JSON.stringify({id, outcome: 'fail', text: error.message, node: this.#nodeOf(request)});
       console.error(error);
       const undecodable = error instanceof Undecodable;
       if (undecodable && request.op === 'drain') return JSON.stringify({id, outcome: 'ok', entries: [{unreadable: true}]});
-      return JSON.stringify({id, outcome: 'info', text: String(error), undecodable});
+      return JSON.stringify({id, outcome: 'info', text: String(error), undecodable, node: this.#nodeOf(request)});
     }
+  }
+
+  /** The node that the session's connection says it talks to. @param {Request} request */
+  #nodeOf(request) {
+    const node = Reflect.get(this.#sessions.get(request.session)?.connected ?? {}, 'node');
+    return typeof node === 'string' ? node : undefined;
   }
 
   /** @param {string} topic */
@@ -227,6 +238,10 @@ class Adapter {
         return this.hello;
       case 'reset':
         await this.#endRun().catch(console.error);
+        if (this.#make && this.#run !== '') {
+          await this.store.close?.();
+          this.store = await this.#make();
+        }
         this.#run = request.run;
         this.#topics = request.topics;
         this.#json.clear();
@@ -281,7 +296,7 @@ class Adapter {
         return {entries: oneForEach('getMany', await keys.getMany(asked), asked).map((found) => this.#entry(found))};
       }
       case 'list':
-        return {entries: await this.#list(keys, request.topics.map((topic) => this.#key(topic)))};
+        return this.#list(keys, request.topics.map((topic) => this.#key(topic)));
       case 'subscribe':
         for (const topic of request.topics) await this.#watch(session, store, topic);
         return {};
@@ -372,20 +387,24 @@ class Adapter {
     return earlier.length === 0 ? {entry} : {entry, earlier};
   }
 
-  /** What a listing has for each of `keys`. @param {Required<Keys>} store @param {string[]} keys */
+  /** What a listing has for each of `keys`, and the names in it. @param {Required<Keys>} store @param {string[]} keys */
   async #list(store, keys) {
     /** @type {Map<unknown, unknown>} */
     const found = new Map();
-    const names = new Set();
-    const listing = await store.list(this.#key(''));
+    const names = new Set(), prefix = this.#key('');
+    /** @type {string[]} */
+    const listed = [];
+    const listing = await store.list(prefix);
     for await (const item of Symbol.asyncIterator in listing ? listing : [...listing]) {
       const name = decoded(item);
       if (typeof name === 'string') names.add(name);
       else if (Array.isArray(item) && item.length > 1) found.set(decoded(item[0]), item[1]);
       else throw new TypeError('list has to return keys, or [key, value] pairs');
+      const key = String(typeof name === 'string' ? name : decoded(item[0]));
+      if (key.startsWith(prefix)) listed.push(key.slice(prefix.length));
     }
     for (const key of keys) if (names.has(key)) found.set(key, await store.get(key));
-    return keys.map((key) => this.#entry(found.get(key)));
+    return {entries: keys.map((key) => this.#entry(found.get(key))), listed};
   }
 
   /** @param {Required<Keys>} store @param {Step[]} asked */
@@ -455,7 +474,8 @@ class Adapter {
     const connect = async () => {
       const store = /** @type {Required<import('./causalcheck').Powers>} */ (this.store);
       const token = this.#tokens.get(session.client);
-      return (await (token === undefined ? store.connect(session.client) : store.connect(session.client, token))) ?? this.store;
+      const made = await (token === undefined ? store.connect(session.client) : store.connect(session.client, token));
+      return (session.connected = made ?? this.store);
     };
     return (session.connection ??= connect().catch((error) => {
       session.connection = undefined;
@@ -501,11 +521,29 @@ class Adapter {
   }
 }
 
+/** Ends the process. The report quotes the last paragraph. @param {unknown} error */
+function giveUp(error) {
+  const trace = error instanceof Error ? `${error.stack}\n\n` : '';
+  process.stderr.write(`${trace}${error}\n`, () => process.exit(1));
+}
+
 /** @type {typeof import('./causalcheck').serve} */
 function serve(store, declaration = {}) {
   checkOptions('serve', declaration, FIELDS);
-  const adapter = new Adapter(store, declaration);
   const send = process.stdout.write.bind(process.stdout);
+  // A function that has the methods itself is a store.
+  if (typeof store !== 'function' || 'put' in store || 'commit' in store) {
+    return answerRequests(new Adapter(/** @type {Store} */ (store), declaration), send);
+  }
+  process.stdout.write = process.stderr.write.bind(process.stderr);
+  const isClass = /^class\b/.test(Function.prototype.toString.call(store)) || 'put' in Object(store.prototype) ||
+    'commit' in Object(store.prototype);
+  const make = async () => (isClass ? Reflect.construct(store, []) : Reflect.apply(store, undefined, []));
+  make().then((first) => answerRequests(new Adapter(first, declaration, make), send)).catch(giveUp);
+}
+
+/** @param {Adapter} adapter @param {(text: string, done?: () => void) => unknown} send */
+function answerRequests(adapter, send) {
   process.stdout.write = process.stderr.write.bind(process.stderr);
   let last = Promise.resolve(), unfinished = '';
   const end = () => last.then(() => send('', () => process.exit()));
@@ -536,9 +574,7 @@ async function serveFolder(open, declaration = {}) {
     process.stdout.write = write;
     serve(store, {...declaration, ...facts});
   } catch (error) {
-    // The report quotes the last paragraph.
-    const trace = error instanceof Error ? `${error.stack}\n\n` : '';
-    process.stderr.write(`${trace}${error}\n`, () => process.exit(1));
+    giveUp(error);
   }
 }
 

@@ -34,6 +34,7 @@ PostgresClock::time_point PostgresClient::real(Time deadline) {
 }
 
 Result<PostgresConnection*> PostgresClient::connect(Line& line, Time deadline) {
+  runtime_.note_node(line.role == PostgresRole::kPrimary ? "primary" : "standby");
   if (line.connection && line.connection->is_broken()) line.connection.reset();
   const Time limit = std::min<Time>(deadline, runtime_.now() + kConnectLimit);
   Backoff backoff;

@@ -18,6 +18,8 @@ namespace {
 
 // A slow server is not asked ten times.
 constexpr std::chrono::seconds kReplayTime{5};
+// A failure that is known to be rare gets so many times as long to come back once.
+constexpr int kRareReplayTimes = 4;
 
 // A run fails if it shows one of `classes`: on threads, chance decides among those of one cause.
 Attempt<FreshReplays> replay_on_new_backend(const CampaignOptions& options, const Plan& plan,
@@ -25,7 +27,8 @@ Attempt<FreshReplays> replay_on_new_backend(const CampaignOptions& options, cons
                                             const std::set<std::string>& classes) {
   Result<std::unique_ptr<Backend>> backend = options.make_backend();
   if (!backend) return Refusal::because(backend.error().text);
-  const bool has_no_past = powers_of(**backend).folder != nullptr;
+  const bool has_no_past =
+      powers_of(**backend).folder != nullptr || (*backend)->declare().starts_afresh;
   WatchedRunner fresh(*std::move(backend), options, "again");
   const auto began = std::chrono::steady_clock::now();
   Simulated* const simulation = fresh.runner().simulation();
@@ -34,11 +37,13 @@ Attempt<FreshReplays> replay_on_new_backend(const CampaignOptions& options, cons
   came.has_no_past = has_no_past;
   came.can_lag = !fresh.runner().nodes_that_can_lag().empty();
   Replays& replays = came.replays;
-  while (replays.tries < times_again(fresh.runner()) && !fresh.runner().abandoned()) {
+  while (replays.tries < times_again(fresh.runner(), plan) && !fresh.runner().abandoned()) {
     if (options.stopped()) break;
-    if (replays.tries > 0 && std::chrono::steady_clock::now() - began > kReplayTime) break;
+    const bool is_rare = plan.tries > 0 && replays.fails == 0;
+    const auto limit = (is_rare ? kRareReplayTimes : 1) * kReplayTime;
+    if (replays.tries > 0 && std::chrono::steady_clock::now() - began > limit) break;
     const RunResult run = fresh.again(plan, recorded);
-    const bool fails = !run.failure && shows_any(classes, run.report);
+    const bool fails = !run.failure && shows_any(classes, run);
     if (replays.tries == 0) came.at_once = fails;
     came.by_chance = came.by_chance || (!fails && replays.fails > 0);
     ++replays.tries;

@@ -23,7 +23,7 @@ struct FreshReplays {
   bool by_chance = false;              // it failed, and later it did not
   bool can_lag = false;                // a replay could let nodes of this backend lag
   std::vector<SimulatedStep> steps{};  // of a simulation, traced
-  bool has_no_past = false;  // each run has a new process and folder, so earlier ones cannot matter
+  bool has_no_past = false;            // each run has a new store, so earlier ones cannot matter
 };
 
 /// Runs `plan` again on a backend made anew, on threads several times and with the calls of

@@ -7,6 +7,7 @@
 
 #include "checker/explain.h"
 #include "checker/verdict.h"
+#include "harness/run/run.h"
 
 namespace causalcheck {
 
@@ -14,6 +15,14 @@ namespace causalcheck {
 [[nodiscard]] inline std::set<std::string> classes_of(const Report& report) {
   std::set<std::string> classes;
   for (const Violation* broken : all_violations(report)) classes.insert(fingerprint(*broken));
+  return classes;
+}
+
+/// The same of a run. Where nothing breaks, they are those of its unexplained errors.
+[[nodiscard]] inline std::set<std::string> classes_of(const RunResult& run) {
+  std::set<std::string> classes = classes_of(run.report);
+  if (!classes.empty()) return classes;
+  for (const UnexplainedError& error : run.errors) classes.insert(error.fingerprint);
   return classes;
 }
 
@@ -29,9 +38,12 @@ namespace causalcheck {
 /// Whether a run made again shows what was recorded: something breaks in one of the same classes.
 /// Chance decides which of them a stale read for instance shows.
 [[nodiscard]] inline bool shows_any(const std::set<std::string>& classes, const Report& report) {
-  const std::set<std::string> now = classes_of(report);
-  return std::any_of(now.begin(), now.end(),
-                     [&](const std::string& one) { return classes.contains(one); });
+  return std::ranges::any_of(classes_of(report),
+                             [&](const auto& one) { return classes.contains(one); });
+}
+[[nodiscard]] inline bool shows_any(const std::set<std::string>& classes, const RunResult& run) {
+  return std::ranges::any_of(classes_of(run),
+                             [&](const auto& one) { return classes.contains(one); });
 }
 
 }  // namespace causalcheck

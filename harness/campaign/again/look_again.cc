@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cmath>
 #include <optional>
 #include <string>
 #include <utility>
@@ -109,7 +108,7 @@ Attempt<void> look_at(const CampaignOptions& options, FoundViolation& found) {
   if (!replayed) return replayed.error();
   found.folder_replays = replayed->replays;
   // Each further try would start a cluster and wait for an election.
-  if (has_long_fault(found.plan)) return {};
+  if (has_long_fault(found.plan) || found.is_error) return {};
   found.command_replays = run_seed(options, found, found.plan_run ? kSeedTries : 1);
   const bool alone = replayed->at_once || replayed->by_chance || found.command_replays.fails > 0;
   if (alone || replayed->has_no_past || found.seed == options.first_seed || options.stopped())
@@ -120,14 +119,6 @@ Attempt<void> look_at(const CampaignOptions& options, FoundViolation& found) {
     if (*lagged) return {};
   }
   return find_series(options, found);
-}
-
-/// How many tries miss a failure once in a hundred times that comes back as often as `replays` say.
-/// 1 where it always does, or never did.
-std::uint32_t enough_tries(const Replays& replays) {
-  if (replays.fails == 0 || replays.fails >= replays.tries) return 1;
-  const double share = static_cast<double>(replays.fails) / static_cast<double>(replays.tries);
-  return static_cast<std::uint32_t>(std::ceil(std::log(0.01) / std::log(1 - share)));
 }
 
 }  // namespace
@@ -161,11 +152,12 @@ std::vector<WayBack> ways_back(const CampaignOptions& options, const FoundViolat
     for (const std::string& folder : found.folders()) {
       const bool is_shrunk = folder == found.shrunk_folder;
       const Replays& replays = is_shrunk ? found.shrunk_replays : found.folder_replays;
-      const std::uint32_t tries = enough_tries(replays);
+      const std::uint32_t tries = replays.enough_tries();
       std::string command = again_command(options, folder);
       // A test program has no such flag, and tries often enough by itself.
-      if (tries > kReplaysOnThreads && !options.again.folder)
-        command += fmt::format(" --times {}", tries);
+      const std::uint32_t by_default =
+          std::max(kReplaysOnThreads, is_shrunk ? found.plan.tries : 0);
+      if (tries > by_default && !options.again.folder) command += fmt::format(" --times {}", tries);
       ways.push_back({std::move(command), replays, folder});
     }
   }

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "checker/checker.h"
+#include "checker/explain/explain_calls.h"
 #include "harness/campaign/again/classes.h"
 #include "harness/files/files.h"
 #include "harness/files/text_input.h"
@@ -25,6 +26,7 @@ bool is_named_history(std::filesystem::path path) {
 /// Whether the end of a recorded run is missing: it has a drain there (docs/history-format.md). A
 /// run that breaks before its final read fails has all that a replay needs.
 bool is_cut_off(const History& history) {
+  if (history.is_scripted) return false;
   if (failure_in(history) != nullptr) return false;  // a store that is down has no final read
   return history.has_header && std::ranges::none_of(history.operations, &Operation::is_drain) &&
          check(history).verdict != Verdict::kBreaks;
@@ -62,6 +64,11 @@ Attempt<Recorded> with_plan(Recorded recorded, const Attempt<LoadedPlan>& loaded
                             ": it would run something else");
   }
   recorded.plan = loaded->plan;
+  if (recorded.file && !recorded.plan.script.empty() &&
+      recorded.file->header.plan_hash != loaded->hash) {
+    recorded.history.reset();
+    recorded.warning = path + " was edited, so there is nothing to compare with";
+  }
   return recorded;
 }
 
@@ -96,7 +103,10 @@ std::set<std::string> Recorded::classes(const RunnerOptions& options) const {
   if (!history) return {};
   History checked = file->history;
   checked.declared = apply(options.settings, checked.declared);
-  return classes_of(check(checked, options.grounding));
+  const RecordedCall* const error = first_unexplained_error(checked);
+  std::set<std::string> broken = classes_of(check(checked, options.grounding));
+  if (broken.empty() && error != nullptr) broken.insert(error_fingerprint(*error));
+  return broken;
 }
 
 Recorded recorded_in(CorpusEntry entry) {

@@ -1,3 +1,4 @@
+// For programs written against earlier releases. The harness itself edits a CallScript.
 #include "harness/campaign/again/script.h"
 
 #include <algorithm>
@@ -5,42 +6,11 @@
 #include <set>
 #include <utility>
 
+#include "harness/campaign/scripts/symptom.h"
 #include "harness/plan/fault_kind.h"
 
 namespace causalcheck {
 namespace {
-
-/// The operations that `violation` names, and the writes of the messages that they name.
-std::set<OperationIndex> conflicting_operations(const History& history,
-                                                const Violation& violation) {
-  std::set<OperationIndex> named(violation.operations.begin(), violation.operations.end());
-  std::set<Position> events;
-  for (const Clause& clause : violation.chain)
-    events.insert({clause.before.number, clause.after.number});
-  for (OperationIndex i = 0; i < history.operations.size(); ++i) {
-    const Operation& o = history.operations[i];
-    if (events.contains(o.is_write() ? o.start : o.end)) named.insert(i);
-  }
-  std::set<MessageId> messages;
-  for (const OperationIndex i : named) {
-    messages.insert({history.operations[i].message, history.operations[i].expected});
-  }
-  for (OperationIndex i = 0; i < history.operations.size(); ++i) {
-    const Operation& o = history.operations[i];
-    if (o.is_write() && messages.contains(o.message)) named.insert(i);
-  }
-  // A conditional write asks for what its client has read.
-  for (const OperationIndex i : violation.operations) {
-    const Operation& write = history.operations[i];
-    for (OperationIndex k = i; write.is_conditional() && k-- > 0;) {
-      const Operation& o = history.operations[k];
-      if (o.client != write.client || o.message != write.expected || o.end > write.start) continue;
-      named.insert(k);
-      break;
-    }
-  }
-  return named;
-}
 
 Position last_position(const Script& script) {
   Position last = 0;
@@ -100,7 +70,7 @@ bool ScriptedCall::meets_fault() const {
 }
 
 Script script_of(const Plan& plan, const History& history, const Violation& violation) {
-  const std::set<OperationIndex> conflict = conflicting_operations(history, violation);
+  const std::set<OperationIndex> conflict = involved_operations(history, violation);
   std::map<Position, ScriptedCall> calls;
   std::map<std::uint32_t, Position> transactions;
   for (OperationIndex i = 0; i < history.operations.size(); ++i) {

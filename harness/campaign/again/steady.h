@@ -40,12 +40,9 @@ struct SteadyLimits {
   std::function<void(std::uint64_t runs)> progress{};  // after each run
 };
 
-/// Looks for a small run that comes back each time, else for the one that comes back most often.
-///
-/// Each of `runs` is replayed as its conflict alone and whole, as it is and with delays around the
-/// conflict (delayed_forms), and at last several times over. The first form that keeps breaking
-/// then loses clients and calls as long as it does. What is returned broke in class `kind`.
-/// REQUIRES: `runs` is not empty, and each of them did.
+/// Shrinks the first of `runs` that breaks again as a script, and adds delays if they make it break
+/// more often. If none does, the first is returned as it is. What is returned broke in class
+/// `kind`. REQUIRES: `runs` is not empty, and each of them did.
 [[nodiscard]] SteadyRun make_steady(WatchedRunner& runner, const std::vector<SteadyRun>& runs,
                                     const std::string& kind, const SteadyLimits& limits);
 

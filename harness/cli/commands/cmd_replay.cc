@@ -29,6 +29,7 @@
 #include "harness/cli/print/json/report_json.h"
 #include "harness/cli/print/replay_text.h"
 #include "harness/report/html_report.h"
+#include "harness/run/inconclusive.h"
 #include "harness/run/run.h"
 #include "harness/secrets.h"
 #include "harness/server_logs.h"
@@ -60,7 +61,7 @@ ReplayTally::Against compared_with(const Recorded& recorded) {
 }
 
 /// How much a run says of the recorded one.
-enum class Worth : std::uint8_t { kNothing, kBreaks, kAsRecorded };
+enum class Worth : std::uint8_t { kNothing, kError, kBreaks, kAsRecorded };
 
 /// Counts one more run, which has just been made, against the recorded one.
 Worth count(ReplayTally& tally, const RunResult& made, const Runner& runner,
@@ -70,8 +71,10 @@ Worth count(ReplayTally& tally, const RunResult& made, const Runner& runner,
   }
   tally.turns += made.turns;
   tally.turns_early += made.turns_early;
-  if (classes_of(made.report).empty()) return Worth::kNothing;
-  const bool same = shows_any(classes_then, made.report);
+  const bool same = shows_any(classes_then, made);
+  // An error counts as a violation only if it is the one that was saved.
+  if (!same && classes_of(made.report).empty())
+    return made.errors.empty() ? Worth::kNothing : Worth::kError;
   ++(same ? tally.same_violation : tally.other_violation);
   return same ? Worth::kAsRecorded : Worth::kBreaks;
 }
@@ -140,10 +143,13 @@ ExitCode run_replay(const ReplayArguments& a) {
   ReplayTally tally;
   tally.against = compared_with(*recorded);
   tally.environment = *environment;
-  if (const History* calls = recorded->calls())
-    tally.delays = delays_in_words(recorded->plan, *calls);
+  const bool has_script = !recorded->plan.script.empty();
+  if (const History* calls = recorded->calls(); calls != nullptr || has_script) {
+    tally.delays = delays_in_words(recorded->plan, calls == nullptr ? History{} : *calls);
+  }
   tally.broke_then = !classes_then.empty();
-  const std::uint32_t once_or_more = recorded->compares() ? times_again(runner) : 1;
+  const std::uint32_t once_or_more =
+      recorded->compares() || has_script ? times_again(runner, recorded->plan) : 1;
   const std::uint32_t times = a.times > 0 ? a.times : once_or_more;
   Worth best = Worth::kNothing;
   Shown shown;
@@ -167,6 +173,11 @@ ExitCode run_replay(const ReplayArguments& a) {
     tally.other_answer.reset();
     if (worth != Worth::kAsRecorded && tally.broke_then && recorded->file) {
       tally.other_answer = first_other_answer(recorded->file->history, runner.history());
+    }
+    if (worth == Worth::kAsRecorded && made.report.verdict != Verdict::kBreaks) {
+      tally.is_of_error = true;
+      made.report.verdict = Verdict::kUnknown;
+      made.report.why = kUnexplainedError;
     }
     if (tally.is_missed() && !made.report.contaminated && !made.report.cut_off) {
       made.report.verdict = Verdict::kUnknown;

@@ -276,12 +276,7 @@ std::string guarantee_lines(const CampaignResult& result) {
 
 /// "shrunk from 120 events to 6"
 std::string shrinking_text(const FoundViolation& found) {
-  if (found.shrunk_events > found.events) {
-    return fmt::format("calls repeated to make it reproduce: {} in place of {}",
-                       counted(found.shrunk_events, "event"), grouped(found.events));
-  }
-  return fmt::format("shrunk from {} to {}{}", counted(found.events, "event"),
-                     grouped(found.shrunk_events),
+  return fmt::format("shrunk from {}{}", shrunk_sizes(found),
                      found.shrink_finished ? "" : "; smaller may be possible");
 }
 
@@ -322,7 +317,8 @@ std::string violation_text(const FoundViolation& found, const PlanOptions& plan,
     text += fmt::format("  program {} ({}), ", program_text(found.plan.program),
                         program_in_words(found.plan.program));
   }
-  text += counted(found.runs, "run") + " of this kind";
+  text += found.is_error ? "the first run with such an error"
+                         : counted(found.runs, "run") + " of this kind";
   if (shrunk) text += ", " + shrinking_text(found);
   text += '\n';
   const std::string doubt = found.shrunk_replays.doubt();
@@ -341,7 +337,8 @@ std::string violation_text(const FoundViolation& found, const PlanOptions& plan,
   const bool is_intact =
       found.fingerprint ==
       fingerprint(Violation{.guarantee = Guarantee::kIntegrity, .reason = Reason::kNobodyWrote});
-  if (found.guarantee == Guarantee::kIntegrity && !is_intact && plan.faults.empty() && !of_engine) {
+  if (found.guarantee == Guarantee::kIntegrity && !found.is_error && !is_intact &&
+      plan.faults.empty() && !of_engine) {
     text += "  to check whether values are corrupted: causalcheck doctor " +
             shell_word(plan.backend) + " --check payloads\n";
   }
@@ -371,7 +368,10 @@ std::string campaign_to_text(const CampaignOptions& options, const CampaignResul
   for (const FoundViolation& found : result.found) {
     text += violation_text(found, options.plan, threads);
   }
-  if (!result.found.empty()) text += '\n';
+  for (const FoundViolation& error : result.errors) {
+    text += violation_text(error, options.plan, threads);
+  }
+  if (!result.found.empty() || !result.errors.empty()) text += '\n';
   text += fmt::format("  {}, {} in {}", counted(s.runs, "run"), counted(s.events, "event"),
                       duration_text(result.elapsed));
   if (seconds > 0 && s.runs > 1) {

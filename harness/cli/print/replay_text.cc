@@ -38,7 +38,8 @@ std::string compared(const ReplayTally& t) {
   }
   if (t.same_violation == 0)
     return fmt::format("not reproduced ({} {})", t.tries, t.tries == 1 ? "try" : "tries");
-  return fmt::format("same violation ({} of {}){}", t.same_violation, t.tries, too);
+  return fmt::format("same {} ({} of {}){}", t.is_of_error ? "error" : "violation",
+                     t.same_violation, t.tries, too);
 }
 
 }  // namespace

@@ -26,6 +26,7 @@ struct ReplayTally {
   std::uint32_t same_violation = 0;   // a violation of the same class, the bytes aside
   std::uint32_t other_violation = 0;  // only others
   bool broke_then = true;             // something did in what was recorded
+  bool is_of_error = false;           // what came back is an unexplained error, and no violation
   // On threads: calls and returns made again, and those that did not keep the recorded order.
   std::uint64_t turns = 0;
   std::uint64_t turns_early = 0;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "harness/faults/long_fault_driver.h"
+#include "harness/plan/script_rules.h"
 #include "harness/run/agreement.h"
 
 namespace causalcheck {
@@ -27,6 +28,7 @@ std::vector<std::string> label_clients(const Plan& plan) {
 }
 
 std::vector<std::string> name_topics(const Plan& plan) {
+  if (!plan.script.empty()) return keys_of(plan.script);
   std::vector<std::string> names;
   names.reserve(plan.topics);
   for (TopicId id = 0; id < plan.topics; ++id) names.push_back("t" + std::to_string(id));
@@ -40,6 +42,7 @@ Cascade::Cascade(Backend& backend, Scheduler& scheduler, Recorder& recorder, Cas
       times_(times),
       calls_(backend, scheduler) {
   calls_.count_into(&monitor_);
+  calls_.record_into(&recorder);
 }
 
 std::optional<std::string> Cascade::run(const Plan& plan, FaultInjector* faults) {
@@ -92,7 +95,7 @@ void Cascade::prepare(const Plan& plan) {
     client.token.reset();
     client.calls_open = client.epoch = client.owed = client.errors_in_row = client.burst_left = 0;
     client.reconnects = client.leaves = client.offline = client.flushing = client.gone = false;
-    client.waits_for_all = false;
+    client.waits_for_all = client.has_kept_up = false;
     client.writes = from_last >= workload.only_read;
     client.reads = !client.writes || from_last >= workload.only_read + workload.only_write;
     // The first one never joins late: somebody has to begin.
@@ -314,7 +317,10 @@ void Cascade::drain() {
     const auto client = std::ranges::find(clients_.begin(), active, id, &Client::id);
     return client == active ? FinalReader{} : FinalReader{client->session.get(), client->runtime};
   };
-  end_run(*plan_, reopener == active ? nullptr : reopener->powers.methods,
+  if (reopener != active && power_use_.reopen_permille > 0) {
+    static_cast<void>(upkeep(reopener->id, reopener->powers, Upkeep::kReopen));
+  }
+  end_run(*plan_, nullptr,
           {calls_, recorder_, runtime, topics_, nodes_, times_.call_deadline, declared_.lag_max,
            reader_of});
   count_refused_writes();

@@ -149,7 +149,10 @@ class Cascade {
   void look_at_hot_topics(Client& client) const;
   void forget_views(Client& client) const;
   // cascade_methods.cc
-  CallVariant draw_variant(Client& client, const WriteCall& call);
+  [[nodiscard]] Upkeep draw_upkeep(Client& client) const;
+  bool keeps_up(Client& client);
+  Result<Reply> upkeep(ClientId client, SessionPowers powers, Upkeep what);
+  CallVariant draw_variant(Client& client, const ClientCall& write);
   [[nodiscard]] bool draws_listing(Client& client) const;
   // cascade_limits.cc
   void count_refused_writes();
@@ -163,24 +166,25 @@ class Cascade {
   // Calls.
   void publish(Worker& worker);
   void publish_offline(Worker& worker);
-  WriteCall begin_write(Client& client);
+  void begin_write(Client& client, ClientCall& write);
   Held draw_condition(Client& client, TopicId topic, bool is_delete);
-  void commit(Worker& worker, const WriteCall& call, bool answer_is_lost);
+  void commit(Worker& worker, const ClientCall& write, bool answer_is_lost);
   void observe(Client& client, TopicId topic);
+  /// Makes a call that only reads. None if the client was restarted meanwhile.
+  std::optional<Observed> read(Client& client, ClientCall& made, Time wait,
+                               std::vector<Observed>* each = nullptr);
   Observed poll(Client& client, TopicId topic);
-  Observed poll_several(Client& client, TopicId first, std::uint32_t count, Via via);
-  static Observed taken_together(Client& client, const std::vector<TopicId>& topics,
-                                 const std::vector<Observed>& each);
+  Observed poll_several(Client& client, Verb verb, TopicId first, std::uint32_t count);
+  Observed read_topics(Client& client, Verb verb, const std::vector<TopicId>& topics);
   Observed receive(Client& client, Time wait);
   void answer_news(Client& client, const Observed& observed);
   // cascade_transactions.cc
   [[nodiscard]] bool begins_transaction(Client& client, bool is_publish);
   [[nodiscard]] std::vector<TopicId> draw_related(Client& client, TopicId first) const;
   [[nodiscard]] bool draws_delete(Client& client) const;
-  [[nodiscard]] std::vector<TransactionCall::Step> draw_steps(Client& client) const;
+  void draw_steps(Client& client, ClientCall& made) const;
   void publish_together(Worker& worker);
-  Observed read_together(Client& client, TopicId first);
-  void announce(Client& client, TopicId topic, const Result<Ack>& answer);
+  void announce(Client& client, TopicId topic, const Ack* ack);
   void owe(Client& client, std::uint32_t publishes);
   void settle(Client& client);
   bool connect(Client& client);
@@ -225,7 +229,8 @@ class Cascade {
   std::optional<std::string> failure_{};
 };
 
-/// The labels of a run's clients, A, B, ..., and the names of its topics, t0, t1, ...
+/// The labels of a run's clients, A, B, ..., and the names of its topics: t0, t1, ..., or the keys
+/// of its script.
 [[nodiscard]] std::vector<std::string> label_clients(const Plan& plan);
 [[nodiscard]] std::vector<std::string> name_topics(const Plan& plan);
 

@@ -44,17 +44,21 @@ void Cascade::owe(Client& client, std::uint32_t publishes) {
   }
 }
 
-WriteCall Cascade::begin_write(Client& client) {
+void Cascade::begin_write(Client& client, ClientCall& write) {
   const TopicId topic = draw_topic(client);
   const bool is_delete = draws_delete(client);
-  const Held condition = draw_condition(client, topic, is_delete);
-  const ValueShape value = is_delete ? ValueShape{} : draw_value(client);
-  WriteCall call = recorder_.begin_write(client.id, topic, is_delete, condition, value);
-  call.variant = draw_variant(client, call);
-  recorder_.note_variant(call.operation, call.variant);
+  write.client = client.id;
+  write.add(topic, is_delete ? StepAction::kDelete : StepAction::kPut);
+  write.condition = draw_condition(client, topic, is_delete);
+  if (!is_delete) write.value = draw_value(client);
+  write.variant = draw_variant(client, write);
+  write.call.verb = write.variant.via != Via::kPlain          ? Verb::kPutExpiring
+                    : write.condition.message != kNoCondition ? Verb::kPutIf
+                    : is_delete                               ? Verb::kDelete
+                                                              : Verb::kPut;
+  recorder_.begin_call(write);
   silent_rounds_ = 0;
   after_event();
-  return call;
 }
 
 Held Cascade::draw_condition(Client& client, TopicId topic, bool is_delete) {
@@ -80,7 +84,9 @@ std::uint32_t Cascade::chance_of(FaultKind kind, std::uint32_t workload) const {
 void Cascade::publish(Worker& worker) {
   Client& client = *worker.client;
   const Workload& workload = plan_->workload;
+  if (client.powers.methods != nullptr && keeps_up(client)) return;
   --client.owed;
+  ClientCall write;
   if (client.choices->chance(chance_of(FaultKind::kOffline, workload.offline_permille))) {
     publish_offline(worker);
   } else if (client.incarnation < kIncarnationsMax &&
@@ -89,12 +95,14 @@ void Cascade::publish(Worker& worker) {
     // A crash comes before the answer or after it.
     const bool answer_is_lost = client.choices->next(2) == 1;
     const std::uint32_t epoch = client.epoch;
-    commit(worker, begin_write(client), answer_is_lost);
+    begin_write(client, write);
+    commit(worker, write, answer_is_lost);
     if (epoch == client.epoch && client.may_call()) restart(client);
   } else if (begins_transaction(client, true)) {
     publish_together(worker);
   } else {
-    commit(worker, begin_write(client), false);
+    begin_write(client, write);
+    commit(worker, write, false);
   }
   if (running() && workload.leave_permille > 0 && may_leave(client) &&
       client.choices->chance(workload.leave_permille)) {
@@ -106,7 +114,7 @@ void Cascade::publish(Worker& worker) {
 // The client publishes a few messages while it is cut off, and they go out in order afterwards.
 void Cascade::publish_offline(Worker& worker) {
   Client& client = *worker.client;
-  std::array<WriteCall, kBufferedMax> calls{};
+  std::array<ClientCall, kBufferedMax> calls{};
   const std::uint32_t count = 1 + client.choices->next(kBufferedMax);
   std::uint32_t buffered = 0;
   client.offline = client.flushing = true;
@@ -114,7 +122,7 @@ void Cascade::publish_offline(Worker& worker) {
   if (faults_ != nullptr && faults_->arms(FaultKind::kOffline)) {
     window = faults_->began(FaultKind::kOffline, recorder_.history().clients[client.id]);
   }
-  while (buffered < count && (buffered == 0 || running())) calls[buffered++] = begin_write(client);
+  while (buffered < count && (buffered == 0 || running())) begin_write(client, calls[buffered++]);
   const Time pause = kOfflineLeast * (1U << client.choices->next(kOfflineDoublings));
   client.runtime->sleep_until(client.runtime->now() + pause);
   client.offline = false;
@@ -124,8 +132,8 @@ void Cascade::publish_offline(Worker& worker) {
   for (std::uint32_t i = 0; i < buffered; ++i) {
     while (!client.may_call() && !client.gone) idle(worker);
     if (client.gone) {
-      recorder_.complete_write(calls[i].operation,
-                               Error(ErrorCode::kUnavailable, "never came online again"));
+      Result<Reply> never = Error(ErrorCode::kUnavailable, "never came online again");
+      recorder_.complete_call(calls[i], never);
     } else if (client.epoch == epoch) {
       commit(worker, calls[i], false);
     }
@@ -134,38 +142,44 @@ void Cascade::publish_offline(Worker& worker) {
   rouse_all(client);
 }
 
-void Cascade::commit(Worker& worker, const WriteCall& call, bool answer_is_lost) {
+void Cascade::commit(Worker& worker, const ClientCall& write, bool answer_is_lost) {
   Client& client = *worker.client;
   const std::uint32_t epoch = client.epoch;
+  const TopicId topic = write.call.steps[0].topic_id;
   ++client.calls_open;
-  const Result<Ack> answer =
-      calls_.commit(*client.session, client.powers, topics_[call.topic], call,
-                    deadline(client, times_.call_deadline), client.runtime);
-  const bool fails = answer.has_error() && outcome_of(answer.error().code) == Outcome::kFail;
+  // The client may be restarted during the upkeep.
+  Session& session = *client.session;
+  const SessionPowers powers = client.powers;
+  if (write.variant.before != Upkeep::kNone) {
+    static_cast<void>(upkeep(write.client, powers, write.variant.before));
+  }
+  Result<Reply> reply = calls_.perform(session, powers, write,
+                                       deadline(client, times_.call_deadline), client.runtime);
+  const bool fails = reply.has_error() && outcome_of(reply.error().code) == Outcome::kFail;
   if (!fails && plan_->program.empty()) {
-    if (writes_on(client, call.topic)) {
+    if (writes_on(client, topic)) {
       owe(client, 1);
     } else {
-      announce(client, call.topic, answer);
+      announce(client, topic, reply.has_value() ? &reply->items[0].ack : nullptr);
     }
   }
   if (epoch != client.epoch) return;  // the client that called is no more
   --client.calls_open;
   if (!answer_is_lost) {
-    recorder_.complete_write(call.operation, answer);
-    if (answer.has_error() && !fails) client.reconnects = true;
-    if (fails && call.condition != kNoCondition && client.reads) {
-      client.views[call.topic].looks = true;
+    recorder_.complete_call(write, reply);
+    if (reply.has_error() && !fails) client.reconnects = true;
+    if (fails && write.call.verb == Verb::kPutIf && client.reads) {
+      client.views[topic].looks = true;
       rouse(client.main);
     }
   }
   settle(client);
 }
 
-// Something may be new on `topic` for everybody else.
-void Cascade::announce(Client& client, TopicId topic, const Result<Ack>& answer) {
+// Something may be new on `topic` for everybody else. `ack` is null if the outcome is unknown.
+void Cascade::announce(Client& client, TopicId topic, const Ack* ack) {
   const bool latest = declared_.promises.reads == Reads::kLatest;
-  const bool has_slot = latest && answer.has_value() && answer->slot.has_value();
+  const bool has_slot = latest && ack != nullptr && ack->slot.has_value();
   for (std::uint32_t i = 0; i < plan_->clients; ++i) {
     Client& other = clients_[i];
     if (other.gone) continue;
@@ -173,7 +187,7 @@ void Cascade::announce(Client& client, TopicId topic, const Result<Ack>& answer)
       if (i == client.index && !client.choices->chance(kReadOwnPermille)) continue;
       CascadeView& view = other.views[topic];
       if (has_slot) {
-        view.announced = std::max(view.announced, *answer->slot);
+        view.announced = std::max(view.announced, *ack->slot);
       } else {
         view.looks = true;
       }
@@ -186,42 +200,43 @@ void Cascade::announce(Client& client, TopicId topic, const Result<Ack>& answer)
   }
 }
 
+std::optional<Observed> Cascade::read(Client& client, ClientCall& made, Time wait,
+                                      std::vector<Observed>* each) {
+  const std::uint32_t epoch = client.epoch;
+  made.client = client.id;
+  recorder_.begin_call(made);
+  ++client.calls_open;
+  Result<Reply> reply =
+      calls_.perform(*client.session, client.powers, made, deadline(client, wait));
+  if (epoch != client.epoch) return std::nullopt;
+  --client.calls_open;
+  return recorder_.complete_call(made, reply, each);
+}
+
 Observed Cascade::poll(Client& client, TopicId topic) {
-  const std::uint32_t epoch = client.epoch;
-  const OperationIndex operation = recorder_.begin_read(client.id, topic);
-  ++client.calls_open;
-  const Result<std::optional<Entry>> answer = calls_.poll(
-      *client.session, topics_[topic], operation, deadline(client, times_.call_deadline));
-  if (epoch != client.epoch) return {};
-  --client.calls_open;
-  return recorder_.complete_read(operation, answer);
+  ClientCall made;
+  made.add(topic);
+  return read(client, made, times_.call_deadline).value_or(Observed{});
 }
 
-// One request for `count` topics from `first` on, in their order. Returns what it taught of all.
-Observed Cascade::poll_several(Client& client, TopicId first, std::uint32_t count, Via via) {
-  const std::uint32_t epoch = client.epoch;
+// One request for `count` topics from `first` on, in their order.
+Observed Cascade::poll_several(Client& client, Verb verb, TopicId first, std::uint32_t count) {
   std::vector<TopicId> topics;
-  std::vector<std::string_view> names;
-  for (std::uint32_t i = 0; i < count; ++i) {
-    topics.push_back((first + i) % plan_->topics);
-    names.push_back(topics_[topics.back()]);
-    client.views[topics.back()].begin_look();
-  }
-  const ReadCalls calls = recorder_.begin_reads(client.id, topics);
-  recorder_.note_variant(calls.first, {via});
-  ++client.calls_open;
-  const auto answer =
-      calls_.poll_all(client.powers, names, calls, deadline(client, times_.call_deadline), via);
-  if (epoch != client.epoch) return {};
-  --client.calls_open;
-  const std::vector<Observed> each = recorder_.complete_reads(calls, answer);
-  return taken_together(client, topics, each);
+  topics.reserve(count);
+  for (std::uint32_t i = 0; i < count; ++i) topics.push_back((first + i) % plan_->topics);
+  return read_topics(client, verb, topics);
 }
 
-// What the answers on `topics` taught of all. Who called looks after the first one itself.
-Observed Cascade::taken_together(Client& client, const std::vector<TopicId>& topics,
-                                 const std::vector<Observed>& each) {
-  Observed all = each.front();
+// Returns what the answers on `topics` taught of all. Who called looks after the first one itself.
+Observed Cascade::read_topics(Client& client, Verb verb, const std::vector<TopicId>& topics) {
+  ClientCall made{.call = {verb}};
+  if (verb == Verb::kList) made.variant.via = Via::kListing;
+  for (const TopicId topic : topics) {
+    client.views[topic].begin_look();
+    made.add(topic);
+  }
+  std::vector<Observed> each;
+  Observed all = read(client, made, times_.call_deadline, &each).value_or(Observed{});
   for (std::size_t i = 1; i < each.size(); ++i) {
     CascadeView& view = client.views[topics[i]];
     view.looks = view.looks || each[i].failed;
@@ -235,14 +250,8 @@ Observed Cascade::taken_together(Client& client, const std::vector<TopicId>& top
 }
 
 Observed Cascade::receive(Client& client, Time wait) {
-  const std::uint32_t epoch = client.epoch;
-  const ReceiveCall call = recorder_.begin_receive(client.id);
-  ++client.calls_open;
-  const Result<std::vector<Delivered>> answer =
-      calls_.receive(*client.session, call.operation, deadline(client, wait));
-  if (epoch != client.epoch) return {};
-  --client.calls_open;
-  return recorder_.complete_receive(call, answer);
+  ClientCall made{.call = {Verb::kReceive}};
+  return read(client, made, wait).value_or(Observed{});
 }
 
 void Cascade::observe(Client& client, TopicId topic) {
@@ -252,14 +261,14 @@ void Cascade::observe(Client& client, TopicId topic) {
     for (CascadeView& view : client.views) view.begin_look();
     observed = receive(client, times_.receive_wait);
   } else if (begins_transaction(client, false)) {
-    observed = read_together(client, topic);
+    observed = read_topics(client, Verb::kTransact, draw_related(client, topic));
   } else if (plan_->topics > 1 && client.powers.reads_many != nullptr &&
              client.choices->chance(power_use_.read_many_permille)) {
     const std::uint32_t more = client.choices->next(plan_->topics - 1);
-    observed = poll_several(client, topic, 2 + more, Via::kPlain);
+    observed = poll_several(client, Verb::kGetMany, topic, 2 + more);
   } else if (draws_listing(client)) {
     const std::uint32_t more = client.choices->next(topics_in_use());
-    observed = poll_several(client, topic, 1 + more, Via::kListing);
+    observed = poll_several(client, Verb::kList, topic, 1 + more);
   } else {
     client.views[topic].begin_look();
     observed = poll(client, topic);
@@ -332,7 +341,7 @@ bool Cascade::connect(Client& client) {
     client.session = std::move(*opened);
     client.powers = powers_of(*client.session);
     if (declared_.promises.reads != Reads::kLatest)
-      client.powers = {.methods = client.powers.methods};
+      client.powers = {.methods = client.powers.methods, .calls = client.powers.calls};
     if (client.powers.methods != nullptr) could_.use = client.powers.methods->methods();
     could_.write_conditionally =
         could_.write_conditionally || client.powers.conditional_writes != nullptr;

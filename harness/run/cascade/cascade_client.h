@@ -71,6 +71,7 @@ struct CascadeClient {
   TopicId next_topic = 0;
   std::vector<CascadeView> views{};  // by topic
   bool waits_for_all = false;
+  bool has_kept_up = false;  // since its last publish
 
   CascadeWorker main{};
   std::deque<CascadeWorker> committers{};  // the first `committers_used` are of this run

@@ -27,7 +27,7 @@ void Cascade::count_refused_writes() {
     if (size_is_limited || kind_is_limited) {
       calls_.count_limit(size_is_limited ? ValueKind::kPlain : write.kind, write);
     } else {
-      monitor_.count_apart(write.type, &write.error);
+      calls_.count_error(write);
     }
   }
 }

@@ -1,19 +1,10 @@
 // A run whose clients follow the lists of a program, and not each other's messages.
-#include <array>
 
 #include "harness/plan/guide.h"
 #include "harness/run/cascade/cascade.h"
+#include "harness/run/cascade/listed_pause.h"
 
 namespace causalcheck {
-namespace {
-
-// After a call: none; one in which some messages of a simulated network arrive; one for all.
-constexpr std::array<Time, 3> kPauses{Time::zero(), std::chrono::microseconds(100),
-                                      std::chrono::milliseconds(20)};
-// Where a seed makes the choices.
-constexpr std::uint32_t kPauseOneIn = 16;
-
-}  // namespace
 
 // Does all that comes before and after the listed calls, one thing after another.
 void Cascade::conduct() {
@@ -43,13 +34,8 @@ void Cascade::follow_list(Client& client) {
   Guide* const guide = client.choices->guide();
   for (std::size_t i = 0; i < calls.size() && !client.gone; ++i) {
     make_call(client, calls[i]);
-    if (guide != nullptr) guide->pause_may_follow();
-    const std::uint32_t pause = client.choices->next_by(kPauses.size(), [&] {
-      const std::uint32_t drawn = Choices::bounded(client.choices->unrecorded_bits(), kPauseOneIn);
-      return drawn < kPauses.size() ? drawn : 0;
-    });
-    if (pause > 0) {
-      client.runtime->sleep_until(client.runtime->now() + kPauses[pause]);
+    if (const Time pause = draw_listed_pause(*client.choices); pause > Time::zero()) {
+      client.runtime->sleep_until(client.runtime->now() + pause);
     } else if (i + 1 < calls.size()) {
       client.runtime->yield();
     }
@@ -81,10 +67,15 @@ void Cascade::make_call(Client& client, const ListedCall& call) {
   if (client.choices->chance(chance_of(FaultKind::kOffline, 0))) {
     offline = faults_->began(FaultKind::kOffline, recorder_.history().clients[client.id]);
   }
-  const WriteCall write =
-      recorder_.begin_write(client.id, call.topic, call.kind == Kind::kDelete, condition);
+  const bool is_delete = call.kind == Kind::kDelete;
+  const Verb verb = call.kind == Kind::kConditional ? Verb::kPutIf
+                    : is_delete                     ? Verb::kDelete
+                                                    : Verb::kPut;
+  ClientCall write{client.id, {verb}, condition};
+  write.add(call.topic, is_delete ? StepAction::kDelete : StepAction::kPut);
+  recorder_.begin_call(write);
   if (offline) {
-    client.runtime->sleep_until(client.runtime->now() + kPauses[1]);
+    client.runtime->sleep_until(client.runtime->now() + kListedPauses[1]);
     faults_->ended(*offline);
   }
   // A crash comes before the answer or after it.

@@ -13,21 +13,18 @@ constexpr std::uint32_t kIsolationPermille = 800;
 
 // Steps that can show an anomaly of isolation: each of `topics` is read, written, or both. Writes
 // come last and in one order, so that transactions do not deadlock on them.
-std::vector<TransactionCall::Step> draw_conflicting(Choices& choices,
-                                                    const std::vector<TopicId>& topics,
-                                                    bool may_read_then_write) {
+void draw_conflicting(Choices& choices, const std::vector<TopicId>& topics,
+                      bool may_read_then_write, ClientCall& made) {
   // The first topic is written and the second one read in any case.
-  std::vector<TransactionCall::Step> steps;
   std::vector<TopicId> written;
   for (std::size_t i = 0; i < topics.size(); ++i) {
     const bool writes = i == 0 || ((i > 1 || may_read_then_write) && choices.next(4) == 3);
     const bool reads = !writes || i == 1 || (may_read_then_write && choices.next(4) != 3);
-    if (reads) steps.push_back({topics[i], false, false, {}});
+    if (reads) made.add(topics[i]);
     if (writes) written.push_back(topics[i]);
   }
   std::sort(written.begin(), written.end());
-  for (const TopicId topic : written) steps.push_back({topic, true, false, {}});
-  return steps;
+  for (const TopicId topic : written) made.add(topic, StepAction::kPut);
 }
 
 }  // namespace
@@ -59,47 +56,49 @@ std::vector<TopicId> Cascade::draw_related(Client& client, TopicId first) const 
 }
 
 // Writes related topics together; where the store can, the first of them may be read instead.
-std::vector<TransactionCall::Step> Cascade::draw_steps(Client& client) const {
+void Cascade::draw_steps(Client& client, ClientCall& made) const {
   const TransactionKinds kinds = client.powers.transactions->kinds();
   const std::vector<TopicId> topics = draw_related(client, client.choices->next(plan_->topics));
   if (checks_isolation_ && kinds.both && client.reads && client.choices->next(8) != 7) {
-    return draw_conflicting(*client.choices, topics, kinds.read_then_write);
+    return draw_conflicting(*client.choices, topics, kinds.read_then_write, made);
   }
   const auto count = static_cast<std::uint32_t>(topics.size());
   std::uint32_t reads = 0;
   if (kinds.both && client.reads && (!kinds.writes || client.choices->next(3) == 2)) {
     reads = 1 + client.choices->next(count - 1);
   }
-  std::vector<TransactionCall::Step> steps;
   for (std::uint32_t i = 0; i < count; ++i) {
-    const bool writes = i >= reads;
-    steps.push_back({topics[i], writes, writes && draws_delete(client), {}});
+    made.add(topics[i], i < reads              ? StepAction::kGet
+                        : draws_delete(client) ? StepAction::kDelete
+                                               : StepAction::kPut);
   }
-  return steps;
 }
 
 void Cascade::publish_together(Worker& worker) {
   Client& client = *worker.client;
-  const TransactionCall call = recorder_.begin_transaction(client.id, draw_steps(client));
+  ClientCall made{.client = client.id, .call = {Verb::kTransact}};
+  draw_steps(client, made);
+  recorder_.begin_call(made);
   silent_rounds_ = 0;
   after_event();
 
   const std::uint32_t epoch = client.epoch;
+  const SmallList<CallStep>& steps = made.call.steps;
   ++client.calls_open;
-  const Result<std::vector<StepAnswer>> answer =
-      calls_.transact(client.powers, topics_, call, deadline(client, times_.call_deadline));
-  const bool fails = answer.has_error() && outcome_of(answer.error().code) == Outcome::kFail;
-  for (std::size_t i = 0; !fails && i < call.steps.size(); ++i) {
-    if (!call.steps[i].writes) continue;
-    announce(client, call.steps[i].topic,
-             answer.has_value() ? Result<Ack>((*answer)[i].ack) : answer.error());
+  Result<Reply> reply =
+      calls_.perform(*client.session, client.powers, made, deadline(client, times_.call_deadline));
+  const bool fails = reply.has_error() && outcome_of(reply.error().code) == Outcome::kFail;
+  for (std::size_t i = 0; !fails && i < steps.size(); ++i) {
+    if (steps[i].action == StepAction::kGet) continue;
+    announce(client, steps[i].topic_id, reply.has_value() ? &reply->items[i].ack : nullptr);
   }
   if (epoch != client.epoch) return;  // the client that called is no more
   --client.calls_open;
-  const std::vector<Observed> each = recorder_.complete_transaction(call, answer);
-  if (answer.has_error() && !fails) client.reconnects = true;
-  for (std::size_t i = 0; fails && client.reads && i < call.steps.size(); ++i) {
-    client.views[call.steps[i].topic].looks = true;
+  std::vector<Observed> each;
+  recorder_.complete_call(made, reply, &each);
+  if (reply.has_error() && !fails) client.reconnects = true;
+  for (std::size_t i = 0; fails && client.reads && i < steps.size(); ++i) {
+    client.views[steps[i].topic_id].looks = true;
   }
   if (fails && client.reads) rouse(client.main);
   for (const Observed& observed : each) {
@@ -107,24 +106,6 @@ void Cascade::publish_together(Worker& worker) {
     if (running()) answer_news(client, observed);
   }
   settle(client);
-}
-
-// Reads `first` and topics that belong to it as of one moment.
-Observed Cascade::read_together(Client& client, TopicId first) {
-  const std::uint32_t epoch = client.epoch;
-  const std::vector<TopicId> topics = draw_related(client, first);
-  std::vector<TransactionCall::Step> steps;
-  for (const TopicId topic : topics) {
-    client.views[topic].begin_look();
-    steps.push_back({topic, false, false, {}});
-  }
-  const TransactionCall call = recorder_.begin_transaction(client.id, std::move(steps));
-  ++client.calls_open;
-  const Result<std::vector<StepAnswer>> answer =
-      calls_.transact(client.powers, topics_, call, deadline(client, times_.call_deadline));
-  if (epoch != client.epoch) return {};
-  --client.calls_open;
-  return taken_together(client, topics, recorder_.complete_transaction(call, answer));
 }
 
 }  // namespace causalcheck

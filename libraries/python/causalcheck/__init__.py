@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import inspect
 import json
 import operator
@@ -341,7 +342,8 @@ class _Adapter:
         writes_async = any(inspect.iscoroutinefunction(getattr(store, method, None)) for method in ("put", "commit"))
         in_turn = not (threads or writes_async or _has(store, "connect"))
         own = _declared(store, declaration)
-        found = {**own, **_replicated(store, declaration, own["powers"]), **_near_misses(store)}
+        found = {**own, **_replicated(store, declaration, own["powers"]), **_near_misses(store), "key_separator": "-"}
+        self.make: Callable[[], object] | None = None  # makes the store of every run but the first
         self.hello: _Json = {**found, **declaration, "in_turn": in_turn}
         self.is_log = not _has(store, "put")
         self.has_slots = self.hello.get("slots", "none") != "none"
@@ -405,17 +407,24 @@ class _Adapter:
 
     def answer(self, request: _Json, key: str) -> None:
         try:
-            line = json.dumps({"id": request["id"], "outcome": "ok", **self.perform(request, key)})
+            line = json.dumps({"id": request["id"], "outcome": "ok", **self.perform(request, key), **self.node(request)})
         except Rejected as error:
-            line = json.dumps({"id": request["id"], "outcome": "fail", "text": str(error)})
+            line = json.dumps({"id": request["id"], "outcome": "fail", "text": str(error), **self.node(request)})
         except Exception as error:
             traceback.print_exc()
             answer: _Json = {"outcome": "info", "text": repr(error), "undecodable": isinstance(error, Undecodable)}
             if answer["undecodable"] and request["op"] == "drain":
                 answer = {"outcome": "ok", "entries": [{"unreadable": True}]}
-            line = json.dumps({"id": request["id"], **answer})
+            line = json.dumps({"id": request["id"], **answer, **self.node(request)})
         with self.answers_lock:
             print(line, file=self.answers, flush=True)
+
+    def node(self, request: _Json) -> _Json:
+        """The node that the session's connection says it talks to."""
+        session = self.sessions.get(request["session"])
+        # Not getattr: on a proxy or a property that would be one more call of the store.
+        node = getattr(session.connection, "__dict__", {}).get("node") if session else None
+        return {"node": node} if isinstance(node, str) else {}
 
     def key(self, topic: str) -> str:
         return f"{self.run}-{topic}"
@@ -434,6 +443,10 @@ class _Adapter:
             self.open(request)
         elif op == "reset":
             self.end_run()
+            if self.make and self.run:
+                if _has(self.store, "close"):
+                    self.call(self.store, "close")
+                self.store = self.call(self, "make")
             self.run, self.topics, self.tokens, self.reported = request["run"], request["topics"], {}, {}
             self.json, self.closing = set(), {}
         elif op in ("crash", "restart"):
@@ -466,7 +479,7 @@ class _Adapter:
         if op == "receive":
             return {"entries": self.receive(session)}
         if op == "list":
-            return {"entries": self.listed(store, [self.key(topic) for topic in request["topics"]])}
+            return self.listed(store, [self.key(topic) for topic in request["topics"]])
         if op == "notified":
             watch = session.watches.get(request["topic"])
             return {"entries": [self.entry(watch.calls[-1][0])] if watch and watch.calls else []}
@@ -532,9 +545,10 @@ class _Adapter:
         entry = self.entry(self.call(store, "get", key))
         return [entry] if entry else []
 
-    def listed(self, store: object, keys: list[str]) -> list[_Json | None]:
-        """What a listing has for each of `keys`."""
-        listing = self.call(store, "list", self.key(""))
+    def listed(self, store: object, keys: list[str]) -> _Json:
+        """What a listing has for each of `keys`, and the names in it."""
+        prefix = self.key("")
+        listing = self.call(store, "list", prefix)
         if isinstance(listing, AsyncIterable):
             items = self.call.in_loop(lambda: _gathered(listing))
         else:
@@ -543,7 +557,9 @@ class _Adapter:
         if any(not isinstance(item, str) and len(item) < 2 for item in items):
             raise TypeError("list has to return keys, or (key, value) pairs")
         found = {_decoded(item[0]): item[1] for item in items if not isinstance(item, str)}
-        return [self.entry(self.call(store, "get", key) if key in items else found.get(key)) for key in keys]
+        names = [str(item if isinstance(item, str) else _decoded(item[0])) for item in items]
+        return {"entries": [self.entry(self.call(store, "get", key) if key in items else found.get(key)) for key in keys],
+                "listed": [name.removeprefix(prefix) for name in names if name.startswith(prefix)]}
 
     def transact(self, store: object, asked: list[_Json]) -> _Json:
         steps: list[tuple[str, ...]] = []
@@ -678,17 +694,40 @@ class _Adapter:
             traceback.print_exc()
 
 
-def _adapter_of(store: object, loop: asyncio.AbstractEventLoop | None, threads: bool, declaration: _Json) -> _Adapter:
+def _is_factory(given: object) -> bool:
+    """A class whose methods need no instance is itself a store, as is any other callable that has them."""
+    if inspect.isclass(given):
+        methods = [inspect.getattr_static(given, name, None) for name in ("put", "commit")]
+        return not any(isinstance(method, (staticmethod, classmethod)) for method in methods)
+    return callable(given) and not _has(given, "put") and not _has(given, "commit")
+
+
+def _made(make: Callable[[], object]) -> object:
+    """Standard output still belongs to the protocol, so what `make` prints goes to standard error."""
+    with contextlib.redirect_stdout(sys.stderr):
+        return make()
+
+
+def _adapter_of(store: object, loop: asyncio.AbstractEventLoop | None, threads: bool, declaration: _Json,
+                make: Callable[[], object] | None) -> _Adapter:
     # Plain connections keep their threads, without which their calls would not overlap.
     wants_threads = threads or (_has(store, "connect") and not _is_async(store))
     all_in_loop = loop is not None and loop.is_running() and not wants_threads
-    return _Adapter(store, _Caller(loop, all_in_loop), threads, declaration)
+    adapter = _Adapter(store, _Caller(loop, all_in_loop), threads, declaration)
+    if make:
+        adapter.make = make
+        adapter.hello["new_store_each_run"] = True
+    return adapter
 
 
 def serve(
-    store: Keys | Log, *, threads: bool = False, loop: asyncio.AbstractEventLoop | None = None, **declaration: object
+    store: Keys | Log | Callable[[], Keys | Log], *, threads: bool = False,
+    loop: asyncio.AbstractEventLoop | None = None, **declaration: object
 ) -> Any:
     """Makes this process the adapter of `store`. From here on `print` goes to standard error.
+
+    Given a class or a function, it makes a new store for each run and closes the one before. Runs then share no state,
+    and shrinking needs no new processes. An `async` function needs `serve_async`.
 
     Either kind of store may also have:
 
@@ -720,7 +759,10 @@ def serve(
     is_inside = loop is not None and loop is here and loop.is_running()
     if is_inside and not hasattr(loop, "_run_once"):
         raise RuntimeError("serve() would block this event loop; write `await causalcheck.serve_async(store)`")
-    adapter = _adapter_of(store, loop, threads, declaration)
+    make: Any = store if _is_factory(store) else None
+    if inspect.iscoroutinefunction(make):
+        raise TypeError("serve() cannot await the function that makes the store; write `await causalcheck.serve_async(make)`")
+    adapter = _adapter_of(_made(make) if make else store, loop, threads, declaration, make)
     if loop is None or not is_inside:
         adapter.serve()
         return None
@@ -729,14 +771,19 @@ def serve(
     return done
 
 
-async def serve_async(store: Keys | Log, *, threads: bool = False, **declaration: object) -> None:
+async def serve_async(store: Keys | Log | Callable[[], object], *, threads: bool = False, **declaration: object) -> None:
     """`serve` as a coroutine. It works with every event loop, uvloop included."""
     import asyncio
 
     for warning in _check_options("serve_async", declaration, "threads"):
         print(warning, file=sys.stderr)
     loop = asyncio.get_running_loop()
-    await _adapter_of(store, loop, threads, declaration).serve_beside(loop)
+    make: Any = store if _is_factory(store) else None
+    first = _made(make) if make else store
+    if make and inspect.isawaitable(first):
+        with contextlib.redirect_stdout(sys.stderr):
+            first = await first
+    await _adapter_of(first, loop, threads, declaration, make).serve_beside(loop)
 
 
 def serve_folder(

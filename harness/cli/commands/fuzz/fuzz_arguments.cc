@@ -90,6 +90,9 @@ std::optional<Refusal> take_shrinking(const FuzzArguments& a, CampaignOptions& o
     const Attempt<std::chrono::nanoseconds> time = parse_duration(a.shrink_time);
     if (!time) return Refusal::because("--shrink-time: " + time.error().text);
     shrink.time = *time;
+  } else {
+    constexpr std::uint32_t kCandidatesLeast = 60;
+    shrink.candidates_least = kCandidatesLeast;
   }
   if (!a.shrink_runs.empty()) {
     const Attempt<std::uint64_t> runs = parse_number(a.shrink_runs, "--shrink-runs");

@@ -190,8 +190,10 @@ void print_campaign(const FuzzArguments& a, const CampaignOptions& options,
         campaign_to_text(options, result, a.verbose, searched.first ? searched.first->text() : "") +
         '\n');
   if (searched.every) print(search_to_text(*searched.every, result) + '\n');
-  for (const FoundViolation& found : result.found) {
-    for (const WayBack& way : ways_back(options, found)) print(way.text());
+  for (const auto* const findings : {&result.found, &result.errors}) {
+    for (const FoundViolation& found : *findings) {
+      for (const WayBack& way : ways_back(options, found)) print(way.text());
+    }
   }
 }
 

@@ -115,6 +115,7 @@ ordered_json found_json(const CampaignOptions& options, const FoundViolation& fo
                     {"artifact", found.folder},
                     {"again", again_json(options, found)},
                     {"runs_before", found.runs_before}};
+  if (found.is_error) json.erase("guarantee");
   if (!found.plan.program.empty()) json["program"] = program_text(found.plan.program);
   if (!found.notes.empty()) json["notes"] = found.notes;
   if (found.shrunk_explanation.empty()) return json;
@@ -122,6 +123,11 @@ ordered_json found_json(const CampaignOptions& options, const FoundViolation& fo
                     {"runs", found.shrink_runs},           {"finished", found.shrink_finished},
                     {"fails", found.shrunk_replays.fails}, {"tries", found.shrunk_replays.tries},
                     {"artifact", found.shrunk_folder}};
+  if (found.shrunk_calls == 0) return json;
+  json["shrunk"]["calls_before"] = found.calls;
+  json["shrunk"]["calls"] = found.shrunk_calls;
+  json["shrunk"]["faults"] = found.shrunk_faults;
+  json["shrunk"]["fingerprint"] = found.shrunk_fingerprint;
   return json;
 }
 
@@ -226,6 +232,8 @@ ordered_json campaign_members(const CampaignOptions& options, const CampaignResu
   for (const FoundViolation& found : result.found) {
     json["violations"].push_back(found_json(options, found));
   }
+  for (const FoundViolation& error : result.errors)
+    json["errors"].push_back(found_json(options, error));
   if (!options.known_file.empty()) json["known"] = known_json(result.known);
   json["counts"] = campaign_summary_json(s);
   if (s.holds.runs > 0) json["holds"] = holds_json(s.holds);

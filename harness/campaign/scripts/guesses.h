@@ -1,0 +1,24 @@
+#pragma once
+
+#include <vector>
+
+#include "harness/plan/call_script.h"
+
+namespace causalcheck {
+
+// Short scripts that may show the failure of a long one, the smallest first. One hit saves the
+// hundreds of candidates that deleting alone would take. `script` has all spans and is marked.
+
+/// Scripts without overlaps. The last is all of `script` up to the failure.
+[[nodiscard]] std::vector<CallScript> sequential_guesses(const CallScript& script);
+
+/// Scripts with overlaps: mostly one recorded pair of calls, with a write before and a read after.
+[[nodiscard]] std::vector<CallScript> racing_guesses(const CallScript& script);
+
+/// The involved calls: alone, with single faults, and with all. They are worth adding delays to.
+[[nodiscard]] std::vector<CallScript> cores_of(const CallScript& script);
+
+/// Without the calls that begin after the failure, and the final reads of other keys.
+[[nodiscard]] CallScript up_to_failure(const CallScript& script);
+
+}  // namespace causalcheck

@@ -1,0 +1,26 @@
+#pragma once
+
+#include <cstddef>
+#include <vector>
+
+#include "harness/plan/call_script.h"
+
+namespace causalcheck {
+
+// Scripts that ask for less than `script`, which has all spans. Each list has the boldest first.
+
+/// With fewer faults, steps or overlaps at the entry at `place`.
+[[nodiscard]] std::vector<CallScript> smaller_at(const CallScript& script, std::size_t place);
+/// With a plainer verb, value, fault or delay there.
+[[nodiscard]] std::vector<CallScript> plainer_at(const CallScript& script, std::size_t place);
+/// With one key or one client fewer.
+[[nodiscard]] std::vector<CallScript> with_merged_names(const CallScript& script);
+
+/// With the values v1, v2, ... in all puts, or in those without a shape.
+[[nodiscard]] CallScript with_short_values(CallScript script, bool keeps_shapes);
+/// With the keys k1, k2, ... in the order of the old ones.
+[[nodiscard]] CallScript with_short_keys(CallScript script);
+/// With the clients A, B, ... in the order of their first calls.
+[[nodiscard]] CallScript with_first_clients(CallScript script);
+
+}  // namespace causalcheck
