@@ -31,7 +31,10 @@ causalcheck_add_library(
     clocks/logs/stamped_log.cc clocks/logs/stamped_log.h
     explain/explain_keys.cc explain/explain_keys.h
     explain/by_cause.cc
+    explain/calls_text.cc
+    explain/counterexample.cc explain/counterexample.h
     explain/explain_calls.cc explain/explain_calls.h
+    explain/wrong_read.cc explain/wrong_read.h
     explain/explain_faults.cc
     explain/whole_run.cc explain/whole_run.h
     holdback/delivery_queue.h

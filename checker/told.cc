@@ -17,6 +17,7 @@ std::string in_a_sentence(std::string_view kind, const std::string& name) {
   if (!name.empty() && std::all_of(name.begin(), name.end(), is_digit)) {
     return std::string(kind) + ' ' + shown;
   }
+  if (name.size() > 1 && name.front() == '"' && name.back() == '"') return shown;  // a value
   const bool is_plain = !name.empty() && !is_digit(name.front()) && name != "nothing" &&
                         std::any_of(name.begin(), name.end(), is_letter);
   return is_plain ? shown : std::string(kind) + " \"" + shown + '"';
@@ -37,7 +38,8 @@ std::string topic_name(TopicId id, const History& history) {
 }
 
 std::string message_of(const Operation& o, const History& history) {
-  return (o.is_delete ? "delete " : "") + name(o.message, history);
+  const std::string shown = name(o.message, history);
+  return o.is_delete && !shown.starts_with("delete(") ? "delete " + shown : shown;
 }
 
 std::string span(Position start, Position end) {

@@ -69,6 +69,7 @@ causalcheck_add_library(
     transactions.h
     call.h
     call_variant.h
+    served_store.h
     verb.h
     key_value_methods.h
     optional_methods.h
@@ -83,6 +84,10 @@ causalcheck_add_library(
     campaign/scripts/guesses.cc campaign/scripts/guesses.h
     campaign/scripts/script_edits.cc campaign/scripts/script_edits.h
     campaign/scripts/script_shrinker.cc campaign/scripts/script_shrinker.h
+    campaign/regression/direct_calls.cc campaign/regression/direct_calls.h
+    campaign/regression/node_source.cc campaign/regression/python_source.cc
+    campaign/regression/regression.cc campaign/regression/regression.h
+    campaign/regression/test_source.cc campaign/regression/test_source.h
     campaign/scripts/script_trials.cc campaign/scripts/script_trials.h
     campaign/scripts/simpler_scripts.cc campaign/scripts/simpler_scripts.h
     campaign/scripts/symptom.cc campaign/scripts/symptom.h
@@ -251,6 +256,7 @@ causalcheck_add_library(
     report/markup.cc report/markup.h
     ${page_assets} report/page_assets.h
     report/conflict/conflict.cc report/conflict/conflict.h
+    report/calls/call_picture.cc report/calls/call_picture.h
     report/conflict/conflict_svg.cc report/conflict/conflict_svg.h
     report/conflict/conflict_text.cc report/conflict/conflict_text.h
     report/conflict/window.cc report/conflict/window.h

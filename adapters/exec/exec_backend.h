@@ -42,6 +42,7 @@ class ExecBackend : public Backend,
                     public Partitionable,
                     public FailsOver,
                     public PrefixesKeys,
+                    public ServesStore,
                     public LendsFaultPowers {
  public:
   /// Starts `command` and has it say hello. `spec` names it in messages.
@@ -59,6 +60,7 @@ class ExecBackend : public Backend,
   [[nodiscard]] std::string key_prefix() const override {
     return hello_.key_separator ? run_id() + *hello_.key_separator : std::string();
   }
+  [[nodiscard]] const ServedStore& served_store() const override { return hello_.served_by; }
   [[nodiscard]] bool shares_one_thread() const override { return true; }
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
   [[nodiscard]] Result<std::unique_ptr<Session>> open(const ClientInfo& client, Runtime& runtime,

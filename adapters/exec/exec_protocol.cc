@@ -180,6 +180,16 @@ ExecHello hello_in_line(const JsonNode& line) {
   }
   line.given("near_misses").read(hello.near_misses);
   line.given("key_separator").read(hello.key_separator);
+  if (const JsonNode by = line.given("served_by")) {
+    ServedStore& served = hello.served_by;
+    by["language"].read(served.language);
+    by["file"].read(served.file);
+    by["arguments"].read(served.arguments);
+    by["given"].read(served.given);
+    served.connects = by["connects"].flag();
+    served.is_async = by["async"].flag();
+    served.is_module = by["module"].flag();
+  }
   hello.declared.starts_afresh = line.given("new_store_each_run").flag();
   take_powers(line, hello);
   return hello;

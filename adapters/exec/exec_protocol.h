@@ -13,6 +13,7 @@
 #include "harness/call.h"
 #include "harness/optional_methods.h"
 #include "harness/refusal.h"
+#include "harness/served_store.h"
 #include "harness/transactions.h"
 
 namespace causalcheck {
@@ -105,6 +106,7 @@ struct ExecHello {
   std::map<std::string, std::string> near_misses{};  // as SpeaksExec has them
   /// What follows the run's id in each key, before the topic. None: the program does not say.
   std::optional<std::string> key_separator{};
+  ServedStore served_by{};
 };
 
 /// What the answer to a request has to have, when its outcome is ok: without it "there is nothing"

@@ -8,6 +8,7 @@
 #include "checker/explain/explain_calls.h"
 #include "checker/explain/explain_keys.h"
 #include "checker/explain/whole_run.h"
+#include "checker/explain/wrong_read.h"
 #include "checker/explain_transactions.h"
 #include "checker/judge/evidence.h"
 #include "checker/judge/fault_overlap.h"
@@ -335,7 +336,13 @@ std::string sentence_of_operations(const Violation& v, const History& history) {
 }  // namespace
 
 std::string sentence(const Violation& v, const History& history) {
-  return with_methods(sentence_of_operations(v, history), v, history);
+  std::string text = sentence_of_operations(v, history);
+  const FaultWindow* const crash =
+      is_of_key_value_store(history) ? crash_within(v, history) : nullptr;
+  if (crash != nullptr) {
+    text += crash->kind == "crash" ? ", with a crash in between" : ", with a power loss in between";
+  }
+  return with_methods(std::move(text), v, history);
 }
 
 std::string_view class_of(const Violation& v) {
@@ -468,20 +475,12 @@ std::string explain(const Violation& v, const History& history, const std::strin
 std::string explain(const Violation& v, const History& history) { return explain(v, history, {}); }
 
 std::string explain_violations(const Report& report, const History& history) {
-  std::vector<const Violation*> violations = by_cause(report);
+  const std::vector<const Violation*> violations = by_cause(report);
   if (violations.empty()) {
     const RecordedCall* const failed = first_unexplained_error(history);
     return failed == nullptr ? std::string() : '\n' + explain_error(*failed, history);
   }
-  // A value that the final read misses may well be stored, behind a stale cache.
-  if (is_of_key_value_store(history) && violations.front()->guarantee == Guarantee::kNoLostWrites) {
-    const auto stale = std::ranges::find_if(violations, [](const Violation* v) {
-      return v->guarantee == Guarantee::kReadYourWrites ||
-             v->guarantee == Guarantee::kMonotonicReads;
-    });
-    if (stale != violations.end()) std::rotate(violations.begin(), stale, stale + 1);
-  }
-  const Violation& cause = *violations.front();
+  const Violation& cause = *main_violation(report, history);
   std::set<std::string> told{sentence(cause, history)};
   std::string others;
   for (const Violation* v : violations) {

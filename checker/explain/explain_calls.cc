@@ -65,6 +65,10 @@ std::string describe(const RecordedCall& call) {
          std::to_string(call.start) + ".." + (call.end == 0 ? "" : std::to_string(call.end)) + ']';
 }
 
+bool has_outlived_expiry(const Operation& read, const History& history) {
+  return read.undecodable && expiring_put_shown_by(read, history) != nullptr;
+}
+
 std::string with_methods(std::string sentence, const Violation& violation, const History& history) {
   if (history.calls.empty()) return sentence;
   std::set<std::string> told;

@@ -15,6 +15,9 @@ namespace causalcheck {
 [[nodiscard]] std::string describe(const RecordedCall& call);
 [[nodiscard]] bool has_operations(const RecordedCall& call);
 
+/// Whether `read` returned a value that should have expired.
+[[nodiscard]] bool has_outlived_expiry(const Operation& read, const History& history);
+
 /// `sentence` is about `violation`, in terms of reads and writes. Adds what their methods mean.
 [[nodiscard]] std::string with_methods(std::string sentence, const Violation& violation,
                                        const History& history);

@@ -9,7 +9,7 @@ namespace causalcheck {
 namespace {
 
 std::string value_name(const Operation& o, const History& history) {
-  return (o.is_delete ? "delete " : "") + told::name(o.message, history);
+  return told::message_of(o, history);
 }
 
 /// "B", or for a drain line "node n1" or "the final read".

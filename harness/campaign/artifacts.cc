@@ -11,6 +11,9 @@
 #include <system_error>
 
 #include "checker/explain.h"
+#include "checker/explain/counterexample.h"
+#include "checker/explain/wrong_read.h"
+#include "harness/campaign/regression/regression.h"
 #include "harness/campaign/run_facts.h"
 #include "harness/campaign/simulation/step_text.h"
 #include "harness/campaign/workload_notes.h"
@@ -100,11 +103,22 @@ std::string replay_command(std::string_view folder) {
   return "causalcheck replay " + shell_word(folder);
 }
 
+namespace {
+
+std::string calls_section(const Report& report, const History& history) {
+  if (history.calls.empty()) return {};
+  const auto calls = counterexample_of(main_violation(report, history), history);
+  return calls ? "\nthe calls:\n" + calls_text(calls->calls) : std::string();
+}
+
+}  // namespace
+
 Artifact make_artifact(const Plan& plan, const HistoryFile& history, const Report& report,
                        Grounding grounding, std::string_view commands) {
   const std::string made_by = to_string(run_facts(plan.backend, commands));
-  const std::string explanation =
-      explain(report, history.history) + notes_section(plan, history.history, report);
+  const std::string explanation = explain(report, history.history) +
+                                  calls_section(report, history.history) +
+                                  notes_section(plan, history.history, report);
   Artifact artifact;
   artifact.report = fmt::format(
       "{0}\n{1}\nbackend {2}, seed {3}, plan {4}, strategy {5}\n{6}\n\n{0}", commands, explanation,
@@ -209,8 +223,8 @@ void remove_artifact(const std::string& folder) {
   namespace fs = std::filesystem;
   std::error_code ignored;
   if (!fs::is_directory(folder, ignored)) return;
-  for (const char* const file :
-       {kReportFile, kHistoryFile, kPlanFile, kPageFile, kReplaysFile, kRunFactsFile, kStepsFile}) {
+  for (const char* const file : {kReportFile, kHistoryFile, kPlanFile, kPageFile, kReplaysFile,
+                                 kRunFactsFile, kStepsFile, kNodeTestFile, kPythonTestFile}) {
     fs::remove(fs::path(folder) / file, ignored);
   }
   fs::remove(folder, ignored);  // fails while somebody else's files are in it

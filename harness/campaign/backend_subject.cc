@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "checker/explain.h"
+#include "checker/explain/counterexample.h"
 #include "checker/explain/explain_calls.h"
 #include "harness/backend_powers.h"
 #include "harness/campaign/again/from_files.h"
@@ -192,6 +193,7 @@ Attempt<SavedRun> BackendWorker::save(const Report& report, FoundViolation& foun
   const bool deterministic = declared().execution == Execution::kDeterministic;
   found.strategy = plan_.strategy.kind;
   found.explanation = explain_violations(report, runner().history());
+  found.counterexample = failure_text(report, runner().history());
   if (const RecordedCall* error =
           found.is_error ? first_unexplained_error(runner().history()) : nullptr) {
     found.sentence = error_sentence(*error, runner().history());

@@ -392,6 +392,7 @@ void Campaign::save(Job& job, Worker& worker, std::uint64_t index, const Report&
     return note_problem(job, fmt::format("seed {} was not saved: {}", seed, saved.error().text));
   }
   found.folder = saved->folder;
+  if (options_.on_found) options_.on_found(found);
   for (std::string& problem : saved->problems) note_problem(job, std::move(problem));
   const std::lock_guard lock(mutex_);
   locks_.push_back(std::move(saved->lock));

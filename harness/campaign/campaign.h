@@ -46,6 +46,7 @@ struct AgainCommands {
 };
 
 struct CampaignResult;
+struct FoundViolation;
 class Subject;
 
 enum class SubjectKind : std::uint8_t { kBackend, kSearch, kSyncEngine };
@@ -132,6 +133,10 @@ struct CampaignOptions {
   /// Whether `out` also gets the runs of CampaignResult::unknown_folders, and
   /// CampaignResult::errors are kept.
   bool keeps_unknown_runs = false;
+  /// Called on a job's thread as soon as a failure is saved, once for each kind and job.
+  std::function<void(const FoundViolation&)> on_found{};
+  /// With `tries_again`: how long all tries of one failure may take. A run that has begun ends.
+  std::chrono::nanoseconds confirm_time = std::chrono::minutes(1);
 };
 
 /// A kind of violation that a campaign met, and the lowest seed that showed it.
@@ -185,6 +190,9 @@ struct FoundViolation {
   std::string shrunk_fingerprint{};  // it may be another violation with the same symptom
   /// It is no violation, but an error that no fault explains. `guarantee` then says nothing.
   bool is_error = false;
+  /// The main failure alone, of the run that comes first. Empty for a sync engine.
+  std::string counterexample{};
+  std::string test_file{};  // a regression test in `shrunk_folder`; empty if there is none
 
   /// The shrunk run is the one to look at first. A script says itself how many tries it needs.
   [[nodiscard]] bool shrunk_comes_first() const {

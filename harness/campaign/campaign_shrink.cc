@@ -13,12 +13,16 @@
 
 #include "checker/checker.h"
 #include "checker/explain.h"
+#include "checker/explain/counterexample.h"
 #include "checker/explain/explain_calls.h"
+#include "checker/visible.h"
 #include "harness/backend_powers.h"
 #include "harness/campaign/again/classes.h"
+#include "harness/campaign/again/delays.h"
 #include "harness/campaign/again/from_files.h"
 #include "harness/campaign/again/watched_runner.h"
 #include "harness/campaign/artifacts.h"
+#include "harness/campaign/regression/regression.h"
 #include "harness/campaign/run_facts.h"
 #include "harness/campaign/scripts/script_shrinker.h"
 #include "harness/campaign/shrink.h"
@@ -113,6 +117,8 @@ class ShrinkSearch {
                      runner.simulation() == nullptr &&
                      dynamic_cast<SpeaksExec*>(backend_) != nullptr &&
                      dynamic_cast<OwnsCluster*>(backend_) == nullptr;
+    if (const auto* const program = dynamic_cast<ServesStore*>(backend_))
+      served_ = program->served_store();
     failed_ = as_script(store != nullptr);
     std::optional<ShrinkResult> shrunk;
     if (failed_)
@@ -145,6 +151,8 @@ class ShrinkSearch {
     }
     return shrunk;
   }
+
+  [[nodiscard]] const ServedStore& served() const { return served_; }
 
   /// The fingerprint of what `shrunk` shows.
   [[nodiscard]] std::string fingerprint_of(const ShrinkResult& shrunk) const {
@@ -226,6 +234,7 @@ class ShrinkSearch {
   std::optional<WatchedRunner> runner_{};
   std::optional<FailedScript> failed_{};
   bool may_have_past_ = false;
+  ServedStore served_{};
 };
 
 /// Notes in `found` what it was shrunk to.
@@ -256,7 +265,13 @@ void note_shrunk(FoundViolation& found, const ShrinkSearch& search, const Shrink
   }
   if (found.shrunk_comes_first()) {
     found.plan = shrunk.plan;
+    found.counterexample = failure_text(shrunk.report, history);
     found.notes = workload_notes(shrunk.plan, history, shrunk.report);
+    if (!shrunk.plan.script.empty()) {
+      for (const std::string& delay : delays_in_words(shrunk.plan, history)) {
+        found.notes.push_back("held back: " + visible(delay));
+      }
+    }
     if (on_threads) found.plan_run = shrunk.history;
   }
 }
@@ -368,7 +383,14 @@ Attempt<void> shrink_one(const CampaignOptions& options, Backend* backend,
   if (confirmed->folder->empty()) return {};
   found.shrunk_folder = *confirmed->folder;
   const Attempt<void> described = describe_shrunk(options, found, shrunk, commands);
-  return described ? write_steps(found.shrunk_folder, steps) : described;
+  if (!described) return described;
+  if (found.shrunk_comes_first() && !shrunk.plan.script.empty()) {
+    const Attempt<std::string> test =
+        write_regression_test(options, found, shrunk, search.served());
+    if (!test) return test.error();
+    found.test_file = *test;
+  }
+  return write_steps(found.shrunk_folder, steps);
 }
 
 }  // namespace

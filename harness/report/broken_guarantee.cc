@@ -3,10 +3,14 @@
 #include <algorithm>
 
 #include "checker/explain.h"
+#include "checker/explain/counterexample.h"
 
 namespace causalcheck {
 
 BrokenGuarantee describe_broken(const Violation& v, const History& history) {
+  if (const std::optional<Counterexample> calls = counterexample_of(&v, history)) {
+    return {v.guarantee, calls->sentence, std::string(class_of(v)), to_string(*calls)};
+  }
   return {v.guarantee, sentence(v, history), std::string(class_of(v)), explain(v, history)};
 }
 

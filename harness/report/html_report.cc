@@ -12,6 +12,7 @@
 #include "checker/timeline.h"
 #include "harness/plan/plan_file.h"
 #include "harness/record/hold_events.h"
+#include "harness/report/calls/call_picture.h"
 #include "harness/report/conflict/conflict.h"
 #include "harness/report/conflict/conflict_svg.h"
 #include "harness/report/conflict/conflict_text.h"
@@ -87,8 +88,10 @@ class ReportPage {
     if (!judged_.why.empty()) add(out_, "<p class=\"why\">{}</p>\n", markup(judged_.why));
     if (unknown) not_judged();
     if (breaks) {
+      const Violation& v = *groups_.front().violation;
+      const std::optional<Counterexample> calls = counterexample_of(&v, shown_);
       add(out_, "<p class=\"sentence\">{}.</p>\n",
-          markup(opening(sentence(*groups_.front().violation, shown_), shown_)));
+          markup(opening(calls ? calls->sentence : sentence(v, shown_), shown_)));
     } else if (!unknown) {
       out_ +=
           "<p class=\"sentence\">This run, in this order, shows nothing that a backend may not "
@@ -173,7 +176,8 @@ class ReportPage {
   void conflict(std::size_t index) {
     const ViolationGroup& group = groups_[index];
     const Violation& v = *group.violation;
-    const std::string words = sentence(v, shown_);
+    const std::optional<Counterexample> calls = counterexample_of(&v, shown_);
+    const std::string words = calls ? calls->sentence : sentence(v, shown_);
     const Conflict picture = conflict_of(v, shown_, timeline_);
     const bool first = index == 0;
     add(out_, "<{} class=\"conflict\" id=\"v{}\">\n", first ? "section" : "details", index + 1);
@@ -184,15 +188,16 @@ class ReportPage {
       add(out_, "<summary><strong>{}</strong>: {}</summary>\n", listed(group.guarantees),
           markup(words));
     }
-    if (v.broken || !v.chain.empty()) clauses(picture, index);
-    const std::vector<std::string> faults = faults_at_work(v, picture.evidence, shown_);
-    if (!faults.empty()) out_ += "<p>Faults active at the time:</p>\n<ul class=\"faults\">\n";
-    for (const std::string& fault : faults) add(out_, "<li>{}</li>\n", markup(fault));
-    if (!faults.empty()) out_ += "</ul>\n";
-    add(out_, "<figure>\n{}</figure>\n",
-        conflict_svg(picture, shown_, SvgUse::kInline, fmt::format("c{}", index + 1),
-                     fmt::format("{} breaks", listed(group.guarantees)), words + "."));
-    legend(picture);
+    if (calls) {
+      add(out_, "<figure>\n{}</figure>\n<pre class=\"calls\">",
+          call_picture(*calls, v, shown_, SvgUse::kInline, fmt::format("c{}", index + 1)));
+      for (const std::string& line : lines_of(calls_text(calls->calls) + calls->cycle)) {
+        out_ += markup(line) + '\n';
+      }
+      out_ += "</pre>\n";
+    } else {
+      proof(group, picture, index, words);
+    }
     out_ += "<details class=\"operations\"><summary>The operations involved</summary>\n<ul>\n";
     for (const ConflictRow& row : picture.rows) {
       add(out_, "<li><code>{}</code></li>\n",
@@ -204,6 +209,20 @@ class ReportPage {
         "kind.</p></details>\n",
         markup(class_of(v)), fingerprint(v));
     add(out_, "</{}>\n", first ? "section" : "details");
+  }
+
+  void proof(const ViolationGroup& group, const Conflict& picture, std::size_t index,
+             const std::string& words) {
+    const Violation& v = *group.violation;
+    if (v.broken || !v.chain.empty()) clauses(picture, index);
+    const std::vector<std::string> faults = faults_at_work(v, picture.evidence, shown_);
+    if (!faults.empty()) out_ += "<p>Faults active at the time:</p>\n<ul class=\"faults\">\n";
+    for (const std::string& fault : faults) add(out_, "<li>{}</li>\n", markup(fault));
+    if (!faults.empty()) out_ += "</ul>\n";
+    add(out_, "<figure>\n{}</figure>\n",
+        conflict_svg(picture, shown_, SvgUse::kInline, fmt::format("c{}", index + 1),
+                     fmt::format("{} breaks", listed(group.guarantees)), words + "."));
+    legend(picture);
   }
 
   void clauses(const Conflict& picture, std::size_t index) {
@@ -459,6 +478,10 @@ std::string html_report(const HtmlReport& report) { return ReportPage(report).wr
 std::string conflict_svg_file(const Report& report, const History& history) {
   const std::optional<MainConflict> main = main_conflict(report, history);
   if (!main) return {};
+  const Violation& v = *main->group.violation;
+  if (const std::optional<Counterexample> calls = counterexample_of(&v, main->shown)) {
+    return call_picture(*calls, v, main->shown, SvgUse::kFile, "conflict");
+  }
   return conflict_svg(main->conflict, main->shown, SvgUse::kFile, "conflict",
                       listed(main->group.guarantees) + " breaks",
                       sentence(*main->group.violation, main->shown) + ".");
@@ -466,7 +489,9 @@ std::string conflict_svg_file(const Report& report, const History& history) {
 
 std::string conflict_text_of(const Report& report, const History& history) {
   const std::optional<MainConflict> main = main_conflict(report, history);
-  return main ? conflict_text(main->conflict, main->shown) : std::string();
+  if (!main) return {};
+  const std::optional<Counterexample> calls = counterexample_of(main->group.violation, main->shown);
+  return calls ? calls_text(calls->calls) : conflict_text(main->conflict, main->shown);
 }
 
 }  // namespace causalcheck

@@ -195,8 +195,9 @@ ReplayTries try_replay(Runner& runner, const Plan& plan, const History* recorded
   constexpr std::uint64_t kTriesMax = 200;
   constexpr std::chrono::seconds kTimeMax{10};
   const auto until = std::chrono::steady_clock::now() + kTimeMax;
-  const std::uint64_t least =
-      recorded == nullptr ? 1 : std::max(times_again(runner), broke_then ? 2U : 1U);
+  const std::uint64_t least = recorded == nullptr && plan.script.empty()
+                                  ? 1
+                                  : std::max(times_again(runner, plan), broke_then ? 2U : 1U);
   ReplayTries tries;
   tries.repeats = runner.declared().execution == Execution::kDeterministic;
   History first;

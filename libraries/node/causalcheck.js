@@ -533,17 +533,21 @@ function serve(store, declaration = {}) {
   const send = process.stdout.write.bind(process.stdout);
   // A function that has the methods itself is a store.
   if (typeof store !== 'function' || 'put' in store || 'commit' in store) {
-    return answerRequests(new Adapter(/** @type {Store} */ (store), declaration), send);
+    return answerRequests(new Adapter(/** @type {Store} */ (store), declaration), 'object', send);
   }
   process.stdout.write = process.stderr.write.bind(process.stderr);
   const isClass = /^class\b/.test(Function.prototype.toString.call(store)) || 'put' in Object(store.prototype) ||
     'commit' in Object(store.prototype);
   const make = async () => (isClass ? Reflect.construct(store, []) : Reflect.apply(store, undefined, []));
-  make().then((first) => answerRequests(new Adapter(first, declaration, make), send)).catch(giveUp);
+  make().then((first) => answerRequests(new Adapter(first, declaration, make), isClass ? 'class' : 'function', send)).catch(giveUp);
 }
 
-/** @param {Adapter} adapter @param {(text: string, done?: () => void) => unknown} send */
-function answerRequests(adapter, send) {
+/** @param {Adapter} adapter @param {string} given to `serve` @param {(text: string, done?: () => void) => unknown} send */
+function answerRequests(adapter, given, send) {
+  if (!Reflect.get(adapter.hello, 'folder') && process.argv[1]) {
+    const how = {given, connects: Boolean(adapter.store.connect), module: require.main === undefined};
+    Object.assign(adapter.hello, {served_by: {language: 'node', file: process.argv[1], arguments: process.argv.slice(2), ...how}});
+  }
   process.stdout.write = process.stderr.write.bind(process.stderr);
   let last = Promise.resolve(), unfinished = '';
   const end = () => last.then(() => send('', () => process.exit()));
@@ -608,12 +612,13 @@ function causalcheck(...words) {
   });
 }
 
-/** @param {{sentence: string, artifact: string, again: {command: string}[]}} violation */
-async function told({sentence, artifact, again}) {
+/** @param {{sentence: string, counterexample?: string, notes?: string[], test?: string, artifact: string, again: {command: string}[]}} violation */
+async function told({sentence, counterexample, notes = [], test, artifact, again}) {
   const replay = `Again: ${shellWord(program())}${again[0].command.slice('causalcheck'.length)}`;
   if (!artifact) return `${sentence}\n${replay}`;
-  const {out} = await causalcheck('explain', artifact);
-  return `${out || sentence}\nPage: ${path.resolve(artifact, 'report.html')}\n${replay}`;
+  const failure = counterexample ?? ((await causalcheck('explain', artifact)).out || sentence);
+  const lines = [...notes.map((note) => `  ${note}`), `Page: ${path.resolve(artifact, 'report.html')}`];
+  return [failure.trimEnd(), ...lines, ...(test ? [`Test: ${path.resolve(test)}`] : []), replay].join('\n');
 }
 
 /** @type {typeof import('./causalcheck').assertHolds} */

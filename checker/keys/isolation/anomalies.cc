@@ -63,6 +63,16 @@ Finding name_what_was_observed(const VersionChains& chains, Finding finding) {
   return finding;
 }
 
+/// A reader that saw one write of a transaction, and seems to have missed another.
+Finding blame_the_writer(const VersionChains& chains, Finding finding) {
+  const bool has_read = std::ranges::count(finding.steps, Link::kReadFrom, &Step::why) == 1;
+  if (finding.steps.size() != 2 || !has_read) return finding;
+  for (const Step& step : finding.steps) {
+    if (std::optional<Finding> lost = chains.lost_update_behind(step)) return *std::move(lost);
+  }
+  return finding;
+}
+
 std::optional<Finding> cycle_in(const VersionChains& chains, const GraphShape& shape) {
   const DependencyGraph graph = chains.graph(shape);
   std::optional<DependencyGraph::Cycle> cycle = graph.find_cycle();
@@ -129,7 +139,9 @@ std::optional<Finding> find_certain_anomaly(const VersionChains& chains, const G
         if (auto g1c = cycle_in(chains, {true, ordered, true, false})) return g1c;
         if (chains.lost_update()) return chains.lost_update();
       }
-      if (auto finding = cycle_in(chains, {atomic, ordered})) return finding;
+      if (auto finding = cycle_in(chains, {atomic, ordered})) {
+        return blame_the_writer(chains, *std::move(finding));
+      }
     }
   }
   return std::nullopt;

@@ -225,8 +225,10 @@ void VersionChains::order(DependencyGraph& graph, std::uint32_t earlier, std::ui
 
 OperationIndex VersionChains::read_behind(const Step& step) const {
   const KeyedHistory& history = indexed_.history;
-  if (step.why != Link::kWriteWrite || history.is_append(step.write) ||
-      next_[step.write].version == step.read ||
+  if (step.why != Link::kWriteWrite) return kNoOperation;
+  const bool has_known_place =
+      history.is_append(step.write) && value_seen(step.write) != kUnconditional;
+  if (has_known_place || next_[step.write].version == step.read ||
       indexed_.versions.told_older(step.write, step.read)) {
     return kNoOperation;
   }
@@ -236,6 +238,26 @@ OperationIndex VersionChains::read_behind(const Step& step) const {
     return operation.action == Action::kRead ? at : kNoOperation;
   }
   return kNoOperation;
+}
+
+std::optional<Finding> VersionChains::lost_update_behind(const Step& step) const {
+  const KeyedHistory& history = indexed_.history;
+  if (step.why != Link::kReadWrite || step.read == kNoOperation || step.write == kNoOperation ||
+      history.ended.empty() || !indexed_.sources.is_write(indexed_.sources.of[step.read])) {
+    return std::nullopt;
+  }
+  const OperationIndex shown = indexed_.sources.of[step.read];
+  const TransactionIndex overwriter = transaction_of(shown);
+  const TransactionIndex lost = transaction_of(step.write);
+  const OperationIndex read = read_behind({overwriter, lost, Link::kWriteWrite, step.write, shown});
+  if (read == kNoOperation || history.ended[lost] >= history.ended[overwriter]) return std::nullopt;
+  Step overwrites{lost, overwriter, Link::kWriteWrite, shown, step.write};
+  overwrites.assumed = true;
+  return Finding{Reason::kCycle,
+                 {},
+                 {{overwriter, lost, Link::kReadWrite, read, step.write}, overwrites},
+                 {},
+                 Anomaly::kLostUpdate};
 }
 
 DependencyGraph VersionChains::graph(const GraphShape& shape) const {

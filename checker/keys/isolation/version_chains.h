@@ -73,6 +73,11 @@ class VersionChains {
   /// replaced, if only that puts its version before the other one. Else kNoOperation.
   [[nodiscard]] OperationIndex read_behind(const Step& step) const;
 
+  /// The rw edge `step` says that its read missed a later version. If that version counts as later
+  /// only because the writer of the one that was read never saw it, and it was committed first,
+  /// then that writer lost an update, and the read was right.
+  [[nodiscard]] std::optional<Finding> lost_update_behind(const Step& step) const;
+
   /// The certain edges. Its last nodes are those of readers_of().
   [[nodiscard]] DependencyGraph graph(const GraphShape& shape) const;
   /// The extra node that follows all readers of the last version of `chain`.

@@ -1,5 +1,6 @@
 #include "harness/campaign/again/afresh.h"
 
+#include <algorithm>
 #include <memory>
 #include <set>
 #include <string>
@@ -40,7 +41,9 @@ Attempt<FreshReplays> replay_on_new_backend(const CampaignOptions& options, cons
   while (replays.tries < times_again(fresh.runner(), plan) && !fresh.runner().abandoned()) {
     if (options.stopped()) break;
     const bool is_rare = plan.tries > 0 && replays.fails == 0;
-    const auto limit = (is_rare ? kRareReplayTimes : 1) * kReplayTime;
+    // A failure is replayed as recorded, and at most twice when it is shrunk.
+    const auto limit = std::min<std::chrono::nanoseconds>(
+        (is_rare ? kRareReplayTimes : 1) * kReplayTime, options.confirm_time / 4);
     if (replays.tries > 0 && std::chrono::steady_clock::now() - began > limit) break;
     const RunResult run = fresh.again(plan, recorded);
     const bool fails = !run.failure && shows_any(classes, run);

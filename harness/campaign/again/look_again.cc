@@ -3,9 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
+#include <condition_variable>
+#include <mutex>
 #include <optional>
 #include <string>
+#include <thread>
 #include <utility>
 
 #include "checker/checker.h"
@@ -29,6 +33,28 @@ constexpr std::chrono::seconds kSeedTime{3};
 constexpr std::chrono::seconds kLagTime{8};
 constexpr std::uint64_t kLagRuns = 200;
 constexpr std::uint64_t kRunsLeast = 1000;  // of a campaign that is to meet a rare failure again
+
+/// A flag that is set when a time is over, or when another flag is set.
+class Alarm {
+ public:
+  Alarm(std::chrono::nanoseconds time, const std::atomic<bool>* other)
+      : thread_([this, other, until = Clock::now() + time](const std::stop_token& token) {
+          constexpr std::chrono::milliseconds kPollInterval{20};
+          std::mutex mutex;
+          std::unique_lock lock(mutex);
+          std::condition_variable_any never;
+          while (!token.stop_requested() && Clock::now() < until && (other == nullptr || !*other)) {
+            never.wait_for(lock, token, kPollInterval, [] { return false; });
+          }
+          flag_ = true;
+        }) {}
+
+  [[nodiscard]] const std::atomic<bool>& flag() const { return flag_; }
+
+ private:
+  std::atomic<bool> flag_{false};
+  std::jthread thread_;
+};
 
 /// Runs the seed alone, each time in a new process.
 Replays run_seed(const CampaignOptions& options, const FoundViolation& found, std::uint32_t tries) {
@@ -129,7 +155,12 @@ void look_again(const CampaignOptions& options, CampaignResult& result) {
       result.interrupted = true;
       return;
     }
-    const Attempt<void> looked = look_at(options, found);
+    // The other half is for the shrunk run.
+    const Alarm alarm(options.confirm_time / 2, options.stop);
+    CampaignOptions in_time = options;
+    in_time.stop = &alarm.flag();
+    in_time.make_backend = [&options] { return options.make_backend(); };
+    const Attempt<void> looked = look_at(in_time, found);
     if (looked) continue;
     result.problems.push_back(
         fmt::format("seed {} was not tried again: {}", found.seed, looked.error().text));

@@ -2,7 +2,10 @@
 #include <cstdio>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
+#include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -159,9 +162,34 @@ Result<Tested> choose_subject(const FuzzArguments& a, CampaignOptions& options) 
     tested.small_first = begins_small(a, options);
   }
   options.make_backend = first_then(*std::move(first), [&a] { return backend_of(a.backend); });
-  options.tries_again = !a.every_interleaving;
+  options.tries_again = !a.every_interleaving && options.confirm_time.count() > 0;
   return tested;
 }
+
+/// Tells of each kind of failure when it is saved, before it is confirmed and shrunk.
+class FirstWords {
+ public:
+  FirstWords(ProgressLine& progress, bool shrinks) : progress_(progress), shrinks_(shrinks) {}
+
+  /// From any thread.
+  void tell(const FoundViolation& found) {
+    const std::lock_guard lock(mutex_);
+    if (!told_.insert(found.fingerprint).second) return;
+    std::string text = found.counterexample.substr(0, found.counterexample.find('\n'));
+    if (text.empty()) text = std::string(to_string(found.guarantee)) + " breaks: " + found.sentence;
+    text = "seed " + std::to_string(found.seed) + ": " + text;
+    if (!found.folder.empty()) {
+      text += "\n  saved in " + found.folder + (shrinks_ ? "; it will be shrunk" : "");
+    }
+    progress_.complain_now(text);
+  }
+
+ private:
+  ProgressLine& progress_;
+  const bool shrinks_;
+  std::mutex mutex_{};
+  std::set<std::string> told_{};
+};
 
 /// Runs the campaign and shows how far it is.
 void run_with_progress(CampaignOptions options, const Tested& tested, Logbook& logbook,
@@ -181,6 +209,8 @@ void run_with_progress(CampaignOptions options, const Tested& tested, Logbook& l
   }
   options.on_problem = [&](const std::string& problem) { progress.complain_now(problem); };
   options.on_search = options.on_problem;
+  FirstWords first_words(progress, options.shrink.has_value());
+  options.on_found = [&](const FoundViolation& found) { first_words.tell(found); };
   options.keeps_unknown_runs = true;
   if (tested.small_first) {
     OpenedCampaign opened = run_small_first(options, tested.simulated);
@@ -340,6 +370,11 @@ void add_fuzz(CLI::App& program, Action& action) {
                    "Maximum number of runs for shrinking each kind of violation")
       ->type_name("N");
   command
+      ->add_option("--confirm-time", a->confirm_time,
+                   "Time limit for replaying each kind of violation from its files, 60s by "
+                   "default; 0 turns that off")
+      ->type_name("TIME");
+  command
       ->add_option("--corpus", a->corpus,
                    "Replay the failures saved here first, and save new ones here: a directory, "
                    "or s3://HOST:PORT/BUCKET")
@@ -351,7 +386,7 @@ void add_fuzz(CLI::App& program, Action& action) {
       ->type_name("FILE");
   group("Output");
   command->add_flag("--json", a->json, "Print one JSON object");
-  command->add_flag("--verbose", a->verbose, "Print all statistics even if the campaign holds");
+  command->add_flag("--verbose", a->verbose, "Print all statistics, and the proof of each failure");
   command->add_option("--history", a->history, "Write the history of the first seed to this file")
       ->type_name("FILE");
   command->add_option("--junit", a->junit, "Write a JUnit report with one test case per guarantee")

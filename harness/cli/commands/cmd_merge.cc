@@ -137,7 +137,7 @@ void add_merge(CLI::App& program, Action& action) {
       ->type_name("DIR");
   command->add_flag("--json", a->files.json, "Print one JSON object");
   command->add_flag("--verbose", a->files.verbose,
-                    "Print all statistics even if the campaign holds");
+                    "Print all statistics, and the proof of each failure");
   command->footer(
       "  causalcheck fuzz sqlite --seeds 1..400 --shard 1/2 --out shards/1\n"
       "  causalcheck fuzz sqlite --seeds 1..400 --shard 2/2 --out shards/2\n"

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "checker/explain.h"
+#include "checker/explain/counterexample.h"
 #include "checker/visible.h"
 #include "harness/backend_powers.h"
 #include "harness/campaign/again/classes.h"
@@ -46,6 +47,7 @@ struct ReplayArguments {
   std::uint32_t times = 0;  // 0: what suits the backend
   bool json = false;
   bool debug = false;
+  bool verbose = false;
 };
 
 /// Says that nothing could be run: with --json as an object too.
@@ -85,7 +87,19 @@ struct Shown {
   std::string text{};
   nlohmann::ordered_json json{};
   std::vector<ServerLog> logs{};
+  std::string last_line{};
 };
+
+/// With `is_whole`, the verdict comes first, and then all guarantees. Otherwise there is only the
+/// failure, and the verdict comes last.
+Shown shown_run(const Report& report, const History& history, bool is_whole) {
+  const std::string failure = is_whole ? "" : failure_text(report, history);
+  if (failure.empty()) return {.verdict = report.verdict, .text = explain(report, history)};
+  return {.verdict = report.verdict,
+          .text = '\n' + failure,
+          .last_line = '\n' + std::string(to_string(report.verdict)) +
+                       (report.why.empty() ? "" : ": " + report.why) + '\n'};
+}
 
 /// Passes on what the adapter wrote to standard error in the run that is shown.
 void pass_on(const std::vector<ServerLog>& logs) {
@@ -183,7 +197,8 @@ ExitCode run_replay(const ReplayArguments& a) {
       made.report.verdict = Verdict::kUnknown;
       made.report.why = why_missed(times, spec, times_again(runner) > 1);
     }
-    shown = {made.report.verdict, explain(made.report, runner.history()), {}, {}};
+    shown = shown_run(made.report, runner.history(),
+                      a.verbose || worth < Worth::kBreaks || tally.is_missed());
     shown.text +=
         notes_section(runner.explicit_plan(recorded->plan), runner.history(), made.report);
     if (owner != nullptr) shown.logs = owner->server_logs();
@@ -193,7 +208,8 @@ ExitCode run_replay(const ReplayArguments& a) {
     if (simulation != nullptr) add_steps(*simulation, shown);
   }
   pass_on(shown.logs);
-  print(a.json ? replay_to_json(std::move(shown.json), tally) : replay_to_text(tally) + shown.text);
+  print(a.json ? replay_to_json(std::move(shown.json), tally)
+               : replay_to_text(tally) + shown.text + shown.last_line);
   if (!tally.cut_short.empty() && shown.verdict != Verdict::kBreaks) {
     return exit_code_of_interrupt();
   }
@@ -227,6 +243,7 @@ void add_replay(CLI::App& program, Action& action) {
   command->add_flag("--debug", a->debug,
                     "Wait without limit for a simulated adapter, so that it can stand at a "
                     "breakpoint; name the debugger in --backend");
+  command->add_flag("--verbose", a->verbose, "Print the proof of a failure, and all guarantees");
   add_file_options(*command, a->words);
   add_claim_options(*command, a->words);
   add_timeout_options(*command, a->limits);

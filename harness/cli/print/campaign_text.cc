@@ -302,10 +302,13 @@ std::string program_in_words(const CallProgram& program) {
 
 /// One kind of violation: by its shrunk run, where there is one that fails reliably. What went
 /// wrong stands first, what made it last.
-std::string violation_text(const FoundViolation& found, const PlanOptions& plan, bool threads) {
+std::string violation_text(const FoundViolation& found, const PlanOptions& plan, bool threads,
+                           bool verbose) {
   const bool of_engine = !found.sync_plan.empty();
   const bool shrunk = found.shrunk_comes_first();
   std::string text = shrunk ? found.shrunk_explanation : found.explanation;
+  const bool is_alone = !found.counterexample.empty() && (!verbose || found.is_error);
+  if (is_alone) text = '\n' + found.counterexample;
   text += note_lines(found.notes);
   if (found.plan.program.empty()) {
     text += fmt::format("  seed {}, ", found.seed);
@@ -343,11 +346,58 @@ std::string violation_text(const FoundViolation& found, const PlanOptions& plan,
             shell_word(plan.backend) + " --check payloads\n";
   }
   if (!found.folder.empty()) text += "  artifact " + found.folder + '\n';
-  if (!found.shrunk_folder.empty()) text += "  shrunk   " + found.shrunk_folder + '\n';
+  if (!found.shrunk_folder.empty() && (verbose || !shrunk)) {
+    text += "  shrunk   " + found.shrunk_folder + '\n';
+  }
+  if (!found.test_file.empty() && !found.shrunk_folder.empty()) {
+    text += "  test     " + found.shrunk_folder + '/' + found.test_file + '\n';
+  }
+  return text;
+}
+
+/// The commands that show `found` again: all, or the best one.
+std::string again_lines(const CampaignOptions& options, const FoundViolation& found, bool all) {
+  std::string text;
+  for (const WayBack& way : ways_back(options, found)) {
+    if (all || text.empty()) text += way.text();
+  }
+  return text;
+}
+
+/// "  2 runs, 315 events in 0.3 s (6.3 runs/s)"
+std::string extent_line(const CampaignResult& result) {
+  const CampaignSummary& s = result.summary;
+  const double seconds = seconds_of(result.elapsed);
+  std::string text = fmt::format("  {}, {} in {}", counted(s.runs, "run"),
+                                 counted(s.events, "event"), duration_text(result.elapsed));
+  if (seconds > 0 && s.runs > 1) {
+    const double rate = static_cast<double>(s.runs) / seconds;
+    text += rate < 100 ? fmt::format(" ({:.1f} runs/s)", rate)
+                       : fmt::format(" ({} runs/s)", grouped(static_cast<std::uint64_t>(rate)));
+  }
+  return text + (result.interrupted ? "; interrupted, what was found is kept\n" : "\n");
+}
+
+std::string problem_lines(const CampaignResult& result) {
+  std::string text;
+  for (const std::string& problem : result.problems) text += "problem: " + problem + '\n';
   return text;
 }
 
 }  // namespace
+
+std::string failures_to_text(const CampaignOptions& options, const CampaignResult& result,
+                             bool verbose) {
+  const bool threads = result.declared.execution == Execution::kThreads;
+  std::string text;
+  for (const auto* const findings : {&result.found, &result.errors}) {
+    for (const FoundViolation& found : *findings) {
+      if (!verbose) text += violation_text(found, options.plan, threads, false);
+      text += again_lines(options, found, verbose);
+    }
+  }
+  return text;
+}
 
 std::string duration_text(std::chrono::nanoseconds time) {
   const double seconds = seconds_of(time);
@@ -360,26 +410,21 @@ std::string duration_text(std::chrono::nanoseconds time) {
 std::string campaign_to_text(const CampaignOptions& options, const CampaignResult& result,
                              bool verbose, std::string_view more_rows) {
   const CampaignSummary& s = result.summary;
-  const double seconds = seconds_of(result.elapsed);
   std::string text = fmt::format(
       "{}: {}{}{}{}\n", options.plan.backend, to_string(result.verdict.verdict),
       result.verdict.why.empty() ? "" : ", ", indented(result.verdict.why), but_for_known(result));
   const bool threads = result.declared.execution == Execution::kThreads;
-  for (const FoundViolation& found : result.found) {
-    text += violation_text(found, options.plan, threads);
+  if (!verbose && !result.found.empty()) {
+    return text + extent_line(result) + known_lines(result, options.known_file) +
+           std::string(more_rows) + problem_lines(result);
   }
-  for (const FoundViolation& error : result.errors) {
-    text += violation_text(error, options.plan, threads);
+  for (const auto* const findings : {&result.found, &result.errors}) {
+    if (!verbose || findings->empty()) continue;
+    for (const FoundViolation& found : *findings)
+      text += violation_text(found, options.plan, threads, true);
+    text += '\n';
   }
-  if (!result.found.empty() || !result.errors.empty()) text += '\n';
-  text += fmt::format("  {}, {} in {}", counted(s.runs, "run"), counted(s.events, "event"),
-                      duration_text(result.elapsed));
-  if (seconds > 0 && s.runs > 1) {
-    const double rate = static_cast<double>(s.runs) / seconds;
-    text += rate < 100 ? fmt::format(" ({:.1f} runs/s)", rate)
-                       : fmt::format(" ({} runs/s)", grouped(static_cast<std::uint64_t>(rate)));
-  }
-  text += result.interrupted ? "; interrupted, what was found is kept\n\n" : "\n\n";
+  text += extent_line(result) + '\n';
 
   const bool is_brief =
       !verbose && result.verdict.verdict == Verdict::kHolds && result.known.empty();
@@ -405,8 +450,7 @@ std::string campaign_to_text(const CampaignOptions& options, const CampaignResul
 
   text += is_brief ? "  --verbose says why a guarantee was not checked, and adds statistics\n"
                    : fault_lines(s);
-  for (const std::string& problem : result.problems) text += "problem: " + problem + '\n';
-  return text;
+  return text + problem_lines(result);
 }
 
 }  // namespace causalcheck::cli

@@ -708,6 +708,17 @@ def _made(make: Callable[[], object]) -> object:
         return make()
 
 
+def _served_by(store: object, is_made: bool, in_loop: bool) -> _Json:
+    """How a regression test gets at the store. It cannot if only some methods are coroutines, or in the user's loop."""
+    methods = [name for name in ("put", "get", "delete", "list", "get_many", "maintain", "reopen", "connect") if _has(store, name)]
+    kinds = {inspect.iscoroutinefunction(getattr(store, name)) for name in methods}
+    is_async = kinds == {True}
+    if len(kinds) != 1 or (in_loop and not is_async) or not os.path.isfile(sys.argv[0]):
+        return {"language": "python"}
+    return {"language": "python", "file": os.path.abspath(sys.argv[0]), "arguments": sys.argv[1:],
+            "given": "function" if is_made else "object", "connects": _has(store, "connect"), "async": is_async}
+
+
 def _adapter_of(store: object, loop: asyncio.AbstractEventLoop | None, threads: bool, declaration: _Json,
                 make: Callable[[], object] | None) -> _Adapter:
     # Plain connections keep their threads, without which their calls would not overlap.
@@ -763,6 +774,8 @@ def serve(
     if inspect.iscoroutinefunction(make):
         raise TypeError("serve() cannot await the function that makes the store; write `await causalcheck.serve_async(make)`")
     adapter = _adapter_of(_made(make) if make else store, loop, threads, declaration, make)
+    if loop is None and "folder" not in declaration:
+        adapter.hello["served_by"] = _served_by(adapter.store, bool(make), False)
     if loop is None or not is_inside:
         adapter.serve()
         return None
@@ -783,7 +796,9 @@ async def serve_async(store: Keys | Log | Callable[[], object], *, threads: bool
     if make and inspect.isawaitable(first):
         with contextlib.redirect_stdout(sys.stderr):
             first = await first
-    await _adapter_of(first, loop, threads, declaration, make).serve_beside(loop)
+    adapter = _adapter_of(first, loop, threads, declaration, make)
+    adapter.hello["served_by"] = _served_by(first, bool(make), True)
+    await adapter.serve_beside(loop)
 
 
 def serve_folder(
@@ -843,8 +858,11 @@ def _told(violation: _Json) -> str:
     replay = f"Again: {shlex.quote(_program())}{violation['again'][0]['command'].removeprefix('causalcheck')}"
     if not artifact:
         return f"{sentence}\n{replay}"
-    explained = _causalcheck("explain", artifact).stdout or sentence
-    return f"{explained}\nPage: {os.path.abspath(artifact)}/report.html\n{replay}"
+    failure = violation.get("counterexample") or _causalcheck("explain", artifact).stdout or sentence
+    lines = [*(f"  {note}" for note in violation.get("notes", ())), f"Page: {os.path.abspath(artifact)}/report.html"]
+    if "test" in violation:
+        lines.append(f"Test: {os.path.abspath(violation['test'])}")
+    return "\n".join([failure.rstrip(), *lines, replay])
 
 
 def _warn(text: str) -> None:

@@ -157,6 +157,15 @@ Attempt<CampaignOptions> campaign_of(const FuzzArguments& a) {
   if (const std::optional<Refusal> problem = take_extent(a, options)) return *problem;
   if (const std::optional<Refusal> problem = take_search(a, options)) return *problem;
   if (const std::optional<Refusal> problem = take_shrinking(a, options)) return *problem;
+  if (!a.confirm_time.empty()) {
+    if (a.every_interleaving) {
+      return Refusal::because("--confirm-time does not apply to --every-interleaving");
+    }
+    const Attempt<std::chrono::nanoseconds> time =
+        parse_duration(a.confirm_time == "0" ? "0s" : a.confirm_time);
+    if (!time) return Refusal::because("--confirm-time: " + time.error().text);
+    options.confirm_time = *time;
+  }
   if (const Attempt<void> valid = validate(options); !valid) return valid.error();
   if (const Attempt<void> writable = check_outputs(a); !writable) return writable.error();
   return options;
@@ -196,6 +205,7 @@ std::string command_of(const FuzzArguments& a, const CampaignOptions& options) {
   if (a.out != FuzzArguments{}.out) command += " --out " + shell_word(a.out);
   if (!a.corpus.empty()) command += " --corpus " + shell_word(a.corpus);
   if (!a.shrink_time.empty()) command += " --shrink-time " + shell_word(a.shrink_time);
+  if (!a.confirm_time.empty()) command += " --confirm-time " + shell_word(a.confirm_time);
   if (!a.shrink_runs.empty()) command += " --shrink-runs " + shell_word(a.shrink_runs);
   return command;
 }

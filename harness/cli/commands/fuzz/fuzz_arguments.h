@@ -39,6 +39,7 @@ struct FuzzArguments {
   std::string out = "causalcheck-out";
   std::string shrink_time{};
   std::string shrink_runs{};
+  std::string confirm_time{};
   std::string history{};
   std::string corpus{};
   std::string junit{};

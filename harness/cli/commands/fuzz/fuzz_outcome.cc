@@ -186,15 +186,12 @@ void print_campaign(const FuzzArguments& a, const CampaignOptions& options,
                     const FuzzOutcome& outcome) {
   const CampaignResult& result = outcome.campaign;
   const Searched& searched = outcome.searched;
-  print('\n' +
-        campaign_to_text(options, result, a.verbose, searched.first ? searched.first->text() : "") +
-        '\n');
-  if (searched.every) print(search_to_text(*searched.every, result) + '\n');
-  for (const auto* const findings : {&result.found, &result.errors}) {
-    for (const FoundViolation& found : *findings) {
-      for (const WayBack& way : ways_back(options, found)) print(way.text());
-    }
-  }
+  const bool is_short = !a.verbose && !result.found.empty();
+  const std::string rows = searched.first && !is_short ? searched.first->text() : "";
+  print('\n' + campaign_to_text(options, result, a.verbose, rows) + (is_short ? "" : "\n"));
+  if (searched.every)
+    print((is_short ? "\n" : "") + search_to_text(*searched.every, result) + '\n');
+  print(failures_to_text(options, result, a.verbose));
 }
 
 void print_outcome(const FuzzArguments& a, const CampaignOptions& options,

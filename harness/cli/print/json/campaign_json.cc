@@ -117,6 +117,10 @@ ordered_json found_json(const CampaignOptions& options, const FoundViolation& fo
                     {"runs_before", found.runs_before}};
   if (found.is_error) json.erase("guarantee");
   if (!found.plan.program.empty()) json["program"] = program_text(found.plan.program);
+  if (!found.counterexample.empty()) json["counterexample"] = found.counterexample;
+  if (!found.test_file.empty() && !found.shrunk_folder.empty()) {
+    json["test"] = found.shrunk_folder + '/' + found.test_file;
+  }
   if (!found.notes.empty()) json["notes"] = found.notes;
   if (found.shrunk_explanation.empty()) return json;
   json["shrunk"] = {{"events_before", found.events},       {"events", found.shrunk_events},

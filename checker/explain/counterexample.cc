@@ -1,0 +1,418 @@
+#include "checker/explain/counterexample.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "checker/explain.h"
+#include "checker/explain/explain_calls.h"
+#include "checker/explain/explain_keys.h"
+#include "checker/explain/whole_run.h"
+#include "checker/explain/wrong_read.h"
+#include "checker/told.h"
+#include "checker/visible.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr std::size_t kValueBytesShown = 32;
+constexpr std::size_t kDamagedValueBytesShown = 256;
+constexpr std::size_t kKeysShown = 6;  // of one listing
+constexpr std::size_t kLinesOfAScript = 30;
+constexpr std::size_t kLinesOfARun = 12;
+
+std::string in_quotes(std::string_view text) {
+  static const std::map<char, std::string_view> kEscapes{
+      {'"', "\\\""}, {'\\', "\\\\"}, {'\n', "\\n"}, {'\r', "\\r"}, {'\t', "\\t"}};
+  std::string escaped;
+  for (const char c : text) {
+    const auto escape = kEscapes.find(c);
+    escaped += escape == kEscapes.end() ? std::string_view(&c, 1) : escape->second;
+  }
+  return '"' + visible(escaped) + '"';
+}
+
+std::string value_literal(const RecordedValue& value, std::size_t bytes_max) {
+  std::string_view text = value.text;
+  if (value.digest.empty() && text.size() <= bytes_max) return in_quotes(text);
+  std::size_t length = std::min(text.size(), bytes_max);
+  while (length > 0 && length < text.size() && (text[length] & 0xC0) == 0x80) --length;
+  return in_quotes(text.substr(0, length)) + "... (" + std::to_string(value.bytes) + " bytes)";
+}
+
+std::string joined_by(const std::vector<std::string>& parts, std::string_view separator) {
+  std::string text;
+  for (const std::string& part : parts) {
+    if (&part != &parts.front()) text += separator;
+    text += part;
+  }
+  return text;
+}
+
+class CounterexampleMaker {
+ public:
+  CounterexampleMaker(const Violation* violation, const History& history)
+      : violation_(violation), history_(history), named_(history) {
+    if (violation != nullptr) wrong_ = wrong_read_of(*violation, history);
+    group_operations();
+    name_values();
+  }
+
+  Counterexample make() {
+    Counterexample made;
+    for (const std::vector<OperationIndex>& group : groups_) add_call(group);
+    add_other_calls();
+    add_faults();
+    std::ranges::stable_sort(calls_, {}, &ShownCall::start);
+    made.calls = those_that_matter();
+    if (violation_ == nullptr) {
+      const RecordedCall& failed = *first_unexplained_error(history_);
+      made.heading = "error";
+      made.sentence = without_prefix(error_sentence(failed, history_));
+      made.fingerprint = error_fingerprint(failed);
+      return made;
+    }
+    made.heading = std::string(to_string(violation_->guarantee)) + " breaks";
+    made.sentence = sentence_of_violation();
+    made.cycle = cycle_lines(*violation_, named_);
+    made.fingerprint = fingerprint(*violation_);
+    if (const std::string client = reconnected_client(); !client.empty()) {
+      made.advice.push_back(client +
+                            " reconnected in between: if the store needs a session token, the "
+                            "adapter has to carry it over");
+    }
+    return made;
+  }
+
+ private:
+  [[nodiscard]] const Operation& at(OperationIndex i) const { return history_.operations[i]; }
+  [[nodiscard]] std::string key_of(const Operation& o) const {
+    return in_quotes(history_.topics[o.topic]);
+  }
+  [[nodiscard]] bool is_named_by_violation(OperationIndex i) const {
+    return violation_ != nullptr &&
+           (wrong_ == i || std::ranges::count(violation_->operations, i) > 0);
+  }
+  /// Whether the bytes of this key's values are what went wrong.
+  [[nodiscard]] bool is_damaged(const Operation& o) const {
+    return wrong_ && violation_->guarantee == Guarantee::kIntegrity && at(*wrong_).topic == o.topic;
+  }
+
+  // The steps of a transaction, and the reads of one request, are one call.
+  void group_operations() {
+    std::map<std::tuple<ClientId, std::uint32_t, Position>, std::size_t> places;
+    steps_.resize(history_.operations.size());
+    for (OperationIndex i = 0; i < history_.operations.size(); ++i) {
+      const Operation& o = at(i);
+      const Position start = o.is_drain() ? i : o.transaction == 0 ? o.start : 0;
+      const auto [place, is_new] =
+          places.try_emplace({o.client, o.transaction, start}, groups_.size());
+      if (is_new) groups_.emplace_back();
+      groups_[place->second].push_back(i);
+    }
+    for (const std::vector<OperationIndex>& group : groups_) {
+      const RecordedCall* const call = call_with(at(group.front()), history_);
+      if (call == nullptr || call->steps.size() != group.size()) continue;
+      for (std::size_t i = 0; i < group.size(); ++i) steps_[group[i]] = &call->steps[i];
+      const std::string& key = call->steps.front().key;
+      const std::string& topic = history_.topics[at(group.front()).topic];
+      if (key.ends_with(topic)) prefix_ = key.substr(0, key.size() - topic.size());
+    }
+  }
+
+  // An ordinary value of a drawn run is a long id that holds its name, so the name stands for it.
+  void name_values() {
+    for (OperationIndex i = 0; i < history_.operations.size(); ++i) {
+      const Operation& o = at(i);
+      if (!o.is_write() || steps_[i] == nullptr || o.message == kNothing) continue;
+      std::string& name = named_.messages[o.message];
+      const std::optional<RecordedValue>& value = steps_[i]->value;
+      if (!value) name = "delete(" + key_of(o) + ')';
+      if (!value || o.is_delete) continue;
+      const bool is_id = (value->shape.empty() || value->shape == "filler") &&
+                         value->bytes > kValueBytesShown && value->text.find(name) != name.npos;
+      if (!is_id || is_damaged(o)) name = literal_for(o, *value);
+    }
+  }
+
+  [[nodiscard]] std::string literal_for(const Operation& o, const RecordedValue& value) const {
+    return value_literal(value, is_damaged(o) ? kDamagedValueBytesShown : kValueBytesShown);
+  }
+
+  [[nodiscard]] std::string without_prefix(std::string text) const {
+    for (std::size_t found = 0; !prefix_.empty() && (found = text.find(prefix_)) != text.npos;) {
+      text.erase(found, prefix_.size());
+    }
+    return text;
+  }
+
+  /// What the operation wrote or returned.
+  [[nodiscard]] std::string value_at(OperationIndex i) const {
+    const Operation& o = at(i);
+    if (const RecordedStep* const step = steps_[i]) {
+      if (!step->value) return "nothing";
+      if (o.message == kNothing || o.is_delete || o.foreign || is_damaged(o)) {
+        return literal_for(o, *step->value);
+      }
+    }
+    return o.is_delete ? "nothing" : told::name(o.message, named_);
+  }
+
+  [[nodiscard]] static bool has_result(const Operation& o) {
+    return o.end != kNever && o.outcome == Outcome::kOk;
+  }
+
+  [[nodiscard]] std::string step_text(OperationIndex i, const RecordedCall* call) const {
+    const Operation& o = at(i);
+    if (!o.is_write()) {
+      const bool is_shown = has_result(o) || (steps_[i] != nullptr && steps_[i]->value);
+      const std::string method = call != nullptr && call->method == "notified" ? "notified" : "get";
+      return method + '(' + key_of(o) + ')' + (is_shown ? " -> " + value_at(i) : "");
+    }
+    if (call != nullptr && call->ttl_ms > 0) {
+      return "putExpiring(" + key_of(o) + ", " + value_at(i) + ", " + std::to_string(call->ttl_ms) +
+             ')';
+    }
+    if (o.is_conditional()) {
+      return "putIf(" + key_of(o) + ", " + value_at(i) + ", " + told::name(o.expected, named_) +
+             ')';
+    }
+    return o.is_delete ? "delete(" + key_of(o) + ')'
+                       : "put(" + key_of(o) + ", " + value_at(i) + ')';
+  }
+
+  /// list() -> {"k1": "v1"}
+  [[nodiscard]] std::string several_text(const std::vector<OperationIndex>& group,
+                                         const RecordedCall* call) const {
+    const bool is_listing = call != nullptr && call->method == "list";
+    std::vector<std::string> found;
+    std::size_t left_out = 0;
+    for (const OperationIndex i : group) {
+      const std::string value = value_at(i);
+      const bool is_listed = is_listing && call->listed && steps_[i] != nullptr &&
+                             std::ranges::count(*call->listed, steps_[i]->key) > 0;
+      if (is_listing && value == "nothing" && !is_listed) continue;
+      if (found.size() >= kKeysShown && !is_named_by_violation(i)) {
+        ++left_out;
+      } else {
+        found.push_back(key_of(at(i)) + (is_listed && value == "nothing" ? "" : ": " + value));
+      }
+    }
+    if (left_out > 0) found.push_back("and " + std::to_string(left_out) + " more");
+    const bool has_results =
+        std::ranges::any_of(group, [this](OperationIndex i) { return has_result(at(i)); }) ||
+        at(group.front()).undecodable;
+    return (is_listing ? "list()" : "getMany(...)") +
+           (has_results ? " -> {" + joined_by(found, ", ") + '}' : "");
+  }
+
+  [[nodiscard]] std::string outcome_text(const Operation& o, const RecordedCall* call) const {
+    if (call != nullptr && !call->error.empty()) {
+      const char* const how = o.outcome == Outcome::kFail ? " is refused: " : " fails: ";
+      return how + without_prefix(visible(call->error));
+    }
+    if (o.end == kNever) return " never returns";
+    if (o.outcome == Outcome::kFail) return " is refused";
+    if (o.outcome == Outcome::kInfo && !o.undecodable) return " has no known outcome";
+    return o.slot == kNoSlot || o.transaction != 0 ? "" : " at revision " + std::to_string(o.slot);
+  }
+
+  [[nodiscard]] std::string expected_text(bool names_key) const {
+    const Operation& read = at(*wrong_);
+    std::vector<std::string> values;
+    for (const Operation* const write : latest_writes_for(read, history_)) {
+      const std::string value =
+          write == nullptr || write->is_delete ? "nothing" : told::name(write->message, named_);
+      const bool is_returned = value == value_at(*wrong_) && write != nullptr && !write->is_delete;
+      const bool is_also_missing =
+          value == "nothing" && read.message == kNothing && has_result(read);
+      if (is_returned || is_also_missing || std::ranges::count(values, value) > 0) continue;
+      values.push_back(value);
+    }
+    if (values.empty()) return {};
+    if (values.size() > 2) values = {values[0], "another recent value"};
+    return joined_by(values, " or ") + (names_key ? " at " + key_of(read) : "");
+  }
+
+  void add_call(const std::vector<OperationIndex>& group) {
+    const Operation& first = at(group.front());
+    const RecordedCall* const call = call_with(first, history_);
+    ShownCall shown{.start = first.start, .operations = group};
+    for (const OperationIndex i : group) {
+      shown.start = std::min(shown.start, at(i).start);
+      shown.end = std::max(shown.end, at(i).end);
+      shown.is_involved = shown.is_involved || is_named_by_violation(i);
+    }
+    if (violation_ == nullptr) shown.is_involved = call == first_unexplained_error(history_);
+    const bool is_several = group.size() > 1 || (call != nullptr && call->method == "list");
+    if (first.transaction != 0) {
+      for (const OperationIndex i : group) shown.steps.push_back(step_text(i, nullptr));
+      shown.text =
+          "transaction " + std::to_string(first.transaction) + ": " + joined_by(shown.steps, "; ");
+    } else {
+      shown.text = is_several ? several_text(group, call) : step_text(group.front(), call);
+    }
+    shown.text += outcome_text(first, call);
+    const std::string node = call != nullptr && !call->node.empty() ? call->node
+                             : first.node != 0                      ? history_.nodes[first.node - 1]
+                                                                    : "";
+    if (!node.empty()) shown.text += " on " + visible(node);
+    if (wrong_ && std::ranges::count(group, *wrong_) > 0)
+      shown.expected = expected_text(is_several);
+    if (first.is_drain()) {
+      if (!shown.is_involved && !history_.is_scripted) return;
+      shown.kind = ShownCall::Kind::kFinalRead;
+    } else {
+      shown.client = visible(history_.clients[first.client]);
+      std::uint32_t& session = sessions_.try_emplace(first.client, first.session).first->second;
+      if (std::exchange(session, first.session) != first.session) {
+        shown.text = "reconnects; " + shown.text;
+      }
+    }
+    calls_.push_back(std::move(shown));
+  }
+
+  void add_other_calls() {
+    for (const RecordedCall& call : history_.calls) {
+      if (has_operations(call)) continue;
+      std::vector<std::string> keys;
+      for (const RecordedStep& step : call.steps) {
+        if (keys.size() < kKeysShown) keys.push_back(in_quotes(without_prefix(step.key)));
+      }
+      if (call.steps.size() > kKeysShown) keys.emplace_back("...");
+      calls_.push_back({
+          .client = visible(call.client),
+          .text = visible(call.method) + '(' + joined_by(keys, ", ") + ')' +
+                  (call.error.empty() ? "" : " fails: " + without_prefix(visible(call.error))),
+          .start = call.start,
+          .end = call.end == 0 ? kNever : call.end,
+          .is_involved = violation_ == nullptr && &call == first_unexplained_error(history_),
+      });
+    }
+  }
+
+  void add_faults() {
+    const FaultWindow* const crash =
+        violation_ == nullptr ? nullptr : crash_within(*violation_, history_);
+    for (const FaultWindow& fault : history_.faults) {
+      std::string text = fault.is_failure ? "the store fails: " : "fault: ";
+      text += visible(fault.kind) + (fault.target.empty() ? "" : " of " + visible(fault.target));
+      if (!fault.detail.empty()) text += ": " + visible(fault.detail);
+      calls_.push_back({.kind = ShownCall::Kind::kFault,
+                        .text = std::move(text),
+                        .start = fault.start,
+                        .end = fault.end,
+                        .is_involved = fault.is_failure || &fault == crash});
+    }
+  }
+
+  /// Whether `call`, which the violation does not name, may have had a part in it.
+  [[nodiscard]] bool is_near(const ShownCall& call, const std::set<TopicId>& keys, Position from,
+                             Position to) const {
+    const bool says_what_it_did = call.kind == ShownCall::Kind::kFault && from == to;
+    if (call.start > to || (call.end < from && !says_what_it_did)) return false;
+    if (call.operations.empty()) return true;
+    const bool overlaps = std::ranges::any_of(calls_, [&](const ShownCall& other) {
+      return other.is_involved && other.start < call.end && call.start < other.end;
+    });
+    return std::ranges::any_of(call.operations, [&](OperationIndex i) {
+      return keys.contains(at(i).topic) && (overlaps || at(i).is_write());
+    });
+  }
+
+  [[nodiscard]] std::vector<ShownCall> those_that_matter() const {
+    if (calls_.size() <= (history_.is_scripted ? kLinesOfAScript : kLinesOfARun)) return calls_;
+    std::set<std::size_t> kept;
+    std::set<TopicId> keys;
+    Position from = kNever;
+    Position to = 0;
+    const auto latest =
+        wrong_ ? latest_writes_for(at(*wrong_), history_) : std::vector<const Operation*>{nullptr};
+    for (std::size_t i = 0; i < calls_.size(); ++i) {
+      const auto is_latest = [&](OperationIndex o) { return &at(o) == latest.front(); };
+      if (!calls_[i].is_involved && std::ranges::none_of(calls_[i].operations, is_latest)) continue;
+      kept.insert(i);
+      for (const OperationIndex o : calls_[i].operations) {
+        if (violation_ == nullptr || is_named_by_violation(o)) keys.insert(at(o).topic);
+      }
+      from = std::min(from, calls_[i].start);
+      to =
+          std::max(to, calls_[i].kind == ShownCall::Kind::kFault ? calls_[i].start : calls_[i].end);
+    }
+    for (std::size_t i = calls_.size(); i-- > 0 && kept.size() < kLinesOfARun * 2 / 3;) {
+      if (is_near(calls_[i], keys, from, to)) kept.insert(i);
+    }
+    std::vector<ShownCall> shown;
+    std::size_t next = 0;
+    for (const std::size_t i : kept) {
+      if (i > std::exchange(next, i + 1)) {
+        shown.push_back({.kind = ShownCall::Kind::kGap, .text = "...", .start = calls_[i].start});
+      }
+      shown.push_back(calls_[i]);
+    }
+    return shown;
+  }
+
+  [[nodiscard]] std::string sentence_of_violation() const {
+    const std::string general = sentence(*violation_, named_);
+    const bool has_odd_value = wrong_ && steps_[*wrong_] != nullptr && steps_[*wrong_]->value &&
+                               (violation_->reason == Reason::kUndecodable ||
+                                violation_->reason == Reason::kPayloadDiffers);
+    if (!has_odd_value || has_outlived_expiry(at(*wrong_), history_)) return general;
+    const Operation& read = at(*wrong_);
+    return told::client(read.client, history_) + " got " +
+           value_literal(*steps_[*wrong_]->value, kValueBytesShown) + " from key " +
+           visible(history_.topics[read.topic]) + ", which nobody put there";
+  }
+
+  /// A client with a new connection between two calls of the violation, and no crash to blame.
+  [[nodiscard]] std::string reconnected_client() const {
+    if (!wrong_ || at(*wrong_).is_drain() || crash_within(*violation_, history_) != nullptr) {
+      return {};
+    }
+    const Operation& read = at(*wrong_);
+    const bool has_reconnected = std::ranges::any_of(violation_->operations, [&](OperationIndex i) {
+      return at(i).client == read.client && at(i).session != read.session;
+    });
+    return has_reconnected ? told::client(read.client, history_) : std::string();
+  }
+
+  const Violation* const violation_;
+  const History& history_;
+  History named_;  // with each value in place of its message's name
+  std::optional<OperationIndex> wrong_{};
+  std::vector<std::vector<OperationIndex>> groups_{};
+  std::vector<const RecordedStep*> steps_{};  // by operation; null if its call is not recorded
+  std::string prefix_{};                      // of the run's keys, which is not shown
+  std::map<ClientId, std::uint32_t> sessions_{};
+  std::vector<ShownCall> calls_{};
+};
+
+}  // namespace
+
+std::optional<Counterexample> counterexample_of(const Violation* violation,
+                                                const History& history) {
+  const bool applies = violation == nullptr ? first_unexplained_error(history) != nullptr
+                                            : is_of_key_value_store(history) ||
+                                                  violation->reason == Reason::kDependencyCycle;
+  if (!applies) return std::nullopt;
+  return CounterexampleMaker(violation, history).make();
+}
+
+std::string to_string(const Counterexample& counterexample) {
+  const char* const end = counterexample.heading == "error" ? "\n\n" : ".\n\n";
+  std::string text = counterexample.heading + ": " + counterexample.sentence + end +
+                     calls_text(counterexample.calls) + '\n' + counterexample.cycle;
+  for (const std::string& advice : counterexample.advice) text += "  " + advice + '\n';
+  return text + "  fingerprint " + counterexample.fingerprint + '\n';
+}
+
+std::string failure_text(const Report& report, const History& history) {
+  const Violation* const violation = main_violation(report, history);
+  if (const auto calls = counterexample_of(violation, history)) return to_string(*calls);
+  return violation == nullptr ? std::string() : explain(*violation, history);
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "checker/history.h"
+#include "checker/verdict.h"
+
+namespace causalcheck {
+
+/// One line of a counterexample.
+struct ShownCall {
+  enum class Kind : std::uint8_t { kCall, kFinalRead, kFault, kGap };
+  Kind kind = Kind::kCall;
+  std::string client{};    // of a kCall
+  std::string text{};      // get("k1") -> "v1"
+  std::string expected{};  // of the read that is wrong
+  Position start = 0;
+  Position end = 0;
+  bool is_involved = false;
+  std::vector<OperationIndex> operations{};
+  std::vector<std::string> steps{};  // of a transaction: one text for each operation
+};
+
+/// A failure of a key-value store, as the calls that its author knows. Every text and picture of
+/// such a failure is made from this.
+struct Counterexample {
+  std::string heading{};  // "read-your-writes breaks", or "error"
+  std::string sentence{};
+  std::vector<ShownCall> calls{};  // by start; of a long run, those that matter
+  std::string cycle{};             // of transactions, in lines
+  std::vector<std::string> advice{};
+  std::string fingerprint{};
+};
+
+/// None for a log or a feed, whose explanation is its proof. A null `violation` stands for the
+/// first error that no fault explains.
+[[nodiscard]] std::optional<Counterexample> counterexample_of(const Violation* violation,
+                                                              const History& history);
+
+/// The calls, one a line, or with a column for each client where they overlap.
+[[nodiscard]] std::string calls_text(const std::vector<ShownCall>& calls);
+/// Ends with a newline.
+[[nodiscard]] std::string to_string(const Counterexample& counterexample);
+
+/// The main failure of a run alone, as a counterexample or a proof. Empty if there is none.
+[[nodiscard]] std::string failure_text(const Report& report, const History& history);
+
+}  // namespace causalcheck

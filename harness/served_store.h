@@ -1,0 +1,27 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+namespace causalcheck {
+
+/// How a test gets at the store of an adapter program without CausalCheck: `served_by` in the
+/// program's hello.
+struct ServedStore {
+  std::string language{};  // "node" or "python"
+  std::string file{};      // that calls `serve`; empty if the program does not say
+  std::vector<std::string> arguments{};
+  std::string given{};  // to `serve`: "object", "function" or "class"
+  bool connects = false;
+  bool is_async = false;   // Python: its methods are coroutines
+  bool is_module = false;  // Node.js: the file is an ES module
+};
+
+/// Optional power of a Backend.
+class ServesStore {
+ public:
+  virtual ~ServesStore() = default;
+  [[nodiscard]] virtual const ServedStore& served_store() const = 0;
+};
+
+}  // namespace causalcheck
