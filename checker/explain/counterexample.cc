@@ -122,7 +122,7 @@ class CounterexampleMaker {
     }
   }
 
-  // An ordinary value of a drawn run is a long id that holds its name, so the name stands for it.
+  // A value of a drawn run is a long id, so its name stands for it.
   void name_values() {
     for (OperationIndex i = 0; i < history_.operations.size(); ++i) {
       const Operation& o = at(i);
@@ -131,8 +131,7 @@ class CounterexampleMaker {
       const std::optional<RecordedValue>& value = steps_[i]->value;
       if (!value) name = "delete(" + key_of(o) + ')';
       if (!value || o.is_delete) continue;
-      const bool is_id = (value->shape.empty() || value->shape == "filler") &&
-                         value->bytes > kValueBytesShown && value->text.find(name) != name.npos;
+      const bool is_id = !history_.is_scripted && value->bytes > kValueBytesShown;
       if (!is_id || is_damaged(o)) name = literal_for(o, *value);
     }
   }

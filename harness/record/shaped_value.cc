@@ -63,6 +63,11 @@ std::string shaped_value(const RunTag& run, const PayloadFields& fields, ValueSh
   return value.append(form.after);
 }
 
+std::string short_shaped_value(std::string_view name, ValueKind kind) {
+  const ValueForm& form = form_of(kind);
+  return std::string(form.before).append(name).append(form.unit).append(form.after);
+}
+
 std::string_view values_text(ValueKind kind) { return form_of(kind).many; }
 
 std::string value_text(ValueShape shape) {

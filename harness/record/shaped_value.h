@@ -11,6 +11,9 @@ namespace causalcheck {
 [[nodiscard]] std::string shaped_value(const RunTag& run, const PayloadFields& fields,
                                        ValueShape shape);
 
+/// The shortest value of `kind`, which is no literal, that holds `name`.
+[[nodiscard]] std::string short_shaped_value(std::string_view name, ValueKind kind);
+
 /// Whether such a value begins as append_payload has it, so that claimed_number can read it.
 constexpr bool tells_its_number(ValueKind kind) { return kind < ValueKind::kBlanks; }
 

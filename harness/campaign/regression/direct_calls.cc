@@ -36,7 +36,7 @@ std::string_view obstacle_in(const ShrinkResult& shrunk, const ServedStore& stor
       mask_secrets(shrunk.plan.backend).find("${") != std::string::npos) {
     return "the schedule, the folder or the settings that CausalCheck gives the adapter";
   }
-  if (!keeps_only_latest(history.declared) || !history.nodes.empty() ||
+  if (!keeps_only_latest(history.declared) || history.nodes.size() > 1 ||
       std::ranges::any_of(history.operations, [](const auto& o) { return o.slot != kNoSlot; })) {
     return "a check of positions or of several nodes";
   }

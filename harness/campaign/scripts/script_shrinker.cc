@@ -156,8 +156,8 @@ class ScriptShrinker {
       }
     }
     simplify_plan();
-    if (!trials_.attempt(with_short_values(script(), false))) {
-      trials_.attempt(with_short_values(script(), true));
+    for (const CallScript& shorter : with_short_values(script())) {
+      if (shorter == script() || trials_.attempt(shorter)) break;
     }
     if (script().size() != size_before) reduce();
     trials_.attempt(with_short_keys(script()));

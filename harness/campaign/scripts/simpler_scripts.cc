@@ -8,6 +8,7 @@
 
 #include "harness/campaign/scripts/script_edits.h"
 #include "harness/plan/script_rules.h"
+#include "harness/record/shaped_value.h"
 
 namespace causalcheck {
 namespace {
@@ -168,16 +169,24 @@ std::vector<CallScript> with_merged_names(const CallScript& script) {
   return merged;
 }
 
-CallScript with_short_values(CallScript script, bool keeps_shapes) {
-  std::size_t count = 0;
-  for (ScriptEntry& entry : script) {
-    for (ScriptStep& step : entry.steps) {
-      if (step.action != StepAction::kPut || (keeps_shapes && !step.shape.is_ordinary())) continue;
-      step.shape = {};
-      step.value = 'v' + std::to_string(++count);
+std::vector<CallScript> with_short_values(const CallScript& script) {
+  enum class Unusual : std::uint8_t { kPlain, kShort, kKept };
+  std::vector<CallScript> scripts;
+  for (const Unusual unusual : {Unusual::kPlain, Unusual::kShort, Unusual::kKept}) {
+    std::size_t count = 0;
+    for (ScriptEntry& entry : scripts.emplace_back(script)) {
+      for (ScriptStep& step : entry.steps) {
+        const bool is_kept = unusual == Unusual::kKept
+                                 ? !step.shape.is_ordinary()
+                                 : unusual == Unusual::kShort && is_literal(step.shape.kind);
+        if (step.action != StepAction::kPut || is_kept) continue;
+        const ValueKind kind = unusual == Unusual::kShort ? step.shape.kind : ValueKind::kPlain;
+        step.value = short_shaped_value('v' + std::to_string(++count), kind);
+        step.shape = {};
+      }
     }
   }
-  return script;
+  return scripts;
 }
 
 CallScript with_short_keys(CallScript script) {

@@ -16,8 +16,9 @@ namespace causalcheck {
 /// With one key or one client fewer.
 [[nodiscard]] std::vector<CallScript> with_merged_names(const CallScript& script);
 
-/// With the values v1, v2, ... in all puts, or in those without a shape.
-[[nodiscard]] CallScript with_short_values(CallScript script, bool keeps_shapes);
+/// With the values v1, v2, ... in all puts; then with such values of the kinds that the puts have,
+/// such as " v1 "; and then only in the puts of ordinary values.
+[[nodiscard]] std::vector<CallScript> with_short_values(const CallScript& script);
 /// With the keys k1, k2, ... in the order of the old ones.
 [[nodiscard]] CallScript with_short_keys(CallScript script);
 /// With the clients A, B, ... in the order of their first calls.

@@ -1,0 +1,158 @@
+"""What is printed after a find, and the regression tests that are written."""
+
+import json
+import sys
+from typing import Any
+
+from tests.program import SOURCE, ProgramTest
+
+# The file `bug` names the bug. Without it the store is correct.
+NODE_STORE = """
+const bug = fs.existsSync('bug') ? fs.readFileSync('bug', 'utf8') : '';
+const tick = () => new Promise((wake) => setTimeout(wake, 1));
+class Store {
+  data = new Map();
+  cache = new Map();
+  async put(key, value) { this.data.set(key, bug === 'trims' ? value.trim() : value); this.cache.delete(key); }
+  async get(key) {
+    if (bug !== 'race') return this.data.get(key);
+    if (this.cache.has(key)) return this.cache.get(key);
+    const value = this.data.get(key);
+    await tick();
+    this.cache.set(key, value);
+    return value;
+  }
+  async delete(key) {
+    if (bug === 'throws' && !this.data.has(key)) throw new Error('no such key');
+    if (bug !== 'undeletes') this.data.delete(key);
+    this.cache.delete(key);
+  }
+  crash() { if (bug === 'forgets') this.data.clear(); }
+  restart() {}
+}
+"""
+SCRIPT = "const fs = require('node:fs');\nconst {serve} = require('causalcheck');\n" + NODE_STORE
+MODULE = f"import fs from 'node:fs';\nimport {{serve}} from {json.dumps(str(SOURCE / 'libraries/node/causalcheck.js'))};\n" + NODE_STORE
+
+PYTHON_STORE = """
+import os, time
+import causalcheck
+bug = open("bug").read() if os.path.exists("bug") else ""
+class Store:
+    def __init__(self): self.data, self.cache = {}, {}
+    ASYNC def put(self, key, value):
+        self.data[key] = value.replace("\\\\", "").encode("ascii", "replace").decode() if bug == "mangles" else value
+        self.cache.pop(key, None)
+    ASYNC def get(self, key):
+        if bug != "race": return self.data.get(key)
+        if key in self.cache: return self.cache.get(key, self.data.get(key))
+        value = self.data.get(key)
+        time.sleep(0.002)
+        self.cache[key] = value
+        return value
+    ASYNC def delete(self, key):
+        if bug != "undeletes": self.data.pop(key, None)
+        self.cache.pop(key, None)
+"""
+
+WRITE_SKEW = [
+    {"format": "causalcheck-history", "version": 2,
+     "backend": {"slots": "none", "reads": "latest", "level": "causal", "keeps": "latest", "claims": ["serializable"]}},
+    {"client": "A", "op": "read", "topic": "y", "msg": None, "outcome": "ok", "start": 1, "end": 7, "txn": 1},
+    {"client": "A", "op": "write", "topic": "x", "msg": "<A1>", "outcome": "ok", "start": 2, "end": 8, "txn": 1},
+    {"client": "B", "op": "read", "topic": "x", "msg": None, "outcome": "ok", "start": 3, "end": 5, "txn": 2},
+    {"client": "B", "op": "write", "topic": "y", "msg": "B1", "outcome": "ok", "start": 4, "end": 6, "txn": 2},
+]
+
+
+class Counterexamples(ProgramTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.env |= {"PYTHONPATH": str(SOURCE / "libraries/python"), "NODE_PATH": str(SOURCE / "libraries/node")}
+        self.write("store.js", SCRIPT + "serve(Store);")
+
+    def find(self, bug: str, command: str = "node store.js", flags: str = "", code: int = 1) -> Any:
+        self.write("bug", bug)
+        result = self.result(f"fuzz 'exec:{command}' --seed 1 --runs {200 if code == 1 else 5} {flags}", code)
+        (found,) = result["violations"] or result["errors"]
+        return found
+
+    def expect_regression_test(self, found: Any, is_direct: bool = True) -> None:
+        """It fails with the bug and passes without it. A direct one has no CausalCheck to call."""
+        test = found["test"]
+        self.assertEqual("replays the saved run" not in self.read(test), is_direct, self.read(test))
+        self.assertTrue(self.read(test).isascii())
+        run = f"node --test {test}" if test.endswith("js") else \
+            f"{sys.executable} -c \"import runpy; runpy.run_path('{test}')['test_regression']()\""
+        alone = {"NODE_PATH": "", "PYTHONPATH": "", "CAUSALCHECK": "false"} if is_direct else {}
+        self.assertRegex(self.sh(run, 1, **alone), "AssertionError|ERR_ASSERTION|no such key")
+        (self.folder / "bug").unlink()
+        self.sh(run, 0, **alone)
+
+    def test_the_last_screen_is_the_counterexample(self) -> None:
+        self.write("bug", "undeletes")
+        said = self.sh("causalcheck fuzz 'exec:node store.js' --seed 1 --runs 200 --junit junit.xml", 1)
+        calls = '  put("k1", "v1")\n  delete("k1")\n  get("k1") -> "v1"   <- expected nothing\n'
+        self.assertIn(calls, said)
+        screen = said[said.index("exec:node store.js: breaks"):].splitlines()
+        self.assertLessEqual(len(screen), 25)
+        self.assertEqual([line for line in screen if "Again:" in line], screen[-2:-1])
+        self.assertNotRegex(said, "P1|breaks, too|monotonic-writes")
+        # The first words come before the failure is confirmed and shrunk.
+        self.assertRegex(said, r"^Again: .*\n(.*\n)*?causalcheck: seed \d+: .* breaks: .*\n  saved in causalcheck-out/")
+        replayed = self.sh(screen[-2].removeprefix("Again: "), 1)
+        self.assertIn(calls, replayed)
+        self.assertTrue(replayed.endswith("\nbreaks\n"), replayed)
+        self.assertIn("P1", self.sh(screen[-2].removeprefix("Again: ") + " --verbose", 1))
+        self.assertIn("expected nothing", self.read("junit.xml"))
+        self.assertIn("expected nothing", self.read("causalcheck-out/*/report.html"))
+
+    def test_a_changed_value_is_shown_and_stays_text(self) -> None:
+        found = self.find("trims")
+        self.assertIn('get("k1") -> "v1"   <- expected " v1 \\n"', found["counterexample"])
+        self.expect_regression_test(found)
+
+    def test_a_race_has_a_column_for_each_client(self) -> None:
+        found = self.find("race")
+        self.assertRegex(found["counterexample"], "client A +client B")
+        self.expect_regression_test(found)
+
+    def test_a_crash_is_named_in_its_place_and_its_test_replays(self) -> None:
+        found = self.find("forgets", flags="--faults crash --long-faults none")
+        self.assertRegex(found["counterexample"], r'with a crash in between(.|\n)*put\(.*\n  fault: crash.*\n.*get\(.*expected "v1"')
+        self.assertNotIn("session token", found["counterexample"])
+        self.expect_regression_test(found, is_direct=False)
+
+    def test_an_error_gets_a_test(self) -> None:
+        self.expect_regression_test(self.find("throws", code=2))
+
+    def test_tests_for_an_es_module_that_serves_one_store(self) -> None:
+        self.write("store.mjs", MODULE + "serve(new Store());")
+        self.expect_regression_test(self.find("undeletes", "node store.mjs"))
+
+    def test_tests_for_python(self) -> None:
+        for bug, prefix, serve in (("mangles", "", "Store()"), ("undeletes", "async ", "Store"), ("race", "", "Store, threads=True")):
+            with self.subTest(bug):
+                self.write("store.py", PYTHON_STORE.replace("ASYNC ", prefix) + f"causalcheck.serve({serve})")
+                self.expect_regression_test(self.find(bug, "python3 store.py"))
+
+    def test_confirming_can_be_turned_off(self) -> None:
+        found = self.find("undeletes", flags="--confirm-time 0 --shrink-time 0")
+        self.assertEqual({way["tries"] for way in found["again"]}, {0})
+        self.assertIn("--confirm-time", self.sh("causalcheck fuzz memory --confirm-time soon", 3))
+
+    def test_a_cycle_is_drawn_with_a_box_for_each_transaction(self) -> None:
+        self.write("skew.jsonl", "\n".join(map(json.dumps, WRITE_SKEW)))
+        self.sh("causalcheck report skew.jsonl --svg skew.svg", 1)
+        picture = self.read("skew.svg")
+        for text in ("transaction 1 of A", "&lt;A1&gt;", "rw: its read of y misses the write of transaction 2 of B"):
+            self.assertIn(text, picture)
+
+    def test_a_lost_update_is_blamed_on_the_writer(self) -> None:
+        steps = [("B", "read", "x", None, 1, 7), ("B", "write", "x", "B1", 2, 8), ("A", "write", "x", "A1", 3, 5),
+                 ("A", "write", "z", "A2", 4, 6), ("C", "read", "z", "A2", 9, 11), ("C", "read", "x", "B1", 10, 12)]
+        lines = [{"client": client, "op": op, "topic": key, "msg": value, "outcome": "ok", "start": start, "end": end,
+                  "txn": "BAC".index(client) + 1} for client, op, key, value, start, end in steps]
+        self.write("lost.jsonl", "\n".join(map(json.dumps, [WRITE_SKEW[0], *lines])))
+        said = self.sh("causalcheck check lost.jsonl --claim snapshot-isolation", 1)
+        self.assertRegex(said, r"lost-update: transaction 1 of B and transaction 2 of A(.|\n)*\(assumed\)")
