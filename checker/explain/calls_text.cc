@@ -76,16 +76,21 @@ std::string side_by_side(const std::vector<ShownCall>& calls, const Columns& col
     for (auto earlier = calls.begin(); earlier != first; ++earlier) {
       if (calls_overlap(*earlier, *first)) cells[earlier->client] = "  |";
     }
-    std::string expected;
+    const ShownCall* wrong = nullptr;
     auto next = first;
     do {
       cells[next->client] = next->text;
-      expected += expectation(*next);
+      if (!next->expected.empty()) wrong = &*next;
       ++next;
     } while (next != calls.end() &&
              std::all_of(first, next, [&](const auto& one) { return calls_overlap(one, *next); }));
     has_open_calls = has_open_calls || std::cmp_greater(cells.size(), next - first);
-    text += table_line(columns, cells) + expected + '\n';
+    text += table_line(columns, cells);
+    if (wrong != nullptr) {
+      text += cells.size() == 1 ? expectation(*wrong)
+                                : "   <- " + wrong->client + " expected " + wrong->expected;
+    }
+    text += '\n';
     first = next;
   }
   return text + "  (calls on one line overlap" +

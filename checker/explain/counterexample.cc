@@ -17,6 +17,7 @@
 namespace causalcheck {
 namespace {
 
+constexpr std::string_view kIdMark = "causalcheck ";  // in each value that the harness draws
 constexpr std::size_t kValueBytesShown = 32;
 constexpr std::size_t kDamagedValueBytesShown = 256;
 constexpr std::size_t kKeysShown = 6;  // of one listing
@@ -131,7 +132,7 @@ class CounterexampleMaker {
       const std::optional<RecordedValue>& value = steps_[i]->value;
       if (!value) name = "delete(" + key_of(o) + ')';
       if (!value || o.is_delete) continue;
-      const bool is_id = !history_.is_scripted && value->bytes > kValueBytesShown;
+      const bool is_id = value->text.find(kIdMark) != std::string::npos;
       if (!is_id || is_damaged(o)) name = literal_for(o, *value);
     }
   }
@@ -231,6 +232,12 @@ class CounterexampleMaker {
       values.push_back(value);
     }
     if (values.empty()) return {};
+    // The write that the sentence names is the least that the store owed.
+    const Operation& known = at(violation_->operations.front());
+    if (known.is_write() && known.topic == read.topic && known.message != read.message) {
+      const std::string least = known.is_delete ? "nothing" : told::name(known.message, named_);
+      if (values != std::vector{least}) values = {least, "a later value"};
+    }
     if (values.size() > 2) values = {values[0], "another recent value"};
     return joined_by(values, " or ") + (names_key ? " at " + key_of(read) : "");
   }

@@ -151,7 +151,13 @@ std::optional<std::string> BackendWorker::difference(const Plan& again, RunResul
   const auto steps = simulation == nullptr ? std::vector<SimulatedStep>() : simulation->steps();
   second = watched([&] { return runner().run(again); });
   if (second.failure) return "that the second failed: " + second.failure->text;
-  const bool is_same = runner().bare_history() == before && runner().consumed() == consumed;
+  const bool has_same_history = [&] {
+    if (runner().bare_history().calls.empty()) return runner().bare_history() == before;
+    History after = runner().bare_history();
+    after.calls.clear();
+    return after == before;
+  }();
+  const bool is_same = has_same_history && runner().consumed() == consumed;
   if (auto step =
           simulation == nullptr ? std::nullopt : first_other_step(steps, simulation->steps())) {
     if (!is_same) return step;
@@ -161,7 +167,7 @@ std::optional<std::string> BackendWorker::difference(const Plan& again, RunResul
     }
   }
   if (is_same) return std::nullopt;
-  if (runner().bare_history() == before) return "the choices consumed; the histories are the same";
+  if (has_same_history) return "the choices consumed; the histories are the same";
   // Under one header, so that the first line that differs is the first operation that does.
   HistoryFile file = runner().history_file(again);
   file.history.calls.clear();

@@ -93,10 +93,8 @@ std::vector<std::string> workload_notes(const Plan& plan, const History& history
   for (const Operation& write : history.operations) {
     if (!write.is_write() || !involved.contains(write.message)) continue;
     if (const std::optional<ValueShape> shape = unusual_shape_of(write, history)) {
-      // A script's values are shown themselves, and not by their names.
-      const std::string which = history.is_scripted ? "a put of " + history.topics[write.topic]
-                                                    : history.messages[write.message];
-      notes.push_back(fmt::format("the value of {} is {}", which, value_text(*shape)));
+      notes.push_back(fmt::format("the value of {} is {}", history.messages[write.message],
+                                  value_text(*shape)));
     }
   }
   const bool is_gone =

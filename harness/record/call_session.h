@@ -46,21 +46,23 @@ class CallSession : public Session,
   [[nodiscard]] virtual Offer offer() const = 0;
 
  private:
-  Result<Ack> commit_if(const Message& message, const Entry* expected, Time deadline) final;
-  Result<std::vector<std::optional<Entry>>> poll_all(const std::vector<std::string_view>& topics,
-                                                     Time deadline) final;
+  [[nodiscard]] Result<Ack> commit_if(const Message& message, const Entry* expected,
+                                      Time deadline) final;
+  [[nodiscard]] Result<std::vector<std::optional<Entry>>> poll_all(
+      const std::vector<std::string_view>& topics, Time deadline) final;
   [[nodiscard]] TransactionKinds kinds() const final;
-  Result<std::vector<StepAnswer>> transact(const std::vector<TransactionStep>& steps,
-                                           Time deadline) final;
+  [[nodiscard]] Result<std::vector<StepAnswer>> transact(const std::vector<TransactionStep>& steps,
+                                                         Time deadline) final;
   [[nodiscard]] MethodSet methods() const final { return offer().methods; }
-  Result<std::vector<std::optional<Entry>>> list(const std::vector<std::string_view>& topics,
-                                                 Time deadline) final;
-  Result<void> subscribe(const std::vector<std::string_view>& topics, Time deadline) final;
-  Result<Notified> notified(std::string_view topic, Time deadline) final;
-  Result<Ack> commit_expiring(const Message& message, std::chrono::milliseconds ttl,
-                              Time deadline) final;
-  Result<void> maintain(Time deadline) final;
-  Result<void> reopen(Time deadline) final;
+  [[nodiscard]] Result<std::vector<std::optional<Entry>>> list(
+      const std::vector<std::string_view>& topics, Time deadline) final;
+  [[nodiscard]] Result<void> subscribe(const std::vector<std::string_view>& topics,
+                                       Time deadline) final;
+  [[nodiscard]] Result<Notified> notified(std::string_view topic, Time deadline) final;
+  [[nodiscard]] Result<Ack> commit_expiring(const Message& message, std::chrono::milliseconds ttl,
+                                            Time deadline) final;
+  [[nodiscard]] Result<void> maintain(Time deadline) final;
+  [[nodiscard]] Result<void> reopen(Time deadline) final;
 };
 
 /// A session in front of another one, which offers what that one does.

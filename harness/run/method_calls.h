@@ -52,7 +52,7 @@ class MethodCalls {
   /// Makes and records a call without operations. It does nothing, and succeeds, if another client
   /// is making the same maintenance or reopening. A reopening waits for open calls. An error is
   /// counted, and the run goes on: what the store then answers is checked as ever.
-  Result<Reply> perform(ClientCall& made, SessionPowers powers, Time limit);
+  [[nodiscard]] Result<Reply> perform(ClientCall& made, SessionPowers powers, Time limit);
   void unsubscribe(ClientId client) { subscriptions_.erase(client); }
 
   /// `perform` without recording, for programs written against earlier releases.
@@ -83,9 +83,9 @@ class MethodCalls {
  private:
   void wait(const char* what);
   void wake_all();
-  Result<Reply> take_turn(ClientCall& made, const SessionPowers& powers, Time limit,
-                          Recorder* recorder);
-  Result<Reply> send(const Call& call, const SessionPowers& powers, Time limit);
+  [[nodiscard]] Result<Reply> take_turn(ClientCall& made, const SessionPowers& powers, Time limit,
+                                        Recorder* recorder);
+  [[nodiscard]] Result<Reply> send(const Call& call, const SessionPowers& powers, Time limit);
 
   Scheduler& scheduler_;
   CallMonitor* monitor_ = nullptr;

@@ -59,6 +59,7 @@ Plan with_calls(const LastRun& run, Plan plan, bool with_draws) {
   if (run.could.transact && plan.topics > 1) {
     workload.transaction_permille = use.transaction_permille;
   }
+  if (!plan.program.empty()) return plan;  // it calls no optional method
   for (const MethodKnob& knob : kMethodKnobs) {
     if (run.could.use.contains(knob.method)) workload.*knob.told = use.*knob.used;
   }

@@ -213,32 +213,27 @@ TEST_F(CorpusTest, OnThreadsTheShrunkRunIsSavedWithItsCalls) {
   const std::string text = *read_file(saved->at(0));
   const auto entry = parse_corpus_entry(text);
   ASSERT_TRUE(entry.has_value()) << entry.error().text;
-  ASSERT_TRUE(entry->run.has_value());
-  EXPECT_EQ(entry->run->history.operations, found.found[0].plan_run->history.operations);
+  EXPECT_FALSE(entry->plan.script.empty());
+  EXPECT_EQ(entry->plan.script, found.found[0].plan.script);
   EXPECT_EQ(corpus_entry_to_json(*entry), text);
   EXPECT_EQ(replay_corpus(folder(), forgetful)->count(CorpusOutcome::kFailsStill), 1U);
-
-  const std::string other = replaced(text, "\"plan_hash\":\"", "\"plan_hash\":\"0");
-  EXPECT_THAT(parse_corpus_entry(other).error().text, HasSubstr("not one of its plan"));
-  const std::string odd = replaced(text, "\"op\":\"write\"", "\"op\":\"wrote\"");
-  EXPECT_THAT(parse_corpus_entry(odd).error().text, HasSubstr("its run: line "));
 }
 
-// Else the corpus would keep a plan that nobody sees fail, and say so.
-TEST_F(CorpusTest, WhatDoesNotFailReliablyWhenShrunkIsSavedAsItWasFound) {
+// A script says itself how many tries it needs.
+TEST_F(CorpusTest, AScriptThatFailsOnlySometimesIsSavedAndFailsStill) {
   std::uint32_t runs = 2;
   const CampaignOptions forgetful = forgetful_options(runs, 3);
   const CampaignResult result = run_campaign(forgetful);
   ASSERT_EQ(result.found.size(), 1U) << result.verdict.why;
   const FoundViolation& found = result.found[0];
   ASSERT_FALSE(found.shrunk_explanation.empty());
-  ASSERT_FALSE(found.shrunk_comes_first());
+  ASSERT_TRUE(found.shrunk_comes_first());
+  EXPECT_LT(found.shrunk_replays.fails, found.shrunk_replays.tries);
   const auto saved = save_to_corpus(folder(), forgetful, result, {});
   const auto entry = parse_corpus_entry(*read_file(saved->at(0)));
   ASSERT_TRUE(entry.has_value()) << entry.error().text;
-  EXPECT_EQ(plan_hash(entry->plan), found.plan_hash);
-  EXPECT_EQ(entry->sentence, found.sentence);
-  EXPECT_FALSE(entry->run.has_value());
+  EXPECT_EQ(entry->plan.script, found.plan.script);
+  EXPECT_EQ(replay_corpus(folder(), forgetful)->count(CorpusOutcome::kFailsStill), 1U);
 }
 
 TEST_F(CorpusTest, AnotherClassThanTheSavedOneFailsOtherwise) {

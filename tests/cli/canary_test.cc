@@ -46,8 +46,8 @@ TEST_F(Canary, FailsInTheRightWay) {
 
     const Ran replayed = run("replay " + place);
     EXPECT_EQ(replayed.exit_code, 1);
-    EXPECT_THAT(replayed.output,
-                StartsWith("replay: identical history, byte for byte (1 of 1)\nbreaks\n"));
+    EXPECT_THAT(replayed.output, StartsWith("replay: identical history, byte for byte (1 of 1)\n"));
+    EXPECT_THAT(replayed.output, testing::EndsWith("\nbreaks\n"));
     EXPECT_THAT(replayed.output, ContainsRegex(lost));
     EXPECT_THAT(replayed.output, HasSubstr(fingerprint));
 

@@ -96,7 +96,7 @@ class LongFaults(StoreTest):
         artifact = result["violations"][0]["artifact"]
         plan = json.loads(self.read(f"{artifact}/plan.json"))
         self.assertEqual((plan["long_fault"]["kind"], plan["long_fault"]["target"]), ("pause", "leader"))
-        self.assertTrue(any(call.get("due_ms", 0) > 100 for call in plan["calls"]))
+        self.assertTrue(any(call.get("due_ms", 0) > 100 for call in plan["script"]))
         self.sh(f"causalcheck replay {artifact} --times 2", 1)
         self.assertRegex(self.read(f"{artifact}/report.txt"), r"pause of (n.) .*: for [0-9.]+ s, when \1 was the leader")
 

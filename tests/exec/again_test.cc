@@ -96,7 +96,7 @@ store.commit = commit)");
 
 TEST_F(Again, AFailureThatStandsAloneIsOfferedAlone) {
   write_store("store.poll = lambda request: {'entry': None}");
-  const Ran found = fuzz_store("--runs 80");
+  const Ran found = fuzz_store("--runs 80 --verbose");
   ASSERT_EQ(found.exit_code, 1) << found.output;
   EXPECT_THAT(found.output, Not(HasSubstr("on its own")));
   const std::vector<std::string> commands = offered(found.output);
@@ -135,7 +135,7 @@ TEST_F(Again, ARepairedStoreIsUnknownAndSaysWhichAnswerChanged) {
   const std::string replay = "replay causalcheck-out/exec_python3_store_of_ours.py-1/shrunk";
   const Ran again = run(replay);
   EXPECT_EQ(again.exit_code, 2) << again.output;
-  EXPECT_THAT(again.output, ContainsRegex("the first response that differed: . read t0 .*: nothing "
+  EXPECT_THAT(again.output, ContainsRegex("the first response that differed: . read k1 .*: nothing "
                                           "in the recorded run, [A-C][0-9]+"));
   EXPECT_THAT(again.output, HasSubstr("\nunknown: what broke in the recorded run did not break"));
   EXPECT_THAT(again.output, HasSubstr("causalcheck fuzz 'exec:python3 store_of_ours.py'"));

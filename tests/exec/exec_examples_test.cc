@@ -62,7 +62,7 @@ TEST(ExecExamples, TransactionsReadAndThenWriteAKeyWhereIsolationIsChecked) {
   const std::string flags = "--seed 1 --runs 5 --topics 3 --shrink-time 0";
   EXPECT_EQ(fuzz(wrong, flags).exit_code, 0);  // other runs name each key once
   const std::string isolated = flags + " --claim snapshot-isolation";
-  const Ran lost = fuzz(wrong, isolated);
+  const Ran lost = fuzz(wrong, isolated + " --verbose");
   EXPECT_TRUE(has(lost.output, "snapshot-isolation   breaks")) << lost.output;
   const Ran right = fuzz("python3 " + kExamples + "transactions.py", isolated);
   EXPECT_EQ(right.exit_code, 0) << right.output;
@@ -84,15 +84,15 @@ TEST(ExecExamples, TransactionsHoldUntilAReadForgetsAKey) {
       << "    if any('payload' in step for step in steps):\n        return right(steps)\n"
       << "    return {'entries': [t.get(steps[0])] + [old.get(s['topic']) for s in steps[1:]]}\n"
       << "t.put, t.transact = remember, transact\nt.main()\n";
-  const Ran wrong = fuzz("python3 " + folder.path() + "/wrong.py", flags);
+  const Ran wrong = fuzz("python3 " + folder.path() + "/wrong.py", flags + " --verbose");
   EXPECT_EQ(wrong.exit_code, 1) << wrong.output;
   EXPECT_TRUE(has(wrong.output, "read-atomic          breaks")) << wrong.output;
 }
 
 TEST(ExecExamples, TheWrongOneIsCaught) {
   if (!can_run("python3")) GTEST_SKIP() << "no python3: install the package python3";
-  const Ran ran =
-      fuzz("python3 " + kExamples + "wrong_store.py", "--seed 1 --runs 20 --shrink-time 3s");
+  const Ran ran = fuzz("python3 " + kExamples + "wrong_store.py",
+                       "--seed 1 --runs 20 --shrink-time 3s --verbose");
   EXPECT_EQ(ran.exit_code, 1) << ran.output;
   EXPECT_TRUE(has(ran.output, "read-your-writes     breaks")) << ran.output;
   EXPECT_TRUE(has(ran.output, "no-lost-writes       holds")) << ran.output;

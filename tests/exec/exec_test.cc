@@ -344,7 +344,7 @@ def news(number):
 )",
                             "--seed 1 --runs 6 --shrink-time 0");
   EXPECT_EQ(ran.exit_code, 1) << ran.output;
-  EXPECT_TRUE(has(ran.output, "delivery             breaks")) << ran.output;
+  EXPECT_TRUE(has(ran.output, "\ndelivery breaks: ")) << ran.output;
 }
 
 TEST_F(Changed, PowersThatAreOfferedAreUsed) {

@@ -86,10 +86,10 @@ class SavedFailures(ProgramTest):
         self.sh(f"sed -i /_drain/d {artifact}/history.jsonl")
         self.assertEqual(self.result(f"replay {artifact} --times 2", 1)["replay"]["same_violation"], 2)
 
-    def test_history_with_a_key_that_its_plan_lacks(self) -> None:
+    def test_the_script_decides_and_not_the_history_beside_it(self) -> None:
         artifact = self.find("one key", "--shrink-time 0")["artifact"]
         self.sh(f"sed -i 's/\"t2\"/\"t9\"/' {artifact}/history.jsonl")
-        self.assertIn("not a key of its plan", self.sh(f"causalcheck replay {artifact}", 4))
+        self.assertIn("from key t2", self.sh(f"causalcheck replay {artifact} --times 1", 1))
 
     def test_entry_of_another_interpreter(self) -> None:
         self.write("bug", "one key")

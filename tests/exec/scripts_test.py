@@ -14,7 +14,7 @@ bug = sys.argv[1]
 class Store:
     def __init__(self):
         self.data, self.cache, self.lock = {}, {}, threading.Lock()
-        print("a new store")
+        if sys.argv[2:] != ["object"]: print("a new store")
         with open("made", "a") as made: made.write("x")
     def put(self, key, value):
         if bug == "throws" and self.data.get(key, "") is None: raise KeyError("buried " + key)
@@ -102,8 +102,8 @@ class Scripts(ProgramTest):
         self.assertEqual(len(self.fuzz("throws", 0, "--runs 10 --max-error-rate 100% --shrink-time 0")["errors"]), 1)
 
     def test_a_script_can_be_written_by_hand_and_every_sublist_runs(self) -> None:
-        script = [{"call": "put", "key": "a", "value": "1"}, {"call": "delete", "key": "a", "client": "B"},
-                  {"call": "list", "keys": ["a"], "client": "B"}, {"call": "finalRead", "key": "a"}]
+        script = [{"call": "put", "key": "a", "value": "1"}, {"call": "delete", "key": "a"},
+                  {"call": "list", "keys": ["a"]}, {"call": "finalRead", "key": "a"}]
         self.write_plan("lists-deleted", script)
         self.assertRegex(self.sh("causalcheck replay plan.json --times 1", 1), r'list\(\) -> \{"a"\}')
         for size in range(1, len(script) + 1):

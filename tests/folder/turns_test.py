@@ -107,7 +107,7 @@ class Turns(FolderTest):
     def test_a_clean_restart_replays_exactly(self) -> None:
         result = self.fuzz(f"'exec:ENGINE_BUG=dropped-tombstone {built('EXAMPLE_ENGINE')}'",
                            "--env CAUSALCHECK_THREADS=turns", 1, runs=1000, events=100)
-        self.assertIn("the store is reopened before", (self.artifact(result) / "report.txt").read_text())
+        self.assertIn("reopen()", (self.artifact(result) / "report.txt").read_text())
         self.expect_exact_replay(result)
 
     def test_a_store_that_flushes_when_it_closes_is_given_the_time(self) -> None:

@@ -170,11 +170,12 @@ class Libraries(ProgramTest):
 
     def expect_whole_failure(self, output: str) -> None:
         self.assertRegex(output, r"read-your-writes breaks.*: \w+ got nothing from key")
-        self.assertIn("the conflict:", output)
+        self.assertRegex(output, r'get\("t0"\) -> nothing .*expected')
         self.assertRegex(output, r"Page: /.*/report\.html")
         replay = re.findall(r"Again: (causalcheck replay \S+)", output)[0]
-        for line in self.sh(replay.replace("replay", "explain").removesuffix("/shrunk"), 1).splitlines():
-            self.assertIn(line.strip(), output, "of the picture")
+        explained = self.sh(replay.replace("replay", "explain").removesuffix("/shrunk"), 1)
+        for line in explained.partition("the conflict:")[2].splitlines():
+            self.assertIn(line.strip(), output, "of the calls")
         self.sh(replay, 1)
 
     def test_outcomes_in_node(self) -> None:
@@ -216,7 +217,7 @@ class Libraries(ProgramTest):
         flags = "--seed 1 --events 60 --faults drop-answer --shrink-time 0"
         self.result(f"fuzz 'exec:{command} keeps' {flags} --runs 15")
         dropped = self.sh(f"causalcheck fuzz 'exec:{command} drops' {flags} --runs 200", 1)
-        self.assertIn("reconnected between", dropped)
+        self.assertIn("reconnected in between", dropped)
 
     def test_session_tokens_in_node(self) -> None:
         self.skeleton("node")

@@ -223,16 +223,16 @@ class Methods(ProgramTest):
                 if guarantee:
                     self.assertEqual(faulty["guarantees"][guarantee]["verdict"], "breaks")
                 if note:
-                    self.assertIn(note, "\n".join(faulty["violations"][0]["notes"]))
-                    artifact = faulty["violations"][0]["artifact"]
-                    self.assertIn(note, self.read(f"{artifact}/report.txt"))
-                    self.assertIn("\nnotes:\n", self.sh(f"causalcheck replay {artifact}", 1))
+                    (found,) = faulty["violations"]
+                    self.assertIn(note, "\n".join([found["counterexample"], *found.get("notes", [])]))
+                    self.assertIn(note, self.read(f"{found['artifact']}/report.txt"))
+                    self.assertIn("same violation", self.sh(f"causalcheck replay {found['artifact']}", 1))
 
     def test_get_many(self) -> None:
         self.expect_found("get-many")
 
     def test_list(self) -> None:
-        self.expect_found("list", note="is taken from a listing")
+        self.expect_found("list", note="list() -> {")
         self.expect_found("list-keys")
 
     def test_transact(self) -> None:
@@ -257,7 +257,7 @@ class Methods(ProgramTest):
         self.expect_found("maintain")
 
     def test_reopen(self) -> None:
-        self.expect_found("reopen", note="the store is reopened before")
+        self.expect_found("reopen", note="reopen()")
 
     def test_subscribe_to_keys(self) -> None:
         self.expect_found("subscribe", note="the last notification of a subscription")

@@ -7,11 +7,12 @@
 namespace causalcheck {
 namespace {
 
-std::string digest_of_runs(const PlanOptions& options) {
+std::string digest_of_runs(const PlanOptions& options, bool records_calls = false) {
   Runner runner(make_memory_backend(parse_backend_url(options.backend).value()).value());
   std::string all;
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    const Plan plan = draw_plan(options, seed);
+    Plan plan = draw_plan(options, seed);
+    plan.records_calls = records_calls;
     EXPECT_FALSE(runner.run(plan).failure);
     all += to_jsonl(runner.history_file(plan));
   }
@@ -23,6 +24,10 @@ TEST(SameBytes, OfPlainSeeds) {
   EXPECT_EQ(digest_of_runs({.backend = "memory?reads=feed", .topics = 3}), "6aa95f0ad64388eb");
   EXPECT_EQ(digest_of_runs({.backend = "memory", .clients = 12, .pipeline = 3}),
             "d72ce745a4ba7c8a");
+}
+
+TEST(SameBytes, WithTheirCalls) {
+  EXPECT_EQ(digest_of_runs({.backend = "memory"}, true), "a64e1bc78acb5457");
 }
 
 TEST(SameBytes, OfSeedsWithAStrategy) {

@@ -354,7 +354,7 @@ TEST(ReplayOnThreads, MakesTheRecordedCallsInTheRecordedOrder) {
       const RunResult again = runner.replay(saved, recorded);
       ASSERT_FALSE(again.failure.has_value()) << again.failure->text;
       EXPECT_NE(again.report.verdict, Verdict::kBreaks);
-      if (runner.history() == recorded) ++identical;
+      if (runner.history().operations == recorded.operations) ++identical;
     }
     if (feed) continue;
     RecordProperty("identical", identical);

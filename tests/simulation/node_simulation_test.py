@@ -22,7 +22,7 @@ class NodeSimulation(SimulationCase):
     def test_a_lost_response_below_the_retries_is_found_and_shrunk(self) -> None:
         found = self.breaks("node stores.mjs s3Log bug", "--faults drop-answer --vary none --shrink-time 5m", small=False)
         shrunk = f"{found['artifact']}/shrunk"
-        self.assertEqual(self.program_of(shrunk), "w,-")
+        self.assertEqual(self.calls_of(shrunk), ["put"])
         self.assertIn("if-none-match A1 -> 200  [response lost]", self.read(f"{shrunk}/steps.txt"))
         self.assert_replays(shrunk)
 

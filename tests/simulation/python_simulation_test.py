@@ -1,6 +1,5 @@
 """`simulate` in Python: the example's bugs are found and replay, and without them it holds."""
 
-import re
 import shutil
 
 from tests.program import SOURCE
@@ -67,7 +66,7 @@ class PythonSimulation(SimulationCase):
     def assert_found(self, bug: str, flags: str, expected: str) -> None:
         found = self.breaks(f"python3 object_store.py {bug}", f"{flags} --shrink-time 5m --shrink-runs 200")
         folder = found["again"][0]["command"].removeprefix("causalcheck replay ")
-        self.assertLessEqual(len(re.findall("[wrdc]", self.program_of(folder))), 6)
+        self.assertLessEqual(len(self.calls_of(folder)), 6)
         self.assertRegex(self.read(f"{folder}/steps.txt"), expected)
         self.assert_replays(folder)
 
@@ -75,7 +74,7 @@ class PythonSimulation(SimulationCase):
         self.assert_found("stale-fill", "", r"GET bucket/run-t0 -> 404  at object_store.py:\d+")
 
     def test_a_race_of_conditional_writes(self) -> None:
-        self.assert_found("check-then-put", "", r"(?s)PUT bucket/run-t0 \w+ -> 200.*PUT bucket/run-t0 \w+ -> 200")
+        self.assert_found("check-then-put", "", r"(?s)PUT bucket/run-k1 -> 200.*PUT bucket/run-k1 -> 200")
 
     def test_a_lost_response(self) -> None:
         self.assert_found("blind-retry", "--faults drop-answer", r"(?s)\[response lost\].*-> 412")

@@ -35,8 +35,12 @@ class SimulationCase(ProgramTest):
         self.assertEqual(result.get("problems", []), [])
         return result["violations"][0]
 
-    def program_of(self, folder: str) -> str:
-        return str(json.loads(self.read(f"{folder}/plan.json"))["program"])
+    def calls_of(self, folder: str) -> list[str]:
+        """The calls of clients in its script, or in the program of a search."""
+        plan = json.loads(self.read(f"{folder}/plan.json"))
+        if "program" in plan:
+            return [letter for letter in plan["program"] if letter in "wrdc"]
+        return [entry["call"] for entry in plan["script"] if "call" in entry and "client" in entry]
 
     def assert_replays(self, folder: str, times: int = 2) -> None:
         """Each time in a new process."""

@@ -161,7 +161,9 @@ class ScriptShrinker {
     }
     if (script().size() != size_before) reduce();
     trials_.attempt(with_short_keys(script()));
-    trials_.attempt(with_first_clients(script()));
+    if (!trials_.attempt(with_first_clients(script(), false))) {
+      trials_.attempt(with_first_clients(script(), true));
+    }
   }
 
   void simplify_plan() {

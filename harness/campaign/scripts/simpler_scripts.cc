@@ -197,13 +197,16 @@ CallScript with_short_keys(CallScript script) {
   return script;
 }
 
-CallScript with_first_clients(CallScript script) {
+CallScript with_first_clients(CallScript script, bool keeps_restarts) {
+  const auto base_of = [keeps_restarts](const std::string& client) {
+    return keeps_restarts ? incarnation_of(client).base : std::string_view(client);
+  };
   std::map<std::string, std::string, std::less<>> names;
   for (const std::string& client : clients_of(script)) {
-    names.emplace(incarnation_of(client).base, client_label(static_cast<ClientId>(names.size())));
+    names.emplace(base_of(client), client_label(static_cast<ClientId>(names.size())));
   }
   for (ScriptEntry& entry : script) {
-    const std::string_view base = incarnation_of(entry.client).base;
+    const std::string_view base = base_of(entry.client);
     const auto name = names.find(base);
     entry.client = name == names.end() || entry.kind == ScriptEntry::Kind::kFinalRead
                        ? "A"

@@ -22,6 +22,7 @@ namespace causalcheck {
 /// With the keys k1, k2, ... in the order of the old ones.
 [[nodiscard]] CallScript with_short_keys(CallScript script);
 /// With the clients A, B, ... in the order of their first calls.
-[[nodiscard]] CallScript with_first_clients(CallScript script);
+/// Unless it `keeps_restarts`, "B~2" becomes a client of its own.
+[[nodiscard]] CallScript with_first_clients(CallScript script, bool keeps_restarts);
 
 }  // namespace causalcheck

@@ -88,6 +88,7 @@ Symptom::Group Symptom::group_of(const Violation& violation) {
     case Reason::kReplicasDiffer:
     case Reason::kReplicaLacksWrite:
       return Group::kWriteIsNotThere;
+    case Reason::kIdStoodForTwoMessages:
     case Reason::kNobodyWrote:
     case Reason::kPayloadDiffers:
     case Reason::kUndecodable:

@@ -169,7 +169,7 @@ Result<Tested> choose_subject(const FuzzArguments& a, CampaignOptions& options) 
 /// Tells of each kind of failure when it is saved, before it is confirmed and shrunk.
 class FirstWords {
  public:
-  FirstWords(ProgressLine& progress, bool shrinks) : progress_(progress), shrinks_(shrinks) {}
+  explicit FirstWords(ProgressLine& progress) : progress_(progress) {}
 
   /// From any thread.
   void tell(const FoundViolation& found) {
@@ -178,15 +178,12 @@ class FirstWords {
     std::string text = found.counterexample.substr(0, found.counterexample.find('\n'));
     if (text.empty()) text = std::string(to_string(found.guarantee)) + " breaks: " + found.sentence;
     text = "seed " + std::to_string(found.seed) + ": " + text;
-    if (!found.folder.empty()) {
-      text += "\n  saved in " + found.folder + (shrinks_ ? "; it will be shrunk" : "");
-    }
+    if (!found.folder.empty()) text += "\n  saved in " + found.folder;
     progress_.complain_now(text);
   }
 
  private:
   ProgressLine& progress_;
-  const bool shrinks_;
   std::mutex mutex_{};
   std::set<std::string> told_{};
 };
@@ -209,7 +206,7 @@ void run_with_progress(CampaignOptions options, const Tested& tested, Logbook& l
   }
   options.on_problem = [&](const std::string& problem) { progress.complain_now(problem); };
   options.on_search = options.on_problem;
-  FirstWords first_words(progress, options.shrink.has_value());
+  FirstWords first_words(progress);
   options.on_found = [&](const FoundViolation& found) { first_words.tell(found); };
   options.keeps_unknown_runs = true;
   if (tested.small_first) {

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <set>
 
 #include "harness/campaign/broken_text.h"
 #include "harness/campaign/coverage_text.h"
@@ -378,6 +379,19 @@ std::string extent_line(const CampaignResult& result) {
   return text + (result.interrupted ? "; interrupted, what was found is kept\n" : "\n");
 }
 
+/// Whether the backend's settings are documented to allow what broke, where that is known.
+std::string documented_lines(const CampaignResult& result) {
+  std::string text;
+  std::set<Guarantee> told;
+  for (const FoundViolation& found : result.found) {
+    const Declaration& promises = result.declared.promises;
+    if (documented(found.guarantee, promises).empty() || !told.insert(found.guarantee).second)
+      continue;
+    text += guarantee_line(found.guarantee, result.summary, promises);
+  }
+  return text;
+}
+
 std::string problem_lines(const CampaignResult& result) {
   std::string text;
   for (const std::string& problem : result.problems) text += "problem: " + problem + '\n';
@@ -415,8 +429,8 @@ std::string campaign_to_text(const CampaignOptions& options, const CampaignResul
       result.verdict.why.empty() ? "" : ", ", indented(result.verdict.why), but_for_known(result));
   const bool threads = result.declared.execution == Execution::kThreads;
   if (!verbose && !result.found.empty()) {
-    return text + extent_line(result) + known_lines(result, options.known_file) +
-           std::string(more_rows) + problem_lines(result);
+    return text + extent_line(result) + documented_lines(result) +
+           known_lines(result, options.known_file) + std::string(more_rows) + problem_lines(result);
   }
   for (const auto* const findings : {&result.found, &result.errors}) {
     if (!verbose || findings->empty()) continue;

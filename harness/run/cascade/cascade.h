@@ -151,7 +151,7 @@ class Cascade {
   // cascade_methods.cc
   [[nodiscard]] Upkeep draw_upkeep(Client& client) const;
   bool keeps_up(Client& client);
-  Result<Reply> upkeep(ClientId client, SessionPowers powers, Upkeep what);
+  [[nodiscard]] Result<Reply> upkeep(ClientId client, SessionPowers powers, Upkeep what);
   CallVariant draw_variant(Client& client, const ClientCall& write);
   [[nodiscard]] bool draws_listing(Client& client) const;
   // cascade_limits.cc

@@ -161,8 +161,10 @@ Attempt<CampaignOptions> campaign_of(const FuzzArguments& a) {
     if (a.every_interleaving) {
       return Refusal::because("--confirm-time does not apply to --every-interleaving");
     }
+    const bool is_off = a.confirm_time == "0" || a.confirm_time == "0s";
     const Attempt<std::chrono::nanoseconds> time =
-        parse_duration(a.confirm_time == "0" ? "0s" : a.confirm_time);
+        is_off ? Attempt<std::chrono::nanoseconds>(std::chrono::nanoseconds())
+               : parse_duration(a.confirm_time);
     if (!time) return Refusal::because("--confirm-time: " + time.error().text);
     options.confirm_time = *time;
   }
