@@ -93,8 +93,11 @@ class CounterexampleMaker {
     return in_quotes(history_.topics[o.topic]);
   }
   [[nodiscard]] bool is_named_by_violation(OperationIndex i) const {
-    return violation_ != nullptr &&
-           (wrong_ == i || std::ranges::count(violation_->operations, i) > 0);
+    if (violation_ == nullptr) return false;
+    // Where no single read is wrong, the failure is in the order of several.
+    const bool is_in_chain =
+        !wrong_ && std::ranges::count(violation_->chain, i, &Clause::learned_from) > 0;
+    return wrong_ == i || is_in_chain || std::ranges::count(violation_->operations, i) > 0;
   }
   /// Whether the bytes of this key's values are what went wrong.
   [[nodiscard]] bool is_damaged(const Operation& o) const {
@@ -222,7 +225,8 @@ class CounterexampleMaker {
   [[nodiscard]] std::string expected_text(bool names_key) const {
     const Operation& read = at(*wrong_);
     std::vector<std::string> values;
-    for (const Operation* const write : latest_writes_for(read, history_)) {
+    const std::vector<const Operation*> latest = latest_writes_for(read, history_);
+    for (const Operation* const write : latest) {
       const std::string value =
           write == nullptr || write->is_delete ? "nothing" : told::name(write->message, named_);
       const bool is_returned = value == value_at(*wrong_) && write != nullptr && !write->is_delete;
@@ -236,7 +240,12 @@ class CounterexampleMaker {
     const Operation& known = at(violation_->operations.front());
     if (known.is_write() && known.topic == read.topic && known.message != read.message) {
       const std::string least = known.is_delete ? "nothing" : told::name(known.message, named_);
-      if (values != std::vector{least}) values = {least, "a later value"};
+      const bool has_later = std::ranges::any_of(latest, [&](const Operation* write) {
+        return write != nullptr && write != &known && write->message != read.message &&
+               write->end > known.start;
+      });
+      values = {least};
+      if (has_later) values.emplace_back("a later value");
     }
     if (values.size() > 2) values = {values[0], "another recent value"};
     return joined_by(values, " or ") + (names_key ? " at " + key_of(read) : "");

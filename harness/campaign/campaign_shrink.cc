@@ -179,7 +179,9 @@ class ShrinkSearch {
   }
 
   WatchedRunner* usable_runner() { return runner_->runner().abandoned() ? nullptr : &*runner_; }
-  [[nodiscard]] Symptom symptom() const { return {found_.fingerprint, failed_->report, is_exact_}; }
+  [[nodiscard]] Symptom symptom() const {
+    return {found_.fingerprint, failed_->report, failed_->history, is_exact_};
+  }
 
   /// None for a backend in this process, whose runs are fast enough to shrink their choices.
   std::optional<FailedScript> as_script(bool in_folder) {
@@ -210,7 +212,7 @@ class ShrinkSearch {
   /// Runs `shrunk` until it fails, and takes that run for it, so that the backend still has what
   /// belongs to its history. False if it did not fail.
   bool show_again(ShrinkResult& shrunk) {
-    const Symptom same(fingerprint_of(shrunk), shrunk.report, is_exact_);
+    const Symptom same(fingerprint_of(shrunk), shrunk.report, shrunk.history.history, is_exact_);
     const auto until = std::chrono::steady_clock::now() + kShowAgainTime;
     for (std::uint32_t i = 0; i < times_again(runner_->runner(), shrunk.plan); ++i) {
       if (usable_runner() == nullptr || std::chrono::steady_clock::now() > until) break;

@@ -109,7 +109,12 @@ std::vector<std::string> workload_notes(const Plan& plan, const History& history
         "another process. To test without turns, fuzz with --env {}={}",
         kThreadsVariable, kPlainThreads));
   }
-  if (is_gone && is_plain_store) {
+  // Eviction needs no race, so the shrinker would have removed one.
+  constexpr std::size_t kShrunkScriptMax = 10;
+  const bool is_race =
+      history.is_scripted && plan.script.size() <= kShrunkScriptMax &&
+      std::ranges::any_of(plan.script, [](const auto& entry) { return entry.start != 0; });
+  if (is_gone && is_plain_store && !is_race) {
     notes.emplace_back(
         plan.converges
             ? "if this store is a cache that may evict keys, declare keeps: \"cache\" in its "

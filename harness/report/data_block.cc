@@ -351,7 +351,7 @@ void run(JsonWriter& w, const ReportedRun& reported) {
   w.key("violations");
   w.open('[');
   const History shown = with_short_names(history);
-  for (const ViolationGroup& group : violation_groups(report)) {
+  for (const ViolationGroup& group : violation_groups(report, history)) {
     violation(w, group, shown, timeline, part);
   }
   w.close(']');

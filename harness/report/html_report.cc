@@ -62,7 +62,7 @@ class ReportPage {
         judged_(*report.runs.front().report),
         shown_(with_short_names(file_.history)),
         timeline_(timeline_of(shown_)),
-        groups_(violation_groups(judged_)) {}
+        groups_(violation_groups(judged_, file_.history)) {}
 
   std::string write() {
     out_ = page_head(report_.title);
@@ -426,7 +426,7 @@ struct MainConflict {
   Conflict conflict{};
 };
 std::optional<MainConflict> main_conflict(const Report& report, const History& history) {
-  const std::vector<ViolationGroup> groups = violation_groups(report);
+  const std::vector<ViolationGroup> groups = violation_groups(report, history);
   if (groups.empty()) return std::nullopt;
   MainConflict main{with_short_names(history), groups.front(), {}};
   main.conflict = conflict_of(*main.group.violation, main.shown, timeline_of(main.shown));

@@ -20,7 +20,7 @@ SteadyRun make_steady(WatchedRunner& runner, const std::vector<SteadyRun>& runs,
         });
     std::optional<ShrinkResult> shrunk =
         shrink_script(source, failed_script(run.plan, run.history.history, run.report, in_folder),
-                      Symptom(kind, run.report, true), options);
+                      Symptom(kind, run.report, run.history.history, true), options);
     if (!shrunk) continue;
     return {std::move(shrunk->plan),
             std::move(shrunk->history),

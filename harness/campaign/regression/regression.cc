@@ -69,6 +69,11 @@ Attempt<std::string> write_regression_test(const CampaignOptions& options,
       std::filesystem::path(store.file).lexically_proximate(std::filesystem::current_path(error));
   if (!store.file.empty() && !error) outline.store.file = near.string();
   Attempt<std::vector<CallStage>> stages = direct_calls(shrunk, store);
+  // One store serves all rounds of a test, as it served all but the first of the replays.
+  const Replays& replays = found.shrunk_replays;
+  if (stages && store.given == "object" && replays.fails == 1 && replays.tries > 1) {
+    stages = Refusal::because("a new store for each try; pass `serve` a function that makes one");
+  }
   if (stages) {
     outline.stages = *std::move(stages);
     outline.rounds = test_rounds(outline.stages, found.shrunk_replays);

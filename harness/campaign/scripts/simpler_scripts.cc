@@ -129,6 +129,16 @@ std::vector<CallScript> plainer_at(const CallScript& script, std::size_t place) 
   const auto overlaps =
       std::ranges::count_if(script, [&](const auto& e) { return overlap(entry, e); });
   if (overlaps > 0) variants.add().end = entry.start;
+  // A client's get says more than a final read: that of the client with the last write.
+  const auto write = std::find_if(script.rbegin(), script.rend(), [&](const ScriptEntry& other) {
+    return other.writes() && !entry.steps.empty() && other.steps[0].key == entry.steps[0].key;
+  });
+  if (entry.kind == ScriptEntry::Kind::kFinalRead && write != script.rend()) {
+    ScriptEntry& get = variants.add();
+    get.kind = ScriptEntry::Kind::kCall;
+    get.verb = Verb::kGet;
+    get.client = write->client;
+  }
   if (const CallScript alone = fault_alone(entry); !alone.empty() && entry.is_call()) {
     CallScript apart = script;
     apart[place].faults.clear();

@@ -70,12 +70,14 @@ std::set<OperationIndex> involved_operations(const History& history, const Viola
   return named;
 }
 
-Symptom::Symptom(std::string kind, const Report& report, bool is_exact)
-    : kind_(std::move(kind)), is_exact_(is_exact) {
+Symptom::Symptom(std::string kind, const Report& report, const History& history, bool is_exact)
+    : kind_(std::move(kind)),
+      is_exact_(is_exact),
+      is_of_keys_(keeps_only_latest(history.declared)) {
   if (const Violation* const own = broken_as(kind_, report, nullptr)) group_ = group_of(*own);
 }
 
-Symptom::Group Symptom::group_of(const Violation& violation) {
+Symptom::Group Symptom::group_of(const Violation& violation) const {
   switch (violation.reason) {
     case Reason::kReadNothing:
     case Reason::kReadOlder:
@@ -88,6 +90,12 @@ Symptom::Group Symptom::group_of(const Violation& violation) {
     case Reason::kReplicasDiffer:
     case Reason::kReplicaLacksWrite:
       return Group::kWriteIsNotThere;
+    // Where only the latest value is kept, a wrong order shows as an older value.
+    case Reason::kObservedAgainstOrder:
+    case Reason::kEffectWithoutCause:
+    case Reason::kNoCommonOrder:
+    case Reason::kNoOrderForClient:
+      return is_of_keys_ ? Group::kWriteIsNotThere : Group::kOther;
     case Reason::kIdStoodForTwoMessages:
     case Reason::kNobodyWrote:
     case Reason::kPayloadDiffers:

@@ -18,7 +18,7 @@ class Symptom {
  public:
   /// `kind` is the fingerprint of a violation in `report`, or else of an unexplained error. With
   /// `is_exact`, no other fingerprint will do.
-  Symptom(std::string kind, const Report& report, bool is_exact);
+  Symptom(std::string kind, const Report& report, const History& history, bool is_exact);
 
   [[nodiscard]] bool is_shown_by(const RunResult& run) const;
   /// The violation that shows it; null if there is none, or if it is an error.
@@ -32,11 +32,12 @@ class Symptom {
 
  private:
   enum class Group : std::uint8_t { kWriteIsNotThere, kForeignValue, kStoreFailed, kOther, kError };
-  static Group group_of(const Violation& violation);
+  [[nodiscard]] Group group_of(const Violation& violation) const;
 
   std::string kind_;
   Group group_ = Group::kError;
   bool is_exact_;
+  bool is_of_keys_;
 };
 
 /// The operations that `violation` names, and the writes of the messages that they name.

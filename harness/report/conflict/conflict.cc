@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "checker/explain.h"
+#include "checker/explain/wrong_read.h"
 #include "checker/judge/evidence.h"
 #include "checker/judge/fault_overlap.h"
 #include "harness/report/markup.h"
@@ -237,6 +238,14 @@ Conflict conflict_of(const Violation& violation, const History& history, const T
   conflict.refuted = find(refuted_operation(violation));
   conflict.refutation = refutation_of(violation, history);
   return conflict;
+}
+
+std::vector<ViolationGroup> violation_groups(const Report& report, const History& history) {
+  std::vector<ViolationGroup> groups = violation_groups(report);
+  const auto first =
+      std::ranges::find(groups, main_violation(report, history), &ViolationGroup::violation);
+  if (first != groups.end()) std::rotate(groups.begin(), first, first + 1);
+  return groups;
 }
 
 std::vector<ViolationGroup> violation_groups(const Report& report) {

@@ -84,6 +84,9 @@ struct ViolationGroup {
   std::vector<Guarantee> guarantees{};  // all that break by it
 };
 [[nodiscard]] std::vector<ViolationGroup> violation_groups(const Report& report);
+/// The same, with the failure that `fuzz` prints first.
+[[nodiscard]] std::vector<ViolationGroup> violation_groups(const Report& report,
+                                                           const History& history);
 
 /// `history` with names that a page can show: each name of a client, topic or message that is long
 /// is cut, and told apart by its place in the table. Operations are the same.
