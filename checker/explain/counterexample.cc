@@ -79,6 +79,9 @@ class CounterexampleMaker {
     made.sentence = sentence_of_violation();
     made.cycle = cycle_lines(*violation_, named_);
     made.fingerprint = fingerprint(*violation_);
+    if (wrong_ && made.calls.size() < calls_.size()) {
+      made.advice.push_back(describe(at(*wrong_), history_) + " is that read in the history");
+    }
     if (const std::string client = reconnected_client(); !client.empty()) {
       made.advice.push_back(client +
                             " reconnected in between: if the store needs a session token, the "

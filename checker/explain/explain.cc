@@ -338,7 +338,7 @@ std::string sentence_of_operations(const Violation& v, const History& history) {
 std::string sentence(const Violation& v, const History& history) {
   std::string text = sentence_of_operations(v, history);
   const FaultWindow* const crash =
-      is_of_key_value_store(history) ? crash_within(v, history) : nullptr;
+      keeps_only_latest(history.declared) ? crash_within(v, history) : nullptr;
   if (crash != nullptr) {
     text += crash->kind == "crash" ? ", with a crash in between" : ", with a power loss in between";
   }

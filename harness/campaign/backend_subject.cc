@@ -278,16 +278,17 @@ Result<std::unique_ptr<Worker>> BackendSubject::make_worker(const CampaignOption
 
 void BackendSubject::shrink(const CampaignOptions& options, Workers& workers,
                             CampaignResult& result) {
-  if (guided_) return;  // a search meets the smallest program first
-  if (options.tries_again) {
-    workers.clear();  // two backends of one kind may conflict
-    look_again(options, result);
-  }
+  if (guided_) return;                       // a search meets the smallest program first
+  if (options.tries_again) workers.clear();  // two backends of one kind may conflict
+  // If each run has a new store, earlier runs cannot matter, and a shrunk run that fails says all.
+  const bool shrinks_first = options.shrink && result.declared.starts_afresh;
+  if (options.tries_again && !shrinks_first) look_again(options, result);
   if (options.shrink) {
     Backend* const backend =
         workers.empty() ? nullptr : static_cast<BackendWorker&>(*workers.front()).backend();
     shrink_found(options, backend, result);
   }
+  if (options.tries_again && shrinks_first) look_again(options, result);
   for (FoundViolation& found : result.found) {
     // A run that never reproduced is of no use to the corpus.
     if (!found.shrunk_comes_first() && found.folder_replays.fails == 0) found.plan_run.reset();

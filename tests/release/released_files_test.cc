@@ -101,6 +101,26 @@ TEST(Released, EntriesOfACorpusAreReadWhole) {
   }
 }
 
+TEST(Released, ADamagedRunInAnEntryOfACorpusIsRefused) {
+  int with_runs = 0;
+  for (const std::string& path : stored_in({"023a68c/corpus"}, ".json")) {
+    SCOPED_TRACE(path);
+    const std::string text = read_file(path).value();
+    if (!parse_corpus_entry(text).value().run) continue;
+    ++with_runs;
+    const auto refusal_with = [&text](const std::string& part, const std::string& other) {
+      const auto entry =
+          parse_corpus_entry(std::string(text).replace(text.find(part), part.size(), other));
+      return entry ? std::string() : entry.error().text;
+    };
+    EXPECT_NE(refusal_with(R"("plan_hash":")", R"("plan_hash":"0)").find("not one of its plan"),
+              std::string::npos);
+    EXPECT_NE(refusal_with(R"("op":"write")", R"("op":"wrote")").find("its run: line "),
+              std::string::npos);
+  }
+  EXPECT_GT(with_runs, 0);
+}
+
 TEST(Released, PlansKeepTheirBytes) {
   for (const std::string& path : stored_in({"e0d7f7b/runs", "023a68c/runs"}, "plan.json")) {
     const Attempt<LoadedPlan> plan = read_plan(path);

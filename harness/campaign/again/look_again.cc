@@ -151,6 +151,7 @@ Attempt<void> look_at(const CampaignOptions& options, FoundViolation& found) {
 
 void look_again(const CampaignOptions& options, CampaignResult& result) {
   for (FoundViolation& found : result.found) {
+    if (found.shrunk_comes_first()) continue;
     if (options.stopped()) {
       result.interrupted = true;
       return;

@@ -27,7 +27,8 @@ class Canvas {
         "<text x=\"{:.0f}\" y=\"{:.0f}\" font-family=\"monospace\" class=\"{}\" fill=\"{}\"{}>{}"
         "</text>\n",
         x, y + 4, is_marked ? "cc-brokenfill" : "cc-ink", is_marked ? "#b00020" : "#111",
-        is_marked ? " font-weight=\"bold\"" : "", markup(shortened(text, kLabelMax)));
+        is_marked ? " font-weight=\"bold\"" : "",
+        markup(text.size() > kLabelMax ? shortened(text, kLabelMax - 3) : std::string(text)));
     extend(x + width_of(text), y + kLineHeight / 2);
   }
 
