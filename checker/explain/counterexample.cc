@@ -327,16 +327,17 @@ class CounterexampleMaker {
   }
 
   /// Whether `call`, which the violation does not name, may have had a part in it.
-  [[nodiscard]] bool is_near(const ShownCall& call, const std::set<TopicId>& keys, Position from,
-                             Position to) const {
+  [[nodiscard]] bool is_near(const ShownCall& call, const std::set<std::size_t>& kept,
+                             const std::set<TopicId>& keys, Position from, Position to) const {
     const bool says_what_it_did = call.kind == ShownCall::Kind::kFault && from == to;
     if (call.start > to || (call.end < from && !says_what_it_did)) return false;
     if (call.operations.empty()) return true;
-    const bool overlaps = std::ranges::any_of(calls_, [&](const ShownCall& other) {
-      return other.is_involved && other.start < call.end && call.start < other.end;
-    });
+    const auto overlaps = [&](std::size_t i) {
+      return calls_[i].is_involved && calls_[i].start < call.end && call.start < calls_[i].end;
+    };
     return std::ranges::any_of(call.operations, [&](OperationIndex i) {
-      return keys.contains(at(i).topic) && (overlaps || at(i).is_write());
+      return keys.contains(at(i).topic) &&
+             (at(i).is_write() || std::ranges::any_of(kept, overlaps));
     });
   }
 
@@ -360,7 +361,7 @@ class CounterexampleMaker {
           std::max(to, calls_[i].kind == ShownCall::Kind::kFault ? calls_[i].start : calls_[i].end);
     }
     for (std::size_t i = calls_.size(); i-- > 0 && kept.size() < kLinesOfARun * 2 / 3;) {
-      if (is_near(calls_[i], keys, from, to)) kept.insert(i);
+      if (is_near(calls_[i], kept, keys, from, to)) kept.insert(i);
     }
     std::vector<ShownCall> shown;
     std::size_t next = 0;
