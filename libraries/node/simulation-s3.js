@@ -353,7 +353,8 @@ class SimulatedS3 {
     };
     const place = `${request.bucket}/${key}`;
     const text = `${method} ${place}${key ? '' : `?${request.query.get('prefix') ?? ''}`}`;
-    const brief = (/** @type {Uint8Array} */ bytes) => /causalcheck \w{16} \w{8} \w \S+ \d+ /.exec(Buffer.from(bytes).toString())?.[0] ?? '';
+    const brief = (/** @type {Uint8Array} */ bytes) =>
+      /causalcheck \w{16} \w{8} \w \S+ \d+ |^v\d+$/.exec(Buffer.from(bytes).toString())?.[0] ?? '';
     return throughGates({
       kind: !reads ? 'write' : key || method === 'HEAD' ? 'read' : 'list',
       key: key && !headers['x-amz-copy-source'] ? place : undefined,

@@ -23,7 +23,7 @@ class NodeSimulation(SimulationCase):
         found = self.breaks("node stores.mjs s3Log bug", "--faults drop-answer --vary none --shrink-time 5m", small=False)
         shrunk = f"{found['artifact']}/shrunk"
         self.assertEqual(self.calls_of(shrunk), ["put"])
-        self.assertIn("if-none-match A1 -> 200  [response lost]", self.read(f"{shrunk}/steps.txt"))
+        self.assertIn("if-none-match v1 -> 200  [response lost]", self.read(f"{shrunk}/steps.txt"))
         self.assert_replays(shrunk)
 
     def test_faults_strike_a_correct_store_over_s3(self) -> None:

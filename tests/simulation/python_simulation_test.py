@@ -74,7 +74,7 @@ class PythonSimulation(SimulationCase):
         self.assert_found("stale-fill", "", r"GET bucket/run-t0 -> 404  at object_store.py:\d+")
 
     def test_a_race_of_conditional_writes(self) -> None:
-        self.assert_found("check-then-put", "", r"(?s)PUT bucket/run-k1 -> 200.*PUT bucket/run-k1 -> 200")
+        self.assert_found("check-then-put", "", r"(?s)PUT bucket/run-k1 (v\d )?-> 200.*PUT bucket/run-k1 (v\d )?-> 200")
 
     def test_a_lost_response(self) -> None:
         self.assert_found("blind-retry", "--faults drop-answer", r"(?s)\[response lost\].*-> 412")

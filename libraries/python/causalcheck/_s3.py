@@ -127,7 +127,7 @@ def _unmet(condition: str | None, current: _Version | None) -> S3Response | None
 
 
 def _message_in(body: bytes) -> str:
-    found = re.search(rb"causalcheck \w{16} \w{8} \w \S+ \d+", body)
+    found = re.search(rb"causalcheck \w{16} \w{8} \w \S+ \d+|^v\d+$", body)
     return found[0].decode() if found else ""
 
 
