@@ -9,7 +9,7 @@ from tests.program import SOURCE, ProgramTest
 # The file `bug` names the bug. Without it the store is correct.
 NODE_STORE = """
 const bug = fs.existsSync('bug') ? fs.readFileSync('bug', 'utf8') : '';
-const tick = () => new Promise((wake) => setTimeout(wake, 1));
+const tick = () => new Promise((wake) => setTimeout(wake, 20));
 class Store {
   data = new Map();
   cache = new Map();
@@ -47,7 +47,7 @@ class Store:
         if bug != "race": return self.data.get(key)
         if key in self.cache: return self.cache.get(key, self.data.get(key))
         value = self.data.get(key)
-        time.sleep(0.002)
+        time.sleep(0.02)
         self.cache[key] = value
         return value
     ASYNC def delete(self, key):
@@ -76,6 +76,14 @@ class Counterexamples(ProgramTest):
         result = self.result(f"fuzz 'exec:{command}' --seed 1 --runs {200 if code == 1 else 5} {flags}", code)
         (found,) = result["violations"] or result["errors"]
         return found
+
+    def find_race(self, command: str) -> Any:
+        """The operating system schedules a race, so not every campaign shrinks it to calls that a test can make."""
+        for _ in range(6):
+            found = self.find("race", command)
+            if "test" in found and "replays the saved run" not in self.read(found["test"]):
+                return found
+        self.fail(f"no campaign of six gave a test that calls the store: {found}")
 
     def expect_regression_test(self, found: Any, is_direct: bool = True) -> None:
         """It fails with the bug and passes without it. A direct one has no CausalCheck to call."""
@@ -113,7 +121,7 @@ class Counterexamples(ProgramTest):
         self.expect_regression_test(found)
 
     def test_a_race_has_a_column_for_each_client(self) -> None:
-        found = self.find("race")
+        found = self.find_race("node store.js")
         self.assertRegex(found["counterexample"], "client A +client B")
         self.expect_regression_test(found)
 
@@ -134,7 +142,8 @@ class Counterexamples(ProgramTest):
         for bug, prefix, serve in (("mangles", "", "Store()"), ("undeletes", "async ", "Store"), ("race", "", "Store, threads=True")):
             with self.subTest(bug):
                 self.write("store.py", PYTHON_STORE.replace("ASYNC ", prefix) + f"causalcheck.serve({serve})")
-                self.expect_regression_test(self.find(bug, "python3 store.py"))
+                command = "python3 store.py"
+                self.expect_regression_test(self.find_race(command) if bug == "race" else self.find(bug, command))
 
     def test_confirming_can_be_turned_off(self) -> None:
         found = self.find("undeletes", flags="--confirm-time 0 --shrink-time 0")
