@@ -23,6 +23,7 @@ constexpr std::size_t kDamagedValueBytesShown = 256;
 constexpr std::size_t kKeysShown = 6;  // of one listing
 constexpr std::size_t kLinesOfAScript = 30;
 constexpr std::size_t kLinesOfARun = 12;
+constexpr std::size_t kFaultsOfARun = 3;
 
 std::string in_quotes(std::string_view text) {
   static const std::map<char, std::string_view> kEscapes{
@@ -359,6 +360,12 @@ class CounterexampleMaker {
       from = std::min(from, calls_[i].start);
       to =
           std::max(to, calls_[i].kind == ShownCall::Kind::kFault ? calls_[i].start : calls_[i].end);
+    }
+    // The faults come first, or the calls that they made fail would crowd them out.
+    std::size_t faults = 0;
+    for (std::size_t i = calls_.size(); i-- > 0 && faults < kFaultsOfARun;) {
+      if (calls_[i].kind != ShownCall::Kind::kFault) continue;
+      if (is_near(calls_[i], kept, keys, from, to) && kept.insert(i).second) ++faults;
     }
     for (std::size_t i = calls_.size(); i-- > 0 && kept.size() < kLinesOfARun * 2 / 3;) {
       if (is_near(calls_[i], kept, keys, from, to)) kept.insert(i);
