@@ -119,13 +119,13 @@ class Claims(ProgramTest):
                 ("python3 store.py", "{'list': lambda prefix: rows}", 0),
                 ("python3 store.py", "{'list': lambda prefix: [*rows][:-1]}", 1)):
             with self.subTest(listing):
-                result = self.result(self.command(program, listing, "--runs 4 --topics 2"), code)
+                result = self.result(self.command(program, listing, "--runs 16 --topics 2"), code)
                 self.assertGreater(result["calls"]["list"]["succeeded"], 0)
 
     def test_rows_without_values_are_no_missing_keys(self) -> None:
         for program, listing in (("node store.cjs", "{list: () => [...rows.keys()].map((key) => [key])}"),
                                  ("python3 store.py", "{'list': lambda prefix: [(key,) for key in rows]}")):
-            said = self.sh(f"causalcheck {self.command(program, listing, '--runs 4 --topics 2')} || test $? = 2")
+            said = self.sh(f"causalcheck {self.command(program, listing, '--runs 16 --topics 2')} || test $? = 2")
             self.assertRegex(said, r"list\s+has\s+to\s+return\s+keys")
 
     def test_lost_updates_in_transactions_are_checked_or_named(self) -> None:
@@ -154,7 +154,7 @@ class Claims(ProgramTest):
         self.assertIn("subscribe: offered, but never called; fuzz without --faults", never)
         self.assertIn("multi-key-read: offered, but never called; that needs --topics 2", never)
         self.assertIn("crash: offered, but never injected; add --faults crash", never)
-        called = self.node("{getMany: (keys) => keys.map((key) => rows.get(key))}", "--runs 4 --topics 2")
+        called = self.node("{getMany: (keys) => keys.map((key) => rows.get(key))}", "--runs 16 --topics 2")
         self.assertEqual(self.untested(called, "never-called"), "")
 
     def test_a_missing_delete_is_named_with_its_near_miss(self) -> None:
