@@ -5,11 +5,13 @@ causalcheck_add_library(
     explain/annotate.cc annotate.h
     judge/checker.cc checker.h
     client_steps.h
+    datum.cc datum.h
     declaration.cc declaration.h
     enum_set.h
     explain/explain.cc explain.h
     explain_transactions.cc explain_transactions.h
     history.cc history.h
+    invocation.cc invocation.h
     recorded_call.h
     timeline.cc timeline.h
     told.cc told.h
@@ -34,6 +36,7 @@ causalcheck_add_library(
     explain/calls_text.cc
     explain/counterexample.cc explain/counterexample.h
     explain/explain_calls.cc explain/explain_calls.h
+    explain/model_counterexample.cc explain/model_counterexample.h
     explain/wrong_read.cc explain/wrong_read.h
     explain/explain_faults.cc
     explain/whole_run.cc explain/whole_run.h
@@ -59,6 +62,7 @@ causalcheck_add_library(
     judge/reader_table.cc judge/reader_table.h
     judge/register_witness.cc judge/register_witness.h
     judge/report.cc
+    judge/model_report.cc judge/model_report.h
     judge/total_order.cc
     judge/transactions.cc judge/transactions.h
     judge/witness.cc
@@ -100,6 +104,13 @@ causalcheck_add_library(
     keys/registers/register_uses.cc keys/registers/register_uses.h
     keys/registers/tried_states.cc keys/registers/tried_states.h
     keys/registers/value_order.cc keys/registers/value_order.h
+    model/check_map.cc model/check_queue.cc model/models.h
+    model/contract.cc model/contract.h
+    model/linearize.h
+    model/map_ranges.cc model/map_ranges.h
+    model/map_state.cc model/map_state.h
+    model/map_step.cc
+    model/model.cc model/model.h
     shorthand/shorthand.cc shorthand/shorthand.h
     shorthand/shorthand_steps.cc shorthand/shorthand_steps.h
     shorthand/shorthand_writer.cc

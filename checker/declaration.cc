@@ -44,6 +44,7 @@ constexpr Names<Guarantee, kGuaranteeCount> kGuarantees{{
     {Guarantee::kAddWins, "add-wins"},
     {Guarantee::kMoves, "moves"},
     {Guarantee::kAvailability, "availability"},
+    {Guarantee::kModel, "model"},
 }};
 constexpr Names<Slots, 3> kSlots{
     {{Slots::kNone, "none"}, {Slots::kSparse, "sparse"}, {Slots::kContiguous, "contiguous"}}};

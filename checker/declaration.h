@@ -47,9 +47,11 @@ enum class Guarantee : std::uint8_t {
   kMoves,
   // Opt-in, and claimed by any history in which the store failed.
   kAvailability,
+  // Claimed by any run of the whole API: docs/whole-api.md.
+  kModel,
 };
-inline constexpr std::size_t kGuaranteeCount = 32;
-static_assert(kGuaranteeCount <= 32, "an EnumSet has 32 bits");
+inline constexpr std::size_t kGuaranteeCount = 33;
+static_assert(kGuaranteeCount <= 64, "an EnumSet has 64 bits");
 
 /// Whether only the checker of documents knows `id`.
 constexpr bool is_of_documents(Guarantee id) {

@@ -5,7 +5,7 @@
 
 namespace causalcheck {
 
-/// A set of the values of an enum that has at most 32 of them, counted from 0; a value.
+/// A set of the values of an enum that has at most 64 of them, counted from 0; a value.
 template <class Id>
 class EnumSet {
  public:
@@ -16,13 +16,13 @@ class EnumSet {
   [[nodiscard]] constexpr bool contains(Id id) const {
     return (bits_ >> static_cast<unsigned>(id) & 1U) != 0;
   }
-  constexpr void insert(Id id) { bits_ |= 1U << static_cast<unsigned>(id); }
-  constexpr void erase(Id id) { bits_ &= ~(1U << static_cast<unsigned>(id)); }
+  constexpr void insert(Id id) { bits_ |= std::uint64_t{1} << static_cast<unsigned>(id); }
+  constexpr void erase(Id id) { bits_ &= ~(std::uint64_t{1} << static_cast<unsigned>(id)); }
   [[nodiscard]] constexpr bool empty() const { return bits_ == 0; }
   constexpr bool operator==(const EnumSet&) const = default;
 
  private:
-  std::uint32_t bits_ = 0;
+  std::uint64_t bits_ = 0;
 };
 
 }  // namespace causalcheck

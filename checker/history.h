@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "checker/declaration.h"
+#include "checker/invocation.h"
 #include "checker/recorded_call.h"
 
 namespace causalcheck {
@@ -153,6 +154,9 @@ struct History {
   std::vector<RecordedCall> calls{};
   /// The run followed a script, so it has only the final reads that the script lists.
   bool is_scripted = false;
+  /// Of a run of the whole API, by start, in place of `operations` and `calls`. The first one is
+  /// ApiVerb::kOpen.
+  std::vector<ApiCall> api_calls{};
   bool operator==(const History&) const = default;
 };
 

@@ -92,6 +92,8 @@ std::string_view to_string(Reason reason) {
       return "dependency-cycle";
     case Reason::kStoreFailed:
       return "store-failed";
+    case Reason::kAgainstModel:
+      return "against-model";
   }
   return "unknown";
 }

@@ -76,6 +76,7 @@ enum class Reason : std::uint8_t {
   kDependencyCycle,       // transactions each of which has to come before the next
   kStoreFailed,           // it did not open again, crashed or hung; `anomaly` says which
   kReplicaLacksWrite,     // at the end one node has an acknowledged message, and another lacks it
+  kAgainstModel,  // no state of the model allows the result of a call; `anomaly` names the methods
 };
 
 /// Why one transaction has to come before another, after Adya 1999.
@@ -130,10 +131,12 @@ inline constexpr std::string_view kNoTransactions = "there are no transactions";
 inline constexpr std::string_view kNoViews = "there are no views";
 /// Why an opt-in guarantee was not checked.
 inline constexpr std::string_view kNotAskedFor = "not asked for";
+/// Why a run of the whole API says nothing of the other guarantees.
+inline constexpr std::string_view kOnlyModel = "only the model was checked";
 /// Whether `why` is one of these: pages and texts for people leave out a line that says so.
 constexpr bool goes_without_saying(std::string_view why) {
   return why == kNoConditionalWrites || why == kNoTransactions || why == kNoViews ||
-         why == kNotAskedFor;
+         why == kNotAskedFor || why == kOnlyModel;
 }
 
 /// How one guarantee came out.

@@ -40,6 +40,7 @@ constexpr std::array kBySpecificity{
     Guarantee::kOrder,
     Guarantee::kAddWins,
     Guarantee::kMoves,
+    Guarantee::kModel,
     Guarantee::kAvailability,
 };
 static_assert(kBySpecificity.size() == kGuaranteeCount);

@@ -9,6 +9,7 @@
 #include "checker/explain.h"
 #include "checker/explain/explain_calls.h"
 #include "checker/explain/explain_keys.h"
+#include "checker/explain/model_counterexample.h"
 #include "checker/explain/whole_run.h"
 #include "checker/explain/wrong_read.h"
 #include "checker/told.h"
@@ -316,14 +317,8 @@ class CounterexampleMaker {
     const FaultWindow* const crash =
         violation_ == nullptr ? nullptr : crash_within(*violation_, history_);
     for (const FaultWindow& fault : history_.faults) {
-      std::string text = fault.is_failure ? "the store fails: " : "fault: ";
-      text += visible(fault.kind) + (fault.target.empty() ? "" : " of " + visible(fault.target));
-      if (!fault.detail.empty()) text += ": " + visible(fault.detail);
-      calls_.push_back({.kind = ShownCall::Kind::kFault,
-                        .text = std::move(text),
-                        .start = fault.start,
-                        .end = fault.end,
-                        .is_involved = fault.is_failure || &fault == crash});
+      calls_.push_back(shown_fault(fault));
+      if (&fault == crash) calls_.back().is_involved = true;
     }
   }
 
@@ -418,8 +413,22 @@ class CounterexampleMaker {
 
 }  // namespace
 
+ShownCall shown_fault(const FaultWindow& fault) {
+  std::string text = fault.is_failure ? "the store fails: " : "fault: ";
+  text += visible(fault.kind) + (fault.target.empty() ? "" : " of " + visible(fault.target));
+  if (!fault.detail.empty()) text += ": " + visible(fault.detail);
+  return {.kind = ShownCall::Kind::kFault,
+          .text = std::move(text),
+          .start = fault.start,
+          .end = fault.end,
+          .is_involved = fault.is_failure};
+}
+
 std::optional<Counterexample> counterexample_of(const Violation* violation,
                                                 const History& history) {
+  if (violation != nullptr && !history.api_calls.empty()) {
+    return model_counterexample(*violation, history);
+  }
   const bool applies = violation == nullptr ? first_unexplained_error(history) != nullptr
                                             : is_of_key_value_store(history) ||
                                                   violation->reason == Reason::kDependencyCycle;

@@ -35,6 +35,8 @@ struct Counterexample {
   std::string fingerprint{};
 };
 
+[[nodiscard]] ShownCall shown_fault(const FaultWindow& fault);
+
 /// None for a log or a feed, whose explanation is its proof. A null `violation` stands for the
 /// first error that no fault explains.
 [[nodiscard]] std::optional<Counterexample> counterexample_of(const Violation* violation,

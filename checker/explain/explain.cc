@@ -7,6 +7,7 @@
 
 #include "checker/explain/explain_calls.h"
 #include "checker/explain/explain_keys.h"
+#include "checker/explain/model_counterexample.h"
 #include "checker/explain/whole_run.h"
 #include "checker/explain/wrong_read.h"
 #include "checker/explain_transactions.h"
@@ -324,6 +325,8 @@ std::string sentence_of_operations(const Violation& v, const History& history) {
     case Reason::kNoOrderForClient:
     case Reason::kDependencyCycle:
       return key_sentence(v, history);
+    case Reason::kAgainstModel:
+      return model_counterexample(v, history).sentence;
     case Reason::kStoreFailed:
       if (const FaultWindow* failure = failure_in(history)) {
         return visible(failure->detail.empty() ? failure->kind : failure->detail);
@@ -445,6 +448,7 @@ std::string operations_text(const Violation& v, const History& history) {
 
 /// The sentence, `others`, which are lines of their own, and the proof.
 std::string explain(const Violation& v, const History& history, const std::string& others) {
+  if (!history.api_calls.empty()) return to_string(model_counterexample(v, history));
   const std::vector<OperationIndex> evidence = evidence_of(v, history, timeline_of(history));
   std::string text =
       std::string(to_string(v.guarantee)) + " breaks: " + sentence(v, history) + ".\n";

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "checker/judge/checker_impl.h"
+#include "checker/judge/model_report.h"
 #include "checker/views/judge_views.h"
 
 namespace causalcheck {
@@ -373,6 +374,7 @@ void Checker::Impl::judge_orphans() {
 }
 
 Report Checker::Impl::finish() {
+  if (!history_->api_calls.empty()) return judge_against_model(*history_);
   // From here on an operation that has not returned is one that never will.
   const auto all_done = [this] { return open_count_ == 0 && !some_conflicted_; };
   if (knowledge_ != Knowledge::kEverything) {

@@ -118,6 +118,10 @@ void Checker::Impl::fill(Report& report) {
       judgement = judge_availability(*history_);
       continue;
     }
+    if (id == Guarantee::kModel) {
+      judgement.why = kNotAskedFor;
+      continue;
+    }
     if (is_group && kInsideViews.contains(id)) judgement = {};
     judgement.claimed = is_claimed(declared, id);
     if (is_opt_in(id) && !judgement.claimed) {

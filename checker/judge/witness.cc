@@ -492,6 +492,7 @@ Violation Checker::Impl::Witness::describe(Guarantee guarantee, const Finding& f
     case Reason::kNoOrderForClient:
     case Reason::kDependencyCycle:
     case Reason::kStoreFailed:
+    case Reason::kAgainstModel:
       break;  // judge_views, judge_transactions and judge_as_keys tell them
   }
   std::erase(v.operations, kNoOperation);

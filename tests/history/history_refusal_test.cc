@@ -206,7 +206,7 @@ INSTANTIATE_TEST_SUITE_P(
             "read-committed, read-atomic, causal-convergence, virtual-synchrony, causal-memory, "
             "convergence, version-order, snapshot-isolation, serializable, "
             "strong-session-snapshot-isolation, strong-session-serializable, "
-            "strong-snapshot-isolation, strict-serializable, availability"},
+            "strong-snapshot-isolation, strict-serializable, availability, model"},
         Case{
             "OffersIsAString", header(R"(,"backend":{)" + kBackend + R"(,"offers":"causal"})"),
             R"(line 1: "backend.offers" must be a list of strings, none of them empty or there twice, found "causal")"},

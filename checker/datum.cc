@@ -1,0 +1,191 @@
+#include "checker/datum.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cmath>
+
+#include "checker/visible.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr std::size_t kBriefTextBytes = 32;
+constexpr std::size_t kBriefItems = 6;
+
+const Datum& null_datum() {
+  static const Datum kNull;
+  return kNull;
+}
+
+void append_quoted(std::string_view text, std::string& out) {
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  const auto needs_escape = [](char c) {
+    return c == '"' || c == '\\' || static_cast<unsigned char>(c) < 0x20;
+  };
+  out += '"';
+  while (!text.empty()) {
+    const auto plain =
+        static_cast<std::size_t>(std::ranges::find_if(text, needs_escape) - text.begin());
+    out.append(text.substr(0, plain));
+    if (plain == text.size()) break;
+    const auto c = static_cast<unsigned char>(text[plain]);
+    if (c >= 0x20 || c == '\n') {
+      out += {'\\', c == '\n' ? 'n' : text[plain]};
+    } else {
+      out.append("\\u00") += {kDigits[c >> 4U], kDigits[c & 15U]};
+    }
+    text.remove_prefix(plain + 1);
+  }
+  out += '"';
+}
+
+void append_number_of(double number, std::string& out) {
+  constexpr double kWholeMax = 1e15;
+  std::array<char, 32> digits{};
+  char* const first = digits.data();
+  const bool is_whole = std::abs(number) < kWholeMax && number == std::trunc(number);
+  const auto written =
+      is_whole ? std::to_chars(first, first + digits.size(), static_cast<std::int64_t>(number))
+               : std::to_chars(first, first + digits.size(), number);
+  out.append(first, written.ptr);
+}
+
+std::string brief_string(const std::string& text) {
+  std::size_t length = std::min(text.size(), kBriefTextBytes);
+  while (length > 0 && length < text.size() && (text[length] & 0xC0) == 0x80) --length;
+  std::string literal;
+  append_quoted(std::string_view(text).substr(0, length), literal);
+  if (length < text.size()) literal += "... (" + std::to_string(text.size()) + " bytes)";
+  return visible(literal);
+}
+
+}  // namespace
+
+Datum Datum::of_boolean(bool value) {
+  Datum made;
+  made.kind_ = Kind::kBoolean;
+  made.number_ = value ? 1 : 0;
+  return made;
+}
+
+Datum Datum::of_number(double value) {
+  Datum made;
+  made.kind_ = Kind::kNumber;
+  made.number_ = value;
+  return made;
+}
+
+Datum Datum::of_list(std::vector<Datum> items) {
+  Datum made;
+  made.kind_ = Kind::kList;
+  if (!items.empty()) made.parts_ = std::make_shared<const std::vector<Datum>>(std::move(items));
+  return made;
+}
+
+Datum Datum::of_object(Members members) {
+  const auto by_name = [](const auto& a, const auto& b) { return a.first < b.first; };
+  if (!std::ranges::is_sorted(members, by_name)) std::ranges::stable_sort(members, by_name);
+  std::vector<Datum> parts;
+  parts.reserve(2 * members.size());
+  for (auto& [name, value] : members) {
+    parts.emplace_back(std::move(name));
+    parts.push_back(std::move(value));
+  }
+  Datum made = of_list(std::move(parts));
+  made.kind_ = Kind::kObject;
+  return made;
+}
+
+const std::vector<Datum>& Datum::items() const {
+  static const std::vector<Datum> kNone;
+  return is_list() && parts_ != nullptr ? *parts_ : kNone;
+}
+
+const Datum& Datum::at(std::size_t index) const {
+  const std::vector<Datum>& all = items();
+  return index < all.size() ? all[index] : null_datum();
+}
+
+Datum::Members Datum::members() const {
+  Members all;
+  for (std::size_t i = 0; is_object() && parts_ != nullptr && i < parts_->size(); i += 2) {
+    all.emplace_back((*parts_)[i].text_, (*parts_)[i + 1]);
+  }
+  return all;
+}
+
+const Datum& Datum::operator[](std::string_view name) const {
+  for (std::size_t i = 0; is_object() && parts_ != nullptr && i < parts_->size(); i += 2) {
+    if ((*parts_)[i].text_ == name) return (*parts_)[i + 1];
+  }
+  return null_datum();
+}
+
+bool Datum::lists(std::string_view word) const {
+  return std::ranges::any_of(
+      items(), [word](const Datum& item) { return item.is_text() && item.text_ == word; });
+}
+
+Datum Datum::with(std::string_view name, Datum value) const {
+  Members all = members();
+  std::erase_if(all, [name](const auto& member) { return member.first == name; });
+  if (!value.is_null()) all.emplace_back(name, std::move(value));
+  return of_object(std::move(all));
+}
+
+int Datum::compare(const Datum& other) const {
+  if (kind_ != other.kind_) return kind_ < other.kind_ ? -1 : 1;
+  if (is_text()) return text_.compare(other.text_);
+  if (number_ != other.number_) return number_ < other.number_ ? -1 : 1;
+  if (parts_ == other.parts_) return 0;
+  if (parts_ == nullptr || other.parts_ == nullptr) return parts_ == nullptr ? -1 : 1;
+  for (std::size_t i = 0; i < std::min(parts_->size(), other.parts_->size()); ++i) {
+    if (const int order = (*parts_)[i].compare((*other.parts_)[i]); order != 0) return order;
+  }
+  if (parts_->size() == other.parts_->size()) return 0;
+  return parts_->size() < other.parts_->size() ? -1 : 1;
+}
+
+void Datum::append_json(std::string& out) const {
+  if (is_text()) return append_quoted(text_, out);
+  if (is_number()) return append_number_of(number_, out);
+  if (!is_list() && !is_object()) {
+    out += is_null() ? "null" : is_true() ? "true" : "false";
+    return;
+  }
+  out += is_list() ? '[' : '{';
+  for (std::size_t i = 0; parts_ != nullptr && i < parts_->size(); ++i) {
+    if (i > 0) out += is_object() && i % 2 == 1 ? ':' : ',';
+    (*parts_)[i].append_json(out);
+  }
+  out += is_list() ? ']' : '}';
+}
+
+std::string Datum::json() const {
+  std::string out;
+  append_json(out);
+  return out;
+}
+
+std::string brief_text(const Datum& datum) {
+  if (datum.is_text()) return brief_string(datum.text());
+  if (datum["$bytes"].is_text()) return "bytes(" + brief_string(datum["$bytes"].text()) + ')';
+  if (datum["$"].is_text()) return visible(datum["$"].text());
+  if (!datum.is_list() && !datum.is_object()) return datum.json();
+  std::vector<std::string> parts;
+  for (const Datum& item : datum.items()) {
+    if (parts.size() < kBriefItems) parts.push_back(brief_text(item));
+  }
+  const Datum::Members members = datum.members();
+  for (const auto& [name, value] : members) {
+    if (parts.size() < kBriefItems) parts.push_back(visible(name) + ": " + brief_text(value));
+  }
+  const std::size_t left_out = datum.items().size() + members.size() - parts.size();
+  if (left_out > 0) parts.push_back("and " + std::to_string(left_out) + " more");
+  std::string text(1, datum.is_list() ? '[' : '{');
+  for (const std::string& part : parts) text.append(text.size() > 1 ? ", " : "").append(part);
+  return text + (datum.is_list() ? ']' : '}');
+}
+
+}  // namespace causalcheck

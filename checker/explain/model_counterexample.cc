@@ -1,0 +1,205 @@
+#include "checker/explain/model_counterexample.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "checker/model/model.h"
+#include "checker/visible.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr std::size_t kModelLinesWhole = 20;
+constexpr std::size_t kModelLinesKept = 12;
+
+std::string handle_name(double handle) { return '#' + Datum::of_number(handle).json(); }
+
+/// [put("a", "v1"), get("b")]
+std::string steps_text(const Datum& steps) {
+  constexpr std::size_t kStepsShown = 8;
+  std::string text;
+  for (std::size_t i = 0; i < std::min(steps.items().size(), kStepsShown); ++i) {
+    const Datum& step = steps.at(i);
+    const bool has_value = step["op"] == "put" || step["op"] == "append";
+    text += (i == 0 ? "" : ", ") + visible(step["op"].text()) + '(' +
+            brief_text(step[step["op"] == "scan" ? "range" : "key"]) +
+            (has_value ? ", " + brief_text(step["value"]) : "") + ')';
+  }
+  if (steps.items().size() > kStepsShown) {
+    text += ", and " + std::to_string(steps.items().size() - kStepsShown) + " more";
+  }
+  return '[' + text + ']';
+}
+
+std::string result_text(const ApiCall& call) {
+  const Datum& result = call.reply.result;
+  const bool is_move =
+      call.invocation.verb >= ApiVerb::kNext && call.invocation.verb <= ApiVerb::kSeek;
+  if (result.is_null() || result["$"] == "undefined") return is_move ? "the end" : "nothing";
+  return brief_text(result);
+}
+
+std::string call_text(const ApiCall& call) {
+  const Invocation& made = call.invocation;
+  const char returns = row_of(made.verb).returns;
+  std::string text = invocation_text(made);
+  if (made.handle != 0) text = handle_name(made.handle) + " = " + text;
+  const std::string error = visible(call.reply.result.text());
+  switch (call.reply.status) {
+    case ApiReply::Status::kOk: {
+      const bool is_shown =
+          returns == 'f' ? call.reply.result.is_false() : returns != '-' && returns != 'h';
+      return is_shown ? text + " -> " + result_text(call) : text;
+    }
+    case ApiReply::Status::kRejected:
+      return text + " is refused: " + error;
+    case ApiReply::Status::kThrew:
+      return text + " throws " + error;
+    default:
+      return text + (call.end == 0 ? " never returns" : " fails: " + error);
+  }
+}
+
+std::string sentence_of_failure(const model::Failure& failure, const History& history) {
+  const ApiCall& call = history.api_calls[failure.call];
+  const std::string made = invocation_text(call.invocation);
+  if (!call.reply.is_ok()) return made + " threw " + visible(call.reply.result.text());
+  const std::string returned = made + " returned " + result_text(call);
+  const model::Mismatch& why = failure.mismatch;
+  if (!failure.race.empty()) {
+    return returned + ", and no order of the overlapping calls explains their results";
+  }
+  if (why.detail.empty()) return returned + " instead of " + why.expected;
+  return returned + ", but " + why.detail;
+}
+
+bool has_unusual_text(const Datum& datum) {
+  const auto is_plain = [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); };
+  return datum.is_text() && !std::ranges::all_of(datum.text(), is_plain);
+}
+
+/// The declaration that makes the failure legal, where a store may have meant it.
+std::vector<std::string> advice_on(const model::Failure& failure, const History& history) {
+  const ApiCall& call = history.api_calls[failure.call];
+  const Datum& offer = history.api_calls.front().reply.result;
+  const Datum& contract = offer["contract"];
+  const ApiVerbRow& row = row_of(call.invocation.verb);
+  std::vector<std::string> advice;
+  if (!failure.race.empty() && contract["atomic"].is_null() && row.name != "transact") {
+    advice.emplace_back("if these calls are not meant to be atomic, declare atomic: false");
+  }
+  const bool is_gone =
+      call.invocation.verb == ApiVerb::kGet && call.reply.is_ok() && call.reply.result.is_null();
+  if (is_gone && history.faults.empty() && failure.mismatch.cause &&
+      history.api_calls[*failure.mismatch.cause].invocation.verb == ApiVerb::kPut &&
+      !contract["persistent"].is_true() && contract["capacity"].is_null()) {
+    advice.emplace_back("if this store is a cache, declare its capacity, or evicts: true");
+  }
+  if (!call.reply.is_ok()) {
+    advice.emplace_back("if the store may refuse this call, let the adapter throw Rejected");
+  } else if (row.reach == ApiReach::kKey && has_unusual_text(call.invocation.arguments.at(0))) {
+    advice.emplace_back("if the store does not support such keys, declare keys: [\"plain\"]");
+  }
+  return advice;
+}
+
+/// Of a long run: the involved calls, the faults, and the last calls before the failure.
+std::vector<ShownCall> shortened_calls(std::vector<ShownCall> calls) {
+  if (calls.size() <= kModelLinesWhole) return calls;
+  std::set<std::size_t> kept;
+  for (std::size_t i = 0; i < calls.size(); ++i) {
+    if (calls[i].is_involved || i == 0) kept.insert(i);
+  }
+  for (const bool only_faults : {true, false}) {
+    const std::size_t most = only_faults ? kModelLinesKept / 2 : kModelLinesKept;
+    for (std::size_t i = calls.size(); i-- > 0 && kept.size() < most;) {
+      if (!only_faults || calls[i].kind == ShownCall::Kind::kFault) kept.insert(i);
+    }
+  }
+  std::vector<ShownCall> shown;
+  std::size_t next = 0;
+  for (const std::size_t i : kept) {
+    if (const std::size_t skipped = i - std::exchange(next, i + 1); skipped > 0) {
+      shown.push_back({.kind = ShownCall::Kind::kGap,
+                       .text = "... " + std::to_string(skipped) + " more",
+                       .start = calls[i].start});
+    }
+    shown.push_back(std::move(calls[i]));
+  }
+  return shown;
+}
+
+std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
+                                   const History& history) {
+  const std::vector<ApiCall>& all = history.api_calls;
+  Position last = failure && all[failure->call].end != 0 ? all[failure->call].end : kNever;
+  // Without real time, a later transaction may be what rules an order out.
+  if (failure && !failure->race.empty() && all[failure->call].invocation.verb == ApiVerb::kTransact)
+    last = kNever;
+  std::vector<ShownCall> calls;
+  if (const Datum& options = all.front().invocation.arguments.at(0); !options.members().empty()) {
+    calls.push_back({.kind = ShownCall::Kind::kGap, .text = "options: " + brief_text(options)});
+  }
+  for (std::size_t i = 0; i < all.size() && all[i].start < last; ++i) {
+    const ApiCall& call = all[i];
+    if (call.reply.status == ApiReply::Status::kSkipped || call.invocation.verb >= ApiVerb::kOpen) {
+      continue;
+    }
+    const bool is_wrong = failure && failure->call == i;
+    calls.push_back(
+        {.client = client_label(call.client),
+         .text = call_text(call),
+         .expected = is_wrong && failure->race.empty() ? failure->mismatch.expected : "",
+         .start = call.start,
+         .end = call.end == 0 ? kNever : call.end,
+         .is_involved = is_wrong || (failure && (failure->mismatch.cause == i ||
+                                                 std::ranges::count(failure->race, i) > 0))});
+  }
+  for (const FaultWindow& fault : history.faults) {
+    if (fault.start < last) calls.push_back(shown_fault(fault));
+  }
+  std::ranges::stable_sort(calls, {}, &ShownCall::start);
+  return shortened_calls(std::move(calls));
+}
+
+}  // namespace
+
+std::string invocation_text(const Invocation& call) {
+  if (call.verb == ApiVerb::kWait) {
+    return "wait(" + call.arguments.at(0).json() +
+           (call.arguments.at(1).is_true() ? " ms, before timers fire)" : " ms)");
+  }
+  const bool names_message = row_of(call.verb).reach == ApiReach::kQueue && call.on.is_number();
+  std::string text = call.on.is_text() ? "namespace(" + brief_text(call.on) + ")."
+                     : call.on.is_number() && !names_message ? handle_name(call.on.number()) + '.'
+                                                             : "";
+  text += visible(call.verb == ApiVerb::kOperation ? call.way : call.method()) + '(';
+  if (names_message) text += handle_name(call.on.number());
+  if (call.verb == ApiVerb::kBatch || call.verb == ApiVerb::kTransact) {
+    return text + steps_text(call.arguments.at(0)) + ')';
+  }
+  for (const Datum& argument : call.arguments.items()) {
+    text += (&argument == call.arguments.items().data() ? "" : ", ") + brief_text(argument);
+  }
+  return text + ')';
+}
+
+Counterexample model_counterexample(const Violation& violation, const History& history) {
+  const std::optional<model::Failure> failure = violation.reason == Reason::kAgainstModel
+                                                    ? model::check_calls(history).failure
+                                                    : std::nullopt;
+  Counterexample made{.heading = std::string(to_string(violation.guarantee)) + " breaks",
+                      .calls = calls_up_to(failure, history),
+                      .fingerprint = fingerprint(violation)};
+  if (failure) {
+    made.sentence = sentence_of_failure(*failure, history);
+    made.advice = advice_on(*failure, history);
+  } else if (const FaultWindow* const failed = failure_in(history)) {
+    made.sentence = visible(failed->detail.empty() ? failed->kind : failed->detail);
+  }
+  return made;
+}
+
+}  // namespace causalcheck

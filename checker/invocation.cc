@@ -1,0 +1,98 @@
+#include "checker/invocation.h"
+
+#include <algorithm>
+
+namespace causalcheck {
+namespace {
+
+bool is_api_key(const Datum& key) { return key.is_text() || key.is_number(); }
+
+bool is_range(const Datum& range) {
+  return range.is_object() && std::ranges::all_of(range.members(), [](const auto& member) {
+           const auto& [name, value] = member;
+           if (name == "reverse") return value.is_boolean();
+           if (name == "limit") return value.number() >= 1;
+           return (name == "gt" || name == "gte" || name == "lt" || name == "lte") &&
+                  is_api_key(value);
+         });
+}
+
+bool is_write_step(const Datum& step) {
+  return (step["op"] == "put" || step["op"] == "delete") && is_api_key(step["key"]);
+}
+
+bool is_any_step(const Datum& step) {
+  if (step["op"] == "scan") return is_range(step["range"]);
+  const bool appends = step["op"] == "append" && step["value"].is_text();
+  return is_write_step(step) || ((appends || step["op"] == "get") && is_api_key(step["key"]));
+}
+
+/// What an argument of this letter has to be; null if `given` is that.
+const char* unmet_by(char letter, const Datum& given) {
+  const auto each = [&given](bool (*fits)(const Datum&)) {
+    return given.is_list() && std::ranges::all_of(given.items(), fits);
+  };
+  const auto unless = [](bool fits, const char* what) { return fits ? nullptr : what; };
+  switch (letter) {
+    case 'k':
+      return unless(is_api_key(given), "a key");
+    case 'n':
+    case 't':
+      return unless(given.is_number() && (letter == 'n' || given.number() > 0), "a number");
+    case 's':
+    case 'p':
+      return unless(given.is_text(), "a string");
+    case 'f':
+      return unless(given.is_boolean(), "true or false");
+    case 'b':
+    case 'd':
+    case 'r':
+      return unless(is_range(given), "an object with gt, gte, lt, lte, reverse or limit");
+    case 'K':
+      return unless(each(is_api_key), "a list of keys");
+    case 'P':
+      return unless(each([](const Datum& pair) { return is_api_key(pair.at(0)); }),
+                    "a list of [key, value] pairs");
+    case 'B':
+    case 'T':
+      return unless(each(letter == 'B' ? is_write_step : is_any_step),
+                    "a list of steps with op and key");
+    default:
+      return nullptr;
+  }
+}
+
+}  // namespace
+
+std::string Invocation::method() const {
+  std::string name(row_of(verb).name);
+  return way.empty() ? name : name + '.' + way;
+}
+
+std::optional<Invocation> invocation_of(std::string_view method) {
+  const std::size_t dot = std::min(method.find('.'), method.size());
+  const auto* const row = std::ranges::find(kApiVerbs, method.substr(0, dot), &ApiVerbRow::name);
+  if (row == kApiVerbs.end()) return std::nullopt;
+  return Invocation{static_cast<ApiVerb>(row - kApiVerbs.begin()),
+                    std::string(method.substr(std::min(dot + 1, method.size())))};
+}
+
+std::string problem_with(const Invocation& call) {
+  if (!call.on.is_null() && !is_api_key(call.on)) {
+    return R"(needs a namespace or the number of a handle as "on")";
+  }
+  if (!call.arguments.is_list()) return R"(needs a list as "args")";
+  if (call.verb >= ApiVerb::kOperation) return {};
+  const std::string_view letters = row_of(call.verb).arguments;
+  if (call.arguments.items().size() != letters.size()) {
+    return "needs " + std::to_string(letters.size()) + R"( in its "args")";
+  }
+  for (std::size_t i = 0; i < letters.size(); ++i) {
+    if (const char* const what = unmet_by(letters[i], call.arguments.at(i))) {
+      return "needs " + std::string(what) + " as argument " + std::to_string(i + 1);
+    }
+  }
+  return {};
+}
+
+}  // namespace causalcheck

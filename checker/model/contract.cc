@@ -1,0 +1,51 @@
+#include "checker/model/contract.h"
+
+namespace causalcheck::model {
+
+bool Contract::is_atomic(ApiVerb verb) const {
+  const Datum& atomic = declared["atomic"];
+  const ApiVerbRow& row = row_of(verb);
+  if (verb == ApiVerb::kTransact && is_serializable) return true;
+  if (row.returns == 'h' || verb >= ApiVerb::kNext) return false;
+  if (atomic.is_true() || atomic.lists(row.name)) return true;
+  if (!atomic.is_null() && verb > ApiVerb::kHas) return false;
+  if (is_linearizable) return row.reach == ApiReach::kKey;
+  // These exist only to be atomic.
+  return atomic.is_null() && (verb == ApiVerb::kPutIf || verb == ApiVerb::kPutIfAbsent ||
+                              verb == ApiVerb::kIncrement || verb == ApiVerb::kAppend);
+}
+
+bool Contract::checks_expiry(ApiVerb verb) const {
+  const Datum& exact = declared["exact_expiry"];
+  return exact.is_true() || exact.lists(row_of(verb).name);
+}
+
+Contract contract_of(const Datum& offer, const Declaration& declared) {
+  const Datum& given = offer["contract"];
+  Contract contract{.declared = given,
+                    .is_sorted = given["sorted"].is_true(),
+                    .stores_null = given["stores_null"].is_true(),
+                    .ttl_ms = given["ttl_ms"].number()};
+  if (given["capacity"].is_number()) contract.capacity = given["capacity"].number();
+  contract.evicts = given["evicts"].is_true() || (may_forget(declared) && !contract.capacity);
+  if (given["cursors"] == "snapshot") contract.cursors = Contract::Cursors::kSnapshot;
+  if (given["cursors"] == "live") contract.cursors = Contract::Cursors::kLive;
+  if (given["updates_keep_ttl"].is_boolean()) {
+    contract.updates_keep_ttl = given["updates_keep_ttl"].is_true();
+  }
+  contract.is_owned = offer["owned"].is_true();
+  contract.is_in_folder = offer["folder"].is_true();
+  contract.is_one_session = !offer["connects"].is_true();
+  // `--claim serializable` replaces the claims, and is not meant to weaken the model.
+  contract.reads_own_writes = is_claimed(declared, Guarantee::kReadYourWrites) ||
+                              (declared.offers.contains(Guarantee::kReadYourWrites) &&
+                               !declared.waived.contains(Guarantee::kReadYourWrites));
+  contract.is_linearizable = is_claimed(declared, Guarantee::kRealTime);
+  contract.is_strictly_serializable = is_claimed(declared, Guarantee::kStrictSerializable);
+  contract.is_serializable = contract.is_strictly_serializable ||
+                             is_claimed(declared, Guarantee::kSerializable) ||
+                             is_claimed(declared, Guarantee::kStrongSessionSerializable);
+  return contract;
+}
+
+}  // namespace causalcheck::model

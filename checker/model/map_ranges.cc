@@ -1,0 +1,204 @@
+#include "checker/model/map_ranges.h"
+
+#include <algorithm>
+#include <set>
+#include <vector>
+
+namespace causalcheck::model {
+namespace {
+
+const Datum& key_of_row(const Datum& row) { return row.is_list() ? row.at(0) : row; }
+
+/// `"a" is missing`, with the write that put it there.
+Mismatch about_key(const KeyAccess& keys, const Datum& key, const std::string& clause) {
+  return {{}, brief_text(key) + ' ' + clause, keys.expectation(key).cause};
+}
+
+std::optional<Mismatch> check_row(KeyAccess& keys, const Datum& row) {
+  const Datum& key = key_of_row(row);
+  if (row.is_list() ? keys.sees_value(key, row.at(1)) : keys.sees_present(key)) return std::nullopt;
+  if (!keys.may_be_present(keys.cell_of(key))) return about_key(keys, key, "has no value");
+  return about_key(keys, key, "holds " + keys.expectation(key).expected);
+}
+
+/// The rows that `range` has, if they are certain. Otherwise empty.
+std::string expected_rows(KeyAccess& keys, const KeyRange& range, bool has_values) {
+  std::vector<Datum> rows;
+  const auto [first, last] = range.within(keys.space());
+  for (auto entry = first; entry != last; ++entry) {
+    if (!range.contains(entry->first) || !keys.may_be_present(entry->second)) continue;
+    const Version* const version = keys.certain(entry->second);
+    if (version == nullptr) return {};
+    rows.push_back(has_values ? Datum::of_list({entry->first, version->value}) : entry->first);
+  }
+  if (range.bounds["reverse"].is_true()) std::ranges::reverse(rows);
+  const double limit = range.bounds["limit"].number();
+  if (limit > 0 && limit < static_cast<double>(rows.size())) {
+    rows.resize(static_cast<std::size_t>(limit));
+  }
+  return brief_text(Datum::of_list(std::move(rows)));
+}
+
+/// Whether the rows are in the range, in order, and each there once. Sorts their keys into
+/// `listed`.
+std::optional<Mismatch> check_shape(const KeyRange& range, const std::vector<Datum>& rows,
+                                    std::vector<const Datum*>& listed) {
+  const int direction = range.bounds["reverse"].is_true() ? -1 : 1;
+  const double limit = range.bounds["limit"].number();
+  if (limit > 0 && static_cast<double>(rows.size()) > limit) {
+    return Mismatch{{}, "that is more than the limit"};
+  }
+  listed.reserve(rows.size());
+  for (const Datum& row : rows) {
+    const Datum& key = key_of_row(row);
+    if (!range.contains(key)) return Mismatch{{}, brief_text(key) + " is outside the range"};
+    if (range.is_ordered && !listed.empty() && direction * listed.back()->compare(key) > 0) {
+      return Mismatch{{}, brief_text(key) + " belongs before " + brief_text(*listed.back())};
+    }
+    listed.push_back(&key);
+  }
+  std::ranges::sort(listed, [](const Datum* a, const Datum* b) { return *a < *b; });
+  const auto twice =
+      std::ranges::adjacent_find(listed, [](const Datum* a, const Datum* b) { return *a == *b; });
+  if (twice != listed.end()) return Mismatch{{}, brief_text(**twice) + " appears twice"};
+  return std::nullopt;
+}
+
+std::optional<Mismatch> check_rows(KeyAccess& keys, const KeyRange& range,
+                                   const std::vector<Datum>& rows) {
+  std::vector<const Datum*> listed;
+  if (auto wrong = check_shape(range, rows, listed)) return wrong;
+  for (const Datum& row : rows) {
+    if (auto wrong = check_row(keys, row)) return wrong;
+  }
+  // A full page says nothing of the keys behind it.
+  const bool is_full = range.bounds["limit"].number() == static_cast<double>(rows.size());
+  const int direction = range.bounds["reverse"].is_true() ? -1 : 1;
+  auto next = listed.begin();
+  const auto [first, last] = range.within(keys.space());
+  for (auto entry = first; entry != last; ++entry) {
+    const Datum& key = entry->first;
+    while (next != listed.end() && **next < key) ++next;
+    if (next != listed.end() && **next == key) continue;
+    if (entry->second.versions.size() == 1 && keys.may_be_absent(entry->second)) continue;
+    if (is_full && !rows.empty() && direction * key.compare(key_of_row(rows.back())) > 0) continue;
+    if (range.contains(key) && !keys.sees_absent(key)) return about_key(keys, key, "is missing");
+  }
+  return std::nullopt;
+}
+
+Mismatch not_a_list() { return {"a list", "that is not a list"}; }
+
+}  // namespace
+
+bool KeyRange::contains(const Datum& key) const {
+  if (prefix) return key.is_text() && key.text().starts_with(*prefix);
+  if (!bounds.is_object()) return true;
+  const auto is_beyond = [&](std::string_view name, int sign, bool includes) {
+    const Datum& bound = bounds[name];
+    return !bound.is_null() && sign * key.compare(bound) >= (includes ? 1 : 0);
+  };
+  return !is_beyond("gt", -1, false) && !is_beyond("gte", -1, true) && !is_beyond("lt", 1, false) &&
+         !is_beyond("lte", 1, true);
+}
+
+std::pair<Space::iterator, Space::iterator> KeyRange::within(Space& space) const {
+  const Datum low = prefix ? Datum(*prefix) : bounds[bounds["gt"].is_null() ? "gte" : "gt"];
+  const Datum& high = bounds[bounds["lt"].is_null() ? "lte" : "lt"];
+  const auto first = space.lower_bound(low);
+  if (high.is_null()) return {first, space.end()};
+  return {first, high < low ? first : space.upper_bound(high)};
+}
+
+std::optional<Mismatch> check_listing(KeyAccess& keys, const KeyRange& range, const Datum& result) {
+  if (!result.is_list()) return not_a_list();
+  std::optional<Mismatch> wrong = check_rows(keys, range, result.items());
+  if (wrong) wrong->expected = expected_rows(keys, range, result.at(0).is_list());
+  return wrong;
+}
+
+std::optional<Mismatch> check_count(KeyAccess& keys, const KeyRange& range, const Datum& result) {
+  std::size_t least = 0;
+  std::size_t most = 0;
+  std::size_t last_write = 0;
+  const auto [first, last] = range.within(keys.space());
+  for (auto entry = first; entry != last; ++entry) {
+    if (!range.contains(entry->first)) continue;
+    least += keys.may_be_absent(entry->second) ? 0U : 1U;
+    most += keys.may_be_present(entry->second) ? 1U : 0U;
+    last_write = std::max<std::size_t>(last_write, entry->second.versions.back().call);
+  }
+  const double count = result.is_number() ? result.number() : -1;
+  if (count >= static_cast<double>(least) && count <= static_cast<double>(most))
+    return std::nullopt;
+  Mismatch wrong{std::to_string(least) + (least == most ? "" : " to " + std::to_string(most))};
+  if (last_write != 0) wrong.cause = last_write;
+  return wrong;
+}
+
+std::optional<Mismatch> check_values(KeyAccess& keys, const Datum& result) {
+  if (!result.is_list()) return not_a_list();
+  const auto size = static_cast<double>(result.items().size());
+  if (auto wrong = check_count(keys, {}, Datum::of_number(size))) {
+    wrong->expected += " values";
+    return wrong;
+  }
+  std::multiset<Datum> shown(result.items().begin(), result.items().end());
+  for (const auto& [key, cell] : keys.space()) {
+    const Version* const version = keys.certain(cell);
+    if (version == nullptr || version->holds != Version::Holds::kValue) continue;
+    const auto found = shown.find(version->value);
+    if (found == shown.end()) {
+      return about_key(keys, key, "holds " + brief_text(version->value) + ", which is missing");
+    }
+    shown.erase(found);
+  }
+  return std::nullopt;
+}
+
+std::optional<Mismatch> check_keys_with(KeyAccess& keys, const Datum& value, const Datum& result) {
+  if (!result.is_list()) return not_a_list();
+  std::vector<const Datum*> listed;
+  if (auto wrong = check_shape({}, result.items(), listed)) return wrong;
+  for (const Datum* const key : listed) {
+    if (auto wrong = check_row(keys, Datum::of_list({*key, value}))) return wrong;
+  }
+  for (const auto& entry : keys.space()) {
+    const Version* const version = keys.certain(entry.second);
+    if (version == nullptr || version->holds != Version::Holds::kValue) continue;
+    const auto is_same = [&entry](const Datum* key) { return *key == entry.first; };
+    if (version->value == value && std::ranges::none_of(listed, is_same)) {
+      return about_key(keys, entry.first, "is missing");
+    }
+  }
+  return std::nullopt;
+}
+
+// A move is a scan with a limit of 1 from where the cursor stands.
+std::optional<Mismatch> check_move(KeyAccess& keys, OpenCursor& cursor, const Invocation& move,
+                                   const Datum& result) {
+  const bool descends = cursor.range["reverse"].is_true() != (move.verb == ApiVerb::kPrev);
+  Datum bounds =
+      cursor.range.with("limit", Datum::of_number(1)).with("reverse", Datum::of_boolean(descends));
+  const char* const exclusive = descends ? "lt" : "gt";
+  const char* const inclusive = descends ? "lte" : "gte";
+  if (move.verb == ApiVerb::kSeek) {
+    bounds = bounds.with(exclusive, {}).with(inclusive, move.arguments.at(0));
+  } else if (cursor.at) {
+    bounds = bounds.with(inclusive, {}).with(exclusive, *cursor.at);
+  }
+  const bool is_end = result.is_null() || keys.is_absent(result);
+  const KeyRange ahead{std::move(bounds), std::nullopt, true};
+  std::optional<Mismatch> wrong =
+      check_rows(keys, ahead, is_end ? std::vector<Datum>() : std::vector{result});
+  if (!is_end) cursor.at = key_of_row(result);
+  if (!wrong) return wrong;
+  const std::string rows = expected_rows(keys, ahead, is_end || result.is_list());
+  if (!rows.empty()) wrong->expected = rows == "[]" ? "the end" : rows.substr(1, rows.size() - 2);
+  if (!is_end && !ahead.contains(*cursor.at)) {
+    wrong->detail = brief_text(*cursor.at) + " is not ahead of the cursor";
+  }
+  return wrong;
+}
+
+}  // namespace causalcheck::model

@@ -1,0 +1,205 @@
+#include "checker/model/map_state.h"
+
+#include <algorithm>
+#include <charconv>
+#include <string>
+
+namespace causalcheck::model {
+namespace {
+
+using Holds = Version::Holds;
+using Effect = StepMode::Effect;
+
+constexpr std::uint32_t kSessionsTold = 32;  // a further client is held to nothing
+constexpr std::size_t kValuesExpected = 3;
+
+std::uint32_t session_bit(const Contract& contract, std::uint32_t client) {
+  if (contract.is_one_session) return 1;
+  return client < kSessionsTold ? 1U << client : 0;
+}
+
+}  // namespace
+
+std::optional<double> counter_in(const Datum& value) {
+  if (value.is_number()) return value.number();
+  const std::string& text = value.text();
+  std::int64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (error != std::errc() || std::to_string(number) != text) return std::nullopt;
+  return static_cast<double>(number);
+}
+
+KeyAccess::KeyAccess(MapState& state, const Contract& contract, const ApiCall& call,
+                     std::uint32_t index, StepMode mode)
+    : state_(state),
+      contract_(contract),
+      call_(call),
+      index_(index),
+      mode_(mode),
+      session_(session_bit(contract, call.client)),
+      space_(
+          &state.spaces[state.cursors.contains(call.invocation.on) ? Datum() : call.invocation.on]),
+      narrows_(contract.sees_latest() && mode.effect == Effect::kCertain) {}
+
+bool KeyAccess::is_absent(const Datum& result) const {
+  return result.is_null() ? !contract_.stores_null : result["$"] == "undefined";
+}
+
+bool KeyAccess::may_be_gone(const Version& version) const {
+  if (version.holds == Holds::kNothing || version.holds == Holds::kAnything) return true;
+  if (contract_.evicts || version.call <= state_.evictable_upto) return true;
+  // A call without an answer has no time.
+  const double now = call_.reply.is_ok() ? call_.reply.returned_ms : kNoExpiry;
+  return version.expires_from != kNoExpiry && now + kExpirySlackMs >= version.expires_from;
+}
+
+bool KeyAccess::may_be_there(const Version& version) const {
+  if (version.holds == Holds::kNothing) return false;
+  if (version.expires_by == kNoExpiry || call_.invocation.on.is_number()) return true;
+  const double now = call_.reply.called_ms;
+  const double noticed = contract_.checks_expiry(call_.invocation.verb) ? now
+                         : is_listing_                                  ? 0
+                                       : std::min(now, state_.timers_ran_ms);
+  return noticed <= version.expires_by + kExpirySlackMs;
+}
+
+bool KeyAccess::may_show(const Version& version, const Datum& value) const {
+  if (!may_be_there(version)) return false;
+  if (version.holds == Holds::kCounter) return counter_in(value) == version.value.number();
+  return version.holds == Holds::kAnything || version.value == value;
+}
+
+bool KeyAccess::may_be_absent(const Cell& cell) const {
+  return std::ranges::any_of(cell.versions,
+                             [this](const Version& v) { return is_visible(v) && may_be_gone(v); });
+}
+
+bool KeyAccess::may_be_present(const Cell& cell) const {
+  return std::ranges::any_of(cell.versions,
+                             [this](const Version& v) { return is_visible(v) && may_be_there(v); });
+}
+
+const Version* KeyAccess::certain(const Cell& cell) const {
+  const Version* only = nullptr;
+  for (const Version& version : cell.versions) {
+    if (!is_visible(version)) continue;
+    if (only != nullptr || may_be_gone(version)) return nullptr;
+    only = &version;
+  }
+  return only;
+}
+
+const Cell& KeyAccess::cell_of(const Datum& key) const {
+  static const Cell kNeverWritten;
+  const auto found = space_->find(key);
+  return found == space_->end() ? kNeverWritten : found->second;
+}
+
+template <class Fits>
+bool KeyAccess::observe(const Datum& key, const Fits& fits) {
+  if (!mode_.checks) return true;
+  const auto found = space_->find(key);
+  if (found == space_->end()) return fits(Version{});
+  std::vector<Version>& versions = found->second.versions;
+  if (std::ranges::none_of(versions, [&](const Version& v) { return is_visible(v) && fits(v); })) {
+    return false;
+  }
+  if (narrows_ && versions.size() > 1 && !found->second.is_unsettled) {
+    std::erase_if(versions, [&](const Version& version) { return !fits(version); });
+  }
+  return true;
+}
+
+bool KeyAccess::sees_absent(const Datum& key) {
+  return observe(key, [this](const Version& version) { return may_be_gone(version); });
+}
+
+bool KeyAccess::sees_present(const Datum& key) {
+  return observe(key, [this](const Version& version) { return may_be_there(version); });
+}
+
+bool KeyAccess::sees_value(const Datum& key, const Datum& value) {
+  return observe(key, [&](const Version& version) { return may_show(version, value); });
+}
+
+Mismatch KeyAccess::expectation(const Datum& key) const {
+  const Cell& cell = cell_of(key);
+  Mismatch mismatch;
+  std::vector<std::string> values;
+  for (auto version = cell.versions.rbegin(); version != cell.versions.rend(); ++version) {
+    if (!is_visible(*version)) continue;
+    if (!mismatch.cause && version->call != 0) mismatch.cause = version->call;
+    if (version->holds != Holds::kNothing && !may_be_there(*version)) {
+      mismatch.detail = "the value of " + brief_text(key) + " has expired";
+    }
+    if (!may_be_there(*version) || values.size() >= kValuesExpected) continue;
+    const std::string value =
+        version->holds == Holds::kAnything ? "any value" : brief_text(version->value);
+    if (std::ranges::count(values, value) == 0) values.push_back(value);
+  }
+  if (may_be_absent(cell)) values.emplace_back("nothing");
+  for (const std::string& value : values) {
+    mismatch.expected += (mismatch.expected.empty() ? "" : " or ") + value;
+  }
+  return mismatch;
+}
+
+Version KeyAccess::version_of(Datum value, double ttl_ms) const {
+  Version version{Holds::kValue, std::move(value)};
+  if (ttl_ms == 0) ttl_ms = contract_.ttl_ms;
+  if (ttl_ms == 0) return version;
+  version.expires_from = call_.reply.is_ok() ? call_.reply.called_ms + ttl_ms : 0;
+  if (call_.reply.is_ok()) version.expires_by = call_.reply.returned_ms + ttl_ms;
+  return version;
+}
+
+void KeyAccess::write(const Datum& key, std::span<const Version> versions) {
+  if (mode_.effect == Effect::kNone || versions.empty()) return;
+  Cell& cell = (*space_)[key];
+  const auto is_replaced = [this](const Version& old) {
+    return !old.may_land_late && (mode_.effect == Effect::kCertain || old.call < mode_.race_begins);
+  };
+  const bool replaces = mode_.effect == Effect::kCertain || mode_.effect == Effect::kSettle;
+  if (replaces && contract_.sees_latest()) {
+    std::erase_if(cell.versions, is_replaced);
+    cell.is_unsettled = !cell.versions.empty();
+  } else if (replaces && contract_.reads_own_writes) {
+    // Another client's write may arrive at any time, so a client replaces only its own.
+    for (Version& old : cell.versions) {
+      if (is_replaced(old) && (old.call == 0 || old.writer == session_))
+        old.hidden_from |= session_;
+    }
+  }
+  if (mode_.effect == Effect::kRacing || mode_.effect == Effect::kLate) cell.is_unsettled = true;
+  const auto add = [&](Cell& to) {
+    for (const Version& version : versions) {
+      Version& added = to.versions.emplace_back(version);
+      added.call = index_;
+      added.writer = session_;
+      added.hidden_from = 0;
+      added.may_land_late = mode_.effect == Effect::kLate;
+    }
+  };
+  add(cell);
+  for (auto& [handle, cursor] : state_.cursors) {
+    const bool is_weak = contract_.cursors == Contract::Cursors::kWeak;
+    if (is_weak && cursor.space == call_.invocation.on) add(cursor.view[key]);
+  }
+  if (contract_.capacity) note_size();
+}
+
+// Keys that have expired count, since they may not have been removed yet.
+void KeyAccess::note_size() {
+  double held = 0;
+  for (const auto& [name, space] : state_.spaces) {
+    for (auto entry = space.begin(); !name.is_number() && entry != space.end(); ++entry) {
+      const auto is_value = [](const Version& v) { return v.holds != Holds::kNothing; };
+      if (std::ranges::none_of(entry->second.versions, is_value)) continue;
+      if (++held <= *contract_.capacity) continue;
+      state_.evictable_upto = std::max(state_.evictable_upto, index_);
+      return;
+    }
+  }
+}
+
+}  // namespace causalcheck::model

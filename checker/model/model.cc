@@ -1,0 +1,190 @@
+#include "checker/model/model.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "checker/model/linearize.h"
+#include "checker/model/models.h"
+
+namespace causalcheck::model {
+namespace {
+
+bool is_cut(const FaultWindow& fault) {
+  return fault.kind == "crash" || fault.kind == "power-loss";
+}
+
+/// Whether an injected fault may account for an error of `call`. A store in a folder answers from a
+/// process that no cut has touched.
+bool has_excuse(const ApiCall& call, const History& history, const Contract& contract) {
+  const bool is_own_error = contract.is_in_folder && call.reply.status == ApiReply::Status::kThrew;
+  return std::ranges::any_of(history.faults, [&](const FaultWindow& fault) {
+    return fault.start < end_of(call) && !(is_own_error && is_cut(fault));
+  });
+}
+
+/// A store may refuse to increment a text or to append to a number.
+bool may_meet_other_type(std::size_t index, const History& history) {
+  const Invocation& call = history.api_calls[index].invocation;
+  if (call.verb != ApiVerb::kIncrement && call.verb != ApiVerb::kAppend) return false;
+  const auto first = history.api_calls.begin();
+  return std::any_of(first, first + static_cast<std::ptrdiff_t>(index), [&](const ApiCall& other) {
+    const Invocation& write = other.invocation;
+    if (!row_of(write.verb).writes || write.verb == call.verb) return false;
+    const Datum& value = write.arguments.at(1);
+    const bool is_number =
+        value.is_number() || (value.is_text() && !value.text().empty() &&
+                              value.text().find_first_not_of("0123456789") == std::string::npos);
+    return row_of(write.verb).arguments.starts_with("kv") &&
+           write.arguments.at(0) == call.arguments.at(0) &&
+           !(call.verb == ApiVerb::kIncrement ? is_number : value.is_text());
+  });
+}
+
+/// The first call that is wrong whatever the state: an error in a store that nothing disturbed, or
+/// an invariant that does not hold.
+std::optional<Failure> first_broken_call(const History& history, const Contract& contract) {
+  std::vector<bool> overlapped;
+  for (std::size_t i = 0; i < history.api_calls.size(); ++i) {
+    const ApiCall& call = history.api_calls[i];
+    const Datum& result = call.reply.result;
+    const bool is_invariant = call.invocation.verb == ApiVerb::kInvariant;
+    const bool is_denied =
+        call.reply.is_ok() && is_invariant && (result.is_false() || result.is_text());
+    if (!is_denied && call.reply.status != ApiReply::Status::kThrew) continue;
+    if (overlapped.empty()) overlapped = overlapped_calls(history);
+    if (overlapped[i]) continue;
+    if (is_denied) return Failure{i, {"true"}};
+    if (!has_excuse(call, history, contract) && !may_meet_other_type(i, history)) return Failure{i};
+  }
+  return std::nullopt;
+}
+
+OwnModel recorded_model(const History& history) {
+  std::map<std::pair<double, Position>, OwnStep> steps;
+  for (const Datum& step : history.api_calls.back().reply.result.items()) {
+    if (history.api_calls.back().invocation.verb != ApiVerb::kModel) break;
+    steps[{step.at(0).number(), static_cast<Position>(std::max(step.at(1).number(), 0.0))}] = {
+        step.at(2).number(), step.at(3)};
+  }
+  return [&history, steps = std::move(steps)](double state, std::size_t call) {
+    const auto found = steps.find({state, history.api_calls[call].start});
+    return found == steps.end() ? std::nullopt : std::optional(found->second);
+  };
+}
+
+void keep_earlier(std::optional<Failure> other, std::optional<Failure>& failure) {
+  if (other && (!failure || other->call < failure->call)) failure = std::move(other);
+}
+
+}  // namespace
+
+bool is_settled_by_crash(const ApiCall& call, const History& history, const Contract& contract) {
+  if (!contract.is_in_folder || call.reply.status != ApiReply::Status::kFailed) return false;
+  // What a store recovers after a crash may still be unsynced, and go with a later power loss.
+  return !history.faults.empty() && std::ranges::all_of(history.faults, [&](const auto& fault) {
+    return is_cut(fault) && (fault.kind == "crash" || fault.start < end_of(call) ||
+                             std::ranges::none_of(history.faults, [&](const auto& own) {
+                               return own.kind == "crash" && own.start < end_of(call) &&
+                                      own.end > call.start;
+                             }));
+  });
+}
+
+std::vector<bool> overlapped_calls(const History& history) {
+  const std::vector<ApiCall>& calls = history.api_calls;
+  std::vector<bool> overlapped(calls.size(), false);
+  Position until = 0;
+  for (std::size_t i = 0; i < calls.size(); ++i) {
+    overlapped[i] =
+        calls[i].start < until || (i + 1 < calls.size() && calls[i + 1].start < end_of(calls[i]));
+    until = std::max(until, end_of(calls[i]));
+  }
+  return overlapped;
+}
+
+bool has_own_model(const History& history) {
+  return std::ranges::any_of(history.api_calls, [](const ApiCall& call) {
+    return call.invocation.verb == ApiVerb::kOperation;
+  });
+}
+
+Result check_own(const History& history, const Contract& contract, const OwnModel& own) {
+  const std::vector<ApiCall>& calls = history.api_calls;
+  const std::vector<bool> overlapped = overlapped_calls(history);
+  Result result;
+  std::vector<CallSpan> spans;
+  for (std::size_t i = 0; i < calls.size(); ++i) {
+    const ApiCall& call = calls[i];
+    const ApiVerb verb = call.invocation.verb;
+    if (verb != ApiVerb::kOperation && row_of(verb).reach == ApiReach::kNothing) continue;
+    if (call.reply.is_ok()) {
+      spans.push_back({i, call.start, call.end});
+      result.checked += row_of(verb).returns == '-' ? 0U : 1U;
+      result.ordered += overlapped[i] ? 1U : 0U;
+    } else if (call.reply.is_unknown() && row_of(verb).writes) {
+      const bool is_over = is_settled_by_crash(call, history, contract);
+      spans.push_back({i, call.start, is_over ? end_of(call) : kNever, true});
+    }
+  }
+  std::map<std::size_t, Datum> first;
+  std::vector<double> states{0};
+  const Linearized found = linearize(states, spans, [&](double& state, std::size_t index) {
+    const std::optional<OwnStep> step = own(state, index);
+    result.is_undecided = result.is_undecided || !step;
+    if (!step) return false;
+    const ApiCall& call = calls[index];
+    state = step->next;
+    first.try_emplace(index, step->expected);
+    return !call.reply.is_ok() || row_of(call.invocation.verb).returns == '-' ||
+           call.reply.result == step->expected;
+  });
+  result.is_undecided = result.is_undecided || found.answer == Linearized::Answer::kTooLarge;
+  if (found.answer != Linearized::Answer::kNoOrder || result.is_undecided) return result;
+  const Datum& expected = first[found.call];
+  result.failure = {found.call, {expected.is_null() ? "nothing" : brief_text(expected)}};
+  for (const CallSpan& span : spans) {
+    const ApiCall& wrong = calls[found.call];
+    if (overlapped[found.call] && span.start < wrong.end && span.end > wrong.start) {
+      result.failure->race.push_back(span.call);
+    }
+  }
+  return result;
+}
+
+Result check_calls(const History& history, const OwnModel& own) {
+  if (history.api_calls.empty()) return {};
+  const Contract contract = contract_of(history.api_calls.front().reply.result, history.declared);
+  Result result;
+  if (has_own_model(history)) {
+    result = check_own(history, contract, own ? own : recorded_model(history));
+  } else {
+    result = check_map(history, contract);
+    Result queue = check_queue(history, contract);
+    keep_earlier(std::move(queue.failure), result.failure);
+    result.checked += queue.checked;
+    result.is_undecided = result.is_undecided || queue.is_undecided;
+  }
+  keep_earlier(first_broken_call(history, contract), result.failure);
+  return result;
+}
+
+const ApiCall* first_unexplained(const History& history) {
+  for (std::size_t i = 0; i < history.api_calls.size(); ++i) {
+    const ApiCall& call = history.api_calls[i];
+    if (!call.reply.is_unknown() || may_meet_other_type(i, history)) continue;
+    if (!has_excuse(call, history, {})) return &call;
+  }
+  return nullptr;
+}
+
+std::string kind_of(const Failure& failure, const History& history) {
+  const ApiCall& call = history.api_calls[failure.call];
+  const std::string method = call.invocation.method();
+  if (!call.reply.is_ok()) return "error in " + method;
+  if (!failure.race.empty()) return "race of " + method;
+  if (!failure.mismatch.cause) return method;
+  return method + " after " + history.api_calls[*failure.mismatch.cause].invocation.method();
+}
+
+}  // namespace causalcheck::model

@@ -1,0 +1,61 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "checker/history.h"
+
+// Checks a run of the whole API against a sequential model: a map, a queue, or the user's own.
+
+namespace causalcheck::model {
+
+/// Why the result of one call is impossible.
+struct Mismatch {
+  std::string expected{};  // for people; empty if no short text says it
+  std::string detail{};    // a clause, such as `"a" is missing`; may be empty
+  /// The call whose effect the result contradicts, as an index into History::api_calls.
+  std::optional<std::size_t> cause{};
+};
+
+struct Failure {
+  std::size_t call = 0;  // an index into History::api_calls
+  Mismatch mismatch{};
+  /// If not empty: these calls overlap, and no order of them explains their results.
+  std::vector<std::size_t> race{};
+};
+
+struct Result {
+  std::optional<Failure> failure{};
+  std::uint64_t checked = 0;  // results that could have been wrong
+  std::uint64_t ordered = 0;  // overlapping calls for which one order had to exist
+  bool is_undecided = false;  // the search was too large, or steps of the user's model are missing
+};
+
+/// What the user's model makes of one call in one state. States are numbers, and 0 is the first.
+struct OwnStep {
+  double next = 0;
+  Datum expected{};
+};
+/// `call` is an index into History::api_calls. None if the step is not known.
+using OwnModel = std::function<std::optional<OwnStep>(double state, std::size_t call)>;
+
+/// Whether the run is checked against the user's own model.
+[[nodiscard]] bool has_own_model(const History& history);
+
+/// Uses the steps that the history's ApiVerb::kModel call lists, unless `own` is given.
+[[nodiscard]] Result check_calls(const History& history, const OwnModel& own = {});
+
+/// Whether another client's call overlaps it, for each of History::api_calls.
+[[nodiscard]] std::vector<bool> overlapped_calls(const History& history);
+
+/// The first call whose error neither a fault nor the model accounts for; null if there is none.
+[[nodiscard]] const ApiCall* first_unexplained(const History& history);
+
+/// The kind of `failure`, for its fingerprint: "get after clear", "error in scan".
+[[nodiscard]] std::string kind_of(const Failure& failure, const History& history);
+
+}  // namespace causalcheck::model

@@ -1,0 +1,24 @@
+#pragma once
+
+#include "checker/model/contract.h"
+#include "checker/model/model.h"
+
+namespace causalcheck::model {
+
+/// The three models. Each passes over the calls that are not its own.
+[[nodiscard]] Result check_map(const History& history, Contract contract);
+[[nodiscard]] Result check_queue(const History& history, const Contract& contract);
+[[nodiscard]] Result check_own(const History& history, const Contract& contract,
+                               const OwnModel& own);
+
+/// Whether `call`, which has no answer, had its effect by its end if it ever had one: only the
+/// death of the store's process can have kept the answer away.
+[[nodiscard]] bool is_settled_by_crash(const ApiCall& call, const History& history,
+                                       const Contract& contract);
+
+/// A call that never returned lasts for ever.
+[[nodiscard]] inline Position end_of(const ApiCall& call) {
+  return call.end == 0 ? kNever : call.end;
+}
+
+}  // namespace causalcheck::model
