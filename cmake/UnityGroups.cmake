@@ -14,7 +14,7 @@ set(CAUSALCHECK_RUN_CODE_OPTIONS "" CACHE STRING "More compiler options for that
 # The code that the core program (harness/cli/core) leaves out of the targets that it takes its units from.
 set(CAUSALCHECK_LATE_CODE
   "harness/cli/(documents/(commands|engine_of|results|selftest|sync_subject)|print/selftest_text)"
-  "harness/(documents|foreign|proxy)/"
+  "harness/(api_store|documents|foreign|proxy)/"
   "harness/history/shiviz/shiviz_(expression|reader)")
 # The exceptions: every command calls these.
 set(CAUSALCHECK_EARLY_FILES harness/documents/file_marks.cc harness/foreign/foreign_history.cc)
@@ -24,7 +24,7 @@ set(CAUSALCHECK_COLD_CODE
   "adapters/(adapters|child|cluster|disk|etcd|exec|http|leveldb|lmdb|postgres|redis|remote|rocksdb|s3|scenarios|servers|sqlite|sync)"
   "checker/(clocks|explain|holdback|shorthand|timeline|told|views|visible)"
   "fixtures/sync"
-  "harness/(campaign|cli|doctor|documents|live|proxy|report|search|shards|testing|text)/"
+  "harness/(api_store|campaign|cli|doctor|documents|live|proxy|report|search|shards|testing|text)/"
   "harness/(backend_url|guarantee_ids|object_store|secrets|settings)"
   "harness/(faults/(long_fault|wire/)|foreign/(export|foreign_history)|history/(json|shiviz)/|json/json_(document|node|slip))"
   "harness/(plan/plan_file|record/hold_events)"

@@ -72,11 +72,23 @@ causalcheck_add_library(
     served_store.h
     verb.h
     key_value_methods.h
+    offers_api.h
     optional_methods.h
     store_upkeep.h
     value_shape.h
     version.cc version.h
     view_reporter.h
+    api/api_script.cc api/api_script.h
+    api/argument_draws.cc api/argument_draws.h
+    api/arguments.cc api/arguments.h
+    api/offer.cc api/offer.h
+    api/pools.cc api/pools.h
+
+    api_store/api_backend.cc api_store.h
+    api_store/open_store.cc api_store/open_store.h
+
+    campaign/api/api_survey.cc campaign/api/api_survey.h
+    campaign/api/known_causes.cc campaign/api/known_causes.h
     campaign/artifacts.cc campaign/artifacts.h
     campaign/backend_subject.cc
     campaign/broken_text.cc campaign/broken_text.h
@@ -89,6 +101,7 @@ causalcheck_add_library(
     campaign/regression/regression.cc campaign/regression/regression.h
     campaign/regression/test_source.cc campaign/regression/test_source.h
     campaign/scripts/script_trials.cc campaign/scripts/script_trials.h
+    campaign/scripts/simpler_invocations.cc campaign/scripts/simpler_invocations.h
     campaign/scripts/simpler_scripts.cc campaign/scripts/simpler_scripts.h
     campaign/scripts/symptom.cc campaign/scripts/symptom.h
     campaign/scripts/drop_elements.h
@@ -188,6 +201,7 @@ causalcheck_add_library(
     history/shiviz/shiviz_reader.cc
     history/shiviz/shiviz_writer.cc
 
+    json/json_datum.cc json/json_datum.h
     json/json_document.cc json/json_document.h
     json/json_fields.cc json/json_fields.h
     json/json_node.cc json/json_node.h
@@ -220,6 +234,7 @@ causalcheck_add_library(
     plan/program.cc plan/program.h
     plan/script_file.cc plan/script_file.h
     plan/script_rules.cc plan/script_rules.h
+    plan/shape_draws.h
     plan/split_mix.h
     plan/variety.cc plan/variety.h
 
@@ -267,6 +282,7 @@ causalcheck_add_library(
     report/keys/keyed_words.cc report/keys/keyed_words.h
 
     run/agreement.cc run/agreement.h
+    run/api_run.cc run/api_run.h
     run/backend_calls.cc run/backend_calls.h
     run/call_errors.h
     run/method_calls.cc run/method_calls.h
@@ -282,7 +298,7 @@ causalcheck_add_library(
     run/recovery.cc run/recovery.h
     run/replayer.cc run/replayer.h
     run/retries.h
-    run/run.cc run/run.h
+    run/run.cc run/run.h run/run_clients.cc run/run_parts.h
     run/run_record.cc run/run_record.h
     run/run_setup.cc run/run_setup.h
     run/steering.cc run/steering.h

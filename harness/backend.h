@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <stdexcept>
@@ -104,6 +105,11 @@ struct RunInfo {
   Time call_timeout = std::chrono::seconds(10);
   /// Set if this run may lose power: the model by which a simulated power loss is to work.
   std::optional<FileSystem> power_loss{};
+  /// Set in a run of the whole API: the choice for each of the store's options that has another
+  /// than its first.
+  std::optional<std::map<std::string, std::uint32_t>> api_options{};
+  /// Where each client has a process of its own, two of them share one in this run.
+  bool pairs_clients = false;
 };
 
 /// Who opens a session.

@@ -11,6 +11,7 @@ class KeyValueStore;
 class Laggable;
 class Linked;
 class ObjectStore;
+class OffersApi;
 class OverlapCounter;
 class OwnsFolder;
 class OwnsServers;
@@ -43,6 +44,7 @@ struct FaultPowers {
   std::string no_partitions{};
   Simulated* simulation = nullptr;
   const PrefixesKeys* keys = nullptr;
+  OffersApi* api = nullptr;
 };
 
 /// A backend whose capabilities depend on its settings, or on what it wraps.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -52,10 +53,12 @@ struct CallStep {
 struct Call {
   Verb verb = Verb::kGet;
   SmallList<CallStep> steps{};
-  const Entry* expected = nullptr;  // of kPutIf; null: nothing
-  std::chrono::milliseconds ttl{};  // of kPutExpiring
+  const Entry* expected = nullptr;         // of kPutIf; null: nothing
+  std::chrono::milliseconds ttl{};         // of kPutExpiring
+  const Invocation* invocation = nullptr;  // of kInvoke
 
   [[nodiscard]] bool writes() const {
+    if (invocation != nullptr) return row_of(invocation->verb).writes;
     return std::any_of(steps.begin(), steps.end(),
                        [](const CallStep& step) { return step.action != StepAction::kGet; });
   }
@@ -77,6 +80,7 @@ struct Reply {
   /// Of a receive: the topic of each item. Of a listing, if the adapter tells: the names that the
   /// store returned, without the prefix of the run's keys.
   std::optional<std::vector<std::string>> topics{};
+  std::shared_ptr<ApiReply> invoked{};  // of Verb::kInvoke
 };
 
 /// Optional power of a Session: it takes every call through one method. `perform` in

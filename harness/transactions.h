@@ -38,6 +38,8 @@ struct TransactionKinds {
   /// With `both`: a transaction may read a topic and write it in a later step. Used only in runs
   /// that check an isolation level.
   bool read_then_write = false;
+  /// With that: its steps may come in any order, and several may be on one topic.
+  bool any_order = false;
 };
 
 /// Optional power of a Session with latest reads: several reads and writes of several topics as one
@@ -48,8 +50,8 @@ class Transactions {
   virtual ~Transactions() = default;
   [[nodiscard]] virtual TransactionKinds kinds() const { return {}; }
   /// Runs `steps` in their order and answers each. A topic is in at most one of them, or with
-  /// `read_then_write` in a read and a later write. Errors hold for all steps together: kRejected,
-  /// kUnavailable (nothing happened); all others (all of it may have).
+  /// `read_then_write` in a read and a later write, unless `any_order`. Errors hold for all steps
+  /// together: kRejected, kUnavailable (nothing happened); all others (all of it may have).
   [[nodiscard]] virtual Result<std::vector<StepAnswer>> transact(
       const std::vector<TransactionStep>& steps, Time deadline) = 0;
 };

@@ -43,6 +43,7 @@ enum class Verb : std::uint8_t {
   kNotified,
   kMaintain,
   kReopen,
+  kInvoke,  // a call of the whole API, which its Invocation describes
 };
 
 /// The steps that a call of a verb has.
@@ -70,7 +71,7 @@ struct VerbRow {
 };
 
 /// By Verb.
-inline constexpr std::array<VerbRow, 13> kVerbs{{
+inline constexpr std::array<VerbRow, 14> kVerbs{{
     {"put", "commit", "a write", VerbTakes::kKey, VerbEffect::kWrite, CallType::kWrite},
     {"delete", "commit", "a write", VerbTakes::kKey, VerbEffect::kWrite, CallType::kDelete},
     {"putIf", "commit_if", "a write", VerbTakes::kKey, VerbEffect::kWrite, CallType::kCompareAndSet,
@@ -94,6 +95,7 @@ inline constexpr std::array<VerbRow, 13> kVerbs{{
      CallType::kMaintain, Method::kMaintain, true},
     {"reopen", "reopen", "a reopening", VerbTakes::kNone, VerbEffect::kNone, CallType::kReopen,
      Method::kReopen},
+    {"invoke", "calls", "a call"},
 }};
 
 constexpr const VerbRow& row_of(Verb verb) { return kVerbs[static_cast<std::size_t>(verb)]; }

@@ -67,6 +67,7 @@ Result<void> ClusterBackend::start_program() {
 }
 
 void ClusterBackend::take_declaration() {
+  api_offer_ = program_->api().api_offer();
   declared_ = program_->declare();
   declares_scope_ = program_->declares_scope();
   near_misses_ = program_->near_misses();
@@ -286,6 +287,7 @@ std::vector<ServerLog> ClusterBackend::server_logs() const {
 FaultPowers ClusterBackend::fault_powers(FaultPowers own) {
   if (!traits_.kinds.contains(FaultKind::kPowerLoss)) own.power = nullptr;
   own.no_partitions = why_no_cuts_;
+  if (api_offer_.is_null()) own.api = nullptr;
   if (!why_no_cuts_.empty() || file_.nodes < 2) own.partition = nullptr;
   return own;
 }

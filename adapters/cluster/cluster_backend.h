@@ -14,6 +14,7 @@
 #include "adapters/cluster/cluster_nodes.h"
 #include "adapters/exec/exec_backend.h"
 #include "harness/has_blind_spots.h"
+#include "harness/offers_api.h"
 #include "harness/owns_cluster.h"
 
 namespace causalcheck {
@@ -33,6 +34,7 @@ class ClusterBackend final : public Backend,
                              public Pausable,
                              public Partitionable,
                              public FailsOver,
+                             public OffersApi,
                              public LendsFaultPowers {
  public:
   explicit ClusterBackend(ClusterFile file) : file_(std::move(file)) {}
@@ -57,6 +59,17 @@ class ClusterBackend final : public Backend,
   [[nodiscard]] Result<std::vector<Entry>> drain(std::string_view topic, std::string_view node,
                                                  Runtime& runtime) override;
   [[nodiscard]] std::vector<ListedEntry> take_listed() override { return program_->take_listed(); }
+
+  [[nodiscard]] const Datum& api_offer() const override { return api_offer_; }
+  [[nodiscard]] const Datum& api_offer_of_run() const override {
+    return program_->api().api_offer_of_run();
+  }
+  [[nodiscard]] Result<std::size_t> make_calls(std::span<ApiCall> calls) override {
+    return program_->api().make_calls(calls);
+  }
+  [[nodiscard]] Result<Datum> step_model(double state, std::span<const ApiCall> calls) override {
+    return program_->api().step_model(state, calls);
+  }
 
   [[nodiscard]] std::optional<std::string> went_down() const override;
   [[nodiscard]] std::optional<StoreFailure> failure() const override;
@@ -107,6 +120,7 @@ class ClusterBackend final : public Backend,
   [[nodiscard]] std::vector<ClusterNetwork::Link> links_of(const Outage& outage) const;
 
   const ClusterFile file_;
+  Datum api_offer_{};
   std::unique_ptr<ClusterNodes> nodes_{};  // both are null after a `start` that failed
   std::unique_ptr<ExecBackend> program_{};
   BackendDeclaration declared_{};

@@ -19,6 +19,7 @@ causalcheck_add_adapter(
     lock_step/stepper.cc lock_step/stepper.h
     lock_step/storage_faults.cc lock_step/storage_faults.h
     lock_step/transcript.cc lock_step/transcript.h
+    exec_api.cc exec_api.h
     folder_backend.cc folder_backend.h
     folder_cuts.cc folder_cuts.h
     session_gate.cc session_gate.h

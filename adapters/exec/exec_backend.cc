@@ -9,6 +9,7 @@
 #include "adapters/exec/folder_backend.h"
 #include "adapters/exec/lock_step/lock_step_backend.h"
 #include "adapters/exec/turns_backend.h"
+#include "harness/plan/script_rules.h"
 
 namespace causalcheck {
 namespace {
@@ -71,6 +72,7 @@ FaultPowers ExecBackend::fault_powers(FaultPowers own) {
   if (!hello_.crashes) own.crash = nullptr;
   if (!hello_.pauses) own.pause = nullptr;
   if (!hello_.partitions) own.partition = nullptr;
+  if (!hello_.api.is_null()) own.api = &api_;
   return own;
 }
 
@@ -113,7 +115,10 @@ std::vector<ListedEntry> ExecBackend::take_listed() {
 
 // A client keeps its process when it restarts, and from run to run.
 Result<ExecBackend*> ExecBackend::process_of(const ClientInfo& client) {
-  const std::string name(incarnation_of(client.label).base);
+  const ClientId index = client_index(client.label).value_or(0);
+  const std::string name = hello_.pairs_clients && run_.pairs_clients
+                               ? client_label(index - index % 2)
+                               : std::string(incarnation_of(client.label).base);
   {
     const std::lock_guard lock(starting_);
     if (const auto found = of_clients_.find(name); found != of_clients_.end()) {
@@ -156,9 +161,7 @@ Result<void> ExecBackend::reset(const RunInfo& run) {
     }
   }
   if (has_served_) channel_->begin_log();  // the first run keeps what was printed at the start
-  const Result<ExecFrame> answer =
-      channel_->ask(0, channel_->stretched(kResetWait),
-                    [&](const ExecCall& call) { return reset_line(call, run); });
+  const Result<void> answer = api_.reset(run, channel_->stretched(kResetWait));
   // One that has not even begun with a run would only be started again for nothing.
   if (answer.has_error() && has_served_) channel_->end_if_silent();
   if (answer.has_error()) return answer.error();
@@ -185,6 +188,9 @@ Result<std::unique_ptr<Session>> ExecBackend::open(const ClientInfo& client, Run
                     [&](const ExecCall& call) { return open_line(call, client, resume); });
   if (answer.has_error()) return answer.error();
   session->add(answer->powers);
+  session->invoke_by(
+      [this, number, who = client_index(client.label).value_or(0)](
+          const Invocation& call, Time wait) { return api_.make_call(number, who, call, wait); });
   session->on_failed_reopen([this](const Error& error) { blame_exit(error, "a clean shutdown"); });
   opened(*session, number, client);
   session->on_earlier([this, reader = client.label](std::string_view topic, Entry entry) {

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "adapters/exec/exec_api.h"
 #include "adapters/exec/exec_channel.h"
 #include "harness/backend.h"
 #include "harness/backend_powers.h"
@@ -30,7 +31,8 @@ class ExecSession;
 /// is killed, and then counts as one that ended by itself; after two such runs in a row `reset`
 /// throws AdapterMisuse.
 ///
-/// A program that declares `process_per_client` is started once more for each client.
+/// A program that declares `process_per_client` is started once more for each client, or in
+/// some runs for each two.
 class ExecBackend : public Backend,
                     public ReportsCrashes,
                     public SpeaksExec,
@@ -95,6 +97,8 @@ class ExecBackend : public Backend,
   [[nodiscard]] Result<void> begin_outage(const Outage& outage) override;
   [[nodiscard]] Result<void> end_outage(const Outage& outage) override;
 
+  [[nodiscard]] ExecApi& api() { return api_; }
+
   /// Ends the child at once by SIGKILL. The next `reset` starts it again, for the same run as well.
   void kill() {
     killed_ = true;
@@ -122,6 +126,7 @@ class ExecBackend : public Backend,
 
   const std::unique_ptr<ExecChannel> channel_;
   const ExecHello hello_;
+  ExecApi api_{*channel_, hello_.api};
   bool killed_ = false;      // by us, and not started again since
   bool has_served_ = false;  // this child was reset for a run
   int hangs_in_a_row_ = 0;   // runs

@@ -10,6 +10,8 @@
 #include "adapters/exec/exec_payload.h"
 #include "adapters/exec/lock_step/step_protocol.h"
 #include "checker/visible.h"
+#include "harness/api/offer.h"
+#include "harness/json/json_datum.h"
 #include "harness/json/json_node.h"
 #include "harness/json/json_text.h"
 #include "harness/record/call_session.h"
@@ -192,6 +194,18 @@ ExecHello hello_in_line(const JsonNode& line) {
   }
   hello.declared.starts_afresh = line.given("new_store_each_run").flag();
   take_powers(line, hello);
+  hello.pairs_clients = line["pairs_clients"].parsed() == true;
+  hello.sessions.transactions.any_order = line[std::string(kTransactAnyOrder)].parsed() == true;
+  // An earlier program may have a field of its own with this name.
+  if (line["api"].parsed().contains("verbs")) {
+    hello.api =
+        datum_of(line["api"].parsed())
+            .with("folder", Datum::of_boolean(hello.in_folder))
+            .with("connects",
+                  Datum::of_boolean(hello.process_per_client ||
+                                    line["api"].parsed().value("connects", json()) == true));
+    if (hello.process_per_client) hello.api = hello.api.with("stretches", {});
+  }
   return hello;
 }
 
@@ -269,6 +283,7 @@ ExecFrame frame_of(const JsonNode& line) {
     listed.read(frame.listed);
   }
   if (line.given("protocol")) frame.hello = hello_in_line(line);
+  if (!frame.hello) frame.api = datum_of(line["api"].parsed());
   return frame;
 }
 
@@ -386,6 +401,9 @@ Attempt<ExecFrame> parse_frame(std::string_view line) {
   if (!read) return read.error();
   if (frame.hello) {
     if (const auto spelt = refuse_misspelt_fields(parsed); !spelt) return spelt.error();
+    const Attempt<void> valid =
+        frame.hello->api.is_null() ? Attempt<void>() : validate_offer(frame.hello->api);
+    if (!valid) return valid.error();
   }
   return frame;
 }

@@ -34,6 +34,9 @@ inline constexpr std::string_view kTransactWrites = "transact_writes";
 /// `transact`, and a transaction may read a topic and write it in a later step.
 inline constexpr std::string_view kTransactReadThenWrite = "transact_read_then_write";
 
+/// A field of hello: the steps of a transaction may come in any order, with a topic in several.
+inline constexpr std::string_view kTransactAnyOrder = "transact_any_order";
+
 /// Which of them a session takes.
 struct ExecSessionPowers {
   bool commit_if = false;
@@ -107,6 +110,8 @@ struct ExecHello {
   /// What follows the run's id in each key, before the topic. None: the program does not say.
   std::optional<std::string> key_separator{};
   ServedStore served_by{};
+  bool pairs_clients = false;  // with `process_per_client`, a process may also serve two
+  Datum api{};                 // as OffersApi::api_offer; null if it has none
 };
 
 /// What the answer to a request has to have, when its outcome is ok: without it "there is nothing"
@@ -140,6 +145,7 @@ struct ExecFrame {
   std::string leader{};
   std::string node{};                                // that answered a call
   std::optional<std::vector<std::string>> listed{};  // as Reply::topics
+  Datum api{};                                       // what concerns the whole API
 };
 
 /// Takes a line apart. Unknown fields are ignored, except for a misspelt one in a hello.

@@ -66,6 +66,11 @@ CallSession::Offer ExecSession::offer() const {
 }
 
 Result<Reply> ExecSession::perform(const Call& call, Time deadline) {
+  if (call.verb == Verb::kInvoke) {
+    Result<ApiReply> invoked = invoke_(*call.invocation, left(deadline));
+    if (invoked.has_error()) return invoked.error();
+    return Reply{.invoked = std::make_shared<ApiReply>(*std::move(invoked))};
+  }
   const bool is_feed = hello_.declared.promises.reads == Reads::kFeed;
   if (call.verb == (is_feed ? Verb::kGet : Verb::kReceive)) {
     return Error(ErrorCode::kRejected, std::string(row_of(call.verb).request) +

@@ -42,6 +42,8 @@ class ExecSession final : public CallSession {
     if (!offered_.methods.contains(Method::kReopen)) reopen_ = std::move(call);
     offered_.methods.insert(Method::kReopen);
   }
+  using Invoke = std::function<Result<ApiReply>(const Invocation& call, Time wait)>;
+  void invoke_by(Invoke call) { invoke_ = std::move(call); }
   /// `call` is told of each error of the program's own `reopen`.
   void on_failed_reopen(std::function<void(const Error&)> call) {
     on_failed_reopen_ = std::move(call);
@@ -62,6 +64,7 @@ class ExecSession final : public CallSession {
   Runtime& runtime_;
   ExecSessionPowers offered_;
   OnEarlier on_earlier_{};
+  Invoke invoke_{};
   std::function<Result<void>()> reopen_{};
   std::function<void(const Error&)> on_failed_reopen_{};
 };

@@ -60,12 +60,12 @@ Result<void> FolderBackend::reset(const RunInfo& run) {
 }
 
 Result<void> FolderBackend::greet(const RunInfo& run, std::chrono::nanoseconds wait) {
-  Result<ExecFrame> answer = channel().ask(0, wait, &hello_line);
-  if (answer.has_value()) {
-    answer = channel().ask(0, wait, [&](const ExecCall& call) { return reset_line(call, run); });
+  // To say hello, an adapter with an API makes stores of its own.
+  if (api().api_offer().is_null()) {
+    const Result<ExecFrame> answer = channel().ask(0, wait, &hello_line);
+    if (answer.has_error()) return answer.error();
   }
-  if (answer.has_error()) return answer.error();
-  return {};
+  return api().reset(run, wait);
 }
 
 Result<void> FolderBackend::make_cut(FaultKind kind, Runtime& runtime) {

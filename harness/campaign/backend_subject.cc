@@ -10,6 +10,8 @@
 #include "harness/campaign/again/from_files.h"
 #include "harness/campaign/again/look_again.h"
 #include "harness/campaign/again/recorded.h"
+#include "harness/campaign/api/api_survey.h"
+#include "harness/campaign/api/known_causes.h"
 #include "harness/campaign/campaign_shrink.h"
 #include "harness/campaign/run_again.h"
 #include "harness/campaign/run_facts.h"
@@ -17,6 +19,7 @@
 #include "harness/campaign/subject.h"
 #include "harness/campaign/threads/thread_shares.h"
 #include "harness/campaign/workload_notes.h"
+#include "harness/offers_api.h"
 #include "harness/owns_folder.h"
 #include "harness/plan/plan_file.h"
 #include "harness/server_logs.h"
@@ -39,8 +42,17 @@ std::string first_difference(const std::string& first, const std::string& second
 class BackendWorker final : public Worker {
  public:
   BackendWorker(const CampaignOptions& options, const BackendSubject::Guided& guided,
-                std::unique_ptr<Backend> backend)
-      : options_(options), guided_(guided), backend_(std::move(backend)) {}
+                std::unique_ptr<Backend> backend, std::shared_ptr<KnownCauses> causes = {})
+      : options_(options),
+        guided_(guided),
+        backend_(std::move(backend)),
+        causes_(std::move(causes)) {
+    if (const OffersApi* const api = powers_of(*backend_).api) {
+      planner_.emplace(api->api_offer(), [this](const Plan& plan) {
+        return trial(plan).failure ? nullptr : &runner().bare_history();
+      });
+    }
+  }
 
   [[nodiscard]] Backend* backend() const { return backend_.get(); }
   [[nodiscard]] BackendDeclaration declared() const override { return session_->runner.declared(); }
@@ -69,6 +81,8 @@ class BackendWorker final : public Worker {
   bool select(std::uint64_t seed) override {
     if (!guided_) {
       plan_ = draw_plan(options_.plan, seed);
+      if (planner_) planner_->complete(options_.plan, plan_);
+      if (causes_ != nullptr && is_of_api(plan_.script)) causes_->avoid(plan_);
       return true;
     }
     runs_.reset();
@@ -86,12 +100,22 @@ class BackendWorker final : public Worker {
   }
 
   RunResult run() override {
+    if (abandoned())
+      return {.failure = RunFailure{RunFailure::Kind::kOverdue, "a call never returned"}};
     if (runs_ == nullptr)
       return watched([&] { return run_again(runner(), plan_, recorded_.calls()); });
     return watched([&] { return runner().run(runs_->plan(), runs_->guide()); });
   }
   Attempt<bool> has_more(Verdict verdict) override {
+    if (causes_ != nullptr && verdict == Verdict::kBreaks && is_of_api(plan_.script)) {
+      causes_->learn(plan_, [this](const Plan& plan) {
+        return trial(plan).report.verdict == Verdict::kBreaks;
+      });
+    }
     return runs_ == nullptr ? Attempt<bool>(false) : runs_->go_on(runner().bare_history(), verdict);
+  }
+  void count(CampaignSummary& summary) const override {
+    if (planner_ && is_of_api(plan_.script)) planner_->add_news(summary.coverage);
   }
   std::optional<std::string> repeat(RunResult& second) override {
     return difference(runs_ == nullptr ? plan_ : runner().explicit_plan(plan_), second);
@@ -123,6 +147,11 @@ class BackendWorker final : public Worker {
     session_->watch.disarm();
     return result;
   }
+  /// A run that the campaign does not count.
+  RunResult trial(const Plan& plan) {
+    if (abandoned() || options_.stopped()) return {.failure = RunFailure{}};
+    return watched([&] { return runner().run(plan); });
+  }
   std::optional<std::string> difference(const Plan& again, RunResult& second);
   std::vector<SimulatedStep> confirm(FoundViolation& found);
   Attempt<SavedRun> write_run(const std::string& out, const Plan& plan, const Report& report,
@@ -131,6 +160,8 @@ class BackendWorker final : public Worker {
   const CampaignOptions& options_;
   const BackendSubject::Guided& guided_;
   std::unique_ptr<Backend> backend_;
+  const std::shared_ptr<KnownCauses> causes_;  // null unless the campaign keeps going
+  mutable std::optional<ApiPlanner> planner_{};
   std::string name_{};
   WatchList* watches_ = nullptr;
   std::optional<Watched> session_{};
@@ -272,8 +303,15 @@ std::unique_ptr<Worker> make_seeded_worker(const CampaignOptions& options,
 Result<std::unique_ptr<Worker>> BackendSubject::make_worker(const CampaignOptions& options) {
   Result<std::unique_ptr<Backend>> made = options.make_backend();
   if (!made) return made.error();
-  return std::unique_ptr<Worker>(
-      std::make_unique<BackendWorker>(options, guided_, *std::move(made)));
+  return worker_on(options, *std::move(made));
+}
+
+std::unique_ptr<Worker> BackendSubject::worker_on(const CampaignOptions& options,
+                                                  std::unique_ptr<Backend> backend) {
+  if (causes_ == nullptr && options.on_violation == OnViolation::kKeepGoing) {
+    causes_ = std::make_shared<KnownCauses>();
+  }
+  return std::make_unique<BackendWorker>(options, guided_, std::move(backend), causes_);
 }
 
 void BackendSubject::shrink(const CampaignOptions& options, Workers& workers,

@@ -89,7 +89,7 @@ void CampaignSummary::add(const RunResult& run) {
     if (judgement.known) ++tally.runs_known;
     if (judgement.undecided) ++tally.runs_undecided;
     if (judgement.answer == Answer::kNotApplicable) {
-      if (tally.why_not.empty()) tally.why_not = judgement.why;
+      if (tally.why_not.empty() || tally.why_not == kOnlyModel) tally.why_not = judgement.why;
       continue;
     }
     ++tally.runs_judged;
@@ -140,7 +140,7 @@ void CampaignSummary::merge(const CampaignSummary& other) {
     into.named = into.named || from.named;
     into.runs_known += from.runs_known;
     into.runs_undecided += from.runs_undecided;
-    if (into.why_not.empty()) into.why_not = from.why_not;
+    if (into.why_not.empty() || into.why_not == kOnlyModel) into.why_not = from.why_not;
   }
   for (const auto& [name, tally] : other.engine_faults) engine_faults[name].merge(tally);
   doubled_by_moves += other.doubled_by_moves;

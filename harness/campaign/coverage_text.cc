@@ -74,6 +74,19 @@ void add_missing_methods(const Coverage& coverage, std::vector<Untested>& all) {
   }
 }
 
+void add_untested_api(const Coverage& coverage, std::vector<Untested>& all) {
+  std::vector<std::string> never;
+  for (const auto& [method, calls] : coverage.api_calls) {
+    if (calls == 0) never.push_back(visible(method));
+  }
+  if (!never.empty())
+    all.push_back({"never-called", listed(never) + ": offered, but no call succeeded"});
+  std::map<std::string, std::vector<std::string>> by_reason;
+  for (const auto& [what, why] : coverage.left_out) by_reason[why].push_back(visible(what));
+  for (const auto& [why, whats] : by_reason)
+    all.push_back({"left-out", listed(whats) + ": " + why});
+}
+
 }  // namespace
 
 bool leaves_out_lost_updates(const CampaignSummary& summary) {
@@ -112,8 +125,14 @@ void add_untested_workload(const CampaignSummary& summary, std::vector<Untested>
     all.push_back(
         {"transaction-lost-updates", fmt::format("lost updates in transactions: {}", why)});
   }
+  if (!coverage.api_calls.empty()) return add_untested_api(coverage, all);
   add_never_called(summary, all);
   add_missing_methods(coverage, all);
+  if (coverage.expiring_writes > 0) {
+    all.push_back({"early-expiry",
+                   "values that expire too early: a time to live was 2 ms or an hour; serve the "
+                   "store's whole API with a clock (docs/whole-api.md)"});
+  }
   if (coverage.keys_alive > 0) {
     all.push_back({"more-keys", fmt::format("more than {}: no run had more with a value at once",
                                             counted(coverage.keys_alive, "key"))});

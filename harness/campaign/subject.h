@@ -13,6 +13,8 @@
 
 namespace causalcheck {
 
+class KnownCauses;
+
 inline constexpr std::string_view kNondeterminismAdvice =
     "A store with threads, clocks or randomness of its own has to declare Execution::kThreads.";
 
@@ -100,8 +102,13 @@ class BackendSubject : public Subject {
       const CampaignOptions& options) override;
   void shrink(const CampaignOptions& options, Workers& workers, CampaignResult& result) override;
 
+ protected:
+  [[nodiscard]] std::unique_ptr<Worker> worker_on(const CampaignOptions& options,
+                                                  std::unique_ptr<Backend> backend);
+
  private:
   Guided guided_;
+  std::shared_ptr<KnownCauses> causes_{};
 };
 
 /// Hands out `first`, and then what `make` makes: a backend that was started to ask what it

@@ -22,6 +22,7 @@ Result<void> Examiner::begin() {
   const auto* owner = powers_of(**made).servers;
   if (owner != nullptr) shared_ = owner->url();
   is_program_ = dynamic_cast<const SpeaksExec*>(made->get()) != nullptr;
+  has_api_ = powers_of(**made).api != nullptr;
   keeps_ = (owner == nullptr || is_program_) && powers_of(**made).reports_crashes != nullptr;
   if (!shared_.empty()) {
     started_ = *std::move(made);
@@ -31,15 +32,20 @@ Result<void> Examiner::begin() {
   return {};
 }
 
-std::vector<MissingMethod> Examiner::missing() {
-  if (!is_program_) return {};
+Backend* Examiner::kept() {
   if (kept_ == nullptr) {
     Result<std::unique_ptr<Backend>> made = make_(name_);
-    if (made.has_error()) return {};
-    kept_ = *std::move(made);
+    if (made.has_value()) kept_ = *std::move(made);
   }
+  return kept_.get();
+}
+
+std::vector<MissingMethod> Examiner::missing() {
+  if (!is_program_ || has_api_ || kept() == nullptr) return {};
   return missing_methods(*kept_);
 }
+
+Backend* Examiner::with_api() { return has_api_ ? kept() : nullptr; }
 
 CheckResult Examiner::run(const DoctorCheck& check) {
   const bool shares =

@@ -37,13 +37,19 @@ class Examiner {
   /// The optional methods that an adapter program lacks. Empty for any other backend.
   [[nodiscard]] std::vector<MissingMethod> missing();
 
+  /// The backend, if it offers its whole API; otherwise null. Valid until the next check.
+  [[nodiscard]] Backend* with_api();
+
  private:
+  [[nodiscard]] Backend* kept();
+
   const std::string name_;
   const MakeBackendByName make_;
   const SettingsOverride settings_;
   std::unique_ptr<Backend> started_{};  // whose servers the checks use, if any
   std::string shared_{};                // what names these
   bool is_program_ = false;
+  bool has_api_ = false;
   bool keeps_ = false;  // backends for the next check
   bool resets_ = true;  // a reset leaves nothing, as far as is known
   std::unique_ptr<Backend> kept_{};

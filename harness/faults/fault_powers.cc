@@ -9,6 +9,7 @@
 #include "harness/call.h"
 #include "harness/faults/fails_over.h"
 #include "harness/key_value_store.h"
+#include "harness/offers_api.h"
 #include "harness/owns_folder.h"
 #include "harness/record/listed_entries.h"
 #include "harness/reports_crashes.h"
@@ -68,7 +69,7 @@ FaultPowers with_interfaces(Object& object, FaultPowers powers) {
       [&](auto&... power) { (add(power), ...); },
       std::tie(powers.crash, powers.power, powers.pause, powers.partition, powers.lag, powers.store,
                powers.links, powers.proxied, powers.reports_crashes, powers.servers,
-               powers.whole_logs, powers.folder, powers.failover, powers.keys));
+               powers.whole_logs, powers.folder, powers.failover, powers.keys, powers.api));
   return powers;
 }
 
@@ -99,6 +100,10 @@ std::string_view lacks_for(FaultKind kind, const FaultPowers& powers) {
     if (kind == FaultKind::kSkew || powers.simulation->storage_faults().contains(kind)) return "";
     if (kind == FaultKind::kDuplicate) return "a storage call is repeated only by its caller";
     if (kOfStorageCalls.contains(kind)) return "it has no storage call to inject this into";
+  }
+  const bool is_of_cascade = kind == FaultKind::kOffline || kind == FaultKind::kRestartClient;
+  if (is_of_cascade && powers.api != nullptr && !powers.api->api_offer()["cascade"].is_true()) {
+    return "it needs put and get of strings";
   }
   if (kFaultsOfS3.contains(kind)) return "it is not a simulation with a SimulatedS3";
   switch (kind) {

@@ -10,6 +10,7 @@ namespace {
 
 bool hits(const FaultWindow& window, const History& history) {
   if (!window.detail.empty()) return true;  // what it did to the files, later reads meet
+  if (!history.api_calls.empty()) return history.api_calls.back().end > window.start;
   const std::optional<ClientId> client = client_concerned(window, history);
   return std::any_of(
       history.operations.begin(), history.operations.end(),

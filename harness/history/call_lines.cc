@@ -3,8 +3,11 @@
 #include <array>
 #include <nlohmann/json.hpp>
 
+#include "harness/json/json_datum.h"
 #include "harness/json/json_node.h"
 #include "harness/json/json_writer.h"
+#include "harness/plan/script_file.h"
+#include "harness/plan/script_rules.h"
 
 namespace causalcheck {
 namespace {
@@ -76,6 +79,57 @@ std::string recorded_call_line(const RecordedCall& call) {
   if (call.is_unexplained) json.key("unexplained").truth(true);
   json.close('}');
   return json.take();
+}
+
+std::string api_call_line(const ApiCall& call) {
+  const Invocation& made = call.invocation;
+  JsonWriter json;
+  json.open('{');
+  json.key("note").text("invoke");
+  json.key("method").text(made.method());
+  json.key("by").text(client_label(call.client));
+  json.key("start").number(call.start);
+  if (call.end != 0) json.key("end").number(call.end);
+  if (!made.arguments.items().empty()) json.key("args").raw(made.arguments.json());
+  if (!made.on.is_null()) json.key("on").raw(made.on.json());
+  if (made.handle != 0) json.key("handle").number(made.handle);
+  if (!call.reply.is_ok()) {
+    json.key("status").text(kApiStatusNames[static_cast<std::size_t>(call.reply.status)]);
+  }
+  if (!call.reply.result.is_null()) json.key("result").raw(call.reply.result.json());
+  if (call.reply.returned_ms != 0) {
+    const Datum called = Datum::of_number(call.reply.called_ms);
+    json.key("clock_ms")
+        .raw(Datum::of_list({called, Datum::of_number(call.reply.returned_ms)}).json());
+  }
+  json.close('}');
+  return json.take();
+}
+
+Attempt<ApiCall> parse_api_call_line(std::string_view line) {
+  ApiCall call;
+  const auto read = [&call](const JsonNode& node) {
+    JsonMembers json(node);
+    call.invocation = read_invocation(json, "method");
+    if (const std::string problem = problem_with(call.invocation); !problem.empty()) {
+      json["method"].refuse("a call that fits its verb, but it " + problem);
+    }
+    const std::optional<ClientId> client = client_index(json["by"].text());
+    if (!client) json["by"].refuse("a client: A, B, ...");
+    call.client = client.value_or(0);
+    call.start = json["start"].number(1, kNever - 2);
+    if (json["end"]) call.end = json["end"].number(call.start + 1, kNever - 1);
+    const std::size_t status =
+        json["status"] ? json["status"].index_in({kApiStatusNames.begin(), kApiStatusNames.end()})
+                       : 0;
+    const Datum clock = datum_of(json["clock_ms"].parsed());
+    call.reply = {static_cast<ApiReply::Status>(status), datum_of(json["result"].parsed()),
+                  clock.at(0).number(), clock.at(1).number()};
+    if (call.end == 0 && call.reply.is_ok()) node["end"].refuse("given for a call that returned");
+  };
+  const Attempt<void> done = read_json_node(nlohmann::json::parse(line, nullptr, false), read);
+  if (!done) return done.error();
+  return call;
 }
 
 Attempt<RecordedCall> parse_call_line(std::string_view line) {

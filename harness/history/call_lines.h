@@ -3,6 +3,7 @@
 #include <string>
 #include <string_view>
 
+#include "checker/invocation.h"
 #include "checker/recorded_call.h"
 #include "harness/refusal.h"
 
@@ -17,5 +18,9 @@ inline constexpr std::string_view kCallLineStart = R"({"note":"call",)";
 
 /// Errors: the first member that does not fit.
 [[nodiscard]] Attempt<RecordedCall> parse_call_line(std::string_view line);
+
+/// The same for a call of the whole API.
+[[nodiscard]] std::string api_call_line(const ApiCall& call);
+[[nodiscard]] Attempt<ApiCall> parse_api_call_line(std::string_view line);
 
 }  // namespace causalcheck

@@ -345,7 +345,8 @@ std::string header_line(const HistoryFile& file) {
     append_list(line, header.faults);
   }
   append_name(line, "run", header.run);
-  if (!file.history.calls.empty()) line += R"(,"call_lines":true)";
+  if (!file.history.calls.empty() || !file.history.api_calls.empty())
+    line += R"(,"call_lines":true)";
   if (file.history.is_scripted) line += R"(,"scripted":true)";
   if (!header.config.empty()) line += ",\"config\":" + header.config;
   if (!header.extras.empty()) line += "," + header.extras;

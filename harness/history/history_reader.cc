@@ -109,6 +109,18 @@ class HistoryReader {
     return {};
   }
 
+  Attempt<void> read_api_call(std::string_view line) {
+    Attempt<ApiCall> call = parse_api_call_line(line);
+    if (!call) return call.error();
+    std::vector<ApiCall>& calls = file_.history.api_calls;
+    if (calls.empty() ? call->invocation.verb != ApiVerb::kOpen
+                      : call->start <= calls.back().start) {
+      return Refusal::because("the calls have to begin with \"open\", and to be ordered by start");
+    }
+    calls.push_back(*std::move(call));
+    return {};
+  }
+
   /// `what` is wrong with `line`. A first line that is wrong may belong to another kind of file.
   Refusal refusal(std::string_view line, const std::string& what) {
     Refusal refusal = input_.refusal(what);
@@ -197,6 +209,7 @@ class HistoryReader {
         return read_stall(*fields);
       case LineKind::kOther:
         if (has_call_lines_ && string(*fields, "note") == "call") return read_call(line);
+        if (has_call_lines_ && string(*fields, "note") == "invoke") return read_api_call(line);
         file_.other_lines.emplace_back(line);
         return {};
       case LineKind::kUnknown:

@@ -107,6 +107,11 @@ class Writer {
       out_ += recorded_call_line(history_.calls[calls_]);
       out_.push_back('\n');
     }
+    const std::vector<ApiCall>& invoked = history_.api_calls;
+    for (; api_calls_ < invoked.size() && invoked[api_calls_].start <= position; ++api_calls_) {
+      out_ += api_call_line(invoked[api_calls_]);
+      out_.push_back('\n');
+    }
   }
 
   void write_operation(std::size_t index) {
@@ -237,6 +242,7 @@ class Writer {
   const History& history_;
   std::map<MessageId, std::uint64_t> sent_in_{};
   std::size_t calls_ = 0;  // that are written
+  std::size_t api_calls_ = 0;
   std::string out_{};
 };
 

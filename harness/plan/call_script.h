@@ -58,6 +58,7 @@ struct ScriptEntry {
   std::vector<std::uint32_t> draws{};  // like the next two, as in PlannedCall
   CallDelays delays{};
   std::uint32_t due_ms = 0;
+  Invocation invocation{};   // of Verb::kInvoke
   bool is_involved = false;  // in the failure; for the shrinker, and not saved
 
   [[nodiscard]] bool is_call() const { return kind == Kind::kCall || kind == Kind::kFinalRead; }
@@ -72,6 +73,9 @@ struct ScriptEntry {
 
 /// Calls and faults in their order. Every sublist of a valid script is valid.
 using CallScript = std::vector<ScriptEntry>;
+
+/// Whether `script` is of the whole API. A valid one then has no other calls.
+[[nodiscard]] bool is_of_api(const CallScript& script);
 
 inline constexpr std::size_t kScriptEntriesMax = 100'000;
 

@@ -139,6 +139,8 @@ struct Plan {
   CallScript script{};
   /// How many replays miss the failure of `script` once in a hundred times. 0: the usual number.
   std::uint32_t tries = 0;
+  /// Of a script of the whole API, as RunInfo::api_options.
+  std::map<std::string, std::uint32_t> options{};
   bool operator==(const Plan&) const = default;
 };
 

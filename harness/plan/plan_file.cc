@@ -137,6 +137,7 @@ Json shape_to_json(const Plan& plan) {
     if (plan.workload == Workload{}) json.erase("workload");
     if (plan.strategy == Strategy{}) json.erase("strategy");
   }
+  if (!plan.options.empty()) json["options"] = plan.options;
   if (plan.tries != 0) json["tries"] = plan.tries;
   if (plan.choices) json["choices"] = *plan.choices;
   for (const PlannedCall& call : plan.calls) json["calls"].push_back(call_to_json(call));
@@ -227,6 +228,7 @@ void read_members(JsonMembers<> json, LoadedPlan& loaded) {
   json["environment"].read(plan.environment);
   plan.records_calls = json["records_calls"].flag();
   json["tries"].read(plan.tries);
+  json["options"].read(plan.options);
   if (const JsonNode script = json["script"]) {
     for (const JsonNode& entry : script.list(kScriptEntriesMax)) {
       plan.script.push_back(read_script_entry(JsonMembers(entry)));

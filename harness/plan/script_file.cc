@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "harness/json/json_datum.h"
+
 namespace causalcheck {
 namespace {
 
@@ -110,18 +112,34 @@ void read_arguments(JsonMembers<>& in, ScriptEntry& entry) {
   if (entry.verb == Verb::kReceive) in["messages"].read(entry.messages);
 }
 
-void read_scripted_call(JsonMembers<>& in, ScriptEntry& entry) {
-  std::vector<std::string> names;
-  names.reserve(kVerbs.size() + 1);
-  for (const VerbRow& row : kVerbs) names.emplace_back(row.name);
-  names.emplace_back(kFinalReadName);
-  const std::size_t index = in["call"].index_in(names);
-  if (index == kVerbs.size()) {
-    entry.kind = EntryKind::kFinalRead;
-    return entry.steps.push_back(read_step(in, StepAction::kGet));
+void write_invocation(json& out, const Invocation& call) {
+  out["invoke"] = call.method();
+  if (!call.arguments.items().empty()) out["args"] = json_of_datum(call.arguments);
+  if (!call.on.is_null()) out["on"] = json_of_datum(call.on);
+  if (call.handle != 0) out["handle"] = call.handle;
+}
+
+/// A final read has Verb::kInvoke's place among the names.
+Verb read_verb(JsonMembers<>& in, ScriptEntry& entry) {
+  if (in["invoke"]) {
+    entry.invocation = read_invocation(in, "invoke");
+    if (entry.invocation.verb >= ApiVerb::kOpen) in["invoke"].refuse("a verb of the store");
+    return Verb::kInvoke;
   }
-  entry.verb = static_cast<Verb>(index);
+  std::vector<std::string> names;
+  names.reserve(kVerbs.size());
+  for (const VerbRow& row : kVerbs) names.emplace_back(row.name);
+  names.back() = kFinalReadName;
+  const auto verb = static_cast<Verb>(in["call"].index_in(names));
+  if (verb != Verb::kInvoke) return verb;
+  entry.kind = EntryKind::kFinalRead;
+  return Verb::kGet;
+}
+
+void read_scripted_call(JsonMembers<>& in, ScriptEntry& entry) {
+  entry.verb = read_verb(in, entry);
   read_arguments(in, entry);
+  if (entry.kind == EntryKind::kFinalRead) return;
   entry.reconnects = in["reconnects"].flag();
   entry.is_unanswered = in["unanswered"].flag();
   if (!in["faults"]) return;
@@ -133,6 +151,18 @@ void read_scripted_call(JsonMembers<>& in, ScriptEntry& entry) {
 }
 
 }  // namespace
+
+Invocation read_invocation(JsonMembers<>& in, const std::string& member) {
+  std::optional<Invocation> call = invocation_of(in[member].text());
+  if (!call) {
+    in[member].refuse("a verb of docs/whole-api.md, such as get or get.WAY");
+    return {};
+  }
+  if (in["args"]) call->arguments = datum_of(in["args"].parsed());
+  call->on = datum_of(in["on"].parsed());
+  in["handle"].read(call->handle);
+  return *std::move(call);
+}
 
 void write_delays(json& out, const CallDelays& delays) {
   for (const auto& [name, member] : kDelayMembers) {
@@ -159,7 +189,11 @@ json script_entry_to_json(const ScriptEntry& entry) {
     for (const ScriptFault& fault : entry.faults) write_fault(out, fault);
     if (entry.client != "A") out["client"] = entry.client;
   } else {
-    out["call"] = row_of(entry.verb).name;
+    if (entry.verb == Verb::kInvoke) {
+      write_invocation(out, entry.invocation);
+    } else {
+      out["call"] = row_of(entry.verb).name;
+    }
     out["client"] = entry.client;
     write_arguments(out, entry);
     for (const ScriptFault& fault : entry.faults) write_fault(out["faults"].emplace_back(), fault);

@@ -16,4 +16,7 @@ namespace causalcheck {
 void write_delays(nlohmann::json& json, const CallDelays& delays);
 void read_delays(JsonMembers<>& json, CallDelays& delays);
 
+/// The method in `member`, with "args", "on" and "handle".
+[[nodiscard]] Invocation read_invocation(JsonMembers<>& in, const std::string& member);
+
 }  // namespace causalcheck

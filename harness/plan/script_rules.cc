@@ -55,8 +55,7 @@ std::string problem_with_steps(const ScriptEntry& entry) {
     return entry.steps.empty() ? "needs a key" : "takes no key";
   }
   if (takes == VerbTakes::kKey && entry.steps.size() > 1) return "takes one key";
-  std::set<std::string_view> read;
-  std::set<std::string_view> written;
+  std::set<std::string_view> named;
   for (const ScriptStep& step : entry.steps) {
     if (!is_plain_key(step.key)) {
       return fmt::format("has the key {}; a key has up to {} letters, digits, _ and -",
@@ -66,15 +65,14 @@ std::string problem_with_steps(const ScriptEntry& entry) {
         step.value.value_or("").size() > kPlanFillerBytesMax) {
       return fmt::format("has a value of more than {} bytes", kPlanFillerBytesMax);
     }
-    const bool reads = step.action == StepAction::kGet;
-    if (written.contains(step.key) || !(reads ? read : written).insert(step.key).second) {
-      return fmt::format("uses {} twice; only a get may come before a write of its key", step.key);
+    if (takes != VerbTakes::kSteps && !named.insert(step.key).second) {
+      return fmt::format("uses {} twice; only a transaction may", step.key);
     }
   }
   return {};
 }
 
-std::string problem_with(const ScriptEntry& entry, const Plan& plan) {
+std::string problem_with_entry(const ScriptEntry& entry, const Plan& plan) {
   if (client_index(entry.client).value_or(plan.clients) >= plan.clients) {
     return fmt::format("has the client {}; clients are A, B, ... and after a restart A~2, A~3, ...",
                        causalcheck::quoted(entry.client));
@@ -100,12 +98,21 @@ std::string problem_with(const ScriptEntry& entry, const Plan& plan) {
     return fmt::format("has a delay of more than {} microseconds", kCallDelayMaxUs);
   }
   if (entry.due_ms > kLongFaultMaxMs) return fmt::format("is due after {} ms", kLongFaultMaxMs);
-  return problem_with_steps(entry);
+  if (entry.is_call() && entry.is(Verb::kInvoke) != is_of_api(plan.script)) {
+    return R"(is not like the first call; either all calls have "invoke", or none has)";
+  }
+  return entry.is(Verb::kInvoke) ? problem_with(entry.invocation) : problem_with_steps(entry);
 }
 
 }  // namespace
 
+bool is_of_api(const CallScript& script) {
+  const auto call = std::ranges::find_if(script, &ScriptEntry::is_call);
+  return call != script.end() && call->is(Verb::kInvoke);
+}
+
 bool ScriptEntry::writes() const {
+  if (is(Verb::kInvoke)) return row_of(invocation.verb).writes;
   return std::ranges::any_of(
       steps, [](const ScriptStep& step) { return step.action != StepAction::kGet; });
 }
@@ -240,7 +247,7 @@ Attempt<void> validate_script(const Plan& plan) {
   std::set<std::string_view> gone;
   for (std::size_t i = 0; i < plan.script.size(); ++i) {
     const ScriptEntry& entry = plan.script[i];
-    std::string problem = problem_with(entry, plan);
+    std::string problem = problem_with_entry(entry, plan);
     for (const ScriptStep& step : entry.steps) {
       if (!step.value || values.emplace(step.key, *step.value).second) continue;
       problem = fmt::format("puts {} to {} again; a read could not tell which put it shows",

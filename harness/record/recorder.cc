@@ -30,9 +30,11 @@ void Recorder::begin(const RecordedRun& run, Checker* checker, HoldReporter* hol
   other_calls_.clear();
   details_.clear();
   odd_replies_.clear();
+  saw_expiring_.clear();
   has_expired_values_ = has_unexplained_errors_ = false;
   records_calls_ = run.records_calls;
   history_.calls.clear();
+  history_.api_calls.clear();
   history_.is_scripted = run.is_scripted;
   history_.clients = run.clients;
   history_.topics = run.topics;
@@ -317,6 +319,7 @@ Observed Recorder::answered(OperationIndex index, const Error* error, const Entr
   } else {
     operation.outcome = Outcome::kOk;
     if (found != nullptr && has_expired_values_ && found->payload == kExpiredPayload) {
+      saw_expiring_.emplace(operation.client, operation.topic);
       note_odd_reply(operation, *found);
     } else if (found != nullptr) {
       fill(operation, *found);

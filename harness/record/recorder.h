@@ -8,6 +8,8 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -170,6 +172,9 @@ class Recorder {
   /// that of every step to `each`. A call that is never completed has an unknown outcome.
   Observed complete_call(const ClientCall& made, Result<Reply>& reply,
                          std::vector<Observed>* each = nullptr);
+  /// Records calls of the whole API that have been made, and moves from them. Their starts and ends
+  /// count from 1.
+  void add_api_calls(std::span<ApiCall> calls);
   /// Of the call with this start: which node it went to; that no fault explains its error.
   void note_node(Position call, std::string node);
   void note_unexplained(Position call);
@@ -239,6 +244,12 @@ class Recorder {
   [[nodiscard]] std::optional<MessageId> value_of(TopicId topic, const Entry& entry) const;
   /// Whether the checker has found a violation that nothing can take back.
   [[nodiscard]] bool has_violation();
+  /// The clients and topics of the reads that showed a value which had to expire. From here on such
+  /// a value counts as damaged.
+  [[nodiscard]] std::set<std::pair<ClientId, TopicId>> end_expiry() {
+    has_expired_values_ = false;
+    return std::exchange(saw_expiring_, {});
+  }
   /// This run is not checked for `id`, an opt-in guarantee, after all.
   void withdraw_claim(Guarantee id) { history_.declared.claims.erase(id); }
 
@@ -291,6 +302,7 @@ class Recorder {
                        std::string_view text = {});
   void begin_step(ClientCall& made, CallStep& step, std::uint32_t transaction);
   void begin_other_call(ClientCall& made);
+  void complete_api_call(const ClientCall& made, Result<Reply>& reply);
   [[nodiscard]] Entry entry_of(const Held& held) const;
   Observed answered_by_name(OperationIndex read, const std::vector<std::string>& names);
   void note_odd_reply(const Operation& read, const Entry& entry);
@@ -340,6 +352,7 @@ class Recorder {
   std::map<std::pair<std::string_view, TopicId>, MessageId> unnumbered_{};
   bool records_calls_ = false;
   bool has_expired_values_ = false;
+  std::set<std::pair<ClientId, TopicId>> saw_expiring_{};
   bool has_unexplained_errors_ = false;
   std::vector<RecordedCall> other_calls_{};   // that have no operations
   std::map<Position, CallDetail> details_{};  // by the start of the call

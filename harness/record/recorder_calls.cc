@@ -78,6 +78,12 @@ void Recorder::begin_step(ClientCall& made, CallStep& step, std::uint32_t transa
 
 // Saved plans without `records_calls` have no positions for such calls.
 void Recorder::begin_other_call(ClientCall& made) {
+  if (made.call.invocation != nullptr) {
+    made.first = static_cast<OperationIndex>(history_.api_calls.size());
+    history_.api_calls.push_back({*made.call.invocation, {}, made.client, next_++});
+    ++events_;
+    return;
+  }
   made.first = static_cast<OperationIndex>(other_calls_.size());
   RecordedCall& recorded = other_calls_.emplace_back();
   recorded.method = row_of(made.call.verb).name;
@@ -95,6 +101,10 @@ Observed Recorder::complete_call(const ClientCall& made, Result<Reply>& reply,
     return complete_receive({made.first}, as_messages(std::move(reply)));
   }
   const auto lock = guard();
+  if (made.call.invocation != nullptr) {
+    complete_api_call(made, reply);
+    return {};
+  }
   if (effect == VerbEffect::kWrite) collect_views(made.client);
   const Error* const error =
       reply.has_error() ? &details_[made.start].error.emplace(reply.error()) : nullptr;
@@ -122,6 +132,34 @@ Observed Recorder::complete_call(const ClientCall& made, Result<Reply>& reply,
   if (error == nullptr && reply->topics) details_[made.start].listed = std::move(reply->topics);
   if (effect != VerbEffect::kReads) collect_holds();
   return first;
+}
+
+void Recorder::complete_api_call(const ClientCall& made, Result<Reply>& reply) {
+  ApiCall& call = history_.api_calls[made.first];
+  call.end = next_++;
+  if (reply.has_value() && reply->invoked != nullptr) {
+    call.reply = std::move(*reply->invoked);
+    return;
+  }
+  const Error error =
+      reply.has_error() ? reply.error() : Error(ErrorCode::kUndecodable, "no reply");
+  const bool was_sent = error.code != ErrorCode::kUnavailable;
+  call.reply = {was_sent ? ApiReply::Status::kFailed : ApiReply::Status::kRejected,
+                first_line_of(error.text)};
+}
+
+void Recorder::add_api_calls(std::span<ApiCall> calls) {
+  const auto lock = guard();
+  const Position before = next_ - 1;
+  for (ApiCall& call : calls) {
+    call.start += before;
+    if (call.end != 0) call.end += before;
+    next_ = std::max({next_, call.start + 1, call.end + 1});
+    if (call.invocation.verb < ApiVerb::kOpen && call.reply.status != ApiReply::Status::kSkipped) {
+      ++events_;
+    }
+    history_.api_calls.push_back(std::move(call));
+  }
 }
 
 // A listing returned `names`, and no value for the key of `read`.

@@ -117,6 +117,8 @@ Result<Reply> perform_by_method(Session& session, const SessionPowers& powers, c
       return reply_from(powers.methods->notified(step.topic, deadline));
     case Verb::kMaintain:
       return reply_from(powers.methods->maintain(deadline));
+    case Verb::kInvoke:
+      return Error(ErrorCode::kUnavailable, "not sent: this store does not offer its whole API");
     case Verb::kReopen:
       break;
   }

@@ -143,6 +143,23 @@ class Agreement {
   std::vector<std::vector<Result<std::vector<Entry>>>> listings_;  // by topic and node
 };
 
+// A client that read a value before its expiry may have cached it without one.
+void await_expiry_at_clients(const RunEnd& end) {
+  MethodCalls& methods = end.calls.methods();
+  for (const auto& [client, topic] : end.recorder.end_expiry()) {
+    const FinalReader reader = end.reader_of(client);
+    while (reader.session != nullptr) {
+      const Result<std::optional<Entry>> found = end.calls.probe(
+          *reader.session, end.topics[topic], reader.runtime->now() + end.call_deadline, true);
+      if (found.has_error() || !*found || !methods.is_expired(**found)) break;
+      if (methods.await_expiry(end.runtime)) continue;
+      const OperationIndex read = end.recorder.begin_read(client, topic);
+      static_cast<void>(end.recorder.complete_read(read, found));
+      return;
+    }
+  }
+}
+
 }  // namespace
 
 bool compares_final_reads(const Plan& plan, const History& history) {
@@ -193,6 +210,9 @@ void end_run(const Plan& plan, OptionalMethods* reopener, const RunEnd& end) {
     }
   }
   end.calls.end_drain();
+  if (plan.records_calls && plan.faults.empty() && end.lag_max == Time::zero()) {
+    await_expiry_at_clients(end);
+  }
 }
 
 }  // namespace causalcheck

@@ -226,12 +226,12 @@ class BackendCalls {
 
   /// A poll after the faults have stopped that is no operation of the history yet.
   [[nodiscard]] Result<std::optional<Entry>> probe(Session& session, const std::string& topic,
-                                                   Time until) {
+                                                   Time until, bool shows_expired = false) {
     auto answer = timed(TimedCall::kPoll, {CallKind::kOperation, "a read", topic.c_str(), until},
                         [&] { return session.poll(topic, until); });
     if (answer.has_error()) return answer;
     note_progress();
-    methods_.drop_expired(*answer);
+    if (!shows_expired) methods_.drop_expired(*answer);
     return answer;
   }
   [[nodiscard]] MethodCalls& methods() { return methods_; }

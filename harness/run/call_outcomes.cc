@@ -47,6 +47,8 @@ void Coverage::merge(const Coverage& other) {
   topics = std::max(topics, other.topics);
   keys_alive = std::max(keys_alive, other.keys_alive);
   near_misses.insert(other.near_misses.begin(), other.near_misses.end());
+  for (const auto& [method, calls] : other.api_calls) api_calls[method] += calls;
+  left_out.insert(other.left_out.begin(), other.left_out.end());
 }
 
 }  // namespace causalcheck

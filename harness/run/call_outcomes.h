@@ -74,6 +74,10 @@ struct Coverage {
   std::uint32_t keys_alive = 0;        // the most keys that had a value at once; 0 for a log
   /// The methods that an adapter lacks, each with a similar name that it has: "delete", "del".
   std::map<std::string, std::string> near_misses{};
+  /// Of the whole API: the successful calls of each method, and what runs left out, with the
+  /// reason.
+  std::map<std::string, std::uint64_t> api_calls{};
+  std::map<std::string, std::string> left_out{};
 
   void offer(CallType type) { offered_calls |= 1U << static_cast<unsigned>(type); }
   [[nodiscard]] bool offers(CallType type) const {

@@ -200,7 +200,9 @@ void Replayer::act(const Act& act) {
   pause_for(entry.delays.pause_us, runtime);
   if (steering_ != nullptr) steering_->before_call(client.info.label, entry.delays);
   // Nothing may be left in the store at a reopening, and what a last receive lacks is missing.
-  const bool needs_quiet = entry.is(Verb::kReopen) || (act.is_last_read && act.follows_all_writes);
+  const bool reopens = entry.is(Verb::kReopen) ||
+                       (entry.is(Verb::kInvoke) && entry.invocation.verb == ApiVerb::kReopen);
+  const bool needs_quiet = reopens || (act.is_last_read && act.follows_all_writes);
   if (needs_quiet && faults_ != nullptr && (!plan_->script.empty() || entry.is(Verb::kReopen))) {
     faults_->heal(runtime);
   }
@@ -227,6 +229,7 @@ void Replayer::act(const Act& act) {
 ClientCall Replayer::call_of(const Act& act) {
   const ScriptEntry& entry = *act.entry;
   ClientCall made{.client = act.client, .call = {entry.verb}};
+  if (entry.verb == Verb::kInvoke) made.call.invocation = &entry.invocation;
   for (const ScriptStep& step : entry.steps) {
     made.add(id_among(topics_, step.key), step.action);
     if (step.value) made.call.steps[made.call.steps.size() - 1].payload = *step.value;
@@ -298,7 +301,8 @@ void Replayer::make_other_call(Client& client, const Act& act) {
   const bool is_sound =
       entry.verb != Verb::kSubscribe || may_subscribe(*plan_, client.powers, recorder_.history());
   if (is_possible && is_sound) {
-    if (entry.verb == Verb::kMaintain) plan_call(entry);
+    if (entry.verb == Verb::kInvoke) hold_back(client, act);
+    if (entry.verb == Verb::kMaintain || entry.verb == Verb::kInvoke) plan_call(entry);
     const Result<Reply> reply = calls_.methods().perform(made, client.powers, times_.call_deadline);
     if (reply.has_error() && faults_ != nullptr &&
         outcome_of(reply.error().code) == Outcome::kInfo) {

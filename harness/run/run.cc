@@ -3,39 +3,22 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <atomic>
 #include <cassert>
 #include <exception>
 #include <utility>
 
-#include "harness/backend_powers.h"
-#include "harness/faults/fault_injector.h"
 #include "harness/faults/long_fault_driver.h"
-#include "harness/overlap_counter.h"
-#include "harness/owns_folder.h"
 #include "harness/plan/guide.h"
 #include "harness/plan/long_fault.h"
 #include "harness/plan/plan_file.h"
-#include "harness/record/checked_backend.h"
-#include "harness/record/hold_events.h"
-#include "harness/record/listed_entries.h"
-#include "harness/record/recorder.h"
-#include "harness/reports_crashes.h"
+#include "harness/run/api_run.h"
 #include "harness/run/checked_in.h"
-#include "harness/run/coverage.h"
-#include "harness/run/fresh_name.h"
 #include "harness/run/inconclusive.h"
-#include "harness/run/recovery.h"
-#include "harness/run/replayer.h"
 #include "harness/run/retries.h"
-#include "harness/run/run_record.h"
-#include "harness/run/run_setup.h"
+#include "harness/run/run_parts.h"
 #include "harness/schedule/loop/event_loop.h"
 #include "harness/schedule/steady_runtime.h"
-#include "harness/schedule/suspension_detector.h"
 #include "harness/schedule/watchdog.h"
-#include "harness/simulated.h"
-#include "harness/text/hex_hash.h"
 
 namespace causalcheck {
 namespace {
@@ -56,145 +39,6 @@ constexpr std::uint32_t kDeathsAtStartMax = 3;
 constexpr std::uint32_t kTriesWhenSuspended = 10;
 
 }  // namespace
-
-/// What a Runner is made of. Kept apart, so that it can outlive the Runner when a thread still uses
-/// it.
-class Runner::Parts {
- public:
-  Parts(Backend& backend, std::unique_ptr<Backend> owned, RunnerOptions options)
-      : owned_(std::move(owned)),
-        user_backend_(backend),
-        backend_(backend),
-        holds_(dynamic_cast<HoldReporter*>(&backend)),
-        views_(dynamic_cast<ViewReporter*>(&backend)),
-        reporter_(powers_of(backend).reports_crashes),
-        sharing_(dynamic_cast<const SharesOneThread*>(&backend)),
-        whole_logs_(powers_of(backend).whole_logs),
-        overlaps_(powers_of(backend).overlaps),
-        folder_(powers_of(backend).folder),
-        cluster_(dynamic_cast<OwnsCluster*>(&backend)),
-        blind_(folder_ != nullptr ? folder_ : dynamic_cast<const HasBlindSpots*>(&backend)),
-        simulation_(powers_of(backend).simulation),
-        reach_(reach_of(backend)),
-        coverage_(coverage_of(backend)),
-        options_(std::move(options)),
-        declared_(backend_.declare()),
-        on_threads_(declared_.execution == Execution::kThreads),
-        namespace_(options_.instance + '-' + hex_hash(fresh_name(options_.instance))),
-        threads_(on_threads_ ? std::make_unique<ThreadsScheduler>(limits_of(options_, cluster_))
-                             : nullptr),
-        scheduler_(on_threads_ ? static_cast<Scheduler&>(*threads_) : fibers_),
-        checker_(options_.grounding),
-        recorder_(on_threads_ ? Recorder::Calls::kManyThreads : Recorder::Calls::kOneThread),
-        times_(times_of(options_, on_threads_, reach_.simulated)),
-        cascade_(backend_, scheduler_, recorder_, times_),
-        replayer_(backend_, scheduler_, recorder_, times_) {
-    info_.call_timeout = times_.call_deadline;
-    cascade_.ask_before_retries(reporter_);
-    cascade_.pace_by(simulation_);
-    replayer_.pace_by(simulation_);
-    replayer_.ask_before_retries(reporter_);
-    if (!on_threads_) return;
-    cascade_.measure_into(&latencies_);
-    suspensions_.emplace();
-  }
-
-  RunResult run(const Plan& plan, const History* recorded, Guide* guide = nullptr);
-  [[nodiscard]] LastRun last_run();
-  [[nodiscard]] const History& history();
-  [[nodiscard]] const History& bare_history() const { return recorder_.history(); }
-  [[nodiscard]] const std::vector<std::uint32_t>& consumed() const {
-    return on_threads_ ? consumed_ : choices_.consumed();
-  }
-  [[nodiscard]] std::string network_log() const {
-    return last_on_network_ ? faults_->network_log() : std::string();
-  }
-  [[nodiscard]] const BackendDeclaration& declared() const { return declared_; }
-  [[nodiscard]] Simulated* simulation() const { return simulation_; }
-  [[nodiscard]] std::vector<std::string> nodes_that_can_lag() const {
-    const bool can =
-        powers_of(user_backend_).lag != nullptr && declared_.promises.reads != Reads::kFeed;
-    return can ? user_backend_.nodes() : std::vector<std::string>();
-  }
-  [[nodiscard]] std::string status() const { return scheduler_.status(); }
-  [[nodiscard]] Time excused() const {
-    return on_threads_ ? threads_->excused() + allowance_.load() : Time::zero();
-  }
-  [[nodiscard]] bool abandoned() const { return abandoned_; }
-  [[nodiscard]] std::uint64_t progress() const {
-    return resets_ + cascade_.progress() + replayer_.progress();
-  }
-
- private:
-  RunResult run_undisturbed(const Plan& plan, const History* recorded, Guide* guide);
-  RunResult run_once(const Plan& plan, const History* recorded, Guide* guide);
-  [[nodiscard]] bool may_be_spoilt(const RunResult& result) const;
-  [[nodiscard]] Result<void> reset();
-  std::optional<RunFailure> drive(const Plan& plan, const History* recorded, Guide* guide);
-  void begin(const Plan& plan);
-  std::optional<std::string> drive_clients(const Plan& plan, const History* recorded);
-  std::optional<std::string> run_clients(const Plan& plan, const History* recorded,
-                                         FaultInjector* faults);
-  [[nodiscard]] const std::string& drain_problem() const {
-    return is_listed_ ? replayer_.drain_problem() : cascade_.drain_problem();
-  }
-  bool died_at_start();
-  bool record_store_failure(const Plan& plan);
-  bool record_failed_recovery(const Plan& plan, bool ended_well);
-  std::optional<RunFailure> new_misuse();
-
-  const std::unique_ptr<Backend> owned_;  // or null
-  Backend& user_backend_;
-  CheckedBackend backend_;
-  HoldReporter* const holds_;  // the backend, if it has that power
-  ViewReporter* const views_;
-  const ReportsCrashes* const reporter_;
-  const SharesOneThread* const sharing_;
-  ReadsWholeLogs* const whole_logs_;
-  const OverlapCounter* const overlaps_;
-  OwnsFolder* const folder_;
-  OwnsCluster* const cluster_;
-  const HasBlindSpots* const blind_;
-  Simulated* const simulation_;
-  const PrefixesKeys* const keys_ = powers_of(user_backend_).keys;
-  const TestReach reach_;
-  const Coverage coverage_;
-  RunnerOptions options_;
-  const BackendDeclaration declared_;
-  const bool on_threads_;
-  const std::string namespace_;
-  std::uint64_t runs_ = 0;
-  std::size_t misuse_seen_ = 0;
-  std::uint32_t deaths_at_start_ = 0;  // in a row
-  DeterministicScheduler fibers_{};
-  const std::unique_ptr<ThreadsScheduler> threads_;
-  Scheduler& scheduler_;
-  Checker checker_;
-  Recorder recorder_;
-  Choices choices_{0};                     // of fibers_
-  std::vector<std::uint32_t> consumed_{};  // on threads
-  const CascadeTimes times_;
-  const Time recovery_limit_ = recovery_limit_of(options_, times_, cluster_);
-  Latencies latencies_{};  // of the run that is being made; on threads
-  Cascade cascade_;
-  Replayer replayer_;
-  std::unique_ptr<FaultInjector> faults_{};  // made when the first plan arms one
-  bool last_on_network_ = false;             // so the last run's faults were
-  std::optional<Steering> steering_{};       // made for the first replay
-  bool keeps_calls_ = false;  // the explicit plan of the last run says what each call drew
-  bool is_listed_ = false;    // the last run followed a script or a recording
-  bool had_faults_ = false;
-  bool is_described_ = false;  // its history has all the calls that it will have
-  RecordedRun recorded_{};
-  RunInfo info_{};
-  bool abandoned_ = false;
-  bool has_interfered_ = false;  // with the store, in any run
-  RetryBudget reset_budget_{};
-  Recovery recovery_{};                              // of the last run
-  std::atomic<Time> allowance_{};                    // of the run that is being made
-  std::atomic<std::uint64_t> resets_{0};             // that came back
-  std::optional<SuspensionDetector> suspensions_{};  // on threads
-};
 
 // `recorded` is the run to make again, or null.
 RunResult Runner::Parts::run(const Plan& plan, const History* recorded, Guide* guide) {
@@ -217,7 +61,9 @@ RunResult Runner::Parts::run(const Plan& plan, const History* recorded, Guide* g
 RunResult Runner::Parts::run_undisturbed(const Plan& plan, const History* recorded, Guide* guide) {
   const bool can_look_away = folder_ != nullptr && !cuts_store(plan);
   if (folder_ != nullptr) folder_->watch_file_calls(!(can_look_away && has_interfered_));
+  has_lost_stretch_ = false;
   RunResult result = run_once(plan, recorded, guide);
+  if (has_lost_stretch_) result = run_once(plan, recorded, guide);
   const auto why = abandoned_ || reporter_ == nullptr ? std::nullopt : reporter_->interference();
   if (!why) return result;
   const bool is_first = !std::exchange(has_interfered_, true);
@@ -271,7 +117,8 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
       cut_off_by(std::move(why), result.report);
     }
   }
-  if (!drain_problem().empty()) {
+  if (info_.api_options) add_api_coverage(bare_history(), result.coverage);
+  if (!info_.api_options && !drain_problem().empty()) {
     cut_off_by(final_read_failure(bare_history(), drain_problem()), result.report);
   }
   if (const auto why = reporter_ == nullptr ? std::nullopt : reporter_->went_down()) {
@@ -302,7 +149,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   result.steps = scheduler_.steps();
   result.virtual_time = scheduler_.now();
   result.latencies = latencies_;
-  if (recorded != nullptr || (is_listed_ && on_threads_)) {
+  if (recorded != nullptr || (is_listed_ && on_threads_ && !info_.api_options)) {
     result.turns = replayer_.turns();
     result.turns_early = replayer_.turns_taken_early();
   }
@@ -354,6 +201,12 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
   recorded_.records_calls = plan.records_calls;
   info_.power_loss.reset();
   if (faults_of(plan.faults).contains(FaultKind::kPowerLoss)) info_.power_loss = plan.file_system;
+  info_.pairs_clients = plan.records_calls && plan.seed % 2 == 1;
+  info_.api_options = is_of_api(plan.script) ? std::optional(plan.options) : std::nullopt;
+  if (info_.api_options && api_ == nullptr) {
+    return RunFailure{Kind::kBackend,
+                      "the script needs an adapter that offers its whole API (docs/whole-api.md)"};
+  }
   if (simulation_ != nullptr) simulation_->prepare(plan.seed);
   try {
     const Result<void> ready = reset();
@@ -376,7 +229,7 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     if (ready.has_error()) return std::nullopt;  // a run in which nothing happened
     std::optional<std::string> failed;
     try {
-      failed = drive_clients(plan, recorded);
+      failed = info_.api_options ? drive_api(plan) : drive_clients(plan, recorded);
     } catch (const ClientStuck&) {
       throw;
     } catch (const RunOverdue&) {  // a store that has died stalls its run
@@ -432,76 +285,6 @@ Result<void> Runner::Parts::reset() {
   // A store in this process does not restart, so it never gets more than a short while.
   reset_budget_.note(on_threads_ && ready.has_value());
   return ready;
-}
-
-// The reason when the backend could not be driven.
-std::optional<std::string> Runner::Parts::drive_clients(const Plan& plan, const History* recorded) {
-  last_on_network_ = false;
-  if (plan.faults.empty()) return run_clients(plan, recorded, nullptr);
-  if (faults_ == nullptr) {
-    faults_ = std::make_unique<FaultInjector>(backend_, user_backend_, scheduler_, recorder_);
-  }
-  const auto begun = faults_->begin(plan, [this] {
-    if (!is_listed_) cascade_.faults_settled();
-  });
-  if (!begun) return begun.error().text;
-  last_on_network_ = faults_->on_wire();
-  had_faults_ = true;
-  std::optional<std::string> failed;
-  run_to_end([&] { failed = run_clients(plan, recorded, faults_.get()); }, [&] { faults_->end(); });
-  return failed ? failed : faults_->problem();
-}
-
-std::optional<std::string> Runner::Parts::run_clients(const Plan& plan, const History* recorded,
-                                                      FaultInjector* faults) {
-  std::optional<std::string> failed;
-  if (simulation_ != nullptr) {
-    simulation_->attach(fibers_, faults);
-    run_to_end(
-        [&] {
-          failed = plan.script.empty() ? cascade_.run(plan, faults)
-                                       : replayer_.run(plan, faults, nullptr);
-        },
-        [&] { simulation_->detach(); });
-    // Some clients make calls before others have opened their sessions.
-    const bool died_later = failed && !bare_history().operations.empty() && reporter_->went_down();
-    return died_later ? std::nullopt : failed;
-  }
-  if (!is_listed_) return cascade_.run(plan, faults);
-  if (!steering_) steering_.emplace(user_backend_, scheduler_);
-  steering_->begin(plan, last_on_network_);
-  run_to_end(
-      [&] {
-        failed = recorded == nullptr ? replayer_.run(plan, faults, &*steering_)
-                                     : replayer_.run(plan, *recorded, faults, &*steering_);
-      },
-      [&] { steering_->end(); });
-  return failed ? failed : steering_->problem();
-}
-
-bool Runner::Parts::record_store_failure(const Plan& plan) {
-  std::optional<StoreFailure> failure = reporter_ == nullptr ? std::nullopt : reporter_->failure();
-  if (!failure && !plan.faults.empty()) failure = faults_->failure();
-  if (failure) recorder_.record_failure(std::string(to_string(failure->kind)), failure->text);
-  return failure.has_value();
-}
-
-// True if the run's verdict follows from what became of the store after its nodes were healed.
-bool Runner::Parts::record_failed_recovery(const Plan& plan, bool ended_well) {
-  if (!on_threads_ || plan.faults.empty()) return false;
-  // A fault that found the adapter gone must not hide that it ended after an earlier restart.
-  const bool found_it_gone = !faults_->not_injected().empty() && cluster_ == nullptr &&
-                             reporter_ != nullptr && reporter_->went_down();
-  if (faults_->problem() && !found_it_gone) return false;
-  const std::optional<Time> healed = faults_->healed_at();
-  if (!healed) return false;
-  const Time limit = std::max(recovery_limit_, cluster_ == nullptr ? faults_->catch_up() : Time());
-  recovery_ = await_recovery(user_backend_, {info_, bare_history(), ended_well, limit,
-                                             scheduler_.now() - *healed, faults_->not_injected()});
-  if (const std::optional<StoreFailure>& failure = recovery_.failure) {
-    recorder_.record_failure(std::string(to_string(failure->kind)), failure->text);
-  }
-  return recovery_.failure || !recovery_.adapter_problem.empty();
 }
 
 // Whether the backend went down by itself before the clients were under way, and not for the third

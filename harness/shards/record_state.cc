@@ -65,7 +65,8 @@ CAUSALCHECK_STORED(CallErrors, 2, calls, first);
 CAUSALCHECK_STORED(CallOutcomes, 0, calls, succeeded, refused, unexplained, recovering, overdue,
                    final_series, outages_ended, outages_open, avoidable);
 CAUSALCHECK_STORED(Coverage, 0, offered_calls, offered_faults, offers_expiry, expiring_writes,
-                   lacks_delete, lacks_read_then_write, topics, keys_alive, near_misses);
+                   lacks_delete, lacks_read_then_write, topics, keys_alive, near_misses, api_calls,
+                   left_out);
 CAUSALCHECK_STORED(ValueOutcomes, 0, accepted, longest_accepted, refused, shortest_refused);
 CAUSALCHECK_STORED(TestReach, 0, unsupported, cuts_clients_only, faults_above_adapter, on_threads,
                    fails_over, simulated, owns_folder);

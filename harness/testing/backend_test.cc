@@ -147,7 +147,7 @@ CampaignOptions campaign_of(const BackendMaker& make, const BackendTestOptions& 
 /// In what the plans on `backend` vary.
 Attempt<std::optional<Variety>> variety_of(const BackendTestOptions& options, Backend& backend) {
   const bool is_store = dynamic_cast<const KeyValueBackend*>(&backend) != nullptr ||
-                        powers_of(backend).folder != nullptr;
+                        powers_of(backend).folder != nullptr || powers_of(backend).api != nullptr;
   if (options.vary.empty() && (!is_store || options.every_interleaving)) {
     return std::optional<Variety>();
   }

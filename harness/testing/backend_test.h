@@ -48,8 +48,8 @@ struct BackendTestOptions {
   std::optional<SearchScope> every_interleaving{};
   /// As --max-error-rate, --call-timeout and --stall-timeout of `causalcheck fuzz`.
   RunLimits limits{};
-  /// As `causalcheck fuzz --vary` takes it. Empty: "keys,sizes,values,bursts" for a KeyValueStore,
-  /// else "none". Keys vary only while `topics` is 0.
+  /// As `causalcheck fuzz --vary` takes it. Empty: "keys,sizes,values,bursts" for a KeyValueStore
+  /// or a store with its whole API, else "none". Keys vary only while `topics` is 0.
   std::string vary{};
   /// As `causalcheck fuzz --file-system`: what "power-loss" does to a store made from a folder.
   FileSystem file_system = FileSystem::kJournal;

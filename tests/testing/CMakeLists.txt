@@ -3,7 +3,7 @@ causalcheck_add_program(NAME sample_suite
   SOURCES sample_suite.cc
   DEPS causalcheck::adapter_memory causalcheck::rapidcheck GTest::gtest_main)
 causalcheck_add_tests(NAME testing_tests
-  SOURCES gtest_macro_test.cc
-  DEPS causalcheck::harness pugixml::pugixml
+  SOURCES api_store_test.cc gtest_macro_test.cc
+  DEPS causalcheck::testing pugixml::pugixml
   DEFINES CAUSALCHECK_SAMPLE="$<TARGET_FILE:sample_suite>"
   PROGRAMS sample_suite)

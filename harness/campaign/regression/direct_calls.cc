@@ -30,6 +30,7 @@ bool is_all_text(std::string_view bytes) {
 std::string_view obstacle_in(const ShrinkResult& shrunk, const ServedStore& store) {
   const History& history = shrunk.history.history;
   if (!history.faults.empty() || shrunk.plan.long_fault) return "injected faults";
+  if (!history.api_calls.empty()) return "the model of the store's API";
   const bool has_secret = std::ranges::any_of(
       store.arguments, [](const std::string& word) { return scrub_secrets(word) != word; });
   if (store.file.empty() || has_secret ||

@@ -129,7 +129,7 @@ void add_race(const Failure& failure, const ScriptEntry& first, const ScriptEntr
                             1);
   };
   auto write = last_before([&](const ScriptEntry& e) {
-    return e.writes() && e.steps.back().action == StepAction::kPut && failure.is_on_keys(e);
+    return !e.steps.empty() && e.steps.back().action == StepAction::kPut && failure.is_on_keys(e);
   });
   if (write.empty()) write = last_before(&ScriptEntry::writes);
   CallScript before;

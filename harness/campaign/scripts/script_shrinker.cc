@@ -8,6 +8,7 @@
 #include "harness/campaign/scripts/drop_elements.h"
 #include "harness/campaign/scripts/guesses.h"
 #include "harness/campaign/scripts/script_edits.h"
+#include "harness/campaign/scripts/simpler_invocations.h"
 #include "harness/campaign/scripts/simpler_scripts.h"
 #include "harness/plan/script_rules.h"
 #include "harness/run/recorded_script.h"
@@ -36,6 +37,7 @@ class ScriptShrinker {
   bool run() {
     const CallScript whole = script();
     guess();
+    drop_options();
     if (!trials_.has_failed()) guess_with_delays();
     if (!trials_.has_failed() && !trials_.attempt(whole, kRoundsOfTheWhole)) return false;
     // A large race resists deletion. Its core may not, once delays have made it certain.
@@ -160,13 +162,28 @@ class ScriptShrinker {
       if (shorter == script() || trials_.attempt(shorter)) break;
     }
     if (script().size() != size_before) reduce();
+    if (is_of_api(script())) {
+      first_of(with_plain_api_keys(script()));
+      first_of(with_plain_api_values(script()));
+      trials_.attempt(with_first_handles(script()));
+    }
     trials_.attempt(with_short_keys(script()));
     if (!trials_.attempt(with_first_clients(script(), false))) {
       trials_.attempt(with_first_clients(script(), true));
     }
   }
 
+  void drop_options() {
+    const auto options = trials_.base().options;
+    for (const auto& [name, choice] : options) {
+      Plan base = trials_.base();
+      base.options.erase(name);
+      trials_.attempt(base, CallScript(script()));
+    }
+  }
+
   void simplify_plan() {
+    drop_options();
     const auto attempt = [this](const auto& edit) {
       Plan base = trials_.base();
       edit(base);

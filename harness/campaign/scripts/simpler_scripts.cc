@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "harness/campaign/scripts/script_edits.h"
+#include "harness/campaign/scripts/simpler_invocations.h"
 #include "harness/plan/script_rules.h"
 #include "harness/record/shaped_value.h"
 
@@ -120,6 +121,9 @@ std::vector<CallScript> smaller_at(const CallScript& script, std::size_t place) 
     }
   }
   add_fewer_steps(script, entry, variants);
+  for (Invocation& call : smaller_invocations(entry.invocation)) {
+    variants.add().invocation = std::move(call);
+  }
   return std::move(variants).take();
 }
 
@@ -149,6 +153,9 @@ std::vector<CallScript> plainer_at(const CallScript& script, std::size_t place) 
   }
   add_plainer_verb(entry, variants);
   add_plainer_values(entry, variants);
+  for (Invocation& call : plainer_invocations(entry.invocation)) {
+    variants.add().invocation = std::move(call);
+  }
   variants.add().draws.clear();
   variants.add().delays = {};
   variants.add().reconnects = false;

@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "checker/explain/explain_calls.h"
+#include "checker/model/model.h"
 #include "harness/campaign/again/classes.h"
+#include "harness/plan/script_rules.h"
 #include "harness/record/call_groups.h"
 
 namespace causalcheck {
@@ -25,6 +27,23 @@ void mark_operations(const std::set<OperationIndex>& involved, const History& hi
     if (own.empty()) continue;
     own.back()->is_involved =
         std::ranges::any_of(group, [&](OperationIndex i) { return involved.contains(i); });
+    own.pop_back();
+  }
+}
+
+/// Likewise, the calls that a failure against the model names.
+void mark_api_calls(const History& history, CallScript& script) {
+  const std::optional<model::Failure> failure = model::check_calls(history).failure;
+  std::map<ClientId, std::vector<ScriptEntry*>> entries;
+  for (auto entry = script.rbegin(); entry != script.rend(); ++entry) {
+    if (entry->is(Verb::kInvoke))
+      entries[client_index(entry->client).value_or(0)].push_back(&*entry);
+  }
+  for (std::size_t i = 1; failure && i < history.api_calls.size(); ++i) {
+    std::vector<ScriptEntry*>& own = entries[history.api_calls[i].client];
+    if (own.empty()) continue;
+    own.back()->is_involved = i == failure->call || i == failure->mismatch.cause ||
+                              std::ranges::count(failure->race, i) > 0;
     own.pop_back();
   }
 }
@@ -103,6 +122,8 @@ Symptom::Group Symptom::group_of(const Violation& violation) const {
       return Group::kForeignValue;
     case Reason::kStoreFailed:
       return Group::kStoreFailed;
+    case Reason::kAgainstModel:
+      return violation.anomaly.starts_with("error") ? Group::kOther : Group::kWrongResult;
     default:
       return Group::kOther;
   }
@@ -110,9 +131,7 @@ Symptom::Group Symptom::group_of(const Violation& violation) const {
 
 const Violation* Symptom::violation_in(const Report& report) const {
   if (const Violation* const same = broken_as(kind_, report, nullptr)) return same;
-  if (is_exact_ || (group_ != Group::kWriteIsNotThere && group_ != Group::kForeignValue)) {
-    return nullptr;
-  }
+  if (is_exact_ || group_ > Group::kWrongResult) return nullptr;
   for (const Violation* const other : all_violations(report)) {
     if (group_of(*other) == group_) return other;
   }
@@ -137,6 +156,7 @@ bool Symptom::is_possible_in(const CallScript& script) const {
 
 void Symptom::mark(const History& history, const Report& report, CallScript& script) const {
   for (ScriptEntry& entry : script) entry.is_involved = false;
+  if (!history.api_calls.empty()) return mark_api_calls(history, script);
   std::set<OperationIndex> involved;
   const Violation* const violation = violation_in(report);
   if (violation != nullptr) involved = involved_operations(history, *violation);

@@ -31,7 +31,14 @@ class Symptom {
   void mark(const History& history, const Report& report, CallScript& script) const;
 
  private:
-  enum class Group : std::uint8_t { kWriteIsNotThere, kForeignValue, kStoreFailed, kOther, kError };
+  enum class Group : std::uint8_t {
+    kWriteIsNotThere,
+    kForeignValue,
+    kWrongResult,
+    kStoreFailed,
+    kOther,
+    kError
+  };
   [[nodiscard]] Group group_of(const Violation& violation) const;
 
   std::string kind_;

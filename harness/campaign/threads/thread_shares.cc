@@ -232,7 +232,7 @@ class SeededSubject final : public BackendSubject {
     if (!made) return made.error();
     TakesTurns::Maker in_turns = maker_with_threads(**made, kThreadsInTurns);
     if (!in_turns || options.plan.environment.contains(kThreadsVariable)) {
-      return make_seeded_worker(options, *std::move(made));
+      return worker_on(options, *std::move(made));
     }
     if (!shares_) shares_.emplace(options, std::move(in_turns));
     return std::unique_ptr<Worker>(std::make_unique<SharingWorker>(*shares_, *std::move(made)));

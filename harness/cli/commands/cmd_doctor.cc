@@ -9,6 +9,9 @@
 #include <utility>
 #include <vector>
 
+#include "checker/visible.h"
+#include "harness/backend_powers.h"
+#include "harness/campaign/api/api_survey.h"
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/documents/commands.h"
 #include "harness/cli/interrupt.h"
@@ -19,7 +22,9 @@
 #include "harness/doctor/doctor.h"
 #include "harness/doctor/examiner.h"
 #include "harness/doctor/missing_methods.h"
+#include "harness/offers_api.h"
 #include "harness/refusal.h"
+#include "harness/run/run.h"
 #include "harness/schedule/watchdog.h"
 #include "harness/text/nearest_word.h"
 #include "harness/text/words.h"
@@ -174,12 +179,48 @@ std::string missing_text(const std::vector<MissingMethod>& missing) {
                       : "\nIf the store has them, these optional methods would also find:\n" + text;
 }
 
+std::optional<ApiFindings> api_findings(Examiner& examiner, const SettingsOverride& settings,
+                                        const InterruptGuard& interrupt) {
+  Backend* const backend = examiner.with_api();
+  if (backend == nullptr) return std::nullopt;
+  Runner runner(*backend, {.settings = settings, .instance = "doctor"});
+  std::optional<std::string> problem;
+  ApiFindings found = examine_api(powers_of(*backend).api->api_offer(), [&](const Plan& plan) {
+    if (problem || interrupt.requested()) return static_cast<const History*>(nullptr);
+    const RunResult run = runner.run(plan);
+    if (run.failure) problem = run.failure->text;
+    return run.failure ? nullptr : &runner.bare_history();
+  });
+  if (problem) found.failure = problem;
+  return found;
+}
+
+std::string api_text(const ApiFindings& found) {
+  std::string text = fmt::format("  {:<26} {}\n", "whole-api", found.failure ? "FAILED" : "passed");
+  if (found.failure)
+    text += fmt::format("    came      {}; fuzz shows the calls\n", *found.failure);
+  text += fmt::format("    verbs     {}\n", visible(listed(found.methods)));
+  for (const auto& [what, why] : found.left_out) {
+    text += fmt::format("    left out  {}: {}\n", visible(what), why);
+  }
+  if (found.declarations.empty()) return text;
+  return text + "\nThe store also kept these. If it promises them, add them to its contract:\n  " +
+         listed(found.declarations) + "\n\n";
+}
+
 std::string summary_json(const Examination& all, const std::string& backend,
-                         const std::vector<MissingMethod>& missing) {
+                         const std::vector<MissingMethod>& missing,
+                         const std::optional<ApiFindings>& api) {
   nlohmann::ordered_json json{
       {"backend", backend}, {"checks", all.checks}, {"failed", all.failed.size()}};
   if (!all.failed.empty()) json["mend_first"] = all.failed[first_to_mend(all.failed)]->name;
   for (const MissingMethod& one : missing) json["missing_methods"][one.name] = one.finds;
+  if (api) {
+    json["api"] = {{"methods", api->methods},
+                   {"not_tested", api->left_out},
+                   {"declarations", api->declarations}};
+    if (api->failure) json["api"]["came"] = *api->failure;
+  }
   json["left_out"] = all.left_out;
   json["interrupted"] = all.interrupted;
   return json_object(std::move(json));
@@ -199,11 +240,24 @@ ExitCode run_doctor(const DoctorArguments& a) {
     return refuse(begun.error().text, exit_code_of(begun.error()));
   }
   if (!a.json) print(a.backend + "\n");
-  const Examination all = examine(*checks, examiner, a, interrupt);
+  Backend* const with_api = examiner.with_api();
+  // The checks are those of a store with put and get of strings.
+  const bool applies =
+      with_api == nullptr || powers_of(*with_api).api->api_offer()["cascade"].is_true();
+  if (!applies && !a.only.empty())
+    return refuse("--check needs a store with put and get of strings");
+  Examination all = applies ? examine(*checks, examiner, a, interrupt) : Examination{};
   const bool passed = a.only.empty() && all.failed.empty() && !all.interrupted;
+  const std::optional<ApiFindings> api =
+      passed ? api_findings(examiner, declared->settings, interrupt) : std::nullopt;
+  static const DoctorCheck kOfApi{.name = "whole-api"};
+  if (api && api->failure) all.failed.push_back(&kOfApi);
+  if (api && !api->failure) ++all.passed;
+  if (api && !a.json) print(api_text(*api));
   const std::vector<MissingMethod> missing =
       passed ? examiner.missing() : std::vector<MissingMethod>();
-  print(a.json ? summary_json(all, a.backend, missing) : missing_text(missing) + summary_of(all));
+  print(a.json ? summary_json(all, a.backend, missing, api)
+               : missing_text(missing) + summary_of(all));
   if (!all.failed.empty()) return ExitCode::kBreaks;
   return all.interrupted ? exit_code_of_interrupt() : ExitCode::kHolds;
 }

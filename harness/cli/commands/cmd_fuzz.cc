@@ -303,7 +303,8 @@ void add_fuzz(CLI::App& program, Action& action) {
       ->type_name("I/N");
   command->add_flag("--resume", a->resume,
                     "Save a checkpoint in --out, and resume from it if it exists");
-  command->add_flag("--keep-going", a->keep_going, "Do not stop at the first violation");
+  command->add_flag("--keep-going", a->keep_going,
+                    "Do not stop at the first violation; runs of a whole API then avoid its cause");
   group("Workload and faults");
   command->add_option("--clients", a->clients, "Number of concurrent clients")
       ->capture_default_str();

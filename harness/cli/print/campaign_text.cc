@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include "checker/visible.h"
 #include "harness/campaign/broken_text.h"
 #include "harness/campaign/coverage_text.h"
 #include "harness/campaign/summary_text.h"
@@ -150,6 +151,11 @@ std::string method_lines(const CampaignSummary& s) {
     used += fmt::format("{}{} {}", used.empty() ? "" : ", ", to_string(type),
                         times(s.calls[i].succeeded));
   }
+  std::vector<std::string> invoked;
+  for (const auto& [method, calls] : s.coverage.api_calls) {
+    if (calls > 0) invoked.push_back(visible(method));
+  }
+  if (!invoked.empty()) return fmt::format("  {:<20} {}\n", "called", listed(invoked));
   return used.empty() ? used : fmt::format("  {:<20} {}\n", "optional methods", used);
 }
 
@@ -429,8 +435,12 @@ std::string campaign_to_text(const CampaignOptions& options, const CampaignResul
       result.verdict.why.empty() ? "" : ", ", indented(result.verdict.why), but_for_known(result));
   const bool threads = result.declared.execution == Execution::kThreads;
   if (!verbose && !result.found.empty()) {
-    return text + extent_line(result) + documented_lines(result) +
-           known_lines(result, options.known_file) + std::string(more_rows) + problem_lines(result);
+    text += extent_line(result);
+    const bool has_stopped = options.on_violation == OnViolation::kStop && !result.interrupted &&
+                             result.found.front().plan.program.empty();
+    if (has_stopped) text.insert(text.size() - 1, "; --keep-going looks for other failures");
+    return text + documented_lines(result) + known_lines(result, options.known_file) +
+           std::string(more_rows) + problem_lines(result);
   }
   for (const auto* const findings : {&result.found, &result.errors}) {
     if (!verbose || findings->empty()) continue;

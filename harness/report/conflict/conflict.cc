@@ -176,6 +176,8 @@ std::string refutation_of(const Violation& violation, const History& history) {
       return "it closes the cycle";
     case Reason::kStoreFailed:
       return "the store failed";
+    case Reason::kAgainstModel:
+      return "the model does not allow it";
   }
   return {};
 }

@@ -27,6 +27,26 @@ void draw_conflicting(Choices& choices, const std::vector<TopicId>& topics,
   for (const TopicId topic : written) made.add(topic, StepAction::kPut);
 }
 
+// Steps in any order, with a topic in several. The writes still take their topics in one order.
+void draw_in_any_order(Choices& choices, const std::vector<TopicId>& topics, ClientCall& made) {
+  constexpr std::uint32_t kStepsMax = 6;
+  const auto count = static_cast<std::uint32_t>(topics.size());
+  const std::uint32_t steps = 2 + choices.next(kStepsMax - 1);
+  const std::uint32_t sure_write = choices.next(steps);
+  std::vector<TopicId> written;
+  for (std::uint32_t i = 0; i < steps; ++i) {
+    const TopicId topic = topics[choices.next(count)];
+    const bool writes = i == sure_write || choices.next(5) >= 3;
+    made.add(topic, writes ? StepAction::kPut : StepAction::kGet);
+    if (writes) written.push_back(topic);
+  }
+  std::sort(written.begin(), written.end());
+  auto next = written.begin();
+  for (CallStep& step : made.call.steps) {
+    if (step.action == StepAction::kPut) step.topic_id = *next++;
+  }
+}
+
 }  // namespace
 
 // Whether the next publish or read is a transaction.
@@ -60,6 +80,12 @@ void Cascade::draw_steps(Client& client, ClientCall& made) const {
   const TransactionKinds kinds = client.powers.transactions->kinds();
   const std::vector<TopicId> topics = draw_related(client, client.choices->next(plan_->topics));
   if (checks_isolation_ && kinds.both && client.reads && client.choices->next(8) != 7) {
+    // Two writes of one transaction may get the same revision.
+    const bool may_repeat =
+        kinds.any_order && plan_->records_calls && declared_.promises.slots == Slots::kNone;
+    if (may_repeat && client.choices->next(2) == 1) {
+      return draw_in_any_order(*client.choices, topics, made);
+    }
     return draw_conflicting(*client.choices, topics, kinds.read_then_write, made);
   }
   const auto count = static_cast<std::uint32_t>(topics.size());

@@ -1,0 +1,195 @@
+#include "adapters/exec/exec_api.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+#include <vector>
+
+#include "harness/api/arguments.h"
+#include "harness/api/offer.h"
+#include "harness/secrets.h"
+
+namespace causalcheck {
+namespace {
+
+// An adapter ends a stretch after a second, once its open calls have returned or timed out.
+constexpr std::chrono::seconds kStretchGrace{3};
+constexpr std::size_t kApiErrorBytesMax = 500;
+
+/// 3 starts the third call, and -3 waits for it. Empty if no calls overlap.
+std::string order_member(std::span<const ApiCall> calls) {
+  const auto overlaps = [](const ApiCall& a, const ApiCall& b) { return b.start < a.end; };
+  if (std::ranges::adjacent_find(calls, overlaps) == calls.end()) return {};
+  std::vector<std::pair<Position, std::int64_t>> events;
+  for (std::size_t i = 0; i < calls.size(); ++i) {
+    events.emplace_back(calls[i].start, static_cast<std::int64_t>(i + 1));
+    events.emplace_back(calls[i].end, -static_cast<std::int64_t>(i + 1));
+  }
+  std::ranges::sort(events);
+  std::string text = ",\"order\":[";
+  for (const auto& [position, event] : events) text += std::to_string(event) + ',';
+  text.back() = ']';
+  return text;
+}
+
+[[noreturn]] void refuse_response(std::string_view what) {
+  throw AdapterMisuse(
+      fmt::format("the adapter's response to calls needs {}; see docs/exec-protocol.md", what));
+}
+
+void take_order(const Datum& order, std::span<ApiCall> calls) {
+  for (std::size_t i = 0; i < calls.size(); ++i) {
+    calls[i].start = order.is_null() ? 2 * i + 1 : 0;
+    calls[i].end = order.is_null() ? 2 * i + 2 : 0;
+  }
+  Position position = 0;
+  std::size_t started = 0;
+  for (const Datum& event : order.items()) {
+    const double number = std::abs(event.number());
+    const bool starts = event.number() > 0;
+    if (starts ? number != static_cast<double>(++started) || started > calls.size()
+               : number < 1 || number > static_cast<double>(started)) {
+      refuse_response("an \"order\" that starts the calls one by one, and ends them later");
+    }
+    ApiCall& call = calls[static_cast<std::size_t>(number) - 1];
+    (starts ? call.start : call.end) = ++position;
+  }
+  if (!order.is_null() && started != calls.size()) refuse_response("every call in its \"order\"");
+}
+
+Datum error_text(const std::string& text) {
+  std::string line = scrub_secrets(text.substr(0, text.find('\n')));
+  std::size_t length = std::min(line.size(), kApiErrorBytesMax);
+  while (length < line.size() && (line[length] & 0xC0) == 0x80) --length;
+  return line.substr(0, length);
+}
+
+void take_problems(const Datum& problems, std::span<ApiCall> calls) {
+  for (const Datum& problem : problems.items()) {
+    const auto* const status = std::ranges::find(kApiStatusNames, problem.at(1).text());
+    const double place = problem.at(0).is_number() ? problem.at(0).number() : -1;
+    if (status == kApiStatusNames.end() || place < 0 ||
+        place >= static_cast<double>(calls.size())) {
+      refuse_response("[index, status, text] for each of its \"problems\"");
+    }
+    ApiReply& reply = calls[static_cast<std::size_t>(place)].reply;
+    reply.status = static_cast<ApiReply::Status>(status - kApiStatusNames.begin());
+    reply.result = error_text(problem.at(2).text());
+  }
+}
+
+}  // namespace
+
+Result<void> ExecApi::reset(const RunInfo& run, std::chrono::nanoseconds wait) {
+  const bool is_of_api = run.api_options.has_value() && !offer_.is_null();
+  call_timeout_ = run.call_timeout;
+  prefix_ = !is_of_api || offer_["owned"].is_true() ? std::string() : run.id + 'm';
+  const Result<ExecFrame> answer = channel_.ask(0, wait, [&](const ExecCall& call) {
+    std::string line = reset_line(call, run);
+    if (!is_of_api) return line;
+    Datum::Members options;
+    for (const auto& [name, choice] : *run.api_options) {
+      options.emplace_back(name, Datum::of_number(choice));
+    }
+    const Datum api =
+        Datum::of_object({{"options", Datum::of_object(std::move(options))}, {"prefix", prefix_}});
+    return line.insert(line.size() - 2, ",\"api\":" + api.json());
+  });
+  if (answer.has_error()) return answer.error();
+  if (!is_of_api || (answer->api == as_sent_ && !offer_of_run_.is_null())) return {};
+  // The response has only what the options change.
+  Datum offer = offer_;
+  for (const auto& [name, value] : answer->api.members()) offer = offer.with(name, value);
+  if (const Attempt<void> valid = validate_offer(offer); !valid) {
+    throw AdapterMisuse(valid.error().text);
+  }
+  as_sent_ = answer->api;
+  offer_of_run_ = offer.with("owned", offer_["owned"]);
+  return {};
+}
+
+// A call that could touch other keys than the run's becomes one that no store has.
+void ExecApi::append_call(const ApiCall& call, std::string& line) const {
+  const Invocation& made = call.invocation;
+  const ApiVerbRow& row = row_of(made.verb);
+  const bool is_withheld = !prefix_.empty() && !can_have_prefix(made);
+  line += "[\"";
+  line += client_label(call.client);
+  line += "\",";
+  if (made.way.empty() || is_withheld) {
+    line.append("\"").append(is_withheld ? "" : row.name).append("\"");
+  } else {
+    Datum(made.method()).append_json(line);
+  }
+  line += {',', '"', row.returns, '"', ','};
+  if (prefix_.empty()) {
+    made.arguments.append_json(line);
+  } else {
+    with_prefix(made, prefix_).arguments.append_json(line);
+  }
+  if (!made.on.is_null() || made.handle != 0) {
+    line += ',';
+    made.on.append_json(line);
+    line += ',' + std::to_string(made.handle);
+  }
+  line += "],";
+}
+
+Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> calls, Time wait) {
+  const Result<ExecFrame> answer = channel_.ask(session, wait, [&](const ExecCall& id) {
+    std::string line = plain_line(id, "calls");
+    line.resize(line.size() - 2);
+    line += fmt::format(R"(,"call_timeout_ms":{},"calls":[)",
+                        std::chrono::ceil<std::chrono::milliseconds>(call_timeout_).count());
+    for (const ApiCall& call : calls) append_call(call, line);
+    line.back() = ']';
+    return line + order_member(calls) + "}\n";
+  });
+  if (answer.has_error()) return answer.error();
+  const std::vector<Datum>& results = answer->api["results"].items();
+  if (results.empty() || results.size() > calls.size()) {
+    refuse_response("\"results\" for one or more of them");
+  }
+  calls = calls.first(results.size());
+  const Datum& times = answer->api["times"];
+  for (std::size_t i = 0; i < calls.size(); ++i) {
+    calls[i].reply = {
+        ApiReply::Status::kOk,
+        prefix_.empty() ? results[i] : without_prefix(calls[i].invocation, results[i], prefix_),
+        times.at(2 * i).number(), times.at(2 * i + 1).number()};
+  }
+  take_problems(answer->api["problems"], calls);
+  take_order(answer->api["order"], calls);
+  return calls.size();
+}
+
+Result<std::size_t> ExecApi::make_calls(std::span<ApiCall> calls) {
+  Result<std::size_t> made = send(0, calls, call_timeout_ + kStretchGrace);
+  if (made.has_error()) channel_.end_if_silent();
+  return made;
+}
+
+Result<ApiReply> ExecApi::make_call(std::uint64_t session, ClientId client, const Invocation& call,
+                                    Time wait) {
+  ApiCall made{call, {}, client, 1, 2};
+  if (const auto sent = send(session, {&made, 1}, wait); sent.has_error()) return sent.error();
+  if (made.reply.status != ApiReply::Status::kFailed) return std::move(made.reply);
+  return Error(ErrorCode::kConnectionLost, made.reply.result.text());
+}
+
+Result<Datum> ExecApi::step_model(double state, std::span<const ApiCall> calls) {
+  const Result<ExecFrame> answer = channel_.ask(0, call_timeout_, [&](const ExecCall& id) {
+    std::string line = plain_line(id, "model");
+    line.resize(line.size() - 2);
+    line += R"(,"state":)" + Datum::of_number(state).json() + R"(,"calls":[)";
+    for (const ApiCall& call : calls) append_call(call, line);
+    if (!calls.empty()) line.pop_back();
+    return line + "]}\n";
+  });
+  if (answer.has_error()) return answer.error();
+  return answer->api["steps"];
+}
+
+}  // namespace causalcheck

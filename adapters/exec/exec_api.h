@@ -1,0 +1,43 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+
+#include "adapters/exec/exec_channel.h"
+#include "harness/offers_api.h"
+
+namespace causalcheck {
+
+/// The requests of the whole API to one adapter program (docs/exec-protocol.md).
+class ExecApi final : public OffersApi {
+ public:
+  /// `channel` outlives this object. `offer` is null if the program has none.
+  ExecApi(ExecChannel& channel, Datum offer) : channel_(channel), offer_(std::move(offer)) {}
+
+  [[nodiscard]] const Datum& api_offer() const override { return offer_; }
+  [[nodiscard]] const Datum& api_offer_of_run() const override { return offer_of_run_; }
+  [[nodiscard]] Result<std::size_t> make_calls(std::span<ApiCall> calls) override;
+  [[nodiscard]] Result<Datum> step_model(double state, std::span<const ApiCall> calls) override;
+
+  /// Sends `reset`, and notes the offer in its response. Errors: those of the request.
+  [[nodiscard]] Result<void> reset(const RunInfo& run, std::chrono::nanoseconds wait);
+  /// One call of a session. Errors: it has ApiReply::Status::kFailed, or no answer.
+  [[nodiscard]] Result<ApiReply> make_call(std::uint64_t session, ClientId client,
+                                           const Invocation& call, Time wait);
+
+ private:
+  [[nodiscard]] Result<std::size_t> send(std::uint64_t session, std::span<ApiCall> calls,
+                                         Time wait);
+  void append_call(const ApiCall& call, std::string& line) const;
+
+  ExecChannel& channel_;
+  const Datum offer_;
+  Datum offer_of_run_{};
+  Datum as_sent_{};       // the last offer, before the harness's additions
+  std::string prefix_{};  // of the run's keys; empty if the run has the store to itself
+  Time call_timeout_{};
+};
+
+}  // namespace causalcheck

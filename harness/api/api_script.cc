@@ -1,0 +1,515 @@
+#include "harness/api/api_script.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "harness/api/argument_draws.h"
+#include "harness/api/offer.h"
+#include "harness/plan/script_rules.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr FaultSet kCuts{FaultKind::kCrash, FaultKind::kPowerLoss};
+constexpr std::uint32_t kDrawsOfACut = 32;
+constexpr std::size_t kOpenHandlesMax = 3;
+constexpr std::size_t kFinalReadsMax = 64;
+constexpr std::uint32_t kRealWaitMs = 25;
+// Without real time, or against a reference, the search grows too fast for longer runs.
+constexpr std::size_t kSearchedCallsMax = 14;
+
+bool menu_has(const ApiMenu& menu, ApiVerb verb) {
+  return std::ranges::count(menu.methods, verb, &Invocation::verb) > 0;
+}
+
+/// Whether few of its calls can overlap in the store.
+bool is_synchronous(const Datum& offer) {
+  return !offer["connects"].is_true() &&
+         (offer["synchronous"].is_true() || !offer["overlaps"].is_true());
+}
+
+bool is_timed(ApiVerb verb) {
+  return verb == ApiVerb::kPutExpiring || verb == ApiVerb::kExpire ||
+         verb == ApiVerb::kTimeToLive || verb == ApiVerb::kWait;
+}
+
+bool puts_values(ApiVerb verb) {
+  const ApiVerbRow& row = row_of(verb);
+  return row.writes && row.arguments.find_first_of("vePBT") != std::string_view::npos;
+}
+
+/// Writes the script of one run. Each run has a random part of the methods (swarm testing).
+class ApiScriptMaker {
+ public:
+  ApiScriptMaker(const PlanOptions& options, const ApiMenu& menu, Plan& plan)
+      : options_(options),
+        variety_(options.variety.value_or(Variety{})),
+        menu_(menu),
+        plan_(plan),
+        draws_(split_mix(plan.seed) + 11),
+        arguments_(draws_, menu.offer, menu.pools),
+        faults_(faults_of(plan.faults)) {}
+
+  void make() {
+    enum class Kind : std::uint8_t { kMap, kQueue, kOwn, kTransactions };
+    const bool can_overlap = menu_.offer["overlaps"].is_true() && plan_.clients > 1;
+    std::vector<Kind> kinds;
+    if (menu_has(menu_, ApiVerb::kPut)) kinds.insert(kinds.end(), 3, Kind::kMap);
+    if (menu_has(menu_, ApiVerb::kEnqueue)) kinds.insert(kinds.end(), 2, Kind::kQueue);
+    if (menu_has(menu_, ApiVerb::kOperation)) kinds.insert(kinds.end(), 2, Kind::kOwn);
+    if (menu_has(menu_, ApiVerb::kTransact) && menu_.contract.is_serializable && can_overlap) {
+      kinds.insert(kinds.end(), 45, Kind::kTransactions);
+    }
+    if (kinds.empty()) return;
+    length_ = std::clamp<std::size_t>(options_.events * draws_.one_of<4>({1, 2, 4, 12}) / 4, 4,
+                                      kScriptEntriesMax / 4);
+    overlaps_ = can_overlap && draws_.one_in(is_synchronous(menu_.offer) ? 10 : 3);
+    has_several_clients_ = !menu_.contract.is_one_session && draws_.one_in(2);
+    const Kind kind = draws_.pick(kinds);
+    if (kind == Kind::kMap) make_map_run();
+    if (kind == Kind::kQueue) make_queue_run(can_overlap);
+    if (kind == Kind::kOwn) make_own_run(can_overlap);
+    if (kind == Kind::kTransactions) make_transaction_run();
+  }
+
+ private:
+  struct Handle {
+    std::uint32_t number = 0;
+    ApiVerb verb = ApiVerb::kSnapshot;
+    std::string client{};
+  };
+
+  template <class Fits>
+  void choose_methods(const Fits& fits) {
+    const std::uint32_t of_four = draws_.between(1, 4);
+    for (const Invocation& method : menu_.methods) {
+      const bool is_basic = method.verb == ApiVerb::kPut || method.verb == ApiVerb::kGet ||
+                            method.verb == ApiVerb::kEnqueue || method.verb == ApiVerb::kDequeue;
+      const bool is_needed = is_basic && !uses(method.verb);
+      if (fits(method.verb) && (draws_.between(1, 4) <= of_four || is_needed)) use(method);
+    }
+  }
+  void use(const Invocation& method) { used_.push_back(&method); }
+  [[nodiscard]] bool uses(ApiVerb verb) const {
+    return std::ranges::any_of(used_, [verb](const Invocation* one) { return one->verb == verb; });
+  }
+  void weigh_methods() {
+    for (const Invocation* const method : used_) {
+      const bool is_rare_among_many = arguments_.keys().size() > kFinalReadsMax &&
+                                      row_of(method->verb).reach == ApiReach::kStore;
+      const std::uint32_t weight = row_of(method->verb).weight * draws_.one_of<4>({1, 2, 2, 6});
+      total_ += is_rare_among_many ? 1 + weight / 4 : weight;
+      up_to_.push_back(total_);
+    }
+  }
+  const Invocation& draw_method() {
+    const auto place = std::ranges::upper_bound(up_to_, draws_.below(total_)) - up_to_.begin();
+    return *used_[static_cast<std::size_t>(place)];
+  }
+  [[nodiscard]] const Invocation& first_way_of(ApiVerb verb) const {
+    return *std::ranges::find(menu_.methods, verb, &Invocation::verb);
+  }
+
+  void choose_keys(bool are_few) {
+    const std::vector<KeyFamily>& families = menu_.pools.families;
+    if (!variety_.keys) return arguments_.choose_keys(families.front(), options_.topics);
+    if (!are_few && faults_.empty() && draws_.one_in(40)) {
+      const std::size_t count = draws_.one_of<8>({40, 40, 40, 150, 150, 150, 600, kManyKeysMax});
+      return arguments_.choose_keys(families.front(), std::min(count, menu_.pools.keys_max));
+    }
+    const KeyFamily& family = draws_.one_in(3) ? families.front() : draws_.pick(families);
+    arguments_.choose_keys(family,
+                           are_few ? draws_.between(1, 3) : draws_.one_of<6>({1, 2, 3, 5, 8, 16}));
+  }
+
+  void make_map_run() {
+    const Datum& contract = menu_.contract.declared;
+    const bool has_texts = contract["values"] != "bytes" && contract["values"] != "number";
+    const bool has_text_keys = contract["keys"] != "number";
+    const bool counts = menu_has(menu_, ApiVerb::kIncrement) && draws_.one_in(3);
+    const bool appends = has_texts && !counts && draws_.one_in(2);
+    const bool expires = faults_.empty() && !draws_.one_in(3) &&
+                         (menu_has(menu_, ApiVerb::kPutExpiring) ||
+                          menu_has(menu_, ApiVerb::kExpire) || menu_.contract.ttl_ms > 0);
+    if (menu_.offer["namespaces"].is_true() && has_text_keys && draws_.one_in(3)) {
+      spaces_ = {Datum(), "a", "ab", "b"};
+    }
+    choose_keys(overlaps_);
+    if (variety_.values) arguments_.vary_values();
+    if (counts) arguments_.use_counters();
+    if (appends) arguments_.use_texts();
+    choose_methods([&](ApiVerb verb) {
+      if (verb == ApiVerb::kIncrement || verb == ApiVerb::kOperation) return false;
+      if (counts && puts_values(verb) && !menu_.pools.puts_counters) return false;
+      // A store may keep a counter as a number or as its digits.
+      if (counts && (verb == ApiVerb::kPutIf || verb == ApiVerb::kKeysWith)) return false;
+      if (verb == ApiVerb::kPutIf && menu_.contract.stores_null) return false;
+      if (row_of(verb).arguments == "p" && !has_text_keys) return false;
+      return row_of(verb).reach != ApiReach::kQueue && (expires || !is_timed(verb)) &&
+             (appends || verb != ApiVerb::kAppend);
+    });
+    for (const Invocation& method : menu_.methods) {
+      if (counts && method.verb == ApiVerb::kIncrement) use(method);
+      if (expires && method.verb == ApiVerb::kWait && !uses(method.verb)) use(method);
+    }
+    weigh_methods();
+    if (arguments_.keys().size() > kFinalReadsMax / 2 && uses(ApiVerb::kPut)) {
+      for (const Datum& key : arguments_.keys()) {
+        add_call(first_way_of(ApiVerb::kPut), "A").arguments =
+            Datum::of_list({key, arguments_.value()});
+      }
+    }
+    make_calls();
+    read_all_keys();
+  }
+
+  void read_all_keys() {
+    const std::vector<Datum>& keys = arguments_.keys();
+    const std::size_t stride = 1 + keys.size() / kFinalReadsMax;
+    for (const Datum& space : spaces_) {
+      const bool is_beside_namespaces = space.is_null() && spaces_.size() > 1;
+      const std::vector<Datum>& all = is_beside_namespaces ? keys_beside_namespaces() : keys;
+      for (std::size_t i = 0; i < all.size(); i += stride) {
+        Invocation& read = add_call(first_way_of(ApiVerb::kGet), "A");
+        read.arguments = Datum::of_list({all[i]});
+        read.on = space;
+      }
+    }
+  }
+
+  /// They begin like a namespace, and have no separator that could put them inside one.
+  static const std::vector<Datum>& keys_beside_namespaces() {
+    static const std::vector<Datum> kKeys{"a", "ab", "abc", "b"};
+    return kKeys;
+  }
+
+  void make_queue_run(bool can_overlap) {
+    overlaps_ = can_overlap && draws_.one_in(2);
+    has_several_clients_ = true;
+    length_ = std::min<std::size_t>(length_, 1000);
+    const bool waits = menu_.pools.moves_clock && faults_.empty() &&
+                       menu_.contract.declared["redelivery_ms"].number() > 0;
+    choose_methods([&](ApiVerb verb) {
+      return verb == ApiVerb::kWait ? waits
+                                    : row_of(verb).reach == ApiReach::kQueue ||
+                                          row_of(verb).reach == ApiReach::kNothing;
+    });
+    weigh_methods();
+    make_calls();
+    if (waits) add_call({ApiVerb::kWait}, "A").arguments = redelivery_wait();
+    add_call({ApiVerb::kDrain}, "A");
+  }
+
+  [[nodiscard]] Datum redelivery_wait() const {
+    const double ms = menu_.contract.declared["redelivery_ms"].number() + 3000;
+    return Datum::of_list({Datum::of_number(ms), Datum::of_boolean(false)});
+  }
+
+  void make_own_run(bool can_overlap) {
+    overlaps_ = can_overlap && !menu_.contract.declared["atomic"].is_false() && draws_.one_in(2);
+    has_several_clients_ = true;
+    const bool is_searched = overlaps_ || !faults_.empty();
+    length_ = std::min<std::size_t>(length_, is_searched ? 40 : 200);
+    if (is_searched && menu_.offer["reference"].is_true()) {
+      length_ = std::min(length_, kSearchedCallsMax);
+    }
+    choose_keys(is_searched);
+    if (variety_.values) arguments_.vary_values();
+    const bool has_map = menu_.offer["model_has_map"].is_true();
+    choose_methods([has_map](ApiVerb verb) {
+      if (verb <= ApiVerb::kDelete) return has_map;
+      return verb == ApiVerb::kOperation ||
+             (row_of(verb).reach == ApiReach::kNothing && verb != ApiVerb::kWait);
+    });
+    if (!uses(ApiVerb::kOperation)) use(first_way_of(ApiVerb::kOperation));
+    weigh_methods();
+    make_calls();
+    add_drawn_call(first_way_of(ApiVerb::kOperation), "A");
+  }
+
+  // Few keys that nobody has written, and twice as many clients.
+  void make_transaction_run() {
+    arguments_.choose_keys(menu_.pools.families.front(), draws_.between(2, 5));
+    arguments_.use_texts();
+    for (const Invocation& method : menu_.methods) {
+      if (method.verb == ApiVerb::kTransact) use(method);
+    }
+    weigh_methods();
+    plan_.clients = std::min(2 * plan_.clients, kPlanClientsMax);
+    add_busy_clients();
+    std::vector<Datum> steps;
+    for (const Datum& key : arguments_.keys()) {
+      steps.push_back(Datum::of_object({{"key", key}, {"op", "get"}}));
+    }
+    add_call(*used_.front(), "A").arguments = Datum::of_list({Datum::of_list(std::move(steps))});
+  }
+
+  /// Each client starts its next transaction when the last one should have returned, by the number
+  /// of its steps. So a long one spans several short ones that follow each other.
+  void add_busy_clients() {
+    constexpr std::uint32_t kClientsMax = 8;
+    std::multimap<std::size_t, std::size_t> open;  // the entries, by the time of their return
+    const auto start = [&](const std::string& client, std::size_t time) {
+      const std::size_t steps = draws_.one_of<6>({1, 2, 2, 3, 6, 9});
+      open.emplace(time + steps + 2, plan_.script.size());
+      add_call(draw_method(), client).arguments = Datum::of_list({arguments_.transaction(steps)});
+      plan_.script.back().start = ++position_;
+    };
+    const std::uint32_t clients = draws_.between(2, std::min(plan_.clients, kClientsMax));
+    for (ClientId client = 0; client < clients; ++client) start(client_label(client), 0);
+    while (!open.empty()) {
+      const auto [time, place] = *open.begin();
+      open.erase(open.begin());
+      plan_.script[place].end = ++position_;
+      const bool goes_on = !open.empty() && plan_.script.size() < kSearchedCallsMax;
+      if (goes_on) start(std::string(plan_.script[place].client), time);
+    }
+  }
+
+  void make_calls() {
+    const std::size_t end = plan_.script.size() + length_;
+    const auto calls_per_fault =
+        static_cast<std::uint32_t>(1 + length_ / draws_.one_of<3>({1, 2, 5}));
+    plan_.script.reserve(end + kFinalReadsMax / 4);
+    for (std::size_t left = 2 * length_; plan_.script.size() < end && left > 0; --left) {
+      if (overlaps_ && draws_.one_in(3)) {
+        add_race();
+        continue;
+      }
+      const std::size_t before = plan_.script.size();
+      if (menu_.contract.is_one_session && !has_several_clients_) {
+        add_next_call("A");
+      } else {
+        add_next_call(client_label(has_several_clients_ ? draws_.below(plan_.clients) : 0));
+      }
+      if (!faults_.empty() && plan_.script.size() > before && draws_.one_in(calls_per_fault)) {
+        add_fault(faults_.nth(draws_.below(faults_.size())), false);
+      }
+    }
+    const FaultSet cuts = faults_ & kCuts;
+    if (!cuts.empty()) add_fault(cuts.nth(cuts.size() - 1), true);
+  }
+
+  void add_fault(FaultKind kind, bool is_alone) {
+    const bool is_in_call = !is_alone && (plan_.script.back().writes() || !kCuts.contains(kind));
+    if (!is_in_call) plan_.script.push_back({.kind = ScriptEntry::Kind::kFault});
+    ScriptEntry& entry = plan_.script.back();
+    entry.faults.push_back({kind, draws_.between(0, 255)});
+    if (!kCuts.contains(kind) || !menu_.contract.is_in_folder) return;
+    for (std::uint32_t i = 0; i < kDrawsOfACut; ++i) entry.draws.push_back(draws_.between(0, 999));
+  }
+
+  void add_next_call(const std::string& client) {
+    const auto is_of_store = [](const Handle& one) { return one.verb != ApiVerb::kDequeue; };
+    if (std::ranges::any_of(handles_, is_of_store) && draws_.one_in(3)) return use_handle();
+    const Invocation& method = draw_method();
+    if (method.verb == ApiVerb::kAck || method.verb == ApiVerb::kNack) {
+      if (!handles_.empty()) end_handle(draws_.below(handles_.size()), method);
+    } else if (row_of(method.verb).returns != 'h' || handles_.size() < kOpenHandlesMax) {
+      add_drawn_call(method, client);
+    }
+  }
+
+  Invocation& add_call(const Invocation& method, const std::string& client) {
+    ScriptEntry& entry = plan_.script.emplace_back();
+    entry.verb = Verb::kInvoke;
+    entry.client = client;
+    entry.invocation = method;
+    return entry.invocation;
+  }
+
+  void add_drawn_call(const Invocation& method, const std::string& client) {
+    const ApiVerbRow& row = row_of(method.verb);
+    if (method.verb == ApiVerb::kWait) return add_wait();
+    Invocation& call = add_call(method, client);
+    if (method.verb == ApiVerb::kOperation) {
+      call.arguments = arguments_.arguments_of(menu_.offer["operations"][method.way], client);
+    } else if (method.verb == ApiVerb::kEnqueue) {
+      call.arguments = Datum::of_list({plain_value(menu_.contract.declared, ++messages_)});
+    } else {
+      call.arguments = arguments_.arguments_of(method.verb);
+    }
+    if (spaces_.size() > 1 && row.reach != ApiReach::kNothing) put_into_namespace(call);
+    if (method.verb == ApiVerb::kReopen) handles_.clear();
+    if (row.returns == 'h' || (method.verb == ApiVerb::kDequeue && menu_.offer["acks"].is_true())) {
+      call.handle = ++handles_made_;
+      handles_.push_back({call.handle, method.verb, client});
+    }
+  }
+
+  void put_into_namespace(Invocation& call) {
+    call.on = spaces_[draws_.between(row_of(call.verb).reach == ApiReach::kKey ? 0 : 1, 3)];
+    if (!call.on.is_null()) return;
+    std::vector<Datum> arguments = call.arguments.items();
+    arguments[0] = draws_.pick(keys_beside_namespaces());
+    call.arguments = Datum::of_list(std::move(arguments));
+  }
+
+  // On the real clock, one short wait shows a time to live that was taken in a smaller unit.
+  void add_wait() {
+    constexpr std::array<std::uint32_t, 8> kWaits{4000,   7000,   13'000,    13'000,
+                                                  30'000, 63'000, 3'603'000, kLongTtlMs + 3000};
+    if (uses(ApiVerb::kEnqueue)) {
+      add_call({ApiVerb::kWait}, "A").arguments = redelivery_wait();
+      return;
+    }
+    const bool is_moved = menu_.pools.moves_clock;
+    if (!is_moved && (std::exchange(has_waited_, true) || !draws_.one_in(4))) return;
+    const Datum ms = Datum::of_number(is_moved ? draws_.one_of(kWaits) : kRealWaitMs);
+    const Datum is_late = Datum::of_boolean(is_moved && draws_.one_in(3));
+    add_call({ApiVerb::kWait}, "A").arguments = Datum::of_list({ms, is_late});
+  }
+
+  void end_handle(std::size_t place, const Invocation& method) {
+    const Handle handle = handles_[place];
+    handles_.erase(handles_.begin() + static_cast<std::ptrdiff_t>(place));
+    add_call(method, handle.client).on = Datum::of_number(handle.number);
+  }
+
+  void use_handle() {
+    const std::size_t place = draws_.below(handles_.size());
+    const Handle handle = handles_[place];
+    if (draws_.one_in(14)) return end_handle(place, {ApiVerb::kClose});
+    static const std::vector kOfCursor{ApiVerb::kSeek, ApiVerb::kNext, ApiVerb::kNext,
+                                       ApiVerb::kPrev, ApiVerb::kPrev};
+    static const std::vector kOfSnapshot{ApiVerb::kGet,  ApiVerb::kGet,     ApiVerb::kGet,
+                                         ApiVerb::kHas,  ApiVerb::kGetMany, ApiVerb::kScan,
+                                         ApiVerb::kSize, ApiVerb::kEntries};
+    const ApiVerb verb =
+        handle.verb == ApiVerb::kIterate
+            ? ApiVerb::kNext
+            : draws_.pick(handle.verb == ApiVerb::kCursor ? kOfCursor : kOfSnapshot);
+    Invocation& call = add_call({verb}, handle.client);
+    call.arguments = arguments_.arguments_of(verb);
+    call.on = Datum::of_number(handle.number);
+  }
+
+  /// Calls of several clients that overlap. A client whose call returns early may make another.
+  void add_race() {
+    constexpr std::uint32_t kRacersMax = 8;
+    const std::uint32_t clients = draws_.between(2, std::min(plan_.clients, kRacersMax));
+    const bool is_focused = !arguments_.keys().empty() && draws_.one_in(2);
+    const Invocation* const same = draws_.one_in(2) ? draw_racing_method() : nullptr;
+    if (is_focused) arguments_.focus_on(arguments_.key());
+    std::vector<std::size_t> open;
+    const auto start = [&](const std::string& client) {
+      const Invocation* const method = same != nullptr ? same : draw_racing_method();
+      if (method == nullptr) return;
+      open.push_back(plan_.script.size());
+      add_drawn_call(*method, client);
+      plan_.script.back().start = ++position_;
+    };
+    for (ClientId client = 0; client < clients; ++client) start(client_label(client));
+    for (std::uint32_t more = draws_.between(0, 2); !open.empty();) {
+      const auto place = open.begin() + draws_.below(open.size());
+      plan_.script[*place].end = ++position_;
+      const std::string client = plan_.script[*place].client;
+      open.erase(place);
+      if (more == 0 || open.empty()) continue;
+      --more;
+      start(client);
+    }
+    arguments_.focus_on({});
+  }
+
+  /// Null if a few tries bring none that may overlap others.
+  const Invocation* draw_racing_method() {
+    for (int tries = 0; tries < 8; ++tries) {
+      const Invocation& method = draw_method();
+      const ApiVerbRow& row = row_of(method.verb);
+      const bool is_alone = row.returns == 'h' || method.verb == ApiVerb::kAck ||
+                            method.verb == ApiVerb::kNack ||
+                            (row.reach == ApiReach::kNothing && method.verb != ApiVerb::kMaintain);
+      if (!is_alone) return &method;
+    }
+    return nullptr;
+  }
+
+  const PlanOptions& options_;
+  const Variety variety_;
+  const ApiMenu& menu_;
+  Plan& plan_;
+  ShapeDraws draws_;
+  ArgumentDraws arguments_;
+  const FaultSet faults_;
+  std::size_t length_ = 0;
+  bool overlaps_ = false;
+  bool has_several_clients_ = false;  // also where no calls overlap
+  bool has_waited_ = false;
+  std::vector<const Invocation*> used_{};
+  std::vector<std::uint32_t> up_to_{};  // the sums of their weights
+  std::uint32_t total_ = 0;
+  std::vector<Datum> spaces_{Datum()};
+  std::vector<Handle> handles_{};  // that are open
+  std::uint32_t handles_made_ = 0;
+  std::size_t messages_ = 0;
+  Position position_ = 0;
+};
+
+}  // namespace
+
+ApiMenu menu_of(Datum offer, const Declaration& declared, Pools pools) {
+  ApiMenu menu{std::move(offer), {}, {}, std::move(pools)};
+  menu.contract = model::contract_of(menu.offer, declared);
+  for (Invocation& method : methods_in(menu.offer)) {
+    const ApiReach reach = row_of(method.verb).reach;
+    const bool needs_own_store =
+        reach == ApiReach::kStore || method.verb == ApiVerb::kOperation ||
+        (reach != ApiReach::kQueue && menu.contract.declared["keys"] == "number");
+    if (needs_own_store && !menu.contract.is_owned) {
+      menu.pools.left_out[method.method()] =
+          "it could touch keys of others, since the stores that the adapter makes share their "
+          "data or are not empty";
+    } else {
+      menu.methods.push_back(std::move(method));
+    }
+  }
+  menu.methods.push_back({ApiVerb::kWait});
+  if (menu.contract.declared["persistent"].is_true() || menu.contract.is_in_folder) {
+    menu.methods.push_back({ApiVerb::kReopen});
+  }
+  return menu;
+}
+
+bool stays_a_cascade(const Plan& plan, const ApiMenu& menu) {
+  const Datum& offer = menu.offer;
+  if (!offer["cascade"].is_true()) return false;
+  const FaultSet armed = faults_of(plan.faults);
+  if (plan.long_fault || (!armed.empty() && (armed & kCuts).empty())) return true;
+  // A cascade takes as long as many scripts. It pays where calls race or go to replicas.
+  const std::uint64_t one_in = offer["connects"].is_true() || !armed.empty() ? 4
+                               : is_synchronous(offer)                       ? 256
+                                                                             : 16;
+  // A run of transactions is ten times as short as other scripts.
+  const bool transacts = menu.contract.is_serializable && armed.empty();
+  return plan.seed % (transacts ? 16 * one_in : one_in) == 2;
+}
+
+void draw_options(const Datum& offer, Plan& plan) {
+  ShapeDraws draws(split_mix(plan.seed) + 10);
+  const std::uint32_t of_four = draws.between(0, 4);
+  for (const auto& [name, choices] : offer["options"].members()) {
+    const std::uint32_t choice = draws.below(choices.items().size());
+    if (draws.between(1, 4) <= of_four && choice != 0) plan.options[name] = choice;
+  }
+}
+
+void draw_api_script(const PlanOptions& options, const ApiMenu& menu, Plan& plan) {
+  if (menu.offer["cascade"].is_true()) plan.faults = names_of(faults_of(plan.faults) & kCuts);
+  plan.workload = {};
+  plan.strategy = {};
+  plan.long_fault.reset();
+  plan.clock_offsets_ms.clear();
+  plan.topics = plan.pipeline = 1;
+  plan.topics_apart = plan.converges = false;
+  ApiScriptMaker(options, menu, plan).make();
+  if (plan.script.empty()) {
+    plan.script.push_back({.verb = Verb::kInvoke, .invocation = {ApiVerb::kClose}});
+  }
+  plan.events = static_cast<std::uint32_t>(plan.script.size());
+}
+
+}  // namespace causalcheck

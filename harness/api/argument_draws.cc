@@ -1,0 +1,229 @@
+#include "harness/api/argument_draws.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace causalcheck {
+namespace {
+
+constexpr std::size_t kFewKeysMax = 16;
+constexpr std::array<std::uint32_t, 5> kTimesToLive{10'000, 10'000, 60'000, 60'000, 3'600'000};
+
+/// `text` without its last character.
+std::string shorter_text(const std::string& text) {
+  std::size_t length = text.empty() ? 0 : text.size() - 1;
+  while (length > 0 && (text[length] & 0xC0) == 0x80) --length;
+  return text.substr(0, length);
+}
+
+}  // namespace
+
+ArgumentDraws::ArgumentDraws(ShapeDraws& draws, const Datum& offer, const Pools& pools)
+    : draws_(draws),
+      contract_(offer["contract"]),
+      pools_(pools),
+      has_delete_(std::ranges::any_of(offer["verbs"].items(), [](const Datum& method) {
+        return method == "delete" || method.text().starts_with("delete.");
+      })) {}
+
+void ArgumentDraws::choose_keys(const KeyFamily& family, std::size_t count) {
+  keys_ = family.keys;
+  if (count > keys_.size() && family.name == "plain") {
+    const int width = draws_.one_in(2) ? 0 : 4;
+    const bool are_numbers = keys_.front().is_number();
+    keys_.clear();
+    for (std::size_t i = 1; i <= count; ++i) {
+      keys_.push_back(are_numbers ? Datum::of_number(static_cast<double>(i))
+                                  : Datum(fmt::format("k{:0{}}", i, width)));
+    }
+  }
+  for (std::size_t i = 0; i < keys_.size(); ++i) std::swap(keys_[i], keys_[draws_.below(i + 1)]);
+  keys_.resize(std::min(count, keys_.size()));
+}
+
+void ArgumentDraws::vary_values() {
+  repeats_values_ = draws_.one_in(2);
+  // A large value takes as long as hundreds of calls.
+  const bool has_large = keys_.size() <= kFewKeysMax && draws_.one_in(12);
+  for (const Datum& one : pools_.unusual_values) {
+    const bool is_large = one.text().size() + one["$bytes"].text().size() >= 1000;
+    if ((has_large || !is_large) && draws_.one_in(is_large ? 3 : 5)) unusual_.push_back(one);
+  }
+}
+
+const Datum& ArgumentDraws::key() {
+  if (!focus_.is_null()) return focus_;
+  if (!draws_.one_in(4)) last_key_ = draws_.below(keys_.size());
+  return keys_[last_key_];
+}
+
+Datum ArgumentDraws::value() {
+  ++values_;
+  if (counts_) {
+    const std::uint32_t number = draws_.between(0, 99);
+    const bool is_text = contract_["values"].is_null() || contract_["values"] == "text";
+    return is_text ? Datum(std::to_string(number)) : Datum::of_number(number);
+  }
+  if (!unusual_.empty() && draws_.one_in(3)) {
+    const Datum& one = draws_.pick(unusual_);
+    if (!appends_ || one.is_text()) return one;
+  }
+  return plain_value(contract_,
+                     repeats_values_ && !draws_.one_in(3) ? draws_.between(1, 2) : values_);
+}
+
+Datum ArgumentDraws::written_value(const Datum& to) {
+  Datum made = value();
+  if (keys_.size() <= kFewKeysMax) written_[to] = made;
+  return made;
+}
+
+Datum ArgumentDraws::bound() {
+  const Datum& near = draws_.pick(keys_);
+  if (!draws_.one_in(4)) return near;
+  if (near.is_number()) return Datum::of_number(near.number() + (draws_.one_in(2) ? 0.5 : -1000));
+  const std::string shorter = shorter_text(near.text());
+  return draws_.one_in(2) || shorter.empty() ? Datum(near.text() + '0') : Datum(shorter);
+}
+
+Datum ArgumentDraws::prefix() {
+  std::string text = draws_.pick(keys_).text();
+  while (!text.empty() && !draws_.one_in(3)) text = shorter_text(text);
+  return text;
+}
+
+Datum ArgumentDraws::range(bool has_direction, bool has_limit) {
+  const Datum& supported = contract_["ranges"];
+  const auto allows = [&](const char* name) {
+    return supported.is_null() || supported.lists(name);
+  };
+  Datum::Members members;
+  for (const auto& [open, closed] : {std::pair("gt", "gte"), std::pair("lt", "lte")}) {
+    const char* const name = !allows(open) || (allows(closed) && draws_.one_in(2)) ? closed : open;
+    if (allows(name) && draws_.one_in(2)) members.emplace_back(name, bound());
+  }
+  if (members.size() == 2 && members[1].second < members[0].second &&
+      !(pools_.has_inverted_ranges && draws_.one_in(6))) {
+    std::swap(members[0].second, members[1].second);
+  }
+  if (members.size() == 2 && members[0].second == members[1].second &&
+      !pools_.has_inverted_ranges) {
+    members.pop_back();
+  }
+  if (has_limit && allows("limit") && draws_.one_in(3)) {
+    const std::uint32_t limit = 1 + draws_.below(draws_.one_in(2) ? 3 : keys_.size() + 1);
+    members.emplace_back("limit", Datum::of_number(limit));
+  }
+  if (has_direction && allows("reverse") && draws_.one_in(3)) {
+    members.emplace_back("reverse", Datum::of_boolean(true));
+  }
+  return Datum::of_object(std::move(members));
+}
+
+std::vector<Datum> ArgumentDraws::key_list() {
+  constexpr std::size_t kLongListMax = 1200;
+  if (pools_.has_empty_lists && draws_.one_in(20)) return {};
+  const bool is_long = pools_.has_long_lists && keys_.size() > kFewKeysMax && draws_.one_in(8);
+  const std::size_t most = is_long ? std::min(keys_.size(), kLongListMax) : 6;
+  std::vector<Datum> list(1 + draws_.below(most));
+  for (Datum& one : list) one = key();
+  if (pools_.has_repeats) return list;
+  std::sort(list.begin(), list.end());
+  list.erase(std::unique(list.begin(), list.end()), list.end());
+  return list;
+}
+
+Datum ArgumentDraws::step(const Datum& on, bool is_of_batch) {
+  static const std::vector<Datum> kOfBatch{"put", "put", "delete"};
+  static const std::vector<Datum> kOfTransaction{"get", "get", "put", "put", "delete"};
+  const std::vector<Datum>& named = contract_["steps"].items();
+  Datum op = draws_.pick(is_of_batch ? kOfBatch : named.empty() ? kOfTransaction : named);
+  if (op == "delete" && !has_delete_ && named.empty()) op = "put";
+  if (op == "append" && !appends_) op = "get";
+  if (op == "scan") return Datum::of_object({{"op", op}, {"range", range(true, true)}});
+  if (op == "get" || op == "delete") return Datum::of_object({{"key", on}, {"op", op}});
+  Datum given = op == "put" ? written_value(on) : Datum(fmt::format("+{}", ++values_));
+  return Datum::of_object({{"key", on}, {"op", op}, {"value", std::move(given)}});
+}
+
+Datum ArgumentDraws::argument(char letter, const std::vector<Datum>& before) {
+  switch (letter) {
+    case 'k':
+      return key();
+    case 'v':
+      return before.empty() ? (written_.empty() ? value() : written_[key()])
+                            : written_value(before[0]);
+    case 'e':
+      if (before.size() == 1) return has_delete_ && draws_.one_in(8) ? Datum() : value();
+      if (draws_.one_in(4)) return draws_.one_in(2) ? Datum() : value();
+      return std::exchange(written_[before[0]], before[1]);
+    case 'n':
+      return Datum::of_number(draws_.one_of<4>({1, 1, 2, 5}));
+    case 's':
+      return fmt::format("+{}", ++values_);
+    case 't':
+      return Datum::of_number(
+          pools_.has_long_ttls && draws_.one_in(8) ? kLongTtlMs : draws_.one_of(kTimesToLive));
+    case 'p':
+      return prefix();
+    case 'b':
+    case 'd':
+    case 'r':
+      return range(letter != 'b', letter == 'r');
+    default:
+      break;
+  }
+  std::vector<Datum> list = key_list();
+  for (Datum& item : list) {
+    if (letter == 'P') item = Datum::of_list({item, written_value(item)});
+    if (letter == 'B' || letter == 'T') item = step(item, letter == 'B');
+  }
+  return Datum::of_list(std::move(list));
+}
+
+Datum ArgumentDraws::transaction(std::size_t steps) {
+  std::vector<Datum> all;
+  for (std::size_t i = 0; i < steps; ++i) {
+    const Datum& on = draws_.pick(keys_);
+    const auto is_on_key = [&on](const Datum& one) { return one["key"] == on; };
+    if (!pools_.has_repeats && std::ranges::any_of(all, is_on_key)) continue;
+    // A long transaction that mostly writes would nearly always conflict.
+    Datum made = step(on, false);
+    if (steps > 3 && made["op"] != "get" && made["op"] != "scan") made = step(on, false);
+    all.push_back(std::move(made));
+  }
+  return Datum::of_list(std::move(all));
+}
+
+Datum ArgumentDraws::arguments_of(ApiVerb verb) {
+  const std::string_view letters = row_of(verb).arguments;
+  std::vector<Datum> arguments;
+  arguments.reserve(letters.size());
+  for (const char letter : letters) arguments.push_back(argument(letter, arguments));
+  if (verb == ApiVerb::kSeek) arguments[0] = bound();
+  if (verb == ApiVerb::kKeysWith && arguments[0].is_null())
+    arguments[0] = plain_value(contract_, 1);
+  return Datum::of_list(std::move(arguments));
+}
+
+Datum ArgumentDraws::arguments_of(const Datum& kinds, const std::string& client) {
+  std::vector<Datum> arguments;
+  for (const Datum& kind : kinds.items()) {
+    if (kind.is_text()) {
+      arguments.push_back(kind == "key" ? key() : kind == "value" ? value() : Datum(client));
+    } else if (kind.is_list()) {
+      arguments.push_back(draws_.pick(kind.items()));
+    } else {
+      const double least = kind["min"].number();
+      const auto span = static_cast<std::uint32_t>(kind["max"].number() - least);
+      const std::uint32_t end = draws_.one_in(2) ? 0 : span;
+      arguments.push_back(
+          Datum::of_number(least + (draws_.one_in(5) ? end : draws_.between(0, span))));
+    }
+  }
+  return Datum::of_list(std::move(arguments));
+}
+
+}  // namespace causalcheck

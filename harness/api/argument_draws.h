@@ -1,0 +1,65 @@
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "checker/invocation.h"
+#include "harness/api/pools.h"
+#include "harness/plan/shape_draws.h"
+
+namespace causalcheck {
+
+/// The keys and values of one run of the whole API, and the arguments made of them.
+class ArgumentDraws {
+ public:
+  /// All three outlive this object.
+  ArgumentDraws(ShapeDraws& draws, const Datum& offer, const Pools& pools);
+
+  /// `count` keys of one family. More than it has are numbered.
+  void choose_keys(const KeyFamily& family, std::size_t count);
+  /// Some of the unusual values, and repeats of a value.
+  void vary_values();
+  /// Values that can be incremented, or appended to.
+  void use_counters() { counts_ = true; }
+  void use_texts() { appends_ = true; }
+  /// While it is set, every call is on this key.
+  void focus_on(Datum key) { focus_ = std::move(key); }
+
+  [[nodiscard]] const std::vector<Datum>& keys() const { return keys_; }
+  [[nodiscard]] const Datum& key();
+  [[nodiscard]] Datum value();
+  /// For a call of `verb`, by the letters of its row.
+  [[nodiscard]] Datum arguments_of(ApiVerb verb);
+  /// For an operation of the user's, by the kinds that it lists.
+  [[nodiscard]] Datum arguments_of(const Datum& kinds, const std::string& client);
+
+  /// A list of so many steps. Where a key may not repeat it can be shorter.
+  [[nodiscard]] Datum transaction(std::size_t steps);
+
+ private:
+  [[nodiscard]] Datum argument(char letter, const std::vector<Datum>& before);
+  [[nodiscard]] Datum written_value(const Datum& to);
+  [[nodiscard]] Datum bound();
+  [[nodiscard]] Datum prefix();
+  [[nodiscard]] Datum range(bool has_direction, bool has_limit);
+  [[nodiscard]] std::vector<Datum> key_list();
+  [[nodiscard]] Datum step(const Datum& on, bool is_of_batch);
+
+  ShapeDraws& draws_;
+  const Datum& contract_;
+  const Pools& pools_;
+  const bool has_delete_;
+  std::vector<Datum> keys_{};
+  std::vector<Datum> unusual_{};
+  bool repeats_values_ = false;
+  bool counts_ = false;
+  bool appends_ = false;
+  Datum focus_{};
+  std::size_t last_key_ = 0;
+  std::size_t values_ = 0;
+  std::map<Datum, Datum> written_{};  // the last value of each key, which a putIf may expect
+};
+
+}  // namespace causalcheck

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "checker/datum.h"
+
+namespace causalcheck {
+
+/// Keys that are unusual in the same way.
+struct KeyFamily {
+  std::string name{};
+  std::vector<Datum> keys{};
+  /// Stores may by design treat some of them as one key, or sort them otherwise.
+  bool may_differ = false;
+};
+
+/// The first one has the plain keys.
+[[nodiscard]] const std::vector<KeyFamily>& key_families();
+
+inline constexpr std::size_t kManyKeysMax = 3000;
+inline constexpr std::uint32_t kLongTtlMs = 2'246'400'000;  // 26 days
+
+/// What runs of one store draw their arguments from. A survey takes out what the store refuses.
+struct Pools {
+  std::vector<KeyFamily> families{};
+  std::vector<Datum> unusual_values{};
+  bool has_empty_lists = true;
+  bool has_long_lists = true;
+  bool has_repeats = true;          // of a key in one call
+  bool has_inverted_ranges = true;  // whose lower bound is above the upper one
+  bool puts_counters = true;        // a number that was put can be incremented
+  bool moves_clock = false;
+  bool has_long_ttls = true;  // of more than 2^31 milliseconds
+  std::size_t keys_max = kManyKeysMax;
+  /// What was taken out, and why.
+  std::map<std::string, std::string> left_out{};
+};
+
+/// All that the contract of `offer` allows.
+[[nodiscard]] Pools pools_for(const Datum& offer);
+
+/// The plain value number `n`, of the type that `contract` names.
+[[nodiscard]] Datum plain_value(const Datum& contract, std::size_t n);
+/// Whether `datum` is a key of the first family or of a long run, or a plain value.
+[[nodiscard]] bool is_plain(const Datum& datum);
+
+}  // namespace causalcheck

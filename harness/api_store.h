@@ -1,0 +1,57 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+#include "checker/datum.h"
+#include "harness/backend.h"
+
+namespace causalcheck {
+
+/// Throw it where a call certainly had no effect. Any other exception is a failure of the store.
+class ApiRejected : public std::runtime_error {
+ public:
+  using std::runtime_error::runtime_error;
+};
+
+/// The whole API of a store in this process. docs/whole-api.md lists the verbs and the contract.
+/// Its functions own the store: that is closed when the last of them is destroyed.
+struct ApiTable {
+  using Arguments = std::vector<Datum>;
+  /// By name: "get", "get.peek" for one of several ways, "operation.lock" for one's own. A missing
+  /// value is null. `ack` and `nack` get the message.
+  std::map<std::string, std::function<Datum(const Arguments&)>> verbs{};
+  /// "snapshot", "iterate", "cursor" and "namespace", which return the verbs of what they open.
+  std::map<std::string, std::function<ApiTable(const Arguments&)>> opens{};
+  Datum contract{};
+  /// The kinds of the arguments of each of one's own operations, by its name.
+  std::map<std::string, Datum> operations{};
+  /// Makes the model of those operations: a simple implementation with the same verbs.
+  std::function<ApiTable()> reference{};
+  /// Whether several threads may call it at once. Otherwise no calls overlap.
+  bool is_thread_safe = false;
+};
+
+/// What a store is made from. It outlives the store.
+class ApiEnvironment {
+ public:
+  virtual ~ApiEnvironment() = default;
+  /// This run's choice for an option of the store. The first one is its default.
+  [[nodiscard]] virtual Datum draw(const std::string& name, const std::vector<Datum>& choices) = 0;
+  /// An empty directory for this run, which a reopened store gets again.
+  [[nodiscard]] virtual const std::string& folder() = 0;
+  /// A clock in milliseconds that the test moves. A store with expiry should read this one.
+  [[nodiscard]] virtual double now_ms() const = 0;
+};
+
+/// A backend that calls `make` for every run, and checks the store against the model of its verbs.
+/// `claims` are added to what any key-value store promises. Errors: kRejected, for a table that is
+/// not valid.
+[[nodiscard]] Result<std::unique_ptr<Backend>> make_api_backend(
+    std::function<ApiTable(ApiEnvironment&)> make, GuaranteeSet claims = {});
+
+}  // namespace causalcheck

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <functional>
+#include <mutex>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "harness/plan/plan.h"
+
+namespace causalcheck {
+
+/// What the failures of a campaign need, so that its later runs can meet other ones. A cause is a
+/// set of features of a script: methods, options, and unusual keys and values. Thread-safe.
+class KnownCauses {
+ public:
+  /// Takes features out of `failing` for as long as it `fails`, and notes those that remain.
+  void learn(Plan failing, const std::function<bool(const Plan&)>& fails);
+  /// Takes one feature of each known cause out of `plan`, if that has them all.
+  void avoid(Plan& plan) const;
+
+ private:
+  mutable std::mutex mutex_{};
+  std::set<std::vector<std::string>> causes_{};
+};
+
+}  // namespace causalcheck

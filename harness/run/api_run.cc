@@ -1,0 +1,149 @@
+#include "harness/run/api_run.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "checker/model/model.h"
+#include "harness/plan/script_rules.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr std::size_t kCallsOfAStretch = 1024;
+constexpr std::chrono::seconds kDrawnScriptTime{5};
+
+bool has_spans(const CallScript& script) {
+  return std::ranges::any_of(script, [](const ScriptEntry& entry) { return entry.start != 0; });
+}
+
+std::vector<ApiCall> api_calls_of(const CallScript& script) {
+  std::vector<ApiCall> calls;
+  calls.reserve(script.size());
+  for (const ScriptEntry& entry : script) {
+    const Position start = entry.start != 0 ? entry.start : 2 * calls.size() + 1;
+    calls.push_back({entry.invocation,
+                     {},
+                     client_index(entry.client).value_or(0),
+                     start,
+                     entry.start != 0 ? entry.end : start + 1});
+  }
+  return calls;
+}
+
+/// How many of `calls` go into the next request. It ends where no call is open.
+std::size_t stretch_length(std::span<const ApiCall> calls) {
+  Position open_until = 0;
+  for (std::size_t i = 0; i < calls.size(); ++i) {
+    if (i >= kCallsOfAStretch && calls[i].start > open_until) return i;
+    open_until = std::max(open_until, calls[i].end);
+  }
+  return calls.size();
+}
+
+bool is_in_own_model(const ApiCall& call) {
+  const bool was_made = call.reply.is_ok() || call.reply.is_unknown();
+  return was_made && row_of(call.invocation.verb).reach != ApiReach::kNothing;
+}
+
+}  // namespace
+
+void record_opening(const Plan& plan, const OffersApi& api, Recorder& recorder) {
+  const Datum& offer = api.api_offer_of_run();
+  Datum::Members chosen;
+  for (const auto& [name, choice] : plan.options) {
+    chosen.emplace_back(name, offer["options"][name].at(choice));
+  }
+  ApiCall opening{{ApiVerb::kOpen, {}, Datum::of_list({Datum::of_object(std::move(chosen))})},
+                  {ApiReply::Status::kOk, offer},
+                  0,
+                  1,
+                  2};
+  recorder.add_api_calls({&opening, 1});
+}
+
+bool can_go_in_stretches(const Plan& plan, const Datum& offer) {
+  const Datum& taken = offer["stretches"];
+  if (!plan.faults.empty() || !taken.is_text()) return false;
+  return std::ranges::all_of(plan.script, [&](const ScriptEntry& entry) {
+    return (entry.start == 0 || taken == "overlapping") && entry.sent == 0 && !entry.reconnects &&
+           !entry.is_unanswered && entry.delays == CallDelays{} && entry.is(Verb::kInvoke) &&
+           entry.client.find('~') == std::string::npos;
+  });
+}
+
+Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& recorder) {
+  std::vector<ApiCall> all = has_spans(plan.script) ? api_calls_of(with_all_spans(plan.script))
+                                                    : api_calls_of(plan.script);
+  const auto until = std::chrono::steady_clock::now() + kDrawnScriptTime;
+  for (std::span<ApiCall> rest(all); !rest.empty();) {
+    const Result<std::size_t> made = api.make_calls(rest.first(stretch_length(rest)));
+    if (made.has_error()) return made.error();
+    const bool has_hung =
+        std::ranges::any_of(rest.first(*made), [](const ApiCall& call) { return call.end == 0; });
+    recorder.add_api_calls(rest.first(*made));
+    rest = rest.subspan(*made);
+    if (has_hung || (!plan.choices && std::chrono::steady_clock::now() > until)) break;
+  }
+  return {};
+}
+
+Result<void> record_model_steps(OffersApi& api, Recorder& recorder) {
+  const History& history = recorder.history();
+  if (!model::has_own_model(history)) return {};
+  const std::vector<ApiCall>& calls = history.api_calls;
+  const std::vector<bool> overlapped = model::overlapped_calls(history);
+  std::map<std::pair<double, std::size_t>, model::OwnStep> known;
+  Result<void> outcome;
+  // The calls that follow one by one are asked for in the same request.
+  const auto fetch = [&](double state, std::size_t first) {
+    std::vector<ApiCall> chain;
+    std::vector<std::size_t> places;
+    for (std::size_t i = first; i < calls.size(); ++i) {
+      if (!is_in_own_model(calls[i])) continue;
+      if (i > first && (overlapped[i] || overlapped[first] || !calls[i].reply.is_ok())) break;
+      chain.push_back(calls[i]);
+      places.push_back(i);
+    }
+    const Result<Datum> steps = api.step_model(state, chain);
+    if (steps.has_error()) outcome = steps.error();
+    for (std::size_t i = 0; steps.has_value() && i < std::min(places.size(), steps->items().size());
+         ++i) {
+      const model::OwnStep step{steps->at(i).at(0).number(), steps->at(i).at(1)};
+      known.try_emplace({std::exchange(state, step.next), places[i]}, step);
+    }
+  };
+  static_cast<void>(model::check_calls(history, [&](double state, std::size_t call) {
+    if (outcome.has_value() && !known.contains({state, call})) fetch(state, call);
+    const auto found = known.find({state, call});
+    return found == known.end() ? std::nullopt : std::optional(found->second);
+  }));
+  std::vector<Datum> steps;
+  steps.reserve(known.size());
+  for (const auto& [from, step] : known) {
+    steps.push_back(Datum::of_list({Datum::of_number(from.first),
+                                    Datum::of_number(static_cast<double>(calls[from.second].start)),
+                                    Datum::of_number(step.next), step.expected}));
+  }
+  ApiCall table{
+      {ApiVerb::kModel}, {ApiReply::Status::kOk, Datum::of_list(std::move(steps))}, 0, 1, 2};
+  recorder.add_api_calls({&table, 1});
+  return outcome;
+}
+
+void add_api_coverage(const History& history, Coverage& coverage) {
+  std::array<std::uint64_t, kApiVerbs.size()> by_verb{};
+  for (const ApiCall& call : history.api_calls) {
+    if (!call.reply.is_ok() || call.invocation.verb >= ApiVerb::kOpen) continue;
+    ++(call.invocation.way.empty() ? by_verb[static_cast<std::size_t>(call.invocation.verb)]
+                                   : coverage.api_calls[call.invocation.method()]);
+  }
+  for (std::size_t i = 0; i < by_verb.size(); ++i) {
+    if (by_verb[i] > 0) coverage.api_calls[std::string(kApiVerbs[i].name)] += by_verb[i];
+  }
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,25 @@
+#pragma once
+
+#include "harness/offers_api.h"
+#include "harness/plan/plan.h"
+#include "harness/record/recorder.h"
+#include "harness/run/call_outcomes.h"
+
+// What a run of the whole API needs beside the Replayer.
+
+namespace causalcheck {
+
+/// Records ApiVerb::kOpen, after the backend was reset with the options of `plan`.
+void record_opening(const Plan& plan, const OffersApi& api, Recorder& recorder);
+
+/// Whether the script of `plan` needs nothing but its order, so that the adapter can run it.
+[[nodiscard]] bool can_go_in_stretches(const Plan& plan, const Datum& offer);
+/// Runs it in a few requests. A drawn script on a slow store ends early. Errors: of make_calls.
+[[nodiscard]] Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& recorder);
+
+/// Asks the user's model for the steps that the check needs, and records them. Errors: the model's.
+[[nodiscard]] Result<void> record_model_steps(OffersApi& api, Recorder& recorder);
+
+void add_api_coverage(const History& history, Coverage& coverage);
+
+}  // namespace causalcheck

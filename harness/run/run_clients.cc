@@ -1,0 +1,94 @@
+// The part of a run in which clients make calls and faults are injected.
+
+#include <algorithm>
+
+#include "harness/run/api_run.h"
+#include "harness/run/run_parts.h"
+
+namespace causalcheck {
+
+std::optional<std::string> Runner::Parts::drive_api(const Plan& plan) {
+  record_opening(plan, *api_, recorder_);
+  if (!has_lost_stretch_ && can_go_in_stretches(plan, api_->api_offer())) {
+    has_lost_stretch_ = run_in_stretches(plan, *api_, recorder_).has_error();
+    ++resets_;
+  } else if (std::optional<std::string> failed = drive_clients(plan, nullptr)) {
+    return failed;
+  }
+  if (reporter_ != nullptr && reporter_->went_down()) return std::nullopt;
+  const Result<void> asked = record_model_steps(*api_, recorder_);
+  if (asked.has_error()) throw AdapterMisuse("the model failed: " + asked.error().text);
+  return std::nullopt;
+}
+
+// The reason when the backend could not be driven.
+std::optional<std::string> Runner::Parts::drive_clients(const Plan& plan, const History* recorded) {
+  last_on_network_ = false;
+  if (plan.faults.empty()) return run_clients(plan, recorded, nullptr);
+  if (faults_ == nullptr) {
+    faults_ = std::make_unique<FaultInjector>(backend_, user_backend_, scheduler_, recorder_);
+  }
+  const auto begun = faults_->begin(plan, [this] {
+    if (!is_listed_) cascade_.faults_settled();
+  });
+  if (!begun) return begun.error().text;
+  last_on_network_ = faults_->on_wire();
+  had_faults_ = true;
+  std::optional<std::string> failed;
+  run_to_end([&] { failed = run_clients(plan, recorded, faults_.get()); }, [&] { faults_->end(); });
+  return failed ? failed : faults_->problem();
+}
+
+std::optional<std::string> Runner::Parts::run_clients(const Plan& plan, const History* recorded,
+                                                      FaultInjector* faults) {
+  std::optional<std::string> failed;
+  if (simulation_ != nullptr) {
+    simulation_->attach(fibers_, faults);
+    run_to_end(
+        [&] {
+          failed = plan.script.empty() ? cascade_.run(plan, faults)
+                                       : replayer_.run(plan, faults, nullptr);
+        },
+        [&] { simulation_->detach(); });
+    // Some clients make calls before others have opened their sessions.
+    const bool died_later = failed && !bare_history().operations.empty() && reporter_->went_down();
+    return died_later ? std::nullopt : failed;
+  }
+  if (!is_listed_) return cascade_.run(plan, faults);
+  if (!steering_) steering_.emplace(user_backend_, scheduler_);
+  steering_->begin(plan, last_on_network_);
+  run_to_end(
+      [&] {
+        failed = recorded == nullptr ? replayer_.run(plan, faults, &*steering_)
+                                     : replayer_.run(plan, *recorded, faults, &*steering_);
+      },
+      [&] { steering_->end(); });
+  return failed ? failed : steering_->problem();
+}
+
+bool Runner::Parts::record_store_failure(const Plan& plan) {
+  std::optional<StoreFailure> failure = reporter_ == nullptr ? std::nullopt : reporter_->failure();
+  if (!failure && !plan.faults.empty()) failure = faults_->failure();
+  if (failure) recorder_.record_failure(std::string(to_string(failure->kind)), failure->text);
+  return failure.has_value();
+}
+
+// True if the run's verdict follows from what became of the store after its nodes were healed.
+bool Runner::Parts::record_failed_recovery(const Plan& plan, bool ended_well) {
+  if (!on_threads_ || plan.faults.empty()) return false;
+  // A fault that found the adapter gone must not hide that it ended after an earlier restart.
+  const bool found_it_gone = !faults_->not_injected().empty() && cluster_ == nullptr &&
+                             reporter_ != nullptr && reporter_->went_down();
+  if (faults_->problem() && !found_it_gone) return false;
+  const std::optional<Time> healed = faults_->healed_at();
+  if (!healed) return false;
+  const Time limit = std::max(recovery_limit_, cluster_ == nullptr ? faults_->catch_up() : Time());
+  recovery_ = await_recovery(user_backend_, {info_, bare_history(), ended_well, limit,
+                                             scheduler_.now() - *healed, faults_->not_injected()});
+  if (const std::optional<StoreFailure>& failure = recovery_.failure) {
+    recorder_.record_failure(std::string(to_string(failure->kind)), failure->text);
+  }
+  return recovery_.failure || !recovery_.adapter_problem.empty();
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,99 @@
+#include "harness/api_store.h"
+
+#include <gtest/gtest.h>
+
+#include <map>
+#include <memory>
+#include <string>
+
+#include "harness/testing/backend_test.h"
+
+namespace causalcheck {
+namespace {
+
+enum class ApiBug : std::uint8_t { kNone, kLiveSnapshot, kNeverExpires, kSwap };
+using Arguments = ApiTable::Arguments;
+
+struct Stored {
+  Datum value{};
+  double until = 1e300;
+};
+using Data = std::shared_ptr<std::map<Datum, Stored>>;
+
+ApiTable table_over(const Data& data, const ApiEnvironment& environment, ApiBug bug) {
+  const auto get = [data, &environment, bug](const Arguments& a) {
+    const auto found = data->find(a[0]);
+    if (found == data->end()) return Datum();
+    const bool has_expired = found->second.until <= environment.now_ms();
+    const bool is_missed = bug == ApiBug::kNeverExpires && a[0] == "b";
+    return has_expired && !is_missed ? Datum() : found->second.value;
+  };
+  ApiTable table;
+  table.verbs["get"] = get;
+  table.verbs["put"] = [data](const Arguments& a) { return ((*data)[a[0]] = {a[1]}).value; };
+  table.verbs["delete"] = [data](const Arguments& a) {
+    return Datum::of_boolean(data->erase(a[0]) > 0);
+  };
+  table.verbs["putExpiring"] = [data, &environment](const Arguments& a) {
+    return ((*data)[a[0]] = {a[1], environment.now_ms() + a[2].number()}).value;
+  };
+  table.verbs["operation.swap"] = [data, get, bug](const Arguments& a) {
+    const Datum first = get({a[0]});
+    const Datum second = get({a[1]});
+    if (first.is_null() || second.is_null()) return Datum::of_boolean(false);
+    (*data)[a[0]].value = second;
+    if (bug != ApiBug::kSwap) (*data)[a[1]].value = first;
+    return Datum::of_boolean(true);
+  };
+  table.opens["snapshot"] = [data, &environment, bug](const Arguments&) {
+    const Data view =
+        bug == ApiBug::kLiveSnapshot ? data : std::make_shared<Data::element_type>(*data);
+    return table_over(view, environment, bug);
+  };
+  return table;
+}
+
+BackendTestResult tested_with(ApiBug bug) {
+  const auto make = [bug](ApiEnvironment& environment) {
+    ApiTable table = table_over(std::make_shared<Data::element_type>(), environment, bug);
+    table.operations["swap"] = Datum::of_list({"key", "key"});
+    table.reference = [&environment] {
+      return table_over(std::make_shared<Data::element_type>(), environment, ApiBug::kNone);
+    };
+    return table;
+  };
+  BackendTestOptions options;
+  options.runs = 300;
+  options.seed = 1;
+  options.out = "";
+  return test_backend([make] { return make_api_backend(make); }, options, {"Api", "api"},
+                      [](const std::string&) {});
+}
+
+TEST(ApiStore, TheControlHolds) {
+  const BackendTestResult result = tested_with(ApiBug::kNone);
+  EXPECT_EQ(result.runs, 300U);
+  EXPECT_TRUE(result.failures.empty()) << result.failures.front();
+}
+
+TEST(ApiStore, EachPlantedBugIsShownInItsOwnCalls) {
+  const std::map<ApiBug, std::string> calls{{ApiBug::kLiveSnapshot, "#1 = snapshot()"},
+                                            {ApiBug::kNeverExpires, "has expired"},
+                                            {ApiBug::kSwap, "swap("}};
+  for (const auto& [bug, call] : calls) {
+    const BackendTestResult result = tested_with(bug);
+    ASSERT_EQ(result.failures.size(), 1U) << call;
+    EXPECT_NE(result.failures[0].find(call), std::string::npos) << result.failures[0];
+  }
+}
+
+TEST(ApiStore, StoresThatShareTheirDataAreRefused) {
+  const Data data = std::make_shared<Data::element_type>();
+  const auto made = make_api_backend(
+      [data](ApiEnvironment& environment) { return table_over(data, environment, ApiBug::kNone); });
+  ASSERT_TRUE(made.has_error());
+  EXPECT_NE(made.error().text.find("share their data"), std::string::npos);
+}
+
+}  // namespace
+}  // namespace causalcheck
