@@ -100,6 +100,10 @@ export interface Declaration {
   keeps?: 'latest' | 'cache' | 'log';
   /** Starts this program once more for each client. The processes share whatever files or servers they use. */
   process_per_client?: boolean;
+  /** With `process_per_client`, two clients share a process in half of the runs. */
+  pairs_clients?: boolean;
+  /** false if a transaction cannot have a key in several steps, other than a get and then a write. */
+  transact_any_order?: boolean;
 }
 
 /** Throw it where a call certainly did not happen and never will. Any other error leaves that open. */

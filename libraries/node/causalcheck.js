@@ -71,7 +71,7 @@ function replicaOf(store, node) {
 /** The fields of `hello` in the exec protocol. */
 const FIELDS = ['claims', 'waived', 'offers', 'level', 'scope', 'retries', 'slots', 'reads', 'keeps', 'deletes', 'revisions',
                 'powers', 'concurrency', 'lag_ms', 'nodes', 'replicas', 'failover_ms', 'reads_nodes', 'process_per_client',
-                'in_turn', 'push', 'protocol', 'folder', 'closes', 'turns', 'lock_step'];
+                'in_turn', 'push', 'protocol', 'folder', 'closes', 'turns', 'lock_step', 'pairs_clients', 'transact_any_order'];
 
 /** Optional methods, each with the names that stores commonly have for it. @type {Record<string, string[]>} */
 const OTHER_NAMES = {delete: ['del', 'remove', 'removeItem', 'erase', 'unset'], putIf: ['cas', 'compareAndSet', 'compareAndSwap', 'setIf'],
@@ -199,7 +199,8 @@ class Adapter {
   constructor(store, declaration, make) {
     this.store = store;
     this.#make = make;
-    const own = {...declared(store, declaration), key_separator: '-', ...(make ? {new_store_each_run: true} : {})};
+    const own = {...declared(store, declaration), key_separator: '-', transact_any_order: true,
+                 ...(make ? {new_store_each_run: true} : {})};
     this.hello = {...own, ...replicated(store, declaration, own.powers), ...nearMisses(store), ...declaration};
     this.hasSlots = (this.hello.slots ?? 'none') !== 'none';
     this.subscribes = this.hello.reads === 'feed' && 'subscribe' in store;
@@ -548,6 +549,11 @@ function answerRequests(adapter, given, send) {
     const how = {given, connects: Boolean(adapter.store.connect), module: require.main === undefined};
     Object.assign(adapter.hello, {served_by: {language: 'node', file: process.argv[1], arguments: process.argv.slice(2), ...how}});
   }
+  serveLines((request) => adapter.answer(request), send);
+}
+
+/** @param {(request: Request) => Promise<string>} answer @param {(text: string, done?: () => void) => unknown} send */
+function serveLines(answer, send) {
   process.stdout.write = process.stderr.write.bind(process.stderr);
   let last = Promise.resolve(), unfinished = '';
   const end = () => last.then(() => send('', () => process.exit()));
@@ -559,7 +565,7 @@ function answerRequests(adapter, given, send) {
     for (const line of lines) {
       /** @type {Request} */
       const request = JSON.parse(line);
-      last = adapter.answer(request).then((answer) => void send(answer + '\n'));
+      last = answer(request).then((response) => void send(response + '\n'));
       if (request.op === 'shutdown') end();
     }
   });
@@ -650,4 +656,4 @@ async function assertConforms(adapter, ...flags) {
 }
 
 module.exports = {Rejected, Undecodable, nodes, serve, serveFolder, assertHolds, assertConforms, _Adapter: Adapter,
-                  _checkOptions: checkOptions, _FIELDS: FIELDS};
+                  _checkOptions: checkOptions, _FIELDS: FIELDS, _serveLines: serveLines};

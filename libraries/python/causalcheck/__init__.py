@@ -163,7 +163,8 @@ _GRACE_S = 0.5  # the protocol ignores no response that comes sooner
 # The fields of `hello` in the exec protocol.
 _FIELDS = ("claims", "waived", "offers", "level", "scope", "retries", "slots", "reads", "keeps", "deletes", "revisions",
            "powers", "concurrency", "lag_ms", "nodes", "replicas", "failover_ms", "reads_nodes", "process_per_client",
-           "in_turn", "push", "protocol", "folder", "closes", "turns", "lock_step")
+           "in_turn", "push", "protocol", "folder", "closes", "turns", "lock_step", "pairs_clients",
+           "transact_any_order")
 # Optional methods, each with the names that stores commonly have for it, as `_folded` returns them.
 _OTHER_NAMES = {"delete": "del remove removeitem erase unset", "put_if": "cas compareandset compareandswap setif",
                 "get_many": "mget multiget getmulti", "list": "listkeys", "transact": "transaction txn",
@@ -337,20 +338,10 @@ class _Session:
 
 class _Adapter:
     def __init__(self, store: object, call: _Caller, threads: bool, declaration: _Json) -> None:
-        self.store = store
         self.call = call
-        writes_async = any(inspect.iscoroutinefunction(getattr(store, method, None)) for method in ("put", "commit"))
-        in_turn = not (threads or writes_async or _has(store, "connect"))
-        own = _declared(store, declaration)
-        found = {**own, **_replicated(store, declaration, own["powers"]), **_near_misses(store), "key_separator": "-"}
         self.make: Callable[[], object] | None = None  # makes the store of every run but the first
-        self.hello: _Json = {**found, **declaration, "in_turn": in_turn}
-        self.is_log = not _has(store, "put")
-        self.has_slots = self.hello.get("slots", "none") != "none"
-        self.is_feed = self.hello.get("reads") == "feed"
-        self.subscribes = self.is_feed and _has(store, "subscribe")
+        self.adopt(store, threads, declaration)
         self.json: set[str] = set()  # the values of this run that are JSON text
-        self.connects = _has(store, "connect")
         self.sessions: dict[int, _Session] = {}
         self.restarts = 0
         self.topics: list[str] = []
@@ -364,6 +355,21 @@ class _Adapter:
         self.answers_lock = threading.Lock()
         os.dup2(2, 1)
         sys.stdout = sys.stderr
+
+    def adopt(self, store: object, threads: bool, declaration: _Json) -> None:
+        """Sets what follows from the methods of the store."""
+        self.store = store
+        writes_async = any(inspect.iscoroutinefunction(getattr(store, method, None)) for method in ("put", "commit"))
+        in_turn = not (threads or writes_async or _has(store, "connect"))
+        own = _declared(store, declaration)
+        found = {**own, **_replicated(store, declaration, own["powers"]), **_near_misses(store), "key_separator": "-",
+                 "transact_any_order": True}
+        self.hello: _Json = {**found, **declaration, "in_turn": in_turn}
+        self.is_log = not _has(store, "put")
+        self.has_slots = self.hello.get("slots", "none") != "none"
+        self.is_feed = self.hello.get("reads") == "feed"
+        self.subscribes = self.is_feed and _has(store, "subscribe")
+        self.connects = _has(store, "connect")
 
     def serve(self) -> None:
         for line in sys.stdin.buffer:

@@ -1,0 +1,270 @@
+// The store of one run of the whole API: its connections, its handles, and the calls on them.
+'use strict';
+const {inspect} = require('node:util');
+const {Rejected} = require('./causalcheck.js');
+const clock = require('./api-clock.js');
+const {AdapterError, Encoder, withBytes} = require('./api-values.js');
+
+/** @typedef {Record<string, any>} Table */
+/** @typedef {[client: string, method: string, returns: string, args: any[], on?: string | number | null, handle?: number]} Call */
+/** @typedef {{target: any, isMessage?: boolean, canMove?: boolean}} Handle */
+
+const SKIPPED = Symbol('skipped');
+const STRETCH_MS = 1000;
+const DRAINED_MAX = 10000;
+// Errors of the machine or the network, which say nothing about the store.
+const OF_THE_SYSTEM = /\b(ECONN\w+|EPIPE|ETIMEDOUT|E(HOST|NET)\w+|EAI_\w+|ENOTFOUND|ENOSPC|EDQUOT|EIO|E[MN]FILE|ENOMEM)\b|time(d )?out|connection|socket/i;
+
+/** @param {any} value @returns {value is Promise<any>} */
+const isPromise = (value) => typeof value?.then === 'function';
+
+/** @template T @param {any} value @param {(value: any) => T} next @returns {T | Promise<T>} */
+const after = (value, next) => (isPromise(value) ? value.then(next) : next(value));
+
+/** The function of `table` for "get" or "get.peek". A bare verb is its first way. @param {Table} table @param {string} method */
+function functionOf(table, method) {
+  const own = table[method];
+  if (typeof own === 'function') return own;
+  const [verb, ...way] = method.split('.');
+  if (verb === 'operation') return table.operations?.[way.join('.')]?.run;
+  const ways = table[verb];
+  if (typeof ways !== 'object' || ways === null) return undefined;
+  return way.length > 0 ? ways[way.join('.')] : Object.values(ways)[0];
+}
+
+/** @param {any} error @returns {[status: string, text: string]} */
+function problemOf(error) {
+  if (error instanceof Rejected) return ['rejected', error.message];
+  const text = error instanceof Error ? String(error) : inspect(error, {breakLength: Infinity});
+  const isOfSystem = OF_THE_SYSTEM.test(`${error?.code} ${error?.cause?.code} ${error instanceof TypeError ? '' : text}`);
+  return [error instanceof AdapterError || isOfSystem ? 'failed' : 'threw', text];
+}
+
+/** A cursor that only goes on. @param {any} iterable */
+function cursorOver(iterable) {
+  const iterator = iterable?.[Symbol.asyncIterator]?.() ?? iterable?.[Symbol.iterator]?.();
+  if (!iterator) return iterable;
+  return {next: () => after(iterator.next(), ({done, value}) => (done ? undefined : value)), close: () => iterator.return?.()};
+}
+
+class OpenStore {
+  /** @type {Map<string, any>} by client: a table, or the promise of one */
+  #connections = new Map();
+  /** @type {Map<string, any>} by client and name, likewise */
+  #namespaces = new Map();
+  /** @type {Map<number, Handle>} */
+  #handles = new Map();
+  /** @type {Map<string, Set<string>>} by namespace: the keys to delete in the end */
+  #written = new Map();
+
+  /** @param {Table} table @param {() => Promise<Table>} open makes it again @param {string} prefix of the keys, in a shared store */
+  constructor(table, open, prefix) {
+    this.table = table;
+    this.open = open;
+    this.prefix = prefix;
+    this.contract = table.contract ?? {};
+    this.encoder = new Encoder(this.contract);
+    this.isTimed = Boolean(table.putExpiring || table.expire || this.contract.ttl_ms);
+  }
+
+  /** @param {string} client @param {unknown} on @returns {any} a table, or the promise of one */
+  #tableFor(client, on) {
+    let table = this.table;
+    if (table.connect) {
+      if (!this.#connections.has(client)) this.#remember(this.#connections, client, table.connect(client));
+      table = this.#connections.get(client);
+    }
+    if (typeof on !== 'string') return table;
+    const name = `${this.table.connect ? client : ''} ${on}`;
+    if (!this.#namespaces.has(name)) this.#remember(this.#namespaces, name, after(table, (own) => own.namespace?.(on) ?? {}));
+    return this.#namespaces.get(name);
+  }
+
+  /** @param {Map<string, any>} tables @param {string} name @param {any} made */
+  #remember(tables, name, made) {
+    tables.set(name, made);
+    if (isPromise(made)) made.then((table) => tables.set(name, table), () => tables.delete(name));
+  }
+
+  /** The result of `call`, SKIPPED, or the promise of either. @param {Call} call */
+  call([client, method, returns, given, on, handle]) {
+    const args = this.encoder.hasBytes ? withBytes(given) : given;
+    if (this.prefix) this.#noteKeys(args, typeof on === 'string' ? on : '');
+    if (typeof on === 'number') return this.#callHandle(client, method, returns, args, on);
+    if (method === 'wait') return clock.wait(args[0], args[1]).then(() => null);
+    if (method === 'reopen') return this.reopen().then(() => null);
+    const table = this.#tableFor(client, on);
+    if (isPromise(table)) return table.then((own) => this.#callTable(own, method, returns, args, handle));
+    return this.#callTable(table, method, returns, args, handle);
+  }
+
+  /** @param {Table} table @param {string} method @param {string} returns @param {any[]} args @param {number} [handle] */
+  #callTable(table, method, returns, args, handle) {
+    if (method === 'drain') return this.#drain(table);
+    const called = functionOf(table, method);
+    if (!called || method === 'close') return SKIPPED;
+    const result = called.apply(table, args);
+    if (isPromise(result)) return result.then((value) => this.#result(table, method, returns, value, args, handle));
+    return this.#result(table, method, returns, result, args, handle);
+  }
+
+  /** @param {Table} table @param {string} method @param {string} returns @param {any} result @param {any[]} args @param {number} [handle] */
+  #result(table, method, returns, result, args, handle) {
+    if (returns === 'h') {
+      const iterates = method.startsWith('iterate');
+      this.#handles.set(Number(handle), {target: iterates ? cursorOver(result) : result, canMove: iterates});
+    } else if (table.ack && method.startsWith('dequeue') && result !== undefined && result !== null) {
+      if (handle) this.#handles.set(handle, {target: result, isMessage: true});
+      return this.#valueOf(result);
+    }
+    return this.encoder.result(method, returns, result, args);
+  }
+
+  /** @param {any} message */
+  #valueOf(message) {
+    if (typeof message === 'object' && 'value' in message) return this.encoder.value(message.value);
+    throw new AdapterError('with ack, dequeue has to return an object with a value, or nothing');
+  }
+
+  /** @param {string} client @param {string} method @param {string} returns @param {any[]} args @param {number} number */
+  #callHandle(client, method, returns, args, number) {
+    const handle = this.#handles.get(number);
+    if (!handle || ((method === 'next' || method === 'prev') && !handle.canMove)) return SKIPPED;
+    if (handle.isMessage || method === 'close') this.#handles.delete(number);
+    if (handle.isMessage) return after(this.#tableFor(client, null), (table) => this.#callTable(table, method, returns, [handle.target]));
+    if (method === 'close') return after(handle.target.close?.(), () => null);
+    const moves = method === 'next' || method === 'prev' || method === 'seek';
+    if (!moves || !functionOf(handle.target, method)) return this.#callTable(handle.target, method, returns, args);
+    handle.canMove = false;  // a cursor without a place must not be moved
+    return after(this.#callTable(handle.target, method, returns, args), (row) => {
+      handle.canMove = row !== null && row !== this.encoder.absent;
+      return row;
+    });
+  }
+
+  /** Takes and acknowledges messages until none has come for `lag_ms`. @param {Table} table */
+  async #drain(table) {
+    const values = [];
+    for (let last = clock.real.now(); values.length < DRAINED_MAX;) {
+      const message = await functionOf(table, 'dequeue').call(table);
+      if (message === undefined || message === null) {
+        if (clock.real.now() - last >= (this.contract.lag_ms ?? 0)) break;
+        await new Promise((resolve) => clock.real.setTimeout(resolve, 2));
+        continue;
+      }
+      values.push(table.ack ? this.#valueOf(message) : this.encoder.value(message));
+      await functionOf(table, 'ack')?.call(table, message);
+      last = clock.real.now();
+    }
+    return values;
+  }
+
+  /** @param {unknown} argument @param {string} space */
+  #noteKeys(argument, space) {
+    if (typeof argument === 'string' && argument.startsWith(this.prefix)) {
+      this.#written.set(space, (this.#written.get(space) ?? new Set()).add(argument));
+    } else if (typeof argument === 'object' && argument !== null && !(argument instanceof Uint8Array)) {
+      for (const part of Object.values(argument)) this.#noteKeys(part, space);
+    }
+  }
+
+  /**
+   * Makes the calls of one request. `order` has 3 to start the third one, and -3 to wait for it.
+   * @param {Call[]} calls @param {number[] | undefined} order @param {number} timeoutMs
+   */
+  async stretch(calls, order, timeoutMs) {
+    /** @type {{results: unknown[], problems: unknown[], times?: number[], order?: number[]}} */
+    const told = {results: [], problems: [], times: this.isTimed ? [] : undefined, order: order && []};
+    /** @type {Map<number, Promise<void>>} */
+    const open = new Map();
+    const {results, times} = told;
+    let lastNews = clock.real.now(), isOver = false;
+    /** @param {number} i @param {unknown} result @param {[string, string]} [problem] */
+    const finish = (i, result, problem = result === SKIPPED ? ['skipped', ''] : undefined) => {
+      if (isOver) return;
+      if (problem) told.problems.push([i, ...problem]);
+      else results[i] = result;
+      if (times) times[2 * i + 1] = clock.now() + 1;
+      told.order?.push(-i - 1);
+      if (open.delete(i)) lastNews = clock.real.now();
+    };
+    const start = (/** @type {number} */ i) => {
+      results.push(null);
+      times?.push(clock.now(), 0);
+      told.order?.push(i + 1);
+      try {
+        const result = this.call(calls[i]);
+        if (isPromise(result)) open.set(i, result.then((value) => finish(i, value), (error) => finish(i, null, problemOf(error))));
+        else finish(i, result);
+      } catch (error) {
+        finish(i, null, problemOf(error));
+      }
+    };
+    const until = lastNews + STRETCH_MS;
+    const run = async () => {
+      for (let at = 0; at < (order?.length ?? calls.length) && !isOver; ++at) {
+        const event = order ? order[at] : at + 1;
+        if (event > 0) start(event - 1);
+        if (open.size > 0 && (event < 0 || !order)) await open.get(Math.abs(event) - 1);
+        if (open.size === 0 && (at % 16 === 0 || lastNews > until) && clock.real.now() > until) break;
+      }
+    };
+    const running = run();
+    if (open.size > 0) await Promise.race([running, this.#silence(() => lastNews + timeoutMs, running)]);
+    isOver = true;
+    if (open.size > 0) told.order ??= results.flatMap((_, i) => (open.has(i) ? [i + 1] : [i + 1, -i - 1]));
+    for (const i of open.keys()) told.problems.push([i, 'failed', `no answer within ${timeoutMs} ms`]);
+    return told;
+  }
+
+  /** Resolves at the time that `deadline` names by then. @param {() => number} deadline @param {Promise<void>} unless */
+  #silence(deadline, unless) {
+    return new Promise((resolve) => {
+      /** @type {NodeJS.Timeout} */
+      let timer;
+      const look = () => {
+        const left = deadline() - clock.real.now();
+        if (left > 0) timer = clock.real.setTimeout(look, left);
+        else resolve(undefined);
+      };
+      look();
+      unless.then(() => clock.real.clearTimeout(timer));
+    });
+  }
+
+  /** @param {string} client */
+  async disconnect(client) {
+    const connection = await this.#connections.get(client);
+    this.#connections.delete(client);
+    for (const name of this.#namespaces.keys()) if (name.startsWith(`${client} `)) this.#namespaces.delete(name);
+    if (connection !== this.table) await connection?.close?.();
+  }
+
+  async #closeAll() {
+    const handles = [...this.#handles.values()].reverse();
+    this.#handles.clear();
+    for (const {target, isMessage} of handles) if (!isMessage) await target?.close?.();
+    for (const client of this.#connections.keys()) await this.disconnect(client);
+    this.#namespaces.clear();
+    const {table} = this;
+    this.table = {};
+    await table.close?.();
+  }
+
+  async reopen() {
+    await this.#closeAll();
+    this.table = await this.open();
+  }
+
+  /** Deletes the run's keys from a shared store, and closes it. */
+  async close() {
+    for (const [space, keys] of this.#written) {
+      const table = await this.#tableFor('A', space || null);
+      // The store may refuse a key that it also refused to put.
+      for (const key of keys) await Promise.resolve().then(() => functionOf(table, 'delete')?.call(table, key)).catch(() => null);
+    }
+    await this.#closeAll();
+  }
+}
+
+module.exports = {OpenStore, functionOf, isPromise};

@@ -1,0 +1,165 @@
+import type {Declaration, Soon} from './causalcheck';
+export {Rejected} from './causalcheck';
+
+/** A string, unless the contract has `keys: 'number'`. */
+export type Key = any;
+/** A string, unless the contract names other `values`. A read of a key without one gives undefined or null. */
+export type Value = any;
+
+/** Each member may be absent. */
+export interface Range { gt?: Key, gte?: Key, lt?: Key, lte?: Key, reverse?: boolean, limit?: number }
+export type Write = {op: 'put', key: Key, value: Value} | {op: 'delete', key: Key};
+export type Step = Write | {op: 'get', key: Key} | {op: 'append', key: Key, value: string} | {op: 'scan', range: Range};
+/** Keys, or [key, value] pairs. */
+export type Rows = Soon<Iterable<unknown> | AsyncIterable<unknown>>;
+/** A function, or several that have to do the same: `get: {plain, peek}`. */
+export type Ways<F> = F | Record<string, F>;
+
+/** Each move gives a [key, value] pair, or nothing at an end. After that, and at first, only `seek` is called. */
+export interface Cursor {
+  /** Goes to the first key from `key` on. */
+  seek(key: Key): unknown;
+  next(): unknown;
+  prev?(): unknown;
+  close?(): unknown;
+}
+
+/** docs/whole-api.md says what each field means. */
+export interface Contract {
+  keys?: 'number' | ('plain' | 'prefixes' | 'numeric' | 'reserved' | 'case' | 'separators' | 'symbols' | 'unicode' | 'long' | 'empty')[];
+  values?: 'text' | 'json' | 'bytes' | 'number';
+  stores_null?: boolean;
+  sorted?: boolean;
+  ranges?: (keyof Range)[];
+  steps?: Step['op'][];
+  cursors?: 'weak' | 'snapshot' | 'live';
+  atomic?: boolean | string[];
+  persistent?: boolean;
+  evicts?: boolean;
+  capacity?: number;
+  ttl_ms?: number;
+  exact_expiry?: boolean | string[];
+  updates_keep_ttl?: boolean;
+  queue?: 'fifo' | 'any';
+  duplicates?: boolean;
+  redelivery_ms?: number;
+  lag_ms?: number;
+}
+
+/** A call of your own. */
+export interface Operation {
+  /** What each argument is drawn from. 'client' is the name of the caller, and an array lists choices. */
+  args?: ('key' | 'value' | 'client' | unknown[] | {min: number, max: number})[];
+  /** Throw `Rejected` where the call does not apply and has no effect. */
+  run(...args: any[]): unknown;
+  /** Changes `state` as the call does, and returns what the call has to return. Not needed with a `reference`. */
+  model?(state: any, ...args: any[]): unknown;
+}
+
+/** What a store offers. It needs put and get, enqueue and dequeue, or operations. Any function may be async. */
+export interface Verbs {
+  put?: Ways<(key: Key, value: Value) => unknown>;
+  get?: Ways<(key: Key) => unknown>;
+  delete?: Ways<(key: Key) => unknown>;
+  has?: Ways<(key: Key) => Soon<boolean | number>>;
+  /** A delete that says whether the key had a value. */
+  remove?: Ways<(key: Key) => Soon<boolean | number>>;
+  /** A delete that returns the value. */
+  take?: Ways<(key: Key) => unknown>;
+  /** Compare-and-set. null stands for no value, on either side. */
+  putIf?: Ways<(key: Key, value: Value, expected: Value) => Soon<boolean | number>>;
+  putIfAbsent?: Ways<(key: Key, value: Value) => Soon<boolean | number>>;
+  /** Returns the value that the key has afterwards. */
+  getOrPut?: Ways<(key: Key, value: Value) => unknown>;
+  /** Returns the sum. A key without a value counts as 0, or the call returns nothing. */
+  increment?: Ways<(key: Key, amount: number) => unknown>;
+  /** Returns false if it leaves a key without a value alone. */
+  append?: Ways<(key: Key, text: string) => unknown>;
+  putExpiring?: Ways<(key: Key, value: Value, ms: number) => unknown>;
+  /** Gives the key's value a new time to live. */
+  expire?: Ways<(key: Key, ms: number) => unknown>;
+  timeToLive?: Ways<(key: Key) => unknown>;
+  getMany?: Ways<(keys: Key[]) => Rows>;
+  hasMany?: Ways<(keys: Key[]) => Rows>;
+  putMany?: Ways<(pairs: [Key, Value][]) => unknown>;
+  deleteMany?: Ways<(keys: Key[]) => unknown>;
+  batch?: Ways<(steps: Write[]) => unknown>;
+  /** Returns a result for each step. Throw `Rejected` for a conflict. */
+  transact?: Ways<(steps: Step[]) => unknown>;
+  list?: Ways<(prefix: string) => Rows>;
+  /** In the order of the keys' UTF-8 bytes, as `iterate` and `cursor`. */
+  scan?: Ways<(range: Range) => Rows>;
+  count?: Ways<(range: Range) => Soon<number>>;
+  size?: Ways<() => Soon<number>>;
+  keys?: Ways<() => Rows>;
+  values?: Ways<() => Rows>;
+  entries?: Ways<() => Rows>;
+  /** The keys that hold `value`, as an index finds them. */
+  keysWith?: Ways<(value: Value) => Rows>;
+  clear?: Ways<() => unknown>;
+  deleteRange?: Ways<(range: Range) => unknown>;
+  deletePrefix?: Ways<(prefix: string) => unknown>;
+  /** Returns reads that show the store as it is now, and `close`. */
+  snapshot?: Ways<() => Soon<Verbs>>;
+  /** Returns an iterator, or an object with `next` as a Cursor has it. It stays open across writes. */
+  iterate?: Ways<(range: Range) => unknown>;
+  cursor?: Ways<() => Soon<Cursor>>;
+  /** Compacts, flushes or prunes, with no visible effect. */
+  maintain?: Ways<() => unknown>;
+  /** Fails by throwing, or by returning false or a string. No other call is open. */
+  invariant?: Ways<() => unknown>;
+
+  enqueue?: Ways<(value: Value) => unknown>;
+  /** Does not wait. With `ack` it returns an object with a `value`, which `ack` and `nack` then get. */
+  dequeue?: Ways<() => unknown>;
+  ack?: Ways<(message: any) => unknown>;
+  /** Gives a message back, to be delivered again. */
+  nack?: Ways<(message: any) => unknown>;
+  length?: Ways<() => Soon<number>>;
+
+  operations?: Record<string, Operation>;
+  /** The first state of the operations' models, as plain data. By default a Map, on which put, get and delete act too. */
+  model?(): unknown;
+  /** In place of models: makes another implementation, with a method for each operation, and put, get and delete if offered. */
+  reference?(): unknown;
+
+  /** The same verbs for a part of the store with keys of its own. */
+  namespace?(name: string): Soon<Verbs>;
+  /** The same verbs for one client alone. Without it all clients call this object. */
+  connect?(client: string): Soon<Verbs>;
+  close?(): unknown;
+  crash?(node: string): unknown;
+  restart?(node: string): unknown;
+  contract?: Contract;
+}
+
+/** What a store is made from. A store that is reopened gets the same again. */
+export interface Environment {
+  /** This run's choice for an option of the store. The first one is its default. */
+  draw<T>(name: string, choices: readonly T[]): T;
+  /** An empty directory for this run. */
+  readonly folder: string;
+  /** A new name for this run, for a table, queue or prefix on a server. */
+  readonly name: string;
+  /** Date.now on the clock that the test moves. */
+  now(): number;
+}
+
+export interface Options extends Declaration {
+  /** The store reads the time in this process, so the test may move Date, performance.now and the timers. */
+  clock?: boolean;
+  /** The store keeps all its data in `folder`, so that `--faults crash` and `--faults power-loss` work. */
+  folder?: boolean;
+}
+
+/** Makes this process the adapter of the stores that `make` returns, one for each run. Only the listed verbs are called. */
+export function serve(make: (environment: Environment) => Soon<Verbs>, options?: Options): void;
+
+/** The verbs of an object with the interface of Map. */
+export function fromMap(
+  map: {set(key: any, value: any): unknown, get(key: any): unknown, delete(key: any): unknown, size?: unknown} &
+       Partial<Record<'has' | 'clear' | 'keys' | 'values' | 'entries', unknown>>,
+  contract?: Contract): Verbs;
+
+/** Opens an abstract-level database, and returns its verbs. */
+export function fromLevel(db: any, contract?: Contract): Promise<Verbs>;

@@ -1,0 +1,294 @@
+// Serves a store's whole API. api.d.ts says what each function does.
+'use strict';
+const {randomUUID} = require('node:crypto');
+const fs = require('node:fs');
+const os = require('node:os');
+const path = require('node:path');
+const {inspect} = require('node:util');
+/** @type {any} Its private members have no declarations. */
+const base = require('./causalcheck.js');
+const clock = require('./api-clock.js');
+const {OwnModel, hasMap} = require('./api-model.js');
+const {OpenStore, functionOf, isPromise} = require('./api-store.js');
+
+/** @typedef {import('./api-store.js').Table} Table */
+/** @typedef {import('./api').Options} Options */
+
+const NOT_VERBS = ['contract', 'operations', 'model', 'reference', 'namespace', 'connect', 'close', 'crash', 'restart'];
+const OF_THE_CASCADE = ['put', 'get', 'delete', 'putIf', 'getMany', 'list', 'transact', 'putExpiring', 'maintain', 'crash', 'restart'];
+
+/** What depends on the options. @param {Table} table */
+function offerOf(table) {
+  const isPlain = typeof table === 'object' && table !== null && [Object.prototype, null].includes(Object.getPrototypeOf(table));
+  if (!isPlain) throw new TypeError('the function has to return a plain object of verbs, such as fromMap(store) or {put, get}');
+  const verbs = Object.entries(table).flatMap(([name, given]) => {
+    if (NOT_VERBS.includes(name) || given === undefined) return [];
+    const ways = typeof given === 'function' ? [[name, given]] : Object.entries(given ?? {}).map(([way, one]) => [`${name}.${way}`, one]);
+    if (ways.length > 0 && ways.every(([, one]) => typeof one === 'function')) return ways.map(([method]) => method);
+    throw new TypeError(`${name} has to be a function, or an object of functions; declarations belong into contract`);
+  });
+  const operations = Object.entries(table.operations ?? {}).map(([name, {args = [], run, model}]) => {
+    if (typeof run === 'function' && (model || table.reference)) return [name, args];
+    throw new TypeError(`the operation ${name} needs run, and a model or a reference`);
+  });
+  return {verbs, contract: table.contract ?? {}, operations: Object.fromEntries(operations), namespaces: Boolean(table.namespace),
+          acks: Boolean(table.ack), reference: Boolean(table.reference), model_has_map: hasMap(table), connects: Boolean(table.connect)};
+}
+
+/** Whether a cascade can run on it: that takes put and get of strings. @param {Table} table */
+function takesCascade({put, get, contract = {}}) {
+  return Boolean(put && get) && contract.keys !== 'number' && !contract.ttl_ms && !contract.stores_null &&
+    [undefined, 'text', 'json'].includes(contract.values);
+}
+
+/** `table` as `serve` of the main library takes a store. @param {Table} table @returns {any} */
+function plainStoreOf(table) {
+  const methods = OF_THE_CASCADE.filter((name) => table[name] && !(name === 'transact' && table.contract?.steps));
+  return {
+    put() { throw new base.Rejected('the store has no put'); },
+    get() { throw new base.Rejected('the store has no get'); },
+    ...Object.fromEntries(methods.map((name) => [name, functionOf(table, name).bind(table)])),
+    ...(table.connect && {async connect(/** @type {string} */ client) {
+      const connection = await table.connect(client);
+      return {...plainStoreOf({...connection, connect: undefined}), close: () => connection === table || connection.close?.()};
+    }}),
+  };
+}
+
+class ApiAdapter {
+  /** @type {OpenStore | undefined} */
+  #store;
+  /** @type {OwnModel | undefined} */
+  #model;
+  /** @type {any} the adapter of a cascade */
+  #plain;
+  /** @type {string[]} */
+  #folders = [];
+  /** @type {Record<string, unknown[]>} the choices of each option */
+  #options = {};
+  #isDescribed = false;
+
+  /** @param {(environment: import('./api').Environment) => any} make @param {Options} options */
+  constructor(make, {clock: movesClock = false, folder = false, ...declaration}) {
+    this.make = make;
+    this.isInFolder = folder;
+    this.declaration = declaration;
+    if (movesClock) clock.install();
+  }
+
+  /** @param {Record<string, number>} chosen @param {string} prefix @param {string} [place] its folder, if not a new one */
+  async #open(chosen, prefix, place) {
+    const adapter = this;
+    let folder = place;
+    const environment = {
+      name: `causalcheck${place ? '' : randomUUID().replaceAll('-', '')}`,
+      now: clock.now,
+      get folder() {
+        const parent = (!adapter.isInFolder && process.env.CAUSALCHECK_FOLDER) || os.tmpdir();
+        if (folder === undefined) adapter.#folders.push(folder = fs.mkdtempSync(path.join(parent, 'store-')));
+        return folder;
+      },
+      /** @template T @param {string} name @param {readonly T[]} choices */
+      draw(name, choices) {
+        if (!Array.isArray(choices) || choices.length === 0) throw new TypeError(`draw('${name}', choices) needs an array of choices`);
+        if (adapter.#isDescribed && !(name in adapter.#options)) {
+          throw new TypeError(`the option ${name} was not drawn for the first store; draw every option every time`);
+        }
+        adapter.#options[name] ??= choices.map((one) => (Object(one) === one || one === undefined ? {$: inspect(one, {breakLength: Infinity})} : one));
+        return choices[Object.hasOwn(chosen, name) ? chosen[name] : 0];
+      },
+    };
+    const open = async () => this.make(environment);
+    const table = await open();
+    const offer = offerOf(table);
+    return Object.assign(new OpenStore(table, open, prefix), {offer});
+  }
+
+  /** Whether a new store is empty and shares nothing with another, so that a run may clear it. @param {OpenStore} first */
+  async #makesOwnStores(first) {
+    const {table, contract} = first;
+    if (!table.put || !table.get) return true;
+    const key = contract.keys === 'number' ? 914237061 : `causalcheck${randomUUID().replaceAll('-', '')}`;
+    const value = {bytes: {$bytes: '76'}, number: 1}[String(contract.values)] ?? 'v';
+    const call = (/** @type {OpenStore} */ store, /** @type {string} */ method, /** @type {string} */ returns, /** @type {unknown[]} */ ...args) =>
+      store.call(['A', method, returns, args]);
+    const isThere = async (/** @type {OpenStore} */ store) => ![null, store.encoder.absent].includes(await call(store, 'get', 'v', key));
+    const listing = ['keys', 'entries', 'scan', 'list'].find((name) => table[name]);
+    const everything = listing === 'scan' ? [{limit: 1}] : listing === 'list' ? [''] : [];
+    if (table.size ? await call(first, 'size', 'v') !== 0 : listing && (await call(first, listing, 'l', ...everything)).length > 0) return false;
+    if (await isThere(first)) return false;
+    await call(first, 'put', '-', key, value);
+    const wasThere = await isThere(first);
+    // Two stores that cannot be open at once share a file or a port.
+    const second = await this.#open({}, '').catch(() => undefined);
+    const areApart = second !== undefined && !await isThere(second) && wasThere === await isThere(first);
+    await call(first, 'delete', '-', key);
+    await second?.close();
+    return areApart;
+  }
+
+  async #hello() {
+    const store = await this.#open({}, '');
+    this.#isDescribed = true;
+    const {table, contract, offer} = store;
+    const owned = await this.#makesOwnStores(store);
+    const probe = table.get && store.call(['A', 'get', 'v', [contract.keys === 'number' ? 0 : 'causalcheckprobe']]);
+    const synchronous = Boolean(table.get) && !isPromise(probe) && !table.operations && !table.enqueue;
+    await probe;
+    const forgets = contract.evicts || contract.capacity !== undefined;
+    const {hello} = new base._Adapter(plainStoreOf(table), {...(forgets && {keeps: 'cache'}), ...this.declaration});
+    const cascade = takesCascade(table);
+    await store.close();
+    this.#removeFolders();
+    return {...hello, near_misses: undefined, new_store_each_run: owned, ...(this.isInFolder && {folder: true, closes: true}),
+            api: {...offer, options: this.#options, owned, overlaps: true, synchronous, cascade, clock: clock.isInstalled(), stretches: 'overlapping'}};
+  }
+
+  #removeFolders() {
+    for (const folder of this.#folders.splice(0)) fs.rmSync(folder, {recursive: true, force: true, maxRetries: 3});
+  }
+
+  async #endRun() {
+    const store = this.#store, plain = this.#plain;
+    this.#store = this.#model = this.#plain = undefined;
+    await plain?.answer({id: 0, op: 'shutdown'});
+    try {
+      await store?.close();
+    } finally {
+      this.#removeFolders();
+      clock.rewind();
+    }
+  }
+
+  /** @param {any} request */
+  async #reset(request) {
+    await this.#endRun().catch(console.error);  // the next run has another store
+    const place = this.isInFolder ? process.env.CAUSALCHECK_FOLDER : undefined;
+    const store = (this.#store = await this.#open(request.api?.options ?? {}, request.api?.prefix ?? '', place));
+    if (request.api) return {api: store.offer};
+    this.#plain = new base._Adapter(plainStoreOf(store.table), {...this.declaration, ...(this.isInFolder && {folder: true})});
+    await this.#plain.answer(request);
+    return {};
+  }
+
+  /** @type {Map<number, string>} */
+  #clients = new Map();
+
+  /** @param {any} request */
+  async #perform(request) {
+    if (request.op === 'hello') return this.#hello();
+    if (request.op === 'reset') return this.#reset(request);
+    if (request.op === 'shutdown') return this.#endRun();
+    const store = this.#store;
+    if (!store) throw new Error('the store is not open');
+    switch (request.op) {
+      case 'calls':
+        return {api: await store.stretch(request.calls, request.order, request.call_timeout_ms)};
+      case 'model':
+        this.#model ??= new OwnModel(store.table, store.encoder);
+        return {api: {steps: await this.#model.steps(request.state, request.calls)}};
+      case 'open':
+        return void this.#clients.set(request.session, request.client.split('~')[0]);
+      case 'close':
+        return store.disconnect(String(this.#clients.get(request.session)));
+      case 'crash':
+      case 'restart':
+        return void await store.table[request.op](request.node);
+      default:
+        throw new Error(`there is no ${request.op}`);
+    }
+  }
+
+  /** The line that answers `request`. @param {any} request */
+  async answer(request) {
+    if (this.#plain && !['hello', 'reset', 'shutdown'].includes(request.op)) return this.#plain.answer(request);
+    try {
+      const line = JSON.stringify({id: request.id, outcome: 'ok', ...await this.#perform(request)});
+      // Only half a surrogate pair is escaped like this, and JSON may not have it.
+      return line.includes('\\ud') ? line.replace(/\\\\|\\ud[89a-f][0-9a-f]{2}/g, (found) => (found.length > 2 ? '\ufffd' : found)) : line;
+    } catch (error) {
+      console.error(error);
+      return JSON.stringify({id: request.id, outcome: 'info', text: String(error)});
+    }
+  }
+}
+
+/** @type {typeof import('./api').serve} */
+function serve(make, options = {}) {
+  if (typeof make !== 'function') throw new TypeError('serve needs a function that makes a new store, such as () => fromMap(new Map())');
+  base._checkOptions('serve', options, [...base._FIELDS, 'clock']);
+  const adapter = new ApiAdapter(make, options);
+  base._serveLines((/** @type {unknown} */ request) => adapter.answer(request), process.stdout.write.bind(process.stdout));
+}
+
+/** @type {typeof import('./api').fromMap} */
+function fromMap(map, contract) {
+  /** @param {'has' | 'clear' | 'keys' | 'values' | 'entries'} name */
+  const own = (name) => (typeof map[name] === 'function' ? /** @type {any} */ (map[name]).bind(map) : undefined);
+  return {put: (key, value) => map.set(key, value), get: (key) => map.get(key), delete: (key) => map.delete(key), has: own('has'),
+          clear: own('clear'), keys: own('keys'), values: own('values'), entries: own('entries'),
+          size: typeof map.size === 'number' ? () => Number(map.size) : undefined, contract};
+}
+
+/** The reads of an abstract-level database or snapshot. @param {any} db @param {object} [options] @returns {Table} */
+function levelReads(db, options) {
+  const absent = (/** @type {any} */ error) => (error.notFound || error.code === 'LEVEL_NOT_FOUND' ? undefined : Promise.reject(error));
+  return {
+    get: (/** @type {unknown} */ key) => db.get(key, {...options}).catch(absent),
+    getMany: (/** @type {unknown[]} */ keys) => db.getMany(keys, {...options}),
+    has: db.supports.has ? (/** @type {unknown} */ key) => db.has(key, {...options}) : undefined,
+    hasMany: db.supports.has ? (/** @type {unknown[]} */ keys) => db.hasMany(keys, {...options}) : undefined,
+    scan: {all: (/** @type {object} */ range) => db.iterator({...range, ...options}).all(),
+           each: (/** @type {object} */ range) => db.iterator({...range, ...options}),
+           keys: (/** @type {object} */ range) => db.keys({...range, ...options}).all()},
+    values: () => db.values({...options}).all(),
+  };
+}
+
+/** @param {any} db @returns {Table} */
+function levelVerbs(db) {
+  /** @typedef {import('./api').Write[]} Writes */
+  const cursor = (/** @type {any} */ iterator) => ({
+    next: () => iterator.next(), close: () => iterator.close(),
+    seek: (/** @type {unknown} */ key) => (iterator.seek(key), iterator.next()),
+  });
+  return {
+    ...levelReads(db),
+    put: (/** @type {unknown} */ key, /** @type {unknown} */ value) => db.put(key, value),
+    delete: (/** @type {unknown} */ key) => db.del(key),
+    batch: {
+      array: (/** @type {Writes} */ steps) => db.batch(steps.map(({op, ...rest}) => ({type: op === 'put' ? 'put' : 'del', ...rest}))),
+      chained: (/** @type {Writes} */ steps) =>
+        steps.reduce((batch, step) => (step.op === 'put' ? batch.put(step.key, step.value) : batch.del(step.key)), db.batch()).write(),
+    },
+    clear: () => db.clear(),
+    deleteRange: (/** @type {object} */ range) => db.clear(range),
+    iterate: (/** @type {object} */ range) => cursor(db.iterator(range)),
+    cursor: db.supports.seek ? () => cursor(db.iterator()) : undefined,
+    snapshot: db.supports.explicitSnapshots ? () => {
+      const snapshot = db.snapshot();
+      return {...levelReads(db, {snapshot}), close: () => snapshot.close()};
+    } : undefined,
+  };
+}
+
+/** @type {typeof import('./api').fromLevel} */
+async function fromLevel(db, contract) {
+  await db.open();
+  const {supports} = db;
+  const valueEncoding = db.valueEncoding();
+  return {
+    ...levelVerbs(db),
+    async namespace(name) {
+      const part = db.sublevel(name, {valueEncoding});
+      await part.open();
+      return levelVerbs(part);
+    },
+    maintain: db.compactRange && (() => db.compactRange('\0', '\u{10ffff}')),
+    close: () => db.close(),
+    contract: {values: /** @type {any} */ ({json: 'json', buffer: 'bytes', view: 'bytes'})[valueEncoding.commonName], persistent: supports.permanence,
+               cursors: (supports.implicitSnapshots ?? supports.snapshots) ? 'snapshot' : 'weak', atomic: ['batch'], ...contract},
+  };
+}
+
+module.exports = {serve, fromMap, fromLevel, Rejected: base.Rejected};

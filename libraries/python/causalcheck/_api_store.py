@@ -1,0 +1,369 @@
+"""The store of one run of the whole API: its connections, its handles, and the calls on them."""
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+import itertools
+import math
+import re
+import time
+from collections.abc import AsyncIterable, Callable, Iterable, Iterator, Mapping
+from functools import lru_cache
+from typing import Any
+
+from . import Rejected, _Caller, _gathered, _Json
+
+Table = Mapping[str, Any]
+
+_SKIPPED = object()
+_UNDEFINED = {"$": "undefined"}
+_STRETCH_S = 1.0
+_DRAINED_MAX = 10_000
+_ITEMS_MAX = 1_000_000
+_DEPTH_MAX = 32
+# Errors of the machine or the network, which say nothing about the store.
+_OF_THE_SYSTEM = re.compile(r"time(d )?out|connection|socket|no space left|too many open files|input/output error", re.IGNORECASE)
+real_time, real_sleep = time.time, time.sleep
+
+
+class _Missing:
+    def __repr__(self) -> str:
+        return "MISSING"
+
+
+MISSING = _Missing()
+
+
+class AdapterError(TypeError):
+    """An adapter's mistake, for which the store is not blamed."""
+
+
+class _Moved:
+    """A function of `time` on the moved clock. It is no plain function, so a class that keeps it does not bind it."""
+
+    def __init__(self, read: Callable[[], float], per_second: int) -> None:
+        self.read, self.per_second = read, per_second
+
+    def __call__(self) -> float:
+        return self.read() + Clock.offset_ms * self.per_second // 1000
+
+
+class Clock:
+    """The clock that a test of expiry moves, in whole seconds. Real time goes on beside it."""
+
+    offset_ms = 0
+    is_installed = False
+
+    @classmethod
+    def install(cls) -> None:
+        cls.is_installed = True
+        for name in ("time", "monotonic", "perf_counter"):
+            setattr(time, name, _Moved(getattr(time, name), 1))
+            setattr(time, name + "_ns", _Moved(getattr(time, name + "_ns"), 10**9))
+
+    @classmethod
+    def now(cls) -> float:
+        return real_time() + cls.offset_ms / 1000
+
+    @classmethod
+    def wait(cls, ms: float) -> None:
+        if cls.is_installed:
+            cls.offset_ms += math.ceil(ms / 1000) * 1000
+        else:
+            real_sleep(ms / 1000)
+
+
+@lru_cache(maxsize=None)
+def _parts(method: str) -> tuple[str, str]:
+    """"putIfAbsent.setnx" as ("put_if_absent", "setnx")."""
+    verb, _, way = method.partition(".")
+    return re.sub("[A-Z]", lambda capital: "_" + capital[0].lower(), verb), way
+
+
+def function_of(table: Any, method: str) -> Any:
+    """The function of `table` for "get" or "get.peek", or None. A bare verb is its first way."""
+    verb, way = _parts(method)
+    if verb == "operation":
+        return table.get("operations", {}).get(way, {}).get("run")
+    found = table.get(verb) if type(table) is dict else getattr(table, verb, None)
+    if type(found) is not dict:
+        return None if way else found
+    return found.get(way) if way else next(iter(found.values()))
+
+
+def with_bytes(value: Any) -> Any:
+    """`value` with each {"$bytes": ...} as bytes."""
+    if isinstance(value, list):
+        return [with_bytes(item) for item in value]
+    if not isinstance(value, dict):
+        return value
+    return bytes.fromhex(value["$bytes"]) if "$bytes" in value else {name: with_bytes(one) for name, one in value.items()}
+
+
+def _as_steps(steps: list[_Json]) -> list[tuple[Any, ...]]:
+    """("put", key, value), ("get", key), ("scan", range) and so on."""
+    return [(step["op"], *(step[name] for name in ("key", "range", "value") if name in step)) for step in steps]
+
+
+class Encoder:
+    """Turns what one store returns into JSON values."""
+
+    def __init__(self, contract: Table) -> None:
+        self.has_bytes = contract.get("values") == "bytes"
+        self.absent = _UNDEFINED if contract.get("stores_null") else None
+
+    def value(self, value: Any, depth: int = 0) -> Any:
+        if value is None or isinstance(value, (str, bool, int)):
+            return value
+        if value is MISSING:
+            return self.absent
+        if isinstance(value, float):
+            return value if math.isfinite(value) else {"$": repr(value)}
+        if isinstance(value, (bytes, bytearray, memoryview)):
+            return {"$bytes": bytes(value).hex()} if self.has_bytes else str(value, "utf-8", "replace")
+        if isinstance(value, Mapping) and depth < _DEPTH_MAX:
+            return {str(name): self.value(one, depth + 1) for name, one in value.items()}
+        if isinstance(value, (list, tuple)) and depth < _DEPTH_MAX:
+            return [self.value(item, depth + 1) for item in value]
+        return {"$": repr(value)}
+
+    def row(self, row: Any) -> Any:
+        """A key, or a (key, value) pair. Keys are text even where values are bytes."""
+        if isinstance(row, (list, tuple)):
+            return [self.row(row[0]), self.value(row[1])]
+        return str(row, "utf-8", "replace") if isinstance(row, (bytes, bytearray, memoryview)) else self.value(row)
+
+    def rows(self, method: str, items: Any) -> list[Any]:
+        if not isinstance(items, Iterable) or isinstance(items, (str, bytes)):
+            raise AdapterError(f"{method} has to return a list or an iterator")
+        encode: Any = self.value if method.startswith(("getMany", "hasMany", "values")) else self.row
+        rows = [*map(encode, itertools.islice(items.items() if isinstance(items, Mapping) else items, _ITEMS_MAX))]
+        if len(rows) == _ITEMS_MAX:
+            raise OverflowError("the listing does not end")
+        return rows
+
+    def result(self, method: str, returns: str, result: Any, arguments: list[Any]) -> Any:
+        """`returns` is as the request has it."""
+        if returns == "v":
+            return self.row(result) if method in ("next", "prev", "seek") else self.value(result)
+        if returns == "l":
+            return self.rows(method, result)
+        if returns == "f":
+            return result is not False
+        if returns == "b":
+            if not isinstance(result, int):
+                raise AdapterError(f"{method} has to return True or False, not {type(result).__name__}")
+            return bool(result)
+        if returns != "t":
+            return None
+        reads = {i: step[0] for i, step in enumerate(arguments[0]) if step[0] in ("get", "scan")}
+        if reads and not (isinstance(result, (list, tuple)) and len(result) == len(arguments[0])):
+            raise AdapterError("transact has to return a list with a result for each step")
+        return [None if i not in reads else self.value(result[i]) if reads[i] == "get" else self.rows("scan", result[i])
+                for i in range(len(arguments[0]))]
+
+
+def _problem_of(error: Exception) -> tuple[str, str]:
+    if isinstance(error, Rejected):
+        return "rejected", str(error)
+    is_of_system = isinstance(error, (AdapterError, MemoryError)) or (
+        not isinstance(error, (TypeError, AttributeError, LookupError)) and _OF_THE_SYSTEM.search(f"{error!r} {error}"))
+    return "failed" if is_of_system else "threw", repr(error)
+
+
+class _Handle:
+    def __init__(self, target: Any, is_message: bool = False, can_move: bool = False) -> None:
+        self.target, self.is_message, self.can_move = target, is_message, can_move
+
+
+class OpenStore:
+    """`open_table` makes the store. `prefix` is that of the run's keys in a store that is shared, and otherwise empty."""
+
+    def __init__(self, open_table: Callable[[], Any], caller: _Caller, prefix: str) -> None:
+        self.open_table, self.caller, self.prefix = open_table, caller, prefix
+        self.table: Table = self.awaited(open_table())
+        if type(self.table) is not dict:
+            raise TypeError("the function has to return a dict of verbs, such as from_mapping(store) or {'put': ..., 'get': ...}")
+        self.contract: Table = self.table.get("contract") or {}
+        self.encoder = Encoder(self.contract)
+        self.is_timed = bool(self.table.get("put_expiring") or self.table.get("expire") or self.contract.get("ttl_ms"))
+        self.connections: dict[str, Table] = {}
+        self.namespaces: dict[tuple[str, str], Table] = {}
+        self.handles: dict[int, _Handle] = {}
+        self.written: set[tuple[str | None, str]] = set()  # by namespace: the keys to delete in the end
+
+    def awaited(self, result: Any) -> Any:
+        if result is None or type(result) in (str, bool, int, list, dict):
+            return result
+        if inspect.isawaitable(result):
+            return self.caller.in_loop(lambda: result)
+        return result
+
+    def table_for(self, client: str, on: object) -> Table:
+        table = self.table
+        if table.get("connect"):
+            if client not in self.connections:
+                self.connections[client] = self.awaited(table["connect"](client))
+            table = self.connections[client]
+        if not isinstance(on, str):
+            return table
+        name = (client if table is not self.table else "", on)
+        if name not in self.namespaces:
+            self.namespaces[name] = self.awaited(table["namespace"](on)) if table.get("namespace") else {}
+        return self.namespaces[name]
+
+    def call(self, client: str, method: str, returns: str, arguments: list[Any], on: Any = None, handle: int = 0) -> Any:
+        if self.encoder.has_bytes:
+            arguments = with_bytes(arguments)
+        if self.prefix:
+            self.note_keys(arguments, on if isinstance(on, str) else None)
+        if isinstance(on, int):
+            return self.call_handle(client, method, returns, arguments, on)
+        if method == "wait":
+            Clock.wait(arguments[0])
+            if self.caller.is_driven and not arguments[1]:
+                self.caller.in_loop(lambda: asyncio.sleep(0.001))
+            return None
+        if method == "reopen":
+            self.close_all()
+            self.table = self.awaited(self.open_table())
+            return None
+        table = self.table_for(client, on)
+        if method == "drain":
+            return self.drain(table)
+        return _SKIPPED if method == "close" else self.call_table(table, method, returns, arguments, handle)
+
+    def call_table(self, table: Any, method: str, returns: str, arguments: list[Any], handle: int = 0) -> Any:
+        function = function_of(table, method)
+        if function is None:
+            return _SKIPPED
+        if method.startswith(("batch", "transact")):
+            arguments = [_as_steps(arguments[0])]
+        result = self.awaited(function(*arguments))
+        if returns == "-":
+            return None
+        if returns == "h":
+            iterates = method.startswith("iterate")
+            self.handles[handle] = _Handle(self.cursor_over(result) if iterates else result, can_move=iterates)
+        elif returns == "l" and isinstance(result, AsyncIterable):
+            result = self.awaited(_gathered(result))
+        elif result is not None and method.startswith("dequeue") and table.get("ack"):
+            self.handles[handle] = _Handle(result, is_message=True)
+            result = self.value_of(result)
+        return self.encoder.result(method, returns, result, arguments)
+
+    @staticmethod
+    def value_of(message: Any) -> Any:
+        if not isinstance(message, tuple) or len(message) != 2:
+            raise AdapterError("with ack, dequeue has to return (value, receipt), or None")
+        return message[0]
+
+    def cursor_over(self, rows: Any) -> Any:
+        """A cursor that only goes on."""
+        if isinstance(rows, AsyncIterable):
+            source = rows.__aiter__()
+
+            async def following() -> object:
+                try:
+                    return await source.__anext__()
+                except StopAsyncIteration:
+                    return None
+
+            return {"next": following, "close": getattr(source, "aclose", None)}
+        if type(rows) is dict or not isinstance(rows, Iterable):
+            return rows
+        iterator: Iterator[object] = iter(rows)
+        return {"next": lambda: next(iterator, None), "close": getattr(iterator, "close", None)}
+
+    def call_handle(self, client: str, method: str, returns: str, arguments: list[Any], number: int) -> Any:
+        handle = self.handles.get(number)
+        if handle is None or (method in ("next", "prev") and not handle.can_move):
+            return _SKIPPED
+        if handle.is_message or method == "close":
+            del self.handles[number]
+        if handle.is_message:
+            return self.call_table(self.table_for(client, None), method, returns, [handle.target[1]])
+        if method not in ("next", "prev", "seek") or function_of(handle.target, method) is None:
+            return self.call_table(handle.target, method, returns, arguments)
+        handle.can_move = False  # a cursor without a place must not be moved
+        row = self.call_table(handle.target, method, returns, arguments)
+        handle.can_move = row is not None
+        return row
+
+    def drain(self, table: Table) -> list[Any]:
+        """Takes and acknowledges messages until none has come for `lag_ms`."""
+        values: list[Any] = []
+        last = real_time()
+        while len(values) < _DRAINED_MAX:
+            message = self.awaited(function_of(table, "dequeue")())
+            if message is None and (real_time() - last) * 1000 >= self.contract.get("lag_ms", 0):
+                break
+            if message is None:
+                real_sleep(0.002)
+                continue
+            values.append(self.encoder.value(self.value_of(message) if table.get("ack") else message))
+            if table.get("ack"):
+                self.awaited(function_of(table, "ack")(message[1]))
+            last = real_time()
+        return values
+
+    def note_keys(self, argument: object, space: str | None) -> None:
+        if isinstance(argument, str) and argument.startswith(self.prefix):
+            self.written.add((space, argument))
+        elif isinstance(argument, (list, dict)):
+            for part in argument.values() if isinstance(argument, dict) else argument:
+                self.note_keys(part, space)
+
+    def stretch(self, calls: list[list[Any]]) -> _Json:
+        """Makes the calls of one request, one after another."""
+        results: list[Any] = []
+        problems: list[Any] = []
+        times: list[int] = []
+        until = real_time() + _STRETCH_S
+        for i, call in enumerate(calls):
+            if self.is_timed:
+                times.append(int(Clock.now() * 1000))
+            try:
+                result = self.call(*call)
+            except Exception as error:  # noqa: BLE001 - it is the result of the call
+                result = None
+                problems.append([i, *_problem_of(error)])
+            if result is _SKIPPED:
+                result = None
+                problems.append([i, "skipped", ""])
+            results.append(result)
+            if self.is_timed:
+                times.append(int(Clock.now() * 1000) + 1)
+            if real_time() > until:
+                break
+        return {"results": results, "problems": problems, "times": times}
+
+    def close_of(self, table: Any) -> None:
+        close = function_of(table, "close")
+        if close:
+            self.awaited(close())
+
+    def disconnect(self, client: str) -> None:
+        connection = self.connections.pop(client, None)
+        self.namespaces = {name: table for name, table in self.namespaces.items() if name[0] != client}
+        if connection is not None and connection is not self.table:
+            self.close_of(connection)
+
+    def close_all(self) -> None:
+        while self.handles:
+            _, handle = self.handles.popitem()
+            if not handle.is_message:
+                self.close_of(handle.target)
+        for client in list(self.connections):
+            self.disconnect(client)
+        self.namespaces = {}
+        table, self.table = self.table, {}
+        self.close_of(table)
+
+    def close(self) -> None:
+        """Deletes the run's keys from a shared store, and closes it."""
+        self.prefix = ""
+        for space, key in self.written:
+            self.stretch([["A", "delete", "-", [key], space]])
+        self.close_all()

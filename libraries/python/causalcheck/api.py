@@ -1,0 +1,272 @@
+"""Serves a store's whole API: `serve(lambda env: from_mapping(MyCache()))`. docs/whole-api.md lists the verbs."""
+
+from __future__ import annotations
+
+import inspect
+import os
+import re
+import shutil
+import sys
+import tempfile
+import traceback
+import types
+import uuid
+from collections.abc import Callable, MutableMapping, Sequence
+from typing import Any, TypeVar
+
+from . import Rejected, _Adapter, _Caller, _check_options, _Json, _Session
+from ._api_model import OwnModel, has_map
+from ._api_store import MISSING, Clock, OpenStore, Table, function_of
+
+__all__ = ["MISSING", "Environment", "Rejected", "from_mapping", "serve"]
+
+_T = TypeVar("_T")
+_NOT_VERBS = ("contract", "operations", "model", "reference", "namespace", "connect", "close", "crash", "restart")
+_OF_THE_CASCADE = ("put", "get", "delete", "put_if", "get_many", "list", "transact", "put_expiring", "maintain", "crash", "restart")
+
+
+class Environment:
+    """What a store is made from. A store that is reopened gets the same again."""
+
+    def __init__(self, adapter: _ApiAdapter, chosen: dict[str, int], folder: str | None) -> None:
+        self._adapter, self._chosen, self._folder = adapter, chosen, folder
+        self.name = "causalcheck" + ("" if folder else uuid.uuid4().hex)
+        """A new name for this run, for a table, queue or prefix on a server."""
+
+    @property
+    def folder(self) -> str:
+        """An empty directory for this run."""
+        if self._folder is None:
+            parent = None if self._adapter.is_in_folder else os.environ.get("CAUSALCHECK_FOLDER")
+            self._folder = tempfile.mkdtemp(prefix="store-", dir=parent)
+            self._adapter.folders.append(self._folder)
+        return self._folder
+
+    def draw(self, name: str, choices: Sequence[_T]) -> _T:
+        """This run's choice for an option of the store. The first one is its default."""
+        options = self._adapter.options
+        if name not in options:
+            if self._adapter.is_described:
+                raise TypeError(f"the option {name} was not drawn for the first store; draw every option every time")
+            options[name] = [one if isinstance(one, (str, int, type(None))) else {"$": repr(one)} for one in choices]
+        return choices[self._chosen.get(name, 0)]
+
+    @staticmethod
+    def now() -> float:
+        """time.time() on the clock that the test moves."""
+        return Clock.now()
+
+
+def _camel(name: str) -> str:
+    return re.sub("_([a-z])", lambda found: found[1].upper(), name)
+
+
+def _offer_of(table: Table) -> _Json:
+    """What depends on the options."""
+    verbs = []
+    for name, given in table.items():
+        if name in _NOT_VERBS or given is None:
+            continue
+        ways = {f".{way}": one for way, one in given.items()} if isinstance(given, dict) else {"": given}
+        if not ways or not all(map(callable, ways.values())):
+            raise TypeError(f"{name} has to be a function, or a dict of functions; declarations belong into contract")
+        verbs += [_camel(name) + way for way in ways]
+    operations = table.get("operations", {})
+    for name, operation in operations.items():
+        if "run" not in operation or not ("model" in operation or table.get("reference")):
+            raise TypeError(f"the operation {name} needs run, and a model or a reference")
+    contract = dict(table.get("contract") or {})
+    for field in ("atomic", "exact_expiry"):
+        if isinstance(contract.get(field), (list, tuple)):
+            contract[field] = [*map(_camel, contract[field])]
+    return {"verbs": verbs, "contract": contract, "operations": {name: one.get("args", []) for name, one in operations.items()},
+            "namespaces": bool(table.get("namespace")), "acks": bool(table.get("ack")), "reference": bool(table.get("reference")),
+            "model_has_map": has_map(table), "connects": bool(table.get("connect"))}
+
+
+def _takes_cascade(store: OpenStore) -> bool:
+    """Whether a cascade can run on it: that takes put and get of strings."""
+    contract = store.contract
+    return bool(store.table.get("put") and store.table.get("get") and contract.get("keys") != "number"
+                and contract.get("values", "text") in ("text", "json") and not contract.get("ttl_ms")
+                and not contract.get("stores_null"))
+
+
+def _refuse(*_: object) -> None:
+    raise Rejected("the store has no such method")
+
+
+def _plain_store_of(store: OpenStore, table: Table) -> object:
+    """`table` as `serve` of the main library takes a store."""
+    names = [name for name in _OF_THE_CASCADE if table.get(name) and not (name == "transact" and "steps" in store.contract)]
+    plain = types.SimpleNamespace(**{"put": _refuse, "get": _refuse, **{name: function_of(table, name) for name in names}})
+    if table is not store.table:
+        plain.close = lambda: store.close_of(table)
+    elif table.get("connect"):
+        plain.connect = lambda client: _plain_store_of(store, {**store.awaited(table["connect"](client))})
+    return plain
+
+
+class _ApiAdapter(_Adapter):
+    def __init__(self, make: Callable[[Environment], object], threads: bool, folder: bool, declaration: _Json) -> None:
+        super().__init__(types.SimpleNamespace(put=_refuse, get=_refuse), _Caller(None, False), threads, declaration)
+        self.make_table, self.has_threads, self.is_in_folder = make, threads, folder
+        self.declaration = {**declaration, "folder": True, "closes": True} if folder else declaration
+        self.open_store: OpenStore | None = None
+        self.model: OwnModel | None = None
+        self.is_of_api = False
+        self.folders: list[str] = []
+        self.options: dict[str, list[object]] = {}  # the choices of each
+        self.is_described = False
+
+    def new_store(self, chosen: dict[str, int], prefix: str = "", folder: str | None = None) -> OpenStore:
+        environment = Environment(self, chosen, folder)
+        return OpenStore(lambda: self.make_table(environment), self.call, prefix)
+
+    def take_store(self, store: OpenStore) -> None:
+        table = store.table
+        first = next((function_of(table, name) for name in ("put", "enqueue") if table.get(name)), None)
+        forgets = store.contract.get("evicts") or "capacity" in store.contract
+        self.adopt(_plain_store_of(store, table), self.has_threads or inspect.iscoroutinefunction(first),
+                   {**({"keeps": "cache"} if forgets else {}), **self.declaration})
+
+    def makes_own_stores(self, first: OpenStore) -> bool:
+        """Whether a new store is empty and shares nothing with another, so that a run may clear it."""
+        table, contract = first.table, first.contract
+        if not (table.get("put") and table.get("get")):
+            return True
+        key = 914237061 if contract.get("keys") == "number" else "causalcheck" + uuid.uuid4().hex
+        value = {"bytes": {"$bytes": "76"}, "number": 1}.get(contract.get("values", ""), "v")
+
+        def is_there(store: OpenStore) -> bool:
+            return store.call("A", "get", "v", [key]) not in (None, store.encoder.absent)
+
+        listings: dict[str, list[Any]] = {"size": [], "keys": [], "entries": [], "scan": [{"limit": 1}], "list": [""]}
+        listing = next((name for name in listings if table.get(name)), None)
+        if (listing and first.call("A", listing, "v" if listing == "size" else "l", listings[listing])) or is_there(first):
+            return False
+        first.call("A", "put", "-", [key, value])
+        was_there = is_there(first)
+        try:
+            second = self.new_store({})
+        except Exception:  # noqa: BLE001 - two stores that cannot be open at once share a file or a port
+            are_apart = False
+        else:
+            are_apart = not is_there(second) and was_there == is_there(first)
+            second.close()
+        first.call("A", "delete", "-", [key])
+        return are_apart
+
+    def greeting(self) -> _Json:
+        store = self.new_store({})
+        self.is_described = True
+        offer, owned = _offer_of(store.table), self.makes_own_stores(store)
+        self.take_store(store)
+        overlaps = not self.hello["in_turn"] or bool(self.hello.get("process_per_client"))
+        offer.update(options=self.options, owned=owned, overlaps=overlaps, cascade=_takes_cascade(store),
+                     clock=Clock.is_installed, stretches="sequential")
+        self.open_store = store
+        self.end_run()
+        return {**self.hello, "near_misses": None, "new_store_each_run": owned, "api": offer}
+
+    def end_run(self) -> None:
+        store, threads = self.open_store, list(self.threads.values())
+        super().end_run()
+        for thread in threads:  # they close their connections
+            thread.shutdown()
+        self.open_store = self.model = None
+        try:
+            if store:
+                store.close()
+        except Exception:  # noqa: BLE001 - the next run has another store
+            traceback.print_exc()
+        while self.folders:
+            shutil.rmtree(self.folders.pop(), ignore_errors=True)
+        Clock.offset_ms = 0
+
+    def connection(self, session: _Session) -> object:
+        return self.store if self.is_of_api else super().connection(session)
+
+    def disconnect(self, session: _Session) -> None:
+        if self.is_of_api and self.open_store:
+            self.open_store.disconnect(session.client.partition("~")[0])
+        super().disconnect(session)
+
+    def perform(self, request: _Json, key: str) -> _Json:
+        op, store = request["op"], self.open_store
+        if op == "hello":
+            return self.greeting()
+        if op == "reset":
+            return self.reset(request)
+        if op not in ("calls", "model") or store is None:
+            return super().perform(request, key)
+        if op == "model":
+            self.model = self.model or OwnModel(store)
+            return {"api": {"steps": self.model.steps(request["state"], request["calls"])}}
+        if request["calls"][0][1] == "reopen":  # a connection is closed by its own thread
+            for number, session in list(self.sessions.items()):
+                if number in self.threads and number != request["session"]:
+                    self.threads[number].submit(self.disconnect, session).result()
+        return {"api": store.stretch(request["calls"])}
+
+    def reset(self, request: _Json) -> _Json:
+        super().perform(request, "")
+        api = request.get("api", {})
+        folder = os.environ.get("CAUSALCHECK_FOLDER") if self.is_in_folder else None
+        store = self.open_store = self.new_store(api.get("options", {}), api.get("prefix", ""), folder)
+        self.is_of_api = bool(api)
+        if not api or not self.is_described or store.table.get("crash"):
+            self.take_store(store)
+        return {"api": _offer_of(store.table)} if api else {}
+
+
+def serve(make: Callable[[Environment], object], *, threads: bool = False, clock: bool = False, folder: bool = False,
+          **declaration: object) -> None:
+    """Makes this process the adapter of the stores that `make` returns, one for each run.
+
+    `make` returns a dict of verbs, in snake case: {"put": ..., "get": ..., "put_if_absent": ..., "contract": {...}}.
+    Only those are called. A verb may be a dict of several ways, and any function may be a coroutine function.
+
+    threads: several threads may call the store at once. Calls also overlap with `connect`, or with an async `put`.
+    clock: the store reads the time in this process, so the test may move the clocks of the module `time`.
+    folder: the store keeps all its data in `env.folder`, so that `--faults crash` and `--faults power-loss` work.
+    `declaration` is as for `causalcheck.serve`.
+    """
+    if not callable(make):
+        raise TypeError("serve needs a function that makes a new store, such as lambda env: from_mapping({})")
+    for warning in _check_options("serve", declaration, "threads", "clock"):
+        print(warning, file=sys.stderr)
+    if clock:
+        Clock.install()
+    _ApiAdapter(make, threads, folder, declaration).serve()
+
+
+def from_mapping(mapping: MutableMapping[Any, Any], **contract: object) -> dict[str, Any]:
+    """The verbs of an object with the interface of MutableMapping. With `stores_null`, a missing value is MISSING."""
+    absent = MISSING if contract.get("stores_null") else None
+
+    def get_item(key: object) -> object:
+        try:
+            return mapping[key]
+        except KeyError:
+            return absent
+
+    def remove(key: object) -> bool:
+        try:
+            del mapping[key]
+        except KeyError:
+            return False
+        return True
+
+    def offered(name: str, function: Callable[..., object]) -> Callable[..., object] | None:
+        return function if hasattr(mapping, name) else None
+
+    return {
+        "put": mapping.__setitem__, "get": {"item": get_item, "get": lambda key: mapping.get(key, absent)},
+        "delete": remove, "remove": remove, "has": lambda key: key in mapping, "size": lambda: len(mapping),
+        "keys": lambda: iter(mapping), "take": offered("pop", lambda key: mapping.pop(key, absent)),
+        "get_or_put": offered("setdefault", lambda key, value: mapping.setdefault(key, value)),
+        "put_many": offered("update", lambda pairs: mapping.update([(key, value) for key, value in pairs])),
+        "values": offered("values", lambda: mapping.values()), "entries": offered("items", lambda: mapping.items()),
+        "clear": offered("clear", lambda: mapping.clear()), "close": getattr(mapping, "close", None), "contract": contract,
+    }

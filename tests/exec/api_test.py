@@ -1,0 +1,215 @@
+"""Runs of a store's whole API: a planted bug for each verb, their controls, and what stores may legally do."""
+
+import json
+import shutil
+
+from tests.program import SOURCE, ProgramTest
+
+MAP = f"node {SOURCE}/fixtures/api/map.js"
+QUEUE = f"node {SOURCE}/fixtures/api/queue.js"
+LOCK = f"node {SOURCE}/examples/api/lock.js"
+FIXED = "--seed 1 --jobs 1 --out out"
+VERBS = ("put get delete has remove take putIf putIfAbsent getOrPut increment append putExpiring expire timeToLive getMany "
+         "hasMany putMany deleteMany batch transact list scan count size valuesVerb entries keysWith clear deleteRange "
+         "deletePrefix iterate seek prev snapshot maintain invariant reopen namespace keys values many option race throws")
+
+MAPPING = """
+import sys
+from causalcheck.api import from_mapping, serve
+class Store(dict):
+    def setdefault(self, key, value):
+        if sys.argv[1] == "falsy" and not self.get(key): self[key] = value
+        return super().setdefault(key, value)
+serve(lambda env: from_mapping(Store(), values=env.draw("values", ["json", "bytes"]), stores_null=env.draw("null", [False, True])))
+"""
+
+# With "reference", a second implementation takes the place of the models.
+DEQUE = """
+import collections, sys
+from causalcheck.api import serve
+def verbs(items, is_faulty=False):
+    return {"push": items.append, "items": lambda: list(items), "rotate": lambda n: items.rotate(min(n, 3) if is_faulty else n)}
+def make(env):
+    own, kinds = verbs(collections.deque(), sys.argv[1] == "faulty"), {"push": ["value"], "items": [], "rotate": [{"min": 0, "max": 9}]}
+    operations = {name: {"args": kinds[name], "run": run} for name, run in own.items()}
+    if sys.argv[2] == "reference": return {"operations": operations, "reference": lambda: verbs(collections.deque())}
+    for name, operation in operations.items():
+        operation["model"] = lambda state, *args, name=name: verbs(state)[name](*args)
+    return {"operations": operations, "model": collections.deque}
+serve(make)
+"""
+
+# Each batch is one line of a log, or with "torn" one line for each step.
+FOLDER = """
+import json, os, sys
+from causalcheck.api import serve
+def make(env):
+    data, path = {}, env.folder + "/log"
+    log = open(path, "a+")
+    os.fsync(os.open(env.folder, os.O_RDONLY))
+    def apply(steps):
+        for op, key, *value in steps: data.update({key: value[0]}) if op == "put" else data.pop(key, None)
+    log.seek(0)
+    for line in log:
+        if line.endswith("]\\n") and "\\0" not in line and line.count("\\t") == 1: apply(json.loads(line))
+    log.write("!\\n")
+    def batch(steps):
+        for part in [[step] for step in steps] if sys.argv[1] == "torn" else [steps]:
+            log.write("\\t" + json.dumps(part) + "\\n")
+            log.flush()
+            os.fsync(log.fileno())
+        apply(steps)
+    return {"put": lambda key, value: batch([("put", key, value)]), "get": data.get, "batch": batch, "entries": data.items,
+            "close": log.close, "contract": {"atomic": ["batch"], "keys": ["plain"]}}
+serve(make, folder=True)
+"""
+
+
+class ApiTest(ProgramTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.needs(shutil.which("node"), "node")
+        self.env |= {"PYTHONPATH": str(SOURCE / "libraries/python"), "PYTHONDONTWRITEBYTECODE": "1"}
+
+    def adapter(self, body: str, options: str = "{}") -> str:
+        self.write("adapter.js", f"const {{serve, fromMap, Rejected}} = require('{SOURCE}/libraries/node/api');\n"
+                                 f"const shared = new Map([['mine', 'keep']]);\nserve({body}, {options});\n")
+        return "node adapter.js"
+
+    def holds(self, command: str, flags: str = "--runs 300") -> dict:
+        return self.result(f"fuzz 'exec:{command}' {FIXED} {flags}")
+
+    def breaks(self, command: str, flags: str = "--runs 3000") -> dict:
+        return self.result(f"fuzz 'exec:{command}' {FIXED} {flags}", 1)["violations"][0]
+
+    def shrunk(self, command: str, flags: str = "--runs 3000") -> list[str]:
+        """The lines of the calls of the counterexample."""
+        return [line.strip() for line in self.breaks(command, flags)["counterexample"].split("\n\n")[1].splitlines()]
+
+    def left_out(self, command: str, flags: str = "--runs 200") -> str:
+        return json.dumps(self.holds(command, flags)["not_tested"])
+
+
+class Verbs(ApiTest):
+    def test_the_control_holds_and_every_verb_is_called(self) -> None:
+        for arguments, claims in (("none", ""), ("none strict", " --claim linearizable,serializable")):
+            result = self.holds(f"{MAP} {arguments}", "--runs 600" + claims)
+            self.assertNotIn("no call succeeded", json.dumps(result["not_tested"]))
+
+    def test_each_planted_bug_is_found(self) -> None:
+        for bug in VERBS.split():
+            with self.subTest(bug):
+                self.breaks(f"{MAP} {bug}", "--runs 3000 --shrink-time 0")
+
+    def test_a_phantom_needs_a_claim(self) -> None:
+        self.holds(f"{MAP} phantom")
+        self.assertIn("no order of the overlapping calls", self.breaks(f"{MAP} phantom", "--runs 3000 --claim serializable")["counterexample"])
+
+    def test_a_failure_is_a_few_calls_that_replay(self) -> None:
+        self.assertEqual(self.shrunk(f"{MAP} remove"), ['remove("a") -> true   <- expected false'])
+        self.assertEqual(len(self.shrunk(f"{MAP} clear")), 3)
+        self.assertEqual(self.shrunk(f"{MAP} option")[0], "options: {page: 2}")
+        artifact = self.breaks(f"{MAP} take")["artifact"]
+        self.assertIn('take("a") -> ', self.sh(f"causalcheck replay {artifact}/shrunk", 1))
+        self.assertIn("model breaks", self.sh(f"causalcheck check {artifact}/shrunk/history.jsonl", 1))
+        self.assertIn("take(", self.read(f"{artifact}/report.html"))
+
+    def test_one_bug_does_not_hide_the_next(self) -> None:
+        self.assertIn("--keep-going", self.sh(f"causalcheck fuzz 'exec:{MAP} two' {FIXED} --runs 100 --shrink-time 0", 1))
+        result = self.result(f"fuzz 'exec:{MAP} two' {FIXED} --runs 300 --keep-going", 1)
+        told = [violation["counterexample"] for violation in result["violations"]]
+        self.assertTrue(any("has(" in one for one in told) and any("clear(" in one for one in told), told)
+        self.assertLessEqual(len(told), 4, told)
+
+
+class Queues(ApiTest):
+    def test_planted_bugs_and_their_control(self) -> None:
+        self.holds(f"{QUEUE} none", "--runs 500")
+        self.holds(f"{QUEUE} none", "--runs 8 --events 30 --faults drop-answer")
+        for bug in ("enqueue", "invents", "order", "dequeue", "ack", "nack", "redelivery", "length"):
+            with self.subTest(bug):
+                self.breaks(f"{QUEUE} {bug}", "--runs 500 --shrink-time 0")
+
+
+class OwnOperations(ApiTest):
+    def test_a_lock(self) -> None:
+        self.holds(LOCK)
+        self.holds(LOCK, "--runs 8 --faults drop-answer")
+        violation = self.breaks(f"{LOCK} racy")
+        self.assertEqual(violation["counterexample"].split("\n\n")[1].count("tryLock("), 2)
+        self.sh(f"causalcheck check {violation['artifact']}/shrunk/history.jsonl", 1)
+
+    def test_models_and_references_in_python(self) -> None:
+        self.write("deque.py", DEQUE)
+        for kind in ("model", "reference"):
+            self.holds(f"python3 deque.py right {kind}", "--runs 60")
+            self.assertIn("rotate(", "".join(self.shrunk(f"python3 deque.py faulty {kind}")))
+
+
+class Adapters(ApiTest):
+    def test_a_mapping_in_python(self) -> None:
+        self.write("mapping.py", MAPPING)
+        self.holds("python3 mapping.py right")
+        self.assertIn("getOrPut(", "".join(self.shrunk("python3 mapping.py falsy")))
+
+    def test_a_batch_is_whole_or_absent_after_a_crash(self) -> None:
+        self.write("folder.py", FOLDER)
+        self.holds("python3 folder.py whole", "--runs 12 --events 30 --faults crash")
+        self.breaks("python3 folder.py torn", "--runs 400 --events 30 --faults crash --shrink-time 0")
+
+    def test_a_shared_store_keeps_its_other_keys(self) -> None:
+        command = self.adapter("() => ({...fromMap(shared), scan: ({gte, gt, lt, lte}) => [...shared].filter(([k]) => "
+                               "!(k < gte || k <= gt || k >= lt || k > lte)).sort(([a], [b]) => (a < b ? -1 : 1)), "
+                               "contract: {ranges: ['gt', 'gte', 'lt', 'lte']}, close: () => require('fs').writeFileSync('left', String([...shared]))})")
+        self.assertRegex(self.left_out(command), "clear.*could touch keys of others")
+        self.assertEqual(self.read("left"), "mine,keep")
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": f"exec:{command}",
+                                            "script": [{"invoke": "clear"}, {"invoke": "get", "args": ["mine"]}]}))
+        self.sh("causalcheck replay plan.json")
+        self.assertEqual(self.read("left"), "mine,keep")
+
+    def test_legal_variation_is_reported_and_not_accused(self) -> None:
+        folds = "(() => { const map = new Map(); return {put: (k, v) => map.set(k.toLowerCase(), v), get: (k) => map.get(k.toLowerCase())%s}; })"
+        self.assertIn("keys of the family case", self.left_out(self.adapter(folds % "")))
+        self.breaks(self.adapter(folds % ", contract: {keys: ['case']}"), "--runs 100 --shrink-time 0")
+        evicts = ("() => { const map = new Map(); return {get: (k) => map.get(k), put(k, v) { if (v === '') throw new Error('empty'); "
+                  "map.set(k, v); if (map.size > 500) map.delete(map.keys().next().value); }}; }")
+        self.assertRegex(self.left_out(self.adapter(evicts)), "(?=.*kept 500 of)(?=.*unusual values)")
+
+    def test_a_cache_evicts_only_above_its_capacity(self) -> None:
+        cache = ("() => { const map = new Map(), verbs = fromMap(map, {capacity: 3}); return {...verbs, put(k, v) { map.set(k, v); "
+                 "if (map.size > %d) map.delete(map.keys().next().value); }}; }")
+        self.holds(self.adapter(cache % 3))
+        self.assertEqual(len(self.shrunk(self.adapter(cache % 2))), 4)
+
+    def test_replicas_may_be_stale_unless_more_is_claimed(self) -> None:
+        command = self.adapter("() => ({...fromMap(new Map()), connect: () => fromMap(new Map())})", "{waived: ['convergence', 'no-lost-writes']}")
+        self.holds(command, "--runs 40")
+        self.breaks(command, "--runs 100 --claim linearizable --shrink-time 0")
+
+    def test_timers_follow_the_moved_clock(self) -> None:
+        timers = ("() => { const map = new Map(), timers = new Map(); const put = (k, v) => { %s map.set(k, v); }; return {get: (k) => map.get(k), "
+                  "put, putExpiring(k, v, ms) { put(k, v); timers.set(k, setTimeout(() => map.delete(k), ms).unref()); }}; }")
+        self.assertIn("26 days", self.left_out(self.adapter(timers % "clearTimeout(timers.get(k));", "{clock: true}")))
+        self.assertIn("wait(", "".join(self.shrunk(self.adapter(timers % "", "{clock: true}"), "--runs 100")))
+
+    def test_clients_share_a_process_only_if_declared(self) -> None:
+        self.write("pids.js", f"const {{serve}} = require('{SOURCE}/libraries/node'), fs = require('fs');\n"
+                   "const store = {put: (k, v) => fs.writeFileSync(k, v), get: (k) => (fs.existsSync(k) ? fs.readFileSync(k) : null)};\n"
+                   "let open = 0;\n"
+                   "const connect = () => (++open > 1 && fs.writeFileSync('shared', ''), {...store, close: () => void --open});\n"
+                   "serve({...store, connect}, {process_per_client: true, pairs_clients: process.argv[2] && true});\n")
+        for argument, is_shared in (("", False), (" pairs", True)):
+            self.sh(f"causalcheck fuzz 'exec:node pids.js{argument}' {FIXED} --runs 4 --events 9 --shrink-time 0 || true")
+            self.assertEqual((self.folder / "shared").exists(), is_shared)
+
+    def test_mistakes_are_named(self) -> None:
+        for body, told in (("() => ({...fromMap(new Map()), claer() {}})", r'no verb \\?"claer.*did you mean \\?"clear'),
+                           ("() => fromMap(new Map(), {sortd: true})", "no field .*sortd"),
+                           ("() => fromMap(new Map(), {values: 'JSON'})", "it takes text, json"),
+                           ("() => new Map()", "plain object of verbs")):
+            self.assertRegex(self.sh(f"causalcheck fuzz 'exec:{self.adapter(body)}' --runs 1 2>&1 || echo refused"), f"(?s){told}.*refused")
+
+    def test_doctor_prints_the_declarations(self) -> None:
+        self.assertRegex(self.sh(f"causalcheck doctor 'exec:{MAP}'"), r'sorted: true, cursors: "snapshot"')
+        self.assertIn("whole-api                  FAILED", self.sh(f"causalcheck doctor 'exec:{QUEUE} length'", 1))
