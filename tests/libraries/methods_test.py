@@ -102,10 +102,10 @@ class Keys:
 class GetMany(Keys):
     def get_many(self, keys): return [(first if bug else values).get(key) for key in keys]
 class List(Keys):
-    def list(self, prefix): return {key: value for key, value in (first if bug else values).items() if key.startswith(prefix)}
+    def list(self, prefix): return {key: value for key, value in (first if bug else values).copy().items() if key.startswith(prefix) and value is not None}
 class ListKeys(Keys):
     async def list(self, prefix):
-        for key in [] if bug else [*values]: yield key
+        for key in [] if bug else [key for key, value in values.copy().items() if value is not None]: yield key
 class Transact(Keys):
     def transact(self, steps):
         if bug: return [(getattr(self, op)(*given), time.sleep(0.001))[0] for op, *given in steps]
