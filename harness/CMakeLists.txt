@@ -52,6 +52,7 @@ causalcheck_add_library(
     object_store.cc object_store.h
     overlap_counter.h
     has_blind_spots.h
+    disk_faults.h
     owns_cluster.h
     owns_folder.h
     reads_many.h
@@ -94,6 +95,9 @@ causalcheck_add_library(
     campaign/broken_text.cc campaign/broken_text.h
     campaign/scripts/delayed_scripts.cc campaign/scripts/delayed_scripts.h
     campaign/scripts/guesses.cc campaign/scripts/guesses.h
+    campaign/folder/folder_planner.cc campaign/folder/folder_planner.h
+    campaign/folder/folder_scripts.cc campaign/folder/folder_scripts.h
+    campaign/scripts/fewer_long_faults.cc campaign/scripts/fewer_long_faults.h
     campaign/scripts/script_edits.cc campaign/scripts/script_edits.h
     campaign/scripts/script_shrinker.cc campaign/scripts/script_shrinker.h
     campaign/regression/direct_calls.cc campaign/regression/direct_calls.h

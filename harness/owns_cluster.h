@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "harness/backend.h"
+#include "harness/plan/fault_kind.h"
 
 namespace causalcheck {
 
@@ -24,6 +25,8 @@ class OwnsCluster {
   [[nodiscard]] virtual std::vector<std::string> addresses() const = 0;
   /// Makes the next `reset` start new servers and a new adapter program.
   virtual void replace_at_reset() = 0;
+  /// The run of the next `reset` has long faults of these kinds.
+  virtual void expect_faults(FaultSet kinds) = 0;
 };
 
 }  // namespace causalcheck

@@ -8,6 +8,8 @@
 
 namespace causalcheck {
 
+class DiskFaults;
+
 /// Optional power: a backend that runs a store in a process of its own, on a folder that it made.
 /// A crash or a power loss of such a store is called a cut. One cut is made at a time.
 class OwnsFolder : public HasBlindSpots {
@@ -24,6 +26,8 @@ class OwnsFolder : public HasBlindSpots {
   [[nodiscard]] virtual const std::string& why_no_power_loss() const = 0;
   /// Writes the folder as each cut of the last run left it into the directory `artifact`.
   [[nodiscard]] virtual Attempt<void> save_folders(const std::string& artifact) const = 0;
+  /// Null where the store's threads take turns.
+  [[nodiscard]] virtual DiskFaults* disk_faults() { return nullptr; }
 };
 
 }  // namespace causalcheck

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "adapters/disk/power_cut.h"
+#include "adapters/exec/exec_session.h"
 #include "checker/visible.h"
 #include "harness/run/recovery.h"
 #include "harness/run/retries.h"
@@ -28,7 +28,7 @@ RunInfo probe_run(std::uint64_t number) {
 Result<void> ClusterBackend::start(bool watched) {
   program_.reset();
   nodes_.reset();
-  is_spent_ = false;
+  is_spent_ = is_upgraded_ = false;
   const std::uint64_t earlier_probe = served_probe_;
   Result<std::unique_ptr<ClusterNodes>> started = ClusterNodes::start(file_, watched);
   if (started.has_error()) return started.error();
@@ -86,8 +86,11 @@ void ClusterBackend::take_declaration() {
   traits_.kinds = {FaultKind::kCrash, FaultKind::kPause};
   const auto uses_data = [](const std::string& line) { return line.find("{data}") != line.npos; };
   if (nodes_->data(0).why_unwatched().empty() && std::ranges::all_of(file_.start, uses_data)) {
-    traits_.kinds.insert(FaultKind::kPowerLoss);
+    traits_.kinds = traits_.kinds | FaultSet{FaultKind::kPowerLoss, FaultKind::kIoError};
   }
+  if (!file_.upgrade.empty()) traits_.kinds.insert(FaultKind::kUpgrade);
+  if (!file_.join.empty()) traits_.kinds.insert(FaultKind::kMembership);
+  if (file_.survives_disk_loss) traits_.kinds.insert(FaultKind::kDiskLoss);
   traits_.cuts_links = why_no_cuts_.empty();
   if (traits_.cuts_links) traits_.kinds.insert(FaultKind::kPartition);
   traits_.stops_all = traits_.in_every_run = true;
@@ -183,8 +186,10 @@ Result<void> ClusterBackend::reset(const RunInfo& run) {
   const bool was_disturbed = disturbed_.exchange(false);
   file_system_ = run.power_loss.value_or(file_system_);
   const bool is_watched = nodes_ != nullptr && nodes_->is_watched();
-  if (nodes_ == nullptr || is_spent_ || nodes_->died() || (run.power_loss && !is_watched)) {
-    if (Result<void> started = start(is_watched || run.power_loss); started.has_error())
+  const bool needs_watch = run.power_loss || expected_.contains(FaultKind::kIoError);
+  if (nodes_ == nullptr || is_spent_ || is_upgraded_ || nodes_->died() ||
+      (needs_watch && !is_watched)) {
+    if (Result<void> started = start(is_watched || needs_watch); started.has_error())
       return started;
   } else if (was_disturbed) {
     if (Result<void> served = await_service(); served.has_error()) return served;
@@ -211,14 +216,39 @@ Result<std::vector<Entry>> ClusterBackend::drain(std::string_view topic, std::st
   return program_->drain(topic, nodes_->address(index_of(node)), runtime);
 }
 
-// Servers name their leader by its name, by its address, or by an address with another port.
 Result<std::string> ClusterBackend::leader() {
-  Result<std::string> said = program_->leader();
+  const Result<std::string> said = program_->leader();
+  return said.has_error() ? said : name_of(*said);
+}
+
+// An adapter that waits for a node which is away may keep its clients waiting too.
+Result<std::string> ClusterBackend::leader_within(Time wait) {
+  constexpr std::uint32_t kSlowAnswersMax = 3;
+  if (slow_leader_answers_ >= kSlowAnswersMax)
+    return Error(ErrorCode::kDeadline, "it is not asked");
+  Result<std::string> said = program_->leader_within(wait);
+  if (said.has_error() && said.error().code == ErrorCode::kDeadline) ++slow_leader_answers_;
   if (said.has_error()) return said;
+  slow_leader_answers_ = 0;
+  return name_of(*said);
+}
+
+// Adapters name a node by its name, by its address, or by an address with another port.
+std::string ClusterBackend::name_of(const std::string& node) const {
   for (const NodePlace& place : nodes_->places()) {
-    if (said->substr(0, said->find(':')) == place.ip) return place.name;
+    if (node.substr(0, node.find(':')) == place.ip) return place.name;
   }
-  return said;
+  return node;
+}
+
+Result<std::unique_ptr<Session>> ClusterBackend::open(const ClientInfo& client, Runtime& runtime,
+                                                      const ResumeToken* resume) {
+  Result<std::unique_ptr<Session>> opened = program_->open(client, runtime, resume);
+  if (auto* const session =
+          opened.has_value() ? dynamic_cast<ExecSession*>(opened->get()) : nullptr) {
+    session->name_nodes_by([this](const std::string& node) { return name_of(node); });
+  }
+  return opened;
 }
 
 std::optional<std::string> ClusterBackend::went_down() const {
@@ -290,103 +320,6 @@ FaultPowers ClusterBackend::fault_powers(FaultPowers own) {
   if (api_offer_.is_null()) own.api = nullptr;
   if (!why_no_cuts_.empty() || file_.nodes < 2) own.partition = nullptr;
   return own;
-}
-
-Outage ClusterBackend::of_one(FaultKind kind, std::string_view node) const {
-  Outage outage{kind, {std::string(node)}};
-  for (const std::string& other : nodes()) {
-    if (other == node || kind != FaultKind::kPartition) continue;
-    outage.links.emplace_back(node, other);
-    outage.links.emplace_back(other, node);
-  }
-  return outage;
-}
-
-std::vector<ClusterNetwork::Link> ClusterBackend::links_of(const Outage& outage) const {
-  std::vector<ClusterNetwork::Link> links;
-  for (const auto& [from, to] : outage.links) links.emplace_back(index_of(from), index_of(to));
-  return links;
-}
-
-Result<void> ClusterBackend::crash_and_restart(std::string_view node, Runtime&) {
-  const Outage outage = of_one(FaultKind::kCrash, node);
-  if (Result<void> killed = begin_outage(outage); killed.has_error()) return killed;
-  return end_outage(outage);
-}
-
-Result<void> ClusterBackend::lose_power(std::string_view node, Runtime& runtime) {
-  Outage outage = of_one(FaultKind::kPowerLoss, node);
-  outage.runtime = &runtime;
-  const Result<void> lost = begin_outage(outage);
-  const Result<void> back = end_outage(outage);
-  return lost.has_error() ? lost : back;
-}
-
-Result<void> ClusterBackend::cut_power(const Outage& outage) {
-  const PowerCut cut = draw_power_cut(*outage.runtime, file_system_);
-  has_lost_power_ = true;
-  std::string losses;
-  Result<void> done = for_each_node(outage, [&](const std::string& node) -> Result<void> {
-    const Result<std::string> lost = nodes_->data(index_of(node)).lose_power(cut);
-    if (lost.has_error()) return lost.error();
-    losses += fmt::format("{}{}: {}", losses.empty() ? "" : "; ", node, *lost);
-    return {};
-  });
-  const std::lock_guard lock(mutex_);
-  losses_ = std::move(losses);
-  return done;
-}
-
-std::string ClusterBackend::last_losses() const {
-  const std::lock_guard lock(mutex_);
-  return losses_;
-}
-
-Result<void> ClusterBackend::begin_outage(const Outage& outage) {
-  disturbed_ = true;
-  if (outage.kind == FaultKind::kPartition) return nodes_->network().cut(links_of(outage));
-  // Nodes that are killed together all stand still first, so that none sees the others go.
-  Result<void> paused = for_each_node(outage, [&](const std::string& node) -> Result<void> {
-    // A node that is held inside a synchronous write cannot be stopped, and changes no more files.
-    constexpr std::chrono::milliseconds kWriteWait{100};
-    const bool is_held = outage.kind == FaultKind::kPowerLoss &&
-                         nodes_->data(index_of(node)).hold_synchronous_write(kWriteWait);
-    return is_held ? Result<void>() : nodes_->server(index_of(node)).pause();
-  });
-  if (outage.kind == FaultKind::kPause) return paused;
-  for (const std::string& node : outage.nodes) nodes_->server(index_of(node)).take_down();
-  return paused.has_value() && outage.kind == FaultKind::kPowerLoss ? cut_power(outage) : paused;
-}
-
-Result<void> ClusterBackend::end_outage(const Outage& outage) {
-  if (outage.kind == FaultKind::kPartition) return nodes_->network().heal(links_of(outage));
-  if (outage.kind != FaultKind::kPause) return restart(outage);
-  return for_each_node(
-      outage, [this](const std::string& node) { return nodes_->server(index_of(node)).resume(); });
-}
-
-// A server is to blame if it exits on its own data, or needs longer than the file allows.
-Result<void> ClusterBackend::restart(const Outage& outage) {
-  std::vector<std::size_t> indices;
-  for (const std::string& node : outage.nodes) indices.push_back(index_of(node));
-  Result<void> up = nodes_->restart(indices);
-  if (up.has_value()) return up;
-  for (const std::string& node : outage.nodes) {
-    const Server& server = nodes_->server(index_of(node));
-    const std::lock_guard lock(mutex_);
-    if (server.alive() || server.is_taken_down() || failure_) continue;
-    const std::string said = server.last_words();
-    failure_ = {StoreFailure::Kind::kRecovery,
-                fmt::format("node {} did not start again, and {}: {}", node, server.state(),
-                            said.substr(said.rfind('\n') + 1))};
-  }
-  const std::string& why = up.error().text;
-  const std::lock_guard lock(mutex_);
-  if (!failure_) {
-    failure_ = {StoreFailure::Kind::kRecovery,
-                "a node did not start again: " + why.substr(0, why.find(';'))};
-  }
-  return up;
 }
 
 }  // namespace causalcheck

@@ -49,12 +49,10 @@ class ClusterBackend final : public Backend,
     return near_misses_;
   }
   /// After a fault it first waits as `start` does. A cluster that has failed is replaced,
-  /// and so is one that is not watched when a run first arms power-loss.
+  /// and so is one that is not watched when a run first needs that, or that has been upgraded.
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
   [[nodiscard]] Result<std::unique_ptr<Session>> open(const ClientInfo& client, Runtime& runtime,
-                                                      const ResumeToken* resume) override {
-    return program_->open(client, runtime, resume);
-  }
+                                                      const ResumeToken* resume) override;
   [[nodiscard]] std::vector<std::string> nodes() const override;
   [[nodiscard]] Result<std::vector<Entry>> drain(std::string_view topic, std::string_view node,
                                                  Runtime& runtime) override;
@@ -82,6 +80,7 @@ class ClusterBackend final : public Backend,
   [[nodiscard]] Result<std::unique_ptr<Backend>> another_adapter() override;
   [[nodiscard]] std::vector<std::string> addresses() const override;
   void replace_at_reset() override { is_spent_ = true; }
+  void expect_faults(FaultSet kinds) override { expected_ = kinds; }
 
   [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override;
   [[nodiscard]] Result<void> crash_and_restart(std::string_view node, Runtime& runtime) override;
@@ -100,6 +99,7 @@ class ClusterBackend final : public Backend,
   }
   [[nodiscard]] FailoverTraits failover_traits() const override { return traits_; }
   [[nodiscard]] Result<std::string> leader() override;
+  [[nodiscard]] Result<std::string> leader_within(Time wait) override;
   [[nodiscard]] Result<void> begin_outage(const Outage& outage) override;
   [[nodiscard]] Result<void> end_outage(const Outage& outage) override;
   [[nodiscard]] std::string last_losses() const override;
@@ -115,6 +115,13 @@ class ClusterBackend final : public Backend,
   [[nodiscard]] Result<void> locate_data(std::uint64_t earlier_probe);
   [[nodiscard]] Result<void> cut_power(const Outage& outage);
   [[nodiscard]] Result<void> restart(const Outage& outage);
+  [[nodiscard]] Result<void> fail_file_calls(const Outage& outage);
+  [[nodiscard]] Result<void> heal_disks(const Outage& outage);
+  [[nodiscard]] Result<void> remove_node(const Outage& outage);
+  [[nodiscard]] Result<void> bring_back_empty(const Outage& outage);
+  [[nodiscard]] Result<void> upgrade_in_turn(const Outage& outage);
+  [[nodiscard]] Result<void> await_replicas();
+  [[nodiscard]] std::string name_of(const std::string& node) const;
   [[nodiscard]] Outage of_one(FaultKind kind, std::string_view node) const;
   [[nodiscard]] std::size_t index_of(std::string_view node) const;
   [[nodiscard]] std::vector<ClusterNetwork::Link> links_of(const Outage& outage) const;
@@ -134,6 +141,9 @@ class ClusterBackend final : public Backend,
   /// Why the data are not in {data}; empty if they are. None before the first watched start.
   std::optional<std::string> data_elsewhere_{};
   bool is_spent_ = false;
+  bool is_upgraded_ = false;
+  FaultSet expected_{};
+  std::uint32_t slow_leader_answers_ = 0;    // in a row
   std::atomic<bool> has_lost_power_{false};  // since the last reset
   std::atomic<bool> disturbed_{false};       // by a fault, since the last reset
   mutable std::mutex mutex_{};

@@ -24,6 +24,8 @@ namespace causalcheck {
 namespace {
 
 constexpr std::uint32_t kClusterNodesMax = 9;
+constexpr std::size_t kClusterRolesMax = 3;
+constexpr std::size_t kRoleNameBytesMax = 16;
 constexpr std::size_t kClusterFileBytesMax = 1U << 20U;
 // Linux takes 128 KiB for one argument, and the shell gets a command as one.
 constexpr std::size_t kCommandBytesMax = 120U << 10U;
@@ -32,7 +34,7 @@ constexpr std::string_view kPlaceholderLetters = "abcdefghijklmnopqrstuvwxyz0123
 /// Replaces the placeholders of one command.
 class Expansion {
  public:
-  Expansion(const std::vector<NodePlace>& nodes, std::uint16_t port) : nodes_(nodes), port_(port) {}
+  explicit Expansion(const std::vector<NodePlace>& nodes) : nodes_(nodes) {}
 
   // Braces that hold anything but a lower-case name are left to the shell, and so is ${name}.
   Attempt<std::string> of(std::string_view text, std::optional<std::size_t> self) {
@@ -60,10 +62,11 @@ class Expansion {
       } else if (!is_escaped && text[end] == '}') {
         value = value_of(name, self);
         at = end + 1;
-      } else if (!is_escaped && text[end] == ':' && (name == "all" || name == "others")) {
+      } else if (!is_escaped && text[end] == ':' &&
+                 (name == "all" || name == "others" || is_role(name))) {
         const std::size_t close = closing_brace(text, end);
         if (close == text.size()) return Refusal::because("{" + name + ": has no closing brace");
-        value = list_of(text.substr(end + 1, close - end - 1), name == "others", self);
+        value = list_of(text.substr(end + 1, close - end - 1), name, self);
         at = close + 1;
       } else {
         ++at;
@@ -76,6 +79,12 @@ class Expansion {
   }
 
  private:
+  [[nodiscard]] bool is_role(const std::string& name) const {
+    return std::ranges::any_of(nodes_, [&name](const NodePlace& node) {
+      return node.role != nullptr && node.role->name == name;
+    });
+  }
+
   static Refusal too_long() {
     return Refusal::because(fmt::format(
         "the command is longer than the limit of {} KiB, with its placeholders replaced and each "
@@ -101,11 +110,11 @@ class Expansion {
   Attempt<std::string> value_of(const std::string& name, std::optional<std::size_t> self) const {
     const NodePlace& own = nodes_[self.value_or(0)];
     std::map<std::string, std::string> values{{"name", own.name},
-                                              {"number", std::to_string(self.value_or(0) + 1)},
+                                              {"number", std::to_string(own.number)},
                                               {"ip", own.ip},
                                               {"data", own.data}};
     if (!self && values.contains(name)) return needs_node(name);
-    values["port"] = std::to_string(port_);
+    values["port"] = std::to_string(own.port);
     for (const NodePlace& node : nodes_) values[node.name] = node.ip;
     if (values.contains(name)) return values[name];
     std::vector<std::string> known;
@@ -118,12 +127,15 @@ class Expansion {
   }
 
   // A template that ends in a space is repeated as it is; any other is joined by commas.
-  Attempt<std::string> list_of(std::string_view each, bool others,
+  Attempt<std::string> list_of(std::string_view each, const std::string& which,
                                std::optional<std::size_t> self) {
+    const bool others = which == "others";
     if (others && !self) return needs_node("others:...");
     std::string out;
     for (std::size_t node = 0; node < nodes_.size(); ++node) {
-      if (others && node == self) continue;
+      const ClusterRole* const role = nodes_[node].role;
+      if ((others && node == self) || (role == nullptr ? is_role(which) : role->name != which))
+        continue;
       const Attempt<std::string> one = of(each, node);
       if (!one) return one;
       out.append(out.empty() || each.ends_with(' ') ? "" : ",").append(*one);
@@ -133,7 +145,6 @@ class Expansion {
   }
 
   const std::vector<NodePlace>& nodes_;
-  const std::uint16_t port_;
   std::size_t bytes_read_ = 0;
 };
 
@@ -150,7 +161,8 @@ class ClusterReader {
     member("port", true, [this](const JsonNode& node) {
       file_.port = static_cast<std::uint16_t>(node.number(1, UINT16_MAX));
     });
-    member("start", true, [this](const JsonNode& node) { read_start(node); });
+    member("roles", false, [this](const JsonNode& node) { read_roles(node); });
+    member("start", true, [this](const JsonNode& node) { file_.start = commands(node); });
     member("adapter", true, [this](const JsonNode& node) { file_.adapter = command(node, false); });
     member("setup", false, [this](const JsonNode& node) { file_.setup = command(node, true); });
     member("init", false, [this](const JsonNode& node) { file_.init = command(node, false); });
@@ -161,6 +173,16 @@ class ClusterReader {
       file_.start_timeout = time(node, 10);
       file_.sets_start_timeout = true;
     });
+    member("leave", false, [this](const JsonNode& node) { file_.leave = command(node, true); });
+    member("join", false, [this](const JsonNode& node) { file_.join = command(node, true); });
+    member("upgrade", false, [this](const JsonNode& node) { read_upgrade(node); });
+    member("survives_disk_loss", false,
+           [this](const JsonNode& node) { file_.survives_disk_loss = node.flag(); });
+    member("user", false, [this](const JsonNode& node) { file_.user = node.text(); });
+    if (!problem_ && file_.leave.empty() != file_.join.empty()) {
+      problem_ =
+          at(file_.leave.empty() ? "join" : "leave", R"("join" and "leave" need each other)");
+    }
     // A misspelt name explains a missing one, so it comes first.
     for (const auto& item : document_.items()) {
       if (std::ranges::count(known_, item.key()) > 0) continue;
@@ -202,29 +224,72 @@ class ClusterReader {
     if (taken && !slip_.empty()) problem_ = at(name, fmt::format("in \"{}\": {}", name, slip_));
   }
 
-  void read_start(const JsonNode& node) {
-    if (!node.parsed().is_array()) return file_.start.assign(file_.nodes, command(node, true));
+  std::vector<std::string> commands(const JsonNode& node) {
+    std::vector<std::string> all;
+    if (!node.parsed().is_array()) {
+      all.assign(file_.nodes, command(node, true));
+      return all;
+    }
     if (node.parsed().size() != file_.nodes) {
       node.refuse(fmt::format("one command, or a list of {}, one for each node", file_.nodes));
     }
-    for (const JsonNode& one : node.list()) file_.start.push_back(command(one, true));
+    for (const JsonNode& one : node.list()) all.push_back(command(one, true));
+    return all;
+  }
+
+  // A node gets both versions as one command.
+  void read_upgrade(const JsonNode& node) {
+    file_.upgrade = commands(node);
+    for (std::size_t i = 0; i < std::min(file_.start.size(), file_.upgrade.size()); ++i) {
+      try_placeholders(file_.start[i] + file_.upgrade[i], true);
+    }
+  }
+
+  void read_roles(const JsonNode& node) {
+    if (!node.parsed().is_object() || node.parsed().size() > kClusterRolesMax) {
+      return node.refuse(
+          fmt::format("an object with up to {} roles, by their names", kClusterRolesMax));
+    }
+    for (const auto& item : node.parsed().items()) {
+      const std::string& name = item.key();
+      JsonMembers members(node[name]);
+      if (name.size() < 2 || name.size() > kRoleNameBytesMax || name == "all" || name == "others" ||
+          name.find_first_not_of(kPlaceholderLetters.substr(0, 26)) != std::string::npos) {
+        node[name].refuse(
+            "a role whose name has 2 to 16 lower-case letters, and is not all or others");
+      }
+      ClusterRole& role = file_.roles.emplace_back(ClusterRole{name});
+      if (const JsonNode count = members["nodes"])
+        role.nodes = static_cast<std::uint32_t>(count.number(1, kClusterNodesMax));
+      role.port = static_cast<std::uint16_t>(members["port"].number(1, UINT16_MAX));
+      role.start = members["start"].text();
+      members["setup"].read(role.setup);
+      members.expect_no_more();
+    }
+    for (const ClusterRole& role : file_.roles) {
+      static_cast<void>(command(node[role.name]["start"], true));
+      if (!role.setup.empty()) static_cast<void>(command(node[role.name]["setup"], true));
+    }
   }
 
   std::string command(const JsonNode& node, bool of_node) {
     std::string text = node.text();
     if (text.find_first_not_of(' ') == std::string::npos) node.refuse("a shell command");
-    // With the longest values, so that no real ones make the command too long.
-    std::vector<NodePlace> nodes;
-    while (nodes.size() < file_.nodes) {
-      const std::string name = fmt::format("n{}", nodes.size() + 1);
-      nodes.push_back(
-          {name, "255.255.255.255", std::string(PlainPath::kBytesMax, '/') + '/' + name});
-    }
-    const Attempt<std::string> expanded = expand_placeholders(
-        text, nodes, file_.port, of_node ? std::optional<std::size_t>(0) : std::nullopt);
-    if (!expanded) slip_ = expanded.error().text;
+    try_placeholders(text, of_node);
     if (text.size() <= kCommandBytesMax) learn_secrets(text);
     return text;
+  }
+
+  // With the longest values, so that no real ones make the command too long.
+  void try_placeholders(const std::string& text, bool of_node) {
+    std::vector<NodePlace> nodes = places_of(file_);
+    for (NodePlace& place : nodes) {
+      place.ip = "255.255.255.255";
+      place.data = std::string(PlainPath::kBytesMax, '/') + '/' + place.name;
+    }
+    const Attempt<std::string> expanded =
+        expand_placeholders(text, nodes, of_node ? std::optional<std::size_t>(0) : std::nullopt);
+    if (!expanded) slip_ = expanded.error().text;
   }
 
   static Time time(const JsonNode& node, int minutes_max) {
@@ -267,10 +332,24 @@ void scrub_commands(nlohmann::json& value) {
 
 }  // namespace
 
+std::vector<NodePlace> places_of(const ClusterFile& file) {
+  std::vector<NodePlace> places;
+  for (std::uint32_t i = 1; i <= file.nodes; ++i) {
+    places.push_back({.name = fmt::format("n{}", i), .number = i, .port = file.port});
+  }
+  for (const ClusterRole& role : file.roles) {
+    for (std::uint32_t i = 1; i <= role.nodes; ++i) {
+      places.push_back(
+          {.name = role.name + std::to_string(i), .number = i, .port = role.port, .role = &role});
+    }
+  }
+  return places;
+}
+
 Attempt<std::string> expand_placeholders(std::string_view command,
-                                         const std::vector<NodePlace>& nodes, std::uint16_t port,
+                                         const std::vector<NodePlace>& nodes,
                                          std::optional<std::size_t> self) {
-  return Expansion(nodes, port).of(command, self);
+  return Expansion(nodes).of(command, self);
 }
 
 Attempt<ClusterFile> read_cluster_file(const std::string& path) {

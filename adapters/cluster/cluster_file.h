@@ -12,6 +12,15 @@
 
 namespace causalcheck {
 
+/// Nodes that hold no data and meet no faults of their own, such as routers.
+struct ClusterRole {
+  std::string name{};
+  std::uint32_t nodes = 1;
+  std::uint16_t port = 0;
+  std::string start{};
+  std::string setup{};  // may be empty
+};
+
 /// What a cluster file says (docs/clusters.md). Commands are for /bin/sh, and have placeholders.
 struct ClusterFile {
   std::string text{};    // of the whole file, without its passwords
@@ -26,6 +35,12 @@ struct ClusterFile {
   std::optional<Time> failover{};
   Time start_timeout = std::chrono::minutes(1);
   bool sets_start_timeout = false;
+  std::string leave{};  // both or neither of these two are empty
+  std::string join{};
+  std::vector<std::string> upgrade{};  // like `start`, or empty
+  bool survives_disk_loss = false;
+  std::string user{};
+  std::vector<ClusterRole> roles{};
 };
 
 /// What the placeholders of one node stand for.
@@ -33,7 +48,13 @@ struct NodePlace {
   std::string name{};
   std::string ip{};
   std::string data{};  // below a PlainPath
+  std::uint32_t number = 0;
+  std::uint16_t port = 0;
+  const ClusterRole* role = nullptr;
 };
+
+/// The nodes of `file` and then those of its roles, without `ip` and `data`.
+[[nodiscard]] std::vector<NodePlace> places_of(const ClusterFile& file);
 
 /// Also learns the file's passwords, for `scrub_secrets`.
 /// Errors: the file, the line and what is wrong there.
@@ -44,7 +65,6 @@ struct NodePlace {
 /// that is too long.
 [[nodiscard]] Attempt<std::string> expand_placeholders(std::string_view command,
                                                        const std::vector<NodePlace>& nodes,
-                                                       std::uint16_t port,
                                                        std::optional<std::size_t> self);
 
 }  // namespace causalcheck

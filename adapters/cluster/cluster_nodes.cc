@@ -4,6 +4,7 @@
 #include <poll.h>
 
 #include <algorithm>
+#include <cctype>
 #include <chrono>
 #include <filesystem>
 #include <fstream>
@@ -20,6 +21,7 @@ namespace {
 
 constexpr int kPortPollMs = 20;
 constexpr int kInitRetryMs = 200;
+constexpr const char* kUpgradedSuffix = ".upgraded";
 constexpr std::chrono::seconds kVersionWait{10};
 
 // `PROGRAM --version` for the first word of `start`. Empty for a script, which may take that for
@@ -60,33 +62,83 @@ Result<std::unique_ptr<ClusterNodes>> ClusterNodes::start(const ClusterFile& fil
   std::unique_ptr<ClusterNodes> nodes(
       new ClusterNodes(file, watched, *std::move(folder), *std::move(plain)));
   const std::string& path = nodes->set_.folder.path();
-  Result<std::unique_ptr<ClusterNetwork>> network = ClusterNetwork::make(file.nodes, path);
+  std::vector<NodePlace>& places = nodes->places_ = places_of(file);
+  Result<std::unique_ptr<ClusterNetwork>> network = ClusterNetwork::make(places.size(), path);
   if (network.has_error()) return network.error();
   nodes->network_ = *std::move(network);
-  for (std::size_t i = 0; i < file.nodes; ++i) {
-    const std::string name = fmt::format("n{}", i + 1);
-    nodes->places_.push_back({name, nodes->network_->ip(i), nodes->plain_.path() + '/' + name});
+  for (std::size_t i = 0; i < places.size(); ++i) {
+    places[i].ip = nodes->network_->ip(i);
+    places[i].data = nodes->plain_.path() + '/' + places[i].name;
+  }
+  if (!file.user.empty() && can_change_user()) {
+    std::error_code ignored;  // a server that cannot enter it says so
+    std::filesystem::permissions(path, std::filesystem::perms::others_exec,
+                                 std::filesystem::perm_options::add, ignored);
   }
   Result<void> done{};
-  for (std::size_t i = 0; i < file.nodes && done.has_value(); ++i) done = nodes->launch(i);
-  for (std::size_t i = 0; i < file.nodes && done.has_value(); ++i) done = nodes->await_port(i);
-  if (done.has_value()) done = nodes->run_init();
+  for (std::size_t i = 0; i < places.size() && done.has_value(); ++i) done = nodes->launch(i);
+  for (std::size_t i = 0; i < places.size() && done.has_value(); ++i) done = nodes->await_port(i);
+  if (done.has_value() && !file.init.empty()) done = nodes->run_until_done("init", file.init, {});
   if (done.has_error()) return done.error();
   return nodes;
 }
 
 // The placeholders were checked when the file was read. A password may have one in it.
 std::string ClusterNodes::expanded(const std::string& line, std::optional<std::size_t> node) const {
-  std::string script = expand_placeholders(line, places_, file_.port, node).value();
+  std::string script = expand_placeholders(line, places_, node).value();
   learn_secrets(script);
   return script;
 }
 
 ServerCommand ClusterNodes::command(std::string name, const std::string& line,
                                     std::optional<std::size_t> node) const {
-  return {std::move(name),
-          network_->shell(node, fmt::format("cd {} || exit; {}", shell_word(file_.folder), line)),
-          set_.folder.path()};
+  const bool changes_user = node && !file_.user.empty() && can_change_user();
+  const std::string as_user =
+      changes_user
+          ? fmt::format(
+                "exec setpriv --reuid={0} --regid=$(id -g {0}) --clear-groups /bin/sh -c {1}",
+                shell_word(file_.user), shell_word(line))
+          : line;
+  return {
+      std::move(name),
+      network_->shell(node, fmt::format("cd {} || exit; {}", shell_word(file_.folder), as_user)),
+      set_.folder.path()};
+}
+
+Result<void> ClusterNodes::set_up(std::size_t node) {
+  const NodePlace& place = places_[node];
+  std::error_code ignored;  // a server that insists on it says so
+  std::filesystem::permissions(place.data, std::filesystem::perms::owner_all, ignored);
+  if (const Result<void> given = give_to(data(node).path(), file_.user); given.has_error()) {
+    return Error(ErrorCode::kUnavailable, "\"user\": " + given.error().text);
+  }
+  const std::string& setup = place.role == nullptr ? file_.setup : place.role->setup;
+  if (setup.empty()) return {};
+  const auto ran = run_to_exit(command("setup", expanded(setup, node), node), file_.start_timeout);
+  if (ran.has_value()) return {};
+  return Error(ErrorCode::kUnavailable,
+               fmt::format("\"setup\" of {} {}", place.name, ran.error().text));
+}
+
+// A supervisor starts the same command each time, so a file beside the data chooses the version.
+std::string ClusterNodes::start_line(std::size_t node) const {
+  const NodePlace& place = places_[node];
+  if (place.role != nullptr) return expanded(place.role->start, node);
+  if (file_.upgrade.empty()) return expanded(file_.start[node], node);
+  return fmt::format("if [ -e {}{} ]; then\n{}\nelse\n{}\nfi", place.data, kUpgradedSuffix,
+                     expanded(file_.upgrade[node], node), expanded(file_.start[node], node));
+}
+
+Result<void> ClusterNodes::use_new_version(std::size_t node) {
+  const std::string mark = places_[node].data + kUpgradedSuffix;
+  if (std::ofstream(mark)) return {};
+  return Error(ErrorCode::kUnavailable, "cannot write " + mark);
+}
+
+Result<void> ClusterNodes::empty_disk(std::size_t node) {
+  Result<void> done = data(node).keep_everything();
+  if (done.has_value()) done = data(node).replace({}, true);
+  return done.has_error() ? done : set_up(node);
 }
 
 Result<void> ClusterNodes::launch(std::size_t node) {
@@ -95,24 +147,14 @@ Result<void> ClusterNodes::launch(std::size_t node) {
       WatchedFolder::make(set_.folder.path() + '/' + place.name);
   if (folder.has_error()) return folder.error();
   data_.push_back(*std::move(folder));
-  std::error_code ignored;  // a server that insists on it says so
-  std::filesystem::permissions(place.data, std::filesystem::perms::owner_all, ignored);
-  if (!file_.setup.empty()) {
-    const auto ran =
-        run_to_exit(command("setup", expanded(file_.setup, node), node), file_.start_timeout);
-    if (ran.has_error()) {
-      return Error(ErrorCode::kUnavailable,
-                   fmt::format("\"setup\" of {} {}", place.name, ran.error().text));
-    }
-  }
+  if (Result<void> ready = set_up(node); ready.has_error()) return ready;
   Result<std::unique_ptr<Server>> server = Error(ErrorCode::kUnavailable, "it was not started");
   const auto run = [&] {
-    server = Server::start(command(place.name, expanded(file_.start[node], node), node),
-                           [] { return true; }, {});
+    server = Server::start(command(place.name, start_line(node), node), [] { return true; }, {});
   };
-  if (watched_) {
+  if (watched_ && place.role == nullptr) {
     // What `setup` wrote counts as synced long ago.
-    if (Result<void> kept = data(node).keep_everything(); kept.has_error()) return kept;
+    data(node).accept_changes();
     data(node).launch(run);
   } else {
     run();
@@ -128,7 +170,7 @@ Result<void> ClusterNodes::await_port(std::size_t node) {
   const Server& one = server(node);
   Listening listening = Listening::kNo;
   while (one.alive() && std::chrono::steady_clock::now() < until) {
-    listening = network_->listening(node, file_.port);
+    listening = network_->listening(node, places_[node].port);
     if (listening == Listening::kYes) return {};
     ::poll(nullptr, 0, kPortPollMs);
   }
@@ -147,16 +189,15 @@ Result<void> ClusterNodes::await_port(std::size_t node) {
 }
 
 // It is repeated, since an open port does not mean that a server takes commands.
-Result<void> ClusterNodes::run_init() {
-  if (file_.init.empty()) return {};
+Result<void> ClusterNodes::run_until_done(const std::string& member, const std::string& line,
+                                          std::optional<std::size_t> node) {
   const auto until = std::chrono::steady_clock::now() + file_.start_timeout;
   while (true) {
-    const auto ran =
-        run_to_exit(command("init", expanded(file_.init, {}), {}), file_.start_timeout);
+    const auto ran = run_to_exit(command(member, expanded(line, node), node), file_.start_timeout);
     if (ran.has_value()) return {};
     if (const auto dead = died()) return Error(ErrorCode::kUnavailable, *dead);
     if (std::chrono::steady_clock::now() >= until) {
-      return Error(ErrorCode::kUnavailable, "\"init\" " + ran.error().text);
+      return Error(ErrorCode::kUnavailable, fmt::format("\"{}\" {}", member, ran.error().text));
     }
     ::poll(nullptr, 0, kInitRetryMs);
   }
@@ -174,7 +215,7 @@ Result<void> ClusterNodes::restart(const std::vector<std::size_t>& nodes) {
 
 std::vector<FolderImage> ClusterNodes::images() const {
   std::vector<FolderImage> all;
-  for (const std::unique_ptr<WatchedFolder>& folder : data_) all.push_back(folder->image());
+  while (all.size() < file_.nodes) all.push_back(data_[all.size()]->image());
   return all;
 }
 
@@ -199,12 +240,16 @@ std::optional<std::string> ClusterNodes::find_beside_data(std::string_view text)
 }
 
 std::string ClusterNodes::address(std::size_t node) const {
-  return fmt::format("{}:{}", places_[node].ip, file_.port);
+  return fmt::format("{}:{}", places_[node].ip, places_[node].port);
 }
 
 std::string ClusterNodes::adapter_command() const {
-  std::string line = "exec env CAUSALCHECK_NODES=";
-  for (std::size_t i = 0; i < places_.size(); ++i) line += (i == 0 ? "" : ",") + address(i);
+  std::string line = "exec env";
+  for (std::size_t i = 0; i < places_.size(); ++i) {
+    std::string role = places_[i].role == nullptr ? "" : '_' + places_[i].role->name;
+    for (char& letter : role) letter = static_cast<char>(std::toupper(letter));
+    line += (places_[i].number == 1 ? " CAUSALCHECK_NODES" + role + '=' : ",") + address(i);
+  }
   for (const std::string& word : command("", expanded(file_.adapter, {}), {}).argv)
     line += " " + shell_word(word);
   return line;

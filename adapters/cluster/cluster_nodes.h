@@ -29,6 +29,7 @@ class ClusterNodes {
   ClusterNodes(const ClusterNodes&) = delete;
   ClusterNodes& operator=(const ClusterNodes&) = delete;
 
+  /// The nodes, and then those of the roles.
   [[nodiscard]] const std::vector<NodePlace>& places() const { return places_; }
   /// "10.77.1.2:2379"
   [[nodiscard]] std::string address(std::size_t node) const;
@@ -46,6 +47,13 @@ class ClusterNodes {
   /// Starts `nodes` again, all before any is waited for: one may need the others to open its port.
   /// Errors: as of `start`.
   [[nodiscard]] Result<void> restart(const std::vector<std::size_t>& nodes);
+  /// Empties the data directory of `node`, which is down, and runs `setup` there.
+  [[nodiscard]] Result<void> empty_disk(std::size_t node);
+  /// Runs the command `line` on `node` until it succeeds. `member` is its name in the file.
+  [[nodiscard]] Result<void> run_until_done(const std::string& member, const std::string& line,
+                                            std::optional<std::size_t> node);
+  /// Makes `node` run the `upgrade` command from its next start on.
+  [[nodiscard]] Result<void> use_new_version(std::size_t node);
   [[nodiscard]] std::optional<std::string> died() const { return set_.died(); }
   /// Those of the nodes, and one with the cluster file and the server's version.
   [[nodiscard]] std::vector<ServerLog> logs() const;
@@ -56,7 +64,8 @@ class ClusterNodes {
 
   [[nodiscard]] Result<void> launch(std::size_t node);
   [[nodiscard]] Result<void> await_port(std::size_t node);
-  [[nodiscard]] Result<void> run_init();
+  [[nodiscard]] Result<void> set_up(std::size_t node);
+  [[nodiscard]] std::string start_line(std::size_t node) const;
   [[nodiscard]] std::string version() const;
   [[nodiscard]] std::string expanded(const std::string& line,
                                      std::optional<std::size_t> node) const;

@@ -6,12 +6,16 @@ causalcheck_add_library(
     disk_model.cc disk_model.h
     file_call.cc file_call.h
     file_call_listener.cc file_call_listener.h
+    file_damage.cc file_damage.h
     file_image.cc file_image.h
     file_write.h
     folder_image.cc folder_image.h
+    io_errors.cc io_errors.h
     power_cut.cc power_cut.h
     store_processes.cc store_processes.h
     traced_thread.cc traced_thread.h
+    unsynced_writes.cc unsynced_writes.h
+    watched_calls.cc watched_calls.h
     watched_folder.cc watched_folder.h
   DEPS causalcheck::harness
   PRIVATE_DEPS fmt::fmt)

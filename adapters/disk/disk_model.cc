@@ -16,6 +16,7 @@
 #include <system_error>
 
 #include "adapters/disk/block_map.h"
+#include "adapters/disk/unsynced_writes.h"
 
 namespace causalcheck {
 
@@ -23,12 +24,15 @@ struct DiskModel::Node {
   FileDescriptor file{};  // keeps it, and its inode number, after its last name is gone
   std::uint64_t number = 0;
   dev_t device = 0;
+  ino_t inode = 0;
   mode_t type = 0;
   std::string name{};  // its last path, for messages
   bool was_named = false;
   // Of a regular file.
   FileImage synced{};
   BlockMap blocks{};
+  UnsyncedWrites unsynced{};
+  bool has_synced_ranges = false;
   std::uint64_t shaped_in =
       0;  // the last transaction that created it, or changed its size or blocks
   std::uint64_t linked_in = 0;  // the last one that changed its names; fdatasync ignores it
@@ -129,6 +133,9 @@ class DiskModel::Rebuilder {
     if (S_ISREG(node.type)) {
       item.kind = FolderImage::Kind::kFile;
       item.content = content_of(node, path);
+      if (node.unsynced.undo_dropped(item.content)) {
+        losses_.push_back("what a failed sync left unwritten of " + node.name + " lost");
+      }
     } else if (S_ISLNK(node.type)) {
       item.kind = FolderImage::Kind::kSymbolicLink;
       item.target.resize(PATH_MAX);
@@ -140,14 +147,18 @@ class DiskModel::Rebuilder {
 
   FileImage content_of(const Node& file, const std::string& path) {
     FileImage synced = file.synced;
+    std::optional<std::uint64_t> size_kept;  // if an extension is undone
     for (std::size_t i = 0; i < survives_.size(); ++i) {
       const Change& change = model_.changes_[i];
       if (change.resized.get() != &file || change.synced) continue;
-      if (!survives_[i]) return synced;  // what was written since has no place
-      synced.resize(change.new_size);
+      if (!survives_[i] && !size_kept) size_kept = synced.size();
+      if (!size_kept) synced.resize(change.new_size);
+      // What was written after a truncation has no place without it.
+      if (size_kept && (change.new_size < *size_kept || !cut_.keeps_overwrites)) return synced;
     }
     FileImage written = file.synced;
     if (!written.load(file.file.get())) model_.note_blind_spot(file.name + " cannot be read");
+    if (size_kept) written.resize(*size_kept);
     // The size of a file is in the journal too, behind the changes that came before its growth.
     std::uint64_t size_max = FileImage::kToTheEnd;
     if (cut_.model == FileSystem::kJournal && first_undone_ != nullptr) {
@@ -224,6 +235,7 @@ DiskModel::NodePointer DiskModel::open_node(int directory, const std::string& na
   node->file = std::move(file);
   node->number = ++nodes_made_;
   node->device = status.st_dev;
+  node->inode = status.st_ino;
   node->shaped_in = transaction_;
   node->type = status.st_mode & S_IFMT;
   node->size = node->size_now = static_cast<std::uint64_t>(status.st_size);
@@ -316,6 +328,8 @@ void DiskModel::scan() {
     file->expected_size.reset();
     file->shaped_in = transaction_;
     file->blocks.release(file->size, FileImage::kToTheEnd);
+    if (has_shrunk) file->unsynced.expect_anything();
+    if (has_shrunk) file->unsynced.truncate(file->size);
     record({.resized = file,
             .new_size = file->size,
             .text = (has_shrunk ? "truncation of " : "extension of ") + file->name});
@@ -347,7 +361,7 @@ void DiskModel::record_names(const Listing& listing) {
     const bool is_moved = std::erase(gone, node) > 0;
     change.is_rename = change.is_rename || is_moved;
     words.insert((is_moved ? "rename to " : "creation of ") + node->name);
-    node->was_named = true;
+    if (!std::exchange(node->was_named, true)) node->unsynced.expect_anything();
     node->linked_in = transaction_;
   }
   for (const NodePointer& node : gone) {
@@ -401,11 +415,13 @@ void DiskModel::expect_allocation(pid_t thread, Node& file, std::uint64_t offset
                                   std::uint64_t length, bool clears) {
   expect_size(thread, file, offset + length);
   file.shaped_in = transaction_;
+  file.unsynced.expect_anything();
   if (clears) file.blocks.release(offset, length);
 }
 
 void DiskModel::expect_write(pid_t thread, const NodePointer& file, FileWrite write) {
   file->blocks.write(write.offset, write.length);
+  file->unsynced.expect(thread, write);
   if (write.sync == SyncKind::kNone) return;
   // Concurrent writes move each other, and one could be mistaken for another with the same bytes.
   for (SyncedWrite& other : synced_writes_) {
@@ -436,6 +452,7 @@ void DiskModel::sync_range(Node& file, std::uint64_t offset, std::uint64_t lengt
     file.synced.resize(change.new_size);
   }
   const std::uint64_t before = file.synced.size();
+  file.has_synced_ranges = true;
   read_range(file, offset, length);
   const bool allocates = file.blocks.allocate(file.synced, offset, length);
   commit_for(file, kind, allocates || file.synced.size() != before);
@@ -443,7 +460,8 @@ void DiskModel::sync_range(Node& file, std::uint64_t offset, std::uint64_t lengt
 
 void DiskModel::sync(Node& node, SyncKind kind) {
   const std::uint64_t before = node.synced.size();
-  if (S_ISREG(node.type) && !node.synced.load(node.file.get())) {
+  const bool changes_unseen = !node.was_named || mapped_.contains({node.device, node.inode});
+  if (S_ISREG(node.type) && !node.unsynced.sync(node.file.get(), changes_unseen, node.synced)) {
     note_blind_spot(node.name + " cannot be read: " + errno_text());
   }
   const auto is_in_node = [&node](const NameEdit& edit) { return edit.directory.get() == &node; };
@@ -455,6 +473,23 @@ void DiskModel::sync(Node& node, SyncKind kind) {
   if (!S_ISREG(node.type)) return commit_journal();
   const bool allocates = node.blocks.allocate(node.synced, 0, FileImage::kToTheEnd);
   commit_for(node, kind, allocates || node.synced.size() != before);
+}
+
+void DiskModel::expect_mapping(const struct stat& status) {
+  mapped_.emplace(status.st_dev, status.st_ino);
+}
+
+// A mapping may write a dropped block again, and a synchronous write has synced its own.
+bool DiskModel::drop_unsynced(Node& node) {
+  const auto resizes = [&node](const Change& one) {
+    return one.resized.get() == &node && !one.synced;
+  };
+  if (mapped_.contains({node.device, node.inode}) || node.has_synced_ranges) return false;
+  return std::ranges::none_of(changes_, resizes) && node.unsynced.drop(node.synced);
+}
+
+bool DiskModel::has_dropped_data() const {
+  return std::ranges::any_of(files_, [](const auto& file) { return file->unsynced.has_dropped(); });
 }
 
 // A new modification time does not count: a write within the same clock tick leaves it unchanged.

@@ -66,14 +66,20 @@ class DiskModel {
   void expect_write(pid_t thread, const NodePointer& file, FileWrite write);
   /// Whether a synchronous write to `file` may still be running.
   [[nodiscard]] bool is_being_written(const Node& file) const;
+  /// The file with this status gets a shared mapping, through which it can change unseen.
+  void expect_mapping(const struct stat& status);
   void sync(Node& node, SyncKind kind);
+  /// A sync of `node` fails, and what calls have written to it since the last one never reaches the
+  /// disk. False if there is no such thing, or if it is not certain what that is.
+  [[nodiscard]] bool drop_unsynced(Node& node);
+  [[nodiscard]] bool has_dropped_data() const;
   void sync_range(Node& file, std::uint64_t offset, std::uint64_t length, SyncKind kind);
   void sync_everything();
 
   /// The folder as `cut` leaves it. Nothing may use the folder any more. Adds what was lost to
   /// `losses`, in words. Of no use if there is a blind spot afterwards.
   [[nodiscard]] FolderImage after(const PowerCut& cut, std::vector<std::string>& losses);
-  /// The folder with everything that was written.
+  /// The folder with everything that was written, and was not dropped.
   [[nodiscard]] FolderImage current();
 
   /// Why this model may be wrong; empty if nothing is known against it.
@@ -132,6 +138,7 @@ class DiskModel {
   std::deque<Change> changes_{};  // in order; all before them are durable under both models
   std::set<pid_t> changing_{};    // threads whose last call may change metadata
   std::vector<SyncedWrite> synced_writes_{};
+  std::set<std::pair<dev_t, ino_t>> mapped_{};
   std::string blind_spot_{};
 };
 

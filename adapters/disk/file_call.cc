@@ -112,6 +112,12 @@ constexpr auto kCallLayouts = std::to_array<CallLayout>({
      .address = 1,
      .source = 0,
      .offset_address = 3},
+    {.name = "read", .kind = CallKindOfFile::kRead, .file = 0},
+    {.name = "pread64", .kind = CallKindOfFile::kRead, .file = 0},
+    {.name = "readv", .kind = CallKindOfFile::kRead, .file = 0},
+    {.name = "preadv", .kind = CallKindOfFile::kRead, .file = 0},
+    {.name = "preadv2", .kind = CallKindOfFile::kRead, .file = 0},
+    {.name = "mmap", .kind = CallKindOfFile::kMapShared, .file = 4, .flags = 3},
     {.name = "flock", .kind = CallKindOfFile::kLock, .file = 0},
     {.name = "fsync", .kind = CallKindOfFile::kSync, .file = 0},
     {.name = "fdatasync", .kind = CallKindOfFile::kSyncData, .file = 0},
@@ -122,7 +128,7 @@ constexpr auto kCallLayouts = std::to_array<CallLayout>({
 });
 
 /// The conditions under which a call is reported; any one of them is enough. None: always.
-std::vector<scmp_arg_cmp> conditions_of(const CallLayout& layout) {
+std::vector<scmp_arg_cmp> conditions_of(const CallLayout& layout, bool with_reads) {
   const auto has_flag = [&layout](int flag) {
     const auto bits = static_cast<scmp_datum_t>(flag);
     return scmp_arg_cmp{static_cast<unsigned>(layout.flags), SCMP_CMP_MASKED_EQ, bits, bits};
@@ -131,11 +137,13 @@ std::vector<scmp_arg_cmp> conditions_of(const CallLayout& layout) {
     return {{static_cast<unsigned>(layout.address), SCMP_CMP_NE, 0, 0}};
   }
   if (layout.kind == CallKindOfFile::kSyncMapping) return {has_flag(MS_SYNC)};
-  if (layout.kind != CallKindOfFile::kOpen || layout.flags == kNoArgument) return {};
+  if (layout.kind == CallKindOfFile::kMapShared) return {has_flag(MAP_SHARED)};
+  if (layout.kind == CallKindOfFile::kRead) return {{0, SCMP_CMP_GT, STDERR_FILENO, 0}};
+  if (layout.kind != CallKindOfFile::kOpen || layout.flags == kNoArgument || with_reads) return {};
   return {has_flag(O_WRONLY), has_flag(O_RDWR), has_flag(O_CREAT), has_flag(O_TRUNC)};
 }
 
-Result<std::vector<sock_filter>> build_file_call_filter() {
+Result<std::vector<sock_filter>> build_file_call_filter(bool with_reads) {
   const auto failed = [](int negative) {
     return Error(ErrorCode::kUnavailable,
                  "libseccomp finds no seccomp listener (" +
@@ -152,7 +160,8 @@ Result<std::vector<sock_filter>> build_file_call_filter() {
   for (const CallLayout& layout : kCallLayouts) {
     const int number = seccomp_syscall_resolve_name(layout.name);
     if (number < 0) continue;  // this architecture does not have it
-    const std::vector<scmp_arg_cmp> conditions = conditions_of(layout);
+    if (layout.kind == CallKindOfFile::kRead && !with_reads) continue;
+    const std::vector<scmp_arg_cmp> conditions = conditions_of(layout, with_reads);
     if (result == 0 && conditions.empty()) {
       result = seccomp_rule_add_array(filter.get(), SCMP_ACT_NOTIFY, number, 0, nullptr);
     }
@@ -186,9 +195,9 @@ const CallLayout* layout_of(const seccomp_data& data) {
 
 }  // namespace
 
-const Result<std::vector<sock_filter>>& file_call_filter() {
-  static const Result<std::vector<sock_filter>> program = build_file_call_filter();
-  return program;
+const Result<std::vector<sock_filter>>& file_call_filter(bool with_reads) {
+  static const std::array programs{build_file_call_filter(false), build_file_call_filter(true)};
+  return programs[with_reads ? 1 : 0];
 }
 
 FileCall file_call_of(const seccomp_notif& notification) {
@@ -227,7 +236,7 @@ FileCall file_call_of(const seccomp_notif& notification) {
 
 namespace causalcheck {
 
-const Result<std::vector<sock_filter>>& file_call_filter() {
+const Result<std::vector<sock_filter>>& file_call_filter(bool /*with_reads*/) {
   static const Result<std::vector<sock_filter>> none =
       Error(ErrorCode::kUnavailable, "CausalCheck was built without libseccomp-dev");
   return none;

@@ -18,7 +18,7 @@ struct FileCall {
   enum class Kind : std::uint8_t {
     kUnknown,     // of another architecture, such as a 32-bit program
     kAsyncSetup,  // io_uring or kernel AIO, whose operations no filter sees
-    kOpen,        // for writing
+    kOpen,        // for writing, unless reads are watched
     kCreate,      // of a directory or a link
     kRename,
     kRemove,
@@ -26,6 +26,8 @@ struct FileCall {
     kResize,
     kAllocate,
     kWrite,
+    kRead,
+    kMapShared,
     kLock,
     kSync,
     kSyncData,
@@ -58,9 +60,9 @@ struct FileCall {
   bool follows_interruption = false;
 };
 
-/// The seccomp program that reports these calls to a listener.
+/// The seccomp program that reports these calls to a listener, reads only `with_reads`.
 /// Errors: kUnavailable if libseccomp is missing, or finds the kernel too old.
-[[nodiscard]] const Result<std::vector<sock_filter>>& file_call_filter();
+[[nodiscard]] const Result<std::vector<sock_filter>>& file_call_filter(bool with_reads = false);
 
 [[nodiscard]] FileCall file_call_of(const seccomp_notif& notification);
 

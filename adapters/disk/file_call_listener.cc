@@ -37,8 +37,9 @@ FileCallListener::FileCallListener(Handler handler)
   launcher_ = std::thread([this] { run_jobs(); });
 }
 
-Result<std::unique_ptr<FileCallListener>> FileCallListener::start(Handler handler) {
-  const Result<std::vector<sock_filter>>& filter = file_call_filter();
+Result<std::unique_ptr<FileCallListener>> FileCallListener::start(Handler handler,
+                                                                  bool with_reads) {
+  const Result<std::vector<sock_filter>>& filter = file_call_filter(with_reads);
   if (filter.has_error()) return filter.error();
   std::unique_ptr<FileCallListener> self(new FileCallListener(std::move(handler)));
   int error = self->stop_.is_open() ? 0 : EMFILE;
@@ -123,11 +124,12 @@ void FileCallListener::answer_one() {
   call.follows_interruption = next_id_ && *next_id_ != notification.id;
   next_id_ = notification.id + 1;
   const Reply reply = handler_(call);
-  if (reply == Reply::kHold) return;
+  if (reply.action == Reply::Action::kHold) return;
   seccomp_notif_resp response{};
   response.id = notification.id;
-  if (reply == Reply::kRun) response.flags = SECCOMP_USER_NOTIF_FLAG_CONTINUE;
-  if (reply == Reply::kRefuse) response.error = -ENOSYS;
+  if (reply.action == Reply::Action::kRun) response.flags = SECCOMP_USER_NOTIF_FLAG_CONTINUE;
+  if (reply.result < 0) response.error = static_cast<std::int32_t>(reply.result);
+  if (reply.result > 0) response.val = reply.result;
   while (::ioctl(listener_.get(), SECCOMP_IOCTL_NOTIF_SEND, &response) != 0) {
     if (errno == EINTR) continue;
     if (errno == ENOENT && !ignores_signals_once_received_) next_id_ = notification.id;

@@ -24,17 +24,23 @@ namespace causalcheck {
 /// lacks SA_RESTART, fails with EINTR. That cannot be prevented, only noticed afterwards.
 class FileCallListener {
  public:
-  enum class Reply : std::uint8_t {
-    kRun,
-    kSucceed,  // return 0 without running it
-    kRefuse,   // ENOSYS
-    kHold,     // the thread waits until it is killed
+  struct Reply {
+    enum class Action : std::uint8_t { kRun, kReturn, kHold };
+    Action action = Action::kRun;
+    std::int64_t result = 0;  // of kReturn; an error number is negative
+
+    [[nodiscard]] static Reply run() { return {}; }
+    /// The call returns `result` without running.
+    [[nodiscard]] static Reply returning(std::int64_t result) { return {Action::kReturn, result}; }
+    /// The thread waits until it is killed.
+    [[nodiscard]] static Reply hold() { return {Action::kHold}; }
   };
   /// Called from a thread of this object, for one call at a time.
   using Handler = std::function<Reply(const FileCall&)>;
 
   /// Errors: kUnavailable, with the reason why this machine gives no listener.
-  [[nodiscard]] static Result<std::unique_ptr<FileCallListener>> start(Handler handler);
+  [[nodiscard]] static Result<std::unique_ptr<FileCallListener>> start(Handler handler,
+                                                                       bool with_reads = false);
   /// Watched calls of processes that are still there fail from then on.
   ~FileCallListener();
   FileCallListener(const FileCallListener&) = delete;
@@ -47,6 +53,8 @@ class FileCallListener {
   /// Makes a call that does nothing, so that the handler hears of the interruptions so far. False
   /// if the listener cannot let a call run, as before Linux 5.5.
   bool probe();
+  /// Whether a call that the handler has heard of always gets its reply, as from Linux 5.19 on.
+  [[nodiscard]] bool are_replies_certain() const { return ignores_signals_once_received_; }
 
  private:
   explicit FileCallListener(Handler handler);

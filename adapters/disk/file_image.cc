@@ -127,6 +127,14 @@ std::vector<std::uint64_t> FileImage::sectors_unlike(const FileImage& other,
   return sectors;
 }
 
+std::size_t FileImage::digest() const {
+  std::size_t all = size_;
+  for (const auto& [index, content] : blocks_) {
+    all = all * 31 + index + std::hash<std::string_view>()({content->data(), content->size()});
+  }
+  return all;
+}
+
 void FileImage::copy_sector(const FileImage& other, std::uint64_t offset) {
   if (offset >= size_) return;
   write(offset, {other.block(offset / kBlockBytes).data() + offset % kBlockBytes,

@@ -38,6 +38,14 @@ class FileImage {
   /// Replaces the sector at `offset`, as far as this image has it, by that of `other`.
   void copy_sector(const FileImage& other, std::uint64_t offset);
 
+  [[nodiscard]] char at(std::uint64_t offset) const {
+    return block(offset / kBlockBytes)[offset % kBlockBytes];
+  }
+  /// Within the size.
+  void write(std::uint64_t offset, std::string_view bytes);
+  /// Equal contents mostly have the same, and others next to never.
+  [[nodiscard]] std::size_t digest() const;
+
   [[nodiscard]] bool operator==(const FileImage& other) const {
     return size_ == other.size_ && sectors_unlike(other, size_).empty();
   }
@@ -46,7 +54,6 @@ class FileImage {
   using Block = std::array<char, kBlockBytes>;
 
   [[nodiscard]] const Block& block(std::uint64_t index) const;
-  void write(std::uint64_t offset, std::string_view bytes);
   void zero(std::uint64_t begin, std::uint64_t end);
 
   std::uint64_t size_ = 0;

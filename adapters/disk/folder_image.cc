@@ -60,6 +60,15 @@ bool FolderImage::has_data_of(const FolderImage& other) const {
   });
 }
 
+std::size_t FolderImage::digest() const {
+  std::size_t all = 0;
+  for (const Item& item : items) {
+    all =
+        all * 31 + std::hash<std::string>()(item.path + '\0' + item.target) + item.content.digest();
+  }
+  return all;
+}
+
 Result<void> FolderImage::export_to(const std::string& folder) const {
   for (const Item& item : items) {
     if (create_item(item, folder)) continue;

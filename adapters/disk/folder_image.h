@@ -30,6 +30,8 @@ struct FolderImage {
   [[nodiscard]] std::uint64_t bytes_stored() const;
   /// Whether both have the same names and contents.
   [[nodiscard]] bool has_data_of(const FolderImage& other) const;
+  /// Of the names and contents, as FileImage::digest.
+  [[nodiscard]] std::size_t digest() const;
   /// Creates the items in `folder`, which is empty. Errors: kUnavailable, with the path.
   [[nodiscard]] Result<void> write_to(const std::string& folder) const;
   /// The same for people to look at: everything belongs to this user, who may also remove it.

@@ -1,6 +1,7 @@
 #include "adapters/disk/power_cut.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -17,7 +18,7 @@ std::uint64_t PowerCut::pick(std::uint64_t n, std::string_view about, std::uint6
   return n == 0 ? 0 : (std::uint64_t{bits[0]} << 32U | bits[1]) % n;
 }
 
-PowerCut draw_power_cut(Runtime& runtime, FileSystem model) {
+PowerCut draw_power_cut(const Choose& choose, FileSystem model) {
   using Data = PowerCut::Data;
   constexpr std::array kPolicies{Data::kDropped, Data::kCutShort, Data::kCutShort,
                                  Data::kTorn,    Data::kMixed,    Data::kDropped};
@@ -26,13 +27,25 @@ PowerCut draw_power_cut(Runtime& runtime, FileSystem model) {
   constexpr std::uint32_t kOneZeroedTailIn = 4;
   PowerCut cut;
   cut.model = model;
-  cut.names = static_cast<PowerCut::Names>(runtime.choose(kNamePolicies));
-  cut.data = kPolicies.at(runtime.choose(kPolicies.size()));
-  // Plans saved by earlier versions have only choices below kSeeds.
-  const std::uint32_t choice = runtime.choose(kOneZeroedTailIn * kSeeds);
+  cut.names = static_cast<PowerCut::Names>(choose(kNamePolicies));
+  cut.data = kPolicies.at(choose(kPolicies.size()));
+  // Plans saved by earlier versions have only choices of the lower half.
+  const std::uint32_t choice = choose(2 * kOneZeroedTailIn * kSeeds);
   cut.seed = choice % kSeeds;
-  cut.zeroes_tails = choice / kSeeds == kOneZeroedTailIn - 1;
+  cut.zeroes_tails = choice / kSeeds % kOneZeroedTailIn == kOneZeroedTailIn - 1;
+  cut.keeps_overwrites = choice >= kOneZeroedTailIn * kSeeds;
   return cut;
+}
+
+std::string losses_text(std::vector<std::string> losses) {
+  constexpr std::size_t kListedMax = 8;
+  if (losses.empty()) return "nothing lost";
+  if (losses.size() > kListedMax) {
+    const std::size_t more = losses.size() - (kListedMax - 1);
+    losses.resize(kListedMax - 1);
+    losses.push_back(fmt::format("and {} more losses", more));
+  }
+  return fmt::format("{}", fmt::join(losses, ", "));
 }
 
 FileImage surviving_content(const PowerCut& cut, const std::string& name, FileImage synced,

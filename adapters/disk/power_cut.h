@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,13 +27,24 @@ struct PowerCut {
   /// The size of a file runs ahead of its data, to the end of its last block at most. ext4 journals
   /// an append to an allocated block at once, and writes the block later.
   bool zeroes_tails = false;
+  /// Overwrites meet their usual fate even if an extension before them is undone.
+  bool keeps_overwrites = false;
 
   /// A number in [0, n) that depends on `seed`, `about` and `index` alone.
   [[nodiscard]] std::uint64_t pick(std::uint64_t n, std::string_view about,
                                    std::uint64_t index = 0) const;
 };
 
-[[nodiscard]] PowerCut draw_power_cut(Runtime& runtime, FileSystem model);
+/// Answers with a number below its argument.
+using Choose = std::function<std::uint32_t(std::uint32_t)>;
+
+[[nodiscard]] PowerCut draw_power_cut(const Choose& choose, FileSystem model);
+[[nodiscard]] inline Choose choices_of(Runtime& runtime) {
+  return [&runtime](std::uint32_t n) { return runtime.choose(n); };
+}
+
+/// The first few of `losses` on one line.
+[[nodiscard]] std::string losses_text(std::vector<std::string> losses);
 
 /// What `cut` leaves of the file `name`, which held `synced` at its last sync and now holds
 /// `written`. It cannot have grown beyond `size_max`. Adds what was lost to `losses`, in words.

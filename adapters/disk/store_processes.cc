@@ -1,5 +1,6 @@
 #include "adapters/disk/store_processes.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
 #include <sys/syscall.h>
@@ -9,10 +10,12 @@
 #include <cerrno>
 #include <charconv>
 #include <csignal>
+#include <cstdlib>
 #include <filesystem>
 #include <initializer_list>
 #include <system_error>
 #include <utility>
+#include <vector>
 
 #include "adapters/disk/traced_thread.h"
 
@@ -30,7 +33,45 @@ bool can_interrupt(int signal) {
   return signal >= 1 && signal <= kSignalMax && std::ranges::count(others, signal) == 0;
 }
 
+/// Those with `folder` in their environment.
+std::vector<pid_t> processes_told_of(const std::string& folder) {
+  std::vector<pid_t> all;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at("/proc", error), end; !error && at != end;
+       at.increment(error)) {
+    const std::string name = at->path().filename();
+    pid_t id = 0;
+    if (std::from_chars(name.data(), name.data() + name.size(), id).ec != std::errc()) continue;
+    if (TracedThread(id).environment().find(folder) != std::string::npos) all.push_back(id);
+  }
+  return all;
+}
+
+std::string target_of(const std::string& link) {
+  std::error_code gone;
+  return std::filesystem::read_symlink(link, gone);
+}
+
 }  // namespace
+
+bool keep_to_folder(const std::string& folder) {
+  std::error_code error;
+  const std::string inside = std::filesystem::canonical(folder, error).string() + '/';
+  const std::vector<pid_t> processes = processes_told_of(folder);
+  for (const pid_t id : processes) {
+    const TracedThread process(id);
+    for (const std::string& link : process.open_paths()) {
+      const std::string target = target_of(link);
+      const int file = std::atoi(link.substr(link.rfind('/') + 1).c_str());
+      if (file <= STDERR_FILENO || target.starts_with(inside)) continue;
+      const auto open = process.open_file(file);
+      const bool is_written = open && (open->flags & O_ACCMODE) != O_RDONLY &&
+                              std::filesystem::is_regular_file(target, error);
+      if (is_written || target.starts_with("socket:")) return false;
+    }
+  }
+  return !processes.empty();
+}
 
 void StoreProcesses::remember(pid_t thread) {
   if (!threads_.insert(thread).second) return;
@@ -44,20 +85,13 @@ void StoreProcesses::remember(pid_t thread) {
 }
 
 void StoreProcesses::search(const std::string& folder) {
-  namespace fs = std::filesystem;
   std::error_code error;
-  const std::string inside = fs::canonical(folder, error).string() + '/';
-  for (fs::directory_iterator at("/proc", error), end; !error && at != end; at.increment(error)) {
-    const std::string name = at->path().filename();
-    pid_t id = 0;
-    if (std::from_chars(name.data(), name.data() + name.size(), id).ec != std::errc()) continue;
-    const TracedThread process(id);
-    if (process.environment().find(folder) == std::string::npos) continue;
-    const auto is_inside = [&inside](const std::string& file) {
-      std::error_code gone;
-      return (fs::read_symlink(file, gone).string() + '/').starts_with(inside);
-    };
-    if (std::ranges::any_of(process.open_paths(), is_inside)) remember(id);
+  const std::string inside = std::filesystem::canonical(folder, error).string() + '/';
+  const auto is_inside = [&inside](const std::string& file) {
+    return (target_of(file) + '/').starts_with(inside);
+  };
+  for (const pid_t id : processes_told_of(folder)) {
+    if (std::ranges::any_of(TracedThread(id).open_paths(), is_inside)) remember(id);
   }
 }
 

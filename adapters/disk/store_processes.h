@@ -13,6 +13,11 @@
 
 namespace causalcheck {
 
+/// Whether the processes that have the path `folder` in their environment hold no socket, and no
+/// file outside of it for writing, beside their standard streams. False if there is no such
+/// process.
+[[nodiscard]] bool keep_to_folder(const std::string& folder);
+
 /// The processes that use a folder, and their signal handlers. Not thread-safe.
 class StoreProcesses {
  public:

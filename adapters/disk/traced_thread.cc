@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -175,6 +176,26 @@ std::optional<FileWrite> TracedThread::write_of(const FileCall& call, std::uint6
   }
   if (write.length == 0) return std::nullopt;
   return write;
+}
+
+bool TracedThread::write_part(const FileCall& call, FileWrite write, std::uint64_t bytes) const {
+  const std::optional<OpenFile> open = open_file(call.file);
+  const std::optional<Process> owner = process();
+  if (!open || !owner || call.source || (open->flags & O_DIRECT) != 0) return false;
+  write.sync = SyncKind::kData;  // so that its bytes are copied
+  read_buffers(call, write);
+  if (write.bytes.size() <= bytes) return false;
+  if (write.place == FileWrite::Place::kGiven) {
+    const FileDescriptor own(::open(path_of(call.file).c_str(), O_WRONLY | O_CLOEXEC));
+    return std::cmp_equal(
+        ::pwrite(own.get(), write.bytes.data(), bytes, static_cast<off_t>(write.offset)), bytes);
+  }
+  // The position has to move, so this needs the thread's own open file.
+  const FileDescriptor handle(static_cast<int>(::syscall(SYS_pidfd_open, owner->id, 0)));
+  const FileDescriptor shared(
+      static_cast<int>(::syscall(SYS_pidfd_getfd, handle.get(), call.file, 0)));
+  const bool appends_once = (call.flags & RWF_APPEND) != 0;
+  return !appends_once && std::cmp_equal(::write(shared.get(), write.bytes.data(), bytes), bytes);
 }
 
 void TracedThread::read_buffers(const FileCall& call, FileWrite& write) const {

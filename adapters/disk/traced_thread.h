@@ -54,6 +54,8 @@ class TracedThread {
   /// What `call` writes to its file, which has `size` bytes. None also if it writes nothing, or if
   /// Linux refuses it.
   [[nodiscard]] std::optional<FileWrite> write_of(const FileCall& call, std::uint64_t size) const;
+  /// Makes only the first `bytes` of `write`, which is that of `call`. False if it did nothing.
+  [[nodiscard]] bool write_part(const FileCall& call, FileWrite write, std::uint64_t bytes) const;
   [[nodiscard]] std::optional<MappingSync> mapping_sync_of(const FileCall& call) const;
 
  private:

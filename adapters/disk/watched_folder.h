@@ -8,10 +8,14 @@
 #include <string>
 
 #include "adapters/disk/folder_image.h"
+#include "adapters/disk/io_errors.h"
 #include "adapters/disk/power_cut.h"
 #include "harness/result.h"
 
 namespace causalcheck {
+
+class DiskModel;
+class WatchedCalls;
 
 /// At which file call a process is killed.
 struct KillPoint {
@@ -52,6 +56,8 @@ class WatchedFolder {
   /// them and they cannot lose power.
   void watch_launches(bool watches);
   [[nodiscard]] bool watches_launches() const;
+  /// Whether the reads of later launches can fail too. That slows them down.
+  void watch_reads(bool watches);
   /// Whether io_uring and kernel AIO fail with ENOSYS, as they do by default, so that programs fall
   /// back on calls that can be watched. If they are allowed and used, that is a blind spot.
   void refuse_async_io(bool refuses);
@@ -68,13 +74,37 @@ class WatchedFolder {
   /// all later calls. If that happened, the caller kills the store, and `lose_power` can tear it.
   [[nodiscard]] bool hold_synchronous_write(std::chrono::nanoseconds limit);
 
+  /// Makes later file calls fail, until `end_errors` or the end of the processes.
+  void fail_calls(const IoError& error);
+  void end_errors();
+  /// The calls that have failed since this was last asked, in words.
+  [[nodiscard]] std::string take_failed_calls();
+  /// Whether a call of the processes that there are now has failed.
+  [[nodiscard]] bool has_failed_call() const;
+
+  /// It gets the model, and the call that is about to run: "before fsync of 3.log".
+  using Observer = std::function<void(DiskModel&, const std::string&)>;
+  /// Calls `observer`, which may be null, before each call that a KillPoint counts.
+  void observe(Observer observer);
+  /// Calls `action` while no watched call is let through.
+  void with_model(const std::function<void(DiskModel&)>& action);
+
+  /// Makes the folder hold `image`. The processes go on, and have none of its files open. Unless
+  /// `meets_faults`, their calls just run, and syncs do nothing, until the folder is next filled.
+  /// Errors: kUnavailable.
+  [[nodiscard]] Result<void> replace(const FolderImage& image, bool meets_faults);
+
+  /// What others have written to the folder, while no watched process used it, counts as durable.
+  void accept_changes();
+
   // Each of these kills the processes that still use the folder, and leaves all of it durable.
   // Errors: kUnavailable.
 
   /// Rebuilds the folder as `cut` leaves it, and says what was lost: "rename to CURRENT undone,
   /// last 212 bytes of 000003.log dropped". With a blind spot nothing is lost.
   [[nodiscard]] Result<std::string> lose_power(const PowerCut& cut);
-  /// Keeps everything that was written, as after a kill -9 or a clean shutdown.
+  /// Keeps everything that was written, as after a kill -9 or a clean shutdown. Only what a failed
+  /// sync has dropped is lost, as if the page cache had let go of it.
   [[nodiscard]] Result<void> keep_everything();
   /// Empties the folder but for a new directory of this name, if any, and forgets blind spots.
   [[nodiscard]] Result<void> clear(const std::string& directory = {});
@@ -89,9 +119,8 @@ class WatchedFolder {
   void forget_interruption();
 
  private:
-  class Impl;
-  explicit WatchedFolder(std::unique_ptr<Impl> impl);
-  std::unique_ptr<Impl> impl_;
+  explicit WatchedFolder(std::unique_ptr<WatchedCalls> impl);
+  std::unique_ptr<WatchedCalls> impl_;
 };
 
 }  // namespace causalcheck

@@ -22,6 +22,8 @@ causalcheck_add_adapter(
     exec_api.cc exec_api.h
     folder_backend.cc folder_backend.h
     folder_cuts.cc folder_cuts.h
+    folder_disk_faults.cc
+    image_recorder.cc image_recorder.h
     session_gate.cc session_gate.h
     turns_backend.cc turns_backend.h
   DEPS    causalcheck::disk Boost::filesystem $<TARGET_NAME_IF_EXISTS:Boost::process> fmt::fmt nlohmann_json::nlohmann_json

@@ -94,6 +94,7 @@ class ExecBackend : public Backend,
   }
   [[nodiscard]] FailoverTraits failover_traits() const override;
   [[nodiscard]] Result<std::string> leader() override;
+  [[nodiscard]] Result<std::string> leader_within(Time wait) override;
   [[nodiscard]] Result<void> begin_outage(const Outage& outage) override;
   [[nodiscard]] Result<void> end_outage(const Outage& outage) override;
 

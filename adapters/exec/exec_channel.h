@@ -71,7 +71,8 @@ class ExecChannel {
   [[nodiscard]] const std::string& spec() const { return spec_; }
   [[nodiscard]] const std::string& command() const { return command_; }
 
-  /// Before the first `start`.
+  /// These apply from the next `start` on. No other thread may use this object meanwhile.
+  void set_command(std::string command) { command_ = std::move(command); }
   void set_setup(ChildSetup setup) { setup_ = std::move(setup); }
   [[nodiscard]] const ChildSetup& setup() const { return setup_; }
 
@@ -204,7 +205,7 @@ class ExecChannel {
   void throw_if_broken() const;
 
   const std::string spec_;
-  const std::string command_;
+  std::string command_;
   const std::chrono::milliseconds patience_;
   Carrier* carrier_ = nullptr;
   ChildSetup setup_{};

@@ -21,9 +21,12 @@ FailoverTraits ExecBackend::failover_traits() const {
 
 Result<std::string> ExecBackend::leader() {
   constexpr std::chrono::seconds kLeaderWait{10};
+  return leader_within(channel_->stretched(kLeaderWait));
+}
+
+Result<std::string> ExecBackend::leader_within(Time wait) {
   Result<ExecFrame> answer =
-      channel_->ask(0, channel_->stretched(kLeaderWait),
-                    [](const ExecCall& call) { return plain_line(call, "leader"); });
+      channel_->ask(0, wait, [](const ExecCall& call) { return plain_line(call, "leader"); });
   if (answer.has_error()) return std::move(answer).error();
   if (answer->leader.empty()) return Error(ErrorCode::kUnavailable, "there is no leader");
   return std::move(answer->leader);

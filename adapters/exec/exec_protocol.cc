@@ -195,6 +195,8 @@ ExecHello hello_in_line(const JsonNode& line) {
   hello.declared.starts_afresh = line.given("new_store_each_run").flag();
   take_powers(line, hello);
   hello.pairs_clients = line["pairs_clients"].parsed() == true;
+  hello.remounts = line["remounts"].parsed() == true;
+  hello.detects_corruption = line["detects_corruption"].parsed() == true;
   hello.sessions.transactions.any_order = line[std::string(kTransactAnyOrder)].parsed() == true;
   // An earlier program may have a field of its own with this name.
   if (line["api"].parsed().contains("verbs")) {

@@ -112,6 +112,8 @@ struct ExecHello {
   ServedStore served_by{};
   bool pairs_clients = false;  // with `process_per_client`, a process may also serve two
   Datum api{};                 // as OffersApi::api_offer; null if it has none
+  bool remounts = false;       // it answers `unmount` and `mount`
+  bool detects_corruption = false;
 };
 
 /// What the answer to a request has to have, when its outcome is ok: without it "there is nothing"

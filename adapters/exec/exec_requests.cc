@@ -64,6 +64,8 @@ ExecRequest request_of(const json& line) {
     }
   } else if (request.op == "poll" || request.op == "notified") {
     line.at("topic").get_to(request.topic);
+  } else if (request.op == "mount") {
+    line.at("folder").get_to(request.folder);
   } else if (request.op == "drain") {
     line.at("topic").get_to(request.topic);
     line.at("node").get_to(request.node);
@@ -184,6 +186,8 @@ std::string hello_answer(std::uint64_t id, const ExecHello& hello) {
   line += ']';
   if (hello.in_folder) line += ",\"folder\":true";
   if (hello.closes) line += ",\"closes\":true";
+  if (hello.remounts) line += ",\"remounts\":true";
+  if (hello.detects_corruption) line += ",\"detects_corruption\":true";
   if (hello.can_take_turns) line += ",\"turns\":true";
   if (hello.key_separator) append_member(line, "key_separator", *hello.key_separator);
   if (hello.in_turn) line += ",\"in_turn\":true";

@@ -36,6 +36,7 @@ struct ExecRequest {
   };
   std::vector<Step> steps{};                       // of a transaction
   std::optional<std::chrono::milliseconds> ttl{};  // of a commit
+  std::string folder{};                            // to mount
   [[nodiscard]] bool writes() const;
   /// The call of a session that it asks for, if it is one. It points into this object.
   [[nodiscard]] std::optional<Call> as_call() const;

@@ -260,6 +260,22 @@ class Server {
   std::map<std::uint64_t, OpenSession> sessions_{};
 };
 
+/// Hands each request to `take` until that returns false.
+Attempt<void> take_requests(std::istream& in, const std::function<bool(ExecRequest)>& take) {
+  std::uint64_t number = 0;
+  for (std::string line; std::getline(in, line);) {
+    ++number;
+    if (line.empty()) continue;
+    Attempt<ExecRequest> request = parse_request(line);
+    if (!request) {
+      return Refusal::because(
+          fmt::format("line {} is not a request: {}", number, request.error().text));
+    }
+    if (!take(*std::move(request))) break;
+  }
+  return {};
+}
+
 }  // namespace
 
 std::function<void(const ExecRequest&)> request_server(Backend& backend, Runtime& runtime,
@@ -272,18 +288,31 @@ Attempt<void> serve_exec(Backend& backend, std::istream& in, std::ostream& out, 
                          bool can_take_turns) {
   Server server(backend, out,
                 {.in_folder = in_folder, .closes = in_folder, .can_take_turns = can_take_turns});
-  std::uint64_t number = 0;
-  for (std::string line; std::getline(in, line);) {
-    ++number;
-    if (line.empty()) continue;
-    Attempt<ExecRequest> request = parse_request(line);
-    if (!request) {
-      return Refusal::because(
-          fmt::format("line {} is not a request: {}", number, request.error().text));
-    }
-    if (!server.take(*std::move(request))) break;
-  }
-  return {};
+  return take_requests(in,
+                       [&server](ExecRequest request) { return server.take(std::move(request)); });
+}
+
+Attempt<void> serve_mounted(Backend& first, const MountedStore& store, std::istream& in,
+                            std::ostream& out) {
+  const ExecHello hello{.in_folder = true,
+                        .closes = true,
+                        .can_take_turns = store.can_take_turns,
+                        .remounts = true,
+                        .detects_corruption = store.detects_corruption};
+  auto server = std::make_unique<Server>(first, out, hello);
+  return take_requests(in, [&](ExecRequest request) {
+    const bool remounts = request.op == "mount" || request.op == "unmount";
+    if (server != nullptr && !remounts) return server->take(std::move(request));
+    server.reset();
+    store.close();
+    Result<Backend*> opened = Error(ErrorCode::kRejected, "no store is mounted");
+    if (request.op == "mount") opened = store.open(request.folder);
+    if (opened.has_value()) server = std::make_unique<Server>(**opened, out, hello);
+    const bool is_done = opened.has_value() || request.op == "unmount" || request.op == "shutdown";
+    out << (is_done ? plain_answer(request.call.id) : error_answer(request.call.id, opened.error()))
+        << std::flush;
+    return request.op != "shutdown";
+  });
 }
 
 }  // namespace causalcheck

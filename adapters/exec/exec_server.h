@@ -22,6 +22,18 @@ namespace causalcheck {
 [[nodiscard]] Attempt<void> serve_exec(Backend& backend, std::istream& in, std::ostream& out,
                                        bool in_folder = false, bool can_take_turns = false);
 
+/// A store in a folder that can be closed, and opened in another.
+struct MountedStore {
+  std::function<Result<Backend*>(const std::string& folder)> open{};
+  std::function<void()> close{};  // it may be closed already
+  bool can_take_turns = false;
+  bool detects_corruption = false;
+};
+
+/// As `serve_exec` with `in_folder`, and it answers `unmount` and `mount` too. `first` is open.
+[[nodiscard]] Attempt<void> serve_mounted(Backend& first, const MountedStore& store,
+                                          std::istream& in, std::ostream& out);
+
 struct ExecRequest;
 
 /// Serves each request on the thread that passes it, with no thread or lock of its own. Calls may

@@ -51,6 +51,9 @@ class ExecSession final : public CallSession {
   /// Called with each of the earlier entries in the answer to a poll.
   using OnEarlier = std::function<void(std::string_view topic, Entry entry)>;
   void on_earlier(OnEarlier call) { on_earlier_ = std::move(call); }
+  /// `call` turns the program's name of a node into that of the history.
+  using NameNode = std::function<std::string(const std::string&)>;
+  void name_nodes_by(NameNode call) { name_node_ = std::move(call); }
 
  private:
   [[nodiscard]] Offer offer() const override;
@@ -64,6 +67,7 @@ class ExecSession final : public CallSession {
   Runtime& runtime_;
   ExecSessionPowers offered_;
   OnEarlier on_earlier_{};
+  NameNode name_node_{};
   Invoke invoke_{};
   std::function<Result<void>()> reopen_{};
   std::function<void(const Error&)> on_failed_reopen_{};

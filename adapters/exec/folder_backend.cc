@@ -1,11 +1,19 @@
 #include "adapters/exec/folder_backend.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
+#include <algorithm>
+#include <cstdlib>
 #include <functional>
 #include <utility>
 
+#include "adapters/disk/store_processes.h"
 #include "adapters/exec/exec_session.h"
+#include "harness/json/json_text.h"
+#include "harness/schedule/steady_runtime.h"
 
 namespace causalcheck {
 namespace {
@@ -13,6 +21,15 @@ namespace {
 // How long a cut waits for a rename: while the store is busy with its files, and no longer.
 constexpr std::chrono::milliseconds kQuietFolder{3};
 constexpr std::chrono::milliseconds kRenameWait{50};
+
+// A store that leaks at each open gets a new process before that matters.
+constexpr std::uint32_t kMountsOfAProcess = 500;
+constexpr std::chrono::seconds kMountWait{20};
+
+std::string old_version_command() {
+  const char* const command = std::getenv(kOldVersionVariable);
+  return command == nullptr ? "" : command;
+}
 
 std::string_view conflict_with_folder(const ExecHello& hello) {
   if (hello.pushes) return "push";
@@ -30,6 +47,8 @@ Result<std::unique_ptr<ExecBackend>> FolderBackend::adopt(std::unique_ptr<ExecCh
     return Error(ErrorCode::kRejected,
                  fmt::format("a program that declares folder cannot also have {}", conflict));
   }
+  const bool is_self_contained =
+      channel->setup().home != nullptr && keep_to_folder(channel->setup().home->path());
   auto folder = watch_folder_of(*channel);
   if (folder.has_error()) return folder.error();
   if (const std::string& why = (*folder)->why_unwatched(); !why.empty()) {
@@ -38,15 +57,19 @@ Result<std::unique_ptr<ExecBackend>> FolderBackend::adopt(std::unique_ptr<ExecCh
                          limit.empty() ? "" : "; ", why);
   }
   return std::unique_ptr<ExecBackend>(
-      new FolderBackend(std::move(channel), hello, *std::move(folder)));
+      new FolderBackend(std::move(channel), hello, *std::move(folder), is_self_contained));
 }
 
 FolderBackend::FolderBackend(std::unique_ptr<ExecChannel> own_channel, const ExecHello& own_hello,
-                             std::unique_ptr<WatchedFolder> folder)
+                             std::unique_ptr<WatchedFolder> folder, bool is_self_contained)
     : ExecBackend(std::move(own_channel), own_hello),
       FolderCuts(channel(), own_hello, std::move(folder),
                  [](const std::function<void()>& start) { start(); }),
-      can_take_turns_(own_hello.can_take_turns) {}
+      can_take_turns_(own_hello.can_take_turns),
+      old_version_(old_version_command()),
+      traits_{own_hello.sessions.methods.contains(Method::kMaintain), own_hello.detects_corruption,
+              !old_version_.empty(), is_self_contained},
+      remounts_(own_hello.remounts) {}
 
 void FolderBackend::opened(ExecSession& session, std::uint64_t number, const ClientInfo& client) {
   if (keep_session(session, number, client, declare().promises.reads)) {
@@ -56,7 +79,64 @@ void FolderBackend::opened(ExecSession& session, std::uint64_t number, const Cli
 
 Result<void> FolderBackend::reset(const RunInfo& run) {
   static_cast<void>(take_listed());
+  has_reused_process_ = may_reuse_process_ && reuse_process(run);
+  may_reuse_process_ = false;
+  if (!has_reused_process_) take_down();
+  begin_disk_faults(run);
+  if (has_reused_process_) return {};
+  mounts_ = 0;
   return begin_run(run);
+}
+
+bool FolderBackend::can_remount() const {
+  return remounts_ && !runs_old_version_ && mounts_ < kMountsOfAProcess && !channel().end() &&
+         !is_suspect();
+}
+
+Result<void> FolderBackend::remount(const FolderImage& image, const std::string& name,
+                                    const RunInfo& run) {
+  ++mounts_;
+  const Time wait = channel().stretched(kMountWait);
+  Result<ExecFrame> answer =
+      channel().ask(0, wait, [](const ExecCall& call) { return plain_line(call, "unmount"); });
+  if (answer.has_error()) return answer.error();
+  if (Result<void> filled = watched_folder().replace(image, false); !filled) return filled;
+  const std::string& first = channel().setup().variables.at("CAUSALCHECK_FOLDER");
+  answer = channel().ask(0, wait, [&](const ExecCall& call) {
+    std::string line = plain_line(call, "mount");
+    std::string member = ",\"folder\":";
+    append_json_string(member, first.substr(0, first.rfind('/') + 1) + name);
+    return line.insert(line.size() - 2, member);
+  });
+  if (answer.has_error()) return answer.error();
+  return api().reset(run, wait);
+}
+
+// The new store gets another directory, so that nothing which the last one left running reaches it.
+bool FolderBackend::reuse_process(const RunInfo& run) {
+  constexpr std::size_t kKeysProbed = 64;
+  const Datum& offer = api().api_offer();
+  if (has_given_up_reuse_ || !can_remount() || !watched_folder().watches_launches() ||
+      (!offer.is_null() && !offer["owned"].is_true())) {
+    return false;
+  }
+  const std::string name = fmt::format("{}-{}", kDataName, mounts_);
+  const FolderImage empty{
+      {{name, FolderImage::Kind::kDirectory, S_IRWXU, ::geteuid(), ::getegid(), {0, UTIME_NOW}}}};
+  forget_cuts(run);
+  channel().begin_log();
+  watched_folder().forget_interruption();
+  bool is_new = remount(empty, name, current_run()).has_value();
+  SteadyRuntime clock;
+  // An adapter may keep data outside of its store.
+  for (std::size_t i = 0; offer.is_null() && i < std::min(run.topics.size(), kKeysProbed); ++i) {
+    if (!is_new) break;
+    const Result<std::vector<Entry>> found =
+        ExecBackend::drain(run.topics[i], nodes().front(), clock);
+    is_new = found.has_value() && found->empty();
+  }
+  has_given_up_reuse_ = !is_new;
+  return is_new;
 }
 
 Result<void> FolderBackend::greet(const RunInfo& run, std::chrono::nanoseconds wait) {
@@ -76,8 +156,16 @@ Result<void> FolderBackend::make_cut(FaultKind kind, Runtime& runtime) {
 Result<std::vector<Entry>> FolderBackend::drain(std::string_view topic, std::string_view node,
                                                 Runtime& runtime) {
   channel().await_overdue();
-  return read_after_restarts(topic, runtime, declare().lag_max,
-                             [&] { return ExecBackend::drain(topic, node, runtime); });
+  const auto read = [&] { return ExecBackend::drain(topic, node, runtime); };
+  if (intact_) {
+    Entries entries = read();
+    if (entries.has_value() && std::ranges::none_of(*entries, &Entry::unreadable)) return entries;
+    // The store has reported the damage, unless it has crashed or hangs.
+    channel().await_overdue();
+    if (why_down()) return entries;
+    if (const Result<void> reopened = reopen(); reopened.has_error()) return reopened.error();
+  }
+  return read_after_restarts(topic, runtime, declare().lag_max, read);
 }
 
 TakesTurns::Maker FolderBackend::maker_with_threads(std::string_view mode) const {

@@ -1,8 +1,10 @@
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,20 +12,28 @@
 
 #include "adapters/exec/exec_backend.h"
 #include "adapters/exec/folder_cuts.h"
+#include "adapters/exec/image_recorder.h"
+#include "harness/disk_faults.h"
 #include "harness/takes_turns.h"
 
 namespace causalcheck {
 
 /// An adapter program whose hello declares `folder`: all its data are in the folder that it was
-/// given. Each run has an empty folder and a new process. The harness kills that process, cuts its
-/// power and restarts it by itself, and a process that fails breaks `availability`.
-class FolderBackend final : public ExecBackend, public FolderCuts, public TakesTurns {
+/// given. Each run has an empty folder. The harness kills the process, cuts its power and restarts
+/// it by itself, and a process that fails breaks `availability`.
+class FolderBackend final : public ExecBackend,
+                            public FolderCuts,
+                            public TakesTurns,
+                            private DiskFaults {
  public:
   /// Takes over from the process that said `hello`. Errors: kRejected when the declaration does not
   /// go with a folder; kUnavailable.
   [[nodiscard]] static Result<std::unique_ptr<ExecBackend>> adopt(
       std::unique_ptr<ExecChannel> channel, ExecHello hello);
 
+  ~FolderBackend() override { watched_folder().observe(nullptr); }
+
+  [[nodiscard]] DiskFaults* disk_faults() override { return this; }
   [[nodiscard]] bool shares_one_thread() const override { return false; }
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
   [[nodiscard]] Result<std::vector<Entry>> drain(std::string_view topic, std::string_view node,
@@ -47,15 +57,78 @@ class FolderBackend final : public ExecBackend, public FolderCuts, public TakesT
  private:
   [[nodiscard]] std::string run_id() const override { return kRunId; }
   FolderBackend(std::unique_ptr<ExecChannel> own_channel, const ExecHello& own_hello,
-                std::unique_ptr<WatchedFolder> folder);
+                std::unique_ptr<WatchedFolder> folder, bool is_self_contained);
   void opened(ExecSession& session, std::uint64_t number, const ClientInfo& client) override;
   [[nodiscard]] Result<void> greet(const RunInfo& run, std::chrono::nanoseconds wait) override;
   [[nodiscard]] Result<void> close_store(std::chrono::nanoseconds wait) override {
     return channel().shut_down(wait);
   }
   [[nodiscard]] Result<void> make_cut(FaultKind kind, Runtime& runtime) override;
+  [[nodiscard]] bool may_exit() const override { return is_suspect(); }
+  [[nodiscard]] bool is_before_first_call() const override { return calls_ == 0; }
+  [[nodiscard]] bool can_remount() const;
+  /// Has the process close its store, and open `image`, whose store lies in the directory `name`.
+  [[nodiscard]] Result<void> remount(const FolderImage& image, const std::string& name,
+                                     const RunInfo& run);
+  [[nodiscard]] bool reuse_process(const RunInfo& run);
+
+  // folder_disk_faults.cc
+  [[nodiscard]] Traits disk_traits() const override { return traits_; }
+  void prepare(FaultSet faults, bool may_reuse_process) override;
+  [[nodiscard]] bool give_up_reuse() override;
+  [[nodiscard]] bool begin_call() override;
+  [[nodiscard]] bool end_call(bool has_failed) override;
+  void aim_error(Runtime& runtime) override;
+  [[nodiscard]] std::string take_failed_calls() override {
+    return std::exchange(earlier_errors_, {}) + watched_folder().take_failed_calls();
+  }
+  void end_errors() override;
+  [[nodiscard]] bool is_suspect() const override { return watched_folder().has_failed_call(); }
+  [[nodiscard]] Result<void> reopen() override;
+  [[nodiscard]] Result<void> corrupt(Runtime& runtime) override;
+  [[nodiscard]] bool runs_old_version() const override { return runs_old_version_; }
+  [[nodiscard]] Result<void> upgrade(Runtime& runtime) override;
+  void record_images(FaultSet kinds, std::uint64_t seed) override {
+    next_recording_ = {kinds, seed};
+  }
+  [[nodiscard]] std::vector<ImageCase> finish_recording() override;
+  [[nodiscard]] Result<ImageReading> read_image(std::size_t image, bool in_new_process) override;
+  void force_image(std::size_t image_case) override {
+    next_forced_ = recorder_->left_by(image_case);
+  }
+  void begin_disk_faults(const RunInfo& run);
+  [[nodiscard]] Result<void> undo_damage();
+
+  /// What follows an I/O error.
+  struct Aftermath {
+    std::uint32_t calls_until_healed = 0;
+    std::uint32_t failures_until_reopened = 0;
+    bool reopens_at_once = false;  // even if the call succeeds
+    bool closes = false;
+    std::optional<IoError> in_next_open{};
+  };
 
   const bool can_take_turns_;
+  const std::string new_version_ = channel().command();
+  const std::string old_version_;  // empty if there is none
+  const Traits traits_;
+  const bool remounts_;
+  std::uint32_t mounts_ = 0;  // of this process
+  bool may_reuse_process_ = false;
+  bool has_reused_process_ = false;  // in this run
+  bool has_given_up_reuse_ = false;
+  FaultSet faults_{};  // of this run, like the rest
+  bool runs_old_version_ = false;
+  std::atomic<std::uint64_t> calls_{0};
+  std::mutex aftermath_mutex_{};
+  Aftermath aftermath_{};                // guarded by `aftermath_mutex_`
+  std::optional<FolderImage> intact_{};  // while a file is damaged
+  std::optional<std::pair<FaultSet, std::uint64_t>> next_recording_{};
+  std::optional<LeftFolder> next_forced_{};
+  std::unique_ptr<ImageRecorder> recorder_{};
+  bool is_recording_ = false;
+  bool has_whole_recording_ = false;  // of the last run
+  std::string earlier_errors_{};      // of the process before the last reopening
 };
 
 }  // namespace causalcheck

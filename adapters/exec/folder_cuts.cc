@@ -16,10 +16,21 @@
 namespace causalcheck {
 namespace {
 
-// The store's folder lies inside the watched one, so that the store may also replace it, sync its
-// parent, or put files next to it.
 constexpr const char* kWatchedName = "/disk";
-constexpr const char* kDataName = "data";
+
+// The first choice of a cut. Of the usual aims there are several copies, and plans saved by earlier
+// versions have only the first.
+enum Aim : std::uint8_t {
+  kAfterAnswer,
+  kAlone,
+  kAloneToo,
+  kAloneLate,
+  kAmongOthers,
+  kAtRename,
+  kAims
+};
+constexpr std::uint32_t kAimExactly = 16 * kAims;
+constexpr std::uint32_t kAimAtFirstOpen = kAimExactly + 1;
 
 constexpr std::chrono::seconds kRecoveryWait{40};
 constexpr std::chrono::seconds kCleanCloseWait{10};
@@ -36,6 +47,20 @@ std::optional<StoreFailure> failure_at(const ChildEnd& end) {
   if (end.hung) return StoreFailure{StoreFailure::Kind::kHang, "the store " + end.how};
   if (end.signal == 0 && !end.code) return std::nullopt;
   return StoreFailure{StoreFailure::Kind::kCrash, "the store crashed: it " + end.in_one_line()};
+}
+
+/// The signal that ended the process, also if a shell reports it. 0 if there was none.
+int signal_of(const ChildEnd& end) {
+  constexpr int kShellSignalBase = 128;
+  const int by_code = end.code.value_or(0) - kShellSignalBase;
+  return end.signal != 0 ? end.signal : by_code > 0 && by_code < SIGRTMIN ? by_code : 0;
+}
+
+/// Whether the process has given up on purpose: by an exit, or where that is allowed by an abort.
+bool has_given_up(const ChildEnd& end, bool may_abort) {
+  const int signal = signal_of(end);
+  const bool has_aborted = signal == SIGABRT || signal == SIGILL || signal == SIGTRAP;
+  return !end.hung && !end.was_killed && (signal == 0 || (may_abort && has_aborted));
 }
 
 /// A point after fewer than `calls` file calls. One choice also says whether it tears a synchronous
@@ -59,6 +84,12 @@ class AtScopeEnd {
 };
 
 }  // namespace
+
+std::vector<std::uint32_t> choices_to_aim(std::optional<std::uint32_t> file_calls,
+                                          bool in_first_open) {
+  if (!file_calls) return {kAfterAnswer};
+  return {in_first_open ? kAimAtFirstOpen : kAimExactly, *file_calls};
+}
 
 ChildSetup setup_with_folder() {
   Result<TemporaryFolder> home = TemporaryFolder::make("store");
@@ -112,11 +143,8 @@ FaultPowers FolderCuts::with_cuts(FaultPowers inherited, const FaultPowers& own)
   return inherited;
 }
 
-Result<void> FolderCuts::begin_run(const RunInfo& run) {
-  const std::lock_guard one(restarting_);
-  static_cast<void>(folder_->disarm());
+void FolderCuts::forget_cuts(const RunInfo& run) {
   process_.set_call_timeout(run.call_timeout);
-  take_down();
   gate_.open();
   gate_.forget_sessions();
   current_run_ = run;
@@ -127,15 +155,22 @@ Result<void> FolderCuts::begin_run(const RunInfo& run) {
   awaits_rename_ = false;
   has_lost_power_ = false;
   kept_.clear();
+  first_open_point_.reset();
+  earlier_logs_.clear();
+  const std::lock_guard lock(failing_);
+  store_failure_.reset();
+}
+
+Result<void> FolderCuts::begin_run(const RunInfo& run) {
+  const std::lock_guard one(restarting_);
+  static_cast<void>(folder_->disarm());
+  take_down();
+  forget_cuts(run);
   folder_->refuse_async_io(run.power_loss.has_value());
   Result<void> ready = folder_->clear(kDataName);
   if (ready.has_value()) ready = start_process();
   earlier_logs_.clear();
   if (ready.has_value()) ready = greet_process();
-  {
-    const std::lock_guard lock(failing_);
-    store_failure_.reset();
-  }
   if (ready.has_error() && run.power_loss && folder_->has_refused_async_io()) {
     return Error(
         ready.error().code,
@@ -195,25 +230,23 @@ void FolderCuts::aim_at(KillPoint point) {
 }
 
 void FolderCuts::aim_cut(Runtime& runtime) {
-  enum Aim : std::uint8_t {
-    kAfterAnswer,
-    kAlone,
-    kAloneToo,
-    kAloneLate,
-    kAmongOthers,
-    kAtRename,
-    kAims
-  };
   constexpr std::uint32_t kFewCalls = 3;
   constexpr std::uint32_t kManyCalls = 16;
   // During a clean reopening there is nothing to aim at, and the cut falls after it.
   const std::unique_lock one(restarting_, std::try_to_lock);
-  const std::uint32_t aim = runtime.choose(kAims);
+  const std::uint32_t choice = runtime.choose(kAimAtFirstOpen + 1);
+  const bool is_exact = choice >= kAimExactly;
+  const std::uint32_t aim = is_exact ? std::uint32_t{kAlone} : choice % kAims;
   if (aim == kAfterAnswer) return;
-  KillPoint point = draw_kill_point(runtime, aim == kAloneLate ? kManyCalls : kFewCalls);
+  const std::uint32_t calls = aim == kAloneLate ? kManyCalls : kFewCalls;
+  KillPoint point = draw_kill_point(runtime, is_exact ? kAimedFileCallsMax : calls);
   if (!one.owns_lock()) return;
+  if (choice == kAimAtFirstOpen) {
+    first_open_point_ = point;
+    return;
+  }
   point.from_rename = aim == kAtRename;
-  awaits_rename_ = point.from_rename;
+  awaits_rename_ = point.from_rename || is_exact;
   gate_.let_through();
   // With no other request in the store, the same count means the same file call in a replay.
   if (aim <= kAloneLate) gate_.close_and_wait(kOthersWait);
@@ -235,8 +268,14 @@ Result<void> FolderCuts::cut_and_recover(FaultKind kind, Runtime& runtime) {
   if (is_down()) return {};
   is_restarting_ = true;
   take_down();
-  if (const std::optional<ChildEnd> end = process_.end(); end && !end->was_killed) return {};
-  last_cut_ = held ? "killed " + *held : "killed";
+  const std::optional<ChildEnd> end = process_.end();
+  const bool has_exited = end && !end->was_killed;
+  if (has_exited && !(may_exit() && has_given_up(*end, true))) return {};
+  last_cut_ = held ? "killed " + *held : has_exited ? "it had exited" : "killed";
+  const std::optional<KillPoint> in_first_open = std::exchange(first_open_point_, std::nullopt);
+  if (in_first_open && is_before_first_call()) {
+    if (Result<void> done = cut_first_open(*in_first_open); done.has_error()) return done;
+  }
   Result<void> recovered;
   for (std::uint32_t kills = 0;; ++kills) {
     gate_.take_over();
@@ -251,31 +290,93 @@ Result<void> FolderCuts::cut_and_recover(FaultKind kind, Runtime& runtime) {
     if (!held) break;
     last_cut_ += "; killed again in recovery, " + *held;
   }
+  return resume_after(kind == FaultKind::kCrash ? "a crash" : "a power loss", recovered);
+}
+
+// Nothing has been written yet, so the run can begin again on an empty folder.
+Result<void> FolderCuts::cut_first_open(KillPoint point) {
+  gate_.take_over();
+  if (Result<void> cleared = folder_->clear(kDataName); cleared.has_error()) return cleared;
+  aim_at(point);
+  static_cast<void>(start_store());  // it has opened on an empty folder before
+  const std::optional<std::string> held = folder_->disarm();
+  take_down();
+  last_cut_ = held ? "killed in the first open, " + *held : "killed after the first open";
+  return {};
+}
+
+Result<void> FolderCuts::restart(const std::function<Result<void>()>& steps) {
+  const std::lock_guard one(restarting_);
+  last_cut_ = "the store was down already";
+  if (is_down()) return {};
+  is_restarting_ = true;
+  const AtScopeEnd open_gate([this] {
+    is_restarting_ = false;
+    gate_.open();
+  });
+  return steps();
+}
+
+Result<void> FolderCuts::stop_store(bool cleanly) {
+  if (cleanly) {
+    gate_.take_over();
+    // After an I/O error it may fail to close.
+    static_cast<void>(close_store(process_.stretched(kCleanCloseWait)));
+  }
+  take_down();
+  gate_.take_over();
+  if (Result<void> sound = blame_crash(may_exit()); sound.has_error()) return sound;
+  return folder_->keep_everything();
+}
+
+Result<void> FolderCuts::start_store() {
+  const Result<void> started = start_process();
+  return started.has_error() ? started : greet_process();
+}
+
+Result<void> FolderCuts::resume_after(std::string_view fault, Result<void> opened) {
   ++restarts_;
-  if (recovered.has_value()) recovered = restore_sessions();
-  if (recovered.has_value()) return {};
-  return fail_recovery(kind == FaultKind::kCrash ? "a crash" : "a power loss", recovered.error());
+  if (opened.has_value()) opened = restore_sessions();
+  if (opened.has_value()) return {};
+  return fail_recovery(fault, opened.error());
+}
+
+Result<void> FolderCuts::blame_crash(bool excuses_abort) {
+  const std::optional<ChildEnd> end = process_.end();
+  if (!end || has_given_up(*end, excuses_abort)) return {};
+  std::optional<StoreFailure> failure = failure_at(*end);
+  if (!failure) return {};
+  const Error error(ErrorCode::kConnectionLost, failure->text);
+  const std::lock_guard lock(failing_);
+  store_failure_ = std::move(failure);
+  return error;
 }
 
 Result<void> FolderCuts::damage_folder(FaultKind kind, Runtime& runtime) {
   if (!uses_folder_ && untouched_) uses_folder_ = !folder_->image().has_data_of(*untouched_);
-  if (kind == FaultKind::kCrash) {
+  if (std::optional<LeftFolder> left = take_forced()) {
+    Result<void> done = folder_->keep_everything();
+    if (done.has_value()) done = folder_->replace(left->image, true);
+    if (done.has_error()) return done;
+    last_cut_ = std::move(left->text);
+  } else if (kind == FaultKind::kCrash) {
     if (Result<void> kept = folder_->keep_everything(); kept.has_error()) return kept;
   } else {
     has_lost_power_ = true;
     const FileSystem model = current_run_.power_loss.value_or(FileSystem::kJournal);
-    const Result<std::string> losses = folder_->lose_power(draw_power_cut(runtime, model));
+    const Result<std::string> losses =
+        folder_->lose_power(draw_power_cut(choices_of(runtime), model));
     if (losses.has_error()) return losses.error();
     last_cut_ += ": " + *losses;
   }
-  keep_folder(fmt::format("cut-{}", ++cuts_));
   const bool is_strict = current_run_.power_loss == FileSystem::kPosix && kind != FaultKind::kCrash;
-  last_cut_ += fmt::format(" (cut-{}{})", cuts_, is_strict ? ", strict POSIX" : "");
+  keep_folder(is_strict ? ", strict POSIX" : "");
   return {};
 }
 
-void FolderCuts::keep_folder(std::string name) {
-  kept_.push_back({std::move(name), folder_->image()});
+void FolderCuts::keep_folder(std::string_view remark) {
+  kept_.push_back({fmt::format("cut-{}", ++cuts_), folder_->image()});
+  last_cut_ += fmt::format(" ({}{})", kept_.back().name, remark);
   std::uint64_t bytes = 0;
   for (const KeptFolder& kept : kept_) bytes += kept.image.bytes_stored();
   for (; bytes > kKeptBytesMax && kept_.size() > 1; kept_.pop_front()) {
@@ -300,11 +401,8 @@ Result<void> FolderCuts::reopen_cleanly() {
   Result<void> done = folder_->keep_everything();
   if (done.has_value()) done = start_process();
   if (done.has_error()) return done;
-  ++restarts_;
-  done = greet_process();
-  if (done.has_value()) done = restore_sessions();
-  if (done.has_error()) return fail_recovery("a clean shutdown", done.error());
-  return closed;
+  done = resume_after("a clean shutdown", greet_process());
+  return done.has_error() ? done : closed;
 }
 
 FolderCuts::Entries FolderCuts::read_after_restarts(std::string_view topic, Runtime& runtime,
@@ -331,13 +429,15 @@ std::optional<StoreFailure> FolderCuts::store_failure() const {
     if (store_failure_) return store_failure_;
   }
   const std::optional<ChildEnd> end = process_.end();
-  return is_restarting_ || !end || has_lost_control() ? std::nullopt : failure_at(*end);
+  if (is_restarting_ || !end || has_lost_control()) return std::nullopt;
+  return may_exit() && has_given_up(*end, true) ? std::nullopt : failure_at(*end);
 }
 
 std::optional<std::string> FolderCuts::why_down() const {
   if (const std::optional<StoreFailure> failed = store_failure()) return failed->text;
   const std::optional<ChildEnd> end = process_.end();
   if (is_restarting_ || !end || end->was_killed) return std::nullopt;
+  if (may_exit() && has_given_up(*end, true)) return std::nullopt;
   return process_.ended();
 }
 

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "adapters/disk/watched_folder.h"
@@ -22,6 +23,10 @@
 
 namespace causalcheck {
 
+/// The store's folder lies inside the watched one, so that the store may also replace it, sync its
+/// parent, or put files next to it.
+inline constexpr const char* kDataName = "data";
+
 /// The setup of a program that gets a folder of its own in $CAUSALCHECK_FOLDER. Where no temporary
 /// folder can be made, the program gets none.
 [[nodiscard]] ChildSetup setup_with_folder();
@@ -29,6 +34,18 @@ namespace causalcheck {
 /// Ends the process of `channel`, which has said hello, and watches its folder from then on.
 /// Errors: kUnavailable.
 [[nodiscard]] Result<std::unique_ptr<WatchedFolder>> watch_folder_of(ExecChannel& channel);
+
+/// The choices by which a cut falls after so many file calls: of the call that it belongs to, or of
+/// the store's first open. Without a number, it falls after the call has returned.
+[[nodiscard]] std::vector<std::uint32_t> choices_to_aim(std::optional<std::uint32_t> file_calls,
+                                                        bool in_first_open);
+inline constexpr std::uint32_t kAimedFileCallsMax = 4096;
+
+/// A folder that a fault has left, and what the fault did.
+struct LeftFolder {
+  std::string text{};
+  FolderImage image{};
+};
 
 /// Kills the process of a store in a folder, cuts its power and starts it again. This is the part
 /// of a backend that is the same on plain threads (FolderBackend) and in turns (TurnsBackend).
@@ -61,16 +78,43 @@ class FolderCuts : public PowerLosable, public OwnsFolder {
   [[nodiscard]] virtual Result<void> make_cut(FaultKind kind, Runtime& runtime) = 0;
   /// Whether the harness, and not the store, is why the process does not answer.
   [[nodiscard]] virtual bool has_lost_control() const { return false; }
+  /// Whether the process may exit or abort, since it has met an I/O error.
+  [[nodiscard]] virtual bool may_exit() const { return false; }
+  /// Whether the run has made no call yet.
+  [[nodiscard]] virtual bool is_before_first_call() const { return false; }
 
   /// `inherited` with the crash of `own`, and without power loss where it cannot be simulated.
   [[nodiscard]] FaultPowers with_cuts(FaultPowers inherited, const FaultPowers& own) const;
   /// Starts a new process on an empty folder.
   [[nodiscard]] Result<void> begin_run(const RunInfo& run);
-  /// Whether the cut that was aimed last waits for a rename.
+  /// The part of that which does not concern the process.
+  void forget_cuts(const RunInfo& run);
+  /// Whether the cut that was aimed last waits for a file call in the background.
   [[nodiscard]] bool awaits_rename() const { return awaits_rename_; }
   [[nodiscard]] WatchedFolder& watched_folder() const { return *folder_; }
   [[nodiscard]] Result<void> cut_and_recover(FaultKind kind, Runtime& runtime);
   [[nodiscard]] Result<void> reopen_cleanly();
+
+  /// Runs `steps` while no other restart and no request of a client does.
+  [[nodiscard]] Result<void> restart(const std::function<Result<void>()>& steps);
+  // The steps of a restart.
+  /// Ends the process, and keeps what it wrote. Errors: it has crashed or hangs.
+  [[nodiscard]] Result<void> stop_store(bool cleanly);
+  /// Errors: the store did not open.
+  [[nodiscard]] Result<void> start_store();
+  /// Opens the sessions again, or blames the store if `opened` is an error.
+  [[nodiscard]] Result<void> resume_after(std::string_view fault, Result<void> opened);
+  /// Errors: the process has ended in a way that no I/O error or damaged file excuses.
+  [[nodiscard]] Result<void> blame_crash(bool excuses_abort);
+  void take_down();
+  void describe_cut(std::string text) { last_cut_ = std::move(text); }
+  /// Keeps the folder for the artifact, and adds its name there to the description.
+  void keep_folder(std::string_view remark = {});
+  /// The next cut leaves this folder.
+  void force_folder(LeftFolder left) { forced_ = std::move(left); }
+  [[nodiscard]] std::optional<LeftFolder> take_forced() { return std::exchange(forced_, {}); }
+  [[nodiscard]] const RunInfo& current_run() const { return current_run_; }
+  [[nodiscard]] bool closes() const { return closes_; }
 
   /// Opens `session` again in each later process, if nothing of it is lost that way. Returns
   /// whether the session may then ask for `reopen_cleanly`.
@@ -96,12 +140,11 @@ class FolderCuts : public PowerLosable, public OwnsFolder {
   [[nodiscard]] bool is_down() const { return has_lost_control() || why_down().has_value(); }
   [[nodiscard]] Result<void> damage_folder(FaultKind kind, Runtime& runtime);
   void aim_at(KillPoint point);
-  void take_down();
+  [[nodiscard]] Result<void> cut_first_open(KillPoint point);
   [[nodiscard]] Result<void> start_process();
   [[nodiscard]] Result<void> greet_process();
   [[nodiscard]] Result<void> restore_sessions();
   [[nodiscard]] Error fail_recovery(std::string_view after, const Error& error);
-  void keep_folder(std::string name);
 
   ExecChannel& process_;
   const std::unique_ptr<WatchedFolder> folder_;
@@ -118,6 +161,8 @@ class FolderCuts : public PowerLosable, public OwnsFolder {
   std::string last_cut_{};
   std::string earlier_logs_{};
   std::deque<KeptFolder> kept_{};
+  std::optional<KillPoint> first_open_point_{};
+  std::optional<LeftFolder> forced_{};
   /// The folder as the store made it, until any run is seen to change it.
   std::optional<FolderImage> untouched_{};
   bool uses_folder_ = false;

@@ -72,16 +72,21 @@ class AnswerBuffer final : public std::stringbuf {
   ::_exit(code);
 }
 
-std::unique_ptr<KeyValueStore> open_or_end(const OpenStore& open, const std::string& folder) {
-  std::string why = "the function that opens the store returned null";
+Result<std::unique_ptr<KeyValueStore>> try_to_open(const OpenStore& open,
+                                                   const std::string& folder) {
   try {
     Result<std::unique_ptr<KeyValueStore>> store = open(folder);
-    if (store.has_value() && *store != nullptr) return *std::move(store);
-    if (store.has_error()) why = store.error().text;
+    if (store.has_error() || *store != nullptr) return store;
+    return Error(ErrorCode::kRejected, "the function that opens the store returned null");
   } catch (const std::exception& error) {
-    why = error.what();
+    return Error(ErrorCode::kRejected, error.what());
   }
-  end_child(EXIT_FAILURE, why);
+}
+
+std::unique_ptr<KeyValueStore> open_or_end(const OpenStore& open, const std::string& folder) {
+  Result<std::unique_ptr<KeyValueStore>> store = try_to_open(open, folder);
+  if (store.has_error()) end_child(EXIT_FAILURE, store.error().text);
+  return *std::move(store);
 }
 
 /// Null unless the program links causalcheck::threads, and that can work.
@@ -114,7 +119,7 @@ const ThreadLibrary* thread_library() {
   end_child(EXIT_SUCCESS);
 }
 
-[[noreturn]] void serve_store(const OpenStore& open, int answers) {
+[[noreturn]] void serve_store(const OpenStore& open, int answers, FolderStoreOptions options = {}) {
   const char* const folder = std::getenv("CAUSALCHECK_FOLDER");
   if (folder == nullptr) {
     end_child(EXIT_FAILURE,
@@ -139,13 +144,26 @@ const ThreadLibrary* thread_library() {
   const std::string mode = variable == nullptr ? "" : variable;
   if (!mode.empty() && mode != kPlainThreads) serve_in_mode(mode, open, folder, in, out);
 
-  std::unique_ptr<KeyValueStore> opened = open_or_end(open, folder);
-  KeyValueStore* const store = opened.get();
-  KeyValueBackend backend(std::move(opened), {.execution = Execution::kThreads});
+  std::unique_ptr<KeyValueBackend> backend;
+  const auto serve = [&backend](std::unique_ptr<KeyValueStore> store) {
+    backend = std::make_unique<KeyValueBackend>(std::move(store),
+                                                KeyValueOptions{.execution = Execution::kThreads});
+    return backend.get();
+  };
+  const auto mount = [&](const std::string& place) -> Result<Backend*> {
+    Result<std::unique_ptr<KeyValueStore>> store = try_to_open(open, place);
+    if (store.has_error()) return store.error();
+    return serve(*std::move(store));
+  };
+  const auto close = [&backend] {
+    if (backend != nullptr) backend->keep_keys();
+    backend.reset();
+  };
+  const bool can_take_turns = mode.empty() && thread_library() != nullptr;
   const Attempt<void> served =
-      serve_exec(backend, in, out, true, mode.empty() && thread_library() != nullptr);
-  // The store alone is closed. The backend's destructor would remove the keys of the run.
-  std::default_delete<KeyValueStore>()(store);
+      serve_mounted(*serve(open_or_end(open, folder)),
+                    {mount, close, can_take_turns, options.detects_corruption}, in, out);
+  close();
   if (!served) end_child(EXIT_FAILURE, served.error().text);
   end_child(EXIT_SUCCESS);
 }
@@ -153,6 +171,10 @@ const ThreadLibrary* thread_library() {
 }  // namespace
 
 void serve_folder_store(const OpenStore& open) { serve_store(open, STDOUT_FILENO); }
+
+void serve_folder_store(const OpenStore& open, FolderStoreOptions options) {
+  serve_store(open, STDOUT_FILENO, options);
+}
 
 std::function<Result<std::unique_ptr<Backend>>()> folder_store_maker(const OpenStore& open,
                                                                      const std::string& command) {

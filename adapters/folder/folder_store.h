@@ -15,12 +15,19 @@ namespace causalcheck {
 
 /// Opens the store in `folder`, which exists. It is empty at the start of a run, and later holds
 /// what the last process left. Reports a failure by an Error or an exception. The store's
-/// destructor is its clean shutdown, and KeyValueStore::forget is never called.
+/// destructor is its clean shutdown, and KeyValueStore::forget is never called. A process may open
+/// several stores, one after another.
 using OpenStore = std::function<Result<std::unique_ptr<KeyValueStore>>(const std::string& folder)>;
 
 /// The whole `main` of a program for `causalcheck fuzz exec:PROGRAM`. What the store prints goes to
 /// standard error.
 [[noreturn]] void serve_folder_store(const OpenStore& open);
+
+struct FolderStoreOptions {
+  /// Under `--faults corruption` the store reports damage, and never loses a write silently.
+  bool detects_corruption = false;
+};
+[[noreturn]] void serve_folder_store(const OpenStore& open, FolderStoreOptions options);
 
 /// For a program that is its own child, such as a test. `command` is a shell command that makes
 /// this program call this function again. In that child it serves the store and never returns.

@@ -45,6 +45,8 @@ class Server {
   void kill();
   /// The same for a long fault: until `start_again`, its end is no death that has to be reported.
   void take_down();
+  /// Likewise, but the server goes on until it exits by itself.
+  void allow_exit() { taken_down_ = true; }
   [[nodiscard]] bool is_taken_down() const { return taken_down_; }
   /// After `kill`, or when it ended by itself. Its log is appended to. Errors: as of `start`.
   [[nodiscard]] Result<void> start_again(const Ready& ready, std::chrono::milliseconds limit);

@@ -1,11 +1,16 @@
 #include "checker/judge/availability.h"
 
 #include <algorithm>
+#include <array>
 #include <optional>
+#include <string_view>
 #include <utility>
 
 namespace causalcheck {
 namespace {
+
+constexpr std::array<std::string_view, 5> kRestartingKinds{"crash", "power-loss", "io-error",
+                                                           "corruption", "upgrade"};
 
 /// The last acknowledged write, and the first call after the last answer that was not answered.
 std::vector<OperationIndex> calls_around_failure(const History& history) {
@@ -45,7 +50,7 @@ Judgement judge_availability(const History& history) {
   }
   judgement.judged = static_cast<std::uint64_t>(
       std::ranges::count_if(history.faults, [](const FaultWindow& fault) {
-        return fault.kind == "crash" || fault.kind == "power-loss";
+        return std::ranges::count(kRestartingKinds, fault.kind) > 0;
       }));
   judgement.answer = failure == nullptr ? Answer::kHolds : Answer::kBreaks;
   if (failure == nullptr) return judgement;

@@ -14,6 +14,8 @@ namespace causalcheck {
 namespace {
 
 constexpr FaultSet kCuts{FaultKind::kCrash, FaultKind::kPowerLoss};
+// Those that scripts of a store with cascades have too.
+constexpr FaultSet kInScripts = kCuts | FaultSet{FaultKind::kIoError, FaultKind::kUpgrade};
 constexpr std::uint32_t kDrawsOfACut = 32;
 constexpr std::size_t kOpenHandlesMax = 3;
 constexpr std::size_t kFinalReadsMax = 64;
@@ -298,8 +300,8 @@ class ApiScriptMaker {
     if (!is_in_call) plan_.script.push_back({.kind = ScriptEntry::Kind::kFault});
     ScriptEntry& entry = plan_.script.back();
     entry.faults.push_back({kind, draws_.between(0, 255)});
-    if (!kCuts.contains(kind) || !menu_.contract.is_in_folder) return;
-    for (std::uint32_t i = 0; i < kDrawsOfACut; ++i) entry.draws.push_back(draws_.between(0, 999));
+    if (!kInScripts.contains(kind) || !menu_.contract.is_in_folder) return;
+    for (std::uint32_t i = 0; i < kDrawsOfACut; ++i) entry.draws.push_back(draws_.below(1U << 20U));
   }
 
   void add_next_call(const std::string& client) {
@@ -478,7 +480,8 @@ bool stays_a_cascade(const Plan& plan, const ApiMenu& menu) {
   const Datum& offer = menu.offer;
   if (!offer["cascade"].is_true()) return false;
   const FaultSet armed = faults_of(plan.faults);
-  if (plan.long_fault || (!armed.empty() && (armed & kCuts).empty())) return true;
+  if (plan.long_fault || armed.contains(FaultKind::kCorruption)) return true;
+  if (!armed.empty() && (armed & kInScripts).empty()) return true;
   // A cascade takes as long as many scripts. It pays where calls race or go to replicas.
   const std::uint64_t one_in = offer["connects"].is_true() || !armed.empty() ? 4
                                : is_synchronous(offer)                       ? 256
@@ -498,10 +501,11 @@ void draw_options(const Datum& offer, Plan& plan) {
 }
 
 void draw_api_script(const PlanOptions& options, const ApiMenu& menu, Plan& plan) {
-  if (menu.offer["cascade"].is_true()) plan.faults = names_of(faults_of(plan.faults) & kCuts);
+  if (menu.offer["cascade"].is_true()) plan.faults = names_of(faults_of(plan.faults) & kInScripts);
   plan.workload = {};
   plan.strategy = {};
   plan.long_fault.reset();
+  plan.later_faults.clear();
   plan.clock_offsets_ms.clear();
   plan.topics = plan.pipeline = 1;
   plan.topics_apart = plan.converges = false;

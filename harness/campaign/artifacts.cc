@@ -82,6 +82,8 @@ std::string judging_flags(const PlanOptions& plan, const SettingsOverride& setti
     std::string faults;
     for (const std::string& kind : plan.faults) faults += (faults.empty() ? "" : ",") + kind;
     add("faults", faults);
+  } else if (plan.backend.starts_with("cluster:")) {
+    add("faults", "none");  // which is not the default there
   }
   if (plan.file_system != FileSystem::kJournal) add("file-system", to_string(plan.file_system));
   if (!plan.long_faults.asked.empty()) add("long-faults", plan.long_faults.asked);

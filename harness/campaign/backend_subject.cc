@@ -13,6 +13,7 @@
 #include "harness/campaign/api/api_survey.h"
 #include "harness/campaign/api/known_causes.h"
 #include "harness/campaign/campaign_shrink.h"
+#include "harness/campaign/folder/folder_planner.h"
 #include "harness/campaign/run_again.h"
 #include "harness/campaign/run_facts.h"
 #include "harness/campaign/simulation/step_text.h"
@@ -47,7 +48,13 @@ class BackendWorker final : public Worker {
         guided_(guided),
         backend_(std::move(backend)),
         causes_(std::move(causes)) {
-    if (const OffersApi* const api = powers_of(*backend_).api) {
+    const FaultPowers powers = powers_of(*backend_);
+    const bool has_strings = powers.api == nullptr || powers.api->api_offer()["cascade"].is_true();
+    if (powers.folder != nullptr && powers.folder->disk_faults() != nullptr && has_strings) {
+      folder_planner_.emplace(*powers.folder->disk_faults(),
+                              deletes_of(powers.declared) != Deletes::kNone);
+    }
+    if (const OffersApi* const api = powers.api) {
       planner_.emplace(api->api_offer(), [this](const Plan& plan) {
         return trial(plan).failure ? nullptr : &runner().bare_history();
       });
@@ -81,6 +88,7 @@ class BackendWorker final : public Worker {
   bool select(std::uint64_t seed) override {
     if (!guided_) {
       plan_ = draw_plan(options_.plan, seed);
+      if (folder_planner_ && folder_planner_->complete(options_.plan, plan_)) return true;
       if (planner_) planner_->complete(options_.plan, plan_);
       if (causes_ != nullptr && is_of_api(plan_.script)) causes_->avoid(plan_);
       return true;
@@ -102,6 +110,7 @@ class BackendWorker final : public Worker {
   RunResult run() override {
     if (abandoned())
       return {.failure = RunFailure{RunFailure::Kind::kOverdue, "a call never returned"}};
+    if (folder_planner_) folder_planner_->begin_run(plan_);
     if (runs_ == nullptr)
       return watched([&] { return run_again(runner(), plan_, recorded_.calls()); });
     return watched([&] { return runner().run(runs_->plan(), runs_->guide()); });
@@ -112,10 +121,16 @@ class BackendWorker final : public Worker {
         return trial(plan).report.verdict == Verdict::kBreaks;
       });
     }
+    if (folder_planner_ && verdict != Verdict::kBreaks) {
+      return folder_planner_->go_on(plan_, [this] { return options_.stopped(); });
+    }
     return runs_ == nullptr ? Attempt<bool>(false) : runs_->go_on(runner().bare_history(), verdict);
   }
   void count(CampaignSummary& summary) const override {
     if (planner_ && is_of_api(plan_.script)) planner_->add_news(summary.coverage);
+  }
+  void count_between_runs(CampaignSummary& summary) override {
+    if (folder_planner_) folder_planner_->add_news(summary.faults);
   }
   std::optional<std::string> repeat(RunResult& second) override {
     return difference(runs_ == nullptr ? plan_ : runner().explicit_plan(plan_), second);
@@ -162,6 +177,7 @@ class BackendWorker final : public Worker {
   std::unique_ptr<Backend> backend_;
   const std::shared_ptr<KnownCauses> causes_;  // null unless the campaign keeps going
   mutable std::optional<ApiPlanner> planner_{};
+  std::optional<FolderPlanner> folder_planner_{};
   std::string name_{};
   WatchList* watches_ = nullptr;
   std::optional<Watched> session_{};

@@ -256,11 +256,12 @@ bool Campaign::run_seed(Job& job, Worker& worker, std::uint64_t index) {
     for (std::string& problem : worker.take_problems()) note_problem(job, std::move(problem));
     if (!verdict) return false;
     const Attempt<bool> more = worker.has_more(*verdict);
+    worker.count_between_runs(job.summary);
     if (!more) {
       fail(index, {RunFailure::Kind::kMisuse, more.error().text});
       return false;
     }
-    if (!*more || late() || index >= limit_.load()) return true;
+    if (!*more || (guided_ && late()) || index >= limit_.load()) return true;
     if (stopped()) {
       interrupted_ = true;
       return true;

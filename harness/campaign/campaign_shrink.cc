@@ -32,6 +32,7 @@
 #include "harness/history/history_file.h"
 #include "harness/owns_cluster.h"
 #include "harness/owns_folder.h"
+#include "harness/plan/long_fault.h"
 #include "harness/plan/plan_file.h"
 #include "harness/plan/script_rules.h"
 #include "harness/report/html_report.h"
@@ -260,7 +261,7 @@ void note_shrunk(FoundViolation& found, const ShrinkSearch& search, const Shrink
     found.calls = search.calls_before();
     found.shrunk_calls = size.calls;
     // In a simulation, the faults of storage calls are choices.
-    found.shrunk_faults = on_threads ? size.faults + (shrunk.plan.long_fault ? 1 : 0)
+    found.shrunk_faults = on_threads ? size.faults + long_faults_of(shrunk.plan).size()
                                      : static_cast<std::uint64_t>(std::ranges::count(
                                            history.faults, false, &FaultWindow::is_failure));
     found.shrunk_fingerprint = search.fingerprint_of(shrunk);

@@ -45,6 +45,8 @@ class Worker {
   [[nodiscard]] virtual std::optional<std::string> repeat(RunResult& second) = 0;
   /// Adds to `summary` what the result of the last run has no field for.
   virtual void count(CampaignSummary& /*summary*/) const {}
+  /// Likewise, what `has_more` has tested.
+  virtual void count_between_runs(CampaignSummary& /*summary*/) {}
   /// True when a call never returned. No further run is possible.
   [[nodiscard]] virtual bool abandoned() const { return false; }
   /// Whether two runs of one plan may differ through the fault of the code under test. The campaign

@@ -37,16 +37,17 @@ void add_untested_failovers(const CampaignSummary& summary, FaultSet asked,
 }
 
 void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& all) {
+  constexpr FaultSet kNotMissed = kFaultsOfS3 | kOptInFaults;
   FaultSet asked;
   FaultSet unsupported;
   for (std::size_t i = 0; i < kFaultKindCount; ++i) {
     if (summary.faults[i].asked) asked.insert(static_cast<FaultKind>(i));
-    if (summary.reach.unsupported[i] && !kFaultsOfS3.contains(static_cast<FaultKind>(i))) {
+    if (summary.reach.unsupported[i] && !kNotMissed.contains(static_cast<FaultKind>(i))) {
       unsupported.insert(static_cast<FaultKind>(i));
     }
   }
   // `heavy` stands for all that the backend supports.
-  if (!unsupported.empty() && (asked | unsupported | kFaultsOfS3) == all_faults()) {
+  if (!unsupported.empty() && (asked | unsupported | kNotMissed) == all_faults()) {
     all.push_back({"skipped-faults",
                    to_string(unsupported) +
                        ": this backend does not support them; name one in --faults to see why"});
@@ -61,6 +62,13 @@ void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& 
          "crash recovery: the store was never killed; fuzz it with --faults crash,power-loss"});
   }
   add_untested_failovers(summary, asked, all);
+  std::vector<std::string> unreached;
+  for (const auto& [target, count] : summary.long_faults.targets) {
+    if (count == 0) unreached.push_back(target);
+  }
+  if (!unreached.empty()) {
+    all.push_back({"long-fault-targets", listed(unreached) + ": not reached; increase --time"});
+  }
   if (!(asked & kFaultsOfRequests).empty() && summary.reach.faults_above_adapter) {
     all.push_back({"adapter-retries",
                    "retries in the adapter or its client library: requests and responses were lost "

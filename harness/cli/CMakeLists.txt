@@ -77,6 +77,7 @@ causalcheck_add_program(
     commands/cmd_serve.cc
     commands/commands.h
     commands/fuzz/fuzz_arguments.cc commands/fuzz/fuzz_arguments.h
+    commands/fuzz/fuzz_faults.cc commands/fuzz/fuzz_faults.h
     commands/fuzz/fuzz_outcome.cc commands/fuzz/fuzz_outcome.h
     commands/fuzz/fuzz_search.cc commands/fuzz/fuzz_search.h
     commands/fuzz/logbook.cc commands/fuzz/logbook.h

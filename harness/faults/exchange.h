@@ -61,7 +61,12 @@ typename Request::Answer FaultInjector::exchange(FaultedClient& client, FaultSit
                                                  Time deadline, Request& request) {
   const HarnessScope here(scheduler_);
   deadline = during_long_fault(deadline);
-  if (stopped_) return request.send(deadline);
+  if (disk_ != nullptr) begin_disk_call(client);
+  if (stopped_) {
+    typename Request::Answer answer = request.send(deadline);
+    if (disk_ != nullptr) end_disk_call(client, answer.has_error());
+    return answer;
+  }
   RequestFate fate = draw_fate(client, site);
   const auto waits_in_vain = [&] {
     give_up(client, fate.by.parameter, deadline);
@@ -96,6 +101,7 @@ typename Request::Answer FaultInjector::exchange(FaultedClient& client, FaultSit
   const std::optional<Cut> cut = aim_cut(client);
   typename Request::Answer answer = request.send(deadline);
   if (cut) make_cut(*cut);
+  if (disk_ != nullptr) end_disk_call(client, answer.has_error());
   if (client.strike.kind) strike(client);  // at the latest when the answer is on its way
   // The client hears of the first only. Where that was refused nothing is sent again: the second
   // might be let in, and the refusal be a lie.

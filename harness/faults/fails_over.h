@@ -17,7 +17,7 @@ struct FailoverTraits {
   Time failover = std::chrono::seconds(2);
   /// How long a node may need, after a long fault, to serve reads and to have all writes.
   Time catch_up = std::chrono::seconds(10);
-  FaultSet kinds{};           // of partition, pause, crash and power-loss
+  FaultSet kinds{};           // that its nodes can undergo
   bool cuts_links = false;    // a partition can cut single links, in one direction
   bool stops_all = false;     // all nodes can be down at once
   bool names_leader = false;  // FailsOver::leader works
@@ -31,7 +31,7 @@ struct Outage {
   std::vector<std::string> nodes{};
   /// Of a partition, where `cuts_links`: the senders and receivers between which packets are lost.
   std::vector<std::pair<std::string, std::string>> links{};
-  Runtime* runtime = nullptr;  // of a power loss: chooses what survives
+  Runtime* runtime = nullptr;  // chooses what survives a power loss, and which file calls fail
 };
 
 /// Optional power: a backend with several nodes that can be kept under a fault for longer than an
@@ -45,8 +45,10 @@ class FailsOver {
   [[nodiscard]] virtual Result<void> begin_outage(const Outage& outage) = 0;
   /// Also called after `begin_outage` has failed.
   [[nodiscard]] virtual Result<void> end_outage(const Outage& outage) = 0;
-  /// What the last power loss took from the disks, in words, where that is known.
+  /// What the last power loss or I/O error did to the disks, in words, where that is known.
   [[nodiscard]] virtual std::string last_losses() const { return {}; }
+  /// As `leader`, during an outage. Errors: also kDeadline, if asking takes longer than `wait`.
+  [[nodiscard]] virtual Result<std::string> leader_within(Time /*wait*/) { return leader(); }
 };
 
 /// Calls `action` for each node of `outage`, and returns the first error.

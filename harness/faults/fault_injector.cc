@@ -7,10 +7,12 @@
 #include <span>
 #include <utility>
 
+#include "harness/disk_faults.h"
 #include "harness/faults/faulty_backend.h"
 #include "harness/faults/faulty_store.h"
 #include "harness/faults/long_fault_driver.h"
 #include "harness/faults/wire/wire_fault.h"
+#include "harness/owns_folder.h"
 #include "harness/plan/guide.h"
 #include "harness/plan/long_fault.h"
 
@@ -49,6 +51,7 @@ FaultInjector::FaultInjector(CheckedBackend& checked, Backend& user, Scheduler& 
       scheduler_(scheduler),
       recorder_(recorder),
       powers_(powers_of(user)),
+      disk_(powers_.folder == nullptr ? nullptr : powers_.folder->disk_faults()),
       sessions_(std::make_unique<FaultyBackend>(*this)),
       store_(powers_.store == nullptr
                  ? nullptr
@@ -99,6 +102,8 @@ Attempt<void> FaultInjector::begin(const Plan& plan, std::function<void()> on_se
   not_injected_.clear();
   failure_.reset();
   cutting_ = false;
+  aimed_error_.reset();
+  error_windows_.clear();
   no_client_ = plan.clients;
   if (powers_.store != nullptr) powers_.store->use_store(store_.get());
   if (powers_.links != nullptr) powers_.links->use_link_faults(this);
@@ -113,8 +118,8 @@ Attempt<void> FaultInjector::begin(const Plan& plan, std::function<void()> on_se
 
 Attempt<void> FaultInjector::begin_long_fault(const Plan& plan) {
   if (!plan.long_fault || !has_long_fault(plan)) return {};
-  if (const auto fits = LongFaultDriver::check(*plan.long_fault, powers_.failover); !fits) {
-    return fits;
+  for (const LongFault& fault : long_faults_of(plan)) {
+    if (const auto fits = LongFaultDriver::check(fault, powers_.failover); !fits) return fits;
   }
   long_fault_ = std::make_unique<LongFaultDriver>(plan, *powers_.failover, checked_.nodes(),
                                                   *threads_, recorder_, [this] {
@@ -189,6 +194,7 @@ void FaultInjector::mask_sites() {
   if (powers_.folder != nullptr) {
     reads.erase(FaultKind::kCrash);
     reads.erase(FaultKind::kPowerLoss);
+    commits = commits | FaultSet{FaultKind::kIoError, FaultKind::kUpgrade};
   }
   set(FaultSite::kCommit, commits);
   set(FaultSite::kRead, reads);
@@ -312,6 +318,13 @@ bool FaultInjector::unleash(FaultedClient& client, const DrawnFault& fault) {
       client.skew_seen = false;
       return true;
     }
+    case FaultKind::kIoError:
+      aim_error(client);
+      return true;
+    case FaultKind::kCorruption:
+    case FaultKind::kUpgrade:
+      if (disk_ == nullptr) return true;
+      break;
     case FaultKind::kCrash:
     case FaultKind::kPowerLoss:
       break;
@@ -386,6 +399,7 @@ void FaultInjector::let_go_late_ones() {
 void FaultInjector::stop() {
   if (std::exchange(stopped_, true)) return;
   if (long_fault_ != nullptr) long_fault_->stop();
+  if (disk_ != nullptr) disk_->end_errors();
   for (FaultedClient& client : clients_) client.heal();
   for (const ClientWindow& window : std::exchange(open_windows_, {})) close_client(window);
   for (const NodeWindow& window : std::exchange(node_windows_, {})) close_node(window);

@@ -27,6 +27,7 @@
 
 namespace causalcheck {
 
+class DiskFaults;
 class LongFaultDriver;
 
 /// Where a fault can strike.
@@ -89,9 +90,11 @@ class FaultInjector final : public LinkFaults {
   [[nodiscard]] const std::vector<Position>& not_injected() const { return not_injected_; }
   /// That a store in this process did not open again after a crash or a power loss.
   [[nodiscard]] const std::optional<StoreFailure>& failure() const { return failure_; }
-  /// A store in a folder is killed once more, if a crash or a power loss is armed and the plan has
-  /// no script. No call is open.
+  /// A store in a folder meets `final_fault_of` the plan, unless that has a script, and is reopened
+  /// if it has met an I/O error. No call is open.
   void cut_before_final_read();
+  /// After a request of `client`: reopens a store in a folder that an I/O error has stopped.
+  void end_disk_call(FaultedClient& client, bool has_failed);
 
   /// What took effect on each connection of the run, on a real network; empty on none.
   [[nodiscard]] std::string network_log() { return links_ == nullptr ? "" : links_->log(); }
@@ -170,7 +173,7 @@ class FaultInjector final : public LinkFaults {
     LinkEffects before{};  // on the wire
   };
   class CutRuntime;
-  /// A crash or a power loss of a backend that OwnsFolder.
+  /// A fault that restarts the store of a backend that OwnsFolder.
   struct Cut {
     FaultKind kind = FaultKind::kCrash;
     std::size_t window = 0;
@@ -211,6 +214,13 @@ class FaultInjector final : public LinkFaults {
   [[nodiscard]] std::optional<Cut> aim_cut(FaultedClient& client);
   [[nodiscard]] Cut begin_cut(FaultKind kind, Runtime& runtime);
   void make_cut(const Cut& cut);
+  [[nodiscard]] bool await_turn_to_cut(FaultedClient& client);
+  void restart_store(std::string_view why, std::size_t window,
+                     const std::function<Result<void>()>& restart);
+  void aim_error(FaultedClient& client);
+  void begin_disk_call(FaultedClient& client);
+  void reopen_store();
+  void describe_last_error();
   // On a real network.
   [[nodiscard]] bool unleash_on_wire(FaultedClient& client, const DrawnFault& fault);
   void flip(FaultedClient& client, std::size_t window, std::uint32_t how);
@@ -234,6 +244,7 @@ class FaultInjector final : public LinkFaults {
   ThreadsScheduler* const threads_ = dynamic_cast<ThreadsScheduler*>(&scheduler_);  // or null
   Recorder& recorder_;
   const FaultPowers powers_;
+  DiskFaults* const disk_;  // or null
   const std::unique_ptr<Backend> sessions_;
   const std::unique_ptr<ObjectStore> store_;  // null when the backend has none
   std::unique_ptr<ClientLinks> links_{};      // made for the first run that needs them
@@ -263,7 +274,9 @@ class FaultInjector final : public LinkFaults {
   std::vector<Position> not_injected_{};
   std::optional<StoreFailure> failure_{};
   bool cutting_ = false;
-  std::uint32_t no_client_ = 0;  // the scheduler's client for what no client does
+  std::optional<std::size_t> aimed_error_{};  // its window, until it is known what failed
+  std::vector<std::size_t> error_windows_{};  // they last until the store is restarted
+  std::uint32_t no_client_ = 0;               // the scheduler's client for what no client does
   std::unique_ptr<LongFaultDriver> long_fault_;
 };
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "harness/call.h"
+#include "harness/disk_faults.h"
 #include "harness/faults/fails_over.h"
 #include "harness/key_value_store.h"
 #include "harness/offers_api.h"
@@ -34,6 +35,7 @@ std::optional<FaultSet> profile_of(std::string_view word, const FaultPowers& pow
   if (word != "heavy") return std::nullopt;
   FaultSet heavy = can_undergo(powers);
   heavy.erase(FaultKind::kStaleList);  // S3 has not done that since 2020
+  heavy.erase(FaultKind::kCorruption);
   return heavy;
 }
 
@@ -58,6 +60,29 @@ Attempt<void> add_kind(std::string_view word, const FaultPowers& powers, FaultSe
   }
   kinds.insert(*kind);
   return {};
+}
+
+/// As `lacks_for`, of the kinds that need a store in a folder or a cluster file.
+std::string_view lacks_for_disk_fault(FaultKind kind, const FaultPowers& powers) {
+  if (powers.failover != nullptr && powers.failover->failover_traits().kinds.contains(kind)) {
+    return "";
+  }
+  if (kind == FaultKind::kDiskLoss) return R"(it needs a cluster file with "survives_disk_loss")";
+  if (kind == FaultKind::kMembership) return R"(it needs a cluster file with "join" and "leave")";
+  const DiskFaults* const disk = powers.folder == nullptr ? nullptr : powers.folder->disk_faults();
+  if (powers.folder != nullptr && disk == nullptr) return "it needs plain threads";
+  if (kind == FaultKind::kUpgrade) {
+    return disk != nullptr && disk->disk_traits().has_old_version
+               ? ""
+               : R"(it needs a store made from a folder and --upgrade-from, or a cluster file with "upgrade")";
+  }
+  if (kind == FaultKind::kCorruption) {
+    if (disk == nullptr) return "it needs a store made from a folder";
+    const bool has_strings = powers.api == nullptr || powers.api->api_offer()["cascade"].is_true();
+    return has_strings ? "" : "it needs put and get of strings";
+  }
+  if (disk != nullptr) return powers.folder->why_no_power_loss();
+  return "it needs a store made from a folder, or a cluster file whose start command uses {data}";
 }
 
 template <class Object>
@@ -106,6 +131,7 @@ std::string_view lacks_for(FaultKind kind, const FaultPowers& powers) {
     return "it needs put and get of strings";
   }
   if (kFaultsOfS3.contains(kind)) return "it is not a simulation with a SimulatedS3";
+  if ((kOnlyLongFaults | kOptInFaults).contains(kind)) return lacks_for_disk_fault(kind, powers);
   switch (kind) {
     case FaultKind::kCrash:
       return powers.crash == nullptr

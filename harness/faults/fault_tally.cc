@@ -4,11 +4,13 @@
 #include <optional>
 
 #include "checker/judge/fault_overlap.h"
+#include "harness/disk_faults.h"
 
 namespace causalcheck {
 namespace {
 
 bool hits(const FaultWindow& window, const History& history) {
+  if (window.detail.find(kNoFailedCall) != std::string::npos) return false;
   if (!window.detail.empty()) return true;  // what it did to the files, later reads meet
   if (!history.api_calls.empty()) return history.api_calls.back().end > window.start;
   const std::optional<ClientId> client = client_concerned(window, history);
@@ -40,6 +42,8 @@ void LongFaultTally::merge(const LongFaultTally& other) {
   leader_known += other.leader_known;
   leader_changes += other.leader_changes;
   longest = std::max(longest, other.longest);
+  overlapping += other.overlapping;
+  for (const auto& [target, count] : other.targets) targets[target] += count;
 }
 
 void FaultTally::add(const FaultCount& run) {
@@ -55,6 +59,7 @@ void FaultTally::merge(const FaultTally& other) {
   runs_hit += other.runs_hit;
   fired += other.fired;
   hit += other.hit;
+  images += other.images;
 }
 
 }  // namespace causalcheck

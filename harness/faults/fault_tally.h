@@ -2,6 +2,8 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
+#include <string>
 
 #include "checker/history.h"
 #include "harness/plan/fault_kind.h"
@@ -27,6 +29,7 @@ struct FaultTally {
   std::uint64_t runs_hit = 0;  // in which it overlapped an operation
   std::uint64_t fired = 0;
   std::uint64_t hit = 0;
+  std::uint64_t images = 0;  // folders that it could have left, which were opened and read
   void add(const FaultCount& run);
   void merge(const FaultTally& other);
   bool operator==(const FaultTally&) const = default;
@@ -40,6 +43,9 @@ struct LongFaultTally {
   std::uint64_t leader_known = 0;    // those before and after which a leader was known
   std::uint64_t leader_changes = 0;  // those after which it was another node
   Time longest{};
+  std::uint64_t overlapping = 0;  // those that began during another one
+  /// How often each kind met each target that it can have: "crash of leader".
+  std::map<std::string, std::uint64_t> targets{};
   void merge(const LongFaultTally& other);
   bool operator==(const LongFaultTally&) const = default;
 };

@@ -40,7 +40,10 @@ Result<std::unique_ptr<Session>> FaultyBackend::open(const ClientInfo& info, Run
     const BackendScope there(faults_.scheduler());
     return faults_.checked().open(info, client.runtime, resume);
   }();
-  if (opened.has_error()) return opened;
+  if (opened.has_error()) {
+    faults_.end_disk_call(client, true);
+    return opened;
+  }
   // Without a token the feed starts over, and what was kept comes from there.
   if (resume == nullptr) client.kept.clear();
   return std::unique_ptr<Session>(

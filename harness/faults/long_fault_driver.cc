@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <tuple>
 #include <utility>
 
 #include "harness/json/json_text.h"
@@ -25,6 +26,9 @@ constexpr Time kShortestCallLimit = std::chrono::milliseconds(200);
 constexpr std::uint32_t kDueAtTrigger = 1;
 constexpr std::uint32_t kDueAtEffect = 2;
 constexpr std::size_t kLeaderShownMax = 200;
+// Of a failover time: how long a new leader works before its fault ends, and how long clients go on
+// once a leader is known again.
+constexpr int kSettlingShare = 4;
 
 // The target of the fault's window in the history.
 std::string outage_text(const Outage& outage, OutageTarget target) {
@@ -89,7 +93,9 @@ Attempt<void> LongFaultDriver::check(const LongFault& fault, const FailsOver* po
 LongFaultDriver::LongFaultDriver(const Plan& plan, FailsOver& power, std::vector<std::string> nodes,
                                  ThreadsScheduler& scheduler, Recorder& recorder,
                                  std::function<void()> on_over)
-    : fault_(plan.long_fault.value_or(LongFault{})),
+    : faults_(long_faults_of(plan)),
+      in_sequence_(faults_.front().in_sequence),
+      is_replay_(!plan.script.empty()),
       events_(plan.events),
       power_(power),
       traits_(power.failover_traits()),
@@ -98,72 +104,145 @@ LongFaultDriver::LongFaultDriver(const Plan& plan, FailsOver& power, std::vector
       runtime_(scheduler.runtime_of(plan.clients, Time::zero())),
       recorder_(recorder),
       on_over_(std::move(on_over)) {
+  const FaultSet kinds = in_sequence_ ? kinds_of_long_faults(plan) : FaultSet();
+  for (std::uint32_t i = 0; i < kinds.size(); ++i) {
+    for (const OutageTarget target :
+         long_fault_targets(kinds.nth(i), traits_.cuts_links, traits_.stops_all)) {
+      tally_.targets[long_fault_name(to_string(kinds.nth(i)), target)];
+    }
+  }
   fiber_ = scheduler_.spawn(plan.clients, "long fault", [this] { conduct(); });
 }
 
 void LongFaultDriver::conduct() {
-  const std::optional<std::size_t> leader = find_leader();
-  phase_ = Phase::kWaiting;
-  while (phase_ == Phase::kWaiting && !stopped_) scheduler_.park("its trigger");
-  if (phase_ == Phase::kStriking) strike(leader);
+  Leader leader = find_leader();
+  while (triggered_ < faults_.size() && !problem_) {
+    phase_ = Phase::kWaiting;
+    if (triggered_ > 0 && !is_replay_) trigger();
+    while (phase_ == Phase::kWaiting && !stopped_) scheduler_.park("its trigger");
+    trigger();
+    if (phase_ != Phase::kStriking) break;
+    leader = strike(leader);
+  }
   phase_ = Phase::kOver;
   on_over_();
 }
 
-void LongFaultDriver::strike(std::optional<std::size_t> leader) {
-  outage_ =
-      outage_of(fault_, nodes_, leader.value_or(fault_.pick % nodes_.size()), traits_.cuts_links);
-  outage_->runtime = &runtime_;
-  const bool hits_leader = leader && std::ranges::count(outage_->nodes, nodes_[*leader]) > 0;
-  const std::size_t window =
-      recorder_.begin_fault(fault_.kind, outage_text(*outage_, fault_.target), 0);
-  change_nodes(true);
-  began_at_ = runtime_.now();
-  phase_ = Phase::kInEffect;
-  if (!problem_) sleep_through(std::chrono::milliseconds(fault_.length_ms));
-  tally_ = {.faults = 1, .at_leader = hits_leader ? 1U : 0U, .longest = runtime_.now() - began_at_};
-  const std::string losses = outage_->kind == FaultKind::kPowerLoss ? power_.last_losses() : "";
-  recorder_.describe_fault(
-      window,
-      fmt::format("for {:.1f} s{}{}{}", std::chrono::duration<double>(tally_.longest).count(),
-                  leader ? ", when " + nodes_[*leader] + " was the leader" : "",
-                  losses.empty() ? "" : "; ", losses));
-  change_nodes(false);
-  recorder_.end_fault(window);
+// Carries out the fault that was triggered, and the one that overlaps it. Returns the next leader.
+LongFaultDriver::Leader LongFaultDriver::strike(Leader leader) {
+  begin_fault(leader);
+  const Leader meanwhile = sit_out_fault(leader);
+  if (triggered_ < faults_.size() && faults_[triggered_].overlaps && !problem_) {
+    ++triggered_;
+    ++tally_.overlapping;
+    phase_ = Phase::kStriking;
+    begin_fault(meanwhile);
+    static_cast<void>(sit_out_fault(meanwhile));
+  }
+  while (!open_.empty()) end_fault();
   phase_ = Phase::kRecovering;
-  if (problem_) return;
-  sleep_through(std::chrono::milliseconds(fault_.recovery_ms));
-  const std::optional<std::size_t> next = leader ? find_leader() : std::nullopt;
-  if (!next) return;
-  tally_.leader_known = 1;
-  tally_.leader_changes = next != leader ? 1 : 0;
+  if (problem_) return std::nullopt;
+  const Time recovery = std::chrono::milliseconds(faults_[triggered_ - 1].recovery_ms);
+  const bool is_hit_again =
+      triggered_ < faults_.size() && faults_[triggered_].target == OutageTarget::kSame;
+  const bool goes_by_leader = in_sequence_ && leader && !is_hit_again;
+  if (!goes_by_leader) sleep_through(recovery);
+  if (is_hit_again) return meanwhile;
+  const Leader next = leader || in_sequence_ ? find_leader() : std::nullopt;
+  if (goes_by_leader) sleep_through(recovery / kSettlingShare);
+  if (leader && next) ++tally_.leader_known;
+  if (leader && next && next != leader) ++tally_.leader_changes;
+  return next;
+}
+
+void LongFaultDriver::begin_fault(Leader leader) {
+  const LongFault& fault = faults_[triggered_ - 1];
+  Outage outage =
+      outage_of(fault, nodes_, leader.value_or(fault.pick % nodes_.size()), traits_.cuts_links);
+  if (fault.target == OutageTarget::kSame && !last_nodes_.empty()) outage.nodes = last_nodes_;
+  outage.runtime = &runtime_;
+  last_nodes_ = outage.nodes;
+  ++tally_.faults;
+  if (leader && std::ranges::count(outage.nodes, nodes_[*leader]) > 0) ++tally_.at_leader;
+  if (in_sequence_) ++tally_.targets[long_fault_name(fault.kind, fault.target)];
+  const std::size_t window =
+      recorder_.begin_fault(fault.kind, outage_text(outage, fault.target), 0);
+  open_.push_back({outage, window, triggered_ - 1, leader});
+  change_nodes(outage, true);
+  began_at_.push_back(runtime_.now());
+  phase_ = Phase::kInEffect;
+}
+
+// Returns the leader that was elected meanwhile, or else `leader`.
+LongFaultDriver::Leader LongFaultDriver::sit_out_fault(Leader leader) {
+  if (problem_) return leader;
+  const Time until = runtime_.now() + std::chrono::milliseconds(faults_[triggered_ - 1].length_ms);
+  const auto is_struck = [this](std::size_t node) {
+    return std::ranges::count(last_nodes_, nodes_[node]) > 0;
+  };
+  const bool awaits_election =
+      in_sequence_ && leader && is_struck(*leader) && last_nodes_.size() < nodes_.size();
+  while (awaits_election && !problem_ && runtime_.now() + kLeaderPollInterval < until) {
+    sleep_through(kLeaderPollInterval);
+    const Result<Leader> now = ask_for_leader(call_limit());
+    if (now.has_error()) break;
+    const Leader elected = *now;
+    if (!elected || is_struck(*elected)) continue;
+    sleep_through(std::min(traits_.failover / kSettlingShare, until - runtime_.now()));
+    return elected;
+  }
+  sleep_through(until - runtime_.now());
+  return leader;
+}
+
+void LongFaultDriver::end_fault() {
+  const OpenOutage open = open_.back();
+  const Time length = runtime_.now() - began_at_[open.fault];
+  tally_.longest = std::max(tally_.longest, length);
+  change_nodes(open.outage, false);
+  open_.pop_back();
+  healed_at_ = scheduler_.now();
+  const FaultKind kind = open.outage.kind;
+  const bool damages = kind == FaultKind::kPowerLoss || kind == FaultKind::kIoError;
+  const std::string losses = damages ? power_.last_losses() : "";
+  recorder_.describe_fault(
+      open.window,
+      fmt::format("for {:.1f} s{}{}{}", std::chrono::duration<double>(length).count(),
+                  open.leader ? ", when " + nodes_[*open.leader] + " was the leader" : "",
+                  losses.empty() ? "" : "; ", losses));
+  recorder_.end_fault(open.window);
 }
 
 // Right after a fault there may be no leader, so it is asked for until the nodes have caught up.
-std::optional<std::size_t> LongFaultDriver::find_leader() {
+LongFaultDriver::Leader LongFaultDriver::find_leader() {
   if (!traits_.names_leader) return std::nullopt;
   const Time until = runtime_.now() + traits_.catch_up;
   while (true) {
-    const Result<std::string> name = [this] {
-      const OperationScope away(scheduler_, {CallKind::kOther, "a request for the leader", "",
-                                             runtime_.now() + kOutageWorkLimit});
-      return power_.leader();
-    }();
-    scheduler_.note_progress();
-    if (name.has_value()) {
-      const auto found = std::ranges::find(nodes_, *name);
-      if (found != nodes_.end()) return static_cast<std::size_t>(found - nodes_.begin());
-      problem_ = fmt::format("the adapter names '{}' as leader, which is not one of its nodes: {}",
-                             shown(scrub_secrets(*name), kLeaderShownMax), fmt::join(nodes_, ", "));
-      return std::nullopt;
-    }
-    if (runtime_.now() >= until) return std::nullopt;
+    const Result<Leader> leader = ask_for_leader(std::nullopt);
+    if (leader.has_value() && *leader) return *leader;
+    if (problem_ || runtime_.now() >= until) return std::nullopt;
     runtime_.sleep_until(runtime_.now() + kLeaderPollInterval);
   }
 }
 
-void LongFaultDriver::change_nodes(bool begins) {
-  const Outage outage = outage_.value_or(Outage{});
+// Errors: the answer took longer than `wait`.
+Result<LongFaultDriver::Leader> LongFaultDriver::ask_for_leader(std::optional<Time> wait) {
+  const Result<std::string> name = [&] {
+    const OperationScope away(scheduler_, {CallKind::kOther, "a request for the leader", "",
+                                           runtime_.now() + kOutageWorkLimit});
+    return wait ? power_.leader_within(*wait) : power_.leader();
+  }();
+  scheduler_.note_progress();
+  if (name.has_error() && name.error().code == ErrorCode::kDeadline) return name.error();
+  if (name.has_error()) return Leader();
+  const auto found = std::ranges::find(nodes_, *name);
+  if (found != nodes_.end()) return Leader(static_cast<std::size_t>(found - nodes_.begin()));
+  problem_ = fmt::format("the adapter names '{}' as leader, which is not one of its nodes: {}",
+                         shown(scrub_secrets(*name), kLeaderShownMax), fmt::join(nodes_, ", "));
+  return Leader();
+}
+
+void LongFaultDriver::change_nodes(const Outage& outage, bool begins) {
   const Result<void> done = [&] {
     const BackendCall call{CallKind::kOther, begins ? "a long fault" : "the end of a long fault",
                            "", runtime_.now() + kOutageWorkLimit};
@@ -173,15 +252,11 @@ void LongFaultDriver::change_nodes(bool begins) {
     const OperationScope away(scheduler_, call);
     return begins ? power_.begin_outage(outage) : power_.end_outage(outage);
   }();
-  if (!begins) {
-    outage_.reset();
-    healed_at_ = scheduler_.now();
-  }
   scheduler_.note_progress();
   if (done.has_value() || problem_) return;
   problem_ = fmt::format(fmt::runtime(begins ? "{1} of node '{0}' failed: {2}"
                                              : "node '{0}' did not recover from {1}: {2}"),
-                         fmt::join(outage.nodes, ","), fault_.kind, done.error().text);
+                         fmt::join(outage.nodes, ","), to_string(outage.kind), done.error().text);
 }
 
 // A store may be unavailable for the whole fault, so that time is no stall of the run.
@@ -192,52 +267,83 @@ void LongFaultDriver::sleep_through(Time length) {
   }
 }
 
+// The events that are left are shared among the faults that are left, by their lengths.
 void LongFaultDriver::trigger() {
-  if (phase_ != Phase::kWaiting || stopped_) return;
+  if (phase_ != Phase::kWaiting || (stopped_ && !(is_replay_ && in_sequence_))) return;
   phase_ = Phase::kStriking;
-  paced_from_ = recorder_.events() + events_ / 8;
+  paced_by_ = triggered_++;
+  std::uint64_t own_ms = 0;
+  std::uint64_t all_ms = 0;
+  for (std::size_t i = paced_by_; i < faults_.size(); ++i) {
+    const std::uint64_t ms = faults_[i].length_ms + faults_[i].recovery_ms;
+    all_ms += ms;
+    if (i == paced_by_ || (i == triggered_ && faults_[i].overlaps)) own_ms += ms;
+  }
+  const std::uint64_t spent = std::min(recorder_.events(), events_);
+  const std::uint64_t share = (events_ - spent) * own_ms / std::max<std::uint64_t>(all_ms, 1);
+  paced_from_ = spent + (in_sequence_ ? std::min<std::uint64_t>(share / 8, 32) : events_ / 8);
+  paced_until_ = own_ms == all_ms ? events_ : spent + share;
+  paced_span_ = std::chrono::milliseconds(own_ms);
   scheduler_.wake(fiber_);
 }
 
-void LongFaultDriver::wait_for(Phase phase, Runtime& runtime) const {
-  while (phase_ < phase) runtime.sleep_until(runtime.now() + kPhasePollInterval);
+template <class Done>
+void LongFaultDriver::wait_until(Runtime& runtime, const Done& done) {
+  while (!is_over() && !done()) runtime.sleep_until(runtime.now() + kPhasePollInterval);
 }
 
-void LongFaultDriver::pace(Runtime& runtime) {
-  wait_for(Phase::kWaiting, runtime);
+bool LongFaultDriver::pace(Runtime& runtime) {
+  wait_until(runtime, [this] { return phase_ != Phase::kLooking; });
   // A shrunk plan may have fewer events than the trigger was drawn for.
-  if (recorder_.events() >= std::min<std::uint64_t>(fault_.after_events, events_ / 4)) trigger();
-  if (phase_ == Phase::kWaiting || recorder_.events() < paced_from_) return;
-  wait_for(Phase::kInEffect, runtime);
-  if (stopped_ || problem_ || events_ <= paced_from_) return;
-  const Time span = std::chrono::milliseconds(fault_.length_ms + fault_.recovery_ms);
-  const auto step = span / static_cast<Time::rep>(events_ - paced_from_);
-  const auto spent = static_cast<Time::rep>(std::min(recorder_.events(), events_) - paced_from_);
-  runtime.sleep_until(began_at_ + step * spent);
+  const auto first_at = std::min<std::uint64_t>(faults_.front().after_events, events_ / 4);
+  if (triggered_ == 0 && recorder_.events() >= first_at) trigger();
+  const auto is_due = [&] {
+    const std::uint64_t events = recorder_.events();
+    if (triggered_ == 0 || events < paced_from_) return true;
+    if (began_at_.size() <= paced_by_) return false;
+    if (stopped_ || problem_) return true;
+    if (events >= paced_until_) return paced_until_ == events_;
+    const Time step = paced_span_ / static_cast<Time::rep>(paced_until_ - paced_from_);
+    return runtime.now() >=
+           began_at_[paced_by_] + step * static_cast<Time::rep>(events - paced_from_);
+  };
+  wait_until(runtime, is_due);
+  return !(in_sequence_ && is_over());
 }
 
-void LongFaultDriver::await(std::uint32_t due_ms, Runtime& runtime) {
-  wait_for(Phase::kWaiting, runtime);
-  if (due_ms >= kDueAtTrigger) trigger();
-  if (due_ms < kDueAtEffect || phase_ == Phase::kWaiting) return;
-  wait_for(Phase::kInEffect, runtime);
-  if (!problem_) runtime.sleep_until(began_at_ + std::chrono::milliseconds(due_ms - kDueAtEffect));
+void LongFaultDriver::await(std::uint32_t due_fault, std::uint32_t due_ms, Runtime& runtime) {
+  wait_until(runtime, [this] { return phase_ != Phase::kLooking; });
+  if (due_ms < kDueAtTrigger) return;
+  wait_until(runtime, [&] {
+    if (triggered_ <= due_fault) trigger();
+    return (due_ms < kDueAtEffect ? triggered_ : began_at_.size()) > due_fault;
+  });
+  if (due_ms < kDueAtEffect || problem_ || began_at_.size() <= due_fault) return;
+  runtime.sleep_until(began_at_[due_fault] + std::chrono::milliseconds(due_ms - kDueAtEffect));
 }
 
 void LongFaultDriver::note_call(Position call) {
-  if (phase_ == Phase::kStriking) call_times_[call] = kDueAtTrigger;
-  if (phase_ <= Phase::kStriking || began_at_ == Time::zero()) return;
-  const auto since = std::chrono::floor<std::chrono::milliseconds>(runtime_.now() - began_at_);
-  call_times_[call] = static_cast<std::uint32_t>(
-      std::min<Time::rep>(kDueAtEffect + since.count(), kLongFaultMaxMs));
+  if (triggered_ == 0) return;
+  const auto fault = static_cast<std::uint32_t>(triggered_ - 1);
+  if (began_at_.size() < triggered_) {
+    call_times_[call] = {fault, kDueAtTrigger};
+    return;
+  }
+  const auto since =
+      std::chrono::floor<std::chrono::milliseconds>(runtime_.now() - began_at_.back());
+  call_times_[call] = {fault, static_cast<std::uint32_t>(std::min<Time::rep>(
+                                  kDueAtEffect + since.count(), kLongFaultMaxMs))};
 }
 
 void LongFaultDriver::note_times(Plan& plan) const {
-  for (const auto& [at, due_ms] : call_times_) {
+  for (const auto& [at, due] : call_times_) {
     auto call = std::ranges::lower_bound(plan.calls, at, {}, &PlannedCall::at);
     if (call == plan.calls.end() || call->at != at) call = plan.calls.insert(call, {.at = at});
-    call->due_ms = due_ms;
+    std::tie(call->due_fault, call->due_ms) = due;
   }
+  if (!in_sequence_) return;
+  set_long_faults({faults_.begin(), faults_.begin() + static_cast<std::ptrdiff_t>(triggered_)},
+                  plan);
 }
 
 Time LongFaultDriver::call_limit() const {
@@ -256,10 +362,11 @@ void LongFaultDriver::stop() {
 
 void LongFaultDriver::abort() {
   phase_ = Phase::kOver;
-  if (!outage_) return;
-  const Result<void> done = power_.end_outage(*std::exchange(outage_, std::nullopt));
-  healed_at_ = scheduler_.now();
-  if (done.has_error() && !problem_) problem_ = done.error().text;
+  for (; !open_.empty(); open_.pop_back()) {
+    const Result<void> done = power_.end_outage(open_.back().outage);
+    healed_at_ = scheduler_.now();
+    if (done.has_error() && !problem_) problem_ = done.error().text;
+  }
 }
 
 }  // namespace causalcheck

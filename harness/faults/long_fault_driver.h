@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "harness/faults/fails_over.h"
@@ -17,16 +18,16 @@
 namespace causalcheck {
 
 /// The nodes and links that `fault` affects when `nodes[leader]` leads. There are two nodes or
-/// more.
+/// more. Target::kSame counts as the leader.
 [[nodiscard]] Outage outage_of(const LongFault& fault, const std::vector<std::string>& nodes,
                                std::size_t leader, bool cuts_links);
 
-/// Carries out the long fault of one run on threads, and paces the clients around it.
+/// Carries out the long faults of one run on threads, and paces the clients around them.
 ///
 /// A fiber of its own finds the leader and then waits to be triggered: by the count of events, or
 /// in a replay by the first call that was recorded after the trigger. A few more events pass at
-/// full speed, so that the fault meets writes in flight. The remaining events are spread over the
-/// fault and the recovery after it. Once triggered, both last their full time.
+/// full speed, so that the fault meets writes in flight. The rest of its share of the events is
+/// spread over the fault and the recovery after it. Then the next fault follows.
 ///
 /// Like FaultInjector, it is used by fibers that hold the scheduler's lock.
 class LongFaultDriver {
@@ -34,23 +35,24 @@ class LongFaultDriver {
   /// Errors: why `power`, which may be null, cannot undergo `fault`.
   [[nodiscard]] static Attempt<void> check(const LongFault& fault, const FailsOver* power);
 
-  /// `plan` has a long fault that passed `check`. `on_over` is called in a fiber when it is over.
+  /// `plan` has long faults that passed `check`. `on_over` is called in a fiber after the last.
   LongFaultDriver(const Plan& plan, FailsOver& power, std::vector<std::string> nodes,
                   ThreadsScheduler& scheduler, Recorder& recorder, std::function<void()> on_over);
 
-  /// Waits until a client of the cascade may make its next call.
-  void pace(Runtime& runtime);
-  /// Waits until a replayed call with this PlannedCall::due_ms may be made.
-  void await(std::uint32_t due_ms, Runtime& runtime);
+  /// Waits until a client of the cascade may make its next call. False once a sequence of faults is
+  /// over, which ends the run.
+  [[nodiscard]] bool pace(Runtime& runtime);
+  /// Waits until a replayed call with these members of PlannedCall may be made.
+  void await(std::uint32_t due_fault, std::uint32_t due_ms, Runtime& runtime);
   /// Notes when the call that starts at `call` was made.
   void note_call(Position call);
   /// A call gives up early during the fault, so that its client can go on at another node.
   [[nodiscard]] Time shorten(Time deadline) const;
   /// The longest that `shorten` lets a call take.
   [[nodiscard]] Time call_limit() const;
-  /// The events are spent. A fault that has not been triggered will not be.
+  /// The events are spent. No more faults are triggered, except those of a replayed sequence.
   void stop();
-  /// Ends the outage of a run that was given up. Not from a fiber.
+  /// Ends the outages of a run that was given up. Not from a fiber.
   void abort();
 
   [[nodiscard]] bool is_over() const { return phase_ == Phase::kOver; }
@@ -58,26 +60,43 @@ class LongFaultDriver {
   [[nodiscard]] bool is_in_effect() const {
     return phase_ == Phase::kStriking || phase_ == Phase::kInEffect;
   }
-  /// When the outage ended, by the scheduler's clock. None if there was none, or it goes on.
+  /// When the last outage ended, by the scheduler's clock. None if there was none, or it goes on.
   [[nodiscard]] std::optional<Time> healed_at() const { return healed_at_; }
   [[nodiscard]] Time catch_up() const { return traits_.catch_up; }
   [[nodiscard]] const std::optional<std::string>& problem() const { return problem_; }
   [[nodiscard]] const LongFaultTally& tally() const { return tally_; }
-  /// Gives the calls of `plan` the times at which they were made.
+  /// Gives the calls of `plan` the times at which they were made, and drops the faults that did not
+  /// happen.
   void note_times(Plan& plan) const;
 
  private:
   enum class Phase : std::uint8_t { kLooking, kWaiting, kStriking, kInEffect, kRecovering, kOver };
 
+  using Leader = std::optional<std::size_t>;  // among the nodes; none if it is not known
+  /// An outage that has to be ended.
+  struct OpenOutage {
+    Outage outage{};
+    std::size_t window = 0;
+    std::size_t fault = 0;
+    Leader leader{};  // when it began
+  };
+
   void conduct();
-  void strike(std::optional<std::size_t> leader);
-  [[nodiscard]] std::optional<std::size_t> find_leader();
-  void change_nodes(bool begins);
+  [[nodiscard]] Leader strike(Leader leader);
+  void begin_fault(Leader leader);
+  [[nodiscard]] Leader sit_out_fault(Leader leader);
+  void end_fault();
+  [[nodiscard]] Leader find_leader();
+  [[nodiscard]] Result<Leader> ask_for_leader(std::optional<Time> wait);
+  void change_nodes(const Outage& outage, bool begins);
   void sleep_through(Time length);
   void trigger();
-  void wait_for(Phase phase, Runtime& runtime) const;
+  template <class Done>
+  void wait_until(Runtime& runtime, const Done& done);
 
-  const LongFault fault_;
+  const std::vector<LongFault> faults_;
+  const bool in_sequence_;
+  const bool is_replay_;
   const std::uint64_t events_;
   FailsOver& power_;
   const FailoverTraits traits_;
@@ -90,11 +109,16 @@ class LongFaultDriver {
 
   Phase phase_ = Phase::kLooking;
   bool stopped_ = false;
-  std::uint64_t paced_from_ = 0;  // the count of events
-  Time began_at_{};
+  std::size_t triggered_ = 0;     // how many faults have been
+  std::vector<Time> began_at_{};  // of those that have taken effect
+  std::size_t paced_by_ = 0;      // the fault over which the next events are spread
+  std::uint64_t paced_from_ = 0;  // counts of events
+  std::uint64_t paced_until_ = 0;
+  Time paced_span_{};
   std::optional<Time> healed_at_{};
-  std::optional<Outage> outage_{};  // while it has to be ended
-  std::map<Position, std::uint32_t> call_times_{};
+  std::vector<OpenOutage> open_{};
+  std::vector<std::string> last_nodes_{};
+  std::map<Position, std::pair<std::uint32_t, std::uint32_t>> call_times_{};  // fault, time
   LongFaultTally tally_{};
   std::optional<std::string> problem_{};
 };

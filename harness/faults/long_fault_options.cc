@@ -38,6 +38,7 @@ Attempt<LongFaultOptions> choose_long_faults(const std::string& word,
       std::chrono::ceil<std::chrono::milliseconds>(traits.failover).count());
   options.cuts_links = traits.cuts_links;
   options.stops_all = traits.stops_all;
+  options.in_sequence = traits.in_every_run;
   return options;
 }
 

@@ -75,6 +75,8 @@ class KeyValueBackend : public Backend, public LendsFaultPowers, public Prefixes
     own.overlaps = &inside_;
     return with_powers_of(*store_, own);
   }
+  /// The keys of the last run stay in the store when this object ends.
+  void keep_keys() { keys_ = {}; }
 
  protected:
   [[nodiscard]] KeyValueStore& store() { return *store_; }

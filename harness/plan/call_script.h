@@ -58,8 +58,9 @@ struct ScriptEntry {
   std::vector<std::uint32_t> draws{};  // like the next two, as in PlannedCall
   CallDelays delays{};
   std::uint32_t due_ms = 0;
-  Invocation invocation{};   // of Verb::kInvoke
-  bool is_involved = false;  // in the failure; for the shrinker, and not saved
+  Invocation invocation{};      // of Verb::kInvoke
+  bool is_involved = false;     // in the failure; for the shrinker, and not saved
+  std::uint32_t due_fault = 0;  // as in PlannedCall
 
   [[nodiscard]] bool is_call() const { return kind == Kind::kCall || kind == Kind::kFinalRead; }
   [[nodiscard]] bool is(Verb which) const { return kind == Kind::kCall && verb == which; }

@@ -31,6 +31,11 @@ constexpr std::array<Row, kFaultKindCount> kRows{{
     {"throttle", "the simulated S3 answers 503 SlowDown"},
     {"conflict", "the simulated S3 answers a write with 409"},
     {"stale-list", "a listing of the simulated S3 lacks the newest writes; only if named"},
+    {"io-error", "a file call fails with ENOSPC or EIO, or a write is short"},
+    {"corruption", "a file is damaged while the store is down; only if named"},
+    {"upgrade", "the old version stops, and the new one goes on with its files"},
+    {"disk-loss", "a node comes back with an empty disk"},
+    {"membership", "a node leaves the cluster, and joins it again with an empty disk"},
 }};
 
 }  // namespace

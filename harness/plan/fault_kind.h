@@ -35,8 +35,13 @@ enum class FaultKind : std::uint8_t {
   kThrottle,
   kConflict,
   kStaleList,
+  kIoError,
+  kCorruption,
+  kUpgrade,
+  kDiskLoss,
+  kMembership,
 };
-inline constexpr std::size_t kFaultKindCount = 19;
+inline constexpr std::size_t kFaultKindCount = 24;
 
 /// A set of kinds; a value.
 class FaultSet {
@@ -72,6 +77,19 @@ class FaultSet {
 /// The kinds that only the simulated S3 has.
 inline constexpr FaultSet kFaultsOfS3{FaultKind::kThrottle, FaultKind::kConflict,
                                       FaultKind::kStaleList};
+
+/// The kinds that a store gets only if its user has prepared for them, or asks for them by name.
+inline constexpr FaultSet kOptInFaults{FaultKind::kCorruption, FaultKind::kUpgrade,
+                                       FaultKind::kDiskLoss, FaultKind::kMembership};
+
+/// The kinds that act on the files of a store in a folder.
+inline constexpr FaultSet kFaultsOfFolder{FaultKind::kCrash, FaultKind::kPowerLoss,
+                                          FaultKind::kIoError, FaultKind::kCorruption,
+                                          FaultKind::kUpgrade};
+
+/// The kinds that a node of a cluster meets only as long faults.
+inline constexpr FaultSet kOnlyLongFaults{FaultKind::kIoError, FaultKind::kUpgrade,
+                                          FaultKind::kDiskLoss, FaultKind::kMembership};
 
 /// Every kind, in the order of the enumeration.
 [[nodiscard]] FaultSet all_faults();

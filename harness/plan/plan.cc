@@ -246,9 +246,9 @@ Attempt<void> validate_workload(const Workload& workload, std::uint32_t clients)
 }
 
 Attempt<void> validate_sizes(std::uint32_t clients, std::uint32_t topics, std::uint32_t events,
-                             std::uint32_t pipeline) {
+                             std::uint32_t pipeline, std::uint32_t topics_max = kPlanTopicsMax) {
   if (const auto ok = refuse_outside("clients", clients, 1, kPlanClientsMax); !ok) return ok;
-  if (const auto ok = refuse_outside("topics", topics, 1, kPlanTopicsMax); !ok) return ok;
+  if (const auto ok = refuse_outside("topics", topics, 1, topics_max); !ok) return ok;
   if (const auto ok = refuse_outside("events", events, 1, kPlanEventsMax); !ok) return ok;
   if (const auto ok = refuse_outside("pipeline", pipeline, 1, kPlanPipelineMax); !ok) return ok;
   const std::uint64_t size = std::uint64_t{clients} * topics * events;
@@ -303,6 +303,21 @@ Attempt<void> validate_strategy(const Plan& plan) {
   return refuse_outside("strategy.stalled_client", strategy.stalled_client, 0, plan.clients - 1);
 }
 
+Attempt<void> validate_long_faults(const Plan& plan) {
+  if (!plan.later_faults.empty() && !plan.long_fault) {
+    return Refusal::because(R"("later_faults" need a "long_fault" before them)");
+  }
+  bool can_be_overlapped = false;
+  for (const LongFault& fault : long_faults_of(plan)) {
+    if (const auto ok = validate(fault); !ok) return ok;
+    if (fault.overlaps && !can_be_overlapped) {
+      return Refusal::because("a long fault that overlaps has to follow a partition");
+    }
+    can_be_overlapped = fault.kind == to_string(FaultKind::kPartition);
+  }
+  return refuse_outside("the number of later_faults", plan.later_faults.size(), 0, kLongFaultsMax);
+}
+
 Attempt<void> validate_program(const Plan& plan) {
   if (plan.program.empty()) return {};
   if (plan.program.size() != plan.clients || topics_in(plan.program) > plan.topics) {
@@ -343,14 +358,14 @@ Plan draw_plan(const PlanOptions& options, std::uint64_t seed) {
   // Last, so that a seed has one shape with faults and without.
   plan.faults = arm_faults(draws, options.faults);
   if (options.variety) draw_variety(options, *options.variety, plan);
-  draw_long_fault(options.long_faults, plan);
+  draw_long_faults(options, plan);
   return plan;
 }
 
 Attempt<void> validate(const Plan& plan) {
-  if (const auto ok = validate_sizes(plan.clients, plan.topics, plan.events, plan.pipeline); !ok) {
-    return ok;
-  }
+  const Attempt<void> sized = validate_sizes(plan.clients, plan.topics, plan.events, plan.pipeline,
+                                             plan.script.empty() ? kPlanTopicsMax : kScriptKeysMax);
+  if (!sized) return sized;
   if (plan.clock_offsets_ms.size() > plan.clients) {
     return Refusal::because(
         fmt::format("clock_offsets_ms has {} entries, and there are only {} clients",
@@ -368,9 +383,7 @@ Attempt<void> validate(const Plan& plan) {
   if (const auto ok = validate_program(plan); !ok) return ok;
   if (const auto ok = validate_script(plan); !ok) return ok;
   if (const auto ok = refuse_outside("tries", plan.tries, 0, kPlanTriesMax); !ok) return ok;
-  if (plan.long_fault) {
-    if (const auto ok = validate(*plan.long_fault); !ok) return ok;
-  }
+  if (const auto ok = validate_long_faults(plan); !ok) return ok;
   if (const auto ok = validate_faults(plan.faults); !ok) return ok;
   return validate_workload(plan.workload, plan.clients);
 }

@@ -90,16 +90,29 @@ using Environment = std::map<std::string, std::string>;
 
 inline constexpr std::uint32_t kLongFaultPicks = 840;
 inline constexpr std::uint32_t kLongFaultMaxMs = 600'000;
+inline constexpr std::uint32_t kLongFaultsMax = 64;  // of one run
 
 /// A fault of the nodes that outlasts an election. docs/clusters.md describes the targets.
 struct LongFault {
-  enum class Target : std::uint8_t { kLeader, kFollower, kMinority, kOneWay, kBridge, kAll };
-  std::string kind{};  // partition, pause, crash or power-loss
+  enum class Target : std::uint8_t {
+    kLeader,
+    kFollower,
+    kMinority,
+    kOneWay,
+    kBridge,
+    kAll,
+    kSame,  // the nodes of the fault before it
+  };
+  std::string kind{};  // the name of a FaultKind
   Target target = Target::kLeader;
   std::uint32_t pick = 0;          // below kLongFaultPicks: which followers, which direction
   std::uint32_t after_events = 0;  // it begins when the run has so many
   std::uint32_t length_ms = 0;
   std::uint32_t recovery_ms = 0;  // clients go on for so long after it
+  /// It is one of a sequence, even if it is the only one left: it ends early once a new leader is
+  /// elected, and a replay injects it whether or not a call is due after it.
+  bool in_sequence = false;
+  bool overlaps = false;  // it begins while the fault before it is in effect
   bool operator==(const LongFault&) const = default;
 };
 
@@ -141,6 +154,7 @@ struct Plan {
   std::uint32_t tries = 0;
   /// Of a script of the whole API, as RunInfo::api_options.
   std::map<std::string, std::uint32_t> options{};
+  std::vector<LongFault> later_faults{};  // those that follow `long_fault`
   bool operator==(const Plan&) const = default;
 };
 
@@ -168,6 +182,7 @@ struct LongFaultOptions {
   bool cuts_links = false;
   bool stops_all = false;
   bool checks_replicas = false;  // goes into Plan::converges
+  bool in_sequence = false;      // a run has several
   bool operator==(const LongFaultOptions&) const = default;
 };
 
@@ -195,6 +210,7 @@ struct PlanOptions {
 
 inline constexpr std::uint32_t kPlanClientsMax = 256;
 inline constexpr std::uint32_t kPlanTopicsMax = 64;
+inline constexpr std::uint32_t kScriptKeysMax = 4096;  // takes the place of kPlanTopicsMax
 inline constexpr std::uint32_t kPlanEventsMax = 10'000'000;
 inline constexpr std::uint32_t kPlanPipelineMax = 64;
 inline constexpr std::uint32_t kPlanTriesMax = 10'000;

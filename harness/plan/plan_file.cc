@@ -73,6 +73,18 @@ void read_word(const JsonNode& node, Word& word, const Names& names) {
   word = static_cast<Word>(node.index_in(std::vector<std::string>(names.begin(), names.end())));
 }
 
+Json long_fault_to_json(const LongFault& fault) {
+  Json json = {{"kind", fault.kind},
+               {"target", kLongFaultTargets[static_cast<std::size_t>(fault.target)]},
+               {"pick", fault.pick},
+               {"after_events", fault.after_events},
+               {"length_ms", fault.length_ms},
+               {"recovery_ms", fault.recovery_ms}};
+  if (fault.in_sequence) json["in_sequence"] = true;
+  if (fault.overlaps) json["overlaps"] = true;
+  return json;
+}
+
 Json call_to_json(const PlannedCall& call) {
   Json json = {{"at", call.at}};
   if (!call.draws.empty()) json["draws"] = call.draws;
@@ -82,6 +94,7 @@ Json call_to_json(const PlannedCall& call) {
   write_word(json, "via", call.variant.via, kViaNames);
   write_word(json, "before", call.variant.before, kUpkeepNames);
   if (call.due_ms != 0) json["due_ms"] = call.due_ms;
+  if (call.due_fault != 0) json["due_fault"] = call.due_fault;
   if (call.value.bytes != 0) json["bytes"] = call.value.bytes;
   return json;
 }
@@ -122,13 +135,9 @@ Json shape_to_json(const Plan& plan) {
   if (plan.topics_apart) json["topics_apart"] = true;
   if (plan.converges) json["converges"] = true;
   if (plan.file_system != FileSystem::kJournal) json["file_system"] = to_string(plan.file_system);
-  if (const std::optional<LongFault>& fault = plan.long_fault) {
-    json["long_fault"] = {{"kind", fault->kind},
-                          {"target", kLongFaultTargets[static_cast<std::size_t>(fault->target)]},
-                          {"pick", fault->pick},
-                          {"after_events", fault->after_events},
-                          {"length_ms", fault->length_ms},
-                          {"recovery_ms", fault->recovery_ms}};
+  if (plan.long_fault) json["long_fault"] = long_fault_to_json(*plan.long_fault);
+  for (const LongFault& fault : plan.later_faults) {
+    json["later_faults"].push_back(long_fault_to_json(fault));
   }
   if (plan.records_calls && plan.script.empty()) json["records_calls"] = true;
   if (!plan.script.empty()) {
@@ -162,6 +171,7 @@ PlannedCall read_call(JsonMembers<> json) {
   read_word(json["via"], call.variant.via, kViaNames);
   read_word(json["before"], call.variant.before, kUpkeepNames);
   json["due_ms"].read(call.due_ms);
+  json["due_fault"].read(call.due_fault);
   json["bytes"].read(call.value.bytes);
   json.expect_no_more();
   return call;
@@ -197,6 +207,8 @@ void read_long_fault(JsonMembers<> json, LongFault& fault) {
   json["after_events"].read(fault.after_events);
   json["length_ms"].read(fault.length_ms);
   json["recovery_ms"].read(fault.recovery_ms);
+  fault.in_sequence = json["in_sequence"].flag();
+  fault.overlaps = json["overlaps"].flag();
   json.expect_no_more();
 }
 
@@ -245,6 +257,11 @@ void read_members(JsonMembers<> json, LoadedPlan& loaded) {
   }
   if (const JsonNode fault = json["long_fault"]) {
     read_long_fault(JsonMembers(fault), plan.long_fault.emplace());
+  }
+  if (const JsonNode faults = json["later_faults"]) {
+    for (const JsonNode& fault : faults.list(kLongFaultsMax)) {
+      read_long_fault(JsonMembers(fault), plan.later_faults.emplace_back());
+    }
   }
   if (json["workload"]) read_workload(JsonMembers(json["workload"]), plan.workload);
   if (json["strategy"]) read_strategy(JsonMembers(json["strategy"]), plan.strategy);

@@ -36,6 +36,7 @@ struct PlannedCall {
   /// When it was made, counted from the run's long fault. 0: before it; 1: while it was being set
   /// up; else 2 more than the milliseconds since it took effect.
   std::uint32_t due_ms = 0;
+  std::uint32_t due_fault = 0;  // which long fault of the run that is, from 0
   bool operator==(const PlannedCall&) const = default;
 };
 

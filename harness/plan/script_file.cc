@@ -204,6 +204,7 @@ json script_entry_to_json(const ScriptEntry& entry) {
   if (entry.sent != 0) out["sent"] = entry.sent;
   if (!entry.draws.empty()) out["draws"] = entry.draws;
   if (entry.due_ms != 0) out["due_ms"] = entry.due_ms;
+  if (entry.due_fault != 0) out["due_fault"] = entry.due_fault;
   write_delays(out, entry.delays);
   return out;
 }
@@ -230,6 +231,7 @@ ScriptEntry read_script_entry(JsonMembers<> json) {
     json["sent"].read(entry.sent);
     json["draws"].read(entry.draws);
     json["due_ms"].read(entry.due_ms);
+    json["due_fault"].read(entry.due_fault);
     read_delays(json, entry.delays);
   }
   json.expect_no_more();

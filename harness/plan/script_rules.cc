@@ -160,15 +160,25 @@ std::optional<ClientId> client_index(std::string_view label) {
   return is_canonical && number <= kPlanClientsMax ? std::optional(number - 1) : std::nullopt;
 }
 
+std::optional<FaultKind> final_fault_of(FaultSet armed) {
+  for (const FaultKind kind : {FaultKind::kCorruption, FaultKind::kPowerLoss, FaultKind::kCrash}) {
+    if (armed.contains(kind)) return kind;
+  }
+  return std::nullopt;
+}
+
 bool stands_alone(FaultKind kind) {
-  constexpr FaultSet kAlone{FaultKind::kCrash,     FaultKind::kPowerLoss, FaultKind::kPause,
-                            FaultKind::kPartition, FaultKind::kFlip,      FaultKind::kSkew};
+  constexpr FaultSet kAlone = kFaultsOfFolder | FaultSet{FaultKind::kPause, FaultKind::kPartition,
+                                                         FaultKind::kFlip, FaultKind::kSkew};
   return kAlone.contains(kind);
 }
 
 // Each request takes one choice, which is 0 or one more than the kind. A fault takes a second one.
 PlannedCall planned_call_of(const ScriptEntry& entry) {
-  PlannedCall planned{.draws = entry.draws, .delays = entry.delays, .due_ms = entry.due_ms};
+  PlannedCall planned{.draws = entry.draws,
+                      .delays = entry.delays,
+                      .due_ms = entry.due_ms,
+                      .due_fault = entry.due_fault};
   std::uint32_t requests = 0;
   for (const ScriptFault& fault : entry.faults) {
     planned.faults.insert(planned.faults.end(), fault.request - requests, 0);

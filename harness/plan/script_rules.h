@@ -23,6 +23,9 @@ struct ScriptSize {
 /// The reverse of `client_label`, for "B" and "B~2". None if `label` is no such name.
 [[nodiscard]] std::optional<ClientId> client_index(std::string_view label);
 
+/// What a store in a folder meets before the final read of a run that arms these kinds.
+[[nodiscard]] std::optional<FaultKind> final_fault_of(FaultSet armed);
+
 /// Whether a fault of this kind can stand between calls: it acts on a node or on a client's link.
 [[nodiscard]] bool stands_alone(FaultKind kind);
 

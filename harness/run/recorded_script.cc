@@ -100,6 +100,7 @@ class ScriptMaker {
     entry.draws = planned.draws;
     entry.delays = planned.delays;
     entry.due_ms = planned.due_ms;
+    entry.due_fault = planned.due_fault;
     return entry;
   }
 
@@ -195,14 +196,13 @@ CallScript script_of_run(const Plan& plan, const History& history,
 }
 
 void add_final_cut(const Plan& plan, std::vector<std::uint32_t> draws, CallScript& script) {
-  const FaultSet armed = faults_of(plan.faults);
-  const FaultKind kind =
-      armed.contains(FaultKind::kPowerLoss) ? FaultKind::kPowerLoss : FaultKind::kCrash;
-  if (!armed.contains(kind)) return;
+  const std::optional<FaultKind> kind = final_fault_of(faults_of(plan.faults));
+  if (!kind) return;
   // A cut of a script first draws where it aims, and 0 aims at nothing.
-  if (!draws.empty()) draws.insert(draws.begin(), 0);
-  script.insert(std::ranges::find(script, ScriptEntry::Kind::kFinalRead, &ScriptEntry::kind),
-                {.kind = ScriptEntry::Kind::kFault, .faults = {{kind}}, .draws = std::move(draws)});
+  if (!draws.empty() && kind != FaultKind::kCorruption) draws.insert(draws.begin(), 0);
+  script.insert(
+      std::ranges::find(script, ScriptEntry::Kind::kFinalRead, &ScriptEntry::kind),
+      {.kind = ScriptEntry::Kind::kFault, .faults = {{*kind}}, .draws = std::move(draws)});
 }
 
 }  // namespace causalcheck

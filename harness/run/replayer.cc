@@ -355,7 +355,7 @@ void Replayer::finish(const Act& act) {
 void Replayer::keep_time(const Act& act, Runtime& runtime) {
   if (faults_ == nullptr || faults_->long_fault() == nullptr) return;
   ++keeping_time_;
-  faults_->long_fault()->await(act.entry->due_ms, runtime);
+  faults_->long_fault()->await(act.entry->due_fault, act.entry->due_ms, runtime);
   --keeping_time_;
   moved_at_ = clients_time();
 }

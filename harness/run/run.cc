@@ -11,6 +11,7 @@
 #include "harness/plan/guide.h"
 #include "harness/plan/long_fault.h"
 #include "harness/plan/plan_file.h"
+#include "harness/plan/script_rules.h"
 #include "harness/run/api_run.h"
 #include "harness/run/checked_in.h"
 #include "harness/run/inconclusive.h"
@@ -38,6 +39,26 @@ constexpr std::uint32_t kDeathsAtStartMax = 3;
 // A run is made so often while the process keeps being suspended.
 constexpr std::uint32_t kTriesWhenSuspended = 10;
 
+/// The kinds that a run on threads may meet.
+FaultSet faults_of_run(const Plan& plan) {
+  return plan.script.empty() ? faults_of(plan.faults) : faults_in(plan.script);
+}
+
+bool reopens_store(const Plan& plan) {
+  if (plan.script.empty()) return power_use(plan).reopen_permille > 0;
+  return std::ranges::any_of(plan.script, [](const ScriptEntry& entry) {
+    return entry.is(Verb::kReopen) ||
+           (entry.is(Verb::kInvoke) && entry.invocation.verb == ApiVerb::kReopen);
+  });
+}
+
+void waive_all_but_integrity(Declaration& declared) {
+  for (const Guarantee id : all_guarantees()) {
+    const bool stays = id == Guarantee::kIntegrity || id == Guarantee::kAvailability;
+    if (!stays && is_claimed(declared, id)) declared.waived.insert(id);
+  }
+}
+
 }  // namespace
 
 // `recorded` is the run to make again, or null.
@@ -64,6 +85,11 @@ RunResult Runner::Parts::run_undisturbed(const Plan& plan, const History* record
   has_lost_stretch_ = false;
   RunResult result = run_once(plan, recorded, guide);
   if (has_lost_stretch_) result = run_once(plan, recorded, guide);
+  // What an earlier store left running in the process can make it fail, but cannot reach the files.
+  const bool has_failed = result.failure || result.report.cut_off || !result.errors.empty();
+  if (has_failed && !abandoned_ && disk_ != nullptr && disk_->give_up_reuse()) {
+    result = run_once(plan, recorded, guide);
+  }
   const auto why = abandoned_ || reporter_ == nullptr ? std::nullopt : reporter_->interference();
   if (!why) return result;
   const bool is_first = !std::exchange(has_interfered_, true);
@@ -183,6 +209,14 @@ void Runner::Parts::begin(const Plan& plan) {
       std::max(DeterministicScheduler::kDefaultStepsMax, events * kStepsPerEventMax));
 }
 
+void Runner::Parts::prepare_faults(const Plan& plan, const History* recorded) {
+  if (cluster_ != nullptr) cluster_->expect_faults(kinds_of_long_faults(plan));
+  if (disk_ == nullptr) return;
+  // A replay gets a new process, as it does in a new campaign.
+  const bool is_drawn = recorded == nullptr && !plan.choices;
+  disk_->prepare(faults_of_run(plan), is_drawn && !cuts_store(plan) && !reopens_store(plan));
+}
+
 std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* recorded,
                                                Guide* guide) {
   using Kind = RunFailure::Kind;
@@ -207,6 +241,7 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     return RunFailure{Kind::kBackend,
                       "the script needs an adapter that offers its whole API (docs/whole-api.md)"};
   }
+  prepare_faults(plan, recorded);
   if (simulation_ != nullptr) simulation_->prepare(plan.seed);
   try {
     const Result<void> ready = reset();
@@ -218,6 +253,10 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     recorded_.declared = checked_in(plan, options_.settings, promises_of(declared_));
     if (folder_ != nullptr && cuts_store(plan)) {
       recorded_.declared.claims.insert(Guarantee::kAvailability);
+    }
+    if (disk_ != nullptr && faults_of_run(plan).contains(FaultKind::kCorruption) &&
+        !disk_->disk_traits().detects_corruption) {
+      waive_all_but_integrity(recorded_.declared);
     }
     recorded_.faults_asked = !plan.faults.empty();
     recorded_.filler_bytes = plan.workload.filler_bytes;

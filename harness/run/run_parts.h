@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "harness/backend_powers.h"
+#include "harness/disk_faults.h"
 #include "harness/faults/fault_injector.h"
 #include "harness/offers_api.h"
 #include "harness/overlap_counter.h"
@@ -102,6 +103,7 @@ class Runner::Parts {
   [[nodiscard]] Result<void> reset();
   std::optional<RunFailure> drive(const Plan& plan, const History* recorded, Guide* guide);
   void begin(const Plan& plan);
+  void prepare_faults(const Plan& plan, const History* recorded);
   std::optional<std::string> drive_api(const Plan& plan);
   std::optional<std::string> drive_clients(const Plan& plan, const History* recorded);
   std::optional<std::string> run_clients(const Plan& plan, const History* recorded,
@@ -124,6 +126,7 @@ class Runner::Parts {
   ReadsWholeLogs* const whole_logs_;
   const OverlapCounter* const overlaps_;
   OwnsFolder* const folder_;
+  DiskFaults* const disk_ = folder_ == nullptr ? nullptr : folder_->disk_faults();
   OwnsCluster* const cluster_;
   const HasBlindSpots* const blind_;
   Simulated* const simulation_;

@@ -18,10 +18,7 @@ std::string padded_run_id(const std::string& prefix, std::uint64_t number) {
                      kIdBytes - std::min(prefix.size() + 1, kIdBytes - 1));
 }
 
-bool cuts_store(const Plan& plan) {
-  const FaultSet armed = faults_of(plan.faults);
-  return armed.contains(FaultKind::kCrash) || armed.contains(FaultKind::kPowerLoss);
-}
+bool cuts_store(const Plan& plan) { return !(faults_of(plan.faults) & kFaultsOfFolder).empty(); }
 
 TestReach reach_of(Backend& backend) {
   const FaultPowers powers = powers_of(backend);
@@ -74,9 +71,11 @@ Time watchdog_allowance(const Plan& plan, const Backend& backend, Time recovery_
   const Time for_reset = cluster == nullptr ? Time::zero() : cluster->reset_limit();
   const bool is_program = dynamic_cast<const SpeaksExec*>(&backend) != nullptr;
   if (plan.faults.empty() || (!is_program && !has_long_fault(plan))) return for_reset;
-  const LongFault fault = plan.long_fault.value_or(LongFault{});
-  return for_reset + kOutageWaits + recovery_limit +
-         std::chrono::milliseconds(fault.length_ms + fault.recovery_ms);
+  Time allowance = for_reset + kOutageWaits + recovery_limit;
+  for (const LongFault& fault : long_faults_of(plan)) {
+    allowance += std::chrono::milliseconds(fault.length_ms + fault.recovery_ms);
+  }
+  return allowance;
 }
 
 }  // namespace causalcheck

@@ -32,8 +32,9 @@ CAUSALCHECK_STORED(PlanOptions, 10, backend, clients, topics, events, pipeline, 
                    deletes, environment, strategy, variety, file_system, long_faults);
 CAUSALCHECK_STORED(Variety, 0, keys, sizes, values, bursts, events, keys_apart, converges);
 CAUSALCHECK_STORED(LongFaultOptions, 0, one_in, asked, kinds, failover_ms, cuts_links, stops_all,
-                   checks_replicas);
-CAUSALCHECK_STORED(LongFaultTally, 0, faults, at_leader, leader_known, leader_changes, longest);
+                   checks_replicas, in_sequence);
+CAUSALCHECK_STORED(LongFaultTally, 0, faults, at_leader, leader_known, leader_changes, longest,
+                   overlapping, targets);
 CAUSALCHECK_STORED(Workload, 13, answer_permille, delete_permille, only_read, only_write,
                    leave_permille, join_late, offline_permille, restart_permille, reread_permille,
                    filler_bytes, conditional_permille, read_many_permille, transaction_permille,
@@ -60,7 +61,7 @@ CAUSALCHECK_STORED(CampaignSummary, 19, runs, held, broke, vacuous, contaminated
 CAUSALCHECK_STORED(CampaignVerdict, 2, verdict, why);
 CAUSALCHECK_STORED(HoldMetrics, 9, delivered, held, dropped, refused, given_up, duplicates,
                    retransmitted, depth_max, age_max);
-CAUSALCHECK_STORED(FaultTally, 5, asked, runs_armed, runs_hit, fired, hit);
+CAUSALCHECK_STORED(FaultTally, 5, asked, runs_armed, runs_hit, fired, hit, images);
 CAUSALCHECK_STORED(CallErrors, 2, calls, first);
 CAUSALCHECK_STORED(CallOutcomes, 0, calls, succeeded, refused, unexplained, recovering, overdue,
                    final_series, outages_ended, outages_open, avoidable);

@@ -67,6 +67,7 @@ class ApiAdapter {
   /** @type {Record<string, unknown[]>} the choices of each option */
   #options = {};
   #isDescribed = false;
+  #mounted = process.env.CAUSALCHECK_FOLDER;
 
   /** @param {(environment: import('./api').Environment) => any} make @param {Options} options */
   constructor(make, {clock: movesClock = false, folder = false, ...declaration}) {
@@ -140,7 +141,7 @@ class ApiAdapter {
     const cascade = takesCascade(table);
     await store.close();
     this.#removeFolders();
-    return {...hello, near_misses: undefined, new_store_each_run: owned, ...(this.isInFolder && {folder: true, closes: true}),
+    return {...hello, near_misses: undefined, new_store_each_run: owned, ...(this.isInFolder && {folder: true, closes: true, remounts: true}),
             api: {...offer, options: this.#options, owned, overlaps: true, synchronous, cascade, clock: clock.isInstalled(), stretches: 'overlapping'}};
   }
 
@@ -163,7 +164,7 @@ class ApiAdapter {
   /** @param {any} request */
   async #reset(request) {
     await this.#endRun().catch(console.error);  // the next run has another store
-    const place = this.isInFolder ? process.env.CAUSALCHECK_FOLDER : undefined;
+    const place = this.isInFolder ? this.#mounted : undefined;
     const store = (this.#store = await this.#open(request.api?.options ?? {}, request.api?.prefix ?? '', place));
     if (request.api) return {api: store.offer};
     this.#plain = new base._Adapter(plainStoreOf(store.table), {...this.declaration, ...(this.isInFolder && {folder: true})});
@@ -178,7 +179,8 @@ class ApiAdapter {
   async #perform(request) {
     if (request.op === 'hello') return this.#hello();
     if (request.op === 'reset') return this.#reset(request);
-    if (request.op === 'shutdown') return this.#endRun();
+    if (request.op === 'shutdown' || request.op === 'unmount') return this.#endRun();
+    if (request.op === 'mount') return void (this.#mounted = request.folder);
     const store = this.#store;
     if (!store) throw new Error('the store is not open');
     switch (request.op) {
@@ -201,7 +203,7 @@ class ApiAdapter {
 
   /** The line that answers `request`. @param {any} request */
   async answer(request) {
-    if (this.#plain && !['hello', 'reset', 'shutdown'].includes(request.op)) return this.#plain.answer(request);
+    if (this.#plain && !['hello', 'reset', 'shutdown', 'unmount', 'mount'].includes(request.op)) return this.#plain.answer(request);
     try {
       const line = JSON.stringify({id: request.id, outcome: 'ok', ...await this.#perform(request)});
       // Only half a surrogate pair is escaped like this, and JSON may not have it.

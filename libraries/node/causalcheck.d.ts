@@ -100,6 +100,10 @@ export interface Declaration {
   keeps?: 'latest' | 'cache' | 'log';
   /** Starts this program once more for each client. The processes share whatever files or servers they use. */
   process_per_client?: boolean;
+  /** Under `--faults corruption` a store in a folder reports damage, and never loses a write silently. */
+  detects_corruption?: boolean;
+  /** false if one process cannot close a store in a folder and open another. */
+  remounts?: boolean;
   /** With `process_per_client`, two clients share a process in half of the runs. */
   pairs_clients?: boolean;
   /** false if a transaction cannot have a key in several steps, other than a get and then a write. */
@@ -112,8 +116,8 @@ export class Rejected extends Error {}
 /** Throw it where the store reports damaged data, such as a wrong checksum. It breaks `integrity`. */
 export class Undecodable extends Error {}
 
-/** The addresses of the nodes of a cluster file, as 'host:port'. Empty without one. */
-export function nodes(): string[];
+/** The addresses of the nodes of a cluster file, or of one of its roles, as 'host:port'. Empty without one. */
+export function nodes(role?: string): string[];
 
 /**
  * Makes this process the adapter of `store`. From here on `console.log` goes to standard error.

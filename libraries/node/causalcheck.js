@@ -48,7 +48,7 @@ const KEY_POWERS = {putIf: 'commit_if', getMany: 'poll_all', transact: 'transact
 const GRACE_MS = 500;  // the protocol ignores no response that comes sooner
 
 /** @type {typeof import('./causalcheck').nodes} */
-const nodes = () => process.env.CAUSALCHECK_NODES?.split(',') ?? [];
+const nodes = (role = '') => process.env[`CAUSALCHECK_NODES${role && '_'}${role.toUpperCase()}`]?.split(',') ?? [];
 
 const NODE_POWERS = {pause: ['pause', 'resume'], partition: ['cut', 'heal'], leader: ['findLeader']};
 
@@ -71,7 +71,8 @@ function replicaOf(store, node) {
 /** The fields of `hello` in the exec protocol. */
 const FIELDS = ['claims', 'waived', 'offers', 'level', 'scope', 'retries', 'slots', 'reads', 'keeps', 'deletes', 'revisions',
                 'powers', 'concurrency', 'lag_ms', 'nodes', 'replicas', 'failover_ms', 'reads_nodes', 'process_per_client',
-                'in_turn', 'push', 'protocol', 'folder', 'closes', 'turns', 'lock_step', 'pairs_clients', 'transact_any_order'];
+                'in_turn', 'push', 'protocol', 'folder', 'closes', 'turns', 'lock_step', 'pairs_clients', 'transact_any_order',
+                'remounts', 'detects_corruption'];
 
 /** Optional methods, each with the names that stores commonly have for it. @type {Record<string, string[]>} */
 const OTHER_NAMES = {delete: ['del', 'remove', 'removeItem', 'erase', 'unset'], putIf: ['cas', 'compareAndSet', 'compareAndSwap', 'setIf'],
@@ -194,6 +195,9 @@ class Adapter {
 
   /** @type {(() => Promise<Store>) | undefined} */
   #make;
+  /** @type {((folder: string) => Store | Promise<Store>) | undefined} of a store in a folder */
+  mount;
+  #isMounted = true;
 
   /** @param {Store} store @param {Declaration} declaration @param {() => Promise<Store>} [make] for every run but the first */
   constructor(store, declaration, make) {
@@ -270,8 +274,16 @@ class Adapter {
         for (const session of this.#sessions.values()) await this.#unsubscribe(session).catch(console.error);
         return {};
       case 'shutdown':
+      case 'unmount':
         await this.#endRun().catch(console.error);
+        if (!this.#isMounted) return {};
+        this.#isMounted = false;
         await this.store.close?.();
+        return {};
+      case 'mount':
+        if (!this.mount) throw new Rejected('there is no mount');
+        this.store = await this.mount(Reflect.get(request, 'folder'));
+        this.#isMounted = true;
         return {};
       default:
         return this.#call(request);
@@ -580,9 +592,9 @@ async function serveFolder(open, declaration = {}) {
     if (!folder) throw new Error("CAUSALCHECK_FOLDER is not set: run this by causalcheck fuzz 'exec:node FILE'");
     checkOptions('serveFolder', declaration, FIELDS);
     const store = await open(folder);
-    const facts = {folder: true, closes: typeof store.close === 'function'};
-    process.stdout.write = write;
-    serve(store, {...declaration, ...facts});
+    const closes = typeof store.close === 'function';
+    const adapter = Object.assign(new Adapter(store, {remounts: closes, ...declaration, ...{folder: true, closes}}), {mount: open});
+    answerRequests(adapter, 'object', write.bind(process.stdout));
   } catch (error) {
     giveUp(error);
   }

@@ -59,7 +59,8 @@ CallScript fault_alone(const ScriptEntry& entry) {
            .end = entry.end,
            .faults = {{entry.faults[0].kind, entry.faults[0].how}},
            .draws = entry.draws,
-           .due_ms = entry.due_ms}};
+           .due_ms = entry.due_ms,
+           .due_fault = entry.due_fault}};
 }
 
 void reconnect_after(std::size_t place, CallScript& script) {

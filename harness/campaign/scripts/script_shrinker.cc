@@ -6,10 +6,12 @@
 
 #include "harness/campaign/scripts/delayed_scripts.h"
 #include "harness/campaign/scripts/drop_elements.h"
+#include "harness/campaign/scripts/fewer_long_faults.h"
 #include "harness/campaign/scripts/guesses.h"
 #include "harness/campaign/scripts/script_edits.h"
 #include "harness/campaign/scripts/simpler_invocations.h"
 #include "harness/campaign/scripts/simpler_scripts.h"
+#include "harness/plan/long_fault.h"
 #include "harness/plan/script_rules.h"
 #include "harness/run/recorded_script.h"
 
@@ -35,6 +37,7 @@ class ScriptShrinker {
 
   /// False if the budget ran out first.
   bool run() {
+    drop_long_faults();
     const CallScript whole = script();
     guess();
     drop_options();
@@ -134,9 +137,18 @@ class ScriptShrinker {
     }
   }
 
+  /// Faults go first, since they take most of the time of each run.
+  void drop_long_faults() {
+    const auto is_accepted = [this](const PlanAndScript& one) {
+      return trials_.attempt(one.plan, CallScript(one.script));
+    };
+    while (std::ranges::any_of(with_fewer_long_faults(trials_.base(), script()), is_accepted)) {
+    }
+  }
+
   void drop_long_fault() {
     CallScript calm = script();
-    for (ScriptEntry& entry : calm) entry.due_ms = 0;
+    for (ScriptEntry& entry : calm) entry.due_ms = entry.due_fault = 0;
     trials_.attempt(calm);
   }
 
@@ -196,9 +208,7 @@ class ScriptShrinker {
       base.pipeline = 1;
     });
     attempt([this](Plan& base) {
-      base.faults = names_of(faults_in(script()));
-      if (base.long_fault)
-        base.faults = names_of(faults_in(script()) | faults_of({base.long_fault->kind}));
+      base.faults = names_of(faults_in(script()) | kinds_of_long_faults(base));
     });
   }
 

@@ -54,7 +54,8 @@ Plan ScriptTrials::plan_of(Plan base, const CallScript& script) const {
   base.topics = 1;
   // On threads the choices are dealt out by the number of clients.
   if (!on_threads_ || base.choices.value_or(std::vector<std::uint32_t>()).empty()) base.clients = 1;
-  if (std::ranges::none_of(script, [](const ScriptEntry& entry) { return entry.due_ms > 0; })) {
+  if (base.long_fault && !base.long_fault->in_sequence &&
+      std::ranges::none_of(script, [](const ScriptEntry& entry) { return entry.due_ms > 0; })) {
     base.long_fault.reset();
   }
   if (on_threads_ && !base.long_fault && faults_in(script).empty()) base.faults.clear();

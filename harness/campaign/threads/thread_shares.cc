@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "harness/campaign/folder/folder_planner.h"
 #include "harness/plan/fault_kind.h"
 #include "harness/takes_turns.h"
 #include "harness/text/words.h"
@@ -51,17 +52,23 @@ class ThreadShares {
   }
 
   [[nodiscard]] bool takes_turns(std::uint64_t seed) const {
-    if (has_only_other_faults() || !why_lost().empty()) return false;
+    if (has_only_other_faults() || !why_lost().empty() || has_script(seed)) return false;
     const std::uint32_t plain_quarters = has_other_faults() ? kQuarters - 1 : 1;
     const std::uint32_t turn_quarters = kQuarters - plain_quarters;
     const bool is_late = plain.time && std::chrono::steady_clock::now() - began_ >
                                            *plain.time / kQuarters * turn_quarters;
-    if (is_late && plain_runs * turn_quarters < turn_runs * plain_quarters) return false;
+    if (is_late && (plain_runs - script_runs) * turn_quarters < turn_runs * plain_quarters)
+      return false;
     const std::uint64_t seeds = plain.runs.value_or(UINT64_MAX) / plain.shards;
     const std::uint64_t block = std::min(seeds, kSeedsPerBlock);
     if (block < 2) return true;
     const std::uint64_t place = (seed - plain.first_seed) / plain.shards % block;
     return place < block - std::max<std::uint64_t>(block * plain_quarters / kQuarters, 1);
+  }
+
+  /// Such seeds need plain threads, and come on top of their share.
+  [[nodiscard]] bool has_script(std::uint64_t seed) const {
+    return folder_script_of(plain.plan, seed) != FolderScript::kNone;
   }
 
   /// True the first time.
@@ -93,6 +100,7 @@ class ThreadShares {
   CampaignOptions plain;
   CampaignOptions turns;
   std::atomic<std::uint64_t> plain_runs{0};
+  std::atomic<std::uint64_t> script_runs{0};  // among them
   std::atomic<std::uint64_t> turn_runs{0};
   std::atomic<bool> has_differed{false};
 
@@ -151,9 +159,13 @@ class SharingWorker final : public Worker {
       result = plain_->run();
     }
     ++(current_ == turns_.get() ? shares_.turn_runs : shares_.plain_runs);
+    if (current_ == plain_.get() && shares_.has_script(seed_)) ++shares_.script_runs;
     return result;
   }
   Attempt<bool> has_more(Verdict verdict) override { return current_->has_more(verdict); }
+  void count_between_runs(CampaignSummary& summary) override {
+    plain_->count_between_runs(summary);
+  }
 
   // A store with randomness of its own is still judged correctly, as on plain threads.
   std::optional<std::string> repeat(RunResult& second) override {

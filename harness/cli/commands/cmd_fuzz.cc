@@ -11,6 +11,7 @@
 
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/commands/fuzz/fuzz_arguments.h"
+#include "harness/cli/commands/fuzz/fuzz_faults.h"
 #include "harness/cli/commands/fuzz/fuzz_outcome.h"
 #include "harness/cli/commands/fuzz/logbook.h"
 #include "harness/cli/documents/commands.h"
@@ -25,8 +26,6 @@
 #include "harness/cli/print/json/campaign_json.h"
 #include "harness/cli/progress.h"
 #include "harness/faults/fault_powers.h"
-#include "harness/faults/file_system_choice.h"
-#include "harness/faults/long_fault_options.h"
 #include "harness/plan/variety.h"
 #include "harness/search/search_subject.h"
 #include "harness/speaks_exec.h"
@@ -117,21 +116,10 @@ Result<Tested> choose_subject(const FuzzArguments& a, CampaignOptions& options) 
     first = backend_of(a.backend);
   }
   if (!first) return first.error();
-  const Attempt<std::vector<std::string>> faults = choose_faults(a.faults, **first);
-  if (!faults) return rejected("--faults: " + faults.error().text);
-  options.plan.faults = *faults;
-  if (!a.file_system.empty()) {
-    const Attempt<FileSystem> model = choose_file_system(a.file_system, *faults, **first);
-    if (!model) return rejected("--file-system: " + model.error().text);
-    options.plan.file_system = *model;
+  if (const Attempt<void> used = use_faults(a, **first, options); !used) {
+    return rejected(used.error().text);
   }
-  const auto long_faults = choose_long_faults(a.long_faults, *faults, **first);
-  if (!long_faults) return rejected("--long-faults: " + long_faults.error().text);
-  options.plan.long_faults = *long_faults;
-  // Ten seconds would be one or two runs.
-  if (long_faults->one_in == 1 && a.time.empty() && options.time) {
-    options.time = std::chrono::minutes(1);
-  }
+  use_idle_processors(a, **first, options);
   const BackendDeclaration declared = (*first)->declare();
   const Declaration checked = apply(options.settings, declared.promises);
   const auto variety = choose_variety(a, **first, checked);
@@ -295,8 +283,12 @@ void add_fuzz(CLI::App& program, Action& action) {
       ->add_option("--time", a->time,
                    "Time limit, such as 60s or 10m. It is 10s if no budget is given")
       ->type_name("TIME");
-  command->add_option("--jobs", a->jobs, "Number of parallel runs, each on its own backend")
-      ->capture_default_str();
+  command
+      ->add_option("--jobs", a->jobs,
+                   "Number of parallel runs, each on its own backend. A store in a folder gets one "
+                   "for each idle processor, unless the runs are counted")
+      ->capture_default_str()
+      ->each([given = &a->jobs_given](const std::string&) { *given = true; });
   command
       ->add_option("--shard", a->shard,
                    "Run only part I of N of the seeds; `causalcheck merge` combines the results")
@@ -329,9 +321,17 @@ void add_fuzz(CLI::App& program, Action& action) {
       ->capture_default_str();
   command
       ->add_option("--faults", a->faults,
-                   "Faults to inject: none, light, heavy, or a list; see docs/faults.md")
+                   "Faults to inject: none, light, heavy, or a list; see docs/faults.md. A "
+                   "cluster file gets all faults of its nodes by default")
       ->type_name("PROFILE|LIST")
-      ->capture_default_str();
+      ->capture_default_str()
+      ->each([given = &a->faults_given](const std::string&) { *given = true; });
+  command
+      ->add_option(
+          "--upgrade-from", a->upgrade_from,
+          "The adapter command of an older version of a store in a folder. Runs begin with "
+          "it, and the backend goes on with its files")
+      ->type_name("COMMAND");
   command
       ->add_option("--long-faults", a->long_faults,
                    "Runs in which a fault of a node outlasts an election: none, some (one in "

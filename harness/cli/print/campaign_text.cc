@@ -82,12 +82,22 @@ std::string holds_text(const HoldTally& holds) {
 
 std::string long_fault_line(const LongFaultTally& tally) {
   if (tally.faults == 0) return {};
-  return fmt::format("  {:<20} {}, {} of them at the leader, the longest {:.1f} s; {}\n",
-                     "long faults", grouped(tally.faults), grouped(tally.at_leader),
-                     std::chrono::duration<double>(tally.longest).count(),
-                     tally.leader_known == 0     ? "the leader was not known"
-                     : tally.leader_changes == 0 ? "no leader change"
-                                                 : counted(tally.leader_changes, "leader change"));
+  return fmt::format(
+      "  {:<20} {}, {} of them at the leader{}, the longest {:.1f} s; {}\n", "long faults",
+      grouped(tally.faults), grouped(tally.at_leader),
+      tally.overlapping == 0 ? "" : ", " + grouped(tally.overlapping) + " during another",
+      std::chrono::duration<double>(tally.longest).count(),
+      tally.leader_known == 0     ? "the leader was not known"
+      : tally.leader_changes == 0 ? "no leader change"
+                                  : counted(tally.leader_changes, "leader change"));
+}
+
+std::string image_line(const CampaignSummary& s) {
+  std::vector<std::string> counts;
+  for (const auto& [name, tally] : s.asked_faults()) {
+    if (tally.images > 0) counts.push_back(fmt::format("{} after {}", grouped(tally.images), name));
+  }
+  return counts.empty() ? "" : fmt::format("  {:<20} {}\n", "folders opened", listed(counts));
 }
 
 /// How each fault that was asked for fared.
@@ -99,7 +109,7 @@ std::string fault_lines(const CampaignSummary& s) {
         counted(tally.runs_armed, "run"), times(tally.fired), times(tally.hit),
         100 * per_run(tally.runs_hit, s));
   }
-  text += long_fault_line(s.long_faults);
+  text += long_fault_line(s.long_faults) + image_line(s);
   return text.empty() ? text : "\n  faults\n" + text;
 }
 
@@ -260,8 +270,8 @@ std::string brief_lines(const CampaignSummary& s) {
     const std::string why = s.why_not(id);
     if (!why.empty() && !goes_without_saying(why)) unclaimed.push_back(id);
   }
-  std::string text = checked_lines(s) + long_fault_line(s.long_faults) + method_lines(s) +
-                     call_error_lines(s) + latency_lines(s, true);
+  std::string text = checked_lines(s) + long_fault_line(s.long_faults) + image_line(s) +
+                     method_lines(s) + call_error_lines(s) + latency_lines(s, true);
   if (s.holds.stalled > 0) text += holds_text(s.holds);
   if (!unclaimed.empty()) text += fmt::format("  {:<20} {}\n", "not checked", listed(unclaimed));
   return text + engine_lines(s);

@@ -149,7 +149,7 @@ void Cascade::timeline(Client& client) {
 
 void Cascade::keep_pace(const Client& client) {
   if (faults_ == nullptr || faults_->long_fault() == nullptr) return;
-  faults_->long_fault()->pace(*client.runtime);
+  if (!faults_->long_fault()->pace(*client.runtime)) stop();
 }
 
 void Cascade::go_on(Client& client) {

@@ -163,7 +163,7 @@ _GRACE_S = 0.5  # the protocol ignores no response that comes sooner
 # The fields of `hello` in the exec protocol.
 _FIELDS = ("claims", "waived", "offers", "level", "scope", "retries", "slots", "reads", "keeps", "deletes", "revisions",
            "powers", "concurrency", "lag_ms", "nodes", "replicas", "failover_ms", "reads_nodes", "process_per_client",
-           "in_turn", "push", "protocol", "folder", "closes", "turns", "lock_step", "pairs_clients",
+           "in_turn", "push", "protocol", "folder", "closes", "turns", "lock_step", "pairs_clients", "remounts", "detects_corruption",
            "transact_any_order")
 # Optional methods, each with the names that stores commonly have for it, as `_folded` returns them.
 _OTHER_NAMES = {"delete": "del remove removeitem erase unset", "put_if": "cas compareandset compareandswap setif",
@@ -254,9 +254,10 @@ def _declared(store: object, declaration: _Json) -> _Json:
     return {"protocol": 2, "keeps": "latest", "deletes": deletes, "powers": powers, **claims}
 
 
-def nodes() -> list[str]:
-    """The addresses of the nodes of a cluster file, as "host:port". Empty without one."""
-    return [address for address in os.environ.get("CAUSALCHECK_NODES", "").split(",") if address]
+def nodes(role: str = "") -> list[str]:
+    """The addresses of the nodes of a cluster file, or of one of its roles, as "host:port". Empty without one."""
+    variable = "CAUSALCHECK_NODES" + (role and "_" + role.upper())
+    return [address for address in os.environ.get(variable, "").split(",") if address]
 
 
 _NODE_POWERS = {"pause": ("pause", "resume"), "partition": ("cut", "heal"), "leader": ("find_leader",)}
@@ -340,6 +341,8 @@ class _Adapter:
     def __init__(self, store: object, call: _Caller, threads: bool, declaration: _Json) -> None:
         self.call = call
         self.make: Callable[[], object] | None = None  # makes the store of every run but the first
+        self.open_store_in: Callable[[str], object] | None = None  # of a store in a folder
+        self.is_mounted = True
         self.adopt(store, threads, declaration)
         self.json: set[str] = set()  # the values of this run that are JSON text
         self.sessions: dict[int, _Session] = {}
@@ -460,10 +463,16 @@ class _Adapter:
             self.restarts += 1
         elif op in ("pause", "resume", "cut", "heal"):
             self.call(self.store, op, request["node"])
-        elif op == "shutdown":
+        elif op in ("shutdown", "unmount"):
+            threads = list(self.threads.values())
             self.end_run()
-            if _has(self.store, "close"):
+            for thread in threads if op == "unmount" else ():  # they close their connections
+                thread.shutdown()
+            was_mounted, self.is_mounted = self.is_mounted, False
+            if was_mounted and _has(self.store, "close"):
                 self.call(self.store, "close")
+        elif op == "mount" and self.open_store_in:
+            self.store, self.is_mounted = self.call(self, "open_store_in", request["folder"]), True
         else:
             return self.client_call(request, key)
         return {}
@@ -815,7 +824,8 @@ def serve_folder(
     `open_store` may be a class or a coroutine function. Its folder is empty at the start of a run, and later has what
     the last process left.
     """
-    _check_options("serve_folder", declaration, "threads")  # serve prints the warnings
+    for warning in _check_options("serve_folder", declaration, "threads"):
+        print(warning, file=sys.stderr)
     folder = os.environ.get("CAUSALCHECK_FOLDER")
     if not folder:
         sys.exit("CAUSALCHECK_FOLDER is not set: run this by causalcheck fuzz 'exec:python3 FILE'")
@@ -836,7 +846,10 @@ def serve_folder(
     printed.flush()
     os.dup2(answers, 1)
     os.close(answers)
-    serve(store, threads=threads, loop=loop, **declaration, folder=True, closes=_has(store, "close"))
+    closes = _has(store, "close")
+    adapter = _adapter_of(store, loop or _loop_of_thread(), threads, {"remounts": closes, **declaration, "folder": True, "closes": closes}, None)
+    adapter.open_store_in = open_store
+    adapter.serve()
 
 
 def _program() -> str:

@@ -111,11 +111,12 @@ class _ApiAdapter(_Adapter):
     def __init__(self, make: Callable[[Environment], object], threads: bool, folder: bool, declaration: _Json) -> None:
         super().__init__(types.SimpleNamespace(put=_refuse, get=_refuse), _Caller(None, False), threads, declaration)
         self.make_table, self.has_threads, self.is_in_folder = make, threads, folder
-        self.declaration = {**declaration, "folder": True, "closes": True} if folder else declaration
+        self.declaration = {**declaration, "folder": True, "closes": True, "remounts": True} if folder else declaration
         self.open_store: OpenStore | None = None
         self.model: OwnModel | None = None
         self.is_of_api = False
         self.folders: list[str] = []
+        self.mounted = os.environ.get("CAUSALCHECK_FOLDER")
         self.options: dict[str, list[object]] = {}  # the choices of each
         self.is_described = False
 
@@ -198,6 +199,10 @@ class _ApiAdapter(_Adapter):
             return self.greeting()
         if op == "reset":
             return self.reset(request)
+        if op in ("unmount", "mount"):
+            self.end_run()
+            self.mounted = request.get("folder")
+            return {}
         if op not in ("calls", "model") or store is None:
             return super().perform(request, key)
         if op == "model":
@@ -212,7 +217,7 @@ class _ApiAdapter(_Adapter):
     def reset(self, request: _Json) -> _Json:
         super().perform(request, "")
         api = request.get("api", {})
-        folder = os.environ.get("CAUSALCHECK_FOLDER") if self.is_in_folder else None
+        folder = self.mounted if self.is_in_folder else None
         store = self.open_store = self.new_store(api.get("options", {}), api.get("prefix", ""), folder)
         self.is_of_api = bool(api)
         if not api or not self.is_described or store.table.get("crash"):

@@ -9,6 +9,7 @@
 #include "harness/cli/documents/commands.h"
 #include "harness/cli/options/environment.h"
 #include "harness/cli/output.h"
+#include "harness/disk_faults.h"
 #include "harness/files/files.h"
 #include "harness/text/words.h"
 
@@ -131,7 +132,9 @@ Attempt<CampaignOptions> campaign_of(const FuzzArguments& a) {
   const Attempt<Judging> judging = understand(is_sync_engine(a.backend) ? JudgingWords() : a.words);
   if (!judging) return judging.error();
   CampaignOptions options;
-  const Attempt<Environment> environment = set_environment(a.environment);
+  std::vector<std::string> variables = a.environment;
+  if (!a.upgrade_from.empty()) variables.push_back(kOldVersionVariable + ('=' + a.upgrade_from));
+  const Attempt<Environment> environment = set_environment(variables);
   if (!environment) return environment.error();
   options.plan.environment = *environment;
   options.plan.backend = a.backend;

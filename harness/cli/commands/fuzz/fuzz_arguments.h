@@ -27,8 +27,11 @@ struct FuzzArguments {
   std::string vary{};
   std::uint32_t pipeline = 1;
   std::uint32_t jobs = 1;
+  bool jobs_given = false;
   std::string shard{};
   std::string faults = "none";
+  bool faults_given = false;
+  std::string upgrade_from{};
   std::string long_faults{};
   std::string file_system{};
   std::string small_first{};

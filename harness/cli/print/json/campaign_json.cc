@@ -50,6 +50,7 @@ ordered_json faults_json(const CampaignSummary& s) {
                   {"fired", tally.fired},
                   {"hit", tally.hit},
                   {"runs_hit", tally.runs_hit}};
+    if (tally.images > 0) json[name]["images"] = tally.images;
   }
   return json;
 }
@@ -225,6 +226,8 @@ ordered_json campaign_members(const CampaignOptions& options, const CampaignResu
         {"at_leader", tally.at_leader},
         {"leader_known", tally.leader_known},
         {"leader_changes", tally.leader_changes},
+        {"overlapping", tally.overlapping},
+        {"targets", tally.targets},
         {"longest_ms", std::chrono::floor<std::chrono::milliseconds>(tally.longest).count()}};
   }
   json["calls"] = calls_json(s.calls);

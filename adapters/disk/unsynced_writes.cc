@@ -1,0 +1,63 @@
+#include "adapters/disk/unsynced_writes.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace causalcheck {
+namespace {
+
+constexpr std::uint64_t kBlock = FileImage::kBlockBytes;
+constexpr std::uint64_t kSmallFileBytes = 256U << 10U;
+
+}  // namespace
+
+void UnsyncedWrites::expect(pid_t thread, const FileWrite& write) {
+  constexpr std::uint64_t kBytesOfAWriteMax = 1U << 31U;
+  const Blocks blocks{
+      write.offset / kBlock,
+      (write.offset + std::min(write.length, kBytesOfAWriteMax) + kBlock - 1) / kBlock};
+  last_writes_[thread] = blocks;
+  // Threads that share a position move each other's writes. Those at the end land in what has
+  // grown.
+  if (write.place == FileWrite::Place::kPosition && last_writes_.size() > 1) is_unknown_ = true;
+  for (std::uint64_t block = blocks.first; block < blocks.end; ++block) {
+    written_.insert(block);
+    dropped_.erase(block);
+  }
+}
+
+bool UnsyncedWrites::sync(int file, bool is_mapped, FileImage& synced) {
+  std::set<std::uint64_t> written = std::exchange(written_, {});
+  const bool is_unknown = std::exchange(is_unknown_, false);
+  if (is_unknown || is_mapped || synced.size() <= kSmallFileBytes) return synced.load(file);
+  for (const auto& [thread, blocks] : last_writes_) {
+    for (std::uint64_t block = blocks.first; block < blocks.end; ++block) written.insert(block);
+  }
+  return synced.load(file, synced.size(), FileImage::kToTheEnd) &&
+         std::ranges::all_of(written, [&](std::uint64_t block) {
+           return synced.load(file, block * kBlock, kBlock);
+         });
+}
+
+bool UnsyncedWrites::drop(const FileImage& synced) {
+  for (const std::uint64_t block : written_) dropped_.insert_or_assign(block, synced);
+  return !written_.empty();
+}
+
+void UnsyncedWrites::truncate(std::uint64_t size) {
+  // Cutting a file within a block writes that block.
+  dropped_.erase(dropped_.lower_bound(size / kBlock), dropped_.end());
+  written_.erase(written_.lower_bound((size + kBlock - 1) / kBlock), written_.end());
+}
+
+bool UnsyncedWrites::undo_dropped(FileImage& content) const {
+  const FileImage before = dropped_.empty() ? FileImage() : content;
+  for (const auto& [block, on_disk] : dropped_) {
+    for (std::uint64_t at = 0; at < kBlock; at += FileImage::kSectorBytes) {
+      content.copy_sector(on_disk, block * kBlock + at);
+    }
+  }
+  return !dropped_.empty() && !(content == before);
+}
+
+}  // namespace causalcheck

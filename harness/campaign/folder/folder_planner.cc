@@ -1,0 +1,176 @@
+#include "harness/campaign/folder/folder_planner.h"
+
+#include <algorithm>
+#include <chrono>
+#include <iterator>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "harness/campaign/folder/folder_scripts.h"
+#include "harness/plan/script_rules.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr FaultSet kWithImages{FaultKind::kCrash, FaultKind::kPowerLoss, FaultKind::kCorruption};
+// The images of one run get so long. A store that needs a new process for each sees a sample.
+constexpr std::chrono::seconds kImagesTime{1};
+
+/// What is wrong with a reading, the mildest first.
+enum class Flaw : std::uint8_t { kNone, kLostWrite, kForeignValue, kFailure };
+
+/// The values that a store may show after a fault in a script of calls that do not overlap.
+class AllowedValues {
+ public:
+  AllowedValues(const CallScript& script, bool detects_corruption)
+      : detects_corruption_(detects_corruption) {
+    const std::vector<std::string> keys = keys_of(script);
+    writes_.resize(keys.size());
+    for (std::size_t i = 0; i < script.size(); ++i) {
+      if (!script[i].writes()) continue;
+      const ScriptStep& step = script[i].steps[0];
+      const auto key = static_cast<std::size_t>(std::ranges::find(keys, step.key) - keys.begin());
+      writes_[key].emplace_back(i + 1, step.value);
+    }
+  }
+
+  [[nodiscard]] Flaw flaw_of(const ImageReading& reading, const ImageCase& fault) const {
+    const bool is_damaged = fault.kind == FaultKind::kCorruption;
+    if (reading.has_crashed || (reading.has_error && !is_damaged)) return Flaw::kFailure;
+    Flaw worst = Flaw::kNone;
+    for (std::size_t key = 0; key < std::min(reading.values.size(), writes_.size()); ++key) {
+      worst = std::max(worst, flaw_of(writes_[key], reading.values[key], fault));
+    }
+    return worst == Flaw::kLostWrite && is_damaged && !detects_corruption_ ? Flaw::kNone : worst;
+  }
+
+ private:
+  using Value = std::optional<std::string>;
+  using Writes = std::vector<std::pair<std::size_t, Value>>;  // with the number of each call
+
+  static Flaw flaw_of(const Writes& writes, const Value& read, const ImageCase& fault) {
+    bool is_newest = !read;
+    bool was_written = !read;
+    for (const auto& [call, value] : writes) {
+      if (call > fault.calls) break;
+      was_written = was_written || value == read;
+      is_newest = value == read || (is_newest && fault.is_in_call && call == fault.calls);
+    }
+    return is_newest ? Flaw::kNone : was_written ? Flaw::kLostWrite : Flaw::kForeignValue;
+  }
+
+  const bool detects_corruption_;
+  std::vector<Writes> writes_{};  // by key
+};
+
+/// The calls of `script` up to `fault`, that fault, and the final reads.
+CallScript script_up_to(const ImageCase& fault, const CallScript& script) {
+  CallScript calls(script.begin(), script.begin() + static_cast<std::ptrdiff_t>(fault.calls));
+  // A fault that belongs to a call counts the file calls from its start, also after its return.
+  if (calls.empty() || calls.back().is(Verb::kGet) || fault.kind == FaultKind::kCorruption) {
+    calls.push_back({.kind = ScriptEntry::Kind::kFault});
+  }
+  calls.back().faults = {{fault.kind}};
+  calls.back().draws = fault.draws;
+  std::ranges::copy_if(script, std::back_inserter(calls), [](const ScriptEntry& entry) {
+    return entry.kind == ScriptEntry::Kind::kFinalRead;
+  });
+  return calls;
+}
+
+}  // namespace
+
+FolderScript folder_script_of(const PlanOptions& options, std::uint64_t seed) {
+  const Variety variety = options.variety.value_or(Variety{});
+  if (!variety.keys || options.workload || options.clients < 2) return FolderScript::kNone;
+  if (seed % 4 == 0 && !(faults_of(options.faults) & kWithImages).empty())
+    return FolderScript::kRecorded;
+  return variety.events && seed % 16 == 6 ? FolderScript::kAging : FolderScript::kNone;
+}
+
+bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
+  stage_ = Stage::kDone;
+  const FolderScript script = folder_script_of(options, plan.seed);
+  if (script == FolderScript::kNone) return false;
+  ShapeDraws draws(split_mix(plan.seed) + 12);
+  const FolderVerbs verbs{has_deletes_ && options.deletes, disk_.disk_traits().maintains};
+  kinds_ = faults_of(options.faults) & kWithImages;
+  if (script == FolderScript::kRecorded) {
+    const std::uint32_t length =
+        std::clamp(options.events * draws.one_of<3>({1, 2, 4}) / 5, 2U, 200U);
+    use_script(draw_short_script(draws, verbs, length), kinds_, plan);
+    stage_ = Stage::kRecords;
+    return true;
+  }
+  const FaultSet faults = faults_of(plan.faults) & kFaultsOfFolder;
+  use_script(draw_aging_script(draws, verbs, faults), faults, plan);
+  return true;
+}
+
+void FolderPlanner::begin_run(const Plan& plan) {
+  if (stage_ == Stage::kRecords) disk_.record_images(kinds_, plan.seed);
+  if (stage_ == Stage::kForces) disk_.force_image(suspect_);
+}
+
+Attempt<bool> FolderPlanner::go_on(Plan& plan, const std::function<bool()>& is_stopped) {
+  const Stage stage = std::exchange(stage_, Stage::kDone);
+  if (stage == Stage::kConfirms) {
+    // Background threads have made other file calls this time, so the next run gets the folder.
+    stage_ = Stage::kForces;
+    const ImageCase& fault = cases_[suspect_];
+    if (fault.is_in_call && fault.calls > 0) plan.script[fault.calls - 1].is_unanswered = true;
+    return true;
+  }
+  if (stage != Stage::kRecords) return false;
+  cases_ = disk_.finish_recording();
+  const Result<std::optional<std::size_t>> found = find_suspect(plan, is_stopped);
+  if (found.has_error()) return Refusal::because(found.error().text);
+  const std::optional<std::size_t> suspect = *found;
+  if (!suspect) return false;
+  suspect_ = *suspect;
+  use_script(script_up_to(cases_[suspect_], plan.script), {}, plan);
+  stage_ = Stage::kConfirms;
+  return true;
+}
+
+Result<std::optional<std::size_t>> FolderPlanner::find_suspect(
+    const Plan& plan, const std::function<bool()>& is_stopped) {
+  const AllowedValues allowed(plan.script, disk_.disk_traits().detects_corruption);
+  std::map<std::size_t, std::vector<std::size_t>> cases_of;  // by image
+  for (std::size_t i = 0; i < cases_.size(); ++i) cases_of[cases_[i].image].push_back(i);
+  std::vector<std::size_t> images;
+  images.reserve(cases_of.size());
+  for (const auto& [image, cases] : cases_of) images.push_back(image);
+  ShapeDraws draws(plan.seed);
+  for (std::size_t left = images.size(); left > 1; --left) {
+    std::swap(images[left - 1], images[draws.below(left)]);
+  }
+  std::optional<std::size_t> suspect;
+  Flaw worst = Flaw::kNone;
+  const auto until = std::chrono::steady_clock::now() + kImagesTime;
+  for (const std::size_t image : images) {
+    if (worst == Flaw::kFailure || is_stopped() || std::chrono::steady_clock::now() > until) break;
+    const std::vector<std::size_t>& cases = cases_of[image];
+    for (const bool in_new_process : {false, true}) {
+      const Result<ImageReading> reading = disk_.read_image(image, in_new_process);
+      if (reading.has_error()) return reading.error();
+      const auto flaw_of = [&](std::size_t i) { return allowed.flaw_of(*reading, cases_[i]); };
+      const std::size_t flawed = std::ranges::max(cases, {}, flaw_of);
+      if (flaw_of(flawed) <= worst) break;
+      if (!in_new_process) continue;
+      worst = flaw_of(flawed);
+      suspect = flawed;
+    }
+    ++news_[static_cast<std::size_t>(cases_[cases.front()].kind)].images;
+  }
+  return suspect;
+}
+
+void FolderPlanner::add_news(FaultTallies& tallies) {
+  for (std::size_t i = 0; i < tallies.size(); ++i) {
+    tallies[i].images += std::exchange(news_[i].images, 0);
+  }
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,55 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "harness/disk_faults.h"
+#include "harness/faults/fault_tally.h"
+#include "harness/plan/plan.h"
+#include "harness/refusal.h"
+
+namespace causalcheck {
+
+enum class FolderScript : std::uint8_t { kNone, kRecorded, kAging };
+/// What a FolderPlanner makes of `seed`.
+[[nodiscard]] FolderScript folder_script_of(const PlanOptions& options, std::uint64_t seed);
+
+/// Turns some seeds into scripts for a store in a folder (docs/embedded.md).
+///
+/// An aging run fills the store with many keys. A recorded run is short, and afterwards the store
+/// opens the folders that faults could have left at each of its file calls. That only finds
+/// suspects: the worst becomes an ordinary run, which the checkers judge.
+class FolderPlanner {
+ public:
+  /// `disk` outlives this object.
+  FolderPlanner(DiskFaults& disk, bool has_deletes) : disk_(disk), has_deletes_(has_deletes) {}
+
+  /// Gives `plan`, which draw_plan made, a script. False if its seed is for another kind of run.
+  [[nodiscard]] bool complete(const PlanOptions& options, Plan& plan);
+  /// Before each run of that plan.
+  void begin_run(const Plan& plan);
+  /// After a run that did not break: whether `plan` has become another one to run.
+  /// Errors: an image could not be written.
+  [[nodiscard]] Attempt<bool> go_on(Plan& plan, const std::function<bool()>& is_stopped);
+  /// Adds the images that were read since the last call.
+  void add_news(FaultTallies& tallies);
+
+ private:
+  enum class Stage : std::uint8_t { kDone, kRecords, kConfirms, kForces };
+
+  [[nodiscard]] Result<std::optional<std::size_t>> find_suspect(
+      const Plan& plan, const std::function<bool()>& is_stopped);
+
+  DiskFaults& disk_;
+  const bool has_deletes_;
+  Stage stage_ = Stage::kDone;
+  FaultSet kinds_{};  // of the images
+  std::vector<ImageCase> cases_{};
+  std::size_t suspect_ = 0;
+  FaultTallies news_{};
+};
+
+}  // namespace causalcheck

@@ -1,0 +1,91 @@
+#include "harness/cli/commands/fuzz/fuzz_faults.h"
+
+#include <sched.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cmath>
+#include <cstdlib>
+#include <string>
+#include <vector>
+
+#include "harness/disk_faults.h"
+#include "harness/faults/fails_over.h"
+#include "harness/faults/fault_powers.h"
+#include "harness/faults/file_system_choice.h"
+#include "harness/faults/long_fault_options.h"
+#include "harness/owns_folder.h"
+#include "harness/plan/long_fault.h"
+
+namespace causalcheck::cli {
+namespace {
+
+Attempt<FaultSet> kinds_asked_for(const FuzzArguments& a, Backend& backend) {
+  const FaultPowers powers = powers_of(backend);
+  const FailoverTraits traits =
+      powers.failover == nullptr ? FailoverTraits{} : powers.failover->failover_traits();
+  const Attempt<std::vector<std::string>> names = choose_faults(a.faults, backend);
+  if (!names) return Refusal::because("--faults: " + names.error().text);
+  FaultSet kinds = faults_of(*names);
+  const bool has_long_faults = a.long_faults != "none";
+  if (!a.faults_given && traits.in_every_run && has_long_faults && !a.every_interleaving) {
+    kinds = traits.kinds;
+  }
+  if (const FaultSet only_long = kinds & traits.kinds & kOnlyLongFaults;
+      !has_long_faults && !only_long.empty()) {
+    if (a.faults != "heavy") {
+      return Refusal::because("--long-faults: a cluster meets " + to_string(only_long) +
+                              " only as a long fault; leave out --long-faults none");
+    }
+    for (std::uint32_t i = 0; i < only_long.size(); ++i) kinds.erase(only_long.nth(i));
+  }
+  if (a.upgrade_from.empty()) return kinds;
+  if (powers.folder == nullptr || powers.folder->disk_faults() == nullptr) {
+    return Refusal::because(
+        R"(--upgrade-from: it needs a store made from a folder, on plain threads; a cluster file has "upgrade")");
+  }
+  return kinds | FaultSet{FaultKind::kUpgrade};
+}
+
+std::uint32_t idle_processors() {
+  cpu_set_t allowed{};
+  double load = 0;
+  if (::sched_getaffinity(0, sizeof allowed, &allowed) != 0 || ::getloadavg(&load, 1) != 1)
+    return 0;
+  return static_cast<std::uint32_t>(std::max(0L, CPU_COUNT(&allowed) - std::lround(load)));
+}
+
+}  // namespace
+
+Attempt<void> use_faults(const FuzzArguments& a, Backend& backend, CampaignOptions& options) {
+  const Attempt<FaultSet> kinds = kinds_asked_for(a, backend);
+  if (!kinds) return kinds.error();
+  options.plan.faults = names_of(*kinds);
+  if (!a.file_system.empty()) {
+    const Attempt<FileSystem> model =
+        choose_file_system(a.file_system, options.plan.faults, backend);
+    if (!model) return Refusal::because("--file-system: " + model.error().text);
+    options.plan.file_system = *model;
+  }
+  const auto long_faults = choose_long_faults(a.long_faults, options.plan.faults, backend);
+  if (!long_faults) return Refusal::because("--long-faults: " + long_faults.error().text);
+  options.plan.long_faults = *long_faults;
+  if (long_faults->one_in != 1) return {};
+  // The usual times would be one or two runs.
+  if (a.time.empty() && options.time) options.time = std::chrono::minutes(1);
+  if (!long_faults->in_sequence) return {};
+  if (a.shrink_time.empty() && options.shrink) options.shrink->time = std::chrono::minutes(1);
+  if (!a.events_given) options.plan.events = events_of_sequence(*long_faults);
+  return {};
+}
+
+void use_idle_processors(const FuzzArguments& a, Backend& backend, CampaignOptions& options) {
+  constexpr std::uint32_t kDefaultJobsMax = 8;
+  OwnsFolder* const folder = powers_of(backend).folder;
+  const DiskFaults* const disk = folder == nullptr ? nullptr : folder->disk_faults();
+  if (a.jobs_given || options.runs || !options.time || !a.history.empty()) return;
+  if (disk == nullptr || !disk->disk_traits().is_self_contained) return;
+  options.jobs = std::clamp(idle_processors(), 1U, kDefaultJobsMax);
+}
+
+}  // namespace causalcheck::cli
