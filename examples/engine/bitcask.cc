@@ -24,7 +24,12 @@ example::Bug chosen_bug() {
                                         {"torn-tail", Bug::kTornTail},
                                         {"compaction-race", Bug::kCompactionRace},
                                         {"cache-race", Bug::kCacheRace},
-                                        {"dropped-tombstone", Bug::kDroppedTombstone}};
+                                        {"dropped-tombstone", Bug::kDroppedTombstone},
+                                        {"half-record", Bug::kHalfRecord},
+                                        {"retried-sync", Bug::kRetriedSync},
+                                        {"no-checksum", Bug::kNoChecksum},
+                                        {"half-created", Bug::kHalfCreated},
+                                        {"new-checksum", Bug::kNewChecksum}};
   const char* const name = std::getenv("ENGINE_BUG");
   const auto found = bugs.find(name == nullptr ? "" : name);
   if (found == bugs.end()) throw std::invalid_argument("ENGINE_BUG names no bug; see bitcask.h");

@@ -6,5 +6,6 @@
 #include "harness/key_value_store.h"
 
 /// Opens the example engine in `folder`. The environment variable ENGINE_BUG switches a bug on:
-/// no-sync, no-directory-sync, torn-tail, compaction-race, cache-race or dropped-tombstone.
+/// no-sync, no-directory-sync, torn-tail, compaction-race, cache-race, dropped-tombstone,
+/// half-record, retried-sync, no-checksum, half-created or new-checksum.
 std::unique_ptr<causalcheck::KeyValueStore> make_bitcask(const std::string& folder);

@@ -8,6 +8,7 @@
 #include <cstring>
 #include <filesystem>
 #include <set>
+#include <stdexcept>
 #include <system_error>
 #include <utility>
 
@@ -28,15 +29,17 @@ void require(bool succeeded, const std::string& what) {
   if (!succeeded) throw std::system_error(errno, std::generic_category(), what);
 }
 
-std::uint32_t checksum_of(std::string_view record) {
-  std::uint32_t hash = 2166136261U;  // FNV-1a
+}  // namespace
+
+std::uint32_t Engine::checksum_of(std::string_view record) const {
+  std::uint32_t hash = has(Bug::kNewChecksum) ? 1 : 2166136261U;  // FNV-1a
   for (const char c : record.substr(sizeof(Header::checksum))) {
     hash = (hash ^ static_cast<unsigned char>(c)) * 16777619U;
   }
   return hash;
 }
 
-std::string encode(const std::string& key, std::optional<std::string_view> value) {
+std::string Engine::encode(const std::string& key, std::optional<std::string_view> value) const {
   Header header{0, static_cast<std::uint32_t>(key.size()),
                 value ? static_cast<std::uint32_t>(value->size()) : kTombstone};
   std::string record(sizeof header, '\0');
@@ -46,8 +49,6 @@ std::string encode(const std::string& key, std::optional<std::string_view> value
   std::memcpy(record.data(), &header, sizeof header);
   return record;
 }
-
-}  // namespace
 
 class Engine::File {
  public:
@@ -82,6 +83,7 @@ Engine::Engine(std::string folder, Options options)
       options_(options),
       directory_(std::make_unique<File>(folder_, O_RDONLY | O_DIRECTORY)) {
   directory_->lock();
+  if (has(Bug::kHalfCreated)) check_format();
   recover();
   compactor_ = std::thread([this] { compact_when_due(); });
 }
@@ -97,6 +99,16 @@ Engine::~Engine() {
 
 std::string Engine::path_of(std::uint64_t segment) const {
   return folder_ + '/' + std::to_string(segment) + ".log";
+}
+
+void Engine::check_format() const {
+  const std::string path = folder_ + "/format";
+  if (!std::filesystem::exists(path)) {
+    const File format(path, O_WRONLY | O_CREAT);
+    format.append("1");
+    format.sync();
+  }
+  if (std::filesystem::file_size(path) != 1) throw std::runtime_error("the format is unknown");
 }
 
 void Engine::recover() {
@@ -119,7 +131,7 @@ void Engine::recover() {
       const std::uint64_t value_at = valid_bytes + sizeof header + header.key_size;
       if (value_at + size > log.size()) break;
       const auto record = std::string_view(log).substr(valid_bytes, value_at + size - valid_bytes);
-      if (checksum_of(record) != header.checksum) break;
+      if (checksum_of(record) != header.checksum && !has(Bug::kNoChecksum)) break;
       index_[std::string(record.substr(sizeof header, header.key_size))] = {
           active_, segment, value_at, size, is_tombstone};
       valid_bytes += record.size();
@@ -141,13 +153,32 @@ void Engine::start_segment() {
   due_.notify_one();
 }
 
+void Engine::sync_active() {
+  try {
+    active_->sync();
+  } catch (const std::system_error&) {
+    if (!has(Bug::kRetriedSync)) throw;
+    active_->sync();
+  }
+}
+
 void Engine::append(const std::string& key, std::optional<std::string_view> value) {
   const std::string record = encode(key, value);
   const auto size = static_cast<std::uint32_t>(value.value_or("").size());
   const std::lock_guard lock(mutex_);
+  if (has_failed_) throw std::runtime_error("the store is read-only after a disk error");
+  has_failed_ = true;  // unless the next steps succeed
   if (active_bytes_ >= options_.segment_bytes) start_segment();
-  active_->append(record);
-  if (!has(Bug::kNoSync)) active_->sync();
+  try {
+    active_->append(record);
+  } catch (const std::system_error&) {
+    if (!has(Bug::kHalfRecord)) throw;
+    active_bytes_ = std::filesystem::file_size(path_of(active_segment_));
+    has_failed_ = false;
+    throw;
+  }
+  if (!has(Bug::kNoSync)) sync_active();
+  has_failed_ = false;
   active_bytes_ += record.size();
   index_[key] = {active_, active_segment_, active_bytes_ - size, size, !value};
   cache_.erase(key);
@@ -173,7 +204,13 @@ void Engine::compact_when_due() {
       return closing_ || active_segment_ - first_unmerged_ >= kSegmentsPerMerge;
     });
     if (closing_) return;
-    compact(lock);
+    try {
+      compact(lock);
+    } catch (const std::system_error&) {
+      lock.lock();  // it makes its file calls without the lock
+      has_failed_ = true;
+      return;
+    }
   }
 }
 

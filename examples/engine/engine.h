@@ -15,19 +15,25 @@ namespace example {
 /// Classic mistakes of storage engines. Each is a line or two in engine.cc.
 enum class Bug : std::uint8_t {
   kNone,
-  kNoSync,           // a write is acknowledged before it is synced
-  kNoDirectorySync,  // the directory is not synced after a rename
-  kTornTail,         // recovery leaves half a record at the end of the log
-  kCompactionRace,   // compaction overwrites the index entry of a concurrent write
-  kCacheRace,        // a read caches a value that a concurrent write has replaced
-  kDroppedTombstone  // compaction drops a delete whose key is still in an older segment
+  kNoSync,            // a write is acknowledged before it is synced
+  kNoDirectorySync,   // the directory is not synced after a rename
+  kTornTail,          // recovery leaves half a record at the end of the log
+  kCompactionRace,    // compaction overwrites the index entry of a concurrent write
+  kCacheRace,         // a read caches a value that a concurrent write has replaced
+  kDroppedTombstone,  // compaction drops a delete whose key is still in an older segment
+  kHalfRecord,        // writes go on after one that the disk has cut short
+  kRetriedSync,       // a failed sync is repeated, and the write acknowledged
+  kNoChecksum,        // recovery does not verify records
+  kHalfCreated,       // a new store makes a file in two steps, and cannot open without the second
+  kNewChecksum,       // this version cannot read the records of the others
 };
 
 /// A log-structured key-value store in the manner of Bitcask. It knows nothing of CausalCheck.
 ///
 /// Writes are appended to the newest of several numbered segment files. An index in memory says
 /// where each key's last record is, and a background thread merges full segments. All calls are
-/// thread-safe, and throw std::system_error when a file call fails.
+/// thread-safe, and throw std::system_error when a file call fails. After a failed write the engine
+/// is read-only until it is opened again.
 class Engine {
  public:
   struct Options {
@@ -56,8 +62,13 @@ class Engine {
   };
 
   [[nodiscard]] bool has(Bug bug) const { return options_.bug == bug; }
+  [[nodiscard]] std::uint32_t checksum_of(std::string_view record) const;
+  [[nodiscard]] std::string encode(const std::string& key,
+                                   std::optional<std::string_view> value) const;
   [[nodiscard]] std::string path_of(std::uint64_t segment) const;
+  void check_format() const;
   void recover();
+  void sync_active();
   void start_segment();
   void append(const std::string& key, std::optional<std::string_view> value);
   void compact_when_due();
@@ -76,6 +87,7 @@ class Engine {
   std::uint64_t active_bytes_ = 0;
   std::uint64_t first_unmerged_ = 1;
   bool closing_ = false;
+  bool has_failed_ = false;
   std::thread compactor_{};
 };
 

@@ -25,7 +25,7 @@ target_include_directories(skeleton_main_on_engine PRIVATE ${PROJECT_SOURCE_DIR}
 target_link_libraries(skeleton_main_on_engine PRIVATE causalcheck::example_engine)
 _causalcheck_test_options(skeleton_main_on_engine)
 
-set(tests engine_test folder_test power_loss_test)
+set(tests disk_faults_test engine_test folder_test power_loss_test)
 set(programs "EXAMPLE_ENGINE=$<TARGET_FILE:example_engine>" "SKELETON_ON_ENGINE=$<TARGET_FILE:skeleton_on_engine>"
              "SKELETON_MAIN_ON_ENGINE=$<TARGET_FILE:skeleton_main_on_engine>")
 if(TARGET causalcheck::threads)
@@ -37,6 +37,10 @@ if(TARGET SQLite::SQLite3 AND TARGET leveldb::leveldb AND TARGET LMDB::lmdb)
   causalcheck_add_program(NAME real_stores SOURCES real_stores.cc
                           DEPS causalcheck::folder $<TARGET_NAME_IF_EXISTS:causalcheck::threads>
                                SQLite::SQLite3 leveldb::leveldb LMDB::lmdb)
+  if(TARGET RocksDB::rocksdb-shared)
+    target_link_libraries(real_stores PRIVATE RocksDB::rocksdb-shared)
+    target_compile_definitions(real_stores PRIVATE CAUSALCHECK_HAS_ROCKSDB)
+  endif()
   list(APPEND tests real_stores_test)
   list(APPEND programs "REAL_STORES=$<TARGET_FILE:real_stores>")
 endif()

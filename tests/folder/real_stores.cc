@@ -1,10 +1,19 @@
-// Unmodified SQLite, LevelDB and LMDB as stores made from a folder:
-//   real_stores sqlite JOURNAL_MODE SYNCHRONOUS | leveldb yes|no | lmdb
-//   full|nometasync|nosync|mapasync|map
+// Unmodified SQLite, LevelDB, LMDB and RocksDB as stores made from a folder:
+//   real_stores sqlite JOURNAL_MODE SYNCHRONOUS
+//   real_stores leveldb yes|no|paranoid
+//   real_stores lmdb full|nometasync|nosync|mapasync|map
+//   real_stores rocksdb yes|no
+// With `loop` as the last word it prints how often a second it can copy, open and read a folder.
 #include <leveldb/db.h>
 #include <lmdb.h>
 #include <sqlite3.h>
+#ifdef CAUSALCHECK_HAS_ROCKSDB
+#include <rocksdb/db.h>
+#endif
 
+#include <chrono>
+#include <filesystem>
+#include <iostream>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -14,6 +23,8 @@
 #include <vector>
 
 #include "adapters/folder/folder_store.h"
+#include "harness/files/temporary_folder.h"
+#include "harness/schedule/steady_runtime.h"
 
 namespace causalcheck {
 namespace {
@@ -47,13 +58,14 @@ class RealSqlite final : public RealStore {
  public:
   RealSqlite(const std::string& folder, const std::string& journal,
              const std::string& synchronous) {
-    require(sqlite3_open((folder + "/db").c_str(), &db_));
+    const int opened = sqlite3_open((folder + "/db").c_str(), &db_);
+    owner_.reset(db_);
+    require(opened);
     run("PRAGMA synchronous=" + synchronous, {});
     run("PRAGMA journal_mode=" + journal, {});
     run("PRAGMA wal_autocheckpoint=20", {});
     run("CREATE TABLE IF NOT EXISTS t(k PRIMARY KEY, v)", {});
   }
-  ~RealSqlite() override { sqlite3_close(db_); }
 
  private:
   void require(int code) const {
@@ -87,23 +99,27 @@ class RealSqlite final : public RealStore {
   Value read(std::string key) override { return run("SELECT v FROM t WHERE k = ?", {key}); }
 
   sqlite3* db_ = nullptr;
+  std::unique_ptr<sqlite3, int (*)(sqlite3*)> owner_{nullptr, &sqlite3_close};
   std::mutex mutex_{};
 };
 
-class RealLevelDb final : public RealStore {
+/// LevelDB and RocksDB have the same interface.
+template <class Db, class Options, class WriteOptions>
+class RealLsm final : public RealStore {
  public:
-  RealLevelDb(const std::string& folder, bool syncs) {
-    leveldb::Options options;
+  RealLsm(const std::string& folder, const std::string& mode) {
+    Options options;
     options.create_if_missing = true;
-    options.write_buffer_size = 0;  // its minimum
-    writing_.sync = syncs;
-    leveldb::DB* opened = nullptr;
-    require(leveldb::DB::Open(options, folder, &opened));
+    options.write_buffer_size = 64U << 10U;  // its minimum
+    options.paranoid_checks = options.paranoid_checks || mode == "paranoid";
+    writing_.sync = mode != "no";
+    Db* opened = nullptr;
+    require(Db::Open(options, folder, &opened));
     db_.reset(opened);
   }
 
  private:
-  static void require(const leveldb::Status& status) {
+  static void require(const auto& status) {
     if (!status.ok()) throw std::runtime_error(status.ToString());
   }
   void write(std::string key, Value value) override {
@@ -111,14 +127,14 @@ class RealLevelDb final : public RealStore {
   }
   Value read(std::string key) override {
     std::string value;
-    const leveldb::Status status = db_->Get({}, key, &value);
+    const auto status = db_->Get({}, key, &value);
     if (status.IsNotFound()) return std::nullopt;
     require(status);
     return value;
   }
 
-  std::unique_ptr<leveldb::DB> db_{};
-  leveldb::WriteOptions writing_{};
+  std::unique_ptr<Db> db_{};
+  WriteOptions writing_{};
 };
 
 class RealLmdb final : public RealStore {
@@ -171,7 +187,16 @@ std::unique_ptr<KeyValueStore> open_real_store(const std::vector<std::string>& w
                                                const std::string& folder) {
   const std::string& name = words.at(1);
   if (name == "sqlite") return std::make_unique<RealSqlite>(folder, words.at(2), words.at(3));
-  if (name == "leveldb") return std::make_unique<RealLevelDb>(folder, words.at(2) == "yes");
+  if (name == "leveldb") {
+    return std::make_unique<RealLsm<leveldb::DB, leveldb::Options, leveldb::WriteOptions>>(
+        folder, words.at(2));
+  }
+#ifdef CAUSALCHECK_HAS_ROCKSDB
+  if (name == "rocksdb") {
+    return std::make_unique<RealLsm<rocksdb::DB, rocksdb::Options, rocksdb::WriteOptions>>(
+        folder, words.at(2));
+  }
+#endif
   const std::map<std::string, unsigned> flags{{"full", 0},
                                               {"nometasync", MDB_NOMETASYNC},
                                               {"nosync", MDB_NOSYNC},
@@ -180,11 +205,36 @@ std::unique_ptr<KeyValueStore> open_real_store(const std::vector<std::string>& w
   return std::make_unique<RealLmdb>(folder, flags.at(words.at(2)));
 }
 
+int loop_over_copies(const std::vector<std::string>& words) {
+  namespace fs = std::filesystem;
+  const TemporaryFolder home = TemporaryFolder::make("loop").value();
+  const std::string first = home.path() + "/first";
+  const std::string copy = home.path() + "/copy";
+  SteadyRuntime clock;
+  fs::create_directory(first);
+  std::unique_ptr<KeyValueStore> store = open_real_store(words, first);
+  for (int i = 0; i < 24; ++i) {
+    store->put('k' + std::to_string(i % 4), std::string(300, 'v'), clock, Time::max()).value();
+  }
+  store.reset();
+  int rounds = 0;
+  for (const Time until = clock.now() + std::chrono::seconds(2); clock.now() < until; ++rounds) {
+    fs::copy(first, copy);
+    store = open_real_store(words, copy);
+    for (int i = 0; i < 4; ++i) store->get('k' + std::to_string(i), clock, Time::max()).value();
+    store.reset();
+    fs::remove_all(copy);
+  }
+  std::cout << rounds / 2 << '\n';
+  return 0;
+}
+
 }  // namespace
 }  // namespace causalcheck
 
 int main(int count, char** arguments) {
   const std::vector<std::string> words(arguments, arguments + count);
+  if (words.back() == "loop") return causalcheck::loop_over_copies(words);
   causalcheck::serve_folder_store(
       [&](const std::string& folder) { return causalcheck::open_real_store(words, folder); });
 }

@@ -1,0 +1,116 @@
+"""I/O errors, corruption, upgrades, crash images and many keys, each on a planted bug and on a correct store.
+
+With CAUSALCHECK_LONG=1 (scripts/nightly durability) the correct engine goes through 10,000 cuts and errors.
+"""
+
+import json
+import shlex
+import sys
+from typing import Any
+
+from tests.folder.folder_tests import IS_LONG, FolderTest, built
+from tests.program import SOURCE
+
+
+def engine(bug: str = "") -> str:
+    return f"ENGINE_BUG={bug} CAUSALCHECK_THREADS=plain {built('EXAMPLE_ENGINE')}"
+
+
+def paged(bugs: str = "") -> str:
+    return f"{sys.executable} -S {SOURCE}/tests/folder/paged_store.py {bugs}"
+
+
+class DiskTest(FolderTest):
+    def campaign(self, command: str, flags: str, code: int) -> Any:
+        shrinking = "" if "--shrink" in flags else "--shrink-time 0"
+        return self.result(f"fuzz {shlex.quote('exec:' + command)} {flags} {shrinking} --confirm-time 0", code)
+
+    def told(self, result: Any) -> str:
+        return str(result["violations"][0]["counterexample"])
+
+
+class IoErrors(DiskTest):
+    def test_a_short_write_is_named_shrunk_and_replayed(self) -> None:
+        result = self.campaign(engine("half-record"), "--faults io-error --seed 1 --runs 400 --events 40 --shrink-runs 30", 1)
+        self.assertRegex(self.told(result), r"write of \d+.log wrote only \d+ of \d+ bytes")
+        self.sh(f"causalcheck replay {self.artifact(result)}", 1)
+
+    def test_a_repeated_sync_does_not_bring_the_data_back(self) -> None:
+        result = self.campaign(engine("retried-sync"), "--faults io-error --seed 1 --runs 400 --events 60", 1)
+        self.assertIn("its unsynced data were dropped", (self.artifact(result) / "history.jsonl").read_text())
+
+    def test_the_correct_engine_holds(self) -> None:
+        flags = f"--faults io-error,crash,power-loss --seed 1 --runs {3000 if IS_LONG else 9} --events 60"
+        result = self.campaign(engine(), flags, 0)
+        print(f"the correct engine held through {self.cuts(result)} cuts and errors", flush=True)
+        self.assertGreater(result["faults"]["io-error"]["hit"], 0)
+        self.assertGreaterEqual(self.cuts(result), 10_000 if IS_LONG else 10)
+
+    def test_a_store_may_exit_or_abort_but_not_crash(self) -> None:
+        flags = "--faults io-error --seed 1 --events 30 --vary none --runs"
+        for bug in ("", "exits", "aborts"):
+            with self.subTest(bug):
+                self.assertGreater(self.cuts(self.campaign(paged(bug), f"{flags} 3", 0)), 0)
+        self.assertIn("crashed", self.sentence(self.campaign(paged("segfaults"), f"{flags} 40", 1)))
+
+
+class Corruption(DiskTest):
+    def test_a_value_that_nobody_wrote_breaks_integrity(self) -> None:
+        result = self.campaign(engine("no-checksum"), "--faults corruption --seed 4 --runs 40 --events 30", 1)
+        self.assertEqual(result["violations"][0]["guarantee"], "integrity")
+        self.assertRegex(self.told(result), r"of \d+.log (flipped|zeroed)")
+
+    def test_a_silent_loss_counts_only_if_the_store_denies_it(self) -> None:
+        flags = "--faults corruption --seed 1 --events 20 --vary keys --runs"
+        self.assertGreater(self.campaign(paged(), f"{flags} 4", 0)["faults"]["corruption"]["images"], 0)
+        self.assertNotEqual(self.campaign(paged("claims-detection"), f"{flags} 40", 1)["violations"][0]["guarantee"], "integrity")
+        self.campaign(engine(), f"{flags} 4", 0)
+
+    def test_it_is_no_part_of_heavy(self) -> None:
+        said = self.sh(f"causalcheck fuzz {shlex.quote('exec:' + engine())} --faults heavy --seed 1 --events 5 --vary none || true")
+        self.assertIn("io-error", said.splitlines()[0])
+        self.assertNotIn("corruption", said.splitlines()[0])
+        self.assertIn("a store made from a folder", self.sh("causalcheck fuzz memory --faults corruption", 3))
+
+
+class Upgrades(DiskTest):
+    def test_the_new_version_has_to_read_the_old_files(self) -> None:
+        flags = f"--upgrade-from {shlex.quote(engine())} --seed 1 --events 30 --runs"
+        self.assertGreater(self.campaign(engine(), f"{flags} 6", 0)["faults"]["upgrade"]["hit"], 0)
+        result = self.campaign(engine("new-checksum"), f"{flags} 60", 1)
+        self.assertIn("the old version was", self.told(result))
+        self.sh(f"causalcheck replay {self.artifact(result)}", 1)
+        self.campaign(engine("new-checksum"), "--faults crash --seed 1 --events 30 --runs 3", 0)
+
+    def test_what_cannot_apply_is_refused(self) -> None:
+        self.assertIn("a store made from a folder", self.sh("causalcheck fuzz memory --upgrade-from old", 3))
+        self.assertIn("--upgrade-from", self.sh(f"causalcheck fuzz {shlex.quote('exec:' + engine())} --faults upgrade", 3))
+
+
+class WholeLife(DiskTest):
+    def test_a_crash_in_the_first_open(self) -> None:
+        result = self.campaign(engine("half-created"), "--faults crash --seed 4 --runs 40 --events 5", 1)
+        self.assertIn("killed in the first open, before write of format", self.told(result))
+        self.sh(f"causalcheck replay {self.artifact(result)} --times 1", 1)
+
+    def test_an_overwrite_survives_an_undone_extension(self) -> None:
+        flags = "--faults power-loss --seed 1 --events 30 --vary keys --runs"
+        self.assertGreater(self.campaign(paged(), f"{flags} 4", 0)["faults"]["power-loss"]["images"], 0)
+        self.assertIn("shorter than its header says", self.sentence(self.campaign(paged("unsynced-growth"), f"{flags} 200", 1)))
+
+    def test_some_runs_have_hundreds_of_keys(self) -> None:
+        self.campaign(paged(), "--seeds 1..6", 0)
+        result = self.campaign(paged("small-index"), "--seeds 1..200", 1)
+        self.assertGreater(json.loads((self.artifact(result) / "plan.json").read_text())["topics"], 150)
+
+    def test_runs_without_cuts_share_a_process_unless_the_adapter_keeps_data(self) -> None:
+        def opens_and_processes(bug: str) -> tuple[int, int]:
+            self.write("outside/opens", "")
+            self.campaign(paged(bug), "--seed 1 --runs 12 --events 20 --vary none", 0)
+            opens = self.read("outside/opens").split()
+            return len(opens), len(set(opens))
+
+        opens, processes = opens_and_processes("")
+        self.assertLess(processes, opens - 1)
+        opens, processes = opens_and_processes("global")
+        self.assertGreaterEqual(processes, opens - 1)
