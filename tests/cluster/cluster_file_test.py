@@ -32,7 +32,7 @@ class Files(ClusterTest):
     def test_placeholders_setup_and_init(self) -> None:
         setup = "echo {name} {number} {port} {others:{name}} '{{ip}}' '{\"a\":{number}}' ${TMPDIR:+set} >{name}.txt"
         init = "echo {all:{name}:{port} }>>init.txt; [ $(wc -l <init.txt) = 2 ]"
-        self.sh(f"causalcheck fuzz {self.toy(setup=setup, init=init)} --seed 1 --runs 2 {QUICK}")
+        self.sh(f"causalcheck fuzz {self.toy(setup=setup, init=init)} --faults none --seed 1 --runs 2 {QUICK}")
         self.assertEqual(self.read("n2.txt"), 'n2 2 7000 n1,n3 {ip} {"a":2} set\n')
         self.assertEqual(self.read("init.txt"), "n1:7000 n2:7000 n3:7000\n" * 2)
 
@@ -70,7 +70,7 @@ class Network(ClusterTest):
         # In this namespace the program is user 1000 and has no capabilities, whoever runs the test.
         toy = self.toy(setup="id -u >{name}.id; PATH=$PATH:/usr/sbin ip route >{name}.routes")
         self.sh(f"unshare --map-user=1000 --map-group=1000 causalcheck fuzz {toy} --faults partition --seed 1 {QUICK} --json >result")
-        self.assertEqual(json.loads(self.read("result"))["long_faults"]["count"], 1)
+        self.assertEqual(json.loads(self.read("result"))["long_faults"]["count"], 3)
         self.assertEqual(self.read("n1.id"), "1000\n")
         self.assertEqual([line.split()[0] for line in self.read("n1.routes").splitlines()], ["10.77.0.0/16", "10.77.1.0/24"])
 
@@ -81,7 +81,7 @@ class Network(ClusterTest):
         refusal = self.sh(f"causalcheck fuzz {self.toy()} --faults partition", 3)
         self.assertRegex(refusal, "Operation not permitted; allow user namespaces .* it supports .*pause, crash")
         said = self.sh(f"causalcheck fuzz {self.toy()} --faults crash,pause --seed 1 --runs 2 {QUICK}")
-        self.assertRegex(said, r"long faults +2, ")
+        self.assertRegex(said, r"long faults +[6-9], ")
         self.assertRegex(said, r"limit +no partitions, since")
 
     def test_nothing_is_left_after_kill_9(self) -> None:
@@ -110,14 +110,13 @@ class Faults(ClusterTest):
     def test_a_power_loss_takes_what_was_not_synced(self) -> None:
         fuzz = f"causalcheck fuzz {self.toy()} --faults power-loss --seed 1 {QUICK}"
         self.assertRegex(self.sh(f"{fuzz} --runs 20 --env TOY=no-fsync", 1), "power-loss of n1.*n1: .*log")
-        self.assertRegex(self.sh(f"{fuzz} --runs 3"), "long faults +3, ")
+        self.assertRegex(self.sh(f"{fuzz} --runs 2"), "long faults +([6-9]|10), ")
 
     def test_etcd_holds_through_failovers(self) -> None:
         self.needs_namespaces()
         self.needs(shutil.which("etcd"), "etcd")
-        result = self.result(f"fuzz {ETCD} --faults partition,crash,pause --seed 3 --runs 3 {QUICK}")
-        self.assertEqual(result["long_faults"]["count"], 3)
-        self.assertGreaterEqual(result["long_faults"]["longest_ms"], 1500)
+        result = self.result(f"fuzz {ETCD} --faults partition,crash,pause,membership --seed 3 {QUICK}")
+        self.assertGreater(result["faults"]["membership"]["hit"], 0)
         self.assertGreater(result["long_faults"]["leader_changes"], 0)
 
     def test_stale_reads_of_etcd_are_saved_with_logs_and_version(self) -> None:

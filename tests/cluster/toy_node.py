@@ -25,6 +25,22 @@ log.seek(0)
 lines = [line for line in log if line.endswith("]\n") and "\0" not in line]
 values = dict(json.loads(line[line.rindex('["key-'):]) for line in lines if '["key-' in line)
 lock = threading.Lock()
+if bug == "empties-log":
+    log.truncate(0)
+if os.environ.get("VERSION") == "forgets":
+    values.clear()
+
+
+def append(key: str, value: str) -> None:
+    line = ("\n" + json.dumps([key, value]) + "\n").encode()
+    try:
+        if os.write(log.fileno(), line) < len(line):
+            raise OSError("a short write")
+        if bug != "no-fsync":
+            os.fsync(log.fileno())
+    except OSError:
+        if bug != "ignores-errors":
+            os._exit(1)
 
 
 class Handler(socketserver.StreamRequestHandler):
@@ -38,10 +54,8 @@ class Handler(socketserver.StreamRequestHandler):
                 print(key, file=access)
         with lock:
             if value:
+                append(key, value[0])
                 values[key] = value[0]
-                print(json.dumps([key, value[0]]), file=log, flush=True)
-                if bug != "no-fsync":
-                    os.fsync(log.fileno())
             self.wfile.write(json.dumps(values.get(key)).encode() + b"\n")
 
 

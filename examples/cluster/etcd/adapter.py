@@ -1,49 +1,58 @@
 """etcd through its JSON gateway. With SERIALIZABLE=1, reads ask one node alone and may be stale."""
 
 import base64
-import http.client
+import contextlib
 import itertools
-import json
 import os
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import causalcheck
+from gateway import Gateway
 
-
-def ask(node: str, path: str, **request: object) -> Any:
-    connection = http.client.HTTPConnection(node, timeout=1)
-    try:
-        connection.request("POST", "/v3/" + path, json.dumps(request))
-        response = connection.getresponse()
-        if response.status != 200:
-            raise OSError(response.read().decode())
-        return json.load(response)
-    finally:
-        connection.close()
+turns = itertools.cycle(causalcheck.nodes())
+pool = ThreadPoolExecutor()
 
 
 def encoded(text: str) -> str:
     return base64.b64encode(text.encode()).decode()
 
 
+def read(gateway: Gateway, key: str, alone: bool) -> bytes | None:
+    found = gateway.ask("kv/range", key=encoded(key), serializable=alone).get("kvs")
+    return base64.b64decode(found[0].get("value", "")) if found else None
+
+
+def status(node: str) -> Any:
+    with contextlib.suppress(OSError):
+        return Gateway(node, timeout=0.1).ask("maintenance/status")
+    return {"header": {"member_id": None}, "leader": "", "raftTerm": 0}
+
+
 class Etcd:
-    def __init__(self) -> None:
-        self.nodes = itertools.cycle(causalcheck.nodes())
+    """One client, at one node. After an error CausalCheck connects again, and so gets the next node."""
+
+    def __init__(self, timeout: float = 5) -> None:
+        self.gateway = Gateway(next(turns), timeout)
+        self.node = self.gateway.node
+
+    def connect(self, _client: str) -> "Etcd":
+        return Etcd(timeout=0.3)
 
     def put(self, key: str, value: str) -> None:
-        ask(next(self.nodes), "kv/put", key=encoded(key), value=encoded(value))
+        self.gateway.ask("kv/put", key=encoded(key), value=encoded(value))
 
     def get(self, key: str) -> bytes | None:
-        return self.get_at(next(self.nodes), key, "SERIALIZABLE" in os.environ)
+        return read(self.gateway, key, "SERIALIZABLE" in os.environ)
 
-    def get_at(self, node: str, key: str, alone: bool = True) -> bytes | None:
-        found = ask(node, "kv/range", key=encoded(key), serializable=alone).get("kvs")
-        return base64.b64decode(found[0].get("value", "")) if found else None
+    def get_at(self, node: str, key: str) -> bytes | None:
+        return read(Gateway(node, timeout=1), key, alone=True)
 
     def find_leader(self) -> str | None:
-        states = {node: ask(node, "maintenance/status") for node in causalcheck.nodes()}
-        leaders = [node for node, state in states.items() if state.get("leader") == state["header"]["member_id"]]
-        return leaders[0] if len(leaders) == 1 else None
+        """It is asked during faults too, when an old leader may still believe that it leads."""
+        states = dict(zip(causalcheck.nodes(), pool.map(status, causalcheck.nodes()), strict=True))
+        newest = max(states.values(), key=lambda state: int(state["raftTerm"]))
+        return next((node for node, state in states.items() if state["header"]["member_id"] == newest.get("leader", "")), None)
 
 
-causalcheck.serve(Etcd(), threads=True, claims=["read-your-writes", "monotonic-reads", "real-time"])
+causalcheck.serve(Etcd(), claims=["read-your-writes", "monotonic-reads", "real-time"])
