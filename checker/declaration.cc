@@ -45,6 +45,9 @@ constexpr Names<Guarantee, kGuaranteeCount> kGuarantees{{
     {Guarantee::kMoves, "moves"},
     {Guarantee::kAvailability, "availability"},
     {Guarantee::kModel, "model"},
+    {Guarantee::kReload, "reload"},
+    {Guarantee::kIdempotence, "idempotence"},
+    {Guarantee::kChangeEvents, "change-events"},
 }};
 constexpr Names<Slots, 3> kSlots{
     {{Slots::kNone, "none"}, {Slots::kSparse, "sparse"}, {Slots::kContiguous, "contiguous"}}};

@@ -49,13 +49,18 @@ enum class Guarantee : std::uint8_t {
   kAvailability,
   // Claimed by any run of the whole API: docs/whole-api.md.
   kModel,
+  // More of sync engines alone. They come last because checkpoints store these values.
+  kReload,
+  kIdempotence,
+  kChangeEvents,
 };
-inline constexpr std::size_t kGuaranteeCount = 33;
+inline constexpr std::size_t kGuaranteeCount = 36;
 static_assert(kGuaranteeCount <= 64, "an EnumSet has 64 bits");
 
 /// Whether only the checker of documents knows `id`.
 constexpr bool is_of_documents(Guarantee id) {
-  return id >= Guarantee::kNoDuplicates && id <= Guarantee::kMoves;
+  return (id >= Guarantee::kNoDuplicates && id <= Guarantee::kMoves) ||
+         (id >= Guarantee::kReload && id <= Guarantee::kChangeEvents);
 }
 
 /// Whether `id` is checked, and has a line in reports, only when it is claimed by name.

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "adapters/exec/child.h"
+#include "checker/documents/edits.h"
 #include "checker/visible.h"
 #include "harness/documents/json_value.h"
 #include "harness/documents/plan.h"
@@ -16,6 +17,7 @@
 #include "harness/json/json_text.h"
 #include "harness/secrets.h"
 #include "harness/text/shell_word.h"
+#include "harness/text/words.h"
 #include "node_host.h"
 
 namespace causalcheck::documents {
@@ -99,33 +101,97 @@ struct Process {
   }
 };
 
+/// What an engine counts offsets in a text in.
+enum class TextUnit : std::uint8_t { kUtf16, kCodePoint, kUtf8 };
+
+std::size_t length_in(TextUnit unit, const std::string& text) {
+  if (unit == TextUnit::kUtf8) return text.size();
+  std::size_t length = 0;
+  for (const Entry& character : text_view(text)) {
+    length += unit == TextUnit::kUtf16 && character.key.size() == 4 ? 2U : 1U;
+  }
+  return length;
+}
+
+/// How the writes to one document are written as requests.
+struct WriteFormat {
+  Shape shape = Shape::kList;
+  TextUnit unit = TextUnit::kUtf16;
+
+  [[nodiscard]] JsonObject add(JsonObject request, const Write& write) const {
+    if (shape == Shape::kNested) request.json("path", path_json(write));
+    if (write.act == Act::kIncrement) return request.json("by", std::to_string(write.by));
+    request.text("key", write.entry.key);
+    if (write.entry.container) {
+      request.text("makes", name_of(*write.entry.container));
+    } else if (write.act == Act::kPut) {
+      request.text("value", write.entry.value);
+    }
+    const auto offset = [&](std::size_t index) {
+      return write.container == Shape::kText ? length_in(unit, write.text_before) : index;
+    };
+    if (is_sequence(write.container) && write.act != Act::kInsert) {
+      request.number("from", offset(write.from));
+    }
+    if (places(write.act)) request.number("at", offset(write.at));
+    return request;
+  }
+
+  static std::string path_json(const Write& write) {
+    JsonWriter json;
+    json.open('[');
+    for (const auto& part : write.path) {
+      const std::string* const key = std::get_if<std::string>(&part);
+      key != nullptr ? json.text(*key) : json.number(std::get<std::size_t>(part));
+    }
+    json.close(']');
+    return json.take();
+  }
+};
+
 class ProgramReplica final : public Replica {
  public:
   /// After a clean close the process goes to `idle`.
-  ProgramReplica(Process process, Process& idle, Shape shape, Calendar& calendar,
-                 const WallClock& clock, std::function<Attempt<void>()> set_server_clock)
+  ProgramReplica(Process process, Process& idle, WriteFormat format, std::set<Extra> extras,
+                 Calendar& calendar, const WallClock& clock,
+                 std::function<Attempt<void>()> set_server_clock)
       : process_(std::move(process)),
         idle_(idle),
-        shape_(shape),
+        format_(format),
+        extras_(std::move(extras)),
         calendar_(calendar),
         clock_(clock),
         set_server_clock_(std::move(set_server_clock)) {}
 
   Attempt<void> write(const Write& write) override {
-    JsonObject request = now().text("key", write.entry.key);
-    if (write.act == Act::kPut) request.text("value", write.entry.value);
-    if (shape_ == Shape::kList && write.act != Act::kInsert) request.number("from", write.from);
-    if (places(write.act)) request.number("at", write.at);
-    return process_.ask(name_of(write.act), request);
+    return process_.ask(name_of(write.act), format_.add(now(), write));
   }
+
+  bool has(Extra extra) const override { return extras_.contains(extra); }
+
+  Attempt<void> transact(const std::vector<Write>& writes) override {
+    std::vector<std::string> edits;
+    edits.reserve(writes.size());
+    for (const Write& write : writes) {
+      edits.push_back(format_.add(JsonObject().text("do", name_of(write.act)), write).str());
+    }
+    return process_.ask("transact", now().json("edits", json_list(edits)));
+  }
+
+  Attempt<Messages> exported(Route route) override { return talk(name_of(route), now()); }
 
   Attempt<View> read() override {
     View view;
-    const Attempt<void> asked = process_.ask(
-        "read", now(), [&](const JsonValue& answer) { view = answer["shows"].view(shape_); });
+    by_events_.reset();
+    const Attempt<void> asked = process_.ask("read", now(), [&](const JsonValue& answer) {
+      view = answer["shows"].view(format_.shape);
+      if (answer["by_events"]) by_events_ = answer["by_events"].view(format_.shape);
+    });
     if (!asked) return asked.error();
     return view;
   }
+
+  std::optional<View> by_events() const override { return by_events_; }
 
   Attempt<void> flush() override { return process_.ask("flush", now()); }
 
@@ -164,7 +230,9 @@ class ProgramReplica final : public Replica {
 
   Process process_;
   Process& idle_;
-  Shape shape_;
+  WriteFormat format_;
+  std::set<Extra> extras_;
+  std::optional<View> by_events_{};
   Calendar& calendar_;
   const WallClock& clock_;
   std::function<Attempt<void>()> set_server_clock_;
@@ -172,11 +240,17 @@ class ProgramReplica final : public Replica {
 
 Abilities abilities_in(const JsonValue& hello) {
   hello.expect_only({"sync_protocol", "documents", "server", "stores", "moves", "claims",
-                     "loses_messages", "syncs_partly", "refuses", "clock_bound_ms", "exchanges"});
+                     "loses_messages", "syncs_partly", "refuses", "clock_bound_ms", "exchanges",
+                     "nests", "text_unit"});
   static_cast<void>(hello["sync_protocol"].number(1, 1));
   Abilities can{hello["documents"].words<Shape>(), hello["server"].flag(),
                 !hello["stores"] || hello["stores"].flag(), hello["moves"].flag()};
-  if (can.shapes.empty()) hello["documents"].refuse("a list of some of list, set, map");
+  if (can.shapes.empty())
+    hello["documents"].refuse("a list of some of " + listed(names_in(every<Shape>())));
+  if (hello["nests"]) can.nests = hello["nests"].words<Shape>();
+  if (can.nests.empty() || can.nests.contains(Shape::kSet) || can.nests.contains(Shape::kNested)) {
+    hello["nests"].refuse("a list of some of list, map, text, counter");
+  }
   can.promises = {hello["claims"].words<Guarantee>(), hello["loses_messages"].flag()};
   if (const JsonValue ms = hello["clock_bound_ms"]) can.clock_bound_ms = ms.number(0, 365 * kDayMs);
   if (const JsonValue rounds = hello["exchanges"]) can.exchanges = rounds.number(2, 100);
@@ -203,8 +277,12 @@ class ProgramEngine final : public Engine {
   ProgramEngine& operator=(const ProgramEngine&) = delete;
 
   Attempt<void> introduce() {
-    return start(idle_["A"], "the adapter", {},
-                 [&](const JsonValue& hello) { can_ = abilities_in(hello); });
+    return start(idle_["A"], "the adapter", {}, [&](const JsonValue& hello) {
+      can_ = abilities_in(hello);
+      if (const JsonValue unit = hello["text_unit"]) {
+        text_unit_ = static_cast<TextUnit>(unit.index_in({"utf-16", "code-point", "utf-8"}));
+      }
+    });
   }
 
   const Abilities& abilities() const override { return can_; }
@@ -242,9 +320,14 @@ class ProgramEngine final : public Engine {
     if (!request) return request.error();
     request->text("replica", name);
     if (can_.has_server) request->text("server", address_);
-    if (auto opened = process.ask("open", *request); !opened) return opened.error();
+    std::set<Extra> extras;
+    const Attempt<void> opened = process.ask("open", *request, [&](const JsonValue& answer) {
+      extras = answer["extras"].words<Extra>();
+    });
+    if (!opened) return opened.error();
     return std::make_unique<ProgramReplica>(
-        std::move(process), idle_[name], shape_, calendar_, clock,
+        std::move(process), idle_[name], WriteFormat{shape_, text_unit_}, std::move(extras),
+        calendar_, clock,
         [this] { return server_.ask("tick", calendar_.request_at(*server_clock_)); });
   }
 
@@ -274,6 +357,7 @@ class ProgramEngine final : public Engine {
   TemporaryFolder folder_;
   const std::atomic<bool>* stop_;
   Abilities can_{};
+  TextUnit text_unit_ = TextUnit::kUtf16;
   Calendar calendar_{};
   Process server_{};
   std::map<std::string, Process> idle_{};

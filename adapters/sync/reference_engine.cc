@@ -5,10 +5,13 @@
 #include <tuple>
 #include <utility>
 
+#include "checker/documents/edits.h"
+
 namespace causalcheck::documents {
 namespace {
 
 constexpr std::size_t kLogRecordsMax = 2;
+constexpr char kUpdateMark = 'u';  // begins the message of an exported update
 constexpr std::int64_t kNoStamp = std::numeric_limits<std::int64_t>::min();
 
 using Position = std::vector<std::uint64_t>;
@@ -39,6 +42,33 @@ bool is_news(const Records& records, const Record& record) {
   return there == records.end() || is_later(record, there->second);
 }
 
+bool is_refused(const Record& record) {
+  return record.entry.key.starts_with(kRefusedMark) || record.entry.value.starts_with(kRefusedMark);
+}
+
+using Alive = std::vector<const Record*>;
+
+/// The entries of the container that the write `parent` made.
+Alive in_order(Alive alive, std::uint64_t parent) {
+  std::erase_if(alive, [&](const Record* record) { return record->parent != parent; });
+  std::sort(alive.begin(), alive.end(), [](const Record* one, const Record* other) {
+    return std::tie(one->position, one->entry.key) < std::tie(other->position, other->entry.key);
+  });
+  return alive;
+}
+
+View view_of(const Alive& alive, std::uint64_t parent) {
+  View view;
+  std::int64_t sum = 0;
+  for (const Record* const record : in_order(alive, parent)) {
+    sum += record->by;
+    if (record->act == Act::kIncrement) continue;
+    view.push_back(record->entry);
+    if (record->entry.container) view.back().inside = view_of(alive, record->serial);
+  }
+  return view.empty() ? counter_view(sum) : view;
+}
+
 struct Disk {
   Records snapshot{};
   std::vector<Record> log{};
@@ -52,6 +82,7 @@ struct World {
   bool has_server = false;
   const Rules* rules = nullptr;
   const WallClock* server_clock = nullptr;
+  bool transacts = true;
   Records server{};
   std::map<std::string, Disk> disks{};
   /// What each replica had stored when it last synced with the server.
@@ -81,28 +112,39 @@ class ReferenceReplica final : public Replica {
         clock_(clock),
         records_(disk_.load()),
         outbox_(disk_.outbox),
-        stamp_(world.rules->clock_after_load(with_outbox())) {}
+        stamp_(world.rules->clock_after_load(with_outbox())) {
+    for (auto& [id, record] : records_) record = world.rules->loaded(record);
+  }
 
-  Attempt<void> write(const Write& write) override {
-    stamp_ = std::max(stamp_ + 1, clock_.ms);
-    Record record{write.entry.key, write.entry, write.act, {}, stamp_, world_.writes.size() + 1};
-    if (places(write.act)) {
-      std::vector<Record> others = in_order();
-      std::erase_if(others, [&](const Record& one) { return one.entry == write.entry; });
-      record.position =
-          between(write.at > 0 ? others.at(write.at - 1).position : Position(),
-                  write.at < others.size() ? others[write.at].position : Position(), record.serial);
+  Attempt<void> write(const Write& write) override { return transact({write}); }
+
+  bool has(Extra extra) const override { return extra != Extra::kTransact || world_.transacts; }
+
+  Attempt<void> transact(const std::vector<Write>& writes) override {
+    for (std::size_t earlier = 0; earlier < writes.size(); ++earlier) {
+      Write write = writes[earlier];
+      std::size_t at = world_.rules->index_of(write, earlier);
+      const bool is_text = write.container == Shape::kText;
+      for (const Entry& entry : is_text ? text_view(write.entry.key) : View{write.entry}) {
+        write.entry = entry;
+        write_entry(write, at++);
+      }
     }
-    world_.writes.push_back(record);
-    world_.has_server ? outbox_.push_back(record) : learn(record);
     return {};
   }
 
   Attempt<View> read() override {
-    View view;
-    for (const Record& record : in_order()) view.push_back(record.entry);
+    View view = view_of(alive_in(records_), 0);
+    if (!std::exchange(was_read_, true)) return view;
+    by_events_ = view;
+    if (unannounced_.empty()) return view;
+    Records announced = std::exchange(unannounced_, {});
+    announced.insert(records_.begin(), records_.end());
+    by_events_ = view_of(alive_in(announced), 0);
     return view;
   }
+
+  std::optional<View> by_events() const override { return by_events_; }
 
   Attempt<void> flush() override {
     disk_.log.insert(disk_.log.end(), unsaved_.begin(), unsaved_.end());
@@ -123,8 +165,7 @@ class ReferenceReplica final : public Replica {
     const std::size_t arriving = partly ? *partly % (outbox_.size() + 1) : outbox_.size();
     for (std::size_t at = 0; at < arriving; ++at) {
       const Record& record = outbox_[at];
-      if (!record.entry.key.starts_with(kRefusedMark) &&
-          !record.entry.value.starts_with(kRefusedMark)) {
+      if (!is_refused(record)) {
         world_.rules->take_push(world_.server, record);
       } else if (!partly && !world_.rules->rolls_back()) {
         learn(record);
@@ -144,11 +185,64 @@ class ReferenceReplica final : public Replica {
   }
 
   Attempt<Messages> receive(const Messages& messages) override {
-    for (const std::string& message : messages) learn(world_.writes.at(std::stoul(message)));
+    for (const std::string& message : messages) {
+      const bool is_update = message.starts_with(kUpdateMark);
+      std::optional<Record> record =
+          world_.writes.at(std::stoul(message.substr(is_update ? 1 : 0)));
+      if (is_update) record = world_.rules->imported(*record, records_);
+      if (!record) continue;
+      const auto old = records_.find(record->id);
+      if (old != records_.end() && !world_.rules->announces(*record)) unannounced_.insert(*old);
+      learn(*record);
+    }
     return Messages();
   }
 
+  /// Its updates are its records, and the writes that those replaced.
+  Attempt<Messages> exported(Route route) override {
+    Messages messages;
+    for (const Record& write : world_.writes) {
+      if (is_news(records_, write) || is_refused(write)) continue;
+      const std::string index = std::to_string(write.serial - 1);
+      if (route == Route::kUpdates) {
+        messages.push_back(kUpdateMark + index);
+      } else if (records_.at(write.id).serial == write.serial && world_.rules->exports(write)) {
+        messages.push_back(index);
+      }
+    }
+    return messages;
+  }
+
  private:
+  /// Makes a write to one entry, which in a text is one character.
+  void write_entry(const Write& write, std::size_t at) {
+    const Alive shown = alive_in(records_);
+    std::uint64_t parent = 0;
+    for (const auto& part : write.path) {
+      const Alive entries = in_order(shown, parent);
+      const std::string* const key = std::get_if<std::string>(&part);
+      const auto has_key = [&](const Record* one) { return one->entry.key == *key; };
+      parent = key == nullptr ? entries.at(std::get<std::size_t>(part))->serial
+                              : (*std::find_if(entries.begin(), entries.end(), has_key))->serial;
+    }
+    stamp_ = std::max(stamp_ + 1, clock_.ms);
+    const std::uint64_t serial = world_.writes.size() + 1;
+    std::string id = write.act == Act::kIncrement ? std::to_string(serial) : write.entry.key;
+    if (parent != 0) id += " in " + std::to_string(parent);
+    Record record{id, write.entry, write.act, {}, stamp_, serial, parent, write.by};
+    if (places(write.act)) {
+      Alive others = in_order(shown, parent);
+      std::erase_if(others, [&](const Record* one) { return one->entry == write.entry; });
+      at = std::min(at, others.size());
+      record.position = between(at > 0 ? others[at - 1]->position : Position(),
+                                at < others.size() ? others[at]->position : Position(), serial);
+    }
+    record = world_.rules->recorded(std::move(record), view_of(shown, parent));
+    world_.writes.push_back(record);
+    if (world_.has_server) return outbox_.push_back(record);
+    learn(record);
+  }
+
   void learn(const Record& record) {
     stamp_ = std::max(stamp_, record.stamp);
     if (!is_news(records_, record)) return;
@@ -162,14 +256,20 @@ class ReferenceReplica final : public Replica {
     return all;
   }
 
-  [[nodiscard]] std::vector<Record> in_order() const {
-    std::vector<Record> alive;
-    for (auto& [id, record] : with_outbox()) {
-      if (record.act != Act::kDelete) alive.push_back(std::move(record));
+  /// What is left of `records` and the outbox without deleted and replaced writes.
+  [[nodiscard]] Alive alive_in(const Records& records) const {
+    Alive alive;
+    for (const auto& [id, record] : records) alive.push_back(&record);
+    for (const Record& pending : outbox_) {
+      const auto same = std::find_if(alive.begin(), alive.end(),
+                                     [&](const Record* one) { return one->id == pending.id; });
+      if (same == alive.end()) {
+        alive.push_back(&pending);
+      } else if (is_later(pending, **same)) {
+        *same = &pending;
+      }
     }
-    std::sort(alive.begin(), alive.end(), [](const Record& one, const Record& other) {
-      return std::tie(one.position, one.id) < std::tie(other.position, other.id);
-    });
+    std::erase_if(alive, [](const Record* record) { return record->act == Act::kDelete; });
     return alive;
   }
 
@@ -181,17 +281,20 @@ class ReferenceReplica final : public Replica {
   std::vector<Record> outbox_;
   std::int64_t stamp_;
   std::vector<Record> unsaved_{};
+  Records unannounced_{};  // what changed since the last read without an event, as it was before
+  bool was_read_ = false;
+  std::optional<View> by_events_{};
 };
 
 class ReferenceEngine final : public Engine {
  public:
-  ReferenceEngine(Abilities can, std::unique_ptr<Rules> rules)
-      : can_(std::move(can)), rules_(std::move(rules)) {}
+  ReferenceEngine(Abilities can, std::unique_ptr<Rules> rules, bool transacts)
+      : can_(std::move(can)), rules_(std::move(rules)), transacts_(transacts) {}
 
   const Abilities& abilities() const override { return can_; }
 
   Attempt<void> begin(Shape /*shape*/, const WallClock& server_clock) override {
-    world_ = {can_.has_server, rules_.get(), &server_clock};
+    world_ = {can_.has_server, rules_.get(), &server_clock, transacts_};
     return {};
   }
 
@@ -202,6 +305,7 @@ class ReferenceEngine final : public Engine {
  private:
   Abilities can_;
   std::unique_ptr<Rules> rules_;
+  bool transacts_;
   World world_{};
 };
 
@@ -223,12 +327,13 @@ Records Rules::compacted(Records snapshot, const std::vector<Record>& log) const
 }
 
 std::unique_ptr<Engine> reference_engine(std::set<Shape> shapes, bool has_server,
-                                         std::unique_ptr<Rules> rules) {
+                                         std::unique_ptr<Rules> rules, bool transacts) {
   Abilities can{.shapes = std::move(shapes),
                 .has_server = has_server,
                 .moves = true,
                 .faults = {Fault::kPartialSync, Fault::kCrash, Fault::kClockBack},
-                .deterministic = true};
+                .deterministic = true,
+                .nests = {Shape::kList, Shape::kMap, Shape::kText, Shape::kCounter}};
   if (has_server) {
     can.faults.insert(Fault::kRefusal);
     can.promises.claims = {Guarantee::kCausal};
@@ -236,7 +341,7 @@ std::unique_ptr<Engine> reference_engine(std::set<Shape> shapes, bool has_server
     can.promises = {{Guarantee::kReadYourWrites, Guarantee::kMonotonicReads}, true};
   }
   if (can.shapes.contains(Shape::kList)) can.promises.claims.insert(Guarantee::kMoves);
-  return std::make_unique<ReferenceEngine>(std::move(can), std::move(rules));
+  return std::make_unique<ReferenceEngine>(std::move(can), std::move(rules), transacts);
 }
 
 }  // namespace causalcheck::documents

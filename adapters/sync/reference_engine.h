@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -19,6 +20,8 @@ struct Record {
   std::vector<std::uint64_t> position{};  // in a list; there is always room between two
   std::int64_t stamp = 0;                 // of a hybrid logical clock
   std::uint64_t serial = 0;               // no other write has it
+  std::uint64_t parent = 0;  // the serial of the write that made its container; 0: the document
+  std::int64_t by = 0;       // of an increment
 };
 using Records = std::map<std::string, Record>;
 
@@ -40,12 +43,31 @@ class Rules {
   [[nodiscard]] virtual bool forgets(std::int64_t /*age_ms*/, bool needed) const { return !needed; }
   /// Whether a replica takes back a write that the server refused.
   [[nodiscard]] virtual bool rolls_back() const { return true; }
+  /// The index at which `write` inserts, after `earlier` writes of its transaction.
+  [[nodiscard]] virtual std::size_t index_of(const Write& write, std::size_t /*earlier*/) const {
+    return write.at;
+  }
+  /// The record that is kept of a write to a container that showed `before`.
+  [[nodiscard]] virtual Record recorded(Record record, const View& /*before*/) const {
+    return record;
+  }
+  /// A stored record as it is after loading.
+  [[nodiscard]] virtual Record loaded(Record record) const { return record; }
+  /// What a replica with `records` takes of an exported update.
+  [[nodiscard]] virtual std::optional<Record> imported(Record update,
+                                                       const Records& /*records*/) const {
+    return update;
+  }
+  /// Whether an exported snapshot has `record`.
+  [[nodiscard]] virtual bool exports(const Record& /*record*/) const { return true; }
+  /// Whether a replica emits a change event when a peer's record replaces one that it has.
+  [[nodiscard]] virtual bool announces(const Record& /*record*/) const { return true; }
 };
 
 /// A deterministic engine in this process: the last writer wins, a replica stores a snapshot and a
 /// log, and with a server it shows its outbox on top of what the server confirmed.
 [[nodiscard]] std::unique_ptr<Engine> reference_engine(
     std::set<Shape> shapes, bool has_server,
-    std::unique_ptr<Rules> rules = std::make_unique<Rules>());
+    std::unique_ptr<Rules> rules = std::make_unique<Rules>(), bool transacts = true);
 
 }  // namespace causalcheck::documents

@@ -2,7 +2,10 @@
 causalcheck_add_library(
   NAME document_checker
   SOURCES
+    containers.cc containers.h
+    edits.cc edits.h
     history.h
     judge.cc judge.h
     names.h
+    whole_views.cc whole_views.h
   DEPS causalcheck::checker)

@@ -6,6 +6,10 @@
 #include <unordered_map>
 #include <utility>
 
+#include "checker/documents/containers.h"
+#include "checker/documents/edits.h"
+#include "checker/documents/whole_views.h"
+
 namespace causalcheck::documents {
 namespace {
 
@@ -19,7 +23,7 @@ struct Holder {
   Writes can_have{};
   Writes stored{};
   Writes own{};
-  const View* view = nullptr;
+  View list{};  // as last shown, with its own writes since
 };
 
 /// What the author of a write knew.
@@ -37,13 +41,15 @@ struct Sight {
   std::size_t count = 0;
 };
 
+/// Checks a flat list, set, map or counter.
 class Judge {
  public:
-  explicit Judge(const History& history)
+  explicit Judge(const History& history, const Indexes& inner_writes = {})
       : history_(history), holders_(history.replicas.size() + 1), origins_(history.events.size()) {
     for (const Guarantee id : every<Guarantee>()) {
       if (applies(id)) report_.judged[id] = 0;
     }
+    for (const std::size_t write : inner_writes) inner_.set(write);
   }
 
   Report run() && {
@@ -53,9 +59,7 @@ class Judge {
       for (const Shown& shown : event.shows) look_at(shown);
       if (!event.partly) compare(event.shows);
     }
-    if (!report_.findings.empty()) {
-      report_.verdict = Verdict::kBreaks;
-    } else if (history_.events.empty() || history_.events.back().act != Act::kQuiet) {
+    if (!quiet_) {
       report_.why = "the history ends before the final sync, so replicas did not have to agree";
     } else if (surviving_.none()) {
       report_.why = "nothing was written that had to last";
@@ -75,6 +79,11 @@ class Judge {
     };
     if (id == Guarantee::kOutcome) return some([](const Event& e) { return e.refused; });
     if (id == Guarantee::kOrder) return list;
+    if (id >= Guarantee::kReload) return false;  // compare_whole_views counts these
+    if (history_.shape == Shape::kCounter &&
+        (id == Guarantee::kNoDuplicates || id == Guarantee::kCausal)) {
+      return false;
+    }
     if (id == Guarantee::kCausal) return claims(id);
     if (id == Guarantee::kAddWins) return claims(id) && history_.shape == Shape::kSet;
     if (id == Guarantee::kMoves) return claims(id) && list;
@@ -109,9 +118,10 @@ class Judge {
       exchange(holder, event.peer ? holders_[*event.peer] : holders_.back(), event.partly);
       if (!event.peer && !event.partly) holder.can_have &= ~refused_;
     } else if (event.act == Act::kQuiet) {
+      quiet_ = true;
       Writes anywhere;
       for (const Holder& one : holders_) {
-        surviving_ |= one.has;
+        surviving_ |= one.has & ~inner_;
         anywhere |= one.can_have;
       }
       for (Holder& one : holders_) one.can_have = anywhere & ~refused_;
@@ -125,13 +135,16 @@ class Judge {
     for (std::size_t earlier = 0; earlier < now_; ++earlier) {
       if (author.has[earlier]) origin.past |= origins_[earlier].past;
     }
-    if (places(write.act) && author.view != nullptr) {
-      for (const Entry& entry : *author.view) {
+    if (places(write.act)) {
+      for (const Entry& entry : author.list) {
         if (entry.key != write.entry.key) origin.neighbours.push_back(number_of(entry.key));
       }
     }
     const std::size_t key = number_of(write.entry.key);
     writes_to_[key].push_back(now_);
+    if (history_.shape == Shape::kList && !inner_[now_]) {
+      apply_write(write, author.list, Shape::kList);
+    }
     author.own.set(now_);
     author.can_have.set(now_);
     (write.refused ? refused_ : author.has).set(now_);
@@ -148,7 +161,10 @@ class Judge {
   bool leaves_what_is_shown(std::size_t write, std::size_t key) const {
     const Entry* const shown = sights_[key].entry;
     if (event_at(write).act == Act::kDelete) return shown == nullptr;
-    return shown != nullptr && shown->value == event_at(write).entry.value;
+    if (shown == nullptr) return false;
+    if (inner_[write]) return shown->container.has_value();
+    const Entry& written = event_at(write).entry;
+    return shown->value == written.value && shown->container == written.container;
   }
 
   /// The writes that can have left what is shown of `key`, and that none of `owed` replaced.
@@ -161,6 +177,8 @@ class Judge {
     for (const std::size_t write : writes_to_[key]) {
       if (standing[write] && leaves_what_is_shown(write, key)) found.push_back(write);
     }
+    const auto is_inner = [&](std::size_t write) { return inner_[write]; };
+    if (!std::all_of(found.begin(), found.end(), is_inner)) std::erase_if(found, is_inner);
     return found;
   }
 
@@ -188,16 +206,19 @@ class Judge {
   void look_at(const Shown& shown) {
     viewer_ = shown.replica;
     Holder& holder = holders_[viewer_];
-    holder.view = &shown.view;
+    const Writes has = holder.has & ~inner_;
+    const Writes own = owes(Guarantee::kReadYourWrites) ? has & holder.own : Writes();
+    const Writes others = owes(Guarantee::kMonotonicReads) ? has & ~holder.own : Writes();
+    const Writes owed = own | others | surviving_;
+    if (history_.shape == Shape::kCounter)
+      return judge_counter(counter_of(shown.view), own, others);
+    if (history_.shape == Shape::kList) holder.list = shown.view;
     sights_.assign(keys_.size() + shown.view.size(), {});
     for (std::size_t index = 0; index < shown.view.size(); ++index) {
       Sight& sight = sights_[number_of(shown.view[index].key)];
       sight = {&shown.view[index], index, sight.count + 1};
     }
-    const Writes own = owes(Guarantee::kReadYourWrites) ? holder.has & holder.own : Writes();
-    const Writes others = owes(Guarantee::kMonotonicReads) ? holder.has & ~holder.own : Writes();
-    const Writes owed = own | others | surviving_;
-    judge_entries(owed);
+    judge_entries(shown.view, owed);
     expect_reflected(Guarantee::kReadYourWrites, own);
     expect_reflected(Guarantee::kMonotonicReads, others);
     // Each of several sources may have been replaced by a write of another kind.
@@ -214,16 +235,48 @@ class Judge {
     for (const std::size_t write : evident) holder.has.set(write);
   }
 
+  /// That `value` lies between the least and the greatest sum of `owed` and of any other increments
+  /// that the replica can have.
+  bool expect_sum(Guarantee id, std::int64_t value, const Writes& owed) {
+    std::int64_t low = 0;
+    std::int64_t high = 0;
+    for (std::size_t write = 0; write <= now_; ++write) {
+      if (!holders_[viewer_].can_have[write]) continue;
+      const std::int64_t by = event_at(write).by;
+      if (owed[write] || by < 0) low += by;
+      if (owed[write] || by > 0) high += by;
+    }
+    ++report_.judged[id];
+    if (value >= low && value <= high) return true;
+    std::string expected = std::to_string(low);
+    if (high > low) expected += " to " + std::to_string(high);
+    add_finding(report_, {.guarantee = id,
+                          .event = now_,
+                          .replica = viewer_,
+                          .key = std::to_string(value),
+                          .expected = expected});
+    return false;
+  }
+
+  /// A sum does not tell which increment is wrong, so only the weakest guarantee is blamed.
+  void judge_counter(std::int64_t value, const Writes& own, const Writes& others) {
+    if (!expect_sum(Guarantee::kIntegrity, value, {})) return;
+    if (own.any() && !expect_sum(Guarantee::kReadYourWrites, value, own)) return;
+    if (others.any() && !expect_sum(Guarantee::kMonotonicReads, value, own | others)) return;
+    if (surviving_.any()) expect_sum(Guarantee::kNoLostWrites, value, surviving_);
+  }
+
   /// That all that is shown was written, and is shown once.
-  void judge_entries(const Writes& owed) {
+  void judge_entries(const View& view, const Writes& owed) {
     if ((refused_ & ~holders_[viewer_].can_have).any()) ++report_.judged[Guarantee::kOutcome];
-    if (holders_[viewer_].view->empty()) return;
+    if (view.empty()) return;
     ++report_.judged[Guarantee::kIntegrity];
     ++report_.judged[Guarantee::kNoDuplicates];
     for (std::size_t key = 0; key < keys_.size(); ++key) {
       if (sights_[key].count == 0) continue;
       if (sources(key, {}).empty()) accuse_of_showing(key);
-      const std::size_t copies = history_.shape == Shape::kList ? sources(key, owed).size() : 1;
+      const bool can_move = history_.shape == Shape::kList && !sights_[key].entry->container;
+      const std::size_t copies = can_move ? sources(key, owed).size() : 1;
       const bool moves_at_stake = copies > 1 && claims(Guarantee::kMoves);
       if (moves_at_stake) ++report_.judged[Guarantee::kMoves];
       if (sights_[key].count == 1) continue;
@@ -271,7 +324,7 @@ class Judge {
 
   void judge_causal(const Indexes& evident) {
     Writes past;
-    for (const std::size_t write : evident) past |= origins_[write].past;
+    for (const std::size_t write : evident) past |= origins_[write].past & ~inner_;
     Finding* const finding = expect_reflected(Guarantee::kCausal, past);
     if (finding == nullptr) return;
     for (const std::size_t write : evident) {
@@ -302,7 +355,7 @@ class Judge {
     for (std::size_t key = 0; key < keys_.size(); ++key) {
       if (sights_[key].count != 1) continue;
       const Indexes possible = sources(key, owed);
-      if (possible.size() == 1) placed_by[key] = possible.front();
+      if (possible.size() == 1 && !inner_[possible.front()]) placed_by[key] = possible.front();
     }
     bool judged = false;
     for (std::size_t key = 0; key < keys_.size(); ++key) {
@@ -328,14 +381,11 @@ class Judge {
     const View& first = shows.front().view;
     for (const Shown& shown : shows) {
       if (shown.view == first) continue;
-      const auto [mine, theirs] =
-          std::mismatch(shown.view.begin(), shown.view.end(), first.begin(), first.end());
-      const bool lacks =
-          theirs != first.end() && std::find(mine, shown.view.end(), *theirs) == shown.view.end();
-      viewer_ = shown.replica;
-      Finding* const finding =
-          found(Guarantee::kConvergence, number_of((lacks ? theirs : mine)->key));
-      if (finding != nullptr) finding->other_replica = shows.front().replica;
+      add_finding(report_, {.guarantee = Guarantee::kConvergence,
+                            .event = now_,
+                            .replica = shown.replica,
+                            .key = first_difference(shown.view, first).key,
+                            .other_replica = shows.front().replica});
     }
   }
 
@@ -346,6 +396,8 @@ class Judge {
   std::vector<const std::string*> keys_{};
   std::vector<Indexes> writes_to_{};
   Writes refused_{};
+  Writes inner_{};  // ContainerHistory::inner_writes: never owed
+  bool quiet_ = false;
   Writes surviving_{};  // once all is quiet: what somebody still had
   bool gaps_ = false;   // single messages may have been lost
   std::size_t now_ = 0;
@@ -353,6 +405,26 @@ class Judge {
   std::vector<Sight> sights_{};
   Report report_{};
 };
+
+/// Checks each container of a text or a nested document by itself.
+Report judge_containers(const History& history) {
+  Report whole;
+  for_each_container(history, [&](const ContainerHistory& part) {
+    Report report = Judge(part.history, part.inner_writes).run();
+    if (part.path.empty()) whole = {report.verdict, report.why, report.judged};
+    for (const auto& [id, times] : report.judged) {
+      if (!part.path.empty() && times > 0) whole.judged[id] += times;
+    }
+    for (Finding& finding : report.findings) {
+      finding.path = part.path;
+      finding.event = part.origins[finding.event];
+      if (finding.write) finding.write = part.origins[*finding.write];
+      if (finding.through) finding.through = part.origins[*finding.through];
+      add_finding(whole, std::move(finding));
+    }
+  });
+  return whole;
+}
 
 }  // namespace
 
@@ -363,6 +435,15 @@ const Finding* Report::finding_of(Guarantee id) const {
   return nullptr;
 }
 
-Report judge(const History& history) { return Judge(history).run(); }
+Report judge(const History& history) {
+  const bool flat = history.shape != Shape::kText && history.shape != Shape::kNested;
+  Report report = flat ? Judge(history).run() : judge_containers(history);
+  compare_whole_views(history, report);
+  if (!report.findings.empty()) {
+    report.verdict = Verdict::kBreaks;
+    report.why.clear();
+  }
+  return report;
+}
 
 }  // namespace causalcheck::documents

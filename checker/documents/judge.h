@@ -21,7 +21,9 @@ struct Finding {
   std::optional<std::size_t> write{};    // what the view goes against
   std::optional<std::size_t> through{};  // causal: the write shown, whose past `write` is in
   std::string other_key{};               // order: stands behind `key`, and should not
-  std::size_t other_replica = 0;         // convergence
+  std::size_t other_replica = 0;         // convergence; itself, if it replaced a replica
+  Path path{};                           // of the container that `key` is in
+  std::string expected{};                // of a counter: "7", or "5 to 9"
 };
 
 struct Report {
@@ -38,7 +40,8 @@ struct Report {
 };
 
 /// Judges every view of `history` as docs/semantics.md says under "Documents".
-/// REQUIRES: no more than kEventsMax events; each fits the shape and shows its viewers_of.
+/// REQUIRES: no more than kEventsMax events, where each character written counts as one; each
+/// fits its container and shows its viewers_of.
 [[nodiscard]] Report judge(const History& history);
 
 }  // namespace causalcheck::documents

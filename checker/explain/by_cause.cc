@@ -40,6 +40,9 @@ constexpr std::array kBySpecificity{
     Guarantee::kOrder,
     Guarantee::kAddWins,
     Guarantee::kMoves,
+    Guarantee::kReload,
+    Guarantee::kIdempotence,
+    Guarantee::kChangeEvents,
     Guarantee::kModel,
     Guarantee::kAvailability,
 };

@@ -13,5 +13,6 @@ causalcheck_add_library(
     plan.cc plan.h
     run.cc run.h
     shrink.cc shrink.h
+    write_maker.cc write_maker.h
   DEPS causalcheck::document_checker causalcheck::harness
   PRIVATE_DEPS nlohmann_json::nlohmann_json)

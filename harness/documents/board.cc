@@ -60,6 +60,10 @@ std::vector<Row> board_of(const History& history, const Report& report) {
       if (finding.write == at || finding.through == at) row.marks = "involved";
       if (finding.event != at) continue;
       broken.push_back(finding.guarantee);
+      if (!finding.path.empty()) {
+        wrong[finding.replica].insert(finding.path.front());
+        continue;
+      }
       wrong[finding.replica].insert(finding.key);
       if (!finding.other_key.empty()) wrong[finding.replica].insert(finding.other_key);
     }

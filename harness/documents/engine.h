@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "checker/documents/history.h"
@@ -29,9 +30,10 @@ struct Abilities {
   bool moves = false;
   Faults faults{};
   Promises promises{};
-  std::uint64_t clock_bound_ms = 60'000;  // no two clocks differ by more
-  std::uint64_t exchanges = 2;            // rounds of syncs after which all must agree
-  bool deterministic = false;             // the same plan gives the same history
+  std::uint64_t clock_bound_ms = 60'000;             // no two clocks differ by more
+  std::uint64_t exchanges = 2;                       // rounds of syncs after which all must agree
+  bool deterministic = false;                        // the same plan gives the same history
+  std::set<Shape> nests{Shape::kList, Shape::kMap};  // the containers in a nested document
 };
 
 /// A change that an application makes to what its replica shows.
@@ -40,7 +42,17 @@ struct Write {
   Entry entry{};
   std::size_t from = 0;  // delete, move: the index that the entry has
   std::size_t at = 0;    // insert, move: the index that it is to have
+  /// The keys and list indexes that lead to the container, in a nested document.
+  std::vector<std::variant<std::string, std::size_t>> path{};
+  Shape container = Shape::kList;  // the shape of what is edited
+  std::int64_t by = 0;             // increment
+  std::string text_before{};       // in a text: all that precedes the edit, to count in any unit
 };
+
+/// What a replica may be able to do beyond the calls that all have.
+enum class Extra : std::uint8_t { kTransact, kUpdates, kSnapshot };
+template <>
+inline constexpr std::array kNames<Extra>{"transact", "updates", "snapshot"};
 
 using Messages = std::vector<std::string>;
 
@@ -72,6 +84,21 @@ class Replica {
   [[nodiscard]] virtual Attempt<Messages> connect(const std::string& peer, bool partly) = 0;
   /// Its answers to `messages` of that peer. When both are silent, each has all that the other has.
   [[nodiscard]] virtual Attempt<Messages> receive(const Messages& messages) = 0;
+
+  /// `transact` and `exported` are called only if it has the extra.
+  [[nodiscard]] virtual bool has(Extra /*extra*/) const { return false; }
+  /// Makes `writes` in one transaction. Each sees the effect of those before it.
+  [[nodiscard]] virtual Attempt<void> transact(const std::vector<Write>& /*writes*/) {
+    return Refusal::because("the engine has no transactions");
+  }
+  /// Messages for `receive` that hold all that it has: its updates, which may arrive in any order
+  /// and more than once, or one snapshot.
+  [[nodiscard]] virtual Attempt<Messages> exported(Route /*route*/) {
+    return Refusal::because("the engine exports nothing");
+  }
+  /// After `read`: the view of the read before, with the change events since then applied. None if
+  /// it emits no events, or was not read before.
+  [[nodiscard]] virtual std::optional<View> by_events() const { return std::nullopt; }
 };
 
 /// A sync engine: the stores of its replicas, and its server. Outlives its replicas.

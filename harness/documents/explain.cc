@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "checker/documents/edits.h"
 #include "harness/documents/board.h"
 #include "harness/report/markup.h"
 #include "harness/text/words.h"
@@ -19,8 +20,22 @@ std::string span_text(std::uint64_t ms) {
   return ms % 1000 == 0 ? grouped(ms / 1000) + " s" : grouped(ms) + " ms";
 }
 
+/// " in k4/A1"; empty for the document itself.
+std::string path_text(const Path& path) {
+  std::string text;
+  for (const std::string& key : path) text += (text.empty() ? " in " : "/") + visible(key);
+  return text;
+}
+
+std::string route_text(const Event& event, const History& history) {
+  const std::string peer = event.peer ? visible(history.replicas[*event.peer]) : "";
+  if (event.via == Route::kSync) return "syncs with " + (event.peer ? peer : "the server");
+  return (event.via == Route::kUpdates ? "gets all updates" : "gets a snapshot") +
+         (event.peer ? " of " + peer : "");
+}
+
 std::string deed_text(const Event& event, const History& history) {
-  const std::string key = visible(event.entry.key);
+  const std::string key = entry_text({event.entry.key, {}, event.entry.container}, Shape::kList);
   switch (event.act) {
     case Act::kInsert:
       return fmt::format("inserts {} at {}", key, event.at);
@@ -29,7 +44,13 @@ std::string deed_text(const Event& event, const History& history) {
     case Act::kAdd:
       return "adds " + key;
     case Act::kPut:
-      return "puts " + entry_text(event.entry, history.shape);
+      return "puts " + entry_text(event.entry, Shape::kMap);
+    case Act::kIncrement:
+      return fmt::format("adds {}", event.by);
+    case Act::kResend:
+      return route_text(event, history) + " again";
+    case Act::kReplace:
+      return "starts empty and " + route_text(event, history);
     case Act::kDelete:
       return "deletes " + key;
     case Act::kFlush:
@@ -49,18 +70,46 @@ std::string deed_text(const Event& event, const History& history) {
   return "all sync until it is quiet";
 }
 
-const View& view_in(const Event& event, std::size_t replica) {
+const Shown* shown_in(const Event& event, std::size_t replica) {
   const auto is_its = [&](const Shown& shown) { return shown.replica == replica; };
-  return std::find_if(event.shows.begin(), event.shows.end(), is_its)->view;
+  const auto found = std::find_if(event.shows.begin(), event.shows.end(), is_its);
+  return found == event.shows.end() ? nullptr : &*found;
+}
+
+/// What the replica of `finding` showed last before its event.
+View view_before(const Finding& finding, const History& history) {
+  for (std::size_t at = finding.event; at-- > 0;) {
+    if (const Shown* const shown = shown_in(history.events[at], finding.replica)) {
+      return shown->view;
+    }
+  }
+  return {};
 }
 
 /// What follows "At event 3, A shows ".
 std::string complaint(const Finding& finding, const History& history) {
   const Event& event = history.events[finding.event];
-  const View& view = view_in(event, finding.replica);
-  std::string seen = "no " + visible(finding.key);
-  for (const Entry& entry : view) {
-    if (entry.key == finding.key) seen = entry_text(entry, history.shape);
+  const Shown& shown = *shown_in(event, finding.replica);
+  const auto part_of = [&](const View& document) {
+    const auto part = container_at(document, history.shape, finding.path);
+    return part ? view_text(*part->view, part->shape) : "nothing";
+  };
+  const std::string where = path_text(finding.path);
+  const std::string all = part_of(shown.view) + where;
+  std::string seen = "no " + visible(finding.key) + where;
+  if (const auto part = container_at(shown.view, history.shape, finding.path)) {
+    for (const Entry& entry : *part->view) {
+      if (entry.key == finding.key) seen = entry_text(entry, part->shape) + where;
+    }
+  }
+  if (finding.guarantee == Guarantee::kConvergence && finding.other_replica == finding.replica) {
+    return fmt::format("{} as a fresh replica that has received everything, but showed {} before",
+                       all, part_of(view_before(finding, history)));
+  }
+  if (!finding.expected.empty() && finding.guarantee < Guarantee::kConvergence) {
+    return fmt::format("{}, but the increments that it {} add up to {}", all,
+                       finding.guarantee == Guarantee::kIntegrity ? "can have" : "has",
+                       finding.expected);
   }
   const auto cite = [&](std::optional<std::size_t> index) {
     if (!index) return std::string();
@@ -82,10 +131,9 @@ std::string complaint(const Finding& finding, const History& history) {
     case Guarantee::kNoLostWrites:
       return seen + " when all is quiet: " + write + " is lost";
     case Guarantee::kConvergence:
-      return fmt::format("{} and {} shows {}, although they have synced",
-                         view_text(view, history.shape),
+      return fmt::format("{} and {} shows {}, although they have synced", all,
                          visible(history.replicas[finding.other_replica]),
-                         view_text(view_in(event, finding.other_replica), history.shape));
+                         part_of(shown_in(event, finding.other_replica)->view));
     case Guarantee::kOrder:
       return fmt::format("{} before {}, although {} put them the other way round", seen,
                          visible(finding.other_key), write);
@@ -94,6 +142,15 @@ std::string complaint(const Finding& finding, const History& history) {
                          cite(finding.through), write, seen);
     case Guarantee::kAddWins:
       return seen + ", although nobody who deleted it can have had " + write;
+    case Guarantee::kReload:
+      return fmt::format("{} after a clean restart, but showed {} before", all,
+                         part_of(view_before(finding, history)));
+    case Guarantee::kIdempotence:
+      return fmt::format("{} after receiving what it already had, but showed {} before", all,
+                         part_of(view_before(finding, history)));
+    case Guarantee::kChangeEvents:
+      return fmt::format("{}, but its change events turn {} into {}", all,
+                         part_of(view_before(finding, history)), part_of(shown.by_events.value()));
     case Guarantee::kMoves:
       break;
   }
@@ -135,19 +192,24 @@ std::string board_text(const History& history, const Report& report) {
 }  // namespace
 
 std::string entry_text(const Entry& entry, Shape shape) {
-  return visible(shape == Shape::kMap ? entry.key + '=' + entry.value : entry.key);
+  const bool has_value = shape == Shape::kMap || shape == Shape::kNested;
+  if (!entry.container) return visible(has_value ? entry.key + '=' + entry.value : entry.key);
+  return visible(entry.key) + (has_value ? "=" : "") + view_text(entry.inside, *entry.container);
 }
 
 std::string view_text(const View& view, Shape shape) {
+  if (shape == Shape::kText) return '"' + visible(text_of(view)) + '"';
+  if (shape == Shape::kCounter) return std::to_string(counter_of(view));
   std::string text;
   for (const Entry& entry : view) text += (text.empty() ? "" : " ") + entry_text(entry, shape);
   return shape == Shape::kList ? '[' + text + ']' : '{' + text + '}';
 }
 
 std::string event_text(const Event& event, const History& history) {
-  std::string text = deed_text(event, history);
+  std::string text = deed_text(event, history) + path_text(event.path);
   if (has_replica(event.act)) text.insert(0, visible(history.replicas[event.replica]) + ' ');
   if (reopens(event.act) && event.ms > 0) text += ", clock " + span_text(event.ms) + " back";
+  if (event.more) text += ", and in the same transaction";
   if (event.refused) text += ", to be refused";
   return text;
 }

@@ -26,6 +26,7 @@ class JsonValue : public JsonNode {
     return JsonNode::operator[](member);
   }
   [[nodiscard]] std::vector<JsonValue> list(std::size_t size_max) const;
+  /// Reads the plain JSON of a document: an array, an object, a string for a text, or a number.
   [[nodiscard]] View view(Shape shape) const;
 
   template <class Enum>
@@ -70,6 +71,9 @@ class JsonObject {
  private:
   JsonWriter members_{};
 };
+
+/// The inverse of JsonValue::view.
+[[nodiscard]] std::string view_json(const View& view, Shape shape);
 
 /// The list of `values`, each of which is JSON already.
 [[nodiscard]] std::string json_list(const std::vector<std::string>& values);

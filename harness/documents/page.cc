@@ -10,6 +10,10 @@
 namespace causalcheck::documents {
 namespace {
 
+std::string noun_of(Shape shape) {
+  return shape == Shape::kNested ? "nested document" : name_of(shape);
+}
+
 std::vector<Chip> legend() {
   return {{"all show it", ""},
           {"not all show it", "apart"},
@@ -73,7 +77,7 @@ std::string report_page(const std::vector<NamedRun>& runs, const std::string& ti
   add(out,
       "{}<p class=\"sentence\">{}</p>\n<p class=\"facts\">{} \u00b7 a {} \u00b7 {} \u00b7 {}</p>\n",
       verdict_heading(first.report.verdict), markup(headline(first)), markup(title),
-      name_of(first.history.shape), counted(first.history.replicas.size(), "replica"),
+      noun_of(first.history.shape), counted(first.history.replicas.size(), "replica"),
       counted(first.history.events.size(), "event"));
   if (!command.empty()) {
     add(out, "<section class=\"again\"><h2>Again</h2><pre><code>{}</code></pre></section>\n",
@@ -98,7 +102,7 @@ std::string report_page(const std::vector<NamedRun>& runs, const std::string& ti
 
 std::vector<std::string> live_records(const Run& run) {
   const std::string title = fmt::format("{}, seed {} \u00b7 a {}", visible(run.plan.engine),
-                                        run.plan.seed, name_of(run.plan.shape));
+                                        run.plan.seed, noun_of(run.plan.shape));
   std::vector<std::string> records{JsonObject()
                                        .text("type", "replicas")
                                        .text("title", title)

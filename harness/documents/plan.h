@@ -12,7 +12,9 @@
 
 namespace causalcheck::documents {
 
-inline constexpr std::size_t kStepsMax = 2000;
+inline constexpr std::size_t kStepsMax = 2000;  // each character of a text counts as one
+inline constexpr std::size_t kEndingStepsMax = 16;
+inline constexpr std::size_t kPathKeysMax = 4;
 inline constexpr std::uint64_t kDayMs = 86'400'000;
 
 /// One step of a plan. Any list of steps can be run: numbers wrap around what the replica shows,
@@ -26,6 +28,16 @@ struct Step {
   bool refused = false;
   std::optional<std::uint32_t> partly{};  // of a sync: decides what gets through
   std::uint64_t ms = 0;                   // as in Event
+  /// Of a write in a nested document: a key in each map, and in each list a number that chooses
+  /// among the maps in it.
+  Path path{};
+  std::optional<Shape> makes{};  // insert, put: an empty container in place of a string
+  std::size_t length = 1;        // insert, delete: characters of a text
+  bool astral = false;           // insert: characters that are surrogate pairs in UTF-16
+  std::int64_t by = 0;           // increment
+  /// Of a write: the next one shares its transaction. An engine without any leaves it out.
+  bool more = false;
+  Route via = Route::kSync;  // resend, replace; a sync, if the replica has no such export
   bool operator==(const Step&) const = default;
 };
 
@@ -38,6 +50,7 @@ struct Plan {
   std::optional<std::set<Guarantee>> claims{};  // in place of the engine's
   std::vector<Step> steps{};
   std::map<std::string, std::string> environment{};  // as Plan::environment of a backend
+  std::vector<Step> ending{};                        // after the final sync; each may_follow_quiet
   bool operator==(const Plan&) const = default;
 };
 

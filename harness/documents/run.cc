@@ -4,9 +4,13 @@
 
 #include <algorithm>
 #include <array>
+#include <span>
 #include <utility>
 
+#include "checker/documents/edits.h"
+#include "checker/history.h"
 #include "harness/documents/explain.h"
+#include "harness/documents/write_maker.h"
 #include "harness/plan/choices.h"
 
 namespace causalcheck::documents {
@@ -28,6 +32,17 @@ Messages jumbled(const Messages& messages, Choices& luck) {
   return arrived;
 }
 
+void shuffle_messages(Messages& messages, Choices& luck) {
+  for (std::size_t left = messages.size(); left > 1; --left) {
+    std::swap(messages[left - 1], messages[luck.next(static_cast<std::uint32_t>(left))]);
+  }
+}
+
+/// Whether `next` is in the transaction of `step`.
+bool continues(const Step& step, const Step& next) {
+  return step.more && is_write(next.act) && next.replica == step.replica && !next.refused;
+}
+
 class Player {
  public:
   Player(Engine& engine, Run& run)
@@ -36,17 +51,26 @@ class Player {
         plan_(run.plan),
         history_(run.history),
         taken_(run.taken),
-        devices_(run.plan.replicas) {}
+        devices_(run.plan.replicas),
+        maker_(run.plan.shape, run.history.replicas) {}
 
   Attempt<void> play() {
     if (auto begun = engine_.begin(plan_.shape, clock_); !begun) return begun;
     for (std::size_t replica = 0; replica < devices_.size(); ++replica) {
+      devices_[replica].name = history_.replicas[replica];
       if (auto opened = open_empty(replica); !opened) return opened;
     }
-    for (const Step& step : plan_.steps) {
-      if (auto taken = take(step); !taken) return taken;
+    for (std::span<const Step> left = plan_.steps; !left.empty();) {
+      std::size_t count = 1;
+      while (count < left.size() && continues(left[count - 1], left[count])) ++count;
+      auto taken = is_write(left[0].act) ? take_writes(left.first(count)) : take(left[0]);
+      if (!taken) return taken;
+      left = left.subspan(count);
     }
     if (auto taken = take({.act = Act::kQuiet}); !taken) return taken;
+    for (const Step& step : plan_.ending) {
+      if (auto taken = take(step); !taken) return taken;
+    }
     for (Device& device : devices_) {
       if (auto closed = device.replica->close(); !closed) return closed;
     }
@@ -58,11 +82,11 @@ class Player {
     WallClock clock{};
     std::unique_ptr<Replica> replica{};
     View view{};
-    std::size_t writes = 0;
+    std::string name{};  // a replacement has a new one
   };
 
   Attempt<void> open(std::size_t replica) {
-    auto opened = engine_.open(history_.replicas[replica], devices_[replica].clock);
+    auto opened = engine_.open(devices_[replica].name, devices_[replica].clock);
     if (!opened) return opened.error();
     devices_[replica].replica = *std::move(opened);
     return {};
@@ -87,62 +111,97 @@ class Player {
   Attempt<void> take(const Step& step) {
     Event event{.act = step.act,
                 .replica = step.replica,
-                .refused = step.refused,
                 .peer = step.peer,
                 .partly = step.partly.has_value(),
                 .ms = step.ms};
-    const std::optional<Write> write = is_write(step.act) ? write_of(step) : Write();
-    if (!write) return {};
-    event.entry = write->entry;
-    event.at = write->at;
     pass(step.act == Act::kWait ? step.ms : kStepMs);
     if (reopens(step.act)) {
       const auto behind = static_cast<std::uint64_t>(clock_.ms - devices_[step.replica].clock.ms);
       event.ms = std::min(step.ms, can_.clock_bound_ms - behind);
     }
-    Attempt<void> done = carry_out(event, *write, step.partly);
-    if (done) done = look(event);
-    if (!done) {
-      return Refusal::because(fmt::format("event {} ({}): {}", history_.events.size() + 1,
-                                          event_text(event, history_), done.error().text));
+    if (step.via != Route::kSync &&
+        source_of(event).has(step.via == Route::kUpdates ? Extra::kUpdates : Extra::kSnapshot)) {
+      event.via = step.via;
     }
-    history_.events.push_back(std::move(event));
-    taken_.push_back(step);
+    const Attempt<void> done = carry_out(event, step.partly);
+    return record(done, {std::move(event)}, {step});
+  }
+
+  /// Takes one write, or those of a transaction.
+  Attempt<void> take_writes(std::span<const Step> steps) {
+    Device& device = devices_[steps.front().replica];
+    View view = device.view;
+    std::vector<Write> writes;
+    std::vector<Event> events;
+    std::vector<Step> taken;
+    for (const Step& step : steps) {
+      if (step.more && !device.replica->has(Extra::kTransact)) continue;
+      std::optional<MadeWrite> made = maker_.make(step, view);
+      if (!made) continue;
+      apply_write(made->event, view, plan_.shape);
+      if (!events.empty()) events.back().more = true;
+      writes.push_back(std::move(made->write));
+      events.push_back(std::move(made->event));
+      taken.push_back(step);
+    }
+    if (writes.empty()) return {};
+    pass(kStepMs);
+    const Attempt<void> done =
+        writes.size() == 1 ? device.replica->write(writes[0]) : device.replica->transact(writes);
+    return record(done, std::move(events), taken);
+  }
+
+  /// Reads the views after `events`, which came to `done`, and adds them to the history.
+  Attempt<void> record(Attempt<void> done, std::vector<Event> events,
+                       const std::vector<Step>& steps) {
+    if (done) done = look(events.back());
+    if (!done) {
+      std::string what;
+      for (const Event& event : events)
+        what += (what.empty() ? "" : " ") + event_text(event, history_);
+      return Refusal::because(
+          fmt::format("event {} ({}): {}", history_.events.size() + 1, what, done.error().text));
+    }
+    for (Event& event : events) history_.events.push_back(std::move(event));
+    taken_.insert(taken_.end(), steps.begin(), steps.end());
     return {};
   }
 
-  /// What `step` comes to in the view that its replica has now; none where it makes no sense.
-  std::optional<Write> write_of(const Step& step) {
-    Device& device = devices_[step.replica];
-    const View& view = device.view;
-    Write write{step.act};
-    if (step.act == Act::kDelete || step.act == Act::kMove) {
-      if (view.empty()) return std::nullopt;
-      write.from = step.which % view.size();
-      write.entry.key = view[write.from].key;
-      // Of an item that stands twice, a write by index would reach one copy alone.
-      if (std::count(view.begin(), view.end(), view[write.from]) > 1) return std::nullopt;
-      if (write.entry.key.starts_with(kRefusedMark)) return std::nullopt;
-      if (step.act == Act::kDelete) return write;
-      write.at = step.at % view.size();
-      return write.at == write.from ? std::nullopt : std::optional(write);
-    }
-    const std::string mark(step.refused ? 1 : 0, kRefusedMark);
-    if (step.act == Act::kAdd) {
-      write.entry.key = fmt::format("{}e{}", mark, step.which);
-      if (std::count(view.begin(), view.end(), write.entry) > 0) return std::nullopt;
-      return write;
-    }
-    const std::string fresh =
-        fmt::format("{}{}{}", mark, history_.replicas[step.replica], ++device.writes);
-    if (step.act == Act::kPut) return Write{step.act, {fmt::format("k{}", step.which), fresh}};
-    return Write{step.act, {fresh}, 0, step.at % (view.size() + 1)};
+  /// The replica that exports for a resend or a replacement.
+  Replica& source_of(const Event& event) {
+    return *devices_[event.peer.value_or(event.replica)].replica;
   }
 
-  Attempt<void> carry_out(const Event& event, const Write& write,
-                          std::optional<std::uint32_t> partly) {
+  Attempt<void> receive_all(const Event& event) {
     Device& device = devices_[event.replica];
-    if (is_write(event.act)) return device.replica->write(write);
+    Attempt<Messages> messages =
+        event.via == Route::kSync ? Messages() : source_of(event).exported(event.via);
+    if (!messages) return messages.error();
+    if (event.act == Act::kReplace) {
+      if (auto closed = device.replica->close(); !closed) return closed;
+      device.replica.reset();
+      device.clock = clock_;
+      device.name = client_label(static_cast<ClientId>(devices_.size() + replacements_++));
+      if (auto opened = open(event.replica); !opened) return opened;
+      // Its change events start from this view.
+      if (const Attempt<View> view = device.replica->read(); !view) return view.error();
+    }
+    if (event.via != Route::kSync) {
+      Choices luck(plan_.seed);
+      shuffle_messages(*messages, luck);
+      const Attempt<Messages> answers = device.replica->receive(*messages);
+      return answers ? Attempt<void>() : answers.error();
+    }
+    if (event.peer) return converse({event.replica, *event.peer}, std::nullopt);
+    for (std::uint64_t round = 0; round < can_.exchanges; ++round) {
+      if (auto synced = device.replica->sync(std::nullopt); !synced) return synced;
+    }
+    return {};
+  }
+
+  Attempt<void> carry_out(const Event& event, std::optional<std::uint32_t> partly) {
+    Device& device = devices_[event.replica];
+    if (receives_all(event.act)) return receive_all(event);
     if (event.act == Act::kFlush) return device.replica->flush();
     if (event.act == Act::kWait) return {};
     if (event.act == Act::kQuiet) return get_quiet();
@@ -163,7 +222,7 @@ class Player {
     std::array<Messages, 2> said;
     for (std::size_t side = 0; side < 2; ++side) {
       Attempt<Messages> first = devices_[sides[side]].replica->connect(
-          history_.replicas[sides[1 - side]], partly.has_value());
+          devices_[sides[1 - side]].name, partly.has_value());
       if (!first) return first.error();
       said[side] = *std::move(first);
     }
@@ -205,9 +264,13 @@ class Player {
     for (const std::size_t replica : viewers_of(event, devices_.size())) {
       Attempt<View> view = devices_[replica].replica->read();
       if (!view) return view.error();
-      if (plan_.shape != Shape::kList) std::sort(view->begin(), view->end());
+      std::optional<View> by_events = devices_[replica].replica->by_events();
+      if (!is_sequence(plan_.shape)) {
+        std::sort(view->begin(), view->end());
+        if (by_events) std::sort(by_events->begin(), by_events->end());
+      }
       devices_[replica].view = *view;
-      event.shows.push_back({replica, *std::move(view)});
+      event.shows.push_back({replica, *std::move(view), std::move(by_events)});
     }
     return {};
   }
@@ -219,6 +282,8 @@ class Player {
   std::vector<Step>& taken_;
   WallClock clock_{};
   std::vector<Device> devices_;
+  WriteMaker maker_;
+  std::size_t replacements_ = 0;
 };
 
 }  // namespace

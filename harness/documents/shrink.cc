@@ -20,12 +20,18 @@ Plan without_replica(Plan plan, std::size_t gone, std::size_t heir) {
     if (replica == gone) replica = heir;
     if (replica > gone) --replica;
   };
-  for (Step& step : plan.steps) {
-    if (has_replica(step.act)) rename(step.replica);
-    if (step.peer) rename(*step.peer);
+  for (std::vector<Step>* const steps : {&plan.steps, &plan.ending}) {
+    for (Step& step : *steps) {
+      if (has_replica(step.act)) rename(step.replica);
+      if (step.peer) rename(*step.peer);
+    }
   }
-  std::erase_if(plan.steps, [](const Step& step) { return step.peer == step.replica; });
   --plan.replicas;
+  std::erase_if(plan.steps, [](const Step& step) { return step.peer == step.replica; });
+  // After the final sync any peer will do.
+  for (Step& step : plan.ending) {
+    if (step.peer == step.replica) step.peer = (step.replica + 1) % plan.replicas;
+  }
   return plan;
 }
 
@@ -40,6 +46,11 @@ std::vector<Step> plainer_than(const Step& step) {
   if (step.act == Act::kMove) {
     steps.push_back({.act = Act::kDelete, .replica = step.replica, .which = step.which});
   }
+  if (step.more) steps.emplace_back(step).more = false;
+  if (step.makes && step.makes != Shape::kText) steps.emplace_back(step).makes.reset();
+  if (step.length > 1) steps.emplace_back(step).length = 1;
+  if (step.astral) steps.emplace_back(step).astral = false;
+  if (step.act == Act::kIncrement && step.by != 1) steps.emplace_back(step).by = 1;
   for (std::size_t small = 0; small < 2; ++small) {
     if (step.which > small) steps.emplace_back(step).which = small;
     if (step.at > small) steps.emplace_back(step).at = small;
@@ -60,6 +71,7 @@ class PlanShrinker {
       drop_stretches(size, [this](std::size_t first, std::size_t count) {
         adopts(without_steps(best_.plan, first, count));
       });
+      drop_ending();
       drop_replicas();
       simplify_steps();
       if (before != best_.plan) continue;
@@ -95,6 +107,12 @@ class PlanShrinker {
     drop_events([&](const Event& event, std::size_t) {
       return is_write(event.act) && event.entry.key != now.key && event.entry.key != now.other_key;
     });
+    if (!now.path.empty()) {
+      drop_events([&](const Event& event, std::size_t) {
+        const std::string& top = event.path.empty() ? event.entry.key : event.path.front();
+        return is_write(event.act) && top != now.path.front();
+      });
+    }
     for (const Act act : {Act::kRestart, Act::kCrash, Act::kFlush, Act::kWait, Act::kSync}) {
       drop_events([&](const Event& event, std::size_t) { return event.act == act; });
     }
@@ -103,11 +121,25 @@ class PlanShrinker {
   void drop_events(const std::function<bool(const Event&, std::size_t)>& goes) {
     Plan plan = best_.plan;
     plan.steps.clear();
+    plan.ending.clear();
+    std::vector<Step>* steps = &plan.steps;
     for (std::size_t at = 0; at < best_.taken.size(); ++at) {
       const Event& event = best_.history.events[at];
-      if (event.act != Act::kQuiet && !goes(event, at)) plan.steps.push_back(best_.taken[at]);
+      if (event.act == Act::kQuiet) {
+        steps = &plan.ending;
+      } else if (!goes(event, at)) {
+        steps->push_back(best_.taken[at]);
+      }
     }
-    if (plan.steps.size() < size()) adopts(plan);
+    if (plan != best_.plan) adopts(plan);
+  }
+
+  void drop_ending() {
+    for (std::size_t at = best_.plan.ending.size(); at-- > 0;) {
+      Plan plan = best_.plan;
+      plan.ending.erase(plan.ending.begin() + static_cast<std::ptrdiff_t>(at));
+      adopts(plan);
+    }
   }
 
   void drop_replicas() {

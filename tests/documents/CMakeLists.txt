@@ -4,6 +4,7 @@ causalcheck_add_tests(NAME documents_tests
     document_agreement_test.cc
     document_judge_test.cc
     document_runs_test.cc
+    document_shapes_test.cc
     literal_judge.cc literal_judge.h
   DEPS causalcheck::sync_bugs)
 causalcheck_add_tests(NAME sync_cli_tests SOURCES sync_cli_test.cc DEPS causalcheck::harness PROGRAMS causalcheck)

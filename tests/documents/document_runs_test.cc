@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "adapters/sync/reference_engine.h"
+#include "fixtures/sync/sync_bugs.h"
 #include "harness/documents/campaign.h"
 #include "harness/documents/explain.h"
 #include "harness/documents/files.h"
@@ -17,8 +17,9 @@ using testing::Not;
 
 TEST(DocumentRuns, ASavedPlanGivesTheSavedHistory) {
   const ScratchFolder folder;
-  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
-    const auto engine = reference_engine({Shape::kList, Shape::kSet, Shape::kMap}, seed % 2 == 0);
+  for (std::uint64_t seed = 1; seed <= 36; ++seed) {
+    const std::vector<Shape> shapes = every<Shape>();
+    const auto engine = reference_engine({shapes.begin(), shapes.end()}, seed > 18);
     const Abilities& can = engine->abilities();
     const auto run = run_plan(*engine, draw_plan({.faults = can.faults}, can, seed));
     folder.write("plan", plan_text(run.plan));
@@ -28,6 +29,42 @@ TEST(DocumentRuns, ASavedPlanGivesTheSavedHistory) {
     EXPECT_TRUE(expect_runnable(plan, can));
     EXPECT_EQ(run_plan(*engine, plan).history, load_history(folder / "history").value());
   }
+}
+
+TEST(DocumentRuns, TheLongestPlanOfATextCanBeSaved) {
+  const auto engine = reference_engine({Shape::kText}, false);
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+    const Plan plan = draw_plan({.steps = kStepsMax - 100}, engine->abilities(), seed);
+    EXPECT_EQ(parse_plan(plan_text(plan)).value(), plan);
+  }
+}
+
+TEST(DocumentRuns, EachCheckOfWholeViewsIsTheFirstToFindItsPlantedBug) {
+  const std::map<std::string, std::string> expected{
+      {"order-after-load", "after a clean restart"},
+      {"update-twice", "after receiving what it already had"},
+      {"early-delete", "starts empty and gets all updates"},
+      {"shallow-snapshot", "starts empty and gets a snapshot"},
+      {"silent-delete", "but its change events turn"}};
+  std::size_t hunted = 0;
+  for (const SyncBug& bug : sync_bugs()) {
+    if (!expected.contains(bug.name)) continue;
+    ++hunted;
+    const auto engine = bug.make();
+    const auto twin = bug.make_twin();
+    std::string first_findings;
+    for (std::uint64_t seed = 1; seed <= 15; ++seed) {
+      const Plan plan = draw_plan({}, engine->abilities(), seed);
+      EXPECT_EQ(run_plan(*twin, plan).report.verdict, Verdict::kHolds) << bug.name;
+      const auto run = run_plan(*engine, plan);
+      if (run.report.findings.empty()) continue;
+      const Finding& first = run.report.findings.front();
+      first_findings += event_text(run.history.events[first.event], run.history) + ": " +
+                        sentence(first, run.history) + '\n';
+    }
+    EXPECT_THAT(first_findings, HasSubstr(expected.at(bug.name)));
+  }
+  EXPECT_EQ(hunted, expected.size());
 }
 
 TEST(DocumentRuns, ClocksStayWithinTheBound) {

@@ -25,6 +25,7 @@ class Literal {
         judge_view(shown);
         expect(Guarantee::kConvergence, event.partly || shown.view == event.shows.front().view);
       }
+      for (const Shown& shown : event.shows) judge_change(event, shown);
     }
     return breaks_;
   }
@@ -34,6 +35,30 @@ class Literal {
     if (!holds) breaks_.emplace(id, now_);
   }
   bool claimed(Guarantee id) const { return history_.promises.claims.contains(id); }
+
+  /// The index of the final sync; past the end if there is none.
+  std::size_t quiet() const {
+    const auto is_quiet = [](const Event& event) { return event.act == Act::kQuiet; };
+    return static_cast<std::size_t>(std::ranges::find_if(events_, is_quiet) - events_.begin());
+  }
+
+  void judge_change(const Event& event, const Shown& shown) {
+    expect(Guarantee::kChangeEvents, shown.by_events.value_or(shown.view) == shown.view);
+    View before;
+    bool refused = false;
+    for (std::size_t at = 0; at < now_; ++at) {
+      refused = refused || (events_[at].refused && events_[at].replica == shown.replica);
+      for (const Shown& earlier : events_[at].shows) {
+        if (earlier.replica == shown.replica) before = earlier.view;
+      }
+    }
+    if (before == shown.view) return;
+    expect(Guarantee::kIdempotence, event.act != Act::kResend);
+    expect(Guarantee::kConvergence, event.act != Act::kReplace || shown.replica != event.replica);
+    const bool explained = breaks_.size() > breaks_.count(Guarantee::kChangeEvents);
+    expect(Guarantee::kReload,
+           event.act != Act::kRestart || explained || (refused && now_ < quiet()));
+  }
 
   Ids writes_that(const std::function<bool(std::size_t)>& is) const {
     Ids ids;
@@ -121,10 +146,10 @@ class Literal {
     const Ids received = writes_that([&](std::size_t w) { return owed.contains(w) && !is_own(w); });
     expect(Guarantee::kReadYourWrites, reflects(shown, own));
     expect(Guarantee::kMonotonicReads, reflects(shown, reflects(shown, own) ? owed : received));
-    for (std::size_t who = 0; events_[now_].act == Act::kQuiet && who <= server_; ++who) {
-      owed.merge(writes_that([&](std::size_t w) { return has(who, w, now_); }));
+    for (std::size_t who = 0; now_ >= quiet() && who <= server_; ++who) {
+      owed.merge(writes_that([&](std::size_t w) { return has(who, w, quiet()); }));
     }
-    if (events_[now_].act == Act::kQuiet) expect(Guarantee::kNoLostWrites, reflects(shown, owed));
+    if (now_ >= quiet()) expect(Guarantee::kNoLostWrites, reflects(shown, owed));
     for (const Entry& entry : shown.view) judge_entry(shown, entry, owed);
     if (history_.shape == Shape::kList) judge_order(shown, owed);
     if (history_.shape == Shape::kSet && claimed(Guarantee::kAddWins)) judge_add_wins(shown, owed);
@@ -164,14 +189,17 @@ class Literal {
   /// The list as the author of `w` asked for it to be.
   View asked_for(std::size_t w) const {
     View list;
-    for (std::size_t at = 0; at < w; ++at) {
-      for (const Shown& shown : events_[at].shows) {
-        if (shown.replica == events_[w].replica) list = shown.view;
+    for (std::size_t at = 0; at <= w; ++at) {
+      const Event& event = events_[at];
+      if (is_write(event.act) && event.replica == events_[w].replica) {
+        std::erase(list, event.entry);
+        const auto index = static_cast<std::ptrdiff_t>(std::min(event.at, list.size()));
+        if (places(event.act)) list.insert(list.begin() + index, event.entry);
+      }
+      for (const Shown& shown : event.shows) {
+        if (at < w && shown.replica == events_[w].replica) list = shown.view;
       }
     }
-    std::erase(list, events_[w].entry);
-    const auto index = static_cast<std::ptrdiff_t>(std::min(events_[w].at, list.size()));
-    list.insert(list.begin() + index, events_[w].entry);
     return list;
   }
 

@@ -77,6 +77,7 @@ class SyncModules : public SyncCommands {
       GTEST_SKIP() << "node is not installed";
     }
     std::filesystem::copy(CAUSALCHECK_SOURCE_DIR "/tests/documents/toy.mjs", folder_.path());
+    std::filesystem::copy(CAUSALCHECK_SOURCE_DIR "/tests/documents/log.mjs", folder_.path());
   }
 
   /// Plays `steps` on the toy with that defect.
@@ -94,6 +95,28 @@ class SyncModules : public SyncCommands {
 TEST_F(SyncModules, ARightOneHoldsUnderAllFaults) {
   expect("fuzz sync:toy.mjs --seed 1 --runs 3 --faults heavy --verbose", 0,
          "refusal              armed in 3 runs, fired");
+}
+
+TEST_F(SyncModules, EveryDocumentHoldsWithEveryOptionalMethod) {
+  expect("fuzz sync:log.mjs --seed 1 --runs 6 --events 20 --jobs 1 --faults heavy", 0,
+         "idempotence, change-events");
+}
+
+TEST_F(SyncModules, OffsetsInATextAreInTheEnginesUnit) {
+  folder_.write("plan.json", R"({"sync_plan":1,"document":"text","replicas":2,"engine":"","steps":[
+      {"do":"insert","replica":"A","at":0,"length":3,"astral":true},
+      {"do":"insert","replica":"A","at":1},{"do":"delete","replica":"A","which":2}]})");
+  for (const std::string unit : {"utf-16", "code-point", "utf-8"}) {
+    expect("replay plan.json --times 1 --backend 'sync:log.mjs " + unit + "'", 0,
+           "\"\U0001F600a\U0001F602\"");
+  }
+  expect("replay plan.json --times 1 --backend 'sync:log.mjs utf-16 half-pairs'", 1,
+         "shows \uFFFD, which nobody wrote");
+}
+
+TEST_F(SyncModules, AMissingChangeEventIsFound) {
+  expect("fuzz 'sync:log.mjs utf-16 silent' --seed 1 --runs 8 --events 20 --jobs 1 --shrink-time 0",
+         1, "but its change events turn");
 }
 
 TEST_F(SyncModules, AKillLeavesNoTimeToSave) {

@@ -21,7 +21,9 @@ globalThis.Date = new Proxy(Date, {
 /** A mistake in the module, for which a stack would say nothing. */
 class Misuse extends Error {}
 
-const SETTINGS = ['documents', 'claims', 'stores', 'moves', 'losesMessages', 'syncsPartly', 'refuses', 'clockBoundMs', 'exchanges'];
+const SETTINGS = ['documents', 'claims', 'stores', 'moves', 'losesMessages', 'syncsPartly', 'refuses', 'clockBoundMs', 'exchanges', 'nests', 'textUnit'];
+/** The optional methods of a replica, by their names in the protocol. */
+const EXTRAS = { transact: 'transact', updates: 'exportUpdates', snapshot: 'exportSnapshot' };
 
 /** @type {import('./engine.js').Engine} */
 let engine;
@@ -44,7 +46,87 @@ function coinOf(seed) {
 /** @type {string[]} */
 const outgoing = [];
 /** @param {unknown} message */
-const send = (message) => void outgoing.push(serialize(message).toString('base64'));
+const encode = (message) => serialize(message).toString('base64');
+/** @param {unknown} message */
+const send = (message) => void outgoing.push(encode(message));
+
+/** Calls the method for one write. Only a nested document gets a path. @param {any} request */
+function edit({ do: name, key, value, makes, at, from, by, path }) {
+  const empty = /** @type {Record<string, unknown>} */ ({ map: {}, list: [], text: '', counter: 0 })[makes];
+  /** @type {Record<string, unknown[]>} */
+  const given = {
+    insert: [makes ? { id: key } : key, at],
+    move: [key, from, at],
+    add: [key],
+    put: [key, empty ?? value],
+    increment: [by],
+    delete: [key, from],
+  };
+  return call(name, ...given[name], ...(path ? [path] : []));
+}
+
+/** Makes the writes in order, and waits only for those that return a promise. @param {any[]} requests @returns {unknown} */
+function editAll(requests) {
+  for (const [index, request] of requests.entries()) {
+    const result = edit(request);
+    if (typeof result?.then === 'function') return result.then(() => editAll(requests.slice(index + 1)));
+  }
+  return undefined;
+}
+
+/** @param {unknown} value */
+const plain = (value) => (value === undefined ? undefined : JSON.parse(JSON.stringify(value)));
+
+/** Half of a surrogate pair has no UTF-8, so it is shown as U+FFFD. @param {string} key @param {unknown} value */
+const wellFormed = (key, value) => (typeof value === 'string' ? value.replace(/\p{Surrogate}/gu, '\uFFFD') : value);
+
+/** The document type, the last view, and the change events since; no list if the replica emits none. */
+const watched = { document: '', view: /** @type {unknown} */ (undefined), changes: /** @type {any[] | undefined} */ (undefined) };
+
+/** @param {string} text @param {{at: number, remove?: number, insert?: string}} change */
+function spliced(text, { at, remove = 0, insert = '' }) {
+  const units = engine.textUnit === 'utf-8' ? Buffer.from(text) : engine.textUnit === 'code-point' ? [...text] : text;
+  const part = (/** @type {number[]} */ ...range) => (Array.isArray(units) ? units.slice(...range).join('') : units.slice(...range).toString());
+  return part(0, at) + insert + part(at + remove);
+}
+
+/**
+ * `value` after one change event. An event for a container that is not there changes nothing.
+ * @param {any} value @param {any} change @param {(string | number)[]} path @returns {any}
+ */
+function changed(value, change, path) {
+  const isObject = typeof value === 'object' && value !== null;
+  if (path.length > 0) {
+    if (isObject && Object.hasOwn(value, path[0])) value[path[0]] = changed(value[path[0]], change, path.slice(1));
+  } else if ('by' in change) {
+    if (typeof value === 'number') return value + change.by;
+  } else if ('at' in change) {
+    if (typeof value === 'string') return spliced(value, change);
+    if (Array.isArray(value)) value.splice(change.at, change.remove ?? 0, ...change.insert ?? []);
+  } else if (watched.document === 'set') {
+    return [...value.filter((/** @type {string} */ element) => element !== change.key), ...('value' in change ? [change.key] : [])];
+  } else if (isObject && 'value' in change) {
+    value[change.key] = change.value;
+  } else if (isObject) {
+    delete value[change.key];
+  }
+  return value;
+}
+
+/** The last view with the events since then applied; none at the first read. @param {unknown} view what is shown now */
+function viewByEvents(view) {
+  if (!watched.changes) return undefined;
+  const changes = watched.changes.splice(0);
+  const before = watched.view;
+  watched.view = plain(view);
+  if (before === undefined) return undefined;
+  return changes.reduce((value, change) => {
+    if (!['key', 'at', 'by'].some((name) => Object.hasOwn(change ?? {}, name))) {
+      throw new Misuse(`the change event ${inspect(change)} needs one of key, at, by`);
+    }
+    return changed(value, change, change.path ?? []);
+  }, before);
+}
 
 /** @type {Record<string, (request: any) => Promise<object | void>>} */
 const handlers = {
@@ -68,16 +150,30 @@ const handlers = {
   async open({ document, folder, replica, server }) {
     opened = await engine.open({ document, folder, replica, server });
     isReplica = true;
+    const has = (/** @type {string} */ name) => typeof opened?.[name] === 'function';
+    const changes = has('onChange') ? /** @type {any[]} */ ([]) : undefined;
+    Object.assign(watched, { document, view: undefined, changes });
+    if (changes) await call('onChange', (/** @type {unknown} */ change) => void changes.push(plain(change)));
+    return { extras: Object.entries(EXTRAS).filter(([, method]) => has(method)).map(([extra]) => extra) };
   },
-  async insert({ key, at }) { await call('insert', key, at); },
-  async move({ key, from, at }) { await call('move', key, from, at); },
-  async add({ key }) { await call('add', key); },
-  async put({ key, value }) { await call('put', key, value); },
-  async delete({ key, from }) { await call('delete', key, from); },
+  ...Object.fromEntries(['insert', 'move', 'add', 'put', 'increment', 'delete'].map(
+    (name) => [name, async (/** @type {any} */ request) => { await edit(request); }],
+  )),
+  async transact({ edits }) {
+    /** @type {unknown[]} */
+    const results = [];
+    await call('transact', () => results[results.push(editAll(edits)) - 1]);
+    if (results.length === 0) throw new Misuse('transact(edits) has to call edits()');
+    await Promise.all(results);
+  },
+  async updates() { return { messages: [...await call('exportUpdates')].map(encode) }; },
+  async snapshot() { return { messages: [encode(await call('exportSnapshot'))] }; },
   async read() {
-    const view = await call('read');
-    if (view instanceof Map) return { shows: Object.fromEntries(view) };
-    return { shows: typeof view === 'object' && view?.[Symbol.iterator] ? [...view] : view };
+    if (watched.changes) await new Promise((resolve) => setImmediate(resolve)); // some engines emit their events in a later task
+    let shows = await call('read');
+    if (shows instanceof Map) shows = Object.fromEntries(shows);
+    if (typeof shows === 'object' && shows?.[Symbol.iterator]) shows = [...shows];
+    return { shows, by_events: viewByEvents(shows) };
   },
   async flush() { await call('flush'); },
   async close() {
@@ -109,7 +205,7 @@ for await (const line of createInterface({ input: process.stdin })) {
   // A clock is set back only between two processes; here a request may merely have been slow to arrive.
   if (request.do === 'hello' || request.now_ms > Date.now()) clockOffset = request.now_ms - realNow();
   try {
-    answer(`${JSON.stringify(await handlers[request.do](request) ?? {})}\n`);
+    answer(`${JSON.stringify(await handlers[request.do](request) ?? {}, wellFormed)}\n`);
   } catch (error) {
     answer(`${JSON.stringify({ error: inWords(error) })}\n`);
   }

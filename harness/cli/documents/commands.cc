@@ -59,6 +59,15 @@ Attempt<documents::Run> run_to_replay(const std::string& path, const std::string
   return run;
 }
 
+/// Whether `history` repeats `recorded`, which may be from before its engine emitted change events.
+bool repeats(documents::History history, const documents::History& recorded) {
+  if (history == recorded) return true;
+  for (documents::Event& event : history.events) {
+    for (documents::Shown& shown : event.shows) shown.by_events.reset();
+  }
+  return history == recorded;
+}
+
 /// What came of running a plan again.
 struct Repetitions : ReplayTally {
   /// The first that fails as recorded, else the first that breaks, else the last.
@@ -68,7 +77,7 @@ struct Repetitions : ReplayTally {
     const bool same = fails_like(run, then);
     if (same_violation == 0 && (same || other_violation == 0)) shown = run;
     ++tries;
-    if (run.history == then.history) ++identical;
+    if (repeats(run.history, then.history)) ++identical;
     if (!run.report.findings.empty()) ++(same ? same_violation : other_violation);
   }
 };

@@ -23,7 +23,8 @@ AdapterKind sync_kind() {
           "a sync engine, whose replicas show whole documents: yours, or without a name the "
           "reference engine, which has these settings (docs/sync-engines.md)",
           "sync[:MODULE.mjs|:COMMAND]",
-          {{"document", "all|list|set|map", "what the replicas edit; all: each in turn"},
+          {{"document", "all|list|set|map|text|counter|nested",
+            "what the replicas edit; all: each in turn"},
            {"through", "peers|server", "whether replicas sync with each other or with a server"}}};
 }
 

@@ -43,6 +43,7 @@ nlohmann::ordered_json violations_json(const documents::Run& run) {
                     {"event", finding.event + 1},
                     {"replica", run.history.replicas[finding.replica]},
                     {"key", finding.key}});
+    if (!finding.path.empty()) json.back()["path"] = finding.path;
   }
   return json;
 }
