@@ -33,7 +33,8 @@ export async function openRepo(folder, containers) {
     },
     receive(message, send) {
       handle.update((doc) => {
-        [doc, state] = A.receiveSyncMessage(doc, state, message);
+        if (message.bytes) doc = A.loadIncremental(doc, message.bytes); // an exported change or snapshot
+        else [doc, state] = A.receiveSyncMessage(doc, state, message);
         return process.argv.includes('--reload') ? A.load(A.save(doc), A.getActorId(doc)) : doc;
       });
       speak(send);
