@@ -17,6 +17,7 @@ namespace {
 constexpr std::uint32_t kIndexes = 840;  // wraps evenly around every short list
 constexpr std::size_t kStringKeys = 4;   // k0 to k3; the first containers get the keys after them
 constexpr std::size_t kTransactionEditsMax = 10;
+constexpr std::size_t kRecentContainers = 8;
 
 /// A container of a nested document, and the replicas that have probably received it.
 struct PlannedContainer {
@@ -180,6 +181,9 @@ class StepSource {
     for (const PlannedContainer& container : containers_) {
       if (container.known_to.contains(replica)) known.push_back(&container);
     }
+    // Old containers have probably been deleted. The first one is the document itself.
+    if (known.size() > 1 + kRecentContainers)
+      known.erase(known.begin() + 1, known.end() - kRecentContainers);
     const PlannedContainer& container = *known[below(known.size())];
     Step step = edit_of(container.shape, replica);
     step.path = container.path;
