@@ -119,6 +119,22 @@ TEST_F(SyncModules, AMissingChangeEventIsFound) {
          1, "but its change events turn");
 }
 
+TEST_F(SyncModules, AnEditThatThrowsDoesNotHideAViolation) {
+  // The first delete throws. The set merges by union, so later ones are undone.
+  folder_.write("union.mjs", R"(import { existsSync, writeFileSync } from 'node:fs';
+    export default { documents: ['set'], stores: false, open: (run, all = new Set()) => ({
+      add: (key) => all.add(key),
+      delete(key) {
+        if (existsSync('thrown')) return all.delete(key);
+        writeFileSync('thrown', '');
+        throw new Error('out of range');
+      },
+      read: () => all,
+      connect: ({ send }) => all.forEach((key) => send(key)),
+      receive: (key) => all.add(key) }) };)");
+  expect("fuzz sync:union.mjs --seed 3 --runs 1 --shrink-time 0", 1, "out of range");
+}
+
 TEST_F(SyncModules, AKillLeavesNoTimeToSave) {
   expect_of("saves-on-exit", put_ + R"(,{"do":"flush","replica":"A"},{"do":"crash","replica":"A"})",
             1, "A shows no k0");

@@ -54,6 +54,23 @@ std::uint32_t tries_for(const documents::Engine& engine) {
   return engine.abilities().deterministic ? 1 : kReplaysOnThreads;
 }
 
+/// The plan of `run`, which ended in an error, without the writes that were next. None if no write
+/// was next.
+std::optional<documents::Plan> without_failed_writes(const documents::Run& run) {
+  documents::Plan plan = run.plan;
+  auto next = plan.steps.begin();
+  for (const documents::Step& taken : run.taken) {
+    next = std::find(next, plan.steps.end(), taken);
+    if (next == plan.steps.end()) return std::nullopt;
+    ++next;
+  }
+  const auto end = std::find_if(next, plan.steps.end(),
+                                [](const documents::Step& step) { return !is_write(step.act); });
+  if (end == next) return std::nullopt;
+  plan.steps.erase(next, end);
+  return plan;
+}
+
 class SyncSubject final : public Subject {
  public:
   SyncSubject(documents::PlanOptions plan, std::unique_ptr<documents::Engine> first)
@@ -97,6 +114,7 @@ class SyncSubject::SyncWorker final : public Worker {
 
   RunResult run() override {
     last_ = run_plan(*engine_, last_.plan);
+    look_behind_error();
     RunResult result{.report = common_report(last_), .events = last_.history.events.size()};
     for (const Guarantee id : all_guarantees()) {
       if (result.report[id].claimed) result.named.insert(id);
@@ -165,6 +183,22 @@ class SyncSubject::SyncWorker final : public Worker {
   }
 
  private:
+  /// An engine that throws at a valid edit is often corrupt already. A wrong view proves that, and
+  /// an exception does not, so the plan runs again without the edit. The error is still reported.
+  void look_behind_error() {
+    if (last_.error.empty() || !last_.report.findings.empty() || last_.taken.empty()) return;
+    documents::Run run = last_;
+    for (int tries = 0; tries < 2 && !run.error.empty() && !options_.stopped(); ++tries) {
+      const std::optional<documents::Plan> plan = without_failed_writes(run);
+      if (!plan) return;
+      run = run_plan(*engine_, *plan);
+      if (run.report.findings.empty()) continue;
+      run.error = last_.error;
+      last_ = std::move(run);
+      return;
+    }
+  }
+
   SyncSubject& subject_;
   const CampaignOptions& options_;
   std::unique_ptr<documents::Engine> engine_;
