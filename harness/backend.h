@@ -108,6 +108,8 @@ struct RunInfo {
   /// Set in a run of the whole API: the choice for each of the store's options that has another
   /// than its first.
   std::optional<std::map<std::string, std::uint32_t>> api_options{};
+  /// A simulated service may draw among its legal behaviours. False for older saved plans.
+  bool varies_services = false;
   /// Where each client has a process of its own, two of them share one in this run.
   bool pairs_clients = false;
 };

@@ -12,9 +12,11 @@ const {createHash} = require('node:crypto');
 
 const KEY_BYTES_MAX = 1024;
 const METADATA_BYTES_MAX = 2048;
+const PARTS_MAX = 10000;
 
 const CONDITIONS = 'if-(match|none-match|modified-since|unmodified-since)';
-const WRITES = 'if-(none-)?match|x-amz-(meta-.*|acl|grant-.*|tagging|storage-class|server-side-encryption(-aws-kms-key-id|-context|-bucket-key-enabled)?)';
+const PROPERTIES = 'x-amz-(meta-.*|acl|grant-.*|tagging|storage-class|server-side-encryption(-aws-kms-key-id|-context|-bucket-key-enabled)?)';
+const WRITES = `if-(none-)?match|${PROPERTIES}`;
 const READS = ['versionId|response-(content-(type|language|disposition|encoding)|cache-control|expires)', `${CONDITIONS}|range`];
 const LISTS = 'prefix|max-keys|encoding-type';
 
@@ -31,6 +33,12 @@ const OPERATIONS = {
   PutBucketVersioning: ['versioning', ''],
   ListObjects: [`${LISTS}|delimiter|marker|list-type|continuation-token|start-after|fetch-owner`, ''],
   ListObjectVersions: [`${LISTS}|versions|key-marker|version-id-marker`, ''],
+  CreateMultipartUpload: ['uploads', `${PROPERTIES}|x-amz-checksum-type`],
+  UploadPart: ['uploadId|partNumber', `x-amz-copy-source(-range|-${CONDITIONS})?`],
+  CompleteMultipartUpload: ['uploadId', 'if-(none-)?match|x-amz-(checksum-type|mp-object-size)'],
+  AbortMultipartUpload: ['uploadId', ''],
+  ListParts: ['uploadId|max-parts|part-number-marker', ''],
+  ListMultipartUploads: ['uploads|prefix|encoding-type|max-uploads|key-marker|upload-id-marker', ''],
 };
 /** @typedef {keyof typeof OPERATIONS} Operation */
 
@@ -140,6 +148,7 @@ class Addresses {
       const source = headers['x-amz-copy-source']?.replace(/^\//, '').split(/\/|%2F/i)[0];
       return source === label && source !== first ? true : undefined;
     }
+    if (query.has('uploads') || query.has('uploadId')) return method !== 'GET' || query.has('uploadId');
     const isOfBucket = [...query.keys()].some((name) => isIn(`${OPERATIONS.ListObjects[0]}|versions|versioning|delete|location`, name));
     if (target === 'bucket' || isOfBucket || body.includes('<CreateBucketConfiguration')) return false;
     if (target === 'object' || body.length > 0 || headers['x-amz-copy-source']) return true;
@@ -152,7 +161,10 @@ class Addresses {
 /** @param {Request} request @returns {Operation | undefined} */
 function operationOf({method, bucket, key, query, headers}) {
   /** @type {Record<string, Operation | undefined>} */
-  const byMethod = key
+  const ofUploads = !key ? {GET: 'ListMultipartUploads'} : query.has('uploads') ? {POST: 'CreateMultipartUpload'}
+    : {GET: 'ListParts', PUT: 'UploadPart', POST: 'CompleteMultipartUpload', DELETE: 'AbortMultipartUpload'};
+  /** @type {Record<string, Operation | undefined>} */
+  const byMethod = query.has('uploads') || query.has('uploadId') ? ofUploads : key
     ? {GET: 'GetObject', HEAD: 'GetObject', PUT: 'x-amz-copy-source' in headers ? 'CopyObject' : 'PutObject', DELETE: 'DeleteObject'}
     : {GET: query.has('versioning') ? 'GetBucketVersioning' : query.has('versions') ? 'ListObjectVersions' : 'ListObjects',
        PUT: query.has('versioning') ? 'PutBucketVersioning' : 'CreateBucket',
@@ -172,7 +184,7 @@ function unimplemented({method, bucket, key, query, headers, body}, operation) {
   }
   const header = Object.keys(headers).sort().find((name) => MEANINGFUL_HEADER.test(name) && (!isIn(`${allowed}|${ANY_HEADER}`, name) ||
     (name.endsWith('modified-since') && !HTTP_DATE.test(headers[name])) ||
-    (name === 'if-none-match' && method === 'PUT' && headers[name].replaceAll('"', '') !== '*') ||
+    (name === 'if-none-match' && (method === 'PUT' || method === 'POST') && headers[name].replaceAll('"', '') !== '*') ||
     (name === 'x-amz-storage-class' && isIn('GLACIER|DEEP_ARCHIVE', headers[name]))));
   if (header) return `${method} with this ${header} header`;
   const element = operation === 'DeleteObjects' && /<(LastModifiedTime|Size)>/.exec(body.toString())?.[1];
@@ -217,7 +229,9 @@ const DIGESTS = {
 /** The code of the error 400 for a request that exceeds a limit or has a wrong checksum. @param {Request} request */
 function invalid({method, key, query, headers, body}) {
   if (Buffer.byteLength(key) > KEY_BYTES_MAX) return 'KeyTooLongError';
-  if (!/^\d+$/.test(query.get('max-keys') ?? '0')) return 'InvalidArgument';
+  if (['max-keys', 'max-parts', 'max-uploads', 'part-number-marker'].some((name) => !/^\d+$/.test(query.get(name) ?? '0'))) return 'InvalidArgument';
+  const part = query.get('partNumber') ?? '';
+  if (method === 'PUT' && query.has('uploadId') && !(/^\d+$/.test(part) && Number(part) >= 1 && Number(part) <= PARTS_MAX)) return 'InvalidArgument';
   if (method !== 'PUT' && method !== 'POST') return undefined;
   const metadata = Object.entries(headers).map(([name, value]) => (name.startsWith('x-amz-meta-') ? name.slice('x-amz-meta-'.length) + value : ''));
   if (Buffer.byteLength(metadata.join('')) > METADATA_BYTES_MAX) return 'MetadataTooLarge';
@@ -225,8 +239,14 @@ function invalid({method, key, query, headers, body}) {
   const signed = headers['x-amz-content-sha256'] ?? '';
   if (/^[\da-f]{64}$/.test(signed) && signed !== hash('sha256')(body).toString('hex')) return 'XAmzContentSHA256Mismatch';
   if ('content-md5' in headers && !/^[A-Za-z\d+/]{22}==$/.test(headers['content-md5'])) return 'InvalidDigest';
-  const isWrong = Object.keys(DIGESTS).some((name) => name in headers && headers[name] !== DIGESTS[name](body).toString('base64'));
-  return isWrong ? 'BadDigest' : undefined;
+  // When an upload is completed, the other checksums are those of the object.
+  const ofBody = ([name = '']) => name === 'content-md5' || method !== 'POST' || !query.has('uploadId');
+  return hasWrongDigest(Object.fromEntries(Object.entries(headers).filter(ofBody)), body) ? 'BadDigest' : undefined;
 }
 
-module.exports = {Addresses, parsed, operationOf, unimplemented, invalid};
+/** @param {Record<string, string>} headers @param {Buffer} body */
+function hasWrongDigest(headers, body) {
+  return Object.keys(DIGESTS).some((name) => name in headers && headers[name] !== DIGESTS[name](body).toString('base64'));
+}
+
+module.exports = {Addresses, parsed, operationOf, unimplemented, invalid, hasWrongDigest};

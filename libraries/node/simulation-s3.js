@@ -3,8 +3,8 @@
 const {createHash} = require('node:crypto');
 const {Readable} = require('node:stream');
 const library = require('./causalcheck.js');
-const {Addresses, parsed, operationOf, unimplemented, invalid} = require('./simulation-requests.js');
-const {throughGates, callSite, shown, warn, faults} = require('./simulation-steps.js');
+const {Addresses, parsed, operationOf, unimplemented, invalid, hasWrongDigest} = require('./simulation-requests.js');
+const {throughGates, callSite, shown, warn, drawn, faults} = require('./simulation-steps.js');
 const {trueTime} = require('./simulation-world.js');
 
 /** @typedef {import('./simulation').S3Response} Response */
@@ -14,13 +14,20 @@ const {trueTime} = require('./simulation-world.js');
  * A delete marker has no body. A version that a later write replaced is kept for stale listings, and is `gone`.
  * @typedef {{number: number, id: string, time: number, body?: Buffer, etag?: string, headers: Record<string, string>, gone?: boolean}} Version
  */
-/** @typedef {{versioning: boolean, objects: Map<string, Version[]>}} Bucket */
+/**
+ * A multipart upload. `object` is what it was completed as.
+ * @typedef {{id: string, time: number, headers: Record<string, string>, parts: Map<number, Part>, isOpen: boolean, object?: Version}} Upload
+ */
+/** @typedef {{body: Buffer, etag: string, time: number}} Part */
+/** @typedef {{versioning: boolean, objects: Map<string, Version[]>, uploads: Map<string, Upload[]>}} Bucket */
 
 const ENDPOINT = 'http://s3.simulated.invalid';
 const KEPT_HEADERS = /^(x-amz-meta-.*|content-(type|language|disposition|encoding)|cache-control|expires)$/;
 const STORAGE_HEADERS = /^x-amz-(storage-class|server-side-encryption.*)$/;
 const CHECKSUM_HEADERS = /^x-amz-checksum-(crc|sha)/;
 const KEYS_MAX = 1000;  // in a listing, and in one request that deletes many
+const PART_BYTES_MIN = 5 << 20;
+const PAGE_SIZES = [KEYS_MAX, KEYS_MAX, KEYS_MAX, 1, 2, 2, 3, 7];
 const ENTITIES = {amp: '&', lt: '<', gt: '>', quot: '"', apos: "'"};
 
 /** @param {unknown} text */
@@ -32,6 +39,18 @@ const unescaped = (text) => text.replace(/&(#x?)?(\w+);/g, (_, mark, name) =>
 const elements = (members) => Object.entries(members).map(([name, value]) => (value === undefined || value === null ? '' : `<${name}>${escaped(value)}</${name}>`)).join('');
 /** @param {string} a @param {string} b */
 const inByteOrder = (a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b));
+/** @param {string} name @param {string} text */
+const element = (name, text) => unescaped(new RegExp(`<${name}>(.*?)</`, 's').exec(text)?.[1] ?? '');
+/** @param {Uint8Array | string} bytes */
+const md5 = (bytes) => createHash('md5').update(bytes).digest();
+const wholeSeconds = () => Math.floor(trueTime() / 1000) * 1000;
+/** Whether this run takes the liberty that S3 has. @param {string} name */
+const may = (name) => drawn(name, [false, true]);
+
+/** The continuation token for what follows `key`. Those of S3 have characters that a URL has to escape. @param {string} key */
+const tokenOf = (key) => (may('tokens') ? `1+/${Buffer.from(key).toString('base64url')}=` : Buffer.from(key).toString('base64url'));
+/** @param {string} token */
+const keyOf = (token) => Buffer.from(token.replace(/^1\+\//, ''), 'base64url').toString();
 
 /** @param {number} status @param {Record<string, string>} [headers] @param {Uint8Array} [body] @returns {Response} */
 const reply = (status, headers = {}, body = Buffer.alloc(0)) =>
@@ -67,10 +86,11 @@ class Buckets {
   #buckets = new Map();
   #writes = 0;
 
-  /** @param {boolean} versioning @param {number} pageSize @param {string} endpoint */
-  constructor(versioning, pageSize, endpoint) {
+  /** @param {boolean} versioning @param {number | undefined} pageSize @param {number} minPartSize @param {string} endpoint */
+  constructor(versioning, pageSize, minPartSize, endpoint) {
     this.versioning = versioning;
-    this.pageSize = Math.min(pageSize, KEYS_MAX);
+    this.pageSize = pageSize;
+    this.minPartSize = minPartSize;
     this.addresses = new Addresses(endpoint, (name, directories) => this.#regroup(name, directories));
   }
 
@@ -82,16 +102,18 @@ class Buckets {
 
   /** What was taken for buckets has turned out to be directories of the bucket `name`. @param {string} name @param {Set<string>} directories */
   #regroup(name, directories) {
-    const moved = [...directories].map((directory) => ({directory, objects: [...this.#bucket(directory).objects]}));
-    for (const directory of directories) this.#bucket(directory).objects.clear();
-    for (const {directory, objects} of moved) {
-      for (const [key, versions] of objects) this.#bucket(name).objects.set(`${decodeURIComponent(directory)}/${key}`, versions);
+    for (const kind of /** @type {const} */ (['objects', 'uploads'])) {
+      const moved = [...directories].map((directory) => ({directory, kept: [...this.#bucket(directory)[kind]]}));
+      for (const directory of directories) this.#bucket(directory)[kind].clear();
+      for (const {directory, kept} of moved) {
+        for (const [key, all] of kept) this.#bucket(name)[kind].set(`${decodeURIComponent(directory)}/${key}`, /** @type {any} */ (all));
+      }
     }
   }
 
   /** @param {string} name */
   #bucket(name) {
-    const bucket = this.#buckets.get(name) ?? {versioning: this.versioning, objects: new Map()};
+    const bucket = this.#buckets.get(name) ?? {versioning: this.versioning, objects: new Map(), uploads: new Map()};
     this.#buckets.set(name, bucket);
     return bucket;
   }
@@ -106,6 +128,9 @@ class Buckets {
     }
     const code = invalid(request), bucket = this.#bucket(request.bucket);
     if (code) return failure(400, code);
+    const upload = bucket.uploads.get(key)?.find(({id}) => id === query.get('uploadId'));
+    /** @param {(open: Upload) => Response} answer */
+    const ofUpload = (answer) => () => (upload?.isOpen ? answer(upload) : failure(404, 'NoSuchUpload'));
     return {
       GetObject: () => this.#get(bucket, request),
       PutObject: () => this.#put(bucket, request),
@@ -121,6 +146,16 @@ class Buckets {
       },
       ListObjects: () => this.#list(bucket, request, isStale),
       ListObjectVersions: () => this.#listVersions(bucket, request),
+      CreateMultipartUpload: () => Buckets.#createUpload(bucket, request),
+      UploadPart: ofUpload((open) => this.#uploadPart(open, request)),
+      CompleteMultipartUpload: upload?.object && may('completes again') ? () => Buckets.#completed(upload, request)
+        : ofUpload((open) => this.#complete(bucket, open, request)),
+      AbortMultipartUpload: ofUpload((open) => {
+        open.isOpen = false;
+        return reply(204);
+      }),
+      ListParts: ofUpload((open) => this.#listParts(open, request)),
+      ListMultipartUploads: () => this.#listUploads(bucket, request),
     }[operation]();
   }
 
@@ -134,10 +169,10 @@ class Buckets {
     const number = ++this.#writes, versions = bucket.objects.get(key) ?? [];
     const id = bucket.versioning ? `v${String(number).padStart(8, '0')}` : 'null';
     for (const version of versions) version.gone ||= version.id === id;
-    const etag = body && `"${createHash('md5').update(body).digest('hex')}"`;
+    const etag = body && `"${md5(body).toString('hex')}"`;
     const gone = !body && !versions.some((version) => !version.gone) && !bucket.versioning;
     /** @type {Version} */
-    const version = {number, id, time: Math.floor(trueTime() / 1000) * 1000, body, etag, headers, gone};
+    const version = {number, id, time: wholeSeconds(), body, etag, headers, gone};
     bucket.objects.set(key, [...versions, version]);
     return version;
   }
@@ -178,22 +213,31 @@ class Buckets {
     return condition && !matches(condition, current) ? failure(412, 'PreconditionFailed') : undefined;
   }
 
+  /** The error if the conditions for a new object are not met. @param {Bucket} bucket @param {string} key @param {Record<string, string>} headers */
+  #refusal(bucket, key, headers) {
+    const current = this.#version(bucket, key);
+    return headers['if-none-match'] && current?.body ? failure(412, 'PreconditionFailed') : Buckets.#unmet(headers['if-match'], current);
+  }
+
   /** @param {Bucket} bucket @param {Request} request */
   #put(bucket, {key, headers, body}) {
-    const current = this.#version(bucket, key);
-    if (headers['if-none-match'] && current?.body) return failure(412, 'PreconditionFailed');
-    const unmet = Buckets.#unmet(headers['if-match'], current);
+    const unmet = this.#refusal(bucket, key, headers);
     if (unmet) return unmet;
     if ('x-amz-copy-source' in headers) return this.#copy(bucket, key, headers);
     const version = this.#add(bucket, key, body, picked(headers, KEPT_HEADERS, STORAGE_HEADERS, CHECKSUM_HEADERS));
     return reply(200, {...Buckets.#identity(version), ...picked(headers, CHECKSUM_HEADERS)});
   }
 
-  /** @param {Bucket} bucket @param {string} key @param {Record<string, string>} headers */
-  #copy(bucket, key, headers) {
+  /** What a request copies, and the id by which it names that. @param {Record<string, string>} headers */
+  #source(headers) {
     const [place, id = null] = headers['x-amz-copy-source'].replace(/^\//, '').split('?versionId=');
     const [name, ...rest] = decodeURIComponent(place).split('/');
-    const source = this.#version(this.#bucket(name), rest.join('/'), id);
+    return {source: this.#version(this.#bucket(name), rest.join('/'), id), id};
+  }
+
+  /** @param {Bucket} bucket @param {string} key @param {Record<string, string>} headers */
+  #copy(bucket, key, headers) {
+    const {source, id} = this.#source(headers);
     if (!source?.body) return failure(404, 'NoSuchKey');
     if (statusByConditions(headers, 'x-amz-copy-source-', source) !== 200) return failure(412, 'PreconditionFailed');
     const replaces = headers['x-amz-metadata-directive'] === 'REPLACE', storage = picked(headers, STORAGE_HEADERS);
@@ -229,16 +273,104 @@ class Buckets {
       if (status !== 204) return `<Error>${elements({Key: key, Code: status === 404 ? 'NoSuchKey' : 'PreconditionFailed'})}</Error>`;
       return body.includes('<Quiet>true') ? '' : `<Deleted>${elements({Key: key, VersionId: id})}</Deleted>`;
     });
-    return xml(200, 'DeleteResult', results.join(''));
+    return xml(200, 'DeleteResult', (may('deletes reversed') ? results.reverse() : results).join(''));
   }
 
-  /** What both kinds of listing begin with. @param {Bucket} bucket @param {URLSearchParams} query */
-  #listing(bucket, query) {
+  /** @param {Bucket} bucket @param {Request} request */
+  static #createUpload(bucket, {bucket: name, key, headers}) {
+    const earlier = bucket.uploads.get(key) ?? [];
+    const id = `u${String(earlier.length + 1).padStart(8, '0')}${md5(key).toString('hex', 0, 4)}`;
+    bucket.uploads.set(key, [...earlier, {id, time: wholeSeconds(), headers, parts: new Map(), isOpen: true}]);
+    return xml(200, 'InitiateMultipartUploadResult', elements({Bucket: name, Key: key, UploadId: id}));
+  }
+
+  /** A part replaces an earlier one with its number. @param {Upload} upload @param {Request} request */
+  #uploadPart(upload, {query, headers, body: sent}) {
+    let body = sent;
+    const copies = 'x-amz-copy-source' in headers;
+    if (copies) {
+      const {source} = this.#source(headers);
+      if (!source?.body) return failure(404, 'NoSuchKey');
+      if (statusByConditions(headers, 'x-amz-copy-source-', source) !== 200) return failure(412, 'PreconditionFailed');
+      const range = headers['x-amz-copy-source-range'], [first, last] = /^bytes=(\d+)-(\d+)$/.exec(range ?? '')?.slice(1).map(Number) ?? [];
+      if (range && !(first <= last && last < source.body.length)) return failure(400, 'InvalidArgument');
+      body = range ? source.body.subarray(first, last + 1) : source.body;
+    }
+    const etag = `"${md5(body).toString('hex')}"`, time = wholeSeconds();
+    upload.parts.set(Number(query.get('partNumber')), {body, etag, time});
+    if (copies) return xml(200, 'CopyPartResult', elements({ETag: etag, LastModified: new Date(time).toISOString()}));
+    return reply(200, {etag, ...picked(headers, CHECKSUM_HEADERS)});
+  }
+
+  /** A refused request leaves the upload open. @param {Bucket} bucket @param {Upload} upload @param {Request} request */
+  #complete(bucket, upload, request) {
+    const {key, headers} = request;
+    const named = [...request.body.toString().matchAll(/<Part>(.*?)<\/Part>/gs)]
+      .map(([, part]) => ({number: element('PartNumber', part).trim(), etag: element('ETag', part).trim().replaceAll('"', '')}));
+    if (named.length === 0 || named.some(({number}) => !/^\d+$/.test(number))) return failure(400, 'MalformedXML');
+    if (named.some(({number}, i) => i > 0 && Number(number) <= Number(named[i - 1].number))) return failure(400, 'InvalidPartOrder');
+    const parts = named.flatMap(({number, etag}) => {
+      const part = upload.parts.get(Number(number));
+      return part?.etag === `"${etag}"` ? [part.body] : [];
+    });
+    if (parts.length < named.length) return failure(400, 'InvalidPart');
+    if (parts.slice(0, -1).some((part) => part.length < this.minPartSize)) return failure(400, 'EntityTooSmall');
+    const body = Buffer.concat(parts);
+    if ((headers['x-amz-mp-object-size'] ?? String(body.length)) !== String(body.length)) return failure(400, 'InvalidRequest');
+    const checksums = {...upload.headers, ...headers}['x-amz-checksum-type'] === 'FULL_OBJECT' ? picked(headers, CHECKSUM_HEADERS) : {};
+    if (hasWrongDigest(checksums, body)) return failure(400, 'BadDigest');
+    const unmet = this.#refusal(bucket, key, headers);
+    if (unmet) return unmet;
+    upload.object = this.#add(bucket, key, body, {...picked(upload.headers, KEPT_HEADERS, STORAGE_HEADERS), ...checksums});
+    upload.object.etag = `"${md5(Buffer.concat(parts.map(md5))).toString('hex')}-${parts.length}"`;
+    upload.isOpen = false;
+    return Buckets.#completed(upload, request);
+  }
+
+  /** @param {Upload} upload @param {Request} request */
+  static #completed({object}, {host, path, bucket, key}) {
+    const response = xml(200, 'CompleteMultipartUploadResult', elements({Location: `http://${host}/${path}`, Bucket: bucket, Key: key, ETag: object?.etag}));
+    return {...response, headers: {...response.headers, ...(object && Buckets.#identity(object))}};
+  }
+
+  /** @param {Upload} upload @param {Request} request */
+  #listParts({id, parts}, {bucket, key, query}) {
+    const after = Number(query.get('part-number-marker') ?? 0), rows = [...parts].filter(([number]) => number > after).sort(([a], [b]) => a - b);
+    const page = rows.slice(0, this.#limit(query.get('max-parts'), String(after)));
+    return xml(200, 'ListPartsResult',
+      elements({Bucket: bucket, Key: key, UploadId: id, PartNumberMarker: after, NextPartNumberMarker: page.at(-1)?.[0],
+                MaxParts: query.get('max-parts') ?? KEYS_MAX, IsTruncated: page.length > 0 && page.length < rows.length}) +
+      page.map(([number, {time, etag, body}]) =>
+        `<Part>${elements({PartNumber: number, LastModified: new Date(time).toISOString(), ETag: etag, Size: body.length})}</Part>`).join(''));
+  }
+
+  /** @param {Bucket} bucket @param {Request} request */
+  #listUploads(bucket, {bucket: name, query}) {
+    const {prefix, coded} = Buckets.#listing(bucket, query);
+    const after = query.get('key-marker') ?? '', marker = query.get('upload-id-marker');
+    const rows = [...bucket.uploads].filter(([key]) => key.startsWith(prefix)).sort(([a], [b]) => inByteOrder(a, b))
+      .flatMap(([key, uploads]) => uploads.map((upload) => ({key, ...upload})))
+      .filter(({key, id, isOpen}) => isOpen && (inByteOrder(key, after) > 0 || (key === after && marker && id > marker)));
+    const page = rows.slice(0, this.#limit(query.get('max-uploads'), after)), last = page.length < rows.length ? page.at(-1) : undefined;
+    return xml(200, 'ListMultipartUploadsResult',
+      elements({Bucket: name, Prefix: coded(prefix), MaxUploads: query.get('max-uploads') ?? KEYS_MAX, EncodingType: query.get('encoding-type'),
+                IsTruncated: last !== undefined, NextKeyMarker: coded(last?.key), NextUploadIdMarker: last?.id}) +
+      page.map(({key, id, time}) => `<Upload>${elements({Key: coded(key), UploadId: id, Initiated: new Date(time).toISOString()})}</Upload>`).join(''));
+  }
+
+  /** How many entries the page gets that follows `after`. @param {string | null} asked @param {string} after */
+  #limit(asked, after) {
+    const size = this.pageSize ?? drawn('page size', PAGE_SIZES);
+    const isUneven = this.pageSize === undefined && size < KEYS_MAX && may('uneven pages');
+    return Math.min(Number(asked ?? KEYS_MAX), KEYS_MAX, isUneven ? drawn(`page after ${after}`, [size, 1, size + 1]) : size);
+  }
+
+  /** What the listings of a bucket begin with. @param {Bucket} bucket @param {URLSearchParams} query */
+  static #listing(bucket, query) {
     const prefix = query.get('prefix') ?? '', encodes = query.get('encoding-type') === 'url';
     return {
       prefix,
       keys: [...bucket.objects.keys()].filter((key) => key.startsWith(prefix)).sort(inByteOrder),
-      limit: Math.min(Number(query.get('max-keys') ?? 1000), this.pageSize),
       coded: (/** @type {string | undefined} */ text) => (encodes && text ? encodeURIComponent(text).replaceAll('%2F', '/') : text),
       head: {MaxKeys: query.get('max-keys') ?? 1000, EncodingType: query.get('encoding-type')},
     };
@@ -251,9 +383,10 @@ class Buckets {
 
   /** A stale listing lacks the last write under its prefix. @param {Bucket} bucket @param {Request} request @param {boolean} isStale */
   #list(bucket, {query, bucket: name}, isStale) {
-    const {prefix, keys, limit, coded, head} = this.#listing(bucket, query);
+    const {prefix, keys, coded, head} = Buckets.#listing(bucket, query);
     const delimiter = query.get('delimiter') ?? '', token = query.get('continuation-token');
-    const after = token ? Buffer.from(token, 'base64url').toString() : query.get('start-after') ?? query.get('marker') ?? '';
+    if (token && may('tokens') && token !== tokenOf(keyOf(token))) return failure(400, 'InvalidArgument');
+    const after = token ? keyOf(token) : query.get('start-after') ?? query.get('marker') ?? '';
     const newest = (/** @type {string} */ key) => bucket.objects.get(key)?.at(-1)?.number ?? 0;
     const lastWrite = isStale ? keys.reduce((most, key) => Math.max(most, newest(key)), 0) : -1;
     /** @type {Map<string, Version | undefined>} a common prefix has no version */
@@ -264,10 +397,15 @@ class Buckets {
       const row = cut < 0 ? key : key.slice(0, cut + delimiter.length);
       if (version?.body && inByteOrder(key, after) > 0 && row !== after) rows.set(row, cut < 0 ? version : undefined);
     }
-    const page = [...rows].slice(0, limit), last = page.length < rows.size ? page.at(-1)?.[0] : undefined;
-    const next = query.get('list-type') === '2'
-      ? {KeyCount: page.length, ContinuationToken: token, NextContinuationToken: last && Buffer.from(last).toString('base64url')}
-      : {Marker: coded(after), NextMarker: coded(last)};
+    // S3 may spend a whole page on keys that were deleted.
+    const hasTokens = query.get('list-type') === '2', [first] = rows.keys();
+    const skipped = hasTokens && first !== undefined && this.pageSize === undefined && may('empty pages')
+      ? keys.filter((key) => inByteOrder(key, after) > 0 && inByteOrder(key, first) < 0 && !this.#version(bucket, key)?.body &&
+                             !(delimiter && key.includes(delimiter, prefix.length))).at(-1) : undefined;
+    const page = skipped ? [] : [...rows].slice(0, this.#limit(query.get('max-keys'), after));
+    const last = skipped ?? (page.length < rows.size ? page.at(-1)?.[0] : undefined);
+    const next = hasTokens ? {KeyCount: page.length, ContinuationToken: token, NextContinuationToken: last && tokenOf(last)}
+      : {Marker: coded(after), NextMarker: delimiter || !may('no next marker') ? coded(last) : undefined};
     return xml(200, 'ListBucketResult',
       elements({Name: name, Prefix: coded(prefix), Delimiter: coded(delimiter || undefined), ...head, IsTruncated: last !== undefined, ...next}) +
       page.map(([key, version]) => (version ? `<Contents>${elements({Key: coded(key), ...Buckets.#described(version)})}</Contents>` : '')).join('') +
@@ -276,13 +414,13 @@ class Buckets {
 
   /** @param {Bucket} bucket @param {Request} request */
   #listVersions(bucket, {query, bucket: name}) {
-    const {prefix, keys, limit, coded, head} = this.#listing(bucket, query);
+    const {prefix, keys, coded, head} = Buckets.#listing(bucket, query);
     const after = query.get('key-marker') ?? '';
     const marker = bucket.objects.get(after)?.filter(({id}) => id === query.get('version-id-marker')).at(-1)?.number ?? 0;
     const rows = keys.flatMap((key) => (bucket.objects.get(key) ?? []).filter(({gone}) => !gone).reverse()
       .map((version, age) => ({key, version, age}))
       .filter(({version}) => inByteOrder(key, after) > 0 || (key === after && version.number < marker)));
-    const page = rows.slice(0, limit), last = page.length < rows.length ? page.at(-1) : undefined;
+    const page = rows.slice(0, this.#limit(query.get('max-keys'), after)), last = page.length < rows.length ? page.at(-1) : undefined;
     return xml(200, 'ListVersionsResult',
       elements({Name: name, Prefix: coded(prefix), ...head, IsTruncated: last !== undefined,
                 NextKeyMarker: coded(last?.key), NextVersionIdMarker: last?.version.id}) +
@@ -320,12 +458,12 @@ async function* bodyOf({body, isCut}, error) {
 class SimulatedS3 {
   #buckets;
 
-  /** @param {{versioning?: boolean, pageSize?: number, endpoint?: string}} options */
+  /** @param {{versioning?: boolean, pageSize?: number, minPartSize?: number, endpoint?: string}} options */
   constructor(options = {}) {
-    Reflect.get(library, '_checkOptions')('SimulatedS3', options, ['versioning', 'pageSize', 'endpoint'], warn);
-    const {versioning = false, pageSize = KEYS_MAX, endpoint = ENDPOINT} = options;
+    Reflect.get(library, '_checkOptions')('SimulatedS3', options, ['versioning', 'pageSize', 'minPartSize', 'endpoint'], warn);
+    const {versioning = false, pageSize, minPartSize = PART_BYTES_MIN, endpoint = ENDPOINT} = options;
     this.endpoint = endpoint;
-    this.#buckets = new Buckets(versioning, pageSize, endpoint);
+    this.#buckets = new Buckets(versioning, pageSize, minPartSize, endpoint);
     for (const fault of ['truncate', 'throttle', 'conflict', 'stale-list']) faults.add(fault);
   }
 
@@ -343,7 +481,9 @@ class SimulatedS3 {
     const reads = method === 'GET' || method === 'HEAD';
     const conditions = ['if-match', 'if-none-match'].filter((name) => headers[name]);
     const effect = (/** @type {string | undefined} */ fault) => {
-      if (fault === 'throttle') return failure(503, 'SlowDown');
+      // S3 sends the status of these requests before it has done their work.
+      const isLong = 'x-amz-copy-source' in headers || operationOf(request) === 'CompleteMultipartUpload';
+      if (fault === 'throttle') return failure(isLong && may('errors with 200') ? 200 : 503, 'SlowDown');
       if (fault === 'conflict') return failure(409, conditions.length > 0 ? 'ConditionalRequestConflict' : 'OperationAborted');
       const response = this.#buckets.answer(request, fault === 'stale-list');
       if (fault !== 'truncate') return response;
@@ -352,7 +492,9 @@ class SimulatedS3 {
       return {...response, headers: Object.fromEntries(plain), isCut: true};
     };
     const place = `${request.bucket}/${key}`;
-    const text = `${method} ${place}${key ? '' : `?${request.query.get('prefix') ?? ''}`}`;
+    const ofUpload = ['uploads', 'uploadId', 'partNumber'].filter((name) => request.query.has(name))
+      .map((name, i) => `${i === 0 ? '?' : '&'}${name}${name === 'uploads' ? '' : `=${request.query.get(name)}`}`);
+    const text = `${method} ${place}${key ? ofUpload.join('') : `?${request.query.get('prefix') ?? ''}`}`;
     const brief = (/** @type {Uint8Array} */ bytes) =>
       /causalcheck \w{16} \w{8} \w \S+ \d+ |^v\d+$/.exec(Buffer.from(bytes).toString())?.[0] ?? '';
     return throughGates({
@@ -361,7 +503,7 @@ class SimulatedS3 {
       s3: true, text, where, effect, error,
       detail: () => [text.length > 70 ? `${method} ...${text.slice(-60)}` : text, ...conditions, brief(body)].join(' ').trimEnd(),
       told: (response) => (response.status === 501 ? `501 ${messageOf(response)}`
-        : `${response.status} ${key || !reads ? brief(response.body) : shown(keysIn(response.body))}`.trimEnd()),
+        : `${response.status} ${key || !reads ? brief(response.body) : shown(keysIn(response.body))}`.trimEnd() + remarkOn(response)),
     });
   }
 
@@ -398,6 +540,12 @@ class SimulatedS3 {
     updateHttpClientConfig() {},
     httpHandlerConfigs: () => ({}),
   };
+}
+
+/** What a client may have overlooked in a response. @param {Response} response */
+function remarkOn({status, headers, body}) {
+  const text = status === 200 && !headers['accept-ranges'] ? Buffer.from(body).toString() : '';
+  return text.includes('<Error><Code>SlowDown') ? ' with an error as its body' : text.includes('<IsTruncated>true') ? ', truncated' : '';
 }
 
 /** The last parts of the keys in a listing. @param {Uint8Array} body */

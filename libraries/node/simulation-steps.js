@@ -1,6 +1,7 @@
 // The program's side of docs/lock-step-protocol.md: read a line, run until nothing more can happen, write a report.
 'use strict';
 const {ChildProcess} = require('node:child_process');
+const {createHash} = require('node:crypto');
 const fs = require('node:fs');
 const {Socket} = require('node:net');
 const path = require('node:path');
@@ -34,6 +35,8 @@ const NOBODY = {client: '', request: 0};
 
 const state = {
   tracing: false,
+  /** The seed of a run in which simulated services vary. */
+  variation: '',
   /** Outside a run, so many storage calls may still pass without a gate. */
   freePasses: 100 * FREE_PASSES,
   /** @type {Map<number, (opening: Opening) => void>} */
@@ -55,6 +58,15 @@ const state = {
 
 /** @param {string} text */
 const warn = (text) => void (state.report.warnings ??= []).push(text);
+
+/**
+ * This run's choice among legal behaviours; the first in a run that does not vary. It depends only on the seed and `name`,
+ * and so not on the schedule.
+ * @template T @param {string} name @param {T[]} choices
+ */
+function drawn(name, choices) {
+  return choices[state.variation ? createHash('md5').update(`${state.variation} ${name}`).digest().readUInt32BE() % choices.length : 0];
+}
 
 /** @param {unknown} value */
 function shown(value) {
@@ -371,12 +383,13 @@ class Runs {
     if (closed?.status === 'rejected') warn(`close failed at the end of a run: ${closed.reason}`);
   }
 
-  /** @param {{seed: string, trace: boolean}} line */
-  *#reset({seed, trace}) {
+  /** @param {{seed: string, trace: boolean, vary?: boolean}} line */
+  *#reset({seed, trace, vary}) {
     yield* this.#endRun();
     resetWorld(seed);
     const report = {gates: [], warnings: state.report.warnings, crash: state.crashAtStart || undefined};
     state.hasBegun = true;
+    state.variation = vary ? seed : '';
     Object.assign(state, {gates: new Map(), lastGate: 0, effects: 0, requests: 0, freePasses: 0, tracing: trace, responses: '', report});
   }
 
@@ -457,4 +470,4 @@ function serveInLockStep(makeAdapter, isolated) {
   }());
 }
 
-module.exports = {serveInLockStep, throughGates, callSite, shown, warn, faults: state.faults};
+module.exports = {serveInLockStep, throughGates, callSite, shown, warn, drawn, faults: state.faults};

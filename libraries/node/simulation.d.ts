@@ -59,16 +59,17 @@ export interface S3Response {
 }
 
 /**
- * S3 in memory, with gated requests: conditional reads and writes, ranges, copies, versions and paged listings.
- * Buckets exist once they are named, and signatures are not checked. What it does not implement, such as a multipart
- * upload, is answered with 501.
+ * S3 in memory, with gated requests: conditional reads and writes, ranges, copies, versions, multipart uploads and paged
+ * listings. Each run draws what S3 may do, such as short pages. Buckets exist once they are named, and signatures are
+ * not checked. What it does not implement, such as an object lock, is answered with 501.
  */
 export class SimulatedS3 {
   /**
-   * `versioning` is the default of every bucket. A listing has at most `pageSize` entries, by default 1,000.
+   * `versioning` is the default of every bucket. With `pageSize`, all pages of a listing but the last have that many
+   * entries, up to 1,000. All parts of an upload but the last need `minPartSize` bytes, by default 5 MiB.
    * `endpoint` is the URL that your client uses, if that cannot be changed.
    */
-  constructor(options?: {versioning?: boolean, pageSize?: number, endpoint?: string});
+  constructor(options?: {versioning?: boolean, pageSize?: number, minPartSize?: number, endpoint?: string});
   /** A URL for the client's settings. With any other one, the requests have to show where the bucket is named. */
   readonly endpoint: string;
   /** Pass it to your client, or assign it to `globalThis.fetch`. */

@@ -209,6 +209,50 @@ class S3Requests(SimulationCase):
             ("POST", "?delete", {}, f"<Delete>{one * 1000}</Delete>", "200"),
         ]))
 
+    def test_multipart_uploads(self) -> None:
+        first, second = (f"u0000000{n}{hashlib.md5(b'k').hexdigest()[:8]}" for n in (1, 2))
+
+        def part(number: int, body: str, expected: str = "200", upload: str = first, **headers: str) -> Step:
+            return "PUT", f"/k?uploadId={upload}&partNumber={number}", headers, body, expected
+
+        def complete(parts: list[tuple[int, str]], expected: str, upload: str = first, **headers: str) -> Step:
+            tags = [(number, hashlib.md5(body.encode()).hexdigest()) for number, body in parts]
+            listed = "".join(f"<Part><ETag>&quot;{tag}&quot;</ETag><PartNumber>{number}</PartNumber></Part>" for number, tag in tags)
+            return "POST", f"/k?uploadId={upload}", headers, f"<CompleteMultipartUpload>{listed}</CompleteMultipartUpload>", expected
+
+        large = "x" * (5 << 20)
+        both = [(1, large), (3, "234")]
+        etag = hashlib.md5(b"".join(hashlib.md5(body.encode()).digest() for _, body in both)).hexdigest()
+        self.assert_scripts(({}, [
+            PUT,
+            *(("POST", "/k?uploads", {"x-amz-meta-a": name}, "", f"200.*<UploadId>{name}<") for name in (first, second)),
+            part(1, "small"),
+            part(2, "unused"),
+            part(3, "", "200.*CopyPartResult", **COPY, **{"x-amz-copy-source-range": "bytes=1-3"}),
+            part(3, "", "400.*InvalidArgument", **COPY, **{"x-amz-copy-source-range": "bytes=1-9"}),
+            *(part(number, "", "400.*InvalidArgument") for number in (0, 10001)),
+            complete([(1, "small"), (3, "234")], "400.*EntityTooSmall"),
+            part(1, large),
+            complete([(1, "small")], "400.*InvalidPart<"),
+            complete([(4, "234")], "400.*InvalidPart<"),
+            complete(both[::-1], "400.*InvalidPartOrder"),
+            complete([], "400.*MalformedXML"),
+            complete(both, "412", **{"if-none-match": "*"}),
+            complete(both, "400.*BadDigest", **{"x-amz-checksum-type": "FULL_OBJECT", "x-amz-checksum-crc32": "AAAAAA=="}),
+            ("GET", f"/k?uploadId={first}&part-number-marker=1&max-parts=1", {}, "", "200.*Marker>2<.*true.*<PartNumber>2<(?!.*<Part>)"),
+            ("GET", "?uploads&max-uploads=1", {}, "", f"200.*true.*<NextUploadIdMarker>{first}"),
+            ("GET", f"?uploads&key-marker=k&upload-id-marker={first}", {}, "", f"200(?!.*{first}).*false.*{second}"),
+            UNCHANGED,
+            complete(both, f"200.*{etag}-2", **{"if-match": ETAG}),
+            ("GET", "/k", {"range": "bytes=-4"}, "", f'206.*{etag}-2.*"x-amz-meta-a": "{first}".* x234$'),
+            part(1, "late", "404.*NoSuchUpload"),
+            part(1, "other", upload=second),
+            ("DELETE", f"/k?uploadId={second}", {}, "", "204"),
+            part(1, "other", "404.*NoSuchUpload", second),
+            complete([(1, "other")], "404.*NoSuchUpload", second),
+            ("GET", "?uploads", {}, "", "200(?!.*<Upload>)"),
+        ]))
+
     def test_any_endpoint(self) -> None:
         def uses(bucket: str, *keys: str) -> list[Step]:
             listed = "".join(f".*<Key>{key}</Key>" for key in sorted(keys))

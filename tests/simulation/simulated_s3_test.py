@@ -13,7 +13,8 @@ from tests.simulation.simulation_case import SimulationCase
 NPM = SOURCE / "adapters" / "servers" / "npm"
 ONE, TWO = '"f97c5d29941bfb1b2fdab0874906ab82"', '"b8a9f715dbb64fd5c56e7783c6820a61"'  # MD5 of "one" and "two"
 
-# Method, path, headers, body. TOKEN stands for the last continuation token.
+# Method, path, headers, body. TOKEN stands for the last continuation token, UPLOAD for the id of the last upload, and
+# TAG1 for the ETag of the first part that was sent.
 Request = tuple[str, str, dict[str, str], str]
 CONDITIONS: list[Request] = [
     ("GET", "/k", {}, ""),
@@ -50,6 +51,24 @@ READS_AND_LISTINGS: list[Request] = [
     ("GET", "/a", {}, ""),
     ("GET", "?list-type=2&prefix=b", {}, ""),
 ]
+
+def completion(*parts: tuple[int, str]) -> Request:
+    listed = "".join(f"<Part><PartNumber>{number}</PartNumber><ETag>{tag}</ETag></Part>" for number, tag in parts)
+    return "POST", "/m?uploadId=UPLOAD", {}, f"<CompleteMultipartUpload>{listed}</CompleteMultipartUpload>"
+
+
+# s3rver ignores the list of parts, and cannot abort.
+UPLOADS: list[Request] = [
+    ("PUT", "/m", {}, "one"),
+    ("POST", "/m?uploads", {"x-amz-meta-owner": "A"}, ""),
+    ("PUT", "/m?uploadId=UPLOAD&partNumber=2", {}, "lost"),
+    ("PUT", "/m?uploadId=UPLOAD&partNumber=1", {}, "x" * (5 << 20)),
+    ("PUT", "/m?uploadId=UPLOAD&partNumber=2", {}, "two"),
+    ("GET", "/m", {}, ""),
+    completion((1, "TAG2"), (2, "TAG3")),
+    ("GET", "/m", {"range": f"bytes={(5 << 20) - 1}-"}, ""),
+    ("GET", "?list-type=2&prefix=m", {}, ""),
+]
 # Neither server has versions. The answers are those that the S3 API reference describes.
 VERSIONS: list[tuple[Request, list[Any]]] = [
     (("PUT", "?versioning", {}, "<Status>Enabled</Status>"), [200]),
@@ -66,7 +85,7 @@ VERSIONS: list[tuple[Request, list[Any]]] = [
      [200, "IsTruncated=false", "Key=k", "VersionId=v00000001"]),
     (("DELETE", "/k?versionId=v00000003", {}, ""), [204]),
     (("GET", "/k", {}, ""), [200, TWO, "two"]),
-    (("POST", "/k?uploads", {}, ""), [501, "Code=NotImplemented"]),
+    (("POST", "/k?restore", {}, ""), [501, "Code=NotImplemented"]),
 ]
 
 # Each serves the simulated S3 on loopback, so that one client can ask all four.
@@ -97,14 +116,18 @@ http.server.HTTPServer(("127.0.0.1", int(sys.argv[1])), Handler).serve_forever()
 
 def answers(port: int, requests: list[Request]) -> list[list[Any]]:
     """What a client relies on in each response."""
-    told, token = [], ""
+    told, token, upload = [], "", ""
+    tags: list[str] = []
     for method, path, headers, body in requests:
         connection = http.client.HTTPConnection("127.0.0.1", port, timeout=120)
-        connection.request(method, "/bucket" + path.replace("TOKEN", quote(token, safe="")), body or None, headers)
+        path = path.replace("TOKEN", quote(token, safe="")).replace("UPLOAD", upload)
+        connection.request(method, "/bucket" + path, re.sub(r"TAG(\d)", lambda tag: tags[int(tag[1]) - 1], body) or None, headers)
         response = connection.getresponse()
         text = response.read().decode()
         connection.close()
         token = "".join(re.findall(r"<NextContinuationToken>(.*?)<", text))
+        upload = "".join(re.findall(r"<UploadId>(.*?)<", text)) or upload
+        tags += [str(response.getheader("etag"))] if "partNumber" in path else []
         one: list[Any] = [response.status]
         if text.startswith("<"):
             text = re.sub(r"<CommonPrefixes>\s*<Prefix>(.*?)</Prefix>", r"<Common>\1</Common>", text)
@@ -112,7 +135,8 @@ def answers(port: int, requests: list[Request]) -> list[list[Any]]:
                 one += [f"{name}={value}" for value in re.findall(f"<{name}>(.*?)</", text)]
         elif response.status in (200, 206):
             kept = [response.getheader(name) for name in ("etag", "x-amz-meta-owner", "content-range")]
-            one += [part for part in (*kept, text) if part]
+            # s3rver gives an object of several parts the MD5 of its content.
+            one += [part for part in (*kept[upload != "" and response.status == 206 :], text) if part]
         told.append(one)
     return told
 
@@ -146,12 +170,13 @@ class SimulatedS3(SimulationCase):
         self.assertEqual([one[0] for one in expected[:4]], [404, 200, 412, 412])
         self.assert_both_answer(CONDITIONS, expected)
 
-    def test_reads_and_listings_as_in_s3rver(self) -> None:
+    def test_reads_listings_and_uploads_as_in_s3rver(self) -> None:
         self.needs((NPM / "node_modules" / "s3rver").exists(), "s3rver")
         # It encrypts its continuation tokens with DES.
         port = self.serve(f"node --openssl-legacy-provider {NPM}/node_modules/s3rver/bin/s3rver.js -d s3rver "
                           "-a 127.0.0.1 -p PORT --silent --no-vhost-buckets --configure-bucket bucket")
-        self.assert_both_answer(READS_AND_LISTINGS, answers(port, READS_AND_LISTINGS))
+        requests = READS_AND_LISTINGS + UPLOADS
+        self.assert_both_answer(requests, answers(port, requests))
 
     def test_versions(self) -> None:
         self.assert_both_answer([request for request, _ in VERSIONS], [answer for _, answer in VERSIONS])

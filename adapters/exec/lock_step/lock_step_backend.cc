@@ -55,6 +55,7 @@ void LockStepBackend::begin_run_as(const std::string& id) {
 
 Result<void> LockStepBackend::reset_as(RunInfo run, const std::string& id) {
   run.id = id;
+  start_.varies = run.varies_services;
   begin_run_as(id);
   return ExecBackend::reset(run);
 }
@@ -106,6 +107,7 @@ Result<void> LockStepBackend::greet_new_process(const RunInfo& run, Time wait) {
   if (!answer->hello || answer->hello->lock_step == nullptr) {
     throw AdapterMisuse("the adapter's declaration changed since it was first started");
   }
+  start_.varies = run.varies_services;
   program_.begin_process(start_, std::max(clock, answer->hello->lock_step->clock));
   answer = link_.ask(0, wait, [&](const ExecCall& call) { return reset_line(call, run); });
   if (answer.has_error()) return answer.error();

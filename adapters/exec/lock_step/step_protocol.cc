@@ -114,8 +114,8 @@ std::string hello_line_at(const ExecCall& call, Time clock) {
 
 std::string reset_step_line(std::string_view request, const RunStart& start) {
   // The seed is text, because JavaScript's numbers have 53 bits.
-  return with_request(fmt::format(R"({{"now_us":0,"seed":"{}","trace":{},"debug":{})", start.seed,
-                                  start.trace, start.debug),
+  return with_request(fmt::format(R"({{"now_us":0,"seed":"{}","trace":{},"debug":{},"vary":{})",
+                                  start.seed, start.trace, start.debug, start.varies),
                       request);
 }
 

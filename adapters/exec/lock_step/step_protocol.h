@@ -69,6 +69,7 @@ struct RunStart {
   std::uint64_t seed = 0;
   bool trace = false;
   bool debug = false;
+  bool varies = false;  // as RunInfo::varies_services
 };
 
 /// The hello for a store in a folder, whose clock is to start at `clock`.

@@ -16,12 +16,14 @@ from urllib.parse import parse_qsl, quote, unquote, urlsplit
 
 _KEY_BYTES_MAX = 1024
 _METADATA_BYTES_MAX = 2048
+_PARTS_MAX = 10000
 
 _CONDITIONS = "if-(match|none-match|modified-since|unmodified-since)"
-_WRITES = (
-    "if-(none-)?match|x-amz-(meta-.*|acl|grant-.*|tagging|storage-class|"
+_PROPERTIES = (
+    "x-amz-(meta-.*|acl|grant-.*|tagging|storage-class|"
     "server-side-encryption(-aws-kms-key-id|-context|-bucket-key-enabled)?)"
 )
+_WRITES = f"if-(none-)?match|{_PROPERTIES}"
 _LISTS = "prefix|max-keys|encoding-type"
 
 # The query parameters and the headers that each operation implements.
@@ -40,6 +42,12 @@ _OPERATIONS = {
     "PutBucketVersioning": ("versioning", ""),
     "ListObjects": (f"{_LISTS}|delimiter|marker|list-type|continuation-token|start-after|fetch-owner", ""),
     "ListObjectVersions": (f"{_LISTS}|versions|key-marker|version-id-marker", ""),
+    "CreateMultipartUpload": ("uploads", f"{_PROPERTIES}|x-amz-checksum-type"),
+    "UploadPart": ("uploadId|partNumber", f"x-amz-copy-source(-range|-{_CONDITIONS})?"),
+    "CompleteMultipartUpload": ("uploadId", "if-(none-)?match|x-amz-(checksum-type|mp-object-size)"),
+    "AbortMultipartUpload": ("uploadId", ""),
+    "ListParts": ("uploadId|max-parts|part-number-marker", ""),
+    "ListMultipartUploads": ("uploads|prefix|encoding-type|max-uploads|key-marker|upload-id-marker", ""),
 }
 _ANY_PARAMETER = "x-id|AWSAccessKeyId|Signature|Expires"
 _ANY_HEADER = (
@@ -99,6 +107,8 @@ def _evidence(request: Request, label: str) -> bool | None:
         return "list-type" in request.query or not _looks_like_service(request.host) or None
     if any(rest):
         return re.split("/|%2[Ff]", (source or "").removeprefix("/"))[0] == label != first or None
+    if "uploads" in request.query or "uploadId" in request.query:
+        return request.method != "GET" or "uploadId" in request.query
     of_bucket = f"{_OPERATIONS['ListObjects'][0]}|versions|versioning|delete|location"
     is_of_bucket = any(re.fullmatch(of_bucket, name) for name in request.query)
     if request.target == "bucket" or is_of_bucket or b"<CreateBucketConfiguration" in request.body:
@@ -156,7 +166,12 @@ class Addresses:
 
 def operation_of(request: Request) -> str | None:
     query = request.query
-    if request.key:
+    if "uploads" in query:
+        by_method = {"POST": "CreateMultipartUpload"} if request.key else {"GET": "ListMultipartUploads"}
+    elif request.key and "uploadId" in query:
+        by_method = {"GET": "ListParts", "PUT": "UploadPart"}
+        by_method |= {"POST": "CompleteMultipartUpload", "DELETE": "AbortMultipartUpload"}
+    elif request.key:
         write = "CopyObject" if "x-amz-copy-source" in request.headers else "PutObject"
         by_method = {"GET": "GetObject", "HEAD": "GetObject", "PUT": write, "DELETE": "DeleteObject"}
     elif "versioning" in query:
@@ -186,7 +201,7 @@ def unimplemented(request: Request, operation: str | None) -> str | None:
         if re.match(_MEANINGFUL_HEADER, name) and (
             not re.fullmatch(f"{allowed}|{_ANY_HEADER}", name)
             or (name.endswith("modified-since") and not re.fullmatch(_HTTP_DATE, value))
-            or (name == "if-none-match" and method == "PUT" and value.replace('"', "") != "*")
+            or (name == "if-none-match" and method in ("PUT", "POST") and value.replace('"', "") != "*")
             or (name == "x-amz-storage-class" and value in ("GLACIER", "DEEP_ARCHIVE"))
         ):
             return f"{method} with this {name} header"
@@ -230,7 +245,11 @@ def invalid(request: Request) -> str | None:
     headers, body = request.headers, request.body
     if len(request.key.encode()) > _KEY_BYTES_MAX:
         return "KeyTooLongError"
-    if not re.fullmatch("[0-9]+", request.query.get("max-keys", "0")):
+    numbers = ("max-keys", "max-parts", "max-uploads", "part-number-marker", "partNumber")
+    if not all(re.fullmatch("[0-9]+", request.query.get(name, "0")) for name in numbers):
+        return "InvalidArgument"
+    is_of_upload = "uploadId" in request.query
+    if request.method == "PUT" and is_of_upload and not 1 <= int(request.query.get("partNumber", 0)) <= _PARTS_MAX:
         return "InvalidArgument"
     if request.method not in ("PUT", "POST"):
         return None
@@ -245,5 +264,12 @@ def invalid(request: Request) -> str | None:
         return "XAmzContentSHA256Mismatch"
     if "content-md5" in headers and not re.fullmatch("[A-Za-z0-9+/]{22}==", headers["content-md5"]):
         return "InvalidDigest"
+    # When an upload is completed, the other checksums are those of the object.
+    completes = request.method == "POST" and is_of_upload
+    of_body = {name: value for name, value in headers.items() if name == "content-md5" or not completes}
+    return "BadDigest" if has_wrong_digest(of_body, body) else None
+
+
+def has_wrong_digest(headers: Mapping[str, str], body: bytes) -> bool:
     digests = {name: base64.b64encode(digest(body)).decode() for name, digest in _DIGESTS.items() if name in headers}
-    return "BadDigest" if any(headers[name] != digest for name, digest in digests.items()) else None
+    return any(headers[name] != digest for name, digest in digests.items())

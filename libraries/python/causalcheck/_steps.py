@@ -111,6 +111,7 @@ class Runs:
         self.requests = 0  # open
         self.free_passes = 100 * _FREE_PASSES  # outside a run, so many storage calls may still pass without a gate
         self.tracing = False
+        self.variation = ""  # the seed of a run in which simulated services vary
         self.warned_of = ""
         self.has_faults = False  # in this run so far
         self.unhandled: list[str] = []  # the exceptions of this step that nobody can catch any more
@@ -253,6 +254,7 @@ class Runs:
         self.gates = {}
         self.last_gate = self.effects = self.requests = self.free_passes = 0
         self.tracing = line["trace"]
+        self.variation = line["seed"] if line.get("vary") else ""
 
     def apply(self, line: _Json) -> None:
         self.loop.now_us = max(self.loop.now_us, line["now_us"])
