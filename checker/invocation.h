@@ -54,6 +54,8 @@ enum class ApiVerb : std::uint8_t {
   kAck,
   kNack,
   kLength,
+  kWatch,
+  kWatchPrefix,
   // An adapter does not list the rest: they follow from the others, and from its contract.
   kNext,
   kPrev,
@@ -62,6 +64,9 @@ enum class ApiVerb : std::uint8_t {
   kReopen,
   kWait,
   kDrain,
+  kNotifications,  // of a watch, since they were last asked for
+  kCatchUp,        // the same, once the last one of a key has its value
+  kResume,
   kOperation,  // one of the user's own
   // The harness records these two itself, as the first and the last call of a run.
   kOpen,
@@ -92,7 +97,7 @@ struct ApiVerbRow {
 };
 
 /// By ApiVerb.
-inline constexpr std::array<ApiVerbRow, 51> kApiVerbs{{
+inline constexpr std::array<ApiVerbRow, 56> kApiVerbs{{
     {"put", "kv", '-', ApiReach::kKey, true, 40},
     {"get", "k", 'v', ApiReach::kKey, false, 30},
     {"delete", "k", '-', ApiReach::kKey, true, 15},
@@ -134,6 +139,8 @@ inline constexpr std::array<ApiVerbRow, 51> kApiVerbs{{
     {"ack", "", '-', ApiReach::kQueue, true, 25},
     {"nack", "", '-', ApiReach::kQueue, true, 12},
     {"length", "", 'v', ApiReach::kQueue, false, 8},
+    {"watch", "k", 'h', ApiReach::kKeys},
+    {"watchPrefix", "p", 'h', ApiReach::kKeys},
     {"next", "", 'v', ApiReach::kStore},
     {"prev", "", 'v', ApiReach::kStore},
     {"seek", "k", 'v', ApiReach::kStore},
@@ -141,6 +148,9 @@ inline constexpr std::array<ApiVerbRow, 51> kApiVerbs{{
     {"reopen", "", '-', ApiReach::kNothing, false, 4},
     {"wait", "tf", '-', ApiReach::kNothing, false, 15},
     {"drain", "", 'l', ApiReach::kQueue, true},
+    {"notifications", "", 'v', ApiReach::kKeys},
+    {"catchUp", "k", 'v', ApiReach::kKeys},
+    {"resume", "", '-', ApiReach::kKeys},
     {"operation", "", 'v', ApiReach::kKeys, true, 30},
     {"open"},
     {"model"},
@@ -151,6 +161,13 @@ constexpr const ApiVerbRow& row_of(ApiVerb verb) {
   return kApiVerbs[static_cast<std::size_t>(verb)];
 }
 
+constexpr bool opens_watch(ApiVerb verb) {
+  return verb == ApiVerb::kWatch || verb == ApiVerb::kWatchPrefix;
+}
+constexpr bool returns_notifications(ApiVerb verb) {
+  return verb == ApiVerb::kNotifications || verb == ApiVerb::kCatchUp;
+}
+
 /// One call of a run of the whole API.
 struct Invocation {
   ApiVerb verb = ApiVerb::kGet;
@@ -158,7 +175,7 @@ struct Invocation {
   Datum arguments = Datum::of_list({});
   /// Null: the store. A text: that namespace. A number: what the call with that `handle` made.
   Datum on{};
-  std::uint32_t handle = 0;  // of the snapshot, cursor or message that it makes
+  std::uint32_t handle = 0;  // of the snapshot, cursor, watch or message that it makes
 
   /// "get", "get.peek", "operation.lock"
   [[nodiscard]] std::string method() const;

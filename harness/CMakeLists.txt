@@ -80,6 +80,7 @@ causalcheck_add_library(
     version.cc version.h
     view_reporter.h
     api/api_script.cc api/api_script.h
+    api/watch_draws.cc api/watch_draws.h
     api/argument_draws.cc api/argument_draws.h
     api/arguments.cc api/arguments.h
     api/offer.cc api/offer.h
@@ -87,6 +88,7 @@ causalcheck_add_library(
 
     api_store/api_backend.cc api_store.h
     api_store/open_store.cc api_store/open_store.h
+    api_store/watched_store.cc api_store/watched_store.h
 
     campaign/api/api_survey.cc campaign/api/api_survey.h
     campaign/api/known_causes.cc campaign/api/known_causes.h

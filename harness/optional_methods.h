@@ -20,10 +20,11 @@ using MethodSet = EnumSet<Method>;
 inline constexpr std::array<std::string_view, 5> kMethodNames{"list", "subscribe", "expiry",
                                                               "maintain", "reopen"};
 
-/// The last notification of a subscription to one topic.
+/// The last notification of a subscription to one topic, and those before it.
 struct Notified {
   bool any = false;
   std::optional<Entry> entry{};  // none for a delete
+  std::vector<Entry> earlier{};  // without deletes
 };
 
 /// Optional power of a Session. Only those in `methods` are called. A KeyValueStore offers them

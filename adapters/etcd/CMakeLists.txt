@@ -11,6 +11,7 @@ causalcheck_add_adapter(
     etcd_session.cc etcd_session.h
     etcd_settings.cc etcd_settings.h
     etcd_values.cc etcd_values.h
+    etcd_watches.cc etcd_watches.h
     loopback_cuts.cc loopback_cuts.h
     started_etcd.cc started_etcd.h
   DEPS     causalcheck::http causalcheck::remote causalcheck::servers fmt::fmt nlohmann_json::nlohmann_json

@@ -5,6 +5,7 @@
 #include "adapters/etcd/etcd_backend.h"
 #include "adapters/etcd/started_etcd.h"
 #include "adapters/remote/tls.h"
+#include "harness/api_store/watched_store.h"
 
 namespace causalcheck {
 
@@ -15,6 +16,7 @@ const AdapterKind& etcd_adapter() {
       "etcd[://[USER@]HOST:PORT,...]",
       {kReadsSetting,
        kKeepsSetting,
+       kWatchesSetting,
        kTransactionsSetting,
        {"read", "linearizable|serializable", "quorum reads, or local reads from one node"},
        {"node", "any|own|leader|follower",

@@ -7,6 +7,7 @@
 
 #include "adapters/etcd/etcd_login.h"
 #include "adapters/etcd/etcd_values.h"
+#include "adapters/etcd/etcd_watches.h"
 #include "adapters/remote/clear_text.h"
 #include "adapters/servers/owner_mark.h"
 #include "adapters/servers/retry.h"
@@ -44,7 +45,12 @@ Result<std::int64_t> remove_patiently(EtcdNode& node, std::string_view prefix) {
 
 EtcdBackend::EtcdBackend(const EtcdSettings& settings, EtcdNodes nodes,
                          std::vector<std::string> names)
-    : settings_(settings), nodes_(std::move(nodes)), names_(std::move(names)) {}
+    : settings_(settings), nodes_(std::move(nodes)), names_(std::move(names)) {
+  if (settings_.watches) {
+    watches_ = std::make_shared<WatchApi>(
+        std::vector<Datum>{"ordered", "unique", "complete", "atomic", "resumable", "readable"});
+  }
+}
 
 EtcdBackend::~EtcdBackend() {
   // Nobody is left to hear of an error; what could not be removed stays.
@@ -88,9 +94,11 @@ Result<std::unique_ptr<EtcdBackend>> EtcdBackend::connect(const EtcdSettings& se
   return backend;
 }
 
+OffersApi* EtcdBackend::watch_api() const { return watches_.get(); }
+
 BackendDeclaration EtcdBackend::declare() const {
   BackendDeclaration declared;
-  declared.promises = promises_of(settings_);
+  declared.promises = settings_.watches ? WatchApi::promises() : promises_of(settings_);
   declared.execution = Execution::kThreads;
   declared.concurrency = Concurrency::kReadDuringCommit;
   if (settings_.read == EtcdRead::kSerializable) declared.lag_max = kLagMax;
@@ -168,6 +176,7 @@ Result<void> EtcdBackend::reset(const RunInfo& run) {
   if (revision.has_error()) return revision.error();
   run_.base = *revision;
   run_.messages = 0;
+  if (watches_) watches_->begin_run(run_.prefix + "%w/");
   run_.id = run.id;
   if (nodes_.size() > 1) look_for_leader();
   return {};
@@ -189,6 +198,7 @@ Result<std::unique_ptr<Session>> EtcdBackend::open(const ClientInfo& client, Run
   Result<EtcdNodes> routed = routed_for(client);
   if (routed.has_error()) return routed.error();
   EtcdClient asks(settings_, nodes_, *std::move(routed), run_.leader, client.id, runtime);
+  if (watches_) return watches_->open(etcd_watches(run_, std::move(asks)), runtime);
   if (settings_.keeps == Keeps::kLatest) {
     return KeyValueSession::make(std::make_unique<EtcdValues>(run_, std::move(asks)), run_.values,
                                  runtime, settings_.steps);

@@ -15,6 +15,9 @@
 
 namespace causalcheck {
 
+class OffersApi;
+class WatchApi;
+
 /// Messages in etcd: a log, where each is a key of its own, created by a transaction; or plain keys
 /// (EtcdValues).
 ///
@@ -53,6 +56,8 @@ class EtcdBackend : public Backend, public Proxied {
   /// The index of a node. Errors: kRejected when there is none of that name.
   [[nodiscard]] Result<std::size_t> find(std::string_view node) const;
   [[nodiscard]] EtcdNode& node(std::size_t index) { return *nodes_[index]; }
+  /// Null unless the settings ask for watches.
+  [[nodiscard]] OffersApi* watch_api() const;
 
  private:
   /// The nodes by the routes of `client`; none where there are no routes. Errors: no way.
@@ -69,6 +74,7 @@ class EtcdBackend : public Backend, public Proxied {
   const std::vector<std::string> names_;
   EtcdRun run_{};
   Routes* routes_ = nullptr;
+  std::shared_ptr<WatchApi> watches_{};
 };
 
 }  // namespace causalcheck

@@ -191,11 +191,44 @@ auto ask(EtcdOrigin& origin, std::string target, const json& question, nanosecon
 // The first key behind all that start with `prefix`.
 std::string end_of(std::string_view prefix) {
   std::string end(prefix);
-  ++end.back();  // our prefixes end in '/'
+  ++end.back();  // our prefixes are UTF-8
   return end;
 }
 
 }  // namespace
+
+std::string etcd_watch_request(std::string_view key, bool is_prefix, std::int64_t since) {
+  json request = {{"key", to_base64(key)}, {"start_revision", std::to_string(since)}};
+  if (is_prefix) request["range_end"] = to_base64(end_of(key));
+  return json{{"create_request", std::move(request)}}.dump();
+}
+
+Result<std::vector<EtcdValue>> etcd_watch_events(std::string_view line) {
+  const json answer = json::parse(line, nullptr, false);
+  std::vector<EtcdValue> values;
+  try {
+    const json* result = find(answer, "result");
+    if (result == nullptr) throw NoneOfEtcds{};
+    if (number(*result, "compact_revision") > 0) {
+      return Error(ErrorCode::kRejected, "its next revision was compacted");
+    }
+    if (find(*result, "canceled") != nullptr) return Error(ErrorCode::kRejected, "it was canceled");
+    const json* events = find(*result, "events");
+    if (events == nullptr) return values;
+    for (const json& event : *events) {
+      const json* pair = find(event, "kv");
+      if (pair == nullptr) throw NoneOfEtcds{};
+      const json* type = find(event, "type");
+      const bool is_delete = type != nullptr && *type == "DELETE";
+      values.push_back(is_delete
+                           ? EtcdValue{bytes(*pair, "key"), {}, 0, number(*pair, "mod_revision")}
+                           : value_of_pair(*pair));
+    }
+  } catch (const NoneOfEtcds&) {
+    return Error(ErrorCode::kConnectionLost, "the node sent an error in place of events");
+  }
+  return values;
+}
 
 Result<HttpAnswer> EtcdOrigin::send(const HttpRequest& request, nanoseconds limit) {
   return login ? login->send(http, request, limit) : http.send(request, limit);
@@ -312,10 +345,7 @@ Result<std::vector<EtcdValue>> EtcdNode::range(const EtcdRange& range, nanosecon
 Result<std::optional<std::vector<EtcdValue>>> EtcdNode::watch(std::string_view prefix,
                                                               std::int64_t since,
                                                               nanoseconds limit) {
-  const json question = {{"create_request",
-                          {{"key", to_base64(prefix)},
-                           {"range_end", to_base64(end_of(prefix))},
-                           {"start_revision", std::to_string(since)}}}};
+  const json question = json::parse(etcd_watch_request(prefix, true, since));
   return ask(origin_, "/v3/watch", question, limit, &events_of, true);
 }
 
@@ -324,8 +354,8 @@ Result<void> EtcdNode::compact(nanoseconds limit) {
       ask(origin_, "/v3/kv/range", {{"key", to_base64("/")}}, limit / 2, &store_revision);
   if (now.has_error()) return now.error();
   const Result<std::int64_t> done =
-      ask(origin_, "/v3/kv/compaction", {{"revision", std::to_string(*now)}}, limit / 2,
-          &store_revision);
+      ask(origin_, "/v3/kv/compaction", {{"revision", std::to_string(*now)}, {"physical", true}},
+          limit / 2, &store_revision);
   if (done.has_error()) return done.error();
   return {};
 }

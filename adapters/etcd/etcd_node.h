@@ -59,6 +59,13 @@ struct EtcdAnswers {
   std::vector<std::optional<EtcdValue>> found{};
 };
 
+/// The body of a request for a watch of `key`, from revision `since` on; 0: from now on.
+[[nodiscard]] std::string etcd_watch_request(std::string_view key, bool is_prefix,
+                                             std::int64_t since);
+/// The events in one line of its response. A delete has no revision of creation.
+/// Errors: the watch has ended.
+[[nodiscard]] Result<std::vector<EtcdValue>> etcd_watch_events(std::string_view line);
+
 class EtcdLogin;
 
 /// The connections to one node, and the login that requests go through, if there is one.

@@ -7,6 +7,7 @@
 #include "adapters/http/http_origin.h"
 #include "adapters/remote/server_list.h"
 #include "adapters/remote/tls.h"
+#include "harness/api_store/watched_store.h"
 #include "harness/backend.h"
 #include "harness/key_value/key_value_backend.h"
 
@@ -64,6 +65,7 @@ Result<EtcdSettings> read_etcd_settings(const BackendUrl& url) {
   SettingsReader reader(url, etcd_adapter());
   settings.reads = reader.reads();
   settings.keeps = reader.keeps_latest() ? Keeps::kLatest : Keeps::kLog;
+  settings.watches = reader.is("watches", "on");
   settings.steps = transaction_steps(reader);
   settings.read =
       reader.is("read", "linearizable") ? EtcdRead::kLinearizable : EtcdRead::kSerializable;
@@ -74,6 +76,11 @@ Result<EtcdSettings> read_etcd_settings(const BackendUrl& url) {
   const Result<void> fits = refuse_beside_address(url, {"nodes"});
   if (fits.has_error()) return fits.error();
   if (const Result<void> known = reader.finish(); known.has_error()) return known.error();
+  if (const Result<void> alone =
+          settings.watches ? refuse_beside_watches(url, {"node", "nodes"}) : Result<void>();
+      alone.has_error()) {
+    return alone.error();
+  }
   if (const Result<void> steps = refuse_steps_of_a_log(url); steps.has_error()) {
     return steps.error();
   }

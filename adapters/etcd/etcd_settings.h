@@ -31,6 +31,7 @@ struct EtcdSettings {
   std::shared_ptr<const TlsContext> tls{};  // null: plain HTTP
   std::string user{};                       // empty: no login
   std::string password{};                   // from the environment; never printed
+  bool watches = false;
 };
 
 /// What etcd promises when it is used like this. docs/etcd.md argues each row.

@@ -45,6 +45,10 @@ class StartedEtcd : public EtcdBackend, public NodeFaults {
 
   [[nodiscard]] BackendDeclaration declare() const override;
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
+  [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override {
+    own.api = watch_api();
+    return NodeFaults::fault_powers(std::move(own));
+  }
   [[nodiscard]] Result<std::string> leader() override;
   [[nodiscard]] std::vector<ServerLog> server_logs() const override { return processes_.logs(); }
   [[nodiscard]] std::string url() const override { return processes_.url; }

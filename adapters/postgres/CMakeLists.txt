@@ -14,6 +14,7 @@ causalcheck_add_adapter(
     postgres_settings.cc postgres_settings.h
     postgres_tables.cc postgres_tables.h
     postgres_values.cc postgres_values.h
+    postgres_watches.cc postgres_watches.h
     started_postgres_backend.cc started_postgres_backend.h
   DEPS     PkgConfig::LIBPQ causalcheck::remote causalcheck::servers fmt::fmt
   SPEC     postgres "postgres?reads=feed" "postgres?keeps=latest")

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "adapters/postgres/started_postgres_backend.h"
+#include "harness/api_store/watched_store.h"
 
 namespace causalcheck {
 
@@ -13,6 +14,7 @@ const AdapterKind& postgres_adapter() {
       "postgres[ql][://[USER@]HOST[:PORT][,HOST[:PORT]][/DATABASE]]",
       {kReadsSetting,
        kKeepsSetting,
+       kWatchesSetting,
        {"read", "primary|standby|any",
         "the server that serves reads; any alternates between standby and primary"},
        {"synchronous_commit", "on|off|local|remote_write|remote_apply",

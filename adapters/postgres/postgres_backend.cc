@@ -11,6 +11,7 @@
 
 #include "adapters/postgres/postgres_found.h"
 #include "adapters/postgres/postgres_values.h"
+#include "adapters/postgres/postgres_watches.h"
 #include "adapters/servers/owner_mark.h"
 #include "adapters/servers/retry.h"
 #include "harness/key_value/key_value_session.h"
@@ -52,7 +53,12 @@ Result<PostgresConnection> first_connection(PostgresNodes& nodes, PostgresRole r
 
 PostgresBackend::PostgresBackend(PostgresSettings settings)
     : settings_(std::move(settings)),
-      run_{{}, {}, PostgresTables(make_owner_mark(), settings_.keeps, settings_.commit)} {}
+      run_{{}, {}, PostgresTables(make_owner_mark(), settings_.keeps, settings_.commit)} {
+  if (settings_.watches) {
+    watches_ =
+        std::make_shared<WatchApi>(std::vector<Datum>{"ordered", "unique", "complete", "readable"});
+  }
+}
 
 Result<std::unique_ptr<PostgresBackend>> PostgresBackend::connect(PostgresSettings settings) {
   std::unique_ptr<PostgresBackend> backend(new PostgresBackend(std::move(settings)));
@@ -118,9 +124,11 @@ Result<void> PostgresBackend::set_up() {
   return {};
 }
 
+OffersApi* PostgresBackend::watch_api() const { return watches_.get(); }
+
 BackendDeclaration PostgresBackend::declare() const {
   BackendDeclaration declared;
-  declared.promises = promises_of(settings_);
+  declared.promises = settings_.watches ? WatchApi::promises() : promises_of(settings_);
   declared.execution = Execution::kThreads;
   declared.concurrency = Concurrency::kReadDuringCommit;
   declared.limit = limit_;
@@ -234,6 +242,11 @@ Result<void> PostgresBackend::reset(const RunInfo& run) {
   const std::array<PostgresValue, 1> values = {{{run_.run.id}}};
   Result<void> begun = change(run_.tables.begin, values, until);
   if (begun.has_value()) begun = catch_up(until);
+  if (begun.has_value() && watches_) {
+    watches_->begin_run(run_.values.prefix());
+    const std::array<std::string, 2> anew{kMakeWatchedTable, "DELETE FROM causalcheck_watched"};
+    begun = change(anew, {}, until);
+  }
   if (begun.has_error()) return no_postgres("postgres: cannot begin a run: " + begun.error().text);
   return {};
 }
@@ -241,6 +254,9 @@ Result<void> PostgresBackend::reset(const RunInfo& run) {
 Result<std::unique_ptr<Session>> PostgresBackend::open(const ClientInfo& client, Runtime& runtime,
                                                        const ResumeToken* resume) {
   PostgresWay way{routes_, client.label};
+  if (watches_) {
+    return watches_->open(postgres_watches(settings_, nodes_, std::move(way), runtime), runtime);
+  }
   if (settings_.keeps == Keeps::kLatest) {
     return KeyValueSession::make(
         std::make_unique<PostgresValues>(settings_, nodes_, std::move(way), run_, runtime),

@@ -14,6 +14,9 @@
 
 namespace causalcheck {
 
+class OffersApi;
+class WatchApi;
+
 /// Messages in a table of a PostgreSQL database: a log, with one row a message; or plain keys, with
 /// one row each (PostgresValues).
 ///
@@ -56,6 +59,8 @@ class PostgresBackend : public Backend, public Proxied {
   [[nodiscard]] Result<PostgresRole> find(std::string_view node) const;
   [[nodiscard]] PostgresNodes& servers() { return nodes_; }
   [[nodiscard]] const PostgresNodes& servers() const { return nodes_; }
+  /// Null unless the settings ask for watches.
+  [[nodiscard]] OffersApi* watch_api() const;
 
  private:
   /// What decides which guarantees the given servers offer is asked of them.
@@ -80,6 +85,7 @@ class PostgresBackend : public Backend, public Proxied {
   PostgresClock::time_point made_{};  // the tables
   std::string limit_{};               // of what the servers are found to give, for people
   Routes* routes_ = nullptr;
+  std::shared_ptr<WatchApi> watches_{};
 };
 
 }  // namespace causalcheck

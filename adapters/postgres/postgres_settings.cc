@@ -14,6 +14,7 @@
 
 #include "adapters/postgres/postgres_adapter.h"
 #include "adapters/remote/server_list.h"
+#include "harness/api_store/watched_store.h"
 #include "harness/backend.h"
 #include "harness/key_value/key_value_backend.h"
 
@@ -201,6 +202,11 @@ Result<PostgresSettings> read_postgres_settings(const BackendUrl& url) {
   SettingsReader reader(url, postgres_adapter());
   PostgresSettings settings;
   settings.reads = reader.reads();
+  settings.watches = reader.is("watches", "on");
+  if (const Result<void> alone = settings.watches ? refuse_beside_watches(url, {}) : Result<void>();
+      alone.has_error()) {
+    return alone.error();
+  }
   settings.keeps = reader.keeps_latest() ? Keeps::kLatest : Keeps::kLog;
   settings.isolation = static_cast<PostgresIsolation>(reader.choice("isolation"));
   settings.condition =

@@ -53,6 +53,7 @@ struct PostgresSettings {
   Time lag_low{};          // that the log takes longer from the primary to its standby
   Time lag_high{};         // at most
   bool loop_disk = false;  // on a disk of its own, which can lose its power
+  bool watches = false;
 };
 
 /// What PostgreSQL promises when it is run like this. docs/postgres.md argues each row.

@@ -20,6 +20,10 @@ class StartedPostgresBackend : public PostgresBackend, public NodeFaults {
       const PostgresSettings& settings);
 
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
+  [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override {
+    own.api = watch_api();
+    return NodeFaults::fault_powers(std::move(own));
+  }
   /// By the role that it had when the run began.
   [[nodiscard]] Result<std::string> leader() override;
   using NodeFaults::catch_up;

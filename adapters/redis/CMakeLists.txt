@@ -12,6 +12,7 @@ causalcheck_add_adapter(
     redis_session.cc redis_session.h
     redis_settings.cc redis_settings.h
     redis_values.cc redis_values.h
+    redis_watches.cc redis_watches.h
     started_redis.cc started_redis.h
   DEPS     PkgConfig::HIREDIS causalcheck::remote causalcheck::servers fmt::fmt
   SPEC     redis "redis?reads=feed" "redis?keeps=latest")

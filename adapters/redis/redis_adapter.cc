@@ -18,6 +18,7 @@
 #include "adapters/servers/loop_disk.h"
 #include "adapters/servers/programs.h"
 #include "adapters/servers/retry.h"
+#include "harness/api_store/watched_store.h"
 
 namespace causalcheck {
 namespace {
@@ -99,6 +100,7 @@ const AdapterKind& redis_adapter() {
       "redis[s][://[USER@]HOST:PORT[,HOST:PORT...][/DATABASE]]",
       {kReadsSetting,
        kKeepsSetting,
+       kWatchesSetting,
        kTransactionsSetting,
        {"atomic", "multi|watch|script",
         "how a transaction is made atomic: MULTI, WATCH and then MULTI, or a script"},

@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "adapters/redis/redis_watches.h"
 #include "adapters/servers/owner_mark.h"
 #include "adapters/servers/retry.h"
 #include "harness/key_value/key_value_session.h"
@@ -36,6 +37,10 @@ RedisBackend::RedisBackend(const RedisSettings& settings, std::unique_ptr<RedisN
       own_nodes_(std::move(nodes)),
       nodes_(own_nodes_.get()),
       expiry_(settings_) {
+  if (settings_.watches) {
+    watches_ =
+        std::make_shared<WatchApi>(std::vector<Datum>{"ordered", "unique", "complete", "readable"});
+  }
   if (nodes_ != nullptr) admins_.resize(nodes_->size());
 }
 
@@ -50,9 +55,11 @@ void RedisBackend::use(const RedisNodes& nodes) {
   admins_.resize(nodes.size());
 }
 
+OffersApi* RedisBackend::watch_api() const { return watches_.get(); }
+
 BackendDeclaration RedisBackend::declare() const {
   BackendDeclaration declared;
-  declared.promises = promises_of(settings_);
+  declared.promises = settings_.watches ? WatchApi::promises() : promises_of(settings_);
   declared.execution = Execution::kThreads;
   declared.concurrency = Concurrency::kReadDuringCommit;
   declared.limit = settings_.may_evict;
@@ -141,6 +148,7 @@ Result<void> RedisBackend::reset(const RunInfo& run) {
   run_.owner = make_owner_mark();
   run_.values = KeyValueKeys(run);
   expiry_.forget();
+  if (watches_) watches_->begin_run(run_.value_prefix() + "w:");
   const Clock::time_point until = Clock::now() + kSettleLimit;
   if (settings_.keeps == Keeps::kLatest) {
     // A SET says nothing of itself to that set.
@@ -176,6 +184,9 @@ Result<std::unique_ptr<Session>> RedisBackend::open(const ClientInfo& client, Ru
                                                     const ResumeToken* resume) {
   Result<RedisClient> ways = connect(client, runtime);
   if (ways.has_error()) return ways.error();
+  if (watches_) {
+    return watches_->open(redis_watches(*std::move(ways), nodes_->at(nodes_->primary())), runtime);
+  }
   if (settings_.keeps == Keeps::kLatest) {
     return KeyValueSession::make(
         std::make_unique<RedisValues>(run_.value_prefix(), expiry_, *std::move(ways)), run_.values,

@@ -16,6 +16,9 @@
 
 namespace causalcheck {
 
+class OffersApi;
+class WatchApi;
+
 /// Messages in Redis servers that run: a log in lists, where a script appends and answers the
 /// place; or plain keys, which are set, got and deleted.
 ///
@@ -57,6 +60,8 @@ class RedisBackend : public Backend, public Proxied, public SharesOneThread {
   [[nodiscard]] std::vector<std::string> message_keys() const;
   /// The ways of `client` to the servers. Errors: those of Routes::route.
   [[nodiscard]] Result<RedisClient> connect(const ClientInfo& client, Runtime& runtime);
+  /// Null unless the settings ask for watches.
+  [[nodiscard]] OffersApi* watch_api() const;
 
  private:
   using Clock = RedisConnection::Clock;
@@ -81,6 +86,7 @@ class RedisBackend : public Backend, public Proxied, public SharesOneThread {
   RedisRun run_{};
   RedisExpiry expiry_;
   Routes* routes_ = nullptr;
+  std::shared_ptr<WatchApi> watches_{};
   std::uint64_t marks_ = 0;
 };
 

@@ -240,6 +240,12 @@ Result<std::vector<RedisReply>> RedisConnection::ask(const std::vector<Words>& r
   return answers;
 }
 
+Result<RedisReply> RedisConnection::next_reply(Clock::time_point until) {
+  replies_.clear();
+  if (const Result<void> came = receive(1, until); came.has_error()) return came.error();
+  return RedisReply(replies_.front().get());
+}
+
 Result<RedisReply> RedisConnection::ask_one(const Words& request, Clock::time_point until) {
   const Result<std::vector<RedisReply>> answers = ask({request}, until);
   if (answers.has_error()) return answers.error();

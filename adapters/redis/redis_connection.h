@@ -68,6 +68,8 @@ class RedisConnection {
                                                     Clock::time_point until);
   /// The same with one request.
   [[nodiscard]] Result<RedisReply> ask_one(const Words& request, Clock::time_point until);
+  /// The next reply that comes unasked, as to a subscriber. REQUIRES: is_open().
+  [[nodiscard]] Result<RedisReply> next_reply(Clock::time_point until);
 
  private:
   struct Freed {

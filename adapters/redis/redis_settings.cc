@@ -10,6 +10,7 @@
 #include "adapters/redis/redis_adapter.h"
 #include "adapters/remote/server_list.h"
 #include "adapters/remote/tls.h"
+#include "harness/api_store/watched_store.h"
 #include "harness/backend.h"
 #include "harness/key_value/key_value_backend.h"
 
@@ -104,7 +105,8 @@ Result<RedisSettings> read_redis_settings(const BackendUrl& url) {
   SettingsReader reader(url, redis_adapter());
   RedisSettings settings;
   settings.reads = reader.reads();
-  settings.keeps = reader.keeps_latest() ? Keeps::kLatest : Keeps::kLog;
+  settings.watches = reader.is("watches", "on");
+  settings.keeps = reader.keeps_latest() || settings.watches ? Keeps::kLatest : Keeps::kLog;
   settings.steps = transaction_steps(reader);
   settings.atomic = kAtomic[reader.choice("atomic")];
   settings.expire = std::chrono::milliseconds(reader.number("expire"));
@@ -121,6 +123,10 @@ Result<RedisSettings> read_redis_settings(const BackendUrl& url) {
   settings.lag_high = std::chrono::milliseconds(lag.high);
   const TlsSettings tls_settings(reader, url);
   if (const Result<void> known = reader.finish(); known.has_error()) return known.error();
+  if (const Result<void> alone = settings.watches ? refuse_beside_watches(url, {}) : Result<void>();
+      alone.has_error()) {
+    return alone.error();
+  }
   if (const Result<void> fits = refuse_steps_of_a_log(url); fits.has_error()) return fits.error();
   if (settings.atomic != RedisAtomic::kMulti &&
       (settings.keeps == Keeps::kLog || settings.steps != TransactionSteps::kWhole)) {

@@ -60,6 +60,7 @@ struct RedisSettings {
   bool loop_disk = false;  // each on a disk of its own that can lose its power
 
   RedisAtomic atomic = RedisAtomic::kMulti;
+  bool watches = false;
 };
 
 /// What a store with these settings claims, and what they give. docs/redis.md argues it.

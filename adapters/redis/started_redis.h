@@ -20,6 +20,10 @@ class StartedRedis : public RedisBackend, public NodeFaults {
         NodeFaults({settings.loop_disk, settings.replicas > 0, settings.replicas > 0}) {}
 
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
+  [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override {
+    own.api = watch_api();
+    return NodeFaults::fault_powers(std::move(own));
+  }
   [[nodiscard]] Result<std::string> leader() override;
   [[nodiscard]] std::optional<std::string> went_down() const override;
   [[nodiscard]] std::vector<ServerLog> server_logs() const override;

@@ -34,7 +34,10 @@ std::string method_clause(const Operation& o, const History& history) {
   const std::string who = told::client(o.client, history);
   if (call->method == "list") return who + "'s read was a listing";
   if (call->method == "notified") {
-    return who + "'s read was the last notification of a subscription that did not catch up";
+    return who +
+           (o.undecodable || o.foreign
+                ? "'s read was a notification of a subscription"
+                : "'s read was the last notification of a subscription that did not catch up");
   }
   if (call->ttl_ms == 0) return {};
   return told::name(o.message, history) + " was a put that expires after " + ttl_text(*call);

@@ -33,6 +33,25 @@ std::string steps_text(const Datum& steps) {
   return '[' + text + ']';
 }
 
+/// ["a" = "v1" + "b" deleted, "a" = "v2"], where a plus joins the events of one notification.
+std::string notifications_text(const Datum& result, bool stores_null) {
+  constexpr std::size_t kEventsShown = 8;
+  const std::vector<Datum>& events = result["events"].items();
+  std::string text;
+  for (std::size_t i = 0; i < std::min(events.size(), kEventsShown); ++i) {
+    const Datum& value = events[i]["value"];
+    const bool is_delete = stores_null ? value["$"] == "undefined" : value.is_null();
+    if (i > 0) text += events[i]["joined"].is_true() ? " + " : ", ";
+    text += brief_text(events[i]["key"]) + (is_delete ? " deleted" : " = " + brief_text(value));
+  }
+  if (events.size() > kEventsShown) {
+    text += ", and " + std::to_string(events.size() - kEventsShown) + " more";
+  }
+  text = '[' + text + ']';
+  if (result["ended"].is_text()) text += ", then it ends: " + visible(result["ended"].text());
+  return result["timed_out"].is_true() ? text + ", then silence" : text;
+}
+
 std::string result_text(const ApiCall& call) {
   const Datum& result = call.reply.result;
   const bool is_move =
@@ -41,7 +60,7 @@ std::string result_text(const ApiCall& call) {
   return brief_text(result);
 }
 
-std::string call_text(const ApiCall& call) {
+std::string call_text(const ApiCall& call, const Datum& contract) {
   const Invocation& made = call.invocation;
   const char returns = row_of(made.verb).returns;
   std::string text = invocation_text(made);
@@ -49,6 +68,10 @@ std::string call_text(const ApiCall& call) {
   const std::string error = visible(call.reply.result.text());
   switch (call.reply.status) {
     case ApiReply::Status::kOk: {
+      if (returns_notifications(made.verb)) {
+        return text + " -> " +
+               notifications_text(call.reply.result, contract["stores_null"].is_true());
+      }
       const bool is_shown =
           returns == 'f' ? call.reply.result.is_false() : returns != '-' && returns != 'h';
       return is_shown ? text + " -> " + result_text(call) : text;
@@ -66,6 +89,7 @@ std::string sentence_of_failure(const model::Failure& failure, const History& hi
   const ApiCall& call = history.api_calls[failure.call];
   const std::string made = invocation_text(call.invocation);
   if (!call.reply.is_ok()) return made + " threw " + visible(call.reply.result.text());
+  if (!failure.of_watch.empty()) return failure.mismatch.detail;
   const std::string returned = made + " returned " + result_text(call);
   const model::Mismatch& why = failure.mismatch;
   if (!failure.race.empty()) {
@@ -87,6 +111,10 @@ std::vector<std::string> advice_on(const model::Failure& failure, const History&
   const Datum& contract = offer["contract"];
   const ApiVerbRow& row = row_of(call.invocation.verb);
   std::vector<std::string> advice;
+  if (call.reply.result["timed_out"].is_true() && contract["lag_ms"].is_null() &&
+      (failure.of_watch == "complete" || failure.of_watch == "latest")) {
+    advice.emplace_back("if notifications may take longer than that, declare lag_ms");
+  }
   if (!failure.race.empty() && contract["atomic"].is_null() && row.name != "transact") {
     advice.emplace_back("if these calls are not meant to be atomic, declare atomic: false");
   }
@@ -148,14 +176,18 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
       continue;
     }
     const bool is_wrong = failure && failure->call == i;
+    const bool is_its_watch =
+        failure && opens_watch(call.invocation.verb) &&
+        all[failure->call].invocation.on == Datum::of_number(call.invocation.handle);
     calls.push_back(
         {.client = client_label(call.client),
-         .text = call_text(call),
+         .text = call_text(call, all.front().reply.result["contract"]),
          .expected = is_wrong && failure->race.empty() ? failure->mismatch.expected : "",
          .start = call.start,
          .end = call.end == 0 ? kNever : call.end,
-         .is_involved = is_wrong || (failure && (failure->mismatch.cause == i ||
-                                                 std::ranges::count(failure->race, i) > 0))});
+         .is_involved = is_wrong || is_its_watch ||
+                        (failure && (failure->mismatch.cause == i ||
+                                     std::ranges::count(failure->race, i) > 0))});
   }
   for (const FaultWindow& fault : history.faults) {
     if (fault.start < last) calls.push_back(shown_fault(fault));

@@ -19,7 +19,7 @@ bool is_of_map(const ApiCall& call) {
   const ApiVerb verb = call.invocation.verb;
   const bool was_made = call.reply.is_ok() || call.reply.is_unknown();
   return was_made && row_of(verb).reach != ApiReach::kQueue && verb < ApiVerb::kOperation &&
-         verb != ApiVerb::kInvariant;
+         verb != ApiVerb::kInvariant && !opens_watch(verb) && !returns_notifications(verb);
 }
 
 bool calls_conflict(const ApiCall& one, const ApiCall& other) {

@@ -160,10 +160,12 @@ Result check_calls(const History& history, const OwnModel& own) {
     result = check_own(history, contract, own ? own : recorded_model(history));
   } else {
     result = check_map(history, contract);
-    Result queue = check_queue(history, contract);
-    keep_earlier(std::move(queue.failure), result.failure);
-    result.checked += queue.checked;
-    result.is_undecided = result.is_undecided || queue.is_undecided;
+    for (const auto check : {&check_queue, &check_watches}) {
+      Result other = check(history, contract);
+      keep_earlier(std::move(other.failure), result.failure);
+      result.checked += other.checked;
+      result.is_undecided = result.is_undecided || other.is_undecided;
+    }
   }
   keep_earlier(first_broken_call(history, contract), result.failure);
   return result;
@@ -182,6 +184,7 @@ std::string kind_of(const Failure& failure, const History& history) {
   const ApiCall& call = history.api_calls[failure.call];
   const std::string method = call.invocation.method();
   if (!call.reply.is_ok()) return "error in " + method;
+  if (!failure.of_watch.empty()) return "watch not " + failure.of_watch;
   if (!failure.race.empty()) return "race of " + method;
   if (!failure.mismatch.cause) return method;
   return method + " after " + history.api_calls[*failure.mismatch.cause].invocation.method();

@@ -26,6 +26,8 @@ struct Failure {
   Mismatch mismatch{};
   /// If not empty: these calls overlap, and no order of them explains their results.
   std::vector<std::size_t> race{};
+  /// Of a watch: the guarantee that it breaks. `mismatch.detail` is then a whole sentence.
+  std::string of_watch{};
 };
 
 struct Result {

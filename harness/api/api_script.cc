@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 
+#include "checker/model/watch_changes.h"
 #include "harness/api/argument_draws.h"
 #include "harness/api/offer.h"
+#include "harness/api/watch_draws.h"
 #include "harness/plan/script_rules.h"
 
 namespace causalcheck {
@@ -22,6 +25,8 @@ constexpr std::size_t kFinalReadsMax = 64;
 constexpr std::uint32_t kRealWaitMs = 25;
 // Without real time, or against a reference, the search grows too fast for longer runs.
 constexpr std::size_t kSearchedCallsMax = 14;
+constexpr std::size_t kWatchedCallsMin = 12;
+constexpr std::size_t kWatchedCallsMax = 60;
 
 bool menu_has(const ApiMenu& menu, ApiVerb verb) {
   return std::ranges::count(menu.methods, verb, &Invocation::verb) > 0;
@@ -56,7 +61,7 @@ class ApiScriptMaker {
         faults_(faults_of(plan.faults)) {}
 
   void make() {
-    enum class Kind : std::uint8_t { kMap, kQueue, kOwn, kTransactions };
+    enum class Kind : std::uint8_t { kMap, kQueue, kOwn, kTransactions, kWatches };
     const bool can_overlap = menu_.offer["overlaps"].is_true() && plan_.clients > 1;
     std::vector<Kind> kinds;
     if (menu_has(menu_, ApiVerb::kPut)) kinds.insert(kinds.end(), 3, Kind::kMap);
@@ -64,6 +69,9 @@ class ApiScriptMaker {
     if (menu_has(menu_, ApiVerb::kOperation)) kinds.insert(kinds.end(), 2, Kind::kOwn);
     if (menu_has(menu_, ApiVerb::kTransact) && menu_.contract.is_serializable && can_overlap) {
       kinds.insert(kinds.end(), 45, Kind::kTransactions);
+    }
+    if (menu_has(menu_, ApiVerb::kPut) && WatchDraws::is_offered(menu_)) {
+      kinds.insert(kinds.end(), 3, Kind::kWatches);
     }
     if (kinds.empty()) return;
     length_ = std::clamp<std::size_t>(options_.events * draws_.one_of<4>({1, 2, 4, 12}) / 4, 4,
@@ -75,6 +83,7 @@ class ApiScriptMaker {
     if (kind == Kind::kQueue) make_queue_run(can_overlap);
     if (kind == Kind::kOwn) make_own_run(can_overlap);
     if (kind == Kind::kTransactions) make_transaction_run();
+    if (kind == Kind::kWatches) make_watch_run();
   }
 
  private:
@@ -91,6 +100,7 @@ class ApiScriptMaker {
       const bool is_basic = method.verb == ApiVerb::kPut || method.verb == ApiVerb::kGet ||
                             method.verb == ApiVerb::kEnqueue || method.verb == ApiVerb::kDequeue;
       const bool is_needed = is_basic && !uses(method.verb);
+      if (opens_watch(method.verb)) continue;
       if (fits(method.verb) && (draws_.between(1, 4) <= of_four || is_needed)) use(method);
     }
   }
@@ -165,6 +175,30 @@ class ApiScriptMaker {
       }
     }
     make_calls();
+    read_all_keys();
+  }
+
+  // Without real time, only the writes of one client have a known order.
+  void make_watch_run() {
+    length_ = std::clamp(length_, kWatchedCallsMin, kWatchedCallsMax);
+    if (!menu_.contract.sees_latest()) overlaps_ = has_several_clients_ = false;
+    choose_keys(true);
+    if (variety_.values && draws_.one_in(3)) arguments_.vary_values();
+    choose_methods([this](ApiVerb verb) {
+      if (verb == ApiVerb::kPutIf && menu_.contract.stores_null) return false;
+      if (row_of(verb).arguments == "p" && menu_.contract.declared["keys"] == "number")
+        return false;
+      return row_of(verb).writes ? model::has_known_changes(verb)
+                                 : verb == ApiVerb::kMaintain || verb == ApiVerb::kReopen;
+    });
+    if (menu_has(menu_, ApiVerb::kDelete) && !uses(ApiVerb::kDelete)) {
+      use(first_way_of(ApiVerb::kDelete));
+    }
+    weigh_methods();
+    watches_.emplace(draws_, arguments_, menu_, plan_);
+    if (!draws_.one_in(3)) watches_->add_some();
+    make_calls();
+    watches_->add_last();
     read_all_keys();
   }
 
@@ -305,6 +339,7 @@ class ApiScriptMaker {
   }
 
   void add_next_call(const std::string& client) {
+    if (watches_ && draws_.one_in(2)) return watches_->add_some();
     const auto is_of_store = [](const Handle& one) { return one.verb != ApiVerb::kDequeue; };
     if (std::ranges::any_of(handles_, is_of_store) && draws_.one_in(3)) return use_handle();
     const Invocation& method = draw_method();
@@ -446,6 +481,7 @@ class ApiScriptMaker {
   std::uint32_t total_ = 0;
   std::vector<Datum> spaces_{Datum()};
   std::vector<Handle> handles_{};  // that are open
+  std::optional<WatchDraws> watches_{};
   std::uint32_t handles_made_ = 0;
   std::size_t messages_ = 0;
   Position position_ = 0;
@@ -468,6 +504,10 @@ ApiMenu menu_of(Datum offer, const Declaration& declared, Pools pools) {
     } else {
       menu.methods.push_back(std::move(method));
     }
+  }
+  if (WatchDraws::is_offered(menu) && menu.contract.declared["watch"].is_null()) {
+    menu.pools.left_out["order, gaps and duplicates of notifications"] =
+        "list what the store promises in the contract's watch (docs/watches.md)";
   }
   menu.methods.push_back({ApiVerb::kWait});
   if (menu.contract.declared["persistent"].is_true() || menu.contract.is_in_folder) {

@@ -102,6 +102,11 @@ Datum without_prefix(const Invocation& call, const Datum& result, const std::str
     });
   };
   if (call.verb == ApiVerb::kScan || call.verb == ApiVerb::kList) return of_rows(result);
+  if (returns_notifications(call.verb) && result.is_object()) {
+    return result.with("events", each_of(result["events"], [&](const Datum& event) {
+                         return event.with("key", of_key(event["key"]));
+                       }));
+  }
   if (call.verb != ApiVerb::kTransact || !result.is_list()) return result;
   std::size_t step = 0;
   return each_of(result, [&](const Datum& one) {

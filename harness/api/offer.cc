@@ -55,6 +55,12 @@ std::vector<ContractField> contract_fields() {
       {"duplicates", true},
       {"redelivery_ms", false, true},
       {"lag_ms", false, true},
+      {"watch",
+       false,
+       false,
+       {},
+       {"ordered", "ordered-by-key", "unique", "complete", "latest", "stops", "atomic", "resumable",
+        "readable"}},
   };
 }
 

@@ -67,7 +67,10 @@ Result<void> KeyValueExtras::subscribe(const std::vector<std::string_view>& topi
     const auto handler = [into = notifications_,
                           name = std::string(topic)](std::optional<Entry> entry) {
       const std::lock_guard lock(into->mutex);
-      into->last[name] = {true, std::move(entry)};
+      Notified& last = into->last[name];
+      if (last.entry) last.earlier.push_back(*std::move(last.entry));
+      last.any = true;
+      last.entry = std::move(entry);
     };
     const Result<void> done =
         dynamic_cast<SubscribesToKeys&>(store_).subscribe(*key, handler, runtime_, deadline);

@@ -71,7 +71,12 @@ Result<std::vector<Delivered>> as_messages(Result<Reply> reply) {
 Result<Notified> as_notification(Result<Reply> reply) {
   if (reply.has_error()) return std::move(reply).error();
   if (reply->items.empty()) return Notified{};
-  return Notified{true, std::move(reply->items[reply->items.size() - 1].entry)};
+  Notified last{true, std::move(reply->items[reply->items.size() - 1].entry)};
+  for (std::size_t i = 0; i + 1 < reply->items.size(); ++i) {
+    std::optional<Entry>& entry = reply->items[i].entry;
+    if (entry) last.earlier.push_back(*std::move(entry));
+  }
+  return last;
 }
 
 SessionPowers CallSession::powers() {

@@ -33,6 +33,7 @@ void add_to(Reply& reply, StepAnswer& step) {
   reply.items.add() = {std::move(step.entry), step.ack};
 }
 void add_to(Reply& reply, Notified& last) {
+  for (Entry& entry : last.earlier) reply.items.add().entry = std::move(entry);
   if (last.any) add_to(reply, last.entry);
 }
 void add_to(Reply& reply, std::vector<Delivered>& messages) {

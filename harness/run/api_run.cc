@@ -136,8 +136,16 @@ Result<void> record_model_steps(OffersApi& api, Recorder& recorder) {
 
 void add_api_coverage(const History& history, Coverage& coverage) {
   std::array<std::uint64_t, kApiVerbs.size()> by_verb{};
+  // A watch that never got a notification was not tested.
+  const auto was_notified = [&history](const Invocation& watch) {
+    return std::ranges::any_of(history.api_calls, [&watch](const ApiCall& call) {
+      return call.invocation.on.number() == watch.handle &&
+             !call.reply.result["events"].items().empty();
+    });
+  };
   for (const ApiCall& call : history.api_calls) {
     if (!call.reply.is_ok() || call.invocation.verb >= ApiVerb::kOpen) continue;
+    if (opens_watch(call.invocation.verb) && !was_notified(call.invocation)) continue;
     ++(call.invocation.way.empty() ? by_verb[static_cast<std::size_t>(call.invocation.verb)]
                                    : coverage.api_calls[call.invocation.method()]);
   }

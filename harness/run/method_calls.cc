@@ -118,7 +118,9 @@ Result<Notified> MethodCalls::notified(OptionalMethods& session, const std::stri
                                        Time limit) {
   Result<Notified> last =
       as_notification(send(read_call(Verb::kNotified, {topic}), {.methods = &session}, limit));
-  if (last.has_value()) drop_expired(last->entry);
+  if (last.has_error()) return last;
+  drop_expired(last->entry);
+  std::erase_if(last->earlier, [this](const Entry& entry) { return is_expired(entry); });
   return last;
 }
 

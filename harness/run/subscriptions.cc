@@ -31,6 +31,13 @@ bool has_caught_up(const RunEnd& end, const Operation& read, const Notified& las
                       [&](const Operation& o) { return o.is_write() && o.message == value; });
 }
 
+const Entry* first_unwritten(const RunEnd& end, TopicId topic, const Notified& all) {
+  const auto is_unwritten = [&](const Entry& one) { return !end.recorder.value_of(topic, one); };
+  const auto found = std::ranges::find_if(all.earlier, is_unwritten);
+  if (found != all.earlier.end()) return &*found;
+  return all.entry && is_unwritten(*all.entry) ? &*all.entry : nullptr;
+}
+
 std::vector<Lagging> subscribed_reads(const RunEnd& end) {
   const History& history = end.recorder.history();
   const auto& subscriptions = end.calls.methods().subscriptions();
@@ -74,6 +81,7 @@ void subscribe_if_planned(const Plan& plan, BackendCalls& calls, ClientId client
 void await_subscriptions(const RunEnd& end) {
   if (end.calls.methods().subscriptions().empty() || end.recorder.has_violation()) return;
   std::vector<Lagging> lagging = subscribed_reads(end);
+  std::optional<Lagging> invented;  // with a notification that nobody wrote, as its last
   const auto look = [&] {
     std::vector<Lagging> still;
     for (const Lagging& one : lagging) {
@@ -82,15 +90,18 @@ void await_subscriptions(const RunEnd& end) {
       if (methods == nullptr) continue;
       const Result<Notified> last =
           end.calls.methods().notified(*methods, end.topics[one.read.topic], end.call_deadline);
-      if (last.has_value() && !has_caught_up(end, one.read, *last)) {
-        still.push_back({one.read, *last});
+      if (last.has_error()) continue;
+      if (!has_caught_up(end, one.read, *last)) still.push_back({one.read, *last});
+      if (const Entry* const entry = first_unwritten(end, one.read.topic, *last);
+          entry != nullptr && !invented) {
+        invented = {one.read, {true, *entry}};
       }
     }
     lagging = std::move(still);
-    return lagging.empty();
+    return lagging.empty() || invented;
   };
-  if (look() || wait_for_agreement(end, look)) return;
-  const Lagging& first = lagging.front();
+  if ((look() || wait_for_agreement(end, look)) && !invented) return;
+  const Lagging& first = invented ? *invented : lagging.front();
   const OperationIndex read = end.recorder.begin_read(first.read.client, first.read.topic);
   end.recorder.note_variant(read, {Via::kSubscription});
   static_cast<void>(end.recorder.complete_read(read, first.last.entry));

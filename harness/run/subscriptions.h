@@ -16,6 +16,7 @@ void subscribe_if_planned(const Plan& plan, BackendCalls& calls, ClientId client
 
 /// Waits until the last notification of each subscription is what its client last read. One that
 /// still differs then is recorded as a further read of that client, which breaks convergence.
+/// So is any notification with a value that nobody wrote to its key, which breaks integrity.
 void await_subscriptions(const RunEnd& end);
 
 }  // namespace causalcheck

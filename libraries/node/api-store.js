@@ -4,6 +4,7 @@ const {inspect} = require('node:util');
 const {Rejected} = require('./causalcheck.js');
 const clock = require('./api-clock.js');
 const {AdapterError, Encoder, withBytes} = require('./api-values.js');
+const {Watch} = require('./api-watch.js');
 
 /** @typedef {Record<string, any>} Table */
 /** @typedef {[client: string, method: string, returns: string, args: any[], on?: string | number | null, handle?: number]} Call */
@@ -54,6 +55,8 @@ class OpenStore {
   #namespaces = new Map();
   /** @type {Map<number, Handle>} */
   #handles = new Map();
+  /** @type {Map<number, Watch>} by handle; they outlast a reopening, to be resumed */
+  #watches = new Map();
   /** @type {Map<string, Set<string>>} by namespace: the keys to delete in the end */
   #written = new Map();
 
@@ -90,6 +93,9 @@ class OpenStore {
   call([client, method, returns, given, on, handle]) {
     const args = this.encoder.hasBytes ? withBytes(given) : given;
     if (this.prefix) this.#noteKeys(args, typeof on === 'string' ? on : '');
+    const watch = typeof on === 'number' && this.#watches.get(on);
+    if (watch) return this.#callWatch(watch, method, args[0]);
+    if (/^watch(Prefix)?\b/.test(method)) return this.#watch(new Watch(client, method, args[0], this.encoder, this.contract), Number(handle));
     if (typeof on === 'number') return this.#callHandle(client, method, returns, args, on);
     if (method === 'wait') return clock.wait(args[0], args[1]).then(() => null);
     if (method === 'reopen') return this.reopen().then(() => null);
@@ -140,6 +146,27 @@ class OpenStore {
       handle.canMove = row !== null && row !== this.encoder.absent;
       return row;
     });
+  }
+
+  /** @param {Watch} watch @param {number} [handle] for a new one */
+  async #watch(watch, handle) {
+    const table = await this.#tableFor(watch.client, null), subscribe = functionOf(table, watch.method);
+    if (!subscribe) return SKIPPED;
+    await watch.subscribe(subscribe.bind(table), functionOf(table, 'get').bind(table));
+    if (handle === undefined) return null;
+    await this.#watches.get(handle)?.close();
+    this.#watches.set(handle, watch);
+    return null;
+  }
+
+  /** @param {Watch} watch @param {string} method @param {unknown} key */
+  async #callWatch(watch, method, key) {
+    if (method === 'notifications') return watch.notifications();
+    if (method === 'close') return watch.close().then(() => null);
+    if (method === 'resume') return watch.canResume ? this.#watch(watch) : SKIPPED;
+    if (method !== 'catchUp') return SKIPPED;
+    const table = await this.#tableFor(watch.client, null);
+    return watch.catchUp(key, await functionOf(table, 'get').call(table, key));
   }
 
   /** Takes and acknowledges messages until none has come for `lag_ms`. @param {Table} table */
@@ -234,6 +261,7 @@ class OpenStore {
 
   /** @param {string} client */
   async disconnect(client) {
+    for (const watch of this.#watches.values()) if (watch.client === client && this.table.connect) await watch.close();
     const connection = await this.#connections.get(client);
     this.#connections.delete(client);
     for (const name of this.#namespaces.keys()) if (name.startsWith(`${client} `)) this.#namespaces.delete(name);
@@ -243,6 +271,7 @@ class OpenStore {
   async #closeAll() {
     const handles = [...this.#handles.values()].reverse();
     this.#handles.clear();
+    for (const watch of this.#watches.values()) await watch.close();
     for (const {target, isMessage} of handles) if (!isMessage) await target?.close?.();
     for (const client of this.#connections.keys()) await this.disconnect(client);
     this.#namespaces.clear();

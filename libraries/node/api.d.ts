@@ -24,6 +24,13 @@ export interface Cursor {
   close?(): unknown;
 }
 
+/** The value of a delete is undefined or null. A revision is needed only to resume. */
+export type Change = [key: Key, value: Value, revision?: unknown];
+/** Takes one change, the changes of one transaction, or the error with which the watch ends. */
+export type Notify = ((...change: Change) => void) & ((changes: Change[] | Error) => void);
+/** Returns, once the watch is in place, a function that ends it. With `after` it begins behind that revision. */
+export type Watcher<Target> = (target: Target, notify: Notify, after?: any) => unknown;
+
 /** docs/whole-api.md says what each field means. */
 export interface Contract {
   keys?: 'number' | ('plain' | 'prefixes' | 'numeric' | 'reserved' | 'case' | 'separators' | 'symbols' | 'unicode' | 'long' | 'empty')[];
@@ -44,6 +51,8 @@ export interface Contract {
   duplicates?: boolean;
   redelivery_ms?: number;
   lag_ms?: number;
+  /** docs/watches.md says what each word means. */
+  watch?: ('ordered' | 'ordered-by-key' | 'unique' | 'complete' | 'latest' | 'stops' | 'atomic' | 'resumable' | 'readable')[];
 }
 
 /** A call of your own. */
@@ -104,6 +113,8 @@ export interface Verbs {
   /** Returns an iterator, or an object with `next` as a Cursor has it. It stays open across writes. */
   iterate?: Ways<(range: Range) => unknown>;
   cursor?: Ways<() => Soon<Cursor>>;
+  watch?: Ways<Watcher<Key>>;
+  watchPrefix?: Ways<Watcher<string>>;
   /** Compacts, flushes or prunes, with no visible effect. */
   maintain?: Ways<() => unknown>;
   /** Fails by throwing, or by returning false or a string. No other call is open. */

@@ -314,7 +314,7 @@ class Adapter {
         for (const topic of request.topics) await this.#watch(session, store, topic);
         return {};
       case 'notified':
-        return {entries: session.watches.get(request.topic)?.calls.slice(-1).map(([found]) => this.#entry(found)) ?? []};
+        return {entries: session.watches.get(request.topic)?.calls.map(([found]) => this.#entry(found)) ?? []};
       case 'maintain':
         await (store.maintain ? store.maintain() : this.store.maintain?.());
         return {};

@@ -240,7 +240,7 @@ function invalid({method, key, query, headers, body}) {
   if (/^[\da-f]{64}$/.test(signed) && signed !== hash('sha256')(body).toString('hex')) return 'XAmzContentSHA256Mismatch';
   if ('content-md5' in headers && !/^[A-Za-z\d+/]{22}==$/.test(headers['content-md5'])) return 'InvalidDigest';
   // When an upload is completed, the other checksums are those of the object.
-  const ofBody = ([name = '']) => name === 'content-md5' || method !== 'POST' || !query.has('uploadId');
+  const ofBody = (/** @type {string[]} */ [name]) => name === 'content-md5' || method !== 'POST' || !query.has('uploadId');
   return hasWrongDigest(Object.fromEntries(Object.entries(headers).filter(ofBody)), body) ? 'BadDigest' : undefined;
 }
 

@@ -128,7 +128,7 @@ class Buckets {
     }
     const code = invalid(request), bucket = this.#bucket(request.bucket);
     if (code) return failure(400, code);
-    const upload = bucket.uploads.get(key)?.find(({id}) => id === query.get('uploadId'));
+    const upload = bucket.uploads.get(key)?.find((/** @type {Upload} */ {id}) => id === query.get('uploadId'));
     /** @param {(open: Upload) => Response} answer */
     const ofUpload = (answer) => () => (upload?.isOpen ? answer(upload) : failure(404, 'NoSuchUpload'));
     return {

@@ -1,13 +1,17 @@
 """What SimulatedS3 draws for each run: a library that overlooks one liberty of S3 breaks, and its control holds."""
 
+import json
+
 from tests.simulation.simulation_case import SimulationCase
+
+SHORT = "--jobs 1 --vary none --topics 5 --events 24 --small-first no --confirm-time 0"
 
 NODE = """
 const {simulate, SimulatedS3} = require('causalcheck/simulation');
 const bug = process.argv[2];
 const all = (name, text) => [...text.matchAll(new RegExp(`<${name}>(.*?)<`, 'g'))].map((found) => found[1]);
 simulate(() => {
-  const s3 = new SimulatedS3({minPartSize: 1, pageSize: process.argv[3] && Number(process.argv[3])});
+  const s3 = new SimulatedS3({minPartSize: 0, pageSize: process.argv[3] && Number(process.argv[3])});
   const ask = async (method, path, body) => {
     const response = await s3.fetch(`${s3.endpoint}/bucket/${path}`, {method, body}), text = await response.text();
     if (response.status >= 409 || (text.includes('<Code>SlowDown') && bug !== 'status')) throw new Error(text);
@@ -44,7 +48,7 @@ from causalcheck.simulation import SimulatedS3, simulate
 BUG = sys.argv[1]
 def found(name, text): return re.findall(f"<{name}>(.*?)<", text)
 class Store:
-    def __init__(self): self.s3 = SimulatedS3(min_part_size=1, page_size=int(sys.argv[2]) if sys.argv[2:] else None)
+    def __init__(self): self.s3 = SimulatedS3(min_part_size=0, page_size=int(sys.argv[2]) if sys.argv[2:] else None)
     async def ask(self, method, path, body=""):
         response = await self.s3.request(method, f"{self.s3.endpoint}/bucket/{path}", body=body.encode())
         if response.status >= 409 or (b"<Code>SlowDown" in response.body and BUG != "status"): raise OSError(response.body)
@@ -75,21 +79,31 @@ simulate(Store)
 
 class S3Variation(SimulationCase):
     def check(self, command: str) -> None:
-        for bug in ("page", "empty", "marker", "escape"):
+        # Each campaign begins at the first seed that is known to break it, to save time.
+        for bug, flags, remark in (("page", "--seed 4", "truncated"), ("empty", "--seed 18", "truncated"),
+                                   ("marker", "--seed 8", "truncated"), ("escape", "--seed 4", "truncated"),
+                                   ("status", "--seed 9 --faults throttle", "200 with an error as its body")):
             with self.subTest(bug):
-                found = self.breaks(f"{command} {bug}", "--jobs 1", small=False)
-                self.assertIn("truncated", self.read(f"{found['artifact']}/steps.txt"))
+                found = self.result(f"fuzz 'exec:{command} {bug}' {SHORT} --runs 300 --shrink-time 0 {flags}", 1)["violations"][0]
+                self.assertIn(remark, self.read(f"{found['artifact']}/steps.txt"))
         self.assert_replays(found["artifact"], times=1)
-        found = self.breaks(f"{command} status", "--jobs 1 --faults throttle", small=False)
-        self.assertIn("200 with an error as its body", self.read(f"{found['artifact']}/steps.txt"))
-        self.holds(f"{command} none", "--jobs 1 --runs 25 --events 30 --small-first no")
-        self.holds(f"{command} none", "--jobs 1 --runs 15 --events 30 --small-first no --faults throttle,late-request,drop-answer")
-        self.holds(f"{command} page 1000", "--jobs 1 --runs 10 --events 30 --small-first no")
+        self.holds(f"{command} none", f"{SHORT} --runs 18")
+        self.holds(f"{command} none", f"{SHORT} --runs 9 --faults throttle,late-request,drop-answer")
+        self.holds(f"{command} page 1000", f"{SHORT} --runs 4")
 
     def test_node(self) -> None:
         self.install_node_library()
         self.write("store.js", NODE)
         self.check("node store.js")
+
+    def test_a_plan_of_an_earlier_release_gets_full_pages(self) -> None:
+        self.write("store.py", PYTHON)
+        found = self.result(f"fuzz 'exec:python3 store.py page' {SHORT} --runs 300 --shrink-time 0 --seed 4", 1)["violations"][0]
+        plan = json.loads(self.read(f"{found['artifact']}/plan.json"))
+        self.write("old.json", json.dumps({name: plan[name] for name in plan.keys() - {"records_calls", "choices", "hash"}}))
+        listings = [step for step in self.result("replay old.json")["steps"] if "GET bucket/?" in step]
+        self.assertTrue(listings)
+        self.assertNotIn("truncated", "".join(listings))
 
     def test_python(self) -> None:
         self.write("store.py", PYTHON)

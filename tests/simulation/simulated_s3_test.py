@@ -121,7 +121,9 @@ def answers(port: int, requests: list[Request]) -> list[list[Any]]:
     for method, path, headers, body in requests:
         connection = http.client.HTTPConnection("127.0.0.1", port, timeout=120)
         path = path.replace("TOKEN", quote(token, safe="")).replace("UPLOAD", upload)
-        connection.request(method, "/bucket" + path, re.sub(r"TAG(\d)", lambda tag: tags[int(tag[1]) - 1], body) or None, headers)
+        for number, tag in enumerate(tags, 1):
+            body = body.replace(f"TAG{number}", tag)
+        connection.request(method, "/bucket" + path, body or None, headers)
         response = connection.getresponse()
         text = response.read().decode()
         connection.close()

@@ -187,6 +187,15 @@ Result<PostgresConnection> PostgresConnection::open(const PostgresAddress& addre
 std::string PostgresConnection::host_address() const { return PQhostaddr(get()); }
 std::string PostgresConnection::password() const { return PQpass(get()); }
 
+std::vector<std::string> PostgresConnection::take_notifications() {
+  std::vector<std::string> payloads;
+  while (PGnotify* const next = PQnotifies(get())) {
+    const std::unique_ptr<PGnotify, void (*)(void*)> owned(next, &PQfreemem);
+    payloads.emplace_back(owned->extra);
+  }
+  return payloads;
+}
+
 bool PostgresConnection::is_idle() const {
   return !is_broken() && PQtransactionStatus(get()) == PQTRANS_IDLE;
 }

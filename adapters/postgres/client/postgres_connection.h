@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "adapters/postgres/postgres_settings.h"
 #include "harness/backend.h"
@@ -74,6 +75,9 @@ class PostgresConnection {
   [[nodiscard]] Result<PostgresRows> run(const char* sql, PostgresClock::time_point until) {
     return run(sql, {}, until);
   }
+
+  /// The payloads of the notifications that have come with results since the last call.
+  [[nodiscard]] std::vector<std::string> take_notifications();
 
   /// It can run another statement, as far as is known, and is inside no transaction.
   [[nodiscard]] bool is_idle() const;

@@ -497,7 +497,7 @@ class _Adapter:
             return self.listed(store, [self.key(topic) for topic in request["topics"]])
         if op == "notified":
             watch = session.watches.get(request["topic"])
-            return {"entries": [self.entry(watch.calls[-1][0])] if watch and watch.calls else []}
+            return {"entries": [self.entry(value) for value, _ in watch.calls.copy()] if watch else []}
         if op == "subscribe":
             for topic in request["topics"]:
                 self.watch(session, topic)

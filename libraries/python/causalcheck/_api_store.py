@@ -13,6 +13,7 @@ from functools import lru_cache
 from typing import Any
 
 from . import Rejected, _Caller, _gathered, _Json
+from ._api_watch import Watch
 
 Table = Mapping[str, Any]
 
@@ -191,6 +192,7 @@ class OpenStore:
         self.connections: dict[str, Table] = {}
         self.namespaces: dict[tuple[str, str], Table] = {}
         self.handles: dict[int, _Handle] = {}
+        self.watches: dict[int, Watch] = {}  # by handle; they outlast a reopening, to be resumed
         self.written: set[tuple[str | None, str]] = set()  # by namespace: the keys to delete in the end
 
     def awaited(self, result: Any) -> Any:
@@ -218,6 +220,10 @@ class OpenStore:
             arguments = with_bytes(arguments)
         if self.prefix:
             self.note_keys(arguments, on if isinstance(on, str) else None)
+        if on in self.watches:
+            return self.call_watch(self.watches[on], method, arguments)
+        if _parts(method)[0] in ("watch", "watch_prefix"):
+            return self.subscribe(Watch(self, client, method, arguments[0]), handle)
         if isinstance(on, int):
             return self.call_handle(client, method, returns, arguments, on)
         if method == "wait":
@@ -291,6 +297,29 @@ class OpenStore:
         handle.can_move = row is not None
         return row
 
+    def subscribe(self, watch: Watch, handle: int | None = None) -> Any:
+        """`handle` is for a new one."""
+        table = self.table_for(watch.client, None)
+        if function_of(table, watch.method) is None:
+            return _SKIPPED
+        watch.subscribe(function_of(table, watch.method), function_of(table, "get"))
+        if handle is not None:
+            if handle in self.watches:
+                self.watches[handle].close()
+            self.watches[handle] = watch
+        return None
+
+    def call_watch(self, watch: Watch, method: str, arguments: list[Any]) -> Any:
+        if method == "notifications":
+            return watch.notifications()
+        if method == "catchUp":
+            get = function_of(self.table_for(watch.client, None), "get")
+            return watch.catch_up(arguments[0], self.awaited(get(arguments[0])))
+        if method == "close":
+            watch.close()
+            return None
+        return self.subscribe(watch) if method == "resume" and watch.revision is not None else _SKIPPED
+
     def drain(self, table: Table) -> list[Any]:
         """Takes and acknowledges messages until none has come for `lag_ms`."""
         values: list[Any] = []
@@ -345,12 +374,17 @@ class OpenStore:
             self.awaited(close())
 
     def disconnect(self, client: str) -> None:
+        for watch in self.watches.values():
+            if watch.client == client and client in self.connections:
+                watch.close()
         connection = self.connections.pop(client, None)
         self.namespaces = {name: table for name, table in self.namespaces.items() if name[0] != client}
         if connection is not None and connection is not self.table:
             self.close_of(connection)
 
     def close_all(self) -> None:
+        for watch in self.watches.values():
+            watch.close()
         while self.handles:
             _, handle = self.handles.popitem()
             if not handle.is_message:
