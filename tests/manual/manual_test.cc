@@ -134,7 +134,9 @@ class Manual : public testing::TestWithParam<std::string> {
 TEST_P(Manual, SaysWhatHappens) {
   const std::string page = read(GetParam());
   std::filesystem::path top = std::filesystem::absolute(GetParam()).parent_path();
-  if (GetParam().ends_with("docs/whole-api.md")) top = top.parent_path();  // it runs in a clone
+  if (GetParam().ends_with("docs/whole-api.md") || GetParam().ends_with("docs/watches.md")) {
+    top = top.parent_path();  // they run in a clone
+  }
   for (const char* name : {"fixtures", "libraries"}) {
     const std::filesystem::path beside = top / name;
     if (std::filesystem::exists(beside)) std::filesystem::create_symlink(beside, folder_ / name);
