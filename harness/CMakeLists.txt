@@ -149,6 +149,7 @@ causalcheck_add_library(
     faults/fault_injector.cc faults/fault_injector.h
     faults/fault_powers.cc faults/fault_powers.h
     faults/fault_tally.cc faults/fault_tally.h
+    faults/fault_timeline.h
     faults/faulted_client.h
     faults/faulty_backend.cc faults/faulty_backend.h
     faults/faulty_store.cc faults/faulty_store.h
@@ -275,6 +276,7 @@ causalcheck_add_library(
     report/data_block.cc report/data_block.h
     report/html_report.cc report/html_report.h
     report/markup.cc report/markup.h
+    report/timeline_svg.cc report/timeline_svg.h
     ${page_assets} report/page_assets.h
     report/conflict/conflict.cc report/conflict/conflict.h
     report/calls/call_picture.cc report/calls/call_picture.h

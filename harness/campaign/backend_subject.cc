@@ -24,6 +24,8 @@
 #include "harness/owns_folder.h"
 #include "harness/plan/plan_file.h"
 #include "harness/server_logs.h"
+#include "harness/report/timeline_svg.h"
+#include "harness/files/files.h"
 
 namespace causalcheck {
 namespace {
@@ -299,6 +301,9 @@ Attempt<SavedRun> BackendWorker::write_run(const std::string& out, const Plan& p
     note(write_run_facts(folder, run_facts(options_.plan.backend, command)));
     note(write_network_log(folder, runner().network_log()));
     note(write_steps(folder, steps));
+    if (const FaultTimeline* const timeline = runner().fault_timeline()) {
+      note(write_file_atomically(folder + "/timeline.svg", timeline_svg(*timeline)));
+    }
     if (const auto* owner = powers_of(*backend_).servers; owner != nullptr) {
       note(write_server_logs(folder, owner->server_logs()));
     }

@@ -60,8 +60,8 @@ ThreadsLimits threads_limits(const CampaignOptions& options) {
 }
 
 RunnerOptions judged_as(const CampaignOptions& options, std::string instance) {
-  return {options.settings, options.grounding,       std::move(instance),
-          options.times,    threads_limits(options), options.limits};
+  return {options.settings,        options.grounding, std::move(instance), options.times,
+          threads_limits(options), options.limits,    options.stop};
 }
 
 Attempt<void> validate(const CampaignOptions& options) {

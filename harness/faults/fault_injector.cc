@@ -46,10 +46,11 @@ constexpr FaultSet kOfPackets{FaultKind::kDelay, FaultKind::kDropRequest, FaultK
 }  // namespace
 
 FaultInjector::FaultInjector(CheckedBackend& checked, Backend& user, Scheduler& scheduler,
-                             Recorder& recorder)
+                             Recorder& recorder, const std::atomic<bool>* interrupt)
     : checked_(checked),
       scheduler_(scheduler),
       recorder_(recorder),
+      interrupt_(interrupt),
       powers_(powers_of(user)),
       disk_(powers_.folder == nullptr ? nullptr : powers_.folder->disk_faults()),
       sessions_(std::make_unique<FaultyBackend>(*this)),
@@ -122,7 +123,7 @@ Attempt<void> FaultInjector::begin_long_fault(const Plan& plan) {
     if (const auto fits = LongFaultDriver::check(fault, powers_.failover); !fits) return fits;
   }
   long_fault_ = std::make_unique<LongFaultDriver>(plan, *powers_.failover, checked_.nodes(),
-                                                  *threads_, recorder_, [this] {
+                                                  *threads_, recorder_, interrupt_, [this] {
                                                     if (!problem_)
                                                       problem_ = long_fault_->problem();
                                                     if (settled()) on_settled_();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -54,8 +55,10 @@ inline constexpr std::size_t kFaultSiteCount = 6;
 /// object serves many runs, one after another.
 class FaultInjector final : public LinkFaults {
  public:
-  /// `checked` forwards to `user`, whose powers are used. All four must outlive this object.
-  FaultInjector(CheckedBackend& checked, Backend& user, Scheduler& scheduler, Recorder& recorder);
+  /// `checked` forwards to `user`, whose powers are used. `interrupt` is as RunnerOptions::stop.
+  /// All must outlive this object.
+  FaultInjector(CheckedBackend& checked, Backend& user, Scheduler& scheduler, Recorder& recorder,
+                const std::atomic<bool>* interrupt = nullptr);
   ~FaultInjector() override;
 
   /// Arms what `plan` arms, for a run that has been prepared otherwise. `on_settled` is called, in
@@ -243,6 +246,7 @@ class FaultInjector final : public LinkFaults {
   Scheduler& scheduler_;
   ThreadsScheduler* const threads_ = dynamic_cast<ThreadsScheduler*>(&scheduler_);  // or null
   Recorder& recorder_;
+  const std::atomic<bool>* const interrupt_;
   const FaultPowers powers_;
   DiskFaults* const disk_;  // or null
   const std::unique_ptr<Backend> sessions_;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "harness/faults/exchange.h"
+#include "harness/faults/long_fault_driver.h"
 
 namespace causalcheck {
 namespace {
@@ -110,8 +111,11 @@ Result<Reply> FaultySession::perform(const Call& call, Time deadline) {
   if (queues && !request.turn) {
     return Error(ErrorCode::kUnavailable, "not sent: others were in front");
   }
-  return faults_.exchange(client_, call.is_commit() ? FaultSite::kCommit : FaultSite::kRead,
-                          deadline, request);
+  LongFaultDriver* const driver = faults_.long_fault();
+  const Time start = driver == nullptr ? Time() : faults_.scheduler().now();
+  Result<Reply> reply = faults_.exchange(client_, call.is_commit() ? FaultSite::kCommit : FaultSite::kRead, deadline, request);
+  if (driver != nullptr) driver->note_return(start, reply.has_error());
+  return reply;
 }
 
 }  // namespace causalcheck

@@ -92,7 +92,7 @@ Attempt<void> LongFaultDriver::check(const LongFault& fault, const FailsOver* po
 
 LongFaultDriver::LongFaultDriver(const Plan& plan, FailsOver& power, std::vector<std::string> nodes,
                                  ThreadsScheduler& scheduler, Recorder& recorder,
-                                 std::function<void()> on_over)
+                                 const std::atomic<bool>* interrupt, std::function<void()> on_over)
     : faults_(long_faults_of(plan)),
       in_sequence_(faults_.front().in_sequence),
       is_replay_(!plan.script.empty()),
@@ -103,6 +103,7 @@ LongFaultDriver::LongFaultDriver(const Plan& plan, FailsOver& power, std::vector
       scheduler_(scheduler),
       runtime_(scheduler.runtime_of(plan.clients, Time::zero())),
       recorder_(recorder),
+      interrupt_(interrupt),
       on_over_(std::move(on_over)) {
   const FaultSet kinds = in_sequence_ ? kinds_of_long_faults(plan) : FaultSet();
   for (std::uint32_t i = 0; i < kinds.size(); ++i) {
@@ -116,7 +117,7 @@ LongFaultDriver::LongFaultDriver(const Plan& plan, FailsOver& power, std::vector
 
 void LongFaultDriver::conduct() {
   Leader leader = find_leader();
-  while (triggered_ < faults_.size() && !problem_) {
+  while (triggered_ < faults_.size() && !problem_ && !is_interrupted()) {
     phase_ = Phase::kWaiting;
     if (triggered_ > 0 && !is_replay_) trigger();
     while (phase_ == Phase::kWaiting && !stopped_) scheduler_.park("its trigger");
@@ -167,6 +168,7 @@ void LongFaultDriver::begin_fault(Leader leader) {
   if (in_sequence_) ++tally_.targets[long_fault_name(fault.kind, fault.target)];
   const std::size_t window =
       recorder_.begin_fault(fault.kind, outage_text(outage, fault.target), 0);
+  timeline_.faults.push_back({scheduler_.now(), scheduler_.now(), fault.kind + " of " + outage_text(outage, fault.target)});
   open_.push_back({outage, window, triggered_ - 1, leader});
   change_nodes(outage, true);
   began_at_.push_back(runtime_.now());
@@ -182,7 +184,8 @@ LongFaultDriver::Leader LongFaultDriver::sit_out_fault(Leader leader) {
   };
   const bool awaits_election =
       in_sequence_ && leader && is_struck(*leader) && last_nodes_.size() < nodes_.size();
-  while (awaits_election && !problem_ && runtime_.now() + kLeaderPollInterval < until) {
+  while (awaits_election && !problem_ && !is_interrupted() &&
+         runtime_.now() + kLeaderPollInterval < until) {
     sleep_through(kLeaderPollInterval);
     const Result<Leader> now = ask_for_leader(call_limit());
     if (now.has_error()) break;
@@ -201,7 +204,7 @@ void LongFaultDriver::end_fault() {
   tally_.longest = std::max(tally_.longest, length);
   change_nodes(open.outage, false);
   open_.pop_back();
-  healed_at_ = scheduler_.now();
+  healed_at_ = timeline_.faults[open.fault].end = scheduler_.now();
   const FaultKind kind = open.outage.kind;
   const bool damages = kind == FaultKind::kPowerLoss || kind == FaultKind::kIoError;
   const std::string losses = damages ? power_.last_losses() : "";
@@ -220,7 +223,7 @@ LongFaultDriver::Leader LongFaultDriver::find_leader() {
   while (true) {
     const Result<Leader> leader = ask_for_leader(std::nullopt);
     if (leader.has_value() && *leader) return *leader;
-    if (problem_ || runtime_.now() >= until) return std::nullopt;
+    if (problem_ || is_interrupted() || runtime_.now() >= until) return std::nullopt;
     runtime_.sleep_until(runtime_.now() + kLeaderPollInterval);
   }
 }
@@ -261,7 +264,7 @@ void LongFaultDriver::change_nodes(const Outage& outage, bool begins) {
 
 // A store may be unavailable for the whole fault, so that time is no stall of the run.
 void LongFaultDriver::sleep_through(Time length) {
-  for (const Time until = runtime_.now() + length; runtime_.now() < until;) {
+  for (const Time until = runtime_.now() + length; runtime_.now() < until && !is_interrupted();) {
     runtime_.sleep_until(std::min<Time>(until, runtime_.now() + kShortestCallLimit));
     scheduler_.note_progress();
   }
@@ -318,7 +321,8 @@ void LongFaultDriver::await(std::uint32_t due_fault, std::uint32_t due_ms, Runti
     if (triggered_ <= due_fault) trigger();
     return (due_ms < kDueAtEffect ? triggered_ : began_at_.size()) > due_fault;
   });
-  if (due_ms < kDueAtEffect || problem_ || began_at_.size() <= due_fault) return;
+  if (due_ms < kDueAtEffect || problem_ || is_interrupted() || began_at_.size() <= due_fault)
+    return;
   runtime.sleep_until(began_at_[due_fault] + std::chrono::milliseconds(due_ms - kDueAtEffect));
 }
 

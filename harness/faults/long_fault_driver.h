@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -14,6 +15,7 @@
 #include "harness/record/recorder.h"
 #include "harness/refusal.h"
 #include "harness/schedule/threads_scheduler.h"
+#include "harness/faults/fault_timeline.h"
 
 namespace causalcheck {
 
@@ -37,7 +39,8 @@ class LongFaultDriver {
 
   /// `plan` has long faults that passed `check`. `on_over` is called in a fiber after the last.
   LongFaultDriver(const Plan& plan, FailsOver& power, std::vector<std::string> nodes,
-                  ThreadsScheduler& scheduler, Recorder& recorder, std::function<void()> on_over);
+                  ThreadsScheduler& scheduler, Recorder& recorder,
+                  const std::atomic<bool>* interrupt, std::function<void()> on_over);
 
   /// Waits until a client of the cascade may make its next call. False once a sequence of faults is
   /// over, which ends the run.
@@ -46,6 +49,10 @@ class LongFaultDriver {
   void await(std::uint32_t due_fault, std::uint32_t due_ms, Runtime& runtime);
   /// Notes when the call that starts at `call` was made.
   void note_call(Position call);
+  /// A call that was made at `start` has returned.
+  void note_return(Time start, bool has_failed) {
+    timeline_.calls.push_back({start, scheduler_.now(), has_failed});
+  }
   /// A call gives up early during the fault, so that its client can go on at another node.
   [[nodiscard]] Time shorten(Time deadline) const;
   /// The longest that `shorten` lets a call take.
@@ -65,6 +72,7 @@ class LongFaultDriver {
   [[nodiscard]] Time catch_up() const { return traits_.catch_up; }
   [[nodiscard]] const std::optional<std::string>& problem() const { return problem_; }
   [[nodiscard]] const LongFaultTally& tally() const { return tally_; }
+  [[nodiscard]] const FaultTimeline& timeline() const { return timeline_; }
   /// Gives the calls of `plan` the times at which they were made, and drops the faults that did not
   /// happen.
   void note_times(Plan& plan) const;
@@ -91,6 +99,7 @@ class LongFaultDriver {
   void change_nodes(const Outage& outage, bool begins);
   void sleep_through(Time length);
   void trigger();
+  [[nodiscard]] bool is_interrupted() const { return interrupt_ != nullptr && *interrupt_; }
   template <class Done>
   void wait_until(Runtime& runtime, const Done& done);
 
@@ -104,6 +113,7 @@ class LongFaultDriver {
   ThreadsScheduler& scheduler_;
   Runtime& runtime_;
   Recorder& recorder_;
+  const std::atomic<bool>* const interrupt_;  // or null
   const std::function<void()> on_over_;
   FiberId fiber_ = 0;
 
@@ -120,6 +130,7 @@ class LongFaultDriver {
   std::vector<std::string> last_nodes_{};
   std::map<Position, std::pair<std::uint32_t, std::uint32_t>> call_times_{};  // fault, time
   LongFaultTally tally_{};
+  FaultTimeline timeline_{};
   std::optional<std::string> problem_{};
 };
 

@@ -88,7 +88,15 @@ RunResult Runner::Parts::run_undisturbed(const Plan& plan, const History* record
   // What an earlier store left running in the process can make it fail, but cannot reach the files.
   const bool has_failed = result.failure || result.report.cut_off || !result.errors.empty();
   if (has_failed && !abandoned_ && disk_ != nullptr && disk_->give_up_reuse()) {
+    const std::string problem = result.failure ? result.failure->text
+                                : result.errors.empty()
+                                    ? result.report.why
+                                    : "an error of " + result.errors.front().method;
     result = run_once(plan, recorded, guide);
+    if (!result.failure && !result.report.cut_off && result.errors.empty()) {
+      result.coverage.left_out["a second store in one process"] =
+          "a run failed there, and not in a new process: " + problem.substr(0, problem.find('\n'));
+    }
   }
   const auto why = abandoned_ || reporter_ == nullptr ? std::nullopt : reporter_->interference();
   if (!why) return result;
@@ -401,6 +409,9 @@ HistoryFile Runner::history_file(const Plan& plan) const {
   return parts_->last_run().history_file(plan);
 }
 std::string Runner::network_log() const { return parts_->network_log(); }
+const FaultTimeline* Runner::fault_timeline() const {
+  return parts_->long_fault() == nullptr ? nullptr : &parts_->long_fault()->timeline();
+}
 const BackendDeclaration& Runner::declared() const { return parts_->declared(); }
 Simulated* Runner::simulation() const { return parts_->simulation(); }
 std::vector<std::string> Runner::nodes_that_can_lag() const { return parts_->nodes_that_can_lag(); }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -21,6 +22,8 @@
 #include "harness/settings.h"
 
 namespace causalcheck {
+
+struct FaultTimeline;
 
 class Simulated;
 class Watch;
@@ -117,6 +120,8 @@ struct RunnerOptions {
   ThreadsLimits limits{};
   /// What is set here replaces what `times` and `limits` say.
   RunLimits asked{};
+  /// Once this is set, long faults end at once, and no more begin. May be null.
+  const std::atomic<bool>* stop = nullptr;
 };
 
 /// Makes runs on one backend, one after another, from a plan to a verdict.
@@ -164,6 +169,8 @@ class Runner {
   /// What took effect on each connection of the last run, line by line, when its faults struck a
   /// real network (Proxied); else empty.
   [[nodiscard]] std::string network_log() const;
+  /// When the calls and long faults of the last run happened. Null if it had no long fault.
+  [[nodiscard]] const FaultTimeline* fault_timeline() const;
 
   [[nodiscard]] const BackendDeclaration& declared() const;
   /// Null unless the backend is an adapter program in lock step.

@@ -26,7 +26,8 @@ std::optional<std::string> Runner::Parts::drive_clients(const Plan& plan, const 
   last_on_network_ = false;
   if (plan.faults.empty()) return run_clients(plan, recorded, nullptr);
   if (faults_ == nullptr) {
-    faults_ = std::make_unique<FaultInjector>(backend_, user_backend_, scheduler_, recorder_);
+    faults_ = std::make_unique<FaultInjector>(backend_, user_backend_, scheduler_, recorder_,
+                                              options_.stop);
   }
   const auto begun = faults_->begin(plan, [this] {
     if (!is_listed_) cascade_.faults_settled();

@@ -80,6 +80,9 @@ class Runner::Parts {
   [[nodiscard]] std::string network_log() const {
     return last_on_network_ ? faults_->network_log() : std::string();
   }
+  [[nodiscard]] const LongFaultDriver* long_fault() const {
+    return had_faults_ && !abandoned_ ? faults_->long_fault() : nullptr;
+  }
   [[nodiscard]] const BackendDeclaration& declared() const { return declared_; }
   [[nodiscard]] Simulated* simulation() const { return simulation_; }
   [[nodiscard]] std::vector<std::string> nodes_that_can_lag() const {

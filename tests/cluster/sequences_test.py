@@ -3,7 +3,7 @@
 import json
 import os
 import shutil
-from typing import Any
+from xml.etree import ElementTree
 
 from tests.cluster.toy import QUICK, TOY, ClusterTest
 from tests.program import SOURCE
@@ -16,6 +16,9 @@ class Sequences(ClusterTest):
         result = self.result(f"fuzz {flags} --env TOY=empties-log --runs 10 --shrink-runs 14 --confirm-time 0", 1)
         plan = json.loads(self.read(result["violations"][0]["artifact"] + "/plan.json"))
         self.assertTrue(plan["later_faults"])
+        picture = ElementTree.fromstring(self.read(result["violations"][0]["artifact"] + "/timeline.svg"))
+        bands = [text for text in picture.itertext() if text.startswith("crash of n")]
+        self.assertEqual(len(bands), 1 + len(plan["later_faults"]))
         self.assertLessEqual(len(json.loads(self.read(result["violations"][0]["artifact"] + "/shrunk/plan.json"))["later_faults"]), 2)
 
     def test_a_file_gets_its_faults_by_default_and_some_overlap(self) -> None:

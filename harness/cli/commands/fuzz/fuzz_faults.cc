@@ -74,7 +74,10 @@ Attempt<void> use_faults(const FuzzArguments& a, Backend& backend, CampaignOptio
   // The usual times would be one or two runs.
   if (a.time.empty() && options.time) options.time = std::chrono::minutes(1);
   if (!long_faults->in_sequence) return {};
-  if (a.shrink_time.empty() && options.shrink) options.shrink->time = std::chrono::minutes(1);
+  if (a.shrink_time.empty() && options.shrink) {
+    options.shrink->time = std::chrono::minutes(1);
+    options.shrink->candidates_least = 3;
+  }
   if (!a.events_given) options.plan.events = events_of_sequence(*long_faults);
   return {};
 }
