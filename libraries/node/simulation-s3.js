@@ -47,8 +47,8 @@ const wholeSeconds = () => Math.floor(trueTime() / 1000) * 1000;
 /** Whether this run takes the liberty that S3 has. @param {string} name */
 const may = (name) => drawn(name, [false, true]);
 
-/** The continuation token for what follows `key`. Those of S3 have characters that a URL has to escape. @param {string} key */
-const tokenOf = (key) => (may('tokens') ? `1+/${Buffer.from(key).toString('base64url')}=` : Buffer.from(key).toString('base64url'));
+/** The continuation token for what follows `key`. Those of S3 have characters that a URL has to escape. @param {string} key @param {boolean} isLikeS3 */
+const tokenOf = (key, isLikeS3) => (isLikeS3 ? `1+/${Buffer.from(key).toString('base64url')}=` : Buffer.from(key).toString('base64url'));
 /** @param {string} token */
 const keyOf = (token) => Buffer.from(token.replace(/^1\+\//, ''), 'base64url').toString();
 
@@ -358,10 +358,15 @@ class Buckets {
       page.map(({key, id, time}) => `<Upload>${elements({Key: coded(key), UploadId: id, Initiated: new Date(time).toISOString()})}</Upload>`).join(''));
   }
 
+  /** Listings do not vary if their page size was given. @param {string} name */
+  #mayInListing(name) {
+    return this.pageSize === undefined && may(name);
+  }
+
   /** How many entries the page gets that follows `after`. @param {string | null} asked @param {string} after */
   #limit(asked, after) {
     const size = this.pageSize ?? drawn('page size', PAGE_SIZES);
-    const isUneven = this.pageSize === undefined && size < KEYS_MAX && may('uneven pages');
+    const isUneven = size < KEYS_MAX && this.#mayInListing('uneven pages');
     return Math.min(Number(asked ?? KEYS_MAX), KEYS_MAX, isUneven ? drawn(`page after ${after}`, [size, 1, size + 1]) : size);
   }
 
@@ -385,7 +390,8 @@ class Buckets {
   #list(bucket, {query, bucket: name}, isStale) {
     const {prefix, keys, coded, head} = Buckets.#listing(bucket, query);
     const delimiter = query.get('delimiter') ?? '', token = query.get('continuation-token');
-    if (token && may('tokens') && token !== tokenOf(keyOf(token))) return failure(400, 'InvalidArgument');
+    const hasOddTokens = this.#mayInListing('tokens');
+    if (token && hasOddTokens && token !== tokenOf(keyOf(token), true)) return failure(400, 'InvalidArgument');
     const after = token ? keyOf(token) : query.get('start-after') ?? query.get('marker') ?? '';
     const newest = (/** @type {string} */ key) => bucket.objects.get(key)?.at(-1)?.number ?? 0;
     const lastWrite = isStale ? keys.reduce((most, key) => Math.max(most, newest(key)), 0) : -1;
@@ -399,13 +405,13 @@ class Buckets {
     }
     // S3 may spend a whole page on keys that were deleted.
     const hasTokens = query.get('list-type') === '2', [first] = rows.keys();
-    const skipped = hasTokens && first !== undefined && this.pageSize === undefined && may('empty pages')
+    const skipped = hasTokens && first !== undefined && this.#mayInListing('empty pages')
       ? keys.filter((key) => inByteOrder(key, after) > 0 && inByteOrder(key, first) < 0 && !this.#version(bucket, key)?.body &&
                              !(delimiter && key.includes(delimiter, prefix.length))).at(-1) : undefined;
     const page = skipped ? [] : [...rows].slice(0, this.#limit(query.get('max-keys'), after));
     const last = skipped ?? (page.length < rows.size ? page.at(-1)?.[0] : undefined);
-    const next = hasTokens ? {KeyCount: page.length, ContinuationToken: token, NextContinuationToken: last && tokenOf(last)}
-      : {Marker: coded(after), NextMarker: delimiter || !may('no next marker') ? coded(last) : undefined};
+    const next = hasTokens ? {KeyCount: page.length, ContinuationToken: token, NextContinuationToken: last && tokenOf(last, hasOddTokens)}
+      : {Marker: coded(after), NextMarker: delimiter || !this.#mayInListing('no next marker') ? coded(last) : undefined};
     return xml(200, 'ListBucketResult',
       elements({Name: name, Prefix: coded(prefix), Delimiter: coded(delimiter || undefined), ...head, IsTruncated: last !== undefined, ...next}) +
       page.map(([key, version]) => (version ? `<Contents>${elements({Key: coded(key), ...Buckets.#described(version)})}</Contents>` : '')).join('') +

@@ -119,19 +119,19 @@ def _may(name: str) -> bool:
     return _drawn(name, (False, True))
 
 
-def _token_of(key: str) -> str:
+def _token_of(key: str, is_like_s3: bool) -> str:
     """The continuation token for what follows `key`. Those of S3 have characters that a URL has to escape."""
     token = base64.urlsafe_b64encode(key.encode()).decode().rstrip("=")
-    return f"1+/{token}=" if _may("tokens") else token
+    return f"1+/{token}=" if is_like_s3 else token
 
 
-def _key_of(token: str) -> str | None:
+def _key_of(token: str, is_like_s3: bool) -> str | None:
     """None for a token that was never given out."""
     try:
         key = base64.urlsafe_b64decode(token.removeprefix("1+/") + "==").decode()
     except ValueError:
         return None
-    return key if token == _token_of(key) or not _may("tokens") else None
+    return key if not is_like_s3 or token == _token_of(key, True) else None
 
 
 def _elements(**members: object) -> str:
@@ -471,10 +471,14 @@ class _Buckets:
             text += f"<Upload>{_elements(Key=coded(key), UploadId=one.id, Initiated=_iso_date(one.time))}</Upload>"
         return _xml(200, "ListMultipartUploadsResult", text)
 
+    def may_in_listing(self, name: str) -> bool:
+        """Listings do not vary if their page size was given."""
+        return self.page_size is None and _may(name)
+
     def limit(self, asked: str | None, after: str) -> int:
         """How many entries the page gets that follows `after`."""
         size = _drawn("page size", _PAGE_SIZES) if self.page_size is None else self.page_size
-        if self.page_size is None and size < _KEYS_MAX and _may("uneven pages"):
+        if size < _KEYS_MAX and self.may_in_listing("uneven pages"):
             size = _drawn(f"page after {after}", (size, 1, size + 1))
         return min(int(asked or _KEYS_MAX), _KEYS_MAX, size)
 
@@ -489,7 +493,8 @@ class _Buckets:
         keys, head = self.listing(bucket, request)
         query, coded = request.query, request.coded
         prefix, delimiter, token = query.get("prefix", ""), query.get("delimiter"), query.get("continuation-token")
-        after = _key_of(token) if token else query.get("start-after", query.get("marker", ""))
+        has_odd_tokens = self.may_in_listing("tokens")
+        after = _key_of(token, has_odd_tokens) if token else query.get("start-after", query.get("marker", ""))
         if after is None:
             return _failure(400, "InvalidArgument")
         last_write = max((bucket.objects[key][-1].number for key in keys if is_stale), default=0)
@@ -504,7 +509,7 @@ class _Buckets:
         page = list(rows.items())[: self.limit(query.get("max-keys"), after)]
         last = page[-1][0] if 0 < len(page) < len(rows) else None
         has_tokens = query.get("list-type") == "2"
-        if has_tokens and rows and self.page_size is None and _may("empty pages"):
+        if has_tokens and rows and self.may_in_listing("empty pages"):
             # S3 may spend a whole page on keys that were deleted.
             for key in (key for key in keys if after < key < next(iter(rows))):
                 version = bucket.version(key)
@@ -513,10 +518,10 @@ class _Buckets:
         text = _elements(Name=request.bucket, Prefix=coded(prefix), Delimiter=coded(delimiter or None)) + head
         text += _elements(IsTruncated=last is not None)
         if has_tokens:
-            following = last and _token_of(last)
+            following = last and _token_of(last, has_odd_tokens)
             text += _elements(KeyCount=len(page), ContinuationToken=token, NextContinuationToken=following)
         else:
-            following = coded(last) if delimiter or not _may("no next marker") else None
+            following = coded(last) if delimiter or not self.may_in_listing("no next marker") else None
             text += _elements(Marker=coded(after), NextMarker=following)
         for key, version in page:
             text += f"<Contents>{_elements(Key=coded(key))}{version.described()}</Contents>" if version else ""
