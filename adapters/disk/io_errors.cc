@@ -49,7 +49,7 @@ std::string call_text(const FileCall& call, std::string_view name) {
 IoError draw_io_error(const Choose& choose) {
   using enum IoError::Calls;
   constexpr std::array kFirst{kWrites, kWrites, kWrites, kSyncs, kSyncs, kSyncs, kNames, kReads};
-  constexpr std::array kSkipped{0U, 0U, 0U, 1U, 1U, 2U, 3U, 6U};
+  constexpr std::array kSkipped{0U, 0U, 0U, 1U, 1U, 2U, 2U, 3U, 5U};
   constexpr std::array kFailures{1U, 2U, 2U, IoError::kUntilHealed};
   constexpr std::uint32_t kLengths = 1U << 16U;
   IoError error;

@@ -263,7 +263,7 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     if (folder_ != nullptr && cuts_store(plan)) {
       recorded_.declared.claims.insert(Guarantee::kAvailability);
     }
-    if (disk_ != nullptr && faults_of_run(plan).contains(FaultKind::kCorruption) &&
+    if (disk_ != nullptr && faults_of(plan.faults).contains(FaultKind::kCorruption) &&
         !disk_->disk_traits().detects_corruption) {
       waive_all_but_integrity(recorded_.declared);
     }

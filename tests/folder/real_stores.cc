@@ -1,12 +1,14 @@
 // Unmodified SQLite, LevelDB, LMDB and RocksDB as stores made from a folder:
 //   real_stores sqlite JOURNAL_MODE SYNCHRONOUS
-//   real_stores leveldb yes|no|paranoid
-//   real_stores lmdb full|nometasync|nosync|mapasync|map
+//   real_stores leveldb yes|no
+//   real_stores lmdb full|nometasync|nosync|mapasync|map|in-place
 //   real_stores rocksdb yes|no
 // With `loop` as the last word it prints how often a second it can copy, open and read a folder.
+#include <fcntl.h>
 #include <leveldb/db.h>
 #include <lmdb.h>
 #include <sqlite3.h>
+#include <unistd.h>
 #ifdef CAUSALCHECK_HAS_ROCKSDB
 #include <rocksdb/db.h>
 #endif
@@ -23,6 +25,7 @@
 #include <vector>
 
 #include "adapters/folder/folder_store.h"
+#include "harness/files/file_descriptor.h"
 #include "harness/files/temporary_folder.h"
 #include "harness/schedule/steady_runtime.h"
 
@@ -111,7 +114,6 @@ class RealLsm final : public RealStore {
     Options options;
     options.create_if_missing = true;
     options.write_buffer_size = 64U << 10U;  // its minimum
-    options.paranoid_checks = options.paranoid_checks || mode == "paranoid";
     writing_.sync = mode != "no";
     Db* opened = nullptr;
     require(Db::Open(options, folder, &opened));
@@ -183,6 +185,17 @@ class RealLmdb final : public RealStore {
   MDB_env* environment_ = nullptr;
 };
 
+/// LMDB cannot open a file whose creation was interrupted, so that happens under another name.
+void create_lmdb(const std::string& folder) {
+  namespace fs = std::filesystem;
+  if (fs::exists(folder + "/data.mdb")) return;
+  fs::remove(folder + "/new.mdb");
+  std::make_unique<RealLmdb>(folder + "/new.mdb", MDB_NOSUBDIR | MDB_NOLOCK).reset();
+  fs::rename(folder + "/new.mdb", folder + "/data.mdb");
+  const FileDescriptor directory(::open(folder.c_str(), O_RDONLY | O_CLOEXEC));
+  if (::fsync(directory.get()) != 0) throw std::runtime_error("the folder cannot be synced");
+}
+
 std::unique_ptr<KeyValueStore> open_real_store(const std::vector<std::string>& words,
                                                const std::string& folder) {
   const std::string& name = words.at(1);
@@ -198,10 +211,12 @@ std::unique_ptr<KeyValueStore> open_real_store(const std::vector<std::string>& w
   }
 #endif
   const std::map<std::string, unsigned> flags{{"full", 0},
+                                              {"in-place", 0},
                                               {"nometasync", MDB_NOMETASYNC},
                                               {"nosync", MDB_NOSYNC},
                                               {"map", MDB_WRITEMAP},
                                               {"mapasync", MDB_WRITEMAP | MDB_MAPASYNC}};
+  if (words.at(2) != "in-place") create_lmdb(folder);
   return std::make_unique<RealLmdb>(folder, flags.at(words.at(2)));
 }
 

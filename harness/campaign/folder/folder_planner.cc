@@ -86,6 +86,8 @@ FolderScript folder_script_of(const PlanOptions& options, std::uint64_t seed) {
   if (!variety.keys || options.workload || options.clients < 2) return FolderScript::kNone;
   if (seed % 4 == 0 && !(faults_of(options.faults) & kWithImages).empty())
     return FolderScript::kRecorded;
+  if (seed % 4 == 3 && faults_of(options.faults).contains(FaultKind::kIoError))
+    return FolderScript::kErrors;
   return variety.events && seed % 16 == 6 ? FolderScript::kAging : FolderScript::kNone;
 }
 
@@ -101,6 +103,13 @@ bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
         std::clamp(options.events * draws.one_of<3>({1, 2, 4}) / 5, 2U, 200U);
     use_script(draw_short_script(draws, verbs, length), kinds_, plan);
     stage_ = Stage::kRecords;
+    return true;
+  }
+  if (script == FolderScript::kErrors) {
+    FaultSet cuts = kinds_;
+    cuts.erase(FaultKind::kCorruption);
+    const CallScript calls = draw_short_script(draws, verbs, std::clamp(options.events, 4U, 200U));
+    use_script(with_io_errors(calls, cuts, draws), {}, plan);
     return true;
   }
   const FaultSet faults = faults_of(plan.faults) & kFaultsOfFolder;

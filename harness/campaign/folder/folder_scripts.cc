@@ -1,6 +1,7 @@
 #include "harness/campaign/folder/folder_scripts.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -54,6 +55,25 @@ CallScript draw_short_script(ShapeDraws& draws, FolderVerbs verbs, std::uint32_t
   add_key_call(Verb::kGet, script.front().steps[0].key, script).client = "B";
   add_final_reads(script);
   return script;
+}
+
+CallScript with_io_errors(const CallScript& script, FaultSet cuts, ShapeDraws& draws) {
+  std::set<std::string> written;
+  CallScript calls;
+  for (const ScriptEntry& entry : script) {
+    // A write would hide what an earlier fault has taken from its key.
+    if (entry.writes() && !written.insert(entry.steps[0].key).second) {
+      add_key_call(Verb::kGet, entry.steps[0].key, calls);
+    }
+    calls.push_back(entry);
+    if (!entry.writes() && !entry.is(Verb::kMaintain)) continue;
+    if (draws.one_in(3)) {
+      give_fault(FaultKind::kIoError, draws, calls.back());
+    } else if (!cuts.empty() && draws.one_in(20)) {
+      give_fault(cuts.nth(draws.below(cuts.size())), draws, calls.back());
+    }
+  }
+  return calls;
 }
 
 CallScript draw_aging_script(ShapeDraws& draws, FolderVerbs verbs, FaultSet faults) {

@@ -16,6 +16,10 @@ struct FolderVerbs {
 [[nodiscard]] CallScript draw_short_script(ShapeDraws& draws, FolderVerbs verbs,
                                            std::uint32_t length);
 
+/// `script` with an I/O error at every third write, now and then one of `cuts`, and reads after
+/// them.
+[[nodiscard]] CallScript with_io_errors(const CallScript& script, FaultSet cuts, ShapeDraws& draws);
+
 /// Writes hundreds or thousands of keys, goes on changing them through some `faults`, and reads
 /// all.
 [[nodiscard]] CallScript draw_aging_script(ShapeDraws& draws, FolderVerbs verbs, FaultSet faults);

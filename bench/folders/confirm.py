@@ -1,0 +1,145 @@
+"""Shows without CausalCheck what docs/disk-faults.md says against SQLite, LevelDB and LMDB: python3 confirm.py."""
+
+import contextlib
+import ctypes
+import ctypes.util
+import os
+import pathlib
+import resource
+import signal
+import sqlite3
+import tempfile
+from collections.abc import Callable
+from ctypes import byref, c_char_p, c_size_t, c_void_p
+
+VALUE = b"the value that was written"
+
+
+def flip_bit_of_value(file: pathlib.Path) -> None:
+    content = bytearray(file.read_bytes())
+    content[content.rindex(VALUE)] ^= 1
+    file.write_bytes(content)
+
+
+class LevelDb:
+    """With default options, and a sync for each write."""
+
+    def __init__(self, folder: pathlib.Path) -> None:
+        self.library = library = ctypes.CDLL(ctypes.util.find_library("leveldb"))
+        for name in ("options_create", "writeoptions_create", "readoptions_create", "open", "get"):
+            getattr(library, "leveldb_" + name).restype = c_void_p
+        options, self.writing = c_void_p(library.leveldb_options_create()), c_void_p(library.leveldb_writeoptions_create())
+        library.leveldb_options_set_create_if_missing(options, 1)
+        library.leveldb_writeoptions_set_sync(self.writing, 1)
+        self.db = c_void_p(self.call("open", options, bytes(folder)))
+
+    def call(self, name: str, *arguments: object) -> int | None:
+        error = c_char_p()
+        result: int | None = getattr(self.library, "leveldb_" + name)(*arguments, byref(error))
+        if error.value:
+            raise OSError(error.value.decode())
+        return result
+
+    def put(self, key: bytes) -> None:
+        self.call("put", self.db, self.writing, key, c_size_t(len(key)), VALUE, c_size_t(len(VALUE)))
+
+    def get(self, key: bytes) -> bytes | None:
+        size = c_size_t()
+        found = self.call("get", self.db, c_void_p(self.library.leveldb_readoptions_create()), key, c_size_t(len(key)), byref(size))
+        return ctypes.string_at(found, size.value) if found else None
+
+    def close(self) -> None:
+        self.library.leveldb_close(self.db)
+
+
+class LmdbValue(ctypes.Structure):
+    _fields_ = (("size", c_size_t), ("data", c_void_p))
+
+
+def use_lmdb(folder: pathlib.Path, puts: bool) -> bytes:
+    """Reads one key, after writing it if `puts`."""
+    library = ctypes.CDLL(ctypes.util.find_library("lmdb"))
+    library.mdb_strerror.restype = c_char_p
+
+    def call(name: str, *arguments: object) -> None:
+        if code := getattr(library, "mdb_" + name)(*arguments):
+            raise OSError(library.mdb_strerror(code).decode())
+
+    environment, transaction, table = c_void_p(), c_void_p(), ctypes.c_uint()
+    key, value = (LmdbValue(len(text), ctypes.cast(c_char_p(text), c_void_p)) for text in (b"key", VALUE))
+    call("env_create", byref(environment))
+    call("env_open", environment, bytes(folder), 0, 0o600)
+    call("txn_begin", environment, None, 0, byref(transaction))
+    call("dbi_open", transaction, None, 0, byref(table))
+    call("put" if puts else "get", transaction, table, byref(key), byref(value), 0)
+    found = ctypes.string_at(value.data, value.size)
+    call("txn_commit", transaction)
+    library.mdb_env_close(environment)
+    return found
+
+
+def sqlite_with_a_flipped_bit(folder: pathlib.Path) -> object:
+    with contextlib.closing(sqlite3.connect(folder / "db")) as db, db:
+        db.execute("CREATE TABLE t(v)")
+        db.execute("INSERT INTO t VALUES(?)", (VALUE,))
+    flip_bit_of_value(folder / "db")
+    return sqlite3.connect(folder / "db").execute("SELECT v FROM t").fetchone()[0]
+
+
+def leveldb_with_a_flipped_bit(folder: pathlib.Path) -> object:
+    db = LevelDb(folder)
+    db.put(b"key")
+    db.close()
+    LevelDb(folder).close()  # which turns the log into a table
+    flip_bit_of_value(next(folder.glob("*.ldb")))
+    return LevelDb(folder).get(b"key")
+
+
+def leveldb_with_a_put_after_a_full_disk(folder: pathlib.Path) -> object:
+    db = LevelDb(folder)
+    signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
+    limits = resource.getrlimit(resource.RLIMIT_FSIZE)
+    resource.setrlimit(resource.RLIMIT_FSIZE, (20, limits[1]))
+    with contextlib.suppress(OSError):
+        db.put(b"cut short")
+    resource.setrlimit(resource.RLIMIT_FSIZE, limits)
+    db.put(b"acknowledged")
+    db.close()
+    return LevelDb(folder).get(b"acknowledged")
+
+
+def lmdb_with_a_flipped_bit(folder: pathlib.Path) -> object:
+    use_lmdb(folder, puts=True)
+    flip_bit_of_value(folder / "data.mdb")
+    return use_lmdb(folder, puts=False)
+
+
+def lmdb_with_a_truncated_file(folder: pathlib.Path) -> object:
+    use_lmdb(folder, puts=True)
+    os.truncate(folder / "data.mdb", 2 * os.sysconf("SC_PAGESIZE"))
+    return use_lmdb(folder, puts=False)
+
+
+def lmdb_with_half_of_its_first_write(folder: pathlib.Path) -> object:
+    use_lmdb(folder, puts=True)
+    os.truncate(folder / "data.mdb", os.sysconf("SC_PAGESIZE"))
+    return use_lmdb(folder, puts=True)
+
+
+def show(case: Callable[[pathlib.Path], object]) -> None:
+    """In a child process, since the engine may crash."""
+    print(case.__name__.replace("_", " "), end=": ", flush=True)
+    with tempfile.TemporaryDirectory() as folder:
+        if (child := os.fork()) == 0:
+            try:
+                print("read", case(pathlib.Path(folder)), flush=True)
+            except OSError as error:
+                print(error, flush=True)
+            os._exit(0)
+        if os.WIFSIGNALED(status := os.waitpid(child, 0)[1]):
+            print("ended by", signal.Signals(os.WTERMSIG(status)).name)
+
+
+for one in (sqlite_with_a_flipped_bit, leveldb_with_a_flipped_bit, leveldb_with_a_put_after_a_full_disk, lmdb_with_a_flipped_bit,
+            lmdb_with_a_truncated_file, lmdb_with_half_of_its_first_write):
+    show(one)
