@@ -115,7 +115,7 @@ void keep_old_keys(const PlanOptions& options, Plan& plan) {
   if (!options.variety || !options.variety->keys) return;
   plan.topics = kKeys;
   workload.hot_topics = 1 + static_cast<std::uint32_t>(split_mix(plan.seed) % 3);
-  workload.cold_permille = std::clamp(3000 * kKeys / plan.events, 10U, 600U);
+  workload.cold_permille = std::clamp(9000 * kKeys / options.events, 20U, 600U);
 }
 
 void draw_one_long_fault(const LongFaultOptions& options, std::uint64_t block, Plan& plan) {
