@@ -52,7 +52,6 @@ causalcheck_add_library(
     object_store.cc object_store.h
     overlap_counter.h
     has_blind_spots.h
-    disk_faults.h
     owns_cluster.h
     owns_folder.h
     reads_many.h
@@ -144,6 +143,7 @@ causalcheck_add_library(
     campaign/again/watched_runner.h
     campaign/known/known_failures.cc campaign/known/known_failures.h
 
+    faults/disk_faults.h
     faults/exchange.h
     faults/fails_over.h
     faults/fault_injector.cc faults/fault_injector.h

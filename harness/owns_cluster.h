@@ -5,9 +5,10 @@
 #include <vector>
 
 #include "harness/backend.h"
-#include "harness/plan/fault_kind.h"
 
 namespace causalcheck {
+
+class FaultSet;
 
 /// Optional power: a backend whose servers run apart from its adapter program, and have served
 /// reads and writes before each run. Called from the thread that makes the runs.

@@ -7,7 +7,7 @@
 
 #include "adapters/cluster/cluster_backend.h"
 #include "adapters/disk/power_cut.h"
-#include "harness/disk_faults.h"
+#include "harness/faults/disk_faults.h"
 #include "harness/run/recovery.h"
 #include "harness/run/retries.h"
 #include "harness/schedule/steady_runtime.h"

@@ -13,7 +13,7 @@
 #include "adapters/exec/exec_backend.h"
 #include "adapters/exec/folder_cuts.h"
 #include "adapters/exec/image_recorder.h"
-#include "harness/disk_faults.h"
+#include "harness/faults/disk_faults.h"
 #include "harness/takes_turns.h"
 
 namespace causalcheck {
@@ -113,7 +113,7 @@ class FolderBackend final : public ExecBackend,
   const std::string old_version_;  // empty if there is none
   const Traits traits_;
   const bool remounts_;
-  std::uint32_t mounts_ = 0;  // of this process
+  std::uint32_t mounts_ = UINT32_MAX;  // of this process; at first there is none
   bool may_reuse_process_ = false;
   bool has_reused_process_ = false;  // in this run
   bool has_given_up_reuse_ = false;

@@ -9,7 +9,7 @@
 
 #include "adapters/disk/disk_model.h"
 #include "adapters/exec/folder_cuts.h"
-#include "harness/disk_faults.h"
+#include "harness/faults/disk_faults.h"
 #include "harness/plan/shape_draws.h"
 
 namespace causalcheck {

@@ -20,12 +20,12 @@
 #include "harness/campaign/subject.h"
 #include "harness/campaign/threads/thread_shares.h"
 #include "harness/campaign/workload_notes.h"
+#include "harness/files/files.h"
 #include "harness/offers_api.h"
 #include "harness/owns_folder.h"
 #include "harness/plan/plan_file.h"
-#include "harness/server_logs.h"
 #include "harness/report/timeline_svg.h"
-#include "harness/files/files.h"
+#include "harness/server_logs.h"
 
 namespace causalcheck {
 namespace {

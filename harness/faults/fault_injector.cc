@@ -7,7 +7,7 @@
 #include <span>
 #include <utility>
 
-#include "harness/disk_faults.h"
+#include "harness/faults/disk_faults.h"
 #include "harness/faults/faulty_backend.h"
 #include "harness/faults/faulty_store.h"
 #include "harness/faults/long_fault_driver.h"

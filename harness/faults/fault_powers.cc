@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "harness/call.h"
-#include "harness/disk_faults.h"
+#include "harness/faults/disk_faults.h"
 #include "harness/faults/fails_over.h"
 #include "harness/key_value_store.h"
 #include "harness/offers_api.h"

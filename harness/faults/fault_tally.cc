@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "checker/judge/fault_overlap.h"
-#include "harness/disk_faults.h"
+#include "harness/faults/disk_faults.h"
 
 namespace causalcheck {
 namespace {

@@ -113,7 +113,8 @@ Result<Reply> FaultySession::perform(const Call& call, Time deadline) {
   }
   LongFaultDriver* const driver = faults_.long_fault();
   const Time start = driver == nullptr ? Time() : faults_.scheduler().now();
-  Result<Reply> reply = faults_.exchange(client_, call.is_commit() ? FaultSite::kCommit : FaultSite::kRead, deadline, request);
+  Result<Reply> reply = faults_.exchange(
+      client_, call.is_commit() ? FaultSite::kCommit : FaultSite::kRead, deadline, request);
   if (driver != nullptr) driver->note_return(start, reply.has_error());
   return reply;
 }

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "harness/disk_faults.h"
+#include "harness/faults/disk_faults.h"
 #include "harness/faults/fault_injector.h"
 #include "harness/owns_folder.h"
 #include "harness/plan/script_rules.h"

@@ -168,7 +168,8 @@ void LongFaultDriver::begin_fault(Leader leader) {
   if (in_sequence_) ++tally_.targets[long_fault_name(fault.kind, fault.target)];
   const std::size_t window =
       recorder_.begin_fault(fault.kind, outage_text(outage, fault.target), 0);
-  timeline_.faults.push_back({scheduler_.now(), scheduler_.now(), fault.kind + " of " + outage_text(outage, fault.target)});
+  timeline_.faults.push_back({scheduler_.now(), scheduler_.now(),
+                              fault.kind + " of " + outage_text(outage, fault.target)});
   open_.push_back({outage, window, triggered_ - 1, leader});
   change_nodes(outage, true);
   began_at_.push_back(runtime_.now());

@@ -18,6 +18,7 @@ using LongTarget = LongFault::Target;
 // Half of the faults or more take the leader away.
 std::vector<LongTarget> targets_for(FaultKind kind, const LongFaultOptions& options) {
   using enum LongFault::Target;
+  if (kind == FaultKind::kUpgrade) return {kAll};
   if (kind == FaultKind::kPartition && options.cuts_links) {
     return {kLeader, kLeader, kLeader, kLeader, kOneWay, kOneWay, kMinority, kBridge};
   }

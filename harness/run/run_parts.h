@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "harness/backend_powers.h"
-#include "harness/disk_faults.h"
+#include "harness/faults/disk_faults.h"
 #include "harness/faults/fault_injector.h"
 #include "harness/offers_api.h"
 #include "harness/overlap_counter.h"

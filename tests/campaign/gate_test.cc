@@ -321,9 +321,10 @@ TEST(NotTested, AreFaultsThatDoNotReachTheStore) {
   EXPECT_THAT(untested_by(options), AllOf(Not(HasSubstr("power-loss")),
                                           Not(HasSubstr("partitions")), Not(HasSubstr("retries"))));
   options.plan.faults = choose_faults("heavy", **options.make_backend()).value();
-  EXPECT_THAT(untested_by(options),
-              AllOf(HasSubstr("duplicate, power-loss, skew: this backend does not support"),
-                    HasSubstr("only clients were cut off"), HasSubstr("retries in the adapter")));
+  EXPECT_THAT(
+      untested_by(options),
+      AllOf(HasSubstr("duplicate, power-loss, skew, io-error: this backend does not support"),
+            HasSubstr("only clients were cut off"), HasSubstr("retries in the adapter")));
 }
 
 }  // namespace

@@ -93,7 +93,9 @@ class Counterexamples(ProgramTest):
         run = f"node --test {test}" if test.endswith("js") else \
             f"{sys.executable} -c \"import runpy; runpy.run_path('{test}')['test_regression']()\""
         alone = {"NODE_PATH": "", "PYTHONPATH": "", "CAUSALCHECK": "false"} if is_direct else {}
-        self.assertRegex(self.sh(run, 1, **alone), "AssertionError|ERR_ASSERTION|no such key")
+        # The rounds of a race follow from a rate that was measured under another load.
+        tries = " && ".join([run] * (5 if self.read("bug") == "race" else 1))
+        self.assertRegex(self.sh(tries, 1, **alone), "AssertionError|ERR_ASSERTION|no such key")
         (self.folder / "bug").unlink()
         self.sh(run, 0, **alone)
 

@@ -353,7 +353,7 @@ void with_clock(const Work& work) {
 
 void poll_in_recovery() {
   if (std::filesystem::exists(clock_file())) with_poll([] {});
-  note_clock();
+  replace_file(clock_file(), "");
 }
 
 void drop_data_unless_closed() {

@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "harness/disk_faults.h"
+#include "harness/faults/disk_faults.h"
 #include "harness/faults/fault_tally.h"
 #include "harness/plan/plan.h"
 #include "harness/refusal.h"

@@ -9,7 +9,7 @@
 #include "harness/cli/documents/commands.h"
 #include "harness/cli/options/environment.h"
 #include "harness/cli/output.h"
-#include "harness/disk_faults.h"
+#include "harness/faults/disk_faults.h"
 #include "harness/files/files.h"
 #include "harness/text/words.h"
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/disk_faults.h"
+#include "harness/faults/disk_faults.h"
 #include "harness/faults/fails_over.h"
 #include "harness/faults/fault_powers.h"
 #include "harness/faults/file_system_choice.h"
@@ -70,10 +70,13 @@ Attempt<void> use_faults(const FuzzArguments& a, Backend& backend, CampaignOptio
   const auto long_faults = choose_long_faults(a.long_faults, options.plan.faults, backend);
   if (!long_faults) return Refusal::because("--long-faults: " + long_faults.error().text);
   options.plan.long_faults = *long_faults;
+  // So few events are not shared among several faults.
+  constexpr std::uint32_t kEventsOfOneFault = 200;
+  if (a.events_given && a.events <= kEventsOfOneFault) options.plan.long_faults.in_sequence = false;
   if (long_faults->one_in != 1) return {};
   // The usual times would be one or two runs.
   if (a.time.empty() && options.time) options.time = std::chrono::minutes(1);
-  if (!long_faults->in_sequence) return {};
+  if (!options.plan.long_faults.in_sequence) return {};
   if (a.shrink_time.empty() && options.shrink) {
     options.shrink->time = std::chrono::minutes(1);
     options.shrink->candidates_least = 3;
