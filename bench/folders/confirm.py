@@ -108,6 +108,18 @@ def leveldb_with_a_put_after_a_full_disk(folder: pathlib.Path) -> object:
     return LevelDb(folder).get(b"acknowledged")
 
 
+def leveldb_with_a_manifest_that_ends_in_zeros(folder: pathlib.Path) -> object:
+    db = LevelDb(folder)
+    db.put(b"key")
+    db.close()
+    manifest = next(folder.glob("MANIFEST-*"))
+    content = manifest.read_bytes()
+    header_bytes = 7
+    first_record = content[:header_bytes + int.from_bytes(content[4:6], "little")]
+    manifest.write_bytes(content + first_record[:-10] + bytes(10))  # one more append, whose end did not reach the disk
+    return LevelDb(folder).get(b"key")
+
+
 def lmdb_with_a_flipped_bit(folder: pathlib.Path) -> object:
     use_lmdb(folder, puts=True)
     flip_bit_of_value(folder / "data.mdb")
@@ -140,6 +152,6 @@ def show(case: Callable[[pathlib.Path], object]) -> None:
             print("ended by", signal.Signals(os.WTERMSIG(status)).name)
 
 
-for one in (sqlite_with_a_flipped_bit, leveldb_with_a_flipped_bit, leveldb_with_a_put_after_a_full_disk, lmdb_with_a_flipped_bit,
-            lmdb_with_a_truncated_file, lmdb_with_half_of_its_first_write):
+for one in (sqlite_with_a_flipped_bit, leveldb_with_a_flipped_bit, leveldb_with_a_put_after_a_full_disk,
+            leveldb_with_a_manifest_that_ends_in_zeros, lmdb_with_a_flipped_bit, lmdb_with_a_truncated_file, lmdb_with_half_of_its_first_write):
     show(one)
