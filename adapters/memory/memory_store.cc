@@ -47,7 +47,7 @@ std::size_t eight_digits(const char* at) {
 }
 
 // The small number that the last 20 characters of `key` are; kNoNumber when they are none.
-std::size_t number_of(std::string_view key) {
+inline std::size_t number_of(std::string_view key) {
   if (key.size() < kDigits) return kNoNumber;
   const char* digits = key.data() + (key.size() - kDigits);
   return are_leading_zeros(digits) ? eight_digits(digits + kLeadingZeros) : kNoNumber;
@@ -62,7 +62,7 @@ bool starts_with(std::string_view text, std::string_view prefix) {
 
 }  // namespace
 
-MemoryStore::Folder* MemoryStore::find_folder(std::string_view prefix) {
+inline MemoryStore::Folder* MemoryStore::find_folder(std::string_view prefix) {
   if (folder_found_ < folders_used_ && folders_[folder_found_].prefix == prefix) {
     return &folders_[folder_found_];
   }
@@ -110,7 +110,7 @@ Created MemoryStore::create(std::string_view key, std::string_view content) {
 }
 
 // The object at `key`; null when there is none.
-const std::string* MemoryStore::find(std::string_view key) {
+[[gnu::always_inline]] inline const std::string* MemoryStore::find(std::string_view key) {
   if (const std::size_t number = number_of(key); number != kNoNumber) {
     const Folder* folder = find_folder(prefix_of(key));
     if (folder != nullptr && number < folder->size) return &folder->objects[number];

@@ -125,7 +125,7 @@ void Picker::end_stall() {
   held_.clear();
 }
 
-std::uint32_t Picker::pick(Choices& choices, std::uint32_t current) {
+[[gnu::flatten]] std::uint32_t Picker::pick(Choices& choices, std::uint32_t current) {
   const std::uint32_t n = ready_.size();
   if (n == 0) return kNobody;
   if (n == 1) return ready_.nth(0);

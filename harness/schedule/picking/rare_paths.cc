@@ -32,12 +32,17 @@ void RarePaths::begin(Choices& choices) {
   for (Range& range : ranges_) range.n = 0;
 }
 
-RarePaths::Walker& RarePaths::walker(std::uint32_t fiber) {
-  if (fiber >= walkers_.size()) walkers_.resize(fiber + std::size_t{1});
+[[gnu::noinline]] void RarePaths::add_walkers(std::uint32_t up_to) {
+  walkers_.resize(up_to + std::size_t{1});
+}
+
+inline RarePaths::Walker& RarePaths::walker(std::uint32_t fiber) {
+  if (fiber >= walkers_.size()) [[unlikely]]
+    add_walkers(fiber);
   return walkers_[fiber];
 }
 
-RarePaths::Walker& RarePaths::does(std::uint32_t fiber, Action action) {
+inline RarePaths::Walker& RarePaths::does(std::uint32_t fiber, Action action) {
   Walker& one = walker(fiber);
   if (one.place != 0) one.place = split_mix(one.place + action);
   if (Range* const range = std::exchange(one.drew, nullptr)) range->led_to(action);
@@ -46,7 +51,7 @@ RarePaths::Walker& RarePaths::does(std::uint32_t fiber, Action action) {
 
 // The ends of a wide range count as rare until they lead nowhere. In a narrow one 0 is the usual
 // value, and another one is rare once it has led to a draw of its own.
-void RarePaths::Range::led_to(Action action) {
+[[gnu::noinline]] void RarePaths::Range::led_to(Action action) {
   const auto listed = std::find(rare.begin(), rare.end(), last);
   if (listed != rare.end()) {
     if (usual == action) rare.erase(listed);

@@ -56,12 +56,13 @@ class RarePaths {
     /// Learns from what followed the answer `last`.
     void led_to(Action action);
   };
-  struct Walker {
-    std::uint64_t place = 0;  // a hash of what its call has done so far; 0 outside of calls
-    std::uint64_t wakes = 0;  // at this step
-    Range* drew = nullptr;    // where that was the last thing it did
+  struct alignas(32) Walker {  // so that counting them takes no division
+    std::uint64_t place = 0;   // a hash of what its call has done so far; 0 outside of calls
+    std::uint64_t wakes = 0;   // at this step
+    Range* drew = nullptr;     // where that was the last thing it did
   };
 
+  void add_walkers(std::uint32_t up_to);
   Walker& walker(std::uint32_t fiber);
   /// Notes that `fiber` does `action`, and learns where its last draw has led.
   Walker& does(std::uint32_t fiber, Action action);
