@@ -232,6 +232,8 @@ std::string sentence_of_operations(const Violation& v, const History& history) {
     case Reason::kEffectWithoutCause:
       return effect_without_cause(v, ops);
     case Reason::kNoCommonOrder:
+      if (is_of_key_value_store(history))
+        return "no single order of the puts to a key agrees with what all clients read";
       return "no single order of the topic agrees with what all receivers observed";
     case Reason::kRefutedByRecordedOrder:
       return ops.who(1) + " observed " + ops.message(0) + " before " + ops.message(1) +

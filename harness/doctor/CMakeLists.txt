@@ -9,6 +9,7 @@ causalcheck_add_library(
     doctor.cc doctor.h
     error_checks.cc
     examiner.cc examiner.h
+    key_words.cc key_words.h
     lag_checks.cc
     limits.cc limits.h
     missing_methods.cc missing_methods.h

@@ -157,7 +157,7 @@ void several(ExaminedBackend& examined) {
     Client client = examined.open(0, runtime);
     ReadsMany* const power = powers_of(client.session()).reads_many;
     if (power == nullptr || examined.is_feed()) {
-      throw CheckSkipped{examined.worded("its sessions do not read several topics at once")};
+      throw CheckSkipped{"its sessions do not read several topics at once"};
     }
     const Committed x = client.commit("in x", "x");
     const Committed y = client.commit("in y", "y");
@@ -168,15 +168,14 @@ void several(ExaminedBackend& examined) {
     do {
       const auto answer = power->poll_all(topics, client.soon());
       expect(answer.has_value(),
-             examined.worded("a read of several topics failed: ") + examined.said(answer.error()));
+             "a read of several topics failed: " + examined.said(answer.error()));
       came.clear();
       for (const std::optional<Entry>& entry : *answer) {
         came.push_back(entry ? entry->payload : "nothing");
       }
       if (came == right) {
         expect(answer->front()->slot == y.slot && answer->back()->slot == x.slot,
-               examined.worded(
-                   "a read of several topics shows different offsets from those acknowledged"));
+               "a read of several topics shows different offsets from those acknowledged");
         return;
       }
       runtime.sleep_until(runtime.now() + std::chrono::milliseconds(2));

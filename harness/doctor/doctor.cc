@@ -43,18 +43,23 @@ CheckResult run_check(const DoctorCheck& check, const MakeBackend& make,
       if (!check.exec.expected.empty()) result.expected = check.exec.expected;
       if (!check.exec.cause.empty()) result.cause = check.exec.cause;
     }
+    if (examined->keeps_latest() && deletes_of(examined->declared()) != Deletes::kMarked &&
+        !check.plain_keys.expected.empty()) {
+      result.expected = check.plain_keys.expected;
+      result.cause = check.plain_keys.cause;
+    }
     result.expected = examined->worded(result.expected);
     result.cause = examined->worded(result.cause);
     check.examine(*examined);
     examined->expect_no_misuse();
-    result.came = examined->remark();
+    result.came = examined->worded(examined->remark());
   } catch (const CheckFailed& problem) {
-    failed(problem.came);
+    failed(examined ? examined->worded(problem.came) : problem.came);
     result.add = problem.add;
     refused = problem.refused && check.is_plainest;
   } catch (const CheckSkipped& skipped) {
     result.outcome = CheckOutcome::kSkipped;
-    result.came = skipped.why;
+    result.came = examined ? examined->worded(skipped.why) : skipped.why;
   } catch (const SchedulerError& stuck) {
     failed(std::string("it hangs: ") + stuck.what());
   } catch (const AdapterMisuse& misuse) {

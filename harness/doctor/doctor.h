@@ -65,6 +65,8 @@ struct DoctorCheck {
   ExecWords exec{};
   /// It examines what lies below the log, which the other checks can only be as right as.
   bool is_below = false;
+  /// Its texts for a key-value store without tombstones, where it expects something else.
+  ExecWords plain_keys{};
 };
 
 /// The conformance kit, in the order in which a new adapter is best put right. Each check stands

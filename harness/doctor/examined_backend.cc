@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/algorithm/string/replace.hpp>
 #include <exception>
 #include <thread>
 #include <utility>
 
 #include "harness/backend_powers.h"
+#include "harness/doctor/key_words.h"
 #include "harness/record/checked_session.h"
 #include "harness/reports_crashes.h"
 #include "harness/run/fresh_name.h"
@@ -196,8 +196,7 @@ std::optional<std::string> ExaminedBackend::went_down() const {
 }
 
 std::string ExaminedBackend::worded(std::string text) const {
-  if (declared_.promises.keeps == Keeps::kLatest) boost::replace_all(text, "topic", "key");
-  return text;
+  return keeps_only_latest(declared_.promises) ? in_words_of_keys(text) : std::move(text);
 }
 
 std::string ExaminedBackend::named(std::string_view topic) const {

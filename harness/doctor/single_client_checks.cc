@@ -68,8 +68,7 @@ void reads_nothing_at_first(ExaminedBackend& examined) {
     Client a = examined.open(0, runtime);
     for (int i = 0; i < 2; ++i) {
       const std::optional<Entry> entry = a.read();
-      expect(!entry.has_value(),
-             "A read " + or_nothing(entry) + examined.worded(" from a topic nobody wrote to"));
+      expect(!entry.has_value(), "A read " + or_nothing(entry) + " from a topic nobody wrote to");
     }
     examined.expect_drained(runtime, {});
   });
@@ -196,10 +195,11 @@ void slots(ExaminedBackend& examined) {
                          slot_text(done.slot), to_string(examined.declared().promises.slots)));
       std::optional<Slot>& last = on_y ? last_y : last_x;
       if (last) {
-        expect(done.slot > last,
-               fmt::format(
-                   "a write got offset {} after one at offset {} of the same {} was acknowledged",
-                   *done.slot, *last, examined.worded("topic")));
+        expect(
+            done.slot > last,
+            fmt::format(
+                "a write got offset {} after one at offset {} of the same topic was acknowledged",
+                *done.slot, *last));
         expect(
             examined.declared().promises.slots != Slots::kContiguous || *done.slot == *last + 1,
             fmt::format("offset {} follows offset {}, and the backend declares slots: contiguous",
@@ -247,7 +247,7 @@ void deletes(ExaminedBackend& examined) {
     if (declared == Deletes::kLeaveNothing || either_will_do) {
       const std::optional<Entry> entry = reader.read_gone("A1");
       expect(!entry || is_mark(*entry),
-             "B read " + or_nothing(entry) + " after delete 'A2' was acknowledged");
+             "B read " + or_nothing(entry) + " after a delete was acknowledged");
       if (!entry || either_will_do) return;
       throw CheckSkipped{
           "it marks what is deleted; a mark that gets lost is noticed when you add " +
@@ -328,7 +328,13 @@ std::vector<DoctorCheck> single_client_checks() {
        "the final read shows all of them in the order of their offsets",
        "a call fails, and its error says why; a read returns nothing or something older; the final "
        "read leaves something out, or lists in another order",
-       &reads_back, nullptr, true},
+       &reads_back,
+       nullptr,
+       true,
+       {},
+       false,
+       {"after a put, a get returns its value to the same client, to another one and at the end",
+        "a call fails, and its error says why; a get returns nothing or an older value"}},
       {"reset-isolates",
        "after a reset no data of the previous run is visible, and the same writes get the same "
        "offsets",
@@ -364,7 +370,10 @@ std::vector<DoctorCheck> single_client_checks() {
        false,
        {{},
         "`delete` of the request is not stored beside the payload; or a delete leaves nothing "
-        "behind, where a mark with its payload has to stay"}},
+        "behind, where a mark with its payload has to stay"},
+       false,
+       {"after a delete, a get of that key returns nothing",
+        "the delete goes to another key, or a cache keeps the value"}},
       {"topics-apart", "what is written to one topic shows in no other, whatever their names are",
        "topic names are joined with '/' and not escaped, the case of letters is ignored, "
        "characters "

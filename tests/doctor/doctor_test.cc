@@ -395,7 +395,7 @@ TEST(Doctor, NamesTheLineForRevisionsThatStartOver) {
 TEST(Doctor, SpeaksOfKeysToAKeyValueStore) {
   const CheckResult result = run_check(the_check("slots"), counts_anew);
   EXPECT_THAT(result.came, HasSubstr("of key 'x' was deleted"));
-  EXPECT_THAT(result.expected, HasSubstr("write of a key"));
+  EXPECT_THAT(result.expected, HasSubstr("put of a key"));
   EXPECT_THAT(result.cause, HasSubstr("over all keys"));
   EXPECT_THAT(run_check(the_check("slots"), sick(Defect::kNone)).expected,
               HasSubstr("write of a topic"));
