@@ -36,5 +36,16 @@ async function loop() {
   console.log(String(Math.round(rounds / 2)));
 }
 
+/** Opens a new store, and then the folder that a power loss leaves if only its first rename and its synced data survive. */
+async function confirm() {
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'confirm-'));
+  await (await open(`${folder}/whole`)).close();
+  fs.writeFileSync(`${folder}/CURRENT`, 'MANIFEST-000001\n');
+  fs.writeFileSync(`${folder}/MANIFEST-000001`, '');
+  console.log(await open(folder).then(() => 'it opens', (error) => `${error}: ${error.cause}`));
+  fs.rmSync(folder, {recursive: true});
+}
+
 if (process.argv[2] === 'loop') loop();
+else if (process.argv[2] === 'confirm') confirm();
 else serveFolder(open);
