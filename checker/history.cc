@@ -69,7 +69,8 @@ std::string event_symbol(std::string_view label, std::uint32_t step) {
   if (!letter) symbol += '.';
   std::array<char, std::numeric_limits<std::uint32_t>::digits10 + 1> digits{};
   char* const end = std::to_chars(digits.begin(), digits.end(), step).ptr;
-  return symbol.append(digits.begin(), end);
+  symbol.append(digits.data(), static_cast<std::size_t>(end - digits.data()));
+  return symbol;
 }
 
 }  // namespace causalcheck

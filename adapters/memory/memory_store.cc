@@ -100,7 +100,8 @@ Created MemoryStore::create(std::string_view key, std::string_view content) {
     if (number == size) {
       if (folder == nullptr) folder = &add_folder(prefix_of(key));
       if (size == folder->objects.size()) folder->objects.emplace_back();
-      folder->objects[size].assign(content);
+      folder->objects[size].clear();
+      folder->objects[size].append(content);
       ++folder->size;
       return Created::kCreated;
     }

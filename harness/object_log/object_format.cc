@@ -13,7 +13,8 @@ std::string_view ObjectWriter::encode(std::string_view payload, bool is_delete) 
       static_cast<char>(size & 255U), static_cast<char>(size >> 8U & 255U),
       static_cast<char>(size >> 16U & 255U), static_cast<char>(size >> 24U & 255U),
       is_delete ? kDelete : kMessage};
-  buffer_.assign(payload);
+  buffer_.clear();
+  buffer_.append(payload);
   buffer_.append(trailer, kTrailerBytes);
   return buffer_;
 }

@@ -36,9 +36,10 @@ ObjectLogSession::ObjectLogSession(ObjectStore& store, ObjectLogOptions options,
 }
 
 ObjectLogSession::Place* ObjectLogSession::find(std::string_view topic) {
-  const auto found = std::find(topics_.begin(), topics_.end(), topic);
-  if (found == topics_.end()) return nullptr;
-  return places_[static_cast<std::size_t>(found - topics_.begin())].get();
+  for (std::size_t i = 0; i < topics_.size(); ++i) {
+    if (topics_[i] == topic) return places_[i].get();
+  }
+  return nullptr;
 }
 
 Result<bool> ObjectLogSession::look(const SlotKey& key, Entry& entry, Time deadline) {
