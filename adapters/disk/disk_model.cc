@@ -231,6 +231,8 @@ DiskModel::NodePointer DiskModel::open_node(int directory, const std::string& na
   }
   std::weak_ptr<Node>& known = nodes_[{status.st_dev, status.st_ino}];
   if (NodePointer node = known.lock()) return node;
+  if (S_ISREG(status.st_mode))
+    ::posix_fadvise(file.get(), 0, 0, POSIX_FADV_RANDOM);  // see FileImage::load
   auto node = std::make_shared<Node>();
   node->file = std::move(file);
   node->number = ++nodes_made_;

@@ -73,15 +73,24 @@ bool FileImage::load(int file, std::uint64_t offset, std::uint64_t length) {
   const std::uint64_t end = offset + std::min(length, file_size - offset);
   size_ = std::max(size_, end);
   std::string buffer(std::min(end - offset, kReadBytesMax), '\0');
+  // Allocated blocks count as data once they are cached, so reading ahead would go through them
+  // all.
+  const bool may_have_holes = end - offset > kReadBytesMax;
+  std::uint64_t data_end = may_have_holes ? offset : end;
   while (offset < end) {
-    const off_t data = ::lseek(file, static_cast<off_t>(offset), SEEK_DATA);
-    const std::uint64_t hole_end = data >= 0 ? std::min(static_cast<std::uint64_t>(data), end)
-                                   : errno == ENXIO ? end
-                                                    : offset;
-    zero(std::exchange(offset, hole_end), hole_end);
-    if (offset == end) break;
+    if (offset >= data_end) {
+      const off_t data = ::lseek(file, static_cast<off_t>(offset), SEEK_DATA);
+      const std::uint64_t hole_end = data >= 0 ? std::min(static_cast<std::uint64_t>(data), end)
+                                     : errno == ENXIO ? end
+                                                      : offset;
+      zero(std::exchange(offset, hole_end), hole_end);
+      if (offset == end) break;
+      const off_t hole = ::lseek(file, static_cast<off_t>(offset), SEEK_HOLE);
+      data_end =
+          std::cmp_greater(hole, offset) ? std::min(static_cast<std::uint64_t>(hole), end) : end;
+    }
     const ssize_t got =
-        ::pread(file, buffer.data(), std::min<std::uint64_t>(buffer.size(), end - offset),
+        ::pread(file, buffer.data(), std::min<std::uint64_t>(buffer.size(), data_end - offset),
                 static_cast<off_t>(offset));
     if (got <= 0) return got == 0;  // it has shrunk meanwhile
     write(offset, {buffer.data(), static_cast<std::size_t>(got)});

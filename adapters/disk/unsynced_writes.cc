@@ -17,9 +17,11 @@ void UnsyncedWrites::expect(pid_t thread, const FileWrite& write) {
       write.offset / kBlock,
       (write.offset + std::min(write.length, kBytesOfAWriteMax) + kBlock - 1) / kBlock};
   last_writes_[thread] = blocks;
-  // Threads that share a position move each other's writes. Those at the end land in what has
-  // grown.
-  if (write.place == FileWrite::Place::kPosition && last_writes_.size() > 1) is_unknown_ = true;
+  if (write.place == FileWrite::Place::kPosition) {
+    longest_[thread] = std::max(longest_[thread], std::min(write.length, kBytesOfAWriteMax));
+    moved_ = {std::min(moved_.first, blocks.first), std::max(moved_.end, blocks.end)};
+    last_moved_ = blocks;
+  }
   for (std::uint64_t block = blocks.first; block < blocks.end; ++block) {
     written_.insert(block);
     dropped_.erase(block);
@@ -29,7 +31,15 @@ void UnsyncedWrites::expect(pid_t thread, const FileWrite& write) {
 bool UnsyncedWrites::sync(int file, bool is_mapped, FileImage& synced) {
   std::set<std::uint64_t> written = std::exchange(written_, {});
   const bool is_unknown = std::exchange(is_unknown_, false);
+  const Blocks moved = std::exchange(moved_, last_moved_);
   if (is_unknown || is_mapped || synced.size() <= kSmallFileBytes) return synced.load(file);
+  // Threads that share a position move each other's writes, each by at most one write of its own.
+  // Writes at the end land in what has grown.
+  if (longest_.size() > 1) {
+    std::uint64_t bytes = (moved.end - moved.first) * kBlock;
+    for (const auto& [thread, length] : longest_) bytes += length;
+    if (!synced.load(file, moved.first * kBlock, bytes)) return false;
+  }
   for (const auto& [thread, blocks] : last_writes_) {
     for (std::uint64_t block = blocks.first; block < blocks.end; ++block) written.insert(block);
   }

@@ -42,6 +42,11 @@ class UnsyncedWrites {
 
   std::set<std::uint64_t> written_{};
   std::map<pid_t, Blocks> last_writes_{};  // each of these may still be running
+  /// Of the writes at the file's position: each thread's longest, and the blocks of all since the
+  /// last one before the last sync.
+  std::map<pid_t, std::uint64_t> longest_{};
+  Blocks moved_{UINT64_MAX, 0};
+  Blocks last_moved_ = moved_;
   bool is_unknown_ = true;
   std::map<std::uint64_t, FileImage> dropped_{};  // by block: the file as the disk had it
 };

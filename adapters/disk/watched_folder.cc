@@ -113,6 +113,13 @@ Result<void> WatchedFolder::replace(const FolderImage& image, bool meets_faults)
   return {};
 }
 
+void WatchedFolder::sync() {
+  with_model([](DiskModel& disk) {
+    disk.catch_up(0);
+    disk.sync_everything();
+  });
+}
+
 void WatchedFolder::accept_changes() {
   const std::lock_guard lock(impl_->mutex);
   impl_->start_over();

@@ -96,6 +96,8 @@ class WatchedFolder {
 
   /// What others have written to the folder, while no watched process used it, counts as durable.
   void accept_changes();
+  /// Makes all that has been written durable, while the store goes on.
+  void sync();
 
   // Each of these kills the processes that still use the folder, and leaves all of it durable.
   // Errors: kUnavailable.

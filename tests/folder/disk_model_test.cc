@@ -96,6 +96,30 @@ TEST_F(Disk, TakesOnlyAFileThatIsReallyOldForDurable) {
   EXPECT_EQ(folder_text(folder().path()), "f=x new= old=kept");
 }
 
+TEST_F(Disk, KeepsWhatThreadsSyncAtOnePositionOfAnAllocatedFile) {
+  constexpr std::size_t kThreads = 4;
+  constexpr std::size_t kRecords = 30;
+  const std::string record(5000, 'r');
+  begin_with("");
+  ASSERT_TRUE(child_succeeds(children_.start([&] {
+    const int file = ::open("f", O_WRONLY);
+    if (::posix_fallocate(file, 0, 4 << 20) != 0 || ::fsync(file) != 0) ::_exit(1);
+    const auto append = [&] {
+      for (std::size_t i = 0; i < kRecords; ++i) {
+        if (::write(file, record.data(), record.size()) < 0 || ::fdatasync(file) != 0) ::_exit(1);
+      }
+    };
+    std::array<std::thread, kThreads> threads;
+    for (std::thread& thread : threads) thread = std::thread(append);
+    for (std::thread& thread : threads) thread.join();
+    if (::write(file, "lost", 4) != 4) ::_exit(1);
+  })));
+  ASSERT_TRUE(folder().lose_power({}).has_value());
+  std::string kept;
+  std::getline(std::ifstream(folder().path() + "/f"), kept, '\0');
+  EXPECT_EQ(kept.size(), kThreads * kRecords * record.size());
+}
+
 /// Writes 4,096 times "n" to "f" with the system call `name`.
 FileCalls large_write(const std::string& name, int flags) {
   return [name, flags] {
