@@ -198,6 +198,7 @@ Result<std::unique_ptr<Session>> EtcdBackend::open(const ClientInfo& client, Run
   Result<EtcdNodes> routed = routed_for(client);
   if (routed.has_error()) return routed.error();
   EtcdClient asks(settings_, nodes_, *std::move(routed), run_.leader, client.id, runtime);
+  asks.name_nodes(names_);
   if (watches_) return watches_->open(etcd_watches(run_, std::move(asks)), runtime);
   if (settings_.keeps == Keeps::kLatest) {
     return KeyValueSession::make(std::make_unique<EtcdValues>(run_, std::move(asks)), run_.values,

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -30,6 +31,9 @@ class EtcdClient {
         client_(client),
         runtime_(runtime) {}
 
+  /// Lets the history say which node each call went to. `names` outlives this object.
+  void name_nodes(const std::vector<std::string>& names) { names_ = &names; }
+
   /// Whom it asks to write, and to read.
   [[nodiscard]] EtcdNode& writer();
   [[nodiscard]] EtcdNode& reader();
@@ -40,6 +44,7 @@ class EtcdClient {
 
  private:
   [[nodiscard]] EtcdNodes& nodes() { return routed_.empty() ? nodes_ : routed_; }
+  [[nodiscard]] EtcdNode& asked(std::uint32_t index);
 
   const EtcdSettings& settings_;
   EtcdNodes& nodes_;
@@ -47,6 +52,7 @@ class EtcdClient {
   const std::atomic<std::uint32_t>& leader_;
   const ClientId client_;
   Runtime& runtime_;
+  const std::vector<std::string>* names_ = nullptr;
 };
 
 }  // namespace causalcheck

@@ -7,7 +7,6 @@
 #include "adapters/http/http_origin.h"
 #include "adapters/remote/server_list.h"
 #include "adapters/remote/tls.h"
-#include "harness/api_store/watched_store.h"
 #include "harness/backend.h"
 #include "harness/key_value/key_value_backend.h"
 
@@ -77,7 +76,7 @@ Result<EtcdSettings> read_etcd_settings(const BackendUrl& url) {
   if (fits.has_error()) return fits.error();
   if (const Result<void> known = reader.finish(); known.has_error()) return known.error();
   if (const Result<void> alone =
-          settings.watches ? refuse_beside_watches(url, {"node", "nodes"}) : Result<void>();
+          settings.watches ? refuse_beside("watches", url, {"node", "nodes"}) : Result<void>();
       alone.has_error()) {
     return alone.error();
   }

@@ -115,6 +115,14 @@ class EtcdWatches final : public WatchedStore {
     return {};
   }
 
+  Result<Datum> invoke(const Invocation& listing, Time limit) override {
+    const auto found = client_.reader().range({.prefix = listing.arguments.at(0).text()}, limit);
+    if (found.has_error()) return found.error();
+    std::vector<Datum> rows;
+    for (const EtcdValue& one : *found) rows.push_back(Datum::of_list({one.key, one.value}));
+    return Datum::of_list(std::move(rows));
+  }
+
   Result<std::unique_ptr<WatchStream>> watch(const std::string& key, bool is_prefix,
                                              std::int64_t after, Time limit) override {
     auto stream = std::make_unique<EtcdWatchStream>();

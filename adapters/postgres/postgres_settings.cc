@@ -14,7 +14,6 @@
 
 #include "adapters/postgres/postgres_adapter.h"
 #include "adapters/remote/server_list.h"
-#include "harness/api_store/watched_store.h"
 #include "harness/backend.h"
 #include "harness/key_value/key_value_backend.h"
 
@@ -203,7 +202,7 @@ Result<PostgresSettings> read_postgres_settings(const BackendUrl& url) {
   PostgresSettings settings;
   settings.reads = reader.reads();
   settings.watches = reader.is("watches", "on");
-  if (const Result<void> alone = settings.watches ? refuse_beside_watches(url, {}) : Result<void>();
+  if (const Result<void> alone = settings.watches ? refuse_beside("watches", url) : Result<void>();
       alone.has_error()) {
     return alone.error();
   }

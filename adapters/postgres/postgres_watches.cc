@@ -18,6 +18,8 @@ constexpr const char* kWriteAndNotify =
     "WITH done AS (INSERT INTO causalcheck_watched VALUES ($1, $2) "
     "ON CONFLICT (key) DO UPDATE SET value = $2) SELECT pg_notify('causalcheck', $3)::text";
 constexpr const char* kReadWatched = "SELECT value FROM causalcheck_watched WHERE key = $1";
+constexpr const char* kListWatched =
+    "SELECT key FROM causalcheck_watched WHERE starts_with(key, $1) AND value != ''";
 
 std::optional<std::string> stored_value(std::string_view stored) {
   return stored.empty() ? std::nullopt : std::optional(std::string(stored.substr(1)));
@@ -92,6 +94,15 @@ class PostgresWatches final : public WatchedStore {
     const Result<PostgresRows> done = client_.transact(work, runtime_.now() + limit);
     if (done.has_error()) return done.error();
     return {};
+  }
+
+  Result<Datum> invoke(const Invocation& listing, Time limit) override {
+    const std::array<PostgresValue, 1> values = {{{listing.arguments.at(0).text()}}};
+    const Result<PostgresRows> rows = client_.read(kListWatched, values, runtime_.now() + limit);
+    if (rows.has_error()) return rows.error();
+    std::vector<Datum> keys;
+    for (int i = 0; i < rows->size(); ++i) keys.emplace_back(std::string(rows->bytes(i, 0)));
+    return Datum::of_list(std::move(keys));
   }
 
   Result<std::unique_ptr<WatchStream>> watch(const std::string& key, bool is_prefix, std::int64_t,

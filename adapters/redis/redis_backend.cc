@@ -38,8 +38,8 @@ RedisBackend::RedisBackend(const RedisSettings& settings, std::unique_ptr<RedisN
       nodes_(own_nodes_.get()),
       expiry_(settings_) {
   if (settings_.watches) {
-    watches_ =
-        std::make_shared<WatchApi>(std::vector<Datum>{"ordered", "unique", "complete", "readable"});
+    watches_ = std::make_shared<WatchApi>(
+        std::vector<Datum>{"ordered", "unique", "complete", "readable"}, further_redis_verbs());
   }
   if (nodes_ != nullptr) admins_.resize(nodes_->size());
 }

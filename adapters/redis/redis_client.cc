@@ -38,8 +38,9 @@ RedisClient::Clock::time_point RedisClient::real(Time deadline) {
 // Whoever is connected stays there, as long as the server lets him.
 RedisConnection& RedisClient::writer() {
   if (writer_ == nullptr || !writer_->is_open()) {
-    writer_ = connection_to(nodes_.primary());
+    writer_ = connection_to(written_to_ = nodes_.primary());
   }
+  runtime_.note_node(redis_node_name(written_to_));
   return *writer_;
 }
 

@@ -61,6 +61,7 @@ class RedisClient {
   const ClientId client_;
   Runtime& runtime_;
   std::shared_ptr<RedisConnectionPool> pool_;
+  std::size_t written_to_ = 0;  // the node of `writer_`
   std::unique_ptr<RedisConnection> writer_{};
   std::vector<std::unique_ptr<RedisConnection>> readers_;  // by node
   std::size_t home_ = 0;                                   // the reader of one that stays

@@ -10,7 +10,6 @@
 #include "adapters/redis/redis_adapter.h"
 #include "adapters/remote/server_list.h"
 #include "adapters/remote/tls.h"
-#include "harness/api_store/watched_store.h"
 #include "harness/backend.h"
 #include "harness/key_value/key_value_backend.h"
 
@@ -123,7 +122,7 @@ Result<RedisSettings> read_redis_settings(const BackendUrl& url) {
   settings.lag_high = std::chrono::milliseconds(lag.high);
   const TlsSettings tls_settings(reader, url);
   if (const Result<void> known = reader.finish(); known.has_error()) return known.error();
-  if (const Result<void> alone = settings.watches ? refuse_beside_watches(url, {}) : Result<void>();
+  if (const Result<void> alone = settings.watches ? refuse_beside("watches", url) : Result<void>();
       alone.has_error()) {
     return alone.error();
   }

@@ -1,5 +1,6 @@
 #include "adapters/redis/redis_watches.h"
 
+#include <map>
 #include <utility>
 
 namespace causalcheck {
@@ -9,18 +10,50 @@ RedisConnection::Clock::time_point redis_deadline(Time limit) {
   return RedisConnection::Clock::now() + limit;
 }
 
+std::string glob_of_prefix(const std::string& prefix) {
+  std::string glob;
+  for (const char c : prefix) {
+    if (std::string_view("*?[]\\").find(c) != std::string_view::npos) glob += '\\';
+    glob += c;
+  }
+  return glob + '*';
+}
+
+const std::map<ApiVerb, std::string>& further_redis_commands() {
+  static const std::map<ApiVerb, std::string> kCommands{
+      {ApiVerb::kHas, "EXISTS"},       {ApiVerb::kGetMany, "MGET"},
+      {ApiVerb::kIncrement, "INCRBY"}, {ApiVerb::kAppend, "APPEND"},
+      {ApiVerb::kPutExpiring, "SET"},  {ApiVerb::kExpire, "PEXPIRE"},
+      {ApiVerb::kTimeToLive, "PTTL"}};
+  return kCommands;
+}
+
+std::vector<std::string> redis_words_of(const Invocation& call) {
+  const Datum& first = call.arguments.at(0);
+  if (call.verb == ApiVerb::kList) return {"KEYS", glob_of_prefix(first.text())};
+  std::vector<std::string> words{further_redis_commands().at(call.verb)};
+  for (const Datum& one : (first.is_list() ? first : call.arguments).items()) {
+    words.push_back(one.is_text() ? one.text() : one.json());
+  }
+  if (call.verb == ApiVerb::kPutExpiring) words.insert(words.end() - 1, "PX");
+  return words;
+}
+
+Datum datum_of_reply(const RedisReply& reply) {
+  if (reply.is_nil()) return {};
+  if (reply.is_number()) return Datum::of_number(static_cast<double>(reply.number()));
+  if (!reply.is_list()) return std::string(reply.text());
+  std::vector<Datum> items;
+  for (std::size_t i = 0; i < reply.size(); ++i) items.push_back(datum_of_reply(reply.at(i)));
+  return Datum::of_list(std::move(items));
+}
+
 class RedisWatchStream final : public WatchStream {
  public:
   explicit RedisWatchStream(RedisAddress server) : connection_(std::move(server)) {}
 
   Result<void> start(const std::string& key, bool is_prefix, Time limit) {
-    std::string channel;
-    for (const char c : key) {
-      if (is_prefix && std::string_view("*?[]\\").find(c) != std::string_view::npos)
-        channel += '\\';
-      channel += c;
-    }
-    if (is_prefix) channel += '*';
+    const std::string channel = is_prefix ? glob_of_prefix(key) : key;
     const Result<RedisReply> done = last_answer(
         connection_, {{is_prefix ? "PSUBSCRIBE" : "SUBSCRIBE", channel}}, redis_deadline(limit));
     if (done.has_error()) return done.error();
@@ -75,6 +108,18 @@ class RedisWatches final : public WatchedStore {
     return {};
   }
 
+  Result<Datum> invoke(const Invocation& call, Time limit) override {
+    const std::vector<std::string> words = redis_words_of(call);
+    if (words.size() == 1) return Error(ErrorCode::kRejected, words[0] + " needs a key");
+    const RedisConnection::Words request(words.begin(), words.end());
+    const Result<RedisReply> reply = row_of(call.verb).writes
+                                         ? client_.write(request, redis_deadline(limit))
+                                         : client_.read(request, redis_deadline(limit));
+    if (reply.has_error()) return reply.error();
+    return call.verb == ApiVerb::kHas ? Datum::of_boolean(reply->number() > 0)
+                                      : datum_of_reply(*reply);
+  }
+
   Result<std::unique_ptr<WatchStream>> watch(const std::string& key, bool is_prefix, std::int64_t,
                                              Time limit) override {
     auto stream = std::make_unique<RedisWatchStream>(server_);
@@ -90,6 +135,13 @@ class RedisWatches final : public WatchedStore {
 };
 
 }  // namespace
+
+std::vector<Datum> further_redis_verbs() {
+  std::vector<Datum> verbs;
+  for (const auto& [verb, command] : further_redis_commands())
+    verbs.emplace_back(std::string(row_of(verb).name));
+  return verbs;
+}
 
 std::unique_ptr<WatchedStore> redis_watches(RedisClient client, RedisAddress server) {
   return std::make_unique<RedisWatches>(std::move(client), std::move(server));

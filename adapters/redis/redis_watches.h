@@ -11,4 +11,7 @@ namespace causalcheck {
 /// name. A watch subscribes at `server`, and other calls go through `client`.
 [[nodiscard]] std::unique_ptr<WatchedStore> redis_watches(RedisClient client, RedisAddress server);
 
+/// What its `invoke` takes beside `list`.
+[[nodiscard]] std::vector<Datum> further_redis_verbs();
+
 }  // namespace causalcheck

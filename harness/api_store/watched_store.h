@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "harness/adapter_kind.h"
+#include "harness/api_store/api_watch.h"
 #include "harness/backend.h"
 #include "harness/backend_url.h"
 #include "harness/offers_api.h"
@@ -19,29 +20,7 @@
 namespace causalcheck {
 
 inline constexpr SettingHelp kWatchesSetting{
-    "watches", "off|on", "test plain keys and every notification of their watches"};
-
-/// Errors: kRejected when `url`, which has watches=on, also has an address, or a setting that is
-/// not `allowed`.
-[[nodiscard]] Result<void> refuse_beside_watches(const BackendUrl& url,
-                                                 std::initializer_list<std::string> allowed);
-
-/// A write, or its notification.
-struct WatchedChange {
-  std::string key{};
-  std::optional<std::string> value{};  // none: a delete
-  std::int64_t revision = 0;           // 0: the server tells none
-};
-using WatchedChanges = std::vector<WatchedChange>;
-
-/// One watch. It ends when it is destroyed, and may outlive the store that made it.
-class WatchStream {
- public:
-  virtual ~WatchStream() = default;
-  /// The notifications that have come, each with its changes. It does not wait for any.
-  /// Errors: the watch has ended.
-  [[nodiscard]] virtual Result<std::vector<WatchedChanges>> receive(Time limit) = 0;
-};
+    "watches", "off|on", "test the whole API of plain keys, with every notification of watches"};
 
 /// One client's connection to a server. Errors: kRejected and kUnavailable mean that a call had no
 /// effect.
@@ -57,6 +36,8 @@ class WatchedStore {
                                                                    bool is_prefix,
                                                                    std::int64_t after,
                                                                    Time limit) = 0;
+  /// `list`, or one of the further verbs that its WatchApi was given. None of them notifies.
+  [[nodiscard]] virtual Result<Datum> invoke(const Invocation& call, Time limit) = 0;
   /// Drops old revisions. Only of a store whose watches are `resumable`.
   [[nodiscard]] virtual Result<void> compact(Time /*limit*/) {
     return Error(ErrorCode::kRejected, "it keeps no old revisions");
@@ -67,7 +48,7 @@ class WatchedStore {
 class WatchApi final : public OffersApi {
  public:
   /// `promised` are the words of the contract's `watch`.
-  explicit WatchApi(std::vector<Datum> promised);
+  explicit WatchApi(std::vector<Datum> promised, std::vector<Datum> further_verbs = {});
 
   /// Of linearizable keys.
   [[nodiscard]] static Declaration promises();
@@ -87,14 +68,13 @@ class WatchApi final : public OffersApi {
   }
 
  private:
-  struct OpenWatch;
   class WatchSession;
 
   const Datum offer_;
   std::mutex mutex_{};  // guards the rest
   std::string prefix_{};
   /// By handle. They outlast the sessions that a fault ends.
-  std::map<double, std::shared_ptr<OpenWatch>> watches_{};
+  std::map<double, std::shared_ptr<ApiWatch>> watches_{};
 };
 
 }  // namespace causalcheck
