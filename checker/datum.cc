@@ -52,11 +52,10 @@ void append_number_of(double number, std::string& out) {
 }
 
 std::string brief_string(const std::string& text) {
-  std::size_t length = std::min(text.size(), kBriefTextBytes);
-  while (length > 0 && length < text.size() && (text[length] & 0xC0) == 0x80) --length;
+  const std::string_view start = utf8_start(text, kBriefTextBytes);
   std::string literal;
-  append_quoted(std::string_view(text).substr(0, length), literal);
-  if (length < text.size()) literal += "... (" + std::to_string(text.size()) + " bytes)";
+  append_quoted(start, literal);
+  if (start.size() < text.size()) literal += "... (" + std::to_string(text.size()) + " bytes)";
   return visible(literal);
 }
 

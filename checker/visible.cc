@@ -100,4 +100,17 @@ std::string visible(std::string_view text, LineFeeds line_feeds) {
   return out;
 }
 
+bool is_utf8(std::string_view bytes) {
+  for (std::size_t length = 0; !bytes.empty(); bytes.remove_prefix(length)) {
+    length = utf8_length(bytes);
+    if (length == 0) return false;
+  }
+  return true;
+}
+
+std::string_view utf8_start(std::string_view text, std::size_t bytes) {
+  while (bytes > 0 && bytes < text.size() && (text[bytes] & 0xC0) == 0x80) --bytes;
+  return text.substr(0, bytes);
+}
+
 }  // namespace causalcheck

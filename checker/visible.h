@@ -19,4 +19,8 @@ enum class LineFeeds : std::uint8_t { kShown, kKept };
 /// one of them must not be able to rearrange the sentence it stands in, or the lines below it.
 [[nodiscard]] std::string visible(std::string_view text, LineFeeds line_feeds = LineFeeds::kShown);
 
+[[nodiscard]] bool is_utf8(std::string_view bytes);
+/// The start of `text`, of at most `bytes` bytes, without half a character at its end.
+[[nodiscard]] std::string_view utf8_start(std::string_view text, std::size_t bytes);
+
 }  // namespace causalcheck

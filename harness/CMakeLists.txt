@@ -85,7 +85,9 @@ causalcheck_add_library(
     api/offer.cc api/offer.h
     api/pools.cc api/pools.h
 
-    api_store/api_backend.cc api_store.h
+    api_store/api_backend.cc api_store/api_backend.h api_store.h
+    api_store/api_watch.cc api_store/api_watch.h
+    api_store/plain_store.cc api_store/plain_store.h
     api_store/open_store.cc api_store/open_store.h
     api_store/watched_store.cc api_store/watched_store.h
 
@@ -101,6 +103,8 @@ causalcheck_add_library(
     campaign/scripts/fewer_long_faults.cc campaign/scripts/fewer_long_faults.h
     campaign/scripts/script_edits.cc campaign/scripts/script_edits.h
     campaign/scripts/script_shrinker.cc campaign/scripts/script_shrinker.h
+    campaign/regression/api_calls.cc campaign/regression/api_calls.h
+    campaign/regression/api_source.cc campaign/regression/cpp_source.cc
     campaign/regression/direct_calls.cc campaign/regression/direct_calls.h
     campaign/regression/node_source.cc campaign/regression/python_source.cc
     campaign/regression/regression.cc campaign/regression/regression.h

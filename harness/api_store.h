@@ -1,8 +1,11 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
+#include <initializer_list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <vector>
@@ -17,6 +20,14 @@ class ApiRejected : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
 };
+
+/// A write, or its notification.
+struct WatchedChange {
+  std::string key{};
+  std::optional<std::string> value{};  // none: a delete
+  std::int64_t revision = 0;           // 0: the store tells none
+};
+using WatchedChanges = std::vector<WatchedChange>;
 
 /// The whole API of a store in this process. docs/whole-api.md lists the verbs and the contract.
 /// Its functions own the store: that is closed when the last of them is destroyed.
@@ -34,6 +45,14 @@ struct ApiTable {
   std::function<ApiTable()> reference{};
   /// Whether several threads may call it at once. Otherwise no calls overlap.
   bool is_thread_safe = false;
+
+  /// Takes the changes that came in one message, or the error that ends a watch, from any thread.
+  using Notify = std::function<void(Result<WatchedChanges>)>;
+  /// Watches a key or prefix, behind the revision `after` unless that is 0. Returns what ends it.
+  using Watch = std::function<std::function<void()>(const std::string& target, const Notify& notify,
+                                                    std::int64_t after)>;
+  /// "watch" and "watchPrefix" (docs/watches.md), of a store whose keys and values are text.
+  std::map<std::string, Watch> watches{};
 };
 
 /// What a store is made from. It outlives the store.
@@ -42,16 +61,24 @@ class ApiEnvironment {
   virtual ~ApiEnvironment() = default;
   /// This run's choice for an option of the store. The first one is its default.
   [[nodiscard]] virtual Datum draw(const std::string& name, const std::vector<Datum>& choices) = 0;
+  template <class Number>
+  [[nodiscard]] Number draw_number(const std::string& name, std::initializer_list<Number> choices) {
+    std::vector<Datum> all;
+    for (const Number one : choices) all.push_back(Datum::of_number(static_cast<double>(one)));
+    return static_cast<Number>(draw(name, all).number());
+  }
   /// An empty directory for this run, which a reopened store gets again.
   [[nodiscard]] virtual const std::string& folder() = 0;
   /// A clock in milliseconds that the test moves. A store with expiry should read this one.
   [[nodiscard]] virtual double now_ms() const = 0;
 };
 
+using MakeApiTable = std::function<ApiTable(ApiEnvironment&)>;
+
 /// A backend that calls `make` for every run, and checks the store against the model of its verbs.
 /// `claims` are added to what any key-value store promises. Errors: kRejected, for a table that is
 /// not valid.
-[[nodiscard]] Result<std::unique_ptr<Backend>> make_api_backend(
-    std::function<ApiTable(ApiEnvironment&)> make, GuaranteeSet claims = {});
+[[nodiscard]] Result<std::unique_ptr<Backend>> make_api_backend(MakeApiTable make,
+                                                                GuaranteeSet claims = {});
 
 }  // namespace causalcheck

@@ -333,4 +333,20 @@ Result<void> SettingsReader::finish() const {
   return rejected(fmt::format("{}: {}", url_.name, fmt::join(problems, "; ")));
 }
 
+Result<void> refuse_beside(std::string_view name, const BackendUrl& url,
+                           const std::vector<std::string>& allowed) {
+  if (!url.address.empty()) {
+    return Error(
+        ErrorCode::kRejected,
+        fmt::format("{}: {}=on starts a store of its own; leave the address out", url.name, name));
+  }
+  for (const auto& [key, value] : url.settings) {
+    if (key == name || std::ranges::count(allowed, key) > 0) continue;
+    return Error(
+        ErrorCode::kRejected,
+        fmt::format("{}: {}= does not apply with {}=on; leave it out", url.name, key, name));
+  }
+  return {};
+}
+
 }  // namespace causalcheck

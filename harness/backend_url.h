@@ -115,4 +115,9 @@ class SettingsReader {
   std::vector<std::string> problems_{};
 };
 
+/// For a setting `name=on` that replaces the store of `url`. Errors: kRejected when `url` also has
+/// an address, or another setting that is not `allowed`.
+[[nodiscard]] Result<void> refuse_beside(std::string_view name, const BackendUrl& url,
+                                         const std::vector<std::string>& allowed = {});
+
 }  // namespace causalcheck

@@ -11,7 +11,9 @@
 #include <system_error>
 #include <utility>
 
+#include "adapters/child/api_child.h"
 #include "adapters/child/home.h"
+#include "adapters/folder/folder_store.h"
 #include "harness/record/call_session.h"
 #include "harness/text/shell_word.h"
 
@@ -78,7 +80,20 @@ class ChildSession final : public WrappingSession {
   Runtime& runtime_;
 };
 
+Result<std::string> child_command(const BackendUrl& url) {
+  const Result<std::string> program = find_program();
+  if (program.has_error()) return program.error();
+  return fmt::format("{} child {}", shell_word(*program), shell_word(to_string(url)));
+}
+
 }  // namespace
+
+Result<std::unique_ptr<Backend>> start_api_child(const BackendUrl& url, const MakeApiTable& make) {
+  if (const Result<void> alone = refuse_beside(kApiSetting.name, url); !alone) return alone.error();
+  const Result<std::string> command = child_command(url);
+  if (command.has_error()) return command.error();
+  return folder_api_maker(make, *command)();
+}
 
 ChildBackend::ChildBackend(ChildOptions options) : options_(std::move(options)) {
   // There it is what it is here.
@@ -118,13 +133,11 @@ Result<void> ChildBackend::find_place() {
 }
 
 Result<void> ChildBackend::start_child() {
-  const Result<std::string> program = find_program();
-  if (program.has_error()) return program.error();
-  const std::string spec = to_string(options_.url);
-  const std::string command =
-      fmt::format("exec {} child {}", shell_word(*program), shell_word(spec));
+  const Result<std::string> command = child_command(options_.url);
+  if (command.has_error()) return command.error();
   try {
-    Result<std::unique_ptr<ExecBackend>> child = ExecBackend::start(spec, command);
+    Result<std::unique_ptr<ExecBackend>> child =
+        ExecBackend::start(to_string(options_.url), "exec " + *command);
     if (child.has_error()) return Error(child.error().code, child.error().text);
     child_ = *std::move(child);
   } catch (const AdapterMisuse& misuse) {

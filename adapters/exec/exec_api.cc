@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "checker/visible.h"
 #include "harness/api/arguments.h"
 #include "harness/api/offer.h"
 #include "harness/secrets.h"
@@ -60,10 +61,8 @@ void take_order(const Datum& order, std::span<ApiCall> calls) {
 }
 
 Datum error_text(const std::string& text) {
-  std::string line = scrub_secrets(text.substr(0, text.find('\n')));
-  std::size_t length = std::min(line.size(), kApiErrorBytesMax);
-  while (length < line.size() && (line[length] & 0xC0) == 0x80) --length;
-  return line.substr(0, length);
+  const std::string line = scrub_secrets(text.substr(0, text.find('\n')));
+  return std::string(utf8_start(line, kApiErrorBytesMax));
 }
 
 void take_problems(const Datum& problems, std::span<ApiCall> calls) {

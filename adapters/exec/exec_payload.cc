@@ -9,18 +9,6 @@
 #include "harness/text/base64.h"
 
 namespace causalcheck {
-namespace {
-
-bool is_utf8(std::string_view text) {
-  while (!text.empty()) {
-    const std::size_t length = utf8_length(text);
-    if (length == 0) return false;
-    text.remove_prefix(length);
-  }
-  return true;
-}
-
-}  // namespace
 
 void append_member(std::string& line, std::string_view key, std::string_view value) {
   line += fmt::format(",\"{}\":", key);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -188,6 +189,7 @@ ExecHello hello_in_line(const JsonNode& line) {
     by["file"].read(served.file);
     by["arguments"].read(served.arguments);
     by["given"].read(served.given);
+    by.given("helpers").read(served.helpers);
     served.connects = by["connects"].flag();
     served.is_async = by["async"].flag();
     served.is_module = by["module"].flag();
@@ -287,6 +289,20 @@ ExecFrame frame_of(const JsonNode& line) {
   if (line.given("protocol")) frame.hello = hello_in_line(line);
   if (!frame.hello) frame.api = datum_of(line["api"].parsed());
   return frame;
+}
+
+/// The usual response in a run of the whole API, which is long. None for any other line.
+std::optional<ExecFrame> api_frame_in(std::string_view line) {
+  constexpr std::size_t kHeadBytes = 64;
+  constexpr double kExactIdMax = 1e15;
+  if (line.substr(0, kHeadBytes).find("\"api\":") == std::string_view::npos) return std::nullopt;
+  const Datum all = parse_datum(line);
+  const double id = all["id"].number();
+  const bool has_id = id >= 1 && id < kExactIdMax && id == std::trunc(id);
+  if (!has_id || all["outcome"] != "ok" || !all["api"].is_object() || all.members().size() != 3) {
+    return std::nullopt;
+  }
+  return ExecFrame{.id = static_cast<std::uint64_t>(id), .api = all["api"]};
 }
 
 }  // namespace
@@ -396,6 +412,7 @@ std::string node_line(const ExecCall& call, std::string_view op, std::string_vie
 }
 
 Attempt<ExecFrame> parse_frame(std::string_view line) {
+  if (std::optional<ExecFrame> frame = api_frame_in(line)) return *std::move(frame);
   const json parsed = json::parse(line, nullptr, false);
   if (!parsed.is_object()) return Refusal::because("expected one JSON object on a line of its own");
   ExecFrame frame;

@@ -8,6 +8,8 @@
 #include <stdexcept>
 
 #include "adapters/exec/exec_payload.h"
+#include "checker/visible.h"
+#include "harness/json/json_datum.h"
 #include "harness/json/json_text.h"
 #include "harness/record/call_session.h"
 #include "harness/text/base64.h"
@@ -33,6 +35,15 @@ std::optional<Entry> expected_of(const json& value) {
   return entry;
 }
 
+ApiCall api_call_of(const Datum& call) {
+  std::optional<Invocation> made = invocation_of(call.at(1).text());
+  if (!made) throw std::invalid_argument("there is no method " + call.at(1).json());
+  made->arguments = call.at(3);
+  made->on = call.at(4);
+  made->handle = static_cast<std::uint32_t>(call.at(5).number());
+  return {*std::move(made)};
+}
+
 ExecRequest request_of(const json& line) {
   ExecRequest request;
   line.at("id").get_to(request.call.id);
@@ -42,6 +53,10 @@ ExecRequest request_of(const json& line) {
   if (request.op == "reset") {
     line.at("run").get_to(request.run);
     line.at("topics").get_to(request.topics);
+    if (line.contains("api")) line["api"].at("options").get_to(request.options.emplace());
+  } else if (request.op == "calls" || request.op == "model") {
+    for (const json& call : line.at("calls")) request.calls.push_back(api_call_of(datum_of(call)));
+    request.state = line.value("state", 0.0);
   } else if (request.op == "open") {
     line.at("client").get_to(request.client);
     line.at("incarnation").get_to(request.incarnation);
@@ -190,6 +205,11 @@ std::string hello_answer(std::uint64_t id, const ExecHello& hello) {
   if (hello.detects_corruption) line += ",\"detects_corruption\":true";
   if (hello.can_take_turns) line += ",\"turns\":true";
   if (hello.key_separator) append_member(line, "key_separator", *hello.key_separator);
+  if (!hello.api.is_null()) line += R"(,"new_store_each_run":true,"api":)" + hello.api.json();
+  if (const ServedStore& by = hello.served_by; !by.language.empty()) {
+    line += ",\"served_by\":" +
+            Datum::of_object({{"language", by.language}, {"given", by.given}}).json();
+  }
   if (hello.in_turn) line += ",\"in_turn\":true";
   if (promises.keeps != Keeps::kUndeclared) {
     append_member(line, "keeps", to_string(promises.keeps));
@@ -212,6 +232,39 @@ std::string error_answer(std::uint64_t id, const Error& error) {
   append_member(line, "text", error.text);
   if (error.code == ErrorCode::kUndecodable) line += ",\"undecodable\":true";
   return line + "}\n";
+}
+
+// A damaged store may return any bytes, and JSON may not have them.
+std::string api_answer(std::uint64_t id, const Datum& api) {
+  std::string line = begin_answer(id) + ",\"api\":";
+  const std::string text = api.json();
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::size_t length = utf8_length(rest);
+    line += length == 0 ? "\\ufffd" : rest.substr(0, length);
+    rest.remove_prefix(std::max<std::size_t>(length, 1));
+  }
+  return line + "}\n";
+}
+
+std::string calls_answer(std::uint64_t id, std::span<const ApiCall> calls) {
+  std::vector<Datum> results;
+  std::vector<Datum> problems;
+  std::vector<Datum> times;
+  for (const ApiCall& call : calls) {
+    const ApiReply& reply = call.reply;
+    if (!reply.is_ok()) {
+      problems.push_back(
+          Datum::of_list({Datum::of_number(static_cast<double>(results.size())),
+                          std::string(kApiStatusNames[static_cast<std::size_t>(reply.status)]),
+                          reply.result.text()}));
+    }
+    results.push_back(reply.is_ok() ? reply.result : Datum());
+    times.insert(times.end(),
+                 {Datum::of_number(reply.called_ms), Datum::of_number(reply.returned_ms)});
+  }
+  return api_answer(id, Datum::of_object({{"problems", Datum::of_list(std::move(problems))},
+                                          {"results", Datum::of_list(std::move(results))},
+                                          {"times", Datum::of_list(std::move(times))}}));
 }
 
 std::string commit_answer(std::uint64_t id, const Ack& ack) {

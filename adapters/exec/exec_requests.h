@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -37,6 +39,10 @@ struct ExecRequest {
   std::vector<Step> steps{};                       // of a transaction
   std::optional<std::chrono::milliseconds> ttl{};  // of a commit
   std::string folder{};                            // to mount
+  // Of the whole API.
+  std::optional<std::map<std::string, std::uint32_t>> options{};
+  std::vector<ApiCall> calls{};
+  double state = 0;
   [[nodiscard]] bool writes() const;
   /// The call of a session that it asks for, if it is one. It points into this object.
   [[nodiscard]] std::optional<Call> as_call() const;
@@ -54,6 +60,9 @@ struct ExecRequest {
 [[nodiscard]] std::string open_answer(std::uint64_t id, const ExecSessionPowers& powers);
 /// The answer to any call of a session.
 [[nodiscard]] std::string call_answer(std::uint64_t id, const Call& call, Reply reply);
+[[nodiscard]] std::string api_answer(std::uint64_t id, const Datum& api);
+/// `calls` have their replies, and did not overlap.
+[[nodiscard]] std::string calls_answer(std::uint64_t id, std::span<const ApiCall> calls);
 [[nodiscard]] std::string commit_answer(std::uint64_t id, const Ack& ack);
 [[nodiscard]] std::string poll_answer(std::uint64_t id, const std::optional<Entry>& entry);
 [[nodiscard]] std::string poll_all_answer(std::uint64_t id,

@@ -19,6 +19,7 @@
 #include <utility>
 
 #include "adapters/exec/exec_requests.h"
+#include "harness/offers_api.h"
 #include "harness/record/session_powers.h"
 #include "harness/schedule/manual_runtime.h"
 #include "harness/schedule/steady_runtime.h"
@@ -125,12 +126,17 @@ class Server {
       hello_.nodes = backend_.nodes();
       if (dynamic_cast<PrefixesKeys*>(&backend_) != nullptr) hello_.key_separator = "/";
       hello_.in_turn = !on_threads_ && callers_ == nullptr;
-      answers_.give(hello_answer(id, hello_));
+      guarded(id, [&] {
+        if (api_ != nullptr) hello_.api = api_->api_offer();
+        answers_.give(hello_answer(id, hello_));
+      });
     } else if (request.op == "reset") {
       sessions_.clear();
       real_time_.emplace();
       turn_time_.set(kOneRequest);
-      give(id, backend_.reset({request.run, request.topics}), [id] { return plain_answer(id); });
+      guarded(id, [&] { reset(request); });
+    } else if (is_of_api(request) && request.call.session == 0) {
+      guarded(id, [&] { serve_api(request); });
     } else if (request.op == "open") {
       open(request);
     } else if (request.op == "close") {
@@ -170,6 +176,32 @@ class Server {
     } catch (const std::exception& error) {
       answers_.give(error_answer(id, Error(ErrorCode::kConnectionLost, error.what())));
     }
+  }
+
+  void reset(const ExecRequest& request) {
+    const std::uint64_t id = request.call.id;
+    RunInfo run{request.run, request.topics};
+    if (api_ != nullptr) run.api_options = request.options;
+    give(id, backend_.reset(run), [&] {
+      return run.api_options ? api_answer(id, api_->api_offer_of_run()) : plain_answer(id);
+    });
+  }
+
+  [[nodiscard]] bool is_of_api(const ExecRequest& request) const {
+    return api_ != nullptr && (request.op == "calls" || request.op == "model");
+  }
+
+  void serve_api(const ExecRequest& request) {
+    const std::uint64_t id = request.call.id;
+    if (request.op == "model") {
+      return give(id, api_->step_model(request.state, request.calls), [id](const Datum& steps) {
+        return api_answer(id, Datum::of_object({{"steps", steps}}));
+      });
+    }
+    std::vector<ApiCall> calls = request.calls;
+    give(id, api_->make_calls(calls), [&](std::size_t made) {
+      return calls_answer(id, {calls.data(), made});
+    });
   }
 
   void open(const ExecRequest& request) {
@@ -233,6 +265,7 @@ class Server {
   }
 
   void serve(const OpenSession& served, const ExecRequest& request, Time deadline) {
+    if (is_of_api(request)) return serve_api(request);
     const std::uint64_t id = request.call.id;
     const std::optional<Call> asked = request.as_call();
     if (!asked || !served.powers.offers(asked->verb)) {
@@ -249,6 +282,7 @@ class Server {
   }
 
   Backend& backend_;
+  OffersApi* const api_ = dynamic_cast<OffersApi*>(&backend_);  // or null
   Answers answers_;
   const bool on_threads_;
   Runtime* const callers_;
@@ -280,7 +314,8 @@ Attempt<void> take_requests(std::istream& in, const std::function<bool(ExecReque
 
 std::function<void(const ExecRequest&)> request_server(Backend& backend, Runtime& runtime,
                                                        std::ostream& out) {
-  const auto server = std::make_shared<Server>(backend, out, ExecHello{}, &runtime);
+  const auto server = std::make_shared<Server>(
+      backend, out, ExecHello{.served_by = {.language = "c++", .given = "folder"}}, &runtime);
   return [server](const ExecRequest& request) { server->take_guarded(request); };
 }
 
@@ -297,6 +332,7 @@ Attempt<void> serve_mounted(Backend& first, const MountedStore& store, std::istr
   const ExecHello hello{.in_folder = true,
                         .closes = true,
                         .can_take_turns = store.can_take_turns,
+                        .served_by = store.served_by,
                         .remounts = true,
                         .detects_corruption = store.detects_corruption};
   auto server = std::make_unique<Server>(first, out, hello);

@@ -6,6 +6,7 @@
 
 #include "harness/backend.h"
 #include "harness/refusal.h"
+#include "harness/served_store.h"
 
 namespace causalcheck {
 
@@ -28,6 +29,7 @@ struct MountedStore {
   std::function<void()> close{};  // it may be closed already
   bool can_take_turns = false;
   bool detects_corruption = false;
+  ServedStore served_by{};
 };
 
 /// As `serve_exec` with `in_folder`, and it answers `unmount` and `mount` too. `first` is open.

@@ -19,6 +19,7 @@
 #include "adapters/exec/exec_server.h"
 #include "adapters/exec/folder_cuts.h"
 #include "adapters/folder/thread_library.h"
+#include "harness/api_store/api_backend.h"
 #include "harness/files/files.h"
 #include "harness/key_value/key_value_backend.h"
 #include "harness/takes_turns.h"
@@ -119,7 +120,10 @@ const ThreadLibrary* thread_library() {
   end_child(EXIT_SUCCESS);
 }
 
-[[noreturn]] void serve_store(const OpenStore& open, int answers, FolderStoreOptions options = {}) {
+/// Gives `serve` the folder and the streams of this process, and ends that afterwards.
+[[noreturn]] void serve_process(
+    int answers,
+    const std::function<Attempt<void>(const char*, std::istream&, std::ostream&)>& serve) {
   const char* const folder = std::getenv("CAUSALCHECK_FOLDER");
   if (folder == nullptr) {
     end_child(EXIT_FAILURE,
@@ -139,7 +143,13 @@ const ThreadLibrary* thread_library() {
   AnswerBuffer answer_buffer(STDIN_FILENO);
   std::istream in(&request_buffer);
   std::ostream out(&answer_buffer);
+  const Attempt<void> served = serve(folder, in, out);
+  if (!served) end_child(EXIT_FAILURE, served.error().text);
+  end_child(EXIT_SUCCESS);
+}
 
+Attempt<void> serve_store(const OpenStore& open, FolderStoreOptions options, const char* folder,
+                          std::istream& in, std::ostream& out) {
   const char* const variable = std::getenv(kThreadsVariable);
   const std::string mode = variable == nullptr ? "" : variable;
   if (!mode.empty() && mode != kPlainThreads) serve_in_mode(mode, open, folder, in, out);
@@ -160,25 +170,31 @@ const ThreadLibrary* thread_library() {
     backend.reset();
   };
   const bool can_take_turns = mode.empty() && thread_library() != nullptr;
-  const Attempt<void> served =
-      serve_mounted(*serve(open_or_end(open, folder)),
-                    {mount, close, can_take_turns, options.detects_corruption}, in, out);
+  Attempt<void> served = serve_mounted(*serve(open_or_end(open, folder)),
+                                       {mount,
+                                        close,
+                                        can_take_turns,
+                                        options.detects_corruption,
+                                        {.language = "c++", .given = "folder"}},
+                                       in, out);
   close();
-  if (!served) end_child(EXIT_FAILURE, served.error().text);
-  end_child(EXIT_SUCCESS);
+  return served;
 }
 
-}  // namespace
-
-void serve_folder_store(const OpenStore& open) { serve_store(open, STDOUT_FILENO); }
-
-void serve_folder_store(const OpenStore& open, FolderStoreOptions options) {
-  serve_store(open, STDOUT_FILENO, options);
+Attempt<void> serve_tables(const MakeApiTable& make, FolderStoreOptions options,
+                           const ServedStore& by, const char* folder, std::istream& in,
+                           std::ostream& out) {
+  std::unique_ptr<Backend> backend;
+  const auto mount = [&](const std::string& place) {
+    backend = api_backend_in(place, make);
+    return backend.get();
+  };
+  return serve_mounted(*mount(folder),
+                       {mount, [&] { backend.reset(); }, false, options.detects_corruption, by}, in,
+                       out);
 }
 
-std::function<Result<std::unique_ptr<Backend>>()> folder_store_maker(const OpenStore& open,
-                                                                     const std::string& command) {
-  if (std::getenv(kChildVariable) != nullptr) serve_store(open, kChildAnswers);
+std::function<Result<std::unique_ptr<Backend>>()> child_maker(const std::string& command) {
   return [command]() -> Result<std::unique_ptr<Backend>> {
     // Until the child serves, what it prints is a test framework's, and of no interest.
     const std::string script = fmt::format("export {}=1; exec {} {}>&1 >/dev/null", kChildVariable,
@@ -191,6 +207,34 @@ std::function<Result<std::unique_ptr<Backend>>()> folder_store_maker(const OpenS
       return Error(ErrorCode::kUnavailable, misuse.what());
     }
   };
+}
+
+}  // namespace
+
+void serve_folder_store(const OpenStore& open) { serve_folder_store(open, {}); }
+
+void serve_folder_store(const OpenStore& open, FolderStoreOptions options) {
+  serve_process(STDOUT_FILENO, std::bind_front(&serve_store, open, options));
+}
+
+void serve_folder_api(const MakeApiTable& make) { serve_folder_api(make, {}); }
+
+void serve_folder_api(const MakeApiTable& make, FolderStoreOptions options) {
+  const ServedStore by{.language = "c++", .given = "api"};
+  serve_process(STDOUT_FILENO, std::bind_front(&serve_tables, make, options, by));
+}
+
+std::function<Result<std::unique_ptr<Backend>>()> folder_store_maker(const OpenStore& open,
+                                                                     const std::string& command) {
+  if (std::getenv(kChildVariable) == nullptr) return child_maker(command);
+  serve_process(kChildAnswers, std::bind_front(&serve_store, open, FolderStoreOptions{}));
+}
+
+std::function<Result<std::unique_ptr<Backend>>()> folder_api_maker(const MakeApiTable& make,
+                                                                   const std::string& command) {
+  if (std::getenv(kChildVariable) == nullptr) return child_maker(command);
+  serve_process(kChildAnswers,
+                std::bind_front(&serve_tables, make, FolderStoreOptions{}, ServedStore{}));
 }
 
 }  // namespace causalcheck

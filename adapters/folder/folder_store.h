@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include "harness/api_store.h"
 #include "harness/backend.h"
 #include "harness/key_value_store.h"
 
@@ -29,9 +30,16 @@ struct FolderStoreOptions {
 };
 [[noreturn]] void serve_folder_store(const OpenStore& open, FolderStoreOptions options);
 
+/// The same for a store with its whole API (docs/whole-api.md), whose data are all in
+/// ApiEnvironment::folder. Its threads do not take turns.
+[[noreturn]] void serve_folder_api(const MakeApiTable& make);
+[[noreturn]] void serve_folder_api(const MakeApiTable& make, FolderStoreOptions options);
+
 /// For a program that is its own child, such as a test. `command` is a shell command that makes
 /// this program call this function again. In that child it serves the store and never returns.
 [[nodiscard]] std::function<Result<std::unique_ptr<Backend>>()> folder_store_maker(
     const OpenStore& open, const std::string& command);
+[[nodiscard]] std::function<Result<std::unique_ptr<Backend>>()> folder_api_maker(
+    const MakeApiTable& make, const std::string& command);
 
 }  // namespace causalcheck

@@ -6,7 +6,7 @@
 #include "harness/testing/gtest.h"
 
 // Lets CAUSALCHECK_TEST and CAUSALCHECK_CONFORMANCE take a function that makes a store from a
-// folder:
+// folder, or an ApiTable from an ApiEnvironment:
 //
 //     std::unique_ptr<causalcheck::KeyValueStore> make_engine(const std::string& folder);
 //     CAUSALCHECK_TEST(Engine, SurvivesPowerLoss, make_engine, {.faults = "power-loss"});
@@ -22,8 +22,13 @@ struct FolderStoreTest {
     const std::string unsharded =
         "env -u GTEST_TOTAL_SHARDS -u GTEST_SHARD_INDEX -u GTEST_SHARD_STATUS_FILE "
         "-u TEST_PREMATURE_EXIT_FILE ";
-    return folder_store_maker(make, unsharded + testing_detail::current_test().command +
-                                        " --gtest_also_run_disabled_tests");
+    const std::string command =
+        unsharded + testing_detail::current_test().command + " --gtest_also_run_disabled_tests";
+    if constexpr (std::is_invocable_v<Make&, const std::string&>) {
+      return folder_store_maker(make, command);
+    } else {
+      return folder_api_maker(make, command);
+    }
   }
 };
 

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "checker/visible.h"
+
 namespace causalcheck {
 namespace {
 
@@ -13,9 +15,7 @@ constexpr std::array<std::uint32_t, 5> kTimesToLive{10'000, 10'000, 60'000, 60'0
 
 /// `text` without its last character.
 std::string shorter_text(const std::string& text) {
-  std::size_t length = text.empty() ? 0 : text.size() - 1;
-  while (length > 0 && (text[length] & 0xC0) == 0x80) --length;
-  return text.substr(0, length);
+  return std::string(utf8_start(text, text.empty() ? 0 : text.size() - 1));
 }
 
 }  // namespace

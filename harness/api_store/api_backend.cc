@@ -1,11 +1,16 @@
 // A backend for a store in this process: make_api_backend of harness/api_store.h.
+#include "harness/api_store/api_backend.h"
+
 #include <algorithm>
+#include <chrono>
 #include <utility>
 #include <vector>
 
 #include "harness/api/offer.h"
 #include "harness/api/pools.h"
 #include "harness/api_store/open_store.h"
+#include "harness/api_store/plain_store.h"
+#include "harness/key_value/key_value_backend.h"
 #include "harness/offers_api.h"
 #include "harness/record/call_session.h"
 
@@ -13,7 +18,7 @@ namespace causalcheck {
 namespace {
 
 /// Whether a new store is empty, and does not share its data with another one.
-bool makes_own_stores(const OpenApiStore::Make& make, const Datum& contract) {
+bool makes_own_stores(const MakeApiTable& make, const Datum& contract) {
   OpenApiStore one(make, {});
   const auto result = [](OpenApiStore& store, ApiVerb verb, std::vector<Datum> arguments) {
     return store.call({verb, {}, Datum::of_list(std::move(arguments))}).result;
@@ -33,58 +38,94 @@ bool makes_own_stores(const OpenApiStore::Make& make, const Datum& contract) {
   return !is_shared;
 }
 
-class ApiBackend final : public Backend, public OffersApi {
+/// Errors: why the stores of `make` cannot be tested.
+Attempt<Datum> offer_of_tables(const MakeApiTable& make) {
+  Datum offer = OpenApiStore(make, {}).offer();
+  if (const Attempt<void> valid = validate_offer(offer); !valid) return valid.error();
+  if (makes_own_stores(make, offer["contract"])) return offer;
+  return Refusal::because(
+      "the stores that the function makes share their data or are not empty; make a new "
+      "one each time, in ApiEnvironment::folder if it needs files");
+}
+
+class ApiBackend final : public Backend, public OffersApi, public PrefixesKeys {
  public:
-  ApiBackend(OpenApiStore::Make make, Datum offer, GuaranteeSet claims)
-      : make_(std::move(make)), offer_(std::move(offer)) {
+  /// A null `offer` is found out when it is needed. Without `folder` each store gets a new one.
+  ApiBackend(MakeApiTable make, Datum offer, GuaranteeSet claims, std::string folder = {})
+      : make_(std::move(make)), folder_(std::move(folder)), offer_(std::move(offer)) {
     claims.insert(Guarantee::kReadYourWrites);
     claims.insert(Guarantee::kMonotonicReads);
     declared_.promises = {.claims = claims, .keeps = Keeps::kLatest};
+    declared_.promises.deletes = Deletes::kLeaveNothing;
     declared_.promises.offers = all_judged(declared_.promises);
     declared_.execution = Execution::kThreads;
     declared_.starts_afresh = true;
   }
 
   [[nodiscard]] BackendDeclaration declare() const override { return declared_; }
-  [[nodiscard]] const Datum& api_offer() const override { return offer_; }
+  [[nodiscard]] const Datum& api_offer() const override {
+    const Attempt<Datum> offer = offer_.is_null() ? offer_of_tables(make_) : offer_;
+    if (!offer) throw AdapterMisuse(offer.error().text);
+    if (offer_.is_null()) offer_ = *offer;
+    return offer_;
+  }
   [[nodiscard]] const Datum& api_offer_of_run() const override { return offer_of_run_; }
-
-  [[nodiscard]] Result<void> reset(const RunInfo& run) override {
-    store_.reset();
-    states_.assign(1, {});
-    if (!run.api_options) return Error(ErrorCode::kRejected, "it runs only scripts of its API");
-    store_ = std::make_unique<OpenApiStore>(make_, *run.api_options);
-    offer_of_run_ = store_->offer().with("owned", Datum::of_boolean(true));
-    return {};
+  [[nodiscard]] std::string key_prefix() const override {
+    return plain_ ? plain_->key_prefix() : "";
   }
 
-  [[nodiscard]] Result<std::unique_ptr<Session>> open(const ClientInfo&, Runtime&,
-                                                      const ResumeToken*) override {
+  [[nodiscard]] Result<void> reset(const RunInfo& run) override {
+    plain_.reset();
+    store_.reset();
+    states_.assign(1, {});
+    store_ = std::make_unique<OpenApiStore>(
+        make_, run.api_options.value_or(std::map<std::string, std::uint32_t>()), folder_);
+    if (run.api_options) {
+      offer_of_run_ = store_->offer();
+      return {};
+    }
+    if (!takes_cascade(store_->table())) {
+      return Error(ErrorCode::kRejected, "it runs only scripts of its API");
+    }
+    plain_ = std::make_unique<KeyValueBackend>(plain_store_of(*store_),
+                                               KeyValueOptions{Execution::kThreads});
+    return plain_->reset(run);
+  }
+
+  [[nodiscard]] Result<std::unique_ptr<Session>> open(const ClientInfo& client, Runtime& runtime,
+                                                      const ResumeToken* resume) override {
+    if (plain_) return plain_->open(client, runtime, resume);
+    if (!store_) return not_open();
     return std::unique_ptr<Session>(std::make_unique<ApiSession>(*store_));
   }
 
-  [[nodiscard]] Result<std::vector<Entry>> drain(std::string_view, std::string_view,
-                                                 Runtime&) override {
+  [[nodiscard]] Result<std::vector<Entry>> drain(std::string_view topic, std::string_view node,
+                                                 Runtime& runtime) override {
+    if (plain_) return plain_->drain(topic, node, runtime);
     return Error(ErrorCode::kRejected, "a script of the whole API has no final read");
   }
 
   [[nodiscard]] Result<std::size_t> make_calls(std::span<ApiCall> calls) override {
-    Position position = 0;
+    if (!store_) return not_open();
+    const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+    std::size_t made = 0;
     for (ApiCall& call : calls) {
-      call.start = ++position;
       call.reply = store_->call(call.invocation);
-      call.end = ++position;
+      call.end = 2 * ++made;
+      call.start = call.end - 1;
+      if (std::chrono::steady_clock::now() > until) break;
     }
-    return calls.size();
+    return made;
   }
 
   // A state is the list of the calls that lead to it.
   [[nodiscard]] Result<Datum> step_model(double state, std::span<const ApiCall> calls) override {
+    if (!store_) return not_open();
     if (!store_->table().reference)
       return Error(ErrorCode::kRejected, "the table has no reference");
     const ApiTable model = store_->table().reference();
     const auto apply = [&model](const Invocation& call) {
-      const auto* const function = function_for(model, call);
+      const auto* const function = function_for(model.verbs, call);
       if (function == nullptr) throw AdapterMisuse("the reference has no " + call.method());
       return (*function)(call.arguments.items());
     };
@@ -103,6 +144,8 @@ class ApiBackend final : public Backend, public OffersApi {
   }
 
  private:
+  static Error not_open() { return Error(ErrorCode::kUnavailable, "the store is not open"); }
+
   class ApiSession final : public CallSession {
    public:
     explicit ApiSession(OpenApiStore& store) : store_(store) {}
@@ -117,30 +160,27 @@ class ApiBackend final : public Backend, public OffersApi {
     OpenApiStore& store_;
   };
 
-  const OpenApiStore::Make make_;
-  const Datum offer_;
+  const MakeApiTable make_;
+  const std::string folder_;
+  mutable Datum offer_;
   BackendDeclaration declared_{};
   Datum offer_of_run_{};
   std::unique_ptr<OpenApiStore> store_{};
+  std::unique_ptr<KeyValueBackend> plain_{};  // in a run without the whole API
   /// Of the model: the state before each one, and the call that leads from there.
   std::vector<std::pair<std::size_t, Invocation>> states_{};
 };
 
 }  // namespace
 
-Result<std::unique_ptr<Backend>> make_api_backend(std::function<ApiTable(ApiEnvironment&)> make,
-                                                  GuaranteeSet claims) {
-  const Datum offer = OpenApiStore(make, {}).offer();
-  if (const Attempt<void> valid = validate_offer(offer); !valid) {
-    return Error(ErrorCode::kRejected, valid.error().text);
-  }
-  if (!makes_own_stores(make, offer["contract"])) {
-    return Error(ErrorCode::kRejected,
-                 "the stores that the function makes share their data or are not empty; make a new "
-                 "one each time, in ApiEnvironment::folder if it needs files");
-  }
-  return std::unique_ptr<Backend>(std::make_unique<ApiBackend>(
-      std::move(make), offer.with("owned", Datum::of_boolean(true)), claims));
+Result<std::unique_ptr<Backend>> make_api_backend(MakeApiTable make, GuaranteeSet claims) {
+  const Attempt<Datum> offer = offer_of_tables(make);
+  if (!offer) return Error(ErrorCode::kRejected, offer.error().text);
+  return std::unique_ptr<Backend>(std::make_unique<ApiBackend>(std::move(make), *offer, claims));
+}
+
+std::unique_ptr<Backend> api_backend_in(std::string folder, MakeApiTable make) {
+  return std::make_unique<ApiBackend>(std::move(make), Datum(), GuaranteeSet{}, std::move(folder));
 }
 
 }  // namespace causalcheck

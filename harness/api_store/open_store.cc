@@ -3,20 +3,26 @@
 #include <utility>
 #include <vector>
 
+#include "harness/api_store/plain_store.h"
+#include "harness/schedule/steady_runtime.h"
+
 namespace causalcheck {
 
-const std::function<Datum(const ApiTable::Arguments&)>* function_for(const ApiTable& table,
-                                                                     const Invocation& call) {
-  const std::string method = call.method();
-  const auto found = table.verbs.lower_bound(method);
-  const bool fits = found != table.verbs.end() &&
-                    (found->first == method || found->first.starts_with(method + '.'));
-  return fits ? &found->second : nullptr;
+OpenApiStore::OpenApiStore(const MakeApiTable& make, std::map<std::string, std::uint32_t> options,
+                           std::string place)
+    : make_(make), options_(std::move(options)), place_(std::move(place)) {
+  table_ = std::make_shared<ApiTable>(make_(*this));
+  is_thread_safe_ = table_->is_thread_safe;
+  const auto is_text = [](const Datum& kind) { return !kind.is_text() || kind == "text"; };
+  if (!table_->watches.empty() &&
+      !(is_text(table_->contract["keys"]) && is_text(table_->contract["values"]))) {
+    throw AdapterMisuse("the watches of a table need keys and values that are text");
+  }
 }
 
-OpenApiStore::OpenApiStore(const Make& make, std::map<std::string, std::uint32_t> options)
-    : make_(make), options_(std::move(options)) {
-  table_ = std::make_shared<ApiTable>(make_(*this));
+// The run has its verdict, and the next one another store.
+OpenApiStore::~OpenApiStore() {
+  for (const Invocation& closing : closings_of_watches()) static_cast<void>(call(closing));
 }
 
 Datum OpenApiStore::draw(const std::string& name, const std::vector<Datum>& choices) {
@@ -26,6 +32,7 @@ Datum OpenApiStore::draw(const std::string& name, const std::vector<Datum>& choi
 }
 
 const std::string& OpenApiStore::folder() {
+  if (!place_.empty()) return place_;
   if (!folder_) {
     Result<TemporaryFolder> made = TemporaryFolder::make("store");
     if (made.has_error()) throw AdapterMisuse(made.error().text);
@@ -47,6 +54,7 @@ Datum OpenApiStore::offer() const {
   for (const auto& [name, function] : table_->opens) {
     if (name != "namespace") verbs.emplace_back(name);
   }
+  for (const auto& [name, function] : table_->watches) verbs.emplace_back(name);
   const ApiTable model = table_->reference ? table_->reference() : ApiTable{};
   return Datum::of_object({
       {"verbs", Datum::of_list(std::move(verbs))},
@@ -58,12 +66,15 @@ Datum OpenApiStore::offer() const {
       {"reference", Datum::of_boolean(true)},
       {"model_has_map", Datum::of_boolean(model.verbs.contains("put"))},
       {"overlaps", Datum::of_boolean(table_->is_thread_safe)},
+      {"cascade", Datum::of_boolean(takes_cascade(*table_))},
+      {"owned", Datum::of_boolean(true)},
       {"clock", Datum::of_boolean(true)},
       {"stretches", "sequential"},
   });
 }
 
 ApiReply OpenApiStore::call(const Invocation& call) {
+  const auto one = is_thread_safe_ ? std::unique_lock<std::mutex>() : std::unique_lock(in_turn_);
   ApiReply reply{.called_ms = now_ms()};
   try {
     std::optional<Datum> result = perform(call);
@@ -85,10 +96,19 @@ std::optional<Datum> OpenApiStore::perform(const Invocation& call) {
     return Datum();
   }
   if (call.verb == ApiVerb::kDrain) return drain();
+  if (opens_watch(call.verb)) {
+    if (function_for(table_of({})->watches, call) == nullptr) return std::nullopt;
+    const auto watch = std::make_shared<ApiWatch>(call, table_of({})->contract);
+    std::optional<Datum> result = on_watch(*watch, call);
+    const std::lock_guard lock(mutex_);
+    watches_[call.handle] = watch;
+    return result;
+  }
   if (call.verb != ApiVerb::kReopen) {
     const std::shared_ptr<ApiTable> table = table_of(call.on);
     return table == nullptr ? std::nullopt : on_table(*table, call);
   }
+  for (const Invocation& closing : closings_of_watches()) static_cast<void>(on_handle(closing));
   const std::lock_guard lock(mutex_);
   handles_.clear();
   namespaces_.clear();
@@ -110,11 +130,11 @@ std::shared_ptr<ApiTable> OpenApiStore::table_of(const Datum& space) {
 
 std::optional<Datum> OpenApiStore::on_table(const ApiTable& table, const Invocation& call) {
   Handle made;
-  if (const auto open = table.opens.find(call.method()); open != table.opens.end()) {
-    made = {std::make_shared<ApiTable>(open->second(call.arguments.items())),
+  if (const auto* const open = function_for(table.opens, call)) {
+    made = {std::make_shared<ApiTable>((*open)(call.arguments.items())),
             {},
             call.verb != ApiVerb::kCursor};
-  } else if (const auto* const function = function_for(table, call)) {
+  } else if (const auto* const function = function_for(table.verbs, call)) {
     made.message = (*function)(call.arguments.items());
   } else {
     return std::nullopt;
@@ -128,6 +148,11 @@ std::optional<Datum> OpenApiStore::on_table(const ApiTable& table, const Invocat
 
 std::optional<Datum> OpenApiStore::on_handle(const Invocation& call) {
   std::unique_lock lock(mutex_);
+  if (const auto known = watches_.find(call.on.number()); known != watches_.end()) {
+    const std::shared_ptr<ApiWatch> watch = known->second;
+    lock.unlock();
+    return on_watch(*watch, call);
+  }
   const auto found = handles_.find(call.on.number());
   if (found == handles_.end()) return std::nullopt;
   const Handle handle = found->second;
@@ -139,12 +164,46 @@ std::optional<Datum> OpenApiStore::on_handle(const Invocation& call) {
   }
   const bool steps = call.verb == ApiVerb::kNext || call.verb == ApiVerb::kPrev;
   if (steps && !handle.can_move) return std::nullopt;
+  const bool moves =
+      (steps || call.verb == ApiVerb::kSeek) && function_for(handle.table->verbs, call) != nullptr;
+  const auto note_place = [&](bool has_one) {
+    const std::lock_guard again(mutex_);
+    if (moves) handles_[call.on.number()] = {handle.table, {}, has_one};
+  };
+  note_place(false);  // in case the move throws
   std::optional<Datum> result = on_table(*handle.table, call);
-  if (result && (steps || call.verb == ApiVerb::kSeek)) {
-    lock.lock();
-    handles_[call.on.number()] = {handle.table, {}, !result->is_null()};
-  }
+  note_place(result && !result->is_null());
   return result;
+}
+
+std::optional<Datum> OpenApiStore::on_watch(ApiWatch& watch, const Invocation& call) {
+  const std::shared_ptr<ApiTable> table = table_of({});
+  const auto subscribe = [&](const Invocation& opening, std::int64_t after) {
+    const ApiTable::Watch* const function = function_for(table->watches, opening);
+    if (function == nullptr) throw ApiRejected("the store is not open");
+    return stream_of(*function, opening.arguments.at(0).text(), after);
+  };
+  const auto get = [&](const Datum& key) -> Result<Datum> {
+    try {
+      return on_table(*table, {ApiVerb::kGet, {}, Datum::of_list({key})}).value_or(Datum());
+    } catch (const std::exception& error) {
+      return Error(ErrorCode::kConnectionLost, error.what());
+    }
+  };
+  SteadyRuntime clock;
+  const Result<ApiReply> reply = watch.call(call, {subscribe, get, clock, Time::max()});
+  if (reply.has_error()) throw std::runtime_error(reply.error().text);
+  return reply->is_ok() ? std::optional(reply->result) : std::nullopt;
+}
+
+std::vector<Invocation> OpenApiStore::closings_of_watches() {
+  const std::lock_guard lock(mutex_);
+  std::vector<Invocation> all;
+  all.reserve(watches_.size());
+  for (const auto& [handle, watch] : watches_) {
+    all.push_back({.verb = ApiVerb::kClose, .on = Datum::of_number(handle)});
+  }
+  return all;
 }
 
 Datum OpenApiStore::drain() {

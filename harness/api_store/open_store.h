@@ -9,7 +9,7 @@
 #include <string>
 
 #include "checker/invocation.h"
-#include "harness/api_store.h"
+#include "harness/api_store/api_watch.h"
 #include "harness/files/temporary_folder.h"
 
 namespace causalcheck {
@@ -17,12 +17,14 @@ namespace causalcheck {
 /// The store of one run in this process, with its handles. Thread-safe.
 class OpenApiStore final : private ApiEnvironment {
  public:
-  using Make = std::function<ApiTable(ApiEnvironment&)>;
+  /// `make` outlives this object. Throws what it throws. Without `place` the folder is a new one.
+  OpenApiStore(const MakeApiTable& make, std::map<std::string, std::uint32_t> options,
+               std::string place = {});
+  ~OpenApiStore() override;
+  OpenApiStore(const OpenApiStore&) = delete;
+  OpenApiStore& operator=(const OpenApiStore&) = delete;
 
-  /// `make` outlives this object. Throws what it throws.
-  OpenApiStore(const Make& make, std::map<std::string, std::uint32_t> options);
-
-  /// As OffersApi::api_offer, without `owned`.
+  /// As OffersApi::api_offer.
   [[nodiscard]] Datum offer() const;
   [[nodiscard]] const ApiTable& table() const { return *table_; }
   [[nodiscard]] ApiReply call(const Invocation& call);
@@ -44,20 +46,33 @@ class OpenApiStore final : private ApiEnvironment {
   [[nodiscard]] std::optional<Datum> on_table(const ApiTable& table, const Invocation& call);
   [[nodiscard]] std::shared_ptr<ApiTable> table_of(const Datum& space);
   [[nodiscard]] Datum drain();
+  [[nodiscard]] std::optional<Datum> on_watch(ApiWatch& watch, const Invocation& call);
+  [[nodiscard]] std::vector<Invocation> closings_of_watches();
 
-  const Make& make_;
+  const MakeApiTable& make_;
   const std::map<std::string, std::uint32_t> options_;
+  const std::string place_;
   std::map<std::string, Datum> drawn_{};  // the choices of each option
   std::optional<TemporaryFolder> folder_{};
   std::atomic<double> moved_ms_{0};
   std::shared_ptr<ApiTable> table_{};
-  std::mutex mutex_{};  // guards the next two
+  bool is_thread_safe_ = false;
+  std::mutex in_turn_{};  // held during each call of a store that is not
+  std::mutex mutex_{};    // guards the rest
   std::map<Datum, std::shared_ptr<ApiTable>> namespaces_{};
   std::map<double, Handle> handles_{};
+  std::map<double, std::shared_ptr<ApiWatch>> watches_{};  // they outlast a reopening
 };
 
-/// The function for `call` in `table`: its way, or the first one. Null if there is none.
-[[nodiscard]] const std::function<Datum(const ApiTable::Arguments&)>* function_for(
-    const ApiTable& table, const Invocation& call);
+/// The function for `call` among `all`: its way, or the first one. Null if there is none.
+template <class Function>
+[[nodiscard]] const Function* function_for(const std::map<std::string, Function>& all,
+                                           const Invocation& call) {
+  const std::string method = call.method();
+  const auto found = all.lower_bound(method);
+  const bool fits =
+      found != all.end() && (found->first == method || found->first.starts_with(method + '.'));
+  return fits ? &found->second : nullptr;
+}
 
 }  // namespace causalcheck

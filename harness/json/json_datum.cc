@@ -1,5 +1,7 @@
 #include "harness/json/json_datum.h"
 
+#include <simdjson.h>
+
 #include <nlohmann/json.hpp>
 
 namespace causalcheck {
@@ -26,7 +28,36 @@ Datum datum_at(const nlohmann::json& json, int depth) {
   return Datum::of_object(std::move(members));
 }
 
+Datum datum_in(simdjson::dom::element json) {
+  if (json.is_string()) return std::string(json.get_string().value_unsafe());
+  if (json.is_null()) return {};
+  if (json.is_bool()) return Datum::of_boolean(json.get_bool().value_unsafe());
+  if (json.is_number()) return Datum::of_number(json.get_double().value_unsafe());
+  if (json.is_array()) {
+    const simdjson::dom::array array = json.get_array().value_unsafe();
+    std::vector<Datum> items;
+    items.reserve(array.size());
+    for (const simdjson::dom::element item : array) items.push_back(datum_in(item));
+    return Datum::of_list(std::move(items));
+  }
+  const simdjson::dom::object object = json.get_object().value_unsafe();
+  Datum::Members members;
+  members.reserve(object.size());
+  for (const auto [name, value] : object) members.emplace_back(name, datum_in(value));
+  return Datum::of_object(std::move(members));
+}
+
 }  // namespace
+
+Datum parse_datum(std::string_view text) {
+  thread_local simdjson::dom::parser parser;
+  if (parser.capacity() == 0 && parser.allocate(text.size(), kDatumDepthMax) != simdjson::SUCCESS) {
+    return {};
+  }
+  simdjson::dom::element json;
+  const bool is_valid = parser.parse(text.data(), text.size()).get(json) == simdjson::SUCCESS;
+  return is_valid ? datum_in(json) : Datum();
+}
 
 Datum datum_of(const nlohmann::json& json) { return datum_at(json, 0); }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
+#include <string_view>
 
 #include "checker/datum.h"
 
@@ -9,5 +10,9 @@ namespace causalcheck {
 /// What is nested more than 64 levels deep becomes a note that says so.
 [[nodiscard]] Datum datum_of(const nlohmann::json& json);
 [[nodiscard]] nlohmann::json json_of_datum(const Datum& datum);
+
+/// Several times as fast as by way of `datum_of`. Null if `text` is no JSON, is nested too deeply
+/// or has an integer beyond 64 bits.
+[[nodiscard]] Datum parse_datum(std::string_view text);
 
 }  // namespace causalcheck
