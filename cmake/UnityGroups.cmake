@@ -13,6 +13,7 @@ set(CAUSALCHECK_RUN_CODE_OPTIONS "" CACHE STRING "More compiler options for that
 
 # The code that the core program (harness/cli/core) leaves out of the targets that it takes its units from.
 set(CAUSALCHECK_LATE_CODE
+  "adapters/sqlite/sqlite_api"
   "harness/cli/(documents/(commands|engine_of|results|selftest|sync_subject)|print/selftest_text)"
   "harness/(api_store|documents|foreign|proxy)/"
   "harness/history/shiviz/shiviz_(expression|reader)")
@@ -21,7 +22,7 @@ set(CAUSALCHECK_EARLY_FILES harness/documents/file_marks.cc harness/foreign/fore
 
 # The code that a quick build compiles with -Og.
 set(CAUSALCHECK_COLD_CODE
-  "adapters/(adapters|child|cluster|disk|etcd|exec|http|leveldb|lmdb|postgres|redis|remote|rocksdb|s3|scenarios|servers|sqlite|sync)"
+  "adapters/(adapters|child|cluster|disk|etcd|exec|folder|http|leveldb|lmdb|postgres|redis|remote|rocksdb|s3|scenarios|servers|sqlite|sync)"
   "checker/(clocks|explain|holdback|shorthand|timeline|told|views|visible)"
   "fixtures/sync"
   "harness/(api_store|campaign|cli|doctor|documents|live|proxy|report|search|shards|testing|text)/"

@@ -9,5 +9,6 @@ causalcheck_add_library(
     kv_session.cc kv_session.h
     kv_store.h
     level_reads.h
+    ordered_api.cc ordered_api.h
   DEPS causalcheck::harness
   PRIVATE_DEPS causalcheck::child fmt::fmt)

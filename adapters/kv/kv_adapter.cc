@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "adapters/child/api_child.h"
 #include "adapters/child/child_backend.h"
 #include "adapters/child/home.h"
 #include "adapters/child/housed_key_values.h"
@@ -26,6 +27,8 @@ std::optional<GuaranteeSet> offers_of(const KvDurability& durability, KvSurvives
 Result<std::unique_ptr<Backend>> make_kv_backend(const KvKind& kind, const BackendUrl& url) {
   SettingsReader settings =
       kind.adapter == nullptr ? SettingsReader(url) : SettingsReader(url, *kind.adapter);
+  if (kind.open_api != nullptr && settings.is(kApiSetting, "on"))
+    return start_api_child(url, kind.open_api);
   KvLogOptions options;
   options.reads = settings.reads();
   const bool has_values = kind.open_values != nullptr;

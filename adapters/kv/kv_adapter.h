@@ -9,6 +9,7 @@
 
 #include "adapters/kv/kv_store.h"
 #include "harness/adapter_kind.h"
+#include "harness/api_store.h"
 #include "harness/backend.h"
 #include "harness/backend_url.h"
 #include "harness/key_value_store.h"
@@ -49,6 +50,8 @@ struct KvKind {
   /// The same store with plain keys, as `open`, for `keeps=latest`; none: it is a log alone.
   Result<std::unique_ptr<KeyValueStore>> (*open_values)(const std::string& folder,
                                                         std::size_t index) = nullptr;
+  /// The same store with its whole API, for `api=on`; none: it has no such setting.
+  ApiTable (*open_api)(ApiEnvironment& environment) = nullptr;
 };
 
 /// A log or, with `keeps=latest`, plain keys in a store of `kind`: `NAME:FOLDER` makes one in that

@@ -8,8 +8,10 @@
 #include <string_view>
 #include <utility>
 
+#include "adapters/child/api_child.h"
 #include "adapters/kv/kv_adapter.h"
 #include "adapters/kv/level_reads.h"
+#include "adapters/leveldb/leveldb_api.h"
 #include "adapters/leveldb/leveldb_database.h"
 #include "adapters/leveldb/leveldb_values.h"
 #include "harness/key_value/transaction_steps.h"
@@ -84,6 +86,7 @@ const AdapterKind& leveldb_adapter() {
                                      kExecutionSetting,
                                      kProcessSetting,
                                      kDiskSetting,
+                                     kApiSetting,
                                      {"sync", "no|yes", "whether a write waits for the disk"}},
                                     &make_leveldb_backend};
   return kKind;
@@ -98,7 +101,8 @@ Result<std::unique_ptr<Backend>> make_leveldb_backend(const BackendUrl& url) {
                     &open_store,
                     nullptr,
                     &leveldb_adapter(),
-                    &open_leveldb_values};
+                    &open_leveldb_values,
+                    &leveldb_api};
   return make_kv_backend(kind, url);
 }
 

@@ -4,6 +4,7 @@ causalcheck_add_adapter(
   PACKAGE  liblmdb-dev
   SOURCES
     lmdb_adapter.cc lmdb_adapter.h
+    lmdb_api.cc lmdb_api.h
     lmdb_environment.cc lmdb_environment.h
     lmdb_values.cc lmdb_values.h
   DEPS     causalcheck::kv LMDB::lmdb fmt::fmt

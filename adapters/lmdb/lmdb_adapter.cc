@@ -3,7 +3,9 @@
 #include <string>
 #include <utility>
 
+#include "adapters/child/api_child.h"
 #include "adapters/kv/kv_adapter.h"
+#include "adapters/lmdb/lmdb_api.h"
 #include "adapters/lmdb/lmdb_environment.h"
 #include "adapters/lmdb/lmdb_values.h"
 #include "harness/key_value/transaction_steps.h"
@@ -93,6 +95,7 @@ const AdapterKind& lmdb_adapter() {
                                      kExecutionSetting,
                                      kProcessSetting,
                                      kDiskSetting,
+                                     kApiSetting,
                                      {"sync", "full|nometasync|nosync|mapasync",
                                       "what a commit syncs: everything, all but the meta page, "
                                       "nothing, or nothing with a writable memory map"}},
@@ -112,7 +115,8 @@ Result<std::unique_ptr<Backend>> make_lmdb_backend(const BackendUrl& url) {
                     &open_store,
                     nullptr,
                     &lmdb_adapter(),
-                    &open_lmdb_values};
+                    &open_lmdb_values,
+                    &lmdb_api};
   return make_kv_backend(kind, url);
 }
 

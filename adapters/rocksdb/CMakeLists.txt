@@ -4,6 +4,7 @@ causalcheck_add_adapter(
   PACKAGE  librocksdb-dev
   SOURCES
     rocksdb_adapter.cc rocksdb_adapter.h
+    rocksdb_api.cc rocksdb_api.h
     rocksdb_open.h
     rocksdb_options.cc rocksdb_options.h
     rocksdb_values.cc rocksdb_values.h

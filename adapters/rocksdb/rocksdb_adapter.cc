@@ -9,8 +9,10 @@
 #include <utility>
 #include <vector>
 
+#include "adapters/child/api_child.h"
 #include "adapters/kv/kv_adapter.h"
 #include "adapters/kv/level_reads.h"
+#include "adapters/rocksdb/rocksdb_api.h"
 #include "adapters/rocksdb/rocksdb_open.h"
 #include "adapters/rocksdb/rocksdb_options.h"
 #include "adapters/rocksdb/rocksdb_values.h"
@@ -92,6 +94,7 @@ const AdapterKind& rocksdb_adapter() {
                                      kExecutionSetting,
                                      kProcessSetting,
                                      kDiskSetting,
+                                     kApiSetting,
                                      {"write", "wal|sync|no-wal|manual-flush",
                                       "the write-ahead log: written to the operating system, "
                                       "synced to disk, disabled, or buffered in the process"}},
@@ -112,7 +115,8 @@ Result<std::unique_ptr<Backend>> make_rocksdb_backend(const BackendUrl& url) {
                     &open_store,
                     &make_rocksdb_like,
                     &rocksdb_adapter(),
-                    &open_rocksdb_values};
+                    &open_rocksdb_values,
+                    &rocksdb_api};
   return make_kv_backend(kind, url);
 }
 

@@ -4,6 +4,7 @@ causalcheck_add_adapter(
   PACKAGE  libsqlite3-dev
   SOURCES
     sqlite_adapter.cc sqlite_adapter.h
+    sqlite_api.cc sqlite_api.h
     sqlite_backend.cc sqlite_backend.h
     sqlite_connection.cc sqlite_connection.h
     sqlite_database.cc sqlite_database.h

@@ -3,10 +3,12 @@
 #include <optional>
 #include <utility>
 
+#include "adapters/child/api_child.h"
 #include "adapters/child/child_backend.h"
 #include "adapters/child/home.h"
 #include "adapters/child/housed_key_values.h"
 #include "adapters/child/placement.h"
+#include "adapters/sqlite/sqlite_api.h"
 #include "adapters/sqlite/sqlite_backend.h"
 #include "adapters/sqlite/sqlite_values.h"
 
@@ -49,6 +51,7 @@ const AdapterKind& sqlite_adapter() {
        kExecutionSetting,
        kProcessSetting,
        kDiskSetting,
+       kApiSetting,
        {"synchronous", "full|off|normal|extra", "what survives a power loss (PRAGMA synchronous)"},
        {"journal", "wal|delete", "PRAGMA journal_mode; by default that of FILE"}},
       &make_sqlite_backend};
@@ -57,6 +60,7 @@ const AdapterKind& sqlite_adapter() {
 
 Result<std::unique_ptr<Backend>> make_sqlite_backend(const BackendUrl& url) {
   SettingsReader settings(url, sqlite_adapter());
+  if (settings.is(kApiSetting, "on")) return start_api_child(url, &sqlite_api);
   SqliteOptions options;
   options.reads = settings.reads();
   const bool keeps_latest = settings.keeps_latest();
