@@ -64,6 +64,9 @@ BrokenGuarantee broken_text(const CampaignOptions& options, const CampaignResult
     text += way.text();
   }
   for (const std::string& folder : others) text += "Artifact: " + folder + '\n';
+  if (!found->test_file.empty() && !found->shrunk_folder.empty()) {
+    text += "Test: " + found->shrunk_folder + '/' + found->test_file + '\n';
+  }
   return said;
 }
 

@@ -20,6 +20,7 @@
 #include "harness/result.h"
 #include "harness/run/run.h"
 #include "harness/schedule/watchdog.h"
+#include "harness/served_store.h"
 #include "harness/settings.h"
 
 namespace causalcheck {
@@ -137,6 +138,8 @@ struct CampaignOptions {
   std::function<void(const FoundViolation&)> on_found{};
   /// With `tries_again`: how long all tries of one failure may take. A run that has begun ends.
   std::chrono::nanoseconds confirm_time = std::chrono::minutes(1);
+  /// How a regression test gets at the store, if the backend cannot say.
+  ServedStore served{};
 };
 
 /// A kind of violation that a campaign met, and the lowest seed that showed it.

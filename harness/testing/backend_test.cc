@@ -128,6 +128,7 @@ CampaignOptions campaign_of(const BackendMaker& make, const BackendTestOptions& 
   campaign.settings = with_claims_named(options.settings);
   campaign.limits = options.limits;
   campaign.out = options.out;
+  campaign.served = name.served;
   if (options.shrink_time.count() > 0) {
     campaign.shrink = ShrinkOptions{};
     campaign.shrink->time = options.shrink_time;
@@ -224,7 +225,7 @@ BackendMaker maker_for(const Environment& variables, const BackendMaker& make) {
 /// Makes the run again that lies in the artifact at `folder`.
 BackendTestResult replay(const std::string& folder, const BackendMaker& make,
                          const BackendTestOptions& options, const BackendTestName& name,
-                         const std::function<void(const std::string&)>& say) {
+                         const std::function<void(const std::string&)>& say, bool doubts_a_pass) {
   const Attempt<LoadedPlan> plan = read_plan((fs::path(folder) / "plan.json").string());
   if (!plan) return no_verdict("CAUSALCHECK_REPLAY: " + plan.error().text);
   if (plan->plan.backend != name.name) {
@@ -263,7 +264,7 @@ BackendTestResult replay(const std::string& folder, const BackendMaker& make,
     result.failures.push_back(explain_violations(run.report, runner.history()));
   } else if (run.report.cut_off || run.report.contaminated) {
     result.failures.push_back("unknown, " + run.report.why);
-  } else if (broke_then && (!tries.repeats || read_replays(folder).has_value())) {
+  } else if (broke_then && doubts_a_pass && (!tries.repeats || read_replays(folder).has_value())) {
     result.failures.push_back(
         fmt::format("unknown, not reproduced in {} tries. That proves nothing, because this store "
                     "does not repeat its runs. To check a fix, run the test with many seeds:\n"
@@ -297,7 +298,7 @@ BackendTestResult test_backend(const BackendMaker& make, const BackendTestOption
     return no_verdict(problem->text);
   }
   if (const char* folder = environment("CAUSALCHECK_REPLAY")) {
-    return replay(folder, make, options, name, say);
+    return replay(folder, make, options, name, say, true);
   }
   CampaignOptions campaign = campaign_of(make, options, name);
   // If there is no backend, the campaign says why.
@@ -389,6 +390,12 @@ BackendTestResult test_backend(const BackendMaker& make, const BackendTestOption
                     found.verdict.why, result.runs, result.command));
   }
   return result;
+}
+
+BackendTestResult replay_saved_run(const std::string& folder, const BackendMaker& make,
+                                   const BackendTestOptions& options, const BackendTestName& name) {
+  return replay(
+      folder, make, options, name, [](const std::string&) {}, false);
 }
 
 std::string program_word() {

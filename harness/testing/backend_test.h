@@ -16,6 +16,7 @@
 #include "harness/key_value/key_value_backend.h"
 #include "harness/object_log/object_log.h"
 #include "harness/search/search.h"
+#include "harness/served_store.h"
 #include "harness/settings.h"
 
 namespace causalcheck {
@@ -62,6 +63,7 @@ struct BackendTestOptions {
 struct BackendTestName {
   std::string name{};     // "MyBackend.HoldsUnderLightFaults"
   std::string command{};  // runs this test and no other
+  ServedStore served{};   // for the regression test of a failure
 };
 
 /// What came of it.
@@ -120,6 +122,13 @@ template <class Make>
                                              const BackendTestOptions& options,
                                              const BackendTestName& name,
                                              const std::function<void(const std::string&)>& say);
+
+/// Runs what lies in the artifact `folder`, which the test `name` has saved. A run that does not
+/// break again is no failure here.
+[[nodiscard]] BackendTestResult replay_saved_run(const std::string& folder,
+                                                 const BackendMaker& make,
+                                                 const BackendTestOptions& options,
+                                                 const BackendTestName& name);
 
 /// The path of the running program, as a word of a POSIX shell.
 [[nodiscard]] std::string program_word();

@@ -28,8 +28,10 @@ inline BackendTestName current_test() {
 
 /// The text goes into the failure itself, so that it is in GoogleTest's XML as well.
 inline void expect_holds(const BackendMaker& make, const BackendTestOptions& options,
-                         const char* file, int line) {
-  const BackendTestName name = current_test();
+                         const char* file, int line, const ServedStore& served = {}) {
+  BackendTestName name = current_test();
+  name.served = served;
+  name.served.test = name.name;
   const auto say = [](const std::string& text) {
     std::printf("%s\n", text.c_str());
     std::fflush(stdout);
@@ -46,9 +48,15 @@ inline void expect_holds(const BackendMaker& make, const BackendTestOptions& opt
 }
 
 template <class Make>
-void expect_holds_of(Make make, const BackendTestOptions& options, const char* file, int line) {
+void expect_holds_of(Make make, const BackendTestOptions& options, const char* file, int line,
+                     ServedStore served = {}) {
+  if constexpr (!std::is_invocable_v<Make&>) {
+    served.given = std::is_invocable_v<Make&, const std::string&> ? "folder" : "api";
+  } else if constexpr (std::is_invocable_r_v<std::unique_ptr<KeyValueStore>, Make&>) {
+    served.given = "function";
+  }
   expect_holds(backend_maker(make, options.execution.value_or(Execution::kDeterministic)), options,
-               file, line);
+               file, line, served);
 }
 
 /// The conformance kit; each check that fails is a failure, and the one to mend first is the first.
@@ -74,6 +82,21 @@ inline void expect_conforms(const BackendMaker& make, const char* file, int line
 
 }  // namespace causalcheck::testing_detail
 
+namespace causalcheck {
+
+/// Fails the running test if the run in the artifact `folder` breaks again. `test`, `make` and
+/// `options` are those of the CAUSALCHECK_TEST that saved it.
+template <class Make>
+void expect_replay_holds(const std::string& folder, const std::string& test, Make make,
+                         const BackendTestOptions& options) {
+  const BackendMaker maker =
+      backend_maker(make, options.execution.value_or(Execution::kDeterministic));
+  const BackendTestResult result = replay_saved_run(folder, maker, options, {test});
+  for (const std::string& failure : result.failures) ADD_FAILURE() << failure;
+}
+
+}  // namespace causalcheck
+
 /// A test that fuzzes a backend and fails when a guarantee it claims breaks, or when the runs say
 /// nothing.
 ///
@@ -82,10 +105,12 @@ inline void expect_conforms(const BackendMaker& make, const char* file, int line
 /// `make_backend` is anything that causalcheck::backend_maker takes; what follows it initialises
 /// BackendTestOptions, which says how the environment sets seed, runs and time. Works with filters,
 /// sharding and `ctest -j`: each test has its own artifacts, named after it.
-#define CAUSALCHECK_TEST(suite, name, make_backend, ...)                                           \
-  TEST(suite, name) {                                                                              \
-    ::causalcheck::testing_detail::expect_holds_of(make_backend, __VA_ARGS__, __FILE__, __LINE__); \
-  }                                                                                                \
+#define CAUSALCHECK_TEST(suite, name, make_backend, ...)                            \
+  TEST(suite, name) {                                                               \
+    ::causalcheck::testing_detail::expect_holds_of(                                 \
+        make_backend, __VA_ARGS__, __FILE__, __LINE__,                              \
+        {.language = "c++", .maker = #make_backend, .test_options = #__VA_ARGS__}); \
+  }                                                                                 \
   static_assert(true, "a semicolon follows")
 
 /// A test that examines a backend check by check, as `causalcheck doctor` does. To be made to pass

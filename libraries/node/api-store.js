@@ -95,7 +95,7 @@ class OpenStore {
     if (this.prefix) this.#noteKeys(args, typeof on === 'string' ? on : '');
     const watch = typeof on === 'number' && this.#watches.get(on);
     if (watch) return this.#callWatch(watch, method, args[0]);
-    if (/^watch(Prefix)?\b/.test(method)) return this.#watch(new Watch(client, method, args[0], this.encoder, this.contract), Number(handle));
+    if (returns === 'h' && method.startsWith('watch')) return this.#watch(new Watch(client, method, args[0], this.encoder, this.contract), Number(handle));
     if (typeof on === 'number') return this.#callHandle(client, method, returns, args, on);
     if (method === 'wait') return clock.wait(args[0], args[1]).then(() => null);
     if (method === 'reopen') return this.reopen().then(() => null);

@@ -55,7 +55,7 @@ class Encoder {
   result(method, returns, result, args) {
     switch (returns) {
       case 'v':
-        return /^(next|prev|seek)$/.test(method) ? this.row(result) : this.value(result);
+        return method === 'next' || method === 'prev' || method === 'seek' ? this.row(result) : this.value(result);
       case 'b':
         if (typeof result === 'boolean' || typeof result === 'number') return Boolean(result);
         throw new AdapterError(`${method} has to return true or false, not ${typeof result}`);

@@ -17,6 +17,12 @@ const {OpenStore, functionOf, isPromise} = require('./api-store.js');
 const NOT_VERBS = ['contract', 'operations', 'model', 'reference', 'namespace', 'connect', 'close', 'crash', 'restart'];
 const OF_THE_CASCADE = ['put', 'get', 'delete', 'putIf', 'getMany', 'list', 'transact', 'putExpiring', 'maintain', 'crash', 'restart'];
 
+/** @type {Map<string, Function[]>} The helpers that the adapter has used, each with the functions that a regression test needs for it. */
+const usedHelpers = new Map();
+
+/** @param {Function[]} functions */
+const sourceOf = (functions) => functions.join('\n\n').replace(/^ *(usedHelpers.*|\/\*\*.*\*\/)\n|\/\*\*.*?\*\/ /gm, '');
+
 /** What depends on the options. @param {Table} table */
 function offerOf(table) {
   const isPlain = typeof table === 'object' && table !== null && [Object.prototype, null].includes(Object.getPrototypeOf(table));
@@ -141,7 +147,9 @@ class ApiAdapter {
     const cascade = takesCascade(table);
     await store.close();
     this.#removeFolders();
+    const helpers = Object.fromEntries([...usedHelpers].map(([name, functions]) => [name, sourceOf(functions)]));
     return {...hello, near_misses: undefined, new_store_each_run: owned, ...(this.isInFolder && {folder: true, closes: true, remounts: true}),
+            served_by: {...base._servedBy('api', table), helpers},
             api: {...offer, options: this.#options, owned, overlaps: true, synchronous, cascade, clock: clock.isInstalled(), stretches: 'overlapping'}};
   }
 
@@ -225,6 +233,7 @@ function serve(make, options = {}) {
 
 /** @type {typeof import('./api').fromMap} */
 function fromMap(map, contract) {
+  usedHelpers.set('fromMap', [fromMap]);
   /** @param {'has' | 'clear' | 'keys' | 'values' | 'entries'} name */
   const own = (name) => (typeof map[name] === 'function' ? /** @type {any} */ (map[name]).bind(map) : undefined);
   return {put: (key, value) => map.set(key, value), get: (key) => map.get(key), delete: (key) => map.delete(key), has: own('has'),
@@ -276,6 +285,7 @@ function levelVerbs(db) {
 
 /** @type {typeof import('./api').fromLevel} */
 async function fromLevel(db, contract) {
+  usedHelpers.set('fromLevel', [fromLevel, levelVerbs, levelReads]);
   await db.open();
   const {supports} = db;
   const valueEncoding = db.valueEncoding();

@@ -537,7 +537,8 @@ class Adapter {
 /** Ends the process. The report quotes the last paragraph. @param {unknown} error */
 function giveUp(error) {
   const trace = error instanceof Error ? `${error.stack}\n\n` : '';
-  process.stderr.write(`${trace}${error}\n`, () => process.exit(1));
+  const cause = error instanceof Error && error.cause ? `: ${error.cause}` : '';
+  process.stderr.write(`${trace}${error}${cause}\n`, () => process.exit(1));
 }
 
 /** @type {typeof import('./causalcheck').serve} */
@@ -557,11 +558,14 @@ function serve(store, declaration = {}) {
 
 /** @param {Adapter} adapter @param {string} given to `serve` @param {(text: string, done?: () => void) => unknown} send */
 function answerRequests(adapter, given, send) {
-  if (!Reflect.get(adapter.hello, 'folder') && process.argv[1]) {
-    const how = {given, connects: Boolean(adapter.store.connect), module: require.main === undefined};
-    Object.assign(adapter.hello, {served_by: {language: 'node', file: process.argv[1], arguments: process.argv.slice(2), ...how}});
-  }
+  if (given === 'folder' || !Reflect.get(adapter.hello, 'folder')) Object.assign(adapter.hello, {served_by: servedBy(given, adapter.store)});
   serveLines((request) => adapter.answer(request), send);
+}
+
+/** How a regression test gets at the store. @param {string} given to `serve` @param {{connect?: unknown}} store */
+function servedBy(given, {connect}) {
+  const [, file, ...rest] = process.argv;
+  return {language: 'node', ...(file && {file, arguments: rest, given, connects: Boolean(connect), module: require.main === undefined})};
 }
 
 /** @param {(request: Request) => Promise<string>} answer @param {(text: string, done?: () => void) => unknown} send */
@@ -594,7 +598,7 @@ async function serveFolder(open, declaration = {}) {
     const store = await open(folder);
     const closes = typeof store.close === 'function';
     const adapter = Object.assign(new Adapter(store, {remounts: closes, ...declaration, ...{folder: true, closes}}), {mount: open});
-    answerRequests(adapter, 'object', write.bind(process.stdout));
+    answerRequests(adapter, 'folder', write.bind(process.stdout));
   } catch (error) {
     giveUp(error);
   }
@@ -668,4 +672,4 @@ async function assertConforms(adapter, ...flags) {
 }
 
 module.exports = {Rejected, Undecodable, nodes, serve, serveFolder, assertHolds, assertConforms, _Adapter: Adapter,
-                  _checkOptions: checkOptions, _FIELDS: FIELDS, _serveLines: serveLines};
+                  _checkOptions: checkOptions, _FIELDS: FIELDS, _serveLines: serveLines, _servedBy: servedBy};

@@ -1,6 +1,6 @@
 # Stores made from a folder. They run programs, which gain nothing from a sanitizer in the harness.
 set(disk_test_files disk_model_test.cc ext4_test.cc file_idioms.cc file_idioms.h watched_child.cc watched_child.h)
-_causalcheck_name_files(real_stores.cc threaded_stores.cc ${disk_test_files})
+_causalcheck_name_files(real_stores.cc small_stores.cc small_stores.h threaded_stores.cc ${disk_test_files})
 if(CAUSALCHECK_SANITIZE)
   return()
 endif()
@@ -24,6 +24,14 @@ add_dependencies(skeleton_main_on_engine skeleton_on_engine)  # which has the fi
 target_include_directories(skeleton_main_on_engine PRIVATE ${PROJECT_SOURCE_DIR}/examples/engine)
 target_link_libraries(skeleton_main_on_engine PRIVATE causalcheck::example_engine)
 _causalcheck_test_options(skeleton_main_on_engine)
+
+add_executable(small_stores small_stores.cc)
+target_link_libraries(small_stores PRIVATE causalcheck::folder causalcheck::gtest)
+_causalcheck_test_options(small_stores)
+causalcheck_add_python_test(folder/cpp_stores_test.py)
+causalcheck_tests_need(cpp_stores_test TARGETS small_stores)
+set_property(TEST cpp_stores_test PROPERTY ENVIRONMENT "SMALL_STORES=$<TARGET_FILE:small_stores>"
+             "COMPILER=${CMAKE_CXX_COMPILER}" "CHECKER_LIBRARY=$<TARGET_FILE:causalcheck::checker>")
 
 set(tests disk_faults_test engine_test folder_test power_loss_test)
 set(programs "EXAMPLE_ENGINE=$<TARGET_FILE:example_engine>" "SKELETON_ON_ENGINE=$<TARGET_FILE:skeleton_on_engine>"

@@ -18,37 +18,19 @@ using MaybeValue = std::optional<std::string>;
 
 constexpr std::size_t kDirectCallsMax = 60;
 
-bool is_all_text(std::string_view bytes) {
-  for (std::size_t length = 0; !bytes.empty(); bytes.remove_prefix(length)) {
-    length = utf8_length(bytes);
-    if (length == 0) return false;
-  }
-  return true;
-}
-
-/// What keeps the whole run from being a direct test; empty if nothing does.
-std::string_view obstacle_in(const ShrinkResult& shrunk, const ServedStore& store) {
-  const History& history = shrunk.history.history;
-  if (!history.faults.empty() || shrunk.plan.long_fault) return "injected faults";
-  if (!history.api_calls.empty()) return "the model of the store's API";
-  const bool has_secret = std::ranges::any_of(
-      store.arguments, [](const std::string& word) { return scrub_secrets(word) != word; });
-  if (store.file.empty() || has_secret ||
-      mask_secrets(shrunk.plan.backend).find("${") != std::string::npos) {
-    return "the schedule, the folder or the settings that CausalCheck gives the adapter";
-  }
-  if (!keeps_only_latest(history.declared) || history.nodes.size() > 1 ||
-      std::ranges::any_of(history.operations, [](const auto& o) { return o.slot != kNoSlot; })) {
-    return "a check of positions or of several nodes";
-  }
-  return shrunk.plan.script.size() > kDirectCallsMax ? "many calls in their recorded order" : "";
-}
-
 std::string_view obstacle_in(const ScriptEntry& entry, const ServedStore& store) {
   if (!entry.is_call() || entry.is_unanswered) return "a client that leaves";
   if (entry.delays.slow_us > 0 || entry.delays.lag_us > 0) return "a slow network";
   if (store.connects && (entry.reconnects || entry.is(Verb::kReopen))) return "new connections";
   if (entry.is(Verb::kPutExpiring)) return "the timing of an expiry";
+  const bool is_cpp = store.language == "c++";
+  if (store.given == "api" && (store.connects || store.is_async)) {
+    return "the plain store that CausalCheck makes of the table";
+  }
+  if (is_cpp && (entry.is(Verb::kList) || entry.is(Verb::kGetMany) ||
+                 (entry.is(Verb::kReopen) && store.given == "function"))) {
+    return "an optional interface of the store";
+  }
   const std::set<Verb> plain{Verb::kPut,  Verb::kDelete, Verb::kGet,     Verb::kGetMany,
                              Verb::kList, Verb::kReopen, Verb::kMaintain};
   return plain.contains(entry.verb) ? "" : "a check of conditions, transactions or notifications";
@@ -148,7 +130,8 @@ class StageMaker {
     if (entry.is(Verb::kPut)) {
       const MaybeValue value =
           call->steps[0].value ? whole_value(*call->steps[0].value) : MaybeValue();
-      if (!value || !is_all_text(*value)) return Refusal::because("a value that is no text");
+      if (!value || !(is_utf8(*value) || store_.language == "c++"))
+        return Refusal::because("a value that is no text");
       made.value = *value;
     }
     const bool is_final = entry.kind == ScriptEntry::Kind::kFinalRead;
@@ -186,8 +169,25 @@ class StageMaker {
 
 }  // namespace
 
+std::string_view obstacle_to_direct_test(const ShrinkResult& shrunk, const ServedStore& store) {
+  const History& history = shrunk.history.history;
+  if (!history.faults.empty() || shrunk.plan.long_fault) return "injected faults";
+  if (shrunk.plan.script.empty()) return "its schedule";
+  const bool has_secret = std::ranges::any_of(
+      store.arguments, [](const std::string& word) { return scrub_secrets(word) != word; });
+  if (store.given.empty() || has_secret ||
+      mask_secrets(shrunk.plan.backend).find("${") != std::string::npos) {
+    return "the schedule, the folder or the settings that CausalCheck gives the adapter";
+  }
+  if (!keeps_only_latest(history.declared) || history.nodes.size() > 1 ||
+      std::ranges::any_of(history.operations, [](const auto& o) { return o.slot != kNoSlot; })) {
+    return "a check of positions or of several nodes";
+  }
+  return shrunk.plan.script.size() > kDirectCallsMax ? "many calls in their recorded order" : "";
+}
+
 Attempt<std::vector<CallStage>> direct_calls(const ShrinkResult& shrunk, const ServedStore& store) {
-  if (const auto why = obstacle_in(shrunk, store); !why.empty()) {
+  if (const auto why = obstacle_to_direct_test(shrunk, store); !why.empty()) {
     return Refusal::because(std::string(why));
   }
   return StageMaker(shrunk, store).make(shrunk.plan.script);

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "harness/campaign/shrink.h"
@@ -25,6 +26,11 @@ struct DirectCall {
 
 /// One call, or the calls of several clients that run side by side. Each client keeps its order.
 using CallStage = std::vector<DirectCall>;
+
+/// What keeps any direct test from showing the failure, as the end of "it needs ...". Empty if
+/// nothing does.
+[[nodiscard]] std::string_view obstacle_to_direct_test(const ShrinkResult& shrunk,
+                                                       const ServedStore& store);
 
 /// The calls that show the failure of `shrunk` without a harness. Errors: what else it takes, as
 /// the end of "it needs ...".

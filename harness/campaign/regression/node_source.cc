@@ -48,15 +48,83 @@ test({}, async () => {{
 }});
 )";
 
+constexpr std::string_view kOpenedStores = R"(
+test({}, async () => {{
+  const fs = require('node:fs');
+  const make = await served();
+  for (let round = 0; round < {}; ++round) {{
+    const folder = fs.mkdtempSync(`${{require('node:os').tmpdir()}}/store-`);
+    const given = {};
+    const open = async () => (await closeAll(), keep({}));
+    try {{
+      await calls({});
+    }} finally {{
+      await closeAll().finally(() => fs.rmSync(folder, {{recursive: true, force: true}}));
+    }}
+  }}
+}});
+
+const opened = new Set();
+const keep = (thing) => (opened.add(thing), thing);
+const close = (thing) => opened.delete(thing) && thing.close?.();
+async function closeAll() {{
+  for (const thing of [...opened].reverse()) await close(thing);
+}}
+)";
+
+constexpr std::string_view kEnvironment =
+    "{{folder, name: `test${{process.pid}}x${{round}}`, now: Date.now, "
+    "draw: (name, choices) => choices[{}[name] ?? 0]}}";
+
+constexpr std::string_view kData = R"(
+// A result as plain data. Iterators become arrays, and bytes text.
+async function data(value) {{
+  if (value instanceof Uint8Array || value instanceof ArrayBuffer) {{
+    const bytes = Buffer.from(value);
+    return bytes.toString(bytes.equals(Buffer.from(bytes.toString())) ? 'utf8' : 'hex');
+  }}
+  if (typeof value !== 'object' || value === null) return typeof value === 'bigint' ? Number(value) : value{};
+  if (!value[Symbol.iterator] && !value[Symbol.asyncIterator]) return Object.fromEntries(await data(Object.entries(value)));
+  const items = [];
+  for await (const item of value[Symbol.iterator] ? [...value] : value) items.push(await data(item));
+  return items;
+}}
+)";
+
+constexpr std::string_view kCursor = R"(
+function cursor(rows) {
+  const iterator = rows[Symbol.asyncIterator]?.() ?? rows[Symbol.iterator]?.();
+  return iterator ? {next: async () => (await iterator.next()).value, close: () => iterator.return?.()} : rows;
+}
+)";
+
+constexpr std::string_view kVerb = R"(
+// The first way of a verb.
+const verb = (table, name) => (typeof table[name] === 'function' ? table[name] : Object.values(table[name])[0]).bind(table);
+)";
+
+constexpr std::string_view kFirstWays = R"(
+const firstWays = (table) => Object.fromEntries(
+  Object.entries(table).map(([name, ways]) => [name, typeof ways === 'object' ? Object.values(ways)[0] : ways]));
+)";
+
+constexpr std::string_view kKeysOf = R"(
+const keysOf = (rows) => rows.map((row) => (Array.isArray(row) ? row[0] : row));
+)";
+
+constexpr std::string_view kInOrder = R"(
+const inOrder = (rows) => rows.sort((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1));
+)";
+
 constexpr std::string_view kServed = R"(
 // Runs the adapter with a stand-in for CausalCheck's library, and returns what it passes to serve.
 function served() {{
   const Module = require('node:module');
   const file = require('node:path').resolve({});
-  const library = /(^|\/)(causalcheck(\.js)?|libraries\/node\/?)$/;
+  const library = /(^|\/)(causalcheck|libraries\/node)(\/api)?(\.js|\/)?$/;
   process.argv = [process.argv[0], file, ...{}];
   return new Promise((serve, reject) => {{
-    const standIn = {{serve, nodes: () => [], Rejected: class extends Error {{}}, Undecodable: class extends Error {{}}}};
+    const standIn = {{serve, serveFolder: serve, {}nodes: () => [], Rejected: class extends Error {{}}, Undecodable: class extends Error {{}}}};
     const load = Module._load;
     Module._load = (name, ...rest) => (library.test(name) ? standIn : load(name, ...rest));
 {}  }});
@@ -72,7 +140,7 @@ constexpr std::string_view kRunScript = R"(    try {
 
 constexpr std::string_view kRunModule = R"(    globalThis.standIn = standIn;
     const asModule = (source) => `data:text/javascript,${encodeURIComponent(source)}`;
-    const url = asModule('export default standIn; export const {serve, nodes, Rejected, Undecodable} = standIn;');
+    const url = asModule('export default standIn; export const {serve, serveFolder, fromMap, fromLevel, nodes, Rejected, Undecodable} = standIn;');
     Module.register(asModule(`export const resolve = (name, context, next) =>
       ${library}.test(name) ? {url: ${JSON.stringify(url)}, shortCircuit: true} : next(name, context);`));
     import(require('node:url').pathToFileURL(file)).catch(reject);
@@ -111,35 +179,66 @@ class Writer {
   explicit Writer(const TestOutline& outline) : outline_(outline), store_(outline.store) {}
 
   std::string write() {
-    const std::string body = calls();
-    const std::string name = string_literal(outline_.failure, kNode);
+    const std::string body = is_of_api() ? api_statements(outline_, kNode, values_) : calls();
+    const std::string_view parameters = is_of_api()              ? "open"
+                                        : outline_.opens_store() ? "store, key, open"
+                                                                 : "store, key";
     std::string text =
-        values_.definitions() + "\nasync function calls(store, key) {\n" + body + "}\n";
-    text += store_.given == "object"
-                ? fmt::format(kOneStore, name, outline_.rounds)
-                : fmt::format(kNewStores, name, outline_.rounds,
-                              store_.given == "class" ? "new Store()" : "await Store()");
-    text += kText;
-    if (lists_) text += kListed;
-    if (races_) text += kTogether;
-    return text + fmt::format(kServed, string_literal(store_.file, kNode),
-                              list_literal(store_.arguments, kNode),
-                              store_.is_module ? kRunModule : kRunScript);
+        fmt::format("\nasync function calls({}) {{\n{}}}\n{}", parameters, body, rounds());
+    const std::string data =
+        fmt::format(kData, outline_.api.contract["stores_null"].is_true() ? "" : " ?? null");
+    if (!is_of_api()) text += kText;
+    text += helpers_for(text, {{"listed", kListed},
+                               {"together", kTogether},
+                               {"data", data},
+                               {"cursor", kCursor},
+                               {"verb", kVerb},
+                               {"firstWays", kFirstWays},
+                               {"keysOf", kKeysOf},
+                               {"inOrder", kInOrder}});
+    std::string names;
+    for (const auto& [name, source] : store_.helpers) {
+      names += name + ", ";
+      text += '\n' + source + '\n';
+    }
+    return values_.definitions() + text +
+           fmt::format(kServed, string_literal(store_.file, kNode),
+                       list_literal(store_.arguments, kNode), names,
+                       store_.is_module ? kRunModule : kRunScript);
   }
 
  private:
+  [[nodiscard]] bool is_of_api() const { return !outline_.api.stages.empty(); }
+
+  /// The test itself, which makes a store and runs `calls`.
+  [[nodiscard]] std::string rounds() const {
+    const std::string name = string_literal(outline_.failure, kNode);
+    if (store_.given == "object") return fmt::format(kOneStore, name, outline_.rounds);
+    if (!outline_.opens_store()) {
+      return fmt::format(kNewStores, name, outline_.rounds,
+                         store_.given == "class" ? "new Store()" : "await Store()");
+    }
+    const bool has_table = store_.given == "api";
+    return fmt::format(
+        kOpenedStores, name, outline_.rounds,
+        has_table ? fmt::format(kEnvironment, options_literal(outline_, kNode)) : "folder",
+        has_table && !is_of_api() ? "firstWays(await make(given))" : "await make(given)",
+        is_of_api() ? "open"
+                    : "await open(), (name) => `test-${process.pid}-${round}-${name}`, open");
+  }
+
   static std::string key(const std::string& name) {
     return "key(" + string_literal(name, kNode) + ')';
   }
 
   std::string expression(const DirectCall& call) {
+    if (call.verb == Verb::kReopen && outline_.opens_store()) return "store = await open()";
     const bool is_of_store = !store_.connects || call.client.empty() || call.keys.empty();
     const std::string on = is_of_store ? "store" : variable_of(call.client);
     std::vector<std::string> arguments;
     arguments.reserve(call.keys.size() + 1);
     for (const std::string& name : call.keys) arguments.push_back(key(name));
     if (call.verb == Verb::kList) {
-      lists_ = true;
       return fmt::format("await listed({}, {}, {})", on, key(""), arguments.at(call.checked));
     }
     if (call.verb == Verb::kGetMany) {
@@ -157,9 +256,7 @@ class Writer {
                          (call.delay_us + 999) / 1000);
     }
     const std::string made = expression(call);
-    std::vector<std::string> allowed;
-    allowed.reserve(call.allowed.size());
-    for (const auto& value : call.allowed) allowed.push_back(values_.of(value));
+    const std::vector<std::string> allowed = values_.of_each(call.allowed);
     if (allowed.empty()) return text + fmt::format("{}{};\n", indent, made);
     if (allowed.size() == 1) {
       return text + fmt::format("{}assert.equal(text({}), {});\n", indent, made, allowed[0]);
@@ -177,7 +274,6 @@ class Writer {
       for (const DirectCall& call : stage) text += statement(call, "  ");
       return text;
     }
-    races_ = true;
     for (const std::string& client : clients) {
       text += text.empty() ? "  await together(async () => {\n" : "  }, async () => {\n";
       for (const DirectCall& call : stage) {
@@ -203,8 +299,6 @@ class Writer {
   const TestOutline& outline_;
   const ServedStore& store_;
   ValueNames values_{kNode};
-  bool lists_ = false;
-  bool races_ = false;
 };
 
 }  // namespace
@@ -213,7 +307,7 @@ class Writer {
 std::string node_test(const TestOutline& outline) {
   using node_source::kNode;
   const std::string head = opening_comment(outline, kNode) + std::string(node_source::kImports);
-  if (!outline.stages.empty()) return head + node_source::Writer(outline).write();
+  if (outline.is_direct()) return head + node_source::Writer(outline).write();
   return head + fmt::format(node_source::kReplay, string_literal(outline.failure, kNode),
                             list_literal(outline.replay, kNode));
 }

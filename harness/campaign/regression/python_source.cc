@@ -43,27 +43,143 @@ constexpr std::string_view kNewStores = R"(
             {1}close(store)
 )";
 
+constexpr std::string_view kOpenedStores = R"(
+
+def check(make):
+    for number in range({}):
+        with tempfile.TemporaryDirectory() as folder:
+            given = {}
+
+            def open_store():
+                close_all()
+                return keep({})
+
+            try:
+                calls({})
+            finally:
+                close_all()
+
+
+OPENED = {{}}
+
+
+def keep(thing):
+    return OPENED.setdefault(id(thing), thing)
+
+
+def close(thing):
+    OPENED.pop(id(thing), None)
+    if verb(thing, "close"):
+        {}
+
+
+def close_all():
+    for thing in reversed(list(OPENED.values())):
+        close(thing)
+
+
+def verb(table, name):
+    """Its first way, or None."""
+    ways = table.get(name) if type(table) is dict else getattr(table, name, None)
+    return next(iter(ways.values()), None) if type(ways) is dict else ways
+)";
+
+constexpr std::string_view kEnvironment =
+    R"py(types.SimpleNamespace(folder=folder, name=f"test{{os.getpid()}}x{{number}}", now=time.time,
+                                          draw=lambda name, choices: choices[{}.get(name, 0)]))py";
+
+constexpr std::string_view kApiStandIn =
+    R"(    stand_in.api, stand_in.MISSING, stand_in.Environment = stand_in, MISSING, types.SimpleNamespace
+    stand_in.from_mapping = globals().get("from_mapping")
+)";
+
+constexpr std::string_view kData = R"(
+
+def data(value):
+    """A result as plain data. Iterators become lists, and bytes text."""
+    if isinstance(value, (bytes, bytearray, memoryview)):
+        return str(value, "utf-8", "surrogateescape")
+    if hasattr(value, "items"):
+        return {{name: data(member) for name, member in value.items()}}
+    if hasattr(value, "__iter__") and not isinstance(value, str):
+        return [data(item) for item in value]
+    return {}
+)";
+
+constexpr std::string_view kRows = R"(
+
+def rows(listing):
+    return data(listing.items() if hasattr(listing, "items") else listing)
+)";
+
+constexpr std::string_view kDone = R"(
+
+LOOP = asyncio.new_event_loop()
+threading.Thread(target=LOOP.run_forever, daemon=True).start()
+
+
+def done(result):
+    """Awaits `result` in the loop of the store. An async iterator becomes a plain one."""
+
+    async def awaited():
+        return await result
+
+    def following(source):
+        with contextlib.suppress(StopAsyncIteration):
+            while True:
+                yield done(source.__anext__())
+
+    if inspect.isawaitable(result):
+        result = asyncio.run_coroutine_threadsafe(awaited(), LOOP).result()
+    return following(result.__aiter__()) if hasattr(result, "__aiter__") else result
+)";
+
+constexpr std::string_view kCursor = R"(
+
+def cursor(rows):
+    if type(rows) is dict or not hasattr(rows, "__iter__"):
+        return rows
+    iterator = iter(rows)
+    return {"next": lambda: next(iterator, None), "close": getattr(iterator, "close", None)}
+)";
+
+constexpr std::string_view kFirstWays = R"(
+
+def first_ways(table):
+    return types.SimpleNamespace(**{name: verb(table, name) for name in table})
+)";
+
+constexpr std::string_view kKeysOf = R"(
+
+def keys_of(rows):
+    return [row[0] if isinstance(row, list) else row for row in rows]
+)";
+
 constexpr std::string_view kTest = R"(
 
 def test_regression():
     """Runs the adapter with a stand-in for CausalCheck's library, whose serve is `check`."""
     stand_in = types.ModuleType("causalcheck")
     served = []
-    stand_in.serve = lambda store, **declaration: served.append({0})
+    stand_in.serve = stand_in.serve_folder = lambda store, **declaration: served.append({0})
 {1}    stand_in.nodes = list
     stand_in.Rejected, stand_in.Undecodable = type("Rejected", (Exception,), {{}}), type("Undecodable", (Exception,), {{}})
     adapter = os.path.abspath({2})
-    library, argv, path = sys.modules.get("causalcheck"), sys.argv, sys.path
-    sys.modules["causalcheck"], sys.argv, sys.path = stand_in, [adapter, *{3}], [os.path.dirname(adapter), *path]
+    names = ("causalcheck", "causalcheck.api")
+    library, argv, path = {{name: sys.modules[name] for name in names if name in sys.modules}}, sys.argv, sys.path
+    sys.modules.update(dict.fromkeys(names, stand_in))
+    sys.argv, sys.path = [adapter, *{3}], [os.path.dirname(adapter), *path]
     try:
         runpy.run_path(adapter, run_name="__main__")
     finally:
         sys.argv, sys.path = argv, path
-        del sys.modules["causalcheck"]
-        if library:
-            sys.modules["causalcheck"] = library
+        for name in names:
+            del sys.modules[name]
+        sys.modules.update(library)
     assert served, "the adapter did not call serve"
+)";
 
+constexpr std::string_view kText = R"(
 
 def text(value):
     return bytes(value).decode() if isinstance(value, (bytes, bytearray, memoryview)) else value
@@ -118,10 +234,10 @@ def together(*clients):
     def run(client):
         barrier.wait()
         time.sleep(random.choice([0, 0, 0.0001, 0.001]) * random.random())
-        client()
+        return client()
 
     with concurrent.futures.ThreadPoolExecutor(len(clients)) as threads:
-        list(threads.map(run, clients))
+        return list(threads.map(run, clients))
 )";
 
 constexpr std::string_view kTogetherAsync = R"(
@@ -142,59 +258,90 @@ class Writer {
   explicit Writer(const TestOutline& outline)
       : outline_(outline),
         store_(outline.store),
-        async_(store_.is_async ? "async " : ""),
-        await_(store_.is_async ? "await " : "") {}
+        async_(is_async() ? "async " : ""),
+        await_(is_async() ? "await " : "") {}
 
   std::string write() {
-    const std::string body = calls();
-    const bool is_async = store_.is_async;
-    std::string text = imports();
-    if (const std::string values = values_.definitions(); !values.empty()) text += '\n' + values;
-    text += fmt::format("\n\n{}def calls(store, key):\n{}", async_, body);
-    text += store_.given == "object" ? fmt::format(kOneStore, async_, await_, outline_.rounds)
-                                     : fmt::format(kNewStores, async_, await_, outline_.rounds,
-                                                   is_async ? "await resolved(make())" : "make()");
-    text += fmt::format(kTest, is_async ? "asyncio.run(check(store))" : "check(store)",
-                        is_async ? kServeAsync : "", string_literal(store_.file, kPython),
-                        list_literal(store_.arguments, kPython));
-    text += is_async ? kCloseAsync : kClose;
-    if (lists_) text += fmt::format(kListed, async_, await_);
-    if (races_) text += is_async ? kTogetherAsync : kTogether;
-    return text;
+    const std::string body = is_of_api() ? api_statements(outline_, kPython, values_) : calls();
+    const std::string_view parameters = is_of_api()              ? "open_store"
+                                        : outline_.opens_store() ? "store, key, open_store"
+                                                                 : "store, key";
+    std::string text =
+        fmt::format("\n\n{}def calls({}):\n{}{}", async_, parameters, body, rounds());
+    const bool has_table = store_.given == "api";
+    text +=
+        fmt::format(kTest, is_async() ? "asyncio.run(check(store))" : "check(store)",
+                    is_async()  ? kServeAsync
+                    : has_table ? kApiStandIn
+                                : "",
+                    string_literal(store_.file, kPython), list_literal(store_.arguments, kPython));
+    const bool stores_null = outline_.api.contract["stores_null"].is_true();
+    text += is_of_api()
+                ? fmt::format(kData, stores_null ? "value" : "None if value is MISSING else value")
+                : std::string(kText);
+    const std::string listed = fmt::format(kListed, async_, await_);
+    text += helpers_for(text, {{"listed", listed},
+                               {"together", is_async() ? kTogetherAsync : kTogether},
+                               {"rows", kRows},
+                               {"done", kDone},
+                               {"cursor", kCursor},
+                               {"first_ways", kFirstWays},
+                               {"keys_of", kKeysOf}});
+    for (const auto& [name, source] : store_.helpers) text += "\n\n" + source;
+    const std::string constants = (has_table ? "MISSING = object()\n" : "") + values_.definitions();
+    return imports_for(text) + (constants.empty() ? "" : "\n") + constants + text;
   }
 
  private:
+  [[nodiscard]] bool is_of_api() const { return !outline_.api.stages.empty(); }
+  /// Whether `calls` is a coroutine function. A test of the whole API awaits each call by itself.
+  [[nodiscard]] bool is_async() const { return store_.is_async && !is_of_api(); }
+
+  /// `check`, which makes a store and runs `calls`.
+  [[nodiscard]] std::string rounds() const {
+    if (!outline_.opens_store()) {
+      std::string text = store_.given == "object"
+                             ? fmt::format(kOneStore, async_, await_, outline_.rounds)
+                             : fmt::format(kNewStores, async_, await_, outline_.rounds,
+                                           is_async() ? "await resolved(make())" : "make()");
+      return text.append(is_async() ? kCloseAsync : kClose);
+    }
+    const bool has_table = store_.given == "api";
+    const auto done = [this](const std::string& call) {
+      return store_.is_async ? "done(" + call + ')' : call;
+    };
+    return fmt::format(
+        kOpenedStores, outline_.rounds,
+        has_table ? fmt::format(kEnvironment, options_literal(outline_, kPython)) : "folder",
+        has_table && !is_of_api() ? "first_ways(make(given))" : done("make(given)"),
+        is_of_api()
+            ? "open_store"
+            : R"(open_store(), lambda name: f"test-{os.getpid()}-{number}-{name}", open_store)",
+        done(R"(verb(thing, "close")())"));
+  }
+
   static std::string key(const std::string& name) {
     return "key(" + string_literal(name, kPython) + ')';
   }
 
-  [[nodiscard]] std::string imports() const {
-    const bool has_threads = races_ && !store_.is_async;
-    std::string text;
-    const auto add = [&text](bool is_used, std::string_view name) {
-      if (is_used) text += fmt::format("import {}\n", name);
-    };
-    add(store_.is_async, "asyncio");
-    add(has_threads, "concurrent.futures");
-    add(store_.is_async, "inspect");
-    add(true, "os");
-    add(races_, "random");
-    add(true, "runpy");
-    add(true, "sys");
-    add(has_threads, "threading");
-    add(has_threads || (sleeps_ && !store_.is_async), "time");
-    add(true, "types");
+  [[nodiscard]] std::string imports_for(const std::string& code) const {
+    std::string text = store_.helpers.empty() ? "" : "from __future__ import annotations\n\n";
+    for (const std::string name :
+         {"asyncio", "concurrent.futures", "contextlib", "inspect", "os", "random", "runpy", "sys",
+          "tempfile", "threading", "time", "types"}) {
+      if (code.find(name + '.') != std::string::npos) text += "import " + name + '\n';
+    }
     return text;
   }
 
   std::string expression(const DirectCall& call) {
+    if (call.verb == Verb::kReopen && outline_.opens_store()) return "store = open_store()";
     const bool is_of_store = !store_.connects || call.client.empty() || call.keys.empty();
     const std::string on = is_of_store ? "store" : variable_of(call.client);
     std::vector<std::string> arguments;
     arguments.reserve(call.keys.size() + 1);
     for (const std::string& name : call.keys) arguments.push_back(key(name));
     if (call.verb == Verb::kList) {
-      lists_ = true;
       return fmt::format("{}listed({}, {}, {})", await_, on, key(""), arguments.at(call.checked));
     }
     if (call.verb == Verb::kGetMany) {
@@ -210,14 +357,11 @@ class Writer {
   std::string statement(const DirectCall& call, std::string_view indent) {
     std::string text;
     if (call.delay_us > 0) {
-      sleeps_ = true;
       text = fmt::format("{}{}.sleep({})\n", indent, store_.is_async ? "await asyncio" : "time",
                          call.delay_us / 1e6);
     }
     const std::string made = expression(call);
-    std::vector<std::string> allowed;
-    allowed.reserve(call.allowed.size());
-    for (const auto& value : call.allowed) allowed.push_back(values_.of(value));
+    const std::vector<std::string> allowed = values_.of_each(call.allowed);
     if (allowed.empty()) return text + fmt::format("{}{}\n", indent, made);
     const std::string test = allowed.size() > 1 ? fmt::format("in ({})", fmt::join(allowed, ", "))
                              : call.allowed[0]  ? "== " + allowed[0]
@@ -232,7 +376,6 @@ class Writer {
       for (const DirectCall& call : stage) text += statement(call, "    ");
       return text;
     }
-    races_ = true;
     std::vector<std::string> functions;
     for (const std::string& client : clients) {
       functions.push_back("as_" + variable_of(client));
@@ -263,9 +406,6 @@ class Writer {
   const std::string_view async_;
   const std::string_view await_;
   ValueNames values_{kPython};
-  bool lists_ = false;
-  bool races_ = false;
-  bool sleeps_ = false;
 };
 
 }  // namespace
@@ -274,7 +414,7 @@ class Writer {
 std::string python_test(const TestOutline& outline) {
   using python_source::kPython;
   const std::string head = opening_comment(outline, kPython);
-  if (!outline.stages.empty()) return head + python_source::Writer(outline).write();
+  if (outline.is_direct()) return head + python_source::Writer(outline).write();
   return head + fmt::format(python_source::kReplay, list_literal(outline.replay, kPython));
 }
 

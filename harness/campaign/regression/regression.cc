@@ -1,6 +1,7 @@
 #include "harness/campaign/regression/regression.h"
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <sstream>
 #include <system_error>
@@ -17,6 +18,15 @@ constexpr std::uint32_t kRoundsForEachTry = 10;
 constexpr std::uint32_t kRoundsOfARaceLeast = 200;
 constexpr std::uint32_t kRoundsMost = 3000;
 
+struct TestWriter {
+  std::string_view language;
+  const char* file;
+  std::string (*source_of)(const TestOutline&);
+};
+constexpr std::array<TestWriter, 3> kTestWriters{{{"node", kNodeTestFile, &node_test},
+                                                  {"python", kPythonTestFile, &python_test},
+                                                  {"c++", kCppTestFile, &cpp_test}}};
+
 /// That of the interpreter which an `exec:` command names. Empty if it names none.
 std::string language_of_command(const std::string& backend) {
   if (!backend.starts_with("exec:")) return {};
@@ -30,10 +40,34 @@ std::string language_of_command(const std::string& backend) {
   return {};
 }
 
-std::uint32_t test_rounds(const std::vector<CallStage>& stages, const Replays& replays) {
-  const bool is_race = std::ranges::any_of(stages, [](const auto& one) { return one.size() > 1; });
-  if (!is_race && replays.fails == replays.tries) return 1;
-  return std::clamp(kRoundsForEachTry * replays.enough_tries(), kRoundsOfARaceLeast, kRoundsMost);
+/// Gives `outline` the calls of a direct test. Errors: as of `direct_calls`.
+Attempt<void> add_direct_calls(const ShrinkResult& shrunk, const Replays& replays,
+                               bool is_scheduled, TestOutline& outline) {
+  if (shrunk.history.history.api_calls.empty()) {
+    Attempt<std::vector<CallStage>> stages = direct_calls(shrunk, outline.store);
+    if (!stages) return stages.error();
+    outline.stages = *std::move(stages);
+  } else {
+    Attempt<ApiTest> test = direct_api_calls(shrunk, outline.store);
+    if (!test) return test.error();
+    outline.api = *std::move(test);
+  }
+  // One store serves all rounds of a test, as it served all but the first of the replays.
+  if (outline.store.given == "object" && replays.fails == 1 && replays.tries > 1) {
+    return Refusal::because("a new store for each try; pass `serve` a function that makes one");
+  }
+  const auto overlaps = [](const auto& stage) { return stage.size() > 1; };
+  const bool is_race = std::ranges::any_of(outline.stages, overlaps) ||
+                       std::ranges::any_of(outline.api.stages, overlaps);
+  const auto choices = shrunk.plan.choices.value_or(std::vector<std::uint32_t>());
+  if (is_scheduled && (is_race || std::ranges::count(choices, 0U) < std::ssize(choices))) {
+    return Refusal::because("its schedule");
+  }
+  if (is_race || replays.fails != replays.tries) {
+    outline.rounds =
+        std::clamp(kRoundsForEachTry * replays.enough_tries(), kRoundsOfARaceLeast, kRoundsMost);
+  }
+  return {};
 }
 
 std::vector<std::string> replay_arguments(const CampaignOptions& options,
@@ -54,13 +88,16 @@ std::vector<std::string> replay_arguments(const CampaignOptions& options,
 
 Attempt<std::string> write_regression_test(const CampaignOptions& options,
                                            const FoundViolation& found, const ShrinkResult& shrunk,
-                                           const ServedStore& store) {
+                                           const ServedStore& store, bool is_scheduled) {
   const std::string language =
       store.language.empty() ? language_of_command(options.plan.backend) : store.language;
-  if (language != "node" && language != "python") return std::string();
-  TestOutline outline{.failure = found.counterexample.substr(0, found.counterexample.find('\n')),
+  const auto* const writer = std::ranges::find(kTestWriters, language, &TestWriter::language);
+  if (writer == kTestWriters.end()) return std::string();
+  TestOutline outline{.name = "Seed" + std::to_string(found.seed),
+                      .failure = found.counterexample.substr(0, found.counterexample.find('\n')),
                       .backend = options.plan.backend,
-                      .store = store};
+                      .store = store,
+                      .options = shrunk.plan.options};
   for (const auto& [name, value] : options.plan.environment) {
     outline.backend += " and " + name + '=' + value;
   }
@@ -68,23 +105,14 @@ Attempt<std::string> write_regression_test(const CampaignOptions& options,
   const auto near =
       std::filesystem::path(store.file).lexically_proximate(std::filesystem::current_path(error));
   if (!store.file.empty() && !error) outline.store.file = near.string();
-  Attempt<std::vector<CallStage>> stages = direct_calls(shrunk, store);
-  // One store serves all rounds of a test, as it served all but the first of the replays.
-  const Replays& replays = found.shrunk_replays;
-  if (stages && store.given == "object" && replays.fails == 1 && replays.tries > 1) {
-    stages = Refusal::because("a new store for each try; pass `serve` a function that makes one");
-  }
-  if (stages) {
-    outline.stages = *std::move(stages);
-    outline.rounds = test_rounds(outline.stages, found.shrunk_replays);
-  } else {
-    outline.needs = stages.error().text;
+  if (const auto added = add_direct_calls(shrunk, found.shrunk_replays, is_scheduled, outline);
+      !added) {
+    outline.needs = added.error().text;
     outline.replay = replay_arguments(options, found);
   }
-  const std::string name = language == "node" ? kNodeTestFile : kPythonTestFile;
+  const std::string name = writer->file;
   const Attempt<void> written =
-      write_file_atomically(found.shrunk_folder + '/' + name,
-                            language == "node" ? node_test(outline) : python_test(outline));
+      write_file_atomically(found.shrunk_folder + '/' + name, writer->source_of(outline));
   if (!written) return written.error();
   return name;
 }

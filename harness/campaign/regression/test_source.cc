@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 
 #include "checker/visible.h"
@@ -25,13 +26,15 @@ std::uint32_t code_point_of(std::string_view sequence) {
 std::string ascii_of(std::string_view text, TestLanguage language, bool is_literal) {
   std::string out;
   while (!text.empty()) {
-    const std::size_t length = utf8_length(text);
+    const std::size_t length = language == TestLanguage::kCpp ? 1 : utf8_length(text);
     const std::uint32_t point = length == 0 ? 0xFFFD : code_point_of(text.substr(0, length));
     if (point == '\n') {
       out += "\\n";
     } else if (point >= ' ' && point <= '~') {
       if (is_literal && (point == '"' || point == '\\')) out += '\\';
       out += text.front();
+    } else if (language == TestLanguage::kCpp) {
+      out += fmt::format("\\{:03o}", point);
     } else if (point <= 0xFFFF) {
       out += fmt::format("\\u{:04x}", point);
     } else {
@@ -43,10 +46,22 @@ std::string ascii_of(std::string_view text, TestLanguage language, bool is_liter
   return out;
 }
 
+std::string_view how_to_run(const TestOutline& outline, TestLanguage language) {
+  if (language == TestLanguage::kNode) return "Run it with `node --test FILE`,";
+  if (language == TestLanguage::kPython) return "Run it with `pytest FILE`,";
+  if (!outline.store.maker.empty()) return "Include it at the end of your test's file, and run it";
+  if (!outline.is_direct()) return "Link it with gtest_main, and run it";
+  return outline.store.given == "api"
+             ? "Link it with your main, gtest and causalcheck::checker, and run it"
+             : "Link it with your main and gtest, in place of our libraries, and run it";
+}
+
 }  // namespace
 
 std::string string_literal(std::string_view text, TestLanguage language) {
-  return '"' + ascii_of(text, language, true) + '"';
+  const std::string literal = '"' + ascii_of(text, language, true) + '"';
+  const bool needs_length = language == TestLanguage::kCpp && text.find('\0') != text.npos;
+  return needs_length ? fmt::format("std::string({}, {})", literal, text.size()) : literal;
 }
 
 std::string list_literal(const std::vector<std::string>& texts, TestLanguage language) {
@@ -56,22 +71,45 @@ std::string list_literal(const std::vector<std::string>& texts, TestLanguage lan
   return fmt::format("[{}]", fmt::join(literals, ", "));
 }
 
+std::string options_literal(const TestOutline& outline, TestLanguage language) {
+  std::vector<std::string> members;
+  members.reserve(outline.options.size());
+  for (const auto& [name, choice] : outline.options) {
+    members.push_back(
+        fmt::format(fmt::runtime(language == TestLanguage::kCpp ? "{{{}, {}}}" : "{}: {}"),
+                    string_literal(name, language), choice));
+  }
+  return fmt::format("{{{}}}", fmt::join(members, ", "));
+}
+
+std::string helpers_for(
+    const std::string& code,
+    std::initializer_list<std::pair<std::string_view, std::string_view>> helpers) {
+  std::string text;
+  for (const auto& [name, definition] : helpers) {
+    if (code.find(std::string(name) + '(') != std::string::npos) text += definition;
+  }
+  return text;
+}
+
 std::string opening_comment(const TestOutline& outline, TestLanguage language) {
-  const bool is_node = language == TestLanguage::kNode;
   std::vector<std::string> lines{
-      fmt::format("A regression test, written by CausalCheck. Run it with `{} FILE`,",
-                  is_node ? "node --test" : "pytest"),
+      fmt::format("A regression test, written by CausalCheck. {}", how_to_run(outline, language)),
       "in the folder and with the environment of the campaign.",
       "  found with: " + ascii_of(outline.backend, language, false),
       "  " + ascii_of(outline.failure, language, false)};
-  if (outline.stages.empty()) {
+  if (!outline.is_direct()) {
     lines.push_back("It replays the saved run, because the failure needs " + outline.needs + '.');
     lines.emplace_back("If you move that run's folder, change its path below.");
   } else if (outline.rounds > 1) {
     lines.emplace_back("The failure depends on timing, so the calls are repeated.");
   }
   std::string text;
-  for (const std::string& line : lines) text += (is_node ? "// " : "# ") + line + '\n';
+  for (const std::string& line : lines) {
+    // In C++ a backslash would continue the comment.
+    const bool continues = line.substr(0, line.find_last_not_of(' ') + 1).ends_with('\\');
+    text += (language == TestLanguage::kPython ? "# " : "// ") + line + (continues ? ".\n" : "\n");
+  }
   return text;
 }
 
@@ -101,19 +139,29 @@ std::string variable_of(std::string_view client) {
 }
 
 std::string ValueNames::of(const std::optional<std::string>& value) {
-  if (!value) return language_ == TestLanguage::kNode ? "null" : "None";
+  constexpr std::array kNothingIn{"null", "None", "std::nullopt"};
+  if (!value) return kNothingIn[static_cast<std::size_t>(language_)];
   if (value->size() <= kInlineValueBytesMax) return string_literal(*value, language_);
   if (std::ranges::count(long_values_, *value) == 0) long_values_.push_back(*value);
   return fmt::format("VALUE_{}",
                      std::ranges::find(long_values_, *value) - long_values_.begin() + 1);
 }
 
+std::vector<std::string> ValueNames::of_each(
+    const std::vector<std::optional<std::string>>& values) {
+  std::vector<std::string> all;
+  all.reserve(values.size());
+  for (const auto& value : values) all.push_back(of(value));
+  return all;
+}
+
 std::string ValueNames::definitions() const {
+  constexpr std::array kDefinitionIn{"const VALUE_{} = {};\n", "VALUE_{} = {}\n",
+                                     "const std::string VALUE_{} = {};\n"};
   std::string text;
   for (std::size_t i = 0; i < long_values_.size(); ++i) {
-    const std::string literal = string_literal(long_values_[i], language_);
-    text += language_ == TestLanguage::kNode ? fmt::format("const VALUE_{} = {};\n", i + 1, literal)
-                                             : fmt::format("VALUE_{} = {}\n", i + 1, literal);
+    text += fmt::format(fmt::runtime(kDefinitionIn[static_cast<std::size_t>(language_)]), i + 1,
+                        string_literal(long_values_[i], language_));
   }
   return text;
 }

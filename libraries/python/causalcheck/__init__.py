@@ -723,15 +723,19 @@ def _made(make: Callable[[], object]) -> object:
         return make()
 
 
-def _served_by(store: object, is_made: bool, in_loop: bool) -> _Json:
+def _served_by(store: object, given: str, in_loop: bool) -> _Json:
     """How a regression test gets at the store. It cannot if only some methods are coroutines, or in the user's loop."""
     methods = [name for name in ("put", "get", "delete", "list", "get_many", "maintain", "reopen", "connect") if _has(store, name)]
     kinds = {inspect.iscoroutinefunction(getattr(store, name)) for name in methods}
     is_async = kinds == {True}
-    if len(kinds) != 1 or (in_loop and not is_async) or not os.path.isfile(sys.argv[0]):
+    if len(kinds) != 1 or (in_loop and not is_async) or (given == "folder" and is_async):
         return {"language": "python"}
-    return {"language": "python", "file": os.path.abspath(sys.argv[0]), "arguments": sys.argv[1:],
-            "given": "function" if is_made else "object", "connects": _has(store, "connect"), "async": is_async}
+    return _served_as(given, _has(store, "connect"), is_async)
+
+
+def _served_as(given: str, connects: bool, is_async: bool) -> _Json:
+    how = {"file": os.path.abspath(sys.argv[0]), "arguments": sys.argv[1:], "given": given, "connects": connects, "async": is_async}
+    return {"language": "python", **(how if os.path.isfile(sys.argv[0]) else {})}
 
 
 def _adapter_of(store: object, loop: asyncio.AbstractEventLoop | None, threads: bool, declaration: _Json,
@@ -790,7 +794,7 @@ def serve(
         raise TypeError("serve() cannot await the function that makes the store; write `await causalcheck.serve_async(make)`")
     adapter = _adapter_of(_made(make) if make else store, loop, threads, declaration, make)
     if loop is None and "folder" not in declaration:
-        adapter.hello["served_by"] = _served_by(adapter.store, bool(make), False)
+        adapter.hello["served_by"] = _served_by(adapter.store, "function" if make else "object", False)
     if loop is None or not is_inside:
         adapter.serve()
         return None
@@ -812,7 +816,7 @@ async def serve_async(store: Keys | Log | Callable[[], object], *, threads: bool
         with contextlib.redirect_stdout(sys.stderr):
             first = await first
     adapter = _adapter_of(first, loop, threads, declaration, make)
-    adapter.hello["served_by"] = _served_by(first, bool(make), True)
+    adapter.hello["served_by"] = _served_by(first, "function" if make else "object", True)
     await adapter.serve_beside(loop)
 
 
@@ -849,6 +853,7 @@ def serve_folder(
     closes = _has(store, "close")
     adapter = _adapter_of(store, loop or _loop_of_thread(), threads, {"remounts": closes, **declaration, "folder": True, "closes": closes}, None)
     adapter.open_store_in = open_store
+    adapter.hello["served_by"] = _served_by(store, "folder", loop is not None)
     adapter.serve()
 
 

@@ -14,7 +14,7 @@ import uuid
 from collections.abc import Callable, MutableMapping, Sequence
 from typing import Any, TypeVar
 
-from . import Rejected, _Adapter, _Caller, _check_options, _Json, _Session
+from . import Rejected, _Adapter, _Caller, _check_options, _Json, _served_as, _Session
 from ._api_model import OwnModel, has_map
 from ._api_store import MISSING, Clock, OpenStore, Table, function_of
 
@@ -23,6 +23,7 @@ __all__ = ["MISSING", "Environment", "Rejected", "from_mapping", "serve"]
 _T = TypeVar("_T")
 _NOT_VERBS = ("contract", "operations", "model", "reference", "namespace", "connect", "close", "crash", "restart")
 _OF_THE_CASCADE = ("put", "get", "delete", "put_if", "get_many", "list", "transact", "put_expiring", "maintain", "crash", "restart")
+_used_helpers: set[Callable[..., object]] = set()  # a regression test gets their source
 
 
 class Environment:
@@ -166,9 +167,11 @@ class _ApiAdapter(_Adapter):
         overlaps = not self.hello["in_turn"] or bool(self.hello.get("process_per_client"))
         offer.update(options=self.options, owned=owned, overlaps=overlaps, cascade=_takes_cascade(store),
                      clock=Clock.is_installed, stretches="sequential")
+        served_by = _served_as("api", offer["connects"], self.call.is_driven or any(map(inspect.iscoroutinefunction, store.table.values())))
+        served_by["helpers"] = {helper.__name__: re.sub(".*_used_helpers.*\n", "", inspect.getsource(helper)) for helper in _used_helpers}
         self.open_store = store
         self.end_run()
-        return {**self.hello, "near_misses": None, "new_store_each_run": owned, "api": offer}
+        return {**self.hello, "near_misses": None, "served_by": served_by, "new_store_each_run": owned, "api": offer}
 
     def end_run(self) -> None:
         store, threads = self.open_store, list(self.threads.values())
@@ -248,6 +251,7 @@ def serve(make: Callable[[Environment], object], *, threads: bool = False, clock
 
 def from_mapping(mapping: MutableMapping[Any, Any], **contract: object) -> dict[str, Any]:
     """The verbs of an object with the interface of MutableMapping. With `stores_null`, a missing value is MISSING."""
+    _used_helpers.add(from_mapping)
     absent = MISSING if contract.get("stores_null") else None
 
     def get_item(key: object) -> object:
