@@ -40,9 +40,7 @@ std::string in_quotes(std::string_view text) {
 std::string value_literal(const RecordedValue& value, std::size_t bytes_max) {
   std::string_view text = value.text;
   if (value.digest.empty() && text.size() <= bytes_max) return in_quotes(text);
-  std::size_t length = std::min(text.size(), bytes_max);
-  while (length > 0 && length < text.size() && (text[length] & 0xC0) == 0x80) --length;
-  return in_quotes(text.substr(0, length)) + "... (" + std::to_string(value.bytes) + " bytes)";
+  return in_quotes(utf8_start(text, bytes_max)) + "... (" + std::to_string(value.bytes) + " bytes)";
 }
 
 std::string joined_by(const std::vector<std::string>& parts, std::string_view separator) {
@@ -243,7 +241,10 @@ class CounterexampleMaker {
     if (values.empty()) return {};
     // The write that the sentence names is the least that the store owed.
     const Operation& known = at(violation_->operations.front());
-    if (known.is_write() && known.topic == read.topic && known.message != read.message) {
+    const bool is_certain =
+        latest.size() == 1 && latest[0] != nullptr && latest[0]->client == read.client;
+    if (!is_certain && known.is_write() && known.topic == read.topic &&
+        known.message != read.message) {
       const std::string least = known.is_delete ? "nothing" : told::name(known.message, named_);
       const bool has_later = std::ranges::any_of(latest, [&](const Operation* write) {
         return write != nullptr && write != &known && write->message != read.message &&
@@ -411,12 +412,21 @@ class CounterexampleMaker {
   std::vector<ShownCall> calls_{};
 };
 
+/// A power loss of several nodes lists dozens of files.
+std::string shortened(const std::string& detail) {
+  constexpr std::size_t kWholeMax = 480;
+  constexpr std::size_t kStartMax = 200;
+  const std::size_t end = detail.rfind(", ", kStartMax);
+  if (detail.size() <= kWholeMax || end == std::string::npos) return detail;
+  return detail.substr(0, end) + ", and more in history.jsonl";
+}
+
 }  // namespace
 
 ShownCall shown_fault(const FaultWindow& fault) {
   std::string text = fault.is_failure ? "the store fails: " : "fault: ";
   text += visible(fault.kind) + (fault.target.empty() ? "" : " of " + visible(fault.target));
-  if (!fault.detail.empty()) text += ": " + visible(fault.detail);
+  if (!fault.detail.empty()) text += ": " + visible(shortened(fault.detail));
   return {.kind = ShownCall::Kind::kFault,
           .text = std::move(text),
           .start = fault.start,
@@ -433,6 +443,8 @@ std::optional<Counterexample> counterexample_of(const Violation* violation,
                                             : is_of_key_value_store(history) ||
                                                   violation->reason == Reason::kDependencyCycle;
   if (!applies) return std::nullopt;
+  if (!history.api_calls.empty())
+    return model_counterexample(*first_unexplained_error(history), history);
   return CounterexampleMaker(violation, history).make();
 }
 

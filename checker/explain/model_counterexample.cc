@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "checker/explain/explain_calls.h"
 #include "checker/model/model.h"
 #include "checker/visible.h"
 
@@ -232,6 +233,13 @@ Counterexample model_counterexample(const Violation& violation, const History& h
     made.sentence = visible(failed->detail.empty() ? failed->kind : failed->detail);
   }
   return made;
+}
+
+Counterexample model_counterexample(const RecordedCall& error, const History& history) {
+  return {.heading = "error",
+          .sentence = error_sentence(error, history),
+          .calls = calls_up_to(model::failure_or_error(history), history),
+          .fingerprint = error_fingerprint(error)};
 }
 
 }  // namespace causalcheck

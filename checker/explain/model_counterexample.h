@@ -13,4 +13,8 @@ namespace causalcheck {
 [[nodiscard]] Counterexample model_counterexample(const Violation& violation,
                                                   const History& history);
 
+/// The same for its `error` that no fault explains.
+[[nodiscard]] Counterexample model_counterexample(const RecordedCall& error,
+                                                  const History& history);
+
 }  // namespace causalcheck

@@ -21,8 +21,8 @@ std::optional<Mismatch> check_row(KeyAccess& keys, const Datum& row) {
   return about_key(keys, key, "holds " + keys.expectation(key).expected);
 }
 
-/// The rows that `range` has, if they are certain. Otherwise empty.
-std::string expected_rows(KeyAccess& keys, const KeyRange& range, bool has_values) {
+/// The rows that `range` has, if they are certain. Otherwise null.
+Datum expected_rows(KeyAccess& keys, const KeyRange& range, bool has_values) {
   std::vector<Datum> rows;
   const auto [first, last] = range.within(keys.space());
   for (auto entry = first; entry != last; ++entry) {
@@ -36,7 +36,7 @@ std::string expected_rows(KeyAccess& keys, const KeyRange& range, bool has_value
   if (limit > 0 && limit < static_cast<double>(rows.size())) {
     rows.resize(static_cast<std::size_t>(limit));
   }
-  return brief_text(Datum::of_list(std::move(rows)));
+  return Datum::of_list(std::move(rows));
 }
 
 /// Whether the rows are in the range, in order, and each there once. Sorts their keys into
@@ -113,7 +113,15 @@ std::pair<Space::iterator, Space::iterator> KeyRange::within(Space& space) const
 std::optional<Mismatch> check_listing(KeyAccess& keys, const KeyRange& range, const Datum& result) {
   if (!result.is_list()) return not_a_list();
   std::optional<Mismatch> wrong = check_rows(keys, range, result.items());
-  if (wrong) wrong->expected = expected_rows(keys, range, result.at(0).is_list());
+  const bool has_values = result.at(0).is_list();
+  const Datum rows = wrong ? expected_rows(keys, range, has_values) : Datum();
+  if (!wrong || rows.is_null()) return wrong;
+  wrong->expected = brief_text(rows);
+  // A store may keep a counter as a number or as its digits.
+  const auto may_be_counter = [](const Datum& row) { return row.at(1).is_number(); };
+  if (std::ranges::none_of(rows.items(), may_be_counter)) {
+    wrong->right = {rows, std::nullopt, !has_values, !range.is_ordered && rows.items().size() > 1};
+  }
   return wrong;
 }
 
@@ -133,6 +141,7 @@ std::optional<Mismatch> check_count(KeyAccess& keys, const KeyRange& range, cons
     return std::nullopt;
   Mismatch wrong{std::to_string(least) + (least == most ? "" : " to " + std::to_string(most))};
   if (last_write != 0) wrong.cause = last_write;
+  if (least == most) wrong.right = {Datum::of_number(static_cast<double>(least))};
   return wrong;
 }
 
@@ -141,6 +150,7 @@ std::optional<Mismatch> check_values(KeyAccess& keys, const Datum& result) {
   const auto size = static_cast<double>(result.items().size());
   if (auto wrong = check_count(keys, {}, Datum::of_number(size))) {
     wrong->expected += " values";
+    wrong->right.reset();
     return wrong;
   }
   std::multiset<Datum> shown(result.items().begin(), result.items().end());
@@ -193,8 +203,9 @@ std::optional<Mismatch> check_move(KeyAccess& keys, OpenCursor& cursor, const In
       check_rows(keys, ahead, is_end ? std::vector<Datum>() : std::vector{result});
   if (!is_end) cursor.at = key_of_row(result);
   if (!wrong) return wrong;
-  const std::string rows = expected_rows(keys, ahead, is_end || result.is_list());
-  if (!rows.empty()) wrong->expected = rows == "[]" ? "the end" : rows.substr(1, rows.size() - 2);
+  const Datum rows = expected_rows(keys, ahead, is_end || result.is_list());
+  if (rows.is_list()) wrong->expected = rows.items().empty() ? "the end" : brief_text(rows.at(0));
+  if (!is_end && rows.at(0).at(1).is_text()) wrong->right = {rows.at(0)};
   if (!is_end && !ahead.contains(*cursor.at)) {
     wrong->detail = brief_text(*cursor.at) + " is not ahead of the cursor";
   }

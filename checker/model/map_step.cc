@@ -47,6 +47,17 @@ class MapStep {
   Wrong unless(bool fits, const Datum& key) const {
     return fits ? std::nullopt : Wrong(keys_.expectation(key));
   }
+  /// For the result of a get.
+  Wrong read(const Datum& key, const Datum& answer) {
+    if (keys_.sees(key, answer)) return std::nullopt;
+    Mismatch wrong = keys_.expectation(key);
+    const Version* const held = keys_.certain(keys_.cell_of(key));
+    if (held != nullptr && held->holds == Version::Holds::kValue) wrong.right = {held->value};
+    if (!keys_.may_be_present(keys_.cell_of(key))) {
+      wrong.right = {contract_.stores_null ? Datum::of_object({{"$", "undefined"}}) : Datum()};
+    }
+    return wrong;
+  }
   /// For a result that says whether the key has a value.
   Wrong presence(const Datum& key, bool is_present, const Datum& answer) {
     if (is_present ? keys_.sees_present(key) : keys_.sees_absent(key)) return std::nullopt;
@@ -55,6 +66,7 @@ class MapStep {
       wrong.detail = brief_text(key) + (is_present ? " has no value" : " holds " + wrong.expected);
     }
     wrong.expected = answer.is_boolean() ? (answer.is_true() ? "false" : "true") : "";
+    if (answer.is_boolean()) wrong.right = {Datum::of_boolean(answer.is_false())};
     return wrong;
   }
   void put(const Datum& key, const Datum& value) { keys_.write(key, keys_.version_of(value)); }
@@ -71,7 +83,7 @@ class MapStep {
         break;
       case ApiVerb::kGet:
       case ApiVerb::kTake:
-        wrong = unless(keys_.sees(key, result()), key);
+        wrong = read(key, result());
         break;
       case ApiVerb::kHas:
       case ApiVerb::kRemove:
@@ -208,6 +220,7 @@ class MapStep {
     const double before = held == nullptr ? 0 : counter_in(held->value).value_or(0);
     const bool is_certain = held != nullptr || !keys_.may_be_present(keys_.cell_of(key));
     wrong.expected = is_certain ? Datum::of_number(before + amount).json() : "";
+    if (is_certain && result().is_number()) wrong.right = {Datum::of_number(before + amount)};
     return wrong;
   }
 
@@ -264,6 +277,7 @@ class MapStep {
     for (std::size_t i = 0; i < items.size(); ++i) {
       Wrong wrong = on_item(items[i], result().at(i));
       if (!wrong) continue;
+      if (wrong->right) wrong->right->item = i;
       if (wrong->detail.empty()) {
         const Datum& key = items[i].is_object() ? items[i]["key"] : items[i];
         wrong->detail = brief_text(key) + " holds " + wrong->expected;
@@ -277,7 +291,7 @@ class MapStep {
   }
 
   Wrong on_item(const Datum& item, const Datum& answer) {
-    if (call_.verb == ApiVerb::kGetMany) return unless(keys_.sees(item, answer), item);
+    if (call_.verb == ApiVerb::kGetMany) return read(item, answer);
     if (call_.verb == ApiVerb::kHasMany) {
       return presence(item, answer.is_true() || answer.number() > 0, answer);
     }
@@ -286,7 +300,7 @@ class MapStep {
     if (!item.is_object()) return std::nullopt;
     const std::string& op = item["op"].text();
     const Datum& key = item["key"];
-    if (op == "get") return unless(keys_.sees(key, answer), key);
+    if (op == "get") return read(key, answer);
     if (op == "put") put(key, item["value"]);
     if (op == "delete") erase(key);
     if (op == "append") append(key, item["value"].text());

@@ -143,6 +143,7 @@ Result check_own(const History& history, const Contract& contract, const OwnMode
   if (found.answer != Linearized::Answer::kNoOrder || result.is_undecided) return result;
   const Datum& expected = first[found.call];
   result.failure = {found.call, {expected.is_null() ? "nothing" : brief_text(expected)}};
+  result.failure->mismatch.right = {expected};
   for (const CallSpan& span : spans) {
     const ApiCall& wrong = calls[found.call];
     if (overlapped[found.call] && span.start < wrong.end && span.end > wrong.start) {
@@ -178,6 +179,13 @@ const ApiCall* first_unexplained(const History& history) {
     if (!has_excuse(call, history, {})) return &call;
   }
   return nullptr;
+}
+
+std::optional<Failure> failure_or_error(const History& history) {
+  std::optional<Failure> failure = check_calls(history).failure;
+  const ApiCall* const error = failure ? nullptr : first_unexplained(history);
+  if (error != nullptr) failure = {static_cast<std::size_t>(error - history.api_calls.data())};
+  return failure;
 }
 
 std::string kind_of(const Failure& failure, const History& history) {

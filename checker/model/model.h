@@ -13,12 +13,21 @@
 
 namespace causalcheck::model {
 
+/// The only result that a call may have.
+struct RightResult {
+  Datum value{};
+  std::optional<std::size_t> item{};  // it is this element of the call's result
+  bool has_only_keys = false;         // of a listing, whose rows may also be pairs
+  bool is_unordered = false;
+};
+
 /// Why the result of one call is impossible.
 struct Mismatch {
   std::string expected{};  // for people; empty if no short text says it
   std::string detail{};    // a clause, such as `"a" is missing`; may be empty
   /// The call whose effect the result contradicts, as an index into History::api_calls.
   std::optional<std::size_t> cause{};
+  std::optional<RightResult> right{};  // none if several are possible
 };
 
 struct Failure {
@@ -56,6 +65,9 @@ using OwnModel = std::function<std::optional<OwnStep>(double state, std::size_t 
 
 /// The first call whose error neither a fault nor the model accounts for; null if there is none.
 [[nodiscard]] const ApiCall* first_unexplained(const History& history);
+
+/// The failure that `check_calls` finds, or else that call.
+[[nodiscard]] std::optional<Failure> failure_or_error(const History& history);
 
 /// The kind of `failure`, for its fingerprint: "get after clear", "error in scan".
 [[nodiscard]] std::string kind_of(const Failure& failure, const History& history);

@@ -178,6 +178,8 @@ class Recorder {
   /// Of the call with this start: which node it went to; that no fault explains its error.
   void note_node(Position call, std::string node);
   void note_unexplained(Position call);
+  /// The same for a call of the whole API, which History::calls then has too.
+  void note_unexplained(const ApiCall& call);
   [[nodiscard]] bool has_unexplained_errors() const { return has_unexplained_errors_; }
   /// Fills History::calls, which a run does not pay for as it goes. Each key gets `key_prefix`.
   void describe_calls(const std::string& key_prefix,

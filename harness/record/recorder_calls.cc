@@ -182,6 +182,17 @@ void Recorder::note_node(Position call, std::string node) {
   details_[call].node = std::move(node);
 }
 
+void Recorder::note_unexplained(const ApiCall& call) {
+  note_unexplained(call.start);
+  const auto lock = guard();
+  RecordedCall& recorded = other_calls_.emplace_back();
+  recorded.method = call.invocation.method();
+  recorded.client = client_label(call.client);
+  recorded.start = call.start;
+  recorded.end = call.end;
+  recorded.error = first_line_of(call.reply.result.text());
+}
+
 void Recorder::note_unexplained(Position call) {
   const auto lock = guard();
   details_[call].is_unexplained = true;

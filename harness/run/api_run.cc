@@ -134,6 +134,13 @@ Result<void> record_model_steps(OffersApi& api, Recorder& recorder) {
   return outcome;
 }
 
+void note_api_error(const Report& report, Recorder& recorder) {
+  const ApiCall* const call =
+      report.cut_off ? model::first_unexplained(recorder.history()) : nullptr;
+  if (call != nullptr && call->reply.status == ApiReply::Status::kThrew)
+    recorder.note_unexplained(*call);
+}
+
 void add_api_coverage(const History& history, Coverage& coverage) {
   std::array<std::uint64_t, kApiVerbs.size()> by_verb{};
   // A watch that never got a notification was not tested.

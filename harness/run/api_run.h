@@ -1,5 +1,6 @@
 #pragma once
 
+#include "checker/verdict.h"
 #include "harness/offers_api.h"
 #include "harness/plan/plan.h"
 #include "harness/record/recorder.h"
@@ -19,6 +20,10 @@ void record_opening(const Plan& plan, const OffersApi& api, Recorder& recorder);
 
 /// Asks the user's model for the steps that the check needs, and records them. Errors: the model's.
 [[nodiscard]] Result<void> record_model_steps(OffersApi& api, Recorder& recorder);
+
+/// Notes an error of the store's own that neither a fault nor the model accounts for, so that the
+/// run is shrunk. `report` is of the run.
+void note_api_error(const Report& report, Recorder& recorder);
 
 void add_api_coverage(const History& history, Coverage& coverage);
 

@@ -55,6 +55,42 @@ class Store:
         self.cache.pop(key, None)
 """
 
+PYTHON_TABLE = """
+import os
+from causalcheck.api import from_mapping, serve
+class Store(dict):
+    def clear(self):
+        for key in list(self)[os.path.exists("bug"):]: del self[key]
+async def make_async(env):
+    data = {}
+    async def put(key, value): data[key] = value
+    async def get(key): return data.get(key)
+    async def batch(steps):
+        for op, key, value in steps[::-1] if os.path.exists("bug") else steps: data[key] = value
+    return {"put": put, "get": get, "batch": batch}
+"""
+
+# With the bug, a store that is closed keeps nothing.
+NODE_FOLDER = """
+const fs = require('node:fs');
+require('causalcheck').serveFolder((folder) => {
+  const file = `${folder}/data`, data = new Map(fs.existsSync(file) ? JSON.parse(fs.readFileSync(file)) : []);
+  return {put: (key, value) => data.set(key, value), get: (key) => data.get(key),
+          close: () => fs.existsSync('bug') || fs.writeFileSync(file, JSON.stringify([...data]))};
+});
+"""
+PYTHON_FOLDER = """
+import causalcheck, json, os
+class Store(dict):
+    def __init__(self, folder):
+        self.file = folder + "/data"
+        if os.path.exists(self.file): self.update(json.load(open(self.file)))
+    def put(self, key, value): self[key] = value
+    def close(self):
+        if not os.path.exists("bug"): json.dump(self, open(self.file, "w"))
+causalcheck.serve_folder(Store)
+"""
+
 WRITE_SKEW = [
     {"format": "causalcheck-history", "version": 2,
      "backend": {"slots": "none", "reads": "latest", "level": "causal", "keeps": "latest", "claims": ["serializable"]}},
@@ -146,6 +182,56 @@ class Counterexamples(ProgramTest):
                 self.write("store.py", PYTHON_STORE.replace("ASYNC ", prefix) + f"causalcheck.serve({serve})")
                 command = "python3 store.py"
                 self.expect_regression_test(self.find_race(command) if bug == "race" else self.find(bug, command))
+
+    def test_tests_of_the_whole_api(self) -> None:
+        self.write("map.js", "const fs = require('node:fs');\n"
+                   "process.argv[2] = fs.existsSync('bug') ? fs.readFileSync('bug', 'utf8') : 'none';\n"
+                   f"require('{SOURCE}/fixtures/api/map.js');")
+        for bug in ("has", "getMany", "scan", "iterate", "snapshot", "reopen", "namespace", "option", "race"):
+            with self.subTest(bug):
+                self.write("bug", bug)
+                self.expect_regression_test(self.result("fuzz 'exec:node map.js' --seed 1 --runs 3000", 1)["violations"][0])
+
+    def test_a_test_has_the_helper_that_the_adapter_uses(self) -> None:
+        self.write("map.mjs", f"import fs from 'node:fs';\nimport {{serve, fromMap}} from '{SOURCE}/libraries/node/api.js';\n"
+                   "const isFaulty = fs.existsSync('bug');\n"
+                   "serve(() => fromMap(new class extends Map { delete(key) { return isFaulty || super.delete(key); } }()));")
+        self.write("table.py", PYTHON_TABLE + "serve(lambda env: from_mapping(Store(), values='bytes'))")
+        self.write("awaits.py", PYTHON_TABLE + "serve(make_async)")
+        for command in ("node map.mjs", "python3 table.py", "python3 awaits.py"):
+            with self.subTest(command):
+                self.expect_regression_test(self.find("any", command))
+        # This seed is a cascade.
+        self.write("bug", "any")
+        self.expect_regression_test(self.result("fuzz 'exec:node map.mjs' --seed 2 --runs 1", 1)["violations"][0])
+
+    def test_an_error_in_a_race_of_the_whole_api_is_shrunk(self) -> None:
+        self.write("busy.js", f"const {{serve, fromMap}} = require('{SOURCE}/libraries/node/api'), isFaulty = require('node:fs').existsSync('bug');"
+                   """serve(() => {
+                     const map = new Map(), verbs = fromMap(map, {values: 'number'});
+                     let puts = 0;
+                     return {...verbs, async put(key, value) { ++puts; await null; map.set(key, value); --puts; },
+                             async get(key) { if (isFaulty && puts > 0) throw new Error('no such key'); return map.get(key); }};
+                   });""")
+        self.write("bug", "busy")
+        (found,) = self.result("fuzz 'exec:node busy.js' --seed 1 --runs 60", 2)["errors"]
+        self.assertEqual(found["shrunk"]["calls"], 2)
+        self.assertRegex(found["counterexample"], r'put\(.* get\(".*"\) throws Error: no such key')
+        self.assertIn("throws Error: no such key", self.sh(found["again"][0]["command"], 2))
+        self.expect_regression_test(found)
+
+    def test_tests_that_reopen_a_folder(self) -> None:
+        self.write("folder.js", NODE_FOLDER)
+        self.write("folder.py", PYTHON_FOLDER)
+        for command in ("node folder.js", "python3 folder.py"):
+            with self.subTest(command):
+                self.expect_regression_test(self.find("any", command))
+
+    def test_doctor_speaks_of_keys_and_values(self) -> None:
+        self.write("bug", "undeletes")
+        said = self.sh("causalcheck doctor 'exec:node store.js'", 1)
+        self.assertIn("a get of that key returns nothing\n    came      B got 'A1' after a delete was acknowledged", said)
+        self.assertNotRegex(said, r"\S (topic|session|offset|message|payload)")
 
     def test_confirming_can_be_turned_off(self) -> None:
         found = self.find("undeletes", flags="--confirm-time 0 --shrink-time 0")

@@ -33,7 +33,7 @@ void mark_operations(const std::set<OperationIndex>& involved, const History& hi
 
 /// Likewise, the calls that a failure against the model names.
 void mark_api_calls(const History& history, CallScript& script) {
-  const std::optional<model::Failure> failure = model::check_calls(history).failure;
+  const std::optional<model::Failure> failure = model::failure_or_error(history);
   std::map<ClientId, std::vector<ScriptEntry*>> entries;
   for (auto entry = script.rbegin(); entry != script.rend(); ++entry) {
     if (entry->is(Verb::kInvoke))
