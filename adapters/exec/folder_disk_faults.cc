@@ -192,6 +192,7 @@ Result<ImageReading> FolderBackend::read_image(std::size_t image, bool in_new_pr
     opened = start_store();
   }
   ImageReading reading{.has_error = opened.has_error()};
+  if (opened.has_error()) reading.refusal = opened.error().text;
   SteadyRuntime clock;
   for (const std::string& key : current_run().topics) {
     if (reading.has_error) break;

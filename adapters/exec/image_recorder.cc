@@ -48,6 +48,7 @@ void ImageRecorder::add_cuts(DiskModel& disk, std::optional<std::uint32_t> file_
   for (int i = 0; kinds_.contains(FaultKind::kPowerLoss) && i < kPowerLossesOfAPoint; ++i) {
     ImageCase fault = aimed;
     fault.kind = FaultKind::kPowerLoss;
+    fault.may_be_torn = i > 0;
     // Without choices a power loss takes all that it may.
     const PowerCut cut =
         i == 0 ? PowerCut{.model = model_} : draw_power_cut(choices_for(fault), model_);

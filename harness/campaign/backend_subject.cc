@@ -78,7 +78,15 @@ class BackendWorker final : public Worker {
   void attach(const std::string& name, WatchList& watches) override {
     name_ = name;
     watches_ = &watches;
-    session_.emplace(*backend_, judged_as(options_, name), watches);
+    RunnerOptions how = judged_as(options_, name);
+    if (folder_planner_) {
+      how.skips_call = [this, began = std::chrono::steady_clock::now()](std::size_t place) {
+        const bool is_late =
+            options_.time && std::chrono::steady_clock::now() - began > *options_.time;
+        return folder_planner_->skips_call(place, is_late || options_.stopped());
+      };
+    }
+    session_.emplace(*backend_, how, watches);
   }
   void detach() override {
     runs_.reset();
@@ -112,10 +120,15 @@ class BackendWorker final : public Worker {
   RunResult run() override {
     if (abandoned())
       return {.failure = RunFailure{RunFailure::Kind::kOverdue, "a call never returned"}};
-    if (folder_planner_) folder_planner_->begin_run(plan_);
-    if (runs_ == nullptr)
-      return watched([&] { return run_again(runner(), plan_, recorded_.calls()); });
-    return watched([&] { return runner().run(runs_->plan(), runs_->guide()); });
+    const auto run_plan = [&] {
+      return runs_ == nullptr ? run_again(runner(), plan_, recorded_.calls())
+                              : runner().run(runs_->plan(), runs_->guide());
+    };
+    if (!folder_planner_) return watched(run_plan);
+    folder_planner_->begin_run(plan_);
+    RunResult result = watched(run_plan);
+    folder_planner_->end_run(plan_);
+    return result;
   }
   Attempt<bool> has_more(Verdict verdict) override {
     if (causes_ != nullptr && verdict == Verdict::kBreaks && is_of_api(plan_.script)) {
@@ -289,9 +302,12 @@ Attempt<SavedRun> BackendWorker::save_unknown(const std::string& out, const std:
 Attempt<SavedRun> BackendWorker::write_run(const std::string& out, const Plan& plan,
                                            const Report& report, const std::string& command,
                                            const std::vector<SimulatedStep>& steps) {
+  const FaultTimeline* const faults = runner().fault_timeline();
+  const std::string timeline = faults == nullptr ? "" : timeline_svg(*faults);
   const auto make = [&](const std::string& folder) {
     return make_artifact(plan, runner().history_file(plan_), report, options_.grounding,
-                         fmt::format("{}\n{}\n", again_command(options_, folder), command));
+                         fmt::format("{}\n{}\n", again_command(options_, folder), command),
+                         timeline);
   };
   const auto add = [&](const std::string& folder) {
     std::vector<std::string> problems;
@@ -301,9 +317,7 @@ Attempt<SavedRun> BackendWorker::write_run(const std::string& out, const Plan& p
     note(write_run_facts(folder, run_facts(options_.plan.backend, command)));
     note(write_network_log(folder, runner().network_log()));
     note(write_steps(folder, steps));
-    if (const FaultTimeline* const timeline = runner().fault_timeline()) {
-      note(write_file_atomically(folder + "/timeline.svg", timeline_svg(*timeline)));
-    }
+    if (faults != nullptr) note(write_file_atomically(folder + kTimelineFile, timeline));
     if (const auto* owner = powers_of(*backend_).servers; owner != nullptr) {
       note(write_server_logs(folder, owner->server_logs()));
     }

@@ -26,10 +26,12 @@ struct ImageCase {
   FaultKind kind = FaultKind::kCrash;
   std::vector<std::uint32_t> draws{};  // that aim a fault of a script at this point
   std::size_t image = 0;               // cases with equal folders have the same number
+  bool may_be_torn = false;            // a power loss that may have kept a part of a write
 };
 
 /// What a store made of a folder.
 struct ImageReading {
+  std::string refusal{};     // why the store did not open
   bool has_crashed = false;  // or it hung
   bool has_error = false;    // it did not open, or a read failed
   /// The newest value of each key of the run, up to the first error.

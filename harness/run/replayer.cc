@@ -196,6 +196,10 @@ void Replayer::act(const Act& act) {
   if (is_call && !client.has_connected && !client.connects) connect(client);
   await(act.begins);
   if (failure_) return;
+  if (is_call && skips_ && skips_(static_cast<std::size_t>(act.entry - script_.data()))) {
+    done(act.begins);
+    return done(act.ends);
+  }
   keep_time(act, runtime);
   pause_for(entry.delays.pause_us, runtime);
   if (steering_ != nullptr) steering_->before_call(client.info.label, entry.delays);

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -59,6 +60,8 @@ class Replayer {
   [[nodiscard]] std::uint64_t progress() const { return calls_.progress(); }
   /// As Cascade has it.
   void pace_by(Simulated* simulation) { simulation_ = simulation; }
+  /// As RunnerOptions::skips_call.
+  void skip_calls(std::function<bool(std::size_t)> skips) { skips_ = std::move(skips); }
 
  private:
   // An entry of the script, with the places of its start and its end in the order.
@@ -134,6 +137,7 @@ class Replayer {
   BackendCalls calls_;
   CallMonitor monitor_{};
   Simulated* simulation_ = nullptr;
+  std::function<bool(std::size_t)> skips_{};
 
   const Plan* plan_ = nullptr;
   CallScript script_{};  // with all spans

@@ -101,9 +101,12 @@ RunResult Runner::Parts::run_undisturbed(const Plan& plan, const History* record
   const auto why = abandoned_ || reporter_ == nullptr ? std::nullopt : reporter_->interference();
   if (!why) return result;
   const bool is_first = !std::exchange(has_interfered_, true);
-  if (is_first && can_look_away && guide == nullptr) return run_undisturbed(plan, recorded, guide);
-  excuse_store(*why, result);
-  return result;
+  if (is_first && can_look_away && guide == nullptr) {
+    result = run_undisturbed(plan, recorded, guide);
+  } else {
+    excuse_store(*why, result);
+  }
+  return result;  // one name on all paths, so that its kilobytes are not moved
 }
 
 // Whether deadlines that passed while the process stood still could account for `result`.
@@ -151,8 +154,10 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
       cut_off_by(std::move(why), result.report);
     }
   }
-  if (info_.api_options) add_api_coverage(bare_history(), result.coverage);
-  if (!info_.api_options && !drain_problem().empty()) {
+  if (info_.api_options) {
+    add_api_coverage(bare_history(), result.coverage);
+    note_api_error(result.report, recorder_);
+  } else if (!drain_problem().empty()) {
     cut_off_by(final_read_failure(bare_history(), drain_problem()), result.report);
   }
   if (const auto why = reporter_ == nullptr ? std::nullopt : reporter_->went_down()) {

@@ -3,6 +3,7 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -122,6 +123,9 @@ struct RunnerOptions {
   RunLimits asked{};
   /// Once this is set, long faults end at once, and no more begin. May be null.
   const std::atomic<bool>* stop = nullptr;
+  /// If set, it is asked before each call of a script that the harness makes by itself, with the
+  /// call's place. True leaves the call out.
+  std::function<bool(std::size_t)> skips_call{};
 };
 
 /// Makes runs on one backend, one after another, from a plan to a verdict.

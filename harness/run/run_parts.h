@@ -64,6 +64,7 @@ class Runner::Parts {
     cascade_.ask_before_retries(reporter_);
     cascade_.pace_by(simulation_);
     replayer_.pace_by(simulation_);
+    replayer_.skip_calls(options_.skips_call);
     replayer_.ask_before_retries(reporter_);
     if (!on_threads_) return;
     cascade_.measure_into(&latencies_);

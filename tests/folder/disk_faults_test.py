@@ -93,6 +93,19 @@ class WholeLife(DiskTest):
         self.assertIn("killed in the first open, before write of format", self.told(result))
         self.sh(f"causalcheck replay {self.artifact(result)} --times 1", 1)
 
+    def test_a_known_failure_to_open_does_not_hide_the_other_images(self) -> None:
+        result = self.campaign(engine("half-created"), "--faults crash --seed 4 --runs 17 --shard 1/4 --events 10 --keep-going", 1)
+        self.assertEqual([violation["runs"] for violation in result["violations"]], [1])
+
+    def test_a_torn_image_is_written_to_after_its_recovery(self) -> None:
+        flags = "--faults power-loss --seed 4 --runs 17 --shard 1/4 --events 10"  # only the seeds with crash images
+        self.assertIn('"after"', self.told(self.campaign(engine("torn-tail"), flags, 1)))
+        self.campaign(engine(), flags, 0)
+
+    def test_a_run_with_many_keys_ends_with_the_time(self) -> None:
+        self.sh(f"causalcheck fuzz {shlex.quote('exec:' + paged())} --seed 6 --time 1ms --jobs 1 --json >result || [ $? = 2 ]")
+        self.assertEqual(json.loads(self.read("result"))["counts"]["events"], 1)
+
     def test_an_overwrite_survives_an_undone_extension(self) -> None:
         flags = "--faults power-loss --seed 1 --events 30 --vary keys --runs"
         self.assertGreater(self.campaign(paged(), f"{flags} 4", 0)["faults"]["power-loss"]["images"], 0)

@@ -16,6 +16,8 @@ namespace {
 constexpr FaultSet kWithImages{FaultKind::kCrash, FaultKind::kPowerLoss, FaultKind::kCorruption};
 // The images of one run get so long. A store that needs a new process for each sees a sample.
 constexpr std::chrono::seconds kImagesTime{1};
+constexpr std::chrono::seconds kAgingTime{15};
+constexpr std::size_t kContinuationsMax = 2;
 
 /// What is wrong with a reading, the mildest first.
 enum class Flaw : std::uint8_t { kNone, kLostWrite, kForeignValue, kFailure };
@@ -79,6 +81,17 @@ CallScript script_up_to(const ImageCase& fault, const CallScript& script) {
   return calls;
 }
 
+/// The same, with another write and another fault before the final reads. A recovery that leaves
+/// a torn record in place reads well, and loses only what is written after it.
+CallScript continued_after(const ImageCase& fault, const CallScript& script) {
+  CallScript calls = script_up_to(fault, script);
+  ScriptEntry write = script.front();
+  write.steps[0].value = "after";
+  calls.insert(std::ranges::find(calls, ScriptEntry::Kind::kFinalRead, &ScriptEntry::kind),
+               {write, {.kind = ScriptEntry::Kind::kFault, .faults = {{fault.kind}}}});
+  return calls;
+}
+
 }  // namespace
 
 FolderScript folder_script_of(const PlanOptions& options, std::uint64_t seed) {
@@ -92,6 +105,8 @@ FolderScript folder_script_of(const PlanOptions& options, std::uint64_t seed) {
 }
 
 bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
+  const bool has_broken = stage_ == Stage::kConfirms || stage_ == Stage::kForces;
+  if (has_broken && !suspect_refusal_.empty()) known_refusals_.insert(suspect_refusal_);
   stage_ = Stage::kDone;
   const FolderScript script = folder_script_of(options, plan.seed);
   if (script == FolderScript::kNone) return false;
@@ -114,12 +129,31 @@ bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
   }
   const FaultSet faults = faults_of(plan.faults) & kFaultsOfFolder;
   use_script(draw_aging_script(draws, verbs, faults), faults, plan);
+  stage_ = Stage::kAges;
   return true;
 }
 
 void FolderPlanner::begin_run(const Plan& plan) {
+  began_ = std::chrono::steady_clock::now();
   if (stage_ == Stage::kRecords) disk_.record_images(kinds_, plan.seed);
   if (stage_ == Stage::kForces) disk_.force_image(suspect_);
+}
+
+bool FolderPlanner::skips_call(std::size_t place, bool is_late) {
+  if (stage_ != Stage::kAges) return false;
+  const bool is_over = is_late || std::chrono::steady_clock::now() - began_ > kAgingTime;
+  if (!skipped_from_ && is_over && place > 0) skipped_from_ = place;
+  return skipped_from_ && place >= *skipped_from_;
+}
+
+void FolderPlanner::end_run(Plan& plan) {
+  if (stage_ == Stage::kAges) stage_ = Stage::kDone;
+  const std::size_t first = std::exchange(skipped_from_, std::nullopt).value_or(plan.script.size());
+  const auto is_call = [](const ScriptEntry& one) { return one.kind == ScriptEntry::Kind::kCall; };
+  CallScript& script = plan.script;
+  script.erase(
+      std::remove_if(script.begin() + static_cast<std::ptrdiff_t>(first), script.end(), is_call),
+      script.end());
 }
 
 Attempt<bool> FolderPlanner::go_on(Plan& plan, const std::function<bool()>& is_stopped) {
@@ -131,15 +165,25 @@ Attempt<bool> FolderPlanner::go_on(Plan& plan, const std::function<bool()>& is_s
     if (fault.is_in_call && fault.calls > 0) plan.script[fault.calls - 1].is_unanswered = true;
     return true;
   }
+  if (stage == Stage::kContinues) return !is_stopped() && take_continuation(plan);
   if (stage != Stage::kRecords) return false;
+  continuations_.clear();
   cases_ = disk_.finish_recording();
   const Result<std::optional<std::size_t>> found = find_suspect(plan, is_stopped);
   if (found.has_error()) return Refusal::because(found.error().text);
   const std::optional<std::size_t> suspect = *found;
-  if (!suspect) return false;
+  if (!suspect) return !is_stopped() && take_continuation(plan);
   suspect_ = *suspect;
   use_script(script_up_to(cases_[suspect_], plan.script), {}, plan);
   stage_ = Stage::kConfirms;
+  return true;
+}
+
+bool FolderPlanner::take_continuation(Plan& plan) {
+  if (continuations_.empty()) return false;
+  use_script(std::move(continuations_.back()), {}, plan);
+  continuations_.pop_back();
+  stage_ = Stage::kContinues;
   return true;
 }
 
@@ -161,17 +205,26 @@ Result<std::optional<std::size_t>> FolderPlanner::find_suspect(
   for (const std::size_t image : images) {
     if (worst == Flaw::kFailure || is_stopped() || std::chrono::steady_clock::now() > until) break;
     const std::vector<std::size_t>& cases = cases_of[image];
+    std::string refusal;
     for (const bool in_new_process : {false, true}) {
       const Result<ImageReading> reading = disk_.read_image(image, in_new_process);
       if (reading.has_error()) return reading.error();
+      if (!in_new_process) refusal = reading->refusal;
+      std::erase_if(refusal, [](char c) { return c >= '0' && c <= '9'; });
+      if (known_refusals_.contains(refusal)) break;
       const auto flaw_of = [&](std::size_t i) { return allowed.flaw_of(*reading, cases_[i]); };
       const std::size_t flawed = std::ranges::max(cases, {}, flaw_of);
       if (flaw_of(flawed) <= worst) break;
       if (!in_new_process) continue;
       worst = flaw_of(flawed);
       suspect = flawed;
+      suspect_refusal_ = refusal;
     }
     ++news_[static_cast<std::size_t>(cases_[cases.front()].kind)].images;
+    const bool is_torn =
+        std::ranges::all_of(cases, [&](std::size_t i) { return cases_[i].may_be_torn; });
+    if (is_torn && refusal.empty() && continuations_.size() < kContinuationsMax)
+      continuations_.push_back(continued_after(cases_[cases.front()], plan.script));
   }
   return suspect;
 }

@@ -1,9 +1,12 @@
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "harness/faults/disk_faults.h"
@@ -22,7 +25,7 @@ enum class FolderScript : std::uint8_t { kNone, kRecorded, kErrors, kAging };
 /// An aging run fills the store with many keys, and another kind has many I/O errors. A recorded
 /// run is short, and afterwards the store opens the folders that faults could have left at each of
 /// its file calls. That only finds suspects: the worst becomes an ordinary run, which the checkers
-/// judge.
+/// judge. Without a suspect, a few torn folders become runs that write after the recovery.
 class FolderPlanner {
  public:
   /// `disk` outlives this object.
@@ -32,6 +35,11 @@ class FolderPlanner {
   [[nodiscard]] bool complete(const PlanOptions& options, Plan& plan);
   /// Before each run of that plan.
   void begin_run(const Plan& plan);
+  /// As RunnerOptions::skips_call. An aging run makes no more calls once it `is_late`, or has taken
+  /// long. Its last fault and its final reads remain.
+  [[nodiscard]] bool skips_call(std::size_t place, bool is_late);
+  /// After each run: takes the calls that were skipped out of `plan`.
+  void end_run(Plan& plan);
   /// After a run that did not break: whether `plan` has become another one to run.
   /// Errors: an image could not be written.
   [[nodiscard]] Attempt<bool> go_on(Plan& plan, const std::function<bool()>& is_stopped);
@@ -39,17 +47,24 @@ class FolderPlanner {
   void add_news(FaultTallies& tallies);
 
  private:
-  enum class Stage : std::uint8_t { kDone, kRecords, kConfirms, kForces };
+  enum class Stage : std::uint8_t { kDone, kAges, kRecords, kConfirms, kForces, kContinues };
 
   [[nodiscard]] Result<std::optional<std::size_t>> find_suspect(
       const Plan& plan, const std::function<bool()>& is_stopped);
+  [[nodiscard]] bool take_continuation(Plan& plan);
 
   DiskFaults& disk_;
   const bool has_deletes_;
   Stage stage_ = Stage::kDone;
+  std::chrono::steady_clock::time_point began_{};  // of the run
+  std::optional<std::size_t> skipped_from_{};
   FaultSet kinds_{};  // of the images
   std::vector<ImageCase> cases_{};
+  std::vector<CallScript> continuations_{};
   std::size_t suspect_ = 0;
+  std::string suspect_refusal_{};  // as ImageReading has it, without digits
+  /// Those of suspects that broke their runs. They would hide every other image of later runs.
+  std::set<std::string> known_refusals_{};
   FaultTallies news_{};
 };
 
