@@ -28,6 +28,8 @@ class OwnsCluster {
   virtual void replace_at_reset() = 0;
   /// The run of the next `reset` has long faults of these kinds.
   virtual void expect_faults(FaultSet kinds) = 0;
+  /// Whether several such clusters can run side by side.
+  [[nodiscard]] virtual bool allows_copies() const = 0;
 };
 
 }  // namespace causalcheck

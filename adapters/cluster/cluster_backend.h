@@ -81,6 +81,9 @@ class ClusterBackend final : public Backend,
   [[nodiscard]] std::vector<std::string> addresses() const override;
   void replace_at_reset() override { is_spent_ = true; }
   void expect_faults(FaultSet kinds) override { expected_ = kinds; }
+  [[nodiscard]] bool allows_copies() const override {
+    return file_.parallel && why_no_cuts_.empty();
+  }
 
   [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override;
   [[nodiscard]] Result<void> crash_and_restart(std::string_view node, Runtime& runtime) override;

@@ -176,6 +176,7 @@ class ClusterReader {
     member("leave", false, [this](const JsonNode& node) { file_.leave = command(node, true); });
     member("join", false, [this](const JsonNode& node) { file_.join = command(node, true); });
     member("upgrade", false, [this](const JsonNode& node) { read_upgrade(node); });
+    member("parallel", false, [this](const JsonNode& node) { file_.parallel = node.flag(); });
     member("survives_disk_loss", false,
            [this](const JsonNode& node) { file_.survives_disk_loss = node.flag(); });
     member("user", false, [this](const JsonNode& node) { file_.user = node.text(); });

@@ -39,6 +39,7 @@ struct ClusterFile {
   std::string join{};
   std::vector<std::string> upgrade{};  // like `start`, or empty
   bool survives_disk_loss = false;
+  bool parallel = false;
   std::string user{};
   std::vector<ClusterRole> roles{};
 };

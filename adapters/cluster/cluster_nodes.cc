@@ -80,6 +80,9 @@ Result<std::unique_ptr<ClusterNodes>> ClusterNodes::start(const ClusterFile& fil
   for (std::size_t i = 0; i < places.size() && done.has_value(); ++i) done = nodes->await_port(i);
   if (done.has_value() && !file.init.empty()) done = nodes->run_until_done("init", file.init, {});
   if (done.has_error()) return done.error();
+  // A real cluster was set up long before it loses its power.
+  for (std::size_t i = 0; watched && !file.init.empty() && i < file.nodes; ++i)
+    nodes->data(i).sync();
   return nodes;
 }
 

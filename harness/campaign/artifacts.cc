@@ -116,7 +116,7 @@ std::string calls_section(const Report& report, const History& history) {
 }  // namespace
 
 Artifact make_artifact(const Plan& plan, const HistoryFile& history, const Report& report,
-                       Grounding grounding, std::string_view commands) {
+                       Grounding grounding, std::string_view commands, std::string fault_timeline) {
   const std::string made_by = to_string(run_facts(plan.backend, commands));
   const std::string explanation = explain(report, history.history) +
                                   calls_section(report, history.history) +
@@ -131,7 +131,8 @@ Artifact make_artifact(const Plan& plan, const HistoryFile& history, const Repor
                                lines_of(commands),
                                grounding,
                                {{kRecordedRunName, &history, &report}},
-                               made_by});
+                               made_by,
+                               std::move(fault_timeline)});
   return artifact;
 }
 
@@ -225,8 +226,9 @@ void remove_artifact(const std::string& folder) {
   namespace fs = std::filesystem;
   std::error_code ignored;
   if (!fs::is_directory(folder, ignored)) return;
-  for (const char* const file : {kReportFile, kHistoryFile, kPlanFile, kPageFile, kReplaysFile,
-                                 kRunFactsFile, kStepsFile, kNodeTestFile, kPythonTestFile}) {
+  for (const char* const file :
+       {kReportFile, kHistoryFile, kPlanFile, kPageFile, kReplaysFile, kRunFactsFile, kStepsFile,
+        kNodeTestFile, kPythonTestFile, kCppTestFile}) {
     fs::remove(fs::path(folder) / file, ignored);
   }
   fs::remove(folder, ignored);  // fails while somebody else's files are in it

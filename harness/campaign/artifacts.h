@@ -58,7 +58,7 @@ inline constexpr const char* kRunFactsFile = "run.json";
 /// judged with `grounding`.
 [[nodiscard]] Artifact make_artifact(const Plan& plan, const HistoryFile& history,
                                      const Report& report, Grounding grounding,
-                                     std::string_view commands);
+                                     std::string_view commands, std::string fault_timeline = {});
 
 /// "memory-8157": a file name, whatever `backend` is.
 [[nodiscard]] std::string artifact_name(std::string_view backend, std::uint64_t seed);

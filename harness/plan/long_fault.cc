@@ -50,7 +50,9 @@ class SequenceMaker {
     const FaultSet kills = options_.stops_all ? kinds_ & kKills : FaultSet();
     for (std::uint32_t i = 0; i < length; ++i) {
       if (i == 1 && !kills.empty()) {
-        add(turn_of(kills, block_), LongTarget::kAll);
+        // A power loss takes all that a crash does, and a slow cluster gets only a few runs.
+        add(kills.contains(FaultKind::kPowerLoss) ? FaultKind::kPowerLoss : FaultKind::kCrash,
+            LongTarget::kAll);
         continue;
       }
       const std::uint64_t turn = block_ * (length - 1) + turns_++;

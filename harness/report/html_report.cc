@@ -70,6 +70,12 @@ class ReportPage {
     add(out_, "<a class=\"skip\" href=\"#run\">Skip to the run</a>\n<main id=\"report\">\n");
     head();
     for (std::size_t i = 0; i < groups_.size(); ++i) conflict(i);
+    if (!report_.fault_timeline.empty()) {
+      add(out_,
+          "<section id=\"faults\">\n<h2>Faults in the recorded "
+          "run</h2>\n<figure>\n{}</figure>\n</section>\n",
+          report_.fault_timeline);
+    }
     guarantees();
     out_ += "<section id=\"run\" aria-label=\"The run\"></section>\n";
     events();

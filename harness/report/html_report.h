@@ -18,6 +18,8 @@ struct HtmlReport {
   /// others. At least one.
   std::vector<ReportedRun> runs{};
   std::string made_by{};  // program, time and machine of the recorded run; empty: not told
+  /// An SVG element of ours, with the long faults of the recorded run; may be empty.
+  std::string fault_timeline{};
 };
 
 /// The report as one file that needs nothing beside it and asks nobody for anything: verdict,

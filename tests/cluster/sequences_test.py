@@ -19,6 +19,7 @@ class Sequences(ClusterTest):
         picture = ElementTree.fromstring(self.read(result["violations"][0]["artifact"] + "/timeline.svg"))
         bands = [text for text in picture.itertext() if text.startswith("crash of n")]
         self.assertEqual(len(bands), 1 + len(plan["later_faults"]))
+        self.assertIn(self.read(result["violations"][0]["artifact"] + "/timeline.svg"), self.read(result["violations"][0]["artifact"] + "/report.html"))
         self.assertLessEqual(len(json.loads(self.read(result["violations"][0]["artifact"] + "/shrunk/plan.json"))["later_faults"]), 2)
 
     def test_a_file_gets_its_faults_by_default_and_some_overlap(self) -> None:
@@ -61,6 +62,7 @@ class Members(ClusterTest):
 
     def test_bad_members_are_refused(self) -> None:
         for members, expected in (
+            ({"parallel": "yes"}, "parallel"),
             ({"join": "true"}, '"join" and "leave" need each other'),
             ({"roles": {"all": {"start": "true", "port": 1}}}, "is not all or others"),
             ({"roles": {"router": {"start": "true"}}}, "port"),

@@ -14,6 +14,7 @@
 #include "harness/faults/fault_powers.h"
 #include "harness/faults/file_system_choice.h"
 #include "harness/faults/long_fault_options.h"
+#include "harness/owns_cluster.h"
 #include "harness/owns_folder.h"
 #include "harness/plan/long_fault.h"
 
@@ -90,7 +91,10 @@ void use_idle_processors(const FuzzArguments& a, Backend& backend, CampaignOptio
   OwnsFolder* const folder = powers_of(backend).folder;
   const DiskFaults* const disk = folder == nullptr ? nullptr : folder->disk_faults();
   if (a.jobs_given || options.runs || !options.time || !a.history.empty()) return;
-  if (disk == nullptr || !disk->disk_traits().is_self_contained) return;
+  const auto* const cluster = dynamic_cast<const OwnsCluster*>(&backend);
+  const bool allows_copies = disk != nullptr ? disk->disk_traits().is_self_contained
+                                             : cluster != nullptr && cluster->allows_copies();
+  if (!allows_copies) return;
   options.jobs = std::clamp(idle_processors(), 1U, kDefaultJobsMax);
 }
 
