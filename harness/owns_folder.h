@@ -1,6 +1,8 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
+#include <vector>
 
 #include "harness/has_blind_spots.h"
 #include "harness/refusal.h"
@@ -20,6 +22,11 @@ class OwnsFolder : public HasBlindSpots {
   /// Announces a cut, before a call is sent. The store may then be killed at a file operation that
   /// `runtime` chooses. Crashable::crash_and_restart or PowerLosable::lose_power has to follow.
   virtual void aim_cut(Runtime& runtime) = 0;
+  /// Choices for cuts that interrupt a call at each of its first file operations and, if they are
+  /// power losses, leave a part of what it wrote.
+  [[nodiscard]] virtual std::vector<std::vector<std::uint32_t>> interrupting_cuts() const {
+    return {};
+  }
   /// Where the last cut fell and what it took: "rename to CURRENT undone, 000003.log dropped".
   [[nodiscard]] virtual std::string last_cut() const = 0;
   /// Why this machine cannot simulate a power loss; empty if it can. Constant.

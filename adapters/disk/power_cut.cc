@@ -37,6 +37,11 @@ PowerCut draw_power_cut(const Choose& choose, FileSystem model) {
   return cut;
 }
 
+std::vector<std::vector<std::uint32_t>> choices_of_partial_losses() {
+  // Renames are undone. Then come the policy for data, cut short or torn, and the seed.
+  return {{2, 1, 0}, {2, 1, 1}, {2, 3, 2}};
+}
+
 std::string losses_text(std::vector<std::string> losses) {
   constexpr std::size_t kListedMax = 8;
   if (losses.empty()) return "nothing lost";

@@ -43,6 +43,9 @@ using Choose = std::function<std::uint32_t(std::uint32_t)>;
   return [&runtime](std::uint32_t n) { return runtime.choose(n); };
 }
 
+/// A few answers to draw_power_cut that keep some of the unsynced data of a file.
+[[nodiscard]] std::vector<std::vector<std::uint32_t>> choices_of_partial_losses();
+
 /// The first few of `losses` on one line.
 [[nodiscard]] std::string losses_text(std::vector<std::string> losses);
 

@@ -253,6 +253,18 @@ void FolderCuts::aim_cut(Runtime& runtime) {
   aim_at(point);
 }
 
+std::vector<std::vector<std::uint32_t>> FolderCuts::interrupting_cuts() const {
+  constexpr std::uint32_t kFileCallsMax = 4;
+  std::vector<std::vector<std::uint32_t>> cuts;
+  for (std::uint32_t calls = 1; calls <= kFileCallsMax; ++calls) {
+    for (const std::vector<std::uint32_t>& loss : choices_of_partial_losses()) {
+      std::vector<std::uint32_t>& cut = cuts.emplace_back(choices_to_aim(calls, false));
+      cut.insert(cut.end(), loss.begin(), loss.end());
+    }
+  }
+  return cuts;
+}
+
 Result<void> FolderCuts::cut_and_recover(FaultKind kind, Runtime& runtime) {
   constexpr std::uint32_t kOneRecoveryIn = 4;
   constexpr std::uint32_t kRecoveryCalls = 12;

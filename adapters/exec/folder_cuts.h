@@ -55,6 +55,7 @@ class FolderCuts : public PowerLosable, public OwnsFolder {
 
   void watch_file_calls(bool watches) override { folder_->watch_launches(watches); }
   void aim_cut(Runtime& runtime) override;
+  [[nodiscard]] std::vector<std::vector<std::uint32_t>> interrupting_cuts() const override;
   [[nodiscard]] Result<void> lose_power(std::string_view /*node*/, Runtime& runtime) final {
     return make_cut(FaultKind::kPowerLoss, runtime);
   }

@@ -36,6 +36,7 @@
 #include "harness/plan/plan_file.h"
 #include "harness/plan/script_rules.h"
 #include "harness/report/html_report.h"
+#include "harness/report/timeline_svg.h"
 #include "harness/run/inconclusive.h"
 #include "harness/speaks_exec.h"
 
@@ -85,6 +86,8 @@ Attempt<void> show_both(const CampaignOptions& options, const FoundViolation& fo
                   {{shrunk_run_name(found.shrunk_replays), &shrunk.history, &shrunk.report},
                    {kRecordedRunName, &*recorded, &report}},
                   to_string(run_facts(options.plan.backend, found.command))};
+  if (const auto timeline = read_file(found.folder + kTimelineFile))
+    page.fault_timeline = *timeline;
   if (!found.shrunk_comes_first()) std::swap(page.runs.front(), page.runs.back());
   return write_file_atomically(found.folder + "/report.html", html_report(page));
 }
@@ -120,11 +123,14 @@ class ShrinkSearch {
                      dynamic_cast<OwnsCluster*>(backend_) == nullptr;
     if (const auto* const program = dynamic_cast<ServesStore*>(backend_))
       served_ = program->served_store();
+    if (!options_.served.language.empty()) served_ = options_.served;
     failed_ = as_script(store != nullptr);
+    if (failed_ && store != nullptr) failed_->interrupting_cuts = store->interrupting_cuts();
     std::optional<ShrinkResult> shrunk;
     if (failed_)
       shrunk = shrink_script([this] { return usable_runner(); }, *failed_, symptom(), how_);
     if (!shrunk && !found_.plan_run) shrunk = by_choices();
+    if (shrunk && shrunk->plan.script.empty() && !served_.given.empty()) list_calls_of(*shrunk);
     Attempt<void> saved;
     if (shrunk && store != nullptr && !folder_.empty() && show_again(*shrunk)) {
       saved = store->save_folders(folder_);
@@ -154,6 +160,11 @@ class ShrinkSearch {
   }
 
   [[nodiscard]] const ServedStore& served() const { return served_; }
+
+  /// `shrunk`, or the same failure as a script if `shrunk` has only choices.
+  [[nodiscard]] const ShrinkResult& for_a_test(const ShrinkResult& shrunk) const {
+    return listed_ ? *listed_ : shrunk;
+  }
 
   /// The fingerprint of what `shrunk` shows.
   [[nodiscard]] std::string fingerprint_of(const ShrinkResult& shrunk) const {
@@ -210,6 +221,17 @@ class ShrinkSearch {
     return is_same ? std::optional(std::move(shrunk)) : std::nullopt;
   }
 
+  void list_calls_of(const ShrinkResult& shrunk) {
+    const RunResult run = runner_->again(shrunk.plan, nullptr);
+    if (run.failure) return;
+    const Runner& runner = runner_->runner();
+    const FailedScript failed{runner.script_plan(shrunk.plan), runner.history(), run.report};
+    ShrinkOptions how = how_;
+    how.progress = nullptr;
+    listed_ = shrink_script([this] { return usable_runner(); }, failed,
+                            {found_.fingerprint, failed.report, failed.history, is_exact_}, how);
+  }
+
   /// Runs `shrunk` until it fails, and takes that run for it, so that the backend still has what
   /// belongs to its history. False if it did not fail.
   bool show_again(ShrinkResult& shrunk) {
@@ -236,6 +258,7 @@ class ShrinkSearch {
   Backend* backend_ = nullptr;
   std::optional<WatchedRunner> runner_{};
   std::optional<FailedScript> failed_{};
+  std::optional<ShrinkResult> listed_{};
   bool may_have_past_ = false;
   ServedStore served_{};
 };
@@ -380,16 +403,17 @@ Attempt<void> shrink_one(const CampaignOptions& options, Backend* backend,
     shrunk.tries = fresh->replays.tries;
     steps = fresh->steps;
   }
-  note_shrunk(found, search, shrunk, result.declared.execution == Execution::kThreads);
+  const bool on_threads = result.declared.execution == Execution::kThreads;
+  note_shrunk(found, search, shrunk, on_threads);
   if (found.shrunk_comes_first()) add_step_notes(steps, found.notes);
   if (!confirmed->folder) return confirmed->folder.error();
   if (confirmed->folder->empty()) return {};
   found.shrunk_folder = *confirmed->folder;
   const Attempt<void> described = describe_shrunk(options, found, shrunk, commands);
   if (!described) return described;
-  if (found.shrunk_comes_first() && !shrunk.plan.script.empty()) {
-    const Attempt<std::string> test =
-        write_regression_test(options, found, shrunk, search.served());
+  if (found.shrunk_comes_first()) {
+    const Attempt<std::string> test = write_regression_test(
+        options, found, search.for_a_test(shrunk), search.served(), !on_threads);
     if (!test) return test.error();
     found.test_file = *test;
   }

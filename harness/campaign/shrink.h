@@ -48,8 +48,8 @@ struct ShrinkOptions {
   ShrinkMatch match = ShrinkMatch::kFirstBroken;
   /// Armed for each run, when there is one.
   Watch* watch = nullptr;
-  /// A script gets so many candidates even after `time`, up to ten times that, so that the failures
-  /// of slow stores shrink too.
+  /// A script gets so many candidates even after `time`, up to ten times that or two minutes more,
+  /// so that the failures of slow stores shrink too.
   std::uint32_t candidates_least = 0;
 };
 

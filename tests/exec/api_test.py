@@ -143,7 +143,7 @@ class OwnOperations(ApiTest):
         self.write("deque.py", DEQUE)
         for kind in ("model", "reference"):
             self.holds(f"python3 deque.py right {kind}", "--runs 60")
-            self.assertIn("rotate(", "".join(self.shrunk(f"python3 deque.py faulty {kind}")))
+            self.assertIn("rotate(4)", "".join(self.shrunk(f"python3 deque.py faulty {kind}")))
 
 
 class Adapters(ApiTest):

@@ -65,6 +65,13 @@ class Engine(FolderTest):
             with self.subTest(bug):
                 self.fuzz(self.engine(bug), f"{flags} --env CAUSALCHECK_THREADS=plain", 1, runs=1000, events=100)
 
+    def test_a_torn_tail_shrinks_to_two_writes_and_two_cuts(self) -> None:
+        for threads in ("turns", "plain"):
+            with self.subTest(threads):
+                flags = f"--seed 1 --runs 1000 --events 100 --faults power-loss --env CAUSALCHECK_THREADS={threads}"
+                shrunk = self.result(f"fuzz {self.engine('torn-tail')} {flags}", 1)["violations"][0]["shrunk"]
+                self.assertEqual((shrunk["calls"], shrunk["faults"]), (3, 2))
+
     def test_a_journal_makes_the_directory_sync_unnecessary(self) -> None:
         self.fuzz(self.engine("no-directory-sync"), "--faults power-loss", 0, runs=200 if IS_LONG else 15, events=100)
 

@@ -7,6 +7,7 @@
 
 #include "harness/campaign/scripts/script_edits.h"
 #include "harness/plan/script_rules.h"
+#include "harness/record/shaped_value.h"
 
 namespace causalcheck {
 namespace {
@@ -192,6 +193,33 @@ std::vector<CallScript> sequential_guesses(const CallScript& script) {
   guesses.push_back(up_to_failure(script));
   for (CallScript& guess : guesses) guess = in_sequence(std::move(guess));
   keep_smallest_first(guesses);
+  return guesses;
+}
+
+std::vector<CallScript> interrupted_write_guesses(
+    const CallScript& script, const std::vector<std::vector<std::uint32_t>>& cuts) {
+  const Failure failure(script);
+  const auto puts = failure.last_few(
+      [&](const ScriptEntry& e) { return e.is(Verb::kPut) && failure.is_on_keys(e); }, 1);
+  const FaultSet kinds = faults_in(script);
+  const FaultKind kind =
+      kinds.contains(FaultKind::kPowerLoss) ? FaultKind::kPowerLoss : FaultKind::kCrash;
+  if (puts.empty() || !kinds.contains(kind)) return {};
+
+  ScriptEntry put{.verb = Verb::kPut, .steps = puts.front()->steps, .reconnects = true};
+  put.steps[0].value = {};
+  if (is_literal(put.steps[0].shape.kind)) put.steps[0].shape = {};  // the two values must differ
+  const ScriptEntry restart{.kind = ScriptEntry::Kind::kFault, .faults = {{kind}}};
+  const ScriptEntry read{.kind = ScriptEntry::Kind::kFinalRead,
+                         .steps = {{.key = put.steps[0].key}}};
+  ScriptEntry interrupted = put;
+  interrupted.faults = restart.faults;
+  std::vector<CallScript> guesses;
+  for (const std::vector<std::uint32_t>& cut : cuts) {
+    interrupted.draws = cut;
+    guesses.push_back(as_they_stand({put, interrupted, read}));
+    guesses.push_back(as_they_stand({interrupted, put, restart, read}));
+  }
   return guesses;
 }
 

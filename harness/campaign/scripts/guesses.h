@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <vector>
 
 #include "harness/plan/call_script.h"
@@ -14,6 +15,11 @@ namespace causalcheck {
 
 /// Scripts with overlaps: mostly one recorded pair of calls, with a write before and a read after.
 [[nodiscard]] std::vector<CallScript> racing_guesses(const CallScript& script);
+
+/// Two writes, one of them interrupted by each of `cuts`, and a final read. Deleting rarely gets
+/// there, since a recorded cut falls elsewhere once the calls before it have changed.
+[[nodiscard]] std::vector<CallScript> interrupted_write_guesses(
+    const CallScript& script, const std::vector<std::vector<std::uint32_t>>& cuts);
 
 /// The involved calls: alone, with single faults, and with all. They are worth adding delays to.
 [[nodiscard]] std::vector<CallScript> cores_of(const CallScript& script);

@@ -32,14 +32,19 @@ constexpr double kShareForSteadying = 0.2;
 class ScriptShrinker {
  public:
   ScriptShrinker(ScriptTrials& trials, std::vector<std::string> lagging, bool on_threads,
-                 std::chrono::nanoseconds time)
-      : trials_(trials), lagging_(std::move(lagging)), on_threads_(on_threads), time_(time) {}
+                 std::chrono::nanoseconds time, Datum offer)
+      : trials_(trials),
+        lagging_(std::move(lagging)),
+        on_threads_(on_threads),
+        time_(time),
+        offer_(std::move(offer)) {}
 
   /// False if the budget ran out first.
-  bool run() {
+  bool run(const std::vector<std::vector<std::uint32_t>>& interrupting_cuts) {
     drop_long_faults();
     const CallScript whole = script();
     guess();
+    first_of(only_smaller(interrupted_write_guesses(script(), interrupting_cuts)));
     drop_options();
     if (!trials_.has_failed()) guess_with_delays();
     if (!trials_.has_failed() && !trials_.attempt(whole, kRoundsOfTheWhole)) return false;
@@ -169,6 +174,8 @@ class ScriptShrinker {
       while (first_of(plainer_at(script(), place))) {
       }
     }
+    while (script().size() <= kSmallScript && first_of(with_smaller_numbers(script(), offer_))) {
+    }
     simplify_plan();
     for (const CallScript& shorter : with_short_values(script())) {
       if (shorter == script() || trials_.attempt(shorter)) break;
@@ -230,6 +237,7 @@ class ScriptShrinker {
   const std::vector<std::string> lagging_;
   const bool on_threads_;
   const std::chrono::nanoseconds time_;
+  const Datum offer_;  // of a store with its whole API
 };
 
 }  // namespace
@@ -264,8 +272,11 @@ std::optional<ShrinkResult> shrink_script(const RunnerSource& runners, const Fai
   CallScript script = with_all_spans(plan.script);
   symptom.mark(failed.history, failed.report, script);
   trials.begin_with(std::move(script));
+  const std::vector<ApiCall>& calls = failed.history.api_calls;
+  const Datum offer = calls.empty() ? Datum() : calls.front().reply.result;
   const bool is_finished =
-      ScriptShrinker(trials, std::move(lagging), on_threads, options.time).run();
+      ScriptShrinker(trials, std::move(lagging), on_threads, options.time, offer)
+          .run(failed.interrupting_cuts);
   std::optional<ShrinkResult> result = trials.result();
   if (!result) return result;
   result->events_before = failed.report.counts.publishes + failed.report.counts.observes;

@@ -11,6 +11,7 @@ struct FailedScript {
   Plan plan{};
   History history{};
   Report report{};
+  std::vector<std::vector<std::uint32_t>> interrupting_cuts{};  // see OwnsFolder
 };
 
 /// The failed run of `plan`. If the plan is too old to have a script, the history gives it one.

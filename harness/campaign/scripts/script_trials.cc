@@ -22,14 +22,20 @@ constexpr std::uint32_t kSchedulesOfARace = 30;
 constexpr std::uint32_t kSchedulesMax = 150;
 // No candidate begins another round after this share of the time.
 constexpr double kShareOfOneCandidate = 0.05;
-// ShrinkOptions::candidates_least may stretch the time so much.
-constexpr int kStretchMax = 10;
 // A rate is known well enough after so many failures, runs or seconds.
 constexpr std::uint32_t kFailuresToMeasure = 6;
 constexpr std::uint32_t kRunsToMeasure = 300;
 constexpr std::chrono::seconds kTimeToMeasure{2};
 
 }  // namespace
+
+bool is_out_of_time(const ShrinkOptions& options, std::chrono::nanoseconds elapsed,
+                    std::uint64_t candidates) {
+  constexpr int kStretchMax = 10;
+  constexpr std::chrono::minutes kOvertimeMax{2};
+  if (candidates >= options.candidates_least) return elapsed >= options.time;
+  return elapsed >= std::min(kStretchMax * options.time, options.time + kOvertimeMax);
+}
 
 ScriptTrials::ScriptTrials(RunnerSource runners, const Plan& failing, bool on_threads,
                            const Symptom& symptom, const ShrinkOptions& options)
@@ -88,9 +94,7 @@ bool ScriptTrials::must_stop() const {
 }
 
 bool ScriptTrials::is_spent() const {
-  const bool has_had_enough =
-      candidates_ >= options_.candidates_least || elapsed() >= kStretchMax * options_.time;
-  return must_stop() || (elapsed() >= options_.time && has_had_enough);
+  return must_stop() || is_out_of_time(options_, elapsed(), candidates_);
 }
 
 bool ScriptTrials::fails(const Plan& plan, Guide* guide) {

@@ -13,6 +13,10 @@
 
 namespace causalcheck {
 
+/// Whether shrinking has to end, given that ShrinkOptions::candidates_least stretches its time.
+[[nodiscard]] bool is_out_of_time(const ShrinkOptions& options, std::chrono::nanoseconds elapsed,
+                                  std::uint64_t candidates);
+
 /// The runner for the next run: always the same one, or one in a new process each time. Null if no
 /// run can be made any more.
 using RunnerSource = std::function<WatchedRunner*()>;

@@ -1,6 +1,7 @@
 #include "harness/campaign/scripts/simpler_invocations.h"
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 #include <string>
 #include <utility>
@@ -138,6 +139,24 @@ std::vector<CallScript> with_plain_api_values(const CallScript& script) {
     names[value] = plain_value(Datum::of_object({{"values", type}}), names.size() + 1);
   }
   return renamings(script, &with_values, names);
+}
+
+std::vector<CallScript> with_smaller_numbers(const CallScript& script, const Datum& offer) {
+  std::vector<CallScript> all;
+  for (std::size_t place = 0; place < script.size(); ++place) {
+    const Invocation& call = script[place].invocation;
+    if (call.verb != ApiVerb::kOperation) continue;
+    for (std::size_t i = 0; i < call.arguments.items().size(); ++i) {
+      const Datum& least = offer["operations"][call.way].at(i)["min"];
+      const double given = call.arguments.at(i).number();
+      for (auto step = least.is_number() ? std::llround(given - least.number()) : 0; step > 0;
+           step /= 2) {
+        all.emplace_back(script)[place].invocation =
+            with_argument(call, i, Datum::of_number(given - static_cast<double>(step)));
+      }
+    }
+  }
+  return all;
 }
 
 CallScript with_first_handles(CallScript script) {

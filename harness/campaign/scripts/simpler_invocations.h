@@ -20,4 +20,9 @@ namespace causalcheck {
 /// `script` with the handles 1, 2, ...
 [[nodiscard]] CallScript with_first_handles(CallScript script);
 
+/// `script` with a smaller number in one of the user's own operations, within the range that
+/// `offer` gives for it.
+[[nodiscard]] std::vector<CallScript> with_smaller_numbers(const CallScript& script,
+                                                           const Datum& offer);
+
 }  // namespace causalcheck

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "harness/campaign/campaign_shrink.h"
+#include "harness/campaign/scripts/script_trials.h"
 #include "harness/campaign/subject.h"
 #include "harness/cli/documents/engine_of.h"
 #include "harness/cli/documents/results.h"
@@ -253,7 +254,7 @@ Attempt<void> SyncSubject::shrink_one(const CampaignOptions& options, documents:
     now.events = best.history.events.size();
     now.elapsed = Stopwatch::now() - began;
     if (options.shrink->progress) options.shrink->progress(now);
-    has_budget = !options.stopped() && now.elapsed < options.shrink->time &&
+    has_budget = !options.stopped() && !is_out_of_time(*options.shrink, now.elapsed, now.runs) &&
                  now.runs++ < options.shrink->runs_max;
     return has_budget;
   });

@@ -92,7 +92,7 @@ std::optional<Refusal> take_shrinking(const FuzzArguments& a, CampaignOptions& o
     if (!time) return Refusal::because("--shrink-time: " + time.error().text);
     shrink.time = *time;
   } else {
-    constexpr std::uint32_t kCandidatesLeast = 60;
+    constexpr std::uint32_t kCandidatesLeast = 100;
     shrink.candidates_least = kCandidatesLeast;
   }
   if (!a.shrink_runs.empty()) {
