@@ -22,6 +22,11 @@ class Sequences(ClusterTest):
         self.assertIn(self.read(result["violations"][0]["artifact"] + "/timeline.svg"), self.read(result["violations"][0]["artifact"] + "/report.html"))
         self.assertLessEqual(len(json.loads(self.read(result["violations"][0]["artifact"] + "/shrunk/plan.json"))["later_faults"]), 2)
 
+    def test_a_lost_write_shrinks_in_a_few_runs(self) -> None:
+        flags = "--env TOY=no-fsync --faults power-loss --seed 1 --vary none --runs 10 --shrink-runs 12 --confirm-time 0"
+        shrunk = self.result(f"fuzz {self.toy(nodes=1)} {flags}", 1)["violations"][0]["shrunk"]
+        self.assertEqual((shrunk["calls"], shrunk["faults"]), (2, 1))
+
     def test_a_file_gets_its_faults_by_default_and_some_overlap(self) -> None:
         self.needs_namespaces()
         result = self.result(f"fuzz {self.toy(setup='touch {data}/settings')} --seed 1 --runs 3 {QUICK}")

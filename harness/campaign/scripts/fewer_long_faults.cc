@@ -63,6 +63,26 @@ FaultNumbers by_suspicion(std::uint32_t count, const CallScript& script) {
   return order;
 }
 
+/// The newest put of the failure and the final read of its key, with one fault at a time. Most
+/// failures of clusters are a lost write, and their runs are too slow to delete down to it.
+std::vector<PlanAndScript> lost_write_guesses(const Plan& plan, const CallScript& script,
+                                              FaultNumbers suspects) {
+  constexpr std::size_t kSuspectsMax = 3;
+  const auto put = std::find_if(script.rbegin(), script.rend(), [](const ScriptEntry& entry) {
+    return entry.is_involved && entry.is(Verb::kPut);
+  });
+  if (put == script.rend() || script.size() <= 2) return {};
+  CallScript calls = as_they_stand(
+      {*put, {.kind = ScriptEntry::Kind::kFinalRead, .steps = {{.key = put->steps[0].key}}}});
+  calls.front().reconnects = false;
+  std::stable_partition(suspects.begin(), suspects.end(),
+                        [&](std::uint32_t fault) { return fault == put->due_fault; });
+  suspects.resize(std::min(suspects.size(), kSuspectsMax));
+  std::vector<PlanAndScript> guesses;
+  for (const std::uint32_t fault : suspects) guesses.push_back(with_only({fault}, plan, calls));
+  return guesses;
+}
+
 }  // namespace
 
 std::vector<PlanAndScript> with_fewer_long_faults(const Plan& plan, const CallScript& script) {
@@ -85,8 +105,7 @@ std::vector<PlanAndScript> with_fewer_long_faults(const Plan& plan, const CallSc
     std::ranges::sort(others);
     add(std::move(others));
   }
-  std::vector<PlanAndScript> all;
-  all.reserve(parts.size());
+  std::vector<PlanAndScript> all = lost_write_guesses(plan, script, order);
   for (const FaultNumbers& part : parts) all.push_back(with_only(part, plan, script));
   return all;
 }
