@@ -61,10 +61,19 @@ class SequenceMaker {
       add(kind, targets[i == 0 ? 0 : turn / kinds_.size() % targets.size()]);
       add_companion(kind);
     }
+    // The first kind then never comes later in a run, and would only ever hit the leader.
+    if (!kills.empty() && kinds_.size() % (length - 1) == 0)
+      add_other_target(block_ * (length - 1));
     return std::move(faults_);
   }
 
  private:
+  void add_other_target(std::uint64_t turn) {
+    const FaultKind kind = turn_of(kinds_, turn);
+    const auto targets = long_fault_targets(kind, options_.cuts_links, options_.stops_all);
+    if (targets.size() > 1) add(kind, targets[1 + turn / kinds_.size() % (targets.size() - 1)]);
+  }
+
   static FaultKind turn_of(FaultSet kinds, std::uint64_t turn) {
     return kinds.nth(static_cast<std::uint32_t>(turn % kinds.size()));
   }

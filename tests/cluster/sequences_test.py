@@ -33,7 +33,9 @@ class Sequences(ClusterTest):
         self.assertEqual(set(result["faults"]), {"partition", "pause", "crash", "power-loss", "io-error"})
         tally = result["long_faults"]
         self.assertGreater(tally["overlapping"], 0)
-        unreached = [target for target, count in tally["targets"].items() if count == 0]
+        self.assertNotIn(0, tally["targets"].values(), tally)
+        result = self.result(f"fuzz {self.toy(nodes=2)} --faults crash --seed 1 --runs 1 {QUICK}")
+        unreached = [target for target, count in result["long_faults"]["targets"].items() if count == 0]
         self.assertTrue(unreached)
         self.assertIn(unreached[0], json.dumps(result["not_tested"]))
         self.assertIn("--faults none", self.result(f"fuzz {self.toy()} --faults none --seed 1 --runs 2 {QUICK}")["command"])
