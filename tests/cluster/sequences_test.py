@@ -13,7 +13,7 @@ class Sequences(ClusterTest):
     def test_old_keys_are_read_after_later_faults(self) -> None:
         flags = f"{self.toy(nodes=2)} --faults crash --seed 1 --vary keys"
         self.result(f"fuzz {flags} --runs 1")
-        result = self.result(f"fuzz {flags} --env TOY=empties-log --runs 10 --shrink-runs 14 --confirm-time 0", 1)
+        result = self.result(f"fuzz {flags} --env TOY=empties-log --runs 10 --shrink-runs 24 --confirm-time 0", 1)
         plan = json.loads(self.read(result["violations"][0]["artifact"] + "/plan.json"))
         self.assertTrue(plan["later_faults"])
         picture = ElementTree.fromstring(self.read(result["violations"][0]["artifact"] + "/timeline.svg"))

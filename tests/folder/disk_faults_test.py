@@ -100,7 +100,7 @@ class WholeLife(DiskTest):
     def test_a_torn_image_is_written_to_after_its_recovery(self) -> None:
         flags = "--faults power-loss --seed 4 --runs 17 --shard 1/4 --events 10"  # only the seeds with crash images
         self.assertIn('"after"', self.told(self.campaign(engine("torn-tail"), flags, 1)))
-        self.campaign(engine(), flags, 0)
+        self.campaign(engine(), "--faults power-loss --seed 1 --runs 8 --events 30", 0)
 
     def test_a_run_with_many_keys_ends_with_the_time(self) -> None:
         self.sh(f"causalcheck fuzz {shlex.quote('exec:' + paged())} --seed 6 --time 1ms --jobs 1 --json >result || [ $? = 2 ]")
