@@ -70,9 +70,10 @@ TEST(Tidy, NothingThatASeedDoesNotFixDecidesARun) {
           Banned{"system_clock",
                  "harness/run/run.cc, harness/run/fresh_name.cc, harness/campaign/run_facts.cc, "
                  "harness/campaign/known/known_failures.cc"},
+          // In cpp_source.cc it is the text of a generated test, and not a call.
           Banned{"std::this_thread::sleep",
                  "harness/schedule/threads_scheduler.cc, harness/schedule/steady_runtime.h, "
-                 "harness/cli/commands/cmd_proxy.cc"}}) {
+                 "harness/cli/commands/cmd_proxy.cc, harness/campaign/regression/cpp_source.cc"}}) {
       // Tests and benchmarks may sleep and measure; a run may not.
       const bool product = !line.file.starts_with("tests/") && !line.file.starts_with("bench/");
       EXPECT_FALSE(product && line.has(banned.what) &&
