@@ -129,9 +129,12 @@ void ExecChannel::kill() {
   news_.wait(lock, [this] { return !reading_; });
 }
 
-bool ExecChannel::is_alive(std::uint64_t child) const {
-  const std::lock_guard lock(mutex_);
-  return alive_ && children_ == child;
+const ExecChannel::Waiting* ExecChannel::first_open() const {
+  const Waiting* first = nullptr;
+  for (const auto& [id, one] : waiting_) {
+    if (!one.answered && !one.lost && (first == nullptr || one.place < first->place)) first = &one;
+  }
+  return first;
 }
 
 void ExecChannel::lose_waiting() {
@@ -188,7 +191,7 @@ void ExecChannel::throw_if_broken() const {
   if (!broken_.empty()) throw AdapterMisuse(broken_);
 }
 
-bool ExecChannel::send(const std::string& line, std::uint64_t child, Clock::time_point deadline) {
+bool ExecChannel::send(Waiting& request, std::uint64_t child, Clock::time_point deadline) {
   // A fiber that waited for the mutex would stop the one that holds it.
   EventLoop* const loop = current_event_loop();
   while (loop != nullptr && fiber_writes_) {
@@ -196,9 +199,13 @@ bool ExecChannel::send(const std::string& line, std::uint64_t child, Clock::time
   }
   const std::lock_guard one(writing_);
   // Only here another child may be started, and what was meant for one is none of the next one's.
-  if (!is_alive(child)) return false;
+  {
+    const std::lock_guard lock(mutex_);
+    if (!alive_ || children_ != child) return false;
+    request.place = ++requests_written_;
+  }
   fiber_writes_ = loop != nullptr;
-  const bool written = child_->write(line, std::max(deadline, Clock::now() + kLeastWait));
+  const bool written = child_->write(*request.line, std::max(deadline, Clock::now() + kLeastWait));
   fiber_writes_ = false;
   return written;
 }
@@ -206,16 +213,16 @@ bool ExecChannel::send(const std::string& line, std::uint64_t child, Clock::time
 Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string& line,
                                         Clock::time_point deadline, ExecBrings brings) {
   const Clock::duration allowed = std::max(deadline - Clock::now(), Clock::duration::zero());
-  std::uint64_t asked = 0;
-  {
-    std::unique_lock lock(mutex_);
-    throw_if_broken();
-    if (!alive_) return Error(ErrorCode::kUnavailable, "the adapter has exited");
-    waiting_.emplace(call.id, Waiting{.brings = brings, .line = &line, .asked = Clock::now()});
-    asked = children_;
-  }
-  const bool written = send(line, asked, deadline);
   std::unique_lock lock(mutex_);
+  throw_if_broken();
+  if (!alive_) return Error(ErrorCode::kUnavailable, "the adapter has exited");
+  const auto mine =
+      waiting_.emplace(call.id, Waiting{.brings = brings, .line = &line, .asked = Clock::now()})
+          .first;
+  const std::uint64_t asked = children_;
+  lock.unlock();
+  const bool written = send(mine->second, asked, deadline);
+  lock.lock();
   if (!written) {
     // Part of a line may be under way, so that no other can follow.
     waiting_.erase(call.id);
@@ -225,7 +232,6 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
     return Error(ErrorCode::kConnectionLost,
                  "the adapter " + (has_exited ? how_ : "takes no more requests") + last_words());
   }
-  const auto mine = waiting_.find(call.id);
   mine->second.sent = true;
   const auto done = [&] { return mine->second.answered || mine->second.lost; };
   if (lines_ == 0) {
@@ -431,9 +437,8 @@ void ExecChannel::lose_child() {
 
 // A request ran out of time. A child that works in turn is still busy with the oldest one.
 void ExecChannel::note_overdue() {
-  const auto open = [](const auto& one) { return !one.second.answered; };
-  const Waiting& oldest = std::find_if(waiting_.begin(), waiting_.end(), open)->second;
-  overdue_ = {request_shown(*oldest.line), oldest.asked};
+  if (const Waiting* const oldest = first_open())
+    overdue_ = {shown_request(*oldest), oldest->asked};
 }
 
 bool ExecChannel::hangs() const {

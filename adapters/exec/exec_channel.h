@@ -171,6 +171,8 @@ class ExecChannel {
     bool lost = false;  // the child that it was asked of is no more
     ExecFrame frame{};
     bool sent = false;
+    /// Its place among the requests that were written. Threads do not write in the order of ids.
+    std::uint64_t place = UINT64_MAX;
   };
 
   /// The oldest open request when one ran out of time. None once the child says anything.
@@ -185,7 +187,9 @@ class ExecChannel {
                                            Clock::time_point deadline, ExecBrings brings);
   template <class Done>
   void read_until(std::unique_lock<std::mutex>& lock, Clock::time_point deadline, Done done);
-  [[nodiscard]] bool send(const std::string& line, std::uint64_t child, Clock::time_point deadline);
+  [[nodiscard]] bool send(Waiting& request, std::uint64_t child, Clock::time_point deadline);
+  /// The unanswered request that the child got first, or null.
+  [[nodiscard]] const Waiting* first_open() const;
   [[nodiscard]] Result<ExecFrame> exchange_through_gate(const ExecCall& call,
                                                         const std::string& line,
                                                         Clock::time_point deadline,
@@ -200,7 +204,6 @@ class ExecChannel {
   void end_silent_child();
   void note_end(std::string how);
   void lose_waiting();
-  [[nodiscard]] bool is_alive(std::uint64_t child) const;
   [[nodiscard]] std::string why_no_answer() const;
   void throw_if_broken() const;
 
@@ -222,6 +225,7 @@ class ExecChannel {
   std::uint64_t children_ = 0;  // that were started
   bool reading_ = false;
   std::uint64_t ids_ = 0;
+  std::uint64_t requests_written_ = 0;
   std::uint64_t lines_ = 0;
   std::map<std::uint64_t, Waiting> waiting_{};
   std::map<std::uint64_t, bool> given_up_{};  // ids whose answer may still come

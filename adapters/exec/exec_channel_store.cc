@@ -91,11 +91,9 @@ void ExecChannel::await_end_of_output() {
 }
 
 void ExecChannel::end_if_stuck() {
-  const auto open = std::ranges::find_if(waiting_, [](const auto& one) {
-    return one.second.sent && !one.second.answered && !one.second.lost;
-  });
-  if (!alive_ || (open == waiting_.end() && !overdue_) || !child_->is_stuck()) return;
-  const std::string request = overdue_ ? overdue_->request : shown_request(open->second);
+  const Waiting* const open = first_open();
+  if (!alive_ || ((open == nullptr || !open->sent) && !overdue_) || !child_->is_stuck()) return;
+  const std::string request = overdue_ ? overdue_->request : shown_request(*open);
   child_->kill();
   hung_ = true;
   note_end("deadlocked: every thread waits without a time limit, and this request is open: " +
