@@ -44,11 +44,6 @@ find_path(XXHASH_INCLUDE_DIR xxhash.h REQUIRED)
 find_path(ZSTD_INCLUDE_DIR zstd.h REQUIRED)
 find_library(ZSTD_LIBRARY zstd REQUIRED)
 if(CAUSALCHECK_ADAPTERS)
-  # Boost.Process v2 wants Boost.Filesystem.
-  find_package(Boost 1.81 REQUIRED COMPONENTS filesystem)
-  if(Boost_VERSION_STRING VERSION_GREATER_EQUAL 1.86)
-    find_package(Boost REQUIRED COMPONENTS process)  # a compiled library from then on
-  endif()
   find_package(CLI11 REQUIRED)
   find_package(pugixml REQUIRED)
   # Client libraries of single adapters: one that is missing leaves its adapter out.

@@ -26,5 +26,5 @@ causalcheck_add_adapter(
     image_recorder.cc image_recorder.h
     session_gate.cc session_gate.h
     turns_backend.cc turns_backend.h
-  DEPS    causalcheck::disk Boost::filesystem $<TARGET_NAME_IF_EXISTS:Boost::process> fmt::fmt nlohmann_json::nlohmann_json
+  DEPS    causalcheck::disk causalcheck::servers fmt::fmt nlohmann_json::nlohmann_json
   SPEC    "exec:$<TARGET_FILE:example_store>")

@@ -8,24 +8,20 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <boost/asio/io_context.hpp>
-#include <boost/process/v2/environment.hpp>
-#include <boost/process/v2/process.hpp>
-#include <boost/process/v2/stdio.hpp>
 #include <cctype>
 #include <cerrno>
 #include <csignal>
 #include <cstring>
 #include <utility>
 
+#include "adapters/servers/programs.h"
+#include "adapters/servers/spawn.h"
 #include "harness/schedule/loop/event_loop.h"
 #include "harness/secrets.h"
 #include "harness/text/shell_word.h"
 
 namespace causalcheck {
 namespace {
-
-namespace process = boost::process::v2;
 
 constexpr std::size_t kReadBytes = 64U << 10U;
 constexpr off_t kWordsBytesMax = 1 << 20;
@@ -44,16 +40,6 @@ void close_all(std::initializer_list<int> descriptors) {
 // kernel's parent-death signal would not do: it fires when the thread ends that started the child,
 // and never reaches grandchildren.
 constexpr const char* kGuard = "trap '' HUP INT TERM; read line; kill -9 0";
-
-/// Puts a program into a process group: the one that `leader` leads, or with 0 one of its own.
-struct InGroup {
-  pid_t leader = 0;
-  template <class Launcher, class Path>
-  boost::system::error_code on_exec_setup(Launcher&, const Path&, const char* const*) {
-    if (::setpgid(0, leader) == 0) return {};
-    return {errno, boost::system::system_category()};
-  }
-};
 
 /// write(2), for which a pipe that nobody reads is an error, and no signal that ends the process.
 ssize_t write_without_signal(int descriptor, std::string_view bytes) {
@@ -115,7 +101,7 @@ std::string in_place_of_shell(const std::string& command) {
   const bool plain = program.find_first_of("=$'\"\\*?[~#!<>") == std::string::npos;
   if (!alone || !plain) return command;
   const bool found = program.find('/') != std::string::npos ||
-                     (program != "." && !process::environment::find_executable(program).empty());
+                     (program != "." && find_program(program, "").has_value());
   return found ? command.substr(0, begin) + "exec " + command.substr(begin) : command;
 }
 
@@ -129,37 +115,59 @@ bool is_ready(int descriptor, short events, Child::Clock::time_point deadline) {
 
 class Child::Process {
  public:
+  Process() = default;
+  ~Process() { kill(); }
+  Process(const Process&) = delete;
+  Process& operator=(const Process&) = delete;
+
   /// `life` ends when this process does.
-  Process(const std::string& script, int input, int output, int words, int life)
-      : guard_(context_, "/bin/sh", {"-c", kGuard, "causalcheck-guard"},
-               process::process_stdio{life, nullptr, nullptr}, InGroup()),
-        process_(context_, "/bin/sh", {"-c", script}, process::process_stdio{input, output, words},
-                 InGroup{guard_.id()}) {}
+  [[nodiscard]] Result<void> start(const std::string& script, SpawnOptions streams, int life) {
+    Result<pid_t> started = spawn({"/bin/sh", "-c", kGuard, "causalcheck-guard"},
+                                  {.input = life, .group = 0, .closes_others = true});
+    if (started.has_error()) return started.error();
+    streams.group = guard_ = *started;
+    streams.closes_others = true;
+    started = spawn({"/bin/sh", "-c", script}, streams);
+    if (started.has_error()) return started.error();
+    id_ = *started;
+    is_running_ = true;
+    return {};
+  }
 
   [[nodiscard]] bool running() {
-    boost::system::error_code ignored;
-    return process_.running(ignored);
+    is_running_ = is_running_ && ::waitpid(id_, &status_, WNOHANG) == 0;
+    return is_running_;
   }
   // Ends the whole group, also what the child left behind.
   void kill() {
-    ::kill(-guard_.id(), SIGKILL);
-    boost::system::error_code ignored;
-    process_.wait(ignored);
-    guard_.wait(ignored);
+    if (guard_ == 0) return;
+    ::kill(-guard_, SIGKILL);
+    if (std::exchange(is_running_, false)) {
+      ::kill(id_, SIGKILL);  // it may have left the group
+      status_ = wait_for(id_);
+    }
+    wait_for(std::exchange(guard_, 0));
   }
-  [[nodiscard]] pid_t id() const { return process_.id(); }
-  [[nodiscard]] int status() const { return process_.native_exit_code(); }
+  [[nodiscard]] pid_t id() const { return id_; }
+  [[nodiscard]] int status() const { return status_; }
   [[nodiscard]] std::string how() const {
-    const int status = process_.native_exit_code();
-    if (WIFSIGNALED(status)) return fmt::format("was ended by signal {}", WTERMSIG(status));
-    return fmt::format("ended with exit code {}", WEXITSTATUS(status));
+    if (WIFSIGNALED(status_)) return fmt::format("was ended by signal {}", WTERMSIG(status_));
+    return fmt::format("ended with exit code {}", WEXITSTATUS(status_));
   }
 
  private:
-  boost::asio::io_context context_{};
+  static int wait_for(pid_t process) {
+    int status = 0;
+    while (::waitpid(process, &status, 0) < 0 && errno == EINTR) {
+    }
+    return status;
+  }
+
   // Leads the group, so that its number is nobody else's for as long as it may be killed.
-  process::process guard_;
-  process::process process_;
+  pid_t guard_ = 0;
+  pid_t id_ = 0;
+  bool is_running_ = false;
+  int status_ = 0;
 };
 
 Child::Child() = default;
@@ -198,12 +206,10 @@ Result<std::unique_ptr<Child>> Child::start(const std::string& command,
   child->words_ = ::memfd_create("stderr", MFD_CLOEXEC);
   if (child->words_ < 0) return failed(std::strerror(errno));
   ::fcntl(child->words_, F_SETFL, O_APPEND);
-  try {
-    child->process_ =
-        std::make_unique<Process>(script, input[0], output[1], child->words_, life[0]);
-  } catch (const boost::system::system_error& error) {
-    return failed(error.what());
-  }
+  child->process_ = std::make_unique<Process>();
+  const Result<void> started =
+      child->process_->start(script, {input[0], output[1], child->words_}, life[0]);
+  if (started.has_error()) return failed(started.error().text);
   close_all({input[0], output[1], life[0]});
   child->input_ = input[1];
   child->output_ = output[0];

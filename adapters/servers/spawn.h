@@ -3,6 +3,7 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,10 @@ struct SpawnOptions {
   /// In a session of its own, so that a Ctrl-C is ours alone, and with no signal blocked or
   /// ignored.
   bool own_session = false;
+  /// Otherwise in the process group with this leader, or with 0 in one of its own.
+  std::optional<pid_t> group{};
+  /// It inherits no descriptor beyond its standard streams.
+  bool closes_others = false;
 };
 
 /// Starts the program at the path `words[0]` with the others as its arguments. Whoever calls waits
