@@ -1,6 +1,5 @@
 // Adapters and assertions for CausalCheck. causalcheck.d.ts says what each function does.
 'use strict';
-const {spawn} = require('node:child_process');
 const fs = require('node:fs');
 const path = require('node:path');
 
@@ -624,7 +623,7 @@ function backendOf(adapter) {
 /** @param {string[]} words @returns {Promise<{code: number | null, out: string, errors: string}>} */
 function causalcheck(...words) {
   return new Promise((resolve, reject) => {
-    const child = spawn(program(), words, {stdio: ['ignore', 'pipe', 'pipe']});
+    const child = require('node:child_process').spawn(program(), words, {stdio: ['ignore', 'pipe', 'pipe']});
     const said = {out: '', errors: ''};
     child.stdout.setEncoding('utf8').on('data', (text) => (said.out += text));
     child.stderr.setEncoding('utf8').on('data', (text) => (said.errors += text));

@@ -7,7 +7,6 @@ import mmap
 import os
 import pathlib
 import signal
-import subprocess
 import sys
 import threading
 import zlib
@@ -169,6 +168,8 @@ class Locking(Files):
         self.lock = os.open(self.keys / "LOCK", os.O_RDWR | os.O_CREAT)
         fcntl.flock(self.lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         if "daemon" in OPTIONS:
+            import subprocess
+
             script = (f"import os, time\nos.write({self.lock}, b'held')\nprint(flush=True)\n"
                       f"while os.fstat({self.lock}).st_nlink: time.sleep(0.1)")
             daemon = subprocess.Popen([sys.executable, "-Sc", script], pass_fds=[self.lock], start_new_session=True,

@@ -9,8 +9,6 @@ import operator
 import os
 import re
 import shlex
-import shutil
-import subprocess
 import sys
 import threading
 import time
@@ -19,11 +17,13 @@ import types
 import warnings
 from collections import deque
 from collections.abc import AsyncIterable, Awaitable, Callable, Mapping, Sequence
-from concurrent.futures import Future, ThreadPoolExecutor
 from typing import TYPE_CHECKING, Any, Protocol, Union
 
+# A store's process starts after every crash, so what it may not need is imported where it is used.
 if TYPE_CHECKING:
     import asyncio
+    import subprocess
+    from concurrent.futures import Future, ThreadPoolExecutor
 
 __all__ = ["Keys", "Log", "Rejected", "Undecodable", "assert_conforms", "assert_holds", "nodes", "serve", "serve_async",
            "serve_folder"]
@@ -406,6 +406,8 @@ class _Adapter:
             self.answer(request, key)
             return
         if session not in self.threads:
+            from concurrent.futures import ThreadPoolExecutor
+
             self.threads[session] = ThreadPoolExecutor(1)
         known = self.sessions.get(session)
         answered = self.threads[session].submit(self.answer, request, key)
@@ -862,6 +864,8 @@ def _program() -> str:
 
 
 def _backend_of(adapter: str | os.PathLike[str]) -> str:
+    import shutil
+
     name = os.fspath(adapter)
     if not name.endswith(".py") or name.startswith(("exec:", "sync:")):
         return name
@@ -870,6 +874,9 @@ def _backend_of(adapter: str | os.PathLike[str]) -> str:
 
 
 def _causalcheck(*words: str) -> subprocess.CompletedProcess[str]:
+    import shutil
+    import subprocess
+
     if not shutil.which(_program()):
         raise FileNotFoundError(f"{_program()} cannot be started: put it into PATH, or name it in CAUSALCHECK")
     return subprocess.run(
