@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdint>
+#include <cstring>
 #include <utility>
 
 namespace causalcheck {
@@ -101,8 +103,11 @@ std::string visible(std::string_view text, LineFeeds line_feeds) {
 }
 
 bool is_utf8(std::string_view bytes) {
+  constexpr std::uint64_t kHighBits = 0x8080'8080'8080'8080;
   for (std::size_t length = 0; !bytes.empty(); bytes.remove_prefix(length)) {
-    length = utf8_length(bytes);
+    std::uint64_t word = kHighBits;
+    if (bytes.size() >= sizeof word) std::memcpy(&word, bytes.data(), sizeof word);
+    length = (word & kHighBits) == 0 ? sizeof word : utf8_length(bytes);
     if (length == 0) return false;
   }
   return true;

@@ -238,6 +238,7 @@ std::string error_answer(std::uint64_t id, const Error& error) {
 std::string api_answer(std::uint64_t id, const Datum& api) {
   std::string line = begin_answer(id) + ",\"api\":";
   const std::string text = api.json();
+  if (is_utf8(text)) return line + text + "}\n";
   for (std::string_view rest = text; !rest.empty();) {
     const std::size_t length = utf8_length(rest);
     line += length == 0 ? "\\ufffd" : rest.substr(0, length);

@@ -3,6 +3,7 @@
 #include <simdjson.h>
 
 #include <nlohmann/json.hpp>
+#include <optional>
 
 namespace causalcheck {
 namespace {
@@ -47,23 +48,54 @@ Datum datum_in(simdjson::dom::element json) {
   return Datum::of_object(std::move(members));
 }
 
+nlohmann::json json_in(simdjson::dom::element json) {
+  if (json.is_string()) return json.get_string().value_unsafe();
+  if (json.is_bool()) return json.get_bool().value_unsafe();
+  if (json.is_uint64()) return json.get_uint64().value_unsafe();
+  if (json.is_int64()) return json.get_int64().value_unsafe();
+  if (json.is_number()) return json.get_double().value_unsafe();
+  nlohmann::json made;
+  if (json.is_array()) {
+    made = nlohmann::json::array();
+    const simdjson::dom::array array = json.get_array().value_unsafe();
+    for (const simdjson::dom::element item : array) made.push_back(json_in(item));
+  } else if (json.is_object()) {
+    made = nlohmann::json::object();
+    const simdjson::dom::object object = json.get_object().value_unsafe();
+    for (const auto [name, value] : object) made[std::string(name)] = json_in(value);
+  }
+  return made;
+}
+
+/// It is valid until this thread parses another text.
+std::optional<simdjson::dom::element> parse_element(std::string_view text) {
+  thread_local simdjson::dom::parser parser;
+  if (parser.capacity() == 0 && parser.allocate(text.size(), kDatumDepthMax) != simdjson::SUCCESS) {
+    return std::nullopt;
+  }
+  simdjson::dom::element json;
+  if (parser.parse(text.data(), text.size()).get(json) != simdjson::SUCCESS) return std::nullopt;
+  return json;
+}
+
 }  // namespace
 
 Datum parse_datum(std::string_view text) {
-  thread_local simdjson::dom::parser parser;
-  if (parser.capacity() == 0 && parser.allocate(text.size(), kDatumDepthMax) != simdjson::SUCCESS) {
-    return {};
-  }
-  simdjson::dom::element json;
-  const bool is_valid = parser.parse(text.data(), text.size()).get(json) == simdjson::SUCCESS;
-  return is_valid ? datum_in(json) : Datum();
+  const auto json = parse_element(text);
+  return json ? datum_in(*json) : Datum();
+}
+
+nlohmann::json parse_json_line(std::string_view text) {
+  // The quick parser keeps many times the room of its longest text.
+  constexpr std::size_t kQuickBytesMax = 4U << 20U;
+  const auto json = text.size() <= kQuickBytesMax ? parse_element(text) : std::nullopt;
+  return json ? json_in(*json) : nlohmann::json::parse(text, nullptr, false);
 }
 
 Datum datum_of(const nlohmann::json& json) { return datum_at(json, 0); }
 
 nlohmann::json json_of_datum(const Datum& datum) {
-  return datum.is_text() ? nlohmann::json(datum.text())
-                         : nlohmann::json::parse(datum.json(), nullptr, false);
+  return datum.is_text() ? nlohmann::json(datum.text()) : parse_json_line(datum.json());
 }
 
 }  // namespace causalcheck

@@ -15,6 +15,7 @@ constexpr std::uint64_t kRemadeBytesMax = std::uint64_t{1} << 21U;
 
 /// The length of the longest start of `bytes` that is UTF-8 and has at most `limit` bytes.
 std::size_t text_length(std::string_view bytes, std::size_t limit) {
+  if (bytes.size() <= limit && is_utf8(bytes)) return bytes.size();
   std::size_t length = 0;
   while (length < bytes.size()) {
     const std::size_t next = utf8_length(bytes.substr(length));

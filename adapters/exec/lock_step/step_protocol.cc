@@ -7,6 +7,7 @@
 
 #include "adapters/exec/exec_payload.h"
 #include "adapters/exec/exec_protocol.h"
+#include "harness/json/json_datum.h"
 #include "harness/json/json_node.h"
 
 namespace causalcheck {
@@ -97,7 +98,7 @@ bool is_step_report(std::string_view line) { return line.find("\"gates\":") != l
 
 Attempt<StepReport> parse_step_report(std::string_view line) {
   if (line == R"({"gates":[]})") return StepReport{};
-  const auto parsed = nlohmann::json::parse(line, nullptr, false);
+  const auto parsed = parse_json_line(line);
   if (!parsed.is_object()) return Refusal::because("expected one JSON object on a line of its own");
   StepReport report;
   const auto read =
