@@ -201,9 +201,9 @@ std::string statement(const DirectCall& call, std::string_view indent, ValueName
     return text + fmt::format("{}EXPECT_EQ({}, Value({}));\n", indent, made, allowed[0]);
   }
   return text + fmt::format(
-                    "{0}const Value found = {1};\n"
-                    "{0}EXPECT_TRUE(found == {2}) << found.value_or(\"nothing\");\n",
-                    indent, made, fmt::join(allowed, " || found == "));
+                    "{0}if (const Value found = {1}; found != {2}) {{\n"
+                    "{0}  ADD_FAILURE() << \"got \" << found.value_or(\"nothing\");\n{0}}}\n",
+                    indent, made, fmt::join(allowed, " && found != "));
 }
 
 std::string statements(const std::vector<CallStage>& stages, ValueNames& values) {

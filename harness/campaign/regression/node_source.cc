@@ -261,10 +261,11 @@ class Writer {
     if (allowed.size() == 1) {
       return text + fmt::format("{}assert.equal(text({}), {});\n", indent, made, allowed[0]);
     }
-    return text + fmt::format(
-                      "{0}const found = text({1});\n"
-                      "{0}assert.ok([{2}].includes(found), `got ${{JSON.stringify(found)}}`);\n",
-                      indent, made, fmt::join(allowed, ", "));
+    return text +
+           fmt::format(
+               "{0}{{\n{0}  const found = text({1});\n"
+               "{0}  assert.ok([{2}].includes(found), `got ${{JSON.stringify(found)}}`);\n{0}}}\n",
+               indent, made, fmt::join(allowed, ", "));
   }
 
   std::string stage_text(const CallStage& stage) {
