@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <future>
 #include <map>
 #include <memory>
 #include <string>
@@ -112,8 +113,13 @@ constexpr auto kCallLayouts = std::to_array<CallLayout>({
      .address = 1,
      .source = 0,
      .offset_address = 3},
-    {.name = "read", .kind = CallKindOfFile::kRead, .file = 0},
-    {.name = "pread64", .kind = CallKindOfFile::kRead, .file = 0},
+    {.name = "read", .kind = CallKindOfFile::kRead, .file = 0, .length = 2, .address = 1},
+    {.name = "pread64",
+     .kind = CallKindOfFile::kRead,
+     .file = 0,
+     .offset = 3,
+     .length = 2,
+     .address = 1},
     {.name = "readv", .kind = CallKindOfFile::kRead, .file = 0},
     {.name = "preadv", .kind = CallKindOfFile::kRead, .file = 0},
     {.name = "preadv2", .kind = CallKindOfFile::kRead, .file = 0},
@@ -200,6 +206,21 @@ const Result<std::vector<sock_filter>>& file_call_filter(bool with_reads) {
   return programs[with_reads ? 1 : 0];
 }
 
+void launch_without_syncs(const std::function<void()>& start) {
+  // A filter stays with its thread, so this takes a new one.
+  std::async(std::launch::async, [&start] {
+    const std::unique_ptr<void, void (*)(void*)> filter(seccomp_init(SCMP_ACT_ALLOW),
+                                                        &seccomp_release);
+    int result = seccomp_attr_set(filter.get(), SCMP_FLTATR_ACT_BADARCH, SCMP_ACT_ALLOW);
+    for (const int call : {SCMP_SYS(fsync), SCMP_SYS(fdatasync)}) {
+      if (result == 0)
+        result = seccomp_rule_add_array(filter.get(), SCMP_ACT_ERRNO(0), call, 0, nullptr);
+    }
+    if (result == 0) static_cast<void>(seccomp_load(filter.get()));  // or else it is only slower
+    start();
+  }).get();
+}
+
 FileCall file_call_of(const seccomp_notif& notification) {
   FileCall call;
   call.thread = static_cast<pid_t>(notification.pid);
@@ -241,6 +262,8 @@ const Result<std::vector<sock_filter>>& file_call_filter(bool /*with_reads*/) {
       Error(ErrorCode::kUnavailable, "CausalCheck was built without libseccomp-dev");
   return none;
 }
+
+void launch_without_syncs(const std::function<void()>& start) { start(); }
 
 FileCall file_call_of(const seccomp_notif&) { return {}; }
 

@@ -5,6 +5,7 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -48,9 +49,9 @@ struct FileCall {
   int file = -1;
   std::vector<Path> paths{};
   int flags = 0;                           // of an open, pwritev2, fallocate or msync
-  std::optional<std::uint64_t> offset{};   // of a write or of fallocate
+  std::optional<std::uint64_t> offset{};   // of a read, a write or fallocate
   std::uint64_t offset_address = 0;        // of that offset, if the call takes a pointer
-  std::uint64_t length = 0;                // of a write or a range; the new size of a file
+  std::uint64_t length = 0;                // of a read, write or range; the new size of a file
   std::optional<std::uint64_t> buffers{};  // their number, if a write takes a list
   std::optional<int> source{};             // the descriptor that a write copies from
   /// Of the bytes, the list of buffers or the source's offset; of a mapping; of a signal's action.
@@ -63,6 +64,10 @@ struct FileCall {
 /// The seccomp program that reports these calls to a listener, reads only `with_reads`.
 /// Errors: kUnavailable if libseccomp is missing, or finds the kernel too old.
 [[nodiscard]] const Result<std::vector<sock_filter>>& file_call_filter(bool with_reads = false);
+
+/// Runs `start`. In the processes that it starts, fsync and fdatasync do nothing, where seccomp can
+/// arrange that.
+void launch_without_syncs(const std::function<void()>& start);
 
 [[nodiscard]] FileCall file_call_of(const seccomp_notif& notification);
 

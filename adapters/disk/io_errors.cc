@@ -46,20 +46,24 @@ std::string call_text(const FileCall& call, std::string_view name) {
 
 }  // namespace
 
-IoError draw_io_error(const Choose& choose) {
+IoError draw_io_error(const Choose& choose, bool in_open) {
   using enum IoError::Calls;
   constexpr std::array kFirst{kWrites, kWrites, kWrites, kSyncs, kSyncs, kSyncs, kNames, kReads};
+  constexpr std::array kInOpen{kWrites, kWrites, kReads, kSyncs, kReads, kReads, kNames, kReads};
   constexpr std::array kSkipped{0U, 0U, 0U, 1U, 1U, 2U, 2U, 3U, 5U};
   constexpr std::array kFailures{1U, 2U, 2U, IoError::kUntilHealed};
+  constexpr std::array kSyncFailures{1U, 1U, 2U, IoError::kUntilHealed};
   constexpr std::uint32_t kLengths = 1U << 16U;
   IoError error;
-  error.first = kFirst.at(choose(kFirst.size()));
+  error.first = (in_open ? kInOpen : kFirst).at(choose(kFirst.size()));
   error.skipped = kSkipped.at(choose(kSkipped.size()));
   error.is_disk_full = choose(2) == 0 && error.first != kReads;
-  error.failures = kFailures.at(choose(kFailures.size()));
+  error.failures = (error.first == kSyncs ? kSyncFailures : kFailures).at(choose(kFailures.size()));
   const std::uint32_t length = choose(2 * kLengths);
   error.short_by = length % 2 == 0 ? 0 : 1 + length / 2;
   error.drops_unsynced = choose(2) == 1;
+  // A store that overlooks a short read would be saved by the error of the next one.
+  if (error.first == kReads && error.short_by != 0) error.failures = 1;
   return error;
 }
 
@@ -101,7 +105,8 @@ void IoErrors::note_failed(const FileCall& call, std::string_view name, int numb
 
 void IoErrors::note_short(const FileCall& call, std::string_view name, std::uint64_t bytes,
                           std::uint64_t wanted) {
-  note(fmt::format("{} wrote only {} of {} bytes", call_text(call, name), bytes, wanted));
+  note(fmt::format("{} {} only {} of {} bytes", call_text(call, name),
+                   call.kind == FileCall::Kind::kRead ? "read" : "wrote", bytes, wanted));
 }
 
 void IoErrors::note(std::string text) {

@@ -20,14 +20,15 @@ struct IoError {
   std::uint32_t skipped = 0;     // so many of those still succeed
   bool is_disk_full = true;      // ENOSPC, else EIO
   std::uint32_t failures = 1;    // how many calls fail, the first one included
-  /// If not 0, a first write is short, and this chooses its length.
+  /// If not 0, a first read or write is short, and this chooses its length.
   std::uint32_t short_by = 0;
   bool drops_unsynced = false;  // what a failed sync should have written stays unwritten
   /// It is healed after this time, so that a store that waits for room does not hang.
   std::chrono::milliseconds limit{300};
 };
 
-[[nodiscard]] IoError draw_io_error(const Choose& choose);
+/// An error `in_open` more often hits a read, since many stores read their files only then.
+[[nodiscard]] IoError draw_io_error(const Choose& choose, bool in_open = false);
 
 /// Decides which calls an IoError hits, and remembers them. Not thread-safe.
 class IoErrors {

@@ -180,8 +180,7 @@ std::optional<FileWrite> TracedThread::write_of(const FileCall& call, std::uint6
 
 bool TracedThread::write_part(const FileCall& call, FileWrite write, std::uint64_t bytes) const {
   const std::optional<OpenFile> open = open_file(call.file);
-  const std::optional<Process> owner = process();
-  if (!open || !owner || call.source || (open->flags & O_DIRECT) != 0) return false;
+  if (!open || call.source || (open->flags & O_DIRECT) != 0) return false;
   write.sync = SyncKind::kData;  // so that its bytes are copied
   read_buffers(call, write);
   if (write.bytes.size() <= bytes) return false;
@@ -191,11 +190,30 @@ bool TracedThread::write_part(const FileCall& call, FileWrite write, std::uint64
         ::pwrite(own.get(), write.bytes.data(), bytes, static_cast<off_t>(write.offset)), bytes);
   }
   // The position has to move, so this needs the thread's own open file.
-  const FileDescriptor handle(static_cast<int>(::syscall(SYS_pidfd_open, owner->id, 0)));
-  const FileDescriptor shared(
-      static_cast<int>(::syscall(SYS_pidfd_getfd, handle.get(), call.file, 0)));
+  const FileDescriptor shared = share(call.file);
   const bool appends_once = (call.flags & RWF_APPEND) != 0;
   return !appends_once && std::cmp_equal(::write(shared.get(), write.bytes.data(), bytes), bytes);
+}
+
+bool TracedThread::read_part(const FileCall& call, std::uint64_t offset,
+                             std::uint64_t bytes) const {
+  if (bytes > kCopiedWriteBytesMax) return false;
+  const FileDescriptor shared = share(call.file);
+  std::string data(bytes, '\0');
+  const iovec here{data.data(), bytes};
+  // NOLINTNEXTLINE(performance-no-int-to-ptr): it is an address of another process
+  const iovec there{reinterpret_cast<void*>(call.address), bytes};
+  return std::cmp_equal(::pread(shared.get(), data.data(), bytes, static_cast<off_t>(offset)),
+                        bytes) &&
+         std::cmp_equal(::process_vm_writev(thread_, &here, 1, &there, 1, 0), bytes) &&
+         (call.offset || ::lseek(shared.get(), static_cast<off_t>(bytes), SEEK_CUR) >= 0);
+}
+
+FileDescriptor TracedThread::share(int file) const {
+  const std::optional<Process> owner = process();
+  if (!owner) return {};
+  const FileDescriptor handle(static_cast<int>(::syscall(SYS_pidfd_open, owner->id, 0)));
+  return FileDescriptor(static_cast<int>(::syscall(SYS_pidfd_getfd, handle.get(), file, 0)));
 }
 
 void TracedThread::read_buffers(const FileCall& call, FileWrite& write) const {

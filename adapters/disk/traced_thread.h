@@ -9,6 +9,7 @@
 
 #include "adapters/disk/file_call.h"
 #include "adapters/disk/file_write.h"
+#include "harness/files/file_descriptor.h"
 
 namespace causalcheck {
 
@@ -56,9 +57,14 @@ class TracedThread {
   [[nodiscard]] std::optional<FileWrite> write_of(const FileCall& call, std::uint64_t size) const;
   /// Makes only the first `bytes` of `write`, which is that of `call`. False if it did nothing.
   [[nodiscard]] bool write_part(const FileCall& call, FileWrite write, std::uint64_t bytes) const;
+  /// Makes only the first `bytes` of the read `call`, which begins at `offset`. False if it failed.
+  [[nodiscard]] bool read_part(const FileCall& call, std::uint64_t offset,
+                               std::uint64_t bytes) const;
   [[nodiscard]] std::optional<MappingSync> mapping_sync_of(const FileCall& call) const;
 
  private:
+  /// A descriptor that shares its position with the thread's `file`.
+  [[nodiscard]] FileDescriptor share(int file) const;
   [[nodiscard]] std::size_t read_memory(std::uint64_t address, void* into, std::size_t bytes) const;
   [[nodiscard]] std::optional<std::uint64_t> read_offset(std::uint64_t address) const;
   void read_buffers(const FileCall& call, FileWrite& write) const;

@@ -158,7 +158,8 @@ WatchedCalls::Reply WatchedCalls::on_descriptor(const FileCall& call) {
       return on_sync(call, node, S_ISREG(status.st_mode));
     case Kind::kRead:
       if (const auto hit = node == nullptr ? std::nullopt : errors.hit_of(call)) {
-        return fail(call, DiskModel::name_of(*node), *hit);
+        return fail_read(call, DiskModel::name_of(*node),
+                         static_cast<std::uint64_t>(status.st_size), *hit);
       }
       return Reply::run();
     case Kind::kMapShared:
@@ -247,6 +248,27 @@ WatchedCalls::Reply WatchedCalls::fail_write(const FileCall& call,
   write.length = bytes;
   if (!write.bytes.empty()) write.bytes.resize(bytes);
   disk->expect_write(call.thread, node, std::move(write));
+  return Reply::returning(static_cast<std::int64_t>(bytes));
+}
+
+// Linux returns the pages in front of the first one that it cannot read.
+WatchedCalls::Reply WatchedCalls::fail_read(const FileCall& call, const std::string& name,
+                                            std::uint64_t size, const IoErrors::Hit& hit) {
+  const TracedThread thread(call.thread);
+  const auto open = thread.open_file(call.file);
+  if (hit.short_by == 0 || !open || (open->flags & O_DIRECT) != 0 ||
+      !listener->are_replies_certain()) {
+    return fail(call, name, hit);
+  }
+  const std::uint64_t offset = call.offset.value_or(open->position);
+  const std::uint64_t wanted = std::min(call.length, size - std::min(size, offset));
+  const std::uint64_t first = FileImage::kBlockBytes - offset % FileImage::kBlockBytes;
+  if (wanted <= first) return fail(call, name, hit);
+  const std::uint64_t boundaries = (wanted - first - 1) / FileImage::kBlockBytes + 1;
+  const std::uint64_t bytes = first + (hit.short_by - 1) % boundaries * FileImage::kBlockBytes;
+  if (!thread.read_part(call, offset, bytes)) return fail(call, name, hit);
+  has_failed_call = true;
+  errors.note_short(call, name, bytes, wanted);
   return Reply::returning(static_cast<std::int64_t>(bytes));
 }
 

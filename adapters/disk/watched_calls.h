@@ -84,6 +84,8 @@ class WatchedCalls {
                            bool has_dropped = false);
   [[nodiscard]] Reply fail_write(const FileCall& call, const DiskModel::NodePointer& node,
                                  std::uint64_t size, FileWrite write, const IoErrors::Hit& hit);
+  [[nodiscard]] Reply fail_read(const FileCall& call, const std::string& name, std::uint64_t size,
+                                const IoErrors::Hit& hit);
   [[nodiscard]] static bool can_sync(const FileCall& call);
   [[nodiscard]] DiskModel::NodePointer follow_outsider(const FileCall& call);
   [[nodiscard]] DiskModel::NodePointer open_mapped(pid_t thread,

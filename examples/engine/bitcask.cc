@@ -29,18 +29,26 @@ example::Bug chosen_bug() {
                                         {"retried-sync", Bug::kRetriedSync},
                                         {"no-checksum", Bug::kNoChecksum},
                                         {"half-created", Bug::kHalfCreated},
-                                        {"new-checksum", Bug::kNewChecksum}};
+                                        {"new-checksum", Bug::kNewChecksum},
+                                        {"short-read", Bug::kShortRead},
+                                        {"unsynced-growth", Bug::kUnsyncedGrowth},
+                                        {"small-index", Bug::kSmallIndex}};
   const char* const name = std::getenv("ENGINE_BUG");
   const auto found = bugs.find(name == nullptr ? "" : name);
   if (found == bugs.end()) throw std::invalid_argument("ENGINE_BUG names no bug; see bitcask.h");
   return found->second;
 }
 
+// Tiny segments, so that a run of a hundred calls has several compactions. But only a read of
+// several pages can be short.
+example::Engine::Options chosen_options() {
+  const example::Bug bug = chosen_bug();
+  return {.segment_bytes = bug == example::Bug::kShortRead ? 32'768U : 256U, .bug = bug};
+}
+
 class Bitcask final : public causalcheck::KeyValueStore {
  public:
-  // Tiny segments, so that a run of a hundred calls has several compactions.
-  explicit Bitcask(const std::string& folder)
-      : engine_(folder, {.segment_bytes = 256, .bug = chosen_bug()}) {}
+  explicit Bitcask(const std::string& folder) : engine_(folder, chosen_options()) {}
 
   Result<Ack> put(std::string_view key, std::string_view value, Runtime&, Time) override {
     engine_.put(std::string(key), value);

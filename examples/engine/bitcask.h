@@ -7,5 +7,6 @@
 
 /// Opens the example engine in `folder`. The environment variable ENGINE_BUG switches a bug on:
 /// no-sync, no-directory-sync, torn-tail, compaction-race, cache-race, dropped-tombstone,
-/// half-record, retried-sync, no-checksum, half-created or new-checksum.
+/// half-record, retried-sync, no-checksum, half-created, new-checksum, short-read, unsynced-growth
+/// or small-index.
 std::unique_ptr<causalcheck::KeyValueStore> make_bitcask(const std::string& folder);

@@ -17,6 +17,7 @@ namespace {
 
 constexpr std::uint32_t kTombstone = UINT32_MAX;  // as the size of a value
 constexpr std::uint64_t kSegmentsPerMerge = 2;
+constexpr std::size_t kSmallIndexKeys = 128;
 
 /// A record is this header, the key and the value.
 struct Header {
@@ -67,10 +68,12 @@ class Engine::File {
   void append(std::string_view bytes) const {
     require(::write(fd_, bytes.data(), bytes.size()) == std::ssize(bytes), "write");
   }
-  [[nodiscard]] std::string read(std::uint64_t offset, std::uint64_t size) const {
+  [[nodiscard]] std::string read(std::uint64_t offset, std::uint64_t size,
+                                 bool may_be_short = false) const {
     std::string bytes(size, '\0');
-    require(::pread(fd_, bytes.data(), size, static_cast<off_t>(offset)) == std::ssize(bytes),
-            "read");
+    const ssize_t got = ::pread(fd_, bytes.data(), size, static_cast<off_t>(offset));
+    require(got == std::ssize(bytes) || (may_be_short && got >= 0), "read");
+    bytes.resize(static_cast<std::size_t>(got));
     return bytes;
   }
 
@@ -84,6 +87,7 @@ Engine::Engine(std::string folder, Options options)
       directory_(std::make_unique<File>(folder_, O_RDONLY | O_DIRECTORY)) {
   directory_->lock();
   if (has(Bug::kHalfCreated)) check_format();
+  if (has(Bug::kUnsyncedGrowth)) grow_history();
   recover();
   compactor_ = std::thread([this] { compact_when_due(); });
 }
@@ -111,6 +115,23 @@ void Engine::check_format() const {
   if (std::filesystem::file_size(path) != 1) throw std::runtime_error("the format is unknown");
 }
 
+// The first byte of the file says how long it is, and each open and each segment adds one.
+void Engine::grow_history() const {
+  const std::string path = folder_ + "/history";
+  const File history(path, O_RDWR | O_CREAT);
+  if (std::filesystem::file_size(path) == 0) {
+    history.truncate(1);
+    history.sync();
+  }
+  const std::uint64_t size = std::filesystem::file_size(path);
+  if (static_cast<unsigned char>(history.read(0, 1)[0]) > size) {
+    throw std::runtime_error("history is shorter than its header says");
+  }
+  history.truncate(size + 1);
+  history.append(std::string(1, static_cast<char>(size + 1)));
+  history.sync();
+}
+
 void Engine::recover() {
   std::set<std::uint64_t> segments;
   for (const auto& entry : std::filesystem::directory_iterator(folder_)) {
@@ -122,7 +143,7 @@ void Engine::recover() {
     active_ = std::make_shared<File>(path_of(segment), O_RDWR | O_APPEND);
     active_segment_ = segment;
     active_bytes_ = std::filesystem::file_size(path_of(segment));
-    const std::string log = active_->read(0, active_bytes_);
+    const std::string log = active_->read(0, active_bytes_, has(Bug::kShortRead));
     for (valid_bytes = 0; log.size() - valid_bytes >= sizeof(Header);) {
       Header header;
       std::memcpy(&header, log.data() + valid_bytes, sizeof header);
@@ -134,6 +155,7 @@ void Engine::recover() {
       if (checksum_of(record) != header.checksum && !has(Bug::kNoChecksum)) break;
       index_[std::string(record.substr(sizeof header, header.key_size))] = {
           active_, segment, value_at, size, is_tombstone};
+      if (has(Bug::kSmallIndex) && index_.size() > kSmallIndexKeys) index_.erase(index_.begin());
       valid_bytes += record.size();
     }
   }
@@ -147,6 +169,7 @@ void Engine::recover() {
 }
 
 void Engine::start_segment() {
+  if (has(Bug::kUnsyncedGrowth)) grow_history();
   active_ = std::make_shared<File>(path_of(++active_segment_), O_RDWR | O_APPEND | O_CREAT);
   active_bytes_ = 0;
   directory_->sync();

@@ -26,6 +26,9 @@ enum class Bug : std::uint8_t {
   kNoChecksum,        // recovery does not verify records
   kHalfCreated,       // a new store makes a file in two steps, and cannot open without the second
   kNewChecksum,       // this version cannot read the records of the others
+  kShortRead,         // recovery takes a short read for the end of the file
+  kUnsyncedGrowth,    // a file's header gets its new size before that size is durable
+  kSmallIndex,        // recovery has room for only so many keys
 };
 
 /// A log-structured key-value store in the manner of Bitcask. It knows nothing of CausalCheck.
@@ -67,6 +70,7 @@ class Engine {
                                    std::optional<std::string_view> value) const;
   [[nodiscard]] std::string path_of(std::uint64_t segment) const;
   void check_format() const;
+  void grow_history() const;
   void recover();
   void sync_active();
   void start_segment();

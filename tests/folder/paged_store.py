@@ -18,6 +18,11 @@ class Paged:
     def __init__(self, folder: str) -> None:
         with open(os.environ["OUTSIDE"] + "/opens", "a") as opens:
             print(os.getpid(), file=opens)
+        if "stays-in-place" in BUGS:
+            if not os.path.islink(folder + "/place"):
+                os.symlink(folder, folder + "/place")
+            if os.readlink(folder + "/place") != folder:
+                raise OSError("the store was moved")
         self.file = os.open(folder + "/records", os.O_RDWR | os.O_CREAT)
         self.values = shared if "global" in BUGS else {}
         self.has_failed = False
@@ -28,7 +33,9 @@ class Paged:
             raise
 
     def recover(self, folder: str) -> None:
-        content = os.pread(self.file, 1 << 24, 0)
+        content = b""
+        while part := os.pread(self.file, 1 << 20, len(content)):
+            content += part
         if len(content) < int(content[:16].strip(b"\0") or 0):
             raise ValueError("the file is shorter than its header says")
         self.end = HEADER
