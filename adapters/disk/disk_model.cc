@@ -120,21 +120,36 @@ class DiskModel::Rebuilder {
   }
 
   FolderImage::Item item_of(const Node& node, const std::string& path) {
+    FolderImage::Item item = inspect(node);
+    item.path = path;
+    if (!S_ISREG(node.type)) return item;
+    item.content = content_of(node, path, std::move(item.content));
+    if (node.unsynced.undo_dropped(item.content)) {
+      losses_.push_back("what a failed sync left unwritten of " + node.name + " lost");
+    }
+    return item;
+  }
+
+  /// `node` as the store sees it, without a path.
+  const FolderImage::Item& inspect(const Node& node) {
+    const auto [place, is_new] = model_.inspected_.try_emplace(node.number);
+    FolderImage::Item& item = place->second;
+    if (!is_new) return item;
     struct stat status {};
     if (::fstat(node.file.get(), &status) != 0 || has_user_attributes(node.file.get())) {
       model_.note_blind_spot(node.name + " has attributes that a rebuilt file would lose");
     }
-    FolderImage::Item item{.path = path,
-                           .kind = FolderImage::Kind::kDirectory,
-                           .mode = status.st_mode & ALLPERMS,
-                           .owner = status.st_uid,
-                           .group = status.st_gid,
-                           .modified = status.st_mtim};
+    item = {.kind = FolderImage::Kind::kDirectory,
+            .mode = status.st_mode & ALLPERMS,
+            .owner = status.st_uid,
+            .group = status.st_gid,
+            .modified = status.st_mtim};
     if (S_ISREG(node.type)) {
       item.kind = FolderImage::Kind::kFile;
-      item.content = content_of(node, path);
-      if (node.unsynced.undo_dropped(item.content)) {
-        losses_.push_back("what a failed sync left unwritten of " + node.name + " lost");
+      item.content = node.synced;
+      item.content.resize(static_cast<std::uint64_t>(status.st_size));
+      if (!item.content.load(node.file.get(), 0, item.content.size())) {
+        model_.note_blind_spot(node.name + " cannot be read");
       }
     } else if (S_ISLNK(node.type)) {
       item.kind = FolderImage::Kind::kSymbolicLink;
@@ -145,7 +160,7 @@ class DiskModel::Rebuilder {
     return item;
   }
 
-  FileImage content_of(const Node& file, const std::string& path) {
+  FileImage content_of(const Node& file, const std::string& path, FileImage written) {
     FileImage synced = file.synced;
     std::optional<std::uint64_t> size_kept;  // if an extension is undone
     for (std::size_t i = 0; i < survives_.size(); ++i) {
@@ -156,8 +171,6 @@ class DiskModel::Rebuilder {
       // What was written after a truncation has no place without it.
       if (size_kept && (change.new_size < *size_kept || !cut_.keeps_overwrites)) return synced;
     }
-    FileImage written = file.synced;
-    if (!written.load(file.file.get())) model_.note_blind_spot(file.name + " cannot be read");
     if (size_kept) written.resize(*size_kept);
     // The size of a file is in the journal too, behind the changes that came before its growth.
     std::uint64_t size_max = FileImage::kToTheEnd;
@@ -383,7 +396,11 @@ void DiskModel::record(Change change) {
 }
 
 void DiskModel::catch_up(pid_t thread) {
+  const std::size_t known = changes_.size();
   if (!changing_.empty()) scan();
+  // A call changes names once. Its thread may then be idle for long, and each scan costs.
+  const bool has_renamed = changes_.size() > known && !changes_.back().edits.empty();
+  if (has_renamed && changing_.size() == 1) changing_.clear();
   changing_.erase(thread);
   settle_writes(thread);
 }
@@ -561,6 +578,11 @@ FolderImage DiskModel::after(const PowerCut& cut, std::vector<std::string>& loss
   scan();
   settle_writes(std::nullopt);
   check_outsiders();
+  inspected_.clear();
+  return alternative(cut, losses);
+}
+
+FolderImage DiskModel::alternative(const PowerCut& cut, std::vector<std::string>& losses) {
   return Rebuilder(*this, cut, losses).image();
 }
 

@@ -79,6 +79,8 @@ class DiskModel {
   /// The folder as `cut` leaves it. Nothing may use the folder any more. Adds what was lost to
   /// `losses`, in words. Of no use if there is a blind spot afterwards.
   [[nodiscard]] FolderImage after(const PowerCut& cut, std::vector<std::string>& losses);
+  /// Right after `after` or `current`: what another cut leaves at the same moment. It is quicker.
+  [[nodiscard]] FolderImage alternative(const PowerCut& cut, std::vector<std::string>& losses);
   /// The folder with everything that was written, and was not dropped.
   [[nodiscard]] FolderImage current();
 
@@ -139,6 +141,7 @@ class DiskModel {
   std::set<pid_t> changing_{};    // threads whose last call may change metadata
   std::vector<SyncedWrite> synced_writes_{};
   std::set<std::pair<dev_t, ino_t>> mapped_{};
+  std::map<std::uint64_t, FolderImage::Item> inspected_{};  // by node, for `alternative`
   std::string blind_spot_{};
 };
 

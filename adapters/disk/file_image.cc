@@ -110,7 +110,8 @@ bool FileImage::store(int file) const {
       done += static_cast<std::uint64_t>(written);
     }
   }
-  return ::ftruncate(file, static_cast<off_t>(size_)) == 0;
+  const std::uint64_t end = blocks_.empty() ? 0 : (blocks_.rbegin()->first + 1) * kBlockBytes;
+  return end >= size_ || ::ftruncate(file, static_cast<off_t>(size_)) == 0;
 }
 
 std::vector<std::uint64_t> FileImage::sectors_unlike(const FileImage& other,
@@ -137,9 +138,14 @@ std::vector<std::uint64_t> FileImage::sectors_unlike(const FileImage& other,
 }
 
 std::size_t FileImage::digest() const {
+  constexpr std::uint64_t kDigestStride = 32;
   std::size_t all = size_;
   for (const auto& [index, content] : blocks_) {
-    all = all * 31 + index + std::hash<std::string_view>()({content->data(), content->size()});
+    for (std::uint64_t within = 0; within < kBlockBytes; within += kDigestStride) {
+      std::uint64_t word = 0;
+      std::memcpy(&word, content->data() + within, sizeof word);
+      all = all * 31 + index + word;
+    }
   }
   return all;
 }

@@ -43,7 +43,7 @@ class FileImage {
   }
   /// Within the size.
   void write(std::uint64_t offset, std::string_view bytes);
-  /// Equal contents mostly have the same, and others next to never.
+  /// Of the size and a sample of the bytes. Equal contents mostly have the same.
   [[nodiscard]] std::size_t digest() const;
 
   [[nodiscard]] bool operator==(const FileImage& other) const {

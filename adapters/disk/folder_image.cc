@@ -39,7 +39,8 @@ bool create_item(const FolderImage::Item& item, const std::string& folder) {
 
 bool restore_attributes(const FolderImage::Item& item, const std::string& path) {
   if (item.kind == FolderImage::Kind::kHardLink) return true;
-  if (::geteuid() == 0 && ::lchown(path.c_str(), item.owner, item.group) != 0) return false;
+  const bool is_of_another = (item.owner != 0 || item.group != 0) && ::geteuid() == 0;
+  if (is_of_another && ::lchown(path.c_str(), item.owner, item.group) != 0) return false;
   if (item.kind == FolderImage::Kind::kSymbolicLink) return true;
   const std::array<timespec, 2> times{item.modified, item.modified};
   return ::chmod(path.c_str(), item.mode) == 0 &&
@@ -96,6 +97,7 @@ Result<void> empty_folder(const std::string& folder) {
     inside.push_back(at->path());
   }
   for (const fs::path& path : inside) {
+    if (::unlink(path.c_str()) == 0) continue;
     if (!error && fs::is_directory(fs::symlink_status(path, error))) {
       fs::permissions(path, fs::perms::owner_all, fs::perm_options::add, error);
       if (const Result<void> emptied = empty_folder(path); emptied.has_error()) return emptied;

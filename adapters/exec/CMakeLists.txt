@@ -23,6 +23,7 @@ causalcheck_add_adapter(
     folder_backend.cc folder_backend.h
     folder_cuts.cc folder_cuts.h
     folder_disk_faults.cc
+    image_reader.cc image_reader.h
     image_recorder.cc image_recorder.h
     session_gate.cc session_gate.h
     turns_backend.cc turns_backend.h

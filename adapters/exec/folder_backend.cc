@@ -12,7 +12,6 @@
 
 #include "adapters/disk/store_processes.h"
 #include "adapters/exec/exec_session.h"
-#include "harness/json/json_text.h"
 #include "harness/schedule/steady_runtime.h"
 
 namespace causalcheck {
@@ -21,10 +20,6 @@ namespace {
 // How long a cut waits for a rename: while the store is busy with its files, and no longer.
 constexpr std::chrono::milliseconds kQuietFolder{3};
 constexpr std::chrono::milliseconds kRenameWait{50};
-
-// A store that leaks at each open gets a new process before that matters.
-constexpr std::uint32_t kMountsOfAProcess = 500;
-constexpr std::chrono::seconds kMountWait{20};
 
 std::string old_version_command() {
   const char* const command = std::getenv(kOldVersionVariable);
@@ -96,20 +91,10 @@ bool FolderBackend::can_remount() const {
 Result<void> FolderBackend::remount(const FolderImage& image, const std::string& name,
                                     const RunInfo& run) {
   ++mounts_;
-  const Time wait = channel().stretched(kMountWait);
-  Result<ExecFrame> answer =
-      channel().ask(0, wait, [](const ExecCall& call) { return plain_line(call, "unmount"); });
-  if (answer.has_error()) return answer.error();
-  if (Result<void> filled = watched_folder().replace(image, false); !filled) return filled;
   const std::string& first = channel().setup().variables.at("CAUSALCHECK_FOLDER");
-  answer = channel().ask(0, wait, [&](const ExecCall& call) {
-    std::string line = plain_line(call, "mount");
-    std::string member = ",\"folder\":";
-    append_json_string(member, first.substr(0, first.rfind('/') + 1) + name);
-    return line.insert(line.size() - 2, member);
-  });
-  if (answer.has_error()) return answer.error();
-  return api().reset(run, wait);
+  const Result<void> opened = remount_store(channel(), first.substr(0, first.rfind('/') + 1) + name,
+                                            [&] { return watched_folder().replace(image, false); });
+  return opened.has_error() ? opened : api().reset(run, channel().stretched(kMountWait));
 }
 
 // The new store gets another directory, so that nothing which the last one left running reaches it.

@@ -12,6 +12,7 @@
 
 #include "adapters/exec/exec_backend.h"
 #include "adapters/exec/folder_cuts.h"
+#include "adapters/exec/image_reader.h"
 #include "adapters/exec/image_recorder.h"
 #include "harness/faults/disk_faults.h"
 #include "harness/takes_turns.h"
@@ -96,6 +97,8 @@ class FolderBackend final : public ExecBackend,
   void force_image(std::size_t image_case) override {
     next_forced_ = recorder_->left_by(image_case);
   }
+  /// None if the store cannot have an ImageReader.
+  [[nodiscard]] std::optional<ImageReading> read_beside(const FolderImage& image);
   void begin_disk_faults(const RunInfo& run);
   [[nodiscard]] Result<void> undo_damage();
 
@@ -103,7 +106,8 @@ class FolderBackend final : public ExecBackend,
   struct Aftermath {
     std::uint32_t calls_until_healed = 0;
     std::uint32_t failures_until_reopened = 0;
-    bool reopens_at_once = false;  // even if the call succeeds
+    bool reopens_at_once = false;        // even if the call succeeds
+    bool reopens_after_success = false;  // before a compaction saves what a sync has dropped
     bool closes = false;
     std::optional<IoError> in_next_open{};
   };
@@ -126,6 +130,9 @@ class FolderBackend final : public ExecBackend,
   std::optional<std::pair<FaultSet, std::uint64_t>> next_recording_{};
   std::optional<LeftFolder> next_forced_{};
   std::unique_ptr<ImageRecorder> recorder_{};
+  std::unique_ptr<ImageReader> reader_{};
+  std::optional<ImageReading> last_of_reader_{};  // if it has read the last image
+  std::uint32_t reader_mistakes_ = 0;             // in a row
   bool is_recording_ = false;
   bool has_whole_recording_ = false;  // of the last run
   std::string earlier_errors_{};      // of the process before the last reopening

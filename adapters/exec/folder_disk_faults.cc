@@ -5,7 +5,6 @@
 
 #include "adapters/disk/file_damage.h"
 #include "adapters/exec/folder_backend.h"
-#include "harness/schedule/steady_runtime.h"
 
 namespace causalcheck {
 
@@ -62,7 +61,7 @@ bool FolderBackend::end_call(bool has_failed) {
     return std::exchange(left, std::max(left, 1U) - 1) == 0;
   };
   if (count_down(aftermath_.calls_until_healed)) folder.end_errors();
-  if (aftermath_.reopens_at_once) return true;
+  if (aftermath_.reopens_at_once || (aftermath_.reopens_after_success && !has_failed)) return true;
   return has_failed && (count_down(aftermath_.failures_until_reopened) || channel().end());
 }
 
@@ -75,8 +74,10 @@ void FolderBackend::aim_error(Runtime& runtime) {
   aftermath.failures_until_reopened =
       kFailuresTolerated.at(runtime.choose(kFailuresTolerated.size()));
   aftermath.reopens_at_once = aftermath.failures_until_reopened == 0;
+  aftermath.reopens_after_success = error.first == IoError::Calls::kSyncs && error.drops_unsynced &&
+                                    aftermath.failures_until_reopened < kFailuresTolerated.back();
   aftermath.closes = runtime.choose(2) == 1 && closes();
-  if (runtime.choose(4) == 1) aftermath.in_next_open = draw_io_error(choices_of(runtime));
+  if (runtime.choose(2) == 1) aftermath.in_next_open = draw_io_error(choices_of(runtime), true);
   watched_folder().fail_calls(error);
   const std::lock_guard lock(aftermath_mutex_);
   aftermath_ = aftermath;
@@ -179,7 +180,25 @@ std::vector<ImageCase> FolderBackend::finish_recording() {
   return is_sound ? recorder_->cases() : std::vector<ImageCase>();
 }
 
+std::optional<ImageReading> FolderBackend::read_beside(const FolderImage& image) {
+  constexpr std::uint32_t kMistakesMax = 2;
+  if (!remounts_ || !traits_.is_self_contained || reader_mistakes_ >= kMistakesMax)
+    return std::nullopt;
+  if (reader_ == nullptr) reader_ = ImageReader::beside(channel(), api().api_offer().is_null());
+  if (reader_ != nullptr) {
+    Result<ImageReading> reading = reader_->read(image, current_run(), nodes().front());
+    if (reading.has_value()) return *std::move(reading);
+  }
+  reader_.reset();
+  reader_mistakes_ = kMistakesMax;
+  return std::nullopt;
+}
+
 Result<ImageReading> FolderBackend::read_image(std::size_t image, bool in_new_process) {
+  if (!in_new_process) {
+    last_of_reader_ = read_beside(recorder_->image(image));
+    if (last_of_reader_) return *last_of_reader_;
+  }
   Result<void> opened;
   if (!in_new_process && can_remount()) {
     opened = remount(recorder_->image(image), kDataName, current_run());
@@ -191,22 +210,13 @@ Result<ImageReading> FolderBackend::read_image(std::size_t image, bool in_new_pr
     if (ready.has_error()) return ready.error();
     opened = start_store();
   }
-  ImageReading reading{.has_error = opened.has_error()};
-  if (opened.has_error()) reading.refusal = opened.error().text;
-  SteadyRuntime clock;
-  for (const std::string& key : current_run().topics) {
-    if (reading.has_error) break;
-    Entries found = ExecBackend::drain(key, nodes().front(), clock);
-    reading.has_error = found.has_error() || std::ranges::any_of(*found, &Entry::unreadable);
-    if (reading.has_error) break;
-    std::optional<std::string>& value = reading.values.emplace_back();
-    if (!found->empty() && !found->back().is_delete) value = std::move(found->back().payload);
+  ImageReading reading = read_store(channel(), opened, current_run(), nodes().front());
+  // A store that writes its path into its files cannot be read in another folder.
+  if (const std::optional<ImageReading> other = std::exchange(last_of_reader_, std::nullopt)) {
+    const bool agrees = other->has_error == reading.has_error && other->values == reading.values;
+    reader_mistakes_ = agrees ? 0 : reader_mistakes_ + 1;
+    if (!agrees) reader_.reset();
   }
-  if (!reading.has_error) return reading;
-  channel().await_overdue();
-  const std::optional<ChildEnd> end = channel().end();
-  // A store may exit to refuse a folder, but not once it has opened it.
-  reading.has_crashed = end && (opened.has_value() || end->hung || end->signal != 0);
   return reading;
 }
 

@@ -1,5 +1,6 @@
 #include "adapters/exec/image_recorder.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "adapters/disk/file_damage.h"
@@ -53,7 +54,8 @@ void ImageRecorder::add_cuts(DiskModel& disk, std::optional<std::uint32_t> file_
     const PowerCut cut =
         i == 0 ? PowerCut{.model = model_} : draw_power_cut(choices_for(fault), model_);
     std::vector<std::string> losses;
-    FolderImage left = disk.after(cut, losses);
+    const bool is_first = i == 0 && !kinds_.contains(FaultKind::kCrash);
+    FolderImage left = is_first ? disk.after(cut, losses) : disk.alternative(cut, losses);
     const bool has_nothing_to_lose = i == 0 && losses.empty();
     add(std::move(fault), text + ": " + losses_text(std::move(losses)), std::move(left));
     if (has_nothing_to_lose) break;
@@ -76,11 +78,11 @@ void ImageRecorder::add_corruptions(const FolderImage& intact) {
 void ImageRecorder::add(ImageCase fault, std::string text, FolderImage image) {
   bytes_ += image.bytes_stored();
   const bool is_damaged = fault.kind == FaultKind::kCorruption;
-  std::size_t& number =
-      numbers_.try_emplace({is_damaged, image.digest()}, images_.size()).first->second;
-  if (number < images_.size() && !images_[number].has_data_of(image)) number = images_.size();
-  if (number == images_.size()) images_.push_back(std::move(image));
-  fault.image = number;
+  std::vector<std::size_t>& alike = numbers_[{is_damaged, image.digest()}];
+  const auto same =
+      std::ranges::find_if(alike, [&](std::size_t i) { return images_[i].has_data_of(image); });
+  fault.image = same == alike.end() ? alike.emplace_back(images_.size()) : *same;
+  if (fault.image == images_.size()) images_.push_back(std::move(image));
   cases_.push_back(std::move(fault));
   texts_.push_back(std::move(text));
 }

@@ -50,7 +50,8 @@ class ImageRecorder {
   std::vector<ImageCase> cases_{};
   std::vector<std::string> texts_{};  // of each case
   std::vector<FolderImage> images_{};
-  std::map<std::pair<bool, std::size_t>, std::size_t> numbers_{};  // by damage and digest
+  /// Of the images, by damage and digest.
+  std::map<std::pair<bool, std::size_t>, std::vector<std::size_t>> numbers_{};
   std::uint64_t bytes_ = 0;
 };
 

@@ -1,0 +1,57 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "adapters/disk/folder_image.h"
+#include "adapters/exec/exec_channel.h"
+#include "adapters/exec/session_gate.h"
+#include "harness/faults/disk_faults.h"
+
+namespace causalcheck {
+
+/// A store that leaks at each open gets a new process before that matters.
+inline constexpr std::uint32_t kMountsOfAProcess = 500;
+inline constexpr std::chrono::seconds kMountWait{20};
+
+/// Has `process` close its store, calls `fill`, and has it open the store in `folder`.
+[[nodiscard]] Result<void> remount_store(ExecChannel& process, const std::string& folder,
+                                         const std::function<Result<void>()>& fill);
+
+/// Reads the keys of `run` from the store of `process`, if that has `opened`.
+[[nodiscard]] ImageReading read_store(ExecChannel& process, const Result<void>& opened,
+                                      const RunInfo& run, std::string_view node);
+
+/// A second process of a store, which opens crash images in a folder of its own. It is faster than
+/// the first one, because it outlives the runs and its file calls are not watched.
+class ImageReader {
+ public:
+  /// For the program of `original`. Null if no folder can be made.
+  [[nodiscard]] static std::unique_ptr<ImageReader> beside(const ExecChannel& original,
+                                                           bool needs_hello);
+  ~ImageReader();
+  ImageReader(const ImageReader&) = delete;
+  ImageReader& operator=(const ImageReader&) = delete;
+
+  /// Errors: the process does not start on an empty folder.
+  [[nodiscard]] Result<ImageReading> read(const FolderImage& image, const RunInfo& run,
+                                          std::string_view node);
+
+ private:
+  ImageReader(const ExecChannel& original, ChildSetup setup, bool needs_hello);
+  [[nodiscard]] Result<void> start();
+  [[nodiscard]] Result<void> stop();
+
+  const std::string data_;    // the store's folder
+  const std::string parent_;  // of that; it takes the image
+  const bool needs_hello_;
+  SessionGate gate_{};
+  ExecChannel process_;
+  std::uint32_t mounts_ = kMountsOfAProcess;  // of this process; at first there is none
+};
+
+}  // namespace causalcheck
