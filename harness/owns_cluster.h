@@ -26,8 +26,9 @@ class OwnsCluster {
   [[nodiscard]] virtual std::vector<std::string> addresses() const = 0;
   /// Makes the next `reset` start new servers and a new adapter program.
   virtual void replace_at_reset() = 0;
-  /// The run of the next `reset` has long faults of these kinds.
-  virtual void expect_faults(FaultSet kinds) = 0;
+  /// The run of the next `reset` has long faults of these kinds. A replay gets a new cluster if
+  /// earlier faults may have damaged the files of this one.
+  virtual void expect_faults(FaultSet kinds, bool is_replay) = 0;
   /// Whether several such clusters can run side by side.
   [[nodiscard]] virtual bool allows_copies() const = 0;
 };

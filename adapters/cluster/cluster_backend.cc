@@ -28,7 +28,7 @@ RunInfo probe_run(std::uint64_t number) {
 Result<void> ClusterBackend::start(bool watched) {
   program_.reset();
   nodes_.reset();
-  is_spent_ = is_upgraded_ = false;
+  is_spent_ = is_upgraded_ = may_be_damaged_ = false;
   const std::uint64_t earlier_probe = served_probe_;
   Result<std::unique_ptr<ClusterNodes>> started = ClusterNodes::start(file_, watched);
   if (started.has_error()) return started.error();
@@ -174,6 +174,13 @@ Result<bool> ClusterBackend::probe_changes_data() {
     if (!retries.pause(kWriteBehindWait / 20)) return false;
   }
   return true;
+}
+
+void ClusterBackend::expect_faults(FaultSet kinds, bool is_replay) {
+  constexpr FaultSet kOfDisks{FaultKind::kPowerLoss, FaultKind::kIoError, FaultKind::kDiskLoss};
+  may_be_damaged_ = may_be_damaged_ || !(expected_ & kOfDisks).empty();
+  is_spent_ = is_spent_ || (is_replay && may_be_damaged_);
+  expected_ = kinds;
 }
 
 Result<void> ClusterBackend::reset(const RunInfo& run) {

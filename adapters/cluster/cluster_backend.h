@@ -80,7 +80,7 @@ class ClusterBackend final : public Backend,
   [[nodiscard]] Result<std::unique_ptr<Backend>> another_adapter() override;
   [[nodiscard]] std::vector<std::string> addresses() const override;
   void replace_at_reset() override { is_spent_ = true; }
-  void expect_faults(FaultSet kinds) override { expected_ = kinds; }
+  void expect_faults(FaultSet kinds, bool is_replay) override;
   [[nodiscard]] bool allows_copies() const override {
     return file_.parallel && why_no_cuts_.empty();
   }
@@ -145,6 +145,7 @@ class ClusterBackend final : public Backend,
   std::optional<std::string> data_elsewhere_{};
   bool is_spent_ = false;
   bool is_upgraded_ = false;
+  bool may_be_damaged_ = false;  // its files
   FaultSet expected_{};
   std::uint32_t slow_leader_answers_ = 0;    // in a row
   std::atomic<bool> has_lost_power_{false};  // since the last reset

@@ -22,6 +22,7 @@
 #include "harness/campaign/workload_notes.h"
 #include "harness/files/files.h"
 #include "harness/offers_api.h"
+#include "harness/owns_cluster.h"
 #include "harness/owns_folder.h"
 #include "harness/plan/plan_file.h"
 #include "harness/report/timeline_svg.h"
@@ -53,8 +54,12 @@ class BackendWorker final : public Worker {
     const FaultPowers powers = powers_of(*backend_);
     const bool has_strings = powers.api == nullptr || powers.api->api_offer()["cascade"].is_true();
     if (powers.folder != nullptr && powers.folder->disk_faults() != nullptr && has_strings) {
+      using enum FolderPlanner::Rounds;
       folder_planner_.emplace(*powers.folder->disk_faults(),
-                              deletes_of(powers.declared) != Deletes::kNone);
+                              deletes_of(powers.declared) != Deletes::kNone,
+                              !options.runs       ? kShareOfTime
+                              : options.runs == 1 ? kAll
+                                                  : kOne);
     }
     if (const OffersApi* const api = powers.api) {
       planner_.emplace(api->api_offer(), [this](const Plan& plan) {
@@ -64,6 +69,10 @@ class BackendWorker final : public Worker {
   }
 
   [[nodiscard]] Backend* backend() const { return backend_.get(); }
+  /// After `detach`. Null unless the backend is a cluster.
+  [[nodiscard]] std::unique_ptr<Backend> release_cluster() {
+    return dynamic_cast<OwnsCluster*>(backend_.get()) == nullptr ? nullptr : std::move(backend_);
+  }
   [[nodiscard]] BackendDeclaration declared() const override { return session_->runner.declared(); }
   [[nodiscard]] bool abandoned() const override { return session_->runner.abandoned(); }
 
@@ -78,12 +87,11 @@ class BackendWorker final : public Worker {
   void attach(const std::string& name, WatchList& watches) override {
     name_ = name;
     watches_ = &watches;
+    attached_ = std::chrono::steady_clock::now();
     RunnerOptions how = judged_as(options_, name);
     if (folder_planner_) {
-      how.skips_call = [this, began = std::chrono::steady_clock::now()](std::size_t place) {
-        const bool is_late =
-            options_.time && std::chrono::steady_clock::now() - began > *options_.time;
-        return folder_planner_->skips_call(place, is_late || options_.stopped());
+      how.skips_call = [this](std::size_t place) {
+        return folder_planner_->skips_call(place, is_over());
       };
     }
     session_.emplace(*backend_, how, watches);
@@ -97,6 +105,10 @@ class BackendWorker final : public Worker {
 
   bool select(std::uint64_t seed) override {
     if (!guided_) {
+      // A shard may have no other seeds, and has to run all of its own.
+      if (folder_planner_ && options_.shards == 1 &&
+          folder_planner_->skips_seed(options_.plan, seed))
+        return false;
       plan_ = draw_plan(options_.plan, seed);
       if (folder_planner_ && folder_planner_->complete(options_.plan, plan_)) return true;
       if (planner_) planner_->complete(options_.plan, plan_);
@@ -137,7 +149,7 @@ class BackendWorker final : public Worker {
       });
     }
     if (folder_planner_ && verdict != Verdict::kBreaks) {
-      return folder_planner_->go_on(plan_, [this] { return options_.stopped(); });
+      return folder_planner_->go_on(plan_, [this] { return is_over(); });
     }
     return runs_ == nullptr ? Attempt<bool>(false) : runs_->go_on(runner().bare_history(), verdict);
   }
@@ -169,6 +181,10 @@ class BackendWorker final : public Worker {
     Watch watch;
   };
 
+  [[nodiscard]] bool is_over() const {
+    return options_.stopped() ||
+           (options_.time && std::chrono::steady_clock::now() - attached_ > *options_.time);
+  }
   Runner& runner() { return session_->runner; }
   template <class Run>
   RunResult watched(const Run& make_run) {
@@ -195,6 +211,7 @@ class BackendWorker final : public Worker {
   std::optional<FolderPlanner> folder_planner_{};
   std::string name_{};
   WatchList* watches_ = nullptr;
+  std::chrono::steady_clock::time_point attached_{};
   std::optional<Watched> session_{};
   Plan plan_{};
   Recorded recorded_{};  // of a corpus entry
@@ -351,15 +368,24 @@ std::unique_ptr<Worker> BackendSubject::worker_on(const CampaignOptions& options
 
 void BackendSubject::shrink(const CampaignOptions& options, Workers& workers,
                             CampaignResult& result) {
-  if (guided_) return;                       // a search meets the smallest program first
+  if (guided_) return;  // a search meets the smallest program first
+  // A cluster takes long to start, and so does a replay of all its faults.
+  CampaignOptions on_running = options;
+  std::unique_ptr<Backend> cluster;
+  if (options.tries_again && options.shrink && !workers.empty()) {
+    cluster = static_cast<BackendWorker&>(*workers.front()).release_cluster();
+  }
+  const bool has_cluster = cluster != nullptr;
+  on_running.make_backend =
+      first_then(std::move(cluster), [&options] { return options.make_backend(); });
   if (options.tries_again) workers.clear();  // two backends of one kind may conflict
   // If each run has a new store, earlier runs cannot matter, and a shrunk run that fails says all.
-  const bool shrinks_first = options.shrink && result.declared.starts_afresh;
+  const bool shrinks_first = options.shrink && (result.declared.starts_afresh || has_cluster);
   if (options.tries_again && !shrinks_first) look_again(options, result);
   if (options.shrink) {
     Backend* const backend =
         workers.empty() ? nullptr : static_cast<BackendWorker&>(*workers.front()).backend();
-    shrink_found(options, backend, result);
+    shrink_found(on_running, backend, result);
   }
   if (options.tries_again && shrinks_first) look_again(options, result);
   for (FoundViolation& found : result.found) {

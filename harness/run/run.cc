@@ -223,10 +223,10 @@ void Runner::Parts::begin(const Plan& plan) {
 }
 
 void Runner::Parts::prepare_faults(const Plan& plan, const History* recorded) {
-  if (cluster_ != nullptr) cluster_->expect_faults(kinds_of_long_faults(plan));
+  const bool is_drawn = recorded == nullptr && !plan.choices;
+  if (cluster_ != nullptr) cluster_->expect_faults(kinds_of_long_faults(plan), !is_drawn);
   if (disk_ == nullptr) return;
   // A replay gets a new process, as it does in a new campaign.
-  const bool is_drawn = recorded == nullptr && !plan.choices;
   disk_->prepare(faults_of_run(plan), is_drawn && !cuts_store(plan) && !reopens_store(plan));
 }
 

@@ -39,6 +39,10 @@ class IoErrors(DiskTest):
         result = self.campaign(engine("retried-sync"), "--faults io-error --seed 1 --runs 400 --events 60", 1)
         self.assertIn("its unsynced data were dropped", (self.artifact(result) / "history.jsonl").read_text())
 
+    def test_a_short_read_is_not_the_end_of_the_file(self) -> None:
+        result = self.campaign(engine("short-read"), "--faults io-error --seed 3 --runs 400 --shard 1/4", 1)
+        self.assertRegex((self.artifact(result) / "history.jsonl").read_text(), r"pread64 of \d+.log read only \d+ of \d+ bytes")
+
     def test_the_correct_engine_holds(self) -> None:
         flags = f"--faults io-error,crash,power-loss --seed 1 --runs {3000 if IS_LONG else 9} --events 60"
         result = self.campaign(engine(), flags, 0)
@@ -110,6 +114,15 @@ class WholeLife(DiskTest):
         flags = "--faults power-loss --seed 1 --events 30 --vary keys --runs"
         self.assertGreater(self.campaign(paged(), f"{flags} 4", 0)["faults"]["power-loss"]["images"], 0)
         self.assertIn("shorter than its header says", self.sentence(self.campaign(paged("unsynced-growth"), f"{flags} 200", 1)))
+
+    def test_the_engine_with_the_bugs_of_growing_files_and_many_keys(self) -> None:
+        result = self.campaign(engine("unsynced-growth"), "--faults power-loss --seed 4 --runs 200 --shard 1/4", 1)
+        self.assertIn("shorter than its header says", self.sentence(result))
+        self.campaign(engine("small-index"), "--faults crash --seed 6 --runs 1", 1)
+
+    def test_a_store_that_names_its_folder_in_its_files_is_not_accused(self) -> None:
+        result = self.campaign(paged("stays-in-place"), "--faults crash --seed 1 --events 30 --vary keys --runs 4", 0)
+        self.assertGreater(result["faults"]["crash"]["images"], 0)
 
     def test_some_runs_have_hundreds_of_keys(self) -> None:
         self.campaign(paged(), "--seeds 1..6", 0)

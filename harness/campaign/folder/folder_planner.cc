@@ -7,7 +7,6 @@
 #include <string>
 #include <utility>
 
-#include "harness/campaign/folder/folder_scripts.h"
 #include "harness/plan/script_rules.h"
 
 namespace causalcheck {
@@ -16,6 +15,8 @@ namespace {
 constexpr FaultSet kWithImages{FaultKind::kCrash, FaultKind::kPowerLoss, FaultKind::kCorruption};
 // The images of one run get so long. A store that needs a new process for each sees a sample.
 constexpr std::chrono::seconds kImagesTime{1};
+constexpr Time kRoundsTimeMax = std::chrono::seconds(4);
+constexpr std::chrono::seconds kEarlyAgingTime{3};
 constexpr std::chrono::seconds kAgingTime{15};
 constexpr std::size_t kContinuationsMax = 2;
 
@@ -104,50 +105,77 @@ FolderScript folder_script_of(const PlanOptions& options, std::uint64_t seed) {
   return variety.events && seed % 16 == 6 ? FolderScript::kAging : FolderScript::kNone;
 }
 
+bool FolderPlanner::skips_seed(const PlanOptions& options, std::uint64_t seed) const {
+  return rounds_ == Rounds::kShareOfTime &&
+         folder_script_of(options, seed) == FolderScript::kAging &&
+         4 * aged_for_ > std::chrono::steady_clock::now() - campaign_began_;
+}
+
 bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
   const bool has_broken = stage_ == Stage::kConfirms || stage_ == Stage::kForces;
   if (has_broken && !suspect_refusal_.empty()) known_refusals_.insert(suspect_refusal_);
   stage_ = Stage::kDone;
+  const auto now = std::chrono::steady_clock::now();
+  if (rounds_end_ > now) time_left_ = std::exchange(rounds_end_, now) - now;
   const FolderScript script = folder_script_of(options, plan.seed);
   if (script == FolderScript::kNone) return false;
   ShapeDraws draws(split_mix(plan.seed) + 12);
-  const FolderVerbs verbs{has_deletes_ && options.deletes, disk_.disk_traits().maintains};
+  verbs_ = {has_deletes_ && options.deletes, disk_.disk_traits().maintains};
   kinds_ = faults_of(options.faults) & kWithImages;
   if (script == FolderScript::kRecorded) {
-    const std::uint32_t length =
-        std::clamp(options.events * draws.one_of<3>({1, 2, 4}) / 5, 2U, 200U);
-    use_script(draw_short_script(draws, verbs, length), kinds_, plan);
-    stage_ = Stage::kRecords;
+    // Images get half of the time, or a quarter if other faults are injected too.
+    const Time share = std::exchange(time_left_, {}) +
+                       (now - rounds_end_) / (kinds_ == faults_of(options.faults) ? 1 : 3);
+    rounds_end_ =
+        now + (rounds_ == Rounds::kAll ? 2 * kRoundsTimeMax : std::min(share, kRoundsTimeMax));
+    if (rounds_ == Rounds::kOne || !options.variety.value_or(Variety{}).events) rounds_end_ = now;
+    round_ = 0;
+    events_ = options.events;
+    begin_round(plan);
     return true;
   }
   if (script == FolderScript::kErrors) {
     FaultSet cuts = kinds_;
     cuts.erase(FaultKind::kCorruption);
-    const CallScript calls = draw_short_script(draws, verbs, std::clamp(options.events, 4U, 200U));
+    const CallScript calls = draw_short_script(draws, verbs_, std::clamp(options.events, 4U, 200U));
     use_script(with_io_errors(calls, cuts, draws), {}, plan);
     return true;
   }
   const FaultSet faults = faults_of(plan.faults) & kFaultsOfFolder;
-  use_script(draw_aging_script(draws, verbs, faults), faults, plan);
+  use_script(draw_aging_script(draws, verbs_, faults), faults, plan);
   stage_ = Stage::kAges;
   return true;
 }
 
+void FolderPlanner::begin_round(Plan& plan) {
+  ShapeDraws draws(split_mix(plan.seed) + 12 + (round_ << 8U));
+  const std::uint32_t length = std::clamp(events_ * draws.one_of<3>({1, 2, 4}) / 5, 2U, 200U);
+  use_script(draw_short_script(draws, verbs_, length), kinds_, plan);
+  stage_ = Stage::kRecords;
+}
+
 void FolderPlanner::begin_run(const Plan& plan) {
   began_ = std::chrono::steady_clock::now();
-  if (stage_ == Stage::kRecords) disk_.record_images(kinds_, plan.seed);
+  if (stage_ == Stage::kRecords) disk_.record_images(kinds_, plan.seed + (round_ << 32U));
   if (stage_ == Stage::kForces) disk_.force_image(suspect_);
 }
 
 bool FolderPlanner::skips_call(std::size_t place, bool is_late) {
   if (stage_ != Stage::kAges) return false;
-  const bool is_over = is_late || std::chrono::steady_clock::now() - began_ > kAgingTime;
+  // Early in a campaign, a long run would delay what short ones find at once.
+  const Time limit = rounds_ == Rounds::kShareOfTime
+                         ? std::clamp<Time>(began_ - campaign_began_, kEarlyAgingTime, kAgingTime)
+                         : kAgingTime;
+  const bool is_over = is_late || std::chrono::steady_clock::now() - began_ > limit;
   if (!skipped_from_ && is_over && place > 0) skipped_from_ = place;
   return skipped_from_ && place >= *skipped_from_;
 }
 
 void FolderPlanner::end_run(Plan& plan) {
-  if (stage_ == Stage::kAges) stage_ = Stage::kDone;
+  if (stage_ == Stage::kAges) {
+    stage_ = Stage::kDone;
+    aged_for_ += std::chrono::steady_clock::now() - began_;
+  }
   const std::size_t first = std::exchange(skipped_from_, std::nullopt).value_or(plan.script.size());
   const auto is_call = [](const ScriptEntry& one) { return one.kind == ScriptEntry::Kind::kCall; };
   CallScript& script = plan.script;
@@ -165,22 +193,29 @@ Attempt<bool> FolderPlanner::go_on(Plan& plan, const std::function<bool()>& is_s
     if (fault.is_in_call && fault.calls > 0) plan.script[fault.calls - 1].is_unanswered = true;
     return true;
   }
-  if (stage == Stage::kContinues) return !is_stopped() && take_continuation(plan);
+  if (stage == Stage::kContinues) return !is_stopped() && take_next_run(plan);
   if (stage != Stage::kRecords) return false;
   continuations_.clear();
   cases_ = disk_.finish_recording();
   const Result<std::optional<std::size_t>> found = find_suspect(plan, is_stopped);
   if (found.has_error()) return Refusal::because(found.error().text);
   const std::optional<std::size_t> suspect = *found;
-  if (!suspect) return !is_stopped() && take_continuation(plan);
+  if (!suspect) return !is_stopped() && take_next_run(plan);
   suspect_ = *suspect;
   use_script(script_up_to(cases_[suspect_], plan.script), {}, plan);
   stage_ = Stage::kConfirms;
   return true;
 }
 
-bool FolderPlanner::take_continuation(Plan& plan) {
-  if (continuations_.empty()) return false;
+bool FolderPlanner::take_next_run(Plan& plan) {
+  if (continuations_.empty()) {
+    const auto now = std::chrono::steady_clock::now();
+    rounds_end_ = std::max(rounds_end_, now);
+    if (now == rounds_end_ || cases_.empty()) return false;
+    ++round_;
+    begin_round(plan);
+    return true;
+  }
   use_script(std::move(continuations_.back()), {}, plan);
   continuations_.pop_back();
   stage_ = Stage::kContinues;
@@ -223,7 +258,7 @@ Result<std::optional<std::size_t>> FolderPlanner::find_suspect(
     ++news_[static_cast<std::size_t>(cases_[cases.front()].kind)].images;
     const bool is_torn =
         std::ranges::all_of(cases, [&](std::size_t i) { return cases_[i].may_be_torn; });
-    if (is_torn && refusal.empty() && continuations_.size() < kContinuationsMax)
+    if (round_ == 0 && is_torn && refusal.empty() && continuations_.size() < kContinuationsMax)
       continuations_.push_back(continued_after(cases_[cases.front()], plan.script));
   }
   return suspect;

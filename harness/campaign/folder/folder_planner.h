@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "harness/campaign/folder/folder_scripts.h"
 #include "harness/faults/disk_faults.h"
 #include "harness/faults/fault_tally.h"
 #include "harness/plan/plan.h"
@@ -28,9 +29,19 @@ enum class FolderScript : std::uint8_t { kNone, kRecorded, kErrors, kAging };
 /// judge. Without a suspect, a few torn folders become runs that write after the recovery.
 class FolderPlanner {
  public:
-  /// `disk` outlives this object.
-  FolderPlanner(DiskFaults& disk, bool has_deletes) : disk_(disk), has_deletes_(has_deletes) {}
+  /// How many recorded runs a seed has.
+  enum class Rounds : std::uint8_t {
+    kOne,
+    kShareOfTime,  // as many as fit into their share of the campaign's time
+    kAll,          // at least as many as any such campaign has made of this seed
+  };
 
+  /// `disk` outlives this object.
+  FolderPlanner(DiskFaults& disk, bool has_deletes, Rounds rounds)
+      : disk_(disk), has_deletes_(has_deletes), rounds_(rounds) {}
+
+  /// Whether a campaign leaves `seed` out, because aging runs have had a quarter of its time.
+  [[nodiscard]] bool skips_seed(const PlanOptions& options, std::uint64_t seed) const;
   /// Gives `plan`, which draw_plan made, a script. False if its seed is for another kind of run.
   [[nodiscard]] bool complete(const PlanOptions& options, Plan& plan);
   /// Before each run of that plan.
@@ -51,10 +62,20 @@ class FolderPlanner {
 
   [[nodiscard]] Result<std::optional<std::size_t>> find_suspect(
       const Plan& plan, const std::function<bool()>& is_stopped);
-  [[nodiscard]] bool take_continuation(Plan& plan);
+  void begin_round(Plan& plan);
+  [[nodiscard]] bool take_next_run(Plan& plan);
 
   DiskFaults& disk_;
   const bool has_deletes_;
+  const Rounds rounds_;
+  FolderVerbs verbs_{};
+  std::uint32_t events_ = 0;
+  std::uint64_t round_ = 0;  // of this seed, from 0
+  /// Until then this seed has more rounds. The time since then was that of other seeds.
+  std::chrono::steady_clock::time_point rounds_end_ = std::chrono::steady_clock::now();
+  Time time_left_{};  // by a seed whose rounds ended with a failure
+  const std::chrono::steady_clock::time_point campaign_began_ = rounds_end_;
+  Time aged_for_{};  // in all aging runs
   Stage stage_ = Stage::kDone;
   std::chrono::steady_clock::time_point began_{};  // of the run
   std::optional<std::size_t> skipped_from_{};

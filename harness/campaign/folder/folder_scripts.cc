@@ -36,7 +36,7 @@ void give_fault(FaultKind kind, ShapeDraws& draws, ScriptEntry& entry) {
 
 CallScript draw_short_script(ShapeDraws& draws, FolderVerbs verbs, std::uint32_t length) {
   const std::uint32_t keys = draws.one_of<4>({1, 2, 4, 8});
-  const std::uint32_t bytes_max = draws.one_of<4>({1, 100, 700, 5000});
+  const std::uint32_t bytes_max = draws.one_of<8>({1, 100, 700, 5000, 1, 100, 300, 700});
   const bool deletes = verbs.deletes && draws.one_in(2);
   const bool maintains = verbs.maintains && draws.one_in(2);
   CallScript script;

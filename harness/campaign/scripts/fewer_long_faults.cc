@@ -75,11 +75,21 @@ std::vector<PlanAndScript> lost_write_guesses(const Plan& plan, const CallScript
   CallScript calls = as_they_stand(
       {*put, {.kind = ScriptEntry::Kind::kFinalRead, .steps = {{.key = put->steps[0].key}}}});
   calls.front().reconnects = false;
+  const std::vector<LongFault> faults = long_faults_of(plan);
+  const auto hits_all = [&](std::uint32_t fault) {
+    return faults[fault].target == LongFault::Target::kAll;
+  };
+  std::stable_partition(suspects.begin(), suspects.end(), hits_all);
   std::stable_partition(suspects.begin(), suspects.end(),
                         [&](std::uint32_t fault) { return fault == put->due_fault; });
   suspects.resize(std::min(suspects.size(), kSuspectsMax));
   std::vector<PlanAndScript> guesses;
-  for (const std::uint32_t fault : suspects) guesses.push_back(with_only({fault}, plan, calls));
+  for (const std::uint32_t fault : suspects) {
+    // No write succeeds while all nodes are down, and one after that meets no fault.
+    calls.front().due_ms = hits_all(fault) ? 0 : put->due_ms;
+    calls.front().due_fault = hits_all(fault) ? 0 : put->due_fault;
+    guesses.push_back(with_only({fault}, plan, calls));
+  }
   return guesses;
 }
 

@@ -80,7 +80,7 @@ Attempt<void> use_faults(const FuzzArguments& a, Backend& backend, CampaignOptio
   if (!options.plan.long_faults.in_sequence) return {};
   if (a.shrink_time.empty() && options.shrink) {
     options.shrink->time = std::chrono::minutes(1);
-    options.shrink->candidates_least = 3;
+    options.shrink->candidates_least = 6;
   }
   if (!a.events_given) options.plan.events = events_of_sequence(*long_faults);
   return {};
