@@ -3,16 +3,35 @@
 
 #include <algorithm>
 #include <chrono>
+#include <fstream>
 #include <utility>
 
 #include "adapters/cluster/cluster_backend.h"
 #include "adapters/disk/power_cut.h"
 #include "harness/faults/disk_faults.h"
+#include "harness/json/json_text.h"
 #include "harness/run/recovery.h"
 #include "harness/run/retries.h"
 #include "harness/schedule/steady_runtime.h"
+#include "harness/secrets.h"
 
 namespace causalcheck {
+namespace {
+
+/// The last line of the log, or the panic of a Go program, which stands above its stack trace.
+std::string reason_of_exit(const Server& server) {
+  constexpr std::size_t kPanicBytesMax = 200;
+  const std::string said = server.last_words();
+  std::string last = said.substr(said.rfind('\n') + 1);
+  if (last.find(".go:") == std::string::npos) return last;
+  std::ifstream log(server.log());
+  for (std::string line; std::getline(log, line);) {
+    if (line.starts_with("panic: ")) last = shown(scrub_secrets(line), kPanicBytesMax);
+  }
+  return last;
+}
+
+}  // namespace
 
 Outage ClusterBackend::of_one(FaultKind kind, std::string_view node) const {
   Outage outage{kind, {std::string(node)}};
@@ -221,10 +240,9 @@ Result<void> ClusterBackend::restart(const Outage& outage) {
     const Server& server = nodes_->server(index_of(node));
     const std::lock_guard lock(mutex_);
     if (server.alive() || server.is_taken_down() || failure_) continue;
-    const std::string said = server.last_words();
     failure_ = {StoreFailure::Kind::kRecovery,
                 fmt::format("node {} did not start again, and {}: {}", node, server.state(),
-                            said.substr(said.rfind('\n') + 1))};
+                            reason_of_exit(server))};
   }
   const std::string& why = up.error().text;
   const std::lock_guard lock(mutex_);

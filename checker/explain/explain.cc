@@ -345,7 +345,12 @@ std::string sentence(const Violation& v, const History& history) {
   const FaultWindow* const crash =
       keeps_only_latest(history.declared) ? crash_within(v, history) : nullptr;
   if (crash != nullptr) {
-    text += crash->kind == "crash" ? ", with a crash in between" : ", with a power loss in between";
+    const Position written = history.operations[v.operations.front()].end;
+    const bool follows_partition = std::ranges::any_of(history.faults, [&](const FaultWindow& one) {
+      return one.kind == "partition" && one.end > written && one.start < crash->start;
+    });
+    text += follows_partition ? ", with a partition and a " : ", with a ";
+    text += crash->kind == "crash" ? "crash in between" : "power loss in between";
   }
   return with_methods(std::move(text), v, history);
 }

@@ -5,7 +5,7 @@ import os
 import pathlib
 import shutil
 
-from tests.cluster.toy import QUICK, ClusterTest
+from tests.cluster.toy import QUICK, TOY, ClusterTest
 from tests.program import SOURCE
 
 ETCD = f"cluster:{SOURCE}/examples/cluster/etcd/etcd.json"
@@ -106,6 +106,12 @@ class Faults(ClusterTest):
     def test_a_node_that_does_not_start_again_is_a_finding(self) -> None:
         result = self.result(f"fuzz {self.toy()} --env TOY=stale-lock --faults crash --seed 1 {QUICK}", 1)
         self.assertRegex(json.dumps(result["violations"]), "node n. did not start again.*the folder is locked")
+
+    def test_a_panic_is_quoted_and_not_its_stack_trace(self) -> None:
+        panics = "mkdir {data}/once || { echo 'panic: torn state'; echo ' main.go:7'; exit 2; }; "
+        toy = self.toy(nodes=1, start=panics + TOY["start"])
+        result = self.result(f"fuzz {toy} --faults crash --seed 1 {QUICK} --confirm-time 0", 1)
+        self.assertIn("exit code 2: panic: torn state", result["violations"][0]["sentence"])
 
     def test_a_power_loss_takes_what_was_not_synced(self) -> None:
         fuzz = f"causalcheck fuzz {self.toy()} --faults power-loss --seed 1 {QUICK}"
