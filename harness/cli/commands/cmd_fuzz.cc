@@ -192,7 +192,12 @@ void run_with_progress(CampaignOptions options, const Tested& tested, Logbook& l
   if (options.shrink) {
     options.shrink->progress = [&](const ShrinkProgress& p) { progress.show(p); };
   }
-  options.on_problem = [&](const std::string& problem) { progress.complain_now(problem); };
+  std::mutex telling;
+  options.on_problem = [&](const std::string& problem) {
+    progress.complain_now(problem);
+    const std::lock_guard lock(telling);
+    outcome.problems_told.insert(problem);
+  };
   options.on_search = options.on_problem;
   FirstWords first_words(progress);
   options.on_found = [&](const FoundViolation& found) { first_words.tell(found); };

@@ -205,7 +205,9 @@ void print_outcome(const FuzzArguments& a, const CampaignOptions& options,
     print_whole(a, options, outcome);
   }
   // What could not be written is told at the end: what was found comes first.
-  for (const std::string& problem : outcome.campaign.problems) complain(problem);
+  for (const std::string& problem : outcome.campaign.problems) {
+    if (!outcome.problems_told.contains(problem)) complain(problem);
+  }
   for (const Unwritten& one : outcome.unwritten) complain(one.why);
 }
 

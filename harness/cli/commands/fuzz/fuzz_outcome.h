@@ -1,5 +1,6 @@
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -37,6 +38,7 @@ struct FuzzOutcome {
   std::vector<Unwritten> unwritten{};
   std::vector<ShardEnd> shards{};  // that it was merged from
   std::optional<Resumed> resumed{};
+  std::set<std::string> problems_told{};  // on standard error, during the campaign
 };
 
 /// Annotations where GitHub Actions run this, and the JUnit file that was asked for.
