@@ -4,6 +4,7 @@
 # file-local names must differ. The rule looks at paths alone, so an edit never moves a file to another unit.
 
 option(CAUSALCHECK_QUICK_BUILD "Compile code that no run and no check spends time in with -Og, in half the time" OFF)
+option(CAUSALCHECK_LARGE_UNITS "Make as few units as possible: a full build is quicker, and one after an edit slower" OFF)
 
 # The code that every run goes through. It is one unit, so that the compiler can inline across its files, and
 # scripts/profile compiles it with a profile. A quick build splits it in three, so that an edit compiles less.
@@ -28,7 +29,8 @@ set(CAUSALCHECK_COLD_CODE
   "harness/(api_store|campaign|cli|doctor|documents|live|proxy|report|search|shards|testing|text)/"
   "harness/(backend_url|guarantee_ids|object_store|secrets|settings)"
   "harness/(faults/(long_fault|wire/)|foreign/(export|foreign_history)|history/(json|shiviz)/|json/json_(document|node|slip))"
-  "harness/(plan/plan_file|record/hold_events)"
+  "harness/(api/offer|faults/folder_faults|files/temporary_folder|history/history_header)"
+  "harness/(plan/(plan|script)_file|record/hold_events|run/(recorded_script|recovery))"
   "tests/(adapters/conformance_test|manual/|page/|testing/sample_suite)")
 
 # Sets `result` to whether the path begins with one of the patterns.
@@ -47,6 +49,10 @@ function(_causalcheck_unit_of path)
   string(MAKE_C_IDENTIFIER ${folder} group)
   if(path MATCHES "^(${CAUSALCHECK_RUN_CODE})")
     set(group run_)
+  elseif(CAUSALCHECK_LARGE_UNITS AND path MATCHES "^harness/(api|api_store|campaign|report)/")
+    set(group campaigns_)
+  elseif(CAUSALCHECK_LARGE_UNITS AND NOT path MATCHES "^tests/")
+    set(group rest_)
   endif()
   set(is_cold FALSE)
   set(is_late FALSE)

@@ -61,7 +61,7 @@ bool is_word_character(char c) {
          c == '-' || c == '+' || c == '.' || c == '$';
 }
 
-bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; }
+bool is_json_space(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; }
 
 /// What stands at the front of `text`: a word, or one character.
 std::string found(std::string_view text) {
@@ -113,7 +113,7 @@ std::string wrong_word(const std::string& word) {
 std::string slip_at(std::string_view text, std::size_t at, const SlipFinder& finder) {
   const std::string_view rest = text.substr(at);
   std::string_view before = text.substr(0, at);
-  while (!before.empty() && is_blank(before.back())) before.remove_suffix(1);
+  while (!before.empty() && is_json_space(before.back())) before.remove_suffix(1);
   const char last = before.empty() ? '\0' : before.back();
   const char open = finder.open.empty() ? '\0' : finder.open.back();
   if (rest.empty()) {
@@ -180,7 +180,7 @@ std::optional<JsonSlip> find_json_slip(std::string_view text) {
   while (begin > 0 && is_word_character(text[begin - 1])) --begin;
   const bool inside = at < text.size() && is_word_character(text[at]);
   if (inside || (begin < at && !Json::accept(text.substr(begin, at - begin)))) at = begin;
-  while (at < text.size() && is_blank(text[at])) ++at;
+  while (at < text.size() && is_json_space(text[at])) ++at;
   return placed(text, at, slip_at(text, at, finder));
 }
 
