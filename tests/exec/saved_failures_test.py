@@ -28,6 +28,14 @@ class Store:
         if bug == "diverges": self.own[key] = None
 serve(Store())
 """
+# Only every 200th store of a process loses writes, like a race that hardly ever comes back.
+RARE_STORE = """
+let stores = 0;
+require('%s/libraries/node').serve(() => {
+  const values = new Map(), loses = ++stores %% 200 === 0, later = () => new Promise(setImmediate);
+  return {put: (key, value) => later().then(() => loses || values.set(key, value)), get: (key) => later().then(() => values.get(key))};
+});
+"""
 FUZZ = "fuzz 'exec:python3 store.py' --seed 1 --vary none --events 16 --out out --corpus corpus"
 FIND = FUZZ + " --topics 4 --runs 20 --shrink-runs 25"
 # One key shows none of the bugs that need several, so only the corpus can fail.
@@ -101,6 +109,13 @@ class SavedFailures(ProgramTest):
         self.sh(re.search("Again: (causalcheck replay .*)", said)[1] + " --times 1", 1)
         said = self.sh("""python3 -c 'import causalcheck; causalcheck.assert_holds("store.py", "--corpus", "corpus")'""", 1)
         self.sh(re.search("Again: (causalcheck replay .*)", said)[1] + " --times 1", 1)
+
+    def test_a_rare_failure_is_replayed_often_enough(self) -> None:
+        self.needs(shutil.which("node"), "node")
+        self.write("rare.js", RARE_STORE % SOURCE)
+        flags = "--seed 1 --vary none --events 16 --clients 6 --runs 300 --small-first no --shrink-time 600s --shrink-runs 1500 --confirm-time 120s"
+        found = self.result(f"fuzz 'exec:node rare.js' {flags}", 1)["violations"][0]
+        self.assertGreater(json.loads(self.read(found["artifact"] + "/shrunk/plan.json"))["tries"], 200)
 
     def test_entry_of_another_backend(self) -> None:
         self.find("one key", "--shrink-time 0")

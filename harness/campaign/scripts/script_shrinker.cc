@@ -47,7 +47,10 @@ class ScriptShrinker {
     first_of(only_smaller(interrupted_write_guesses(script(), interrupting_cuts)));
     drop_options();
     if (!trials_.has_failed()) guess_with_delays();
-    if (!trials_.has_failed() && !trials_.attempt(whole, kRoundsOfTheWhole)) return false;
+    if (!trials_.has_failed() && !trials_.attempt(whole, kRoundsOfTheWhole) &&
+        !trials_.attempt_rare(up_to_failure(whole), 0.5) && !trials_.attempt_rare(whole, 1)) {
+      return false;
+    }
     // A large race resists deletion. Its core may not, once delays have made it certain.
     reduce(0.5);
     if (script().size() > kSmallScript && !trials_.is_steady()) guess_with_delays();

@@ -17,6 +17,7 @@ constexpr std::size_t kCallsForARace = 256;
 constexpr std::uint32_t kRaceRoundsLeast = 4;
 constexpr std::uint32_t kRaceRoundsMax = 48;
 constexpr std::uint32_t kRoundsOfFrequentRace = 16;
+constexpr std::uint32_t kRunsOfARareRace = 500;
 constexpr std::uint32_t kSchedulesLeast = 3;
 constexpr std::uint32_t kSchedulesOfARace = 30;
 constexpr std::uint32_t kSchedulesMax = 150;
@@ -179,6 +180,18 @@ bool ScriptTrials::attempt_steady(const CallScript& script, std::uint32_t times)
   fails_ = tries_ = 0;
   accept(base_, script, {times, times});
   return true;
+}
+
+bool ScriptTrials::attempt_rare(const CallScript& script, double share) {
+  const Plan plan = plan_of(base_, script);
+  if (!on_threads_ || !has_overlaps(script) || !validate(plan)) return false;
+  Replays replays;
+  for (; replays.fails < 2 && replays.tries < kRunsOfARareRace && is_before(share) && !must_stop();
+       ++replays.tries) {
+    if (fails(plan)) ++replays.fails;
+  }
+  if (replays.fails > 0) accept(base_, script, replays);
+  return replays.fails > 0;
 }
 
 void ScriptTrials::accept(const Plan& base, const CallScript& script, Replays replays) {

@@ -40,6 +40,8 @@ class ScriptTrials {
   bool attempt(const Plan& base, const CallScript& script, std::uint32_t least_rounds = 1);
   /// Accepts `script` if it fails `times` in a row.
   bool attempt_steady(const CallScript& script, std::uint32_t times);
+  /// Accepts `script` if it fails at all in many runs, before `share` of the time is used.
+  bool attempt_rare(const CallScript& script, double share);
   /// Runs the best script until its failure rate is roughly known.
   void measure();
 

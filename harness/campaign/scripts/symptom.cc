@@ -42,8 +42,9 @@ void mark_api_calls(const History& history, CallScript& script) {
   for (std::size_t i = 1; failure && i < history.api_calls.size(); ++i) {
     std::vector<ScriptEntry*>& own = entries[history.api_calls[i].client];
     if (own.empty()) continue;
-    own.back()->is_involved = i == failure->call || i == failure->mismatch.cause ||
-                              std::ranges::count(failure->race, i) > 0;
+    const bool races = std::ranges::count(failure->race, i) > 0 &&
+                       history.api_calls[i].start < history.api_calls[failure->call].end;
+    own.back()->is_involved = i == failure->call || i == failure->mismatch.cause || races;
     own.pop_back();
   }
 }
