@@ -133,6 +133,7 @@ class FolderBackend final : public ExecBackend,
   std::unique_ptr<ImageReader> reader_{};
   std::optional<ImageReading> last_of_reader_{};  // if it has read the last image
   std::uint32_t reader_mistakes_ = 0;             // in a row
+  bool is_reader_proven_ = false;  // it has read the same values as the first process
   bool is_recording_ = false;
   bool has_whole_recording_ = false;  // of the last run
   std::string earlier_errors_{};      // of the process before the last reopening

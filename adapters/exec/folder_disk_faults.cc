@@ -197,7 +197,7 @@ std::optional<ImageReading> FolderBackend::read_beside(const FolderImage& image)
 Result<ImageReading> FolderBackend::read_image(std::size_t image, bool in_new_process) {
   if (!in_new_process) {
     last_of_reader_ = read_beside(recorder_->image(image));
-    if (last_of_reader_) return *last_of_reader_;
+    if (last_of_reader_ && is_reader_proven_) return *last_of_reader_;
   }
   Result<void> opened;
   if (!in_new_process && can_remount()) {
@@ -214,8 +214,14 @@ Result<ImageReading> FolderBackend::read_image(std::size_t image, bool in_new_pr
   // A store that writes its path into its files cannot be read in another folder.
   if (const std::optional<ImageReading> other = std::exchange(last_of_reader_, std::nullopt)) {
     const bool agrees = other->has_error == reading.has_error && other->values == reading.values;
-    reader_mistakes_ = agrees ? 0 : reader_mistakes_ + 1;
-    if (!agrees) reader_.reset();
+    const auto is_there = [](const std::optional<std::string>& value) { return value.has_value(); };
+    if (!agrees) {
+      ++reader_mistakes_;
+      reader_.reset();
+    } else if (std::ranges::any_of(reading.values, is_there)) {
+      reader_mistakes_ = 0;
+      is_reader_proven_ = true;
+    }
   }
   return reading;
 }

@@ -123,6 +123,8 @@ class WholeLife(DiskTest):
     def test_a_store_that_names_its_folder_in_its_files_is_not_accused(self) -> None:
         result = self.campaign(paged("stays-in-place"), "--faults crash --seed 1 --events 30 --vary keys --runs 4", 0)
         self.assertGreater(result["faults"]["crash"]["images"], 0)
+        # In another folder it refuses every image, which is legal after corruption.
+        self.campaign(paged("stays-in-place claims-detection"), "--faults corruption --seed 4 --events 20 --vary keys --runs 1", 1)
 
     def test_some_runs_have_hundreds_of_keys(self) -> None:
         self.campaign(paged(), "--seeds 1..6", 0)
