@@ -63,6 +63,8 @@ std::optional<std::string> sleep_of(pid_t process, const struct stat& input) {
 bool Child::is_stuck() const {
   struct stat input {};
   if (!how_.empty() || ::fstat(input_, &input) != 0) return false;
+  // A read of a pipe that has data only waits for us, if we watch the reads of this process.
+  if (!is_pipe_empty(input_)) input = {};
   const std::optional<std::string> before = sleep_of(id(), input);
   return before && before == sleep_of(id(), input) && is_pipe_empty(output_);
 }
