@@ -3,9 +3,10 @@
 #include <sched.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
-#include <cmath>
 #include <cstdlib>
+#include <fstream>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,7 @@
 #include "harness/owns_cluster.h"
 #include "harness/owns_folder.h"
 #include "harness/plan/long_fault.h"
+#include "harness/schedule/steady_runtime.h"
 
 namespace causalcheck::cli {
 namespace {
@@ -48,12 +50,21 @@ Attempt<FaultSet> kinds_asked_for(const FuzzArguments& a, Backend& backend) {
   return kinds | FaultSet{FaultKind::kUpgrade};
 }
 
+// The load average would still count a build or a campaign that has just ended.
 std::uint32_t idle_processors() {
+  constexpr std::chrono::milliseconds kSampleInterval{5};
   cpu_set_t allowed{};
-  double load = 0;
-  if (::sched_getaffinity(0, sizeof allowed, &allowed) != 0 || ::getloadavg(&load, 1) != 1)
-    return 0;
-  return static_cast<std::uint32_t>(std::max(0L, CPU_COUNT(&allowed) - std::lround(load)));
+  if (::sched_getaffinity(0, sizeof allowed, &allowed) != 0) return 0;
+  std::array<int, 9> runnable{};  // threads, this one included
+  for (int& sample : runnable) {
+    SteadyRuntime().sleep_until(kSampleInterval);
+    std::ifstream load("/proc/loadavg");
+    std::string average;
+    if (!(load >> average >> average >> average >> sample)) return 0;
+  }
+  std::ranges::sort(runnable);
+  const int others = std::max(0, runnable[runnable.size() / 2] - 1);
+  return static_cast<std::uint32_t>(std::max(0, CPU_COUNT(&allowed) - others));
 }
 
 }  // namespace
