@@ -108,4 +108,9 @@ Result<void> empty_folder(const std::string& folder) {
   return {};
 }
 
+Result<void> fill_folder(const std::string& folder, const FolderImage& image) {
+  const Result<void> emptied = empty_folder(folder);
+  return emptied.has_error() ? emptied : image.write_to(folder);
+}
+
 }  // namespace causalcheck

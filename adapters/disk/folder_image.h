@@ -40,5 +40,7 @@ struct FolderImage {
 
 /// Removes everything in `folder`, and follows no symbolic link. Errors: kUnavailable.
 [[nodiscard]] Result<void> empty_folder(const std::string& folder);
+/// Replaces everything in `folder` by `image`. Errors: kUnavailable.
+[[nodiscard]] Result<void> fill_folder(const std::string& folder, const FolderImage& image);
 
 }  // namespace causalcheck

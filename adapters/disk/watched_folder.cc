@@ -27,11 +27,6 @@ void raise_open_file_limit() {
   static_cast<void>(::setrlimit(RLIMIT_NOFILE, &limit));  // running out is a blind spot
 }
 
-Result<void> fill_folder(const std::string& path, const FolderImage& image) {
-  const Result<void> emptied = empty_folder(path);
-  return emptied.has_error() ? emptied : image.write_to(path);
-}
-
 }  // namespace
 
 WatchedFolder::WatchedFolder(std::unique_ptr<WatchedCalls> impl) : impl_(std::move(impl)) {}

@@ -99,10 +99,7 @@ Result<ImageReading> ImageReader::read(const FolderImage& image, const RunInfo& 
     if (const Result<void> started = start(); !started) return started.error();
   }
   ++mounts_;
-  Result<void> opened = remount_store(process_, data_, [&] {
-    const Result<void> emptied = empty_folder(parent_);
-    return emptied.has_error() ? emptied : image.write_to(parent_);
-  });
+  Result<void> opened = remount_store(process_, data_, [&] { return fill_folder(parent_, image); });
   if (opened.has_value()) {
     const auto reset = [&run](const ExecCall& call) { return reset_line(call, run); };
     const Result<ExecFrame> answer = process_.ask(0, process_.stretched(kMountWait), reset);
