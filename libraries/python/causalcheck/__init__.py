@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import inspect
 import json
 import operator
 import os
@@ -12,7 +11,6 @@ import shlex
 import sys
 import threading
 import time
-import traceback
 import types
 import warnings
 from collections import deque
@@ -33,6 +31,7 @@ _Value = Union[str, bytes]
 _Found = Union[_Value, tuple[_Value, int], None]
 # A store is given strings only. Bytes that are no text stand behind this mark.
 _BYTES = "causalcheck-base64:"
+_CO_COROUTINE, _CO_ITERABLE_COROUTINE = 0x80, 0x100
 
 
 class Keys(Protocol):
@@ -79,6 +78,30 @@ class Undecodable(Exception):
     """Raise it where the store reports damaged data, such as a wrong checksum. It breaks `integrity`."""
 
 
+def _is_awaitable(value: object) -> bool:
+    """As `inspect` has it, which takes a third of an adapter's start to import."""
+    if not isinstance(value, types.GeneratorType):
+        return isinstance(value, Awaitable)
+    return bool(value.gi_code.co_flags & _CO_ITERABLE_COROUTINE)
+
+
+def _is_async_function(function: object) -> bool:
+    """Likewise. Only a wrapped or marked function needs `inspect`."""
+    plain = function.__func__ if isinstance(function, types.MethodType) else function
+    if not callable(plain) or isinstance(plain, (type, types.BuiltinFunctionType, types.MethodWrapperType)):
+        return False
+    if isinstance(plain, types.FunctionType) and not vars(plain):
+        return bool(plain.__code__.co_flags & _CO_COROUTINE)
+    import inspect
+
+    return inspect.iscoroutinefunction(function)
+
+
+def _print_error() -> None:
+    """Prints the exception that is being handled."""
+    sys.__excepthook__(*sys.exc_info())  # type: ignore[arg-type]
+
+
 class _Caller:
     """Calls the methods of a store. All coroutines run in one event loop."""
 
@@ -93,14 +116,14 @@ class _Caller:
         if self.all_in_loop:
             return self.in_loop(lambda: function(*arguments))
         result = function(*arguments)
-        return self.in_loop(lambda: result) if inspect.isawaitable(result) else result
+        return self.in_loop(lambda: result) if _is_awaitable(result) else result
 
     def in_loop(self, function: Callable[[], object]) -> Any:
         import asyncio  # late, for it slows the start of every adapter
 
         async def call() -> object:
             result = function()
-            return await result if inspect.isawaitable(result) else result
+            return await result if _is_awaitable(result) else result
 
         with self.lock:
             loop = self.loop = self.loop or asyncio.new_event_loop()
@@ -108,6 +131,11 @@ class _Caller:
                 threading.Thread(target=loop.run_forever, daemon=True).start()
                 self.is_driven = True
         return asyncio.run_coroutine_threadsafe(call(), loop).result()
+
+    def sleep_in_loop(self, seconds: float) -> None:
+        import asyncio
+
+        self.in_loop(lambda: asyncio.sleep(seconds))
 
 
 def _loop_of_thread() -> asyncio.AbstractEventLoop | None:
@@ -283,11 +311,13 @@ def _replica_of(store: Any, node: str) -> object:
 
 def _is_async(store: object) -> bool:
     methods = ("put", "get", "commit", "read", "connect")
-    return any(inspect.iscoroutinefunction(getattr(store, method, None)) for method in methods)
+    return any(_is_async_function(getattr(store, method, None)) for method in methods)
 
 
 def _connect_arguments(store: Any, client: str, token: object) -> tuple[object, ...]:
     """`connect` may take the token, with or without a default, or the client alone."""
+    import inspect
+
     choices = [(client,), (client, token)]
     for arguments in choices if token is None else reversed(choices):
         try:
@@ -362,7 +392,7 @@ class _Adapter:
     def adopt(self, store: object, threads: bool, declaration: _Json) -> None:
         """Sets what follows from the methods of the store."""
         self.store = store
-        writes_async = any(inspect.iscoroutinefunction(getattr(store, method, None)) for method in ("put", "commit"))
+        writes_async = any(_is_async_function(getattr(store, method, None)) for method in ("put", "commit"))
         in_turn = not (threads or writes_async or _has(store, "connect"))
         own = _declared(store, declaration)
         found = {**own, **_replicated(store, declaration, own["powers"]), **_near_misses(store), "key_separator": "-",
@@ -422,7 +452,7 @@ class _Adapter:
         except Rejected as error:
             line = json.dumps({"id": request["id"], "outcome": "fail", "text": str(error), **self.node(request)})
         except Exception as error:
-            traceback.print_exc()
+            _print_error()
             answer: _Json = {"outcome": "info", "text": repr(error), "undecodable": isinstance(error, Undecodable)}
             if answer["undecodable"] and request["op"] == "drain":
                 answer = {"outcome": "ok", "entries": [{"unreadable": True}]}
@@ -601,7 +631,7 @@ class _Adapter:
             try:
                 self.unsubscribe(session)
             except Exception:  # they may have ended with the crash
-                traceback.print_exc()
+                _print_error()
         if topic not in session.watches:
             key, watch = self.key(topic), _Watch(self.has_slots, session.next.get(topic, 0))
             watch.stop = self.call(self.connection(session), "subscribe", key, watch.handle)
@@ -708,13 +738,13 @@ class _Adapter:
             for key in written if _has(self.store, "put", "delete") else ():
                 self.call(self.store, "delete", key)
         except Exception:  # the next run has other keys, so it can begin all the same
-            traceback.print_exc()
+            _print_error()
 
 
 def _is_factory(given: object) -> bool:
     """A class whose methods need no instance is itself a store, as is any other callable that has them."""
-    if inspect.isclass(given):
-        methods = [inspect.getattr_static(given, name, None) for name in ("put", "commit")]
+    if isinstance(given, type):
+        methods = [next((vars(base)[name] for base in given.__mro__ if name in vars(base)), None) for name in ("put", "commit")]
         return not any(isinstance(method, (staticmethod, classmethod)) for method in methods)
     return callable(given) and not _has(given, "put") and not _has(given, "commit")
 
@@ -728,7 +758,7 @@ def _made(make: Callable[[], object]) -> object:
 def _served_by(store: object, given: str, in_loop: bool) -> _Json:
     """How a regression test gets at the store. It cannot if only some methods are coroutines, or in the user's loop."""
     methods = [name for name in ("put", "get", "delete", "list", "get_many", "maintain", "reopen", "connect") if _has(store, name)]
-    kinds = {inspect.iscoroutinefunction(getattr(store, name)) for name in methods}
+    kinds = {_is_async_function(getattr(store, name)) for name in methods}
     is_async = kinds == {True}
     if len(kinds) != 1 or (in_loop and not is_async) or (given == "folder" and is_async):
         return {"language": "python"}
@@ -792,7 +822,7 @@ def serve(
     if is_inside and not hasattr(loop, "_run_once"):
         raise RuntimeError("serve() would block this event loop; write `await causalcheck.serve_async(store)`")
     make: Any = store if _is_factory(store) else None
-    if inspect.iscoroutinefunction(make):
+    if _is_async_function(make):
         raise TypeError("serve() cannot await the function that makes the store; write `await causalcheck.serve_async(make)`")
     adapter = _adapter_of(_made(make) if make else store, loop, threads, declaration, make)
     if loop is None and "folder" not in declaration:
@@ -814,7 +844,7 @@ async def serve_async(store: Keys | Log | Callable[[], object], *, threads: bool
     loop = asyncio.get_running_loop()
     make: Any = store if _is_factory(store) else None
     first = _made(make) if make else store
-    if make and inspect.isawaitable(first):
+    if make and _is_awaitable(first):
         with contextlib.redirect_stdout(sys.stderr):
             first = await first
     adapter = _adapter_of(first, loop, threads, declaration, make)
@@ -840,13 +870,13 @@ def serve_folder(
     loop = None
     try:
         store: Any = open_store(folder)
-        if inspect.isawaitable(store):
+        if _is_awaitable(store):
             import asyncio
 
             loop = asyncio.new_event_loop()
             store = loop.run_until_complete(store)
     except Exception as error:
-        traceback.print_exc()
+        _print_error()
         print(f"\n{error!r}", file=sys.stderr, flush=True)  # the report quotes the last paragraph
         os._exit(1)  # threads of the store would keep the process alive
     printed.flush()

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
-import inspect
 import itertools
 import math
 import re
@@ -12,7 +10,7 @@ from collections.abc import AsyncIterable, Callable, Iterable, Iterator, Mapping
 from functools import lru_cache
 from typing import Any
 
-from . import Rejected, _Caller, _gathered, _Json
+from . import Rejected, _Caller, _gathered, _is_awaitable, _Json
 from ._api_watch import Watch
 
 Table = Mapping[str, Any]
@@ -198,7 +196,7 @@ class OpenStore:
     def awaited(self, result: Any) -> Any:
         if result is None or type(result) in (str, bool, int, list, dict):
             return result
-        if inspect.isawaitable(result):
+        if _is_awaitable(result):
             return self.caller.in_loop(lambda: result)
         return result
 
@@ -229,7 +227,7 @@ class OpenStore:
         if method == "wait":
             Clock.wait(arguments[0])
             if self.caller.is_driven and not arguments[1]:
-                self.caller.in_loop(lambda: asyncio.sleep(0.001))
+                self.caller.sleep_in_loop(0.001)
             return None
         if method == "reopen":
             self.close_all()
@@ -344,12 +342,12 @@ class OpenStore:
             for part in argument.values() if isinstance(argument, dict) else argument:
                 self.note_keys(part, space)
 
-    def stretch(self, calls: list[list[Any]]) -> _Json:
+    def stretch(self, calls: list[list[Any]], timeout_ms: float = math.inf) -> _Json:
         """Makes the calls of one request, one after another."""
         results: list[Any] = []
         problems: list[Any] = []
         times: list[int] = []
-        until = real_time() + _STRETCH_S
+        until = real_time() + min(_STRETCH_S, timeout_ms / 1000)
         for i, call in enumerate(calls):
             if self.is_timed:
                 times.append(int(Clock.now() * 1000))

@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
-import inspect
 import threading
 import time
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
-from . import _Json
+from . import _is_awaitable, _Json
 
 if TYPE_CHECKING:
+    import asyncio
+
     from ._api_store import OpenStore
 
 _PROMISED_LAG_MS = 2000
@@ -84,7 +84,9 @@ class Watch:
 
         with contextlib.suppress(Exception):
             found = get(event["key"])
-            if inspect.isawaitable(found):
+            if _is_awaitable(found):
+                import asyncio
+
                 task = asyncio.ensure_future(found, loop=asyncio.get_running_loop())
                 self.reads.add(task)
                 task.add_done_callback(keep)
@@ -100,7 +102,7 @@ class Watch:
 
     def pause(self) -> None:
         if self.store.caller.is_driven:
-            self.store.awaited(asyncio.sleep(_POLL_S))
+            self.store.caller.sleep_in_loop(_POLL_S)
         else:
             _real_sleep(_POLL_S)
 

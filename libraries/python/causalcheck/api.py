@@ -2,19 +2,16 @@
 
 from __future__ import annotations
 
-import inspect
 import os
 import re
 import shutil
 import sys
 import tempfile
-import traceback
 import types
-import uuid
 from collections.abc import Callable, MutableMapping, Sequence
 from typing import Any, TypeVar
 
-from . import Rejected, _Adapter, _Caller, _check_options, _Json, _served_as, _Session
+from . import Rejected, _Adapter, _Caller, _check_options, _is_async_function, _Json, _print_error, _served_as, _Session
 from ._api_model import OwnModel, has_map
 from ._api_store import MISSING, Clock, OpenStore, Table, function_of
 
@@ -31,7 +28,7 @@ class Environment:
 
     def __init__(self, adapter: _ApiAdapter, chosen: dict[str, int], folder: str | None) -> None:
         self._adapter, self._chosen, self._folder = adapter, chosen, folder
-        self.name = "causalcheck" + ("" if folder else uuid.uuid4().hex)
+        self.name = "causalcheck" + ("" if folder else os.urandom(16).hex())
         """A new name for this run, for a table, queue or prefix on a server."""
 
     @property
@@ -97,6 +94,12 @@ def _refuse(*_: object) -> None:
     raise Rejected("the store has no such method")
 
 
+def _source_of(helper: Callable[..., object]) -> str:
+    import inspect  # late, for it slows the start of every adapter
+
+    return re.sub(".*_used_helpers.*\n", "", inspect.getsource(helper))
+
+
 def _plain_store_of(store: OpenStore, table: Table) -> object:
     """`table` as `serve` of the main library takes a store."""
     names = [name for name in _OF_THE_CASCADE if table.get(name) and not (name == "transact" and "steps" in store.contract)]
@@ -129,7 +132,7 @@ class _ApiAdapter(_Adapter):
         table = store.table
         first = next((function_of(table, name) for name in ("put", "enqueue") if table.get(name)), None)
         forgets = store.contract.get("evicts") or "capacity" in store.contract
-        self.adopt(_plain_store_of(store, table), self.has_threads or inspect.iscoroutinefunction(first),
+        self.adopt(_plain_store_of(store, table), self.has_threads or _is_async_function(first),
                    {**({"keeps": "cache"} if forgets else {}), **self.declaration})
 
     def makes_own_stores(self, first: OpenStore) -> bool:
@@ -137,7 +140,7 @@ class _ApiAdapter(_Adapter):
         table, contract = first.table, first.contract
         if not (table.get("put") and table.get("get")):
             return True
-        key = 914237061 if contract.get("keys") == "number" else "causalcheck" + uuid.uuid4().hex
+        key = 914237061 if contract.get("keys") == "number" else "causalcheck" + os.urandom(16).hex()
         value = {"bytes": {"$bytes": "76"}, "number": 1}.get(contract.get("values", ""), "v")
 
         def is_there(store: OpenStore) -> bool:
@@ -167,8 +170,8 @@ class _ApiAdapter(_Adapter):
         overlaps = not self.hello["in_turn"] or bool(self.hello.get("process_per_client"))
         offer.update(options=self.options, owned=owned, overlaps=overlaps, cascade=_takes_cascade(store),
                      clock=Clock.is_installed, stretches="sequential")
-        served_by = _served_as("api", offer["connects"], self.call.is_driven or any(map(inspect.iscoroutinefunction, store.table.values())))
-        served_by["helpers"] = {helper.__name__: re.sub(".*_used_helpers.*\n", "", inspect.getsource(helper)) for helper in _used_helpers}
+        served_by = _served_as("api", offer["connects"], self.call.is_driven or any(map(_is_async_function, store.table.values())))
+        served_by["helpers"] = {helper.__name__: _source_of(helper) for helper in _used_helpers}
         self.open_store = store
         self.end_run()
         return {**self.hello, "near_misses": None, "served_by": served_by, "new_store_each_run": owned, "api": offer}
@@ -183,7 +186,7 @@ class _ApiAdapter(_Adapter):
             if store:
                 store.close()
         except Exception:  # noqa: BLE001 - the next run has another store
-            traceback.print_exc()
+            _print_error()
         while self.folders:
             shutil.rmtree(self.folders.pop(), ignore_errors=True)
         Clock.offset_ms = 0
@@ -215,7 +218,7 @@ class _ApiAdapter(_Adapter):
             for number, session in list(self.sessions.items()):
                 if number in self.threads and number != request["session"]:
                     self.threads[number].submit(self.disconnect, session).result()
-        return {"api": store.stretch(request["calls"])}
+        return {"api": store.stretch(request["calls"], request["call_timeout_ms"])}
 
     def reset(self, request: _Json) -> _Json:
         super().perform(request, "")
