@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <string>
 #include <string_view>
@@ -15,6 +16,12 @@ class SpeaksExec {
   [[nodiscard]] virtual bool declares_scope() const { return false; }
   /// The optional methods that its store lacks, each with a method of a similar name that it has.
   [[nodiscard]] virtual std::map<std::string, std::string> near_misses() const { return {}; }
+
+  /// What the next runs try to reproduce. An expected end of the program is not printed. With
+  /// kHang, a call of the whole API gets a fraction of a second, so what they find has to be
+  /// confirmed.
+  enum class Expected : std::uint8_t { kNoFailure, kError, kHang };
+  virtual void expect(Expected) {}
 };
 
 }  // namespace causalcheck

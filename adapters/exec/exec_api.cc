@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "checker/model/model.h"
 #include "checker/visible.h"
 #include "harness/api/arguments.h"
 #include "harness/api/offer.h"
@@ -15,8 +16,10 @@
 namespace causalcheck {
 namespace {
 
-// An adapter ends a stretch after a second, once its open calls have returned or timed out.
-constexpr std::chrono::seconds kStretchGrace{3};
+// An adapter ends a stretch after a second or a call's timeout, whichever is less, once its open
+// calls have returned or timed out.
+constexpr Time kStretchGrace = std::chrono::seconds(3);
+constexpr Time kExpectedHang = std::chrono::milliseconds(200);
 constexpr std::size_t kApiErrorBytesMax = 500;
 
 /// 3 starts the third call, and -3 waits for it. Empty if no calls overlap.
@@ -83,7 +86,9 @@ void take_problems(const Datum& problems, std::span<ApiCall> calls) {
 
 Result<void> ExecApi::reset(const RunInfo& run, std::chrono::nanoseconds wait) {
   const bool is_of_api = run.api_options.has_value() && !offer_.is_null();
-  call_timeout_ = run.call_timeout;
+  call_timeout_ = expects_hang_ ? std::min(kExpectedHang, run.call_timeout) : run.call_timeout;
+  repeats_lost_stretch_ = std::exchange(has_lost_stretch_, false);
+  has_hung_ = false;
   prefix_ = !is_of_api || offer_["owned"].is_true() ? std::string() : run.id + 'm';
   const Result<ExecFrame> answer = channel_.ask(0, wait, [&](const ExecCall& call) {
     std::string line = reset_line(call, run);
@@ -161,11 +166,18 @@ Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> call
   }
   take_problems(answer->api["problems"], calls);
   take_order(answer->api["order"], calls);
+  for (ApiCall& call : calls) {
+    if (call.end != 0) continue;
+    call.reply.status = ApiReply::Status::kFailed;
+    call.reply.result = model::kNoReturn;
+    has_hung_ = true;
+  }
   return calls.size();
 }
 
 Result<std::size_t> ExecApi::make_calls(std::span<ApiCall> calls) {
-  Result<std::size_t> made = send(0, calls, call_timeout_ + kStretchGrace);
+  Result<std::size_t> made = send(0, calls, call_timeout_ + std::min(call_timeout_, kStretchGrace));
+  has_lost_stretch_ = made.has_error();
   if (made.has_error()) channel_.end_if_silent();
   return made;
 }
@@ -173,7 +185,16 @@ Result<std::size_t> ExecApi::make_calls(std::span<ApiCall> calls) {
 Result<ApiReply> ExecApi::make_call(std::uint64_t session, ClientId client, const Invocation& call,
                                     Time wait) {
   ApiCall made{call, {}, client, 1, 2};
-  if (const auto sent = send(session, {&made, 1}, wait); sent.has_error()) return sent.error();
+  const auto sent = send(session, {&made, 1}, std::min(wait, call_timeout_));
+  if (sent.has_error() && sent.error().code == ErrorCode::kDeadline) {
+    if (expects_hang_ || repeats_lost_stretch_) channel_.end_if_silent();
+    return Error(ErrorCode::kDeadline, model::kNoReturn);
+  }
+  if (sent.has_error()) {
+    const bool was_open = sent.error().code == ErrorCode::kConnectionLost;
+    return was_open && channel_.hung() ? Error(ErrorCode::kConnectionLost, model::kNoReturn)
+                                       : sent.error();
+  }
   if (made.reply.status != ApiReply::Status::kFailed) return std::move(made.reply);
   return Error(ErrorCode::kConnectionLost, made.reply.result.text());
 }

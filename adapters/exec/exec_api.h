@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -27,6 +28,11 @@ class ExecApi final : public OffersApi {
   [[nodiscard]] Result<ApiReply> make_call(std::uint64_t session, ClientId client,
                                            const Invocation& call, Time wait);
 
+  /// See SpeaksExec::Expected::kHang. It applies from the next reset on.
+  void expect_hang(bool is_expected) { expects_hang_ = is_expected; }
+  /// Whether a call of the last run hung, and the store has no keys that need deleting.
+  [[nodiscard]] bool needs_new_process() const { return has_hung_ && prefix_.empty(); }
+
  private:
   [[nodiscard]] Result<std::size_t> send(std::uint64_t session, std::span<ApiCall> calls,
                                          Time wait);
@@ -38,6 +44,10 @@ class ExecApi final : public OffersApi {
   Datum as_sent_{};       // the last offer, before the harness's additions
   std::string prefix_{};  // of the run's keys; empty if the run has the store to itself
   Time call_timeout_{};
+  bool expects_hang_ = false;
+  bool has_lost_stretch_ = false;
+  bool repeats_lost_stretch_ = false;  // call by call, to see which one it was
+  std::atomic<bool> has_hung_{false};
 };
 
 }  // namespace causalcheck

@@ -134,6 +134,11 @@ Result<ExecBackend*> ExecBackend::process_of(const ClientInfo& client) {
   return of_clients_.try_emplace(name, *std::move(started)).first->second.get();
 }
 
+void ExecBackend::expect(Expected expected) {
+  channel_->expect_exits(expected != Expected::kNoFailure);
+  api_.expect_hang(expected == Expected::kHang);
+}
+
 Result<void> ExecBackend::reset(const RunInfo& run) {
   bool store_was_blamed = false;
   {
@@ -142,7 +147,13 @@ Result<void> ExecBackend::reset(const RunInfo& run) {
   }
   static_cast<void>(take_listed());
   channel_->set_call_timeout(run.call_timeout);
-  hangs_in_a_row_ = channel_->hung() && !store_was_blamed ? hangs_in_a_row_ + 1 : 0;
+  // A run of the whole API reports the call that hung.
+  const bool is_reported = store_was_blamed || run_.api_options;
+  hangs_in_a_row_ = channel_->hung() && !is_reported ? hangs_in_a_row_ + 1 : 0;
+  if (api_.needs_new_process()) {
+    channel_->kill();
+    killed_ = true;
+  }
   if (hangs_in_a_row_ >= kHangsInARowMax) {
     throw AdapterMisuse(fmt::format("{} consecutive runs failed: {}", hangs_in_a_row_,
                                     channel_->ended().value_or("")));
@@ -151,7 +162,7 @@ Result<void> ExecBackend::reset(const RunInfo& run) {
   if (started.has_error()) return started.error();
   if (*started) {
     has_served_ = false;
-    if (!std::exchange(killed_, false)) {
+    if (!std::exchange(killed_, false) && channel_->prints_exits()) {
       fmt::print(stderr, "causalcheck: the adapter was restarted for the next run\n");
     }
     const Result<ExecHello> again = hello_of(*channel_, kHelloAgainWait);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "adapters/exec/lock_step/step_protocol.h"
+#include "checker/model/model.h"
 #include "harness/json/json_text.h"
 #include "harness/schedule/loop/event_loop.h"
 #include "harness/secrets.h"
@@ -25,6 +26,8 @@ constexpr std::chrono::milliseconds kLeastWait{1};
 constexpr std::chrono::seconds kQuietStart{5};
 // A store that is silent for so long is checked for a deadlock.
 constexpr std::chrono::milliseconds kStuckCheckInterval{100};
+
+constexpr int kExitsPrintedMax = 3;
 
 // Of what it says on standard error, a line is cut off here.
 constexpr std::size_t kWordsLineMax = 500;
@@ -167,6 +170,16 @@ bool ExecChannel::hung() const {
   return hung_;
 }
 
+void ExecChannel::expect_exits(bool are_expected) {
+  const std::lock_guard lock(mutex_);
+  expects_exits_ = are_expected;
+}
+
+bool ExecChannel::prints_exits() const {
+  const std::lock_guard lock(mutex_);
+  return !expects_exits_ && exits_printed_ < kExitsPrintedMax;
+}
+
 void ExecChannel::end_if_silent() {
   const std::lock_guard lock(mutex_);
   if (alive_ && overdue_) end_silent_child();
@@ -228,9 +241,9 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
     waiting_.erase(call.id);
     if (children_ == asked) lose_child();
     // Whether it exits before this request or after it is chance: both are told in the same words.
-    const bool has_exited = children_ == asked && how_.starts_with("ended with");
-    return Error(ErrorCode::kConnectionLost,
-                 "the adapter " + (has_exited ? how_ : "takes no more requests") + last_words());
+    const bool has_exited = children_ == asked && model::is_exit("the adapter " + how_);
+    if (has_exited) return lost(call);
+    return Error(ErrorCode::kConnectionLost, "the adapter takes no more requests" + last_words());
   }
   mine->second.sent = true;
   const auto done = [&] { return mine->second.answered || mine->second.lost; };
@@ -260,12 +273,20 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
   waiting_.erase(mine);
   if (waiting.answered) return result_of(std::move(waiting.frame));
   throw_if_broken();
-  if (waiting.lost) return Error(ErrorCode::kConnectionLost, "the adapter " + how_ + last_words());
+  if (waiting.lost) return lost(call);
   given_up_.emplace(call.id, true);
   std::string text = fmt::format("no answer within {} ms", call.deadline_ms + kGrace.count());
   // Of one that answers, this request is what it trips over.
   if (lines_ > 0) text += "; the request: " + request_shown(line);
   return Error(ErrorCode::kDeadline, text + why_no_answer());
+}
+
+// A history keeps only the first line of a call's error.
+Error ExecChannel::lost(const ExecCall& call) const {
+  const bool is_recorded = call.session != 0 && gate_ == nullptr && child_ != nullptr;
+  return Error(ErrorCode::kConnectionLost,
+               "the adapter " + (is_recorded ? ChildEnd{how_, child_->last_words()}.in_one_line()
+                                             : how_ + last_words()));
 }
 
 Result<ExecFrame> ExecChannel::result_of(ExecFrame answer) {
@@ -462,11 +483,15 @@ void ExecChannel::note_end(std::string how) {
   how_ = std::move(how);
   // Of one that says nothing at all the caller tells, and of a store too.
   if (lines_ == 0 || gate_ != nullptr) return;
+  if (expects_exits_ || exits_printed_ == kExitsPrintedMax) return;
   std::string said = how_ + last_words();
   const bool again = said == said_at_end_;
   fmt::print(stderr, "causalcheck: {}: the adapter {}\n", spec_,
              again ? how_ + ", and said the same as before" : said);
   said_at_end_ = std::move(said);
+  if (++exits_printed_ == kExitsPrintedMax) {
+    fmt::print(stderr, "causalcheck: further exits of the adapter are not printed\n");
+  }
 }
 
 }  // namespace causalcheck

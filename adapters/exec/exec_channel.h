@@ -146,6 +146,9 @@ class ExecChannel {
   [[nodiscard]] std::optional<std::string> ended() const;
   /// Whether the child was ended because it hung, and has not been started again since.
   [[nodiscard]] bool hung() const;
+  /// The first few exits that are not expected are printed on standard error.
+  void expect_exits(bool are_expected);
+  [[nodiscard]] bool prints_exits() const;
   /// Kills the child without more patience when it has been silent since a request ran out of time.
   void end_if_silent();
   /// Ends the child in its own time, then for good.
@@ -198,6 +201,7 @@ class ExecChannel {
   void end_if_stuck();
   void take_line(const std::string& line);
   void break_off(const std::string& line, const std::string& why);
+  [[nodiscard]] Error lost(const ExecCall& call) const;
   void lose_child();
   void note_overdue();
   [[nodiscard]] bool hangs() const;
@@ -233,6 +237,8 @@ class ExecChannel {
   std::optional<Overdue> overdue_{};
   bool hung_ = false;
   bool was_killed_ = false;
+  bool expects_exits_ = false;
+  int exits_printed_ = 0;
   std::string how_{};          // the child ended
   std::string said_at_end_{};  // the last one that ended by itself
   std::string broken_{};

@@ -9,6 +9,13 @@
 namespace causalcheck {
 namespace {
 
+/// What Node.js prints after the message of a fatal error.
+bool is_of_stack_trace(const std::string& line) {
+  const std::size_t digits = std::min(line.find_first_not_of("0123456789"), line.size());
+  return line.starts_with("at ") || line.starts_with("Node.js v") ||
+         line.ends_with(" stack trace -----") || (digits > 0 && line.compare(digits, 2, ": ") == 0);
+}
+
 /// ": " and the last lines of the last paragraph of `words`, on one line.
 std::string last_lines(std::string words) {
   constexpr std::size_t kLines = 3;
@@ -20,7 +27,7 @@ std::string last_lines(std::string words) {
     words.resize(begin == 0 ? 0 : begin - 1);
     line.erase(0, line.find_first_not_of(" \t"));
     if (line.empty() && lines > 0) break;
-    if (line.empty()) continue;
+    if (line.empty() || is_of_stack_trace(line)) continue;
     if (lines++ > 0 && text.size() + line.size() > kBytesMax) break;
     text.insert(0, shown(line, kBytesMax) + (text.empty() ? "" : " | "));
   }

@@ -82,7 +82,8 @@ std::string call_text(const ApiCall& call, const Datum& contract) {
     case ApiReply::Status::kThrew:
       return text + " throws " + error;
     default:
-      return text + (call.end == 0 ? " never returns" : " fails: " + error);
+      return text +
+             (call.end == 0 || model::has_hung(call) ? " never returns" : " fails: " + error);
   }
 }
 
@@ -236,10 +237,18 @@ Counterexample model_counterexample(const Violation& violation, const History& h
 }
 
 Counterexample model_counterexample(const RecordedCall& error, const History& history) {
-  return {.heading = "error",
-          .sentence = error_sentence(error, history),
-          .calls = calls_up_to(model::failure_or_error(history), history),
-          .fingerprint = error_fingerprint(error)};
+  Counterexample made{.heading = "error",
+                      .sentence = error_sentence(error, history),
+                      .calls = calls_up_to(model::failure_or_error(history), history),
+                      .fingerprint = error_fingerprint(error)};
+  const ApiCall* const call = model::first_unexplained(history);
+  if (call != nullptr && model::has_hung(*call)) {
+    made.sentence = invocation_text(call->invocation) + " did not return";
+    made.advice.emplace_back("if the call is only slow, --call-timeout gives it longer");
+  } else if (call != nullptr && model::is_fatal(*call)) {
+    made.sentence = "during " + invocation_text(call->invocation) + ", " + visible(error.error);
+  }
+  return made;
 }
 
 }  // namespace causalcheck

@@ -63,6 +63,14 @@ using OwnModel = std::function<std::optional<OwnStep>(double state, std::size_t 
 /// Whether another client's call overlaps it, for each of History::api_calls.
 [[nodiscard]] std::vector<bool> overlapped_calls(const History& history);
 
+/// The error of a call that hung.
+inline constexpr const char* kNoReturn = "it did not return in time (--call-timeout)";
+[[nodiscard]] bool has_hung(const ApiCall& call);
+/// Whether `error` says that an adapter program exited or died of a signal.
+[[nodiscard]] bool is_exit(const std::string& error);
+/// Whether it hung, or the program ended during it.
+[[nodiscard]] bool is_fatal(const ApiCall& call);
+
 /// The first call whose error neither a fault nor the model accounts for; null if there is none.
 [[nodiscard]] const ApiCall* first_unexplained(const History& history);
 

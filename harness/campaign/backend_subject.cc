@@ -6,6 +6,7 @@
 #include "checker/explain.h"
 #include "checker/explain/counterexample.h"
 #include "checker/explain/explain_calls.h"
+#include "checker/model/model.h"
 #include "harness/backend_powers.h"
 #include "harness/campaign/again/from_files.h"
 #include "harness/campaign/again/look_again.h"
@@ -27,6 +28,7 @@
 #include "harness/plan/plan_file.h"
 #include "harness/report/timeline_svg.h"
 #include "harness/server_logs.h"
+#include "harness/speaks_exec.h"
 
 namespace causalcheck {
 namespace {
@@ -143,11 +145,8 @@ class BackendWorker final : public Worker {
     return result;
   }
   Attempt<bool> has_more(Verdict verdict) override {
-    if (causes_ != nullptr && verdict == Verdict::kBreaks && is_of_api(plan_.script)) {
-      causes_->learn(plan_, [this](const Plan& plan) {
-        return trial(plan).report.verdict == Verdict::kBreaks;
-      });
-    }
+    if (causes_ != nullptr && verdict != Verdict::kHolds && is_of_api(plan_.script))
+      learn_cause(verdict);
     if (folder_planner_ && verdict != Verdict::kBreaks) {
       return folder_planner_->go_on(plan_, [this] { return is_over(); });
     }
@@ -198,6 +197,7 @@ class BackendWorker final : public Worker {
     if (abandoned() || options_.stopped()) return {.failure = RunFailure{}};
     return watched([&] { return runner().run(plan); });
   }
+  void learn_cause(Verdict verdict);
   std::optional<std::string> difference(const Plan& again, RunResult& second);
   std::vector<SimulatedStep> confirm(FoundViolation& found);
   Attempt<SavedRun> write_run(const std::string& out, const Plan& plan, const Report& report,
@@ -219,6 +219,21 @@ class BackendWorker final : public Worker {
   std::vector<std::string> problems_{};
   bool has_other_steps_ = false;  // two runs with one history did
 };
+
+// Of the last run, if it broke a guarantee, hung or ended the program.
+void BackendWorker::learn_cause(Verdict verdict) {
+  using enum SpeaksExec::Expected;
+  if (verdict == Verdict::kBreaks) {
+    return causes_->learn(
+        plan_, [this](const Plan& plan) { return trial(plan).report.verdict == Verdict::kBreaks; });
+  }
+  auto* const program = dynamic_cast<SpeaksExec*>(backend_.get());
+  const ApiCall* const failed = model::first_unexplained(runner().bare_history());
+  if (program == nullptr || failed == nullptr || !model::is_fatal(*failed)) return;
+  program->expect(model::has_hung(*failed) ? kHang : kError);
+  causes_->learn(plan_, [this](const Plan& plan) { return !trial(plan).errors.empty(); });
+  program->expect(kNoFailure);
+}
 
 // Runs `again` and says where its history is not that of the run before.
 std::optional<std::string> BackendWorker::difference(const Plan& again, RunResult& second) {

@@ -15,6 +15,8 @@
 #include "harness/campaign/intermission.h"
 #include "harness/campaign/simulation/step_text.h"
 #include "harness/campaign/subject.h"
+#include "harness/plan/script_rules.h"
+#include "harness/run/api_run.h"
 #include "harness/run/inconclusive.h"
 #include "harness/text/words.h"
 
@@ -177,11 +179,14 @@ CampaignResult Campaign::run() {
       std::filesystem::remove_all(job->error->folder, ignored);
     }
   }
-  const bool has_only_errors = !result.errors.empty();
-  if ((result.found.empty() && !has_only_errors) || result.failure || result.overdue) return result;
-  if (has_only_errors) result.found.swap(result.errors);
+  const bool has_error = !result.errors.empty();
+  if ((result.found.empty() && !has_error) || result.failure || result.overdue) return result;
+  if (has_error) result.found.push_back(std::move(result.errors.front()));
   subject_->shrink(options_, workers_, result);
-  if (has_only_errors) result.found.swap(result.errors);
+  if (has_error) {
+    result.errors.front() = std::move(result.found.back());
+    result.found.pop_back();
+  }
   return result;
 }
 
@@ -297,6 +302,10 @@ std::optional<Verdict> Campaign::run_one(Job& job, Worker& worker, std::uint64_t
   }
   if (!result.errors.empty() && result.report.verdict != Verdict::kBreaks) {
     note_error(job, worker, index, result);
+    // Each further hang would take a whole timeout, and nothing bounds their sum.
+    const bool has_hung = is_hang(result.errors.front().fingerprint);
+    if (has_hung && !options_.time && options_.on_violation == OnViolation::kStop)
+      lower_limit(index);
   }
   const std::uint64_t number = guided_ ? job.summary.runs - 1 : index;
   const bool compares =
@@ -364,12 +373,13 @@ void Campaign::note_violation(Job& job, Worker& worker, std::uint64_t index, con
 }
 
 void Campaign::note_error(Job& job, Worker& worker, std::uint64_t index, const RunResult& result) {
-  if (!options_.keeps_unknown_runs || guided_ || has_error_ || !job.found.empty()) return;
+  if (!options_.keeps_unknown_runs || guided_ || has_error_) return;
+  if (!job.found.empty() && result.coverage.api_calls.empty()) return;
   // An optional method that never works may be one with another meaning.
   const UnexplainedError& error = result.errors.front();
   const auto row = std::ranges::find(kVerbs, error.method, &VerbRow::name);
   const bool has_never_worked =
-      row != kVerbs.end() && is_optional_method(row->type) &&
+      !result.report.cut_off && row != kVerbs.end() && is_optional_method(row->type) &&
       job.summary.calls[static_cast<std::size_t>(row->type)].succeeded == 0;
   if (has_never_worked || has_error_.exchange(true)) return;
   job.error = {.fingerprint = error.fingerprint, .runs = 1, .is_error = true};
@@ -474,7 +484,11 @@ CampaignResult Campaign::collect() {
   std::sort(result.found.begin(), result.found.end(),
             [](const FoundViolation& a, const FoundViolation& b) { return a.seed < b.seed; });
   for (const auto& job : jobs_) {
-    if (job->error && result.found.empty()) result.errors.push_back(*job->error);
+    if (!job->error) continue;
+    // Runs of the whole API avoid known causes, so there an error has a cause of its own.
+    const bool is_apart =
+        options_.on_violation == OnViolation::kKeepGoing && is_of_api(job->error->plan.script);
+    if (result.found.empty() || is_apart) result.errors.push_back(*job->error);
   }
   result.verdict = judge_campaign(result.summary);
   result.unknown_folders = unknown_folders_;

@@ -37,6 +37,7 @@
 #include "harness/plan/script_rules.h"
 #include "harness/report/html_report.h"
 #include "harness/report/timeline_svg.h"
+#include "harness/run/api_run.h"
 #include "harness/run/inconclusive.h"
 #include "harness/speaks_exec.h"
 
@@ -186,6 +187,10 @@ class ShrinkSearch {
     Result<std::unique_ptr<Backend>> made = options_.make_backend();
     if (!made) return Refusal::because(made.error().text);
     backend_ = made->get();
+    if (auto* const program = dynamic_cast<SpeaksExec*>(backend_); program && found_.is_error) {
+      using enum SpeaksExec::Expected;
+      program->expect(options_.tries_again && is_hang(found_.fingerprint) ? kHang : kError);
+    }
     runner_.emplace(*std::move(made), options_, "shrink");
     return {};
   }
@@ -396,6 +401,9 @@ Attempt<void> shrink_one(const CampaignOptions& options, Backend* backend,
   ShrinkResult& shrunk = confirmed->shrunk;
   std::vector<SimulatedStep> steps;
   if (const std::optional<FreshReplays>& fresh = confirmed->fresh) {
+    if (!confirmed->fails_again() && is_hang(found.fingerprint)) {
+      return not_shrunk("a smaller run had a slow call, but did not hang");
+    }
     if (!confirmed->fails_again() && shrunk.fails == shrunk.tries) {
       return not_shrunk("a smaller run failed only after many others in the same process");
     }

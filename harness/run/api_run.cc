@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "checker/explain/explain_calls.h"
 #include "checker/model/model.h"
 #include "harness/plan/script_rules.h"
 
@@ -137,8 +138,12 @@ Result<void> record_model_steps(OffersApi& api, Recorder& recorder) {
 void note_api_error(const Report& report, Recorder& recorder) {
   const ApiCall* const call =
       report.cut_off ? model::first_unexplained(recorder.history()) : nullptr;
-  if (call != nullptr && call->reply.status == ApiReply::Status::kThrew)
+  if (call != nullptr && (call->reply.status == ApiReply::Status::kThrew || model::is_fatal(*call)))
     recorder.note_unexplained(*call);
+}
+
+bool is_hang(std::string_view fingerprint) {
+  return fingerprint == error_fingerprint({.error = model::kNoReturn});
 }
 
 void add_api_coverage(const History& history, Coverage& coverage) {

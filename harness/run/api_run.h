@@ -1,5 +1,7 @@
 #pragma once
 
+#include <string_view>
+
 #include "checker/verdict.h"
 #include "harness/offers_api.h"
 #include "harness/plan/plan.h"
@@ -21,9 +23,12 @@ void record_opening(const Plan& plan, const OffersApi& api, Recorder& recorder);
 /// Asks the user's model for the steps that the check needs, and records them. Errors: the model's.
 [[nodiscard]] Result<void> record_model_steps(OffersApi& api, Recorder& recorder);
 
-/// Notes an error of the store's own that neither a fault nor the model accounts for, so that the
-/// run is shrunk. `report` is of the run.
+/// Notes a store's own error, a hang or an exit that neither a fault nor the model accounts for, so
+/// that the run is shrunk. `report` is of the run.
 void note_api_error(const Report& report, Recorder& recorder);
+
+/// Whether an UnexplainedError with this fingerprint is a call that did not return.
+[[nodiscard]] bool is_hang(std::string_view fingerprint);
 
 void add_api_coverage(const History& history, Coverage& coverage);
 

@@ -7,6 +7,7 @@
 #include <exception>
 #include <utility>
 
+#include "checker/model/model.h"
 #include "harness/faults/long_fault_driver.h"
 #include "harness/plan/guide.h"
 #include "harness/plan/long_fault.h"
@@ -59,6 +60,8 @@ void waive_all_but_integrity(Declaration& declared) {
   }
 }
 
+constexpr const char* kWentDown = "the backend went down without an injected fault: ";
+
 }  // namespace
 
 // `recorded` is the run to make again, or null.
@@ -84,7 +87,15 @@ RunResult Runner::Parts::run_undisturbed(const Plan& plan, const History* record
   if (folder_ != nullptr) folder_->watch_file_calls(!(can_look_away && has_interfered_));
   has_lost_stretch_ = false;
   RunResult result = run_once(plan, recorded, guide);
-  if (has_lost_stretch_) result = run_once(plan, recorded, guide);
+  if (has_lost_stretch_) {
+    const std::optional<std::string> down =
+        reporter_ == nullptr ? std::nullopt : reporter_->went_down();
+    result = run_once(plan, recorded, guide);
+    // A stretch may only have been slow. An exit counts even if it does not recur.
+    if (down && model::is_exit(*down) && !result.failure && !result.report.cut_off) {
+      cut_off_by(kWentDown + *down, result.report);
+    }
+  }
   // What an earlier store left running in the process can make it fail, but cannot reach the files.
   const bool has_failed = result.failure || result.report.cut_off || !result.errors.empty();
   if (has_failed && !abandoned_ && disk_ != nullptr && disk_->give_up_reuse()) {
@@ -160,13 +171,12 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   } else if (!drain_problem().empty()) {
     cut_off_by(final_read_failure(bare_history(), drain_problem()), result.report);
   }
-  if (const auto why = reporter_ == nullptr ? std::nullopt : reporter_->went_down()) {
-    cut_off_by(
-        "the backend went down without an injected fault: " + *why + advice_on_values(recorder_),
-        result.report);
-  } else if (plan.records_calls && recorder_.has_unexplained_errors()) {
+  const auto down = reporter_ == nullptr ? std::nullopt : reporter_->went_down();
+  const bool can_shrink = !down || info_.api_options || (model::is_exit(*down) && on_threads_);
+  if (can_shrink && plan.records_calls && recorder_.has_unexplained_errors()) {
     add_unexplained_errors(history(), result);
   }
+  if (down) cut_off_by(kWentDown + *down + advice_on_values(recorder_), result.report);
   if (const FaultWindow* failure = failure_in(recorder_.history())) {
     cut_off_by(failure->detail, result.report);  // matters where availability is waived
   }

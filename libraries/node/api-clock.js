@@ -97,4 +97,4 @@ function rewind() {
   timers.clear();
 }
 
-module.exports = {real, now, install, wait, rewind, isInstalled: () => isInstalled};
+module.exports = {real, now, turn, install, wait, rewind, isInstalled: () => isInstalled};

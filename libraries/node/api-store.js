@@ -227,7 +227,7 @@ class OpenStore {
         finish(i, null, problemOf(error));
       }
     };
-    const until = lastNews + STRETCH_MS;
+    const until = lastNews + Math.min(STRETCH_MS, timeoutMs);
     const run = async () => {
       for (let at = 0; at < (order?.length ?? calls.length) && !isOver; ++at) {
         const event = order ? order[at] : at + 1;
@@ -239,6 +239,7 @@ class OpenStore {
     const running = run();
     if (open.size > 0) await Promise.race([running, this.#silence(() => lastNews + timeoutMs, running)]);
     isOver = true;
+    await clock.turn();  // an error that a call has deferred ends the process now, and not in a later request
     if (open.size > 0) told.order ??= results.flatMap((_, i) => (open.has(i) ? [i + 1] : [i + 1, -i - 1]));
     for (const i of open.keys()) told.problems.push([i, 'failed', `no answer within ${timeoutMs} ms`]);
     return told;

@@ -13,6 +13,7 @@
 #include "harness/campaign/again/recorded.h"
 #include "harness/campaign/again/watched_runner.h"
 #include "harness/plan/plan_file.h"
+#include "harness/speaks_exec.h"
 
 namespace causalcheck {
 namespace {
@@ -30,6 +31,9 @@ Attempt<FreshReplays> replay_on_new_backend(const CampaignOptions& options, cons
   if (!backend) return Refusal::because(backend.error().text);
   const bool has_no_past =
       powers_of(**backend).folder != nullptr || (*backend)->declare().starts_afresh;
+  if (auto* const program = dynamic_cast<SpeaksExec*>(backend->get())) {
+    program->expect(SpeaksExec::Expected::kError);
+  }
   WatchedRunner fresh(*std::move(backend), options, "again");
   const auto began = std::chrono::steady_clock::now();
   Simulated* const simulation = fresh.runner().simulation();

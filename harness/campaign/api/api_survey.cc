@@ -33,7 +33,8 @@ class Survey {
         plan_(std::move(plan)),
         pools_(menu.pools) {}
 
-  Pools run(const ApiTrial& trial) && {
+  /// If the store hangs or exits, `fatal` gets the calls that led there.
+  Pools run(const ApiTrial& trial, std::optional<Plan>& fatal) && {
     if (way_of(ApiVerb::kPut) == nullptr || way_of(ApiVerb::kGet) == nullptr) return pools_;
     for (std::size_t i = 1; i < pools_.families.size() && contract_["keys"].is_null(); ++i) {
       try_family(pools_.families[i]);
@@ -46,15 +47,42 @@ class Survey {
     try_long_ttl();
     plan_.choices.emplace();  // so that it runs whole, however slow the store is
     const History* const history = plan_.script.empty() ? nullptr : trial(plan_);
-    // A store that exits or hangs has no such limit, and the campaign will meet that again.
-    if (history == nullptr || history->api_calls.size() <= plan_.script.size()) return pools_;
-    for (const auto& judge : judges_) judge(history->api_calls.data() + 1);
+    if (history == nullptr || history->api_calls.empty()) return pools_;
+    std::vector<ApiCall> calls(history->api_calls.begin() + 1, history->api_calls.end());
+    const auto last = std::ranges::find_if(calls, model::is_fatal);
+    if (last != calls.end()) {
+      fatal = plan_up_to(calls, static_cast<std::size_t>(last - calls.begin()));
+      // What was not tried is left out.
+      calls.erase(last + 1, calls.end());
+      while (calls.size() < plan_.script.size()) {
+        calls.push_back({plan_.script[calls.size()].invocation,
+                         {ApiReply::Status::kFailed, "the store had failed before"}});
+      }
+    }
+    if (calls.size() < plan_.script.size()) return pools_;
+    for (const auto& judge : judges_) judge(calls.data());
     std::erase_if(pools_.families, [](const KeyFamily& family) { return family.keys.empty(); });
     try_many_keys(trial);
     return std::move(pools_);
   }
 
  private:
+  /// The call at `last`, and the writes before it. They show nothing in which stores may differ.
+  [[nodiscard]] Plan plan_up_to(const std::vector<ApiCall>& calls, std::size_t last) const {
+    Plan plan = plan_;
+    plan.script.clear();
+    for (std::size_t i = 0; i <= last; ++i) {
+      const Invocation& made = calls[i].invocation;
+      const bool shows_nothing = row_of(made.verb).returns == '-' ||
+                                 made.verb == ApiVerb::kTransact ||
+                                 made.arguments.at(0) == Datum::of_list({});
+      if (i == last || (calls[i].reply.is_ok() && shows_nothing))
+        plan.script.push_back(plan_.script[i]);
+    }
+    plan.events = static_cast<std::uint32_t>(plan.script.size());
+    return plan;
+  }
+
   [[nodiscard]] const Invocation* way_of(ApiVerb verb) const {
     const auto found = std::ranges::find(menu_.methods, verb, &Invocation::verb);
     return found == menu_.methods.end() ? nullptr : &*found;
@@ -134,7 +162,8 @@ class Survey {
     const std::size_t put = add(ApiVerb::kPut, {plain_key(0), value});
     add(ApiVerb::kPut, {plain_key(0), next_value()});
     judges_.emplace_back([this, value, put](const ApiCall* calls) {
-      if (!is_refused(calls[put]) || is_refused(calls[put + 1])) return;
+      const bool is_untried = calls[put + 1].start == 0;
+      if (!is_refused(calls[put]) || (is_refused(calls[put + 1]) && !is_untried)) return;
       leave_out("some unusual values", calls[put]);
       std::erase(pools_.unusual_values, value);
     });
@@ -345,7 +374,7 @@ const ApiMenu& ApiPlanner::menu_for(const Plan& like, const Options& options) {
     const bool is_known =
         is_as_usual("keys") && is_as_usual("values") && is_as_usual("stores_null");
     menu = menu_of(offer, declared, is_known ? usual->pools : pools_for(offer));
-    if (has_opened) menu.pools = Survey(menu, trial_plan(like, options)).run(trial_);
+    if (has_opened) menu.pools = Survey(menu, trial_plan(like, options)).run(trial_, fatal_);
     news_.push_back(&menu);
   }
   if (by_options_.size() < kOptionsRemembered) by_options_[options] = &menu;
@@ -362,9 +391,14 @@ void ApiPlanner::add_news(Coverage& coverage) {
 }
 
 void ApiPlanner::complete(const PlanOptions& options, Plan& plan) {
-  if (stays_a_cascade(plan, menu(plan))) return;
-  draw_options(offer_, plan);
-  draw_api_script(options, menu_for(plan, plan.options), plan);
+  if (!stays_a_cascade(plan, menu(plan))) {
+    draw_options(offer_, plan);
+    draw_api_script(options, menu_for(plan, plan.options), plan);
+  }
+  if (!fatal_) return;
+  fatal_->seed = plan.seed;
+  plan = *std::move(fatal_);
+  fatal_.reset();
 }
 
 ApiFindings examine_api(const Datum& offer, const ApiTrial& trial) {
@@ -384,6 +418,12 @@ ApiFindings examine_api(const Datum& offer, const ApiTrial& trial) {
     draw_api_script(options, menu, plan);
     const History* const history = trial(plan);
     if (history == nullptr) continue;
+    if (const ApiCall* const call = model::first_unexplained(*history);
+        call && model::is_fatal(*call)) {
+      found.failure =
+          invocation_text(call->invocation) + " failed: " + visible(call->reply.result.text());
+      return found;
+    }
     if (const Report report = check(*history); report.verdict == Verdict::kBreaks) {
       found.failure = model_counterexample(*first_broken(report), *history).sentence;
       return found;

@@ -37,6 +37,7 @@ class ApiPlanner {
   std::map<Options, const ApiMenu*> by_options_{};
   std::map<Datum, ApiMenu> by_offer_{};
   std::vector<const ApiMenu*> news_{};
+  std::optional<Plan> fatal_{};  // trial calls that hung or ended the store: the next run has them
 };
 
 /// What `doctor` learns of a store's API.

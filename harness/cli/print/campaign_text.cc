@@ -463,9 +463,13 @@ std::string campaign_to_text(const CampaignOptions& options, const CampaignResul
 
   const bool is_brief =
       !verbose && result.verdict.verdict == Verdict::kHolds && result.known.empty();
+  // Where runs ended in an error, its counterexample says more than their statistics.
+  const bool has_counterexample = !verbose && s.cut_off > 0 && result.known.empty() &&
+                                  !result.errors.empty() &&
+                                  result.errors.front().shrunk_comes_first();
   if (is_brief) {
     text += brief_lines(s);
-  } else {
+  } else if (!has_counterexample) {
     text += guarantee_lines(result) + known_lines(result, options.known_file);
     text += options.subject_kind == SubjectKind::kSyncEngine ? engine_lines(s)
                                                              : statistics_lines(s, threads);
