@@ -12,6 +12,8 @@ from collections.abc import Callable
 from typing import Any, NoReturn
 
 SOURCE = pathlib.Path(__file__).resolve().parent.parent
+# For a test of detection alone. To confirm a failure takes four more processes and a dozen more runs.
+FIND_ONLY = "--shrink-time 0 --confirm-time 0"
 
 
 def free_port() -> int:

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <cmath>
+#include <cstdio>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -82,6 +84,17 @@ void take_problems(const Datum& problems, std::span<ApiCall> calls) {
   }
 }
 
+/// Names the options that differ from their defaults.
+Error with_options(Error error, const Datum& offer,
+                   const std::map<std::string, std::uint32_t>& options) {
+  Datum::Members chosen;
+  for (const auto& [name, choice] : options)
+    chosen.emplace_back(name, offer["options"][name].at(choice));
+  if (!chosen.empty())
+    error.text += "; with the options " + brief_text(Datum::of_object(std::move(chosen)));
+  return error;
+}
+
 }  // namespace
 
 Result<void> ExecApi::reset(const RunInfo& run, std::chrono::nanoseconds wait) {
@@ -101,7 +114,13 @@ Result<void> ExecApi::reset(const RunInfo& run, std::chrono::nanoseconds wait) {
         Datum::of_object({{"options", Datum::of_object(std::move(options))}, {"prefix", prefix_}});
     return line.insert(line.size() - 2, ",\"api\":" + api.json());
   });
-  if (answer.has_error()) return answer.error();
+  if (answer.has_error()) {
+    return is_of_api ? with_options(answer.error(), offer_, *run.api_options) : answer.error();
+  }
+  if (is_of_api && !answer->text.empty() && !std::exchange(has_warned_, true)) {
+    fmt::print(stderr, "causalcheck: {}: warning: {}\n", channel_.spec(),
+               visible(error_text(answer->text).text()));
+  }
   if (!is_of_api || (answer->api == as_sent_ && !offer_of_run_.is_null())) return {};
   // The response has only what the options change.
   Datum offer = offer_;

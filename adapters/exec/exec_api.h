@@ -44,6 +44,7 @@ class ExecApi final : public OffersApi {
   Datum as_sent_{};       // the last offer, before the harness's additions
   std::string prefix_{};  // of the run's keys; empty if the run has the store to itself
   Time call_timeout_{};
+  bool has_warned_ = false;
   bool expects_hang_ = false;
   bool has_lost_stretch_ = false;
   bool repeats_lost_stretch_ = false;  // call by call, to see which one it was

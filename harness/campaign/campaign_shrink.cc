@@ -148,10 +148,10 @@ class ShrinkSearch {
   /// Starts a new process for each run. It begins with `from`, or with the recorded run.
   std::optional<ShrinkResult> in_new_processes(const ShrinkResult* from) {
     const auto next = [this] { return start() ? usable_runner() : nullptr; };
-    std::optional<ShrinkResult> shrunk = shrink_script(
-        next,
-        from == nullptr ? *failed_ : FailedScript{from->plan, from->history.history, from->report},
-        symptom(), how_);
+    FailedScript failed =
+        from == nullptr ? *failed_ : FailedScript{from->plan, from->history.history, from->report};
+    failed.may_be_rare = false;  // the one process has tried that
+    std::optional<ShrinkResult> shrunk = shrink_script(next, failed, symptom(), how_);
     runner_.reset();
     if (shrunk && from != nullptr) {
       shrunk->events_before = from->events_before;

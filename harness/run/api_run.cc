@@ -138,8 +138,7 @@ Result<void> record_model_steps(OffersApi& api, Recorder& recorder) {
 void note_api_error(const Report& report, Recorder& recorder) {
   const ApiCall* const call =
       report.cut_off ? model::first_unexplained(recorder.history()) : nullptr;
-  if (call != nullptr && (call->reply.status == ApiReply::Status::kThrew || model::is_fatal(*call)))
-    recorder.note_unexplained(*call);
+  if (call != nullptr) recorder.note_unexplained(*call);
 }
 
 bool is_hang(std::string_view fingerprint) {

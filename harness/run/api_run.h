@@ -23,7 +23,7 @@ void record_opening(const Plan& plan, const OffersApi& api, Recorder& recorder);
 /// Asks the user's model for the steps that the check needs, and records them. Errors: the model's.
 [[nodiscard]] Result<void> record_model_steps(OffersApi& api, Recorder& recorder);
 
-/// Notes a store's own error, a hang or an exit that neither a fault nor the model accounts for, so
+/// Notes an error, a hang or an exit that neither a fault nor the model accounts for, so
 /// that the run is shrunk. `report` is of the run.
 void note_api_error(const Report& report, Recorder& recorder);
 

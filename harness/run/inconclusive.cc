@@ -29,7 +29,9 @@ void add_unexplained_errors(const History& history, RunResult& result) {
     if (!call.is_unexplained) continue;
     std::string kind = error_fingerprint(call);
     if (std::ranges::count(result.errors, kind, &UnexplainedError::fingerprint) > 0) continue;
-    if (result.errors.empty() && history.is_scripted && result.report.verdict != Verdict::kBreaks) {
+    // The check of a whole API has named the call already.
+    if (result.errors.empty() && history.is_scripted && history.api_calls.empty() &&
+        result.report.verdict != Verdict::kBreaks) {
       result.report.verdict = Verdict::kUnknown;
       result.report.why = kUnexplainedError;
     }

@@ -60,8 +60,6 @@ void waive_all_but_integrity(Declaration& declared) {
   }
 }
 
-constexpr const char* kWentDown = "the backend went down without an injected fault: ";
-
 }  // namespace
 
 // `recorded` is the run to make again, or null.

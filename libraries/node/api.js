@@ -171,10 +171,13 @@ class ApiAdapter {
 
   /** @param {any} request */
   async #reset(request) {
-    await this.#endRun().catch(console.error);  // the next run has another store
+    const text = await this.#endRun().catch((error) => {
+      console.error(error);
+      return `closing the store of a run failed: ${error}`;  // the next run has another one
+    });
     const place = this.isInFolder ? this.#mounted : undefined;
     const store = (this.#store = await this.#open(request.api?.options ?? {}, request.api?.prefix ?? '', place));
-    if (request.api) return {api: store.offer};
+    if (request.api) return {api: store.offer, text};
     this.#plain = new base._Adapter(plainStoreOf(store.table), {...this.declaration, ...(this.isInFolder && {folder: true})});
     await this.#plain.answer(request);
     return {};

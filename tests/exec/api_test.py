@@ -3,7 +3,7 @@
 import json
 import shutil
 
-from tests.program import SOURCE, ProgramTest
+from tests.program import FIND_ONLY, SOURCE, ProgramTest
 
 MAP = f"node {SOURCE}/fixtures/api/map.js"
 QUEUE = f"node {SOURCE}/fixtures/api/queue.js"
@@ -99,7 +99,7 @@ class Verbs(ApiTest):
     def test_each_planted_bug_is_found(self) -> None:
         for bug in VERBS.split():
             with self.subTest(bug):
-                self.breaks(f"{MAP} {bug}", "--runs 3000 --shrink-time 0")
+                self.breaks(f"{MAP} {bug}", f"--runs 3000 {FIND_ONLY}")
 
     def test_a_phantom_needs_a_claim(self) -> None:
         self.holds(f"{MAP} phantom")
@@ -115,7 +115,7 @@ class Verbs(ApiTest):
         self.assertIn("take(", self.read(f"{artifact}/report.html"))
 
     def test_one_bug_does_not_hide_the_next(self) -> None:
-        self.assertIn("--keep-going", self.sh(f"causalcheck fuzz 'exec:{MAP} two' {FIXED} --runs 100 --shrink-time 0", 1))
+        self.assertIn("--keep-going", self.sh(f"causalcheck fuzz 'exec:{MAP} two' {FIXED} --runs 100 {FIND_ONLY}", 1))
         result = self.result(f"fuzz 'exec:{MAP} two' {FIXED} --runs 300 --keep-going", 1)
         told = [violation["counterexample"] for violation in result["violations"]]
         self.assertTrue(any("has(" in one for one in told) and any("clear(" in one for one in told), told)
@@ -128,7 +128,7 @@ class Queues(ApiTest):
         self.holds(f"{QUEUE} none", "--runs 8 --events 30 --faults drop-answer")
         for bug in ("enqueue", "invents", "order", "dequeue", "ack", "nack", "redelivery", "length"):
             with self.subTest(bug):
-                self.breaks(f"{QUEUE} {bug}", "--runs 500 --shrink-time 0")
+                self.breaks(f"{QUEUE} {bug}", f"--runs 500 {FIND_ONLY}")
 
 
 class OwnOperations(ApiTest):
@@ -155,7 +155,7 @@ class Adapters(ApiTest):
     def test_a_batch_is_whole_or_absent_after_a_crash(self) -> None:
         self.write("folder.py", FOLDER)
         self.holds("python3 folder.py whole", "--runs 12 --events 30 --faults crash")
-        self.breaks("python3 folder.py torn", "--runs 400 --events 30 --faults crash --shrink-time 0")
+        self.breaks("python3 folder.py torn", f"--runs 400 --events 30 --faults crash {FIND_ONLY}")
 
     def test_a_shared_store_keeps_its_other_keys(self) -> None:
         command = self.adapter("() => ({...fromMap(shared), scan: ({gte, gt, lt, lte}) => [...shared].filter(([k]) => "
@@ -171,7 +171,7 @@ class Adapters(ApiTest):
     def test_legal_variation_is_reported_and_not_accused(self) -> None:
         folds = "(() => { const map = new Map(); return {put: (k, v) => map.set(k.toLowerCase(), v), get: (k) => map.get(k.toLowerCase())%s}; })"
         self.assertIn("keys of the family case", self.left_out(self.adapter(folds % "")))
-        self.breaks(self.adapter(folds % ", contract: {keys: ['case']}"), "--runs 100 --shrink-time 0")
+        self.breaks(self.adapter(folds % ", contract: {keys: ['case']}"), f"--runs 100 {FIND_ONLY}")
         evicts = ("() => { const map = new Map(); return {get: (k) => map.get(k), put(k, v) { if (v === '') throw new Error('empty'); "
                   "map.set(k, v); if (map.size > 500) map.delete(map.keys().next().value); }}; }")
         self.assertRegex(self.left_out(self.adapter(evicts)), "(?=.*kept 500 of)(?=.*unusual values)")
@@ -185,7 +185,7 @@ class Adapters(ApiTest):
     def test_replicas_may_be_stale_unless_more_is_claimed(self) -> None:
         command = self.adapter("() => ({...fromMap(new Map()), connect: () => fromMap(new Map())})", "{waived: ['convergence', 'no-lost-writes']}")
         self.holds(command, "--runs 40")
-        self.breaks(command, "--runs 100 --claim linearizable --shrink-time 0")
+        self.breaks(command, f"--runs 100 --claim linearizable {FIND_ONLY}")
 
     def test_timers_follow_the_moved_clock(self) -> None:
         timers = ("() => { const map = new Map(), timers = new Map(); const put = (k, v) => { %s map.set(k, v); }; return {get: (k) => map.get(k), "
@@ -200,8 +200,29 @@ class Adapters(ApiTest):
                    "const connect = () => (++open > 1 && fs.writeFileSync('shared', ''), {...store, close: () => void --open});\n"
                    "serve({...store, connect}, {process_per_client: true, pairs_clients: process.argv[2] && true});\n")
         for argument, is_shared in (("", False), (" pairs", True)):
-            self.sh(f"causalcheck fuzz 'exec:node pids.js{argument}' {FIXED} --runs 4 --events 9 --shrink-time 0 || true")
+            self.sh(f"causalcheck fuzz 'exec:node pids.js{argument}' {FIXED} --runs 4 --events 9 {FIND_ONLY} || true")
             self.assertEqual((self.folder / "shared").exists(), is_shared)
+
+    def test_an_error_of_the_system_is_shrunk_but_breaks_nothing(self) -> None:
+        command = self.adapter("() => ({...fromMap(new Map()), clear() { throw new Error('lock timeout'); }})")
+        result = self.result(f"fuzz 'exec:{command}' {FIXED} --runs 20", 2)
+        self.assertIn("lock timeout", result["why"])
+        self.assertIn("\n\n  clear() fails: Error: lock timeout\n\n", result["errors"][0]["counterexample"])
+
+    def test_a_close_that_fails_gets_one_warning(self) -> None:
+        self.write("closes.py", "from causalcheck.api import from_mapping, serve\n"
+                   "def make(env):\n"
+                   "    data = {}\n"
+                   "    return {**from_mapping(data), 'close': lambda: 1 / (len(data) < 2)}\n"
+                   "serve(make)")
+        node = self.adapter("() => { const map = new Map(); return {...fromMap(map), close: () => map.size > 1 && map.free()}; }")
+        for command, error in ((node, "TypeError"), ("python3 closes.py", "ZeroDivisionError")):
+            said = self.sh(f"causalcheck fuzz 'exec:{command}' {FIXED} --runs 20")
+            self.assertEqual(said.count(f"warning: closing the store of a run failed: {error}"), 1, said)
+
+    def test_a_store_that_cannot_be_made_has_its_options_named(self) -> None:
+        command = self.adapter("({draw}) => fromMap(new Map(draw('rows', [null, 7])))")
+        self.assertIn("with the options {rows: 7}", self.sh(f"causalcheck fuzz 'exec:{command}' {FIXED} --runs 50 --call-timeout 2s", 4))
 
     def test_mistakes_are_named(self) -> None:
         for body, told in (("() => ({...fromMap(new Map()), claer() {}})", r'no verb \\?"claer.*did you mean \\?"clear'),

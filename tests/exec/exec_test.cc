@@ -65,7 +65,7 @@ TEST_F(Misbehaving, OneThatDiesIsStartedAgainForTheNextRun) {
                       << "  sed -u 30q | " << CAUSALCHECK_EXAMPLE << '\n'
                       << "  echo out of luck >&2; exit 7\n"
                       << "fi\nexec " << CAUSALCHECK_EXAMPLE << '\n';
-  const Ran ran = fuzz("sh " + path, "--seed 1 --runs 5");
+  const Ran ran = fuzz("sh " + path, "--seed 1 --runs 5 --shrink-time 0 --confirm-time 0");
   EXPECT_EQ(ran.exit_code, 2) << "what was open is unknown, and nothing is held against it\n"
                               << ran.output;
   EXPECT_TRUE(has(ran.output, "the backend went down without an injected fault")) << ran.output;
@@ -86,7 +86,7 @@ TEST_F(Misbehaving, OneThatDiesIsStartedAgainForTheNextRun) {
 TEST_F(Misbehaving, OneThatDiesInTheLastRunIsNotSaidToBeStartedAgain) {
   const std::string path = folder_.path() + "/dies.sh";
   std::ofstream(path) << "sed -u 30q | " << CAUSALCHECK_EXAMPLE << "\nexit 7\n";
-  const Ran ran = fuzz("sh " + path, "--seed 1 --runs 1");
+  const Ran ran = fuzz("sh " + path, "--seed 1 --runs 1 --shrink-time 0 --confirm-time 0");
   EXPECT_EQ(ran.exit_code, 2) << ran.output;
   EXPECT_TRUE(has(ran.output, "the adapter ended with exit code 7")) << ran.output;
   EXPECT_FALSE(has(ran.output, "started again")) << ran.output;

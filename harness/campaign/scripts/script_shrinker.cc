@@ -40,16 +40,17 @@ class ScriptShrinker {
         offer_(std::move(offer)) {}
 
   /// False if the budget ran out first.
-  bool run(const std::vector<std::vector<std::uint32_t>>& interrupting_cuts) {
+  bool run(const FailedScript& failed) {
     drop_long_faults();
     const CallScript whole = script();
     guess();
-    first_of(only_smaller(interrupted_write_guesses(script(), interrupting_cuts)));
+    first_of(only_smaller(interrupted_write_guesses(script(), failed.interrupting_cuts)));
     drop_options();
     if (!trials_.has_failed()) guess_with_delays();
-    if (!trials_.has_failed() && !trials_.attempt(whole, kRoundsOfTheWhole) &&
-        !trials_.attempt_rare(up_to_failure(whole), 0.5) && !trials_.attempt_rare(whole, 1)) {
-      return false;
+    if (!trials_.has_failed() && !trials_.attempt(whole, kRoundsOfTheWhole)) {
+      if (!failed.may_be_rare) return false;
+      if (!trials_.attempt_rare(up_to_failure(whole), 0.5) && !trials_.attempt_rare(whole, 1))
+        return false;
     }
     // A large race resists deletion. Its core may not, once delays have made it certain.
     reduce(0.5);
@@ -278,8 +279,7 @@ std::optional<ShrinkResult> shrink_script(const RunnerSource& runners, const Fai
   const std::vector<ApiCall>& calls = failed.history.api_calls;
   const Datum offer = calls.empty() ? Datum() : calls.front().reply.result;
   const bool is_finished =
-      ScriptShrinker(trials, std::move(lagging), on_threads, options.time, offer)
-          .run(failed.interrupting_cuts);
+      ScriptShrinker(trials, std::move(lagging), on_threads, options.time, offer).run(failed);
   std::optional<ShrinkResult> result = trials.result();
   if (!result) return result;
   result->events_before = failed.report.counts.publishes + failed.report.counts.observes;

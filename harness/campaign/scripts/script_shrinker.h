@@ -12,6 +12,7 @@ struct FailedScript {
   History history{};
   Report report{};
   std::vector<std::vector<std::uint32_t>> interrupting_cuts{};  // see OwnsFolder
+  bool may_be_rare = true;  // so that hundreds of runs are worth their time
 };
 
 /// The failed run of `plan`. If the plan is too old to have a script, the history gives it one.

@@ -13,6 +13,7 @@
 #include "harness/campaign/workload_notes.h"
 #include "harness/documents/explain.h"
 #include "harness/report/html_report.h"
+#include "harness/run/inconclusive.h"
 #include "harness/text/words.h"
 
 namespace causalcheck::cli {
@@ -463,10 +464,11 @@ std::string campaign_to_text(const CampaignOptions& options, const CampaignResul
 
   const bool is_brief =
       !verbose && result.verdict.verdict == Verdict::kHolds && result.known.empty();
-  // Where runs ended in an error, its counterexample says more than their statistics.
-  const bool has_counterexample = !verbose && s.cut_off > 0 && result.known.empty() &&
-                                  !result.errors.empty() &&
-                                  result.errors.front().shrunk_comes_first();
+  // The calls that end or hang a store say more than the statistics of its runs.
+  const bool has_counterexample =
+      !verbose && result.known.empty() && !result.errors.empty() &&
+      result.errors.front().shrunk_comes_first() &&
+      (s.first_problem.starts_with(kWentDown) || is_of_api(result.errors.front().plan.script));
   if (is_brief) {
     text += brief_lines(s);
   } else if (!has_counterexample) {

@@ -120,6 +120,7 @@ class _ApiAdapter(_Adapter):
         self.model: OwnModel | None = None
         self.is_of_api = False
         self.folders: list[str] = []
+        self.warning = ""
         self.mounted = os.environ.get("CAUSALCHECK_FOLDER")
         self.options: dict[str, list[object]] = {}  # the choices of each
         self.is_described = False
@@ -185,7 +186,8 @@ class _ApiAdapter(_Adapter):
         try:
             if store:
                 store.close()
-        except Exception:  # noqa: BLE001 - the next run has another store
+        except Exception as error:  # noqa: BLE001 - the next run has another store
+            self.warning = f"closing the store of a run failed: {error!r}"
             _print_error()
         while self.folders:
             shutil.rmtree(self.folders.pop(), ignore_errors=True)
@@ -228,7 +230,7 @@ class _ApiAdapter(_Adapter):
         self.is_of_api = bool(api)
         if not api or not self.is_described or store.table.get("crash"):
             self.take_store(store)
-        return {"api": _offer_of(store.table)} if api else {}
+        return {"api": _offer_of(store.table), "text": self.warning} if api else {}
 
 
 def serve(make: Callable[[Environment], object], *, threads: bool = False, clock: bool = False, folder: bool = False,
