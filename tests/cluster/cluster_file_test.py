@@ -110,7 +110,7 @@ class Faults(ClusterTest):
     def test_a_panic_is_quoted_and_not_its_stack_trace(self) -> None:
         panics = "mkdir {data}/once || { echo 'panic: torn state'; echo ' main.go:7'; exit 2; }; "
         toy = self.toy(nodes=1, start=panics + TOY["start"])
-        result = self.result(f"fuzz {toy} --faults crash --seed 1 {QUICK} --confirm-time 0", 1)
+        result = self.result(f"fuzz {toy} --faults crash --seed 1 {QUICK}", 1)
         self.assertIn("exit code 2: panic: torn state", result["violations"][0]["sentence"])
 
     def test_a_power_loss_takes_what_was_not_synced(self) -> None:

@@ -4,7 +4,7 @@ import json
 import shutil
 from typing import Any
 
-from tests.program import SOURCE, ProgramTest
+from tests.program import FIND_ONLY, SOURCE, ProgramTest
 
 # Three replicas in one process. A leader that is away for 100 ms is replaced. The first argument names a bug.
 STORE = """
@@ -76,7 +76,7 @@ class StoreTest(ProgramTest):
         self.env["PYTHONPATH"] = str(SOURCE / "libraries/python")
         self.write("store.py", STORE)
         self.write("declared", json.dumps(declared))
-        shrinking = "" if "--shrink" in flags else "--shrink-time 0"
+        shrinking = "" if "--shrink" in flags else FIND_ONLY
         return f"fuzz 'exec:python3 -B store.py {bug} {shape}' --seed 1 --vary none {shrinking} {flags}"
 
 
@@ -119,14 +119,14 @@ class LongFaults(StoreTest):
     def test_the_node_library(self) -> None:
         self.needs(shutil.which("node"), "node")
         self.write("store.js", NODE_STORE)
-        fuzz = f"causalcheck fuzz 'exec:node store.js {SOURCE}/libraries/node/causalcheck.js %s' --seed 1 --shrink-time 0"
+        fuzz = f"causalcheck fuzz 'exec:node store.js {SOURCE}/libraries/node/causalcheck.js %s' --seed 1 {FIND_ONLY}"
         self.sh(fuzz % "none" + " --faults pause,partition --long-faults all --runs 8")
         self.assertLessEqual({"pause b", "resume b", "cut b", "heal b"}, set(self.read("asked").splitlines()))
         self.assertIn("node b lacks the acknowledged", self.sh(fuzz % "b", 1))
 
     def test_built_in_servers_fail_over(self) -> None:
         self.needs(shutil.which("etcd") and shutil.which("redis-server"), "etcd or redis-server")
-        flags = "--long-faults all --seed 1 --shrink-time 0"
+        flags = f"--long-faults all --seed 1 {FIND_ONLY}"
         self.assertGreater(self.result(f"fuzz etcd --faults crash --runs 2 {flags}")["long_faults"]["leader_changes"], 0)
         lossy = self.result(f"fuzz 'redis?replicas=1&failover=promote&lag=20' --faults crash --runs 20 {flags}", 1)
         self.assertGreater(lossy["long_faults"]["leader_changes"], 0)

@@ -6,7 +6,7 @@ import shutil
 from xml.etree import ElementTree
 
 from tests.cluster.toy import QUICK, TOY, ClusterTest
-from tests.program import SOURCE
+from tests.program import FIND_ONLY, SOURCE
 
 
 class Sequences(ClusterTest):
@@ -41,7 +41,7 @@ class Sequences(ClusterTest):
         self.assertIn("--faults none", self.result(f"fuzz {self.toy()} --faults none --seed 1 --runs 2 {QUICK}")["command"])
 
     def test_a_node_that_ignores_disk_errors_loses_writes(self) -> None:
-        result = self.result(f"fuzz {self.toy(nodes=2)} --env TOY=ignores-errors --faults io-error --seed 1 --runs 30 --vary keys --shrink-time 0", 1)
+        result = self.result(f"fuzz {self.toy(nodes=2)} --env TOY=ignores-errors --faults io-error --seed 1 --runs 30 --vary keys {FIND_ONLY}", 1)
         self.assertRegex(self.read(result["violations"][0]["artifact"] + "/history.jsonl"), "n1: (write|fsync) of log")
         self.assertIn("only as a long fault", self.sh(f"causalcheck fuzz {self.toy()} --faults io-error --long-faults none", 3))
 
@@ -58,11 +58,11 @@ class Members(ClusterTest):
 
     def test_a_store_without_replicas_does_not_survive_the_loss_of_a_disk(self) -> None:
         self.assertIn("survives_disk_loss", self.sh(f"causalcheck fuzz {self.toy()} --faults disk-loss", 3))
-        result = self.result(f"fuzz {self.toy(survives_disk_loss=True)} --faults disk-loss --seed 1 --runs 5 --vary keys --shrink-time 0", 1)
+        result = self.result(f"fuzz {self.toy(survives_disk_loss=True)} --faults disk-loss --seed 1 --runs 5 --vary keys {FIND_ONLY}", 1)
         self.assertIn("disk-loss", self.read(result["violations"][0]["artifact"] + "/history.jsonl"))
 
     def test_a_rolling_upgrade(self) -> None:
-        flags = "--faults upgrade --seed 1 --vary keys --shrink-time 0 --runs"
+        flags = f"--faults upgrade --seed 1 --vary keys {FIND_ONLY} --runs"
         self.result(f"fuzz {self.toy(nodes=2, upgrade='echo {name} >>new; ' + TOY['start'])} {flags} 1")
         self.assertEqual(self.read("new").split()[:2], ["n1", "n2"])
         self.result(f"fuzz {self.toy(nodes=2, upgrade='VERSION=forgets ' + TOY['start'])} {flags} 5", 1)
@@ -98,5 +98,5 @@ class Examples(ClusterTest):
         self.needs_namespaces()
         self.needs(shutil.which("redis-server"), "redis-server")
         result = self.result(f"fuzz cluster:{SOURCE}/examples/cluster/sentinel/sentinel.json --faults partition --seed 1 --runs 8 "
-                             "--shrink-time 0 --confirm-time 0", 1)
+                             f"{FIND_ONLY}", 1)
         self.assertNotEqual(result["violations"][0]["guarantee"], "availability")

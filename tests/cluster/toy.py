@@ -5,14 +5,14 @@ import os
 import shutil
 from typing import Any
 
-from tests.program import SOURCE, ProgramTest
+from tests.program import FIND_ONLY, SOURCE, ProgramTest
 
 HERE = SOURCE / "tests" / "cluster"
 TOY = {
     **json.loads((HERE / "toy.json").read_text()),
     "adapter": "PYTHONPATH=. python3 -B toy_adapter.py",
 }
-QUICK = "--vary none --shrink-time 0"
+QUICK = f"--vary none {FIND_ONLY}"
 
 
 class ClusterTest(ProgramTest):

@@ -3,7 +3,7 @@
 import json
 from typing import Any
 
-from tests.program import ProgramTest
+from tests.program import FIND_ONLY, ProgramTest
 
 # One log, served by two nodes. The first argument names what goes wrong.
 STORE = """
@@ -47,7 +47,7 @@ CRASHES = "--faults crash --long-faults none --runs 10"
 class Unhappy(ProgramTest):
     def arguments(self, bug: str, flags: str) -> str:
         self.write("store.py", STORE)
-        return f"fuzz 'exec:python3 -S store.py {bug}' --seed 1 --events 40 --vary none --shrink-time 0 {flags}"
+        return f"fuzz 'exec:python3 -S store.py {bug}' --seed 1 --events 40 --vary none {FIND_ONLY} {flags}"
 
     def finding(self, bug: str, flags: str, text: str) -> Any:
         (found,) = self.result(self.arguments(bug, flags), 1)["violations"]

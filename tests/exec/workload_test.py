@@ -3,7 +3,7 @@
 import json
 from typing import Any
 
-from tests.program import ProgramTest
+from tests.program import FIND_ONLY, ProgramTest
 
 # A key-value store. Its first argument names a bug or a habit, and the second one is added to hello.
 STORE = """
@@ -56,7 +56,7 @@ class Workload(ProgramTest):
     def fuzz(self, how: str, flags: str, code: int = 0, **declared: Any) -> Any:
         self.write("store.py", STORE)
         self.write("hello", json.dumps(declared))
-        shrinking = "" if "--shrink" in flags else "--shrink-time 0"
+        shrinking = "" if "--shrink" in flags else FIND_ONLY
         return self.result(f"""fuzz 'exec:python3 store.py {how} "$(cat hello)"' --seed 1 {shrinking} {flags}""", code)
 
     def test_a_correct_store_holds_in_every_dimension(self) -> None:

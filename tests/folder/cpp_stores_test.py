@@ -4,7 +4,7 @@ import json
 import os
 import re
 
-from tests.program import SOURCE, ProgramTest
+from tests.program import FIND_ONLY, SOURCE, ProgramTest
 
 STORES = os.environ.get("SMALL_STORES")
 HEAD = '#include "adapters/folder/folder_store.h"\n#include "tests/folder/small_stores.h"\nnamespace stores = causalcheck::small_stores;\n'
@@ -31,7 +31,7 @@ class CppStores(ProgramTest):
     def test_planted_bugs_of_the_table(self):
         for bug, told in (("silent", "the delete of"), ("goes-on", "after it had been closed"), ("aborts", "the store crashed")):
             with self.subTest(bug):
-                self.assertIn(told, self.fuzz("table", bug, "--runs 400 --shrink-time 0")["counterexample"])
+                self.assertIn(told, self.fuzz("table", bug, f"--runs 400 {FIND_ONLY}")["counterexample"])
 
     def test_a_test_that_calls_a_table(self):
         test = self.fuzz("table", "one-page")["test"]

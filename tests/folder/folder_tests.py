@@ -7,7 +7,7 @@ import shutil
 import sys
 from typing import Any
 
-from tests.program import SOURCE, ProgramTest
+from tests.program import FIND_ONLY, SOURCE, ProgramTest
 
 IS_LONG = bool(os.environ.get("CAUSALCHECK_LONG"))
 
@@ -36,7 +36,7 @@ class FolderTest(ProgramTest):
     def fuzz(self, backend: str, flags: str, code: int, runs: int = 0, events: int = 16) -> Any:
         """Runs that are to hold are few; a campaign that is to break ends when it does."""
         runs = runs or (60 if code == 1 else 3)
-        return self.result(f"fuzz {backend} --seed 1 --runs {runs} --events {events} --shrink-time 0 {flags}", code)
+        return self.result(f"fuzz {backend} --seed 1 --runs {runs} --events {events} {FIND_ONLY} {flags}", code)
 
     def sentence(self, result: Any) -> str:
         return str(result["violations"][0]["sentence"])

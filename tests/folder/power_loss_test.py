@@ -3,6 +3,7 @@
 import json
 
 from tests.folder.folder_tests import FolderTest, store
+from tests.program import FIND_ONLY
 
 POSIX = "--faults power-loss --file-system posix"
 
@@ -79,7 +80,7 @@ class PowerLoss(FolderTest):
 
     def test_without_seccomp_it_says_so_and_still_crashes(self) -> None:
         self.write("sandbox.py", WITHOUT_SECCOMP)
-        fuzz = "python3 sandbox.py causalcheck fuzz --seed 1 --shrink-time 0"
+        fuzz = f"python3 sandbox.py causalcheck fuzz --seed 1 {FIND_ONLY}"
         self.assertIn("no seccomp listener", self.sh(f"{fuzz} {store('Log')} --faults power-loss", 3))
         self.assertIn("no power loss", self.sh(f"{fuzz} {store('Locking')} --faults crash --runs 2"))
         self.sh(f"{fuzz} {store('Buffering')} --faults crash --runs 10", 1)

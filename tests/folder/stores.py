@@ -1,6 +1,5 @@
 """Small stores in a folder, each with one way to be durable or to fail: python3 stores.py NAME [OPTION...]."""
 
-import ctypes
 import fcntl
 import json
 import mmap
@@ -16,12 +15,13 @@ from causalcheck import Rejected, serve_folder
 OPTIONS = set(sys.argv[2:])
 
 
-class Piece(ctypes.Structure):
-    _fields_ = (("data", ctypes.c_char_p), ("size", ctypes.c_size_t))
-
-
 def write_with_dsync(file: int, pieces: list[bytes], offset: int) -> None:
     """Python from conda-forge lacks os.RWF_DSYNC."""
+    import ctypes  # late, since this program starts at every cut
+
+    class Piece(ctypes.Structure):
+        _fields_ = (("data", ctypes.c_char_p), ("size", ctypes.c_size_t))
+
     rwf_dsync = 2
     vector = (Piece * len(pieces))(*((piece, len(piece)) for piece in pieces))
     written = ctypes.CDLL(None).pwritev2(file, vector, len(pieces), ctypes.c_int64(offset), rwf_dsync)
@@ -100,6 +100,8 @@ class Log:
         if self.map is not None and "msync" in OPTIONS:
             self.map.flush(self.size - self.size % mmap.PAGESIZE, len(line) + self.size % mmap.PAGESIZE)
         if "syncfs" in OPTIONS:
+            import ctypes
+
             ctypes.CDLL(None).syncfs(self.file)
         self.size += len(line)
         self.values[key] = value

@@ -5,6 +5,7 @@ import re
 from typing import Any
 
 from tests.folder.folder_tests import IS_LONG, FolderTest, built
+from tests.program import FIND_ONLY
 
 SHARES = r"(\d+) runs? had one thread at a time, which cannot interleave atomics; (\d+) had plain threads"
 TURNS_NOTE = "threads took turns on a virtual clock"
@@ -13,7 +14,7 @@ TURNS_NOTE = "threads took turns on a virtual clock"
 class Turns(FolderTest):
     def campaign(self, command: str, code: int, runs: int, flags: str = "") -> Any:
         """What it says on standard error is in the file `said`."""
-        return self.result(f"fuzz 'exec:{command}' --seed 1 --runs {runs} --events 30 --vary none --shrink-time 0 "
+        return self.result(f"fuzz 'exec:{command}' --seed 1 --runs {runs} --events 30 --vary none {FIND_ONLY} "
                            f"{flags} 2>said", code)
 
     def store(self, name: str) -> str:
@@ -141,7 +142,7 @@ class Turns(FolderTest):
 
     def test_a_race_is_kept_in_the_corpus(self) -> None:
         engine = f"causalcheck fuzz 'exec:{built('EXAMPLE_ENGINE')}' --seed 1 --events 60 --vary none --corpus corpus"
-        self.sh(f"{engine} --runs 200 --shrink-time 0", 1, ENGINE_BUG="cache-race")
+        self.sh(f"{engine} --runs 200 {FIND_ONLY}", 1, ENGINE_BUG="cache-race")
         self.assertRegex(self.read("corpus/*"), r'"CAUSALCHECK_THREADS": ?"turns"')
         self.assertIn("no new seeds", self.sh(f"{engine} --runs 2", 1, ENGINE_BUG="cache-race"))
         self.sh(f"{engine} --runs 2")

@@ -4,7 +4,7 @@ import json
 import re
 from typing import Any
 
-from tests.program import SOURCE, ProgramTest
+from tests.program import FIND_ONLY, SOURCE, ProgramTest
 
 # Its first argument is an expression for more methods, and its second one the declaration.
 NODE_STORE = """
@@ -60,7 +60,7 @@ class Claims(ProgramTest):
 
     def command(self, program: str, argument: str, flags: str) -> str:
         self.write("argument", argument)
-        return f"""fuzz 'exec:{program} "$(cat argument)"' --seed 1 --events 40 --shrink-time 0 {flags}"""
+        return f"""fuzz 'exec:{program} "$(cat argument)"' --seed 1 --events 40 {FIND_ONLY} {flags}"""
 
     def untested(self, result: Any, kind: str) -> str:
         return "\n".join(one["text"] for one in result["not_tested"] if one["id"] == kind)

@@ -3,7 +3,7 @@
 import re
 import shutil
 
-from tests.program import ProgramTest
+from tests.program import FIND_ONLY, ProgramTest
 
 # Every fifth put happens and then throws. With `racy`, compare-and-set is two steps.
 NODE_STORE = """
@@ -161,7 +161,7 @@ class Libraries(ProgramTest):
         self.sh(f"causalcheck new-adapter my --kind keys --language {language} --dir 'a b'")
 
     def expect_true_outcomes(self, command: str) -> None:
-        flags = "--seed 1 --events 40 --shrink-time 0"
+        flags = f"--seed 1 --events 40 {FIND_ONLY}"
         honest = self.result(f"fuzz 'exec:{command} honest' {flags} --runs 20 --max-error-rate 50%")
         self.assertIn("timed out", honest["latency"]["commit"]["unknown"]["first"])
         for how, guarantee in ("lies", "outcome"), ("racy", "no-lost-updates"):
@@ -189,7 +189,7 @@ class Libraries(ProgramTest):
         self.expect_true_outcomes('python3 "a b/store.py"')
 
     def expect_whole_reads(self, command: str) -> None:
-        flags = "--seed 1 --runs 5 --events 40 --shrink-time 0"
+        flags = f"--seed 1 --runs 5 --events 40 {FIND_ONLY}"
         for how in "plain", "lags":
             self.result(f"fuzz 'exec:{command} {how}' {flags}")
         for how in "backwards", "swapped", "doubled":
@@ -214,7 +214,7 @@ class Libraries(ProgramTest):
         self.expect_whole_reads('python3 "a b/log.py"')
 
     def expect_tokens_survive(self, command: str) -> None:
-        flags = "--seed 1 --events 60 --faults drop-answer --shrink-time 0"
+        flags = f"--seed 1 --events 60 --faults drop-answer {FIND_ONLY}"
         self.result(f"fuzz 'exec:{command} keeps' {flags} --runs 15")
         dropped = self.sh(f"causalcheck fuzz 'exec:{command} drops' {flags} --runs 200", 1)
         self.assertIn("reconnected in between", dropped)
@@ -232,7 +232,7 @@ class Libraries(ProgramTest):
     def test_python_runs_the_event_loop_of_the_caller(self) -> None:
         self.skeleton("python")
         self.write("a b/tasks.py", PYTHON_TASKS)
-        flags = "--seed 1 --runs 3 --events 30 --shrink-time 0"
+        flags = f"--seed 1 --runs 3 --events 30 {FIND_ONLY}"
         for how in "blocks", "awaits", "coroutine", "stopped":
             self.result(f"""fuzz 'exec:python3 "a b/tasks.py" {how}' {flags}""")
             self.sh(f"test -e ended-{how}")

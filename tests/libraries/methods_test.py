@@ -4,7 +4,7 @@ import glob
 import json
 import shutil
 
-from tests.program import SOURCE, ProgramTest
+from tests.program import FIND_ONLY, SOURCE, ProgramTest
 
 NODE_STORE = """
 const {serve} = require('causalcheck');
@@ -214,7 +214,7 @@ class Methods(ProgramTest):
     def expect_found(self, method: str, guarantee: str = "", control: str = "", note: str = "") -> None:
         """The store holds without its bug, and no call fails. With it, it breaks: `guarantee`, if one is named.
         A failure that is explained with `note` also replays."""
-        flags = "--seed 1 --topics 3 --events 60 --shrink-time 0"
+        flags = f"--seed 1 --topics 3 --events 60 {FIND_ONLY}"
         for program in "node store.cjs", "python3 store.py":
             with self.subTest(program):
                 correct = self.result(f"fuzz 'exec:{program} {method} correct' {flags} --runs 6 {control}")

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from tests.program import SOURCE, ProgramTest
+from tests.program import FIND_ONLY, SOURCE, ProgramTest
 
 # Its argument names a habit.
 STORE = """
@@ -43,7 +43,7 @@ class StoreLimits(ProgramTest):
         self.write("store.py", STORE)
 
     def fuzz(self, how: str, flags: str, code: int = 0) -> Any:
-        return self.result(f"fuzz 'exec:python3 store.py {how}' --seed 1 --events 40 --shrink-time 0 {flags}", code)
+        return self.result(f"fuzz 'exec:python3 store.py {how}' --seed 1 --events 40 {FIND_ONLY} {flags}", code)
 
     def limits(self, result: Any) -> list[str]:
         return [one["text"].partition(":")[0] for one in result["not_tested"] if one["id"] == "refused-values"]
