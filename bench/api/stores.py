@@ -14,7 +14,8 @@ from causalcheck.api import Environment, from_mapping, serve
 def of_cachetools(env: Environment) -> dict[str, Any]:
     size = env.draw("maxsize", [5000, 2, 5])
     kind = env.draw("kind", ["LRUCache", "LFUCache", "FIFOCache", "RRCache"])
-    return from_mapping(getattr(import_module("cachetools"), kind)(size), capacity=size, values="json")
+    eviction = {"LRUCache": "lru", "FIFOCache": "fifo"}.get(kind)
+    return from_mapping(getattr(import_module("cachetools"), kind)(size), capacity=size, eviction=eviction, values="json")
 
 
 def of_diskcache(env: Environment) -> dict[str, Any]:

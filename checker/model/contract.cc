@@ -20,6 +20,11 @@ bool Contract::checks_expiry(ApiVerb verb) const {
   return exact.is_true() || exact.lists(row_of(verb).name);
 }
 
+bool Contract::follows_eviction() const {
+  return declared["eviction"].is_text() && capacity && is_owned && is_one_session &&
+         reads_own_writes && !evicts && ttl_ms == 0;
+}
+
 Contract contract_of(const Datum& offer, const Declaration& declared) {
   const Datum& given = offer["contract"];
   Contract contract{.declared = given,

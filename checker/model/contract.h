@@ -38,6 +38,8 @@ struct Contract {
   [[nodiscard]] bool is_atomic(ApiVerb verb) const;
   /// Whether `verb` looks at the clock itself, and so never shows an expired key.
   [[nodiscard]] bool checks_expiry(ApiVerb verb) const;
+  /// Whether it declares an eviction policy, and nothing else can remove a key.
+  [[nodiscard]] bool follows_eviction() const;
 };
 
 /// `offer` is what the adapter says of its store: the result of ApiVerb::kOpen.

@@ -161,7 +161,7 @@ Result check_calls(const History& history, const OwnModel& own) {
     result = check_own(history, contract, own ? own : recorded_model(history));
   } else {
     result = check_map(history, contract);
-    for (const auto check : {&check_queue, &check_watches}) {
+    for (const auto check : {&check_eviction, &check_queue, &check_watches}) {
       Result other = check(history, contract);
       keep_earlier(std::move(other.failure), result.failure);
       result.checked += other.checked;

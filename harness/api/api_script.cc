@@ -110,8 +110,8 @@ class ApiScriptMaker {
   }
   void weigh_methods() {
     for (const Invocation* const method : used_) {
-      const bool is_rare_among_many = arguments_.keys().size() > kFinalReadsMax &&
-                                      row_of(method->verb).reach == ApiReach::kStore;
+      const bool is_rare_among_many =
+          arguments_.keys().size() > kFewKeysMax && row_of(method->verb).reach == ApiReach::kStore;
       const std::uint32_t weight = row_of(method->verb).weight * draws_.one_of<4>({1, 2, 2, 6});
       total_ += is_rare_among_many ? 1 + weight / 4 : weight;
       up_to_.push_back(total_);
@@ -149,7 +149,13 @@ class ApiScriptMaker {
     if (menu_.offer["namespaces"].is_true() && has_text_keys && draws_.one_in(3)) {
       spaces_ = {Datum(), "a", "ab", "b"};
     }
-    choose_keys(overlaps_);
+    if (variety_.keys && faults_.empty() && spaces_.size() == 1 &&
+        draws_.one_in(overlaps_ ? 12 : 6)) {
+      const std::size_t count = draws_.one_of<6>({20, 20, 40, 40, 80, 160});
+      arguments_.choose_keys(menu_.pools.families.front(), std::min(count, menu_.pools.keys_max));
+    } else {
+      choose_keys(overlaps_);
+    }
     if (variety_.values) arguments_.vary_values();
     if (counts) arguments_.use_counters();
     if (appends) arguments_.use_texts();
@@ -168,14 +174,39 @@ class ApiScriptMaker {
       if (expires && method.verb == ApiVerb::kWait && !uses(method.verb)) use(method);
     }
     weigh_methods();
-    if (arguments_.keys().size() > kFinalReadsMax / 2 && uses(ApiVerb::kPut)) {
-      for (const Datum& key : arguments_.keys()) {
-        add_call(first_way_of(ApiVerb::kPut), "A").arguments =
-            Datum::of_list({key, arguments_.value()});
-      }
-    }
+    if (arguments_.keys().size() > kFewKeysMax && uses(ApiVerb::kPut)) fill_and_thin_out();
     make_calls();
     read_all_keys();
+    read_whole_store();
+  }
+
+  // Random calls keep a store at one size. Nodes split and merge, and tables resize, when it
+  // changes.
+  void fill_and_thin_out() {
+    for (const std::size_t place : arguments_.sweep()) {
+      add_call(first_way_of(ApiVerb::kPut), "A").arguments =
+          Datum::of_list({arguments_.key_at(place), arguments_.value()});
+    }
+    if (!menu_has(menu_, ApiVerb::kDelete) || draws_.one_in(3)) return;
+    length_ /= 2;
+    if (draws_.one_in(2)) make_calls();
+    const std::vector<std::size_t> places = arguments_.sweep();
+    const std::size_t count = places.size() * draws_.between(3, 8) / 8;
+    const std::size_t first = draws_.one_in(2) ? 0 : draws_.below(places.size() - count + 1);
+    const auto deletes_per_call = static_cast<std::uint32_t>(2 + count / length_);
+    for (std::size_t i = first; i < first + count; ++i) {
+      add_call(first_way_of(ApiVerb::kDelete), "A").arguments =
+          Datum::of_list({arguments_.key_at(places[i])});
+      if (draws_.one_in(deletes_per_call)) add_next_call("A");
+    }
+  }
+
+  // Unlike a get, these also show a wrong count or a key that is listed twice.
+  void read_whole_store() {
+    for (const Invocation* const method : used_) {
+      if (method->verb >= ApiVerb::kSize && method->verb <= ApiVerb::kEntries)
+        add_drawn_call(*method, "A");
+    }
   }
 
   // Without real time, only the writes of one client have a known order.
@@ -508,6 +539,13 @@ ApiMenu menu_of(Datum offer, const Declaration& declared, Pools pools) {
   if (WatchDraws::is_offered(menu) && menu.contract.declared["watch"].is_null()) {
     menu.pools.left_out["order, gaps and duplicates of notifications"] =
         "list what the store promises in the contract's watch (docs/watches.md)";
+  }
+  const bool has_policy = menu.contract.declared["eviction"].is_text();
+  if ((has_policy || menu.contract.capacity) && !menu.contract.follows_eviction()) {
+    menu.pools.left_out["which keys are evicted"] =
+        has_policy ? "that needs a capacity and a new store for each run, without evicts, ttl_ms "
+                     "or connect"
+                   : R"(declare eviction: "lru" or "fifo", if the cache promises either)";
   }
   menu.methods.push_back({ApiVerb::kWait});
   if (menu.contract.declared["persistent"].is_true() || menu.contract.is_in_folder) {

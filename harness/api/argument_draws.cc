@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 #include "checker/visible.h"
@@ -10,7 +11,6 @@
 namespace causalcheck {
 namespace {
 
-constexpr std::size_t kFewKeysMax = 16;
 constexpr std::array<std::uint32_t, 5> kTimesToLive{10'000, 10'000, 60'000, 60'000, 3'600'000};
 
 /// `text` without its last character.
@@ -55,8 +55,29 @@ void ArgumentDraws::vary_values() {
 
 const Datum& ArgumentDraws::key() {
   if (!focus_.is_null()) return focus_;
-  if (!draws_.one_in(4)) last_key_ = draws_.below(keys_.size());
-  return keys_[last_key_];
+  if (draws_.one_in(4)) return keys_[last_keys_.front()];
+  if (keys_.size() > kFewKeysMax && draws_.one_in(3))
+    return keys_[last_keys_[draws_.below(last_keys_.size())]];
+  return key_at(draws_.below(keys_.size()));
+}
+
+const Datum& ArgumentDraws::key_at(std::size_t place) {
+  std::shift_right(last_keys_.begin(), last_keys_.end(), 1);
+  last_keys_.front() = place;
+  return keys_[place];
+}
+
+std::vector<std::size_t> ArgumentDraws::sweep() {
+  std::vector<std::size_t> places(keys_.size());
+  std::iota(places.begin(), places.end(), 0U);
+  if (draws_.one_in(2)) {
+    for (std::size_t i = 0; i < places.size(); ++i)
+      std::swap(places[i], places[draws_.below(i + 1)]);
+    return places;
+  }
+  std::ranges::sort(places, [this](std::size_t a, std::size_t b) { return keys_[a] < keys_[b]; });
+  if (draws_.one_in(2)) std::ranges::reverse(places);
+  return places;
 }
 
 Datum ArgumentDraws::value() {

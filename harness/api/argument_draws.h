@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <map>
 #include <string>
@@ -10,6 +11,9 @@
 #include "harness/plan/shape_draws.h"
 
 namespace causalcheck {
+
+/// Up to so many keys, random calls alone reach every state that matters.
+inline constexpr std::size_t kFewKeysMax = 16;
 
 /// The keys and values of one run of the whole API, and the arguments made of them.
 class ArgumentDraws {
@@ -28,7 +32,12 @@ class ArgumentDraws {
   void focus_on(Datum key) { focus_ = std::move(key); }
 
   [[nodiscard]] const std::vector<Datum>& keys() const { return keys_; }
+  /// Often one of the last few.
   [[nodiscard]] const Datum& key();
+  /// The one at this place of `keys`. It then counts among the last few.
+  [[nodiscard]] const Datum& key_at(std::size_t place);
+  /// The places of all keys: by ascending keys, by descending keys, or shuffled.
+  [[nodiscard]] std::vector<std::size_t> sweep();
   [[nodiscard]] Datum value();
   /// For a call of `verb`, by the letters of its row.
   [[nodiscard]] Datum arguments_of(ApiVerb verb);
@@ -57,7 +66,7 @@ class ArgumentDraws {
   bool counts_ = false;
   bool appends_ = false;
   Datum focus_{};
-  std::size_t last_key_ = 0;
+  std::array<std::size_t, 6> last_keys_{};  // their places, the latest first
   std::size_t values_ = 0;
   std::map<Datum, Datum> written_{};  // the last value of each key, which a putIf may expect
 };

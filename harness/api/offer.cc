@@ -48,6 +48,7 @@ std::vector<ContractField> contract_fields() {
       {"persistent", true},
       {"evicts", true},
       {"capacity", false, true},
+      {"eviction", false, false, {"lru", "fifo"}},
       {"ttl_ms", false, true},
       {"exact_expiry", true, false, {}, verb_names()},
       {"updates_keep_ttl", true},

@@ -288,7 +288,11 @@ void write_then_read_all(ExaminedBackend& examined, const std::vector<std::strin
       commits.push_back(client.commit("number " + std::to_string(commits.size()), topic));
     }
     for (std::size_t i = 0; i < topics.size(); ++i) {
-      std::vector<Entry> found = examined.drain(runtime, topics[i], {commits[i].payload});
+      // A small cache has evicted the first ones.
+      const bool may_be_gone = may_forget(examined.declared().promises) && i + 1 < topics.size();
+      std::vector<Entry> found = may_be_gone
+                                     ? examined.drain(runtime, topics[i])
+                                     : examined.drain(runtime, topics[i], {commits[i].payload});
       if (!examined.is_feed()) {
         if (std::optional<Entry> entry = client.read(topics[i])) found.push_back(*entry);
       }
@@ -299,6 +303,7 @@ void write_then_read_all(ExaminedBackend& examined, const std::vector<std::strin
         throw CheckFailed{fmt::format("{} shows what was written to {}", shown_topic(topics[i]),
                                       shown_topic(topics[source]))};
       }
+      if (may_be_gone && found.empty()) continue;
       examined.expect_drained(runtime, {commits[i]}, topics[i]);
       if (!examined.is_feed()) expect_read(client, commits[i], topics[i]);
     }

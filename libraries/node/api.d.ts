@@ -43,6 +43,8 @@ export interface Contract {
   atomic?: boolean | string[];
   persistent?: boolean;
   evicts?: boolean;
+  /** With `capacity`: a new key in a full cache evicts exactly one, by this policy. */
+  eviction?: 'lru' | 'fifo';
   capacity?: number;
   ttl_ms?: number;
   exact_expiry?: boolean | string[];

@@ -39,6 +39,14 @@ def make(env):
 serve(make)
 """
 
+# It takes the verbs that refresh a key, the declared policy, and its real capacity.
+CACHE = """() => {
+  const map = new Map(), refreshing = %s;
+  const use = (verb, k, v = map.get(k)) => (refreshing.includes(verb) && map.delete(k) ? map.set(k, v) : map);
+  return {...fromMap(map, {capacity: 2, eviction: %s}), get: (k) => use('get', k).get(k), has: (k) => use('has', k).has(k),
+          put: (k, v) => use('put', k).set(k, v).size > %d && map.delete(map.keys().next().value)};
+}"""
+
 # Each batch is one line of a log, or with "torn" one line for each step.
 FOLDER = """
 import json, os, sys
@@ -181,6 +189,25 @@ class Adapters(ApiTest):
                  "if (map.size > %d) map.delete(map.keys().next().value); }}; }")
         self.holds(self.adapter(cache % 3))
         self.assertEqual(len(self.shrunk(self.adapter(cache % 2))), 4)
+
+    def test_an_eviction_policy_is_checked_where_it_is_declared(self) -> None:
+        def cache(refreshing: str, policy: str, size: int = 2) -> str:
+            return self.adapter(CACHE % (json.dumps(refreshing.split()), policy, size))
+
+        for refreshing, policy in (("put get", "'lru'"), ("put get has", "'lru'"), ("", "'fifo'"), ("put", "'fifo'")):
+            self.assertNotIn("evicted", self.left_out(cache(refreshing, policy), "--runs 100"))
+        for refreshing, policy, size in (("get", "'lru'", 2), ("put get", "'lru'", 3), ("get", "'fifo'", 2)):
+            found = self.breaks(cache(refreshing, policy, size), f"--runs 100 {FIND_ONLY}")
+            self.assertIn("cache of capacity 2", found["counterexample"])
+        self.assertEqual(len(self.shrunk(cache("put", "'lru'"))), 5)
+        self.assertIn("which keys are evicted", self.left_out(cache("put", "undefined"), "--runs 100"))
+        self.assertIn('eviction: "lru"', self.sh(f"causalcheck doctor 'exec:{cache('put get', 'undefined')}'"))
+
+    def test_a_store_grows_and_shrinks_within_a_run(self) -> None:
+        table = ("() => { const map = new Map(); let most = 0; return {put: (k, v) => (most = Math.max(most, map.set(k, v).size)), "
+                 "get: (k) => map.get(k), delete: (k) => (most > 64 && map.size === most >> 3 && %s) || map.delete(k)}; }")
+        self.holds(self.adapter(table % "false"))
+        self.breaks(self.adapter(table % "true"), f"--runs 1000 {FIND_ONLY}")
 
     def test_replicas_may_be_stale_unless_more_is_claimed(self) -> None:
         command = self.adapter("() => ({...fromMap(new Map()), connect: () => fromMap(new Map())})", "{waived: ['convergence', 'no-lost-writes']}")

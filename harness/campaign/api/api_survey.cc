@@ -337,6 +337,10 @@ std::vector<Candidate> candidates_for(const ApiMenu& menu) {
                              {"cursors", "live", cursors},
                              {"queue", "fifo", {ApiVerb::kDequeue}},
                              {"duplicates", Datum::of_boolean(false), {ApiVerb::kDequeue}}};
+  if (menu.contract.capacity) {
+    all.push_back({"eviction", "lru", {ApiVerb::kPut}});
+    all.push_back({"eviction", "fifo", {ApiVerb::kPut}});
+  }
   if (menu.pools.moves_clock) {
     all.push_back({"exact_expiry", yes, {ApiVerb::kPutExpiring}});
     all.push_back({"updates_keep_ttl", yes, updates});
