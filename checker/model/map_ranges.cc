@@ -41,7 +41,8 @@ Datum expected_rows(KeyAccess& keys, const KeyRange& range, bool has_values) {
 
 /// Whether the rows are in the range, in order, and each there once. Sorts their keys into
 /// `listed`.
-std::optional<Mismatch> check_shape(const KeyRange& range, const std::vector<Datum>& rows,
+std::optional<Mismatch> check_shape(const KeyAccess& keys, const KeyRange& range,
+                                    const std::vector<Datum>& rows,
                                     std::vector<const Datum*>& listed) {
   const int direction = range.bounds["reverse"].is_true() ? -1 : 1;
   const double limit = range.bounds["limit"].number();
@@ -58,8 +59,9 @@ std::optional<Mismatch> check_shape(const KeyRange& range, const std::vector<Dat
     listed.push_back(&key);
   }
   std::ranges::sort(listed, [](const Datum* a, const Datum* b) { return *a < *b; });
-  const auto twice =
-      std::ranges::adjacent_find(listed, [](const Datum* a, const Datum* b) { return *a == *b; });
+  const auto twice = std::ranges::adjacent_find(listed, [&](const Datum* a, const Datum* b) {
+    return *a == *b && (range.is_ordered || !keys.races_on(keys.cell_of(*a)));
+  });
   if (twice != listed.end()) return Mismatch{{}, brief_text(**twice) + " appears twice"};
   return std::nullopt;
 }
@@ -67,7 +69,7 @@ std::optional<Mismatch> check_shape(const KeyRange& range, const std::vector<Dat
 std::optional<Mismatch> check_rows(KeyAccess& keys, const KeyRange& range,
                                    const std::vector<Datum>& rows) {
   std::vector<const Datum*> listed;
-  if (auto wrong = check_shape(range, rows, listed)) return wrong;
+  if (auto wrong = check_shape(keys, range, rows, listed)) return wrong;
   for (const Datum& row : rows) {
     if (auto wrong = check_row(keys, row)) return wrong;
   }
@@ -148,7 +150,9 @@ std::optional<Mismatch> check_count(KeyAccess& keys, const KeyRange& range, cons
 std::optional<Mismatch> check_values(KeyAccess& keys, const Datum& result) {
   if (!result.is_list()) return not_a_list();
   const auto size = static_cast<double>(result.items().size());
-  if (auto wrong = check_count(keys, {}, Datum::of_number(size))) {
+  const bool races = std::ranges::any_of(
+      keys.space(), [&](const auto& entry) { return keys.races_on(entry.second); });
+  if (auto wrong = races ? std::nullopt : check_count(keys, {}, Datum::of_number(size))) {
     wrong->expected += " values";
     wrong->right.reset();
     return wrong;
@@ -169,7 +173,7 @@ std::optional<Mismatch> check_values(KeyAccess& keys, const Datum& result) {
 std::optional<Mismatch> check_keys_with(KeyAccess& keys, const Datum& value, const Datum& result) {
   if (!result.is_list()) return not_a_list();
   std::vector<const Datum*> listed;
-  if (auto wrong = check_shape({}, result.items(), listed)) return wrong;
+  if (auto wrong = check_shape(keys, {}, result.items(), listed)) return wrong;
   for (const Datum* const key : listed) {
     if (auto wrong = check_row(keys, Datum::of_list({*key, value}))) return wrong;
   }

@@ -47,7 +47,10 @@ bool KeyAccess::is_absent(const Datum& result) const {
 
 bool KeyAccess::may_be_gone(const Version& version) const {
   if (version.holds == Holds::kNothing || version.holds == Holds::kAnything) return true;
-  if (contract_.evicts || version.call <= state_.evictable_upto) return true;
+  return contract_.evicts || version.call <= state_.evictable_upto || may_have_expired(version);
+}
+
+bool KeyAccess::may_have_expired(const Version& version) const {
   // A call without an answer has no time.
   const double now = call_.reply.is_ok() ? call_.reply.returned_ms : kNoExpiry;
   return version.expires_from != kNoExpiry && now + kExpirySlackMs >= version.expires_from;

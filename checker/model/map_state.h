@@ -88,9 +88,15 @@ class KeyAccess {
   /// Listings may show keys that have expired and are not yet removed.
   void set_listing(bool is_listing) { is_listing_ = is_listing; }
   [[nodiscard]] Space& space() const { return *space_; }
+  /// Whether the call races with writes of `cell`. A listing in the order of insertion may then
+  /// meet its key again.
+  [[nodiscard]] bool races_on(const Cell& cell) const {
+    return mode_.effect == StepMode::Effect::kNone && cell.is_unsettled;
+  }
 
   [[nodiscard]] bool is_absent(const Datum& result) const;
   [[nodiscard]] bool is_visible(const Version& v) const { return (v.hidden_from & session_) == 0; }
+  [[nodiscard]] bool may_have_expired(const Version& version) const;
   [[nodiscard]] bool may_be_gone(const Version& version) const;
   [[nodiscard]] bool may_be_there(const Version& version) const;
   [[nodiscard]] bool may_show(const Version& version, const Datum& value) const;

@@ -70,7 +70,20 @@ class MapStep {
     return wrong;
   }
   void put(const Datum& key, const Datum& value) { keys_.write(key, keys_.version_of(value)); }
-  void erase(const Datum& key) { keys_.write(key, Version{}); }
+  // A delete may pass over a value that has expired, which is then still counted and listed.
+  void erase(const Datum& key) {
+    const bool has_met_it =
+        call_.verb == ApiVerb::kClear || (call_.verb == ApiVerb::kRemove && result().is_true()) ||
+        (call_.verb == ApiVerb::kTake && reply_.is_ok() && !keys_.is_absent(result()));
+    std::vector<Version> left;
+    for (const Version& old : keys_.cell_of(key).versions) {
+      if (has_met_it || !keys_.is_visible(old) || !keys_.may_have_expired(old)) continue;
+      if (std::ranges::count(left, old.value, &Version::value) == 0) left.push_back(old);
+    }
+    if (left.empty()) return keys_.write(key, Version{});
+    left.emplace_back();
+    keys_.write(key, left);
+  }
 
   Wrong on_key(const Datum& key) {
     Wrong wrong;

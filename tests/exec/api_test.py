@@ -209,6 +209,19 @@ class Adapters(ApiTest):
         self.holds(self.adapter(table % "false"))
         self.breaks(self.adapter(table % "true"), f"--runs 1000 {FIND_ONLY}")
 
+    def test_a_delete_may_pass_over_an_expired_key_only(self) -> None:
+        lazy = ("({now}) => { const map = new Map(), live = (k) => map.get(k)?.until > now(); "
+                "const put = (k, v, ms = Infinity) => map.set(k, {v, until: now() + ms}); return {put, putExpiring: put, size: () => map.size, "
+                "get: (k) => (live(k) ? map.get(k).v : null), delete: (k) => live(k) && %s}; }")
+        self.holds(self.adapter(lazy % "map.delete(k)", "{clock: true}"))
+        self.breaks(self.adapter(lazy % "put(k, '', -1)", "{clock: true}"), f"--runs 300 {FIND_ONLY}")
+
+    def test_a_listing_may_repeat_a_key_only_in_a_race(self) -> None:
+        live = ("() => { const map = new Map(); return {put: async (k, v) => (map.delete(k), map.set(k, v)), get: async (k) => map.get(k), "
+                "async *values() { for (const v of map.values()) yield v; }, async *keys() { for (const k of map.keys()) yield* %s; }}; }")
+        self.holds(self.adapter(live % "[k]"), "--runs 150")
+        self.assertIn("appears twice", self.breaks(self.adapter(live % "[k, k]"), f"--runs 150 {FIND_ONLY}")["counterexample"])
+
     def test_replicas_may_be_stale_unless_more_is_claimed(self) -> None:
         command = self.adapter("() => ({...fromMap(new Map()), connect: () => fromMap(new Map())})", "{waived: ['convergence', 'no-lost-writes']}")
         self.holds(command, "--runs 40")

@@ -83,7 +83,7 @@ class Watch:
             self.reads.discard(done)
 
         with contextlib.suppress(Exception):
-            found = get(event["key"])
+            found: Any = get(event["key"])
             if _is_awaitable(found):
                 import asyncio
 
