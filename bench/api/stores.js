@@ -20,7 +20,7 @@ const STORES = {
   'lru-cache'({draw}) {
     const max = draw('max', [5000, 2, 5]);
     const cache = new (load('lru-cache').LRUCache)({max, ttlResolution: 0, ttlAutopurge: draw('ttlAutopurge', [false, true])});
-    return {...fromMap(cache, {capacity: max, values: 'json'}), get: {get: (key) => cache.get(key), peek: (key) => cache.peek(key)},
+    return {...fromMap(cache, {capacity: max, eviction: 'lru', values: 'json'}), get: {get: (key) => cache.get(key), peek: (key) => cache.peek(key)},
             putExpiring: (key, value, ttl) => cache.set(key, value, {ttl}), timeToLive: (key) => cache.getRemainingTTL(key),
             maintain: () => cache.purgeStale()};
   },
@@ -51,6 +51,16 @@ const STORES = {
             scan: (range) => db.getRange(lmdbRange(range)).map((/** @type {any} */ {key, value}) => [key, value]), size: () => db.getCount(),
             clear: () => db.clearAsync(), close: () => db.close(), contract: {values: 'json', persistent: true}};
   },
+};
+
+// With only the calls that fast_check.js makes.
+STORES['Map-basic'] = () => {
+  const {put, get, delete: remove} = fromMap(new Map());
+  return {put, get, delete: remove};
+};
+STORES['classic-level-basic'] = async ({folder}) => {
+  const {put, get, delete: remove, close} = await fromLevel(new (load('classic-level').ClassicLevel)(folder));
+  return {put, get, delete: remove, close};
 };
 
 serve(STORES[process.argv[2]], {clock: ['lru-cache', 'quick-lru', 'node-cache', 'keyv'].includes(process.argv[2])});
