@@ -87,11 +87,8 @@ void take_problems(const Datum& problems, std::span<ApiCall> calls) {
 /// Names the options that differ from their defaults.
 Error with_options(Error error, const Datum& offer,
                    const std::map<std::string, std::uint32_t>& options) {
-  Datum::Members chosen;
-  for (const auto& [name, choice] : options)
-    chosen.emplace_back(name, offer["options"][name].at(choice));
-  if (!chosen.empty())
-    error.text += "; with the options " + brief_text(Datum::of_object(std::move(chosen)));
+  if (!options.empty())
+    error.text += "; with the options " + brief_text(chosen_options(offer, options));
   return error;
 }
 

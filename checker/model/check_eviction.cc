@@ -44,8 +44,12 @@ class EvictionCheck {
       const ApiCall& call = history_.api_calls[i];
       if (call.reply.status == ApiReply::Status::kSkipped) continue;
       if (overlapped[i] || !call.reply.is_ok() || !call.invocation.on.is_null()) break;
-      std::optional<Mismatch> first = mismatch(caches_.front(), call);
-      std::erase_if(caches_, [&](const Cache& cache) { return mismatch(cache, call).has_value(); });
+      std::optional<Mismatch> first;
+      std::erase_if(caches_, [&](const Cache& cache) {
+        const std::optional<Mismatch> wrong = mismatch(cache, call);
+        if (!first) first = wrong;
+        return wrong.has_value();
+      });
       if (caches_.empty()) result.failure = {i, std::move(first).value_or(Mismatch{})};
       if (caches_.empty() || !apply(call.invocation, i)) break;
     }

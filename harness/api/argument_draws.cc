@@ -18,6 +18,11 @@ std::string shorter_text(const std::string& text) {
   return std::string(utf8_start(text, text.empty() ? 0 : text.size() - 1));
 }
 
+template <class Item>
+void shuffle_by(ShapeDraws& draws, std::vector<Item>& items) {
+  for (std::size_t i = 0; i < items.size(); ++i) std::swap(items[i], items[draws.below(i + 1)]);
+}
+
 }  // namespace
 
 ArgumentDraws::ArgumentDraws(ShapeDraws& draws, const Datum& offer, const Pools& pools)
@@ -39,7 +44,7 @@ void ArgumentDraws::choose_keys(const KeyFamily& family, std::size_t count) {
                                   : Datum(fmt::format("k{:0{}}", i, width)));
     }
   }
-  for (std::size_t i = 0; i < keys_.size(); ++i) std::swap(keys_[i], keys_[draws_.below(i + 1)]);
+  shuffle_by(draws_, keys_);
   keys_.resize(std::min(count, keys_.size()));
 }
 
@@ -71,8 +76,7 @@ std::vector<std::size_t> ArgumentDraws::sweep() {
   std::vector<std::size_t> places(keys_.size());
   std::iota(places.begin(), places.end(), 0U);
   if (draws_.one_in(2)) {
-    for (std::size_t i = 0; i < places.size(); ++i)
-      std::swap(places[i], places[draws_.below(i + 1)]);
+    shuffle_by(draws_, places);
     return places;
   }
   std::ranges::sort(places, [this](std::size_t a, std::size_t b) { return keys_[a] < keys_[b]; });

@@ -164,4 +164,12 @@ std::vector<Invocation> methods_in(const Datum& offer) {
   return methods;
 }
 
+Datum chosen_options(const Datum& offer, const std::map<std::string, std::uint32_t>& choices) {
+  Datum::Members chosen;
+  for (const auto& [name, choice] : choices) {
+    chosen.emplace_back(name, offer["options"][name].at(choice));
+  }
+  return Datum::of_object(std::move(chosen));
+}
+
 }  // namespace causalcheck

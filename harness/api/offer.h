@@ -1,5 +1,8 @@
 #pragma once
 
+#include <cstdint>
+#include <map>
+#include <string>
 #include <vector>
 
 #include "checker/invocation.h"
@@ -13,5 +16,9 @@ namespace causalcheck {
 
 /// The verbs of a valid offer, one for each way, and the user's operations. Without arguments.
 [[nodiscard]] std::vector<Invocation> methods_in(const Datum& offer);
+
+/// An object with the values that `choices` pick among the options of `offer`.
+[[nodiscard]] Datum chosen_options(const Datum& offer,
+                                   const std::map<std::string, std::uint32_t>& choices);
 
 }  // namespace causalcheck

@@ -9,6 +9,7 @@
 
 #include "checker/explain/explain_calls.h"
 #include "checker/model/model.h"
+#include "harness/api/offer.h"
 #include "harness/plan/script_rules.h"
 
 namespace causalcheck {
@@ -54,11 +55,7 @@ bool is_in_own_model(const ApiCall& call) {
 
 void record_opening(const Plan& plan, const OffersApi& api, Recorder& recorder) {
   const Datum& offer = api.api_offer_of_run();
-  Datum::Members chosen;
-  for (const auto& [name, choice] : plan.options) {
-    chosen.emplace_back(name, offer["options"][name].at(choice));
-  }
-  ApiCall opening{{ApiVerb::kOpen, {}, Datum::of_list({Datum::of_object(std::move(chosen))})},
+  ApiCall opening{{ApiVerb::kOpen, {}, Datum::of_list({chosen_options(offer, plan.options)})},
                   {ApiReply::Status::kOk, offer},
                   0,
                   1,
