@@ -13,6 +13,8 @@ const ARGUMENTS = [
   '--headless', '--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run',
   '--disable-background-networking', '--disable-component-update', '--disable-sync',
   '--disable-dev-shm-usage', '--force-color-profile=srgb', '--allow-file-access-from-files=0',
+  // Chromium's own pages, and a new process for each navigation, would take longer than the tests.
+  '--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,BackForwardCache,RenderDocument,SpareRendererForSitePerProcess',
 ];
 
 export class Browser {
@@ -34,7 +36,11 @@ export class Browser {
     const chrome = {
       args: [...ARGUMENTS, `--user-data-dir=${browser.profile}`, `--window-size=${width},${height}`,
         ...(dark ? ['--force-dark-mode', '--blink-settings=preferredColorScheme=0'] : [])],
-      prefs: scripts ? {} : { 'profile.managed_default_content_settings.javascript': 2 },
+      prefs: {
+        'session.restore_on_startup': 4, // open these, and not the new-tab page
+        'session.startup_urls': ['about:blank'],
+        ...(scripts ? {} : { 'profile.managed_default_content_settings.javascript': 2 }),
+      },
     };
     const session = await browser.call('POST', '/session', {
       capabilities: { alwaysMatch: {
