@@ -51,6 +51,8 @@ struct ShrinkOptions {
   /// A script gets so many candidates even after `time`, up to ten times that or two minutes more,
   /// so that the failures of slow stores shrink too.
   std::uint32_t candidates_least = 0;
+  /// A plan with at most this many events is shrunk no further. Scripts ignore it.
+  std::optional<std::uint64_t> events_enough{};
 };
 
 /// What one run of a candidate came to.

@@ -317,6 +317,8 @@ bool Shrinker::fails(const Plan& candidate, ShrinkTrial& trial) {
 
 bool Shrinker::spent() {
   if (best_.runs >= options_.runs_max) return true;
+  const bool has_begun = !tried_.empty();
+  if (has_begun && options_.events_enough && best_.events <= *options_.events_enough) return true;
   if (options_.stop != nullptr && options_.stop->load(std::memory_order_relaxed)) return true;
   const Clock::time_point now = Clock::now();
   if (now - reported_ >= kProgressInterval) {

@@ -81,6 +81,21 @@ TEST(Shrink, BringsAStaleFollowerDownToAHandfulOfEvents) {
   }
 }
 
+TEST(Shrink, StopsAtEnoughEvents) {
+  StaleFollower follower;
+  Runner runner(follower);
+  const Plan failing = failing_plan(runner, 1);
+  const std::string kind = kind_of(runner, failing);
+  ShrinkOptions how = untimed_shrink();
+  const ShrinkResult smallest = shrink(runner, failing, kind, how);
+  how.events_enough = 20;
+  const ShrinkResult enough = shrink(runner, failing, kind, how);
+  EXPECT_LE(enough.events, 20U);
+  EXPECT_LT(enough.runs, smallest.runs);
+  EXPECT_FALSE(enough.fixed_point);
+  EXPECT_EQ(kind_of(runner, enough.plan), kind);
+}
+
 // These were cut down to runs in which a client comes back, or publishes twice, and nothing smaller
 // was a step away: the smallest history, of two writers and two readers in three clients, was not
 // related to them.
@@ -99,6 +114,7 @@ TEST(Shrink, StartsOverWhereWhatIsLeftOfAPlanLeadsNowhere) {
     const std::string kind = fingerprint(*runner.run(plan).report[Guarantee::kCausal].violation);
     ShrinkOptions how = untimed_shrink();
     how.match = ShrinkMatch::kAnyBroken;
+    how.events_enough = 8;
     const ShrinkResult shrunk = shrink(runner, runner.explicit_plan(plan), kind, how);
     EXPECT_LE(shrunk.events, 8U) << name << ", seed " << seed;
     EXPECT_EQ(shrunk.fails, 1U);

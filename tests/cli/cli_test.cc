@@ -541,7 +541,7 @@ TEST_F(Program, KeepsWhatItFoundWhenInterrupted) {
 
 // The whole of it, with its bars, is a step of scripts/nightly.
 TEST_F(Program, ProvesItsPowerOnPlantedBugs) {
-  const Ran ran = run("selftest --starts 2 --shrinks 1 --runs 50 --json", "2>/dev/null");
+  const Ran ran = run("selftest --starts 2 --shrinks 1 --quick --runs 50 --json", "2>/dev/null");
   const auto result = nlohmann::json::parse(ran.output);
   EXPECT_EQ(ran.exit_code, result["passes"] == true ? 0 : 1);
   EXPECT_GE(result["bugs"].size(), 34U);

@@ -27,6 +27,7 @@ struct SelftestArguments {
   std::uint64_t shrinks = SelftestOptions{}.shrinks;
   std::uint32_t jobs = 0;
   std::vector<std::string> only{};
+  bool is_quick = false;
   bool json = false;
 };
 
@@ -62,6 +63,7 @@ ExitCode run_selftest(const SelftestArguments& arguments) {
   SelftestOptions options;
   options.starts = arguments.starts;
   options.shrinks = arguments.shrinks;
+  options.is_quick = arguments.is_quick;
   options.twin_runs = arguments.twin_runs;
   options.jobs =
       arguments.jobs > 0 ? arguments.jobs : std::max(1U, std::thread::hardware_concurrency());
@@ -98,6 +100,8 @@ void add_selftest(CLI::App& program, Action& action) {
                    "Number of failing runs to shrink for each form")
       ->check(whole_number(0, 100'000))
       ->capture_default_str();
+  command->add_flag("--quick", arguments->is_quick,
+                    "Stop shrinking at 8 events, which is enough to pass");
   command->add_option("--jobs", arguments->jobs, "Number of threads; one per processor by default")
       ->check(whole_number(1, 1024));
   command->add_flag("--sync")->description(
