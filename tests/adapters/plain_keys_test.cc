@@ -108,7 +108,7 @@ TEST_P(PlainKeys, AreComparedAndSetWhereTheStoreCan) {
 }
 
 TEST_P(PlainKeys, OfThoseThatExpectTheSameOneIsSet) {
-  if (!compares()) GTEST_SKIP() << "it has no compare-and-set";
+  if (!compares()) GTEST_SKIP();  // it has no compare-and-set
   backend_ = make_backend(GetParam() + "?keeps=latest&execution=threads").value();
   ASSERT_TRUE(backend_->reset({"run", {"x"}}).has_value());
   constexpr int kRounds = 20;
@@ -167,7 +167,7 @@ TEST_P(PlainKeys, AreWrittenAndReadAsOneWhereTheStoreCan) {
 }
 
 TEST_P(PlainKeys, AreReadOneByOneWhereTransactionsAreApart) {
-  if (GetParam() == "fs") GTEST_SKIP() << "it has no transactions";
+  if (GetParam() == "fs") GTEST_SKIP();  // it has no transactions
   for (const std::string steps : {"whole", "apart"}) {
     backend_ = make_backend(GetParam() + "?keeps=latest&transactions=" + steps).value();
     ASSERT_TRUE(backend_->reset({"run", {"x", "y"}}).has_value());

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
+#include <iostream>
 #include <memory>
 #include <optional>
 #include <string>
@@ -38,6 +39,7 @@ std::unique_ptr<Backend> started(const std::string& spec) {
   if (made.has_value()) return *std::move(made);
   EXPECT_EQ(made.error().code, ErrorCode::kUnavailable) << made.error().text;
   EXPECT_EQ(std::getenv("CAUSALCHECK_CI"), nullptr) << made.error().text;
+  std::cout << "NOT RUN: " << made.error().text << '\n';
   return nullptr;
 }
 

@@ -182,7 +182,7 @@ TEST_P(Released, IsUnderstoodAsItWas) {
   const std::string& release = GetParam().first;
   const bool needs_node_modules = GetParam().second == "simulate-node";
   if (needs_node_modules && !fs::exists(kNodeModules) && std::getenv("CAUSALCHECK_CI") == nullptr) {
-    GTEST_SKIP() << "there is no " << kNodeModules;
+    GTEST_SKIP() << "there is no " << kNodeModules << "; scripts/setup ci brings it";
   }
   std::set<std::string> members;
   const std::vector<Typed> lines = typed_by_section(release).at(GetParam().second);
