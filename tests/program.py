@@ -66,6 +66,10 @@ class ProgramTest(unittest.TestCase):
         print(f"\nNOT RUN: {reason}", flush=True)  # scripts/test collects these lines
         super().skipTest(reason)
 
+    def needs_adapter(self, name: str) -> None:
+        # `causalcheck backends` would start every server.
+        self.needs(name in self.sh("causalcheck complete fuzz ''").split(), f"adapter {name}")
+
     def needs(self, is_there: object, what: str) -> None:
         if not is_there:
             self.assertFalse(os.environ.get("CAUSALCHECK_CI"), f"there is no {what}")

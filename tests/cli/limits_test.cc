@@ -16,12 +16,12 @@ using testing::HasSubstr;
 // A correct log. Its argument is Python, run before each request; it may set `error`.
 constexpr const char* kHookedLog = R"py(
 import json, os, signal, sys, time
-counts = {}
+counts, hook = {}, compile(open("hook.py").read(), "hook.py", "exec")
 for line in sys.stdin:
     request, answer, error = json.loads(line), {}, None
     op = request["op"]
     n = counts[op] = counts.get(op, 0) + 1
-    exec(open("hook.py").read())
+    exec(hook)
     if error:
         answer = {"outcome": "fail", "text": error}
     elif op == "hello":

@@ -154,7 +154,8 @@ class Libraries(WatchCase):
 
 class Servers(WatchCase):
     def needs_backend(self, name: str, program: str) -> None:
-        self.needs(shutil.which(program) and f"\n{name}" in "\n" + self.sh("causalcheck backends"), program)
+        self.needs(shutil.which(program), program)
+        self.needs_adapter(name)
 
     def test_redis(self) -> None:
         self.needs_backend("redis", "redis-server")

@@ -63,10 +63,9 @@ class CppStores(ProgramTest):
         self.sh(f"{COMPILE} -fsyntax-only")
 
     def test_built_in_engines_hold_with_their_whole_api(self):
-        built = self.sh("causalcheck backends")
         for name in ("leveldb", "lmdb", "rocksdb", "sqlite"):
             with self.subTest(name):
-                self.needs(f"{name}[:" in built, name)
+                self.needs_adapter(name)
                 self.assertRegex(self.sh(f"causalcheck fuzz '{name}?api=on' --seed 1 --runs 30 --events 60"), "called .*(.|\n)*scan")
                 self.assertIn("leave the address out", self.sh(f"causalcheck fuzz '{name}:mine?api=on'", 3))
                 self.assertIn("reads= does not apply", self.sh(f"causalcheck fuzz '{name}?api=on&reads=feed'", 3))
