@@ -212,6 +212,7 @@ causalcheck_add_library(
     history/shiviz/shiviz_reader.cc
     history/shiviz/shiviz_writer.cc
 
+    json/json_codec.cc json/json_codec.h
     json/json_datum.cc json/json_datum.h
     json/json_document.cc json/json_document.h
     json/json_fields.cc json/json_fields.h

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "adapters/http/throttling.h"
+#include "harness/json/json_codec.h"
 #include "harness/schedule/steady_runtime.h"
 
 namespace causalcheck {
@@ -34,7 +35,7 @@ bool is_printable(std::string_view text) {
 }  // namespace
 
 std::string etcd_reason(const HttpAnswer& answer) {
-  const nlohmann::json body = nlohmann::json::parse(answer.body, nullptr, false);
+  const nlohmann::json body = parse_json(answer.body);
   if (!body.is_object()) return {};
   // In `message`, and before 3.6 in `error` as well.
   for (const char* name : {"message", "error", "reason"}) {
@@ -63,13 +64,12 @@ HttpRequest EtcdLogin::with_token(HttpRequest request) {
 }
 
 Result<void> EtcdLogin::log_in(HttpOrigin& origin, std::chrono::nanoseconds limit) {
-  const std::string body = nlohmann::json{{"name", user_}, {"password", password_}}.dump(
-      -1, ' ', false, nlohmann::json::error_handler_t::replace);
+  const std::string body = dump_json(nlohmann::json{{"name", user_}, {"password", password_}});
   const Result<HttpAnswer> answer = send_with_backoff(
       origin, {"POST", "/v3/auth/authenticate", {{"Content-Type", "application/json"}}, body},
       limit, &throttling_of);
   if (answer.has_error()) return answer.error();
-  const nlohmann::json parsed = nlohmann::json::parse(answer->body, nullptr, false);
+  const nlohmann::json parsed = parse_json(answer->body);
   const auto token = parsed.find("token");
   if (answer->status != 200 || token == parsed.end() || !token->is_string() ||
       !is_printable(token->get_ref<const std::string&>())) {

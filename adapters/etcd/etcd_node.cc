@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "adapters/etcd/etcd_login.h"
+#include "harness/json/json_codec.h"
 #include "harness/text/base64.h"
 
 namespace causalcheck {
@@ -164,7 +165,7 @@ bool is_refusal(int status, std::string_view reason) {
 template <class Take>
 auto ask(EtcdOrigin& origin, std::string target, const json& question, nanoseconds limit,
          const Take& take, bool is_watch = false) -> Result<decltype(take(question))> {
-  const std::string body = question.dump();
+  const std::string body = dump_json(question);
   HttpRequest request{"POST", std::move(target), {{"Content-Type", "application/json"}}, body};
   if (is_watch) request.is_enough = [](std::string_view got) { return !first_batch(got).empty(); };
   const Result<HttpAnswer> answer = origin.send(request, limit);
@@ -175,8 +176,7 @@ auto ask(EtcdOrigin& origin, std::string target, const json& question, nanosecon
         is_refusal(answer->status, reason) ? ErrorCode::kRejected : ErrorCode::kConnectionLost,
         fmt::format("{}: {}", origin.authority(), etcd_complaint(*answer)));
   }
-  const json parsed =
-      json::parse(is_watch ? first_batch(answer->body) : answer->body, nullptr, false);
+  const json parsed = parse_json(is_watch ? first_batch(answer->body) : answer->body);
   try {
     return take(parsed);
   } catch (const NoneOfEtcds&) {
@@ -200,11 +200,11 @@ std::string end_of(std::string_view prefix) {
 std::string etcd_watch_request(std::string_view key, bool is_prefix, std::int64_t since) {
   json request = {{"key", to_base64(key)}, {"start_revision", std::to_string(since)}};
   if (is_prefix) request["range_end"] = to_base64(end_of(key));
-  return json{{"create_request", std::move(request)}}.dump();
+  return dump_json(json{{"create_request", std::move(request)}});
 }
 
 Result<std::vector<EtcdValue>> etcd_watch_events(std::string_view line) {
-  const json answer = json::parse(line, nullptr, false);
+  const json answer = parse_json(line);
   std::vector<EtcdValue> values;
   try {
     const json* result = find(answer, "result");
@@ -345,7 +345,7 @@ Result<std::vector<EtcdValue>> EtcdNode::range(const EtcdRange& range, nanosecon
 Result<std::optional<std::vector<EtcdValue>>> EtcdNode::watch(std::string_view prefix,
                                                               std::int64_t since,
                                                               nanoseconds limit) {
-  const json question = json::parse(etcd_watch_request(prefix, true, since));
+  const json question = parse_json_or_throw(etcd_watch_request(prefix, true, since));
   return ask(origin_, "/v3/watch", question, limit, &events_of, true);
 }
 

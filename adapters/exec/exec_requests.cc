@@ -9,6 +9,7 @@
 
 #include "adapters/exec/exec_payload.h"
 #include "checker/visible.h"
+#include "harness/json/json_codec.h"
 #include "harness/json/json_datum.h"
 #include "harness/json/json_text.h"
 #include "harness/record/call_session.h"
@@ -162,16 +163,16 @@ std::string call_answer(std::uint64_t id, const Call& call, Reply reply) {
   const std::optional<std::vector<std::string>> listed = std::move(reply.topics);
   std::string line = poll_all_answer(id, *as_entries(std::move(reply)));
   if (listed) {
-    line.insert(
-        line.rfind('}'),
-        ",\"listed\":" + json(*listed).dump(-1, ' ', false, json::error_handler_t::replace));
+    line.insert(line.rfind('}'), ",\"listed\":" + dump_json(json(*listed)));
   }
   return line;
 }
 
 Attempt<ExecRequest> parse_request(std::string_view line) {
   try {
-    return request_of(json::parse(line));
+    json parsed = parse_json_line(line);
+    if (parsed.is_discarded()) parsed = parse_json_or_throw(line);  // for the text of the error
+    return request_of(parsed);
   } catch (const std::exception& problem) {  // of nlohmann, or ours
     return Refusal::because(problem.what());
   }

@@ -175,8 +175,8 @@ void SimulatedFiles::settle(Folder& folder, Runtime& runtime) {
 void SimulatedFiles::settle(File& file, Runtime& runtime) {
   file.synced = true;
   const auto size = static_cast<std::uint32_t>(file.content.size());
-  enum : std::uint32_t { kWhole, kCut, kZeros, kWays };
-  const std::uint32_t way = runtime.choose(kWays);
+  enum : std::uint32_t { kWhole, kCut, kZeros, kWayCount };
+  const std::uint32_t way = runtime.choose(kWayCount);
   if (way == kWhole || size == 0) return;
   const std::uint32_t kept = runtime.choose(size);
   file.content.resize(kept);

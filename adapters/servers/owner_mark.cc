@@ -90,7 +90,8 @@ std::string make_owner_mark() {
   const auto process = static_cast<std::uint64_t>(::getpid());
   thread_local Numbers own{};  // read once, and again after a fork
   if (own[1] != process) own = {this_machine(), process, start_of(process).value_or(0)};
-  return to_string({own[0], process, own[2], static_cast<std::uint64_t>(seconds_now()), made++});
+  return to_string(
+      Numbers{own[0], process, own[2], static_cast<std::uint64_t>(seconds_now()), made++});
 }
 
 bool is_abandoned(std::string_view mark) {

@@ -31,6 +31,8 @@
 #include "adapters/threads/file_times.h"
 #include "adapters/threads/outside_wakers.h"
 #include "adapters/threads/turns.h"
+#include "harness/json/json_codec.h"
+#include "harness/json/json_datum.h"
 #include "harness/json/json_text.h"
 #include "harness/plan/split_mix.h"
 
@@ -117,7 +119,7 @@ class TurnServer {
 
   /// False after the last line.
   bool take(const std::string& text) {
-    const auto line = nlohmann::json::parse(text);
+    const auto line = parse_json_line(text);
     if (line.contains("now_us")) {
       step(line);
     } else if (const ExecRequest request = request_in(line); request.op == "hello") {
@@ -134,7 +136,7 @@ class TurnServer {
 
  private:
   static ExecRequest request_in(const nlohmann::json& line) {
-    Attempt<ExecRequest> request = parse_request(line.dump());
+    Attempt<ExecRequest> request = parse_request(dump_json(line));
     if (!request) throw std::invalid_argument(request.error().text);
     return *std::move(request);
   }
@@ -165,14 +167,14 @@ class TurnServer {
       out_ << error_answer(hello.call.id, Error(ErrorCode::kUnavailable, lost_)) << std::flush;
       return;
     }
-    nlohmann::json answer = nlohmann::json::parse(take_answers());
+    nlohmann::json answer = parse_json_or_throw(take_answers());
     answer["folder"] = true;
     answer["closes"] = true;
     answer["lock_step"] = {{"version", 1},
                            {"step_us", 1},
                            {"max_wait_us", 500},
                            {"clock_us", in_microseconds(turns::now())}};
-    out_ << answer.dump() << '\n' << std::flush;
+    out_ << dump_json(answer) << '\n' << std::flush;
   }
 
   /// False if no thread was ready.

@@ -19,6 +19,7 @@
 #include "harness/campaign/workload_notes.h"
 #include "harness/files/files.h"
 #include "harness/files/folders.h"
+#include "harness/json/json_codec.h"
 #include "harness/plan/plan_file.h"
 #include "harness/plan/variety.h"
 #include "harness/report/html_report.h"
@@ -213,7 +214,7 @@ std::optional<Replays> read_replays(const std::string& folder) {
   const std::string path = (std::filesystem::path(folder) / kReplaysFile).string();
   const Attempt<std::string> bytes = read_file(path);
   if (!bytes) return std::nullopt;
-  const nlohmann::json json = nlohmann::json::parse(*bytes, nullptr, false);
+  const nlohmann::json json = parse_json(*bytes);
   const auto number = [&json](const char* name) {
     const auto at = json.find(name);
     return at != json.end() && at->is_number_unsigned() ? at->get<std::uint32_t>() : 0;

@@ -19,6 +19,7 @@
 #include "harness/campaign/subject.h"
 #include "harness/files/files.h"
 #include "harness/files/folders.h"
+#include "harness/json/json_codec.h"
 #include "harness/json/json_node.h"
 #include "harness/plan/plan_file.h"
 #include "harness/run/checked_in.h"
@@ -92,7 +93,7 @@ void read_entry_head(JsonMembers<> json, CorpusEntry& entry) {
 
 // The backend that the entry in `text` names, whatever else it says.
 std::optional<std::string> backend_named_in(std::string_view text) {
-  const OrderedJson json = OrderedJson::parse(text, nullptr, false);
+  const OrderedJson json = parse_ordered_json(text);
   const OrderedJson::json_pointer place(json.contains("sync_plan") ? "/engine" : "/plan/backend");
   if (!json.contains(place) || !json.at(place).is_string()) return std::nullopt;
   // An entry of an earlier version may hold a password.
@@ -269,8 +270,7 @@ std::string corpus_entry_to_json(const CorpusEntry& entry) {
                          {"judged_by", judged_to_json(entry)}};
   std::string text = "{";
   for (const auto& [name, value] : head.items()) {
-    text += fmt::format("\n\"{}\": {},", name,
-                        value.dump(-1, ' ', false, OrderedJson::error_handler_t::replace));
+    text += fmt::format("\n\"{}\": {},", name, dump_json(value));
   }
   std::string plan = plan_to_json(entry.plan);
   while (!plan.empty() && plan.back() == '\n') plan.pop_back();
@@ -287,12 +287,12 @@ std::string corpus_entry_to_json(const CorpusEntry& entry) {
 }
 
 bool is_corpus_entry(std::string_view text) {
-  const OrderedJson json = OrderedJson::parse(text, nullptr, false);
+  const OrderedJson json = parse_ordered_json(text);
   return json.is_object() && json.contains("format") && json["format"] == kCorpusFormat;
 }
 
 Attempt<CorpusEntry> parse_corpus_entry(std::string_view text) {
-  const OrderedJson json = OrderedJson::parse(text, nullptr, false);
+  const OrderedJson json = parse_ordered_json(text);
   if (!json.is_object()) return Refusal::because("a corpus entry must be one JSON object");
   CorpusEntry entry;
   if (json.contains("sync_plan")) entry.sync_plan = text;
@@ -300,7 +300,7 @@ Attempt<CorpusEntry> parse_corpus_entry(std::string_view text) {
     entry.sync_plan.empty() ? read_entry_head(JsonMembers(node), entry)
                             : read_sync_entry(node, entry);
   };
-  if (const auto ok = read_json_node(nlohmann::json::parse(text), read); !ok) return ok.error();
+  if (const auto ok = read_json_node(parse_json_or_throw(text), read); !ok) return ok.error();
   if (!entry.sync_plan.empty()) {
     const Attempt<void> valid = validate(entry.plan.environment);
     return valid ? Attempt<CorpusEntry>(entry) : valid.error();
@@ -316,7 +316,7 @@ Attempt<CorpusEntry> parse_corpus_entry(std::string_view text) {
   entry.plan = std::move(loaded->plan);
   if (json.contains("run") && entry.plan.script.empty()) {
     std::string lines;
-    for (const OrderedJson& line : json["run"]) lines += line.dump() + '\n';
+    for (const OrderedJson& line : json["run"]) lines += dump_json(line) + '\n';
     auto file = parse_history(std::move(lines));
     if (!file) return Refusal::because("its run: " + file.error().text);
     if (file->header.plan_hash != loaded->hash || file->history.topics.size() > entry.plan.topics) {
@@ -443,9 +443,7 @@ std::vector<CorpusEntry> corpus_entries(const CampaignOptions& options,
     if (!entry.plan.script.empty()) entry.run.reset();
     if (entry.run) entry.run->header.config.clear();  // the plan again
     if (!found.sync_plan.empty()) {
-      const auto quoted = [](const OrderedJson& text) {
-        return text.dump(-1, ' ', false, OrderedJson::error_handler_t::replace);
-      };
+      const auto quoted = [](const OrderedJson& text) { return dump_json(text); };
       entry.sync_plan =
           fmt::format("{}{},\"sentence\":{}{}", kSyncEntryHead, quoted(entry.fingerprint),
                       quoted(entry.sentence), found.sync_plan.substr(found.sync_plan.find(',')));

@@ -12,6 +12,7 @@
 
 #include "harness/campaign/artifacts.h"
 #include "harness/files/files.h"
+#include "harness/json/json_codec.h"
 #include "harness/text/words.h"
 #include "harness/version.h"
 
@@ -57,15 +58,13 @@ std::string to_string(const RunFacts& facts) {
 Attempt<void> write_run_facts(const std::string& folder, const RunFacts& facts) {
   OrderedJson json;
   for (const auto& [name, member] : kMembers) json[name] = facts.*member;
-  return write_file_atomically(
-      folder + '/' + kRunFactsFile,
-      json.dump(2, ' ', false, OrderedJson::error_handler_t::replace) + '\n');
+  return write_file_atomically(folder + '/' + kRunFactsFile, dump_json(json, 2) + '\n');
 }
 
 std::optional<RunFacts> read_run_facts(const std::string& folder) {
   const Attempt<std::string> bytes = read_file(folder + '/' + kRunFactsFile);
   if (!bytes) return std::nullopt;
-  const OrderedJson json = OrderedJson::parse(*bytes, nullptr, false);
+  const OrderedJson json = parse_ordered_json(*bytes);
   if (!json.is_object()) return std::nullopt;
   RunFacts facts;
   for (const auto& [name, member] : kMembers) {

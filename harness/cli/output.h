@@ -1,11 +1,14 @@
 #pragma once
 
-#include <CLI/App.hpp>
 #include <string>
 #include <string_view>
 
 #include "harness/cli/exit_code.h"
 #include "harness/refusal.h"
+
+namespace CLI {
+class App;
+}  // namespace CLI
 
 namespace causalcheck::cli {
 

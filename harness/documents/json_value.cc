@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "checker/documents/edits.h"
+#include "harness/json/json_codec.h"
 #include "harness/json/json_document.h"
 #include "harness/text/words.h"
 
@@ -25,13 +26,13 @@ Entry nested_member(const std::string& key, const JsonValue& json) {
   if (value.is_string()) shape = Shape::kText;
   if (value.is_number()) shape = Shape::kCounter;
   // No write makes null or a boolean. It is shown as it is, and breaks integrity.
-  if (value.is_null() || value.is_boolean()) return {key, value.dump()};
+  if (value.is_null() || value.is_boolean()) return {key, dump_json(value)};
   return {key, {}, shape, nested_view(json, shape)};
 }
 
 Entry nested_item(const JsonValue& json) {
   if (json.parsed().is_string()) return {json.text()};
-  if (!json.parsed().is_object()) return {json.parsed().dump()};
+  if (!json.parsed().is_object()) return {dump_json(json.parsed())};
   Entry item{{}, {}, Shape::kMap, nested_view(json, Shape::kMap)};
   if (const Entry* const id = entry_at(item.inside, kIdMember)) item.key = id->value;
   std::erase_if(item.inside, [](const Entry& member) { return member.key == kIdMember; });

@@ -5,6 +5,8 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
+#include "harness/json/json_codec.h"
+
 namespace causalcheck {
 namespace {
 
@@ -89,7 +91,7 @@ nlohmann::json parse_json_line(std::string_view text) {
   // The quick parser keeps many times the room of its longest text.
   constexpr std::size_t kQuickBytesMax = 4U << 20U;
   const auto json = text.size() <= kQuickBytesMax ? parse_element(text) : std::nullopt;
-  return json ? json_in(*json) : nlohmann::json::parse(text, nullptr, false);
+  return json ? json_in(*json) : parse_json(text);
 }
 
 Datum datum_of(const nlohmann::json& json) { return datum_at(json, 0); }

@@ -11,6 +11,7 @@
 #include "checker/explain.h"
 #include "checker/timeline.h"
 #include "checker/views/explain_views.h"
+#include "harness/json/json_codec.h"
 #include "harness/report/conflict/conflict.h"
 #include "harness/report/data_block.h"
 
@@ -18,10 +19,6 @@ namespace causalcheck {
 namespace {
 
 using Json = nlohmann::ordered_json;
-
-std::string text_of(const Json& json) {
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace);
-}
 
 /// Something that happened at a position. At one position calls come before returns, and what the
 /// backend says of its queues after both.
@@ -57,35 +54,35 @@ class Teller {
         {"type", "ended"}, {"verdict", to_string(run_.report.verdict)}, {"why", run_.report.why}};
     // As the data block has them: the page lights a conflict in one way only.
     const Json block =
-        Json::parse(data_block({{"live", &run_.file, &run_.report}}, grounding_), nullptr, false);
+        parse_ordered_json(data_block({{"live", &run_.file, &run_.report}}, grounding_));
     ended["violations"] = block["runs"][0]["violations"];
     ended["conflicted"] = Json::array();
     for (const Json& message : block["runs"][0]["conflicted"]) {
       ended["conflicted"].push_back(history_.messages[message.get<std::size_t>()]);
     }
-    run_.records.push_back(text_of(ended));
+    run_.records.push_back(dump_json(ended));
   }
 
  private:
   void open(const std::string& title) {
     const Declaration& d = history_.declared;
-    run_.records.push_back(text_of({{"type", "run"},
-                                    {"title", title},
-                                    {"clients", history_.clients},
-                                    {"topics", history_.topics},
-                                    {"nodes", history_.nodes},
-                                    {"declared",
-                                     {{"slots", to_string(d.slots)},
-                                      {"reads", to_string(d.reads)},
-                                      {"level", to_string(d.level)},
-                                      {"scope", to_string(d.scope)},
-                                      {"retries", to_string(d.retries)}}}}));
+    run_.records.push_back(dump_json(Json{{"type", "run"},
+                                          {"title", title},
+                                          {"clients", history_.clients},
+                                          {"topics", history_.topics},
+                                          {"nodes", history_.nodes},
+                                          {"declared",
+                                           {{"slots", to_string(d.slots)},
+                                            {"reads", to_string(d.reads)},
+                                            {"level", to_string(d.level)},
+                                            {"scope", to_string(d.scope)},
+                                            {"retries", to_string(d.retries)}}}}));
   }
 
   /// Lines of the kinds held and released, each with its position.
   void read_holds(std::vector<Mark>& marks) {
     for (const std::string& text : run_.file.other_lines) {
-      Json line = Json::parse(text, nullptr, false);
+      Json line = parse_ordered_json(text);
       if (!line.is_object() || !(line.contains("held") || line.contains("released"))) continue;
       const auto start = line.find("start");
       if (start == line.end() || !start->is_number_unsigned()) continue;
@@ -222,7 +219,7 @@ class Teller {
       so_far["pending"] = violation->pending;
     }
     record["so_far"] = std::move(so_far);
-    run_.records.push_back(text_of(record));
+    run_.records.push_back(dump_json(record));
   }
 
   LiveRun& run_;

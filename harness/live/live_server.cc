@@ -19,6 +19,7 @@
 #include <utility>
 
 #include "harness/history/shiviz/shiviz.h"
+#include "harness/json/json_codec.h"
 #include "harness/report/html_report.h"
 #include "harness/report/markup.h"
 
@@ -33,6 +34,13 @@ using asio::ip::tcp;
 using beast::error_code;
 using nlohmann::json;
 using std::chrono::milliseconds;
+
+// With a concrete executor and without compression, Beast compiles much less.
+using Executor = asio::io_context::executor_type;
+using Acceptor = tcp::acceptor::rebind_executor<Executor>::other;
+using Socket = tcp::socket::rebind_executor<Executor>::other;
+using Timer = asio::steady_timer::rebind_executor<Executor>::other;
+using WebSocket = websocket::stream<Socket, /*deflateSupported=*/false>;
 
 constexpr std::size_t kConnectionsMax = 32;
 constexpr std::uint32_t kHeaderBytesMax = 16 * 1024;
@@ -54,8 +62,8 @@ std::string live_page(const LiveOptions& options) {
          "<noscript><p>The live view is drawn by a script. Reports show without "
          "one.</p></noscript>\n"
          "</main>\n<script type=\"application/json\" id=\"live-data\">" +
-         json_for_script(data.dump(-1, ' ', false, json::error_handler_t::replace)) +
-         "</script>\n" + page_script_element() + "</body>\n</html>\n";
+         json_for_script(dump_json(data)) + "</script>\n" + page_script_element() +
+         "</body>\n</html>\n";
 }
 
 /// What every connection shares.
@@ -98,14 +106,13 @@ class Counted {
 /// One WebSocket: a run, how far it was told, and at which pace it goes on.
 class LiveSession : public std::enable_shared_from_this<LiveSession> {
  public:
-  LiveSession(beast::tcp_stream stream, Shared& shared)
+  LiveSession(Socket socket, Shared& shared)
       : counted_(shared),
         shared_(shared),
-        socket_(std::move(stream)),
+        socket_(std::move(socket)),
         timer_(socket_.get_executor()) {}
 
   void accept(const http::request<http::empty_body>& request) {
-    beast::get_lowest_layer(socket_).expires_never();
     socket_.set_option(websocket::stream_base::timeout::suggested(beast::role_type::server));
     socket_.read_message_max(kMessageBytesMax);
     socket_.async_accept(request, [self = shared_from_this()](error_code error) {
@@ -127,7 +134,7 @@ class LiveSession : public std::enable_shared_from_this<LiveSession> {
       }
       const std::string text = beast::buffers_to_string(self->buffer_.data());
       self->buffer_.consume(self->buffer_.size());
-      self->obey(json::parse(text, nullptr, false));
+      self->obey(parse_json(text));
       self->read();
     });
   }
@@ -251,7 +258,7 @@ class LiveSession : public std::enable_shared_from_this<LiveSession> {
 
   void send(const json& message) {
     if (outgoing_.size() >= kRepliesMax) return;  // it asks faster than it reads
-    outgoing_.push_back(message.dump(-1, ' ', false, json::error_handler_t::replace));
+    outgoing_.push_back(dump_json(message));
     if (outgoing_.size() == 1) write();
   }
 
@@ -273,8 +280,8 @@ class LiveSession : public std::enable_shared_from_this<LiveSession> {
 
   Counted counted_;
   Shared& shared_;
-  websocket::stream<beast::tcp_stream> socket_;
-  asio::steady_timer timer_;
+  WebSocket socket_;
+  Timer timer_;
   beast::flat_buffer buffer_{};
   std::deque<std::string> outgoing_{};
   LiveRequest request_{};
@@ -288,7 +295,7 @@ class LiveSession : public std::enable_shared_from_this<LiveSession> {
 /// One HTTP connection, until it ends or becomes a WebSocket.
 class HttpSession : public std::enable_shared_from_this<HttpSession> {
  public:
-  HttpSession(tcp::socket socket, Shared& shared)
+  HttpSession(Socket socket, Shared& shared)
       : counted_(shared), shared_(shared), stream_(std::move(socket)) {}
 
   void read() {
@@ -319,7 +326,7 @@ class HttpSession : public std::enable_shared_from_this<HttpSession> {
         respond(http::status::forbidden, "text/plain", "Only the page served here may do this.\n");
         return;
       }
-      std::make_shared<LiveSession>(std::move(stream_), shared_)->accept(request);
+      std::make_shared<LiveSession>(stream_.release_socket(), shared_)->accept(request);
       return;
     }
     if (request.method() != http::verb::get && request.method() != http::verb::head) {
@@ -358,11 +365,7 @@ class HttpSession : public std::enable_shared_from_this<HttpSession> {
         self->read();
       }
     };
-    if (request.method() == http::verb::head) {
-      http::async_write_header(stream_, *serializer_, done);
-    } else {
-      http::async_write(stream_, *serializer_, done);
-    }
+    http::async_write(stream_, *serializer_, done);
   }
 
   void close() {
@@ -372,15 +375,15 @@ class HttpSession : public std::enable_shared_from_this<HttpSession> {
 
   Counted counted_;
   Shared& shared_;
-  beast::tcp_stream stream_;
+  beast::basic_stream<tcp, Executor> stream_;
   beast::flat_buffer buffer_{};
   std::optional<http::request_parser<http::empty_body>> parser_{};
   http::response<http::string_body> response_{};
   std::optional<http::response_serializer<http::string_body>> serializer_{};
 };
 
-void accept(tcp::acceptor& acceptor, Shared& shared) {
-  acceptor.async_accept([&acceptor, &shared](error_code error, tcp::socket socket) {
+void accept(Acceptor& acceptor, Shared& shared) {
+  acceptor.async_accept([&acceptor, &shared](error_code error, Socket socket) {
     if (!acceptor.is_open()) return;
     // Too many: this one is closed at once, the others go on.
     if (!error && shared.connections < kConnectionsMax) {
@@ -397,7 +400,7 @@ Attempt<void> serve_live(const LiveOptions& options) {
   const asio::ip::address address = asio::ip::make_address(options.address, error);
   if (error) return Refusal::because("\"" + options.address + "\" is not an IP address");
   asio::io_context context(1);
-  tcp::acceptor acceptor(context);
+  Acceptor acceptor(context);
   const tcp::endpoint wanted(address, options.port);
   acceptor.open(wanted.protocol(), error);
   if (!error) acceptor.set_option(asio::socket_base::reuse_address(true), error);

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "checker/visible.h"
+#include "harness/json/json_codec.h"
 #include "harness/json/json_text.h"
 #include "harness/record/payload.h"
 
@@ -155,7 +156,7 @@ std::string explain_holds(const std::vector<std::string>& lines, const History& 
   std::vector<std::string> texts;
   std::map<std::pair<std::string, std::string>, std::size_t> open;  // by message and place
   for (const std::string& text : lines) {
-    const Json line = Json::parse(text, nullptr, false);
+    const Json line = parse_json(text);
     if (!line.is_object()) continue;
     if (const auto held = held_text(line, history, broadcasts)) {
       open[{*text_member(line, "held"), *text_member(line, "at")}] = texts.size();

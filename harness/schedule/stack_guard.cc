@@ -34,14 +34,12 @@ void on_memory_fault(int signal, siginfo_t* info, void*) {
 }
 
 void install_overflow_handler(std::size_t stack_bytes) {
-  overflow_text_size =
-      fmt::format_to_n(
-          overflow_text.data(), overflow_text.size(),
-          "causalcheck: stack overflow: a call used more than the {} KiB of its client's fiber. "
-          "Keep large buffers off the stack, or run the clients on threads: .execution = "
-          "Execution::kThreads in the test's options or the backend's declaration\n",
-          stack_bytes >> 10U)
-          .size;
+  const std::string text = fmt::format(
+      "causalcheck: stack overflow: a call used more than the {} KiB of its client's fiber. "
+      "Keep large buffers off the stack, or run the clients on threads: .execution = "
+      "Execution::kThreads in the test's options or the backend's declaration\n",
+      stack_bytes >> 10U);
+  overflow_text_size = text.copy(overflow_text.data(), overflow_text.size());
   struct sigaction action {};
   action.sa_sigaction = &on_memory_fault;
   action.sa_flags = SA_SIGINFO | SA_ONSTACK;

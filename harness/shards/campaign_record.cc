@@ -12,6 +12,7 @@
 #include "checker/visible.h"
 #include "harness/campaign/campaign_shrink.h"
 #include "harness/files/files.h"
+#include "harness/json/json_codec.h"
 #include "harness/json/json_document.h"
 #include "harness/shards/record_state.h"
 #include "harness/text/hex_hash.h"
@@ -25,12 +26,8 @@ using nlohmann::json;
 constexpr std::string_view kRecordFormat = "causalcheck-campaign";
 constexpr std::uint64_t kRecordVersion = 2;  // version 1 has no such field
 
-std::string dumped(const json& value) {
-  return value.dump(-1, ' ', false, json::error_handler_t::replace);
-}
-
 std::uint64_t checksum_of(const json& state) {
-  const std::string text = dumped(state);
+  const std::string text = dump_json(state);
   return crc32_z(0, reinterpret_cast<const Bytef*>(text.data()), text.size());
 }
 
@@ -54,7 +51,7 @@ Attempt<CampaignRecord> parse_record(std::string_view text) {
   if (!file["version"].is_null() && file["version"] != kRecordVersion) {
     return Refusal::because(
         fmt::format("has version {:.20}, and this program reads up to {}: upgrade causalcheck",
-                    visible(dumped(file["version"])), kRecordVersion));
+                    visible(dump_json(file["version"])), kRecordVersion));
   }
   if (file["checksum"] != checksum_of(file["state"])) {
     return Refusal::because("is damaged: its checksum is wrong");
@@ -154,7 +151,7 @@ Attempt<void> write_record(const std::string& path, const CampaignRecord& record
   file["verdict"] = to_string(record.result.verdict.verdict);
   file["finished"] = record.finished;
   file["runs"] = record.result.summary.runs;
-  return write_file_atomically(path, dumped(file) + '\n');
+  return write_file_atomically(path, dump_json(file) + '\n');
 }
 
 Attempt<CampaignRecord> read_record(const std::string& path) {

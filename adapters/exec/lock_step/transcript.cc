@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "checker/history.h"
+#include "harness/json/json_codec.h"
 #include "harness/json/json_text.h"
 #include "harness/secrets.h"
 
@@ -67,7 +68,7 @@ std::string request_in_words(const nlohmann::json& request) {
   if (request.contains("topic")) words += ' ' + request["topic"].get<std::string>();
   if (request.contains("payload") && request["delete"] != true) words += " = " + value_in(request);
   if (request.contains("if")) words += " if it holds " + value_in(request["if"]);
-  if (request.contains("ttl_ms")) words += " for " + request["ttl_ms"].dump() + " ms";
+  if (request.contains("ttl_ms")) words += " for " + dump_json(request["ttl_ms"]) + " ms";
   for (const nlohmann::json& step : request.value("steps", nlohmann::json::array())) {
     words += ' ' + step["topic"].get<std::string>();
     if (step.contains("payload")) words += '=' + value_in(step);
@@ -125,9 +126,9 @@ const std::vector<SimulatedStep>& Transcript::steps() const {
   worded_ = raw_;
   for (SimulatedStep& step : worded_) {
     if (step.kind == SimulatedStep::Kind::kCall) {
-      step.text = request_in_words(nlohmann::json::parse(step.text));
+      step.text = request_in_words(parse_json_or_throw(step.text));
     } else if (step.kind == SimulatedStep::Kind::kReturn) {
-      step.text = response_in_words(nlohmann::json::parse(step.text));
+      step.text = response_in_words(parse_json_or_throw(step.text));
     }
     for (std::string* text : {&step.text, &step.detail, &step.result}) *text = readable(*text);
     step.where = shown(step.where, 2 * kStepTextMax);

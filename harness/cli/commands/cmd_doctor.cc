@@ -22,6 +22,7 @@
 #include "harness/doctor/doctor.h"
 #include "harness/doctor/examiner.h"
 #include "harness/doctor/missing_methods.h"
+#include "harness/json/json_codec.h"
 #include "harness/offers_api.h"
 #include "harness/refusal.h"
 #include "harness/run/run.h"
@@ -75,7 +76,7 @@ ExitCode list_checks(bool as_json) {
     json.push_back({{"check", check.name}, {"expected", check.expected}, {"cause", check.cause}});
     if (!as_json) print(fmt::format("{}\n    {}\n", check.name, check.expected));
   }
-  if (as_json) print(json.dump(2) + '\n');
+  if (as_json) print(dump_json(json, 2) + '\n');
   return ExitCode::kHolds;
 }
 

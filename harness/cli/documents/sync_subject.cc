@@ -17,6 +17,7 @@
 #include "harness/documents/explain.h"
 #include "harness/documents/files.h"
 #include "harness/documents/shrink.h"
+#include "harness/json/json_codec.h"
 #include "harness/text/hex_hash.h"
 
 namespace causalcheck::cli {
@@ -168,8 +169,7 @@ class SyncSubject::SyncWorker final : public Worker {
       const Guarantee id = parse_guarantee(finding["guarantee"].get<std::string>()).value();
       finding["fingerprint"] = fingerprint(Violation{.guarantee = id});
     }
-    found.sync_findings =
-        findings.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
+    found.sync_findings = dump_json(findings);
     {
       const std::lock_guard lock(subject_.mutex_);
       subject_.failed_[found.seed] = last_;

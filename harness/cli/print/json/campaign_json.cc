@@ -7,6 +7,7 @@
 #include "harness/campaign/summary_text.h"
 #include "harness/cli/print/json/json_object.h"
 #include "harness/cli/print/json/report_json.h"
+#include "harness/json/json_codec.h"
 #include "harness/text/words.h"
 
 namespace causalcheck::cli {
@@ -155,7 +156,7 @@ void adapt_to_sync_engine(ordered_json& campaign, const CampaignResult& result) 
   campaign["counts"]["doubled_by_moves"] = result.summary.doubled_by_moves;
   const ordered_json kinds = std::exchange(campaign["violations"], ordered_json::array());
   for (std::size_t i = 0; i < kinds.size(); ++i) {
-    for (const auto& finding : ordered_json::parse(result.found[i].sync_findings, nullptr, false)) {
+    for (const auto& finding : parse_ordered_json(result.found[i].sync_findings)) {
       ordered_json& entry = campaign["violations"].emplace_back(kinds[i]);
       entry.erase("strategy");
       if (finding.is_object()) entry.update(finding);

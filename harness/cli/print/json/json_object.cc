@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "checker/verdict.h"
+#include "harness/json/json_codec.h"
 #include "harness/version.h"
 
 namespace causalcheck::cli {
@@ -19,7 +20,7 @@ constexpr int kFormat = 1;
 std::string json_object(Json members) {
   Json whole{{"format", kFormat}, {"version", program_version()}};
   for (auto& [name, value] : members.items()) whole[name] = std::move(value);
-  return whole.dump(2, ' ', false, Json::error_handler_t::replace) + '\n';
+  return dump_json(whole, 2) + '\n';
 }
 
 std::string error_to_json(std::string_view text) {

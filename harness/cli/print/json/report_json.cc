@@ -5,6 +5,7 @@
 
 #include "checker/explain.h"
 #include "harness/history/history_file.h"
+#include "harness/json/json_codec.h"
 
 namespace causalcheck::cli {
 namespace {
@@ -44,7 +45,7 @@ ordered_json line_json(Operation operation, const History& history) {
     operation.payload = 1;
   }
   file.history.operations.push_back(operation);
-  return ordered_json::parse(to_jsonl(file));
+  return parse_ordered_json(to_jsonl(file));
 }
 
 ordered_json violation_json(const Violation& v, const History& history) {

@@ -1,0 +1,23 @@
+#pragma once
+
+/// nlohmann's parser and printer, compiled once. A unit that calls `parse` or `dump` itself takes
+/// about three seconds longer to compile.
+
+#include <nlohmann/json_fwd.hpp>
+#include <string>
+#include <string_view>
+
+namespace causalcheck {
+
+/// Throws nlohmann::json::exception if `text` is not JSON.
+[[nodiscard]] nlohmann::json parse_json_or_throw(std::string_view text);
+
+/// The result `is_discarded()` if `text` is not JSON.
+[[nodiscard]] nlohmann::json parse_json(std::string_view text);
+[[nodiscard]] nlohmann::ordered_json parse_ordered_json(std::string_view text);
+
+/// One line, unless there is an `indent`. Bytes that are not UTF-8 become U+FFFD.
+[[nodiscard]] std::string dump_json(const nlohmann::json& value);
+[[nodiscard]] std::string dump_json(const nlohmann::ordered_json& value, int indent = -1);
+
+}  // namespace causalcheck
