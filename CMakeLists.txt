@@ -86,6 +86,11 @@ if(PROJECT_IS_TOP_LEVEL AND CMAKE_UNITY_BUILD)
   if(CMAKE_CXX_COMPILER_ID MATCHES Clang)
     list(APPEND common_headers <nlohmann/json.hpp>)
   endif()
+  # Our own, which most tests include. With them, an edit of a header would rebuild all of the product.
+  set(harness_headers <harness/campaign/campaign.h> <harness/key_value/key_value_backend.h> <harness/run/run.h>)
+  if(CAUSALCHECK_LARGE_UNITS)
+    list(APPEND common_headers ${harness_headers})
+  endif()
   # Whoever shares them has to agree on the macros that they look at.
   add_compile_definitions(BOOST_ALL_NO_LIB $<TARGET_PROPERTY:fmt::fmt,INTERFACE_COMPILE_DEFINITIONS>)
   file(CONFIGURE OUTPUT common_headers.cc CONTENT "")

@@ -57,6 +57,10 @@ function(_causalcheck_common target)
     if(target IN_LIST CAUSALCHECK_BUSY_TARGETS)
       target_compile_options(${target} PRIVATE -O1)
     endif()
+    # Before clang 15 that check is off at run time, but its code is compiled all the same.
+    if(CAUSALCHECK_SANITIZE MATCHES address AND CAUSALCHECK_LARGE_UNITS AND is_known_compiler)
+      target_compile_options(${target} PRIVATE -fsanitize-address-use-after-return=never)
+    endif()
     if(CAUSALCHECK_SANITIZE MATCHES thread AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
       # g++ warns of the fences in Boost's own headers, which the thread sanitizer does not know.
       target_compile_options(${target} PRIVATE -Wno-tsan)
@@ -224,6 +228,7 @@ function(causalcheck_add_tests)
   target_compile_definitions(${ARG_NAME} PRIVATE ${ARG_DEFINES}
     CAUSALCHECK_SOURCE_DIR="${PROJECT_SOURCE_DIR}" CAUSALCHECK_PROGRAM="$<TARGET_FILE:causalcheck>")
   _causalcheck_test_options(${ARG_NAME})
+  set_property(TARGET ${ARG_NAME} PROPERTY CAUSALCHECK_RUN_CODE_FIRST ON)
   target_precompile_headers(${ARG_NAME} REUSE_FROM test_headers)
   _causalcheck_group_sources(${ARG_NAME} ${ARG_SOURCES} ${ARG_THREADS})
   if(ARG_PROGRAMS)

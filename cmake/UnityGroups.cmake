@@ -24,11 +24,11 @@ set(CAUSALCHECK_EARLY_FILES harness/documents/file_marks.cc harness/foreign/fore
 # The code that a quick build compiles with -Og.
 set(CAUSALCHECK_COLD_CODE
   "adapters/(adapters|child|cluster|disk|etcd|exec|folder|http|leveldb|lmdb|postgres|redis|remote|rocksdb|s3|scenarios|servers|sqlite|sync)"
-  "checker/(clocks|explain|holdback|shorthand|timeline|told|views|visible)"
+  "checker/(clocks|explain|holdback|shorthand|timeline|told|views)"
   "fixtures/sync"
   "harness/(api_store|campaign|cli|doctor|documents|live|proxy|report|search|shards|testing|text)/"
   "harness/(backend_url|guarantee_ids|object_store|secrets|settings)"
-  "harness/(faults/(long_fault|wire/)|foreign/(export|foreign_history)|history/(json|shiviz)/|json/json_(document|node|slip))"
+  "harness/(faults/(long_fault|wire/)|foreign/(export|foreign_history)|history/(json|shiviz)/|json/json_(codec|document|node|slip))"
   "harness/(api/offer|faults/folder_faults|files/temporary_folder|history/history_header)"
   "harness/(plan/(plan|script)_file|record/hold_events|run/(recorded_script|recovery))"
   "tests/(adapters/conformance_test|manual/|page/|testing/sample_suite)")
@@ -107,6 +107,9 @@ function(_causalcheck_group_sources target)
     if(NOT is_late)
       set_property(TARGET ${target} APPEND PROPERTY CAUSALCHECK_CORE_OBJECTS ${unit}.o)
     endif()
+    if(group STREQUAL run_ AND (CAUSALCHECK_QUICK_BUILD OR CAUSALCHECK_RUN_CODE_OPTIONS))
+      set(run_object ${unit}.o)
+    endif()
     if(is_cold)
       set_property(SOURCE ${unit} PROPERTY COMPILE_OPTIONS -Og)
     elseif(group STREQUAL run_ AND CAUSALCHECK_PROFILE)
@@ -118,4 +121,10 @@ function(_causalcheck_group_sources target)
       set_property(SOURCE ${unit} PROPERTY SKIP_PRECOMPILE_HEADERS ON)  # they were compiled with other options
     endif()
   endforeach()
+  # The linker keeps the first copy of each inline function. That of a test or a command is not optimised, so programs
+  # with this property name the code of runs before their own objects.
+  if(run_object)
+    target_link_options(${target} INTERFACE
+      $<BUILD_INTERFACE:$<$<BOOL:$<TARGET_PROPERTY:CAUSALCHECK_RUN_CODE_FIRST>>:${run_object}>>)
+  endif()
 endfunction()

@@ -6,7 +6,7 @@ if(TARGET common_headers)
   target_link_libraries(test_headers PRIVATE fmt::fmt)
 endif()
 target_precompile_headers(test_headers PRIVATE
-  <gmock/gmock.h> <gtest/gtest.h> ${common_headers})
+  <gmock/gmock.h> <gtest/gtest.h> ${common_headers} ${harness_headers})
 _causalcheck_test_options(test_headers)
 add_library(causalcheck_test_main STATIC main.cc)
 target_link_libraries(causalcheck_test_main PUBLIC GTest::gmock)

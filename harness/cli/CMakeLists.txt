@@ -107,6 +107,7 @@ if(TARGET causalcheck::adapter_s3)
   target_compile_definitions(causalcheck PRIVATE CAUSALCHECK_HAS_S3)
 endif()
 target_include_directories(causalcheck PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
+set_property(TARGET causalcheck PROPERTY CAUSALCHECK_RUN_CODE_FIRST ON)
 # The short way to it: build/release/causalcheck.
 add_custom_command(TARGET causalcheck POST_BUILD
   COMMAND ${CMAKE_COMMAND} -E create_symlink $<TARGET_FILE:causalcheck> ${PROJECT_BINARY_DIR}/causalcheck VERBATIM)

@@ -24,6 +24,10 @@ foreach(name IN LISTS listed_targets ITEMS causalcheck causalcheck::checker caus
     list(APPEND libraries ${its_libraries})
   endif()
 endforeach()
+# The optimised copies of inline functions come first, as in the full program.
+set(run_objects ${objects})
+list(FILTER run_objects INCLUDE REGEX /unity_run_)
+list(PREPEND objects ${run_objects})
 list(REMOVE_DUPLICATES objects)
 set_source_files_properties(${objects} PROPERTIES EXTERNAL_OBJECT ON GENERATED ON)
 
