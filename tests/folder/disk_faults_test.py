@@ -31,9 +31,14 @@ class DiskTest(FolderTest):
 
 class IoErrors(DiskTest):
     def test_a_short_write_is_named_shrunk_and_replayed(self) -> None:
-        result = self.campaign(engine("half-record"), "--faults io-error --seed 1 --runs 400 --events 40 --shrink-runs 30", 1)
+        flags = "--faults io-error --runs 400 --events 40"
+        self.campaign(engine("half-record"), f"{flags} --seed 1 --out ''", 1)
+        # Earlier seeds fail in races of plain threads, which a replay may miss.
+        result = self.campaign(engine("half-record"), f"{flags} --seed 23 --shrink-time 5m", 1)
         self.assertRegex(self.told(result), r"write of \d+.log wrote only \d+ of \d+ bytes")
+        self.assertEqual(result["violations"][0]["shrunk"]["calls"], 3)
         self.sh(f"causalcheck replay {self.artifact(result)}", 1)
+        self.sh(f"causalcheck replay {self.artifact(result)}/shrunk", 1)
 
     def test_a_repeated_sync_does_not_bring_the_data_back(self) -> None:
         result = self.campaign(engine("retried-sync"), "--faults io-error --seed 1 --runs 400 --events 60", 1)
