@@ -122,8 +122,8 @@ function(_causalcheck_group_sources target)
     endif()
   endforeach()
   # The linker keeps the first copy of each inline function. That of a test or a command is not optimised, so programs
-  # with this property name the code of runs before their own objects.
-  if(run_object)
+  # with this property name the code of runs before their own objects. With mutants the checker has no such unit.
+  if(run_object AND NOT CAUSALCHECK_MUTANTS)
     target_link_options(${target} INTERFACE
       $<BUILD_INTERFACE:$<$<BOOL:$<TARGET_PROPERTY:CAUSALCHECK_RUN_CODE_FIRST>>:${run_object}>>)
   endif()
