@@ -1,7 +1,7 @@
 #pragma once
 
-/// nlohmann's parser and printer, compiled once. A unit that calls `parse` or `dump` itself takes
-/// about three seconds longer to compile.
+/// nlohmann's parser and printer, compiled once. A unit that calls `parse` or `dump` itself
+/// compiles them again.
 
 #include <nlohmann/json_fwd.hpp>
 #include <string>
