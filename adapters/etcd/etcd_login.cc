@@ -8,6 +8,7 @@
 
 #include "adapters/http/throttling.h"
 #include "harness/json/json_codec.h"
+#include "harness/json/json_datum.h"
 #include "harness/schedule/steady_runtime.h"
 
 namespace causalcheck {

@@ -10,6 +10,7 @@
 
 #include "adapters/etcd/etcd_login.h"
 #include "harness/json/json_codec.h"
+#include "harness/json/json_datum.h"
 #include "harness/text/base64.h"
 
 namespace causalcheck {

@@ -413,7 +413,7 @@ std::string node_line(const ExecCall& call, std::string_view op, std::string_vie
 
 Attempt<ExecFrame> parse_frame(std::string_view line) {
   if (std::optional<ExecFrame> frame = api_frame_in(line)) return *std::move(frame);
-  const json parsed = parse_json_line(line);
+  const json parsed = parse_json(line);
   if (!parsed.is_object()) return Refusal::because("expected one JSON object on a line of its own");
   ExecFrame frame;
   const auto read = read_json_node(parsed, [&](const JsonNode& node) { frame = frame_of(node); });

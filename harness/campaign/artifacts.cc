@@ -19,7 +19,7 @@
 #include "harness/campaign/workload_notes.h"
 #include "harness/files/files.h"
 #include "harness/files/folders.h"
-#include "harness/json/json_codec.h"
+#include "harness/json/json_datum.h"
 #include "harness/plan/plan_file.h"
 #include "harness/plan/variety.h"
 #include "harness/report/html_report.h"

@@ -127,7 +127,7 @@ Attempt<ApiCall> parse_api_call_line(std::string_view line) {
                   clock.at(0).number(), clock.at(1).number()};
     if (call.end == 0 && call.reply.is_ok()) node["end"].refuse("given for a call that returned");
   };
-  const Attempt<void> done = read_json_node(parse_json_line(line), read);
+  const Attempt<void> done = read_json_node(parse_json(line), read);
   if (!done) return done.error();
   return call;
 }
@@ -148,7 +148,7 @@ Attempt<RecordedCall> parse_call_line(std::string_view line) {
     json["error"].read(call.error);
     call.is_unexplained = json["unexplained"].flag();
   };
-  const Attempt<void> done = read_json_node(parse_json_line(line), read);
+  const Attempt<void> done = read_json_node(parse_json(line), read);
   if (!done) return done.error();
   return call;
 }

@@ -12,8 +12,8 @@ namespace causalcheck {
 /// Throws nlohmann::json::exception if `text` is not JSON.
 [[nodiscard]] nlohmann::json parse_json_or_throw(std::string_view text);
 
-/// The result `is_discarded()` if `text` is not JSON.
-[[nodiscard]] nlohmann::json parse_json(std::string_view text);
+/// The result `is_discarded()` if `text` is not JSON. Where the order of members does not matter,
+/// `parse_json` of json_datum.h is faster.
 [[nodiscard]] nlohmann::ordered_json parse_ordered_json(std::string_view text);
 
 /// One line, unless there is an `indent`. Bytes that are not UTF-8 become U+FFFD.

@@ -87,17 +87,22 @@ Datum parse_datum(std::string_view text) {
   return json ? datum_in(*json) : Datum();
 }
 
-nlohmann::json parse_json_line(std::string_view text) {
+nlohmann::json parse_json(std::string_view text) {
   // The quick parser keeps many times the room of its longest text.
   constexpr std::size_t kQuickBytesMax = 4U << 20U;
   const auto json = text.size() <= kQuickBytesMax ? parse_element(text) : std::nullopt;
-  return json ? json_in(*json) : parse_json(text);
+  if (json) return json_in(*json);
+  try {
+    return parse_json_or_throw(text);
+  } catch (const nlohmann::json::exception&) {
+    return nlohmann::json::value_t::discarded;
+  }
 }
 
 Datum datum_of(const nlohmann::json& json) { return datum_at(json, 0); }
 
 nlohmann::json json_of_datum(const Datum& datum) {
-  return datum.is_text() ? nlohmann::json(datum.text()) : parse_json_line(datum.json());
+  return datum.is_text() ? nlohmann::json(datum.text()) : parse_json(datum.json());
 }
 
 }  // namespace causalcheck

@@ -20,6 +20,7 @@
 
 #include "harness/history/shiviz/shiviz.h"
 #include "harness/json/json_codec.h"
+#include "harness/json/json_datum.h"
 #include "harness/report/html_report.h"
 #include "harness/report/markup.h"
 

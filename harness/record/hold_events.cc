@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "checker/visible.h"
-#include "harness/json/json_codec.h"
+#include "harness/json/json_datum.h"
 #include "harness/json/json_text.h"
 #include "harness/record/payload.h"
 

@@ -98,7 +98,7 @@ bool is_step_report(std::string_view line) { return line.find("\"gates\":") != l
 
 Attempt<StepReport> parse_step_report(std::string_view line) {
   if (line == R"({"gates":[]})") return StepReport{};
-  const auto parsed = parse_json_line(line);
+  const auto parsed = parse_json(line);
   if (!parsed.is_object()) return Refusal::because("expected one JSON object on a line of its own");
   StepReport report;
   const auto read =
