@@ -14,12 +14,19 @@ set(CAUSALCHECK_RUN_CODE_OPTIONS "" CACHE STRING "More compiler options for that
 
 # The code that the core program (harness/cli/core) leaves out of the targets that it takes its units from.
 set(CAUSALCHECK_LATE_CODE
+  "adapters/exec/(extended_backend|folder_|image_|lock_step/|turns_backend)"
   "adapters/sqlite/sqlite_api"
+  "checker/(clocks/(clock_header|difference|identities|matrix|scalar|version)|clocks/logs/(cuts|delivery|log_check|races|snapshot))"
+  "checker/(model/(check_|map_|watch_)|shorthand/)"
+  "harness/campaign/(api/api_survey|folder/|regression/api_)"
+  "harness/cli/(commands/proxy/|print/json/keyed_report_json)"
   "harness/cli/(documents/(commands|engine_of|results|selftest|sync_subject)|print/selftest_text)"
+  "harness/api/(api_script|argument_draws|watch_draws)"
   "harness/(api_store|documents|foreign|proxy)/"
-  "harness/history/shiviz/shiviz_(expression|reader)")
-# The exceptions: every command calls these.
-set(CAUSALCHECK_EARLY_FILES harness/documents/file_marks.cc harness/foreign/foreign_history.cc)
+  "harness/(history/shiviz/shiviz_(expression|reader)|report/clock_report)")
+# The exceptions: the core calls these to find out that it needs the rest.
+set(CAUSALCHECK_EARLY_FILES
+  adapters/exec/lock_step/step_protocol.cc harness/documents/file_marks.cc harness/foreign/foreign_history.cc)
 
 # The code that a quick build compiles with -Og.
 set(CAUSALCHECK_COLD_CODE
@@ -64,15 +71,17 @@ function(_causalcheck_unit_of path)
     # Small folders share a unit, and with it their instances of templates.
     if(is_cold AND is_late)
       set(group late_)
-    elseif(is_cold AND NOT path MATCHES "^harness/(campaign|cli/commands/cmd_|report)")
+    elseif(is_late)
+      set(group late_hot_)
+    elseif(is_cold AND NOT path MATCHES "^harness/campaign")
       set(group cold_)
     elseif(path MATCHES "^harness/(faults|key_value|object_log)/")
       set(group stores_)
-    elseif(path MATCHES "^harness/(plan/|schedule/|[^/]+$)")
+    elseif(path MATCHES "^harness/(api/|plan/|schedule/|[^/]+$)")
       set(group schedule_)
     elseif(path MATCHES "^harness/(files|history|json)/")
       set(group formats_)
-    elseif(path MATCHES "^checker/[^/]+$")
+    elseif(path MATCHES "^checker/(model/|[^/]+$)")
       set(group run_)
     endif()
   endif()

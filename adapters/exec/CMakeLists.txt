@@ -20,12 +20,14 @@ causalcheck_add_adapter(
     lock_step/storage_faults.cc lock_step/storage_faults.h
     lock_step/transcript.cc lock_step/transcript.h
     exec_api.cc exec_api.h
+    extended_backend.cc extended_backend.h
     folder_backend.cc folder_backend.h
     folder_cuts.cc folder_cuts.h
     folder_disk_faults.cc
     image_reader.cc image_reader.h
     image_recorder.cc image_recorder.h
     session_gate.cc session_gate.h
+    store_folder.cc store_folder.h
     turns_backend.cc turns_backend.h
   DEPS    causalcheck::disk causalcheck::servers fmt::fmt nlohmann_json::nlohmann_json
   SPEC    "exec:$<TARGET_FILE:example_store>")

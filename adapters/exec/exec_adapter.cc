@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "adapters/exec/exec_backend.h"
-#include "adapters/exec/folder_cuts.h"
+#include "adapters/exec/store_folder.h"
 
 namespace causalcheck {
 namespace {

@@ -16,8 +16,6 @@
 namespace causalcheck {
 namespace {
 
-constexpr const char* kWatchedName = "/disk";
-
 // The first choice of a cut. Of the usual aims there are several copies, and plans saved by earlier
 // versions have only the first.
 enum Aim : std::uint8_t {
@@ -89,17 +87,6 @@ std::vector<std::uint32_t> choices_to_aim(std::optional<std::uint32_t> file_call
                                           bool in_first_open) {
   if (!file_calls) return {kAfterAnswer};
   return {in_first_open ? kAimAtFirstOpen : kAimExactly, *file_calls};
-}
-
-ChildSetup setup_with_folder() {
-  Result<TemporaryFolder> home = TemporaryFolder::make("store");
-  if (home.has_error()) return {};
-  std::error_code error;
-  const std::string data =
-      std::filesystem::absolute(home->path() + kWatchedName + '/' + kDataName, error);
-  if (error || !make_folders(data)) return {};
-  return {.variables = {{"CAUSALCHECK_FOLDER", data}},
-          .home = std::make_shared<TemporaryFolder>(*std::move(home))};
 }
 
 Result<std::unique_ptr<WatchedFolder>> watch_folder_of(ExecChannel& channel) {

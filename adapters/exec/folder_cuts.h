@@ -16,20 +16,13 @@
 #include "adapters/disk/watched_folder.h"
 #include "adapters/exec/exec_channel.h"
 #include "adapters/exec/session_gate.h"
+#include "adapters/exec/store_folder.h"
 #include "harness/faults/fault_powers.h"
 #include "harness/owns_folder.h"
 #include "harness/plan/fault_kind.h"
 #include "harness/reports_crashes.h"
 
 namespace causalcheck {
-
-/// The store's folder lies inside the watched one, so that the store may also replace it, sync its
-/// parent, or put files next to it.
-inline constexpr const char* kDataName = "data";
-
-/// The setup of a program that gets a folder of its own in $CAUSALCHECK_FOLDER. Where no temporary
-/// folder can be made, the program gets none.
-[[nodiscard]] ChildSetup setup_with_folder();
 
 /// Ends the process of `channel`, which has said hello, and watches its folder from then on.
 /// Errors: kUnavailable.

@@ -14,6 +14,16 @@ LOSES_DELETES = """
 const store = new Map();
 require(%s).serve({put(key, value) { store.set(key, value); }, get: key => store.get(key), delete() {}});
 """
+# It fails while an earlier one still runs, and the first one goes on running after its input has ended.
+EXCLUSIVE = "'exec:flock --timeout 2 lock sh -c \"node %s; mkdir first 2>/dev/null && sleep 20; true\"'"
+IN_FOLDER = """
+const fs = require('fs');
+require(%s).serveFolder(folder => {
+  const file = key => `${folder}/${Buffer.from(key).toString('hex')}`;
+  return {put: (key, value) => fs.writeFileSync(file(key), value),
+          get: key => fs.existsSync(file(key)) ? fs.readFileSync(file(key), 'utf8') : undefined};
+});
+"""
 
 
 class Core(ProgramTest):
@@ -41,6 +51,7 @@ class Core(ProgramTest):
         self.write("adapter.js", LOSES_DELETES % json.dumps(str(SOURCE / "libraries/node")))
         said = self.sh(f"{CORE} fuzz 'exec:node adapter.js' --seed 1 --runs 50 --shrink-runs 20 --out out --corpus corpus "
                        "--junit junit.xml --html html --faults heavy", 1)
+        said += self.sh(f"{CORE} fuzz 'exec:node adapter.js' --seed 1 --runs 10 --keep-going --claim linearizable --json", 1)
         said += self.sh(f"{CORE} replay out/exec*", 1)
         said += self.sh(f"{CORE} new-adapter mine --language node --kind keys")
         for backend in "memory", "fs", "sqlite", "'fs?process=child' --faults crash":
@@ -52,6 +63,16 @@ class Core(ProgramTest):
         for arguments in "backends --json", f"check {SOURCE}/fixtures/release/runs/memory.jsonl":
             self.assertTrue(self.both(arguments), arguments)
         self.assertIn("replicated: holds", self.sh(f"{CORE} fuzz replicated --seed 1 --runs 50"))
+
+    def test_an_adapter_that_needs_the_rest_is_ended_first(self):
+        self.needs(shutil.which("node"), "node")
+        self.write("folder.js", IN_FOLDER % json.dumps(str(SOURCE / "libraries/node")))
+        self.env["TMPDIR"] = self.sh("mktemp -d -p $PWD").strip()
+        for adapter in f"{SOURCE}/fixtures/api/map.js", "folder.js":
+            with self.subTest(adapter):
+                said = self.sh(f"rm -rf first; {CORE} fuzz {EXCLUSIVE % adapter} --seed 1 --runs 3 --jobs 1 --vary none --faults none")
+                self.assertRegex(said, f"(?s){BUILDS}.*: holds")
+                self.assertEqual(self.sh("ls $TMPDIR"), "")
 
     def test_a_saved_run_may_name_a_backend_that_is_left_out(self):
         self.sh(f"{CORE} fuzz planted:stale-follower --seed 7 --runs 50 --shrink-time 0 --out out", 1)

@@ -1,4 +1,4 @@
-# The core program, which scripts/fuzz builds first. It can fuzz and replay memory, fs, sqlite and adapter programs,
+# The core program, which scripts/fuzz builds first. It can fuzz and replay memory, fs, sqlite and plain adapters,
 # and has all help texts. For anything else it builds the full program and hands the command over to it.
 #
 # It is linked from some of the full program's own units, so nothing is compiled twice. The linker resolves every symbol
@@ -13,7 +13,7 @@ causalcheck_list_adapters(ONLY exec fs memory sqlite
 
 set(objects "")
 set(libraries "")
-foreach(name IN LISTS listed_targets ITEMS causalcheck causalcheck::checker causalcheck::child causalcheck::disk
+foreach(name IN LISTS listed_targets ITEMS causalcheck causalcheck::checker causalcheck::child
              causalcheck::documents causalcheck::harness causalcheck::print causalcheck::search causalcheck::servers)
   string(REPLACE :: _ target ${name})
   get_target_property(its_objects ${target} CAUSALCHECK_CORE_OBJECTS)
