@@ -227,6 +227,16 @@ class Counterexamples(ProgramTest):
             with self.subTest(command):
                 self.expect_regression_test(self.find("any", command))
 
+    def test_a_value_that_only_has_to_be_longer_is_short(self) -> None:
+        self.write("store.js", SCRIPT + """serve(class extends Store {
+          put(key, value) { return super.put(key, bug && value ? value + (this.data.get(key) ?? '').slice(value.length) : value); }
+        });""")
+        for flags in "", "--vary keys":  # then only the numbers inside the values differ in length
+            with self.subTest(flags):
+                found = self.find("keeps-the-tail", flags=flags)
+                self.assertIn('\n\n  put("k1", "v1xx")\n  put("k1", "v2")\n  get("k1") -> "v2xx"', found["counterexample"])
+                self.expect_regression_test(found)
+
     def test_doctor_speaks_of_keys_and_values(self) -> None:
         self.write("bug", "undeletes")
         said = self.sh("causalcheck doctor 'exec:node store.js'", 1)

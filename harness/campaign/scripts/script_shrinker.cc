@@ -181,9 +181,7 @@ class ScriptShrinker {
     while (script().size() <= kSmallScript && first_of(with_smaller_numbers(script(), offer_))) {
     }
     simplify_plan();
-    for (const CallScript& shorter : with_short_values(script())) {
-      if (shorter == script() || trials_.attempt(shorter)) break;
-    }
+    shorten_values();
     if (script().size() != size_before) reduce();
     if (is_of_api(script())) {
       first_of(with_plain_api_keys(script()));
@@ -194,6 +192,21 @@ class ScriptShrinker {
     if (!trials_.attempt(with_first_clients(script(), false))) {
       trials_.attempt(with_first_clients(script(), true));
     }
+  }
+
+  void shorten_values() {
+    const auto fails = [this](const CallScript& one) {
+      return one == script() || trials_.attempt(one);
+    };
+    const std::vector<CallScript> shorter = with_short_values(script());
+    if (fails(shorter.front())) return;
+    if (script().size() <= kReadableScript && first_of(with_graded_values(script()))) {
+      // A generated value names its client and call, so some of those stayed only for its length.
+      reduce();
+      static_cast<void>(std::ranges::any_of(with_graded_values(script()), fails));
+      return;
+    }
+    static_cast<void>(std::any_of(shorter.begin() + 1, shorter.end(), fails));
   }
 
   void drop_options() {

@@ -206,6 +206,25 @@ std::vector<CallScript> with_short_values(const CallScript& script) {
   return scripts;
 }
 
+std::vector<CallScript> with_graded_values(const CallScript& script) {
+  std::vector<CallScript> scripts;
+  for (const bool is_falling : {true, false}) {
+    std::vector<ScriptStep*> puts;
+    for (ScriptEntry& entry : scripts.emplace_back(script)) {
+      for (ScriptStep& step : entry.steps) {
+        if (step.action == StepAction::kPut) puts.push_back(&step);
+      }
+    }
+    if (puts.size() < 2) return {};
+    for (std::size_t i = 0; i < puts.size(); ++i) {
+      const std::size_t grade = is_falling ? puts.size() - 1 - i : i;
+      puts[i]->value = 'v' + std::to_string(i + 1) + std::string(2 * grade, 'x');
+      puts[i]->shape = {};
+    }
+  }
+  return scripts;
+}
+
 CallScript with_short_keys(CallScript script) {
   std::map<std::string, std::string> names;
   for (const std::string& key : keys_of(script))
