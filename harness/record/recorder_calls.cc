@@ -114,18 +114,26 @@ Observed Recorder::complete_call(const ClientCall& made, Result<Reply>& reply,
     if (error != nullptr) recorded.error = first_line_of(error->text);
     return {};
   }
-  Observed first;
-  for (std::size_t i = 0; i < made.call.steps.size(); ++i) {
+  const auto complete_step = [&](std::size_t i) -> Observed {
     const auto index = static_cast<OperationIndex>(made.first + i);
     const ReplyItem* const item = error == nullptr ? &reply->items[i] : nullptr;
-    Observed observed;
     if (made.call.steps[i].action != StepAction::kGet) {
       written(index, error, item == nullptr ? nullptr : &item->ack);
-    } else if (item != nullptr && !item->entry && reply->topics) {
-      observed = answered_by_name(index, *reply->topics);
-    } else {
-      observed = answered(index, error, item != nullptr && item->entry ? &*item->entry : nullptr);
+      return {};
     }
+    if (item != nullptr && !item->entry && reply->topics) {
+      return answered_by_name(index, *reply->topics);
+    }
+    return answered(index, error, item != nullptr && item->entry ? &*item->entry : nullptr);
+  };
+  // The usual read. Its result is built in place, because copying it is slow.
+  if (effect == VerbEffect::kReads && made.call.steps.size() == 1 && each == nullptr &&
+      error == nullptr && !reply->topics) {
+    return complete_step(0);
+  }
+  Observed first;
+  for (std::size_t i = 0; i < made.call.steps.size(); ++i) {
+    const Observed observed = complete_step(i);
     if (i == 0) first = observed;
     if (each != nullptr) each->push_back(observed);
   }
