@@ -16,4 +16,5 @@ causalcheck_tests_need(page_browser_test TARGETS causalcheck)
 add_test(NAME page_browser_test COMMAND ${PROJECT_SOURCE_DIR}/page/test/run browser)
 set_tests_properties(page_browser_test PROPERTIES
   ENVIRONMENT "PAGE_PROGRAM=$<TARGET_FILE:causalcheck>;PAGE_FIXTURES=${PROJECT_SOURCE_DIR}/fixtures/histories;PAGE_SHOTS=${CMAKE_CURRENT_BINARY_DIR}/screenshots"
-  SKIP_RETURN_CODE 77 TIMEOUT 900 PROCESSORS 2)
+  SKIP_RETURN_CODE 77 TIMEOUT 900 PROCESSORS 2
+  COST 1000)  # it starts first: later, two slots are free only at the very end
