@@ -1,11 +1,13 @@
 // Whole runs and campaigns of backends on threads.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <atomic>
 #include <filesystem>
 #include <map>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "adapters/adapters.h"
 #include "checker/explain.h"
@@ -403,6 +405,25 @@ TEST(ReplayOnThreads, TakesCallsThatWereNeverAnswered) {
   EXPECT_GT(again.report.counts.publishes, 10U);
 }
 
+/// Ordered by client, then by time.
+std::vector<Operation> conditional_writes(const History& history) {
+  std::vector<Operation> writes = history.operations;
+  std::erase_if(writes, [](const Operation& o) { return !o.is_conditional(); });
+  std::ranges::stable_sort(writes, {}, &Operation::client);
+  return writes;
+}
+
+/// What the client of `write` had last read from its topic, or written to it.
+MessageId last_seen(const History& history, const Operation& write) {
+  const Operation* last = nullptr;
+  for (const Operation& o : history.operations) {
+    if (o.is_drain() || o.client != write.client || o.topic != write.topic) continue;
+    if (o.outcome != Outcome::kOk || o.end > write.start) continue;
+    if (last == nullptr || o.end > last->end) last = &o;
+  }
+  return last == nullptr ? kNoCondition : last->message;
+}
+
 TEST(ReplayOnThreads, MakesConditionalWritesAndReadsOfSeveralTopicsAgain) {
   ToyRegisters backend;
   backend.declared.execution = Execution::kThreads;
@@ -421,15 +442,19 @@ TEST(ReplayOnThreads, MakesConditionalWritesAndReadsOfSeveralTopicsAgain) {
   ASSERT_FALSE(again.failure.has_value()) << again.failure->text;
   EXPECT_EQ(backend.reads_of_many, 2 * reads_of_many);
   EXPECT_GT(reads_of_many, 5U);
-  const auto conditional = [](const History& history) {
-    std::map<MessageId, int> asked;  // for nothing, and for something
-    for (const Operation& operation : history.operations) {
-      if (operation.is_conditional()) ++asked[operation.expected == kNothing ? kNothing : 0];
-    }
-    return asked;
-  };
-  EXPECT_EQ(conditional(runner.history()), conditional(recorded));
-  EXPECT_GT(conditional(recorded)[0], 5);
+  const auto before = conditional_writes(recorded);
+  const auto after = conditional_writes(runner.history());
+  ASSERT_EQ(after.size(), before.size());
+  // A read beside a write may get another answer this time, and the next condition follows it.
+  int expected_values = 0;
+  for (std::size_t i = 0; i < after.size(); ++i) {
+    EXPECT_EQ(after[i].client, before[i].client);
+    EXPECT_EQ(after[i].topic, before[i].topic);
+    const bool expects_value = before[i].expected != kNothing;
+    EXPECT_EQ(after[i].expected, expects_value ? last_seen(runner.history(), after[i]) : kNothing);
+    if (expects_value) ++expected_values;
+  }
+  EXPECT_GT(expected_values, 5);
 }
 
 }  // namespace
