@@ -1,6 +1,7 @@
 causalcheck_add_adapter(
   NAME    exec
   SOURCES
+    adapter_line.cc adapter_line.h
     child.cc child.h
     child_deadlock.cc
     exec_adapter.cc exec_adapter.h

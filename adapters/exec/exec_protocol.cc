@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "adapters/exec/adapter_line.h"
 #include "adapters/exec/exec_payload.h"
 #include "adapters/exec/lock_step/step_protocol.h"
 #include "checker/visible.h"
@@ -413,7 +414,7 @@ std::string node_line(const ExecCall& call, std::string_view op, std::string_vie
 
 Attempt<ExecFrame> parse_frame(std::string_view line) {
   if (std::optional<ExecFrame> frame = api_frame_in(line)) return *std::move(frame);
-  const json parsed = parse_json(line);
+  const json parsed = parse_adapter_line(line);
   if (!parsed.is_object()) return Refusal::because("expected one JSON object on a line of its own");
   ExecFrame frame;
   const auto read = read_json_node(parsed, [&](const JsonNode& node) { frame = frame_of(node); });

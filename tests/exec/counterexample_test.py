@@ -237,6 +237,14 @@ class Counterexamples(ProgramTest):
                 self.assertIn('\n\n  put("k1", "v1xx")\n  put("k1", "v2")\n  get("k1") -> "v2xx"', found["counterexample"])
                 self.expect_regression_test(found)
 
+    def test_half_a_surrogate_pair_is_a_wrong_value(self) -> None:
+        self.write("store.js", SCRIPT + """serve(class extends Store {
+          put(key, value) { return super.put(key, bug ? Array.from(value, (character) => character[0]).join('') : value); }
+        });""")
+        found = self.find("splits-pairs")
+        self.assertIn("integrity breaks", found["counterexample"])
+        self.expect_regression_test(found)
+
     def test_doctor_speaks_of_keys_and_values(self) -> None:
         self.write("bug", "undeletes")
         said = self.sh("causalcheck doctor 'exec:node store.js'", 1)

@@ -503,6 +503,19 @@ TEST(ExecProtocol, KeepsAwkwardPayloads) {
   }
 }
 
+TEST(ExecProtocol, ReadsHalfASurrogatePairAsTheReplacementCharacter) {
+  const auto payload_of = [](const std::string& escaped) {
+    const auto frame =
+        parse_frame(R"({"id":1,"outcome":"ok","entry":{"payload":")" + escaped + "\"}}");
+    return frame ? frame->entry->payload : frame.error().text;
+  };
+  EXPECT_EQ(payload_of(R"(x\ud83d)"), "x\uFFFD");
+  EXPECT_EQ(payload_of(R"(\uDE00\ud83dx)"), "\uFFFD\uFFFDx");
+  EXPECT_EQ(payload_of(R"(\ud83d\ud83d\ude00)"), "\uFFFD\U0001F600");
+  EXPECT_EQ(payload_of(R"(\\ud83d\ude00)"), "\\ud83d\uFFFD");
+  EXPECT_TRUE(payload_of(R"(\ud83)").starts_with("expected one JSON object"));
+}
+
 TEST(ExecProtocol, IgnoresWhatItDoesNotKnowAndRefusesWhatItCannotUse) {
   EXPECT_TRUE(parse_frame(R"({"id":1,"outcome":"ok","colour":"green"})").has_value());
   for (const char* line :

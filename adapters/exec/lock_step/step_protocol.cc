@@ -5,9 +5,9 @@
 #include <chrono>
 #include <nlohmann/json.hpp>
 
+#include "adapters/exec/adapter_line.h"
 #include "adapters/exec/exec_payload.h"
 #include "adapters/exec/exec_protocol.h"
-#include "harness/json/json_datum.h"
 #include "harness/json/json_node.h"
 
 namespace causalcheck {
@@ -98,7 +98,7 @@ bool is_step_report(std::string_view line) { return line.find("\"gates\":") != l
 
 Attempt<StepReport> parse_step_report(std::string_view line) {
   if (line == R"({"gates":[]})") return StepReport{};
-  const auto parsed = parse_json(line);
+  const auto parsed = parse_adapter_line(line);
   if (!parsed.is_object()) return Refusal::because("expected one JSON object on a line of its own");
   StepReport report;
   const auto read =
