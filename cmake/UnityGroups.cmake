@@ -69,7 +69,9 @@ function(_causalcheck_unit_of path)
       _causalcheck_matches(is_late ${path} ${CAUSALCHECK_LATE_CODE})
     endif()
     # Small folders share a unit, and with it their instances of templates.
-    if(is_cold AND is_late)
+    if(path MATCHES "^harness/proxy/")
+      set(group proxy_)  # Boost.Asio would slow down each edit of its neighbours
+    elseif(is_cold AND is_late)
       set(group late_)
     elseif(is_late)
       set(group late_hot_)
