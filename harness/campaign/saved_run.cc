@@ -66,7 +66,8 @@ Attempt<std::string> folder_beside(const std::string& folder) {
     const std::string made = (path.parent_path() / name).string();
     std::error_code error;
     if (fs::create_directory(made, error)) return made;
-    if (error) {
+    // "File exists" comes when another thread has just renamed or removed its folder of that name.
+    if (error && error != std::errc::file_exists) {
       return Refusal::because(
           fmt::format("the folder {} could not be made: {}", folder, error.message()));
     }

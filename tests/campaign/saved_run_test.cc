@@ -3,6 +3,7 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -93,6 +94,15 @@ TEST_F(SavedRunTest, ManyAtOnceNeverMixTheirFiles) {
     const std::string plan = content(out() + '/' + name + "/plan.json");
     EXPECT_EQ(content(out() + '/' + name + "/history.jsonl"), "history " + plan.substr(5));
   }
+}
+
+TEST_F(SavedRunTest, SkipsATemporaryNameThatIsTaken) {
+  fs::create_directory(out());
+  const std::string taken = ".memory-7." + std::to_string(::getpid()) + "-0";
+  ASSERT_TRUE(write_file_atomically(out() + '/' + taken, "in the way"));
+  const auto saved = save("a");
+  ASSERT_TRUE(saved) << saved.error().text;
+  EXPECT_THAT(names(), ElementsAre(taken, "memory-7"));
 }
 
 TEST_F(SavedRunTest, SaysWhereItCouldNotBeWritten) {
