@@ -157,7 +157,8 @@ TEST(MakeSteady, MakesTwoCallsOverlapAgain) {
   log.racy = true;
   WatchedRunner runner(log, {}, "steady");
   const SteadyRun steady = steadied(runner, first_that_breaks(runner.runner()));
-  EXPECT_TRUE(steady.is_steady());
+  EXPECT_TRUE(steady.is_steady()) << steady.replays.fails << " of " << steady.replays.tries << '\n'
+                                  << plan_to_json(steady.plan);
   EXPECT_GT(breaks_of_ten(runner, steady), 0);
   log.racy = false;
   EXPECT_EQ(breaks_of_ten(runner, steady), 0);

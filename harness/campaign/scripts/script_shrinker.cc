@@ -246,7 +246,10 @@ class ScriptShrinker {
     }
     for (const CallScript& form : delayed_scripts(racing, lagging_)) {
       if (trials_.elapsed() - began > kShareForSteadying * time_) return;
-      if (trials_.attempt_steady(form, kSteadyRuns)) return trials_.measure();
+      if (!trials_.attempt_steady(form, kSteadyRuns)) continue;
+      // On a busy machine a short delay can fail that often by luck.
+      trials_.measure();
+      if (trials_.is_steady()) return;
     }
   }
 
