@@ -95,6 +95,11 @@ class NodeSimulation(SimulationCase):
         result = self.result("fuzz 'exec:node stores.mjs socket bug' --every-interleaving --program=wr,r", 1)
         self.assertIn("an open Server keeps the event loop busy", result["problems"][0])
 
+    def test_half_a_surrogate_pair_is_shown_as_a_wrong_value(self) -> None:
+        self.write("half.cjs", r"require('causalcheck/simulation').simulate(() => ({put() {}, get: () => 'x\ud83d'}))")
+        found = self.breaks("node half.cjs")
+        self.assertIn('returns "x\ufffd"', self.read(f"{found['artifact']}/steps.txt"))
+
     def test_mistakes_are_explained(self) -> None:
         for code, expected in (
             ("simulate(new Map())", "needs a function that makes the store"),

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "adapters/exec/adapter_line.h"
 #include "checker/history.h"
 #include "harness/json/json_codec.h"
 #include "harness/json/json_text.h"
@@ -128,7 +129,7 @@ const std::vector<SimulatedStep>& Transcript::steps() const {
     if (step.kind == SimulatedStep::Kind::kCall) {
       step.text = request_in_words(parse_json_or_throw(step.text));
     } else if (step.kind == SimulatedStep::Kind::kReturn) {
-      step.text = response_in_words(parse_json_or_throw(step.text));
+      step.text = response_in_words(parse_adapter_line(step.text));
     }
     for (std::string* text : {&step.text, &step.detail, &step.result}) *text = readable(*text);
     step.where = shown(step.where, 2 * kStepTextMax);
