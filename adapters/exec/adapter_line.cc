@@ -23,6 +23,8 @@ bool begins_with_surrogate(std::string_view text, unsigned first) {
   return unit >= first && unit < first + kSurrogatesOfAKind;
 }
 
+}  // namespace
+
 std::string without_lone_surrogates(std::string_view line) {
   constexpr std::size_t kSize = kReplacementEscape.size();
   std::string mended(line);
@@ -37,8 +39,6 @@ std::string without_lone_surrogates(std::string_view line) {
   }
   return mended;
 }
-
-}  // namespace
 
 nlohmann::json parse_adapter_line(std::string_view line) {
   nlohmann::json parsed = parse_json(line);

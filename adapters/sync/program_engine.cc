@@ -7,6 +7,7 @@
 #include <map>
 #include <utility>
 
+#include "adapters/exec/adapter_line.h"
 #include "adapters/exec/child.h"
 #include "checker/documents/edits.h"
 #include "checker/visible.h"
@@ -77,6 +78,8 @@ struct Process {
     if (line.size() > Child::kLineBytesMax) {
       return fail(what, std::string("its answer is invalid: ") + Child::kLineTooLong);
     }
+    // Not in messages: a changed one could make a correct engine diverge.
+    if (what == "read") line = without_lone_surrogates(line);
     std::optional<std::string> error;
     const Attempt<void> understood = read_json(line, [&](const JsonValue& answer) {
       if (answer["error"]) {

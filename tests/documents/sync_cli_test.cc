@@ -69,6 +69,20 @@ TEST_F(SyncCommands, WhatDoesNotApplyIsRefused) {
   expect("fuzz 'sync:read line; echo hello' --json", 4, "it answered hello");
 }
 
+TEST_F(SyncCommands, HalfASurrogatePairIsAWrongValueButNoValidMessage) {
+  folder_.write("halves.sh", R"(while read -r request; do
+    case $request in
+      *hello*) echo '{"sync_protocol":1,"documents":["set"],"stores":false}' ;;
+      *\"open\"*) texts= && echo '{}' ;;
+      *\"add\"*) texts='"x\ud83d"' && echo '{}' ;;
+      *\"$1\"*) printf '{"shows":[%s],"messages":["\\ud83d"]}\n' "$texts" ;;
+      *) echo '{"shows":[],"messages":[]}' ;;
+    esac
+  done)");
+  expect("fuzz 'sync:sh halves.sh read' --seed 1 --runs 1", 1, "integrity breaks");
+  expect("fuzz 'sync:sh halves.sh connect' --seed 1 --runs 1", 4, "connect failed in replica");
+}
+
 class SyncModules : public SyncCommands {
  protected:
   void SetUp() override {
