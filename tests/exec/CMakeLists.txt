@@ -1,7 +1,7 @@
 causalcheck_add_tests(NAME exec_tests SANITIZED
   SOURCES fuzz_exec.h
-  THREADS again_test.cc exec_examples_test.cc exec_input_test.cc exec_server_test.cc exec_test.cc
-  LONG again_test.cc
+  THREADS exec_examples_test.cc exec_input_test.cc exec_replay_test.cc exec_server_test.cc exec_test.cc
+  LONG exec_replay_test.cc
   DEPS causalcheck::adapter_exec causalcheck::adapters causalcheck::harness
   DEFINES CAUSALCHECK_EXAMPLE="$<TARGET_FILE:example_store>"
   PROGRAMS causalcheck example_store)
