@@ -170,9 +170,7 @@ std::string call_answer(std::uint64_t id, const Call& call, Reply reply) {
 
 Attempt<ExecRequest> parse_request(std::string_view line) {
   try {
-    json parsed = parse_json(line);
-    if (parsed.is_discarded()) parsed = parse_json_or_throw(line);  // for the text of the error
-    return request_of(parsed);
+    return request_of(parse_json_or_throw(line));
   } catch (const std::exception& problem) {  // of nlohmann, or ours
     return Refusal::because(problem.what());
   }

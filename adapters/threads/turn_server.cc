@@ -119,8 +119,7 @@ class TurnServer {
 
   /// False after the last line.
   bool take(const std::string& text) {
-    auto line = parse_json(text);
-    if (line.is_discarded()) line = parse_json_or_throw(text);  // for the text of the error
+    const auto line = parse_json_or_throw(text);
     if (line.contains("now_us")) {
       step(line);
     } else if (const ExecRequest request = request_in(line); request.op == "hello") {

@@ -20,6 +20,7 @@
 #include "harness/files/files.h"
 #include "harness/files/folders.h"
 #include "harness/json/json_codec.h"
+#include "harness/json/json_datum.h"
 #include "harness/json/json_node.h"
 #include "harness/plan/plan_file.h"
 #include "harness/run/checked_in.h"

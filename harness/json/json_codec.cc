@@ -4,7 +4,7 @@
 
 namespace causalcheck {
 
-nlohmann::json parse_json_or_throw(std::string_view text) { return nlohmann::json::parse(text); }
+nlohmann::json parse_json_slowly(std::string_view text) { return nlohmann::json::parse(text); }
 
 nlohmann::ordered_json parse_ordered_json(std::string_view text) {
   return nlohmann::ordered_json::parse(text, nullptr, /*allow_exceptions=*/false);

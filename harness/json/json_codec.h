@@ -9,8 +9,8 @@
 
 namespace causalcheck {
 
-/// Throws nlohmann::json::exception if `text` is not JSON.
-[[nodiscard]] nlohmann::json parse_json_or_throw(std::string_view text);
+/// What `parse_json_or_throw` of json_datum.h falls back on.
+[[nodiscard]] nlohmann::json parse_json_slowly(std::string_view text);
 
 /// The result `is_discarded()` if `text` is not JSON. Where the order of members does not matter,
 /// `parse_json` of json_datum.h is faster.

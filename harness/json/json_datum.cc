@@ -87,11 +87,14 @@ Datum parse_datum(std::string_view text) {
   return json ? datum_in(*json) : Datum();
 }
 
-nlohmann::json parse_json(std::string_view text) {
+nlohmann::json parse_json_or_throw(std::string_view text) {
   // The quick parser keeps many times the room of its longest text.
   constexpr std::size_t kQuickBytesMax = 4U << 20U;
   const auto json = text.size() <= kQuickBytesMax ? parse_element(text) : std::nullopt;
-  if (json) return json_in(*json);
+  return json ? json_in(*json) : parse_json_slowly(text);
+}
+
+nlohmann::json parse_json(std::string_view text) {
   try {
     return parse_json_or_throw(text);
   } catch (const nlohmann::json::exception&) {

@@ -14,7 +14,10 @@ namespace causalcheck {
 /// Several times as fast as by way of `datum_of`. Null if `text` is no JSON, is nested too deeply
 /// or has an integer beyond 64 bits.
 [[nodiscard]] Datum parse_datum(std::string_view text);
-/// The result `is_discarded()` if `text` is not JSON. Several times as fast as nlohmann's parser.
+/// Throws nlohmann::json::exception if `text` is not JSON. Several times as fast as nlohmann's
+/// parser.
+[[nodiscard]] nlohmann::json parse_json_or_throw(std::string_view text);
+/// The same, but the result `is_discarded()` if `text` is not JSON.
 [[nodiscard]] nlohmann::json parse_json(std::string_view text);
 
 }  // namespace causalcheck

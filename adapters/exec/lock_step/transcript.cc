@@ -12,6 +12,7 @@
 #include "adapters/exec/adapter_line.h"
 #include "checker/history.h"
 #include "harness/json/json_codec.h"
+#include "harness/json/json_datum.h"
 #include "harness/json/json_text.h"
 #include "harness/secrets.h"
 
