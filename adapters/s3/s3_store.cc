@@ -178,21 +178,24 @@ Result<HttpAnswer> S3Store::send(HttpRequest request, const Runtime& runtime, na
 
 Result<Created> S3Store::create_if_absent(std::string_view key, std::string_view content,
                                           Runtime& runtime, Time deadline) {
+  const auto put = [&] {
+    return send({"PUT", target_of(key), {{"If-None-Match", "*"}}, content}, runtime,
+                deadline - runtime.now());
+  };
+  Result<HttpAnswer> answer = put();
   Backoff backoff;
-  while (true) {
-    HttpRequest request{"PUT", target_of(key), {{"If-None-Match", "*"}}, content};
-    const Result<HttpAnswer> answer = send(std::move(request), runtime, deadline - runtime.now());
-    if (answer.has_error()) return answer.error();
-    if (answer->status == kConflict && backoff.sleep(runtime, deadline) &&
-        runtime.now() < deadline) {
-      continue;
-    }
-    const Result<Created> created = created_of(*answer, where());
-    if (created.has_error()) return created;
-    if (*created == Created::kTaken) return taken_by(key, content, runtime, deadline);
-    acknowledge(key);
-    return created;
+  while (answer.has_value() && answer->status == kConflict && backoff.sleep(runtime, deadline)) {
+    Result<HttpAnswer> retried = put();
+    // A retry that was not sent says nothing about the requests before it.
+    if (retried.has_error() && retried.error().code == ErrorCode::kUnavailable) break;
+    answer = std::move(retried);
   }
+  if (answer.has_error()) return answer.error();
+  const Result<Created> created = created_of(*answer, where());
+  if (created.has_error()) return created;
+  if (*created == Created::kTaken) return taken_by(key, content, runtime, deadline);
+  acknowledge(key);
+  return created;
 }
 
 Result<Created> S3Store::taken_by(std::string_view key, std::string_view content, Runtime& runtime,
