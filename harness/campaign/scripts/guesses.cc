@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "harness/campaign/scripts/script_edits.h"
+#include "harness/campaign/scripts/simpler_scripts.h"
 #include "harness/plan/script_rules.h"
 #include "harness/record/shaped_value.h"
 
@@ -194,6 +195,14 @@ std::vector<CallScript> sequential_guesses(const CallScript& script) {
   for (CallScript& guess : guesses) guess = in_sequence(std::move(guess));
   keep_smallest_first(guesses);
   return guesses;
+}
+
+std::vector<CallScript> overwrite_guesses(const CallScript& script) {
+  const ScriptEntry* const last = Failure(script).last();
+  if (last == nullptr || last->writes() || last->steps.size() != 1) return {};
+  const ScriptEntry put{.verb = Verb::kPut, .steps = {{StepAction::kPut, last->steps[0].key}}};
+  const ScriptEntry read{.kind = last->kind, .verb = last->verb, .steps = last->steps};
+  return with_graded_values(as_they_stand({put, put, read}));
 }
 
 std::vector<CallScript> interrupted_write_guesses(

@@ -16,6 +16,10 @@ namespace causalcheck {
 /// Scripts with overlaps: mostly one recorded pair of calls, with a write before and a read after.
 [[nodiscard]] std::vector<CallScript> racing_guesses(const CallScript& script);
 
+/// Two puts of different lengths, and the read that failed. Deleting rarely gets there, since the
+/// length of a generated value depends on the calls before it.
+[[nodiscard]] std::vector<CallScript> overwrite_guesses(const CallScript& script);
+
 /// Two writes, one of them interrupted by each of `cuts`, and a final read. Deleting rarely gets
 /// there, since a recorded cut falls elsewhere once the calls before it have changed.
 [[nodiscard]] std::vector<CallScript> interrupted_write_guesses(

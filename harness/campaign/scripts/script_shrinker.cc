@@ -40,10 +40,11 @@ class ScriptShrinker {
         offer_(std::move(offer)) {}
 
   /// False if the budget ran out first.
-  bool run(const FailedScript& failed) {
+  bool run(const FailedScript& failed, const Symptom& symptom) {
     drop_long_faults();
     const CallScript whole = script();
     guess();
+    if (symptom.is_foreign_value()) first_of(only_smaller(overwrite_guesses(script())));
     first_of(only_smaller(interrupted_write_guesses(script(), failed.interrupting_cuts)));
     drop_options();
     if (!trials_.has_failed()) guess_with_delays();
@@ -295,7 +296,8 @@ std::optional<ShrinkResult> shrink_script(const RunnerSource& runners, const Fai
   const std::vector<ApiCall>& calls = failed.history.api_calls;
   const Datum offer = calls.empty() ? Datum() : calls.front().reply.result;
   const bool is_finished =
-      ScriptShrinker(trials, std::move(lagging), on_threads, options.time, offer).run(failed);
+      ScriptShrinker(trials, std::move(lagging), on_threads, options.time, offer)
+          .run(failed, symptom);
   std::optional<ShrinkResult> result = trials.result();
   if (!result) return result;
   result->events_before = failed.report.counts.publishes + failed.report.counts.observes;

@@ -25,6 +25,8 @@ class Symptom {
   [[nodiscard]] const Violation* violation_in(const Report& report) const;
   /// The fingerprint of that violation, or of the error.
   [[nodiscard]] std::string fingerprint_in(const Report& report) const;
+  /// Whether a read returned a value that nobody wrote.
+  [[nodiscard]] bool is_foreign_value() const { return group_ == Group::kForeignValue; }
   /// False if `script` lacks the write or the read that this takes.
   [[nodiscard]] bool is_possible_in(const CallScript& script) const;
   /// Sets ScriptEntry::is_involved by a run of `script` that shows it.
