@@ -226,7 +226,9 @@ class Methods(ProgramTest):
                     (found,) = faulty["violations"]
                     self.assertIn(note, "\n".join([found["counterexample"], *found.get("notes", [])]))
                     self.assertIn(note, self.read(f"{found['artifact']}/report.txt"))
-                    self.assertIn("same violation", self.sh(f"causalcheck replay {found['artifact']}", 1))
+                    # A replay does not fix which of two overlapping calls takes effect first.
+                    alone = self.result(f"fuzz 'exec:{program} {method} bug' {flags} --runs 500 --clients 1", 1)
+                    self.assertIn("same violation", self.sh(f"causalcheck replay {alone['violations'][0]['artifact']}", 1))
 
     def test_get_many(self) -> None:
         self.expect_found("get-many")
