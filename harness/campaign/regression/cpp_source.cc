@@ -44,6 +44,7 @@ constexpr std::string_view kHead = R"text(#include <gtest/gtest.h>
 #include <filesystem>
 #include <functional>
 #include <future>
+#include <random>
 #include <thread>
 
 {}#include "harness/{}.h"
@@ -142,6 +143,16 @@ std::vector<T> together(const std::vector<std::function<T()>>& clients) {{
 }}
 )text";
 
+constexpr std::string_view kJitter = R"text(
+// Lets the calls of other clients come in between, in some rounds.
+inline void jitter() {
+  constexpr unsigned kLongest[] = {1, 1, 1, 100, 1000, 1000, 5000, 50000};
+  static thread_local std::minstd_rand random(std::random_device{}());
+  const unsigned longest = kLongest[random() % std::size(kLongest)];
+  std::this_thread::sleep_for(std::chrono::microseconds(random() % longest));
+}
+)text";
+
 constexpr std::string_view kVerb = R"text(
 // The first way of a verb.
 inline auto verb(const ApiTable& table, const std::string& name) { return table.verbs.lower_bound(name)->second; }
@@ -213,9 +224,9 @@ std::string statements(const std::vector<CallStage>& stages, ValueNames& values)
     const bool races = clients.size() > 1;
     for (const std::string& client : clients) {
       if (races) text += &client == clients.data() ? "  together({[&] {\n" : "  }, [&] {\n";
-      for (const DirectCall& call : stage) {
-        if (call.client == client) text += statement(call, races ? "    " : "  ", values);
-      }
+      text += statements_of(
+          client, stage, races ? "    jitter();\n" : "",
+          [&](const DirectCall& call) { return statement(call, races ? "    " : "  ", values); });
       if (races) text += "    return true;\n";
     }
     if (races) text += "  }});\n";
@@ -249,7 +260,7 @@ std::string direct_test(const TestOutline& outline) {
   std::string text =
       fmt::format(kHead, has_main ? "#include \"adapters/folder/folder_store.h\"\n" : "",
                   has_table ? "api_store" : "store_upkeep", outline.name);
-  text += helpers_for(body, {{"together", together}});
+  text += helpers_for(body, {{"together", together}, {"jitter", kJitter}});
   if (has_table) {
     text += fmt::format(kEnvironment, options_literal(outline, kCpp));
     text +=

@@ -20,7 +20,10 @@ constexpr std::size_t kDirectCallsMax = 60;
 
 std::string_view obstacle_in(const ScriptEntry& entry, const ServedStore& store) {
   if (!entry.is_call() || entry.is_unanswered) return "a client that leaves";
-  if (entry.delays.slow_us > 0 || entry.delays.lag_us > 0) return "a slow network";
+  // `slow_us` acts on proxied connections and on yields. A store in another process has neither.
+  const bool is_in_process = !store.maker.empty();
+  if ((entry.delays.slow_us > 0 && is_in_process) || entry.delays.lag_us > 0)
+    return "a slow network";
   if (store.connects && (entry.reconnects || entry.is(Verb::kReopen))) return "new connections";
   if (entry.is(Verb::kPutExpiring)) return "the timing of an expiry";
   const bool is_cpp = store.language == "c++";

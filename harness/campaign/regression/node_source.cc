@@ -174,6 +174,15 @@ async function together(...clients) {
 }
 )";
 
+constexpr std::string_view kJitter = R"(
+// Lets the calls of other clients come in between, in some rounds.
+async function jitter() {
+  for (let turns = Math.floor(Math.random() * 4); turns > 0; --turns) await new Promise(setImmediate);
+  const longest = Math.random() < 0.5 ? 5 : 50;
+  if (Math.random() < 0.25) await new Promise((wake) => setTimeout(wake, longest * Math.random()));
+}
+)";
+
 class Writer {
  public:
   explicit Writer(const TestOutline& outline) : outline_(outline), store_(outline.store) {}
@@ -190,6 +199,7 @@ class Writer {
     if (!is_of_api()) text += kText;
     text += helpers_for(text, {{"listed", kListed},
                                {"together", kTogether},
+                               {"jitter", kJitter},
                                {"data", data},
                                {"cursor", kCursor},
                                {"verb", kVerb},
@@ -277,9 +287,8 @@ class Writer {
     }
     for (const std::string& client : clients) {
       text += text.empty() ? "  await together(async () => {\n" : "  }, async () => {\n";
-      for (const DirectCall& call : stage) {
-        if (call.client == client) text += statement(call, "    ");
-      }
+      text += statements_of(client, stage, "    await jitter();\n",
+                            [this](const DirectCall& call) { return statement(call, "    "); });
     }
     return text + "  });\n";
   }

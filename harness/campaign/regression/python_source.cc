@@ -253,6 +253,25 @@ async def together(*clients):
     await asyncio.gather(*map(run, clients))
 )";
 
+constexpr std::string_view kJitter = R"(
+
+def jitter():
+    """Lets the calls of other clients come in between, in some rounds."""
+    pause = random.choice([0, 0, 0, 0.0001, 0.001, 0.001, 0.005, 0.05])
+    if pause:
+        time.sleep(pause * random.random())
+)";
+
+constexpr std::string_view kJitterAsync = R"(
+
+async def jitter():
+    """Lets the calls of other clients come in between, in some rounds."""
+    for _ in range(random.randrange(4)):
+        await asyncio.sleep(0)
+    if random.random() < 0.25:
+        await asyncio.sleep(random.choice([0.005, 0.05]) * random.random())
+)";
+
 class Writer {
  public:
   explicit Writer(const TestOutline& outline)
@@ -282,6 +301,7 @@ class Writer {
     const std::string listed = fmt::format(kListed, async_, await_);
     text += helpers_for(text, {{"listed", listed},
                                {"together", is_async() ? kTogetherAsync : kTogether},
+                               {"jitter", is_async() ? kJitterAsync : kJitter},
                                {"rows", kRows},
                                {"done", kDone},
                                {"cursor", kCursor},
@@ -380,9 +400,8 @@ class Writer {
     for (const std::string& client : clients) {
       functions.push_back("as_" + variable_of(client));
       text += fmt::format("\n    {}def {}():\n", async_, functions.back());
-      for (const DirectCall& call : stage) {
-        if (call.client == client) text += statement(call, "        ");
-      }
+      text += statements_of(client, stage, fmt::format("        {}jitter()\n", await_),
+                            [this](const DirectCall& call) { return statement(call, "        "); });
     }
     return text + fmt::format("\n    {}together({})\n", await_, fmt::join(functions, ", "));
   }

@@ -129,6 +129,18 @@ std::vector<std::string> clients_in(const std::vector<CallStage>& stages) {
   return clients;
 }
 
+std::string statements_of(const std::string& client, const CallStage& stage,
+                          std::string_view between,
+                          const std::function<std::string(const DirectCall&)>& statement) {
+  std::string text;
+  for (const DirectCall& call : stage) {
+    if (call.client != client) continue;
+    if (!text.empty()) text += between;
+    text += statement(call);
+  }
+  return text;
+}
+
 std::string variable_of(std::string_view client) {
   std::string name = "client_";
   for (const char c : client) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <initializer_list>
 #include <map>
 #include <string>
@@ -55,6 +56,10 @@ enum class TestLanguage : std::uint8_t { kNode, kPython, kCpp };
 [[nodiscard]] std::vector<std::string> clients_in(const CallStage& stage);
 /// Those of all stages, without the final reads.
 [[nodiscard]] std::vector<std::string> clients_in(const std::vector<CallStage>& stages);
+/// The `statement` of each call of `client` in `stage`, separated by `between`.
+[[nodiscard]] std::string statements_of(
+    const std::string& client, const CallStage& stage, std::string_view between,
+    const std::function<std::string(const DirectCall&)>& statement);
 /// "client_a", also for the label "A~2".
 [[nodiscard]] std::string variable_of(std::string_view client);
 

@@ -1,0 +1,91 @@
+// The regression tests that are written for a race.
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "harness/campaign/regression/test_source.h"
+#include "tests/program.h"
+#include "tests/scratch_folder.h"
+
+namespace causalcheck {
+namespace {
+
+// With BUG set, a delete leaves in the cache what a get has put there.
+constexpr const char* kCacheInPython = R"(
+import os, causalcheck
+class Store:
+    data = cached = None
+    {0}def put(self, key, value): self.data = value
+    {0}def delete(self, key): self.data = None
+    {0}def get(self, key):
+        if os.environ["BUG"]: self.cached = self.cached or self.data
+        return self.cached or self.data
+causalcheck.serve(Store)
+)";
+constexpr const char* kCacheInNode = R"(
+require('causalcheck').serve(class {
+  put(key, value) { this.data = value; }
+  delete(key) { this.data = undefined; }
+  get(key) { return process.env.BUG ? this.cached ??= this.data : this.data; }
+});
+)";
+
+class TestOfARace : public ::testing::Test {
+ protected:
+  /// The get of B has to come between the two calls of A.
+  void expect_right_test(const ServedStore& store, const std::string& adapter,
+                         std::string (*source_of)(const TestOutline&), const std::string& command) {
+    const CallStage race{{.verb = Verb::kPut, .client = "A", .keys = {"k"}, .value = "v"},
+                         {.verb = Verb::kGet, .client = "B", .keys = {"k"}},
+                         {.verb = Verb::kDelete, .client = "A", .keys = {"k"}}};
+    const CallStage read{{.client = "A", .keys = {"k"}, .allowed = {std::nullopt}}};
+    folder_.write(store.file, adapter);
+    const auto run = [&](const std::string& bug, std::uint32_t rounds) {
+      folder_.write("test", source_of({.store = store, .stages = {race, read}, .rounds = rounds}));
+      return run_in_shell("cd '" + folder_.path() + "' && BUG=" + bug + ' ' + command + " 2>&1");
+    };
+    const Ran faulty = run("1", 200);
+    EXPECT_EQ(faulty.exit_code, 1);
+    EXPECT_NE(faulty.output.find("AssertionError"), std::string::npos) << faulty.output;
+    const Ran fixed = run("", 40);
+    EXPECT_EQ(fixed.exit_code, 0) << fixed.output;
+  }
+
+ private:
+  ScratchFolder folder_;
+};
+
+TEST_F(TestOfARace, LetsACallComeBetweenTwoOfAnotherClientInPython) {
+  for (const bool is_async : {false, true}) {
+    const std::string adapter = fmt::format(kCacheInPython, is_async ? "async " : "");
+    expect_right_test(
+        {.language = "python", .file = "store.py", .given = "class", .is_async = is_async}, adapter,
+        &python_test,
+        R"sh(python3 -c 'import runpy; runpy.run_path("test")["test_regression"]()')sh");
+  }
+}
+
+TEST_F(TestOfARace, LetsACallComeBetweenTwoOfAnotherClientInNode) {
+  expect_right_test({.language = "node", .file = "store.js", .given = "class"}, kCacheInNode,
+                    &node_test, "node ./test");
+}
+
+TEST(DirectCalls, NeedSlowStepsOnlyForAStoreInTheSameProcess) {
+  ShrinkResult shrunk;
+  shrunk.history.history.declared.keeps = Keeps::kLatest;
+  shrunk.history.history.calls.push_back({.method = "get", .client = "A"});
+  shrunk.plan.script = {{.verb = Verb::kGet, .client = "A", .steps = {{.key = "k"}}}};
+  shrunk.plan.script[0].delays = {.hold_us = 4000, .slow_us = 16'000};
+
+  const auto served = direct_calls(shrunk, {.language = "python", .given = "class"});
+  ASSERT_TRUE(served) << served.error().text;
+  EXPECT_EQ(served->at(0).at(0).delay_us, 4000U);
+  const auto linked =
+      direct_calls(shrunk, {.language = "c++", .given = "function", .maker = "make"});
+  ASSERT_FALSE(linked);
+  EXPECT_EQ(linked.error().text, "a slow network");
+}
+
+}  // namespace
+}  // namespace causalcheck
