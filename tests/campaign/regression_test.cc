@@ -27,7 +27,10 @@ constexpr const char* kCacheInNode = R"(
 require('causalcheck').serve(class {
   put(key, value) { this.data = value; }
   delete(key) { this.data = undefined; }
-  get(key) { return process.env.BUG ? this.cached ??= this.data : this.data; }
+  async get(key) {
+    await new Promise(setImmediate);
+    return process.env.BUG ? this.cached ??= this.data : this.data;
+  }
 });
 )";
 
