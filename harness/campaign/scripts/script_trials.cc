@@ -23,6 +23,8 @@ constexpr std::uint32_t kSchedulesOfARace = 30;
 constexpr std::uint32_t kSchedulesMax = 150;
 // No candidate begins another round after this share of the time.
 constexpr double kShareOfOneCandidate = 0.05;
+// A saved race gets extra tries as long as all of them take about this time.
+constexpr std::chrono::duration<double> kTimeOfAReplay{5};
 // A rate is known well enough after so many failures, runs or seconds.
 constexpr std::uint32_t kFailuresToMeasure = 6;
 constexpr std::uint32_t kRunsToMeasure = 300;
@@ -230,7 +232,10 @@ std::optional<ShrinkResult> ScriptTrials::result() const {
   // The measured rate flatters it: it was chosen for having failed.
   const std::uint32_t tries = 2 * Replays{shrunk->fails, shrunk->tries}.enough_tries();
   if (tries <= kReplaysOnThreads) return shrunk;
-  shrunk->plan.tries = std::min(tries, kPlanTriesMax);
+  // A race can be several times rarer in a new process, so quick runs get a wider margin.
+  const double affordable = static_cast<double>(runs_) * (kTimeOfAReplay / elapsed());
+  const auto wider = static_cast<std::uint32_t>(std::clamp<double>(affordable, tries, 4.0 * tries));
+  shrunk->plan.tries = std::min(wider, kPlanTriesMax);
   shrunk->history.header.plan_hash = plan_hash(shrunk->plan);
   shrunk->history.header.config = plan_to_config(shrunk->plan);
   return shrunk;
