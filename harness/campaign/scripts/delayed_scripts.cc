@@ -116,9 +116,9 @@ std::vector<CallScript> delayed_scripts(const CallScript& script,
     if (has_overlaps(script)) add_lagging(script, lagging, forms);
   }
   const Places conflict = conflict_from_its_end(script);
-  add_late(script, conflict, {200U, 1000U}, forms);
+  add_late(script, conflict, {200U, 1000U, 4000U}, forms);
   add_slow(script, conflict, forms);
-  add_late(script, conflict, {kSettleUs, 4000U, 100'000U}, forms);
+  add_late(script, conflict, {kSettleUs, 100'000U}, forms);
   return forms;
 }
 
