@@ -147,6 +147,29 @@ void add_race(const Failure& failure, const ScriptEntry& first, const ScriptEntr
   guesses.push_back(race_of(before, first, second, after));
 }
 
+/// The last involved write of the key that was misread, against each of the calls on that key that
+/// overlap it. The writer also makes the calls before and after, so no other key has to order them.
+void add_races_on_one_key(const Failure& failure, std::vector<CallScript>& guesses) {
+  const ScriptEntry* const last = failure.last();
+  if (last == nullptr || last->writes() || last->steps.size() != 1) return;
+  const std::string& key = last->steps[0].key;
+  const auto is_on_key = [&](const ScriptEntry& e) {
+    return e.steps.size() == 1 && e.steps[0].key == key;
+  };
+  const auto writes = failure.last_few(
+      [&](const ScriptEntry& e) { return e.is_involved && e.writes() && is_on_key(e); }, 1);
+  if (writes.empty()) return;
+  const ScriptEntry& write = *writes.front();
+  const ScriptEntry put{
+      .verb = Verb::kPut, .client = write.client, .steps = {{StepAction::kPut, key}}};
+  ScriptEntry read = *last;
+  if (!is_final_read(read)) read.client = write.client;
+  const auto is_rival = [&](const ScriptEntry& e) { return is_on_key(e) && overlap(e, write); };
+  for (const ScriptEntry* rival : failure.last_few(is_rival, 2)) {
+    guesses.push_back(race_of({put}, *rival, write, {read}));
+  }
+}
+
 void keep_smallest_first(std::vector<CallScript>& guesses) {
   std::erase_if(guesses, [](const CallScript& guess) { return guess.empty(); });
   std::ranges::stable_sort(guesses, {}, &CallScript::size);
@@ -235,6 +258,7 @@ std::vector<CallScript> interrupted_write_guesses(
 std::vector<CallScript> racing_guesses(const CallScript& script) {
   const Failure failure(script);
   std::vector<CallScript> guesses = cores_of(script);
+  add_races_on_one_key(failure, guesses);
   // The pairs with an involved call come first, and then those nearest to the failure.
   std::vector<std::pair<const ScriptEntry*, const ScriptEntry*>> pairs;
   for (auto first = script.begin(); first != script.end(); ++first) {
