@@ -39,6 +39,7 @@ TEST(Regression, {}) {{
 constexpr std::string_view kHead = R"text(#include <gtest/gtest.h>
 
 #include <algorithm>
+#include <atomic>
 #include <barrier>
 #include <cstdlib>
 #include <filesystem>
@@ -147,7 +148,8 @@ constexpr std::string_view kJitter = R"text(
 // Lets the calls of other clients come in between, in some rounds.
 inline void jitter() {
   constexpr unsigned kLongest[] = {1, 1, 1, 100, 1000, 1000, 5000, 50000};
-  static thread_local std::minstd_rand random(std::random_device{}());
+  static std::atomic<unsigned> threads;
+  static thread_local std::minstd_rand random(++threads);
   const unsigned longest = kLongest[random() % std::size(kLongest)];
   std::this_thread::sleep_for(std::chrono::microseconds(random() % longest));
 }
