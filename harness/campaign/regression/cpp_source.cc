@@ -226,6 +226,8 @@ std::string statements(const std::vector<CallStage>& stages, ValueNames& values)
     const bool races = clients.size() > 1;
     for (const std::string& client : clients) {
       if (races) text += &client == clients.data() ? "  together({[&] {\n" : "  }, [&] {\n";
+      // Otherwise the last thread to reach the barrier begins first, and not between two calls.
+      if (races && stage.size() > clients.size()) text += "    jitter();\n";
       text += statements_of(
           client, stage, races ? "    jitter();\n" : "",
           [&](const DirectCall& call) { return statement(call, races ? "    " : "  ", values); });
