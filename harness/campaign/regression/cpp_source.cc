@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include "harness/campaign/regression/test_source.h"
+#include "harness/text/shell_word.h"
 #include "harness/text/words.h"
 
 namespace causalcheck {
