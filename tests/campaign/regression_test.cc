@@ -5,6 +5,7 @@
 #include <string>
 
 #include "harness/campaign/regression/test_source.h"
+#include "harness/text/shell_word.h"
 #include "tests/program.h"
 #include "tests/scratch_folder.h"
 
@@ -46,7 +47,8 @@ class TestOfARace : public ::testing::Test {
     folder_.write(store.file, adapter);
     const auto run = [&](const std::string& bug, std::uint32_t rounds) {
       folder_.write("test", source_of({.store = store, .stages = {race, read}, .rounds = rounds}));
-      return run_in_shell("cd '" + folder_.path() + "' && BUG=" + bug + ' ' + command + " 2>&1");
+      return run_in_shell("cd " + shell_word(folder_.path()) + " && BUG=" + bug + ' ' + command +
+                          " 2>&1");
     };
     const Ran faulty = run("1", 200);
     EXPECT_EQ(faulty.exit_code, 1);
