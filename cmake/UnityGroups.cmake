@@ -21,7 +21,7 @@ set(CAUSALCHECK_LATE_CODE
   "harness/campaign/(api/api_survey|folder/|regression/api_)"
   "harness/cli/(commands/proxy/|print/json/keyed_report_json)"
   "harness/cli/(documents/(commands|engine_of|results|selftest|sync_subject)|print/selftest_text)"
-  "harness/api/(api_script|argument_draws|watch_draws)"
+  "harness/api/(api_menu|api_script|argument_draws|watch_draws)"
   "harness/(api_store|documents|foreign|proxy)/"
   "harness/(history/shiviz/shiviz_(expression|reader)|report/clock_report)")
 # The exceptions: the core calls these to find out that it needs the rest.

@@ -78,7 +78,7 @@ causalcheck_add_library(
     value_shape.h
     version.cc version.h
     view_reporter.h
-    api/api_script.cc api/api_script.h
+    api/api_menu.cc api/api_menu.h api/api_script.cc api/api_script.h
     api/watch_draws.cc api/watch_draws.h
     api/argument_draws.cc api/argument_draws.h
     api/arguments.cc api/arguments.h

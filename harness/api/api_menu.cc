@@ -1,0 +1,44 @@
+#include "harness/api/api_menu.h"
+
+#include <utility>
+
+#include "harness/api/offer.h"
+#include "harness/api/watch_draws.h"
+
+namespace causalcheck {
+
+ApiMenu menu_of(Datum offer, const Declaration& declared, Pools pools) {
+  ApiMenu menu{std::move(offer), {}, {}, std::move(pools)};
+  menu.contract = model::contract_of(menu.offer, declared);
+  for (Invocation& method : methods_in(menu.offer)) {
+    const ApiReach reach = row_of(method.verb).reach;
+    const bool needs_own_store =
+        reach == ApiReach::kStore || method.verb == ApiVerb::kOperation ||
+        (reach != ApiReach::kQueue && menu.contract.declared["keys"] == "number");
+    if (needs_own_store && !menu.contract.is_owned) {
+      menu.pools.left_out[method.method()] =
+          "it could touch keys of others, since the stores that the adapter makes share their "
+          "data or are not empty";
+    } else {
+      menu.methods.push_back(std::move(method));
+    }
+  }
+  if (WatchDraws::is_offered(menu) && menu.contract.declared["watch"].is_null()) {
+    menu.pools.left_out["order, gaps and duplicates of notifications"] =
+        "list what the store promises in the contract's watch (docs/watches.md)";
+  }
+  const bool has_policy = menu.contract.declared["eviction"].is_text();
+  if ((has_policy || menu.contract.capacity) && !menu.contract.follows_eviction()) {
+    menu.pools.left_out["which keys are evicted"] =
+        has_policy ? "that needs a capacity and a new store for each run, without evicts, ttl_ms "
+                     "or connect"
+                   : R"(declare eviction: "lru" or "fifo", if the cache promises either)";
+  }
+  menu.methods.push_back({ApiVerb::kWait});
+  if (menu.contract.declared["persistent"].is_true() || menu.contract.is_in_folder) {
+    menu.methods.push_back({ApiVerb::kReopen});
+  }
+  return menu;
+}
+
+}  // namespace causalcheck
