@@ -21,7 +21,6 @@ causalcheck_add_adapter(
     lock_step/storage_faults.cc lock_step/storage_faults.h
     lock_step/transcript.cc lock_step/transcript.h
     exec_api.cc exec_api.h
-    extended_backend.cc extended_backend.h
     folder_backend.cc folder_backend.h
     folder_cuts.cc folder_cuts.h
     folder_disk_faults.cc

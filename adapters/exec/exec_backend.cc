@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "adapters/exec/exec_session.h"
-#include "adapters/exec/extended_backend.h"
-#include "adapters/exec/lock_step/step_protocol.h"
+#include "adapters/exec/folder_backend.h"
+#include "adapters/exec/lock_step/lock_step_backend.h"
+#include "adapters/exec/turns_backend.h"
 #include "harness/plan/script_rules.h"
-#include "harness/simulated.h"
 
 namespace causalcheck {
 namespace {
@@ -59,7 +59,12 @@ Result<std::unique_ptr<ExecBackend>> ExecBackend::start(const std::string& spec,
   if (const Result<bool> started = channel->start(); started.has_error()) return started.error();
   Result<ExecHello> hello = hello_of(*channel, adapter_is_debugged ? kDebuggerWait : kHelloWait);
   if (hello.has_error()) return hello.error();
-  if (is_extended(*hello)) return make_extended_backend(std::move(channel), *hello);
+  if (ExecChannel& link = *channel; hello->lock_step != nullptr) {
+    if (hello->in_folder) return TurnsBackend::adopt(std::move(channel), *hello);
+    return std::unique_ptr<ExecBackend>(
+        std::make_unique<LockStepBackend>(link, std::move(channel), *hello));
+  }
+  if (hello->in_folder) return FolderBackend::adopt(std::move(channel), *std::move(hello));
   return std::make_unique<ExecBackend>(std::move(channel), *std::move(hello));
 }
 

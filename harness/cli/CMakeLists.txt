@@ -52,7 +52,6 @@ causalcheck_add_program(
     interrupt.cc interrupt.h
     main.cc
     output.cc output.h
-    program.cc program.h
     progress.cc progress.h
     run_files.cc run_files.h
     skeleton_keys_texts.h skeleton_texts.h
@@ -112,5 +111,3 @@ set_property(TARGET causalcheck PROPERTY CAUSALCHECK_RUN_CODE_FIRST ON)
 add_custom_command(TARGET causalcheck POST_BUILD
   COMMAND ${CMAKE_COMMAND} -E create_symlink $<TARGET_FILE:causalcheck> ${PROJECT_BINARY_DIR}/causalcheck VERBATIM)
 causalcheck_install(causalcheck RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
-
-add_subdirectory(core)

@@ -18,10 +18,3 @@ causalcheck_add_tests(NAME cli_tests
     saved_files_test.cc
   DEPS causalcheck::print
   PROGRAMS causalcheck)
-
-if(TARGET causalcheck_core)
-  causalcheck_add_python_test(cli/core_test.py)
-  causalcheck_tests_need(core_test TARGETS causalcheck_core)
-  # It runs the build tool, of which a folder takes one at a time.
-  set_tests_properties(core_test PROPERTIES ENVIRONMENT "CORE_PROGRAM=$<TARGET_FILE:causalcheck_core>" RESOURCE_LOCK build)
-endif()

@@ -1,5 +1,4 @@
-// Tells sync engines and their files from other subjects. Every command asks, so the core program
-// has this file, but not the others of this folder.
+// Tells sync engines and their files from other subjects.
 
 #include <CLI/App.hpp>
 #include <algorithm>
