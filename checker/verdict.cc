@@ -128,6 +128,15 @@ std::string_view to_string(Verdict verdict) {
 }
 
 std::string fingerprint(const Violation& violation) {
+  if (violation.cause.empty()) return kind_fingerprint(violation);
+  return fingerprint({to_string(violation.guarantee), violation.cause});
+}
+
+bool has_fingerprint(const Violation& violation, std::string_view digits) {
+  return fingerprint(violation) == digits || kind_fingerprint(violation) == digits;
+}
+
+std::string kind_fingerprint(const Violation& violation) {
   if (!violation.anomaly.empty()) {
     return fingerprint(
         {to_string(violation.guarantee), to_string(violation.reason), violation.anomaly});

@@ -120,6 +120,9 @@ struct Violation {
   std::vector<TransactionEdge> cycle{};
   /// Where `cycle` assumes an order of two writes: the cycle that the opposite order has.
   std::vector<TransactionEdge> other_cycle{};
+  /// What tells this bug from others of its kind, such as the top frames of a crash. Empty if only
+  /// the kind is known.
+  std::string cause{};
   bool operator==(const Violation&) const = default;
 };
 
@@ -222,7 +225,11 @@ std::string_view to_string(Answer answer);
 std::string_view to_string(Verdict verdict);
 
 /// Eight hex digits, equal for violations of one kind: same guarantee, reason, class and anomaly.
+std::string kind_fingerprint(const Violation& violation);
+/// The same for violations with one cause. Without a cause, it is that of the kind.
 std::string fingerprint(const Violation& violation);
+/// Whether `digits` is the fingerprint of the violation's cause or of its kind.
+bool has_fingerprint(const Violation& violation, std::string_view digits);
 /// The same of the words that tell a kind.
 std::string fingerprint(std::initializer_list<std::string_view> words);
 

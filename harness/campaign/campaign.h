@@ -197,6 +197,12 @@ struct FoundViolation {
   std::string counterexample{};
   std::string test_file{};  // a regression test in `shrunk_folder`; empty if there is none
 
+  // If `fingerprint` is that of a cause; else empty.
+  std::string cause{};  // Violation::cause
+  std::string kind{};   // its kind_fingerprint
+
+  /// The fingerprint that a replay has to show. One run alone may not reveal the cause.
+  [[nodiscard]] const std::string& replays_as() const { return kind.empty() ? fingerprint : kind; }
   /// The shrunk run is the one to look at first. A script says itself how many tries it needs.
   [[nodiscard]] bool shrunk_comes_first() const {
     return !shrunk_explanation.empty() &&

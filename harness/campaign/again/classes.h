@@ -11,10 +11,12 @@
 
 namespace causalcheck {
 
-/// All that breaks in a run, as classes: fingerprints are equal for equal kinds.
+/// All that breaks in a run, as classes: the fingerprints of its kinds and causes.
 [[nodiscard]] inline std::set<std::string> classes_of(const Report& report) {
   std::set<std::string> classes;
-  for (const Violation* broken : all_violations(report)) classes.insert(fingerprint(*broken));
+  for (const Violation* broken : all_violations(report)) {
+    classes.insert({fingerprint(*broken), kind_fingerprint(*broken)});
+  }
   return classes;
 }
 
@@ -30,7 +32,7 @@ namespace causalcheck {
 [[nodiscard]] inline const Violation* broken_as(std::string_view kind, const Report& report,
                                                 const Violation* otherwise) {
   for (const Violation* broken : all_violations(report)) {
-    if (fingerprint(*broken) == kind) return broken;
+    if (has_fingerprint(*broken, kind)) return broken;
   }
   return otherwise;
 }
