@@ -39,6 +39,7 @@ const char* unmet_by(char letter, const Datum& given) {
     case 'n':
     case 't':
       return unless(given.is_number() && (letter == 'n' || given.number() > 0), "a number");
+    case 'c':
     case 's':
     case 'p':
       return unless(given.is_text(), "a string");

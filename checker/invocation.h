@@ -67,6 +67,8 @@ enum class ApiVerb : std::uint8_t {
   kNotifications,  // of a watch, since they were last asked for
   kCatchUp,        // the same, once the last one of a key has its value
   kResume,
+  kReconnect,  // with the session token of the client that it names; false if there is none
+  kSettle,     // faults end, and the reads after it are repeated until they agree
   kOperation,  // one of the user's own
   // The harness records these two itself, as the first and the last call of a run.
   kOpen,
@@ -86,7 +88,7 @@ struct ApiVerbRow {
   std::string_view name{};
   /// A letter for each argument. k: key. v: value. e: value or null. n: amount. s: text to append.
   /// t: milliseconds. f: boolean. p: prefix. b: bounds. d: bounds and direction. r: those and a
-  /// limit. K: keys. P: pairs. B: puts and deletes. T: steps of a transaction.
+  /// limit. K: keys. P: pairs. B: puts and deletes. T: steps of a transaction. c: a client.
   std::string_view arguments{};
   /// What the adapter sends back. -: nothing. v: a value. b: a boolean. f: whether it is not false.
   /// l: a list. t: the results of a transaction. h: nothing, and it keeps a handle.
@@ -97,7 +99,7 @@ struct ApiVerbRow {
 };
 
 /// By ApiVerb.
-inline constexpr std::array<ApiVerbRow, 56> kApiVerbs{{
+inline constexpr std::array<ApiVerbRow, 58> kApiVerbs{{
     {"put", "kv", '-', ApiReach::kKey, true, 40},
     {"get", "k", 'v', ApiReach::kKey, false, 30},
     {"delete", "k", '-', ApiReach::kKey, true, 15},
@@ -151,6 +153,8 @@ inline constexpr std::array<ApiVerbRow, 56> kApiVerbs{{
     {"notifications", "", 'v', ApiReach::kKeys},
     {"catchUp", "k", 'v', ApiReach::kKeys},
     {"resume", "", '-', ApiReach::kKeys},
+    {"reconnect", "c", 'b'},
+    {"settle"},
     {"operation", "", 'v', ApiReach::kKeys, true, 30},
     {"open"},
     {"model"},
@@ -202,6 +206,7 @@ struct ApiReply {
   /// The store's clock at the call and at its return, in milliseconds; 0 in runs without expiry.
   double called_ms = 0;
   double returned_ms = 0;
+  std::optional<double> revision{};  // that the store gave to a put
 
   [[nodiscard]] bool is_ok() const { return status == Status::kOk; }
   [[nodiscard]] bool is_unknown() const { return status >= Status::kThrew; }
