@@ -197,6 +197,8 @@ struct Report {
   bool vacuous = false;
   std::array<Judgement, kGuaranteeCount> guarantees{};
   Counts counts{};
+  /// For each of History::api_calls, whether a checker could have rejected its result or effect.
+  std::vector<bool> decided_calls{};
 
   [[nodiscard]] const Judgement& operator[](Guarantee id) const {
     return guarantees[static_cast<std::size_t>(id)];

@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace causalcheck {
 
@@ -22,6 +23,14 @@ class SpeaksExec {
   /// confirmed.
   enum class Expected : std::uint8_t { kNoFailure, kError, kHang };
   virtual void expect(Expected) {}
+
+  /// What the program says about gaps in its test.
+  struct Gaps {
+    bool is_strict = false;
+    std::vector<std::string> untested{};       // that its author accepts
+    std::vector<std::string> store_methods{};  // all that its store has, whether served or not
+  };
+  [[nodiscard]] virtual Gaps gaps() const { return {}; }
 };
 
 }  // namespace causalcheck

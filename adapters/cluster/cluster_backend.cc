@@ -71,6 +71,7 @@ void ClusterBackend::take_declaration() {
   declared_ = program_->declare();
   declares_scope_ = program_->declares_scope();
   near_misses_ = program_->near_misses();
+  gaps_ = program_->gaps();
   why_no_cuts_ = nodes_->network().why_no_cuts();
   const auto add_limit = [this](const std::string& text) {
     declared_.limit.append(declared_.limit.empty() ? "" : "; ").append(text);

@@ -48,6 +48,7 @@ class ClusterBackend final : public Backend,
   [[nodiscard]] std::map<std::string, std::string> near_misses() const override {
     return near_misses_;
   }
+  [[nodiscard]] Gaps gaps() const override { return gaps_; }
   /// After a fault it first waits as `start` does. A cluster that has failed is replaced,
   /// and so is one that is not watched when a run first needs that, or that has been upgraded.
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
@@ -136,6 +137,7 @@ class ClusterBackend final : public Backend,
   BackendDeclaration declared_{};
   bool declares_scope_ = false;
   std::map<std::string, std::string> near_misses_{};
+  Gaps gaps_{};
   FailoverTraits traits_{};
   std::string why_no_cuts_{};
   FileSystem file_system_ = FileSystem::kJournal;

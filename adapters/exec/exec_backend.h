@@ -59,6 +59,7 @@ class ExecBackend : public Backend,
   [[nodiscard]] std::map<std::string, std::string> near_misses() const override {
     return hello_.near_misses;
   }
+  [[nodiscard]] Gaps gaps() const override { return hello_.gaps; }
   void expect(Expected expected) override;
   [[nodiscard]] std::string key_prefix() const override {
     return hello_.key_separator ? run_id() + *hello_.key_separator : std::string();

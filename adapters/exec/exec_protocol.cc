@@ -200,6 +200,9 @@ ExecHello hello_in_line(const JsonNode& line) {
   hello.pairs_clients = line["pairs_clients"].parsed() == true;
   hello.remounts = line["remounts"].parsed() == true;
   hello.detects_corruption = line["detects_corruption"].parsed() == true;
+  hello.gaps.is_strict = line["strict"].parsed() == true;
+  if (line["untested"].parsed().is_array()) line["untested"].read(hello.gaps.untested);
+  line.given("store_methods").read(hello.gaps.store_methods);
   hello.sessions.transactions.any_order = line[std::string(kTransactAnyOrder)].parsed() == true;
   // An earlier program may have a field of its own with this name.
   if (line["api"].parsed().contains("verbs")) {

@@ -14,6 +14,7 @@
 #include "harness/optional_methods.h"
 #include "harness/refusal.h"
 #include "harness/served_store.h"
+#include "harness/speaks_exec.h"
 #include "harness/transactions.h"
 
 namespace causalcheck {
@@ -114,6 +115,7 @@ struct ExecHello {
   Datum api{};                 // as OffersApi::api_offer; null if it has none
   bool remounts = false;       // it answers `unmount` and `mount`
   bool detects_corruption = false;
+  SpeaksExec::Gaps gaps{};
 };
 
 /// What the answer to a request has to have, when its outcome is ok: without it "there is nothing"

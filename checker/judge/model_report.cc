@@ -49,9 +49,14 @@ Report judge_against_model(const History& history) {
   Judgement& judgement = report[Guarantee::kModel];
   if (history.declared.waived.contains(Guarantee::kModel)) {
     judgement.why = "not offered by these settings";
+    report.vacuous = true;
   } else {
     const model::Result found = model::check_calls(history);
-    judgement = {.answer = Answer::kHolds, .judged = found.checked, .claimed = true};
+    const auto decided = std::count(found.decided.begin(), found.decided.end(), true);
+    judgement = {
+        .answer = Answer::kHolds, .judged = static_cast<std::uint64_t>(decided), .claimed = true};
+    report.decided_calls = found.decided;
+    report.vacuous = found.checked == 0 || (found.is_undecided && !found.failure);
     credit_searches(history, found, report);
     if (found.failure) {
       judgement.answer = Answer::kBreaks;
@@ -66,7 +71,6 @@ Report judge_against_model(const History& history) {
       report.why = judgement.why;
     }
   }
-  report.vacuous = judgement.judged == 0;
   if (first_broken(report) != nullptr) {
     report.verdict = Verdict::kBreaks;
     report.why.clear();

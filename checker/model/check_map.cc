@@ -97,6 +97,7 @@ class MapCheck {
 
   /// Keeps the states in which `call` is possible.
   bool apply(std::size_t call, StepMode mode) {
+    mode.evidence = &result_;
     std::optional<Mismatch> first;
     for (std::size_t i = 0; i < states_.size();) {
       std::optional<Mismatch> wrong = step_map(states_[i], contract_, history_, call, mode);
@@ -154,7 +155,8 @@ class MapCheck {
     }
     std::map<std::size_t, Mismatch> first;
     const Linearized found = linearize(states_, spans, [&](MapState& state, std::size_t call) {
-      std::optional<Mismatch> wrong = step_map(state, contract_, history_, call, {});
+      std::optional<Mismatch> wrong =
+          step_map(state, contract_, history_, call, {.evidence = &result_});
       if (!wrong) return true;
       first.try_emplace(call, *std::move(wrong));
       return false;

@@ -144,6 +144,8 @@ class QueueCheck {
     const auto self = std::ranges::find_if(message.deliveries, [&](const Delivery& one) {
       return one.call == own.call && one.place == own.place;
     });
+    result_.decide(own.call);
+    result_.decide(message.enqueue);
     for (auto other = message.deliveries.begin(); other != self && delivers_once_; ++other) {
       if (may_have_returned(*other, *self) ||
           (!precedes(*other, *self) && may_have_returned(*self, *other))) {
@@ -199,7 +201,20 @@ class QueueCheck {
     return waiting;
   }
 
+  /// A drain shows a nack that did nothing, and such an ack unless messages may come twice.
+  void decide_answers_before(std::size_t drain) {
+    for (std::size_t i = 0; i < drain; ++i) {
+      const ApiVerb verb = calls_[i].invocation.verb;
+      if (verb == ApiVerb::kNack ||
+          (verb == ApiVerb::kAck && delivers_once_ && !has_fault_before(calls_[drain].end))) {
+        result_.decide(i);
+      }
+    }
+  }
+
   void check_nothing_is_left(std::size_t index) {
+    if (unseen_before(calls_[index]) == 0) result_.decide(index);
+    if (calls_[index].invocation.verb == ApiVerb::kDrain) decide_answers_before(index);
     const auto waiting = waiting_at(calls_[index]);
     if (waiting.size() <= unseen_before(calls_[index])) return;
     const auto& [value, message] = *waiting.front();
@@ -215,6 +230,7 @@ class QueueCheck {
   void check_length(std::size_t index) {
     const ApiCall& call = calls_[index];
     if (has_fault_before(call.end) || unseen_before(call) > 0) return;
+    result_.decide(index);
     const std::size_t least = waiting_at(call).size();
     std::size_t most = 0;
     for (const auto& [value, message] : messages_) {

@@ -91,6 +91,7 @@ class WatchCheck {
     has_seen_all_ = has_seen_all_ && result["first"].number() == static_cast<double>(count_);
     count_ += events.size();
     result_.checked += events.size();
+    if (!events.empty()) result_.decide(now_);
     for (auto first = events.begin(); first != events.end() && !failure_;) {
       const auto last = std::find_if(first + 1, events.end(),
                                      [](const Datum& event) { return !event["joined"].is_true(); });

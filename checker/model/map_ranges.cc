@@ -77,15 +77,18 @@ std::optional<Mismatch> check_rows(KeyAccess& keys, const KeyRange& range,
   const bool is_full = range.bounds["limit"].number() == static_cast<double>(rows.size());
   const int direction = range.bounds["reverse"].is_true() ? -1 : 1;
   auto next = listed.begin();
+  bool may_have_rows = false;
   const auto [first, last] = range.within(keys.space());
   for (auto entry = first; entry != last; ++entry) {
     const Datum& key = entry->first;
+    may_have_rows = may_have_rows || (range.contains(key) && keys.may_be_present(entry->second));
     while (next != listed.end() && **next < key) ++next;
     if (next != listed.end() && **next == key) continue;
     if (entry->second.versions.size() == 1 && keys.may_be_absent(entry->second)) continue;
     if (is_full && !rows.empty() && direction * key.compare(key_of_row(rows.back())) > 0) continue;
     if (range.contains(key) && !keys.sees_absent(key)) return about_key(keys, key, "is missing");
   }
+  if (!may_have_rows) keys.decide();
   return std::nullopt;
 }
 
@@ -138,6 +141,7 @@ std::optional<Mismatch> check_count(KeyAccess& keys, const KeyRange& range, cons
     most += keys.may_be_present(entry->second) ? 1U : 0U;
     last_write = std::max<std::size_t>(last_write, entry->second.versions.back().call);
   }
+  if (least > 0 || most == 0) keys.decide();
   const double count = result.is_number() ? result.number() : -1;
   if (count >= static_cast<double>(least) && count <= static_cast<double>(most))
     return std::nullopt;

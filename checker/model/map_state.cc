@@ -98,14 +98,29 @@ const Cell& KeyAccess::cell_of(const Datum& key) const {
   return found == space_->end() ? kNeverWritten : found->second;
 }
 
+void KeyAccess::decide(const Version* shown) const {
+  if (mode_.evidence == nullptr || !mode_.checks) return;
+  mode_.evidence->decide(index_);
+  if (shown != nullptr) mode_.evidence->decide(shown->call);
+}
+
 template <class Fits>
-bool KeyAccess::observe(const Datum& key, const Fits& fits) {
+bool KeyAccess::observe(const Datum& key, const Fits& fits, bool shows_value) {
   if (!mode_.checks) return true;
   const auto found = space_->find(key);
-  if (found == space_->end()) return fits(Version{});
+  if (found == space_->end()) {
+    decide();
+    return fits(Version{});
+  }
   std::vector<Version>& versions = found->second.versions;
   if (std::ranges::none_of(versions, [&](const Version& v) { return is_visible(v) && fits(v); })) {
     return false;
+  }
+  const bool is_decided = shows_value
+                              ? std::ranges::count(versions, Holds::kAnything, &Version::holds) == 0
+                              : may_be_absent(found->second) != may_be_present(found->second);
+  for (const Version& version : versions) {
+    if (is_decided && is_visible(version) && fits(version)) decide(&version);
   }
   if (narrows_ && versions.size() > 1 && !found->second.is_unsettled) {
     std::erase_if(versions, [&](const Version& version) { return !fits(version); });
@@ -122,7 +137,8 @@ bool KeyAccess::sees_present(const Datum& key) {
 }
 
 bool KeyAccess::sees_value(const Datum& key, const Datum& value) {
-  return observe(key, [&](const Version& version) { return may_show(version, value); });
+  return observe(
+      key, [&](const Version& version) { return may_show(version, value); }, true);
 }
 
 Mismatch KeyAccess::expectation(const Datum& key) const {

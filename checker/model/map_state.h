@@ -72,6 +72,7 @@ struct StepMode {
   Effect effect = Effect::kCertain;
   bool checks = true;
   std::uint32_t race_begins = 0;
+  Result* evidence = nullptr;  // gets the calls that this step decides
 };
 
 /// The keys of a MapState as one call sees and changes them.
@@ -114,6 +115,8 @@ class KeyAccess {
   [[nodiscard]] bool sees(const Datum& key, const Datum& result) {
     return is_absent(result) ? sees_absent(key) : sees_value(key, result);
   }
+  /// Notes that this call is decided, and so is the write of `shown` if that is given.
+  void decide(const Version* shown = nullptr) const;
   /// `"v1" or nothing`, and the last write of the key.
   [[nodiscard]] Mismatch expectation(const Datum& key) const;
 
@@ -125,7 +128,7 @@ class KeyAccess {
 
  private:
   template <class Fits>
-  bool observe(const Datum& key, const Fits& fits);
+  bool observe(const Datum& key, const Fits& fits, bool shows_value = false);
   void note_size();
 
   MapState& state_;

@@ -192,6 +192,7 @@ class MapStep {
         if (mode_.effect != StepMode::Effect::kSettle) put(key, argument(1));
         return std::nullopt;
       }
+      if (!keys_.may_be_present(keys_.cell_of(key))) keys_.decide();
       const auto is_same = [&](const Version& old) { return keys_.may_show(old, result()); };
       return unless(update(key, keys_.version_of(result()), is_same), key);
     }
@@ -222,6 +223,7 @@ class MapStep {
       renew(old);
       return true;
     };
+    if (mode_.effect == StepMode::Effect::kCertain) keys_.decide();
     const bool starts = is_blind() || sum == amount;
     if ((sum && update(key, starts ? std::optional(counter) : std::nullopt, add)) ||
         !mode_.checks) {
@@ -272,6 +274,7 @@ class MapStep {
   Wrong time_to_live(const Datum& key) {
     const Version* const held = keys_.certain(keys_.cell_of(key));
     if (!mode_.checks || held == nullptr || held->expires_by == kNoExpiry) return std::nullopt;
+    keys_.decide(held);
     const double least = held->expires_from - reply_.returned_ms;
     const double most = held->expires_by - reply_.called_ms;
     if (result().is_number() && result().number() >= least - kExpirySlackMs &&

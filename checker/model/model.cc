@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "checker/model/linearize.h"
@@ -77,6 +78,30 @@ void keep_earlier(std::optional<Failure> other, std::optional<Failure>& failure)
   if (other && (!failure || other->call < failure->call)) failure = std::move(other);
 }
 
+/// Decides the calls that show only in later ones: those that open a handle, and those that must
+/// have no visible effect. A call that failed is never decided.
+void complete_decided(const History& history, Result& result) {
+  if (result.is_undecided) result.decided.clear();
+  result.decided.resize(history.api_calls.size());
+  if (result.failure) result.decide(result.failure->call);
+  std::set<double> read_handles;
+  bool is_read_later = false;
+  for (std::size_t i = result.decided.size(); i-- > 0;) {
+    const Invocation& call = history.api_calls[i].invocation;
+    const ApiVerbRow& row = row_of(call.verb);
+    if (!history.api_calls[i].reply.is_ok() || call.verb >= ApiVerb::kOpen) {
+      result.decided[i] = false;
+    } else if (row.returns == 'h') {
+      result.decided[i] = read_handles.contains(call.handle);
+    } else if (row.reach == ApiReach::kNothing || call.verb == ApiVerb::kResume) {
+      result.decided[i] = is_read_later || call.verb == ApiVerb::kInvariant;
+    } else if (result.decided[i]) {
+      is_read_later = true;
+      if (call.on.is_number()) read_handles.insert(call.on.number());
+    }
+  }
+}
+
 }  // namespace
 
 bool is_settled_by_crash(const ApiCall& call, const History& history, const Contract& contract) {
@@ -121,6 +146,7 @@ Result check_own(const History& history, const Contract& contract, const OwnMode
     if (call.reply.is_ok()) {
       spans.push_back({i, call.start, call.end});
       result.checked += row_of(verb).returns == '-' ? 0U : 1U;
+      result.decide(i);
       result.ordered += overlapped[i] ? 1U : 0U;
     } else if (call.reply.is_unknown() && row_of(verb).writes) {
       const bool is_over = is_settled_by_crash(call, history, contract);
@@ -165,10 +191,14 @@ Result check_calls(const History& history, const OwnModel& own) {
       Result other = check(history, contract);
       keep_earlier(std::move(other.failure), result.failure);
       result.checked += other.checked;
+      for (std::size_t i = 0; i < other.decided.size(); ++i) {
+        if (other.decided[i]) result.decide(i);
+      }
       result.is_undecided = result.is_undecided || other.is_undecided;
     }
   }
   keep_earlier(first_broken_call(history, contract), result.failure);
+  complete_decided(history, result);
   return result;
 }
 

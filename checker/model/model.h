@@ -41,9 +41,17 @@ struct Failure {
 
 struct Result {
   std::optional<Failure> failure{};
-  std::uint64_t checked = 0;  // results that could have been wrong
+  std::uint64_t checked = 0;  // results that were compared, even if any would have passed
   std::uint64_t ordered = 0;  // overlapping calls for which one order had to exist
   bool is_undecided = false;  // the search was too large, or steps of the user's model are missing
+  /// For each of History::api_calls, whether it was decided. A read is if the model would have
+  /// rejected another plausible result, and a write if such a read showed its effect.
+  std::vector<bool> decided{};
+
+  void decide(std::size_t call) {
+    if (call >= decided.size()) decided.resize(call + 1);
+    decided[call] = true;
+  }
 };
 
 /// What the user's model makes of one call in one state. States are numbers, and 0 is the first.

@@ -51,6 +51,7 @@ void FaultTally::add(const FaultCount& run) {
   if (run.hit > 0) ++runs_hit;
   fired += run.fired;
   hit += run.hit;
+  decided += run.decided;
 }
 
 void FaultTally::merge(const FaultTally& other) {
@@ -60,6 +61,7 @@ void FaultTally::merge(const FaultTally& other) {
   fired += other.fired;
   hit += other.hit;
   images += other.images;
+  decided += other.decided;
 }
 
 }  // namespace causalcheck

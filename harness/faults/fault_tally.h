@@ -16,6 +16,8 @@ struct FaultCount {
   bool armed = false;
   std::uint32_t fired = 0;  // windows in the history
   std::uint32_t hit = 0;    // of them, those that overlapped an operation of their target
+  std::uint32_t decided =
+      0;  // results that a checker could have rejected, from the first window on
 };
 using FaultCounts = std::array<FaultCount, kFaultKindCount>;
 
@@ -30,6 +32,7 @@ struct FaultTally {
   std::uint64_t fired = 0;
   std::uint64_t hit = 0;
   std::uint64_t images = 0;  // folders that it could have left, which were opened and read
+  std::uint64_t decided = 0;
   void add(const FaultCount& run);
   void merge(const FaultTally& other);
   bool operator==(const FaultTally&) const = default;

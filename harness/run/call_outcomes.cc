@@ -49,6 +49,14 @@ void Coverage::merge(const Coverage& other) {
   near_misses.insert(other.near_misses.begin(), other.near_misses.end());
   for (const auto& [method, calls] : other.api_calls) api_calls[method] += calls;
   left_out.insert(other.left_out.begin(), other.left_out.end());
+  for (const auto& [method, calls] : other.decided) decided[method] += calls;
+  for (const auto& [choice, calls] : other.decided_by_option) decided_by_option[choice] += calls;
+  for (const auto& [method, errors] : other.api_errors) api_errors[method].merge(errors);
+  is_strict = is_strict || other.is_strict;
+  for (const std::string& gap : other.untested) {
+    const auto place = std::ranges::lower_bound(untested, gap);
+    if (place == untested.end() || *place != gap) untested.insert(place, gap);
+  }
 }
 
 }  // namespace causalcheck

@@ -6,6 +6,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "harness/run/cascade/latency.h"
 #include "harness/value_shape.h"
@@ -78,6 +79,14 @@ struct Coverage {
   /// reason.
   std::map<std::string, std::uint64_t> api_calls{};
   std::map<std::string, std::string> left_out{};
+  /// Of the whole API: the decided calls (Report::decided_calls) of each method, and of the runs
+  /// with each choice of an option, such as "page=64". What is offered and has none is listed too.
+  std::map<std::string, std::uint64_t> decided{};
+  std::map<std::string, std::uint64_t> decided_by_option{};
+  /// The calls of each method that were refused or failed before any fault was injected.
+  std::map<std::string, CallErrors> api_errors{};
+  bool is_strict = false;               // a gap makes the verdict unknown,
+  std::vector<std::string> untested{};  // unless it is one of these; sorted
 
   void offer(CallType type) { offered_calls |= 1U << static_cast<unsigned>(type); }
   [[nodiscard]] bool offers(CallType type) const {

@@ -98,6 +98,10 @@ struct RunLimits {
   std::optional<Time> call_timeout{};
   /// How long a run may go without a successful call.
   std::optional<Time> stall_timeout{};
+  /// Whether a campaign is unknown if it has a gap (docs/unknown.md) other than those in
+  /// `untested`.
+  bool strict = false;
+  std::vector<std::string> untested{};
 
   /// The stall timeout if one is set, else three call timeouts if that is set.
   [[nodiscard]] std::optional<Time> stall() const {

@@ -61,17 +61,17 @@ CAUSALCHECK_STORED(CampaignSummary, 19, runs, held, broke, vacuous, contaminated
 CAUSALCHECK_STORED(CampaignVerdict, 2, verdict, why);
 CAUSALCHECK_STORED(HoldMetrics, 9, delivered, held, dropped, refused, given_up, duplicates,
                    retransmitted, depth_max, age_max);
-CAUSALCHECK_STORED(FaultTally, 5, asked, runs_armed, runs_hit, fired, hit, images);
+CAUSALCHECK_STORED(FaultTally, 5, asked, runs_armed, runs_hit, fired, hit, images, decided);
 CAUSALCHECK_STORED(CallErrors, 2, calls, first);
 CAUSALCHECK_STORED(CallOutcomes, 0, calls, succeeded, refused, unexplained, recovering, overdue,
                    final_series, outages_ended, outages_open, avoidable);
 CAUSALCHECK_STORED(Coverage, 0, offered_calls, offered_faults, offers_expiry, expiring_writes,
                    lacks_delete, lacks_read_then_write, topics, keys_alive, near_misses, api_calls,
-                   left_out);
+                   left_out, decided, decided_by_option, api_errors, is_strict, untested);
 CAUSALCHECK_STORED(ValueOutcomes, 0, accepted, longest_accepted, refused, shortest_refused);
 CAUSALCHECK_STORED(TestReach, 0, unsupported, cuts_clients_only, faults_above_adapter, on_threads,
                    fails_over, simulated, owns_folder);
-CAUSALCHECK_STORED(RunLimits, 0, max_error_ppm, call_timeout, stall_timeout);
+CAUSALCHECK_STORED(RunLimits, 0, max_error_ppm, call_timeout, stall_timeout, strict, untested);
 CAUSALCHECK_STORED(RunFailure, 2, kind, text);
 CAUSALCHECK_STORED(Replays, 2, fails, tries);
 CAUSALCHECK_STORED(BrokenGuarantee, 4, guarantee, sentence, kind, explanation);
