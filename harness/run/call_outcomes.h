@@ -87,6 +87,10 @@ struct Coverage {
   std::map<std::string, CallErrors> api_errors{};
   bool is_strict = false;               // a gap makes the verdict unknown,
   std::vector<std::string> untested{};  // unless it is one of these; sorted
+  /// By consistency level, claimed or not: the runs that decided it, and of a broken one the text
+  /// that leads to its counterexample.
+  std::map<std::string, std::uint64_t> levels{};
+  std::map<std::string, std::string> broken_levels{};
 
   void offer(CallType type) { offered_calls |= 1U << static_cast<unsigned>(type); }
   [[nodiscard]] bool offers(CallType type) const {
