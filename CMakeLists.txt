@@ -44,6 +44,11 @@ find_path(XXHASH_INCLUDE_DIR xxhash.h REQUIRED)
 find_path(ZSTD_INCLUDE_DIR zstd.h REQUIRED)
 find_library(ZSTD_LIBRARY zstd REQUIRED)
 if(CAUSALCHECK_ADAPTERS)
+  set(boost_process_libraries "")
+  if(Boost_VERSION_STRING VERSION_GREATER_EQUAL 1.86)  # Boost.Process is header-only before that
+    find_package(Boost REQUIRED COMPONENTS filesystem process)
+    set(boost_process_libraries Boost::filesystem Boost::process)
+  endif()
   find_package(CLI11 REQUIRED)
   find_package(pugixml REQUIRED)
   # Client libraries of single adapters: one that is missing leaves its adapter out.

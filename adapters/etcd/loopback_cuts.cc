@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <poll.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <array>
@@ -12,9 +11,9 @@
 #include <filesystem>
 #include <utility>
 
+#include "adapters/servers/child_process.h"
 #include "adapters/servers/programs.h"
 #include "adapters/servers/server.h"
-#include "adapters/servers/spawn.h"
 
 namespace causalcheck {
 namespace {
@@ -26,10 +25,11 @@ Error unavailable(std::string text) { return Error(ErrorCode::kUnavailable, std:
 
 }  // namespace
 
-LoopbackCuts::LoopbackCuts(std::vector<LoopbackPeer> peers, pid_t nft, int to_nft, int from_nft)
+LoopbackCuts::LoopbackCuts(std::vector<LoopbackPeer> peers, std::unique_ptr<ChildProcess> nft,
+                           int to_nft, int from_nft)
     : peers_(std::move(peers)),
-      table_(fmt::format("causalcheck_{}", nft)),
-      nft_(nft),
+      table_(fmt::format("causalcheck_{}", nft->id())),
+      nft_(std::move(nft)),
       to_nft_(to_nft),
       from_nft_(from_nft) {}
 
@@ -45,8 +45,8 @@ Result<std::unique_ptr<LoopbackCuts>> LoopbackCuts::make(std::vector<LoopbackPee
     ::close(down[1]);
     return unavailable("no pipe from nft");
   }
-  const Result<pid_t> nft =
-      spawn({program->string(), "-i"}, {.input = down[0], .output = up[1], .errors = up[1]});
+  auto nft = ChildProcess::start({program->string(), "-i"},
+                                 {.input = down[0], .output = up[1], .errors = up[1]});
   ::close(down[0]);
   ::close(up[1]);
   if (nft.has_error()) {
@@ -54,7 +54,8 @@ Result<std::unique_ptr<LoopbackCuts>> LoopbackCuts::make(std::vector<LoopbackPee
     ::close(up[0]);
     return unavailable("nft does not start: " + nft.error().text);
   }
-  std::unique_ptr<LoopbackCuts> cuts(new LoopbackCuts(std::move(peers), *nft, down[1], up[0]));
+  std::unique_ptr<LoopbackCuts> cuts(
+      new LoopbackCuts(std::move(peers), *std::move(nft), down[1], up[0]));
   std::string commands = fmt::format("add table inet {} {{ flags owner; }}\n", cuts->table_);
   for (std::size_t i = 0; i < cuts->peers_.size(); ++i) {
     commands += fmt::format("add chain inet {} p{} {{ type filter hook output priority 0; }}\n",
@@ -72,7 +73,7 @@ Result<std::unique_ptr<LoopbackCuts>> LoopbackCuts::make(std::vector<LoopbackPee
 LoopbackCuts::~LoopbackCuts() {
   ::close(to_nft_);
   ::close(from_nft_);
-  ::waitpid(nft_, nullptr, 0);
+  nft_->wait();
 }
 
 std::string LoopbackCuts::cut_rules(std::size_t peer) const {

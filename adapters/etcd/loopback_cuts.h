@@ -13,6 +13,8 @@
 
 namespace causalcheck {
 
+class ChildProcess;
+
 /// A server on 127.0.0.1 that runs as a user of its own, and the port on which others of its kind
 /// reach it.
 struct LoopbackPeer {
@@ -43,14 +45,15 @@ class LoopbackCuts {
   [[nodiscard]] const std::string& table() const { return table_; }
 
  private:
-  LoopbackCuts(std::vector<LoopbackPeer> peers, pid_t nft, int to_nft, int from_nft);
+  LoopbackCuts(std::vector<LoopbackPeer> peers, std::unique_ptr<ChildProcess> nft, int to_nft,
+               int from_nft);
   /// Has nft carry out `commands`, a line each, and waits until it has.
   [[nodiscard]] Result<void> tell(std::string commands);
   [[nodiscard]] std::string cut_rules(std::size_t peer) const;
 
   const std::vector<LoopbackPeer> peers_;
   const std::string table_;
-  const pid_t nft_;
+  const std::unique_ptr<ChildProcess> nft_;
   const int to_nft_;
   const int from_nft_;
   std::mutex mutex_{};

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <poll.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -14,8 +13,8 @@
 #include <cstring>
 #include <utility>
 
+#include "adapters/servers/child_process.h"
 #include "adapters/servers/programs.h"
-#include "adapters/servers/spawn.h"
 #include "harness/schedule/loop/event_loop.h"
 #include "harness/secrets.h"
 #include "harness/text/shell_word.h"
@@ -26,7 +25,6 @@ namespace {
 constexpr std::size_t kReadBytes = 64U << 10U;
 constexpr off_t kWordsBytesMax = 1 << 20;
 constexpr off_t kLastWordsBytes = 2000;
-constexpr int kLookMilliseconds = 2;
 // What the child need not have read before we can go on; as much as everybody may ask for.
 constexpr int kPipeBytes = 1 << 20;
 
@@ -122,57 +120,36 @@ class Child::Process {
 
   /// `life` ends when this process does.
   [[nodiscard]] Result<void> start(const std::string& script, SpawnOptions streams, int life) {
-    Result<pid_t> started = spawn({"/bin/sh", "-c", kGuard, "causalcheck-guard"},
-                                  {.input = life, .group = 0, .closes_others = true});
+    auto started = ChildProcess::start({"/bin/sh", "-c", kGuard, "causalcheck-guard"},
+                                       {.input = life, .group = 0, .closes_others = true});
     if (started.has_error()) return started.error();
-    streams.group = guard_ = *started;
+    guard_ = *std::move(started);
+    streams.group = guard_->id();
     streams.closes_others = true;
-    started = spawn({"/bin/sh", "-c", script}, streams);
+    started = ChildProcess::start({"/bin/sh", "-c", script}, streams);
     if (started.has_error()) return started.error();
-    id_ = *started;
-    is_running_ = true;
+    program_ = *std::move(started);
     return {};
   }
 
-  [[nodiscard]] bool running() {
-    is_running_ = is_running_ && ::waitpid(id_, &status_, WNOHANG) == 0;
-    return is_running_;
-  }
   // Ends the whole group, also what the child left behind.
   void kill() {
-    if (guard_ == 0) return;
-    ::kill(-guard_, SIGKILL);
-    if (std::exchange(is_running_, false)) {
-      ::kill(id_, SIGKILL);  // it may have left the group
-      status_ = wait_for(id_);
-    }
-    wait_for(std::exchange(guard_, 0));
+    if (guard_ == nullptr) return;
+    ::kill(-guard_->id(), SIGKILL);                  // Boost.Process has no process groups
+    if (program_ != nullptr) program_->terminate();  // it may have left the group
+    std::exchange(guard_, nullptr)->wait();
   }
-  [[nodiscard]] pid_t id() const { return id_; }
-  [[nodiscard]] int status() const { return status_; }
-  [[nodiscard]] std::string how() const {
-    if (WIFSIGNALED(status_)) return fmt::format("was ended by signal {}", WTERMSIG(status_));
-    return fmt::format("ended with exit code {}", WEXITSTATUS(status_));
-  }
+  [[nodiscard]] ChildProcess& program() const { return *program_; }
 
  private:
-  static int wait_for(pid_t process) {
-    int status = 0;
-    while (::waitpid(process, &status, 0) < 0 && errno == EINTR) {
-    }
-    return status;
-  }
-
   // Leads the group, so that its number is nobody else's for as long as it may be killed.
-  pid_t guard_ = 0;
-  pid_t id_ = 0;
-  bool is_running_ = false;
-  int status_ = 0;
+  std::unique_ptr<ChildProcess> guard_{};
+  std::unique_ptr<ChildProcess> program_{};
 };
 
 Child::Child() = default;
 
-pid_t Child::id() const { return process_->id(); }
+pid_t Child::id() const { return process_->program().id(); }
 
 Child::~Child() {
   end(Clock::now());
@@ -206,11 +183,12 @@ Result<std::unique_ptr<Child>> Child::start(const std::string& command,
   child->words_ = ::memfd_create("stderr", MFD_CLOEXEC);
   if (child->words_ < 0) return failed(std::strerror(errno));
   ::fcntl(child->words_, F_SETFL, O_APPEND);
-  child->process_ = std::make_unique<Process>();
+  auto process = std::make_unique<Process>();
   const Result<void> started =
-      child->process_->start(script, {input[0], output[1], child->words_}, life[0]);
+      process->start(script, {input[0], output[1], child->words_}, life[0]);
   if (started.has_error()) return failed(started.error().text);
   close_all({input[0], output[1], life[0]});
+  child->process_ = std::move(process);
   child->input_ = input[1];
   child->output_ = output[0];
   child->life_ = life[1];
@@ -302,16 +280,15 @@ std::string Child::end(Clock::time_point deadline) {
   const int nowhere = ::open("/dev/null", O_WRONLY | O_CLOEXEC);
   if (nowhere >= 0) ::dup3(nowhere, input_, O_CLOEXEC);
   close_all({nowhere});
-  bool running = process_->running();
-  while (running && Clock::now() < deadline) {
-    ::poll(nullptr, 0, kLookMilliseconds);
-    running = process_->running();
+  if (ChildProcess& program = process_->program(); program.wait_until(deadline)) {
+    signal_ = program.signal();
+    exit_code_ = program.exit_code();
+    how_ = exit_code_ ? fmt::format("ended with exit code {}", *exit_code_)
+                      : fmt::format("was ended by signal {}", signal_);
+  } else {
+    how_ = "closed its output or read no more, and was killed";
   }
   process_->kill();
-  how_ = running ? "closed its output or read no more, and was killed" : process_->how();
-  const int status = process_->status();
-  if (!running && WIFSIGNALED(status)) signal_ = WTERMSIG(status);
-  if (!running && WIFEXITED(status)) exit_code_ = WEXITSTATUS(status);
   return how_;
 }
 

@@ -9,7 +9,6 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -20,8 +19,8 @@
 #include <utility>
 #include <vector>
 
+#include "adapters/servers/child_process.h"
 #include "adapters/servers/programs.h"
-#include "adapters/servers/spawn.h"
 
 namespace causalcheck {
 namespace {
@@ -54,12 +53,10 @@ Error failed(const std::string& what, int error) {
 /// Runs a program that says nothing when all goes well. Errors: kUnavailable.
 Result<void> run(std::vector<std::string> words) {
   const std::string program = words[0];
-  const Result<pid_t> pid = spawn(std::move(words), {});
-  if (pid.has_error()) return failed(program, pid.error().text);
-  int status = 0;
-  while (::waitpid(*pid, &status, 0) < 0 && errno == EINTR) {
-  }
-  if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return {};
+  const auto process = ChildProcess::start(std::move(words), {});
+  if (process.has_error()) return failed(program, process.error().text);
+  (*process)->wait();
+  if ((*process)->exit_code() == 0) return {};
   return Error(ErrorCode::kUnavailable, fmt::format("loop disk: {} failed", program));
 }
 

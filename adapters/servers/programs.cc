@@ -9,8 +9,9 @@
 #include <unistd.h>
 
 #include <cstddef>
-#include <cstdlib>
 #include <vector>
+
+#include "adapters/servers/child_process.h"
 
 namespace causalcheck {
 namespace {
@@ -52,18 +53,6 @@ FileDescriptor claim(std::uint16_t port) {
   return socket;
 }
 
-std::vector<std::string> folders_of_path() {
-  std::vector<std::string> folders;
-  const char* path = std::getenv("PATH");
-  std::string_view rest = path == nullptr ? "" : path;
-  while (!rest.empty()) {
-    const std::size_t colon = rest.find(':');
-    if (colon != 0) folders.emplace_back(rest.substr(0, colon));
-    rest.remove_prefix(colon == std::string_view::npos ? rest.size() : colon + 1);
-  }
-  return folders;
-}
-
 }  // namespace
 
 Result<Port> free_port() {
@@ -86,13 +75,7 @@ Result<std::filesystem::path> find_program(std::string_view name, std::string_vi
   // A user's PATH often lacks those where servers are.
   folders.insert(folders.end(), {"/usr/local/sbin", "/usr/sbin", "/usr/local/bin", "/usr/bin"});
   folders.insert(folders.end(), more_folders.begin(), more_folders.end());
-  for (const std::string& folder : folders) {
-    std::filesystem::path file = std::filesystem::path(folder) / name;
-    std::error_code ignored;
-    if (std::filesystem::is_regular_file(file, ignored) && ::access(file.c_str(), X_OK) == 0) {
-      return file;
-    }
-  }
+  if (auto file = find_executable(name, folders)) return *std::move(file);
   return Error(ErrorCode::kUnavailable,
                fmt::format("the program {} is missing; install the Debian package {}", name,
                            debian_package));

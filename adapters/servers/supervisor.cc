@@ -5,7 +5,6 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -17,7 +16,7 @@
 #include <system_error>
 #include <utility>
 
-#include "adapters/servers/spawn.h"
+#include "adapters/servers/child_process.h"
 #include "harness/files/temporary_folder.h"
 
 namespace causalcheck {
@@ -77,15 +76,18 @@ Result<std::unique_ptr<Supervisor>> Supervisor::start(const std::vector<std::str
   }
   std::vector<std::string> arguments{program->string()};
   arguments.insert(arguments.end(), words.begin(), words.end());
-  const Result<pid_t> pid = spawn(
+  auto process = ChildProcess::start(
       std::move(arguments), {.input = sockets[1], .errors = kSameAsOurs, .own_session = true});
   ::close(sockets[1]);
-  if (pid.has_error()) {
+  if (process.has_error()) {
     ::close(sockets[0]);
-    return failed(fmt::format("{}: {}", program->string(), pid.error().text));
+    return failed(fmt::format("{}: {}", program->string(), process.error().text));
   }
-  return std::unique_ptr<Supervisor>(new Supervisor(sockets[0], *pid));
+  return std::unique_ptr<Supervisor>(new Supervisor(sockets[0], *std::move(process)));
 }
+
+Supervisor::Supervisor(int socket, std::unique_ptr<ChildProcess> process)
+    : socket_(socket), process_(std::move(process)) {}
 
 Supervisor::~Supervisor() {
   ::shutdown(socket_, SHUT_WR);
@@ -95,7 +97,7 @@ Supervisor::~Supervisor() {
   const Clock::time_point until = Clock::now() + kAnswerLimit;
   while (receive(rest, until)) rest.clear();
   ::close(socket_);
-  ::waitpid(pid_, nullptr, Clock::now() < until ? 0 : WNOHANG);
+  process_->wait_until(until);
 }
 
 bool Supervisor::receive(std::string& bytes, Clock::time_point until) const {

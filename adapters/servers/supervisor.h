@@ -14,6 +14,8 @@
 
 namespace causalcheck {
 
+class ChildProcess;
+
 /// The harness's end of one `causalcheck-supervisor` (adapters/servers/supervisor_main.cc): a
 /// process that cleans up behind us when this object, or this process, ends in whatever way.
 ///
@@ -44,12 +46,12 @@ class Supervisor {
   [[nodiscard]] Result<std::string> make_folder(std::string_view purpose);
 
  private:
-  Supervisor(int socket, pid_t pid) : socket_(socket), pid_(pid) {}
+  Supervisor(int socket, std::unique_ptr<ChildProcess> process);
   /// What comes within the time; false: the end, or too late.
   bool receive(std::string& bytes, std::chrono::steady_clock::time_point until) const;
 
   const int socket_;
-  const pid_t pid_;
+  const std::unique_ptr<ChildProcess> process_;
   std::mutex mutex_{};  // one question at a time
 };
 

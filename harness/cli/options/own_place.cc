@@ -1,9 +1,11 @@
 #include "harness/cli/options/own_place.h"
 
-#include <cstdlib>
 #include <filesystem>
-#include <sstream>
+#include <optional>
 #include <system_error>
+#include <vector>
+
+#include "adapters/servers/child_process.h"
 
 namespace causalcheck::cli {
 namespace {
@@ -24,15 +26,12 @@ bool has_package(const fs::path& prefix) {
 
 /// The program that `causalcheck` starts; empty when it starts none.
 fs::path program_in_path() {
-  const char* path = std::getenv("PATH");
-  std::istringstream folders(path == nullptr ? "" : path);
+  std::vector<std::string> folders = folders_of_path();
+  // These are in the PATH of npx, not of the user.
+  std::erase_if(folders, [](const std::string& one) { return one.ends_with("node_modules/.bin"); });
+  const std::optional<fs::path> program = find_executable("causalcheck", folders);
   std::error_code error;
-  for (std::string folder; std::getline(folders, folder, ':');) {
-    const fs::path program = fs::path(folder.empty() ? "." : folder) / "causalcheck";
-    if (folder.ends_with("node_modules/.bin")) continue;  // in the PATH of npx, not of the user
-    if (fs::is_regular_file(program, error)) return fs::canonical(program, error);
-  }
-  return {};
+  return program ? fs::canonical(*program, error) : fs::path();
 }
 
 }  // namespace
