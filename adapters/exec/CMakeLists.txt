@@ -26,6 +26,7 @@ causalcheck_add_adapter(
     folder_disk_faults.cc
     image_reader.cc image_reader.h
     image_recorder.cc image_recorder.h
+    request_writer.h
     session_gate.cc session_gate.h
     store_folder.cc store_folder.h
     turns_backend.cc turns_backend.h

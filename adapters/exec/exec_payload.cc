@@ -4,20 +4,46 @@
 
 #include <utility>
 
+#include "adapters/exec/request_writer.h"
 #include "checker/visible.h"
 #include "harness/json/json_text.h"
 #include "harness/text/base64.h"
 
 namespace causalcheck {
+namespace {
+
+void write_entry_members(JsonWriter& out, const Entry& entry) {
+  write_payload(out, entry.payload);
+  if (entry.slot) out.key("slot").number(*entry.slot);
+  if (entry.is_delete) out.key("delete").truth(true);
+  if (entry.unreadable) out.key("unreadable").truth(true);
+}
+
+}  // namespace
 
 void append_member(std::string& line, std::string_view key, std::string_view value) {
   line += fmt::format(",\"{}\":", key);
   append_json_string(line, value);
 }
 
+void write_payload(JsonWriter& out, std::string_view payload) {
+  if (is_utf8(payload)) return out.key("payload").text(payload);
+  out.key("payload").open('{');
+  out.key("base64").text(to_base64(payload));
+  out.close('}');
+}
+
+void write_entry(JsonWriter& out, const Entry* entry) {
+  if (entry == nullptr) return out.null();
+  out.open('{');
+  write_entry_members(out, *entry);
+  out.close('}');
+}
+
 void append_payload(std::string& line, std::string_view payload) {
-  if (is_utf8(payload)) return append_member(line, "payload", payload);
-  line += ",\"payload\":{\"base64\":\"" + to_base64(payload) + "\"}";
+  JsonWriter out;
+  write_payload(out, payload);
+  line.append(",").append(out.str());
 }
 
 void append_slot(std::string& line, const std::optional<Slot>& slot) {
@@ -25,10 +51,9 @@ void append_slot(std::string& line, const std::optional<Slot>& slot) {
 }
 
 void append_entry(std::string& line, const Entry& entry) {
-  append_payload(line, entry.payload);
-  append_slot(line, entry.slot);
-  if (entry.is_delete) line += ",\"delete\":true";
-  if (entry.unreadable) line += ",\"unreadable\":true";
+  JsonWriter out;
+  write_entry_members(out, entry);
+  line.append(",").append(out.str());
 }
 
 std::string object_of(std::string members) {
@@ -37,10 +62,9 @@ std::string object_of(std::string members) {
 }
 
 std::string entry_text(const Entry* entry) {
-  if (entry == nullptr) return "null";
-  std::string members;
-  append_entry(members, *entry);
-  return object_of(std::move(members));
+  JsonWriter out;
+  write_entry(out, entry);
+  return out.take();
 }
 
 }  // namespace causalcheck

@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "adapters/exec/adapter_line.h"
-#include "adapters/exec/exec_payload.h"
 #include "adapters/exec/lock_step/step_protocol.h"
+#include "adapters/exec/request_writer.h"
 #include "checker/visible.h"
 #include "harness/api/offer.h"
 #include "harness/json/json_datum.h"
@@ -25,26 +25,11 @@ namespace {
 
 using nlohmann::json;
 
-std::string begin_line(const ExecCall& call, std::string_view op) {
-  return fmt::format(R"({{"id":{},"session":{},"deadline_ms":{},"op":"{}")", call.id, call.session,
-                     call.deadline_ms, op);
-}
-
-void append_step(std::string& line, const CallStep& step) {
-  append_member(line, "topic", step.topic);
+void write_call_step(JsonWriter& out, const CallStep& step) {
+  out.key("topic").text(step.topic);
   if (step.action == StepAction::kGet) return;
-  append_payload(line, step.payload);
-  line += step.action == StepAction::kDelete ? ",\"delete\":true" : ",\"delete\":false";
-}
-
-template <class Names>
-void append_topics(std::string& line, const Names& topics) {
-  line += ",\"topics\":[";
-  for (const auto& topic : topics) {
-    if (line.back() != '[') line += ',';
-    append_json_string(line, topic);
-  }
-  line += ']';
+  write_payload(out, step.payload);
+  out.key("delete").truth(step.action == StepAction::kDelete);
 }
 
 constexpr std::string_view kEntryExpected = "an object with a \"payload\" as an entry";
@@ -312,26 +297,26 @@ std::optional<ExecFrame> api_frame_in(std::string_view line) {
 }  // namespace
 
 std::string hello_line(const ExecCall& call) {
-  return begin_line(call, "hello") + fmt::format(",\"protocol\":{}}}\n", kExecProtocol);
+  JsonWriter out = begin_request(call, "hello");
+  out.key("protocol").number(kExecProtocol);
+  return finish_line(out);
 }
 
 std::string reset_line(const ExecCall& call, const RunInfo& run) {
-  std::string line = begin_line(call, "reset");
-  append_member(line, "run", run.id);
-  append_topics(line, run.topics);
-  return line + "}\n";
+  JsonWriter out = begin_reset(call, run);
+  return finish_line(out);
 }
 
 std::string open_line(const ExecCall& call, const ClientInfo& client, const ResumeToken* resume) {
-  std::string line = begin_line(call, "open");
-  append_member(line, "client", client.label);
-  line += fmt::format(",\"incarnation\":{}", client.incarnation);
+  JsonWriter out = begin_request(call, "open");
+  out.key("client").text(client.label);
+  out.key("incarnation").number(client.incarnation);
   if (resume != nullptr) {
-    append_member(line, "resume", resume->bytes);
+    out.key("resume").text(resume->bytes);
   } else {
-    line += ",\"resume\":null";
+    out.key("resume").null();
   }
-  return line + "}\n";
+  return finish_line(out);
 }
 
 std::string call_line(const ExecCall& id, const Call& call) {
@@ -341,28 +326,29 @@ std::string call_line(const ExecCall& id, const Call& call) {
     for (const CallStep& step : call.steps) topics.push_back(step.topic);
     return topics_line(id, row.request, topics);
   }
-  std::string line = begin_line(id, row.request);
-  if (row.takes == VerbTakes::kKey) append_step(line, call.steps[0]);
+  JsonWriter out = begin_request(id, row.request);
+  if (row.takes == VerbTakes::kKey) write_call_step(out, call.steps[0]);
   if (row.takes == VerbTakes::kSteps) {
-    line += ",\"steps\":[";
+    out.key("steps").open('[');
     for (const CallStep& step : call.steps) {
-      if (line.back() != '[') line += ',';
-      std::string members;
-      append_step(members, step);
-      line += object_of(std::move(members));
+      out.open('{');
+      write_call_step(out, step);
+      out.close('}');
     }
-    line += ']';
+    out.close(']');
   }
-  if (call.verb == Verb::kPutIf) line += ",\"if\":" + entry_text(call.expected);
-  if (call.verb == Verb::kPutExpiring) line += fmt::format(",\"ttl_ms\":{}", call.ttl.count());
-  return line + "}\n";
+  if (call.verb == Verb::kPutIf) write_entry(out.key("if"), call.expected);
+  if (call.verb == Verb::kPutExpiring) out.key("ttl_ms").number(call.ttl.count());
+  return finish_line(out);
 }
 
 std::string topics_line(const ExecCall& call, std::string_view op,
                         const std::vector<std::string_view>& topics) {
-  std::string line = begin_line(call, op);
-  append_topics(line, topics);
-  return line + "}\n";
+  JsonWriter out = begin_request(call, op);
+  out.key("topics").open('[');
+  for (const std::string_view topic : topics) out.text(topic);
+  out.close(']');
+  return finish_line(out);
 }
 
 std::string commit_line(const ExecCall& call, const Message& message) {
@@ -399,20 +385,21 @@ std::string transact_line(const ExecCall& call, const std::vector<TransactionSte
 }
 
 std::string drain_line(const ExecCall& call, std::string_view topic, std::string_view node) {
-  std::string line = begin_line(call, "drain");
-  append_member(line, "topic", topic);
-  append_member(line, "node", node);
-  return line + "}\n";
+  JsonWriter out = begin_request(call, "drain");
+  out.key("topic").text(topic);
+  out.key("node").text(node);
+  return finish_line(out);
 }
 
 std::string plain_line(const ExecCall& call, std::string_view op) {
-  return begin_line(call, op) + "}\n";
+  JsonWriter out = begin_request(call, op);
+  return finish_line(out);
 }
 
 std::string node_line(const ExecCall& call, std::string_view op, std::string_view node) {
-  std::string line = begin_line(call, op);
-  append_member(line, "node", node);
-  return line + "}\n";
+  JsonWriter out = begin_request(call, op);
+  out.key("node").text(node);
+  return finish_line(out);
 }
 
 Attempt<ExecFrame> parse_frame(std::string_view line) {

@@ -8,6 +8,7 @@
 #include <stdexcept>
 
 #include "adapters/exec/exec_payload.h"
+#include "adapters/exec/request_writer.h"
 #include "checker/visible.h"
 #include "harness/json/json_codec.h"
 #include "harness/json/json_datum.h"
@@ -115,6 +116,19 @@ std::string_view word_of(Concurrency concurrency) {
   return "none";
 }
 
+std::string entries_answer(std::uint64_t id, const std::vector<std::optional<Entry>>& entries,
+                           const std::optional<std::vector<std::string>>& listed) {
+  JsonWriter out;
+  out.open('{');
+  out.key("id").number(id);
+  out.key("outcome").text("ok");
+  out.key("entries").open('[');
+  for (const std::optional<Entry>& entry : entries) write_entry(out, entry ? &*entry : nullptr);
+  out.close(']');
+  if (listed) out.texts("listed", *listed);
+  return finish_line(out);
+}
+
 }  // namespace
 
 bool ExecRequest::writes() const {
@@ -161,11 +175,7 @@ std::string call_answer(std::uint64_t id, const Call& call, Reply reply) {
     return transact_answer(id, steps, *as_step_answers(std::move(reply)));
   }
   const std::optional<std::vector<std::string>> listed = std::move(reply.topics);
-  std::string line = poll_all_answer(id, *as_entries(std::move(reply)));
-  if (listed) {
-    line.insert(line.rfind('}'), ",\"listed\":" + dump_json(json(*listed)));
-  }
-  return line;
+  return entries_answer(id, *as_entries(std::move(reply)), listed);
 }
 
 Attempt<ExecRequest> parse_request(std::string_view line) {
@@ -339,12 +349,7 @@ std::string open_answer(std::uint64_t id, const ExecSessionPowers& powers) {
 }
 
 std::string poll_all_answer(std::uint64_t id, const std::vector<std::optional<Entry>>& entries) {
-  std::string line = begin_answer(id) + ",\"entries\":[";
-  for (const std::optional<Entry>& entry : entries) {
-    if (line.back() != '[') line += ',';
-    line += entry_text(entry ? &*entry : nullptr);
-  }
-  return line + "]}\n";
+  return entries_answer(id, entries, std::nullopt);
 }
 
 }  // namespace causalcheck

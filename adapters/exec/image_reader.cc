@@ -7,7 +7,7 @@
 #include "adapters/disk/file_call.h"
 #include "adapters/disk/store_processes.h"
 #include "adapters/exec/folder_cuts.h"
-#include "harness/json/json_text.h"
+#include "adapters/exec/request_writer.h"
 
 namespace causalcheck {
 
@@ -19,10 +19,9 @@ Result<void> remount_store(ExecChannel& process, const std::string& folder,
   if (answer.has_error()) return answer.error();
   if (Result<void> filled = fill(); !filled) return filled;
   answer = process.ask(0, wait, [&](const ExecCall& call) {
-    std::string line = plain_line(call, "mount");
-    std::string member = ",\"folder\":";
-    append_json_string(member, folder);
-    return line.insert(line.size() - 2, member);
+    JsonWriter out = begin_request(call, "mount");
+    out.key("folder").text(folder);
+    return finish_line(out);
   });
   if (answer.has_error()) return answer.error();
   return {};

@@ -6,8 +6,8 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/exec/adapter_line.h"
-#include "adapters/exec/exec_payload.h"
 #include "adapters/exec/exec_protocol.h"
+#include "adapters/exec/request_writer.h"
 #include "harness/json/json_node.h"
 
 namespace causalcheck {
@@ -65,13 +65,17 @@ StepReport step_report_of(const JsonNode& line) {
   return report;
 }
 
-std::string begin_step(Time now) {
-  return "{\"now_us\":" + std::to_string(now / std::chrono::microseconds(1));
+JsonWriter begin_step(Time now) {
+  JsonWriter out;
+  out.open('{');
+  out.key("now_us").number(now / std::chrono::microseconds(1));
+  return out;
 }
 
-std::string with_request(std::string line, std::string_view request) {
-  request.remove_suffix(1);
-  return line.append(",\"request\":").append(request).append("}\n");
+/// `request` is a whole line, whose object becomes a member.
+std::string with_request(JsonWriter& out, std::string_view request) {
+  out.key("request").raw(request.substr(0, request.rfind('\n')));
+  return finish_line(out);
 }
 
 }  // namespace
@@ -108,35 +112,43 @@ Attempt<StepReport> parse_step_report(std::string_view line) {
 }
 
 std::string hello_line_at(const ExecCall& call, Time clock) {
-  std::string line = hello_line(call);
-  return line.insert(line.rfind('}'),
-                     ",\"clock_us\":" + std::to_string(clock / std::chrono::microseconds(1)));
+  JsonWriter out = begin_request(call, "hello");
+  out.key("protocol").number(kExecProtocol);
+  out.key("clock_us").number(clock / std::chrono::microseconds(1));
+  return finish_line(out);
 }
 
 std::string reset_step_line(std::string_view request, const RunStart& start) {
+  JsonWriter out = begin_step(Time::zero());
   // The seed is text, because JavaScript's numbers have 53 bits.
-  return with_request(fmt::format(R"({{"now_us":0,"seed":"{}","trace":{},"debug":{},"vary":{})",
-                                  start.seed, start.trace, start.debug, start.varies),
-                      request);
+  out.key("seed").text(std::to_string(start.seed));
+  out.key("trace").truth(start.trace);
+  out.key("debug").truth(start.debug);
+  out.key("vary").truth(start.varies);
+  return with_request(out, request);
 }
 
 std::string request_step_line(Time now, std::string_view request, std::string_view client,
                               Time skew) {
-  std::string line = begin_step(now);
-  if (!client.empty()) append_member(line, "client", client);
-  if (skew != Time::zero()) {
-    line += ",\"skew_ms\":" + std::to_string(skew / std::chrono::milliseconds(1));
-  }
-  return with_request(std::move(line), request);
+  JsonWriter out = begin_step(now);
+  if (!client.empty()) out.key("client").text(client);
+  if (skew != Time::zero()) out.key("skew_ms").number(skew / std::chrono::milliseconds(1));
+  return with_request(out, request);
 }
 
 std::string open_step_line(Time now, std::uint64_t gate, std::optional<FaultKind> fault,
                            bool through) {
-  std::string line = begin_step(now) + ",\"open\":" + std::to_string(gate);
-  if (fault) append_member(line, "fault", to_string(*fault));
-  return line + (through ? ",\"through\":true}\n" : "}\n");
+  JsonWriter out = begin_step(now);
+  out.key("open").number(gate);
+  if (fault) out.key("fault").text(to_string(*fault));
+  if (through) out.key("through").truth(true);
+  return finish_line(out);
 }
 
-std::string timer_step_line(Time now) { return begin_step(now) + ",\"timer\":true}\n"; }
+std::string timer_step_line(Time now) {
+  JsonWriter out = begin_step(now);
+  out.key("timer").truth(true);
+  return finish_line(out);
+}
 
 }  // namespace causalcheck
