@@ -192,6 +192,13 @@ struct Invocation {
 /// What is wrong with the arguments of `call`, as "needs ..."; empty if they fit its verb.
 [[nodiscard]] std::string problem_with(const Invocation& call);
 
+/// Whether a failed call was the end of its store.
+enum class FatalEnd : std::uint8_t {
+  kNone,
+  kHang,  // the call did not return in time
+  kExit,  // the adapter program exited or died of a signal
+};
+
 /// What became of an Invocation.
 struct ApiReply {
   enum class Status : std::uint8_t {
@@ -207,6 +214,7 @@ struct ApiReply {
   double called_ms = 0;
   double returned_ms = 0;
   std::optional<double> revision{};  // that the store gave to a put
+  FatalEnd fatal = FatalEnd::kNone;  // only with kFailed
 
   [[nodiscard]] bool is_ok() const { return status == Status::kOk; }
   [[nodiscard]] bool is_unknown() const { return status >= Status::kThrew; }

@@ -28,6 +28,8 @@ class ReportsCrashes {
   /// Why it went down by itself since the last reset; nullopt: it did not. A run in which it did
   /// counts as cut off: what broke stands, and what held says nothing.
   [[nodiscard]] virtual std::optional<std::string> went_down() const = 0;
+  /// Whether it went down only because its adapter program exited or died of a signal.
+  [[nodiscard]] virtual bool adapter_has_exited() const { return false; }
   /// The first failure since the last reset for which the store is to blame, and not its adapter or
   /// the machine. From any thread.
   [[nodiscard]] virtual std::optional<StoreFailure> failure() const { return std::nullopt; }

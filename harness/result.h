@@ -23,8 +23,10 @@ enum class ErrorCode {
 struct Error {
   /// What Result::error() answers where there is none.
   explicit Error() = default;
-  explicit Error(ErrorCode c, std::string t) : code(c), text(std::move(t)) {}
+  explicit Error(ErrorCode c, std::string t, FatalEnd f = FatalEnd::kNone)
+      : code(c), fatal(f), text(std::move(t)) {}
   ErrorCode code = ErrorCode::kConnectionLost;
+  FatalEnd fatal = FatalEnd::kNone;
   std::string text{};
 };
 

@@ -188,6 +188,8 @@ Result<std::vector<Entry>> ChildBackend::drain(std::string_view topic, std::stri
   return child_->drain(topic, node, runtime);
 }
 
+bool ChildBackend::adapter_has_exited() const { return child_->adapter_has_exited(); }
+
 std::optional<std::string> ChildBackend::went_down() const { return child_->went_down(); }
 
 std::optional<StoreFailure> ChildBackend::failure() const {

@@ -62,6 +62,7 @@ class ChildBackend : public Backend,
   [[nodiscard]] Result<std::vector<Entry>> drain(std::string_view topic, std::string_view node,
                                                  Runtime& runtime) override;
   [[nodiscard]] std::optional<std::string> went_down() const override;
+  [[nodiscard]] bool adapter_has_exited() const override;
   [[nodiscard]] std::optional<StoreFailure> failure() const override;
   [[nodiscard]] Result<void> crash_and_restart(std::string_view node, Runtime& runtime) override;
   [[nodiscard]] Result<void> lose_power(std::string_view node, Runtime& runtime) override;

@@ -259,6 +259,10 @@ Result<std::unique_ptr<Session>> ClusterBackend::open(const ClientInfo& client, 
   return opened;
 }
 
+bool ClusterBackend::adapter_has_exited() const {
+  return nodes_ != nullptr && !nodes_->died() && program_->adapter_has_exited();
+}
+
 std::optional<std::string> ClusterBackend::went_down() const {
   if (nodes_ == nullptr) return std::nullopt;
   const std::optional<std::string> dead = nodes_->died();

@@ -71,6 +71,7 @@ class ClusterBackend final : public Backend,
   }
 
   [[nodiscard]] std::optional<std::string> went_down() const override;
+  [[nodiscard]] bool adapter_has_exited() const override;
   [[nodiscard]] std::optional<StoreFailure> failure() const override;
   [[nodiscard]] std::optional<std::string> interference() const override;
   [[nodiscard]] std::vector<ServerLog> server_logs() const override;

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "adapters/exec/request_writer.h"
 #include "checker/model/model.h"
 #include "checker/visible.h"
 #include "harness/api/arguments.h"
@@ -24,20 +25,19 @@ constexpr Time kStretchGrace = std::chrono::seconds(3);
 constexpr Time kExpectedHang = std::chrono::milliseconds(200);
 constexpr std::size_t kApiErrorBytesMax = 500;
 
-/// 3 starts the third call, and -3 waits for it. Empty if no calls overlap.
-std::string order_member(std::span<const ApiCall> calls) {
+/// 3 starts the third call, and -3 waits for it. Writes nothing if no calls overlap.
+void write_order(JsonWriter& out, std::span<const ApiCall> calls) {
   const auto overlaps = [](const ApiCall& a, const ApiCall& b) { return b.start < a.end; };
-  if (std::ranges::adjacent_find(calls, overlaps) == calls.end()) return {};
+  if (std::ranges::adjacent_find(calls, overlaps) == calls.end()) return;
   std::vector<std::pair<Position, std::int64_t>> events;
   for (std::size_t i = 0; i < calls.size(); ++i) {
     events.emplace_back(calls[i].start, static_cast<std::int64_t>(i + 1));
     events.emplace_back(calls[i].end, -static_cast<std::int64_t>(i + 1));
   }
   std::ranges::sort(events);
-  std::string text = ",\"order\":[";
-  for (const auto& [position, event] : events) text += std::to_string(event) + ',';
-  text.back() = ']';
-  return text;
+  out.key("order").open('[');
+  for (const auto& [position, event] : events) out.number(event);
+  out.close(']');
 }
 
 [[noreturn]] void refuse_response(std::string_view what) {
@@ -101,15 +101,16 @@ Result<void> ExecApi::reset(const RunInfo& run, std::chrono::nanoseconds wait) {
   has_hung_ = false;
   prefix_ = !is_of_api || offer_["owned"].is_true() ? std::string() : run.id + 'm';
   const Result<ExecFrame> answer = channel_.ask(0, wait, [&](const ExecCall& call) {
-    std::string line = reset_line(call, run);
-    if (!is_of_api) return line;
-    Datum::Members options;
-    for (const auto& [name, choice] : *run.api_options) {
-      options.emplace_back(name, Datum::of_number(choice));
+    JsonWriter out = begin_reset(call, run);
+    if (is_of_api) {
+      out.key("api").open('{');
+      out.key("options").open('{');
+      for (const auto& [name, choice] : *run.api_options) out.key(name).number(choice);
+      out.close('}');
+      out.key("prefix").text(prefix_);
+      out.close('}');
     }
-    const Datum api =
-        Datum::of_object({{"options", Datum::of_object(std::move(options))}, {"prefix", prefix_}});
-    return line.insert(line.size() - 2, ",\"api\":" + api.json());
+    return finish_line(out);
   });
   if (answer.has_error()) {
     return is_of_api ? with_options(answer.error(), offer_, *run.api_options) : answer.error();
@@ -131,41 +132,32 @@ Result<void> ExecApi::reset(const RunInfo& run, std::chrono::nanoseconds wait) {
 }
 
 // A call that could touch other keys than the run's becomes one that no store has.
-void ExecApi::append_call(const ApiCall& call, std::string& line) const {
+void ExecApi::write_api_call(JsonWriter& out, const ApiCall& call) const {
   const Invocation& made = call.invocation;
   const ApiVerbRow& row = row_of(made.verb);
   const bool is_withheld = !prefix_.empty() && !can_have_prefix(made);
-  line += "[\"";
-  line += client_label(call.client);
-  line += "\",";
-  if (made.way.empty() || is_withheld) {
-    line.append("\"").append(is_withheld ? "" : row.name).append("\"");
-  } else {
-    Datum(made.method()).append_json(line);
-  }
-  line += {',', '"', row.returns, '"', ','};
-  if (prefix_.empty()) {
-    made.arguments.append_json(line);
-  } else {
-    with_prefix(made, prefix_).arguments.append_json(line);
-  }
+  out.open('[');
+  out.text(client_label(call.client));
+  out.text(is_withheld ? "" : made.method());
+  out.text({&row.returns, 1});
+  out.raw(prefix_.empty() ? made.arguments.json() : with_prefix(made, prefix_).arguments.json());
   if (!made.on.is_null() || made.handle != 0) {
-    line += ',';
-    made.on.append_json(line);
-    line += ',' + std::to_string(made.handle);
+    out.raw(made.on.json());
+    out.number(made.handle);
   }
-  line += "],";
+  out.close(']');
 }
 
 Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> calls, Time wait) {
   const Result<ExecFrame> answer = channel_.ask(session, wait, [&](const ExecCall& id) {
-    std::string line = plain_line(id, "calls");
-    line.resize(line.size() - 2);
-    line += fmt::format(R"(,"call_timeout_ms":{},"calls":[)",
-                        std::chrono::ceil<std::chrono::milliseconds>(call_timeout_).count());
-    for (const ApiCall& call : calls) append_call(call, line);
-    line.back() = ']';
-    return line + order_member(calls) + "}\n";
+    JsonWriter out = begin_request(id, "calls");
+    out.key("call_timeout_ms")
+        .number(std::chrono::ceil<std::chrono::milliseconds>(call_timeout_).count());
+    out.key("calls").open('[');
+    for (const ApiCall& call : calls) write_api_call(out, call);
+    out.close(']');
+    write_order(out, calls);
+    return finish_line(out);
   });
   if (answer.has_error()) return answer.error();
   const std::vector<Datum>& results = answer->api["results"].items();
@@ -186,6 +178,7 @@ Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> call
     if (call.end != 0) continue;
     call.reply.status = ApiReply::Status::kFailed;
     call.reply.result = model::kNoReturn;
+    call.reply.fatal = FatalEnd::kHang;
     has_hung_ = true;
   }
   return calls.size();
@@ -204,25 +197,26 @@ Result<ApiReply> ExecApi::make_call(std::uint64_t session, ClientId client, cons
   const auto sent = send(session, {&made, 1}, std::min(wait, call_timeout_));
   if (sent.has_error() && sent.error().code == ErrorCode::kDeadline) {
     if (expects_hang_ || repeats_lost_stretch_) channel_.end_if_silent();
-    return Error(ErrorCode::kDeadline, model::kNoReturn);
+    return Error(ErrorCode::kDeadline, model::kNoReturn, FatalEnd::kHang);
   }
   if (sent.has_error()) {
     const bool was_open = sent.error().code == ErrorCode::kConnectionLost;
-    return was_open && channel_.hung() ? Error(ErrorCode::kConnectionLost, model::kNoReturn)
-                                       : sent.error();
+    return was_open && channel_.hung()
+               ? Error(ErrorCode::kConnectionLost, model::kNoReturn, FatalEnd::kHang)
+               : sent.error();
   }
   if (made.reply.status != ApiReply::Status::kFailed) return std::move(made.reply);
-  return Error(ErrorCode::kConnectionLost, made.reply.result.text());
+  return Error(ErrorCode::kConnectionLost, made.reply.result.text(), made.reply.fatal);
 }
 
 Result<Datum> ExecApi::step_model(double state, std::span<const ApiCall> calls) {
   const Result<ExecFrame> answer = channel_.ask(0, call_timeout_, [&](const ExecCall& id) {
-    std::string line = plain_line(id, "model");
-    line.resize(line.size() - 2);
-    line += R"(,"state":)" + Datum::of_number(state).json() + R"(,"calls":[)";
-    for (const ApiCall& call : calls) append_call(call, line);
-    if (!calls.empty()) line.pop_back();
-    return line + "]}\n";
+    JsonWriter out = begin_request(id, "model");
+    out.key("state").raw(Datum::of_number(state).json());
+    out.key("calls").open('[');
+    for (const ApiCall& call : calls) write_api_call(out, call);
+    out.close(']');
+    return finish_line(out);
   });
   if (answer.has_error()) return answer.error();
   return answer->api["steps"];

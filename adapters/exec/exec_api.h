@@ -7,6 +7,7 @@
 #include <string>
 
 #include "adapters/exec/exec_channel.h"
+#include "harness/json/json_writer.h"
 #include "harness/offers_api.h"
 
 namespace causalcheck {
@@ -36,7 +37,7 @@ class ExecApi final : public OffersApi {
  private:
   [[nodiscard]] Result<std::size_t> send(std::uint64_t session, std::span<ApiCall> calls,
                                          Time wait);
-  void append_call(const ApiCall& call, std::string& line) const;
+  void write_api_call(JsonWriter& out, const ApiCall& call) const;
 
   ExecChannel& channel_;
   const Datum offer_;

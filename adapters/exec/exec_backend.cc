@@ -81,6 +81,8 @@ Result<void> ExecBackend::crash_and_restart(std::string_view node, Runtime&) {
   return ask_of_node("restart", node);
 }
 
+bool ExecBackend::adapter_has_exited() const { return channel_->has_exited() && !failure(); }
+
 std::optional<std::string> ExecBackend::went_down() const {
   const std::lock_guard lock(starting_);
   for (const auto& [client, process] : of_clients_) {

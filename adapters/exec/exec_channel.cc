@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "adapters/exec/lock_step/step_protocol.h"
-#include "checker/model/model.h"
 #include "harness/json/json_text.h"
 #include "harness/schedule/loop/event_loop.h"
 #include "harness/secrets.h"
@@ -122,6 +121,7 @@ void ExecChannel::kill() {
     alive_ = false;
     how_ = "was killed";
     was_killed_ = true;
+    has_exited_ = false;
     lose_waiting();
     child_->kill();
     news_.notify_all();
@@ -163,6 +163,11 @@ std::optional<std::string> ExecChannel::ended() const {
   const std::lock_guard lock(mutex_);
   if (child_ == nullptr || alive_) return std::nullopt;
   return "the adapter " + how_ + last_words();
+}
+
+bool ExecChannel::has_exited() const {
+  const std::lock_guard lock(mutex_);
+  return child_ != nullptr && !alive_ && has_exited_;
 }
 
 bool ExecChannel::hung() const {
@@ -241,8 +246,7 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
     waiting_.erase(call.id);
     if (children_ == asked) lose_child();
     // Whether it exits before this request or after it is chance: both are told in the same words.
-    const bool has_exited = children_ == asked && model::is_exit("the adapter " + how_);
-    if (has_exited) return lost(call);
+    if (children_ == asked && has_exited_) return lost(call);
     return Error(ErrorCode::kConnectionLost, "the adapter takes no more requests" + last_words());
   }
   mine->second.sent = true;
@@ -284,9 +288,13 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
 // A history keeps only the first line of a call's error.
 Error ExecChannel::lost(const ExecCall& call) const {
   const bool is_recorded = call.session != 0 && gate_ == nullptr && child_ != nullptr;
-  return Error(ErrorCode::kConnectionLost,
-               "the adapter " + (is_recorded ? ChildEnd{how_, child_->last_words()}.in_one_line()
-                                             : how_ + last_words()));
+  return loss_error(is_recorded ? ChildEnd{how_, child_->last_words()}.in_one_line()
+                                : how_ + last_words());
+}
+
+Error ExecChannel::loss_error(const std::string& how) const {
+  return Error(ErrorCode::kConnectionLost, "the adapter " + how,
+               has_exited_ ? FatalEnd::kExit : FatalEnd::kNone);
 }
 
 Result<ExecFrame> ExecChannel::result_of(ExecFrame answer) {
@@ -316,7 +324,7 @@ Result<void> ExecChannel::converse(const std::string& line,
     reading_ = false;
     if (!alive_) {
       news_.notify_all();
-      return Error(ErrorCode::kConnectionLost, "the adapter " + how_);
+      return loss_error(how_);
     }
     halves += got == Child::Got::kTooLate ? 1 : 0;
     if (got != Child::Got::kLine || said.empty()) continue;
@@ -333,7 +341,7 @@ Result<void> ExecChannel::converse(const std::string& line,
     overdue_ = {request_shown(line), asked};
     end_silent_child();
   }
-  return Error(ErrorCode::kConnectionLost, "the adapter " + how_ + last_words());
+  return loss_error(how_ + last_words());
 }
 
 Result<std::vector<Delivered>> ExecChannel::take_delivered(std::uint64_t session,
@@ -347,7 +355,7 @@ Result<std::vector<Delivered>> ExecChannel::take_delivered(std::uint64_t session
   read_until(lock, Clock::now() + wait, [&] { return !mine->second.empty(); });
   throw_if_broken();
   if (mine->second.empty() && !alive_) {
-    return Error(ErrorCode::kConnectionLost, "the adapter " + how_ + last_words());
+    return loss_error(how_ + last_words());
   }
   return std::exchange(mine->second, {});
 }
@@ -445,6 +453,7 @@ void ExecChannel::break_off(const std::string& line, const std::string& why) {
   lose_waiting();
   child_->end(Clock::now());
   how_ = "was killed for invalid output";
+  has_exited_ = false;
   broken_ = fmt::format("{}: line {} of the adapter's output is invalid: {}; the line: {}{}", spec_,
                         lines_, excerpt_of(why, kProblemShownMax), excerpt_of(line, kLineShownMax),
                         last_words());
@@ -481,6 +490,7 @@ void ExecChannel::note_end(std::string how) {
   alive_ = false;
   lose_waiting();
   how_ = std::move(how);
+  has_exited_ = child_->signal() != 0 || child_->exit_code().has_value();
   // Of one that says nothing at all the caller tells, and of a store too.
   if (lines_ == 0 || gate_ != nullptr) return;
   if (expects_exits_ || exits_printed_ == kExitsPrintedMax) return;

@@ -93,6 +93,8 @@ class ExecChannel {
   [[nodiscard]] std::vector<std::uint64_t> sessions() const;
   /// None while it runs.
   [[nodiscard]] std::optional<ChildEnd> end() const;
+  /// Whether the child has exited, or died of a signal that we did not send.
+  [[nodiscard]] bool has_exited() const;
   /// Asks the child to shut down, and waits for its exit. No request is open. Errors: as of `ask`.
   [[nodiscard]] Result<void> shut_down(std::chrono::nanoseconds wait);
   /// If a request ran out of time: waits until it is answered after all, or the child hangs.
@@ -184,6 +186,7 @@ class ExecChannel {
     Clock::time_point asked{};
   };
 
+  [[nodiscard]] Error loss_error(const std::string& how) const;
   static std::int64_t milliseconds_of(std::chrono::nanoseconds wait);
   std::uint64_t next_id();
   [[nodiscard]] Result<ExecFrame> exchange(const ExecCall& call, const std::string& line,
@@ -236,6 +239,7 @@ class ExecChannel {
   std::map<std::uint64_t, std::vector<Delivered>> delivered_{};
   std::optional<Overdue> overdue_{};
   bool hung_ = false;
+  bool has_exited_ = false;  // like `how_`, of the child that ended last
   bool was_killed_ = false;
   bool expects_exits_ = false;
   int exits_printed_ = 0;

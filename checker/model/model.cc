@@ -202,19 +202,9 @@ Result check_calls(const History& history, const OwnModel& own) {
   return result;
 }
 
-bool has_hung(const ApiCall& call) {
-  return call.reply.status == ApiReply::Status::kFailed && call.reply.result.text() == kNoReturn;
-}
+bool has_hung(const ApiCall& call) { return call.reply.fatal == FatalEnd::kHang; }
 
-bool is_exit(const std::string& error) {
-  return error.starts_with("the adapter ended with") ||
-         error.starts_with("the adapter was ended by");
-}
-
-bool is_fatal(const ApiCall& call) {
-  return has_hung(call) ||
-         (call.reply.status == ApiReply::Status::kFailed && is_exit(call.reply.result.text()));
-}
+bool is_fatal(const ApiCall& call) { return call.reply.fatal != FatalEnd::kNone; }
 
 const ApiCall* first_unexplained(const History& history) {
   for (std::size_t i = 0; i < history.api_calls.size(); ++i) {

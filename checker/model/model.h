@@ -74,8 +74,6 @@ using OwnModel = std::function<std::optional<OwnStep>(double state, std::size_t 
 /// The error of a call that hung.
 inline constexpr const char* kNoReturn = "it did not return in time (--call-timeout)";
 [[nodiscard]] bool has_hung(const ApiCall& call);
-/// Whether `error` says that an adapter program exited or died of a signal.
-[[nodiscard]] bool is_exit(const std::string& error);
 /// Whether it hung, or the program ended during it.
 [[nodiscard]] bool is_fatal(const ApiCall& call);
 

@@ -53,6 +53,19 @@ RecordedStep read_recorded_step(const JsonNode& json) {
   return {};
 }
 
+/// By FatalEnd.
+constexpr std::array<std::string_view, 3> kFatalEndNames{"no", "hang", "exit"};
+
+/// What a line without "fatal" means: earlier versions recorded only these texts.
+FatalEnd implied_fatal_end(const ApiReply& reply) {
+  if (reply.status != ApiReply::Status::kFailed) return FatalEnd::kNone;
+  const std::string& text = reply.result.text();
+  if (text == "it did not return in time (--call-timeout)") return FatalEnd::kHang;
+  const bool is_exit =
+      text.starts_with("the adapter ended with") || text.starts_with("the adapter was ended by");
+  return is_exit ? FatalEnd::kExit : FatalEnd::kNone;
+}
+
 }  // namespace
 
 std::string recorded_call_line(const RecordedCall& call) {
@@ -97,6 +110,9 @@ std::string api_call_line(const ApiCall& call) {
     json.key("status").text(kApiStatusNames[static_cast<std::size_t>(call.reply.status)]);
   }
   if (!call.reply.result.is_null()) json.key("result").raw(call.reply.result.json());
+  if (call.reply.fatal != FatalEnd::kNone || implied_fatal_end(call.reply) != FatalEnd::kNone) {
+    json.key("fatal").text(kFatalEndNames[static_cast<std::size_t>(call.reply.fatal)]);
+  }
   if (call.reply.returned_ms != 0) {
     const Datum called = Datum::of_number(call.reply.called_ms);
     json.key("clock_ms")
@@ -125,6 +141,12 @@ Attempt<ApiCall> parse_api_call_line(std::string_view line) {
     const Datum clock = datum_of(json["clock_ms"].parsed());
     call.reply = {static_cast<ApiReply::Status>(status), datum_of(json["result"].parsed()),
                   clock.at(0).number(), clock.at(1).number()};
+    call.reply.fatal = implied_fatal_end(call.reply);
+    if (const JsonNode fatal = json["fatal"];
+        fatal && call.reply.status == ApiReply::Status::kFailed) {
+      call.reply.fatal =
+          static_cast<FatalEnd>(fatal.index_in({kFatalEndNames.begin(), kFatalEndNames.end()}));
+    }
     if (call.end == 0 && call.reply.is_ok()) node["end"].refuse("given for a call that returned");
   };
   const Attempt<void> done = read_json_node(parse_json(line), read);

@@ -154,6 +154,7 @@ void Recorder::complete_api_call(const ClientCall& made, Result<Reply>& reply) {
   const bool was_sent = error.code != ErrorCode::kUnavailable;
   call.reply = {was_sent ? ApiReply::Status::kFailed : ApiReply::Status::kRejected,
                 first_line_of(error.text)};
+  call.reply.fatal = error.fatal;
 }
 
 void Recorder::add_api_calls(std::span<ApiCall> calls) {

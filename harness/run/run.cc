@@ -7,7 +7,6 @@
 #include <exception>
 #include <utility>
 
-#include "checker/model/model.h"
 #include "harness/faults/long_fault_driver.h"
 #include "harness/plan/guide.h"
 #include "harness/plan/long_fault.h"
@@ -88,9 +87,10 @@ RunResult Runner::Parts::run_undisturbed(const Plan& plan, const History* record
   if (has_lost_stretch_) {
     const std::optional<std::string> down =
         reporter_ == nullptr ? std::nullopt : reporter_->went_down();
+    const bool has_exited = down && reporter_->adapter_has_exited();
     result = run_once(plan, recorded, guide);
     // A stretch may only have been slow. An exit counts even if it does not recur.
-    if (down && model::is_exit(*down) && !result.failure && !result.report.cut_off) {
+    if (has_exited && !result.failure && !result.report.cut_off) {
       cut_off_by(kWentDown + *down, result.report);
     }
   }
@@ -170,7 +170,8 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
     cut_off_by(final_read_failure(bare_history(), drain_problem()), result.report);
   }
   const auto down = reporter_ == nullptr ? std::nullopt : reporter_->went_down();
-  const bool can_shrink = !down || info_.api_options || (model::is_exit(*down) && on_threads_);
+  const bool can_shrink =
+      !down || info_.api_options || (reporter_->adapter_has_exited() && on_threads_);
   if (can_shrink && plan.records_calls && recorder_.has_unexplained_errors()) {
     add_unexplained_errors(history(), result);
   }
@@ -313,6 +314,8 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
         Kind::kOverdue,
         why.empty() ? error.what()
                     : "the run did not end in time (--call-timeout, --stall-timeout): " + why};
+  } catch (const SchedulerLivelock& error) {
+    return RunFailure{.kind = Kind::kInternal, .text = error.what(), .is_livelock = true};
   } catch (const SchedulerError& error) {
     return RunFailure{Kind::kInternal, error.what()};
   } catch (const AdapterMisuse& misuse) {

@@ -40,6 +40,7 @@ struct RunFailure {
   };
   Kind kind = Kind::kInternal;
   std::string text{};
+  bool is_livelock = false;
 };
 
 /// What the harness can and cannot put a backend through. The same for all its runs.

@@ -182,7 +182,8 @@ void DeterministicScheduler::Impl::step() {
   now_ += kStepCost;
   board_.steps(steps_, now_);
   if (steps_ > steps_max_) [[unlikely]] {
-    std::exception_ptr error = stuck("livelock: the run does not finish");
+    std::exception_ptr error =
+        std::make_exception_ptr(SchedulerLivelock(stuck("livelock: the run does not finish")));
     if (running_ == nullptr) std::rethrow_exception(error);
     fail(std::move(error));
     throw FiberCancelled();
@@ -322,7 +323,8 @@ FiberId DeterministicScheduler::Impl::pick(FiberId current) {
     } else if (live_ == 0) {
       return kNobody;
     } else {
-      fail(stuck("deadlock: every fiber waits for another"));
+      fail(std::make_exception_ptr(
+          SchedulerError(stuck("deadlock: every fiber waits for another"))));
     }
   }
   return next_to_cancel();
@@ -369,11 +371,11 @@ void DeterministicScheduler::Impl::fail(std::exception_ptr error) {
   cancelling_ = true;
 }
 
-std::exception_ptr DeterministicScheduler::Impl::stuck(const char* how) const {
+std::string DeterministicScheduler::Impl::stuck(const char* how) const {
   std::string text = fmt::format("{}; after {} scheduling steps, at virtual time {}", how, steps_,
                                  virtual_time(now_));
   for (FiberId id = 0; id < count_; ++id) describe(*tasks_[id], text);
-  return std::make_exception_ptr(SchedulerError(text));
+  return text;
 }
 
 void DeterministicScheduler::Impl::describe(const Task& task, std::string& out) const {

@@ -23,6 +23,12 @@ class SchedulerError : public std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
+/// The limit on steps was reached.
+class SchedulerLivelock final : public SchedulerError {
+ public:
+  using SchedulerError::SchedulerError;
+};
+
 /// Thrown out of `run` by the threads scheduler: the run did not end in its time. It says nothing
 /// of the backend but that.
 class RunOverdue : public SchedulerError {

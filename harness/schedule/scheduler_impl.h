@@ -136,7 +136,7 @@ class DeterministicScheduler::Impl {
   FiberId next_to_cancel();
   void wake_sleepers();
   void fail(std::exception_ptr error);
-  std::exception_ptr stuck(const char* how) const;
+  std::string stuck(const char* how) const;
   void describe(const Task& task, std::string& out) const;
 
   Choices* choices_ = nullptr;

@@ -253,7 +253,7 @@ void ProgramSearch::conclude(CampaignResult& result) {
       false;  // all switches are tried, even where no call has room for one
   if (std::optional<RunFailure>& failure = result.failure) {
     const std::size_t program = std::min<std::size_t>(result.failed_seed, programs_->size()) - 1;
-    if (failure->text.starts_with("livelock")) {
+    if (failure->is_livelock) {
       failure->kind = RunFailure::Kind::kMisuse;
       failure->text += "\nA client that waits for another one has to sleep, not to yield.";
     }
