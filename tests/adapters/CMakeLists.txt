@@ -41,7 +41,7 @@ causalcheck_add_program(NAME conformance_test
   SOURCES conformance_test.cc erring_front.h
   DEPS causalcheck::adapters causalcheck::doctor GTest::gtest)
 set_property(TARGET conformance_test PROPERTY CAUSALCHECK_RUN_CODE_FIRST ON)
-target_compile_options(conformance_test PRIVATE -O0)
+target_compile_options(conformance_test PRIVATE $<$<BOOL:${CAUSALCHECK_QUICK_BUILD}>:-Og>)
 add_dependencies(conformance_test causalcheck example_store)  # which is what runs in a child
 if(CAUSALCHECK_SANITIZE MATCHES address)
   add_dependencies(sanitized_tests conformance_test)
