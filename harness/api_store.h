@@ -53,6 +53,11 @@ struct ApiTable {
                                                     std::int64_t after)>;
   /// "watch" and "watchPrefix" (docs/watches.md), of a store whose keys and values are text.
   std::map<std::string, Watch> watches{};
+
+  /// The store is new and empty, and the test may destroy all data that it can reach. Otherwise
+  /// keys get a prefix, and some verbs are left out (docs/your-data.md). A store that is served
+  /// from its folder need not say so.
+  bool disposable = false;
 };
 
 /// What a store is made from. It outlives the store.

@@ -11,6 +11,7 @@
 
 #include "checker/declaration.h"
 #include "checker/history.h"
+#include "checker/invocation.h"
 #include "harness/file_system.h"
 #include "harness/result.h"
 #include "harness/runtime.h"
@@ -112,6 +113,8 @@ struct RunInfo {
   bool varies_services = false;
   /// Where each client has a process of its own, two of them share one in this run.
   bool pairs_clients = false;
+  /// The calls of a script with StoreNeed::kUnstated. Otherwise empty.
+  std::vector<Invocation> calls_of_older_plan{};
 };
 
 /// Who opens a session.

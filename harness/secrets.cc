@@ -436,7 +436,31 @@ std::vector<std::string> values_of(std::string_view word, std::string_view scrip
   return values;
 }
 
+/// As `known_secrets`. With `text`, those that it lacks may be missing.
+std::vector<std::string> secrets_for(std::optional<std::string_view> text) {
+  std::vector<std::string> known;
+  {
+    const std::lock_guard lock(vault().mutex);
+    for (const auto& [variable, secret] : vault().secrets) known.push_back(secret);
+    known.insert(known.end(), vault().of_scripts.begin(), vault().of_scripts.end());
+  }
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const std::string_view variable = *entry;
+    const std::size_t equals = variable.find('=');
+    const std::string_view value = variable.substr(equals + 1);
+    if (text && text->find(value) == std::string_view::npos) continue;  // the quicker test
+    if (names_secret(variable.substr(0, equals)) && !is_harmless(value)) known.emplace_back(value);
+  }
+  // One secret may be part of another.
+  std::sort(known.begin(), known.end(),
+            [](const std::string& a, const std::string& b) { return a.size() > b.size(); });
+  std::erase_if(known, [](const std::string& one) { return one.size() < kScrubbedLengthLeast; });
+  return known;
+}
+
 }  // namespace
+
+std::vector<std::string> known_secrets() { return secrets_for(std::nullopt); }
 
 void learn_secrets(std::string_view script) {
   for (const std::string& text : {std::string(script), without_escapes(script)}) {
@@ -495,24 +519,7 @@ Result<std::string> reveal_secrets(std::string_view text) {
 
 std::string scrub_secrets(std::string_view text) {
   std::string result(text);
-  std::vector<std::string> known;
-  {
-    const std::lock_guard lock(vault().mutex);
-    for (const auto& [variable, secret] : vault().secrets) known.push_back(secret);
-    known.insert(known.end(), vault().of_scripts.begin(), vault().of_scripts.end());
-  }
-  for (char** entry = environ; *entry != nullptr; ++entry) {
-    const std::string_view variable = *entry;
-    const std::size_t equals = variable.find('=');
-    const std::string_view value = variable.substr(equals + 1);
-    if (text.find(value) == std::string_view::npos) continue;  // much quicker than the next test
-    if (names_secret(variable.substr(0, equals)) && !is_harmless(value)) known.emplace_back(value);
-  }
-  // One secret may be part of another.
-  std::sort(known.begin(), known.end(),
-            [](const std::string& a, const std::string& b) { return a.size() > b.size(); });
-  for (const std::string& secret : known) {
-    if (secret.size() < kScrubbedLengthLeast) break;
+  for (const std::string& secret : secrets_for(text)) {
     if (result.find(secret) != std::string::npos) boost::replace_all(result, secret, "***");
   }
   return with_stars(result, SecretSource::kOutput);

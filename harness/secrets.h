@@ -2,6 +2,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "harness/result.h"
 
@@ -33,6 +34,9 @@ void learn_secrets(std::string_view script);
 
 /// Such a script with *** for its secrets.
 [[nodiscard]] std::string scrub_script(std::string_view script);
+
+/// The secrets that this process knows or has in its environment, the longest first.
+[[nodiscard]] std::vector<std::string> known_secrets();
 
 /// For output of other programs: `text` with *** for every secret that this process knows or has in
 /// its environment, and for whatever looks like one.

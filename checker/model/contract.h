@@ -29,6 +29,7 @@ struct Contract {
   bool is_linearizable = false;
   bool is_serializable = false;
   bool is_strictly_serializable = false;
+  bool is_alone = false;  // the store is not owned, but has shown no keys of others
 
   /// Whether a read sees every write that has returned, so that a key has one current value.
   [[nodiscard]] bool sees_latest() const {

@@ -116,6 +116,13 @@ struct LongFault {
   bool operator==(const LongFault&) const = default;
 };
 
+/// The store that a script of the whole API was drawn for. A plan never makes a store disposable.
+enum class StoreNeed : std::uint8_t {
+  kAny,
+  kDisposable,  // on another store it can break, but never holds
+  kUnstated,    // of an older plan, which owns a store that shows no foreign data
+};
+
 /// Everything random in a run. A value: same plan, same bytes of history (deterministic backends).
 ///
 /// The shape is drawn from the seed; the choices are drawn lazily from the same seed while the run
@@ -155,6 +162,7 @@ struct Plan {
   /// Of a script of the whole API, as RunInfo::api_options.
   std::map<std::string, std::uint32_t> options{};
   std::vector<LongFault> later_faults{};  // those that follow `long_fault`
+  StoreNeed store = StoreNeed::kAny;
   bool operator==(const Plan&) const = default;
 };
 
