@@ -82,7 +82,11 @@ causalcheck_add_library(
     api/watch_draws.cc api/watch_draws.h
     api/argument_draws.cc api/argument_draws.h
     api/arguments.cc api/arguments.h
+    api/call_secrets.cc api/call_secrets.h
+    api/foreign_data.cc api/foreign_data.h
     api/offer.cc api/offer.h
+    api/store_access.cc api/store_access.h
+    api/store_guard.cc api/store_guard.h
     api/pools.cc api/pools.h
 
     api_store/api_backend.cc api_store/api_backend.h api_store.h

@@ -54,6 +54,7 @@ Result<void> ClusterBackend::start_program() {
       auto started = ExecBackend::start(name, nodes_->adapter_command());
       if (started.has_value()) {
         program_ = *std::move(started);
+        program_->api().declare_disposable();
         return {};
       }
       if (const auto dead = nodes_->died()) return Error(ErrorCode::kUnavailable, *dead);

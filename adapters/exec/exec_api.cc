@@ -12,8 +12,8 @@
 #include "adapters/exec/request_writer.h"
 #include "checker/model/model.h"
 #include "checker/visible.h"
-#include "harness/api/arguments.h"
 #include "harness/api/offer.h"
+#include "harness/api/store_guard.h"
 #include "harness/secrets.h"
 
 namespace causalcheck {
@@ -24,6 +24,7 @@ namespace {
 constexpr Time kStretchGrace = std::chrono::seconds(3);
 constexpr Time kExpectedHang = std::chrono::milliseconds(200);
 constexpr std::size_t kApiErrorBytesMax = 500;
+constexpr std::uint64_t kSessionBetweenRuns = 2'000'000'000;
 
 /// 3 starts the third call, and -3 waits for it. Writes nothing if no calls overlap.
 void write_order(JsonWriter& out, std::span<const ApiCall> calls) {
@@ -92,60 +93,139 @@ Error with_options(Error error, const Datum& offer,
   return error;
 }
 
-}  // namespace
-
-Result<void> ExecApi::reset(const RunInfo& run, std::chrono::nanoseconds wait) {
-  const bool is_of_api = run.api_options.has_value() && !offer_.is_null();
-  call_timeout_ = expects_hang_ ? std::min(kExpectedHang, run.call_timeout) : run.call_timeout;
-  repeats_lost_stretch_ = std::exchange(has_lost_stretch_, false);
-  has_hung_ = false;
-  prefix_ = !is_of_api || offer_["owned"].is_true() ? std::string() : run.id + 'm';
-  const Result<ExecFrame> answer = channel_.ask(0, wait, [&](const ExecCall& call) {
-    JsonWriter out = begin_reset(call, run);
-    if (is_of_api) {
-      out.key("api").open('{');
-      out.key("options").open('{');
-      for (const auto& [name, choice] : *run.api_options) out.key(name).number(choice);
-      out.close('}');
-      out.key("prefix").text(prefix_);
-      out.close('}');
-    }
-    return finish_line(out);
-  });
-  if (answer.has_error()) {
-    return is_of_api ? with_options(answer.error(), offer_, *run.api_options) : answer.error();
-  }
-  if (is_of_api && !answer->text.empty() && !std::exchange(has_warned_, true)) {
-    fmt::print(stderr, "causalcheck: {}: warning: {}\n", channel_.spec(),
-               visible(error_text(answer->text).text()));
-  }
-  if (!is_of_api || (answer->api == as_sent_ && !offer_of_run_.is_null())) return {};
-  // The response has only what the options change.
-  Datum offer = offer_;
-  for (const auto& [name, value] : answer->api.members()) offer = offer.with(name, value);
-  if (const Attempt<void> valid = validate_offer(offer); !valid) {
-    throw AdapterMisuse(valid.error().text);
-  }
-  as_sent_ = answer->api;
-  offer_of_run_ = offer.with("owned", offer_["owned"]);
-  return {};
-}
-
-// A call that could touch other keys than the run's becomes one that no store has.
-void ExecApi::write_api_call(JsonWriter& out, const ApiCall& call) const {
+void write_api_call(JsonWriter& out, const ApiCall& call) {
   const Invocation& made = call.invocation;
-  const ApiVerbRow& row = row_of(made.verb);
-  const bool is_withheld = !prefix_.empty() && !can_have_prefix(made);
   out.open('[');
   out.text(client_label(call.client));
-  out.text(is_withheld ? "" : made.method());
-  out.text({&row.returns, 1});
-  out.raw(prefix_.empty() ? made.arguments.json() : with_prefix(made, prefix_).arguments.json());
+  out.text(made.method());
+  out.text({&row_of(made.verb).returns, 1});
+  out.raw(made.arguments.json());
   if (!made.on.is_null() || made.handle != 0) {
     out.raw(made.on.json());
     out.number(made.handle);
   }
   out.close(']');
+}
+
+/// Makes `calls` in a session of their own, for a program that takes no stretches.
+Result<std::size_t> send_in_session(ExecChannel& channel, Time wait, std::span<ApiCall> calls,
+                                    const SendCalls& send) {
+  const Result<ExecFrame> opened = channel.ask(kSessionBetweenRuns, wait, [](const ExecCall& id) {
+    return open_line(id, {0, "A"}, nullptr);
+  });
+  if (opened.has_error()) return opened.error();
+  std::size_t count = 0;
+  while (count < calls.size()) {
+    if (auto made = send(calls.subspan(count, 1)); made.has_error()) return made;
+    if (calls[count++].reply.status == ApiReply::Status::kFailed) break;
+  }
+  const Result<ExecFrame> closed = channel.ask(
+      kSessionBetweenRuns, wait, [](const ExecCall& id) { return plain_line(id, "close"); });
+  return closed.has_error() ? Result<std::size_t>(closed.error()) : count;
+}
+
+}  // namespace
+
+ExecApi::ExecApi(ExecChannel& channel, Datum offer)
+    : channel_(channel),
+      offer_(with_scrubbed_options(offer)),
+      guard_(offer.is_null() ? nullptr : std::make_shared<StoreGuard>(offer)),
+      offer_of_options_(std::move(offer)) {}
+
+const Datum& ExecApi::api_offer_of_run() const { return guard_ ? guard_->offer_of_run() : offer_; }
+bool ExecApi::is_shared() const { return guard_ && guard_->is_shared(); }
+bool ExecApi::has_left_keys() const { return guard_ && guard_->has_keys() && !is_in_cluster_; }
+
+bool ExecApi::needs_new_process() const {
+  return has_failed_between_runs_ || (has_hung_ && !is_shared());
+}
+
+void ExecApi::declare_disposable() {
+  is_in_cluster_ = true;
+  if (guard_) guard_->declare_disposable();
+}
+
+void ExecApi::warn_once(const std::string& text) {
+  if (std::exchange(has_warned_, true)) return;
+  fmt::print(stderr, "causalcheck: {}: warning: {}\n", channel_.spec(),
+             visible(error_text(text).text()));
+}
+
+Result<void> ExecApi::reset(const RunInfo& run, std::chrono::nanoseconds wait) {
+  call_timeout_ = full_call_timeout_ = run.call_timeout;
+  repeats_lost_stretch_ = std::exchange(has_lost_stretch_, false);
+  has_hung_ = has_failed_between_runs_ = is_open_ = false;
+  if (!run.api_options || !guard_) {
+    const Result<ExecFrame> answer =
+        channel_.ask(0, wait, [&](const ExecCall& call) { return reset_line(call, run); });
+    return answer.has_error() ? Result<void>(answer.error()) : Result<void>();
+  }
+  const Result<void> opened = guard_->open_store(
+      run, [&](const std::string& prefix) { return open_store(run, prefix, wait); },
+      [this](std::span<ApiCall> calls) { return send_between_runs(calls); });
+  if (opened.has_error()) return with_options(opened.error(), offer_, *run.api_options);
+  if (expects_hang_) call_timeout_ = std::min(kExpectedHang, run.call_timeout);
+  is_open_ = true;
+  return {};
+}
+
+Result<Datum> ExecApi::open_store(const RunInfo& run, const std::string& prefix,
+                                  std::chrono::nanoseconds wait) {
+  const Result<ExecFrame> answer = channel_.ask(0, wait, [&](const ExecCall& call) {
+    JsonWriter out = begin_reset(call, run);
+    out.key("api").open('{');
+    out.key("options").open('{');
+    for (const auto& [name, choice] : *run.api_options) out.key(name).number(choice);
+    out.close('}');
+    out.key("prefix").text(prefix);
+    out.close('}');
+    return finish_line(out);
+  });
+  if (answer.has_error()) return answer.error();
+  if (!answer->text.empty()) warn_once(answer->text);
+  if (answer->api == as_sent_) return offer_of_options_;
+  // The response has only what the options change.
+  Datum offer = offer_;
+  for (const auto& [name, value] : answer->api.members()) offer = offer.with(name, value);
+  if (const Attempt<void> valid = validate_offer(offer); !valid) {
+    throw AdapterMisuse(scrub_secrets(valid.error().text));
+  }
+  as_sent_ = answer->api;
+  return offer_of_options_ = offer;
+}
+
+Result<std::size_t> ExecApi::send_between_runs(std::span<ApiCall> calls) {
+  call_timeout_ = full_call_timeout_;
+  has_hung_ = false;
+  const Time wait = call_timeout_ + std::min(call_timeout_, kStretchGrace);
+  const auto send_one = [&](std::span<ApiCall> one) {
+    return send(kSessionBetweenRuns, one, wait);
+  };
+  Result<std::size_t> made = offer_["stretches"].is_text()
+                                 ? send(0, calls, wait)
+                                 : send_in_session(channel_, wait, calls, send_one);
+  if (made.has_value() && has_hung_) made = Error(ErrorCode::kDeadline, model::kNoReturn);
+  has_failed_between_runs_ = made.has_error();
+  return made;
+}
+
+void ExecApi::remove_keys() {
+  if (!is_open_ || channel_.end() || needs_new_process()) return;
+  const Result<void> removed = guard_->remove_keys([this](std::span<ApiCall> calls) {
+    if (has_given_up_removal_) return Result<std::size_t>(Error(ErrorCode::kUnavailable, ""));
+    return send_between_runs(calls);
+  });
+  if (removed.has_value()) return;
+  warn_once("keys of the test may stay in the store, since a delete failed: " +
+            removed.error().text);
+  // A delete that hangs would cost a whole timeout after every run.
+  has_given_up_removal_ |= removed.error().code == ErrorCode::kDeadline && !is_shared();
+}
+
+Result<std::size_t> ExecApi::send_guarded(std::uint64_t session, std::span<ApiCall> calls,
+                                          Time wait) {
+  return guard_->make_calls(calls,
+                            [&](std::span<ApiCall> sent) { return send(session, sent, wait); });
 }
 
 Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> calls, Time wait) {
@@ -167,10 +247,8 @@ Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> call
   calls = calls.first(results.size());
   const Datum& times = answer->api["times"];
   for (std::size_t i = 0; i < calls.size(); ++i) {
-    calls[i].reply = {
-        ApiReply::Status::kOk,
-        prefix_.empty() ? results[i] : without_prefix(calls[i].invocation, results[i], prefix_),
-        times.at(2 * i).number(), times.at(2 * i + 1).number()};
+    calls[i].reply = {ApiReply::Status::kOk, results[i], times.at(2 * i).number(),
+                      times.at(2 * i + 1).number()};
   }
   take_problems(answer->api["problems"], calls);
   take_order(answer->api["order"], calls);
@@ -185,7 +263,8 @@ Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> call
 }
 
 Result<std::size_t> ExecApi::make_calls(std::span<ApiCall> calls) {
-  Result<std::size_t> made = send(0, calls, call_timeout_ + std::min(call_timeout_, kStretchGrace));
+  Result<std::size_t> made =
+      send_guarded(0, calls, call_timeout_ + std::min(call_timeout_, kStretchGrace));
   has_lost_stretch_ = made.has_error();
   if (made.has_error()) channel_.end_if_silent();
   return made;
@@ -194,7 +273,7 @@ Result<std::size_t> ExecApi::make_calls(std::span<ApiCall> calls) {
 Result<ApiReply> ExecApi::make_call(std::uint64_t session, ClientId client, const Invocation& call,
                                     Time wait) {
   ApiCall made{call, {}, client, 1, 2};
-  const auto sent = send(session, {&made, 1}, std::min(wait, call_timeout_));
+  const auto sent = send_guarded(session, {&made, 1}, std::min(wait, call_timeout_));
   if (sent.has_error() && sent.error().code == ErrorCode::kDeadline) {
     if (expects_hang_ || repeats_lost_stretch_) channel_.end_if_silent();
     return Error(ErrorCode::kDeadline, model::kNoReturn, FatalEnd::kHang);
@@ -214,12 +293,12 @@ Result<Datum> ExecApi::step_model(double state, std::span<const ApiCall> calls) 
     JsonWriter out = begin_request(id, "model");
     out.key("state").raw(Datum::of_number(state).json());
     out.key("calls").open('[');
-    for (const ApiCall& call : calls) write_api_call(out, call);
+    for (const ApiCall& call : guard_->as_sent(calls)) write_api_call(out, call);
     out.close(']');
     return finish_line(out);
   });
   if (answer.has_error()) return answer.error();
-  return answer->api["steps"];
+  return guard_->as_recorded(answer->api["steps"]);
 }
 
 }  // namespace causalcheck

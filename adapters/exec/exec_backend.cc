@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdio>
 #include <utility>
 
 #include "adapters/exec/exec_session.h"
@@ -68,6 +69,20 @@ Result<std::unique_ptr<ExecBackend>> ExecBackend::start(const std::string& spec,
   return std::make_unique<ExecBackend>(std::move(channel), *std::move(hello));
 }
 
+ExecBackend::~ExecBackend() {
+  if (serves_one_client_ || hello_.in_folder || !api_.has_left_keys()) return;
+  try {
+    of_clients_.clear();
+    killed_ = true;  // so that a restart is not announced
+    if (channel_->end() && !(api_.is_shared() && ExecBackend::reset(RunInfo(run_)))) return;
+    api_.remove_keys();
+  } catch (const std::exception& error) {
+    static_cast<void>(
+        std::fprintf(stderr, "causalcheck: warning: keys of the test may stay in the store: %s\n",
+                     error.what()));
+  }
+}
+
 FaultPowers ExecBackend::fault_powers(FaultPowers own) {
   if (!hello_.crashes) own.crash = nullptr;
   if (!hello_.pauses) own.pause = nullptr;
@@ -131,6 +146,7 @@ Result<ExecBackend*> ExecBackend::process_of(const ClientInfo& client) {
       start(channel_->spec(), channel_->command(), channel_->setup());
   if (started.has_error()) return started.error();
   (*started)->serves_one_client_ = true;
+  (*started)->api_.share_store_of(api_);
   if (const Result<void> ready = (*started)->reset(run_); ready.has_error()) return ready.error();
   const std::lock_guard lock(starting_);
   return of_clients_.try_emplace(name, *std::move(started)).first->second.get();
@@ -152,6 +168,7 @@ Result<void> ExecBackend::reset(const RunInfo& run) {
   // A run of the whole API reports the call that hung.
   const bool is_reported = store_was_blamed || run_.api_options;
   hangs_in_a_row_ = channel_->hung() && !is_reported ? hangs_in_a_row_ + 1 : 0;
+  if (run.id != run_.id && !serves_one_client_) api_.remove_keys();
   if (api_.needs_new_process()) {
     channel_->kill();
     killed_ = true;
@@ -175,6 +192,8 @@ Result<void> ExecBackend::reset(const RunInfo& run) {
   }
   if (has_served_) channel_->begin_log();  // the first run keeps what was printed at the start
   const Result<void> answer = api_.reset(run, channel_->stretched(kResetWait));
+  // The probe of the store hung or exited. The run will show in which call.
+  if (answer.has_error() && api_.needs_new_process()) return ExecBackend::reset(run);
   // One that has not even begun with a run would only be started again for nothing.
   if (answer.has_error() && has_served_) channel_->end_if_silent();
   if (answer.has_error()) return answer.error();

@@ -111,6 +111,10 @@ class ExecBackend : public Backend,
 
   ExecBackend(std::unique_ptr<ExecChannel> own_channel, ExecHello hello)
       : channel_(std::move(own_channel)), hello_(std::move(hello)) {}
+  /// Removes the last run's keys from a store that is the user's.
+  ~ExecBackend() override;
+  ExecBackend(const ExecBackend&) = delete;
+  ExecBackend& operator=(const ExecBackend&) = delete;
 
  protected:
   /// Asks for `op` of a node: what the powers do.

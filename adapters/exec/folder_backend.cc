@@ -74,6 +74,7 @@ void FolderBackend::opened(ExecSession& session, std::uint64_t number, const Cli
 
 Result<void> FolderBackend::reset(const RunInfo& run) {
   static_cast<void>(take_listed());
+  api().remove_keys();
   has_reused_process_ = may_reuse_process_ && reuse_process(run);
   may_reuse_process_ = false;
   if (!has_reused_process_) take_down();

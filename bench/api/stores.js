@@ -63,4 +63,4 @@ STORES['classic-level-basic'] = async ({folder}) => {
   return {put, get, delete: remove, close};
 };
 
-serve(STORES[process.argv[2]], {clock: ['lru-cache', 'quick-lru', 'node-cache', 'keyv'].includes(process.argv[2])});
+serve(STORES[process.argv[2]], {disposable: true, clock: ['lru-cache', 'quick-lru', 'node-cache', 'keyv'].includes(process.argv[2])});

@@ -42,4 +42,4 @@ def of_sortedcontainers(env: Environment) -> dict[str, Any]:
 
 STORES = {"dict": lambda env: from_mapping({}, values="json"), "cachetools": of_cachetools, "diskcache": of_diskcache,
           "sqlitedict": of_sqlitedict, "sortedcontainers": of_sortedcontainers}
-serve(STORES[sys.argv[1]], clock=sys.argv[1] == "diskcache")
+serve(STORES[sys.argv[1]], disposable=True, clock=sys.argv[1] == "diskcache")

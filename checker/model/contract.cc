@@ -21,7 +21,7 @@ bool Contract::checks_expiry(ApiVerb verb) const {
 }
 
 bool Contract::follows_eviction() const {
-  return declared["eviction"].is_text() && capacity && is_owned && is_one_session &&
+  return declared["eviction"].is_text() && capacity && (is_owned || is_alone) && is_one_session &&
          reads_own_writes && !evicts && ttl_ms == 0;
 }
 
@@ -39,6 +39,7 @@ Contract contract_of(const Datum& offer, const Declaration& declared) {
     contract.updates_keep_ttl = given["updates_keep_ttl"].is_true();
   }
   contract.is_owned = offer["owned"].is_true();
+  contract.is_alone = offer["alone"].is_true();
   contract.is_in_folder = offer["folder"].is_true();
   contract.is_one_session = !offer["connects"].is_true();
   // `--claim serializable` replaces the claims, and is not meant to weaken the model.

@@ -37,4 +37,4 @@ serve(() => {
       },
     },
   };
-});
+}, {disposable: true});

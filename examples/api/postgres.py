@@ -59,4 +59,4 @@ idle.append(new_connection())
 with idle[0], idle[0].cursor() as setup:
     setup.execute("SELECT pg_advisory_xact_lock(1)")
     setup.execute("CREATE TABLE IF NOT EXISTS causalcheck (run text, key text, value text, PRIMARY KEY (run, key))")
-serve(make)
+serve(make, disposable=True)

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "harness/api/offer.h"
+#include "harness/api/store_access.h"
 #include "harness/api/watch_draws.h"
 
 namespace causalcheck {
@@ -10,15 +11,12 @@ namespace causalcheck {
 ApiMenu menu_of(Datum offer, const Declaration& declared, Pools pools) {
   ApiMenu menu{std::move(offer), {}, {}, std::move(pools)};
   menu.contract = model::contract_of(menu.offer, declared);
+  const StoreAccess access = StoreAccess::recorded_in(menu.offer);
+  menu.pools.moves_clock = menu.pools.moves_clock && access.is_owned;
+  menu.pools.left_out.merge(access.other_gaps());
   for (Invocation& method : methods_in(menu.offer)) {
-    const ApiReach reach = row_of(method.verb).reach;
-    const bool needs_own_store =
-        reach == ApiReach::kStore || method.verb == ApiVerb::kOperation ||
-        (reach != ApiReach::kQueue && menu.contract.declared["keys"] == "number");
-    if (needs_own_store && !menu.contract.is_owned) {
-      menu.pools.left_out[method.method()] =
-          "it could touch keys of others, since the stores that the adapter makes share their "
-          "data or are not empty";
+    if (const char* const obstacle = access.obstacle_to(method)) {
+      menu.pools.left_out[method.method()] = obstacle + ("; " + access.remedy());
     } else {
       menu.methods.push_back(std::move(method));
     }

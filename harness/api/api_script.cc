@@ -558,6 +558,7 @@ void draw_api_script(const PlanOptions& options, const ApiMenu& menu, Plan& plan
     plan.script.push_back({.verb = Verb::kInvoke, .invocation = {ApiVerb::kClose}});
   }
   plan.events = static_cast<std::uint32_t>(plan.script.size());
+  plan.store = menu.contract.is_owned ? StoreNeed::kDisposable : StoreNeed::kAny;
 }
 
 }  // namespace causalcheck

@@ -1,5 +1,6 @@
 #include "harness/api/arguments.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -78,50 +79,79 @@ Invocation with_values(Invocation call, const DatumEdit& edit) {
   return edits.applied_to(std::move(call));
 }
 
+Invocation with_all_keys(Invocation call, const Datum& offer, const DatumEdit& edit) {
+  if (call.verb != ApiVerb::kOperation) return with_keys(std::move(call), edit);
+  const Datum& kinds = offer["operations"][call.way];
+  std::size_t place = 0;
+  call.arguments = each_of(call.arguments, [&](const Datum& argument) {
+    return kinds.at(place++) == "key" ? edit(argument) : argument;
+  });
+  return call;
+}
+
 Invocation with_prefix(const Invocation& call, const std::string& prefix) {
+  const auto of_key = [&prefix](const Datum& key) { return Datum(prefix + key.text()); };
+  return with_closed_ranges(with_keys(call, of_key), prefix, {});
+}
+
+Invocation with_closed_ranges(const Invocation& call, const std::string& prefix,
+                              const Datum& ranges) {
+  const auto beside = [&prefix](int step) {
+    return prefix.substr(0, prefix.size() - 1) + static_cast<char>(prefix.back() + step);
+  };
   ArgumentEdits edits;
-  edits.key = [&prefix](const Datum& key) { return Datum(prefix + key.text()); };
-  edits.range = [&](const Datum& given) {
-    Datum range = with_bounds(given, edits.key);
-    std::string end = prefix;
-    ++end.back();
-    if (range["gt"].is_null() && range["gte"].is_null()) range = range.with("gte", prefix);
-    if (range["lt"].is_null() && range["lte"].is_null()) range = range.with("lt", end);
+  edits.range = [&](Datum range) {
+    const auto close = [&](const char* name, const char* other, const std::string& bound) {
+      const bool is_open = range[name].is_null() && range[other].is_null();
+      if (is_open && (ranges.is_null() || ranges.lists(name))) range = range.with(name, bound);
+    };
+    close("gte", "gt", prefix);
+    close("gt", "gte", beside(-1));
+    close("lt", "lte", beside(1));
+    close("lte", "lt", beside(1));
     return range;
   };
   return edits.applied_to(call);
 }
 
-Datum without_prefix(const Invocation& call, const Datum& result, const std::string& prefix) {
-  const auto of_key = [&prefix](const Datum& key) {
-    return key.text().starts_with(prefix) ? Datum(key.text().substr(prefix.size())) : key;
-  };
-  const auto of_rows = [&](const Datum& rows) {
-    return !rows.is_list() ? rows : each_of(rows, [&](const Datum& row) {
-      return row.is_list() ? Datum::of_list({of_key(row.at(0)), row.at(1)}) : of_key(row);
-    });
-  };
-  if (call.verb == ApiVerb::kScan || call.verb == ApiVerb::kList) return of_rows(result);
-  if (returns_notifications(call.verb) && result.is_object()) {
-    return result.with("events", each_of(result["events"], [&](const Datum& event) {
-                         return event.with("key", of_key(event["key"]));
-                       }));
+bool lists_rows(ApiVerb verb) {
+  return verb == ApiVerb::kList || verb == ApiVerb::kScan || verb == ApiVerb::kKeys ||
+         verb == ApiVerb::kEntries || verb == ApiVerb::kKeysWith;
+}
+
+bool moves_cursor(ApiVerb verb) {
+  return verb == ApiVerb::kNext || verb == ApiVerb::kPrev || verb == ApiVerb::kSeek;
+}
+
+Datum with_texts(const Datum& datum, const std::function<std::string(const std::string&)>& edit) {
+  if (datum.is_text()) return edit(datum.text());
+  if (datum.is_list()) {
+    return each_of(datum, [&edit](const Datum& item) { return with_texts(item, edit); });
   }
-  if (call.verb != ApiVerb::kTransact || !result.is_list()) return result;
-  std::size_t step = 0;
-  return each_of(result, [&](const Datum& one) {
-    return call.arguments.at(0).at(step++)["op"] == "scan" ? of_rows(one) : one;
+  if (!datum.is_object()) return datum;
+  Datum::Members members = datum.members();
+  for (auto& member : members) member = {edit(member.first), with_texts(member.second, edit)};
+  return Datum::of_object(std::move(members));
+}
+
+bool has_text(const Datum& datum, const std::string& part) {
+  const auto is_in = [&part](const Datum& item) { return has_text(item, part); };
+  if (datum.is_list()) return std::ranges::any_of(datum.items(), is_in);
+  if (!datum.is_object()) return datum.text().find(part) != std::string::npos;
+  return std::ranges::any_of(datum.members(), [&is_in](const auto& member) {
+    return is_in(member.first) || is_in(member.second);
   });
 }
 
-bool can_have_prefix(const Invocation& call) {
-  bool has_only_texts = true;
-  static_cast<void>(with_keys(call, [&has_only_texts](const Datum& key) {
-    has_only_texts = has_only_texts && key.is_text();
-    return key;
-  }));
-  return has_only_texts && row_of(call.verb).reach != ApiReach::kStore &&
-         call.verb != ApiVerb::kOperation;
+Datum with_replaced(const Datum& datum, const std::string& part, const std::string& other) {
+  if (part.empty() || !has_text(datum, part)) return datum;
+  return with_texts(datum, [&](std::string text) {
+    for (std::size_t at = text.find(part); at != std::string::npos;
+         at = text.find(part, at + other.size())) {
+      text.replace(at, part.size(), other);
+    }
+    return text;
+  });
 }
 
 }  // namespace causalcheck

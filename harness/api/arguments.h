@@ -12,14 +12,28 @@ using DatumEdit = std::function<Datum(const Datum&)>;
 /// `call` with `edit` applied to each of its keys, bounds and prefixes, or to each of its values.
 [[nodiscard]] Invocation with_keys(Invocation call, const DatumEdit& edit);
 [[nodiscard]] Invocation with_values(Invocation call, const DatumEdit& edit);
+/// As `with_keys`, also for those of the operations in `offer`.
+[[nodiscard]] Invocation with_all_keys(Invocation call, const Datum& offer, const DatumEdit& edit);
 
 /// In a store that other runs or programs may share, a run keeps to the keys that begin with
-/// `prefix`. That ends with a letter below z.
+/// `prefix`. That ends with a letter between a and z.
 [[nodiscard]] Invocation with_prefix(const Invocation& call, const std::string& prefix);
-/// The result of such a call, as if it had had no prefix.
-[[nodiscard]] Datum without_prefix(const Invocation& call, const Datum& result,
-                                   const std::string& prefix);
-/// Whether `call` can be kept to such keys.
-[[nodiscard]] bool can_have_prefix(const Invocation& call);
+/// `call` with the ends of `prefix` as the missing bounds of its ranges, as far as the contract's
+/// `ranges` allow.
+[[nodiscard]] Invocation with_closed_ranges(const Invocation& call, const std::string& prefix,
+                                            const Datum& ranges);
+
+/// Whether `verb` returns a list of keys or pairs; whether it returns one of them.
+[[nodiscard]] bool lists_rows(ApiVerb verb);
+[[nodiscard]] bool moves_cursor(ApiVerb verb);
+
+/// `datum` with `edit` applied to all texts in it, and to the names of members.
+[[nodiscard]] Datum with_texts(const Datum& datum,
+                               const std::function<std::string(const std::string&)>& edit);
+/// Whether `part` occurs in one of those.
+[[nodiscard]] bool has_text(const Datum& datum, const std::string& part);
+/// `datum` with `other` wherever `part` occurs in them. An empty `part` occurs nowhere.
+[[nodiscard]] Datum with_replaced(const Datum& datum, const std::string& part,
+                                  const std::string& other);
 
 }  // namespace causalcheck

@@ -3,11 +3,13 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <utility>
 #include <vector>
 
 #include "harness/api/offer.h"
 #include "harness/api/pools.h"
+#include "harness/api/store_guard.h"
 #include "harness/api_store/open_store.h"
 #include "harness/api_store/plain_store.h"
 #include "harness/key_value/key_value_backend.h"
@@ -17,35 +19,37 @@
 namespace causalcheck {
 namespace {
 
-/// Whether a new store is empty, and does not share its data with another one.
-bool makes_own_stores(const MakeApiTable& make, const Datum& contract) {
-  OpenApiStore one(make, {});
-  const auto result = [](OpenApiStore& store, ApiVerb verb, std::vector<Datum> arguments) {
-    return store.call({verb, {}, Datum::of_list(std::move(arguments))}).result;
-  };
-  const bool has_keys = result(one, ApiVerb::kSize, {}).number() > 0 ||
-                        !result(one, ApiVerb::kKeys, {}).items().empty() ||
-                        !result(one, ApiVerb::kEntries, {}).items().empty() ||
-                        !result(one, ApiVerb::kScan, {Datum::of_object({})}).items().empty();
+/// Whether a second store does not see a key of the first.
+bool are_stores_apart(const MakeApiTable& make, const Datum& offer, bool is_declared) {
+  const bool has_numbers = offer["contract"]["keys"] == "number";
+  if (has_numbers && !is_declared) return true;  // no number is safe to write
+  const auto now = std::chrono::steady_clock::now().time_since_epoch().count();
   const Datum key =
-      contract["keys"] == "number" ? Datum::of_number(914'237'061) : "causalcheckprobe";
-  const Datum value = plain_value(contract, 1);
-  if (has_keys || result(one, ApiVerb::kGet, {key}) == value) return false;
-  static_cast<void>(result(one, ApiVerb::kPut, {key, value}));
-  OpenApiStore other(make, {});
-  const bool is_shared = result(other, ApiVerb::kGet, {key}) == value;
-  static_cast<void>(result(one, ApiVerb::kDelete, {key}));
-  return !is_shared;
+      has_numbers ? Datum::of_number(914'237'061) : Datum("causalcheck" + std::to_string(now));
+  const Datum value = plain_value(offer["contract"], 1);
+  const Invocation get{ApiVerb::kGet, {}, Datum::of_list({key})};
+  OpenApiStore one(make, {});
+  static_cast<void>(one.call({ApiVerb::kPut, {}, Datum::of_list({key, value})}));
+  bool are_apart = false;
+  try {
+    are_apart = OpenApiStore(make, {}).call(get).result != value;
+  } catch (const std::exception&) {
+    are_apart = false;  // two stores that cannot be open at once share a file or a port
+  }
+  if (const auto removal = StoreAccess::recorded_in(offer).removal_of(key)) {
+    static_cast<void>(one.call(*removal));
+  }
+  return are_apart;
 }
 
 /// Errors: why the stores of `make` cannot be tested.
-Attempt<Datum> offer_of_tables(const MakeApiTable& make) {
-  Datum offer = OpenApiStore(make, {}).offer();
+Attempt<Datum> offer_of_tables(const MakeApiTable& make, bool is_in_folder) {
+  const Datum offer = with_scrubbed_options(OpenApiStore(make, {}).offer());
   if (const Attempt<void> valid = validate_offer(offer); !valid) return valid.error();
-  if (makes_own_stores(make, offer["contract"])) return offer;
-  return Refusal::because(
-      "the stores that the function makes share their data or are not empty; make a new "
-      "one each time, in ApiEnvironment::folder if it needs files");
+  const bool is_declared = is_in_folder || offer["disposable"].is_true() || is_disposable_by_flag();
+  const bool are_apart = are_stores_apart(make, offer, is_declared);
+  return offer.with("apart", Datum::of_boolean(are_apart))
+      .with("owned", Datum::of_boolean(are_apart && is_declared));
 }
 
 class ApiBackend final : public Backend, public OffersApi, public PrefixesKeys {
@@ -59,12 +63,16 @@ class ApiBackend final : public Backend, public OffersApi, public PrefixesKeys {
     declared_.promises.deletes = Deletes::kLeaveNothing;
     declared_.promises.offers = all_judged(declared_.promises);
     declared_.execution = Execution::kThreads;
-    declared_.starts_afresh = true;
+    declared_.starts_afresh = !offer_["apart"].is_false();
+    if (folder_.empty()) guard_.emplace(offer_);
   }
+  ~ApiBackend() override { end_run(); }
+  ApiBackend(const ApiBackend&) = delete;
+  ApiBackend& operator=(const ApiBackend&) = delete;
 
   [[nodiscard]] BackendDeclaration declare() const override { return declared_; }
   [[nodiscard]] const Datum& api_offer() const override {
-    const Attempt<Datum> offer = offer_.is_null() ? offer_of_tables(make_) : offer_;
+    const Attempt<Datum> offer = offer_.is_null() ? offer_of_tables(make_, true) : offer_;
     if (!offer) throw AdapterMisuse(offer.error().text);
     if (offer_.is_null()) offer_ = *offer;
     return offer_;
@@ -75,11 +83,15 @@ class ApiBackend final : public Backend, public OffersApi, public PrefixesKeys {
   }
 
   [[nodiscard]] Result<void> reset(const RunInfo& run) override {
-    plain_.reset();
-    store_.reset();
+    end_run();
     states_.assign(1, {});
-    store_ = std::make_unique<OpenApiStore>(
-        make_, run.api_options.value_or(std::map<std::string, std::uint32_t>()), folder_);
+    if (run.api_options && guard_) {
+      const auto open_new = [&](const std::string&) { return open_store(run).offer(); };
+      Result<void> opened = guard_->open_store(run, open_new, send_);
+      offer_of_run_ = guard_->offer_of_run();
+      return opened;
+    }
+    open_store(run);
     if (run.api_options) {
       offer_of_run_ = store_->offer();
       return {};
@@ -87,7 +99,7 @@ class ApiBackend final : public Backend, public OffersApi, public PrefixesKeys {
     if (!takes_cascade(store_->table())) {
       return Error(ErrorCode::kRejected, "it runs only scripts of its API");
     }
-    plain_ = std::make_unique<KeyValueBackend>(plain_store_of(*store_),
+    plain_ = std::make_unique<KeyValueBackend>(plain_store_of(*store_, guard_.has_value()),
                                                KeyValueOptions{Execution::kThreads});
     return plain_->reset(run);
   }
@@ -96,7 +108,7 @@ class ApiBackend final : public Backend, public OffersApi, public PrefixesKeys {
                                                       const ResumeToken* resume) override {
     if (plain_) return plain_->open(client, runtime, resume);
     if (!store_) return not_open();
-    return std::unique_ptr<Session>(std::make_unique<ApiSession>(*store_));
+    return std::unique_ptr<Session>(std::make_unique<ApiSession>(*this));
   }
 
   [[nodiscard]] Result<std::vector<Entry>> drain(std::string_view topic, std::string_view node,
@@ -107,15 +119,7 @@ class ApiBackend final : public Backend, public OffersApi, public PrefixesKeys {
 
   [[nodiscard]] Result<std::size_t> make_calls(std::span<ApiCall> calls) override {
     if (!store_) return not_open();
-    const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(1);
-    std::size_t made = 0;
-    for (ApiCall& call : calls) {
-      call.reply = store_->call(call.invocation);
-      call.end = 2 * ++made;
-      call.start = call.end - 1;
-      if (std::chrono::steady_clock::now() > until) break;
-    }
-    return made;
+    return guard_ ? guard_->make_calls(calls, send_) : send(calls);
   }
 
   // A state is the list of the calls that lead to it.
@@ -135,29 +139,59 @@ class ApiBackend final : public Backend, public OffersApi, public PrefixesKeys {
     std::for_each(path.rbegin(), path.rend(),
                   [&](std::size_t step) { apply(states_[step].second); });
     std::vector<Datum> steps;
-    for (const ApiCall& call : calls) {
+    for (const ApiCall& call :
+         guard_ ? guard_->as_sent(calls) : std::vector(calls.begin(), calls.end())) {
       states_.emplace_back(std::exchange(at, states_.size()), call.invocation);
       steps.push_back(
           Datum::of_list({Datum::of_number(static_cast<double>(at)), apply(call.invocation)}));
     }
-    return Datum::of_list(std::move(steps));
+    const Datum all = Datum::of_list(std::move(steps));
+    return guard_ ? guard_->as_recorded(all) : all;
   }
 
  private:
   static Error not_open() { return Error(ErrorCode::kUnavailable, "the store is not open"); }
 
+  OpenApiStore& open_store(const RunInfo& run) {
+    store_.reset();
+    store_ = std::make_unique<OpenApiStore>(
+        make_, run.api_options.value_or(std::map<std::string, std::uint32_t>()), folder_);
+    return *store_;
+  }
+
+  // A call in this process always has an answer, so the removal has no error to report.
+  void end_run() {
+    if (guard_ && store_ && !plain_) static_cast<void>(guard_->remove_keys(send_));
+    plain_.reset();
+    store_.reset();
+  }
+
+  Result<std::size_t> send(std::span<ApiCall> calls) {
+    const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+    std::size_t made = 0;
+    for (ApiCall& call : calls) {
+      call.reply = store_->call(call.invocation);
+      call.end = 2 * ++made;
+      call.start = call.end - 1;
+      if (std::chrono::steady_clock::now() > until) break;
+    }
+    return made;
+  }
+
   class ApiSession final : public CallSession {
    public:
-    explicit ApiSession(OpenApiStore& store) : store_(store) {}
+    explicit ApiSession(OffersApi& api) : api_(api) {}
     [[nodiscard]] Result<Reply> perform(const Call& call, Time) override {
       if (call.invocation == nullptr)
         return Error(ErrorCode::kUnavailable, "not a call of its API");
-      return Reply{.invoked = std::make_shared<ApiReply>(store_.call(*call.invocation))};
+      ApiCall made{*call.invocation, {}, 0, 1, 2};
+      if (const auto sent = api_.make_calls({&made, 1}); sent.has_error()) return sent.error();
+      return Reply{.invoked = std::make_shared<ApiReply>(std::move(made.reply))};
     }
 
    private:
     [[nodiscard]] Offer offer() const override { return {}; }
-    OpenApiStore& store_;
+    OffersApi& api_;
   };
 
   const MakeApiTable make_;
@@ -165,6 +199,8 @@ class ApiBackend final : public Backend, public OffersApi, public PrefixesKeys {
   mutable Datum offer_;
   BackendDeclaration declared_{};
   Datum offer_of_run_{};
+  std::optional<StoreGuard> guard_{};  // that of a store in a folder is in the parent process
+  const SendCalls send_ = [this](std::span<ApiCall> calls) { return send(calls); };
   std::unique_ptr<OpenApiStore> store_{};
   std::unique_ptr<KeyValueBackend> plain_{};  // in a run without the whole API
   /// Of the model: the state before each one, and the call that leads from there.
@@ -174,7 +210,7 @@ class ApiBackend final : public Backend, public OffersApi, public PrefixesKeys {
 }  // namespace
 
 Result<std::unique_ptr<Backend>> make_api_backend(MakeApiTable make, GuaranteeSet claims) {
-  const Attempt<Datum> offer = offer_of_tables(make);
+  const Attempt<Datum> offer = offer_of_tables(make, false);
   if (!offer) return Error(ErrorCode::kRejected, offer.error().text);
   return std::unique_ptr<Backend>(std::make_unique<ApiBackend>(std::move(make), *offer, claims));
 }

@@ -67,7 +67,7 @@ Datum OpenApiStore::offer() const {
       {"model_has_map", Datum::of_boolean(model.verbs.contains("put"))},
       {"overlaps", Datum::of_boolean(table_->is_thread_safe)},
       {"cascade", Datum::of_boolean(takes_cascade(*table_))},
-      {"owned", Datum::of_boolean(true)},
+      {"disposable", Datum::of_boolean(table_->disposable)},
       {"clock", Datum::of_boolean(true)},
       {"stretches", "sequential"},
   });

@@ -1,9 +1,12 @@
 #include "harness/api_store/plain_store.h"
 
+#include <mutex>
+#include <set>
 #include <string>
 #include <utility>
 
 #include "checker/visible.h"
+#include "harness/secrets.h"
 #include "harness/store_upkeep.h"
 
 namespace causalcheck {
@@ -11,10 +14,20 @@ namespace {
 
 class PlainTableStore : public KeyValueStore {
  public:
-  explicit PlainTableStore(OpenApiStore& store) : store_(store) {}
+  PlainTableStore(OpenApiStore& store, bool removes_keys)
+      : store_(store), removes_keys_(removes_keys) {}
+  ~PlainTableStore() override {
+    for (const std::string& key : written_) static_cast<void>(call(ApiVerb::kDelete, {key}));
+  }
+  PlainTableStore(const PlainTableStore&) = delete;
+  PlainTableStore& operator=(const PlainTableStore&) = delete;
 
   Result<Ack> put(std::string_view key, std::string_view value, Runtime&, Time) override {
     if (!is_utf8(value)) return Error(ErrorCode::kRejected, "the values of a table are text");
+    if (removes_keys_) {
+      const std::lock_guard lock(mutex_);
+      written_.emplace(key);
+    }
     return acknowledged(call(ApiVerb::kPut, {std::string(key), std::string(value)}));
   }
   Result<std::optional<Entry>> get(std::string_view key, Runtime&, Time) override {
@@ -34,7 +47,7 @@ class PlainTableStore : public KeyValueStore {
     ApiReply reply = store_.call({verb, {}, Datum::of_list(std::move(arguments))});
     if (reply.is_ok()) return std::move(reply.result);
     return Error(reply.is_unknown() ? ErrorCode::kConnectionLost : ErrorCode::kRejected,
-                 reply.result.text());
+                 scrub_secrets(reply.result.text()));
   }
 
  private:
@@ -43,6 +56,9 @@ class PlainTableStore : public KeyValueStore {
   }
 
   OpenApiStore& store_;
+  const bool removes_keys_;
+  std::mutex mutex_{};  // guards `written_`
+  std::set<std::string> written_{};
 };
 
 class MaintainedTableStore final : public PlainTableStore, public Maintains {
@@ -66,11 +82,11 @@ bool takes_cascade(const ApiTable& table) {
          !contract["evicts"].is_true();
 }
 
-std::unique_ptr<KeyValueStore> plain_store_of(OpenApiStore& store) {
+std::unique_ptr<KeyValueStore> plain_store_of(OpenApiStore& store, bool removes_keys) {
   if (function_for(store.table().verbs, {ApiVerb::kMaintain}) == nullptr) {
-    return std::make_unique<PlainTableStore>(store);
+    return std::make_unique<PlainTableStore>(store, removes_keys);
   }
-  return std::make_unique<MaintainedTableStore>(store);
+  return std::make_unique<MaintainedTableStore>(store, removes_keys);
 }
 
 }  // namespace causalcheck

@@ -11,6 +11,6 @@ namespace causalcheck {
 [[nodiscard]] bool takes_cascade(const ApiTable& table);
 
 /// Those verbs of `store`, which outlives the result.
-[[nodiscard]] std::unique_ptr<KeyValueStore> plain_store_of(OpenApiStore& store);
+[[nodiscard]] std::unique_ptr<KeyValueStore> plain_store_of(OpenApiStore& store, bool removes_keys);
 
 }  // namespace causalcheck

@@ -99,7 +99,7 @@ class WatchApi::WatchSession final : public CallSession {
                                     ? get(first)
                                     : store_->invoke(with_prefix(call, prefix_), left());
     if (value.has_error()) return value.error();
-    return ApiReply{ApiReply::Status::kOk, without_prefix(call, *value, prefix_)};
+    return ApiReply{ApiReply::Status::kOk, with_replaced(*value, prefix_, "")};
   }
 
   [[nodiscard]] WatchSource source() {

@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "harness/api/store_access.h"
 #include "harness/campaign/campaign.h"
 #include "harness/campaign/summary_text.h"
 
@@ -15,6 +16,12 @@ constexpr std::uint32_t kJobsMax = 1024;
 // What a run may take, whatever the limit: a store that syncs each write to a slow disk.
 constexpr std::chrono::milliseconds kRunLimitPerEvent{20};
 
+const char* disposable_flag(const CampaignOptions& options) {
+  return options.subject_kind != SubjectKind::kSyncEngine && is_disposable_by_flag()
+             ? " --disposable"
+             : "";
+}
+
 }  // namespace
 
 std::string seeds_command(const CampaignOptions& options, const SeedFlags& seeds) {
@@ -24,7 +31,7 @@ std::string seeds_command(const CampaignOptions& options, const SeedFlags& seeds
   } else if (options.subject_kind == SubjectKind::kSyncEngine) {
     command += seed_flags(seeds);
   }
-  command += options.subject_flags + limit_flags(options.limits);
+  command += options.subject_flags + limit_flags(options.limits) + disposable_flag(options);
   return options.known_file.empty() ? command
                                     : command + " --known " + shell_word(options.known_file);
 }
@@ -39,7 +46,7 @@ std::string again_command(const CampaignOptions& options, const std::string& fol
   timeouts.max_error_ppm.reset();  // one run has no error rate
   // The files of an artifact do not hold the grounding.
   const bool by_calls = options.grounding == Grounding::kInstrumentation;
-  return replay_command(folder) + limit_flags(timeouts) +
+  return replay_command(folder) + limit_flags(timeouts) + disposable_flag(options) +
          (by_calls ? " --grounding instrumentation" : "");
 }
 

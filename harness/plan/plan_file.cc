@@ -147,6 +147,9 @@ Json shape_to_json(const Plan& plan) {
     if (plan.strategy == Strategy{}) json.erase("strategy");
   }
   if (!plan.options.empty()) json["options"] = plan.options;
+  if (is_of_api(plan.script) && plan.store != StoreNeed::kUnstated) {
+    json["store"] = plan.store == StoreNeed::kAny ? "any" : "disposable";
+  }
   if (plan.tries != 0) json["tries"] = plan.tries;
   if (plan.choices) json["choices"] = *plan.choices;
   for (const PlannedCall& call : plan.calls) json["calls"].push_back(call_to_json(call));
@@ -249,6 +252,11 @@ void read_members(JsonMembers<> json, LoadedPlan& loaded) {
     if (plan.script.empty()) {
       plan.script.push_back({.kind = ScriptEntry::Kind::kFinalRead, .steps = {{.key = "t0"}}});
     }
+  }
+  if (const JsonNode store = json["store"]) {
+    plan.store = static_cast<StoreNeed>(store.index_in({"any", "disposable"}));
+  } else if (is_of_api(plan.script)) {
+    plan.store = StoreNeed::kUnstated;
   }
   if (const JsonNode text = json["program"]) {
     const Attempt<CallProgram> program = parse_program(text.text());

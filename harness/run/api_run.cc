@@ -10,7 +10,9 @@
 #include "checker/explain/explain_calls.h"
 #include "checker/model/model.h"
 #include "harness/api/offer.h"
+#include "harness/api/store_access.h"
 #include "harness/plan/script_rules.h"
+#include "harness/run/inconclusive.h"
 
 namespace causalcheck {
 namespace {
@@ -61,6 +63,33 @@ void record_opening(const Plan& plan, const OffersApi& api, Recorder& recorder) 
                   1,
                   2};
   recorder.add_api_calls({&opening, 1});
+}
+
+std::vector<Invocation> calls_of_older(const Plan& plan) {
+  std::vector<Invocation> calls;
+  if (plan.store != StoreNeed::kUnstated) return calls;
+  for (const ScriptEntry& entry : plan.script) {
+    if (entry.is(Verb::kInvoke)) calls.push_back(entry.invocation);
+  }
+  return calls;
+}
+
+void note_withheld_calls(const Plan& plan, const History& history, Report& report) {
+  if (history.api_calls.empty() || report.cut_off || report.verdict == Verdict::kBreaks) return;
+  const StoreAccess access = StoreAccess::recorded_in(history.api_calls.front().reply.result);
+  if (access.is_owned) return;
+  for (const ApiCall& call : history.api_calls) {
+    const Invocation& made = call.invocation;
+    if (call.reply.status != ApiReply::Status::kSkipped) continue;
+    const bool has_effect = row_of(made.verb).writes || made.verb == ApiVerb::kWait;
+    if (const char* const obstacle = has_effect ? access.obstacle_to(made) : nullptr) {
+      return cut_off_by(made.method() + " was not called: " + obstacle + "; " + access.remedy(),
+                        report);
+    }
+  }
+  if (plan.store == StoreNeed::kDisposable) {
+    cut_off_by("the plan was made for a disposable store; " + access.remedy(), report);
+  }
 }
 
 bool can_go_in_stretches(const Plan& plan, const Datum& offer) {

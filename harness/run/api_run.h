@@ -15,6 +15,11 @@ namespace causalcheck {
 /// Records ApiVerb::kOpen, after the backend was reset with the options of `plan`.
 void record_opening(const Plan& plan, const OffersApi& api, Recorder& recorder);
 
+/// For RunInfo::calls_of_older_plan.
+[[nodiscard]] std::vector<Invocation> calls_of_older(const Plan& plan);
+/// Cuts off the `report` of a run whose `plan` needs a disposable store, and got another.
+void note_withheld_calls(const Plan& plan, const History& history, Report& report);
+
 /// Whether the script of `plan` needs nothing but its order, so that the adapter can run it.
 [[nodiscard]] bool can_go_in_stretches(const Plan& plan, const Datum& offer);
 /// Runs it in a few requests. A drawn script on a slow store ends early. Errors: of make_calls.

@@ -166,6 +166,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   if (info_.api_options) {
     add_api_coverage(bare_history(), result.coverage);
     note_api_error(result.report, recorder_);
+    note_withheld_calls(plan, bare_history(), result.report);
   } else if (!drain_problem().empty()) {
     cut_off_by(final_read_failure(bare_history(), drain_problem()), result.report);
   }
@@ -260,6 +261,7 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
   info_.pairs_clients = plan.records_calls && plan.seed % 2 == 1;
   info_.varies_services = plan.records_calls;
   info_.api_options = is_of_api(plan.script) ? std::optional(plan.options) : std::nullopt;
+  info_.calls_of_older_plan = calls_of_older(plan);
   if (info_.api_options && api_ == nullptr) {
     return RunFailure{Kind::kBackend,
                       "the script needs an adapter that offers its whole API (docs/whole-api.md)"};

@@ -14,6 +14,7 @@ let isInstalled = false;
 const timers = new Map();
 
 const now = () => real.now() + offset;
+const sleep = (/** @type {number} */ ms) => new Promise((resolve) => real.setTimeout(resolve, ms));
 const turn = () => new Promise((resolve) => real.setImmediate(resolve));
 
 /** @param {NodeJS.Timeout} timer */
@@ -83,7 +84,7 @@ async function fireNext(end) {
 
 /** Lets `ms` pass. If `isLate`, the timers that fall due wait for the next call. @param {number} ms @param {boolean} isLate */
 async function wait(ms, isLate) {
-  if (!isInstalled) return new Promise((resolve) => real.setTimeout(resolve, ms));
+  if (!isInstalled) return sleep(ms);
   const end = now() + ms;
   for (let left = isLate ? 0 : FIRINGS_MAX; left > 0 && await fireNext(end);) --left;
   offset += Math.max(0, Math.ceil(end - now()));
@@ -97,4 +98,4 @@ function rewind() {
   timers.clear();
 }
 
-module.exports = {real, now, turn, install, wait, rewind, isInstalled: () => isInstalled};
+module.exports = {real, now, turn, install, sleep, wait, rewind, isInstalled: () => isInstalled};

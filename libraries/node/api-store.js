@@ -57,10 +57,8 @@ class OpenStore {
   #handles = new Map();
   /** @type {Map<number, Watch>} by handle; they outlast a reopening, to be resumed */
   #watches = new Map();
-  /** @type {Map<string, Set<string>>} by namespace: the keys to delete in the end */
-  #written = new Map();
 
-  /** @param {Table} table @param {() => Promise<Table>} open makes it again @param {string} prefix of the keys, in a shared store */
+  /** @param {Table} table @param {() => Promise<Table>} open makes it again @param {string} prefix of the keys, unless it is disposable */
   constructor(table, open, prefix) {
     this.table = table;
     this.open = open;
@@ -71,7 +69,7 @@ class OpenStore {
   }
 
   /** @param {string} client @param {unknown} on @returns {any} a table, or the promise of one */
-  #tableFor(client, on) {
+  tableFor(client, on) {
     let table = this.table;
     if (table.connect) {
       if (!this.#connections.has(client)) this.#remember(this.#connections, client, table.connect(client));
@@ -92,14 +90,13 @@ class OpenStore {
   /** The result of `call`, SKIPPED, or the promise of either. @param {Call} call */
   call([client, method, returns, given, on, handle]) {
     const args = this.encoder.hasBytes ? withBytes(given) : given;
-    if (this.prefix) this.#noteKeys(args, typeof on === 'string' ? on : '');
     const watch = typeof on === 'number' && this.#watches.get(on);
     if (watch) return this.#callWatch(watch, method, args[0]);
     if (returns === 'h' && method.startsWith('watch')) return this.#watch(new Watch(client, method, args[0], this.encoder, this.contract), Number(handle));
     if (typeof on === 'number') return this.#callHandle(client, method, returns, args, on);
-    if (method === 'wait') return clock.wait(args[0], args[1]).then(() => null);
+    if (method === 'wait') return (this.prefix ? clock.sleep(args[0]) : clock.wait(args[0], args[1])).then(() => null);
     if (method === 'reopen') return this.reopen().then(() => null);
-    const table = this.#tableFor(client, on);
+    const table = this.tableFor(client, on);
     if (isPromise(table)) return table.then((own) => this.#callTable(own, method, returns, args, handle));
     return this.#callTable(table, method, returns, args, handle);
   }
@@ -137,7 +134,7 @@ class OpenStore {
     const handle = this.#handles.get(number);
     if (!handle || ((method === 'next' || method === 'prev') && !handle.canMove)) return SKIPPED;
     if (handle.isMessage || method === 'close') this.#handles.delete(number);
-    if (handle.isMessage) return after(this.#tableFor(client, null), (table) => this.#callTable(table, method, returns, [handle.target]));
+    if (handle.isMessage) return after(this.tableFor(client, null), (table) => this.#callTable(table, method, returns, [handle.target]));
     if (method === 'close') return after(handle.target.close?.(), () => null);
     const moves = method === 'next' || method === 'prev' || method === 'seek';
     if (!moves || !functionOf(handle.target, method)) return this.#callTable(handle.target, method, returns, args);
@@ -150,7 +147,7 @@ class OpenStore {
 
   /** @param {Watch} watch @param {number} [handle] for a new one */
   async #watch(watch, handle) {
-    const table = await this.#tableFor(watch.client, null), subscribe = functionOf(table, watch.method);
+    const table = await this.tableFor(watch.client, null), subscribe = functionOf(table, watch.method);
     if (!subscribe) return SKIPPED;
     await watch.subscribe(subscribe.bind(table), functionOf(table, 'get').bind(table));
     if (handle === undefined) return null;
@@ -165,7 +162,7 @@ class OpenStore {
     if (method === 'close') return watch.close().then(() => null);
     if (method === 'resume') return watch.canResume ? this.#watch(watch) : SKIPPED;
     if (method !== 'catchUp') return SKIPPED;
-    const table = await this.#tableFor(watch.client, null);
+    const table = await this.tableFor(watch.client, null);
     return watch.catchUp(key, await functionOf(table, 'get').call(table, key));
   }
 
@@ -184,15 +181,6 @@ class OpenStore {
       last = clock.real.now();
     }
     return values;
-  }
-
-  /** @param {unknown} argument @param {string} space */
-  #noteKeys(argument, space) {
-    if (typeof argument === 'string' && argument.startsWith(this.prefix)) {
-      this.#written.set(space, (this.#written.get(space) ?? new Set()).add(argument));
-    } else if (typeof argument === 'object' && argument !== null && !(argument instanceof Uint8Array)) {
-      for (const part of Object.values(argument)) this.#noteKeys(part, space);
-    }
   }
 
   /**
@@ -269,7 +257,7 @@ class OpenStore {
     if (connection !== this.table) await connection?.close?.();
   }
 
-  async #closeAll() {
+  async close() {
     const handles = [...this.#handles.values()].reverse();
     this.#handles.clear();
     for (const watch of this.#watches.values()) await watch.close();
@@ -282,18 +270,8 @@ class OpenStore {
   }
 
   async reopen() {
-    await this.#closeAll();
+    await this.close();
     this.table = await this.open();
-  }
-
-  /** Deletes the run's keys from a shared store, and closes it. */
-  async close() {
-    for (const [space, keys] of this.#written) {
-      const table = await this.#tableFor('A', space || null);
-      // The store may refuse a key that it also refused to put.
-      for (const key of keys) await Promise.resolve().then(() => functionOf(table, 'delete')?.call(table, key)).catch(() => null);
-    }
-    await this.#closeAll();
   }
 }
 

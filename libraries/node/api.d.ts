@@ -159,6 +159,11 @@ export interface Environment {
 }
 
 export interface Options extends Declaration {
+  /**
+   * Each store is new and empty, and the test may destroy all data that it can reach. Otherwise keys get a prefix, and clear, queues
+   * and the moved clock are left out. `folder` implies it.
+   */
+  disposable?: boolean;
   /** The store reads the time in this process, so the test may move Date, performance.now and the timers. */
   clock?: boolean;
   /** The store keeps all its data in `folder`, so that `--faults crash` and `--faults power-loss` work. */

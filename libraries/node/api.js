@@ -61,6 +61,24 @@ function plainStoreOf(table) {
   };
 }
 
+/** Removes a key that the library has written, by whichever verb can. @param {Table} table @param {unknown} key */
+function removeKey(table, key) {
+  const steps = [{op: 'delete', key}];
+  const found = Object.entries({delete: key, remove: key, take: key, deleteMany: [key], batch: steps}).find(([verb]) => table[verb]);
+  return found && functionOf(table, found[0]).call(table, found[1]);
+}
+
+/** Whether get returns without a promise. The runs report its errors. @param {OpenStore} store */
+async function answersAtOnce(store) {
+  try {
+    const answer = store.call(['A', 'get', 'v', [store.contract.keys === 'number' ? 0 : 'causalcheckprobe']]);
+    await answer;
+    return !isPromise(answer);
+  } catch {
+    return false;
+  }
+}
+
 class ApiAdapter {
   /** @type {OpenStore | undefined} */
   #store;
@@ -76,7 +94,9 @@ class ApiAdapter {
   #mounted = process.env.CAUSALCHECK_FOLDER;
 
   /** @param {(environment: import('./api').Environment) => any} make @param {Options} options */
-  constructor(make, {clock: movesClock = false, folder = false, ...declaration}) {
+  constructor(make, {clock: movesClock = false, folder = false, disposable = false, ...declaration}) {
+    if (typeof disposable !== 'boolean') throw new TypeError('disposable has to be true or false');
+    this.isDisposable = disposable || folder;
     this.make = make;
     this.isInFolder = folder;
     this.declaration = declaration;
@@ -111,25 +131,24 @@ class ApiAdapter {
     return Object.assign(new OpenStore(table, open, prefix), {offer});
   }
 
-  /** Whether a new store is empty and shares nothing with another, so that a run may clear it. @param {OpenStore} first */
-  async #makesOwnStores(first) {
+  /** Whether a second store does not see a key of the first. That can veto `disposable`, and never grants it. @param {OpenStore} first */
+  async #areStoresApart(first) {
     const {table, contract} = first;
-    if (!table.put || !table.get) return true;
+    const isDeclared = this.isDisposable || process.env.CAUSALCHECK_DISPOSABLE === '1';
+    if (!table.put || !table.get || (contract.keys === 'number' && !isDeclared)) return true;
     const key = contract.keys === 'number' ? 914237061 : `causalcheck${randomUUID().replaceAll('-', '')}`;
     const value = {bytes: {$bytes: '76'}, number: 1}[String(contract.values)] ?? 'v';
-    const call = (/** @type {OpenStore} */ store, /** @type {string} */ method, /** @type {string} */ returns, /** @type {unknown[]} */ ...args) =>
-      store.call(['A', method, returns, args]);
-    const isThere = async (/** @type {OpenStore} */ store) => ![null, store.encoder.absent].includes(await call(store, 'get', 'v', key));
-    const listing = ['keys', 'entries', 'scan', 'list'].find((name) => table[name]);
-    const everything = listing === 'scan' ? [{limit: 1}] : listing === 'list' ? [''] : [];
-    if (table.size ? await call(first, 'size', 'v') !== 0 : listing && (await call(first, listing, 'l', ...everything)).length > 0) return false;
-    if (await isThere(first)) return false;
-    await call(first, 'put', '-', key, value);
-    const wasThere = await isThere(first);
+    // The runs make the same calls, and report their errors.
+    const attempt = (/** @type {() => unknown} */ call) => Promise.resolve().then(call).catch(() => null);
+    const read = async (/** @type {OpenStore} */ store) => JSON.stringify(await attempt(() => store.call(['A', 'get', 'v', [key]])));
+    const before = await read(first);
+    await attempt(() => first.call(['A', 'put', '-', [key, value]]));
+    const after = await read(first);
     // Two stores that cannot be open at once share a file or a port.
     const second = await this.#open({}, '').catch(() => undefined);
-    const areApart = second !== undefined && !await isThere(second) && wasThere === await isThere(first);
-    await call(first, 'delete', '-', key);
+    const areApart = second !== undefined && await read(second) === before && await read(first) === after;
+    await attempt(async () => removeKey(await first.tableFor('A', null), key));
+    if (second && !areApart) await attempt(async () => removeKey(await second.tableFor('A', null), key));
     await second?.close();
     return areApart;
   }
@@ -138,19 +157,18 @@ class ApiAdapter {
     const store = await this.#open({}, '');
     this.#isDescribed = true;
     const {table, contract, offer} = store;
-    const owned = await this.#makesOwnStores(store);
-    const probe = table.get && store.call(['A', 'get', 'v', [contract.keys === 'number' ? 0 : 'causalcheckprobe']]);
-    const synchronous = Boolean(table.get) && !isPromise(probe) && !table.operations && !table.enqueue;
-    await probe;
+    const apart = await this.#areStoresApart(store), disposable = this.isDisposable;
+    const synchronous = Boolean(table.get) && await answersAtOnce(store) && !table.operations && !table.enqueue;
     const forgets = contract.evicts || contract.capacity !== undefined;
     const {hello} = new base._Adapter(plainStoreOf(table), {...(forgets && {keeps: 'cache'}), ...this.declaration});
     const cascade = takesCascade(table);
     await store.close();
     this.#removeFolders();
     const helpers = Object.fromEntries([...usedHelpers].map(([name, functions]) => [name, sourceOf(functions)]));
-    return {...hello, near_misses: undefined, new_store_each_run: owned, ...(this.isInFolder && {folder: true, closes: true, remounts: true}),
+    return {...hello, near_misses: undefined, new_store_each_run: apart, ...(this.isInFolder && {folder: true, closes: true, remounts: true}),
             served_by: {...base._servedBy('api', table), helpers},
-            api: {...offer, options: this.#options, owned, overlaps: true, synchronous, cascade, clock: clock.isInstalled(), stretches: 'overlapping'}};
+            api: {...offer, options: this.#options, disposable, apart, owned: disposable && apart, overlaps: true, synchronous, cascade,
+                  clock: clock.isInstalled(), stretches: 'overlapping'}};
   }
 
   #removeFolders() {
@@ -179,6 +197,7 @@ class ApiAdapter {
     const store = (this.#store = await this.#open(request.api?.options ?? {}, request.api?.prefix ?? '', place));
     if (request.api) return {api: store.offer, text};
     this.#plain = new base._Adapter(plainStoreOf(store.table), {...this.declaration, ...(this.isInFolder && {folder: true})});
+    this.#plain.removeKey = (/** @type {string} */ key) => removeKey(store.table, key);
     await this.#plain.answer(request);
     return {};
   }
@@ -229,7 +248,7 @@ class ApiAdapter {
 /** @type {typeof import('./api').serve} */
 function serve(make, options = {}) {
   if (typeof make !== 'function') throw new TypeError('serve needs a function that makes a new store, such as () => fromMap(new Map())');
-  base._checkOptions('serve', options, [...base._FIELDS, 'clock']);
+  base._checkOptions('serve', options, [...base._FIELDS, 'clock', 'disposable']);
   const adapter = new ApiAdapter(make, options);
   base._serveLines((/** @type {unknown} */ request) => adapter.answer(request), process.stdout.write.bind(process.stdout));
 }

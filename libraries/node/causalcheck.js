@@ -529,7 +529,12 @@ class Adapter {
     this.#written = new Set();
     for (const session of this.#sessions.keys()) await this.#close(session);
     if (Reflect.get(this.hello, 'folder')) return;  // the next process has to find the keys
-    if ('put' in this.store) for (const key of written) await this.store.delete?.(key);
+    for (const key of written) await this.removeKey(key);
+  }
+
+  /** @param {string} key */
+  removeKey(key) {
+    return 'put' in this.store ? this.store.delete?.(key) : undefined;
   }
 }
 

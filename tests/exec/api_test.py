@@ -36,7 +36,7 @@ def make(env):
     for name, operation in operations.items():
         operation["model"] = lambda state, *args, name=name: verbs(state)[name](*args)
     return {"operations": operations, "model": collections.deque}
-serve(make)
+serve(make, disposable=True)
 """
 
 # It takes the verbs that refresh a key, the declared policy, and its real capacity.
@@ -81,7 +81,7 @@ class ApiTest(ProgramTest):
 
     def adapter(self, body: str, options: str = "{}") -> str:
         self.write("adapter.js", f"const {{serve, fromMap, Rejected}} = require('{SOURCE}/libraries/node/api');\n"
-                                 f"const shared = new Map([['mine', 'keep']]);\nserve({body}, {options});\n")
+                                 f"const shared = new Map([['mine', 'keep']]);\nserve({body}, {{disposable: true, ...{options}}});\n")
         return "node adapter.js"
 
     def holds(self, command: str, flags: str = "--runs 300") -> dict:
@@ -173,7 +173,7 @@ class Adapters(ApiTest):
         self.assertEqual(self.read("left"), "mine,keep")
         self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": f"exec:{command}",
                                             "script": [{"invoke": "clear"}, {"invoke": "get", "args": ["mine"]}]}))
-        self.sh("causalcheck replay plan.json")
+        self.assertIn("clear was not called", self.sh("causalcheck replay plan.json", 2))
         self.assertEqual(self.read("left"), "mine,keep")
 
     def test_legal_variation_is_reported_and_not_accused(self) -> None:
@@ -254,7 +254,7 @@ class Adapters(ApiTest):
                    "def make(env):\n"
                    "    data = {}\n"
                    "    return {**from_mapping(data), 'close': lambda: 1 / (len(data) < 2)}\n"
-                   "serve(make)")
+                   "serve(make, disposable=True)")
         node = self.adapter("() => { const map = new Map(); return {...fromMap(map), close: () => map.size > 1 && map.free()}; }")
         for command, error in ((node, "TypeError"), ("python3 closes.py", "ZeroDivisionError")):
             said = self.sh(f"causalcheck fuzz 'exec:{command}' {FIXED} --runs 20")

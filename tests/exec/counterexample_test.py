@@ -196,7 +196,7 @@ class Counterexamples(ProgramTest):
         self.write("map.mjs", f"import fs from 'node:fs';\nimport {{serve, fromMap}} from '{SOURCE}/libraries/node/api.js';\n"
                    "const isFaulty = fs.existsSync('bug');\n"
                    "serve(() => fromMap(new class extends Map { delete(key) { return isFaulty || super.delete(key); } }()));")
-        self.write("table.py", PYTHON_TABLE + "serve(lambda env: from_mapping(Store(), values='bytes'))")
+        self.write("table.py", PYTHON_TABLE + "serve(lambda env: from_mapping(Store(), values='bytes'), disposable=True)")
         self.write("awaits.py", PYTHON_TABLE + "serve(make_async)")
         for command in ("node map.mjs", "python3 table.py", "python3 awaits.py"):
             with self.subTest(command):
@@ -212,7 +212,7 @@ class Counterexamples(ProgramTest):
                      let puts = 0;
                      return {...verbs, async put(key, value) { ++puts; await null; map.set(key, value); --puts; },
                              async get(key) { if (isFaulty && puts > 0) throw new Error('no such key'); return map.get(key); }};
-                   });""")
+                   }, {disposable: true});""")
         self.write("bug", "busy")
         (found,) = self.result("fuzz 'exec:node busy.js' --seed 1 --runs 60", 2)["errors"]
         self.assertEqual(found["shrunk"]["calls"], 2)

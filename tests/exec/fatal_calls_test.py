@@ -19,7 +19,7 @@ serve(() => {{
   let wasCleared = false;
   return {{...fromMap(map), clear() {{ wasCleared = true; map.clear(); }}, has: (key) => (wasCleared && fail()) || map.has(key),
           size: () => (process.argv[3] ? Math.min(map.size, 1) : map.size)}};
-}});
+}}, {{disposable: true}});
 """
 
 PYTHON = """
@@ -37,7 +37,7 @@ def make(env):
             os._exit(7)
         return len(data)
     return {"put": put, "get": data.get, "maintain": size}
-serve(make)
+serve(make, disposable=True)
 """
 
 PLAIN = f"""

@@ -56,6 +56,7 @@ ApiTable table_over(const Data& data, const ApiEnvironment& environment, ApiBug 
 BackendTestResult tested_with(ApiBug bug) {
   const auto make = [bug](ApiEnvironment& environment) {
     ApiTable table = table_over(std::make_shared<Data::element_type>(), environment, bug);
+    table.disposable = true;
     table.operations["swap"] = Datum::of_list({"key", "key"});
     table.reference = [&environment] {
       return table_over(std::make_shared<Data::element_type>(), environment, ApiBug::kNone);
@@ -87,12 +88,30 @@ TEST(ApiStore, EachPlantedBugIsShownInItsOwnCalls) {
   }
 }
 
-TEST(ApiStore, StoresThatShareTheirDataAreRefused) {
-  const Data data = std::make_shared<Data::element_type>();
-  const auto made = make_api_backend(
-      [data](ApiEnvironment& environment) { return table_over(data, environment, ApiBug::kNone); });
-  ASSERT_TRUE(made.has_error());
-  EXPECT_NE(made.error().text.find("share their data"), std::string::npos);
+TEST(ApiStore, AStoreOfTheUserKeepsItsDataAndGetsNoOther) {
+  for (const bool is_declared : {false, true}) {
+    const Data data = std::make_shared<Data::element_type>();
+    (*data)["a"] = {"mine"};
+    const auto make = [data, is_declared](ApiEnvironment& environment) {
+      ApiTable table = table_over(data, environment, ApiBug::kNone);
+      table.verbs["clear"] = [data](const Arguments&) {
+        data->clear();
+        return Datum();
+      };
+      table.disposable = is_declared;
+      return table;
+    };
+    BackendTestOptions options;
+    options.runs = 30;
+    options.seed = 1;
+    options.out = "";
+    const BackendTestResult result =
+        test_backend([make] { return make_api_backend(make); }, options, {"Api", "api"},
+                     [](const std::string&) {});
+    EXPECT_TRUE(result.failures.empty()) << result.failures.front();
+    ASSERT_EQ(data->size(), 1U);
+    EXPECT_EQ(data->begin()->second.value.text(), "mine");
+  }
 }
 
 }  // namespace

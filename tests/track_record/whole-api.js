@@ -107,4 +107,4 @@ const STORES = {
   },
 };
 
-serve(STORES[process.argv[2]], {clock: ['@cacheable/node-cache', 'memory-cache', 'lru-cache'].includes(process.argv[2])});
+serve(STORES[process.argv[2]], {disposable: true, clock: ['@cacheable/node-cache', 'memory-cache', 'lru-cache'].includes(process.argv[2])});

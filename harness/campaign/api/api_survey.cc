@@ -281,6 +281,7 @@ class Survey {
                             way_of(ApiVerb::kExpire) != nullptr || menu_.contract.ttl_ms > 0;
     if (!can_expire) return;
     if (!pools_.moves_clock) {
+      if (pools_.left_out.contains("the moment of expiry")) return;
       pools_.left_out["the moment of expiry"] =
           "if the store reads the time in the adapter's process, pass serve the option clock";
       return;

@@ -274,6 +274,7 @@ void add_doctor(CLI::App& program, Action& action) {
   command->add_option("--check", a->only, "Run only this check; may be repeated")
       ->type_name("NAME");
   add_key_options(*command, a->words);
+  add_disposable_flag(*command);
   command->add_flag("--list", a->list, "List the checks and what each expects");
   command->add_flag("--json", a->json, "Print one JSON object");
   command->footer(

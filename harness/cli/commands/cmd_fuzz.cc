@@ -354,6 +354,7 @@ void add_fuzz(CLI::App& program, Action& action) {
       ->type_name("NAME[=VALUE]")
       ->allow_extra_args(false)
       ->take_all();
+  add_disposable_flag(*command);
   group("Checks");
   add_claim_options(*command, a->words);
   add_key_options(*command, a->words);

@@ -240,6 +240,7 @@ void add_replay(CLI::App& program, Action& action) {
       ->type_name("NAME[=VALUE]")
       ->allow_extra_args(false)
       ->take_all();
+  add_disposable_flag(*command);
   command->add_flag("--debug", a->debug,
                     "Wait without limit for a simulated adapter, so that it can stand at a "
                     "breakpoint; name the debugger in --backend");

@@ -1,10 +1,12 @@
 #include "harness/cli/options/judging_options.h"
 
 #include <CLI/CLI.hpp>
+#include <cstdlib>
 #include <optional>
 #include <string_view>
 #include <vector>
 
+#include "harness/api/store_access.h"
 #include "harness/cli/options/values.h"
 
 namespace causalcheck::cli {
@@ -33,6 +35,13 @@ void add_claim_options(CLI::App& command, JudgingWords& words) {
            "How level total orders events: by happened-before, or by recorded event "
            "number with 'instrumentation'",
            "WAY");
+}
+
+void add_disposable_flag(CLI::App& command) {
+  command.add_flag_callback(
+      "--disposable", [] { ::setenv(kDisposableVariable, "1", 1); },
+      "The test may destroy all data that the adapter's stores can reach. Adds clear, queues, a "
+      "moved clock and keys without a prefix; see docs/your-data.md");
 }
 
 void add_key_options(CLI::App& command, JudgingWords& words) {

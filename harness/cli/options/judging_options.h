@@ -35,6 +35,9 @@ void add_claim_options(CLI::App& command, JudgingWords& words);
 /// Adds --keeps, --deletes and --revisions: what a key-value store leaves of a key.
 void add_key_options(CLI::App& command, JudgingWords& words);
 
+/// Adds --disposable, which takes effect as it is parsed.
+void add_disposable_flag(CLI::App& command);
+
 /// Adds --reads, --slots, --scope, --retries and those of keys: what a recorded run was promised.
 void add_file_options(CLI::App& command, JudgingWords& words);
 

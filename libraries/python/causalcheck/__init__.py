@@ -722,6 +722,10 @@ class _Adapter:
         self.disconnect(session)
         return json.dumps(session.next) if self.is_feed and not missed else session.resume
 
+    def remove_key(self, key: str) -> None:
+        if _has(self.store, "put", "delete"):
+            self.call(self.store, "delete", key)
+
     def end_run(self) -> None:
         sessions, self.sessions = self.sessions, {}
         while self.threads:
@@ -735,8 +739,8 @@ class _Adapter:
         try:
             for session in sessions.values():
                 self.disconnect(session)
-            for key in written if _has(self.store, "put", "delete") else ():
-                self.call(self.store, "delete", key)
+            for key in written:
+                self.remove_key(key)
         except Exception:  # the next run has other keys, so it can begin all the same
             _print_error()
 

@@ -66,8 +66,8 @@ class Clock:
         return real_time() + cls.offset_ms / 1000
 
     @classmethod
-    def wait(cls, ms: float) -> None:
-        if cls.is_installed:
+    def wait(cls, ms: float, may_move: bool) -> None:
+        if cls.is_installed and may_move:
             cls.offset_ms += math.ceil(ms / 1000) * 1000
         else:
             real_sleep(ms / 1000)
@@ -177,7 +177,7 @@ class _Handle:
 
 
 class OpenStore:
-    """`open_table` makes the store. `prefix` is that of the run's keys in a store that is shared, and otherwise empty."""
+    """`open_table` makes the store. `prefix` is that of the run's keys, and empty if the store is disposable."""
 
     def __init__(self, open_table: Callable[[], Any], caller: _Caller, prefix: str) -> None:
         self.open_table, self.caller, self.prefix = open_table, caller, prefix
@@ -191,7 +191,6 @@ class OpenStore:
         self.namespaces: dict[tuple[str, str], Table] = {}
         self.handles: dict[int, _Handle] = {}
         self.watches: dict[int, Watch] = {}  # by handle; they outlast a reopening, to be resumed
-        self.written: set[tuple[str | None, str]] = set()  # by namespace: the keys to delete in the end
 
     def awaited(self, result: Any) -> Any:
         if result is None or type(result) in (str, bool, int, list, dict):
@@ -216,8 +215,6 @@ class OpenStore:
     def call(self, client: str, method: str, returns: str, arguments: list[Any], on: Any = None, handle: int = 0) -> Any:
         if self.encoder.has_bytes:
             arguments = with_bytes(arguments)
-        if self.prefix:
-            self.note_keys(arguments, on if isinstance(on, str) else None)
         if on in self.watches:
             return self.call_watch(self.watches[on], method, arguments)
         if _parts(method)[0] in ("watch", "watch_prefix"):
@@ -225,12 +222,12 @@ class OpenStore:
         if isinstance(on, int):
             return self.call_handle(client, method, returns, arguments, on)
         if method == "wait":
-            Clock.wait(arguments[0])
+            Clock.wait(arguments[0], may_move=not self.prefix)
             if self.caller.is_driven and not arguments[1]:
                 self.caller.sleep_in_loop(0.001)
             return None
         if method == "reopen":
-            self.close_all()
+            self.close()
             self.table = self.awaited(self.open_table())
             return None
         table = self.table_for(client, on)
@@ -335,13 +332,6 @@ class OpenStore:
             last = real_time()
         return values
 
-    def note_keys(self, argument: object, space: str | None) -> None:
-        if isinstance(argument, str) and argument.startswith(self.prefix):
-            self.written.add((space, argument))
-        elif isinstance(argument, (list, dict)):
-            for part in argument.values() if isinstance(argument, dict) else argument:
-                self.note_keys(part, space)
-
     def stretch(self, calls: list[list[Any]], timeout_ms: float = math.inf) -> _Json:
         """Makes the calls of one request, one after another."""
         results: list[Any] = []
@@ -380,7 +370,7 @@ class OpenStore:
         if connection is not None and connection is not self.table:
             self.close_of(connection)
 
-    def close_all(self) -> None:
+    def close(self) -> None:
         for watch in self.watches.values():
             watch.close()
         while self.handles:
@@ -392,10 +382,3 @@ class OpenStore:
         self.namespaces = {}
         table, self.table = self.table, {}
         self.close_of(table)
-
-    def close(self) -> None:
-        """Deletes the run's keys from a shared store, and closes it."""
-        self.prefix = ""
-        for space, key in self.written:
-            self.stretch([["A", "delete", "-", [key], space]])
-        self.close_all()

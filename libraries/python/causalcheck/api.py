@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import re
 import shutil
@@ -111,10 +112,19 @@ def _plain_store_of(store: OpenStore, table: Table) -> object:
     return plain
 
 
+def _remove_key(store: OpenStore, table: Table, key: object) -> None:
+    """Removes a key that the library has written, by whichever verb can."""
+    arguments = {"delete": key, "remove": key, "take": key, "delete_many": [key], "batch": [("delete", key)]}
+    verb = next((verb for verb in arguments if table.get(verb)), None)
+    if verb:
+        store.awaited(function_of(table, verb)(arguments[verb]))
+
+
 class _ApiAdapter(_Adapter):
-    def __init__(self, make: Callable[[Environment], object], threads: bool, folder: bool, declaration: _Json) -> None:
+    def __init__(self, make: Callable[[Environment], object], threads: bool, folder: bool, disposable: bool, declaration: _Json) -> None:
         super().__init__(types.SimpleNamespace(put=_refuse, get=_refuse), _Caller(None, False), threads, declaration)
         self.make_table, self.has_threads, self.is_in_folder = make, threads, folder
+        self.is_disposable = disposable or bool(folder)
         self.declaration = {**declaration, "folder": True, "closes": True, "remounts": True} if folder else declaration
         self.open_store: OpenStore | None = None
         self.model: OwnModel | None = None
@@ -136,46 +146,49 @@ class _ApiAdapter(_Adapter):
         self.adopt(_plain_store_of(store, table), self.has_threads or _is_async_function(first),
                    {**({"keeps": "cache"} if forgets else {}), **self.declaration})
 
-    def makes_own_stores(self, first: OpenStore) -> bool:
-        """Whether a new store is empty and shares nothing with another, so that a run may clear it."""
+    def are_stores_apart(self, first: OpenStore) -> bool:
+        """Whether a second store does not see a key of the first. That can veto `disposable`, and never grants it."""
         table, contract = first.table, first.contract
-        if not (table.get("put") and table.get("get")):
+        is_declared = self.is_disposable or os.environ.get("CAUSALCHECK_DISPOSABLE") == "1"
+        if not (table.get("put") and table.get("get")) or (contract.get("keys") == "number" and not is_declared):
             return True
         key = 914237061 if contract.get("keys") == "number" else "causalcheck" + os.urandom(16).hex()
         value = {"bytes": {"$bytes": "76"}, "number": 1}.get(contract.get("values", ""), "v")
 
-        def is_there(store: OpenStore) -> bool:
-            return store.call("A", "get", "v", [key]) not in (None, store.encoder.absent)
+        # The runs make the same calls, and report their errors.
+        def read(store: OpenStore) -> object:
+            return store.stretch([["A", "get", "v", [key]]])["results"]
 
-        listings: dict[str, list[Any]] = {"size": [], "keys": [], "entries": [], "scan": [{"limit": 1}], "list": [""]}
-        listing = next((name for name in listings if table.get(name)), None)
-        if (listing and first.call("A", listing, "v" if listing == "size" else "l", listings[listing])) or is_there(first):
-            return False
-        first.call("A", "put", "-", [key, value])
-        was_there = is_there(first)
-        try:
-            second = self.new_store({})
-        except Exception:  # noqa: BLE001 - two stores that cannot be open at once share a file or a port
-            are_apart = False
-        else:
-            are_apart = not is_there(second) and was_there == is_there(first)
-            second.close()
-        first.call("A", "delete", "-", [key])
+        before = read(first)
+        first.stretch([["A", "put", "-", [key, value]]])
+        after, stores = read(first), [first]
+        with contextlib.suppress(Exception):  # two stores that cannot be open at once share a file or a port
+            stores.append(self.new_store({}))
+        are_apart = len(stores) == 2 and read(stores[1]) == before and read(first) == after
+        for store in stores[:1] if are_apart else stores:
+            with contextlib.suppress(Exception):
+                _remove_key(store, store.table_for("A", None), key)
+        for store in stores[1:]:
+            store.close()
         return are_apart
+
+    def remove_key(self, key: str) -> None:
+        if self.open_store:
+            _remove_key(self.open_store, self.open_store.table, key)
 
     def greeting(self) -> _Json:
         store = self.new_store({})
         self.is_described = True
-        offer, owned = _offer_of(store.table), self.makes_own_stores(store)
+        offer, apart = _offer_of(store.table), self.are_stores_apart(store)
         self.take_store(store)
         overlaps = not self.hello["in_turn"] or bool(self.hello.get("process_per_client"))
-        offer.update(options=self.options, owned=owned, overlaps=overlaps, cascade=_takes_cascade(store),
-                     clock=Clock.is_installed, stretches="sequential")
+        offer.update(options=self.options, disposable=self.is_disposable, apart=apart, owned=self.is_disposable and apart,
+                     overlaps=overlaps, cascade=_takes_cascade(store), clock=Clock.is_installed, stretches="sequential")
         served_by = _served_as("api", offer["connects"], self.call.is_driven or any(map(_is_async_function, store.table.values())))
         served_by["helpers"] = {helper.__name__: _source_of(helper) for helper in _used_helpers}
         self.open_store = store
         self.end_run()
-        return {**self.hello, "near_misses": None, "served_by": served_by, "new_store_each_run": owned, "api": offer}
+        return {**self.hello, "near_misses": None, "served_by": served_by, "new_store_each_run": apart, "api": offer}
 
     def end_run(self) -> None:
         store, threads = self.open_store, list(self.threads.values())
@@ -216,7 +229,7 @@ class _ApiAdapter(_Adapter):
         if op == "model":
             self.model = self.model or OwnModel(store)
             return {"api": {"steps": self.model.steps(request["state"], request["calls"])}}
-        if request["calls"][0][1] == "reopen":  # a connection is closed by its own thread
+        if request["calls"][0][1] == "reopen" or not request["session"]:  # a connection is closed by its own thread
             for number, session in list(self.sessions.items()):
                 if number in self.threads and number != request["session"]:
                     self.threads[number].submit(self.disconnect, session).result()
@@ -234,7 +247,7 @@ class _ApiAdapter(_Adapter):
 
 
 def serve(make: Callable[[Environment], object], *, threads: bool = False, clock: bool = False, folder: bool = False,
-          **declaration: object) -> None:
+          disposable: bool = False, **declaration: object) -> None:
     """Makes this process the adapter of the stores that `make` returns, one for each run.
 
     `make` returns a dict of verbs, in snake case: {"put": ..., "get": ..., "put_if_absent": ..., "contract": {...}}.
@@ -243,15 +256,19 @@ def serve(make: Callable[[Environment], object], *, threads: bool = False, clock
     threads: several threads may call the store at once. Calls also overlap with `connect`, or with an async `put`.
     clock: the store reads the time in this process, so the test may move the clocks of the module `time`.
     folder: the store keeps all its data in `env.folder`, so that `--faults crash` and `--faults power-loss` work.
+    disposable: each store is new and empty, and the test may destroy all data that it can reach. Otherwise keys get a prefix, and
+        clear, queues and the moved clock are left out. `folder` implies it.
     `declaration` is as for `causalcheck.serve`.
     """
     if not callable(make):
         raise TypeError("serve needs a function that makes a new store, such as lambda env: from_mapping({})")
-    for warning in _check_options("serve", declaration, "threads", "clock"):
+    if not isinstance(disposable, bool):
+        raise TypeError("disposable has to be True or False")
+    for warning in _check_options("serve", declaration, "threads", "clock", "disposable"):
         print(warning, file=sys.stderr)
     if clock:
         Clock.install()
-    _ApiAdapter(make, threads, folder, declaration).serve()
+    _ApiAdapter(make, threads, folder, disposable, declaration).serve()
 
 
 def from_mapping(mapping: MutableMapping[Any, Any], **contract: object) -> dict[str, Any]:
@@ -273,12 +290,15 @@ def from_mapping(mapping: MutableMapping[Any, Any], **contract: object) -> dict[
         return True
 
     def offered(name: str, function: Callable[..., object]) -> Callable[..., object] | None:
-        return function if hasattr(mapping, name) else None
+        return function if getattr(mapping, name, None) is not None else None
 
     return {
-        "put": mapping.__setitem__, "get": {"item": get_item, "get": lambda key: mapping.get(key, absent)},
-        "delete": remove, "remove": remove, "has": lambda key: key in mapping, "size": lambda: len(mapping),
-        "keys": lambda: iter(mapping), "take": offered("pop", lambda key: mapping.pop(key, absent)),
+        "put": mapping.__setitem__,
+        "get": {"item": get_item, **({"get": lambda key: mapping.get(key, absent)} if hasattr(mapping, "get") else {})},
+        "delete": offered("__delitem__", remove), "remove": offered("__delitem__", remove),
+        "has": offered("__contains__", lambda key: key in mapping) or offered("__iter__", lambda key: key in mapping),
+        "keys": offered("__iter__", lambda: iter(mapping)) or offered("keys", lambda: mapping.keys()),
+        "size": offered("__len__", lambda: len(mapping)), "take": offered("pop", lambda key: mapping.pop(key, absent)),
         "get_or_put": offered("setdefault", lambda key, value: mapping.setdefault(key, value)),
         "put_many": offered("update", lambda pairs: mapping.update([(key, value) for key, value in pairs])),
         "values": offered("values", lambda: mapping.values()), "entries": offered("items", lambda: mapping.items()),
