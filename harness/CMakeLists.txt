@@ -96,6 +96,8 @@ causalcheck_add_library(
     api_store/watched_store.cc api_store/watched_store.h
 
     campaign/api/api_survey.cc campaign/api/api_survey.h
+    campaign/api/legal_variation.cc campaign/api/legal_variation.h
+    campaign/api/store_limits.cc campaign/api/store_limits.h
     campaign/api/known_causes.cc campaign/api/known_causes.h
     campaign/artifacts.cc campaign/artifacts.h
     campaign/backend_subject.cc
@@ -127,6 +129,8 @@ causalcheck_add_library(
     campaign/campaign_verdict.cc
     campaign/corpus.cc campaign/corpus.h
     campaign/coverage_text.cc campaign/coverage_text.h
+    campaign/gaps.cc campaign/gaps.h
+    campaign/offered.cc campaign/offered.h
     campaign/intermission.h
     campaign/run_again.h
     campaign/run_facts.cc campaign/run_facts.h
@@ -308,6 +312,7 @@ causalcheck_add_library(
     run/call_outcomes.cc run/call_outcomes.h
     run/checked_in.h
     run/coverage.cc run/coverage.h
+    run/decided_calls.cc run/decided_calls.h
     run/fresh_name.cc run/fresh_name.h
     run/inconclusive.cc run/inconclusive.h
     run/late_listing.cc run/late_listing.h

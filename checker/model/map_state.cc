@@ -120,7 +120,9 @@ bool KeyAccess::observe(const Datum& key, const Fits& fits, bool shows_value) {
                               ? std::ranges::count(versions, Holds::kAnything, &Version::holds) == 0
                               : may_be_absent(found->second) != may_be_present(found->second);
   for (const Version& version : versions) {
-    if (is_decided && is_visible(version) && fits(version)) decide(&version);
+    if (!is_decided || !is_visible(version) || !fits(version)) continue;
+    // A value that has expired is missing whether or not it was ever stored.
+    decide(version.holds == Holds::kNothing || may_be_there(version) ? &version : nullptr);
   }
   if (narrows_ && versions.size() > 1 && !found->second.is_unsettled) {
     std::erase_if(versions, [&](const Version& version) { return !fits(version); });

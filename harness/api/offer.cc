@@ -23,6 +23,7 @@ struct ContractField {
   bool takes_number = false;
   std::vector<std::string> words{};     // one of which it may be
   std::vector<std::string> elements{};  // of which it may be a list
+  bool takes_names = false;             // a list of any texts
 };
 
 std::vector<std::string> verb_names() {
@@ -56,6 +57,7 @@ std::vector<ContractField> contract_fields() {
       {"duplicates", true},
       {"redelivery_ms", false, true},
       {"lag_ms", false, true},
+      {"untested", false, false, {}, {}, true},
       {"watch",
        false,
        false,
@@ -74,6 +76,8 @@ Attempt<void> validate_field(const ContractField& field, const Datum& value) {
   if (value.is_null() || (value.is_boolean() && field.takes_boolean) ||
       (value.is_number() && value.number() >= 0 && field.takes_number) ||
       is_among(value, field.words) ||
+      (value.is_list() && field.takes_names &&
+       std::ranges::all_of(value.items(), &Datum::is_text)) ||
       (value.is_list() && !field.elements.empty() &&
        std::ranges::all_of(value.items(), is_element))) {
     return {};
@@ -81,6 +85,7 @@ Attempt<void> validate_field(const ContractField& field, const Datum& value) {
   std::vector<std::string> forms = field.words;
   if (field.takes_boolean) forms.emplace_back("true or false");
   if (field.takes_number) forms.emplace_back("a number from 0 on");
+  if (field.takes_names) forms.emplace_back("a list of names");
   if (!field.elements.empty()) forms.push_back("a list of " + listed(field.elements));
   return Refusal::because(fmt::format("the contract's {} is {}; it takes {}", field.name,
                                       brief_text(value), listed(forms)));

@@ -15,6 +15,7 @@
 #include "harness/campaign/api/known_causes.h"
 #include "harness/campaign/campaign_shrink.h"
 #include "harness/campaign/folder/folder_planner.h"
+#include "harness/campaign/offered.h"
 #include "harness/campaign/run_again.h"
 #include "harness/campaign/run_facts.h"
 #include "harness/campaign/simulation/step_text.h"
@@ -27,6 +28,7 @@
 #include "harness/owns_folder.h"
 #include "harness/plan/plan_file.h"
 #include "harness/report/timeline_svg.h"
+#include "harness/run/inconclusive.h"
 #include "harness/server_logs.h"
 #include "harness/speaks_exec.h"
 
@@ -52,7 +54,8 @@ class BackendWorker final : public Worker {
       : options_(options),
         guided_(guided),
         backend_(std::move(backend)),
-        causes_(std::move(causes)) {
+        causes_(std::move(causes)),
+        offered_(offered_by(*backend_, options)) {
     const FaultPowers powers = powers_of(*backend_);
     const bool has_strings = powers.api == nullptr || powers.api->api_offer()["cascade"].is_true();
     if (powers.folder != nullptr && powers.folder->disk_faults() != nullptr && has_strings) {
@@ -64,9 +67,7 @@ class BackendWorker final : public Worker {
                                                   : kOne);
     }
     if (const OffersApi* const api = powers.api) {
-      planner_.emplace(api->api_offer(), [this](const Plan& plan) {
-        return trial(plan).failure ? nullptr : &runner().bare_history();
-      });
+      planner_.emplace(api->api_offer(), [this](const Plan& plan) { return survey(plan); });
     }
   }
 
@@ -113,7 +114,11 @@ class BackendWorker final : public Worker {
         return false;
       plan_ = draw_plan(options_.plan, seed);
       if (folder_planner_ && folder_planner_->complete(options_.plan, plan_)) return true;
-      if (planner_) planner_->complete(options_.plan, plan_);
+      if (planner_) {
+        std::string seen = planner_->complete(options_.plan, plan_);
+        if (!seen.empty()) seen_in_survey_ = std::move(seen);
+        if (!seen_in_survey_.empty()) return true;
+      }
       if (causes_ != nullptr && is_of_api(plan_.script)) causes_->avoid(plan_);
       return true;
     }
@@ -138,10 +143,13 @@ class BackendWorker final : public Worker {
       return runs_ == nullptr ? run_again(runner(), plan_, recorded_.calls())
                               : runner().run(runs_->plan(), runs_->guide());
     };
-    if (!folder_planner_) return watched(run_plan);
-    folder_planner_->begin_run(plan_);
+    if (folder_planner_) folder_planner_->begin_run(plan_);
     RunResult result = watched(run_plan);
-    folder_planner_->end_run(plan_);
+    if (folder_planner_) folder_planner_->end_run(plan_);
+    const std::string seen = std::exchange(seen_in_survey_, {});
+    if (!seen.empty() && result.report.verdict != Verdict::kBreaks && !result.report.cut_off) {
+      cut_off_by("in the trial calls before the run: " + seen, result.report);
+    }
     return result;
   }
   Attempt<bool> has_more(Verdict verdict) override {
@@ -153,7 +161,9 @@ class BackendWorker final : public Worker {
     return runs_ == nullptr ? Attempt<bool>(false) : runs_->go_on(runner().bare_history(), verdict);
   }
   void count(CampaignSummary& summary) const override {
-    if (planner_ && is_of_api(plan_.script)) planner_->add_news(summary.coverage);
+    if (offered_) summary.coverage.merge(*offered_);
+    offered_.reset();
+    if (planner_) planner_->add_news(summary.coverage);
   }
   void count_between_runs(CampaignSummary& summary) override {
     if (folder_planner_) folder_planner_->add_news(summary.faults);
@@ -197,6 +207,16 @@ class BackendWorker final : public Worker {
     if (abandoned() || options_.stopped()) return {.failure = RunFailure{}};
     return watched([&] { return runner().run(plan); });
   }
+  /// The same for the planner, which sees only the history. An exit may have left no trace there.
+  const History* survey(const Plan& plan) {
+    const RunResult result = trial(plan);
+    if (result.failure) {
+      if (!options_.stopped()) seen_in_survey_ = result.failure->text;
+      return nullptr;
+    }
+    if (result.report.why.starts_with(kWentDown)) seen_in_survey_ = result.report.why;
+    return &runner().bare_history();
+  }
   void learn_cause(Verdict verdict);
   std::optional<std::string> difference(const Plan& again, RunResult& second);
   std::vector<SimulatedStep> confirm(FoundViolation& found);
@@ -207,7 +227,9 @@ class BackendWorker final : public Worker {
   const BackendSubject::Guided& guided_;
   std::unique_ptr<Backend> backend_;
   const std::shared_ptr<KnownCauses> causes_;  // null unless the campaign keeps going
+  mutable std::optional<Coverage> offered_;    // until it is counted
   mutable std::optional<ApiPlanner> planner_{};
+  std::string seen_in_survey_{};  // what went wrong there; the next run cannot hold
   std::optional<FolderPlanner> folder_planner_{};
   std::string name_{};
   WatchList* watches_ = nullptr;

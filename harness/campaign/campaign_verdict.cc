@@ -7,6 +7,7 @@
 
 #include "harness/campaign/campaign_summary.h"
 #include "harness/campaign/coverage_text.h"
+#include "harness/campaign/gaps.h"
 #include "harness/campaign/summary_text.h"
 #include "harness/run/coverage.h"
 #include "harness/text/words.h"
@@ -91,7 +92,7 @@ std::string errors_against(const CampaignSummary& summary) {
     std::string why = calls_against(static_cast<CallType>(i), summary.calls[i], ppm);
     if (!why.empty()) return why;
   }
-  return {};
+  return why_never_worked(summary);
 }
 
 /// The guarantees that the user named and no run checked, each with its reason.
@@ -181,6 +182,7 @@ CampaignVerdict judge_campaign(const CampaignSummary& summary, bool interleaves,
   if (never_inside) {
     return unknown("the backend yields inside its operations, and no other client ever ran there");
   }
+  if (std::string why = why_not_strict(summary); !why.empty()) return unknown(std::move(why));
   return {Verdict::kHolds, {}};
 }
 

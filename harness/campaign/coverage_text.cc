@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "checker/visible.h"
+#include "harness/campaign/gaps.h"
 #include "harness/text/words.h"
 
 namespace causalcheck {
@@ -42,15 +43,17 @@ void add_never_called(const CampaignSummary& summary, std::vector<Untested>& all
   }
   if (coverage.offers_expiry && coverage.expiring_writes == 0) by_reason[""].emplace_back("expiry");
   for (const auto& [reason, names] : by_reason) {
-    all.push_back(
-        {"never-called", fmt::format("{}: offered, but never called{}", listed(names), reason)});
+    all.push_back({"never-called",
+                   fmt::format("{}: offered, but never called{}", listed(names), reason), names});
   }
   const auto calls_of = [&summary](CallType type) {
     return summary.calls[static_cast<std::size_t>(type)];
   };
   if (calls_of(CallType::kSubscribe).succeeded > 0 &&
       calls_of(CallType::kNotification).calls == 0) {
-    all.push_back({"never-called", "notifications: clients subscribed, but none was checked"});
+    all.push_back({"never-called",
+                   "notifications: clients subscribed, but none was checked",
+                   {"notifications"}});
   }
   std::vector<std::string> faults;
   for (std::size_t i = 0; i < kFaultKindCount; ++i) {
@@ -70,21 +73,9 @@ void add_missing_methods(const Coverage& coverage, std::vector<Untested>& all) {
     all.push_back({"missing-method",
                    fmt::format("{0}: the store has no such method; if its {1} does that, call it "
                                "from a method named {0}",
-                               visible(method), visible(similar))});
+                               visible(method), visible(similar)),
+                   {visible(similar)}});
   }
-}
-
-void add_untested_api(const Coverage& coverage, std::vector<Untested>& all) {
-  std::vector<std::string> never;
-  for (const auto& [method, calls] : coverage.api_calls) {
-    if (calls == 0) never.push_back(visible(method));
-  }
-  if (!never.empty())
-    all.push_back({"never-called", listed(never) + ": offered, but no call succeeded"});
-  std::map<std::string, std::vector<std::string>> by_reason;
-  for (const auto& [what, why] : coverage.left_out) by_reason[why].push_back(visible(what));
-  for (const auto& [why, whats] : by_reason)
-    all.push_back({"left-out", listed(whats) + ": " + why});
 }
 
 }  // namespace
@@ -125,13 +116,14 @@ void add_untested_workload(const CampaignSummary& summary, std::vector<Untested>
     all.push_back(
         {"transaction-lost-updates", fmt::format("lost updates in transactions: {}", why)});
   }
-  if (!coverage.api_calls.empty()) return add_untested_api(coverage, all);
+  add_undecided(coverage, all);
+  if (!coverage.decided.empty() || !coverage.api_calls.empty()) return;
   add_never_called(summary, all);
   add_missing_methods(coverage, all);
   if (coverage.expiring_writes > 0) {
     all.push_back({"early-expiry",
-                   "values that expire too early: a time to live was 2 ms or an hour; serve the "
-                   "store's whole API with a clock (docs/whole-api.md)"});
+                   "values that expire too early or too late: a time to live was 2 ms or an hour; "
+                   "serve the store's whole API with a clock (docs/whole-api.md)"});
   }
   if (coverage.keys_alive > 0) {
     all.push_back({"more-keys", fmt::format("more than {}: no run had more with a value at once",

@@ -8,6 +8,7 @@
 #include "harness/campaign/campaign.h"
 #include "harness/campaign/coverage_text.h"
 #include "harness/record/shaped_value.h"
+#include "harness/text/shell_word.h"
 #include "harness/text/words.h"
 
 namespace causalcheck {
@@ -79,12 +80,13 @@ void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& 
 std::string first_line(const std::string& text) { return text.substr(0, text.find('\n')); }
 
 void add_refused_values(const AllValueOutcomes& values, std::vector<Untested>& all) {
-  const auto add = [&all](const std::string& which, const CallErrors& errors,
-                          std::string_view but) {
+  const auto add = [&all](const std::string& which, const CallErrors& errors, std::string_view but,
+                          const std::string& gap) {
     all.push_back(
         {"refused-values",
          fmt::format("{}: a limit of the store, which refused {}{}; the first error: {}", which,
-                     counted(errors.calls, "write"), but, first_line(errors.first))});
+                     counted(errors.calls, "write"), but, first_line(errors.first)),
+         {gap}});
   };
   ValueOutcomes by_size;
   for (std::size_t i = 0; i < values.size(); ++i) {
@@ -96,14 +98,16 @@ void add_refused_values(const AllValueOutcomes& values, std::vector<Untested>& a
       by_size.merge(one);
     } else {
       add(std::string(values_text(kind)), one.refused,
-          one.accepted == 0 ? "" : " and accepted " + grouped(one.accepted));
+          one.accepted == 0 ? "" : " and accepted " + grouped(one.accepted),
+          fmt::format("{} values", to_string(kind)));
     }
   }
   if (by_size.refused.calls == 0) return;
   add(fmt::format("values of {} or more", counted(by_size.shortest_refused, "byte")),
       by_size.refused,
       by_size.accepted == 0 ? ""
-                            : " and accepted up to " + counted(by_size.longest_accepted, "byte"));
+                            : " and accepted up to " + counted(by_size.longest_accepted, "byte"),
+      "long values");
 }
 
 std::string timeout_text(Time time) {
@@ -139,7 +143,7 @@ std::vector<Untested> not_tested(const CampaignSummary& summary) {
     if (is_optional_method(type) && calls.unexplained.calls > 0) {
       text += "; the first error: " + first_line(calls.unexplained.first);
     }
-    all.push_back({"call-type", std::move(text)});
+    all.push_back({"call-type", std::move(text), {std::string(to_string(type))}});
   }
   for (const Guarantee id : all_guarantees()) {
     if (summary[id].runs_undecided == 0) continue;
@@ -187,6 +191,10 @@ std::string limit_flags(const RunLimits& limits) {
   if (limits.max_error_ppm) flags += " --max-error-rate " + rate_text(*limits.max_error_ppm);
   if (limits.call_timeout) flags += " --call-timeout " + timeout_text(*limits.call_timeout);
   if (limits.stall_timeout) flags += " --stall-timeout " + timeout_text(*limits.stall_timeout);
+  if (limits.strict) flags += " --strict";
+  if (!limits.untested.empty()) {
+    flags += " --untested " + shell_word(fmt::format("{}", fmt::join(limits.untested, ",")));
+  }
   return flags;
 }
 

@@ -14,6 +14,8 @@ struct FoundViolation;
 struct Untested {
   std::string id{};    // for programs; docs/json.md lists them
   std::string text{};  // one line for people
+  /// What the adapter offers of it. Empty for a limit of the campaign or of CausalCheck.
+  std::vector<std::string> gaps{};
 };
 
 [[nodiscard]] std::vector<Untested> not_tested(const CampaignSummary& summary);

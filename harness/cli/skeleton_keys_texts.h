@@ -173,7 +173,7 @@ CAUSALCHECK_CONFORMANCE(@Name@, Conforms, make_@name@);
 // Three clients whose calls overlap, and clean restarts. A failure says what broke and why, and
 // prints the command that runs it again; CAUSALCHECK_TIME=60s fuzzes for a minute instead.
 CAUSALCHECK_TEST(@Name@, Holds, make_@name@,
-                 {.runs = 500, .time = std::chrono::seconds(30),
+                 {.runs = 500, .time = std::chrono::seconds(30), .limits = {.strict = true},
                   .execution = causalcheck::Execution::kThreads});
 
 // The rest need a store made from a folder. This one is killed with SIGKILL: inside calls, during

@@ -109,7 +109,7 @@ CAUSALCHECK_CONFORMANCE(@Name@, Conforms, make_@name@);
 
 // A hundred seeds of three clients that write and poll. A failure says what broke and why, and
 // prints the command that runs it again; CAUSALCHECK_TIME=60s fuzzes for a minute instead.
-CAUSALCHECK_TEST(@Name@, Holds, make_@name@, {});
+CAUSALCHECK_TEST(@Name@, Holds, make_@name@, {.limits = {.strict = true}});
 
 // Two topics, and more to do.
 CAUSALCHECK_TEST(@Name@, HoldsOverTwoTopics, make_@name@, {.topics = 2, .events = 200});

@@ -1,7 +1,6 @@
 #include "harness/run/api_run.h"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <map>
 #include <utility>
@@ -169,26 +168,6 @@ void note_api_error(const Report& report, Recorder& recorder) {
 
 bool is_hang(std::string_view fingerprint) {
   return fingerprint == error_fingerprint({.error = model::kNoReturn});
-}
-
-void add_api_coverage(const History& history, Coverage& coverage) {
-  std::array<std::uint64_t, kApiVerbs.size()> by_verb{};
-  // A watch that never got a notification was not tested.
-  const auto was_notified = [&history](const Invocation& watch) {
-    return std::ranges::any_of(history.api_calls, [&watch](const ApiCall& call) {
-      return call.invocation.on.number() == watch.handle &&
-             !call.reply.result["events"].items().empty();
-    });
-  };
-  for (const ApiCall& call : history.api_calls) {
-    if (!call.reply.is_ok() || call.invocation.verb >= ApiVerb::kOpen) continue;
-    if (opens_watch(call.invocation.verb) && !was_notified(call.invocation)) continue;
-    ++(call.invocation.way.empty() ? by_verb[static_cast<std::size_t>(call.invocation.verb)]
-                                   : coverage.api_calls[call.invocation.method()]);
-  }
-  for (std::size_t i = 0; i < by_verb.size(); ++i) {
-    if (by_verb[i] > 0) coverage.api_calls[std::string(kApiVerbs[i].name)] += by_verb[i];
-  }
 }
 
 }  // namespace causalcheck

@@ -35,6 +35,4 @@ void note_api_error(const Report& report, Recorder& recorder);
 /// Whether an UnexplainedError with this fingerprint is a call that did not return.
 [[nodiscard]] bool is_hang(std::string_view fingerprint);
 
-void add_api_coverage(const History& history, Coverage& coverage);
-
 }  // namespace causalcheck

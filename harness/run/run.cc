@@ -14,6 +14,7 @@
 #include "harness/plan/script_rules.h"
 #include "harness/run/api_run.h"
 #include "harness/run/checked_in.h"
+#include "harness/run/decided_calls.h"
 #include "harness/run/inconclusive.h"
 #include "harness/run/retries.h"
 #include "harness/run/run_parts.h"
@@ -164,9 +165,12 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
     }
   }
   if (info_.api_options) {
-    add_api_coverage(bare_history(), result.coverage);
     note_api_error(result.report, recorder_);
     note_withheld_calls(plan, bare_history(), result.report);
+    if (std::string why = missing_call(plan, bare_history());
+        !why.empty() && !result.report.cut_off) {
+      cut_off_by(std::move(why), result.report);
+    }
   } else if (!drain_problem().empty()) {
     cut_off_by(final_read_failure(bare_history(), drain_problem()), result.report);
   }
@@ -206,6 +210,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   if (!plan.faults.empty()) {
     result.faults = count_faults(recorder_.history(), faults_of(plan.faults));
   }
+  count_decided(bare_history(), api_ == nullptr ? Datum() : api_->api_offer(), result);
   if (had_faults_ && faults_->long_fault() != nullptr) {
     result.long_faults = faults_->long_fault()->tally();
   }

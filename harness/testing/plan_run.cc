@@ -4,17 +4,47 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <set>
 #include <stdexcept>
+#include <utility>
 
 #include "checker/explain.h"
+#include "checker/visible.h"
+#include "harness/api/offer.h"
+#include "harness/backend_powers.h"
+#include "harness/offers_api.h"
 #include "harness/run/run.h"
 #include "harness/text/words.h"
 
 namespace causalcheck {
+namespace {
+
+/// A drawn plan calls only the plain methods of a table. This says so once for each table.
+void name_uncalled_methods(Backend& backend) {
+  const OffersApi* const api = powers_of(backend).api;
+  if (api == nullptr) return;
+  std::set<ApiVerb> plain{ApiVerb::kPut, ApiVerb::kGet, ApiVerb::kDelete};
+  std::vector<std::string> names;
+  for (const Invocation& method : methods_in(api->api_offer())) {
+    if (plain.erase(method.verb) == 0) names.push_back(visible(method.method()));
+  }
+  for (const auto& [name, choices] : api->api_offer()["options"].members()) {
+    names.push_back("the option " + visible(name));
+  }
+  thread_local std::vector<std::string> last_named;
+  if (std::exchange(last_named, names) == names || names.empty()) return;
+  fmt::print(
+      "not tested: {}; a plan without a script calls only put, get and delete. Use "
+      "CAUSALCHECK_TEST for the whole table\n",
+      listed(names));
+}
+
+}  // namespace
 
 PlanRun run_plan(const BackendMaker& make, const Plan& plan) {
   Result<std::unique_ptr<Backend>> backend = make();
   if (!backend) throw std::runtime_error("the backend could not be made: " + backend.error().text);
+  if (plan.script.empty()) name_uncalled_methods(**backend);
   Runner runner(*std::move(backend), RunnerOptions{});
   RunResult result = runner.run(plan);
   if (result.failure) throw std::runtime_error(result.failure->text);

@@ -53,6 +53,8 @@ export interface Contract {
   duplicates?: boolean;
   redelivery_ms?: number;
   lag_ms?: number;
+  /** The gaps that `strict` accepts, as its message names them. */
+  untested?: string[];
   /** docs/watches.md says what each word means. */
   watch?: ('ordered' | 'ordered-by-key' | 'unique' | 'complete' | 'latest' | 'stops' | 'atomic' | 'resumable' | 'readable')[];
 }

@@ -102,6 +102,10 @@ export interface Declaration {
   process_per_client?: boolean;
   /** Under `--faults corruption` a store in a folder reports damage, and never loses a write silently. */
   detects_corruption?: boolean;
+  /** As `--strict`: the verdict is unknown if anything that the store offers was not tested. */
+  strict?: boolean;
+  /** The gaps that `strict` accepts, as its message names them. */
+  untested?: string[];
   /** false if one process cannot close a store in a folder and open another. */
   remounts?: boolean;
   /** With `process_per_client`, two clients share a process in half of the runs. */

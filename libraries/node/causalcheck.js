@@ -71,7 +71,7 @@ function replicaOf(store, node) {
 const FIELDS = ['claims', 'waived', 'offers', 'level', 'scope', 'retries', 'slots', 'reads', 'keeps', 'deletes', 'revisions',
                 'powers', 'concurrency', 'lag_ms', 'nodes', 'replicas', 'failover_ms', 'reads_nodes', 'process_per_client',
                 'in_turn', 'push', 'protocol', 'folder', 'closes', 'turns', 'lock_step', 'pairs_clients', 'transact_any_order',
-                'remounts', 'detects_corruption'];
+                'remounts', 'detects_corruption', 'strict', 'untested'];
 
 /** Optional methods, each with the names that stores commonly have for it. @type {Record<string, string[]>} */
 const OTHER_NAMES = {delete: ['del', 'remove', 'removeItem', 'erase', 'unset'], putIf: ['cas', 'compareAndSet', 'compareAndSwap', 'setIf'],
@@ -142,6 +142,21 @@ function nearMisses(store) {
   return misses.length > 0 ? {near_misses: Object.fromEntries(misses)} : {};
 }
 
+/** The names of the methods, getters and ways of `store`. The summary names those that only a table would have called. @param {Store} store */
+function methodsOf(store) {
+  /** @type {string[]} */
+  const names = [];
+  for (let owner = store; owner && owner !== Object.prototype; owner = Object.getPrototypeOf(owner)) {
+    for (const [name, {value, get}] of Object.entries(Object.getOwnPropertyDescriptors(owner))) {
+      const parts = value && Object.getPrototypeOf(value) === Object.prototype ? Object.entries(Object.getOwnPropertyDescriptors(value)) : [];
+      const hasOperations = name === 'operations' && parts.some(([, part]) => part.value?.run);
+      if (typeof value === 'function' || get || hasOperations) names.push(name);
+      names.push(...parts.filter(([, part]) => typeof part.value === 'function').map(([way]) => `${name}.${way}`));
+    }
+  }
+  return names.filter((name) => !name.startsWith('_'));
+}
+
 /** @param {unknown} value */
 function decoded(value) {
   const bytes = value instanceof ArrayBuffer ? new Uint8Array(value) : value;
@@ -204,7 +219,7 @@ class Adapter {
     this.#make = make;
     const own = {...declared(store, declaration), key_separator: '-', transact_any_order: true,
                  ...(make ? {new_store_each_run: true} : {})};
-    this.hello = {...own, ...replicated(store, declaration, own.powers), ...nearMisses(store), ...declaration};
+    this.hello = {...own, ...replicated(store, declaration, own.powers), ...nearMisses(store), store_methods: methodsOf(store), ...declaration};
     this.hasSlots = (this.hello.slots ?? 'none') !== 'none';
     this.subscribes = this.hello.reads === 'feed' && 'subscribe' in store;
   }

@@ -15,7 +15,7 @@ class Adapter(unittest.TestCase):
         causalcheck.assert_conforms(ADAPTER)
 
     def test_holds(self) -> None:
-        causalcheck.assert_holds(ADAPTER, "--seed", "1", "--runs", "50")
+        causalcheck.assert_holds(ADAPTER, "--seed", "1", "--runs", "50", "--strict")
 
 
 if __name__ == "__main__":

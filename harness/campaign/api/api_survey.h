@@ -1,18 +1,15 @@
 #pragma once
 
-#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "harness/api/api_script.h"
+#include "harness/campaign/api/store_limits.h"
 #include "harness/run/call_outcomes.h"
 
 namespace causalcheck {
-
-/// Runs a plan, and returns its history until the next run. Null if it has none.
-using ApiTrial = std::function<const History*(const Plan&)>;
 
 /// Turns seeds into runs of a store's whole API. It first tries unusual keys, values and arguments
 /// on the store, and leaves out those in which stores may legally differ and this one does.
@@ -21,12 +18,15 @@ class ApiPlanner {
   /// `offer` is that of the default options.
   ApiPlanner(Datum offer, ApiTrial trial) : offer_(std::move(offer)), trial_(std::move(trial)) {}
 
-  /// Gives `plan`, which draw_plan made, options and a script, unless it stays a cascade.
-  void complete(const PlanOptions& options, Plan& plan);
+  /// Gives `plan`, which draw_plan made, options and a script, unless it stays a cascade. If a
+  /// trial went wrong, `plan` gets its calls instead, and its sentence is returned.
+  [[nodiscard]] std::string complete(const PlanOptions& options, Plan& plan);
   /// Adds the methods and limits that were met since the last call.
   void add_news(Coverage& coverage);
   /// Of the default options.
   [[nodiscard]] const ApiMenu& menu(const Plan& like) { return menu_for(like, {}); }
+  /// Those that no plan has taken yet.
+  [[nodiscard]] const std::vector<TrialFinding>& findings() const { return findings_; }
 
  private:
   using Options = std::map<std::string, std::uint32_t>;
@@ -37,7 +37,8 @@ class ApiPlanner {
   std::map<Options, const ApiMenu*> by_options_{};
   std::map<Datum, ApiMenu> by_offer_{};
   std::vector<const ApiMenu*> news_{};
-  std::optional<Plan> fatal_{};  // trial calls that hung or ended the store: the next run has them
+  Variety variety_{.keys = true, .values = true};
+  std::vector<TrialFinding> findings_{};
 };
 
 /// What `doctor` learns of a store's API.

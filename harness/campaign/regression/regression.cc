@@ -73,8 +73,8 @@ Attempt<void> add_direct_calls(const ShrinkResult& shrunk, const Replays& replay
 std::vector<std::string> replay_arguments(const CampaignOptions& options,
                                           const FoundViolation& found) {
   std::vector<std::string> arguments{"replay", found.shrunk_folder, "--json"};
-  RunLimits timeouts = options.limits;
-  timeouts.max_error_ppm.reset();
+  RunLimits timeouts{.call_timeout = options.limits.call_timeout,
+                     .stall_timeout = options.limits.stall_timeout};
   std::istringstream flags(limit_flags(timeouts));
   for (std::string word; flags >> word;) arguments.push_back(word);
   const std::uint32_t tries = found.shrunk_replays.enough_tries();

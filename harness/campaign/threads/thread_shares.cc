@@ -163,6 +163,7 @@ class SharingWorker final : public Worker {
     return result;
   }
   Attempt<bool> has_more(Verdict verdict) override { return current_->has_more(verdict); }
+  void count(CampaignSummary& summary) const override { plain_->count(summary); }
   void count_between_runs(CampaignSummary& summary) override {
     plain_->count_between_runs(summary);
   }

@@ -358,7 +358,7 @@ void add_fuzz(CLI::App& program, Action& action) {
   group("Checks");
   add_claim_options(*command, a->words);
   add_key_options(*command, a->words);
-  add_error_rate_option(*command, a->limits);
+  add_verdict_options(*command, a->limits);
   add_timeout_options(*command, a->limits);
   group("Failures");
   command->add_option("--out", a->out, "Directory for the artifacts of failing runs")

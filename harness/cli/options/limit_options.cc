@@ -52,16 +52,23 @@ void add_timeout_options(CLI::App& command, LimitWords& words) {
       ->type_name("TIME");
 }
 
-void add_error_rate_option(CLI::App& command, LimitWords& words) {
+void add_verdict_options(CLI::App& command, LimitWords& words) {
   command
       .add_option("--max-error-rate", words.max_error_rate,
                   "Share of each type of call that may fail without an injected fault, 1% by "
                   "default. Above it the verdict is unknown")
       ->type_name("SHARE");
+  command.add_flag("--strict", words.strict,
+                   "Make the verdict unknown if anything that the adapter offers was not tested");
+  command
+      .add_option("--untested", words.untested, "Gaps that --strict accepts, separated by commas")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->type_name("GAPS");
 }
 
 Attempt<RunLimits> parse_limits(const LimitWords& words) {
-  RunLimits limits;
+  RunLimits limits{.strict = words.strict, .untested = words.untested};
   if (!words.max_error_rate.empty()) {
     const Attempt<std::uint32_t> ppm = parse_error_rate(words.max_error_rate);
     if (!ppm) return ppm.error();

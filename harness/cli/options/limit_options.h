@@ -2,6 +2,7 @@
 
 #include <CLI/App.hpp>
 #include <string>
+#include <vector>
 
 #include "harness/backend.h"
 #include "harness/refusal.h"
@@ -14,12 +15,14 @@ struct LimitWords {
   std::string max_error_rate{};
   std::string call_timeout{};
   std::string stall_timeout{};
+  bool strict = false;
+  std::vector<std::string> untested{};
 };
 
 /// --call-timeout and --stall-timeout.
 void add_timeout_options(CLI::App& command, LimitWords& words);
-/// --max-error-rate.
-void add_error_rate_option(CLI::App& command, LimitWords& words);
+/// --max-error-rate, --strict and --untested.
+void add_verdict_options(CLI::App& command, LimitWords& words);
 
 /// Errors: the flag whose value does not fit, and what to write.
 [[nodiscard]] Attempt<RunLimits> parse_limits(const LimitWords& words);

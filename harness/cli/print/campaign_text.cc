@@ -9,6 +9,7 @@
 #include "checker/visible.h"
 #include "harness/campaign/broken_text.h"
 #include "harness/campaign/coverage_text.h"
+#include "harness/campaign/gaps.h"
 #include "harness/campaign/summary_text.h"
 #include "harness/campaign/workload_notes.h"
 #include "harness/documents/explain.h"
@@ -162,10 +163,7 @@ std::string method_lines(const CampaignSummary& s) {
     used += fmt::format("{}{} {}", used.empty() ? "" : ", ", to_string(type),
                         times(s.calls[i].succeeded));
   }
-  std::vector<std::string> invoked;
-  for (const auto& [method, calls] : s.coverage.api_calls) {
-    if (calls > 0) invoked.push_back(visible(method));
-  }
+  const std::vector<std::string> invoked = decided_methods(s.coverage);
   if (!invoked.empty()) return fmt::format("  {:<20} {}\n", "called", listed(invoked));
   return used.empty() ? used : fmt::format("  {:<20} {}\n", "optional methods", used);
 }

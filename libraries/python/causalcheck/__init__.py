@@ -192,7 +192,7 @@ _GRACE_S = 0.5  # the protocol ignores no response that comes sooner
 _FIELDS = ("claims", "waived", "offers", "level", "scope", "retries", "slots", "reads", "keeps", "deletes", "revisions",
            "powers", "concurrency", "lag_ms", "nodes", "replicas", "failover_ms", "reads_nodes", "process_per_client",
            "in_turn", "push", "protocol", "folder", "closes", "turns", "lock_step", "pairs_clients", "remounts", "detects_corruption",
-           "transact_any_order")
+           "transact_any_order", "strict", "untested")
 # Optional methods, each with the names that stores commonly have for it, as `_folded` returns them.
 _OTHER_NAMES = {"delete": "del remove removeitem erase unset", "put_if": "cas compareandset compareandswap setif",
                 "get_many": "mget multiget getmulti", "list": "listkeys", "transact": "transaction txn",
@@ -256,6 +256,18 @@ def _near_misses(store: object) -> _Json:
             if (is_slip or folded in others.split()) and _has(store, name):
                 misses[method] = name
     return {"near_misses": misses} if misses else {}
+
+
+def _methods_of(store: object) -> list[str]:
+    """The names of its methods, properties and dicts of ways. The summary names those that only a table would have called."""
+    members = {name: getattr(type(store), name, None) for name in dir(store)}
+    members.update(getattr(store, "__dict__", {}))
+    names = [name for name, member in members.items() if callable(member) or isinstance(member, property)]
+    for name, member in members.items():
+        first = next(iter(member.values()), None) if type(member) is dict else None
+        if callable(first) or (name == "operations" and type(first) is dict and "run" in first):
+            names.append(name)
+    return [name for name in names if not name.startswith("_")]
 
 
 def _decoded(value: object) -> object:
@@ -396,7 +408,7 @@ class _Adapter:
         in_turn = not (threads or writes_async or _has(store, "connect"))
         own = _declared(store, declaration)
         found = {**own, **_replicated(store, declaration, own["powers"]), **_near_misses(store), "key_separator": "-",
-                 "transact_any_order": True}
+                 "transact_any_order": True, "store_methods": _methods_of(store)}
         self.hello: _Json = {**found, **declaration, "in_turn": in_turn}
         self.is_log = not _has(store, "put")
         self.has_slots = self.hello.get("slots", "none") != "none"

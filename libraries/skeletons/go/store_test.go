@@ -26,5 +26,5 @@ func TestAdapter(t *testing.T) {
 
 	// What every adapter has to do. Make this one pass first.
 	t.Run("conforms", func(t *testing.T) { run(t, causalcheck, "doctor", adapter) })
-	t.Run("holds", func(t *testing.T) { run(t, causalcheck, "fuzz", adapter, "--seed", "1", "--runs", "50") })
+	t.Run("holds", func(t *testing.T) { run(t, causalcheck, "fuzz", adapter, "--seed", "1", "--runs", "50", "--strict") })
 }

@@ -26,5 +26,5 @@ fn conforms() {
 
 #[test]
 fn holds() {
-    causalcheck("fuzz", &["--seed", "1", "--runs", "50"]);
+    causalcheck("fuzz", &["--seed", "1", "--runs", "50", "--strict"]);
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "harness/campaign/coverage_text.h"
+#include "harness/campaign/gaps.h"
 #include "harness/campaign/summary_text.h"
 #include "harness/cli/print/json/json_object.h"
 #include "harness/cli/print/json/report_json.h"
@@ -30,6 +31,9 @@ ordered_json tallies_json(const CampaignSummary& s, const GuaranteeSet& offers) 
       entry["runs_judged"] = tally.runs_judged;
       entry["runs_could_fail"] = tally.runs_could_fail;
       entry["runs_broken"] = tally.runs_broken;
+      // It takes a fault to break `outcome`, so a campaign holds without exercising it.
+      const bool needs_results = !tally.is_known() && (tally.named || id != Guarantee::kOutcome);
+      if (tally.runs_could_fail == 0 && needs_results) entry["verdict"] = "unknown";
       // Offers leave out convergence, whether the store gives it or not.
       if (tally.runs_broken > 0 && !offers.empty()) {
         entry["documented"] = !offers.contains(id) && id != Guarantee::kConvergence;
@@ -51,6 +55,7 @@ ordered_json faults_json(const CampaignSummary& s) {
                   {"fired", tally.fired},
                   {"hit", tally.hit},
                   {"runs_hit", tally.runs_hit}};
+    if (!s.engine_faults.contains(name)) json[name]["decided"] = tally.decided;
     if (tally.images > 0) json[name]["images"] = tally.images;
   }
   return json;
@@ -76,7 +81,10 @@ ordered_json calls_json(const AllCallOutcomes& all) {
 
 ordered_json not_tested_json(const CampaignSummary& s) {
   ordered_json json = ordered_json::array();
-  for (const Untested& one : not_tested(s)) json.push_back({{"id", one.id}, {"text", one.text}});
+  for (const Untested& one : not_tested(s)) {
+    json.push_back({{"id", one.id}, {"text", one.text}});
+    for (const std::string& what : one.gaps) json.back()["gaps"].push_back(gap_name(what));
+  }
   return json;
 }
 
@@ -232,6 +240,9 @@ ordered_json campaign_members(const CampaignOptions& options, const CampaignResu
         {"longest_ms", std::chrono::floor<std::chrono::milliseconds>(tally.longest).count()}};
   }
   json["calls"] = calls_json(s.calls);
+  if (!s.coverage.decided.empty()) {
+    json["decided"] = {{"methods", s.coverage.decided}, {"options", s.coverage.decided_by_option}};
+  }
   json["not_tested"] = not_tested_json(s);
   if (ordered_json latency = latency_json(s.latencies); !latency.empty()) {
     json["latency"] = std::move(latency);

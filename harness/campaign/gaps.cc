@@ -1,0 +1,150 @@
+#include "harness/campaign/gaps.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "checker/visible.h"
+#include "harness/text/shell_word.h"
+#include "harness/text/words.h"
+
+namespace causalcheck {
+namespace {
+
+// So many errors without one success are no accident.
+constexpr std::uint64_t kErrorsOfADeadVerb = 3;
+// The same where a precondition or a conflict may account for some.
+constexpr std::uint64_t kErrorsOfADeadOperation = 20;
+constexpr std::uint64_t kWritesToReadOneBack = 100;
+
+/// A checkpoint of an earlier version has only the successful calls.
+std::map<std::string, std::uint64_t> results_by_method(const Coverage& coverage) {
+  std::map<std::string, std::uint64_t> results = coverage.decided;
+  results.insert(coverage.api_calls.begin(), coverage.api_calls.end());
+  return results;
+}
+
+std::uint64_t count_of_method(const std::map<std::string, std::uint64_t>& counts,
+                              const std::string& method) {
+  const auto found = counts.find(method);
+  return found == counts.end() ? 0 : found->second;
+}
+
+ApiVerb verb_of_method(const std::string& method) {
+  return invocation_of(method).value_or(Invocation{ApiVerb::kOperation}).verb;
+}
+
+/// Whether the library makes the call itself, so that no adapter offers it.
+bool is_of_library(ApiVerb verb) {
+  return verb >= ApiVerb::kClose && verb != ApiVerb::kReopen && verb != ApiVerb::kOperation;
+}
+
+std::string why_undecided(const Coverage& coverage, const std::string& method) {
+  if (count_of_method(coverage.api_calls, method) == 0) return "offered, but no call succeeded";
+  const ApiVerb verb = verb_of_method(method);
+  if (opens_watch(verb)) return "opened, but no notification came";
+  if (row_of(verb).returns == 'h') return "opened, but no read of it had a result to check";
+  if (verb == ApiVerb::kAck) return "only duplicates: false in the contract would show a lost ack";
+  return "called, but any result would have passed";
+}
+
+/// A promise that the store does not make is worth a hint, but is no gap.
+bool is_only_a_hint(const std::string& what) {
+  return what == "which keys are evicted" || what == "order, gaps and duplicates of notifications";
+}
+
+void add_by_reason(const char* id, const std::map<std::string, std::string>& reasons,
+                   std::vector<Untested>& all) {
+  std::map<std::string, std::vector<std::string>> by_reason;
+  for (const auto& [what, why] : reasons) by_reason[why].push_back(visible(what));
+  for (const auto& [why, whats] : by_reason) {
+    all.push_back({id, listed(whats) + ": " + why, whats});
+    std::erase_if(all.back().gaps, is_only_a_hint);
+  }
+}
+
+}  // namespace
+
+std::vector<std::string> decided_methods(const Coverage& coverage) {
+  std::vector<std::string> methods;
+  for (const auto& [method, results] : results_by_method(coverage)) {
+    if (results > 0) methods.push_back(visible(method));
+  }
+  return methods;
+}
+
+void add_undecided(const Coverage& coverage, std::vector<Untested>& all) {
+  std::map<std::string, std::string> uncalled;
+  std::map<std::string, std::string> undecided;
+  for (const auto& [method, results] : results_by_method(coverage)) {
+    if (results > 0 || coverage.left_out.contains(method)) continue;
+    if (is_of_library(verb_of_method(method))) continue;
+    (count_of_method(coverage.api_calls, method) == 0 ? uncalled : undecided)[method] =
+        why_undecided(coverage, method);
+  }
+  for (const auto& [choice, results] : coverage.decided_by_option) {
+    if (results == 0) undecided[choice] = "no run with this option had a result to check";
+  }
+  add_by_reason("never-called", uncalled, all);
+  add_by_reason("never-decided", undecided, all);
+  add_by_reason("left-out", coverage.left_out, all);
+}
+
+std::string why_never_worked(const CampaignSummary& summary) {
+  const Coverage& coverage = summary.coverage;
+  for (const auto& [method, errors] : coverage.api_errors) {
+    const ApiVerb verb = verb_of_method(method);
+    if (is_of_library(verb) || count_of_method(coverage.decided, method) > 0) continue;
+    // A call with an empty list may succeed where no other does.
+    const std::uint64_t succeeded = count_of_method(coverage.api_calls, method);
+    const bool may_refuse =
+        succeeded > 0 || verb == ApiVerb::kOperation || verb == ApiVerb::kTransact;
+    if (errors.calls < succeeded + (may_refuse ? kErrorsOfADeadOperation : kErrorsOfADeadVerb)) {
+      continue;
+    }
+    return fmt::format("{} never succeeded in {}; the first error: {}", visible(method),
+                       counted(errors.calls, "call"), errors.first);
+  }
+  if (summary[Guarantee::kModel].runs_judged == 0) return {};
+  for (const auto& [method, decided] : coverage.decided) {
+    const std::uint64_t writes = count_of_method(coverage.api_calls, method);
+    if (verb_of_method(method) != ApiVerb::kPut || decided > 0 || writes < kWritesToReadOneBack) {
+      continue;
+    }
+    return fmt::format(
+        "no value was read back from {} of {}; a store that keeps nothing would pass",
+        counted(writes, "call"), visible(method));
+  }
+  return {};
+}
+
+std::string gap_name(const std::string& what) {
+  std::string name = what;
+  std::erase_if(
+      name, [](char c) { return std::string_view(R"(,"'\)").find(c) != std::string_view::npos; });
+  std::ranges::replace(name, ' ', '-');
+  return name;
+}
+
+std::string why_not_strict(const CampaignSummary& summary) {
+  const Coverage& coverage = summary.coverage;
+  if (!coverage.is_strict) return {};
+  std::set<std::string> all(coverage.untested.begin(), coverage.untested.end());
+  std::vector<std::string> undeclared;
+  for (const Untested& line : not_tested(summary)) {
+    for (const std::string& what : line.gaps) {
+      if (all.insert(gap_name(what)).second) undeclared.push_back(what);
+    }
+  }
+  if (undeclared.empty()) return {};
+  return fmt::format(
+      R"(strict, and not tested: {}; to accept that, add untested: ["{}"] to {}, or pass --untested {})",
+      listed(undeclared), fmt::join(all, R"(", ")"),
+      coverage.decided.empty() ? "the options of serve" : "the contract",
+      shell_word(fmt::format("{}", fmt::join(all, ","))));
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,92 @@
+#include "harness/campaign/offered.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <cstdlib>
+
+#include "harness/api/offer.h"
+#include "harness/backend_powers.h"
+#include "harness/offers_api.h"
+#include "harness/run/decided_calls.h"
+#include "harness/speaks_exec.h"
+#include "harness/takes_turns.h"
+
+namespace causalcheck {
+namespace {
+
+/// "putIfAbsent" for "put_if_absent".
+std::string verb_spelling(std::string name) {
+  for (std::size_t at = name.find('_'); at < name.size() - 1; at = name.find('_', at + 1)) {
+    name.erase(at, 1);
+    name[at] = static_cast<char>(std::toupper(static_cast<unsigned char>(name[at])));
+  }
+  return name;
+}
+
+/// Whether only a table's method of this name is called.
+bool needs_table(const std::string& name) {
+  using enum ApiVerb;
+  constexpr std::array kOfPlainStores{kPut,  kGet,      kDelete,      kPutIf,   kGetMany,
+                                      kList, kTransact, kPutExpiring, kMaintain};
+  if (name == kNamespaceMethod || name == "operations") return true;
+  const std::optional<Invocation> call = invocation_of(verb_spelling(name));
+  return call && call->verb < kNext &&
+         (!call->way.empty() || std::ranges::count(kOfPlainStores, call->verb) == 0);
+}
+
+void add_ignored_methods(const SpeaksExec& program, Coverage& coverage) {
+  const std::map<std::string, std::string> near_misses = program.near_misses();
+  for (const std::string& name : program.gaps().store_methods) {
+    const auto is_named = [&name](const auto& miss) { return miss.second == name; };
+    if (!needs_table(name) || std::ranges::any_of(near_misses, is_named)) continue;
+    coverage.left_out[name] =
+        "a plain adapter never calls these methods of its store; serve a table with the module "
+        "causalcheck/api (docs/whole-api.md)";
+  }
+}
+
+bool asks_for_turns(const Environment& environment) {
+  const auto given = environment.find(kThreadsVariable);
+  const char* const mode =
+      given == environment.end() ? std::getenv(kThreadsVariable) : given->second.c_str();
+  return mode != nullptr && std::string_view(mode) == kThreadsInTurns;
+}
+
+}  // namespace
+
+void add_offer(const Datum& offer, Coverage& coverage) {
+  for (const Invocation& method : methods_in(offer)) coverage.decided.try_emplace(method.method());
+  if (offer["namespaces"].is_true()) coverage.decided.try_emplace(kNamespaceMethod);
+  if (offer["contract"]["persistent"].is_true()) coverage.decided.try_emplace("reopen");
+  for (const auto& [name, choices] : offer["options"].members()) {
+    for (const Datum& choice : choices.items()) {
+      coverage.decided_by_option.try_emplace(option_label(name, choice));
+    }
+  }
+  for (const Datum& gap : offer["contract"]["untested"].items()) {
+    coverage.merge({.untested = {gap.text()}});
+  }
+}
+
+Coverage offered_by(Backend& backend, const CampaignOptions& options) {
+  Coverage coverage;
+  coverage.merge({.is_strict = options.limits.strict, .untested = options.limits.untested});
+  const FaultPowers powers = powers_of(backend);
+  if (powers.api != nullptr) add_offer(powers.api->api_offer(), coverage);
+  if (const auto* const program = dynamic_cast<const SpeaksExec*>(&backend)) {
+    const SpeaksExec::Gaps gaps = program->gaps();
+    coverage.merge({.is_strict = gaps.is_strict, .untested = gaps.untested});
+    if (powers.api == nullptr) add_ignored_methods(*program, coverage);
+  }
+  if (asks_for_turns(options.plan.environment) &&
+      powers.declared.execution == Execution::kThreads) {
+    coverage.left_out["threads in turns"] =
+        fmt::format("this store ignores {}={}, and ran on plain threads (docs/threads.md)",
+                    kThreadsVariable, kThreadsInTurns);
+  }
+  return coverage;
+}
+
+}  // namespace causalcheck
