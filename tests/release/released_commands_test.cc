@@ -28,6 +28,7 @@ namespace fs = std::filesystem;
 const std::string kFirstRelease = CAUSALCHECK_SOURCE_DIR "/fixtures/release";
 const std::string kSecondRelease = kFirstRelease + "/e0d7f7b";
 const std::string kThirdRelease = kFirstRelease + "/023a68c";
+const std::string kFourthRelease = kFirstRelease + "/89bfd5b0";
 // `simulate` in Node.js needs a package from here, which scripts/setup installs.
 const std::string kNodeModules = CAUSALCHECK_SOURCE_DIR "/tests/simulation/node_modules";
 
@@ -86,7 +87,8 @@ bool is_json(const Typed& typed) { return typed.command.find("--json") != std::s
 /// file.
 Ran run(const Typed& typed, const std::string& folder) {
   const bool goes_on = typed.command.starts_with("serve ") || typed.command.starts_with("proxy ");
-  const std::string command = "causalcheck " + typed.command;
+  const std::string command =
+      typed.command.starts_with("$ ") ? typed.command.substr(2) : "causalcheck " + typed.command;
   std::string script = "cd '" + folder + "'; CPP_STORE='" CAUSALCHECK_CPP_STORE "'; ";
   script += "LIBRARIES='" CAUSALCHECK_SOURCE_DIR "/libraries'; ";
   script += "PATH='" + fs::path(CAUSALCHECK_PROGRAM).parent_path().string() + "':$PATH; ";
@@ -216,10 +218,12 @@ std::string section_name(const testing::TestParamInfo<Section>& section) {
 INSTANTIATE_TEST_SUITE_P(First, Released, sections_of(kFirstRelease), section_name);
 INSTANTIATE_TEST_SUITE_P(Second, Released, sections_of(kSecondRelease), section_name);
 INSTANTIATE_TEST_SUITE_P(Third, Released, sections_of(kThirdRelease), section_name);
+INSTANTIATE_TEST_SUITE_P(Fourth, Released, sections_of(kFourthRelease), section_name);
 
 class ReleasedBackends : public testing::TestWithParam<std::string> {};
 INSTANTIATE_TEST_SUITE_P(Each, ReleasedBackends,
-                         testing::Values(kFirstRelease, kSecondRelease, kThirdRelease));
+                         testing::Values(kFirstRelease, kSecondRelease, kThirdRelease,
+                                         kFourthRelease));
 
 TEST_P(ReleasedBackends, AreThereWithTheirSettings) {
   const Json answer = Json::parse(run_in_shell("'" CAUSALCHECK_PROGRAM "' backends --json").output);

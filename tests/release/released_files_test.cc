@@ -64,8 +64,8 @@ std::vector<Json> json_lines_of(const std::string& text) {
 }
 
 TEST(Released, HistoriesAreReadWhole) {
-  for (const std::string& path :
-       stored_in({"histories", "runs", "e0d7f7b/runs", "023a68c/runs"}, ".jsonl")) {
+  for (const std::string& path : stored_in(
+           {"histories", "runs", "e0d7f7b/runs", "023a68c/runs", "89bfd5b0/runs"}, ".jsonl")) {
     SCOPED_TRACE(path);
     const Attempt<HistoryFile> file = read_history(path);
     ASSERT_TRUE(file) << file.error().text;
@@ -92,7 +92,7 @@ TEST(Released, PlansAreReadWhole) {
 
 TEST(Released, EntriesOfACorpusAreReadWhole) {
   for (const std::string& path :
-       stored_in({"corpus", "e0d7f7b/corpus", "023a68c/corpus"}, ".json")) {
+       stored_in({"corpus", "e0d7f7b/corpus", "023a68c/corpus", "89bfd5b0/corpus"}, ".json")) {
     SCOPED_TRACE(path);
     const std::string text = read_file(path).value();
     const Attempt<CorpusEntry> entry = parse_corpus_entry(text);
@@ -122,7 +122,8 @@ TEST(Released, ADamagedRunInAnEntryOfACorpusIsRefused) {
 }
 
 TEST(Released, PlansKeepTheirBytes) {
-  for (const std::string& path : stored_in({"e0d7f7b/runs", "023a68c/runs"}, "plan.json")) {
+  for (const std::string& path :
+       stored_in({"e0d7f7b/runs", "023a68c/runs", "89bfd5b0/runs"}, "plan.json")) {
     const Attempt<LoadedPlan> plan = read_plan(path);
     ASSERT_TRUE(plan) << plan.error().text;
     EXPECT_TRUE(plan->as_saved()) << path;
@@ -131,12 +132,12 @@ TEST(Released, PlansKeepTheirBytes) {
 }
 
 TEST(Released, FilesOfSyncEnginesKeepTheirBytes) {
-  for (const std::string& path : stored("e0d7f7b/sync", "/plan.json")) {
+  for (const std::string& path : stored_in({"e0d7f7b/sync", "89bfd5b0/sync"}, "/plan.json")) {
     const Attempt<documents::Plan> plan = documents::load_plan(path);
     ASSERT_TRUE(plan) << plan.error().text;
     EXPECT_EQ(documents::plan_text(*plan), read_file(path).value());
   }
-  for (const std::string& path : stored("e0d7f7b/sync", "/history.jsonl")) {
+  for (const std::string& path : stored_in({"e0d7f7b/sync", "89bfd5b0/sync"}, "/history.jsonl")) {
     const Attempt<documents::History> history = documents::load_history(path);
     ASSERT_TRUE(history) << history.error().text;
     EXPECT_EQ(documents::history_text(*history), read_file(path).value());

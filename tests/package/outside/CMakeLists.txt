@@ -37,6 +37,8 @@ foreach(kind IN ITEMS targets headers)
     list(APPEND ${kind} ${lines})
   endforeach()
 endforeach()
+file(STRINGS ${releases}/89bfd5b0/headers.txt lines REGEX "^[^#]")  # it added no target
+list(APPEND headers ${lines})
 list(TRANSFORM targets PREPEND causalcheck::)
 list(TRANSFORM headers REPLACE ".+" "#include \"\\0\"\n")
 file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/every_header.cc ${headers} "int main() {}\n")
