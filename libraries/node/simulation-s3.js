@@ -185,9 +185,12 @@ class Buckets {
   /** @param {Bucket} bucket @param {Request} request */
   #get(bucket, {key, query, headers}) {
     const version = this.#version(bucket, key, query.get('versionId'));
-    if (!version?.body) {
-      if (!query.has('versionId')) return failure(404, 'NoSuchKey');
-      return version ? failure(405, 'MethodNotAllowed') : failure(404, 'NoSuchVersion');
+    const isById = query.has('versionId');
+    if (!version) return failure(404, isById ? 'NoSuchVersion' : 'NoSuchKey');
+    if (!version.body) {
+      const response = isById ? failure(405, 'MethodNotAllowed') : failure(404, 'NoSuchKey');
+      const modified = isById && {'last-modified': new Date(version.time).toUTCString()};
+      return {...response, headers: {...response.headers, ...Buckets.#identity(version), ...modified, 'x-amz-delete-marker': 'true'}};
     }
     const status = statusByConditions(headers, '', version);
     if (status === 412) return failure(412, 'PreconditionFailed');
@@ -401,7 +404,7 @@ class Buckets {
       const version = newest(key) === lastWrite ? bucket.objects.get(key)?.at(-2) : this.#version(bucket, key);
       const cut = delimiter ? key.indexOf(delimiter, prefix.length) : -1;
       const row = cut < 0 ? key : key.slice(0, cut + delimiter.length);
-      if (version?.body && inByteOrder(key, after) > 0 && row !== after) rows.set(row, cut < 0 ? version : undefined);
+      if (version?.body && inByteOrder(row, after) > 0) rows.set(row, cut < 0 ? version : undefined);
     }
     // S3 may spend a whole page on keys that were deleted.
     const hasTokens = query.get('list-type') === '2', [first] = rows.keys();
@@ -410,7 +413,8 @@ class Buckets {
                              !(delimiter && key.includes(delimiter, prefix.length))).at(-1) : undefined;
     const page = skipped ? [] : [...rows].slice(0, this.#limit(query.get('max-keys'), after));
     const last = skipped ?? (page.length < rows.size ? page.at(-1)?.[0] : undefined);
-    const next = hasTokens ? {KeyCount: page.length, ContinuationToken: token, NextContinuationToken: last && tokenOf(last, hasOddTokens)}
+    const next = hasTokens ? {KeyCount: page.length, ContinuationToken: token, NextContinuationToken: last && tokenOf(last, hasOddTokens),
+                              StartAfter: coded(query.get('start-after') ?? undefined)}
       : {Marker: coded(after), NextMarker: delimiter || !this.#mayInListing('no next marker') ? coded(last) : undefined};
     return xml(200, 'ListBucketResult',
       elements({Name: name, Prefix: coded(prefix), Delimiter: coded(delimiter || undefined), ...head, IsTruncated: last !== undefined, ...next}) +

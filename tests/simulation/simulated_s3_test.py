@@ -157,14 +157,36 @@ class SimulatedS3(SimulationCase):
         self.wait_until(listens)
         return port
 
-    def assert_both_answer(self, requests: list[Request], expected: list[list[Any]]) -> None:
+    def serve_both(self) -> dict[str, int]:
         self.install_node_library()
         self.write("server.js", NODE_SERVER)
         self.write("server.py", PYTHON_SERVER)
-        for command in ("node server.js PORT", "python3 server.py PORT"):
-            got = answers(self.serve(command), requests)
+        return {command: self.serve(command) for command in ("node server.js PORT", "python3 server.py PORT")}
+
+    def assert_both_answer(self, requests: list[Request], expected: list[list[Any]]) -> None:
+        for command, port in self.serve_both().items():
+            got = answers(port, requests)
             for request, one, other in zip(requests, got, expected, strict=True):
                 self.assertEqual(one, other, f"{command}: {json.dumps(request)}")
+
+    def test_start_after_and_delete_markers_as_in_the_reference(self) -> None:
+        def ask(port: int, method: str, path: str) -> tuple[str | None, str]:
+            connection = http.client.HTTPConnection("127.0.0.1", port, timeout=120)
+            self.addCleanup(connection.close)
+            connection.request(method, "/bucket" + path)
+            response = connection.getresponse()
+            return response.getheader("x-amz-delete-marker"), response.read().decode()
+
+        for port in self.serve_both().values():
+            answers(port, [VERSIONS[0][0], *(("PUT", key, {}, "one") for key in ("/x/1", "/x/2", "/y/1"))])
+            for start in ("list-type=2&start-after", "marker"):
+                self.assertEqual(re.findall("<Prefix>(./)<", ask(port, "GET", f"?delimiter=/&{start}=x/1")[1]), ["y/"])
+            self.assertIn("<StartAfter>x/1<", ask(port, "GET", "?list-type=2&start-after=x/1")[1])
+            self.assertNotIn("StartAfter", ask(port, "GET", "?list-type=2")[1])
+            ask(port, "DELETE", "/x/1")
+            for method in ("GET", "HEAD"):
+                markers = [ask(port, method, path)[0] for path in ("/x/1", "/x/1?versionId=v00000004", "/x/2", "/none")]
+                self.assertEqual(markers, ["true", "true", None, None])
 
     def test_conditional_writes_as_in_r2(self) -> None:
         self.needs((NPM / "node_modules" / "miniflare").exists(), "miniflare")

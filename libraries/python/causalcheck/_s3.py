@@ -273,10 +273,14 @@ class _Buckets:
 
     def get(self, bucket: _Bucket, request: Request) -> S3Response:
         headers, version = request.headers, bucket.version(request.key, request.query.get("versionId"))
-        if version is None or version.body is None:
-            if "versionId" not in request.query:
-                return _failure(404, "NoSuchKey")
-            return _failure(405, "MethodNotAllowed") if version else _failure(404, "NoSuchVersion")
+        is_by_id = "versionId" in request.query
+        if version is None:
+            return _failure(404, "NoSuchVersion" if is_by_id else "NoSuchKey")
+        if version.body is None:
+            response = _failure(405, "MethodNotAllowed") if is_by_id else _failure(404, "NoSuchKey")
+            modified = {"last-modified": _http_date(version.time)} if is_by_id else {}
+            response.headers.update({**version.identity(), **modified, "x-amz-delete-marker": "true"})
+            return response
         status = _status_by_conditions(headers, "", version)
         if status == 412:
             return _failure(412, "PreconditionFailed")
@@ -504,7 +508,7 @@ class _Buckets:
             version = versions[-2] if bucket.objects[key][-1].number == last_write else bucket.version(key)
             cut = key.find(delimiter, len(prefix)) if delimiter else -1
             row = key if cut < 0 else key[: cut + len(delimiter or "")]
-            if version and version.body is not None and key > after and row != after:
+            if version and version.body is not None and row > after:
                 rows[row] = version if cut < 0 else None
         page = list(rows.items())[: self.limit(query.get("max-keys"), after)]
         last = page[-1][0] if 0 < len(page) < len(rows) else None
@@ -520,6 +524,7 @@ class _Buckets:
         if has_tokens:
             following = last and _token_of(last, has_odd_tokens)
             text += _elements(KeyCount=len(page), ContinuationToken=token, NextContinuationToken=following)
+            text += _elements(StartAfter=coded(query.get("start-after")))
         else:
             following = coded(last) if delimiter or not self.may_in_listing("no next marker") else None
             text += _elements(Marker=coded(after), NextMarker=following)
