@@ -15,38 +15,59 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr int kDepthMax = 16;
+constexpr std::size_t kDepthMax = 16;
 
-// nlohmann keeps the last of two members with one name.
-class RepeatedMembers {
+// Finds what nlohmann's parser lets pass: it keeps the last of two members with one name. This is
+// a pass of its own, because with a callback that parser takes quadratic time for a list of
+// objects.
+class StructureCheck final : public nlohmann::json_sax<Json> {
  public:
-  bool operator()(int depth, Json::parse_event_t event, const Json& parsed) {
-    if (event == Json::parse_event_t::object_start) names_.emplace_back();
-    if (event == Json::parse_event_t::object_end) names_.pop_back();
-    if (event == Json::parse_event_t::key) {
-      const auto name = parsed.get<std::string>();
-      if (!names_.back().insert(name).second && repeated.empty())
-        repeated = causalcheck::quoted(name);
-    }
-    if (depth > kDepthMax) too_deep = true;
+  bool null() override { return value(); }
+  bool boolean(bool) override { return value(); }
+  bool number_integer(number_integer_t) override { return value(); }
+  bool number_unsigned(number_unsigned_t) override { return value(); }
+  bool number_float(number_float_t, const string_t&) override { return value(); }
+  bool string(string_t&) override { return value(); }
+  bool binary(binary_t&) override { return value(); }
+  bool start_object(std::size_t) override { return enter(); }
+  bool end_object() override { return leave(); }
+  bool start_array(std::size_t) override { return enter(); }
+  bool end_array() override { return leave(); }
+  bool key(string_t& name) override {
+    if (!names_.back().insert(name).second && repeated.empty())
+      repeated = causalcheck::quoted(name);
     return true;
   }
+  bool parse_error(std::size_t, const std::string&, const Json::exception&) override {
+    return false;
+  }
+
   std::string repeated{};
   bool too_deep = false;
 
  private:
+  bool value() {
+    too_deep = too_deep || names_.size() > kDepthMax;
+    return true;
+  }
+  bool enter() {
+    value();
+    names_.emplace_back();
+    return true;
+  }
+  bool leave() {
+    names_.pop_back();
+    return true;
+  }
+
   std::vector<std::set<std::string>> names_{};
 };
 
 }  // namespace
 
 Attempt<nlohmann::json> parse_json_document(std::string_view text) {
-  RepeatedMembers members;
-  const auto watch = [&members](int depth, Json::parse_event_t event, Json& parsed) {
-    return members(depth, event, parsed);
-  };
-  Json json = Json::parse(text, watch, /*allow_exceptions=*/false);
-  if (json.is_discarded()) {
+  StructureCheck members;
+  if (!Json::sax_parse(text, &members)) {
     const JsonSlip slip = find_json_slip(text).value_or(JsonSlip{1, 1, "it cannot be read"});
     return Refusal::because(
         fmt::format("line {}, column {}: not JSON: {}", slip.line, slip.column, slip.what));
@@ -57,7 +78,7 @@ Attempt<nlohmann::json> parse_json_document(std::string_view text) {
   if (members.too_deep) {
     return Refusal::because(fmt::format("is nested more than {} levels deep", kDepthMax));
   }
-  return json;
+  return Json::parse(text, nullptr, /*allow_exceptions=*/false);
 }
 
 }  // namespace causalcheck
