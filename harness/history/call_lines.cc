@@ -1,13 +1,19 @@
 #include "harness/history/call_lines.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
 #include <array>
+#include <cctype>
 #include <nlohmann/json.hpp>
 
 #include "harness/json/json_datum.h"
 #include "harness/json/json_node.h"
+#include "harness/json/json_text.h"
 #include "harness/json/json_writer.h"
 #include "harness/plan/script_file.h"
 #include "harness/plan/script_rules.h"
+#include "harness/text/slips.h"
 
 namespace causalcheck {
 namespace {
@@ -64,6 +70,38 @@ FatalEnd implied_fatal_end(const ApiReply& reply) {
   const bool is_exit =
       text.starts_with("the adapter ended with") || text.starts_with("the adapter was ended by");
   return is_exit ? FatalEnd::kExit : FatalEnd::kNone;
+}
+
+/// The optional members of an "invoke" line, each with other words for it. An absent one has a
+/// meaning, so the store would be blamed for a misspelling.
+const std::vector<std::vector<std::string_view>>& optional_invoke_members() {
+  static const std::vector<std::vector<std::string_view>> kMembers{
+      {"result", "return", "returns", "returned", "value", "output", "response", "res"},
+      {"args", "arguments", "params"},
+      {"status", "outcome"},
+      {"handle"},
+      {"on", "no", "onn", "namespace"},
+      {"end", "ends", "ended", "edn"},
+      {"clock_ms", "clock"}};
+  return kMembers;
+}
+
+Attempt<void> refuse_misspelt_members(const nlohmann::json& line) {
+  for (const auto& member : line.items()) {
+    std::string word = member.key();
+    for (char& c : word) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    for (const std::vector<std::string_view>& words : optional_invoke_members()) {
+      const std::string name(words.front());
+      if (line.contains(name) || word == "start") continue;
+      if (std::ranges::count(words, word) == 0 &&
+          slips(word, name) > (name.size() < 4 ? 0 : name.size() / 3))
+        continue;
+      return Refusal::because(
+          fmt::format(R"({} is not a field of an "invoke" line; did you mean "{}"?)",
+                      causalcheck::quoted(member.key()), name));
+    }
+  }
+  return {};
 }
 
 }  // namespace
@@ -149,7 +187,9 @@ Attempt<ApiCall> parse_api_call_line(std::string_view line) {
     }
     if (call.end == 0 && call.reply.is_ok()) node["end"].refuse("given for a call that returned");
   };
-  const Attempt<void> done = read_json_node(parse_json(line), read);
+  const nlohmann::json parsed = parse_json(line);
+  Attempt<void> done = refuse_misspelt_members(parsed);
+  if (done) done = read_json_node(parsed, read);
   if (!done) return done.error();
   return call;
 }

@@ -210,6 +210,10 @@ class HistoryReader {
       case LineKind::kOther:
         if (has_call_lines_ && string(*fields, "note") == "call") return read_call(line);
         if (has_call_lines_ && string(*fields, "note") == "invoke") return read_api_call(line);
+        if (!file_.history.api_calls.empty() && find_field(*fields, "method") != nullptr &&
+            find_field(*fields, "start") != nullptr) {
+          return Refusal::because(R"(looks like a call, but its "note" is not "invoke")");
+        }
         file_.other_lines.emplace_back(line);
         return {};
       case LineKind::kUnknown:
