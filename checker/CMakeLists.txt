@@ -48,6 +48,7 @@ causalcheck_add_library(
     judge/clause_graph.cc judge/clause_graph.h
     judge/evidence.cc judge/evidence.h
     judge/availability.cc judge/availability.h
+    judge/failure_cause.cc judge/failure_cause.h
     judge/fault_overlap.cc judge/fault_overlap.h
     judge/final.cc
     rows/growing_array.h

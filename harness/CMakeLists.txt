@@ -99,9 +99,11 @@ causalcheck_add_library(
     campaign/api/legal_variation.cc campaign/api/legal_variation.h
     campaign/api/store_limits.cc campaign/api/store_limits.h
     campaign/api/known_causes.cc campaign/api/known_causes.h
+    campaign/api/plain_failure.cc campaign/api/plain_failure.h
     campaign/artifacts.cc campaign/artifacts.h
     campaign/backend_subject.cc
     campaign/broken_text.cc campaign/broken_text.h
+    campaign/scripts/contract_bounds.cc campaign/scripts/contract_bounds.h
     campaign/scripts/delayed_scripts.cc campaign/scripts/delayed_scripts.h
     campaign/scripts/guesses.cc campaign/scripts/guesses.h
     campaign/folder/folder_planner.cc campaign/folder/folder_planner.h
@@ -315,6 +317,7 @@ causalcheck_add_library(
     run/decided_calls.cc run/decided_calls.h
     run/fresh_name.cc run/fresh_name.h
     run/inconclusive.cc run/inconclusive.h
+    run/interrupted.h
     run/late_listing.cc run/late_listing.h
     run/recorded_script.cc run/recorded_script.h
     run/recovery.cc run/recovery.h

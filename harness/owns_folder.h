@@ -35,6 +35,8 @@ class OwnsFolder : public HasBlindSpots {
   [[nodiscard]] virtual Attempt<void> save_folders(const std::string& artifact) const = 0;
   /// Null where the store's threads take turns.
   [[nodiscard]] virtual DiskFaults* disk_faults() { return nullptr; }
+  /// Whether the last run cut the power of a folder that no call has ever changed.
+  [[nodiscard]] virtual bool has_cut_unused_folder() const { return false; }
 };
 
 }  // namespace causalcheck

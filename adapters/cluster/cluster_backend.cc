@@ -6,7 +6,9 @@
 #include <chrono>
 
 #include "adapters/exec/exec_session.h"
+#include "checker/judge/failure_cause.h"
 #include "checker/visible.h"
+#include "harness/run/interrupted.h"
 #include "harness/run/recovery.h"
 #include "harness/run/retries.h"
 #include "harness/schedule/steady_runtime.h"
@@ -58,7 +60,7 @@ Result<void> ClusterBackend::start_program() {
         return {};
       }
       if (const auto dead = nodes_->died()) return Error(ErrorCode::kUnavailable, *dead);
-      if (retries.pause()) continue;
+      if (!process_is_interrupted && retries.pause()) continue;
       return Error(ErrorCode::kUnavailable,
                    fmt::format("the adapter '{}': {}", name, scrub_secrets(started.error().text)));
     }
@@ -106,7 +108,7 @@ Result<void> ClusterBackend::await_service() {
       const Result<void> served = probe();
       if (served.has_value()) return served;
       if (const auto dead = nodes_->died()) return Error(ErrorCode::kUnavailable, *dead);
-      if (retries.pause()) continue;
+      if (!process_is_interrupted && retries.pause()) continue;
       return Error(ErrorCode::kUnavailable,
                    "the cluster did not serve within \"start_timeout\": " + served.error().text);
     }
@@ -188,7 +190,7 @@ void ClusterBackend::expect_faults(FaultSet kinds, bool is_replay) {
 Result<void> ClusterBackend::reset(const RunInfo& run) {
   {
     const std::lock_guard lock(mutex_);
-    is_spent_ = is_spent_ || failure_;
+    is_spent_ = is_spent_ || failure_ || (nodes_ != nullptr && nodes_->sanitizer_report());
     failure_.reset();
   }
   has_lost_power_ = false;
@@ -279,6 +281,10 @@ std::optional<std::string> ClusterBackend::interference() const {
 
 std::optional<StoreFailure> ClusterBackend::failure() const {
   const std::lock_guard lock(mutex_);
+  if (const auto report =
+          failure_ || nodes_ == nullptr ? std::nullopt : nodes_->sanitizer_report()) {
+    return StoreFailure{StoreFailure::Kind::kCrash, kSanitizerMark + *report};
+  }
   return failure_ || program_ == nullptr ? failure_ : program_->failure();
 }
 

@@ -1,5 +1,6 @@
 #include "adapters/cluster/cluster_nodes.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
 
@@ -12,7 +13,10 @@
 #include <system_error>
 
 #include "adapters/cluster/run_to_exit.h"
+#include "adapters/exec/crash_text.h"
 #include "adapters/servers/programs.h"
+#include "harness/files/file_descriptor.h"
+#include "harness/run/interrupted.h"
 #include "harness/secrets.h"
 #include "harness/text/shell_word.h"
 
@@ -175,6 +179,7 @@ Result<void> ClusterNodes::await_port(std::size_t node) {
   while (one.alive() && std::chrono::steady_clock::now() < until) {
     listening = network_->listening(node, places_[node].port);
     if (listening == Listening::kYes) return {};
+    if (process_is_interrupted) return Error(ErrorCode::kUnavailable, "interrupted");
     ::poll(nullptr, 0, kPortPollMs);
   }
   std::string what = fmt::format("{} before it listened on {}", one.state(), address(node));
@@ -199,7 +204,7 @@ Result<void> ClusterNodes::run_until_done(const std::string& member, const std::
     const auto ran = run_to_exit(command(member, expanded(line, node), node), file_.start_timeout);
     if (ran.has_value()) return {};
     if (const auto dead = died()) return Error(ErrorCode::kUnavailable, *dead);
-    if (std::chrono::steady_clock::now() >= until) {
+    if (process_is_interrupted || std::chrono::steady_clock::now() >= until) {
       return Error(ErrorCode::kUnavailable, fmt::format("\"{}\" {}", member, ran.error().text));
     }
     ::poll(nullptr, 0, kInitRetryMs);
@@ -265,6 +270,17 @@ std::string ClusterNodes::version() const {
   if (line.empty()) return "unknown; name a command as \"version\" in the cluster file";
   const Result<std::string> said = run_to_exit(command("version", line, {}), kVersionWait);
   return said.has_value() ? *said : scrub_script(line) + " " + said.error().text;
+}
+
+std::optional<std::string> ClusterNodes::sanitizer_report() {
+  clean_bytes_.resize(set_.servers.size());
+  for (std::size_t i = 0; i < clean_bytes_.size(); ++i) {
+    const FileDescriptor log(::open(server(i).log().c_str(), O_RDONLY | O_CLOEXEC));
+    if (const auto report = sanitizer_report_in(log.get(), clean_bytes_[i])) {
+      return fmt::format("on {}, {}", places_[i].name, *report);
+    }
+  }
+  return std::nullopt;
 }
 
 std::vector<ServerLog> ClusterNodes::logs() const {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -55,6 +56,8 @@ class ClusterNodes {
   /// Makes `node` run the `upgrade` command from its next start on.
   [[nodiscard]] Result<void> use_new_version(std::size_t node);
   [[nodiscard]] std::optional<std::string> died() const { return set_.died(); }
+  /// The first report of a sanitizer in the log of a node. From one thread at a time.
+  [[nodiscard]] std::optional<std::string> sanitizer_report();
   /// Those of the nodes, and one with the cluster file and the server's version.
   [[nodiscard]] std::vector<ServerLog> logs() const;
 
@@ -79,6 +82,7 @@ class ClusterNodes {
   std::vector<std::unique_ptr<WatchedFolder>> data_{};
   std::unique_ptr<ClusterNetwork> network_{};
   std::vector<NodePlace> places_{};
+  std::vector<std::int64_t> clean_bytes_{};  // of each log: so many have no report
 };
 
 }  // namespace causalcheck

@@ -10,6 +10,7 @@
 #include "adapters/disk/power_cut.h"
 #include "harness/faults/disk_faults.h"
 #include "harness/json/json_text.h"
+#include "harness/run/interrupted.h"
 #include "harness/run/recovery.h"
 #include "harness/run/retries.h"
 #include "harness/schedule/steady_runtime.h"
@@ -219,7 +220,8 @@ Result<void> ClusterBackend::await_replicas() {
     return {};
   };
   Result<void> served = is_everywhere();
-  while (served.has_error() && !nodes_->died() && retries.pause()) served = is_everywhere();
+  while (served.has_error() && !nodes_->died() && !process_is_interrupted && retries.pause())
+    served = is_everywhere();
   if (served.has_value()) return served;
   const std::string why = served.error().text.substr(0, served.error().text.find_first_of(";\n"));
   const std::lock_guard lock(mutex_);

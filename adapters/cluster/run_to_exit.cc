@@ -8,6 +8,8 @@
 #include <system_error>
 #include <utility>
 
+#include "harness/run/interrupted.h"
+
 namespace causalcheck {
 
 Result<std::string> run_to_exit(ServerCommand command, Time limit) {
@@ -17,7 +19,7 @@ Result<std::string> run_to_exit(ServerCommand command, Time limit) {
       Server::start(std::move(command), [] { return true; }, {});
   if (started.has_error()) return started.error();
   const Server& program = **started;
-  while (program.alive() && std::chrono::steady_clock::now() < until) {
+  while (program.alive() && !process_is_interrupted && std::chrono::steady_clock::now() < until) {
     ::poll(nullptr, 0, kExitPollMs);
   }
   const std::string state = program.alive() ? "did not end in time" : program.state();

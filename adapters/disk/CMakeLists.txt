@@ -3,6 +3,7 @@ causalcheck_add_library(
   NAME disk
   SOURCES
     block_map.cc block_map.h
+    boot_state.cc boot_state.h
     disk_model.cc disk_model.h
     file_call.cc file_call.h
     file_call_listener.cc file_call_listener.h

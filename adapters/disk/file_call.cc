@@ -131,6 +131,10 @@ constexpr auto kCallLayouts = std::to_array<CallLayout>({
     {.name = "sync", .kind = CallKindOfFile::kSyncEverything},
     {.name = "syncfs", .kind = CallKindOfFile::kSyncFileSystem, .file = 0},
     {.name = "rt_sigaction", .kind = CallKindOfFile::kSignalHandler, .address = 1},
+    {.name = "fstatfs", .kind = CallKindOfFile::kDescribeFileSystem, .file = 0, .address = 1},
+    {.name = "shmget", .kind = CallKindOfFile::kGetIpcObject, .flags = 2},
+    {.name = "semget", .kind = CallKindOfFile::kGetIpcObject, .flags = 2},
+    {.name = "msgget", .kind = CallKindOfFile::kGetIpcObject, .flags = 1},
 });
 
 /// The conditions under which a call is reported; any one of them is enough. None: always.
@@ -146,7 +150,11 @@ std::vector<scmp_arg_cmp> conditions_of(const CallLayout& layout, bool with_read
   if (layout.kind == CallKindOfFile::kMapShared) return {has_flag(MAP_SHARED)};
   if (layout.kind == CallKindOfFile::kRead) return {{0, SCMP_CMP_GT, STDERR_FILENO, 0}};
   if (layout.kind != CallKindOfFile::kOpen || layout.flags == kNoArgument || with_reads) return {};
-  return {has_flag(O_WRONLY), has_flag(O_RDWR), has_flag(O_CREAT), has_flag(O_TRUNC)};
+  // Any file that is read may be the boot id. A supervisor has to read /proc even after the
+  // listener has died, and marks those opens with O_DSYNC.
+  const scmp_arg_cmp of_a_file{static_cast<unsigned>(layout.flags), SCMP_CMP_MASKED_EQ,
+                               O_DIRECTORY | O_DSYNC, 0};
+  return {has_flag(O_WRONLY), has_flag(O_RDWR), has_flag(O_CREAT), has_flag(O_TRUNC), of_a_file};
 }
 
 Result<std::vector<sock_filter>> build_file_call_filter(bool with_reads) {
@@ -243,6 +251,7 @@ FileCall file_call_of(const seccomp_notif& notification) {
   if (layout->source != kNoArgument) call.source = number(layout->source);
   if (layout->offset_address != kNoArgument) call.offset_address = argument(layout->offset_address);
   if (call.kind == CallKindOfFile::kSignalHandler) call.signal = number(0);
+  if (call.kind == CallKindOfFile::kGetIpcObject) call.ipc_key = number(0);
   if (call.name == "pwritev2" && call.offset == UINT64_MAX) call.offset.reset();
   // Flags that are not in a register are taken to be all that matter.
   if (call.kind == CallKindOfFile::kOpen && layout->flags == kNoArgument) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <fcntl.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <sys/types.h>
@@ -19,8 +20,8 @@ struct FileCall {
   enum class Kind : std::uint8_t {
     kUnknown,     // of another architecture, such as a 32-bit program
     kAsyncSetup,  // io_uring or kernel AIO, whose operations no filter sees
-    kOpen,        // for writing, unless reads are watched
-    kCreate,      // of a directory or a link
+    kOpen,
+    kCreate,  // of a directory or a link
     kRename,
     kRemove,
     kTruncatePath,
@@ -35,7 +36,9 @@ struct FileCall {
     kSyncMapping,
     kSyncFileSystem,
     kSyncEverything,
-    kSignalHandler,  // decides whether a signal makes a watched call fail
+    kSignalHandler,       // decides whether a signal makes a watched call fail
+    kDescribeFileSystem,  // fstatfs
+    kGetIpcObject,        // of System V
   };
   /// A path in the thread's memory, and the directory that it is relative to.
   struct Path {
@@ -57,8 +60,13 @@ struct FileCall {
   /// Of the bytes, the list of buffers or the source's offset; of a mapping; of a signal's action.
   std::uint64_t address = 0;
   int signal = 0;
+  int ipc_key = 0;
   /// Since the last call that was reported, a signal has ended a thread's wait for the listener.
   bool follows_interruption = false;
+
+  [[nodiscard]] bool opens_to_read() const {
+    return kind == Kind::kOpen && (flags & (O_ACCMODE | O_CREAT | O_TRUNC)) == O_RDONLY;
+  }
 };
 
 /// The seccomp program that reports these calls to a listener, reads only `with_reads`.

@@ -30,6 +30,23 @@ int install_filter(std::vector<sock_filter> program, unsigned long flags) {
                                     SECCOMP_FILTER_FLAG_NEW_LISTENER | flags, &filter));
 }
 
+/// Copies `file` into the process of the notification `id`. Returns its number there, or a negative
+/// error number.
+int give_descriptor(int listener, std::uint64_t id, std::int64_t file, int open_flags) {
+  struct Request {  // seccomp_notif_addfd, of Linux 5.9
+    __u64 id = 0;
+    __u32 flags = 0;
+    __u32 source = 0;
+    __u32 target = 0;
+    __u32 target_flags = 0;
+  };
+  const Request request{.id = id,
+                        .source = static_cast<__u32>(file),
+                        .target_flags = static_cast<__u32>(open_flags & O_CLOEXEC)};
+  const int given = ::ioctl(listener, SECCOMP_IOW(3, Request), &request);
+  return given < 0 ? -errno : given;
+}
+
 }  // namespace
 
 FileCallListener::FileCallListener(Handler handler)
@@ -123,8 +140,11 @@ void FileCallListener::answer_one() {
   // The kernel numbers notifications in order, and drops those that a signal withdraws.
   call.follows_interruption = next_id_ && *next_id_ != notification.id;
   next_id_ = notification.id + 1;
-  const Reply reply = handler_(call);
+  Reply reply = handler_(call);
   if (reply.action == Reply::Action::kHold) return;
+  if (reply.action == Reply::Action::kGive) {
+    reply.result = give_descriptor(listener_.get(), notification.id, reply.result, call.flags);
+  }
   seccomp_notif_resp response{};
   response.id = notification.id;
   if (reply.action == Reply::Action::kRun) response.flags = SECCOMP_USER_NOTIF_FLAG_CONTINUE;

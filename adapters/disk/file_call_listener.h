@@ -25,13 +25,15 @@ namespace causalcheck {
 class FileCallListener {
  public:
   struct Reply {
-    enum class Action : std::uint8_t { kRun, kReturn, kHold };
+    enum class Action : std::uint8_t { kRun, kReturn, kGive, kHold };
     Action action = Action::kRun;
     std::int64_t result = 0;  // of kReturn; an error number is negative
 
     [[nodiscard]] static Reply run() { return {}; }
     /// The call returns `result` without running.
     [[nodiscard]] static Reply returning(std::int64_t result) { return {Action::kReturn, result}; }
+    /// The call returns a copy of this process's descriptor `file`. Before Linux 5.9 it fails.
+    [[nodiscard]] static Reply giving(int file) { return {Action::kGive, file}; }
     /// The thread waits until it is killed.
     [[nodiscard]] static Reply hold() { return {Action::kHold}; }
   };

@@ -87,14 +87,26 @@ std::size_t TracedThread::read_memory(std::uint64_t address, void* into, std::si
 
 std::string TracedThread::path_of(int file) const { return proc_ + "/fd/" + std::to_string(file); }
 
-std::optional<std::string> TracedThread::path_of(const FileCall::Path& path) const {
+bool TracedThread::write_memory(std::uint64_t address, void* from, std::size_t bytes) const {
+  const iovec here{from, bytes};
+  // NOLINTNEXTLINE(performance-no-int-to-ptr): it is an address of another process
+  const iovec there{reinterpret_cast<void*>(address), bytes};
+  return std::cmp_equal(::process_vm_writev(thread_, &here, 1, &there, 1, 0), bytes);
+}
+
+std::optional<std::string> TracedThread::text_at(std::uint64_t address) const {
   std::array<char, PATH_MAX> bytes{};
-  const std::string_view got(bytes.data(), read_memory(path.address, bytes.data(), bytes.size()));
+  const std::string_view got(bytes.data(), read_memory(address, bytes.data(), bytes.size()));
   const std::size_t end = got.find('\0');
   if (end == std::string_view::npos) return std::nullopt;
-  const std::string given(got.substr(0, end));
-  if (given.starts_with('/')) return proc_ + "/root" + given;
-  return (path.directory == AT_FDCWD ? proc_ + "/cwd" : path_of(path.directory)) + '/' + given;
+  return std::string(got.substr(0, end));
+}
+
+std::optional<std::string> TracedThread::path_of(const FileCall::Path& path) const {
+  const std::optional<std::string> given = text_at(path.address);
+  if (!given) return std::nullopt;
+  if (given->starts_with('/')) return proc_ + "/root" + *given;
+  return (path.directory == AT_FDCWD ? proc_ + "/cwd" : path_of(path.directory)) + '/' + *given;
 }
 
 std::vector<std::string> TracedThread::open_paths() const {
@@ -200,12 +212,9 @@ bool TracedThread::read_part(const FileCall& call, std::uint64_t offset,
   if (bytes > kCopiedWriteBytesMax) return false;
   const FileDescriptor shared = share(call.file);
   std::string data(bytes, '\0');
-  const iovec here{data.data(), bytes};
-  // NOLINTNEXTLINE(performance-no-int-to-ptr): it is an address of another process
-  const iovec there{reinterpret_cast<void*>(call.address), bytes};
   return std::cmp_equal(::pread(shared.get(), data.data(), bytes, static_cast<off_t>(offset)),
                         bytes) &&
-         std::cmp_equal(::process_vm_writev(thread_, &here, 1, &there, 1, 0), bytes) &&
+         write_memory(call.address, data.data(), bytes) &&
          (call.offset || ::lseek(shared.get(), static_cast<off_t>(bytes), SEEK_CUR) >= 0);
 }
 

@@ -47,6 +47,10 @@ class TracedThread {
   /// Such a path for each of its descriptors.
   [[nodiscard]] std::vector<std::string> open_paths() const;
 
+  /// The C string at `address`, if it is no longer than a path.
+  [[nodiscard]] std::optional<std::string> text_at(std::uint64_t address) const;
+  [[nodiscard]] bool write_memory(std::uint64_t address, void* from, std::size_t bytes) const;
+
   [[nodiscard]] std::optional<Process> process() const;
   [[nodiscard]] std::string environment() const;
   [[nodiscard]] std::optional<OpenFile> open_file(int file) const;

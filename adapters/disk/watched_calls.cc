@@ -50,8 +50,8 @@ WatchedCalls::WatchedCalls(std::string folder, std::string hidden)
 void WatchedCalls::watch_reads(bool watches) {
   std::unique_ptr<FileCallListener>& wanted = watches ? with_reads_ : without_reads_;
   if (wanted == nullptr && why_unwatched.empty()) {
-    auto started =
-        FileCallListener::start([this](const FileCall& call) { return on_call(call); }, watches);
+    auto started = FileCallListener::start(
+        [this, watches](const FileCall& call) { return on_call(call, watches); }, watches);
     if (started.has_error()) why_unwatched = started.error().text;
     if (started.has_value()) wanted = *std::move(started);
   }
@@ -78,11 +78,25 @@ void WatchedCalls::start_over() {
   disk = std::make_unique<DiskModel>(path, hidden_prefix);
 }
 
-WatchedCalls::Reply WatchedCalls::on_call(const FileCall& call) {
+// The interrupted call is not known. It may have been a sync whose result the store ignores, so
+// all that was written before it counts as durable.
+void WatchedCalls::note_interruption() {
+  was_interrupted = true;
+  if (!disk) return;
+  disk->catch_up(0);
+  disk->sync_everything();
+}
+
+WatchedCalls::Reply WatchedCalls::on_call(const FileCall& call, bool watches_reads) {
   const std::lock_guard lock(mutex);
   // Killing a thread ends its wait too.
   if (call.follows_interruption && !is_frozen && processes.can_be_interrupted()) {
-    was_interrupted = true;
+    note_interruption();
+  }
+  if (const std::optional<Reply> reply = boot.on_call(call)) return *reply;
+  if (call.kind == Kind::kDescribeFileSystem || call.kind == Kind::kGetIpcObject ||
+      (call.opens_to_read() && !watches_reads)) {
+    return Reply::run();
   }
   if (!disk && call.kind != Kind::kSignalHandler && call.kind != Kind::kAsyncSetup) {
     if (!is_sync(call.kind)) return Reply::run();
@@ -191,6 +205,7 @@ WatchedCalls::Reply WatchedCalls::on_write(const FileCall& call, DiskModel::Node
                                            std::uint64_t size) {
   std::optional<FileWrite> write = TracedThread(call.thread).write_of(call, size);
   if (node != nullptr) {
+    ++writes;
     const bool can_tear = write && !write->bytes.empty() && !disk->is_being_written(*node);
     writes_synchronously = writes_synchronously || can_tear;
     if (!admit(call, DiskModel::name_of(*node), can_tear ? &*write : nullptr)) return Reply::hold();

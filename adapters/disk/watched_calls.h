@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "adapters/disk/boot_state.h"
 #include "adapters/disk/disk_model.h"
 #include "adapters/disk/file_call_listener.h"
 #include "adapters/disk/io_errors.h"
@@ -54,7 +55,9 @@ class WatchedCalls {
   bool writes_synchronously = false;
   bool awaits_synchronous_write = false;
   StoreProcesses processes{};
+  BootState boot{};
   std::uint64_t calls = 0;
+  std::uint64_t writes = 0;
   std::optional<KillPoint> point{};
   std::function<void()> kill{};
   std::optional<std::string> held_call{};
@@ -70,7 +73,8 @@ class WatchedCalls {
   using Reply = FileCallListener::Reply;
   using Kind = FileCall::Kind;
 
-  [[nodiscard]] Reply on_call(const FileCall& call);
+  void note_interruption();
+  [[nodiscard]] Reply on_call(const FileCall& call, bool watches_reads);
   [[nodiscard]] Reply on_path(const FileCall& call);
   [[nodiscard]] Reply on_descriptor(const FileCall& call);
   [[nodiscard]] Reply on_resize(const FileCall& call, DiskModel::Node& file);

@@ -108,6 +108,31 @@ Result<void> WatchedFolder::replace(const FolderImage& image, bool meets_faults)
   return {};
 }
 
+void WatchedFolder::expect_ipc_objects(std::set<std::string> objects) {
+  const std::lock_guard lock(impl_->mutex);
+  impl_->boot.expect_objects(std::move(objects));
+}
+
+void WatchedFolder::reset_boot() {
+  const std::lock_guard lock(impl_->mutex);
+  impl_->boot.reset();
+}
+
+void WatchedFolder::reboot() {
+  const std::lock_guard lock(impl_->mutex);
+  impl_->boot.reboot();
+}
+
+bool WatchedFolder::uses_boot_state() const {
+  const std::lock_guard lock(impl_->mutex);
+  return impl_->boot.is_used();
+}
+
+std::uint64_t WatchedFolder::writes() const {
+  const std::lock_guard lock(impl_->mutex);
+  return impl_->writes;
+}
+
 void WatchedFolder::sync() {
   with_model([](DiskModel& disk) {
     disk.catch_up(0);
@@ -167,7 +192,12 @@ bool WatchedFolder::hold_synchronous_write(std::chrono::nanoseconds limit) {
 
 Result<std::string> WatchedFolder::lose_power(const PowerCut& cut) {
   if (impl_->listener == nullptr) return Error(ErrorCode::kUnavailable, impl_->why_unwatched);
-  const std::lock_guard lock(impl_->mutex);
+  std::unique_lock lock(impl_->mutex);
+  if (impl_->processes.can_be_interrupted()) {
+    lock.unlock();
+    impl_->listener->probe();  // the last sync may have been interrupted
+    lock.lock();
+  }
   if (const Result<void> ended = impl_->end_processes(); ended.has_error()) return ended.error();
   std::vector<std::string> losses;
   const FolderImage left = impl_->disk->after(cut, losses);
@@ -177,6 +207,7 @@ Result<std::string> WatchedFolder::lose_power(const PowerCut& cut) {
     impl_->start_over();
     return "not simulated: " + unseen;
   }
+  impl_->boot.reboot();
   if (!losses.empty()) {
     if (const Result<void> rebuilt = fill_folder(impl_->path, left); !rebuilt)
       return rebuilt.error();
@@ -206,6 +237,7 @@ Result<void> WatchedFolder::clear(const std::string& directory) {
   if (!directory.empty()) fresh.items.push_back({directory, FolderImage::Kind::kDirectory});
   if (const Result<void> made = fresh.export_to(impl_->path); made.has_error()) return made;
   impl_->start_over();
+  impl_->boot.reset();
   impl_->unseen.clear();
   impl_->blind_spot.reset();
   impl_->was_interrupted = false;

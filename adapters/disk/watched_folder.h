@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "adapters/disk/folder_image.h"
@@ -32,9 +33,9 @@ struct KillPoint {
 ///     kill_the_server();
 ///     Result<std::string> losses = folder->lose_power(draw_power_cut(runtime, model));
 ///
-/// Syncs of the folder's files are noted and never reach the real disk. It changes nothing outside
-/// the folder. Every process that writes to the folder counts as part of the store, and is killed
-/// with it. Thread-safe.
+/// Syncs of the folder's files are noted and never reach the real disk. Outside the folder it
+/// changes only the store's BootState. Every process that writes to the folder counts as part of
+/// the store, and is killed with it. Thread-safe.
 class WatchedFolder {
  public:
   /// Creates the directory `path`, which must not exist; the caller removes it in the end. Paths in
@@ -94,6 +95,12 @@ class WatchedFolder {
   /// Errors: kUnavailable.
   [[nodiscard]] Result<void> replace(const FolderImage& image, bool meets_faults);
 
+  /// As in BootState. `lose_power` reboots by itself, and `clear` resets.
+  void expect_ipc_objects(std::set<std::string> objects);
+  void reset_boot();
+  void reboot();
+  [[nodiscard]] bool uses_boot_state() const;
+
   /// What others have written to the folder, while no watched process used it, counts as durable.
   void accept_changes();
   /// Makes all that has been written durable, while the store goes on.
@@ -111,6 +118,8 @@ class WatchedFolder {
   /// Empties the folder but for a new directory of this name, if any, and forgets blind spots.
   [[nodiscard]] Result<void> clear(const std::string& directory = {});
 
+  /// How many calls have written to its files.
+  [[nodiscard]] std::uint64_t writes() const;
   /// What is in the folder now.
   [[nodiscard]] FolderImage image() const;
   /// Why a power loss since the last `clear` was not simulated, if one was not.

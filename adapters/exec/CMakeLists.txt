@@ -4,6 +4,7 @@ causalcheck_add_adapter(
     adapter_line.cc adapter_line.h
     child.cc child.h
     child_deadlock.cc
+    crash_text.cc crash_text.h
     exec_adapter.cc exec_adapter.h
     exec_backend.cc exec_backend.h
     exec_channel.cc exec_channel.h

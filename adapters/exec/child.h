@@ -69,6 +69,8 @@ class Child {
   void begin_log();
   /// Its standard error since `begin_log` or its start, without secrets. The last MiB at most.
   [[nodiscard]] std::string log() const;
+  /// The file that has its standard error, with secrets. This object owns it.
+  [[nodiscard]] int errors_file() const { return words_; }
 
  private:
   class Process;

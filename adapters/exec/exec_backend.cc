@@ -10,6 +10,7 @@
 #include "adapters/exec/folder_backend.h"
 #include "adapters/exec/lock_step/lock_step_backend.h"
 #include "adapters/exec/turns_backend.h"
+#include "checker/judge/failure_cause.h"
 #include "harness/plan/script_rules.h"
 
 namespace causalcheck {
@@ -108,8 +109,16 @@ std::optional<std::string> ExecBackend::went_down() const {
 }
 
 std::optional<StoreFailure> ExecBackend::failure() const {
-  const std::lock_guard lock(listing_);
-  return failure_;
+  const std::scoped_lock lock(listing_, starting_);
+  std::optional<std::string> report = channel_->sanitizer_report();
+  has_told_report_ = report.has_value();
+  for (const auto& [client, process] : of_clients_) {
+    std::optional<std::string> of_client = process->channel_->sanitizer_report();
+    process->has_told_report_ = of_client.has_value();
+    if (!report) report = std::move(of_client);
+  }
+  if (failure_ || !report) return failure_;
+  return StoreFailure{StoreFailure::Kind::kCrash, kSanitizerMark + *report};
 }
 
 std::vector<ServerLog> ExecBackend::server_logs() const {
@@ -169,6 +178,11 @@ Result<void> ExecBackend::reset(const RunInfo& run) {
   const bool is_reported = store_was_blamed || run_.api_options;
   hangs_in_a_row_ = channel_->hung() && !is_reported ? hangs_in_a_row_ + 1 : 0;
   if (run.id != run_.id && !serves_one_client_) api_.remove_keys();
+  // A report that came between two runs counts for the next one.
+  if (has_told_report_.exchange(false)) {
+    channel_->forget_sanitizer_report();
+    killed_ = true;
+  }
   if (api_.needs_new_process()) {
     channel_->kill();
     killed_ = true;

@@ -145,6 +145,7 @@ class ExecBackend : public Backend,
   RunInfo run_{};
   mutable std::mutex starting_{};
   std::map<std::string, std::unique_ptr<ExecBackend>> of_clients_{};  // guarded by `starting_`
+  mutable std::atomic<bool> has_told_report_{false};                  // of a sanitizer
   bool serves_one_client_ = false;
 };
 

@@ -63,7 +63,14 @@ std::string request_shown(std::string_view line) {
 
 }  // namespace
 
-ExecChannel::~ExecChannel() { stop(); }
+ExecChannel::~ExecChannel() {
+  const bool had_report = sanitizer_report().has_value();
+  stop();
+  if (had_report || !earlier_report_) return;
+  std::fprintf(stderr,
+               "causalcheck: %s: warning: at the adapter's exit, a sanitizer reported: %s\n",
+               spec_.c_str(), earlier_report_->c_str());
+}
 
 std::int64_t ExecChannel::milliseconds_of(std::chrono::nanoseconds wait) {
   return std::max<std::int64_t>(1, std::chrono::ceil<std::chrono::milliseconds>(wait).count());
@@ -86,6 +93,8 @@ Result<bool> ExecChannel::start() {
   const std::lock_guard no_writer(writing_);
   const std::lock_guard lock(mutex_);
   if (alive_) return false;
+  earlier_report_ = find_report();
+  clean_bytes_ = 0;
   child_.reset();
   Result<std::unique_ptr<Child>> child;
   launch_([&] { child = Child::start(command_, setup_.variables); });
@@ -110,6 +119,7 @@ void ExecChannel::stop() {
     static_cast<void>(child_->write(plain_line(call, "shutdown"), deadline));
     child_->end(deadline);
   }
+  earlier_report_ = find_report();
   alive_ = false;
   child_.reset();
 }
@@ -151,7 +161,10 @@ std::string ExecChannel::last_words() const {
 }
 
 void ExecChannel::begin_log() {
-  if (child_ != nullptr) child_->begin_log();
+  const std::lock_guard lock(mutex_);
+  if (child_ == nullptr || find_report()) return;
+  child_->begin_log();
+  static_cast<void>(find_report());  // it notices if the file was truncated
 }
 
 ServerLog ExecChannel::log() const {
@@ -288,8 +301,7 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
 // A history keeps only the first line of a call's error.
 Error ExecChannel::lost(const ExecCall& call) const {
   const bool is_recorded = call.session != 0 && gate_ == nullptr && child_ != nullptr;
-  return loss_error(is_recorded ? ChildEnd{how_, child_->last_words()}.in_one_line()
-                                : how_ + last_words());
+  return loss_error(is_recorded ? end_of_child().in_one_line() : how_ + last_words());
 }
 
 Error ExecChannel::loss_error(const std::string& how) const {

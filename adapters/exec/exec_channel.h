@@ -8,6 +8,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,6 +24,7 @@ namespace causalcheck {
 struct ChildSetup {
   std::map<std::string, std::string> variables{};
   std::shared_ptr<const TemporaryFolder> home{};  // outlives the child
+  std::set<std::string> earlier_ipc_objects{};    // of the machine, before the first child
 };
 
 /// How a child ended.
@@ -33,10 +35,11 @@ struct ChildEnd {
   bool hung = false;
   int signal = 0;  // where it ended by itself, like `code`
   std::optional<int> code{};
+  std::string cause{};  // its assertion, panic or sanitizer report, if known
 
   /// Whether a user or the kernel's out-of-memory killer ended the process.
   [[nodiscard]] bool is_from_outside() const;
-  /// `how` and the last lines of `words`, on one line.
+  /// `how`, and `cause` or the last lines of `words`, on one line.
   [[nodiscard]] std::string in_one_line() const;
 };
 
@@ -166,6 +169,10 @@ class ExecChannel {
   void begin_log();
   /// The child's command, and what it wrote to standard error since `begin_log` or its start.
   [[nodiscard]] ServerLog log() const;
+  /// The first report that a sanitizer has printed in this child or an earlier one, on one line.
+  [[nodiscard]] std::optional<std::string> sanitizer_report() const;
+  /// If there is a report, forgets it and kills the child: a sanitizer reports an error only once.
+  void forget_sanitizer_report();
 
  private:
   struct Waiting {
@@ -202,6 +209,8 @@ class ExecChannel {
                                                         ExecBrings brings);
   [[nodiscard]] static std::string shown_request(const Waiting& waiting);
   void end_if_stuck();
+  [[nodiscard]] ChildEnd end_of_child() const;
+  [[nodiscard]] std::optional<std::string> find_report() const;
   void take_line(const std::string& line);
   void break_off(const std::string& line, const std::string& why);
   [[nodiscard]] Error lost(const ExecCall& call) const;
@@ -246,6 +255,9 @@ class ExecChannel {
   std::string how_{};          // the child ended
   std::string said_at_end_{};  // the last one that ended by itself
   std::string broken_{};
+  std::optional<std::string> earlier_report_{};  // of a child that is gone
+  /// How much of this child's standard error has no report. None once its report is forgotten.
+  mutable std::optional<std::int64_t> clean_bytes_{};
 };
 
 }  // namespace causalcheck

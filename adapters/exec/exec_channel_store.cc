@@ -3,38 +3,11 @@
 #include <csignal>
 #include <utility>
 
+#include "adapters/exec/crash_text.h"
 #include "adapters/exec/exec_channel.h"
-#include "harness/json/json_text.h"
+#include "checker/judge/failure_cause.h"
 
 namespace causalcheck {
-namespace {
-
-/// What Node.js prints after the message of a fatal error.
-bool is_of_stack_trace(const std::string& line) {
-  const std::size_t digits = std::min(line.find_first_not_of("0123456789"), line.size());
-  return line.starts_with("at ") || line.starts_with("Node.js v") ||
-         line.ends_with(" stack trace -----") || (digits > 0 && line.compare(digits, 2, ": ") == 0);
-}
-
-/// ": " and the last lines of the last paragraph of `words`, on one line.
-std::string last_lines(std::string words) {
-  constexpr std::size_t kLines = 3;
-  constexpr std::size_t kBytesMax = 400;
-  std::string text;
-  for (std::size_t lines = 0; lines < kLines && !words.empty();) {
-    const std::size_t begin = words.rfind('\n') + 1;
-    std::string line = words.substr(begin);
-    words.resize(begin == 0 ? 0 : begin - 1);
-    line.erase(0, line.find_first_not_of(" \t"));
-    if (line.empty() && lines > 0) break;
-    if (line.empty() || is_of_stack_trace(line)) continue;
-    if (lines++ > 0 && text.size() + line.size() > kBytesMax) break;
-    text.insert(0, shown(line, kBytesMax) + (text.empty() ? "" : " | "));
-  }
-  return text.empty() ? text : ": " + text;
-}
-
-}  // namespace
 
 bool ChildEnd::is_from_outside() const {
   constexpr int kShellSignalBase = 128;
@@ -42,7 +15,10 @@ bool ChildEnd::is_from_outside() const {
   return by == SIGKILL || by == SIGTERM || by == SIGINT || by == SIGHUP;
 }
 
-std::string ChildEnd::in_one_line() const { return how + last_lines(words); }
+std::string ChildEnd::in_one_line() const {
+  const std::string text = cause.empty() ? last_lines_of(words) : cause;
+  return how + (text.empty() || text.starts_with(kStackMark) ? "" : ": ") + text;
+}
 
 void ExecChannel::host_store(Gate* gate, Launch launch) {
   const std::lock_guard lock(mutex_);
@@ -73,8 +49,32 @@ std::vector<std::uint64_t> ExecChannel::sessions() const {
 std::optional<ChildEnd> ExecChannel::end() const {
   const std::lock_guard lock(mutex_);
   if (child_ == nullptr || alive_) return std::nullopt;
-  return ChildEnd{how_,  child_->last_words(), was_killed_,
-                  hung_, child_->signal(),     child_->exit_code()};
+  return end_of_child();
+}
+
+ChildEnd ExecChannel::end_of_child() const {
+  ChildEnd made{how_,  child_->last_words(), was_killed_,
+                hung_, child_->signal(),     child_->exit_code()};
+  if (!was_killed_ && !hung_) made.cause = crash_text_in(child_->errors_file());
+  return made;
+}
+
+std::optional<std::string> ExecChannel::find_report() const {
+  if (earlier_report_ || child_ == nullptr || !clean_bytes_) return earlier_report_;
+  return sanitizer_report_in(child_->errors_file(), *clean_bytes_);
+}
+
+std::optional<std::string> ExecChannel::sanitizer_report() const {
+  const std::lock_guard lock(mutex_);
+  return find_report();
+}
+
+void ExecChannel::forget_sanitizer_report() {
+  if (!sanitizer_report()) return;
+  kill();
+  const std::lock_guard lock(mutex_);
+  earlier_report_.reset();
+  clean_bytes_.reset();
 }
 
 Result<void> ExecChannel::shut_down(std::chrono::nanoseconds wait) {

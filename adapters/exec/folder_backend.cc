@@ -86,7 +86,7 @@ Result<void> FolderBackend::reset(const RunInfo& run) {
 
 bool FolderBackend::can_remount() const {
   return remounts_ && !runs_old_version_ && mounts_ < kMountsOfAProcess && !channel().end() &&
-         !is_suspect();
+         !is_suspect() && !channel().sanitizer_report();
 }
 
 Result<void> FolderBackend::remount(const FolderImage& image, const std::string& name,
@@ -112,7 +112,7 @@ bool FolderBackend::reuse_process(const RunInfo& run) {
   forget_cuts(run);
   channel().begin_log();
   watched_folder().forget_interruption();
-  bool is_new = remount(empty, name, current_run()).has_value();
+  bool is_new = remount(empty, name, current_run()).has_value() && !channel().sanitizer_report();
   SteadyRuntime clock;
   // An adapter may keep data outside of its store.
   for (std::size_t i = 0; offer.is_null() && i < std::min(run.topics.size(), kKeysProbed); ++i) {

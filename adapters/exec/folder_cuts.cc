@@ -8,6 +8,8 @@
 #include <system_error>
 #include <utility>
 
+#include "adapters/disk/boot_state.h"
+#include "checker/judge/failure_cause.h"
 #include "harness/files/folders.h"
 #include "harness/files/temporary_folder.h"
 #include "harness/record/session_powers.h"
@@ -106,6 +108,9 @@ FolderCuts::FolderCuts(ExecChannel& process, const ExecHello& hello,
       folder_(std::move(folder)),
       no_power_loss_(folder_->why_unwatched()),
       closes_(hello.closes) {
+  std::set<std::string> objects = ipc_objects();
+  for (const std::string& earlier : process_.setup().earlier_ipc_objects) objects.erase(earlier);
+  folder_->expect_ipc_objects(std::move(objects));
   process_.host_store(&gate_, [this, launch](const std::function<void()>& start) {
     folder_->launch([&] { launch(start); });
   });
@@ -152,6 +157,7 @@ Result<void> FolderCuts::begin_run(const RunInfo& run) {
   const std::lock_guard one(restarting_);
   static_cast<void>(folder_->disarm());
   take_down();
+  process_.forget_sanitizer_report();
   forget_cuts(run);
   folder_->refuse_async_io(run.power_loss.has_value());
   Result<void> ready = folder_->clear(kDataName);
@@ -185,7 +191,9 @@ Result<void> FolderCuts::start_process() {
 }
 
 Result<void> FolderCuts::greet_process() {
-  return greet(current_run_, process_.stretched(kRecoveryWait));
+  Result<void> greeted = greet(current_run_, process_.stretched(kRecoveryWait));
+  writes_when_opened_ = folder_->writes();
+  return greeted;
 }
 
 Result<void> FolderCuts::restore_sessions() {
@@ -352,11 +360,13 @@ Result<void> FolderCuts::blame_crash(bool excuses_abort) {
 }
 
 Result<void> FolderCuts::damage_folder(FaultKind kind, Runtime& runtime) {
+  uses_folder_ = uses_folder_ || folder_->writes() > writes_when_opened_;
   if (!uses_folder_ && untouched_) uses_folder_ = !folder_->image().has_data_of(*untouched_);
   if (std::optional<LeftFolder> left = take_forced()) {
     Result<void> done = folder_->keep_everything();
     if (done.has_value()) done = folder_->replace(left->image, true);
     if (done.has_error()) return done;
+    if (kind == FaultKind::kPowerLoss) folder_->reboot();
     last_cut_ = std::move(left->text);
   } else if (kind == FaultKind::kCrash) {
     if (Result<void> kept = folder_->keep_everything(); kept.has_error()) return kept;
@@ -427,6 +437,10 @@ std::optional<StoreFailure> FolderCuts::store_failure() const {
     const std::lock_guard lock(failing_);
     if (store_failure_) return store_failure_;
   }
+  // No fault excuses it, whatever the exit code.
+  if (const std::optional<std::string> report = process_.sanitizer_report()) {
+    return StoreFailure{StoreFailure::Kind::kCrash, kSanitizerMark + *report};
+  }
   const std::optional<ChildEnd> end = process_.end();
   if (is_restarting_ || !end || has_lost_control()) return std::nullopt;
   return may_exit() && has_given_up(*end, true) ? std::nullopt : failure_at(*end);
@@ -438,12 +452,6 @@ std::optional<std::string> FolderCuts::why_down() const {
   if (is_restarting_ || !end || end->was_killed) return std::nullopt;
   if (may_exit() && has_given_up(*end, true)) return std::nullopt;
   return process_.ended();
-}
-
-std::optional<std::string> FolderCuts::blind_spot() const {
-  if (std::optional<std::string> why = folder_->blind_spot()) return why;
-  if (!has_lost_power_ || uses_folder_) return std::nullopt;
-  return "the writes changed no file in CAUSALCHECK_FOLDER, so a power loss there proves nothing";
 }
 
 ServerLog FolderCuts::log_of_run() const {

@@ -53,7 +53,12 @@ class FolderCuts : public PowerLosable, public OwnsFolder {
     return make_cut(FaultKind::kPowerLoss, runtime);
   }
   [[nodiscard]] std::string last_cut() const override { return last_cut_; }
-  [[nodiscard]] std::optional<std::string> blind_spot() const override;
+  [[nodiscard]] std::optional<std::string> blind_spot() const override {
+    return folder_->blind_spot();
+  }
+  [[nodiscard]] bool has_cut_unused_folder() const override {
+    return has_lost_power_ && !uses_folder_;
+  }
   [[nodiscard]] const std::string& why_no_power_loss() const override { return no_power_loss_; }
   [[nodiscard]] Attempt<void> save_folders(const std::string& artifact) const override;
 
@@ -159,6 +164,7 @@ class FolderCuts : public PowerLosable, public OwnsFolder {
   std::optional<LeftFolder> forced_{};
   /// The folder as the store made it, until any run is seen to change it.
   std::optional<FolderImage> untouched_{};
+  std::uint64_t writes_when_opened_ = 0;
   bool uses_folder_ = false;
 
   mutable std::mutex failing_{};

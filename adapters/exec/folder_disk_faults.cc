@@ -15,7 +15,7 @@ void FolderBackend::prepare(FaultSet faults, bool may_reuse_process) {
 
 bool FolderBackend::give_up_reuse() {
   has_given_up_reuse_ = has_given_up_reuse_ || has_reused_process_;
-  return has_reused_process_;
+  return has_reused_process_ && !channel().sanitizer_report();
 }
 
 void FolderBackend::begin_disk_faults(const RunInfo& run) {
@@ -195,6 +195,8 @@ std::optional<ImageReading> FolderBackend::read_beside(const FolderImage& image)
 }
 
 Result<ImageReading> FolderBackend::read_image(std::size_t image, bool in_new_process) {
+  // Only a new process can be given another boot.
+  in_new_process = in_new_process || watched_folder().uses_boot_state();
   if (!in_new_process) {
     last_of_reader_ = read_beside(recorder_->image(image));
     if (last_of_reader_ && is_reader_proven_) return *last_of_reader_;
@@ -208,6 +210,12 @@ Result<ImageReading> FolderBackend::read_image(std::size_t image, bool in_new_pr
     Result<void> ready = watched_folder().keep_everything();
     if (ready.has_value()) ready = watched_folder().replace(recorder_->image(image), false);
     if (ready.has_error()) return ready.error();
+    const auto is_its_power_loss = [image](const ImageCase& one) {
+      return one.image == image && one.kind == FaultKind::kPowerLoss;
+    };
+    watched_folder().reset_boot();
+    if (std::ranges::any_of(recorder_->cases(), is_its_power_loss)) watched_folder().reboot();
+    channel().forget_sanitizer_report();
     opened = start_store();
   }
   ImageReading reading = read_store(channel(), opened, current_run(), nodes().front());

@@ -44,7 +44,8 @@ ImageReading read_store(ExecChannel& process, const Result<void>& opened, const 
     if (!found.empty() && !found.back().entry.is_delete)
       value = std::move(found.back().entry.payload);
   }
-  if (!reading.has_error) return reading;
+  if (process.sanitizer_report()) reading.has_error = reading.has_crashed = true;
+  if (!reading.has_error || reading.has_crashed) return reading;
   process.await_overdue();
   const std::optional<ChildEnd> end = process.end();
   // A store may exit to refuse a folder, but not once it has opened it.
@@ -94,6 +95,7 @@ Result<void> ImageReader::start() {
 Result<ImageReading> ImageReader::read(const FolderImage& image, const RunInfo& run,
                                        std::string_view node) {
   process_.set_call_timeout(run.call_timeout);
+  process_.forget_sanitizer_report();
   if (mounts_ >= kMountsOfAProcess || process_.end()) {
     if (const Result<void> started = start(); !started) return started.error();
   }

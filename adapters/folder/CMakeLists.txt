@@ -2,8 +2,9 @@
 causalcheck_add_library(
   NAME folder
   SOURCES
+    diagnostics.cc diagnostics.h
     folder_store.cc folder_store.h
     gtest.h
     thread_library.h
   DEPS causalcheck::harness
-  PRIVATE_DEPS causalcheck::adapter_exec fmt::fmt)
+  PRIVATE_DEPS causalcheck::adapter_exec fmt::fmt ${CMAKE_DL_LIBS})

@@ -18,6 +18,7 @@
 #include "adapters/exec/exec_backend.h"
 #include "adapters/exec/exec_server.h"
 #include "adapters/exec/folder_cuts.h"
+#include "adapters/folder/diagnostics.h"
 #include "adapters/folder/thread_library.h"
 #include "harness/api_store/api_backend.h"
 #include "harness/files/files.h"
@@ -154,6 +155,7 @@ Attempt<void> serve_store(const OpenStore& open, FolderStoreOptions options, con
   const std::string mode = variable == nullptr ? "" : variable;
   if (!mode.empty() && mode != kPlainThreads) serve_in_mode(mode, open, folder, in, out);
 
+  print_stack_at_fatal_signals();
   std::unique_ptr<KeyValueBackend> backend;
   const auto serve = [&backend](std::unique_ptr<KeyValueStore> store) {
     backend = std::make_unique<KeyValueBackend>(std::move(store),
@@ -168,6 +170,7 @@ Attempt<void> serve_store(const OpenStore& open, FolderStoreOptions options, con
   const auto close = [&backend] {
     if (backend != nullptr) backend->keep_keys();
     backend.reset();
+    write_coverage();
   };
   const bool can_take_turns = mode.empty() && thread_library() != nullptr;
   Attempt<void> served = serve_mounted(*serve(open_or_end(open, folder)),
@@ -178,19 +181,32 @@ Attempt<void> serve_store(const OpenStore& open, FolderStoreOptions options, con
                                         {.language = "c++", .given = "folder"}},
                                        in, out);
   close();
+  report_leaks();
   return served;
+}
+
+/// `make`, which looks for leaks of the last store before it opens another.
+MakeApiTable with_leak_checks(const MakeApiTable& make) {
+  return [make, has_opened = std::make_shared<bool>(false)](ApiEnvironment& environment) {
+    if (std::exchange(*has_opened, true)) report_leaks();
+    return make(environment);
+  };
 }
 
 Attempt<void> serve_tables(const MakeApiTable& make, FolderStoreOptions options,
                            const ServedStore& by, const char* folder, std::istream& in,
                            std::ostream& out) {
+  print_stack_at_fatal_signals();
   std::unique_ptr<Backend> backend;
+  const auto close = [&backend] {
+    backend.reset();
+    write_coverage();
+  };
   const auto mount = [&](const std::string& place) {
-    backend = api_backend_in(place, make);
+    backend = api_backend_in(place, with_leak_checks(make));
     return backend.get();
   };
-  return serve_mounted(*mount(folder),
-                       {mount, [&] { backend.reset(); }, false, options.detects_corruption, by}, in,
+  return serve_mounted(*mount(folder), {mount, close, false, options.detects_corruption, by}, in,
                        out);
 }
 

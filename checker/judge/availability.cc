@@ -6,6 +6,8 @@
 #include <string_view>
 #include <utility>
 
+#include "checker/judge/failure_cause.h"
+
 namespace causalcheck {
 namespace {
 
@@ -60,6 +62,7 @@ Judgement judge_availability(const History& history) {
   violation.guarantee = Guarantee::kAvailability;
   violation.reason = Reason::kStoreFailed;
   violation.anomaly = failure->kind;
+  violation.cause = cause_of_failure(*failure, history);
   violation.operations = calls_around_failure(history);
   judgement.violation = std::move(violation);
   return judgement;

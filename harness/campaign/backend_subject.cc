@@ -13,11 +13,13 @@
 #include "harness/campaign/again/recorded.h"
 #include "harness/campaign/api/api_survey.h"
 #include "harness/campaign/api/known_causes.h"
+#include "harness/campaign/api/plain_failure.h"
 #include "harness/campaign/campaign_shrink.h"
 #include "harness/campaign/folder/folder_planner.h"
 #include "harness/campaign/offered.h"
 #include "harness/campaign/run_again.h"
 #include "harness/campaign/run_facts.h"
+#include "harness/campaign/scripts/contract_bounds.h"
 #include "harness/campaign/simulation/step_text.h"
 #include "harness/campaign/subject.h"
 #include "harness/campaign/threads/thread_shares.h"
@@ -77,7 +79,9 @@ class BackendWorker final : public Worker {
     return dynamic_cast<OwnsCluster*>(backend_.get()) == nullptr ? nullptr : std::move(backend_);
   }
   [[nodiscard]] BackendDeclaration declared() const override { return session_->runner.declared(); }
-  [[nodiscard]] bool abandoned() const override { return session_->runner.abandoned(); }
+  [[nodiscard]] bool abandoned() const override {
+    return has_stuck_call_ || session_->runner.abandoned();
+  }
 
   [[nodiscard]] bool may_leak() const override { return session_->runner.simulation() != nullptr; }
   std::vector<std::string> take_problems() override {
@@ -97,7 +101,7 @@ class BackendWorker final : public Worker {
         return folder_planner_->skips_call(place, is_over());
       };
     }
-    session_.emplace(*backend_, how, watches);
+    session_ = std::make_unique<Watched>(*backend_, how, watches);
   }
   void detach() override {
     runs_.reset();
@@ -131,7 +135,8 @@ class BackendWorker final : public Worker {
     if (!entry.sync_plan.empty()) return Refusal::because("it is the plan of a sync engine");
     runs_.reset();
     recorded_ = recorded_in(entry);
-    session_.emplace(*backend_, recorded_.checked_alike(judged_as(options_, name_)), *watches_);
+    session_ = std::make_unique<Watched>(
+        *backend_, recorded_.checked_alike(judged_as(options_, name_)), *watches_);
     plan_ = recorded_.plan;
     return times_again(runner(), plan_);
   }
@@ -150,10 +155,13 @@ class BackendWorker final : public Worker {
     if (!seen.empty() && result.report.verdict != Verdict::kBreaks && !result.report.cut_off) {
       cut_off_by("in the trial calls before the run: " + seen, result.report);
     }
+    has_learned_ = false;
+    if (causes_ != nullptr && !result.failure && runs_ == nullptr) name_cause(result);
     return result;
   }
   Attempt<bool> has_more(Verdict verdict) override {
-    if (causes_ != nullptr && verdict != Verdict::kHolds && is_of_api(plan_.script))
+    if (causes_ != nullptr && options_.on_violation == OnViolation::kKeepGoing && !has_learned_ &&
+        verdict != Verdict::kHolds && is_of_api(plan_.script))
       learn_cause(verdict);
     if (folder_planner_ && verdict != Verdict::kBreaks) {
       return folder_planner_->go_on(plan_, [this] { return is_over(); });
@@ -185,7 +193,8 @@ class BackendWorker final : public Worker {
  private:
   struct Watched {
     Watched(Backend& backend, const RunnerOptions& how, WatchList& watches)
-        : runner(backend, how), watch(runner.watched_by(watches)) {}
+        : options(how), runner(backend, how), watch(runner.watched_by(watches)) {}
+    const RunnerOptions options;
     Runner runner;
     Watch watch;
   };
@@ -217,6 +226,8 @@ class BackendWorker final : public Worker {
     if (result.report.why.starts_with(kWentDown)) seen_in_survey_ = result.report.why;
     return &runner().bare_history();
   }
+  void name_cause(RunResult& result);
+  std::optional<std::string> reduce_failure(RunResult& result);
   void learn_cause(Verdict verdict);
   std::optional<std::string> difference(const Plan& again, RunResult& second);
   std::vector<SimulatedStep> confirm(FoundViolation& found);
@@ -226,7 +237,8 @@ class BackendWorker final : public Worker {
   const CampaignOptions& options_;
   const BackendSubject::Guided& guided_;
   std::unique_ptr<Backend> backend_;
-  const std::shared_ptr<KnownCauses> causes_;  // null unless the campaign keeps going
+  const std::shared_ptr<KnownCauses> causes_;  // null unless failures are told apart
+  bool has_learned_ = false;                   // the cause of the last run
   mutable std::optional<Coverage> offered_;    // until it is counted
   mutable std::optional<ApiPlanner> planner_{};
   std::string seen_in_survey_{};  // what went wrong there; the next run cannot hold
@@ -234,20 +246,72 @@ class BackendWorker final : public Worker {
   std::string name_{};
   WatchList* watches_ = nullptr;
   std::chrono::steady_clock::time_point attached_{};
-  std::optional<Watched> session_{};
+  std::unique_ptr<Watched> session_{};
   Plan plan_{};
   Recorded recorded_{};  // of a corpus entry
   std::unique_ptr<GuidedRuns> runs_{};
   std::vector<std::string> problems_{};
+  bool has_stuck_call_ = false;   // of another runner than that of `session_`
   bool has_other_steps_ = false;  // two runs with one history did
 };
+
+// Gives a wrong result its cause, unless its whole kind is accepted.
+void BackendWorker::name_cause(RunResult& result) {
+  if (!result.report[Guarantee::kModel].violation) return;
+  Report unaccepted = result.report;
+  std::vector<KnownFailure> known = options_.known;
+  accept_known(known, unaccepted);
+  if (!unaccepted[Guarantee::kModel].violation) return;
+  const std::optional<std::string> cause = plan_.long_fault ? std::nullopt : reduce_failure(result);
+  if (std::optional<Violation>& wrong = result.report[Guarantee::kModel].violation) {
+    wrong->cause = cause.value_or(wrong->anomaly + ", not reduced");
+  }
+}
+
+// Returns the cause, unless the failure needs faults or a race. Candidates run on a second runner,
+// and each one that fails becomes the last run. So a failure is never lost, and the run that is
+// saved has no other cause.
+std::optional<std::string> BackendWorker::reduce_failure(RunResult& result) {
+  const Plan original = plan_;
+  const ContractBounds bounds(runner().bare_history());
+  auto spare = std::make_unique<Watched>(*backend_, session_->options, *watches_);
+  std::string kind = result.report[Guarantee::kModel].violation.value_or(Violation{}).anomaly;
+  const auto fails = [&](const Plan& plan) {
+    if (has_stuck_call_) return false;
+    std::swap(session_, spare);
+    const RunResult tried = trial(plan);
+    has_stuck_call_ = abandoned();
+    const std::optional<Violation>& wrong = tried.report[Guarantee::kModel].violation;
+    if (!wrong || !(kind.empty() || wrong->anomaly == kind) ||
+        !bounds.contain(runner().bare_history())) {
+      std::swap(session_, spare);
+      return false;
+    }
+    result.report = tried.report;
+    plan_ = plan;
+    return true;
+  };
+  std::optional<std::string> cause;
+  if (fails(in_sequence_up_to_failure(plan_, runner().bare_history()))) {
+    kind.clear();
+    has_learned_ = true;
+    const std::optional<std::string> features =
+        causes_->learn(plainest_failure(plan_, fails), fails);
+    if (features) cause = cause_of_wrong_result(runner().bare_history(), *features);
+  }
+  // The backend has the logs and folders of its last run. A plan of the corpus stays as it is.
+  fails(Plan(recorded_.entry ? original : plan_));
+  if (recorded_.entry) plan_ = original;
+  return cause;
+}
 
 // Of the last run, if it broke a guarantee, hung or ended the program.
 void BackendWorker::learn_cause(Verdict verdict) {
   using enum SpeaksExec::Expected;
   if (verdict == Verdict::kBreaks) {
-    return causes_->learn(
+    causes_->learn(
         plan_, [this](const Plan& plan) { return trial(plan).report.verdict == Verdict::kBreaks; });
+    return;
   }
   auto* const program = dynamic_cast<SpeaksExec*>(backend_.get());
   const ApiCall* const failed = model::first_unexplained(runner().bare_history());
@@ -296,7 +360,7 @@ std::optional<std::string> BackendWorker::difference(const Plan& again, RunResul
 std::vector<SimulatedStep> BackendWorker::confirm(FoundViolation& found) {
   const std::vector<SimulatedStep>& steps = runner().simulation()->steps();
   Attempt<FreshReplays> fresh =
-      replay_from_files(options_, {}, found.plan, nullptr, found.fingerprint);
+      replay_from_files(options_, {}, found.plan, nullptr, found.replays_as());
   if (!fresh) {
     problems_.push_back("the failure was not confirmed in a new process: " + fresh.error().text);
     return steps;
@@ -397,7 +461,9 @@ Result<std::unique_ptr<Worker>> BackendSubject::make_worker(const CampaignOption
 
 std::unique_ptr<Worker> BackendSubject::worker_on(const CampaignOptions& options,
                                                   std::unique_ptr<Backend> backend) {
-  if (causes_ == nullptr && options.on_violation == OnViolation::kKeepGoing) {
+  const bool tells_apart =
+      options.on_violation == OnViolation::kKeepGoing || !options.known_file.empty();
+  if (causes_ == nullptr && tells_apart) {
     causes_ = std::make_shared<KnownCauses>();
   }
   return std::make_unique<BackendWorker>(options, guided_, std::move(backend), causes_);

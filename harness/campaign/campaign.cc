@@ -364,6 +364,8 @@ void Campaign::note_violation(Job& job, Worker& worker, std::uint64_t index, con
   if (++found.runs > 1) return;  // a job's seeds ascend: the first one is the lowest
   found.guarantee = broken->guarantee;
   found.fingerprint = fingerprint(*broken);
+  found.cause = broken->cause;
+  if (!found.cause.empty()) found.kind = kind_fingerprint(*broken);
   found.sentence = worker.describe(*broken).sentence;
   if (!options_.known_file.empty()) {
     found.to_accept = lines_to_accept(

@@ -169,8 +169,7 @@ class ShrinkSearch {
 
   /// The fingerprint of what `shrunk` shows.
   [[nodiscard]] std::string fingerprint_of(const ShrinkResult& shrunk) const {
-    return shrunk.plan.script.empty() ? found_.fingerprint
-                                      : symptom().fingerprint_in(shrunk.report);
+    return shrunk.plan.script.empty() ? wanted_ : symptom().fingerprint_in(shrunk.report);
   }
   [[nodiscard]] std::uint64_t calls_before() const {
     return failed_ ? size_of(failed_->plan.script).calls : 0;
@@ -189,7 +188,7 @@ class ShrinkSearch {
     backend_ = made->get();
     if (auto* const program = dynamic_cast<SpeaksExec*>(backend_); program && found_.is_error) {
       using enum SpeaksExec::Expected;
-      program->expect(options_.tries_again && is_hang(found_.fingerprint) ? kHang : kError);
+      program->expect(options_.tries_again && is_hang(wanted_) ? kHang : kError);
     }
     runner_.emplace(*std::move(made), options_, "shrink");
     return {};
@@ -197,7 +196,7 @@ class ShrinkSearch {
 
   WatchedRunner* usable_runner() { return runner_->runner().abandoned() ? nullptr : &*runner_; }
   [[nodiscard]] Symptom symptom() const {
-    return {found_.fingerprint, failed_->report, failed_->history, is_exact_};
+    return {wanted_, failed_->report, failed_->history, is_exact_};
   }
 
   /// None for a backend in this process, whose runs are fast enough to shrink their choices.
@@ -209,7 +208,7 @@ class ShrinkSearch {
     }
     if (runner.simulation() == nullptr) return std::nullopt;
     const RunResult run = runner_->again(found_.plan, nullptr);
-    if (run.failure || !classes_of(run).contains(found_.fingerprint)) return std::nullopt;
+    if (run.failure || !classes_of(run).contains(wanted_)) return std::nullopt;
     return FailedScript{runner.script_plan(found_.plan), runner.history(), run.report};
   }
 
@@ -217,12 +216,12 @@ class ShrinkSearch {
     ShrinkOptions how = how_;
     how.watch = &runner_->watch();
     ShrinkResult shrunk =
-        shrink(runner_->runner(), draw_plan(options_.plan, found_.seed), found_.fingerprint, how);
+        shrink(runner_->runner(), draw_plan(options_.plan, found_.seed), wanted_, how);
     std::vector<KnownFailure> known = options_.known;
     accept_known(known, shrunk.report);
-    const bool is_same =
-        found_.is_error ? shrunk.fails > 0
-                        : is_of_class(found_.fingerprint, shrunk.report, ShrinkMatch::kAnyBroken);
+    const bool is_same = found_.is_error
+                             ? shrunk.fails > 0
+                             : is_of_class(wanted_, shrunk.report, ShrinkMatch::kAnyBroken);
     return is_same ? std::optional(std::move(shrunk)) : std::nullopt;
   }
 
@@ -234,7 +233,7 @@ class ShrinkSearch {
     ShrinkOptions how = how_;
     how.progress = nullptr;
     listed_ = shrink_script([this] { return usable_runner(); }, failed,
-                            {found_.fingerprint, failed.report, failed.history, is_exact_}, how);
+                            {wanted_, failed.report, failed.history, is_exact_}, how);
   }
 
   /// Runs `shrunk` until it fails, and takes that run for it, so that the backend still has what
@@ -256,6 +255,9 @@ class ShrinkSearch {
   const CampaignOptions& options_;
   Backend* const given_;
   const FoundViolation& found_;
+  // The cause of a wrong result is not in its history, but its run has been reduced to that cause.
+  const std::string wanted_ =
+      found_.guarantee == Guarantee::kModel ? found_.replays_as() : found_.fingerprint;
   const bool is_exact_;
   const std::string folder_;
   ShrinkOptions how_;
@@ -338,6 +340,8 @@ Attempt<Confirmed> confirm(const CampaignOptions& options, const FoundViolation&
                            const ShrinkSearch& search, ShrinkResult shrunk,
                            const std::string& commands) {
   std::vector<KnownFailure> known = options.known;
+  std::optional<Violation>& wrong = shrunk.report[Guarantee::kModel].violation;
+  if (wrong && found.guarantee == Guarantee::kModel) wrong->cause = found.cause;
   accept_known(known, shrunk.report);
   if (found.is_error) {
     shrunk.report.verdict = Verdict::kUnknown;

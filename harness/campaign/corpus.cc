@@ -131,12 +131,14 @@ CorpusReplay judged(const RunResult& result, const Worker& worker, const CorpusE
     const Violation* const broken = broken_as(entry.fingerprint, shown, first_broken(shown));
     replay.fingerprint = fingerprint(*broken);
     replay.text = worker.describe(*broken).sentence;
-    const bool as_saved = replay.fingerprint == entry.fingerprint;
+    const bool as_saved = has_fingerprint(*broken, entry.fingerprint);
     replay.outcome = as_saved ? CorpusOutcome::kFailsStill : CorpusOutcome::kFailsOtherwise;
     if (!as_saved) replay.text += "; it was: " + entry.sentence;
     if (replay.is_known) {
-      replay.text +=
-          "; " + std::ranges::find(known, replay.fingerprint, &KnownFailure::fingerprint)->text();
+      const auto accepts = [broken](const KnownFailure& one) {
+        return !one.is_over && has_fingerprint(*broken, one.fingerprint);
+      };
+      replay.text += "; " + std::ranges::find_if(known, accepts)->text();
     }
   } else if (result.report.contaminated || result.report.cut_off) {
     replay.text = "its run has no verdict: " + result.report.why;
@@ -428,7 +430,7 @@ std::vector<CorpusEntry> corpus_entries(const CampaignOptions& options,
   std::vector<CorpusEntry> entries;
   for (const FoundViolation& found : result.found) {
     const bool is_script = found.shrunk_comes_first() && !found.shrunk_fingerprint.empty();
-    const std::string& kind = is_script ? found.shrunk_fingerprint : found.fingerprint;
+    const std::string& kind = is_script ? found.shrunk_fingerprint : found.replays_as();
     const bool is_there = std::ranges::any_of(before.replays, [&](const CorpusReplay& replay) {
       return replay.fingerprint == found.fingerprint || replay.fingerprint == kind;
     });

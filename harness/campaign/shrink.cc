@@ -47,7 +47,7 @@ struct Evidence {
 bool is_of_class(std::string_view kind, const Report& report, ShrinkMatch match) {
   const Violation* violation = first_broken(report);
   if (match == ShrinkMatch::kAnyBroken) violation = broken_as(kind, report, violation);
-  return violation != nullptr && fingerprint(*violation) == kind;
+  return violation != nullptr && has_fingerprint(*violation, kind);
 }
 
 ShrinkTrial trial_of(const RunResult& result, const Runner& runner, std::string_view kind,

@@ -3,19 +3,20 @@
 #include <array>
 #include <csignal>
 
+#include "harness/run/interrupted.h"
+
 namespace causalcheck::cli {
 namespace {
 
 constexpr std::array<int, 3> kSignals{SIGINT, SIGTERM, SIGHUP};
 
 // A signal handler can reach nothing else.
-std::atomic<bool> signal_came{false};
 std::atomic<int> first_signal{0};
 static_assert(std::atomic<bool>::is_always_lock_free && std::atomic<int>::is_always_lock_free);
 
 void on_signal(int number) {
   first_signal.store(number);
-  signal_came.store(true);
+  process_is_interrupted.store(true);
   for (const int one : kSignals) std::signal(one, SIG_DFL);
 }
 
@@ -36,7 +37,7 @@ InterruptGuard::~InterruptGuard() {
   }
 }
 
-const std::atomic<bool>& InterruptGuard::requested() const { return signal_came; }
+const std::atomic<bool>& InterruptGuard::requested() const { return process_is_interrupted; }
 
 ExitCode exit_code_of_interrupt() { return static_cast<ExitCode>(128 + first_signal.load()); }
 

@@ -3,13 +3,57 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "checker/explain/explain_calls.h"
+#include "checker/model/model.h"
 #include "harness/record/shaped_value.h"
 #include "harness/run/coverage.h"
 
 namespace causalcheck {
+namespace {
+
+/// Whether `violation` is an error or an exit of the store, and not a wrong result.
+bool is_store_error(const Violation& violation, const History& history) {
+  if (violation.reason != Reason::kAgainstModel) {
+    return violation.reason == Reason::kStoreFailed || violation.reason == Reason::kUndecodable;
+  }
+  const std::optional<model::Failure> failure = model::check_calls(history).failure;
+  return failure && !history.api_calls[failure->call].reply.is_ok();
+}
+
+/// Whether the store had certainly taken data before `cut`. An operation of the user's own may only
+/// read, unless its result has changed.
+bool has_taken_data(const History& history, Position cut) {
+  std::map<std::string, Datum> first_results;
+  for (const ApiCall& call : history.api_calls) {
+    const Invocation& made = call.invocation;
+    if (!call.reply.is_ok() || call.end > cut) continue;
+    if (made.verb == ApiVerb::kPut || made.verb == ApiVerb::kEnqueue) return true;
+    if (made.verb != ApiVerb::kOperation) continue;
+    const auto first =
+        first_results.try_emplace(made.way + made.arguments.json(), call.reply.result).first;
+    if (first->second != call.reply.result) return true;
+  }
+  return std::ranges::any_of(history.operations, [cut](const Operation& o) {
+    return o.is_write() && !o.is_delete && o.outcome == Outcome::kOk && o.end < cut;
+  });
+}
+
+}  // namespace
+
+void doubt_unused_folder(const History& history, Report& report) {
+  Position cut = 0;
+  for (const FaultWindow& fault : history.faults) {
+    if (fault.kind == "power-loss") cut = std::max(cut, fault.start);
+  }
+  if (has_taken_data(history, cut)) {
+    cut_off_by(
+        "the writes changed no file in CAUSALCHECK_FOLDER, so a power loss there proves nothing",
+        report);
+  }
+}
 
 void cut_off_by(std::string why, Report& report) {
   if (report.contaminated) return;
@@ -39,7 +83,7 @@ void add_unexplained_errors(const History& history, RunResult& result) {
   }
 }
 
-void excuse_store(const std::string& why, RunResult& result) {
+void excuse_store(const std::string& why, const History& history, RunResult& result) {
   Report& report = result.report;
   result.errors.clear();
   if (result.failure) result.failure->text += '\n' + why;
@@ -49,8 +93,10 @@ void excuse_store(const std::string& why, RunResult& result) {
   }
   for (Judgement& judgement : report.guarantees) {
     if (judgement.answer != Answer::kBreaks) continue;
+    if (judgement.violation && !is_store_error(*judgement.violation, history)) continue;
     judgement = {.why = why, .claimed = judgement.claimed, .undecided = true};
   }
+  if (first_broken(report) != nullptr) return;
   report.verdict = Verdict::kUnknown;
   cut_off_by(why, report);
 }

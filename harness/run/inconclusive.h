@@ -13,8 +13,13 @@ void cut_off_by(std::string why, Report& report);
 
 [[nodiscard]] bool has_unexplained_errors(const RunResult& result);
 
-/// Makes a run that went wrong unknown, because the harness may be to blame.
-void excuse_store(const std::string& why, RunResult& result);
+/// Makes a run with errors or exits unknown, because the harness may be to blame. Wrong results
+/// stand.
+void excuse_store(const std::string& why, const History& history, RunResult& result);
+
+/// The power was cut of a folder that never changed. If the store had taken data before, it keeps
+/// them elsewhere, and the run has no verdict.
+void doubt_unused_folder(const History& history, Report& report);
 
 /// A hint for a store that an unusual value may have brought down; empty if there is none.
 [[nodiscard]] std::string advice_on_values(const Recorder& recorder);

@@ -10,6 +10,7 @@
 #include "checker/judge/fault_overlap.h"
 #include "harness/faults/fault_powers.h"
 #include "harness/owns_cluster.h"
+#include "harness/run/interrupted.h"
 #include "harness/run/retries.h"
 #include "harness/schedule/steady_runtime.h"
 #include "harness/speaks_exec.h"
@@ -107,7 +108,7 @@ Recovery blame_in_cluster(Backend& backend, OwnsCluster& cluster, const HealedRu
   cluster.replace_at_reset();
   const std::optional<std::string> down = why_backend_is_down(backend);
   SecondOpinion second = ask_another_adapter(cluster, run);
-  while (second.served.has_error() && retries.pause(kShortestProbing)) {
+  while (second.served.has_error() && !process_is_interrupted && retries.pause(kShortestProbing)) {
     second = ask_another_adapter(cluster, run);
   }
   if (second.served.has_error()) {
@@ -171,7 +172,8 @@ Recovery await_recovery(Backend& backend, const HealedRun& run) {
   SteadyRuntime clock;
   RetryPauses retries(clock, std::max(run.limit - run.elapsed, kShortestProbing));
   Result<void> served = probe_service(backend, run.info, nodes);
-  while (served.has_error() && !why_backend_is_down(backend) && retries.pause()) {
+  while (served.has_error() && !why_backend_is_down(backend) && !process_is_interrupted &&
+         retries.pause()) {
     served = probe_service(backend, run.info, nodes);
   }
   if (served.has_value()) return {};

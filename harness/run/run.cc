@@ -53,6 +53,11 @@ bool reopens_store(const Plan& plan) {
   });
 }
 
+bool has_crashed(const ReportsCrashes& store) {
+  const std::optional<StoreFailure> failure = store.failure();
+  return failure && failure->kind == StoreFailure::Kind::kCrash;
+}
+
 void waive_all_but_integrity(Declaration& declared) {
   for (const Guarantee id : all_guarantees()) {
     const bool stays = id == Guarantee::kIntegrity || id == Guarantee::kAvailability;
@@ -88,7 +93,7 @@ RunResult Runner::Parts::run_undisturbed(const Plan& plan, const History* record
   if (has_lost_stretch_) {
     const std::optional<std::string> down =
         reporter_ == nullptr ? std::nullopt : reporter_->went_down();
-    const bool has_exited = down && reporter_->adapter_has_exited();
+    const bool has_exited = down && (reporter_->adapter_has_exited() || has_crashed(*reporter_));
     result = run_once(plan, recorded, guide);
     // A stretch may only have been slow. An exit counts even if it does not recur.
     if (has_exited && !result.failure && !result.report.cut_off) {
@@ -114,7 +119,7 @@ RunResult Runner::Parts::run_undisturbed(const Plan& plan, const History* record
   if (is_first && can_look_away && guide == nullptr) {
     result = run_undisturbed(plan, recorded, guide);
   } else {
-    excuse_store(*why, result);
+    excuse_store(*why, recorder_.history(), result);
   }
   return result;  // one name on all paths, so that its kilobytes are not moved
 }
@@ -187,6 +192,9 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   if (!recovery_.adapter_problem.empty()) cut_off_by(recovery_.adapter_problem, result.report);
   if (auto why = blind_ == nullptr ? std::nullopt : blind_->blind_spot()) {
     cut_off_by(*std::move(why), result.report);
+  }
+  if (folder_ != nullptr && folder_->has_cut_unused_folder()) {
+    doubt_unused_folder(recorder_.history(), result.report);
   }
   // Said once: in text and pages the other two lines go without saying.
   Judgement& atomic = result.report[Guarantee::kReadAtomic];

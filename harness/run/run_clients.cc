@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "harness/run/api_run.h"
+#include "harness/run/interrupted.h"
 #include "harness/run/run_parts.h"
 
 namespace causalcheck {
@@ -70,6 +71,8 @@ std::optional<std::string> Runner::Parts::run_clients(const Plan& plan, const Hi
 bool Runner::Parts::record_store_failure(const Plan& plan) {
   std::optional<StoreFailure> failure = reporter_ == nullptr ? std::nullopt : reporter_->failure();
   if (!failure && !plan.faults.empty()) failure = faults_->failure();
+  // An interrupt ends the wait for a node that may only be slow.
+  if (cluster_ != nullptr && process_is_interrupted) return false;
   if (failure) recorder_.record_failure(std::string(to_string(failure->kind)), failure->text);
   return failure.has_value();
 }
@@ -86,6 +89,9 @@ bool Runner::Parts::record_failed_recovery(const Plan& plan, bool ended_well) {
   const Time limit = std::max(recovery_limit_, cluster_ == nullptr ? faults_->catch_up() : Time());
   recovery_ = await_recovery(user_backend_, {info_, bare_history(), ended_well, limit,
                                              scheduler_.now() - *healed, faults_->not_injected()});
+  if (process_is_interrupted && recovery_.failure) {
+    recovery_ = {.adapter_problem = "interrupted while waiting for the store to recover"};
+  }
   if (const std::optional<StoreFailure>& failure = recovery_.failure) {
     recorder_.record_failure(std::string(to_string(failure->kind)), failure->text);
   }

@@ -44,7 +44,8 @@ std::string why_stale(const CampaignRecord& there, const CampaignRecord& asked,
     }
   }
   for (const FoundViolation& found : there.result.found) {
-    if (accepts(known, found.fingerprint)) return found.fingerprint + " is now a known failure";
+    if (accepts(known, found.fingerprint) || accepts(known, found.replays_as()))
+      return found.fingerprint + " is now a known failure";
   }
   return {};
 }

@@ -2,9 +2,10 @@
 
 import concurrent.futures
 import json
+import signal
 from typing import Any
 
-from tests.cluster.toy import QUICK, ClusterTest
+from tests.cluster.toy import QUICK, TOY, ClusterTest
 
 
 class Recovery(ClusterTest):
@@ -33,6 +34,19 @@ class Recovery(ClusterTest):
                 with self.subTest(bug):
                     self.assertEqual(result.get("verdict"), verdict, result)
                     self.assertIn(text, json.dumps(result))
+
+    def test_ctrl_c_ends_the_wait_for_a_node_and_blames_nobody(self) -> None:
+        start = "if [ -e {data}/ran ]; then touch waits; exec sleep 3000; fi; touch {data}/ran; " + TOY["start"]
+        fuzz = self.start(f"causalcheck fuzz {self.toy(nodes=1, start=start, start_timeout='50m')} --faults crash --seed 1 --runs 9 {QUICK}")
+        self.wait_until((self.folder / "waits").exists)
+        fuzz.send_signal(signal.SIGINT)
+        self.wait_until(lambda: fuzz.poll() is not None)
+        self.assertEqual(fuzz.returncode, 130, self.read("said"))
+
+    def test_a_sanitizer_report_of_a_node_is_a_finding(self) -> None:
+        toy = self.toy(nodes=1, start="echo 'db.c:3:9: runtime error: division by zero'; " + TOY["start"])
+        said = self.sh(f"causalcheck fuzz {toy} --faults none --seed 1 --runs 1 --events 10 {QUICK}", 1)
+        self.assertIn("on n1, db.c:3:9: runtime error", said)
 
     def test_a_cluster_that_takes_no_writes_is_saved_and_fails_again(self) -> None:
         toy = self.toy(nodes=1, start_timeout="4s")

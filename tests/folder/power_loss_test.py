@@ -1,6 +1,8 @@
 """What a simulated power loss takes, what it leaves, and what it cannot see."""
 
 import json
+import os
+import pathlib
 
 from tests.folder.folder_tests import FolderTest, store
 from tests.program import FIND_ONLY
@@ -8,6 +10,11 @@ from tests.program import FIND_ONLY
 POSIX = "--faults power-loss --file-system posix"
 
 # Runs its arguments where the call seccomp fails, as in some sandboxes.
+READER = """
+import os
+from causalcheck.api import serve
+serve(lambda env: {"model": list, "operations": {"count": {"args": [], "run": lambda: len(os.listdir(env.folder)), "model": len}}}, folder=True)
+"""
 WITHOUT_SECCOMP = """
 import ctypes, errno, os, sys
 library = ctypes.CDLL("libseccomp.so.2")
@@ -47,6 +54,26 @@ class PowerLoss(FolderTest):
     def test_a_store_is_not_blamed_for_the_eintr_that_watching_causes(self) -> None:
         self.assertIn("SA_RESTART", self.fuzz(store("Signalled"), "--faults crash", 2, runs=1)["why"])
         self.fuzz(store("Signalled restarts-calls no-file-sync"), "--faults power-loss", 1)
+
+    def test_an_interrupted_call_does_not_hide_lost_writes(self) -> None:
+        result = self.fuzz(store("Ticking no-file-sync"), "--faults power-loss", 1)
+        self.assertEqual(result["counts"]["cut_off"], 0)
+        self.fuzz(store("Ticking"), "--faults power-loss", 0, runs=2)
+
+    def test_a_power_loss_is_a_reboot(self) -> None:
+        mine = pathlib.Path("/dev/shm", f"test-{os.getpid()}-{self.folder.name}")
+        mine.write_text("mine")
+        self.addCleanup(mine.unlink)
+        self.env["SEGMENT"] = str(mine)
+        for mark in ("boot-id", "segment", "semaphore"):
+            with self.subTest(mark):
+                self.fuzz(store(f"Rebooting {mark}"), "--faults power-loss", 0, runs=2)
+        self.fuzz(store("Rebooting trusts-copies"), "--faults power-loss", 1)
+        self.assertEqual([file.read_text() for file in mine.parent.glob(f"{mine.name}*")], ["mine"])
+
+    def test_operations_that_only_read_need_not_change_the_folder(self) -> None:
+        self.write("reader.py", READER)
+        self.fuzz("'exec:python3 -S reader.py'", "--faults power-loss", 0)
 
     def test_without_faults_an_interrupted_store_runs_unwatched_and_its_daemon_is_killed(self) -> None:
         self.fuzz(store("Signalled daemon"), "", 0, runs=2)

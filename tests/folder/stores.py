@@ -204,6 +204,63 @@ class Signalled(Locking):
         os.close(self.lock)
 
 
+class Ticking(Files):
+    """Python repeats the write that a signal interrupts."""
+
+    def __init__(self, folder: str) -> None:
+        super().__init__(folder)
+        signal.signal(signal.SIGALRM, lambda *_: None)
+        nowhere = os.open(os.devnull, os.O_WRONLY)
+        signal.setitimer(signal.ITIMER_REAL, 0.0002, 0.0002)
+        for _ in range(200):
+            os.write(nowhere, b".")
+        signal.setitimer(signal.ITIMER_REAL, 0)
+
+
+def boot_id() -> str:
+    """Only procfs is believed."""
+    import ctypes
+
+    with open("/proc/sys/kernel/random/boot_id") as file:
+        about = (ctypes.c_long * 32)()
+        assert ctypes.CDLL(None).fstatfs(file.fileno(), about) == 0 and about[0] == 0x9FA0
+        return file.read().strip()
+
+
+def is_new_boot(folder: str) -> bool:
+    """Whether the mark of an earlier process is missing. This leaves one."""
+    import ctypes
+
+    key = zlib.crc32(folder.encode()) >> 1
+    if "semaphore" in OPTIONS:
+        create_exclusively = 0o3600
+        return bool(ctypes.CDLL(None).semget(key, 1, create_exclusively) >= 0)
+    assert boot_id() == boot_id()
+    mark = pathlib.Path(f"{os.environ['SEGMENT']}-{key}" if "segment" in OPTIONS else f"{folder}/boot-{boot_id()}")
+    is_new = not mark.exists()
+    mark.write_text("")
+    return is_new
+
+
+class Rebooting(Files):
+    """Until a reboot, it reads from unsynced copies. It also writes to the user's shared memory SEGMENT."""
+
+    def __init__(self, folder: str) -> None:
+        super().__init__(folder)
+        os.close(os.open(os.environ["SEGMENT"], os.O_RDWR | os.O_CREAT))
+        if is_new_boot(folder) and "trusts-copies" not in OPTIONS:
+            for copy in self.keys.glob("*.copy"):
+                copy.unlink()
+        sync(self.keys)
+
+    def put(self, key: str, value: str) -> None:
+        super().put(key, value)
+        (self.keys / f"{key}.copy").write_bytes(value.encode())
+
+    def get(self, key: str) -> bytes | None:
+        return super().get(f"{key}.copy" if (self.keys / f"{key}.copy").exists() else key)
+
+
 class Buffering:
     """Writes only when it is closed."""
 

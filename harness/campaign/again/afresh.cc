@@ -107,7 +107,8 @@ FreshSeeds run_afresh(const CampaignOptions& options, const SeedRange& seeds, st
   FreshSeeds came;
   if (!result.found.empty()) {
     came.broke = result.found.front().seed;
-    came.same_kind = result.found.front().fingerprint == kind;
+    came.same_kind =
+        result.found.front().fingerprint == kind || result.found.front().replays_as() == kind;
   } else {
     came.cut_short = result.failure || result.overdue || result.summary.runs < *again.runs;
   }

@@ -63,7 +63,7 @@ Replays run_seed(const CampaignOptions& options, const FoundViolation& found, st
   while (replays.tries < tries && !options.stopped()) {
     if (replays.tries > 0 && Clock::now() - began > kSeedTime) break;
     const FreshSeeds came =
-        run_afresh(options, {found.seed, found.seed}, found.fingerprint, kSeedTime);
+        run_afresh(options, {found.seed, found.seed}, found.replays_as(), kSeedTime);
     ++replays.tries;
     if (came.same_kind) ++replays.fails;
   }
@@ -118,10 +118,10 @@ Attempt<bool> comes_back_with_lag(const CampaignOptions& options, const FoundVio
   const SteadyRun recorded{found.plan, *found.plan_run,
                            check(found.plan_run->history, options.grounding)};
   const SteadyRun steady =
-      make_steady(runner, {recorded}, found.fingerprint, {kLagTime, kLagRuns, options.stop});
+      make_steady(runner, {recorded}, found.replays_as(), {kLagTime, kLagRuns, options.stop});
   if (steady.replays.fails == 0) return false;
   const Attempt<FreshReplays> fresh =
-      replay_afresh(options, steady.plan, &steady.history.history, found.fingerprint);
+      replay_afresh(options, steady.plan, &steady.history.history, found.replays_as());
   if (!fresh) return fresh.error();
   return fresh->at_once || fresh->by_chance;
 }
@@ -130,7 +130,7 @@ Attempt<bool> comes_back_with_lag(const CampaignOptions& options, const FoundVio
 Attempt<void> look_at(const CampaignOptions& options, FoundViolation& found) {
   const Attempt<FreshReplays> replayed =
       replay_from_files(options, found.folder, found.plan,
-                        found.plan_run ? &*found.plan_run : nullptr, found.fingerprint);
+                        found.plan_run ? &*found.plan_run : nullptr, found.replays_as());
   if (!replayed) return replayed.error();
   found.folder_replays = replayed->replays;
   // Each further try would start a cluster and wait for an election.

@@ -6,12 +6,18 @@
 
 #include "harness/api/arguments.h"
 #include "harness/api/pools.h"
+#include "harness/campaign/api/plain_failure.h"
 #include "harness/plan/split_mix.h"
 
 namespace causalcheck {
 namespace {
 
-constexpr std::chrono::seconds kLearningTime{5};
+constexpr std::chrono::seconds kLearningTime{10};
+
+bool takes_range(const Invocation& call) {
+  const std::string_view letters = row_of(call.verb).arguments;
+  return letters == "r" || letters == "b" || letters == "d";
+}
 
 std::set<std::string> features_of(const Plan& plan) {
   std::set<std::string> features;
@@ -27,6 +33,9 @@ std::set<std::string> features_of(const Plan& plan) {
     if (!entry.is(Verb::kInvoke)) continue;
     const Invocation& call = entry.invocation;
     if (call.verb > ApiVerb::kGet || !call.way.empty()) features.insert("call " + call.method());
+    for (const auto& [name, member] : call.arguments.at(0).members()) {
+      if (takes_range(call)) features.insert("range " + name);
+    }
     if (call.on.is_text()) features.insert("namespaces");
     static_cast<void>(with_values(with_keys(call, note("key ")), note("value ")));
   }
@@ -49,6 +58,12 @@ Plan without_feature(Plan plan, const std::string& feature) {
     static_cast<void>(with_values(with_keys(call, look_for("key ")), look_for("value ")));
     return has_it;
   });
+  for (ScriptEntry& entry : plan.script) {
+    Invocation& call = entry.invocation;
+    if (!feature.starts_with("range ") || !takes_range(call)) continue;
+    call.arguments =
+        Datum::of_list({call.arguments.at(0).with(feature.substr(feature.find(' ') + 1), {})});
+  }
   if (feature != "overlap") return plan;
   for (ScriptEntry& entry : plan.script) entry.start = entry.end = 0;
   return plan;
@@ -85,24 +100,71 @@ std::vector<std::string> without_reads(const std::vector<std::string>& cause) {
   return rest.empty() ? cause : rest;
 }
 
+/// `plan` with the calls that have `feature` replaced by plain ones with the same effect.
+Plan with_plain_calls(Plan plan, const std::string& feature) {
+  for (ScriptEntry& entry : std::exchange(plan.script, {})) {
+    if (feature == "namespaces" && entry.invocation.on.is_text()) entry.invocation.on = {};
+    const bool is_replaced = entry.is(Verb::kInvoke) && entry.start == 0 &&
+                             "call " + entry.invocation.method() == feature;
+    for (const Invocation& call :
+         is_replaced ? as_plain_calls(entry.invocation) : std::vector{entry.invocation}) {
+      plan.script.emplace_back(entry).invocation = call;
+    }
+  }
+  return plan;
+}
+
+/// One bug mostly takes any key of a family, and any long value.
+std::string class_of_feature(const std::string& feature) {
+  for (const KeyFamily& family : key_families()) {
+    const auto is_it = [&](const Datum& key) { return "key " + brief_text(key) == feature; };
+    if (std::ranges::any_of(family.keys, is_it)) return "key family " + family.name;
+  }
+  if (feature.starts_with("key ")) return "another key";
+  if (!feature.starts_with("value ")) return feature;
+  const auto is_wide = [](char c) { return static_cast<unsigned char>(c) > '~'; };
+  return feature.ends_with(" bytes)")            ? "a long value"
+         : std::ranges::any_of(feature, is_wide) ? "a value beyond ASCII"
+                                                 : feature;
+}
+
+std::string features_text(const std::set<std::string>& features) {
+  std::set<std::string> classes;
+  for (const std::string& feature : features) classes.insert(class_of_feature(feature));
+  std::string text;
+  for (const std::string& one : classes) text += (text.empty() ? "" : ", ") + one;
+  return text;
+}
+
 }  // namespace
 
-void KnownCauses::learn(Plan failing, const std::function<bool(const Plan&)>& fails) {
+std::optional<std::string> KnownCauses::learn(Plan failing,
+                                              const std::function<bool(const Plan&)>& fails) {
   const auto until = std::chrono::steady_clock::now() + kLearningTime;
   std::size_t number = 0;
-  for (const std::string& feature : features_of(failing)) {
-    if (std::chrono::steady_clock::now() > until) return;
-    Plan plainer = with_plain_feature(failing, feature, ++number);
-    if (!plainer.script.empty() && fails(plainer)) failing = std::move(plainer);
+  const auto take = [&](Plan plainer) {
+    const bool is_taken = !plainer.script.empty() && plainer != failing && fails(plainer);
+    if (is_taken) failing = std::move(plainer);
+    return is_taken;
+  };
+  // A feature may be needed only until another one has gone.
+  for (std::set<std::string> tried; tried != features_of(failing);) {
+    tried = features_of(failing);
+    for (const std::string& feature : tried) {
+      if (std::chrono::steady_clock::now() > until) return std::nullopt;
+      if (!take(with_plain_feature(failing, feature, ++number)))
+        take(with_plain_calls(failing, feature));
+    }
   }
   const std::set<std::string> needed = features_of(failing);
   const std::lock_guard lock(mutex_);
-  if (needed.empty()) return;
+  if (needed.empty()) return std::string();
   const std::vector<std::string> cause(needed.begin(), needed.end());
   const std::vector<std::string> rest = without_reads(cause);
   const bool shows_in_other_reads = std::ranges::any_of(
       causes_, [&](const auto& known) { return known != cause && without_reads(known) == rest; });
   causes_.insert(shows_in_other_reads ? rest : cause);
+  return features_text(needed);
 }
 
 void KnownCauses::avoid(Plan& plan) const {

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -11,11 +12,13 @@
 namespace causalcheck {
 
 /// What the failures of a campaign need, so that its later runs can meet other ones. A cause is a
-/// set of features of a script: methods, options, and unusual keys and values. Thread-safe.
+/// set of features of a script: methods, options, members of ranges, and unusual keys and values.
+/// Thread-safe.
 class KnownCauses {
  public:
   /// Takes features out of `failing` for as long as it `fails`, and notes those that remain.
-  void learn(Plan failing, const std::function<bool(const Plan&)>& fails);
+  /// Returns them in words that are the same for similar keys and values; none if time ran out.
+  std::optional<std::string> learn(Plan failing, const std::function<bool(const Plan&)>& fails);
   /// Takes one feature of each known cause out of `plan`, if that has them all.
   void avoid(Plan& plan) const;
 

@@ -77,6 +77,16 @@ Attempt<KnownFailure> parse_line(std::string_view line, std::string_view today) 
   return known;
 }
 
+/// The line that names the cause of `violation` or its whole kind; one in force, if there is one.
+auto line_for(const Violation& violation, std::vector<KnownFailure>& known) {
+  const auto of_cause =
+      std::ranges::find(known, fingerprint(violation), &KnownFailure::fingerprint);
+  const auto of_kind =
+      std::ranges::find(known, kind_fingerprint(violation), &KnownFailure::fingerprint);
+  return of_kind == known.end() || (of_cause != known.end() && !of_cause->is_over) ? of_cause
+                                                                                   : of_kind;
+}
+
 /// Removes the accepted violations from a judgement that breaks.
 void accept_in(std::vector<KnownFailure>& known, Judgement& judgement) {
   if (!judgement.violation) return;
@@ -84,7 +94,7 @@ void accept_in(std::vector<KnownFailure>& known, Judgement& judgement) {
   all.insert(all.begin(), *std::exchange(judgement.violation, std::nullopt));
   std::string why;
   for (Violation& violation : all) {
-    const auto one = std::ranges::find(known, fingerprint(violation), &KnownFailure::fingerprint);
+    const auto one = line_for(violation, known);
     if (one != known.end()) ++one->runs;
     if (one == known.end() || one->is_over) {
       add_violation(judgement, std::move(violation));

@@ -59,7 +59,8 @@ Attempt<ApiTest> direct_api_calls(const ShrinkResult& shrunk, const ServedStore&
   const Datum& offer = calls.front().reply.result;
   const std::optional<model::Failure> failure = model::failure_or_error(shrunk.history.history);
   if (!failure) return needs("calls that fail");
-  if (calls[failure->call].reply.status == ApiReply::Status::kFailed)
+  if (calls[failure->call].reply.status == ApiReply::Status::kFailed &&
+      !is_fatal_crash(shrunk.history.history))
     return needs("the adapter's own process");
   if (!offer["owned"].is_true()) return needs("the prefix that keeps a run's keys from yours");
   if (offer["connects"].is_true() && !store.connects) return needs("a process for each client");

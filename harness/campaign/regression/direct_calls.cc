@@ -6,9 +6,11 @@
 #include <utility>
 
 #include "checker/explain/wrong_read.h"
+#include "checker/judge/failure_cause.h"
 #include "checker/visible.h"
 #include "harness/plan/script_rules.h"
 #include "harness/record/recorded_value.h"
+#include "harness/reports_crashes.h"
 #include "harness/secrets.h"
 
 namespace causalcheck {
@@ -73,7 +75,7 @@ class StageMaker {
   StageMaker(const ShrinkResult& shrunk, const ServedStore& store)
       : history_(shrunk.history.history),
         store_(store),
-        violation_(main_violation(shrunk.report, history_)) {}
+        violation_(is_fatal_crash(history_) ? nullptr : main_violation(shrunk.report, history_)) {}
 
   Attempt<std::vector<CallStage>> make(const CallScript& script) {
     const std::optional<OperationIndex> wrong =
@@ -161,7 +163,7 @@ class StageMaker {
 
   const History& history_;
   const ServedStore& store_;
-  const Violation* const violation_;  // null: the failure is an error
+  const Violation* const violation_;  // null: the failure is an error or a crash
   const Operation* wrong_ = nullptr;
   std::set<const RecordedCall*> taken_{};
   std::vector<CallStage> stages_{};
@@ -172,9 +174,22 @@ class StageMaker {
 
 }  // namespace
 
+bool is_fatal_crash(const History& history) {
+  const FaultWindow* const failure = failure_in(history);
+  if (failure == nullptr || failure->kind != to_string(StoreFailure::Kind::kCrash)) return false;
+  // An exit with code 0 would pass for success, and the other sanitizers report and go on.
+  const auto says = [failure](const char* text) {
+    return failure->detail.find(text) != std::string::npos;
+  };
+  return says(kSanitizerMark) ? says("AddressSanitizer") : !says("exit code 0");
+}
+
 std::string_view obstacle_to_direct_test(const ShrinkResult& shrunk, const ServedStore& store) {
   const History& history = shrunk.history.history;
-  if (!history.faults.empty() || shrunk.plan.long_fault) return "injected faults";
+  if (!std::ranges::all_of(history.faults, &FaultWindow::is_failure) || shrunk.plan.long_fault)
+    return "injected faults";
+  if (!history.faults.empty() && !is_fatal_crash(history))
+    return "a process of its own, whose end and output are watched";
   if (shrunk.plan.script.empty()) return "its schedule";
   const bool has_secret = std::ranges::any_of(
       store.arguments, [](const std::string& word) { return scrub_secrets(word) != word; });

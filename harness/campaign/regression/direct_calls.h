@@ -37,4 +37,7 @@ using CallStage = std::vector<DirectCall>;
 [[nodiscard]] Attempt<std::vector<CallStage>> direct_calls(const ShrinkResult& shrunk,
                                                            const ServedStore& store);
 
+/// Whether the store crashed in a way that ends and fails a test which makes the same calls.
+[[nodiscard]] bool is_fatal_crash(const History& history);
+
 }  // namespace causalcheck

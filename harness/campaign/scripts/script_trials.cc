@@ -116,7 +116,8 @@ bool ScriptTrials::fails(const Plan& plan, Guide* guide) {
     options_.progress({runs_, calls_before_, size_of(script_).calls, elapsed(),
                        best_ ? &best_->plan : nullptr, true});
   }
-  if (has_no_runner_ || !symptom_.is_shown_by(run)) return false;
+  if (has_no_runner_ || !symptom_.is_shown_by(run) || !symptom_.is_legal(runner.bare_history()))
+    return false;
   last_.plan = runner.explicit_plan(plan);
   last_.history = runner.history_file(plan);
   last_.report = run.report;

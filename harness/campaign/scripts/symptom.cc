@@ -93,7 +93,8 @@ std::set<OperationIndex> involved_operations(const History& history, const Viola
 Symptom::Symptom(std::string kind, const Report& report, const History& history, bool is_exact)
     : kind_(std::move(kind)),
       is_exact_(is_exact),
-      is_of_keys_(keeps_only_latest(history.declared)) {
+      is_of_keys_(keeps_only_latest(history.declared)),
+      bounds_(history) {
   if (const Violation* const own = broken_as(kind_, report, nullptr)) group_ = group_of(*own);
 }
 
@@ -147,7 +148,8 @@ bool Symptom::is_shown_by(const RunResult& run) const {
 
 std::string Symptom::fingerprint_in(const Report& report) const {
   const Violation* const violation = violation_in(report);
-  return violation == nullptr ? kind_ : fingerprint(*violation);
+  return violation == nullptr || has_fingerprint(*violation, kind_) ? kind_
+                                                                    : fingerprint(*violation);
 }
 
 bool Symptom::is_possible_in(const CallScript& script) const {

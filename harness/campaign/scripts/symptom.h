@@ -4,6 +4,7 @@
 #include <set>
 #include <string>
 
+#include "harness/campaign/scripts/contract_bounds.h"
 #include "harness/plan/call_script.h"
 #include "harness/run/run.h"
 
@@ -23,6 +24,9 @@ class Symptom {
   [[nodiscard]] bool is_shown_by(const RunResult& run) const;
   /// The violation that shows it; null if there is none, or if it is an error.
   [[nodiscard]] const Violation* violation_in(const Report& report) const;
+  /// Whether the store's contract allows the calls of `history`. Otherwise its failure shows
+  /// nothing.
+  [[nodiscard]] bool is_legal(const History& history) const { return bounds_.contain(history); }
   /// The fingerprint of that violation, or of the error.
   [[nodiscard]] std::string fingerprint_in(const Report& report) const;
   /// Whether a read returned a value that nobody wrote.
@@ -47,6 +51,7 @@ class Symptom {
   Group group_ = Group::kError;
   bool is_exact_;
   bool is_of_keys_;
+  ContractBounds bounds_;
 };
 
 /// The operations that `violation` names, and the writes of the messages that they name.

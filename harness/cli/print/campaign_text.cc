@@ -429,6 +429,22 @@ std::string failures_to_text(const CampaignOptions& options, const CampaignResul
   return text;
 }
 
+std::string causes_to_text(const CampaignResult& result) {
+  constexpr std::size_t kSentenceBytesMax = 160;
+  std::string text = fmt::format("\n{}:\n  fingerprint   runs  what happened\n",
+                                 counted(result.found.size() + result.errors.size(), "cause"));
+  for (const auto* const findings : {&result.found, &result.errors}) {
+    for (const FoundViolation& found : *findings) {
+      const std::string& whole =
+          found.shrunk_comes_first() ? found.shrunk_sentence : found.sentence;
+      const std::string_view start = utf8_start(whole, kSentenceBytesMax);
+      text += fmt::format("  {:<11} {:>6}  {}{}\n", found.fingerprint, grouped(found.runs), start,
+                          start == whole ? "" : "...");
+    }
+  }
+  return text;
+}
+
 std::string duration_text(std::chrono::nanoseconds time) {
   const double seconds = seconds_of(time);
   if (seconds < 60) return fmt::format("{:.1f} s", seconds);

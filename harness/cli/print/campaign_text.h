@@ -20,6 +20,9 @@ std::string campaign_to_text(const CampaignOptions& options, const CampaignResul
 std::string failures_to_text(const CampaignOptions& options, const CampaignResult& result,
                              bool verbose);
 
+/// A table with one row for each failure.
+std::string causes_to_text(const CampaignResult& result);
+
 /// "1.2 s", "3 min 20 s"
 std::string duration_text(std::chrono::nanoseconds time);
 

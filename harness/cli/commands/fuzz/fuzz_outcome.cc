@@ -77,6 +77,21 @@ CampaignVerdict verdict_at(Stage stage, const FuzzOutcome& outcome) {
   return {Verdict::kUnknown, "So far: " + (verdict.why.empty() ? "nothing broke" : verdict.why)};
 }
 
+/// The table of causes, and a page that links their reports. `merge` writes the page of shards.
+void print_causes(const FuzzArguments& a, const CampaignOptions& options,
+                  const FuzzOutcome& outcome) {
+  const CampaignResult& result = outcome.campaign;
+  if (result.found.size() + result.errors.size() < 2) return;
+  print(causes_to_text(result));
+  if (!a.html.empty() || options.out.empty() || options.shards > 1) return;
+  const std::string folder = options.out + "/causes";
+  const Attempt<void> written = write_campaign_page(
+      folder, result, campaign_page(options, result, outcome.command, outcome.samples),
+      Stage::kEnded);
+  if (written) print("All reports: " + folder + "/index.html\n");
+  if (!written) complain(written.error().text);
+}
+
 /// The campaign came to its end: what it found, what it saved and what all of it amounts to.
 void print_whole(const FuzzArguments& a, const CampaignOptions& options,
                  const FuzzOutcome& outcome) {
@@ -93,6 +108,7 @@ void print_whole(const FuzzArguments& a, const CampaignOptions& options,
     return;
   }
   print_campaign(a, options, outcome);
+  if (options.on_violation == OnViolation::kKeepGoing) print_causes(a, options, outcome);
   if (outcome.resumed && outcome.resumed->finished) {
     print("This is the result of a finished campaign, from its checkpoint: no seed was run now.\n");
   }

@@ -1,0 +1,22 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "checker/history.h"
+
+namespace causalcheck {
+
+// A history has the failure of a store as one line: "WHAT: MESSAGE; stack: top (a.cc:7) < caller".
+inline constexpr const char* kSanitizerMark = "a sanitizer reported an error: ";
+inline constexpr std::string_view kStackMark = "; stack: ";
+inline constexpr std::string_view kCallerMark = " < ";
+
+/// Violation::cause for `failure`: its assertion, or its signal or error with the top frames. Empty
+/// for a hang. Users store its fingerprint, so the result for a given history must not change.
+[[nodiscard]] std::string cause_of_failure(const FaultWindow& failure, const History& history);
+
+/// The words of an error without paths, quotations and numbers other than codes.
+[[nodiscard]] std::string gist_of_error(std::string_view error);
+
+}  // namespace causalcheck

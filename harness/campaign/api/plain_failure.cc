@@ -1,0 +1,97 @@
+#include "harness/campaign/api/plain_failure.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "checker/judge/failure_cause.h"
+#include "checker/model/model.h"
+#include "harness/api/arguments.h"
+#include "harness/campaign/scripts/simpler_invocations.h"
+#include "harness/plan/script_rules.h"
+
+namespace causalcheck {
+namespace {
+
+/// If gets show the failure too, the state was wrong already, and the last call is not to blame.
+/// They read its key, or all keys if it has not just one.
+std::vector<CallScript> with_gets_for_last_call(const CallScript& script) {
+  ScriptEntry last = script.back();
+  const ApiVerbRow& row = row_of(last.invocation.verb);
+  if (row.reach == ApiReach::kQueue || last.invocation.verb == ApiVerb::kOperation) return {};
+  std::set<Datum> keys;
+  for (const ScriptEntry& entry : row.reach == ApiReach::kKey ? CallScript{last} : script) {
+    if (row_of(entry.invocation.verb).arguments.find_first_of("kKPBT") == std::string_view::npos)
+      continue;
+    static_cast<void>(
+        with_keys(entry.invocation, [&keys](const Datum& key) { return *keys.insert(key).first; }));
+  }
+  const Datum place = last.invocation.on.is_text() ? last.invocation.on : Datum();
+  CallScript reading(script.begin(), script.end() - 1);
+  for (const Datum& key : keys) {
+    last.invocation = {ApiVerb::kGet, {}, Datum::of_list({key}), place};
+    reading.push_back(last);
+  }
+  return {std::move(reading)};
+}
+
+}  // namespace
+
+Plan in_sequence_up_to_failure(Plan plan, const History& history) {
+  const std::size_t last = model::check_calls(history).failure.value_or(model::Failure{}).call;
+  plan.script.clear();
+  plan.faults.clear();
+  for (std::size_t i = 1; i <= last; ++i) {
+    const ApiCall& call = history.api_calls[i];
+    if (i < last && !call.reply.is_ok()) continue;
+    plan.script.push_back({.verb = Verb::kInvoke, .invocation = call.invocation});
+    plan.script.back().client = client_label(call.client);
+  }
+  fit_to_script(plan);
+  return plan;
+}
+
+Plan plainest_failure(Plan plan, const std::function<bool(const Plan&)>& fails) {
+  for (const auto plainer :
+       {&with_gets_for_last_call, &with_plain_api_keys, &with_plain_api_values}) {
+    const std::vector<CallScript> scripts = plainer(plan.script);
+    if (scripts.empty() || scripts.front().empty()) continue;
+    Plan candidate = plan;
+    candidate.script = scripts.front();
+    if (fails(candidate)) plan = std::move(candidate);
+  }
+  return plan;
+}
+
+std::vector<Invocation> as_plain_calls(const Invocation& call) {
+  const ApiVerbRow& row = row_of(call.verb);
+  std::vector<Invocation> calls;
+  const auto add = [&](ApiVerb verb, std::vector<Datum> arguments) {
+    calls.push_back({verb, {}, Datum::of_list(std::move(arguments)), call.on});
+  };
+  const Datum& first = call.arguments.at(0);
+  if (row.arguments.starts_with("kv")) add(ApiVerb::kPut, {first, call.arguments.at(1)});
+  if (row.arguments == "k" && row.writes) add(ApiVerb::kDelete, {first});
+  const bool has_steps = row.arguments == "B" || row.arguments == "T";
+  for (const Datum& item : first.items()) {
+    if (row.arguments == "P") add(ApiVerb::kPut, item.items());
+    if (row.arguments == "K" && row.writes) add(ApiVerb::kDelete, {item});
+    if (has_steps && item["op"] == "put") add(ApiVerb::kPut, {item["key"], item["value"]});
+    if (has_steps && item["op"] == "delete") add(ApiVerb::kDelete, {item["key"]});
+  }
+  if (!calls.empty() || (first.is_list() && row.writes)) return calls;
+  calls.push_back(call);
+  if (call.verb != ApiVerb::kOperation) calls.back().way.clear();
+  return calls;
+}
+
+std::string cause_of_wrong_result(const History& history, const std::string& features) {
+  const model::Failure failure = model::check_calls(history).failure.value_or(model::Failure{});
+  const ApiReply& reply = history.api_calls[failure.call].reply;
+  std::string kind = model::kind_of(failure, history);
+  if (!reply.is_ok()) return kind + ": " + gist_of_error(reply.result.text()) + "; " + features;
+  if (features.empty()) return kind;
+  return failure.of_watch.empty() ? features : kind + "; " + features;
+}
+
+}  // namespace causalcheck

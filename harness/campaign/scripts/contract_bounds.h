@@ -1,0 +1,23 @@
+#pragma once
+
+#include "checker/history.h"
+
+namespace causalcheck {
+
+/// Keeps the smaller forms of a failure inside the store's contract.
+///
+/// The contract may depend on the drawn options. Without an option, the same calls can have
+/// arguments that the store never promised to take, and then fail on a correct store too.
+class ContractBounds {
+ public:
+  explicit ContractBounds(const History& original);
+
+  /// Whether the calls of `candidate` are legal for the store that it opened.
+  [[nodiscard]] bool contain(const History& candidate) const;
+
+ private:
+  Datum offer_{};                   // of the original
+  bool has_declared_types_ = true;  // its keys and values do
+};
+
+}  // namespace causalcheck
