@@ -1,16 +1,33 @@
 // The main of every test program. With the name of a source file it runs the tests that stand
 // there, as ctest does: `run_tests cascade_test.cc`. Everything else GoogleTest understands.
+#include <fnmatch.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cstdlib>
 #include <iostream>
+#include <sstream>
 #include <string>
 #include <string_view>
 
 namespace {
 
-/// The tests whose source file is called `file`, as GoogleTest's filter names them.
+/// scripts/test sets CAUSALCHECK_CASES to globs with colons between them. A leading minus chooses
+/// the cases that match none.
+bool is_chosen(const std::string& name) {
+  const char* const given = std::getenv("CAUSALCHECK_CASES");
+  if (given == nullptr || *given == '\0') return true;
+  const bool excludes = *given == '-';
+  std::istringstream patterns(excludes ? given + 1 : given);
+  for (std::string pattern; std::getline(patterns, pattern, ':');) {
+    if (::fnmatch(pattern.c_str(), name.c_str(), 0) == 0) return !excludes;
+  }
+  return excludes;
+}
+
+/// The chosen tests whose source file is called `file`, as GoogleTest's filter names them.
 std::string tests_of(std::string_view file) {
+  const std::string entry(file.substr(0, file.rfind('.') + 1));
   std::string filter;
   const testing::UnitTest& all = *testing::UnitTest::GetInstance();
   for (int s = 0; s < all.total_test_suite_count(); ++s) {
@@ -21,7 +38,8 @@ std::string tests_of(std::string_view file) {
       if (!path.ends_with(file) || !path.substr(0, path.size() - file.size()).ends_with('/')) {
         continue;
       }
-      filter += std::string(filter.empty() ? "" : ":") + suite.name() + "." + test.name();
+      const std::string name = std::string(suite.name()) + "." + test.name();
+      if (is_chosen(entry + name)) filter += (filter.empty() ? "" : ":") + name;
     }
   }
   return filter;

@@ -1,5 +1,6 @@
 """What the tests in Python share. `causalcheck` is what stands first in PATH."""
 
+import fnmatch
 import json
 import os
 import pathlib
@@ -14,6 +15,8 @@ from typing import Any, NoReturn
 SOURCE = pathlib.Path(__file__).resolve().parent.parent
 # For a test of detection alone. To confirm a failure takes four more processes and a dozen more runs.
 FIND_ONLY = "--shrink-time 0 --confirm-time 0"
+# For a test of what shrinking reaches, which must not depend on the speed of the machine.
+UNTIMED = "--shrink-time 10m"
 
 
 def free_port() -> int:
@@ -22,8 +25,18 @@ def free_port() -> int:
         return int(listener.getsockname()[1])
 
 
+def is_chosen(case: str, patterns: str) -> bool:
+    """`patterns` are globs with colons between them. A leading minus chooses the cases that match none."""
+    matches = any(fnmatch.fnmatchcase(case, pattern) for pattern in patterns.removeprefix("-").split(":"))
+    return not patterns or matches != patterns.startswith("-")
+
+
 class ProgramTest(unittest.TestCase):
     """Commands of the shell, in an empty folder."""
+
+    def run(self, result: unittest.TestResult | None = None) -> unittest.TestResult | None:
+        case = ".".join(self.id().split(".")[-3:])
+        return super().run(result) if is_chosen(case, os.environ.get("CAUSALCHECK_CASES", "")) else result
 
     def setUp(self) -> None:
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))

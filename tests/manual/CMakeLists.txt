@@ -12,7 +12,7 @@ else()
 endif()
 # The program itself is what the sanitizers see elsewhere.
 if(NOT CAUSALCHECK_SANITIZE)
-  # These pages install packages from npm, so they run only where nothing may be skipped.
+  # These pages install packages from npm, so they run only with scripts/test --all.
   set(with_network docs/simulation docs/manual/test-a-sync-engine)
   foreach(page IN ITEMS docs/adapters docs/embedded docs/install docs/json docs/unknown
                         docs/manual/first-fuzz docs/manual/every-interleaving
@@ -25,11 +25,16 @@ if(NOT CAUSALCHECK_SANITIZE)
     if(page IN_LIST with_network)
       set(wrapper ${CMAKE_CURRENT_SOURCE_DIR}/with-network)
     endif()
-    add_test(NAME manual_${name} COMMAND ${wrapper} $<TARGET_FILE:manual_test> ${PROJECT_SOURCE_DIR}/${page}.md)
+    add_test(NAME manual_${name} COMMAND ${wrapper} $<TARGET_FILE:manual_test> ${PROJECT_SOURCE_DIR}/${page}.md
+                                         --gtest_filter=-*ServersGet*)
     causalcheck_tests_need(manual_${name} TARGETS manual_test causalcheck)
     set_tests_properties(manual_${name} PROPERTIES TIMEOUT 900 SKIP_RETURN_CODE 77
       ENVIRONMENT_MODIFICATION "PATH=path_list_prepend:$<TARGET_FILE_DIR:causalcheck>")
   endforeach()
+  add_test(NAME manual_README_servers COMMAND manual_test ${PROJECT_SOURCE_DIR}/README.md --gtest_filter=*ServersGet*)
+  causalcheck_tests_need(manual_README_servers TARGETS manual_test causalcheck)
+  set_tests_properties(manual_README_servers PROPERTIES TIMEOUT 900
+    ENVIRONMENT_MODIFICATION "PATH=path_list_prepend:$<TARGET_FILE_DIR:causalcheck>")
   if(PYTHON_PROGRAM)
     # What the page of all commands says is what this program says. `scripts/reference` writes it anew.
     add_test(NAME manual_reference

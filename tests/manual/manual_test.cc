@@ -62,8 +62,21 @@ class Manual : public testing::TestWithParam<std::string> {
                         (folder_ / ".command") + "' ; } 2>&1 ; code=$? ; pwd > '" +
                         (folder_ / ".here") + "' ; exit $code");
   }
+  /// Adds the flags with which the outcome depends neither on the machine's speed nor on a new
+  /// seed.
+  static std::string without_luck(const ManualCommand& said) {
+    std::string command = said.command;
+    const auto has = [&said](const char* pattern) {
+      return std::regex_search(said.command, std::regex(pattern));
+    };
+    if (!has("(causalcheck |scripts/)fuzz ") || has("[|;]|&&|--every-interleaving")) return command;
+    if (said.exit_code == 1 && !has("--shrink-time")) command += " --shrink-time 10m";
+    if (said.exit_code == 1 && !has("--seed|--runs|--time")) command += " --time 10m";
+    if (has("--time|exec:.*--runs") && !has("--seed")) command += " --seed 1";
+    return command;
+  }
   void expect(const ManualCommand& said) {
-    const Ran ran = run(said.command);
+    const Ran ran = run(without_luck(said));
     const std::string place = GetParam() + ":" + std::to_string(said.line) + ": ";
     ASSERT_EQ(ran.exit_code, said.exit_code) << place << said.command << "\n" << ran.output;
     if (said.output.empty()) return;
@@ -94,8 +107,8 @@ class Manual : public testing::TestWithParam<std::string> {
     }
     return commands;
   }
-  /// Lines that end in "# holds" or "# breaks". One that breaks stops at the violation, so it may
-  /// have more time than the page gives it.
+  /// Lines that end in "# holds" or "# breaks". They are bounded by runs here. One that breaks
+  /// stops at the violation, so it gets many.
   void expect_marked_verdicts(const std::string& page) {
     static const std::regex kMarked(" *(scripts/fuzz [^#]*)# (holds|breaks).*");
     static const std::regex kTime("--time [0-9]+[a-z]+");
@@ -103,9 +116,9 @@ class Manual : public testing::TestWithParam<std::string> {
       std::smatch match;
       if (!std::regex_match(line, match, kMarked)) continue;
       const bool breaks = match[2] == "breaks";
-      const Ran ran =
-          run(breaks ? std::regex_replace(match.str(1), kTime, "--time 3m") + " --shrink-time 0"
-                     : match.str(1));
+      const char* const budget =
+          breaks ? "--seed 1 --runs 2000 --shrink-time 0" : "--seed 1 --runs 100";
+      const Ran ran = run(std::regex_replace(match.str(1), kTime, budget));
       if (ran.exit_code == 4 && std::getenv("CAUSALCHECK_CI") == nullptr) {
         std::cout << "NOT RUN: a command whose server did not start; scripts/setup ci installs it\n"
                   << line << "\n"
@@ -165,9 +178,10 @@ TEST_P(Manual, SaysWhatHappens) {
           << GetParam() << ":" << block.line << ": commands belong into a console block";
     }
   }
-  expect_marked_verdicts(page);
   EXPECT_GT(commands, 0U) << GetParam() << " has no command";
 }
+
+TEST_P(Manual, ServersGetTheirMarkedVerdicts) { expect_marked_verdicts(read(GetParam())); }
 
 std::string test_name(const testing::TestParamInfo<std::string>& info) {
   std::string name = std::filesystem::path(info.param).stem().string();

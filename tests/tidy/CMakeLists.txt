@@ -1,2 +1,3 @@
 causalcheck_add_tests(NAME tidy_tests SOURCES tidy_test.cc DEPS causalcheck::checker)
 causalcheck_add_python_test(tidy/includes_test.py LABELS release)
+causalcheck_add_python_test(tidy/suites_test.py)
