@@ -15,6 +15,9 @@ namespace {
 constexpr FaultSet kWithImages{FaultKind::kCrash, FaultKind::kPowerLoss, FaultKind::kCorruption};
 // The images of one run get so long. A store that needs a new process for each sees a sample.
 constexpr std::chrono::seconds kImagesTime{1};
+// With a number of runs, what a seed finds should not depend on the load of the machine. So this
+// many images are read even if they take ten times as long.
+constexpr std::size_t kImagesLeast = 100;
 constexpr Time kRoundsTimeMax = std::chrono::seconds(4);
 constexpr std::chrono::seconds kEarlyAgingTime{3};
 constexpr std::chrono::seconds kAgingTime{15};
@@ -236,8 +239,11 @@ Result<std::optional<std::size_t>> FolderPlanner::find_suspect(
   }
   std::optional<std::size_t> suspect;
   Flaw worst = Flaw::kNone;
-  const auto until = std::chrono::steady_clock::now() + kImagesTime;
+  const auto began = std::chrono::steady_clock::now();
+  std::size_t images_read = 0;
   for (const std::size_t image : images) {
+    const bool is_owed = rounds_ != Rounds::kShareOfTime && images_read++ < kImagesLeast;
+    const auto until = began + (is_owed ? 10 : 1) * kImagesTime;
     if (worst == Flaw::kFailure || is_stopped() || std::chrono::steady_clock::now() > until) break;
     const std::vector<std::size_t>& cases = cases_of[image];
     std::string refusal;
