@@ -7,6 +7,7 @@ causalcheck_add_tests(NAME exec_tests SANITIZED
   PROGRAMS causalcheck example_store)
 causalcheck_add_python_test(exec/saved_failures_test.py)
 causalcheck_add_python_test(exec/unhappy_test.py)
+causalcheck_add_python_test(exec/workload_test.py)
 causalcheck_add_python_test(exec/counterexample_test.py)
 causalcheck_add_python_test(exec/scripts_test.py)
 causalcheck_add_python_test(exec/api_test.py)

@@ -78,10 +78,10 @@ class Workload(ProgramTest):
         found = self.fuzz("falsy", "--runs 400 --shrink-runs 400", 1)["violations"][0]
         self.assertRegex(found["notes"][0], "the value of .* is the empty string")
         explained = self.sh(f"causalcheck explain {found['shrunk']['artifact']}", 1)
-        self.assertRegex(explained, r"(?s)the whole run.*\* \w+ put\(t\d+, \w+\): acknowledged.* get\(t\d+\): nothing")
+        self.assertRegex(explained, r"(?s)the whole run.*\* \w+ put\(k\d+, \w+\): acknowledged.* get\(k\d+\): nothing")
         self.assertNotRegex(explained.partition("fingerprint")[0], "publish|slot|durable log")
-        calls = json.loads(self.read(f"{found['shrunk']['artifact']}/plan.json"))["calls"]
-        self.assertEqual([call.get("value") for call in calls if "value" in call or "bytes" in call], ["empty"])
+        calls = json.loads(self.read(f"{found['shrunk']['artifact']}/plan.json"))["script"]
+        self.assertEqual([call.get("shape") for call in calls if call["call"] == "put"], ["empty"])
         self.sh(f"causalcheck replay {found['shrunk']['artifact']}", 1)
 
     def test_flags_fix_their_dimension_and_the_command_repeats_itself(self) -> None:
