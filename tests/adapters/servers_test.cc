@@ -18,6 +18,7 @@
 #include <set>
 #include <sstream>
 
+#include "adapters/servers/child_process.h"
 #include "adapters/servers/owner_mark.h"
 #include "adapters/servers/server.h"
 #include "adapters/servers/server_folder.h"
@@ -485,6 +486,21 @@ TEST(OwnerMark, WhatIsNoneIsNobodysToRemove) {
         " " + ended, "0" + ended, ended.substr(0, ended.rfind('_'))}) {
     EXPECT_FALSE(is_abandoned(name)) << name;
   }
+}
+
+TEST(ChildProcess, TellsAnExitCodeFromASignal) {
+  const auto exits = ChildProcess::start({"/bin/sh", "-c", "exit 9"}, {}).value();
+  exits->wait();
+  exits->terminate();
+  EXPECT_EQ(exits->exit_code(), 9);
+  EXPECT_EQ(exits->signal(), 0);
+
+  const auto sleeps = ChildProcess::start({"/bin/sh", "-c", "exec sleep 1000"}, {}).value();
+  EXPECT_FALSE(sleeps->wait_until(std::chrono::steady_clock::now()));
+  sleeps->terminate();
+  EXPECT_EQ(sleeps->exit_code(), std::nullopt);
+  EXPECT_EQ(sleeps->signal(), SIGKILL);
+  EXPECT_EQ(::waitpid(sleeps->id(), nullptr, WNOHANG), -1) << "it left a zombie";
 }
 
 }  // namespace

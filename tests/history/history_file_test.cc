@@ -9,6 +9,7 @@
 #include <sstream>
 #include <string>
 
+#include "harness/history/call_lines.h"
 #include "harness/json/json_text.h"
 
 namespace causalcheck {
@@ -488,6 +489,23 @@ TEST(ParseHistory, RefusesOrUnderstandsWhateverBytesItIsGiven) {
     EXPECT_EQ(to_jsonl(*again), bytes);
   }
   EXPECT_GT(accepted, 50);  // else the damage is too heavy to show anything
+}
+
+TEST(ApiCallLine, KeepsItsFatalEndWhateverItsTextSays) {
+  const std::string old_start =
+      R"({"note":"invoke","method":"clear","by":"A","start":1,"end":2,"status":"failed","result":")";
+  for (const auto& [text, implied] :
+       {std::pair("it did not return in time (--call-timeout)", FatalEnd::kHang),
+        std::pair("the adapter ended with exit code 7", FatalEnd::kExit),
+        std::pair("the adapter was ended by signal 6", FatalEnd::kExit),
+        std::pair("disk full", FatalEnd::kNone)}) {
+    ApiCall call = parse_api_call_line(old_start + text + "\"}").value();
+    EXPECT_EQ(call.reply.fatal, implied) << text;
+    for (const FatalEnd fatal : {FatalEnd::kNone, FatalEnd::kHang, FatalEnd::kExit}) {
+      call.reply.fatal = fatal;
+      EXPECT_EQ(parse_api_call_line(api_call_line(call)).value().reply.fatal, fatal) << text;
+    }
+  }
 }
 
 }  // namespace
