@@ -1,5 +1,7 @@
 #pragma once
 
+#include <chrono>
+#include <condition_variable>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -18,12 +20,31 @@ namespace causalcheck {
 /// between them.
 struct ThreadedLog : Backend {
   bool racy = false;
+  /// A racy commit whose first step took this long waits for a second commit, until two have met in
+  /// this run. So commits that overlap race however the threads are scheduled.
+  Time meets_after = Time::zero();
   /// Runs in each commit before it takes effect, without the lock, with its number from 1.
   std::function<void(std::uint64_t)> before_commit{};
 
   std::mutex mutex{};
   std::map<std::string, std::vector<Entry>, std::less<>> logs{};  // guarded
   std::uint64_t commits = 0;                                      // guarded
+  int open_commits = 0;   // guarded: those between their two steps
+  bool have_met = false;  // guarded
+  std::condition_variable meeting{};
+
+  void let_another_commit_in(std::unique_lock<std::mutex>& lock, Runtime& runtime) {
+    if (++open_commits > 1) have_met = true;
+    meeting.notify_all();
+    lock.unlock();
+    const Time began = runtime.now();
+    runtime.yield();
+    const bool waits = runtime.now() - began >= meets_after;
+    lock.lock();
+    constexpr std::chrono::milliseconds kWaitOfLoneCommit{250};
+    if (waits) meeting.wait_for(lock, kWaitOfLoneCommit, [this] { return have_met; });
+    --open_commits;
+  }
 
   [[nodiscard]] BackendDeclaration declare() const override {
     BackendDeclaration declared;
@@ -37,6 +58,8 @@ struct ThreadedLog : Backend {
     const std::lock_guard lock(mutex);
     logs.clear();
     commits = 0;
+    open_commits = 0;
+    have_met = false;
     return {};
   }
 
@@ -53,11 +76,7 @@ struct ThreadedLog : Backend {
       }
       std::vector<Entry>& log = backend.logs[std::string(message.topic)];
       const std::size_t slot = log.size();
-      if (backend.racy) {
-        lock.unlock();
-        runtime.yield();
-        lock.lock();
-      }
+      if (backend.racy) backend.let_another_commit_in(lock, runtime);
       if (log.size() <= slot) log.resize(slot + 1);
       log[slot] = {std::string(message.payload), static_cast<Slot>(slot), message.is_delete, false};
       return Ack{static_cast<Slot>(slot)};

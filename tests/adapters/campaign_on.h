@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include <chrono>
 #include <cstdint>
 #include <set>
 #include <string>
@@ -13,10 +12,10 @@
 
 namespace causalcheck {
 
-/// A campaign on the backend that `spec` names, under `faults`, until something breaks, `runs` are
-/// over or `time` is up.
+/// A campaign on the backend that `spec` names, under `faults`, until something breaks or `runs`
+/// are over.
 inline CampaignResult campaign_on(const std::string& spec, std::uint64_t runs,
-                                  std::chrono::nanoseconds time,
+
                                   const std::vector<std::string>& faults = {}) {
   CampaignOptions options;
   options.plan.backend = spec;
@@ -24,16 +23,14 @@ inline CampaignResult campaign_on(const std::string& spec, std::uint64_t runs,
   options.plan.faults = faults;
   options.make_backend = [&] { return make_backend(spec); };
   options.runs = runs;
-  options.time = time;
   const CampaignResult result = run_campaign(options);
   EXPECT_FALSE(result.failure.has_value()) << result.failure->text;
   return result;
 }
 
 /// What campaigns on `spec` that go on after a break had broken, in the end: when `guarantee` was
-/// among it, or after `time`.
-inline std::set<Guarantee> broken_until(const std::string& spec, Guarantee guarantee,
-                                        std::chrono::nanoseconds time) {
+/// among it, or after far more runs than that takes.
+inline std::set<Guarantee> broken_until(const std::string& spec, Guarantee guarantee) {
   CampaignOptions options;
   options.plan.backend = spec;
   options.plan.events = 50;
@@ -41,8 +38,8 @@ inline std::set<Guarantee> broken_until(const std::string& spec, Guarantee guara
   options.runs = 10;
   options.on_violation = OnViolation::kKeepGoing;
   std::set<Guarantee> broken;
-  const auto until = std::chrono::steady_clock::now() + time;
-  while (!broken.contains(guarantee) && std::chrono::steady_clock::now() < until) {
+  constexpr std::uint64_t kRunsMax = 5000;
+  while (!broken.contains(guarantee) && options.first_seed < kRunsMax) {
     const CampaignResult result = run_campaign(options);
     EXPECT_FALSE(result.failure.has_value()) << result.failure->text;
     if (result.failure) break;

@@ -257,10 +257,10 @@ Backend* EtcdCluster::started_ = nullptr;
 // The bar of the adapter: one flag flips the verdict.
 TEST_F(EtcdCluster, SerializableReadsBreakAndLinearizableOnesHold) {
   const std::set<Guarantee> broken =
-      broken_until(address("?read=serializable"), Guarantee::kReadYourWrites, 60s);
+      broken_until(address("?read=serializable"), Guarantee::kReadYourWrites);
   EXPECT_THAT(broken, Contains(Guarantee::kReadYourWrites));
   EXPECT_THAT(broken, Not(Contains(Guarantee::kNoLostWrites)));
-  const CampaignResult fresh = campaign_on(address(""), 20, 60s);
+  const CampaignResult fresh = campaign_on(address(""), 20);
   for (const FoundViolation& found : fresh.found) ADD_FAILURE() << found.seed << found.sentence;
   EXPECT_EQ(fresh.verdict.verdict, Verdict::kHolds) << fresh.verdict.why;
 }
@@ -284,13 +284,13 @@ TEST_F(EtcdCluster, KeepsItsPromisesOnABadNetwork) {
 
 TEST_F(EtcdCluster, AFollowerIsReadBehindWhatWasWrittenToTheLeaderAndNeverGoesBack) {
   const std::set<Guarantee> broken =
-      broken_until(address("?read=serializable&node=follower"), Guarantee::kReadYourWrites, 60s);
+      broken_until(address("?read=serializable&node=follower"), Guarantee::kReadYourWrites);
   EXPECT_THAT(broken, Contains(Guarantee::kReadYourWrites));
   EXPECT_THAT(broken, Not(Contains(Guarantee::kMonotonicReads)));
 }
 
 TEST_F(EtcdCluster, AFeedHoldsAlsoWithSerializableReads) {
-  const CampaignResult result = campaign_on(address("?read=serializable&reads=feed"), 2, 60s);
+  const CampaignResult result = campaign_on(address("?read=serializable&reads=feed"), 2);
   for (const Guarantee id : {Guarantee::kTotal, Guarantee::kMonotonicReads, Guarantee::kDelivery,
                              Guarantee::kNoLostWrites}) {
     EXPECT_FALSE(broke(result, id)) << to_string(id);
@@ -341,11 +341,11 @@ TEST_F(EtcdCluster, LeavesTheKeysOfOthersAsTheyWere) {
   ASSERT_TRUE(node.create("causalcheck/" + make_owner_mark() + "/run/t/0", "3", kFar).has_value());
   const std::vector<std::string> before = keys_at(first);
   ASSERT_EQ(before.size(), 3U);
-  EXPECT_EQ(campaign_on("etcd://" + first, 2, 60s).summary.runs, 2U);
+  EXPECT_EQ(campaign_on("etcd://" + first, 2).summary.runs, 2U);
   EXPECT_EQ(keys_at(first), before);
   write_and_be_killed("etcd://" + first);
   EXPECT_EQ(keys_at(first).size(), 4U);
-  EXPECT_EQ(campaign_on("etcd://" + first, 1, 60s).summary.runs, 1U);
+  EXPECT_EQ(campaign_on("etcd://" + first, 1).summary.runs, 1U);
   EXPECT_EQ(keys_at(first), before);
 }
 

@@ -218,8 +218,7 @@ TEST_P(PlainKeys, HaveNoFeed) {
 }
 
 TEST_P(PlainKeys, HoldUnderLightFaults) {
-  const CampaignResult result =
-      campaign_on(GetParam() + "?keeps=latest", 10, std::chrono::seconds(20), {"drop-answer"});
+  const CampaignResult result = campaign_on(GetParam() + "?keeps=latest", 10, {"drop-answer"});
   EXPECT_THAT(result.found, IsEmpty()) << result.found[0].explanation;
 }
 
@@ -227,7 +226,7 @@ INSTANTIATE_TEST_SUITE_P(Stores, PlainKeys, testing::ValuesIn(key_stores()),
                          [](const auto& store) { return store.param; });
 
 CampaignResult after_losses(const std::string& spec, const std::string& fault, std::uint64_t runs) {
-  const CampaignResult result = campaign_on(spec, runs, std::chrono::seconds(60), {fault});
+  const CampaignResult result = campaign_on(spec, runs, {fault});
   EXPECT_GT(result.summary[*parse_fault_kind(fault)].hit, 0U);
   return result;
 }

@@ -283,7 +283,7 @@ TEST_F(RedisOfOthers, KeepOurMessagesWhenTheyRemoveWhatExpires) {
   for (int i = 0; i < 1500; ++i) {
     ask({"SET", "theirs:" + std::to_string(i), std::string(1000, 'x')});
   }
-  const CampaignResult result = campaign_on(address(), 20, 60s);
+  const CampaignResult result = campaign_on(address(), 20);
   EXPECT_TRUE(result.found.empty()) << result.found[0].explanation;
   EXPECT_GT(result.summary.runs, 0U);
   EXPECT_EQ(result.declared.limit, "");
@@ -498,11 +498,11 @@ TEST_F(RedisRuns, AreDelayedBetweenTheServers) {
 }
 
 TEST_F(RedisRuns, LoseWhatWasNotWritten) {
-  EXPECT_TRUE(some_run_breaks("redis?appendonly=no", Guarantee::kNoLostWrites, 60, {"crash"}));
+  EXPECT_TRUE(some_run_breaks("redis?appendonly=no", Guarantee::kNoLostWrites, 600, {"crash"}));
 }
 
 TEST_F(RedisRuns, LoseWhatAPrimaryTookThatWasCutOff) {
-  EXPECT_TRUE(some_run_breaks("redis?replicas=2&failover=promote", Guarantee::kNoLostWrites, 60,
+  EXPECT_TRUE(some_run_breaks("redis?replicas=2&failover=promote", Guarantee::kNoLostWrites, 600,
                               {"partition"}));
 }
 
@@ -527,7 +527,7 @@ TEST_F(RedisRuns, KeepTheirPromisesOnABadNetwork) {
 
 TEST_F(RedisRuns, KeepThroughALossOfPowerWhatWasSynced) {
   if (const auto lacks = LoopDisk::lacks()) GTEST_SKIP() << *lacks;
-  EXPECT_TRUE(some_run_breaks("redis?disk=loop", Guarantee::kNoLostWrites, 20, {"power-loss"}));
+  EXPECT_TRUE(some_run_breaks("redis?disk=loop", Guarantee::kNoLostWrites, 200, {"power-loss"}));
   const CampaignResult kept =
       run_campaign(options_of("redis?disk=loop&appendfsync=always", 2, {"power-loss"}));
   EXPECT_FALSE(kept.failure.has_value()) << kept.failure->text;

@@ -205,7 +205,7 @@ TEST(S3Store, ACreateWhoseAnswerIsCutOrLateMayHaveHappened) {
             ErrorCode::kConnectionLost);
   ByteServer silent({{""}});
   const auto late =
-      S3Store(bucket_at(silent)).create_if_absent("k", "c", runtime, runtime.now() + 50ms);
+      S3Store(bucket_at(silent)).create_if_absent("k", "c", runtime, runtime.now() + 1s);
   EXPECT_EQ(late.error().code, ErrorCode::kDeadline);
 }
 
@@ -455,7 +455,7 @@ class S3Servers : public testing::Test {
 };
 
 TEST_F(S3Servers, S3rverIgnoresTheConditionAndIsCaughtWithoutAnyFault) {
-  const CampaignResult result = campaign_on("s3?server=s3rver", 20, 60s);
+  const CampaignResult result = campaign_on("s3?server=s3rver", 500);
   EXPECT_EQ(result.verdict.verdict, Verdict::kBreaks);
   EXPECT_TRUE(broke(result, Guarantee::kNoLostWrites));
   EXPECT_THAT(result.declared.limit, HasSubstr("the start-up probe found: the store ignores"));
@@ -469,7 +469,7 @@ TEST_F(S3Servers, AStrictProbeRefusesS3rver) {
 }
 
 TEST_F(S3Servers, R2Holds) {
-  const CampaignResult result = campaign_on("s3?server=miniflare", 5, 60s);
+  const CampaignResult result = campaign_on("s3?server=miniflare", 5);
   for (const FoundViolation& found : result.found) ADD_FAILURE() << found.seed << found.sentence;
   EXPECT_EQ(result.verdict.verdict, Verdict::kHolds) << result.verdict.why;
   EXPECT_EQ(result.declared.limit, "");
@@ -500,7 +500,7 @@ TEST_F(S3Servers, ABucketIsLeftAsItWas) {
   }
   const std::vector<std::string> before = everything_in(theirs);
   ASSERT_EQ(before.size(), 3U);
-  EXPECT_GT(campaign_on(url, 2, 60s).summary.runs, 0U);
+  EXPECT_GT(campaign_on(url, 2).summary.runs, 0U);
   EXPECT_EQ(everything_in(theirs), before);
   write_and_be_killed(url);
   EXPECT_EQ(everything_in(theirs).size(), 4U);

@@ -249,9 +249,9 @@ Answer postgres_at(const std::string& isolation, Guarantee level, std::uint64_t 
 
 TEST(PostgresTransactions, ShowTheirIsolationLevel) {
   if (started("postgres?keeps=latest") == nullptr) GTEST_SKIP();
-  EXPECT_EQ(postgres_at("read-committed", Guarantee::kSnapshotIsolation, 200), Answer::kBreaks);
+  EXPECT_EQ(postgres_at("read-committed", Guarantee::kSnapshotIsolation, 2000), Answer::kBreaks);
   EXPECT_EQ(postgres_at("repeatable-read", Guarantee::kSnapshotIsolation, 10), Answer::kHolds);
-  EXPECT_EQ(postgres_at("repeatable-read", Guarantee::kSerializable, 200), Answer::kBreaks);
+  EXPECT_EQ(postgres_at("repeatable-read", Guarantee::kSerializable, 2000), Answer::kBreaks);
   EXPECT_EQ(postgres_at("serializable", Guarantee::kSerializable, 10), Answer::kHolds);
 }
 
@@ -264,8 +264,7 @@ class WeakServerValues : public testing::TestWithParam<BrokenOnServer> {};
 
 TEST_P(WeakServerValues, Break) {
   if (started(GetParam().spec) == nullptr) GTEST_SKIP();
-  EXPECT_TRUE(
-      broken_until(GetParam().spec, GetParam().guarantee, 60s).contains(GetParam().guarantee));
+  EXPECT_TRUE(broken_until(GetParam().spec, GetParam().guarantee).contains(GetParam().guarantee));
 }
 
 INSTANTIATE_TEST_SUITE_P(

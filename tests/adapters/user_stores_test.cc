@@ -257,7 +257,7 @@ TEST_P(UserStore, IsLeftAsItWasByEveryCommand) {
 
 TEST_P(UserStore, IsLeftAsItWasByAKilledProgramAndTheNextOneCleansUp) {
   for (const std::string settings : {"", "?process=child"}) {
-    StartedProgram killed(command("fuzz '" + spec(settings) + "' --time 60s > log 2>&1"));
+    StartedProgram killed(command("fuzz '" + spec(settings) + "' --time 1h > log 2>&1"));
     EXPECT_TRUE(killed.comes_to([&] {
       const auto ours = ours_in(place());
       return !ours.empty() && fs::exists(ours[0] + "/causalcheck-store");
@@ -272,7 +272,7 @@ TEST_P(UserStore, IsLeftAsItWasByAKilledProgramAndTheNextOneCleansUp) {
 }
 
 TEST_P(UserStore, TakesTwoProgramsAtOnce) {
-  StartedProgram first(command("fuzz '" + spec() + "' --time 60s > log 2>&1"));
+  StartedProgram first(command("fuzz '" + spec() + "' --time 1h > log 2>&1"));
   ASSERT_TRUE(first.comes_to([&] { return !ours_in(place()).empty(); })) << out_.read("log");
   const std::vector<std::string> of_first = ours_in(place());
   expect_holds("fuzz '" + spec() + "' --seed 1 --runs 2");

@@ -14,6 +14,7 @@
 #include "harness/campaign/campaign.h"
 #include "harness/plan/plan.h"
 #include "harness/run/run.h"
+#include "tests/untimed_shrink.h"
 
 namespace causalcheck {
 
@@ -149,7 +150,7 @@ TEST(ReplicaBugs, AreFoundByCampaignsThatKnowNothingOfThem) {
       return std::unique_ptr<Backend>(std::make_unique<Stranger>(bug.make()));
     };
     options.runs = 100;
-    options.shrink.emplace();
+    options.shrink = untimed_shrink();
     const CampaignResult result = run_campaign(options);
     ASSERT_FALSE(result.failure.has_value()) << result.failure->text;
     EXPECT_EQ(result.verdict.verdict, Verdict::kBreaks) << bug.name;

@@ -12,6 +12,7 @@
 #include "harness/files/temporary_folder.h"
 #include "harness/plan/plan_file.h"
 #include "tests/threaded_log.h"
+#include "tests/untimed_shrink.h"
 
 namespace causalcheck {
 namespace {
@@ -26,7 +27,7 @@ class CampaignShrinking : public testing::Test {
     };
     options.runs = 40;
     options.out = folder.path();
-    options.shrink.emplace();
+    options.shrink = untimed_shrink();
     return options;
   }
   TemporaryFolder folder = TemporaryFolder::make("campaign-shrink-test").value();
@@ -144,6 +145,7 @@ TEST_F(CampaignShrinking, LeavesNothingBehindWhereTheRunDoesNotFailAgain) {
   ThreadedLog* log = nullptr;
   CampaignOptions racy = options();
   racy.plan.backend = "threaded";
+  racy.plan.workload.emplace();  // every client writes
   racy.runs = 500;
   racy.make_backend = [&log]() -> Result<std::unique_ptr<Backend>> {
     auto made = std::make_unique<ThreadedLog>();

@@ -22,6 +22,7 @@
 #include "harness/plan/plan_file.h"
 #include "harness/reports_crashes.h"
 #include "tests/threaded_log.h"
+#include "tests/untimed_shrink.h"
 
 namespace causalcheck {
 namespace {
@@ -47,7 +48,7 @@ class CorpusTest : public testing::Test {
       return std::unique_ptr<Backend>(std::make_unique<StaleFollower>());
     };
     options.runs = 40;
-    options.shrink.emplace();
+    options.shrink = untimed_shrink();
     return options;
   }
   // The same log, repaired.
@@ -170,7 +171,7 @@ CampaignOptions forgetful_options(std::uint32_t& runs, std::uint32_t every) {
   CampaignOptions options;
   options.plan.backend = "log";
   options.plan.events = 10;
-  options.shrink.emplace();
+  options.shrink = untimed_shrink();
   options.shrink->runs_max = 50;
   options.make_backend = [&runs, every]() -> Result<std::unique_ptr<Backend>> {
     return std::unique_ptr<Backend>(std::make_unique<Forgetful>(runs, every));

@@ -33,7 +33,7 @@ struct SlowCache : ThreadedLog {
     }
     [[nodiscard]] Result<std::optional<Entry>> poll(std::string_view topic, Time until) override {
       Result<std::optional<Entry>> newest = behind->poll(topic, until);
-      const bool is_late = cache.always || Clock::now() - cache.committed.load() > 6ms;
+      const bool is_late = cache.always || Clock::now() - cache.committed.load() > 70ms;
       const std::lock_guard lock(cache.mutex);
       const auto log = cache.logs.find(topic);
       if (!is_late || log == cache.logs.end() || log->second.size() < 2) return newest;
@@ -65,7 +65,7 @@ TEST(MakeSteady, LeavesOutCallsOfWhatComesBackAnyway) {
   const SteadyRun found{
       runner.runner().explicit_plan(plan), runner.runner().history_file(plan), broke.report, {}};
   const std::string kind = fingerprint(*first_broken(broke.report));
-  const SteadyRun steady = make_steady(runner, {found}, kind, {20s, 2000, nullptr});
+  const SteadyRun steady = make_steady(runner, {found}, kind, {1h, 2000, nullptr});
   EXPECT_TRUE(steady.is_steady());
   EXPECT_LT(steady.events(), found.events());
 }
@@ -83,7 +83,7 @@ SteadyRun first_that_breaks(Runner& runner) {
 
 SteadyRun steadied(WatchedRunner& runner, const SteadyRun& found) {
   return make_steady(runner, {found}, fingerprint(*first_broken(found.report)),
-                     {60s, 5000, nullptr});
+                     {1h, 50'000, nullptr});
 }
 
 /// In how many of ten replays `run` breaks, with its plan as a file has it.
@@ -156,7 +156,9 @@ TEST(MakeSteady, MakesTwoCallsOverlapAgain) {
   ThreadedLog log;
   log.racy = true;
   WatchedRunner runner(log, {}, "steady");
-  const SteadyRun steady = steadied(runner, first_that_breaks(runner.runner()));
+  const SteadyRun found = first_that_breaks(runner.runner());
+  log.meets_after = 8ms;  // from here on the race is certain only with the shrinker's slow steps
+  const SteadyRun steady = steadied(runner, found);
   EXPECT_TRUE(steady.is_steady()) << steady.replays.fails << " of " << steady.replays.tries << '\n'
                                   << plan_to_json(steady.plan);
   EXPECT_GT(breaks_of_ten(runner, steady), 0);

@@ -322,7 +322,7 @@ TEST_F(Program, WhatIsPrintedAfterANewAdapterWorksAsItIsTyped) {
                          " --kind " + kind);
     ASSERT_EQ(made.exit_code, 0) << made.output;
     std::string typed = made.output.substr(made.output.find("\nNow:\n") + 6);
-    typed.replace(typed.find("--time 10s"), 10, "--runs 20 ");
+    typed.replace(typed.find("--time 10s"), 10, "--seed 1 --runs 20 ");
     const Ran ran = run_in_shell("cd '" + folder_.path() + "' && { set -e\n" + typed + "} 2>&1");
     EXPECT_EQ(ran.exit_code, 0) << typed << "\n" << ran.output;
     EXPECT_THAT(ran.output,

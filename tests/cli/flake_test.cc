@@ -44,7 +44,7 @@ std::vector<Command> commands_of_page() {
 class Flake : public ProgramTest {
  protected:
   json found(const std::string& arguments) {
-    const Ran ran = run(arguments + " --json", "2>/dev/null");
+    const Ran ran = run(arguments + " --shrink-time 10m --json", "2>/dev/null");
     EXPECT_EQ(ran.exit_code, 1) << ran.output;
     return json::parse(ran.output);
   }

@@ -175,7 +175,8 @@ TEST_F(Asked, ASecondRunOfASeedLeavesTheFirstAlone) {
 
 // A line for every few seconds, and never a code for a cursor that is not there.
 TEST_F(Asked, ADumbTerminalGetsPlainText) {
-  const std::string fuzz = "'" CAUSALCHECK_PROGRAM "' fuzz memory --time 1s";
+  const std::string fuzz =
+      "'" CAUSALCHECK_PROGRAM "' fuzz memory --seed 1 --small-first no --time 1s";
   for (const auto& [kind, moves] : {std::pair("dumb", false), std::pair("xterm", true)}) {
     const Ran ran = run_in_shell("cd '" + folder_.path() + "' && TERM=" + kind + " script -qec \"" +
                                  fuzz + "\" /dev/null </dev/null");

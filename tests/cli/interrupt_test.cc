@@ -61,7 +61,7 @@ TEST_F(Interrupted, WhatACampaignFoundStillBreaks) {
 }
 
 TEST_F(Interrupted, TheEndOfTheTimeIsANormalEnd) {
-  const Ran ran = run("fuzz memory --seed 1 --time 1s --junit result.xml");
+  const Ran ran = run("fuzz memory --seed 1 --small-first no --time 1s --junit result.xml");
   EXPECT_EQ(ran.exit_code, 0) << ran.output;
   EXPECT_THAT(read("result.xml"), HasSubstr("errors=\"0\""));
 }

@@ -128,7 +128,7 @@ class Faults(ClusterTest):
     def test_stale_reads_of_etcd_are_saved_with_logs_and_version(self) -> None:
         self.needs_namespaces()
         self.needs(shutil.which("etcd"), "etcd")
-        result = self.result(f"fuzz {ETCD} --env SERIALIZABLE=1 --faults partition --seed 1 --runs 10 {QUICK}", 1)
+        result = self.result(f"fuzz {ETCD} --env SERIALIZABLE=1 --faults partition --seed 1 --runs 50 {QUICK}", 1)
         servers = result["violations"][0]["artifact"] + "/servers"
         self.assertIn("elected leader", self.read(f"{servers}/n?.log"))
         self.assertRegex(self.read(f"{servers}/cluster.log"), '(?s)version: etcd Version: 3.*"failover"')

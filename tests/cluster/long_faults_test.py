@@ -92,7 +92,7 @@ class LongFaults(StoreTest):
         self.assertNotIn("failovers", [one["id"] for one in result["not_tested"]])
 
     def test_a_loss_at_failover_is_found_by_default_and_replays(self) -> None:
-        result = self.result(self.command("rolls-back", "--faults pause --runs 64 --shrink-time 3s"), 1)
+        result = self.result(self.command("rolls-back", "--faults pause --runs 64 --shrink-runs 10"), 1)
         artifact = result["violations"][0]["artifact"]
         plan = json.loads(self.read(f"{artifact}/plan.json"))
         self.assertEqual((plan["long_fault"]["kind"], plan["long_fault"]["target"]), ("pause", "leader"))
@@ -128,7 +128,7 @@ class LongFaults(StoreTest):
         self.needs(shutil.which("etcd") and shutil.which("redis-server"), "etcd or redis-server")
         flags = f"--long-faults all --seed 1 {FIND_ONLY}"
         self.assertGreater(self.result(f"fuzz etcd --faults crash --runs 2 {flags}")["long_faults"]["leader_changes"], 0)
-        lossy = self.result(f"fuzz 'redis?replicas=1&failover=promote&lag=20' --faults crash --runs 20 {flags}", 1)
+        lossy = self.result(f"fuzz 'redis?replicas=1&failover=promote&lag=20' --faults crash --runs 100 {flags}", 1)
         self.assertGreater(lossy["long_faults"]["leader_changes"], 0)
 
 

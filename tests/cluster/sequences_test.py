@@ -6,14 +6,14 @@ import shutil
 from xml.etree import ElementTree
 
 from tests.cluster.toy import QUICK, TOY, ClusterTest
-from tests.program import FIND_ONLY, SOURCE
+from tests.program import FIND_ONLY, SOURCE, UNTIMED
 
 
 class Sequences(ClusterTest):
     def test_old_keys_are_read_after_later_faults(self) -> None:
         flags = f"{self.toy(nodes=2)} --faults crash --seed 1 --vary keys"
         self.result(f"fuzz {flags} --runs 1")
-        result = self.result(f"fuzz {flags} --env TOY=empties-log --runs 10 --shrink-runs 24 --confirm-time 0", 1)
+        result = self.result(f"fuzz {flags} --env TOY=empties-log --runs 50 {UNTIMED} --shrink-runs 24 --confirm-time 0", 1)
         plan = json.loads(self.read(result["violations"][0]["artifact"] + "/plan.json"))
         self.assertTrue(plan["later_faults"])
         picture = ElementTree.fromstring(self.read(result["violations"][0]["artifact"] + "/timeline.svg"))
@@ -23,7 +23,7 @@ class Sequences(ClusterTest):
         self.assertLessEqual(len(json.loads(self.read(result["violations"][0]["artifact"] + "/shrunk/plan.json"))["later_faults"]), 2)
 
     def test_a_lost_write_shrinks_in_a_few_runs(self) -> None:
-        flags = "--env TOY=no-fsync --faults power-loss --seed 1 --vary none --runs 10 --shrink-runs 12 --confirm-time 0"
+        flags = f"--env TOY=no-fsync --faults power-loss --seed 1 --vary none --runs 50 {UNTIMED} --shrink-runs 12 --confirm-time 0"
         shrunk = self.result(f"fuzz {self.toy(nodes=1)} {flags}", 1)["violations"][0]["shrunk"]
         self.assertEqual((shrunk["calls"], shrunk["faults"]), (2, 1))
 
@@ -41,7 +41,7 @@ class Sequences(ClusterTest):
         self.assertIn("--faults none", self.result(f"fuzz {self.toy()} --faults none --seed 1 --runs 2 {QUICK}")["command"])
 
     def test_a_node_that_ignores_disk_errors_loses_writes(self) -> None:
-        result = self.result(f"fuzz {self.toy(nodes=2)} --env TOY=ignores-errors --faults io-error --seed 1 --runs 30 --vary keys {FIND_ONLY}", 1)
+        result = self.result(f"fuzz {self.toy(nodes=2)} --env TOY=ignores-errors --faults io-error --seed 1 --runs 100 --vary keys {FIND_ONLY}", 1)
         self.assertRegex(self.read(result["violations"][0]["artifact"] + "/history.jsonl"), "n1: (write|fsync) of log")
         self.assertIn("only as a long fault", self.sh(f"causalcheck fuzz {self.toy()} --faults io-error --long-faults none", 3))
 
@@ -58,14 +58,14 @@ class Members(ClusterTest):
 
     def test_a_store_without_replicas_does_not_survive_the_loss_of_a_disk(self) -> None:
         self.assertIn("survives_disk_loss", self.sh(f"causalcheck fuzz {self.toy()} --faults disk-loss", 3))
-        result = self.result(f"fuzz {self.toy(survives_disk_loss=True)} --faults disk-loss --seed 1 --runs 5 --vary keys {FIND_ONLY}", 1)
+        result = self.result(f"fuzz {self.toy(survives_disk_loss=True)} --faults disk-loss --seed 1 --runs 50 --vary keys {FIND_ONLY}", 1)
         self.assertIn("disk-loss", self.read(result["violations"][0]["artifact"] + "/history.jsonl"))
 
     def test_a_rolling_upgrade(self) -> None:
         flags = f"--faults upgrade --seed 1 --vary keys {FIND_ONLY} --runs"
         self.result(f"fuzz {self.toy(nodes=2, upgrade='echo {name} >>new; ' + TOY['start'])} {flags} 1")
         self.assertEqual(self.read("new").split()[:2], ["n1", "n2"])
-        self.result(f"fuzz {self.toy(nodes=2, upgrade='VERSION=forgets ' + TOY['start'])} {flags} 5", 1)
+        self.result(f"fuzz {self.toy(nodes=2, upgrade='VERSION=forgets ' + TOY['start'])} {flags} 50", 1)
 
     def test_bad_members_are_refused(self) -> None:
         for members, expected in (
@@ -97,6 +97,6 @@ class Examples(ClusterTest):
     def test_a_sentinel_loses_writes_in_a_failover(self) -> None:
         self.needs_namespaces()
         self.needs(shutil.which("redis-server"), "redis-server")
-        result = self.result(f"fuzz cluster:{SOURCE}/examples/cluster/sentinel/sentinel.json --faults partition --seed 1 --runs 8 "
+        result = self.result(f"fuzz cluster:{SOURCE}/examples/cluster/sentinel/sentinel.json --faults partition --seed 1 --runs 40 "
                              f"{FIND_ONLY}", 1)
         self.assertNotEqual(result["violations"][0]["guarantee"], "availability")

@@ -3,7 +3,7 @@
 import json
 import shutil
 
-from tests.program import FIND_ONLY, SOURCE, ProgramTest
+from tests.program import FIND_ONLY, SOURCE, UNTIMED, ProgramTest
 
 MAP = f"node {SOURCE}/fixtures/api/map.js"
 QUEUE = f"node {SOURCE}/fixtures/api/queue.js"
@@ -87,10 +87,10 @@ class ApiTest(ProgramTest):
     def holds(self, command: str, flags: str = "--runs 300") -> dict:
         return self.result(f"fuzz 'exec:{command}' {FIXED} {flags}")
 
-    def breaks(self, command: str, flags: str = "--runs 3000") -> dict:
+    def breaks(self, command: str, flags: str = f"--runs 3000 {UNTIMED}") -> dict:
         return self.result(f"fuzz 'exec:{command}' {FIXED} {flags}", 1)["violations"][0]
 
-    def shrunk(self, command: str, flags: str = "--runs 3000") -> list[str]:
+    def shrunk(self, command: str, flags: str = f"--runs 3000 {UNTIMED}") -> list[str]:
         """The lines of the calls of the counterexample."""
         return [line.strip() for line in self.breaks(command, flags)["counterexample"].split("\n\n")[1].splitlines()]
 

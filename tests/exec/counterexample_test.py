@@ -4,21 +4,29 @@ import json
 import sys
 from typing import Any
 
-from tests.program import SOURCE, ProgramTest
+from tests.program import SOURCE, UNTIMED, ProgramTest
 
 # The file `bug` names the bug. Without it the store is correct.
+# In the race, a put and a get wait for each other, so it does not matter which of them arrives first.
 NODE_STORE = """
 const bug = fs.existsSync('bug') ? fs.readFileSync('bug', 'utf8') : '';
-const tick = () => new Promise((wake) => setTimeout(wake, 20));
+const tick = () => new Promise((wake) => setTimeout(wake, 10));
 class Store {
   data = new Map();
   cache = new Map();
-  async put(key, value) { this.data.set(key, bug === 'trims' ? value.trim() : value); this.cache.delete(key); }
+  puts = 0;
+  async put(key, value) {
+    ++this.puts;
+    if (bug === 'race') await tick();
+    this.data.set(key, bug === 'trims' ? value.trim() : value);
+    this.cache.delete(key);
+    --this.puts;
+  }
   async get(key) {
     if (bug !== 'race') return this.data.get(key);
     if (this.cache.has(key)) return this.cache.get(key);
     const value = this.data.get(key);
-    await tick();
+    do await tick(); while (this.puts > 0);
     this.cache.set(key, value);
     return value;
   }
@@ -39,15 +47,21 @@ import os, time
 import causalcheck
 bug = open("bug").read() if os.path.exists("bug") else ""
 class Store:
-    def __init__(self): self.data, self.cache = {}, {}
+    def __init__(self): self.data, self.cache, self.puts = {}, {}, []
     ASYNC def put(self, key, value):
+        self.puts.append(key)
+        if bug == "race":
+            time.sleep(0.01)
         self.data[key] = value.replace("\\\\", "").encode("ascii", "replace").decode() if bug == "mangles" else value
         self.cache.pop(key, None)
+        self.puts.pop()
     ASYNC def get(self, key):
         if bug != "race": return self.data.get(key)
         if key in self.cache: return self.cache.get(key, self.data.get(key))
         value = self.data.get(key)
-        time.sleep(0.02)
+        time.sleep(0.01)
+        while self.puts:
+            time.sleep(0.001)
         self.cache[key] = value
         return value
     ASYNC def delete(self, key):
@@ -109,17 +123,10 @@ class Counterexamples(ProgramTest):
 
     def find(self, bug: str, command: str = "node store.js", flags: str = "", code: int = 1) -> Any:
         self.write("bug", bug)
-        result = self.result(f"fuzz 'exec:{command}' --seed 1 --runs {200 if code == 1 else 5} {flags}", code)
+        shrinking = "" if "--shrink" in flags else UNTIMED
+        result = self.result(f"fuzz 'exec:{command}' --seed 1 --runs {200 if code == 1 else 5} {shrinking} {flags}", code)
         (found,) = result["violations"] or result["errors"]
         return found
-
-    def find_race(self, command: str) -> Any:
-        """The operating system schedules a race, so not every campaign shrinks it to calls that a test can make."""
-        for _ in range(6):
-            found = self.find("race", command)
-            if "test" in found and "replays the saved run" not in self.read(found["test"]):
-                return found
-        self.fail(f"no campaign of six gave a test that calls the store: {found}")
 
     def expect_regression_test(self, found: Any, is_direct: bool = True) -> None:
         """It fails with the bug and passes without it. A direct one has no CausalCheck to call."""
@@ -129,9 +136,7 @@ class Counterexamples(ProgramTest):
         run = f"node --test {test}" if test.endswith("js") else \
             f"{sys.executable} -c \"import runpy; runpy.run_path('{test}')['test_regression']()\""
         alone = {"NODE_PATH": "", "PYTHONPATH": "", "CAUSALCHECK": "false"} if is_direct else {}
-        # The rounds of a race follow from a rate that was measured under another load.
-        tries = " && ".join([run] * (5 if self.read("bug") == "race" else 1))
-        self.assertRegex(self.sh(tries, 1, **alone), "AssertionError|ERR_ASSERTION|no such key")
+        self.assertRegex(self.sh(run, 1, **alone), "AssertionError|ERR_ASSERTION|no such key")
         (self.folder / "bug").unlink()
         self.sh(run, 0, **alone)
 
@@ -159,7 +164,7 @@ class Counterexamples(ProgramTest):
         self.expect_regression_test(found)
 
     def test_a_race_has_a_column_for_each_client(self) -> None:
-        found = self.find_race("node store.js")
+        found = self.find("race")
         self.assertRegex(found["counterexample"], "client A +client B")
         self.expect_regression_test(found)
 
@@ -181,7 +186,7 @@ class Counterexamples(ProgramTest):
             with self.subTest(bug):
                 self.write("store.py", PYTHON_STORE.replace("ASYNC ", prefix) + f"causalcheck.serve({serve})")
                 command = "python3 store.py"
-                self.expect_regression_test(self.find_race(command) if bug == "race" else self.find(bug, command))
+                self.expect_regression_test(self.find(bug, command))
 
     def test_tests_of_the_whole_api(self) -> None:
         self.write("map.js", "const fs = require('node:fs');\n"

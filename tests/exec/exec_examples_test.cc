@@ -92,7 +92,7 @@ TEST(ExecExamples, TransactionsHoldUntilAReadForgetsAKey) {
 TEST(ExecExamples, TheWrongOneIsCaught) {
   if (!can_run("python3")) GTEST_SKIP() << "no python3: install the package python3";
   const Ran ran = fuzz("python3 " + kExamples + "wrong_store.py",
-                       "--seed 1 --runs 20 --shrink-time 3s --verbose");
+                       "--seed 1 --runs 20 --shrink-runs 50 --verbose");
   EXPECT_EQ(ran.exit_code, 1) << ran.output;
   EXPECT_TRUE(has(ran.output, "read-your-writes     breaks")) << ran.output;
   EXPECT_TRUE(has(ran.output, "no-lost-writes       holds")) << ran.output;

@@ -57,12 +57,7 @@ class Again : public testing::Test {
     ASSERT_EQ(commands.size(), 1U) << found.output;
     EXPECT_THAT(commands[0], HasSubstr(" --seeds "));
     EXPECT_THAT(found.output, HasSubstr("\n  broke again "));
-    // Clients are on threads: where the last run of the series only just shows it, one try may not.
-    bool broke = false;
-    for (int i = 0; i < 5 && !broke; ++i) {
-      broke = run(commands[0] + " --shrink-time 0").exit_code == 1;
-    }
-    EXPECT_TRUE(broke) << found.output;
+    EXPECT_EQ(run(commands[0] + " --shrink-time 0").exit_code, 1) << found.output;
   }
   const ScratchFolder folder_{};
 };
@@ -83,12 +78,18 @@ store.poll, store.reset = poll, reset)");
 
 TEST_F(Again, ACounterThatRunsOverNeedsTheRunsThatCounted) {
   expect_needs_others(R"(
-commits = 0
+commits, of_run = 0, 0
+def reset(request):
+    global of_run
+    of_run = 0
+    return right.reset(request)
+store.reset = reset
 def commit(request):
-    global commits
-    commits += 1
+    global commits, of_run
+    of_run += 1
+    commits += of_run <= 2  # how many more a run has depends on its threads
     answer = right.commit(request)
-    if commits > 200:
+    if commits > 20:
         store.logs[request["topic"]].pop()
     return answer
 store.commit = commit)");
@@ -149,7 +150,7 @@ TEST_F(Again, DoctorFindsWhatAddsUp) {
   write_store(R"(
 resets = 0
 def poll(request):
-    return {"entry": None} if resets > 100 else right.poll(request)
+    return {"entry": None} if resets > 20 else right.poll(request)
 def reset(request):
     global resets
     resets += 1
@@ -157,7 +158,7 @@ def reset(request):
 store.poll, store.reset = poll, reset)");
   const Ran sick = run("doctor 'exec:python3 store_of_ours.py' --check many-runs-are-alike");
   EXPECT_EQ(sick.exit_code, 1) << sick.output;
-  EXPECT_THAT(sick.output, HasSubstr("run 101 in the same process: "));
+  EXPECT_THAT(sick.output, HasSubstr("run 21 in the same process: "));
 }
 
 TEST_F(Again, CarriesTheEnvironmentVariablesThatWereNamed) {

@@ -2,7 +2,7 @@
 
 import shutil
 
-from tests.program import SOURCE, ProgramTest
+from tests.program import SOURCE, UNTIMED, ProgramTest
 
 # `has` goes wrong after a `clear`. With a second argument, `size` has a bug of its own.
 NODE = f"""
@@ -58,7 +58,7 @@ class FatalCalls(ProgramTest):
             self.write(name, text)
 
     def fuzz(self, command: str, flags: str, code: int = 2) -> dict:
-        return self.result(f"fuzz 'exec:{command}' --seed 1 --out out --confirm-time 1s {flags}", code)
+        return self.result(f"fuzz 'exec:{command}' --seed 1 --out out --confirm-time 1s {UNTIMED} {flags}", code)
 
     def calls_of(self, result: dict) -> list[str]:
         return [line.strip() for line in result["errors"][0]["counterexample"].split("\n\n")[1].splitlines()]

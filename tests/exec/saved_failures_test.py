@@ -5,7 +5,7 @@ import re
 import shutil
 import sys
 
-from tests.program import SOURCE, ProgramTest
+from tests.program import SOURCE, UNTIMED, ProgramTest
 
 # The file `bug` names the planted bug, so that the command stays the same when the store is repaired.
 STORE = """
@@ -57,7 +57,7 @@ class SavedFailures(ProgramTest):
         return [line["topic"] for line in lines if line.get("client", "_drain") != "_drain"]
 
     def expect_to_fail_until_repaired(self, bug: str) -> None:
-        found = self.find(bug, "--clients 1")  # no calls overlap, so every replay takes the same course
+        found = self.find(bug, f"--clients 1 {UNTIMED}")  # no calls overlap, so every replay takes the same course
         folders = [str(plan.parent.relative_to(self.folder)) for plan in self.folder.glob("out/**/plan.json")]
         self.assertEqual(len(folders), 2, found)
         for folder in folders:
@@ -85,17 +85,17 @@ class SavedFailures(ProgramTest):
         self.write("bug", "lengths")
         self.sh(f"causalcheck {FUZZ} --topics 1 --runs 12")
         (self.env["BAD_LENGTH"],) = set(self.read("lengths").split())
-        found = self.find("length", "--shrink-time 0")
+        found = self.find("length", "--clients 1 --shrink-time 0")
         self.assertEqual(self.result(f"replay {found['artifact']} --times 11", 1)["replay"]["same_violation"], 11)
         self.assertEqual(self.result(CORPUS_ONLY, 1)["corpus"][0]["outcome"], "fails still")
 
     def test_failure_without_a_final_read(self) -> None:
-        artifact = self.find("one key", "--shrink-time 0")["artifact"]
+        artifact = self.find("one key", "--clients 1 --shrink-time 0")["artifact"]
         self.sh(f"sed -i /_drain/d {artifact}/history.jsonl")
         self.assertEqual(self.result(f"replay {artifact} --times 2", 1)["replay"]["same_violation"], 2)
 
     def test_the_script_decides_and_not_the_history_beside_it(self) -> None:
-        artifact = self.find("one key", "--shrink-time 0")["artifact"]
+        artifact = self.find("one key", "--clients 1 --shrink-time 0")["artifact"]
         self.sh(f"sed -i 's/\"t2\"/\"t9\"/' {artifact}/history.jsonl")
         self.assertIn("from key t2", self.sh(f"causalcheck replay {artifact} --times 1", 1))
 

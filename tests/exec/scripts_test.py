@@ -4,7 +4,7 @@ import itertools
 import json
 from typing import Any
 
-from tests.program import SOURCE, ProgramTest
+from tests.program import SOURCE, UNTIMED, ProgramTest
 
 # The first argument names the bug. With "object" as the second, one store serves all runs.
 STORE = """
@@ -13,20 +13,26 @@ import causalcheck
 bug = sys.argv[1]
 class Store:
     def __init__(self):
-        self.data, self.cache, self.lock = {}, {}, threading.Lock()
+        self.data, self.cache, self.lock, self.puts = {}, {}, threading.Lock(), []
         if sys.argv[2:] != ["object"]: print("a new store")
         with open("made", "a") as made: made.write("x")
     def put(self, key, value):
         if bug == "throws" and self.data.get(key, "") is None: raise KeyError("buried " + key)
+        self.puts.append(key)
+        if bug.startswith("race"):
+            time.sleep(0.01)
         with self.lock:
             self.data[key] = value
             self.cache.pop(key, None)
+        self.puts.pop()
     def get(self, key):
         if not bug.startswith("race"): return self.data.get(key)
         with self.lock:
             if key in self.cache: return self.cache[key]
             value = self.data.get(key)
-        time.sleep(0.02)
+        time.sleep(0.01)
+        while self.puts:  # so the race does not depend on which call arrived first
+            time.sleep(0.001)
         with self.lock:
             if bug == "race" or self.data.get(key) == value: self.cache[key] = value
         return value
@@ -53,7 +59,7 @@ class Scripts(ProgramTest):
         self.env |= {"PYTHONPATH": str(SOURCE / "libraries/python"), "NODE_PATH": str(SOURCE / "libraries/node")}
         self.write("store.py", STORE)
 
-    def fuzz(self, bug: str, code: int, flags: str = "--runs 200") -> Any:
+    def fuzz(self, bug: str, code: int, flags: str = f"--runs 200 {UNTIMED}") -> Any:
         return self.result(f"fuzz 'exec:python3 store.py {bug}' --seed 1 {flags}", code)
 
     def script_of(self, found: Any) -> Any:
@@ -81,11 +87,7 @@ class Scripts(ProgramTest):
             self.assertEqual(self.result(f"replay {found['shrunk']['artifact']} --times 1", 1)["replay"]["same_violation"], 1)
 
     def test_a_race_shrinks_and_keeps_its_overlap(self) -> None:
-        # The operating system schedules a race, so not every campaign shrinks it this far.
-        for _ in range(6):
-            (found,) = self.fuzz("race", 1)["violations"]
-            if 0 < found.get("shrunk", {}).get("calls", 0) <= 6:
-                break
+        (found,) = self.fuzz("race", 1)["violations"]
         script = self.script_of(found)
         self.assertLessEqual(len(script), 6, script)
         self.assertTrue(any("span" in entry for entry in script), script)

@@ -4,7 +4,7 @@ import json
 import shutil
 import subprocess
 
-from tests.program import SOURCE, ProgramTest
+from tests.program import SOURCE, UNTIMED, ProgramTest
 
 WATCHED = f"exec:node {SOURCE}/fixtures/api/watched.js"
 FIXED = "--seed 1 --jobs 1 --out out --confirm-time 0"
@@ -132,7 +132,7 @@ class Libraries(WatchCase):
         self.assertIn("order, gaps and duplicates", self.holds(f"{WATCHED} reorder ,", "--runs 10"))
 
     def test_a_failure_is_a_few_calls_that_replay(self) -> None:
-        found = self.breaks(f"{WATCHED} twice unique", "--runs 2000")
+        found = self.breaks(f"{WATCHED} twice unique", f"--runs 2000 {UNTIMED}")
         self.assertLessEqual(len(found["counterexample"].split("\n\n")[1].splitlines()), 6)
         self.assertIn("twice", self.sh(f"causalcheck replay {found['artifact']}", 1))
 
@@ -171,5 +171,5 @@ class Servers(WatchCase):
         version = subprocess.run(["etcd", "--version"], capture_output=True, text=True, check=True).stdout
         if "Version: 3.4.23" not in version:
             self.skipTest("this etcd is not 3.4.23, which Debian 12 has")
-        self.assertRegex(self.breaks("etcd?watches=on&nodes=1", "--runs 300 --shrink-time 0")["counterexample"],
+        self.assertRegex(self.breaks("etcd?watches=on&nodes=1", "--runs 3000 --shrink-time 0")["counterexample"],
                          "(but not|never got) the delete")

@@ -4,7 +4,7 @@ import json
 import os
 import re
 
-from tests.program import FIND_ONLY, SOURCE, ProgramTest
+from tests.program import FIND_ONLY, SOURCE, UNTIMED, ProgramTest
 
 STORES = os.environ.get("SMALL_STORES")
 HEAD = '#include "adapters/folder/folder_store.h"\n#include "tests/folder/small_stores.h"\nnamespace stores = causalcheck::small_stores;\n'
@@ -12,7 +12,7 @@ COMPILE = f"{os.environ.get('COMPILER')} -std=c++20 -Wall -Wextra -Werror $CXXFL
 
 
 class CppStores(ProgramTest):
-    def fuzz(self, store, bug="", flags="--runs 400"):
+    def fuzz(self, store, bug="", flags=f"--runs 400 {UNTIMED}"):
         self.env["BUG"] = bug
         result = self.result(f"fuzz 'exec:{STORES} {store}' --seed 1 {flags}", 1 if bug else 0)
         return result["violations"][0] if bug else result
@@ -51,7 +51,7 @@ class CppStores(ProgramTest):
         self.expect_test(test, "int main() { causalcheck::serve_folder_store(&stores::make_plain); }")
 
     def test_a_torn_batch_gets_a_test_that_replays(self):
-        found = self.fuzz("table", "torn", "--runs 1000 --events 20 --faults crash")
+        found = self.fuzz("table", "torn", f"--runs 1000 --events 20 --faults crash {UNTIMED}")
         self.assertRegex(found["counterexample"], r"putMany\((.|\n)*fault: crash")
         self.assertIn("needs injected faults", self.read(found["test"]))
         self.expect_test(found["test"], "", "-lgtest_main")

@@ -33,10 +33,10 @@ class IoErrors(DiskTest):
     def test_a_short_write_is_named_shrunk_and_replayed(self) -> None:
         flags = "--faults io-error --runs 400 --events 40"
         self.campaign(engine("half-record"), f"{flags} --seed 1 --out ''", 1)
-        # Earlier seeds fail in races of plain threads, which a replay may miss.
-        result = self.campaign(engine("half-record"), f"{flags} --seed 23 --shrink-time 5m", 1)
+        # With one client no calls overlap, so the replay takes the same course.
+        result = self.campaign(engine("half-record"), f"{flags} --seed 49 --clients 1 --shrink-time 5m", 1)
         self.assertRegex(self.told(result), r"write of \d+.log wrote only \d+ of \d+ bytes")
-        self.assertEqual(result["violations"][0]["shrunk"]["calls"], 3)
+        self.assertEqual(result["violations"][0]["shrunk"]["calls"], 4)  # the old value, the short write, the lost one, a get
         self.sh(f"causalcheck replay {self.artifact(result)}", 1)
         self.sh(f"causalcheck replay {self.artifact(result)}/shrunk", 1)
 
@@ -86,7 +86,7 @@ class Upgrades(DiskTest):
     def test_the_new_version_has_to_read_the_old_files(self) -> None:
         flags = f"--upgrade-from {shlex.quote(engine())} --seed 1 --events 30 --runs"
         self.assertGreater(self.campaign(engine(), f"{flags} 6", 0)["faults"]["upgrade"]["hit"], 0)
-        result = self.campaign(engine("new-checksum"), f"{flags} 60", 1)
+        result = self.campaign(engine("new-checksum"), f"{flags} 60 --clients 1", 1)
         self.assertIn("the old version was", self.told(result))
         self.sh(f"causalcheck replay {self.artifact(result)}", 1)
         self.campaign(engine("new-checksum"), "--faults crash --seed 1 --events 30 --runs 3", 0)

@@ -8,6 +8,7 @@ import re
 import time
 
 from tests.folder.folder_tests import IS_LONG, FolderTest, built
+from tests.program import UNTIMED
 
 # The test that finds each bug.
 BUGS = {
@@ -21,7 +22,8 @@ RACES = {"compaction-race": "Holds", "cache-race": "Holds"}
 
 class Engine(FolderTest):
     def gtest(self, name: str, code: int, **env: str) -> str:
-        return self.sh(f"{built('SKELETON_ON_ENGINE')} --gtest_filter=Bitcask.{name}", code, **env)
+        by_runs = {"CAUSALCHECK_TIME": "1h", "CAUSALCHECK_RUNS": "500"}
+        return self.sh(f"{built('SKELETON_ON_ENGINE')} --gtest_filter=Bitcask.{name}", code, **by_runs | env)
 
     def engine(self, bug: str = "") -> str:
         return f"'exec:ENGINE_BUG={bug} {built('EXAMPLE_ENGINE')}'"
@@ -66,10 +68,10 @@ class Engine(FolderTest):
                 self.fuzz(self.engine(bug), f"{flags} --env CAUSALCHECK_THREADS=plain", 1, runs=1000, events=100)
 
     def test_a_torn_tail_shrinks_to_two_writes_and_two_cuts(self) -> None:
-        for threads in ("turns", "plain"):
+        for threads, clients in ("turns", ""), ("plain", "--clients 1"):
             with self.subTest(threads):
-                flags = f"--seed 1 --runs 1000 --events 100 --faults power-loss --env CAUSALCHECK_THREADS={threads}"
-                shrunk = self.result(f"fuzz {self.engine('torn-tail')} {flags}", 1)["violations"][0]["shrunk"]
+                flags = f"--seed 1 --runs 1000 --events 100 --faults power-loss --env CAUSALCHECK_THREADS={threads} {clients}"
+                shrunk = self.result(f"fuzz {self.engine('torn-tail')} {flags} {UNTIMED}", 1)["violations"][0]["shrunk"]
                 self.assertEqual((shrunk["calls"], shrunk["faults"]), (3, 2))
 
     def test_a_journal_makes_the_directory_sync_unnecessary(self) -> None:

@@ -49,7 +49,8 @@ serve(Store())
 
 class Failures(FolderTest):
     def expect_finding(self, backend: str, flags: str, sentence: str) -> None:
-        result = self.fuzz(backend, flags, 1)
+        # With one client no calls overlap, so the replay takes the same course.
+        result = self.fuzz(backend, f"{flags} --clients 1", 1)
         (failure,) = [one for one in result["violations"] if one["guarantee"] == "availability"]
         self.assertRegex(failure["sentence"], sentence)
         self.assertRegex(self.sh(f"causalcheck check {failure['artifact']}/history.jsonl", 1), sentence)

@@ -35,7 +35,7 @@ class FolderTest(ProgramTest):
 
     def fuzz(self, backend: str, flags: str, code: int, runs: int = 0, events: int = 16) -> Any:
         """Runs that are to hold are few; a campaign that is to break ends when it does."""
-        runs = runs or (60 if code == 1 else 3)
+        runs = runs or (400 if code == 1 else 3)
         return self.result(f"fuzz {backend} --seed 1 --runs {runs} --events {events} {FIND_ONLY} {flags}", code)
 
     def sentence(self, result: Any) -> str:

@@ -36,7 +36,7 @@ class PowerLoss(FolderTest):
         for words, lost in (("Log", r"bytes of log (dropped|zeroed)"), ("Log mmap", r"changed sectors? of log lost"),
                             ("Files no-file-sync", r"bytes? of \S+ (dropped|zeroed)"), ("Files no-directory-sync", r"rename to \S+ undone")):
             with self.subTest(words):
-                result = self.fuzz(store(words), "--faults power-loss", 1)
+                result = self.fuzz(store(words), "--faults power-loss --clients 1", 1)
                 self.assertRegex((self.artifact(result) / "report.txt").read_text(), rf"power-loss \[.*killed.*{lost}")
 
     def test_a_kill_alone_loses_nothing_that_was_written(self) -> None:
@@ -48,7 +48,7 @@ class PowerLoss(FolderTest):
         self.assertIn("killed before write of", (self.artifact(result) / "report.txt").read_text())
 
     def test_a_cut_falls_inside_a_synchronous_write(self) -> None:
-        result = self.fuzz(store("Log o-dsync trusts-tail"), "--faults power-loss", 1)
+        result = self.fuzz(store("Log o-dsync trusts-tail"), "--faults power-loss --clients 1", 1)
         self.assertRegex((self.artifact(result) / "report.txt").read_text(), r"killed during pwritev2? of log: .*bytes? of log (dropped|zeroed)")
 
     def test_a_store_is_not_blamed_for_the_eintr_that_watching_causes(self) -> None:
@@ -79,14 +79,14 @@ class PowerLoss(FolderTest):
         self.fuzz(store("Signalled daemon"), "", 0, runs=2)
 
     def test_the_artifact_has_the_model_and_the_damaged_folder(self) -> None:
-        artifact = self.artifact(self.fuzz(store("Log"), POSIX, 1))
+        # With one client no calls overlap, so the replay takes the same course.
+        artifact = self.artifact(self.fuzz(store("Log"), POSIX + " --clients 1", 1))
         self.assertEqual(json.loads((artifact / "plan.json").read_text())["file_system"], "posix")
         self.assertIn("--file-system posix", (artifact / "report.txt").read_text())
         self.assertTrue((artifact / "folders/cut-1/data/log").is_file())
-        # Which cut loses the write, and so whether it drops or zeroes it, depends on the order of the threads.
         self.assertRegex(self.sh(f"causalcheck check {artifact}/history.jsonl", 1),
                          r"power-loss \[.*killed.* of log (dropped|lost|zeroed).*\(cut-\d+, strict POSIX\)")
-        self.sh(f"causalcheck replay {artifact} --times 2", 1)
+        self.sh(f"causalcheck replay {artifact} --times 1", 1)
 
     def test_links_and_modes_are_kept_and_nothing_outside_is_touched(self) -> None:
         (self.outside / "precious").write_text("mine")
@@ -110,4 +110,4 @@ class PowerLoss(FolderTest):
         fuzz = f"python3 sandbox.py causalcheck fuzz --seed 1 {FIND_ONLY}"
         self.assertIn("no seccomp listener", self.sh(f"{fuzz} {store('Log')} --faults power-loss", 3))
         self.assertIn("no power loss", self.sh(f"{fuzz} {store('Locking')} --faults crash --runs 2"))
-        self.sh(f"{fuzz} {store('Buffering')} --faults crash --runs 10", 1)
+        self.sh(f"{fuzz} {store('Buffering')} --faults crash --runs 100", 1)

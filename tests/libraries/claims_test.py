@@ -134,7 +134,7 @@ class Claims(ProgramTest):
         self.assertNotIn("no-lost-updates", re.findall("^  checked .*", said, re.MULTILINE)[0])
         self.assertRegex(said, "not tested +lost updates in transactions: .*--claim snapshot-isolation")
         self.assertRegex(self.read("junit"), r'name="no-lost-updates"[^>]*>\s*<skipped')
-        self.node("{transact: transactWith(true)}", "--runs 20 --claim snapshot-isolation", 1)
+        self.node("{transact: transactWith(true)}", "--runs 500 --claim snapshot-isolation", 1)
         without = self.sh("causalcheck " + self.command("node store.cjs", "{delete: remove, putIf}", "--runs 6"))
         self.assertRegex(without, "\n  checked .*no-lost-updates")
         checked = self.result("fuzz 'memory?keeps=latest' --seed 1 --runs 5 --claim snapshot-isolation")

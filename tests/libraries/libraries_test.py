@@ -197,7 +197,8 @@ class Libraries(ProgramTest):
             self.assertEqual(result["guarantees"]["identity"]["verdict"], "breaks", how)
             for guarantee in "read-your-writes", "monotonic-reads", "no-lost-writes":
                 self.assertEqual(result["guarantees"][guarantee]["verdict"], "holds", how)
-        artifact = result["violations"][0]["artifact"]
+        # With one client no calls overlap, so the replay takes the same course.
+        artifact = self.result(f"fuzz 'exec:{command} doubled' {flags} --clients 1", 1)["violations"][0]["artifact"]
         self.assertIn("(a read by ", self.sh(f"causalcheck explain {artifact}", 1))
         self.sh(f"causalcheck replay {artifact} --times 1", 1)
         result = self.result(f"fuzz 'exec:{command} damaged' {flags}", 1)

@@ -192,7 +192,6 @@ from causalcheck import serve
 class Store:
     def connect(self, client, token):
         print("connected with", token)
-        open("connected", "w").close()
         return Store()
     def put(self, key, value): time.sleep(0.5)
     def get(self, key): pass
@@ -299,6 +298,6 @@ class Methods(ProgramTest):
                     {"session": 1, "op": "commit", "topic": "t0", "payload": "x", "delete": False},
                     {"session": 1, "op": "close"},
                     {"session": 2, "op": "open", "client": "A", "resume": None}]
-        wait = "until [ -e connected ]; do sleep 0.05; done; sleep 0.2"
+        wait = """until grep -sqE '"id": ?1[,}]' said; do sleep 0.05; done"""
         script = "; ".join(wait if one == "opened" else f"echo '{json.dumps({'id': i, **one})}'" for i, one in enumerate(requests))
-        self.assertIn("connected with written", self.sh(f"({script}) | python3 slow.py 2>&1"))
+        self.assertIn("connected with written", self.sh(f"({script}) | python3 slow.py >said 2>&1; cat said"))

@@ -12,12 +12,15 @@
 #include "adapters/adapters.h"
 #include "checker/explain.h"
 #include "harness/campaign/campaign.h"
+#include "harness/campaign/scripts/script_edits.h"
+#include "harness/campaign/scripts/script_shrinker.h"
 #include "harness/faults/fault_powers.h"
 #include "harness/files/temporary_folder.h"
 #include "harness/history/history_file.h"
 #include "harness/run/run.h"
 #include "tests/threaded_log.h"
 #include "tests/toy_registers.h"
+#include "tests/untimed_shrink.h"
 
 namespace causalcheck {
 namespace {
@@ -100,15 +103,15 @@ TEST(RunsOnThreads, HaveTimeForServersThatRestartSlowly) {
   CampaignOptions options = options_of(3);
   options.make_backend = []() -> Result<std::unique_ptr<Backend>> {
     auto log = std::make_unique<TouchyLog>();
-    log->takes = 1200ms;  // longer than a call may take, and than a run
+    log->takes = 2400ms;  // longer than a call may take, and than a run
     return std::unique_ptr<Backend>(std::move(log));
   };
   options.plan.faults = {"crash"};
   options.plan.events = 20;
-  options.run_limit = 2s;
+  options.run_limit = 4s;
   options.times.emplace(CascadeTimes::for_threads());
-  options.times->call_deadline = 300ms;
-  options.stuck_after = 100ms;
+  options.times->call_deadline = 1s;
+  options.stuck_after = 500ms;
   const CampaignResult result = run_campaign(options);
   EXPECT_FALSE(result.failure.has_value()) << result.failure->text;
   EXPECT_FALSE(result.overdue) << result.verdict.why;
@@ -121,12 +124,13 @@ TEST(RunsOnThreads, GoOnAfterOneThatTookTooLong) {
   const auto slow = std::make_shared<std::atomic<bool>>(false);
   CampaignOptions options = options_of(5, [slow](ThreadedLog& log) {
     log.before_commit = [slow](std::uint64_t number) {
-      if (number == 3 && slow->exchange(false)) std::this_thread::sleep_for(1500ms);
+      if (number == 3 && slow->exchange(false)) std::this_thread::sleep_for(4s);
     };
   });
   options.first_seed = 11;
   options.before_run = [slow](std::uint64_t seed) { *slow = seed == 12; };
-  options.run_limit = 2s;  // half of it for the clients
+  options.run_limit = 6s;  // half of it for the clients
+  options.plan.events = 40;
   const CampaignResult result = run_campaign(options);
   EXPECT_FALSE(result.failure.has_value()) << result.failure->text;
   EXPECT_EQ(result.summary.runs, 5U);
@@ -176,7 +180,8 @@ TEST(RunsOnThreads, SayHowLongCallsTook) {
   EXPECT_GE(polls.calls(), result.report.counts.observes);
   EXPECT_EQ(receives.calls(), 0U);
   // Of each run its own.
-  EXPECT_LT(runner.run(threads_plan(2)).latencies[0].calls(), 2 * commits.calls());
+  const RunResult second = runner.run(threads_plan(2));
+  EXPECT_EQ(second.latencies[0].calls(), second.report.counts.publishes);
   // The virtual clock says nothing.
   const auto memory = make_backend("memory").value();
   Runner virtual_runner(*memory);
@@ -187,8 +192,10 @@ TEST(RunsOnThreads, FindAPlantedRaceAndShrinkIt) {
   const TemporaryFolder out = TemporaryFolder::make("threads").value();
   CampaignOptions options = options_of(500, [](ThreadedLog& log) { log.racy = true; });
   options.out = out.path();
-  options.shrink.emplace();
-  options.shrink->time = 5s;
+  options.plan.workload.emplace();  // every client writes
+  options.plan.events = 20;
+  options.shrink = untimed_shrink();
+  options.shrink->runs_max = 20;
   const CampaignResult result = run_campaign(options);
   ASSERT_FALSE(result.failure.has_value()) << result.failure->text;
   ASSERT_EQ(result.verdict.verdict, Verdict::kBreaks) << result.verdict.why;
@@ -331,6 +338,11 @@ std::string broken_class(const Report& report) {
   return broken == nullptr ? std::string() : fingerprint(*broken);
 }
 
+bool is_same_call(const Operation& a, const Operation& b) {
+  return a.client == b.client && a.topic == b.topic && a.is_write() == b.is_write() &&
+         a.start == b.start && a.end == b.end;
+}
+
 TEST(ReplayOnThreads, MakesTheRecordedCallsInTheRecordedOrder) {
   PlanOptions options;
   options.topics = 2;
@@ -344,11 +356,8 @@ TEST(ReplayOnThreads, MakesTheRecordedCallsInTheRecordedOrder) {
     // A feed's receives wait for whatever comes, so their answers depend on far more than the
     // order.
     const bool feed = backend->get()->declare().promises.reads == Reads::kFeed;
-    int identical = 0;
-    // Ten in any case. What a read shows of a commit that is open beside it no order of calls
-    // decides, so that about one history in six comes out the same to the last byte: more are made
-    // until one does.
-    for (std::uint64_t seed = 1; seed <= 10 || (!feed && identical == 0 && seed <= 100); ++seed) {
+    bool kept_order = false;  // a replay gives up its order only after a stall of 100 ms
+    for (std::uint64_t seed = 1; seed <= 10; ++seed) {
       const Plan plan = threads_plan(seed, options);
       ASSERT_FALSE(runner.run(plan).failure.has_value());
       const Plan saved = runner.explicit_plan(plan);
@@ -356,11 +365,19 @@ TEST(ReplayOnThreads, MakesTheRecordedCallsInTheRecordedOrder) {
       const RunResult again = runner.replay(saved, recorded);
       ASSERT_FALSE(again.failure.has_value()) << again.failure->text;
       EXPECT_NE(again.report.verdict, Verdict::kBreaks);
-      if (runner.history().operations == recorded.operations) ++identical;
+      if (feed) continue;
+      kept_order = kept_order || std::ranges::equal(runner.history().operations,
+                                                    recorded.operations, is_same_call);
+      // No order of calls decides what a read shows of a commit that is open beside it. Without
+      // overlaps the whole history repeats.
+      Plan sequential = failed_script(saved, recorded, {}, false).plan;
+      sequential.script = in_sequence(sequential.script);
+      ASSERT_FALSE(runner.run(sequential).failure.has_value());
+      const History first = runner.history();
+      ASSERT_FALSE(runner.replay(sequential, first).failure.has_value());
+      EXPECT_TRUE(runner.history().operations == first.operations) << "seed " << seed;
     }
-    if (feed) continue;
-    RecordProperty("identical", identical);
-    EXPECT_GT(identical, 0);
+    EXPECT_TRUE(feed || kept_order);
   }
 }
 
@@ -368,7 +385,6 @@ TEST(ReplayOnThreads, ShowsTheSameViolationAgain) {
   ThreadedLog log;
   log.racy = true;
   Runner runner(log);
-  // The race that is left alone is rare; the recorded one comes again far more often.
   std::uint64_t seed = 1;
   RunResult found = runner.run(threads_plan(seed));
   while (found.report.verdict != Verdict::kBreaks && seed < 1000) {

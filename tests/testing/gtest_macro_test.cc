@@ -94,7 +94,8 @@ TEST_F(Sample, TheEnvironmentSetsSeedRunsAndTime) {
   EXPECT_EQ(ran_runs("CAUSALCHECK_RUNS=7"), "7");
   EXPECT_EQ(ran_runs("CAUSALCHECK_SEED=9"), "1");
   EXPECT_EQ(ran_runs("CAUSALCHECK_SEED=9 CAUSALCHECK_RUNS=3"), "3");
-  EXPECT_GT(std::stoul(ran_runs("CAUSALCHECK_TIME=200ms")), 1U);
+  EXPECT_EQ(ran_runs("CAUSALCHECK_TIME=1h CAUSALCHECK_RUNS=107"), "107");
+  EXPECT_LT(std::stoul(ran_runs("CAUSALCHECK_TIME=1ms CAUSALCHECK_RUNS=1000000")), 1000000U);
   EXPECT_THAT(run("Sample.RightHolds", "CAUSALCHECK_SEED=nine").output,
               HasSubstr("CAUSALCHECK_SEED takes a whole number"));
   EXPECT_THAT(run("Sample.RightHolds", "CAUSALCHECK_TIME=soon").output,
