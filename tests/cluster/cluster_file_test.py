@@ -51,7 +51,10 @@ class Files(ClusterTest):
 class Network(ClusterTest):
     def lost_links(self, nodes: int, target: str, pick: int) -> set[str]:
         fault = {"kind": "partition", "target": target, "pick": pick, "length_ms": 500, "recovery_ms": 500}
-        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": self.toy(nodes=nodes),
+        # A gap shows only on a link that has carried a heartbeat before the cut.
+        self.write("heard", "")
+        toy = self.toy(nodes=nodes, init=f"until [ $(wc -l <heard) = {nodes * (nodes - 1)} ]; do sleep 0.02; done")
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": toy,
                                             "events": 30, "faults": ["partition"], "long_fault": fault}))
         self.write("gaps", "")
         self.sh("causalcheck replay plan.json --times 1", GAPS="gaps")

@@ -70,6 +70,9 @@ def note_gaps(beats: socket.socket) -> None:
     last: dict[str, int] = {}
     while True:
         sender, number = beats.recv(100).decode().split()
+        if sender not in last:
+            with open("heard", "a") as heard:
+                print(f"{sender}>{name}", file=heard)
         if int(number) > last.get(sender, int(number)) + 1:
             with open(os.environ["GAPS"], "a") as gaps:
                 print(f"{sender}>{name}", file=gaps)
