@@ -40,6 +40,8 @@ std::string shown_payload(std::string_view payload) {
   return fmt::format("{} ({} byte{})", text, payload.size(), payload.size() == 1 ? "" : "s");
 }
 
+// An adapter may paste these into SQL. A quote must then give a syntax error: one that ended the
+// statement would cut off its WHERE clause, and overwrite every row.
 std::vector<std::string> awkward_payloads() {
   std::vector<std::string> payloads = {"",
                                        "plain",
@@ -47,7 +49,7 @@ std::vector<std::string> awkward_payloads() {
                                        std::string(1, '\0'),
                                        "two\r\nlines\n",
                                        "tab\t'\"`\\",
-                                       "'; DROP TABLE causalcheck_messages; --",
+                                       "it's; -- no statement",
                                        "{\"json\":[1,2]}",
                                        "%00%2F../..",
                                        "\xFF\xFE\x80 not UTF-8",
