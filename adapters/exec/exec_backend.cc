@@ -12,6 +12,7 @@
 #include "adapters/exec/turns_backend.h"
 #include "checker/judge/failure_cause.h"
 #include "harness/plan/script_rules.h"
+#include "harness/secrets.h"
 
 namespace causalcheck {
 namespace {
@@ -51,7 +52,20 @@ Result<ExecHello> hello_of(ExecChannel& channel, seconds wait) {
   return *std::move(answer->hello);
 }
 
+/// The program's own name for one of ExecBackend::nodes.
+std::string_view unmasked_node(const ExecHello& hello, std::string_view node) {
+  if (node.find("${") == std::string_view::npos) return node;
+  const auto found = std::ranges::find(hello.nodes, node, &mask_secrets);
+  return found == hello.nodes.end() ? node : *found;
+}
+
 }  // namespace
+
+std::vector<std::string> ExecBackend::nodes() const {
+  std::vector<std::string> names = hello_.nodes;
+  for (std::string& name : names) name = mask_secrets(name);
+  return names;
+}
 
 Result<std::unique_ptr<ExecBackend>> ExecBackend::start(const std::string& spec,
                                                         const std::string& command,
@@ -252,7 +266,8 @@ Result<std::vector<Entry>> ExecBackend::drain(std::string_view topic, std::strin
   const Time wait = run_.call_timeout < kDrainWait / 2 ? run_.call_timeout + kDrainWait / 2
                                                        : channel_->stretched(kDrainWait);
   Result<ExecFrame> answer = channel_->ask(
-      0, wait, [&](const ExecCall& call) { return drain_line(call, topic, node); },
+      0, wait,
+      [&](const ExecCall& call) { return drain_line(call, topic, unmasked_node(hello_, node)); },
       ExecBrings::kEntries);
   if (answer.has_error()) channel_->end_if_silent();  // nobody asks it for more in this run
   if (answer.has_error()) return std::move(answer).error();
@@ -267,8 +282,9 @@ Result<void> ExecBackend::ask_of_node(std::string_view op, std::string_view node
   // A late restart counts against the store, so it gets longer than the other requests.
   const Time wait = std::max<Time>(channel_->stretched(kNodeWait),
                                    restarts ? kRestartCallTimeouts * run_.call_timeout : Time());
-  const Result<ExecFrame> answer =
-      channel_->ask(0, wait, [&](const ExecCall& call) { return node_line(call, op, node); });
+  const Result<ExecFrame> answer = channel_->ask(0, wait, [&](const ExecCall& call) {
+    return node_line(call, op, unmasked_node(hello_, node));
+  });
   if (answer.has_value()) return {};
   if (!restarts) return answer.error();
   const bool is_late = answer.error().code == ErrorCode::kDeadline;

@@ -69,7 +69,8 @@ class ExecBackend : public Backend,
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
   [[nodiscard]] Result<std::unique_ptr<Session>> open(const ClientInfo& client, Runtime& runtime,
                                                       const ResumeToken* resume) override;
-  [[nodiscard]] std::vector<std::string> nodes() const override { return hello_.nodes; }
+  /// A name may be an address. Its password is masked.
+  [[nodiscard]] std::vector<std::string> nodes() const override;
   [[nodiscard]] Result<std::vector<Entry>> drain(std::string_view topic, std::string_view node,
                                                  Runtime& runtime) override;
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "adapters/exec/exec_backend.h"
+#include "harness/secrets.h"
 
 namespace causalcheck {
 
@@ -29,7 +30,7 @@ Result<std::string> ExecBackend::leader_within(Time wait) {
       channel_->ask(0, wait, [](const ExecCall& call) { return plain_line(call, "leader"); });
   if (answer.has_error()) return std::move(answer).error();
   if (answer->leader.empty()) return Error(ErrorCode::kUnavailable, "there is no leader");
-  return std::move(answer->leader);
+  return mask_secrets(answer->leader);
 }
 
 Result<void> ExecBackend::begin_outage(const Outage& outage) {

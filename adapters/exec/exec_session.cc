@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "harness/schedule/backoff.h"
+#include "harness/secrets.h"
 
 namespace causalcheck {
 namespace {
@@ -95,7 +96,7 @@ Result<Reply> ExecSession::ask(const Call& call, Time deadline) {
       number_, left(deadline), [&](const ExecCall& id) { return call_line(id, call); }, brings);
   if (answer.has_error()) return std::move(answer).error();
   if (!answer->node.empty())
-    runtime_.note_node(name_node_ ? name_node_(answer->node) : answer->node);
+    runtime_.note_node(name_node_ ? name_node_(answer->node) : mask_secrets(answer->node));
   for (Entry& entry : answer->earlier) {
     if (on_earlier_ && call.verb == Verb::kGet) on_earlier_(call.steps[0].topic, std::move(entry));
   }

@@ -7,12 +7,16 @@
 #include <cassert>
 #include <utility>
 
+#include "harness/secrets.h"
+
 namespace causalcheck {
 namespace {
 
 constexpr std::size_t kPayloadShown = 40;
 
-std::string describe_payload(std::string_view payload) {
+std::string describe_payload(std::string_view given) {
+  constexpr std::size_t kPayloadScrubbed = 4096;
+  const std::string payload = scrub_secrets(given.substr(0, kPayloadScrubbed));
   std::string shown;
   for (const char c : payload.substr(0, kPayloadShown)) {
     const auto byte = static_cast<unsigned char>(c);
