@@ -16,6 +16,12 @@ foreach(example IN ITEMS PYTHON_LOG=skeletons/log.py PYTHON_KEYS=skeletons/keys.
                          PYTHON_CLOCKS=python/causalcheck/_clocks.py PYTHON_FILES=python/causalcheck/_files.py
                          PYTHON_REPLACE=python/causalcheck/_replace.py PYTHON_REQUESTS=python/causalcheck/_requests.py
                          PYTHON_THREADS=python/causalcheck/_threads.py
+                         PYTHON_API=python/causalcheck/api.py PYTHON_API_STORE=python/causalcheck/_api_store.py
+                         PYTHON_API_MODEL=python/causalcheck/_api_model.py PYTHON_API_WATCH=python/causalcheck/_api_watch.py
+                         NODE_API=node/api.js NODE_API_TYPES=node/api.d.ts
+                         NODE_API_CLOCK=node/api-clock.js NODE_API_MODEL=node/api-model.js
+                         NODE_API_STORE=node/api-store.js NODE_API_VALUES=node/api-values.js
+                         NODE_API_WATCH=node/api-watch.js
                          NODE_LOG=skeletons/log.js NODE_KEYS=skeletons/keys.js NODE_TEST=skeletons/suite.js
                          NODE_LIBRARY=node/causalcheck.js NODE_TYPES=node/causalcheck.d.ts)
   string(REPLACE "=" ";" example ${example})

@@ -85,7 +85,11 @@ Skeleton python_skeleton(const Names& names, StoreKind kind, const OwnPlace& pla
   skeleton.files = {
       {program, filled(kind == StoreKind::kKeys ? kPythonKeys : kPythonLog, names), true},
       {"test_" + names.snake + ".py", filled(kPythonTest, names), true},
-      {"causalcheck.py", std::string(kPythonLibrary)}};
+      {"causalcheck/__init__.py", std::string(kPythonLibrary)},
+      {"causalcheck/api.py", std::string(kPythonApi)},
+      {"causalcheck/_api_store.py", std::string(kPythonApiStore)},
+      {"causalcheck/_api_model.py", std::string(kPythonApiModel)},
+      {"causalcheck/_api_watch.py", std::string(kPythonApiWatch)}};
   skeleton.next_steps = put_into_path(place) + "causalcheck doctor 'exec:python3 " + program +
                         "'\n" + "causalcheck fuzz 'exec:python3 " + program + "' --time 10s\n" +
                         "python3 -m unittest\n";
@@ -100,6 +104,13 @@ Skeleton node_skeleton(const Names& names, StoreKind kind, const OwnPlace& place
                     {names.snake + ".test.js", filled(kNodeTest, names)},
                     {"causalcheck.js", std::string(kNodeLibrary)},
                     {"causalcheck.d.ts", std::string(kNodeTypes)},
+                    {"api.js", std::string(kNodeApi)},
+                    {"api.d.ts", std::string(kNodeApiTypes)},
+                    {"api-clock.js", std::string(kNodeApiClock)},
+                    {"api-model.js", std::string(kNodeApiModel)},
+                    {"api-store.js", std::string(kNodeApiStore)},
+                    {"api-values.js", std::string(kNodeApiValues)},
+                    {"api-watch.js", std::string(kNodeApiWatch)},
                     // Also inside a project of ES modules.
                     {"package.json", "{\"private\": true, \"type\": \"commonjs\"}\n"}};
   skeleton.next_steps = put_into_path(place) + "causalcheck doctor 'exec:node " + program + "'\n" +
@@ -111,7 +122,6 @@ Skeleton node_skeleton(const Names& names, StoreKind kind, const OwnPlace& place
 Skeleton simulated_python_skeleton(const Names& names, const OwnPlace& place) {
   Skeleton skeleton = python_skeleton(names, StoreKind::kKeys, place);
   skeleton.files.front().content = filled(kPythonSimulated, names);
-  skeleton.files.back().path = "causalcheck/__init__.py";
   skeleton.files.push_back({"causalcheck/simulation.py", std::string(kPythonSimulation)});
   skeleton.files.push_back({"causalcheck/_steps.py", std::string(kPythonSteps)});
   skeleton.files.push_back({"causalcheck/_world.py", std::string(kPythonWorld)});

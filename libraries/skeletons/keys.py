@@ -3,7 +3,7 @@
 
 An exception means that nobody knows whether the call happened. Where it certainly did not, raise causalcheck.Rejected.
 Where a read meets damaged data, raise causalcheck.Undecodable.
-One call is made after another: `serve` in causalcheck.py says how to let them overlap.
+One call is made after another: `serve` in causalcheck/__init__.py says how to let them overlap.
 """
 
 from __future__ import annotations

@@ -2,7 +2,7 @@
 """An adapter for `causalcheck fuzz 'exec:python3 @name@_adapter.py'`. Let its methods talk to your store.
 
 An exception means that nobody knows whether the call happened. Where it certainly did not, raise causalcheck.Rejected.
-One call is made after another: `serve` in causalcheck.py says how to let them overlap.
+One call is made after another: `serve` in causalcheck/__init__.py says how to let them overlap.
 """
 
 from __future__ import annotations
