@@ -916,17 +916,30 @@ def _backend_of(adapter: str | os.PathLike[str]) -> str:
     if not name.endswith(".py") or name.startswith(("exec:", "sync:")):
         return name
     is_first = os.path.dirname(shutil.which("python3") or "") == os.path.dirname(sys.executable)
-    return "exec:" + shlex.join(["python3" if is_first else sys.executable, os.path.relpath(name)])
+    near = os.path.relpath(sys.executable)  # a virtual environment in the checkout moves with it
+    python = "python3" if is_first else sys.executable if near.startswith("..") else os.path.join(".", near)
+    return "exec:" + shlex.join([python, os.path.relpath(name)])
 
 
-def _causalcheck(*words: str) -> subprocess.CompletedProcess[str]:
+def _import_path(adapter: str | os.PathLike[str]) -> str:
+    """PYTHONPATH with the folders of this checkout that a test runner has added to sys.path. Empty if it has added none."""
+    inherited = [path for path in os.environ.get("PYTHONPATH", "").split(os.pathsep) if path]
+    known = {os.path.abspath(path) for path in (*inherited, os.path.dirname(adapter))}
+    added = [os.path.relpath(path) for path in map(os.path.abspath, sys.path)
+             if path not in known and os.path.isdir(path) and not path.startswith(os.path.join(sys.prefix, "lib"))]
+    own = [path for path in dict.fromkeys(added) if not path.startswith("..")]
+    return os.pathsep.join(own + inherited) if own and _backend_of(adapter) != os.fspath(adapter) else ""
+
+
+def _causalcheck(*words: str, path: str = "") -> subprocess.CompletedProcess[str]:
     import shutil
     import subprocess
 
     if not shutil.which(_program()):
         raise FileNotFoundError(f"{_program()} cannot be started: put it into PATH, or name it in CAUSALCHECK")
     return subprocess.run(
-        [_program(), *words], stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", errors="replace"
+        [_program(), *words], stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", errors="replace",
+        env={**os.environ, "PYTHONPATH": path} if path else None,
     )
 
 
@@ -958,7 +971,10 @@ def assert_holds(adapter: str | os.PathLike[str], *flags: str) -> None:
     `causalcheck fuzz`: "--runs", "50".
     """
     __tracebackhide__ = True  # for pytest
-    done = _causalcheck("fuzz", _backend_of(adapter), "--json", *flags)
+    path = _import_path(adapter)
+    # A plan records it for replays, unless it would tie them to this machine.
+    is_portable = path and not any(map(os.path.isabs, path.split(os.pathsep)))
+    done = _causalcheck("fuzz", _backend_of(adapter), "--json", *(["--env", "PYTHONPATH"] if is_portable else []), *flags, path=path)
     result = json.loads(done.stdout or "{}")
     for skipped in result.get("corpus_skipped", []):
         _warn(f"causalcheck skipped {skipped['path']}: {skipped['text']}")
@@ -984,6 +1000,6 @@ def assert_holds(adapter: str | os.PathLike[str], *flags: str) -> None:
 def assert_conforms(adapter: str | os.PathLike[str], *flags: str) -> None:
     """The same with `causalcheck doctor`: what every adapter has to do."""
     __tracebackhide__ = True
-    done = _causalcheck("doctor", _backend_of(adapter), *flags)
+    done = _causalcheck("doctor", _backend_of(adapter), *flags, path=_import_path(adapter))
     if done.returncode != 0:
         raise AssertionError(done.stdout + done.stderr)
