@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"testing"
+	"time"
 )
 
 func run(t *testing.T, program string, arguments ...string) {
@@ -22,6 +23,16 @@ func TestAdapter(t *testing.T) {
 	}
 	// The binary stays in this directory, so that a failure can be replayed.
 	run(t, "go", "build", "-o", "@name@_adapter")
+	// go test cannot see that the adapter's code has changed. It caches no result of a test that has read a new file.
+	defer func() {
+		now := time.Now()
+		if err := os.Chtimes("@name@_adapter", now, now); err != nil {
+			t.Error(err)
+		}
+		if _, err := os.ReadFile("@name@_adapter"); err != nil {
+			t.Error(err)
+		}
+	}()
 	const adapter = "exec:./@name@_adapter"
 
 	// What every adapter has to do. Make this one pass first.
