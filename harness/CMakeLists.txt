@@ -151,6 +151,7 @@ causalcheck_add_library(
     campaign/again/from_files.h
     campaign/again/look_again.cc campaign/again/look_again.h
     campaign/again/recorded.cc campaign/again/recorded.h
+    campaign/again/replay_pass.cc campaign/again/replay_pass.h
     campaign/again/script.cc campaign/again/script.h
     campaign/again/series.cc campaign/again/series.h
     campaign/again/steady.cc campaign/again/steady.h
@@ -183,7 +184,7 @@ causalcheck_add_library(
     files/byte_input.cc files/byte_input.h
     files/file_descriptor.h
     files/files.cc files/files.h
-    files/folders.h
+    files/folders.h files/out_folder.h
     files/temporary_folder.cc files/temporary_folder.h
     files/text_input.cc files/text_input.h
     files/unpacker.cc files/unpacker.h

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "harness/api/arguments.h"
+#include "harness/api/offer.h"
 
 namespace causalcheck {
 namespace {
@@ -91,6 +92,16 @@ const char* StoreAccess::obstacle_to(const Invocation& call) const {
     return "it takes no key, so it could touch data of others";
   }
   return can_single_out(call.verb, *this) ? nullptr : kCountsOthers;
+}
+
+const char* StoreAccess::obstacle_to_all() const {
+  const char* obstacle = nullptr;
+  for (const Invocation& method : methods_in(offer)) {
+    if (!row_of(method.verb).writes) continue;
+    obstacle = obstacle_to(method);
+    if (obstacle == nullptr) break;
+  }
+  return obstacle;
 }
 
 std::string StoreAccess::remedy() const {

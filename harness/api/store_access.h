@@ -31,6 +31,8 @@ struct StoreAccess {
 
   /// Why `call` is not made, or null if it is. It may lack its arguments.
   [[nodiscard]] const char* obstacle_to(const Invocation& call) const;
+  /// Why no method that writes is called, or null if one is.
+  [[nodiscard]] const char* obstacle_to_all() const;
   /// What the user can do to have everything tested.
   [[nodiscard]] std::string remedy() const;
   /// What is not tested beside whole methods, and why.

@@ -14,7 +14,7 @@
 
 #include "harness/campaign/campaign_shrink.h"
 #include "harness/files/files.h"
-#include "harness/files/folders.h"
+#include "harness/files/out_folder.h"
 
 namespace causalcheck {
 namespace {
@@ -107,7 +107,7 @@ Attempt<SavedRun> save_run(
     const std::string& out, const std::string& name,
     const std::function<Artifact(const std::string& folder)>& make,
     const std::function<std::vector<std::string>(const std::string& folder)>& add) {
-  if (const auto made = make_folders(out); !made) return made.error();
+  if (const auto made = make_out_folder(out); !made) return made.error();
   const std::string plain = (fs::path(out) / name).string();
   std::string folder = plain;
   Artifact artifact = make(folder);

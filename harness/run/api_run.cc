@@ -77,6 +77,10 @@ void note_withheld_calls(const Plan& plan, const History& history, Report& repor
   if (history.api_calls.empty() || report.cut_off || report.verdict == Verdict::kBreaks) return;
   const StoreAccess access = StoreAccess::recorded_in(history.api_calls.front().reply.result);
   if (access.is_owned) return;
+  if (const char* const obstacle = access.obstacle_to_all()) {
+    return cut_off_by(std::string("nothing was tested: ") + obstacle + "; " + access.remedy(),
+                      report);
+  }
   for (const ApiCall& call : history.api_calls) {
     const Invocation& made = call.invocation;
     if (call.reply.status != ApiReply::Status::kSkipped) continue;

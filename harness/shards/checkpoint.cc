@@ -10,7 +10,7 @@
 #include <filesystem>
 
 #include "checker/visible.h"
-#include "harness/files/folders.h"
+#include "harness/files/out_folder.h"
 #include "harness/shards/subject_version.h"
 #include "harness/text/hex_hash.h"
 #include "harness/text/words.h"
@@ -84,7 +84,7 @@ Attempt<void> Checkpoint::open(CampaignRecord asked, Mode mode) {
   record_ = std::move(asked);
   record_.version = subject_version(options_.plan.backend);
   if (for_merge_) {
-    if (Attempt<void> made = make_folders(options_.out); !made) return made;
+    if (Attempt<void> made = make_out_folder(options_.out); !made) return made;
   }
   if (mode == Mode::kResume) {
     if (Attempt<void> locked = lock(); !locked) return locked;
@@ -174,7 +174,7 @@ Attempt<void> Checkpoint::save(const CampaignResult& so_far) {
   }
   if (!for_merge_ && (so_far.summary.runs == 0 || so_far.position.empty())) return {};
   record_.result = so_far;
-  if (Attempt<void> made = make_folders(options_.out); !made) return made;
+  if (Attempt<void> made = make_out_folder(options_.out); !made) return made;
   return write_record(path_, record_);
 }
 

@@ -7,10 +7,12 @@
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <random>
 #include <set>
 #include <system_error>
 
 #include "checker/explain.h"
+#include "harness/campaign/again/replay_pass.h"
 #include "harness/campaign/artifacts.h"
 #include "harness/campaign/broken_text.h"
 #include "harness/campaign/campaign.h"
@@ -92,6 +94,7 @@ std::optional<Refusal> take_environment(BackendTestOptions& options) {
     if (!parsed) return Refusal::because("CAUSALCHECK_TIME: " + parsed.error().text);
     options.time = *parsed;
     options.runs = 0;  // as many as it gives
+    if (seed == nullptr) options.seed = std::random_device{}() % 1'000'000'000;
   }
   if (runs != nullptr) {
     const Attempt<std::uint64_t> number = parse_count(runs, "CAUSALCHECK_RUNS");
@@ -188,7 +191,8 @@ std::string violation_failure(const CampaignOptions& campaign, const CampaignRes
 struct ReplayTries {
   RunResult last{};
   std::uint64_t count = 0;
-  bool repeats = true;  // the store gave the same history each time
+  bool repeats = true;    // the store gave the same history each time
+  std::string problem{};  // as ReplayPass::problem
 };
 
 /// Runs `plan` until it breaks: once, or many times if `recorded` broke.
@@ -202,14 +206,17 @@ ReplayTries try_replay(Runner& runner, const Plan& plan, const History* recorded
   ReplayTries tries;
   tries.repeats = runner.declared().execution == Execution::kDeterministic;
   History first;
+  ReplayPass pass(recorded);
   while (tries.count < least ||
          (broke_then && tries.count < kTriesMax && std::chrono::steady_clock::now() < until)) {
     tries.last = run_again(runner, plan, recorded);
     if (tries.last.failure) break;
+    pass.add(tries.last, runner.history());
     if (tries.count++ == 0) first = runner.history();
     tries.repeats = tries.repeats && runner.history() == first;
     if (tries.last.report.verdict == Verdict::kBreaks) break;
   }
+  tries.problem = pass.problem();
   return tries;
 }
 
@@ -264,6 +271,8 @@ BackendTestResult replay(const std::string& folder, const BackendMaker& make,
     result.failures.push_back(explain_violations(run.report, runner.history()));
   } else if (run.report.cut_off || run.report.contaminated) {
     result.failures.push_back("unknown, " + run.report.why);
+  } else if (!tries.problem.empty()) {
+    result.failures.push_back("unknown, " + tries.problem);
   } else if (broke_then && doubts_a_pass && (!tries.repeats || read_replays(folder).has_value())) {
     result.failures.push_back(
         fmt::format("unknown, not reproduced in {} tries. That proves nothing, because this store "

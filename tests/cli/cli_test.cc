@@ -184,6 +184,7 @@ TEST_F(Program, FindsThePlantedBugAndReplaysItByteForByte) {
   EXPECT_THAT(found.output, HasSubstr("read-your-writes breaks"));
   EXPECT_THAT(found.output,
               HasSubstr("Again: causalcheck replay causalcheck-out/planted_stale-fol"));
+  EXPECT_TRUE(fs::remove(folder_ / "causalcheck-out/.gitignore"));
   const fs::path artifact = fs::directory_iterator(folder_ / "causalcheck-out")->path();
   for (const char* file : {"report.txt", "history.jsonl", "plan.json"}) {
     EXPECT_TRUE(fs::exists(artifact / file)) << file;
@@ -223,6 +224,7 @@ TEST_F(Program, NeverAccusesTheLegalTwin) {
 
 TEST_F(Program, RefusesToReplayAPlanThatWasChanged) {
   (void)run("fuzz planted:stale-follower --seed 7 --runs 50");
+  EXPECT_TRUE(fs::remove(folder_ / "causalcheck-out/.gitignore"));
   const fs::path artifact = fs::directory_iterator(folder_ / "causalcheck-out")->path();
   (void)run_in_shell("sed -i 's/\"events\": *100/\"events\":99/' '" + artifact.string() +
                      "/plan.json'");

@@ -15,11 +15,17 @@ struct ApiTest {
   /// One call, or several that all overlap. Each names its way.
   std::vector<std::vector<ApiCall>> stages{};
   Datum contract{};
-  /// The only result that the last call may have.
+  /// The only result that the last call may have. Without it, the failure is an exception.
   std::optional<model::RightResult> right{};
-  /// Without `right`: the test fails if all results are the recorded ones. With neither, the
-  /// failure is an exception.
-  bool forbids_results = false;
+  /// The test refuses a store that is not declared disposable.
+  bool needs_declaration = false;
+  /// Reads that have to find nothing in a new store, before the test touches one.
+  std::vector<ApiCall> probes{};
+  /// They remove the test's keys from a store that is the user's. Each key of such a test is
+  /// {"$key": KEY}, and gets a prefix.
+  std::vector<ApiCall> removals{};
+
+  [[nodiscard]] bool checks_store() const { return needs_declaration || !probes.empty(); }
 };
 
 /// Whether a test can compare what the call returns.

@@ -1,4 +1,4 @@
-// The calls of a test of the whole API, in any language: api_statements of test_source.h.
+// The calls of a test of the whole API, in any language: api_functions of test_source.h.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -33,8 +33,19 @@ constexpr Syntax kKeys{"keysOf({})", "keys_of({})", "keys_of({})"};
 constexpr Syntax kSorted{"inOrder({})", "sorted({}, key=repr)", "in_order({})"};
 constexpr Syntax kEqual{"assert.deepEqual({}, {})", "assert {} == {}",
                         "ASSERT_EQ({}.json(), Datum({}).json())"};
-constexpr Syntax kDiffers{"assert.notDeepEqual({}, {}, '{}')", R"(assert {} != {}, "{}")",
-                          R"(ASSERT_NE({}.json(), {}.json()) << "{}")"};
+constexpr Syntax kRequire{"assert.ok({}, {})", "assert {}, {}", "ASSERT_TRUE({}) << {}"};
+constexpr Syntax kIsDeclared{
+    "declared?.disposable || declared?.folder || process.env.CAUSALCHECK_DISPOSABLE === '1'",
+    R"(DECLARED.get("disposable") or DECLARED.get("folder") or os.environ.get("CAUSALCHECK_DISPOSABLE") == "1")",
+    "is_disposable(store)"};
+constexpr Syntax kIsEmpty{"isEmpty({})", "{} in (None, MISSING, 0, [])", "is_empty({})"};
+constexpr Syntax kKey{"prefix + {}", "prefix + {}", "Datum(prefix + {})"};
+constexpr Syntax kFunction{"\nasync function {}(open, prefix) {{\n{}}}\n",
+                           "\n\ndef {}(open_store, prefix):\n{}",
+                           "\ninline void {}(const std::function<ApiTable()>& open, "
+                           "[[maybe_unused]] const std::string& prefix) {{\n{}}}\n"};
+constexpr Syntax kCheckStore{"checkStore", "check_store", "check_store"};
+constexpr Syntax kRemoveKeys{"removeKeys", "remove_keys", "remove_keys"};
 constexpr Syntax kRacer{"async () => {}", "lambda: {}", "[&] {{ return {}; }}"};
 constexpr Syntax kRace{"await Promise.all([{}].map((start) => start()))", "together({})",
                        "together({{{}}})"};
@@ -68,7 +79,38 @@ class Writer {
       : test_(outline.api), store_(outline.store), language_(language), values_(values) {}
 
   std::string write() && {
+    std::string all = function("calls", &Writer::add_stages);
+    if (test_.checks_store()) all += function(as(kCheckStore), &Writer::add_checks);
+    if (!test_.removals.empty()) all += function(as(kRemoveKeys), &Writer::add_removals);
+    return all;
+  }
+
+ private:
+  std::string function(const std::string& name, void (Writer::*add_body)()) {
+    tables_.clear();
     add(as(kOpen));
+    (this->*add_body)();
+    return as(kFunction, name, std::exchange(text_, {}));
+  }
+
+  void add_checks() {
+    if (test_.needs_declaration) {
+      add(as(kRequire, as(kIsDeclared),
+             quoted("this test may destroy the store's data; declare the store disposable in the "
+                    "adapter, or set CAUSALCHECK_DISPOSABLE=1")));
+    }
+    // Through a variable, since a runner may print the operands of an assertion.
+    for (const ApiCall& probe : test_.probes) {
+      add(as(kRequire, define("empty", as(kIsEmpty, result_of(probe))),
+             quoted("a new store is not empty, so this test leaves it alone")));
+    }
+  }
+
+  void add_removals() {
+    for (const ApiCall& removal : test_.removals) add_call(removal);
+  }
+
+  void add_stages() {
     for (const std::vector<ApiCall>& stage : test_.stages) {
       if (test_.right && &stage == &test_.stages.back()) {
         add_assertion(stage.front(), *test_.right);
@@ -78,14 +120,8 @@ class Writer {
         add_call(stage.front());
       }
     }
-    if (test_.forbids_results) {
-      add(as(kDiffers, as(kList, commas(results_)), expected(Datum::of_list(recorded_)),
-             "no correct store gives these results"));
-    }
-    return std::move(text_);
   }
 
- private:
   template <class... Parts>
   [[nodiscard]] std::string as(const Syntax& syntax, const Parts&... parts) const {
     return fmt::format(fmt::runtime(syntax[static_cast<std::size_t>(language_)]), parts...);
@@ -106,6 +142,7 @@ class Writer {
     if (datum.is_number()) return as(kNumber, datum.json());
     if (datum.is_text()) return values_.of(datum.text());
     if (datum["$"] == "undefined") return as(kMissing);
+    if (datum["$key"].is_text()) return as(kKey, literal(datum["$key"]));
     if (datum["$bytes"].is_text()) return as(kBytes, literal(datum["$bytes"]));
     std::vector<std::string> parts;
     for (const Datum& item : datum.items()) parts.push_back(literal(item));
@@ -208,9 +245,6 @@ class Writer {
       const std::string opened = expression(call);
       handles_[made.handle] = define(
           "handle", as(kKeep, made.verb == ApiVerb::kIterate ? as(kCursor, opened) : opened));
-    } else if (test_.forbids_results && has_result(call)) {
-      results_.push_back(define("result", result_of(call)));
-      recorded_.push_back(call.reply.result);
     } else {
       // A listing may do its work only when it is read.
       add(row_of(made.verb).returns == 'l' ? result_of(call) : expression(call));
@@ -232,12 +266,7 @@ class Writer {
     std::vector<std::string> racers;
     racers.reserve(stage.size());
     for (const ApiCall& call : stage) racers.push_back(as(kRacer, result_of(call)));
-    const std::string race = define("race", as(kRace, commas(racers)));
-    for (std::size_t i = 0; i < stage.size(); ++i) {
-      if (!has_result(stage[i])) continue;
-      results_.push_back(fmt::format("{}[{}]", race, i));
-      recorded_.push_back(stage[i].reply.result);
-    }
+    add(as(kRace, commas(racers)));
   }
 
   void add_assertion(const ApiCall& call, const model::RightResult& right) {
@@ -257,14 +286,12 @@ class Writer {
   std::map<std::string_view, int> defined_{};    // the variables of each kind
   std::map<std::string, std::string> tables_{};  // variables, by the call that makes each
   std::map<double, std::string> handles_{};
-  std::vector<std::string> results_{};  // the expressions that had the values of `recorded_`
-  std::vector<Datum> recorded_{};
 };
 
 }  // namespace
 }  // namespace api_source
 
-std::string api_statements(const TestOutline& outline, TestLanguage language, ValueNames& values) {
+std::string api_functions(const TestOutline& outline, TestLanguage language, ValueNames& values) {
   return api_source::Writer(outline, language, values).write();
 }
 

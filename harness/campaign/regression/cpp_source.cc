@@ -2,6 +2,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <set>
+
 #include "harness/campaign/regression/test_source.h"
 #include "harness/text/shell_word.h"
 #include "harness/text/words.h"
@@ -22,11 +24,12 @@ TEST(Regression, {}) {{
   ASSERT_NE(pipe, nullptr);
   std::string json;
   for (int c = 0; (c = std::fgetc(pipe)) != EOF;) {{
-    if (c > ' ') json += static_cast<char>(c);
+    if (c != ' ' || json.empty() || json.back() != ':') json += static_cast<char>(c);
   }}
-  const int status = pclose(pipe);
-  ASSERT_NE(json.find("\"same_violation\":"), std::string::npos) << "causalcheck did not replay it";
-  EXPECT_TRUE(WEXITSTATUS(status) != 1 && json.find("\"same_violation\":0") != std::string::npos) << "it failed again";
+  pclose(pipe);
+  const std::size_t replay = json.find("\"replay\":");
+  ASSERT_NE(replay, std::string::npos) << "causalcheck did not replay it";
+  EXPECT_NE(json.find("\"passed\":true", replay), std::string::npos) << json.substr(replay);
 }}
 )text";
 
@@ -46,6 +49,7 @@ constexpr std::string_view kHead = R"text(#include <gtest/gtest.h>
 #include <filesystem>
 #include <functional>
 #include <future>
+#include <iostream>
 #include <random>
 #include <thread>
 
@@ -79,10 +83,10 @@ T checked(Result<T> result) {
 
 // The store under test. Its errors are exceptions.
 struct Store {
-  void put(const std::string& key, const std::string& value) { checked(own->put("test/" + key, value, time, soon())); }
-  void remove(const std::string& key) { checked(own->remove("test/" + key, time, soon())); }
+  void put(const std::string& key, const std::string& value) { checked(own->put(prefix + key, value, time, soon())); }
+  void remove(const std::string& key) { checked(own->remove(prefix + key, time, soon())); }
   Value get(const std::string& key) {
-    const std::optional<Entry> found = checked(own->get("test/" + key, time, soon()));
+    const std::optional<Entry> found = checked(own->get(prefix + key, time, soon()));
     return found ? Value(found->payload) : std::nullopt;
   }
   void maintain() { checked(dynamic_cast<Maintains&>(*own).maintain(time, soon())); }
@@ -93,6 +97,7 @@ struct Store {
   Time soon() { return time.now() + std::chrono::seconds(30); }
 
   std::function<Result<std::unique_ptr<KeyValueStore>>()> open;
+  std::string prefix;
   RealTime time{};
   std::unique_ptr<KeyValueStore> own = checked(open());
 };
@@ -113,10 +118,10 @@ constexpr std::string_view kPlainTable = R"text(
 using Value = std::optional<std::string>;
 
 struct Store {
-  void put(const std::string& key, const std::string& value) { verb(own, "put")({"test/" + key, value}); }
-  void remove(const std::string& key) { verb(own, "delete")({"test/" + key}); }
+  void put(const std::string& key, const std::string& value) { verb(own, "put")({prefix + key, value}); }
+  void remove(const std::string& key) { verb(own, "delete")({prefix + key}); }
   Value get(const std::string& key) {
-    const Datum found = verb(own, "get")({"test/" + key});
+    const Datum found = verb(own, "get")({prefix + key});
     return found.is_null() ? std::nullopt : Value(found.text());
   }
   void maintain() { verb(own, "maintain")({}); }
@@ -126,6 +131,7 @@ struct Store {
   }
 
   std::function<ApiTable()> open;
+  std::string prefix;
   ApiTable own = open();
 };
 )text";
@@ -177,11 +183,30 @@ inline Datum in_order(const Datum& list) {
 }
 )text";
 
+constexpr std::string_view kIsEmpty = R"text(
+inline bool is_empty(const Datum& found) { return found.items().empty() && found.number() == 0 && found.text().empty(); }
+)text";
+
+constexpr std::string_view kIsDisposable = R"text(
+inline bool is_disposable(const ApiTable& table) {
+  const char* const flag = std::getenv("CAUSALCHECK_DISPOSABLE");
+  return table.disposable || (flag != nullptr && std::string(flag) == "1");
+}
+)text";
+
+constexpr std::string_view kRemoval = R"text(    try {{
+      remove_keys({});
+    }} catch (const std::exception& error) {{
+      std::cerr << "keys of the test may stay in the store: " << error.what() << '\n';
+    }}
+)text";
+
 constexpr std::string_view kTest = R"text(
 TEST(Regression, {0}) {{
   for (int round = 0; round < {1} && !HasFailure(); ++round) {{
     std::string folder = ::testing::TempDir() + "/store-XXXXXX";
     ASSERT_NE(mkdtemp(folder.data()), nullptr);
+    const std::string prefix = "test" + std::to_string(std::random_device()()) + '/';
 {2}    std::filesystem::remove_all(folder);
   }}
 }}
@@ -239,6 +264,22 @@ std::string statements(const std::vector<CallStage>& stages, ValueNames& values)
   return text;
 }
 
+/// As `api_functions`, for a plain store.
+std::string plain_functions(const TestOutline& outline, ValueNames& values) {
+  std::string text = fmt::format("\ninline void calls(Store store) {{\n{}}}\n",
+                                 statements(outline.stages, values));
+  std::set<std::string> removals;
+  for (const CallStage& stage : outline.stages) {
+    for (const DirectCall& call : stage) {
+      if (call.verb != Verb::kPut || outline.opens_store()) continue;
+      removals.insert(statement({.verb = Verb::kDelete, .keys = call.keys}, "  ", values));
+    }
+  }
+  if (removals.empty()) return text;
+  return text +
+         fmt::format("\ninline void remove_keys(Store store) {{\n{}}}\n", fmt::join(removals, ""));
+}
+
 std::string replaying_test(const TestOutline& outline) {
   const ServedStore& store = outline.store;
   if (!store.maker.empty()) {
@@ -257,7 +298,7 @@ std::string direct_test(const TestOutline& outline) {
   const bool has_main = store.maker.empty();
   ValueNames values(kCpp);
   const std::string body =
-      is_of_api ? api_statements(outline, kCpp, values) : statements(outline.stages, values);
+      is_of_api ? api_functions(outline, kCpp, values) : plain_functions(outline, values);
   const std::string_view opener = has_table ? "MakeApiTable" : "OpenStore";
   const std::string plain(is_of_api ? "" : has_table ? kPlainTable : kKeyValues);
   const std::string together = fmt::format(kTogether, is_of_api ? "Datum" : "bool");
@@ -268,21 +309,27 @@ std::string direct_test(const TestOutline& outline) {
   text += helpers_for(body, {{"together", together}, {"jitter", kJitter}});
   if (has_table) {
     text += fmt::format(kEnvironment, options_literal(outline, kCpp));
-    text +=
-        helpers_for(plain + body, {{"verb", kVerb}, {"keys_of", kKeysOf}, {"in_order", kInOrder}});
+    text += helpers_for(plain + body, {{"verb", kVerb},
+                                       {"keys_of", kKeysOf},
+                                       {"in_order", kInOrder},
+                                       {"is_empty", kIsEmpty},
+                                       {"is_disposable", kIsDisposable}});
   }
-  text += fmt::format("{}\n{}inline void calls({}) {{\n{}}}\n", plain, values.definitions(),
-                      is_of_api ? "const std::function<ApiTable()>& open" : "Store store", body);
+  text += plain + values.definitions() + body;
   if (has_main) text += fmt::format("\n{} served;\n", opener);
-  const std::string round = fmt::format(
+  const std::string_view given = is_of_api ? "open, prefix" : "{open, prefix}";
+  const bool checks_store = outline.api.checks_store();
+  std::string round = fmt::format(
       "{}    const auto open = [&] {{ return ({})({}); }};\n    "
-      "EXPECT_NO_THROW(calls({{open}}));\n",
+      "EXPECT_NO_THROW({}({}));\n",
       has_table ? "    TestEnvironment environment;\n    environment.path = folder;\n" : "",
       has_main ? "served" : store.maker,
       has_table                 ? "environment"
       : store.given == "folder" ? "folder"
-                                : "");
-  text += fmt::format(kTest, outline.name, outline.rounds, round);
+                                : "",
+      checks_store ? "(round == 0 ? check_store : calls)" : "calls", given);
+  round += helpers_for(body, {{"void remove_keys", fmt::format(kRemoval, given)}});
+  text += fmt::format(kTest, outline.name, outline.rounds + (checks_store ? 1 : 0), round);
   if (!has_main) return text;
   return text + fmt::format(kStandIn, outline.name,
                             has_table ? "serve_folder_api" : "serve_folder_store", opener);

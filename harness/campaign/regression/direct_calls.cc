@@ -86,7 +86,10 @@ class StageMaker {
       if (const Attempt<void> added = add(entry); !added) return added.error();
     }
     if (wrong && !checked_) return Refusal::because("a read that CausalCheck repeats");
-    if (!checked_) return std::move(stages_);
+    if (!checked_) {
+      check_last_gets();
+      return std::move(stages_);
+    }
     stages_.resize(checked_->first + 1);
     DirectCall& read = stages_.back()[checked_->second];
     read.allowed = allowed_for(read, stages_);
@@ -98,6 +101,17 @@ class StageMaker {
   }
 
  private:
+  // A get that no longer throws also has to return the right value.
+  void check_last_gets() {
+    if (stages_.empty() || store_.connects || may_forget(history_.declared) ||
+        !is_claimed(history_.declared, Guarantee::kReadYourWrites)) {
+      return;
+    }
+    for (DirectCall& call : stages_.back()) {
+      if (call.verb == Verb::kGet) call.allowed = allowed_for(call, stages_);
+    }
+  }
+
   [[nodiscard]] bool is_by_several() const {
     return violation_->guarantee != Guarantee::kIntegrity &&
            std::ranges::any_of(history_.operations, [&](const Operation& o) {

@@ -20,9 +20,9 @@ constexpr std::string_view kReplay = R"(const {{spawnSync}} = require('node:chil
 test({}, () => {{
   const done = spawnSync(process.env.CAUSALCHECK || 'causalcheck', {}, {{encoding: 'utf8'}});
   assert.ifError(done.error);
-  const {{replay, verdict}} = JSON.parse(done.stdout);
+  const {{replay}} = JSON.parse(done.stdout);
   assert.ok(replay, done.stderr);
-  assert.ok(verdict !== 'breaks' && replay.same_violation === 0, `it failed again: ${{JSON.stringify(replay)}}`);
+  assert.ok(replay.passed, replay.problem ?? JSON.stringify(replay));
 }});
 )";
 
@@ -30,7 +30,7 @@ constexpr std::string_view kOneStore = R"(
 test({}, async (t) => {{
   const store = await served();
   t.after(() => store.close?.());
-  for (let round = 0; round < {}; ++round) await calls(store, (name) => `test-${{process.pid}}-${{round}}-${{name}}`);
+  for (let round = 0; round < {}; ++round) await withKeys(() => store, (key) => calls(store, key));
 }});
 )";
 
@@ -40,7 +40,7 @@ test({}, async () => {{
   for (let round = 0; round < {}; ++round) {{
     const store = {};
     try {{
-      await calls(store, (name) => `test-${{process.pid}}-${{round}}-${{name}}`);
+      await withKeys(() => store, (key) => calls(store, key));
     }} finally {{
       await store.close?.();
     }}
@@ -57,7 +57,7 @@ test({}, async () => {{
     const given = {};
     const open = async () => (await closeAll(), keep({}));
     try {{
-      await calls({});
+      await {};
     }} finally {{
       await closeAll().finally(() => fs.rmSync(folder, {{recursive: true, force: true}}));
     }}
@@ -73,8 +73,29 @@ async function closeAll() {{
 )";
 
 constexpr std::string_view kEnvironment =
-    "{{folder, name: `test${{process.pid}}x${{round}}`, now: Date.now, "
+    "{{folder, name: newName(), now: Date.now, "
     "draw: (name, choices) => choices[{}[name] ?? 0]}}";
+
+constexpr std::string_view kNewName = R"(
+const newName = () => `test${require('node:crypto').randomBytes(8).toString('hex')}`;
+)";
+
+constexpr std::string_view kWithKeys = R"(
+// Gives `use` keys of its own, and removes them afterwards. A store may refuse to delete a missing one.
+async function withKeys(storeOf, use) {
+  const prefix = `${newName()}-`, keys = new Set();
+  try {
+    await use((name) => (keys.add(prefix + name), prefix + name));
+  } finally {
+    const store = storeOf();
+    for (const key of keys) await (async () => store.delete?.(key))().catch(() => null);
+  }
+}
+)";
+
+constexpr std::string_view kIsEmpty = R"(
+const isEmpty = (found) => (Array.isArray(found) ? found.length === 0 : !found);
+)";
 
 constexpr std::string_view kData = R"(
 // A result as plain data. Iterators become arrays, and bytes text.
@@ -117,13 +138,16 @@ const inOrder = (rows) => rows.sort((a, b) => (JSON.stringify(a) < JSON.stringif
 )";
 
 constexpr std::string_view kServed = R"(
+let declared;  // the options of serve
+
 // Runs the adapter with a stand-in for CausalCheck's library, and returns what it passes to serve.
 function served() {{
   const Module = require('node:module');
   const file = require('node:path').resolve({});
   const library = /(^|\/)(causalcheck|libraries\/node)(\/api)?(\.js|\/)?$/;
   process.argv = [process.argv[0], file, ...{}];
-  return new Promise((serve, reject) => {{
+  return new Promise((resolve, reject) => {{
+    const serve = (store, options) => resolve(Promise.resolve().then(() => (declared = options, store)));
     const standIn = {{serve, serveFolder: serve, {}nodes: () => [], Rejected: class extends Error {{}}, Undecodable: class extends Error {{}}}};
     const load = Module._load;
     Module._load = (name, ...rest) => (library.test(name) ? standIn : load(name, ...rest));
@@ -188,16 +212,16 @@ class Writer {
   explicit Writer(const TestOutline& outline) : outline_(outline), store_(outline.store) {}
 
   std::string write() {
-    const std::string body = is_of_api() ? api_statements(outline_, kNode, values_) : calls();
-    const std::string_view parameters = is_of_api()              ? "open"
-                                        : outline_.opens_store() ? "store, key, open"
-                                                                 : "store, key";
-    std::string text =
-        fmt::format("\nasync function calls({}) {{\n{}}}\n{}", parameters, body, rounds());
+    std::string text = is_of_api() ? api_functions(outline_, kNode, values_)
+                                   : fmt::format("\nasync function calls(store, key{}) {{\n{}}}\n",
+                                                 outline_.opens_store() ? ", open" : "", calls());
+    text.append(rounds()).append(kNewName);
     const std::string data =
         fmt::format(kData, outline_.api.contract["stores_null"].is_true() ? "" : " ?? null");
     if (!is_of_api()) text += kText;
     text += helpers_for(text, {{"listed", kListed},
+                               {"withKeys", kWithKeys},
+                               {"isEmpty", kIsEmpty},
                                {"together", kTogether},
                                {"jitter", kJitter},
                                {"data", data},
@@ -230,11 +254,21 @@ class Writer {
     }
     const bool has_table = store_.given == "api";
     return fmt::format(
-        kOpenedStores, name, outline_.rounds,
+        kOpenedStores, name, outline_.rounds + (outline_.api.checks_store() ? 1 : 0),
         has_table ? fmt::format(kEnvironment, options_literal(outline_, kNode)) : "folder",
         has_table && !is_of_api() ? "firstWays(await make(given))" : "await make(given)",
-        is_of_api() ? "open"
-                    : "await open(), (name) => `test-${process.pid}-${round}-${name}`, open");
+        one_round());
+  }
+
+  [[nodiscard]] std::string one_round() const {
+    if (store_.given == "folder") return "calls(await open(), (name) => `test-${name}`, open)";
+    if (!is_of_api())
+      return "withKeys(() => [...opened][0], async (key) => calls(await open(), key, open))";
+    return fmt::format("{}(open, given.name){}",
+                       outline_.api.checks_store() ? "(round === 0 ? checkStore : calls)" : "calls",
+                       outline_.api.removals.empty()
+                           ? ""
+                           : ".finally(() => removeKeys(open, given.name).catch(console.warn))");
   }
 
   static std::string key(const std::string& name) {

@@ -19,7 +19,7 @@ def test_regression():
     done = subprocess.run([os.environ.get("CAUSALCHECK", "causalcheck"), *{}], capture_output=True, text=True)
     result = json.loads(done.stdout)
     assert "replay" in result, done.stderr
-    assert result["verdict"] != "breaks" and result["replay"]["same_violation"] == 0, "it failed again"
+    assert result["replay"].get("passed"), result["replay"].get("problem", result["replay"])
 )";
 
 constexpr std::string_view kOneStore = R"(
@@ -27,7 +27,7 @@ constexpr std::string_view kOneStore = R"(
 {0}def check(store, **declaration):
     try:
         for number in range({2}):
-            {1}calls(store, lambda name: f"test-{{os.getpid()}}-{{number}}-{{name}}")
+            {1}with_keys(lambda: store, lambda key: calls(store, key))
     finally:
         {1}close(store)
 )";
@@ -38,7 +38,7 @@ constexpr std::string_view kNewStores = R"(
     for number in range({2}):
         store = {3}
         try:
-            {1}calls(store, lambda name: f"test-{{os.getpid()}}-{{number}}-{{name}}")
+            {1}with_keys(lambda: store, lambda key: calls(store, key))
         finally:
             {1}close(store)
 )";
@@ -55,9 +55,9 @@ def check(make):
                 return keep({})
 
             try:
-                calls({})
+                {}
             finally:
-                close_all()
+{}                close_all()
 
 
 OPENED = {{}}
@@ -85,11 +85,31 @@ def verb(table, name):
 )";
 
 constexpr std::string_view kEnvironment =
-    R"py(types.SimpleNamespace(folder=folder, name=f"test{{os.getpid()}}x{{number}}", now=time.time,
+    R"py(types.SimpleNamespace(folder=folder, name="test" + os.urandom(8).hex(), now=time.time,
                                           draw=lambda name, choices: choices[{}.get(name, 0)]))py";
+
+constexpr std::string_view kWithKeys = R"(
+
+{0}def with_keys(store_of, use):
+    """Gives `use` keys of its own, and removes them afterwards. A store may refuse to delete a missing one."""
+    prefix, keys = f"test{{os.urandom(8).hex()}}-", {{}}
+    try:
+        {1}use(lambda name: keys.setdefault(name, prefix + name))
+    finally:
+        for key in keys.values():
+            with contextlib.suppress(Exception):
+                {1}store_of().delete(key)
+)";
+
+constexpr std::string_view kRemoval = R"(                try:
+                    remove_keys(open_store, given.name)
+                except Exception as error:
+                    print("keys of the test may stay in the store:", repr(error))
+)";
 
 constexpr std::string_view kApiStandIn =
     R"(    stand_in.api, stand_in.MISSING, stand_in.Environment = stand_in, MISSING, types.SimpleNamespace
+    stand_in.serve = lambda make, **options: (DECLARED.update(options), served.append(check(make)))
     stand_in.from_mapping = globals().get("from_mapping")
 )";
 
@@ -281,12 +301,11 @@ class Writer {
         await_(is_async() ? "await " : "") {}
 
   std::string write() {
-    const std::string body = is_of_api() ? api_statements(outline_, kPython, values_) : calls();
-    const std::string_view parameters = is_of_api()              ? "open_store"
-                                        : outline_.opens_store() ? "store, key, open_store"
-                                                                 : "store, key";
-    std::string text =
-        fmt::format("\n\n{}def calls({}):\n{}{}", async_, parameters, body, rounds());
+    std::string text = is_of_api()
+                           ? api_functions(outline_, kPython, values_)
+                           : fmt::format("\n\n{}def calls(store, key{}):\n{}", async_,
+                                         outline_.opens_store() ? ", open_store" : "", calls());
+    text += rounds();
     const bool has_table = store_.given == "api";
     text +=
         fmt::format(kTest, is_async() ? "asyncio.run(check(store))" : "check(store)",
@@ -299,7 +318,9 @@ class Writer {
                 ? fmt::format(kData, stores_null ? "value" : "None if value is MISSING else value")
                 : std::string(kText);
     const std::string listed = fmt::format(kListed, async_, await_);
+    const std::string with_keys = fmt::format(kWithKeys, async_, await_);
     text += helpers_for(text, {{"listed", listed},
+                               {"with_keys", with_keys},
                                {"together", is_async() ? kTogetherAsync : kTogether},
                                {"jitter", is_async() ? kJitterAsync : kJitter},
                                {"rows", kRows},
@@ -308,7 +329,9 @@ class Writer {
                                {"first_ways", kFirstWays},
                                {"keys_of", kKeysOf}});
     for (const auto& [name, source] : store_.helpers) text += "\n\n" + source;
-    const std::string constants = (has_table ? "MISSING = object()\n" : "") + values_.definitions();
+    const std::string constants =
+        (has_table ? "MISSING = object()\nDECLARED = {}  # the options of serve\n" : "") +
+        values_.definitions();
     return imports_for(text) + (constants.empty() ? "" : "\n") + constants + text;
   }
 
@@ -331,13 +354,21 @@ class Writer {
       return store_.is_async ? "done(" + call + ')' : call;
     };
     return fmt::format(
-        kOpenedStores, outline_.rounds,
+        kOpenedStores, outline_.rounds + (outline_.api.checks_store() ? 1 : 0),
         has_table ? fmt::format(kEnvironment, options_literal(outline_, kPython)) : "folder",
-        has_table && !is_of_api() ? "first_ways(make(given))" : done("make(given)"),
-        is_of_api()
-            ? "open_store"
-            : R"(open_store(), lambda name: f"test-{os.getpid()}-{number}-{name}", open_store)",
-        done(R"(verb(thing, "close")())"));
+        has_table && !is_of_api() ? "first_ways(make(given))" : done("make(given)"), one_round(),
+        outline_.api.removals.empty() ? "" : kRemoval, done(R"(verb(thing, "close")())"));
+  }
+
+  [[nodiscard]] std::string_view one_round() const {
+    if (store_.given == "folder")
+      return R"(calls(open_store(), lambda name: f"test-{name}", open_store))";
+    if (!is_of_api())
+      return "with_keys(lambda: [*OPENED.values()][0], lambda key: calls(open_store(), key, "
+             "open_store))";
+    return outline_.api.checks_store()
+               ? "(calls if number else check_store)(open_store, given.name)"
+               : "calls(open_store, given.name)";
   }
 
   static std::string key(const std::string& name) {

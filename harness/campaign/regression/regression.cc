@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <filesystem>
+#include <optional>
 #include <sstream>
 #include <system_error>
 
+#include "harness/api/store_access.h"
 #include "harness/campaign/regression/test_source.h"
 #include "harness/campaign/summary_text.h"
 #include "harness/files/files.h"
@@ -17,6 +20,20 @@ namespace {
 constexpr std::uint32_t kRoundsForEachTry = 10;
 constexpr std::uint32_t kRoundsOfARaceLeast = 200;
 constexpr std::uint32_t kRoundsMost = 3000;
+
+constexpr const char* kConftest =
+    R"("""pytest runs the test in this folder only if the command line names it."""
+import os
+import sys
+
+
+def pytest_ignore_collect():
+    # Other tests may import a conftest of their own.
+    if getattr(sys.modules.get("conftest"), "__file__", None) == __file__:
+        del sys.modules["conftest"]
+    sys.path[:] = [path for path in sys.path if path != os.path.dirname(__file__)]
+    return True
+)";
 
 struct TestWriter {
   std::string_view language;
@@ -38,6 +55,28 @@ std::string language_of_command(const std::string& backend) {
     if (name.starts_with("python")) return "python";
   }
   return {};
+}
+
+/// The words between `node` and the adapter's `file` in an `exec:` command, each behind a space.
+/// None if they would need quotes.
+std::optional<std::string> loaders_in(const std::string& backend, const std::string& file) {
+  const auto is_plain = [](unsigned char c) {
+    return std::isalnum(c) != 0 ||
+           std::string_view(" -_=./@:,").find(static_cast<char>(c)) != std::string_view::npos;
+  };
+  std::istringstream words(backend.substr(backend.find(':') + 1));
+  std::string word;
+  while (words >> word && std::filesystem::path(word).filename() != "node") {
+  }
+  std::string flags;
+  while (words >> word &&
+         std::filesystem::path(word).stem() != std::filesystem::path(file).stem()) {
+    if (flags.empty() && !word.starts_with('-')) return flags;
+    flags += ' ' + word;
+  }
+  // Without such flags, TypeScript is run by a program such as tsx.
+  if (!words && (!flags.empty() || file.ends_with("ts"))) return std::nullopt;
+  return std::ranges::all_of(flags, is_plain) ? std::optional(flags) : std::nullopt;
 }
 
 /// Gives `outline` the calls of a direct test. Errors: as of `direct_calls`.
@@ -62,6 +101,11 @@ Attempt<void> add_direct_calls(const ShrinkResult& shrunk, const Replays& replay
   const auto choices = shrunk.plan.choices.value_or(std::vector<std::uint32_t>());
   if (is_scheduled && (is_race || std::ranges::count(choices, 0U) < std::ssize(choices))) {
     return Refusal::because("its schedule");
+  }
+  if (outline.store.language == "node") {
+    const std::optional<std::string> loaders = loaders_in(shrunk.plan.backend, outline.store.file);
+    if (!loaders) return Refusal::because("the command that loads the adapter");
+    outline.loaders = *loaders;
   }
   if (is_race || replays.fails != replays.tries) {
     outline.rounds =
@@ -101,6 +145,7 @@ Attempt<std::string> write_regression_test(const CampaignOptions& options,
   for (const auto& [name, value] : options.plan.environment) {
     outline.backend += " and " + name + '=' + value;
   }
+  if (is_disposable_by_flag()) outline.backend += " and CAUSALCHECK_DISPOSABLE=1";
   std::error_code error;
   const auto near =
       std::filesystem::path(store.file).lexically_proximate(std::filesystem::current_path(error));
@@ -114,6 +159,10 @@ Attempt<std::string> write_regression_test(const CampaignOptions& options,
   const Attempt<void> written =
       write_file_atomically(found.shrunk_folder + '/' + name, writer->source_of(outline));
   if (!written) return written.error();
+  if (language != "python") return name;
+  const Attempt<void> hidden =
+      write_file_atomically(found.shrunk_folder + "/conftest.py", kConftest);
+  if (!hidden) return hidden.error();
   return name;
 }
 

@@ -46,8 +46,9 @@ std::string ascii_of(std::string_view text, TestLanguage language, bool is_liter
   return out;
 }
 
-std::string_view how_to_run(const TestOutline& outline, TestLanguage language) {
-  if (language == TestLanguage::kNode) return "Run it with `node --test FILE`,";
+std::string how_to_run(const TestOutline& outline, TestLanguage language) {
+  if (language == TestLanguage::kNode)
+    return fmt::format("Run it with `node{} --test FILE`,", outline.loaders);
   if (language == TestLanguage::kPython) return "Run it with `pytest FILE`,";
   if (!outline.store.maker.empty()) return "Include it at the end of your test's file, and run it";
   if (!outline.is_direct()) return "Link it with gtest_main, and run it";

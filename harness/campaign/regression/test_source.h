@@ -27,6 +27,7 @@ struct TestOutline {
   std::uint32_t rounds = 1;
   std::string needs{};                // why it replays
   std::vector<std::string> replay{};  // the arguments of `causalcheck` for that
+  std::string loaders{};  // the flags of `node` that the adapter needs, each behind a space
 
   [[nodiscard]] bool is_direct() const { return needs.empty(); }
   /// Whether the test gives the store a folder, and reopens it by making it again.
@@ -79,8 +80,9 @@ class ValueNames {
   std::vector<std::string> long_values_{};
 };
 
-/// The body of a function that opens the store and makes the calls of `outline.api`.
-[[nodiscard]] std::string api_statements(const TestOutline& outline, TestLanguage language,
-                                         ValueNames& values);
+/// The function `calls`, and those that check the store and remove keys if `outline.api` has them.
+/// Each takes what opens the store, and the prefix of keys.
+[[nodiscard]] std::string api_functions(const TestOutline& outline, TestLanguage language,
+                                        ValueNames& values);
 
 }  // namespace causalcheck

@@ -14,6 +14,7 @@
 #include "harness/campaign/again/classes.h"
 #include "harness/campaign/again/delays.h"
 #include "harness/campaign/again/recorded.h"
+#include "harness/campaign/again/replay_pass.h"
 #include "harness/campaign/run_again.h"
 #include "harness/campaign/simulation/step_text.h"
 #include "harness/campaign/workload_notes.h"
@@ -167,6 +168,7 @@ ExitCode run_replay(const ReplayArguments& a) {
   const std::uint32_t times = a.times > 0 ? a.times : once_or_more;
   Worth best = Worth::kNothing;
   Shown shown;
+  ReplayPass pass(recorded->file ? &recorded->file->history : nullptr);
   for (; tally.tries < times; ++tally.tries) {
     if (tally.tries > 0 && interrupt.requested()) {
       tally.cut_short = interrupted_by();
@@ -180,6 +182,7 @@ ExitCode run_replay(const ReplayArguments& a) {
     if (made.failure) {
       return refuse_recorded_backend(a, spec, made.failure->text, exit_code_of(*made.failure));
     }
+    pass.add(made, runner.history());
     // The first one that shows what was recorded, else the first that breaks, else the last.
     const Worth worth = count(tally, made, runner, *recorded, classes_then);
     if (worth < best || (worth == best && worth != Worth::kNothing)) continue;
@@ -207,6 +210,7 @@ ExitCode run_replay(const ReplayArguments& a) {
     if (a.json) shown.json = report_members(made.report, runner.history());
     if (simulation != nullptr) add_steps(*simulation, shown);
   }
+  tally.problem = pass.problem();
   pass_on(shown.logs);
   print(a.json ? replay_to_json(std::move(shown.json), tally)
                : replay_to_text(tally) + shown.text + shown.last_line);

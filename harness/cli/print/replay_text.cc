@@ -104,6 +104,8 @@ std::string replay_to_json(nlohmann::ordered_json report, const ReplayTally& tal
     replay["steps"] = tally.turns;
     replay["out_of_order"] = tally.turns_early;
   }
+  replay["passed"] = tally.problem.empty() && tally.cut_short.empty() && tally.same_violation == 0;
+  if (!tally.problem.empty()) replay["problem"] = tally.problem;
   report["replay"] = std::move(replay);
   report["interrupted"] = !tally.cut_short.empty();
   if (!tally.cut_short.empty() && report["verdict"] != to_string(Verdict::kBreaks)) {

@@ -34,6 +34,7 @@ struct ReplayTally {
   std::vector<std::string> delays{};  // what the plan holds back, in words
   /// Of the run that is shown, where what was recorded did not break in it.
   std::optional<OtherAnswer> other_answer{};
+  std::string problem{};  // as ReplayPass::problem
 
   /// Something broke in what was recorded, and nothing does any more: that is no proof of anything.
   [[nodiscard]] bool is_missed() const {
