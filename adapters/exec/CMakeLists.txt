@@ -29,7 +29,7 @@ causalcheck_add_adapter(
     image_recorder.cc image_recorder.h
     request_writer.h
     session_gate.cc session_gate.h
-    store_folder.cc store_folder.h
+    store_folder.cc store_folder.h store_probe.cc store_probe.h
     turns_backend.cc turns_backend.h
   DEPS    causalcheck::disk causalcheck::servers fmt::fmt nlohmann_json::nlohmann_json
   SPEC    "exec:$<TARGET_FILE:example_store>")

@@ -9,6 +9,7 @@
 #include "adapters/exec/exec_session.h"
 #include "adapters/exec/folder_backend.h"
 #include "adapters/exec/lock_step/lock_step_backend.h"
+#include "adapters/exec/store_probe.h"
 #include "adapters/exec/turns_backend.h"
 #include "checker/judge/failure_cause.h"
 #include "harness/plan/script_rules.h"
@@ -73,8 +74,10 @@ Result<std::unique_ptr<ExecBackend>> ExecBackend::start(const std::string& spec,
   auto channel = std::make_unique<ExecChannel>(spec, command);
   channel->set_setup(std::move(setup));
   if (const Result<bool> started = channel->start(); started.has_error()) return started.error();
+  const auto began = std::chrono::steady_clock::now();
   Result<ExecHello> hello = hello_of(*channel, adapter_is_debugged ? kDebuggerWait : kHelloWait);
   if (hello.has_error()) return hello.error();
+  probe_store(*channel, std::chrono::steady_clock::now() - began, *hello);
   if (ExecChannel& link = *channel; hello->lock_step != nullptr) {
     if (hello->in_folder) return TurnsBackend::adopt(std::move(channel), *hello);
     return std::unique_ptr<ExecBackend>(

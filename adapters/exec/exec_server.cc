@@ -19,6 +19,7 @@
 #include <utility>
 
 #include "adapters/exec/exec_requests.h"
+#include "harness/api_store/api_backend.h"
 #include "harness/offers_api.h"
 #include "harness/record/session_powers.h"
 #include "harness/schedule/manual_runtime.h"
@@ -129,6 +130,11 @@ class Server {
       guarded(id, [&] {
         if (api_ != nullptr) hello_.api = api_->api_offer();
         answers_.give(hello_answer(id, hello_));
+      });
+    } else if (request.op == "probe") {
+      guarded(id, [&] {
+        const bool are_apart = dynamic_cast<ProbesStores&>(backend_).makes_separate_stores();
+        answers_.give(api_answer(id, Datum::of_object({{"apart", Datum::of_boolean(are_apart)}})));
       });
     } else if (request.op == "reset") {
       sessions_.clear();

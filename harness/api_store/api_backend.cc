@@ -46,13 +46,18 @@ bool are_stores_apart(const MakeApiTable& make, const Datum& offer, bool is_decl
 Attempt<Datum> offer_of_tables(const MakeApiTable& make, bool is_in_folder) {
   const Datum offer = with_scrubbed_options(OpenApiStore(make, {}).offer());
   if (const Attempt<void> valid = validate_offer(offer); !valid) return valid.error();
-  const bool is_declared = is_in_folder || offer["disposable"].is_true() || is_disposable_by_flag();
+  const Datum yes = Datum::of_boolean(true);
+  if (is_in_folder) return offer.with("probes", yes).with("apart", yes).with("owned", yes);
+  const bool is_declared = offer["disposable"].is_true() || is_disposable_by_flag();
   const bool are_apart = are_stores_apart(make, offer, is_declared);
   return offer.with("apart", Datum::of_boolean(are_apart))
       .with("owned", Datum::of_boolean(are_apart && is_declared));
 }
 
-class ApiBackend final : public Backend, public OffersApi, public PrefixesKeys {
+class ApiBackend final : public Backend,
+                         public OffersApi,
+                         public PrefixesKeys,
+                         public ProbesStores {
  public:
   /// A null `offer` is found out when it is needed. Without `folder` each store gets a new one.
   ApiBackend(MakeApiTable make, Datum offer, GuaranteeSet claims, std::string folder = {})
@@ -78,6 +83,9 @@ class ApiBackend final : public Backend, public OffersApi, public PrefixesKeys {
     return offer_;
   }
   [[nodiscard]] const Datum& api_offer_of_run() const override { return offer_of_run_; }
+  [[nodiscard]] bool makes_separate_stores() const override {
+    return are_stores_apart(make_, api_offer(), true);
+  }
   [[nodiscard]] std::string key_prefix() const override {
     return plain_ ? plain_->key_prefix() : "";
   }

@@ -7,6 +7,14 @@
 
 namespace causalcheck {
 
+/// A backend that answers the request `probe` of the exec protocol.
+class ProbesStores {
+ public:
+  virtual ~ProbesStores() = default;
+  /// Whether a second store does not see a key of the first.
+  [[nodiscard]] virtual bool makes_separate_stores() const = 0;
+};
+
 /// The backend of a process whose store is in `folder`. It makes no store before it is reset or
 /// asked for its offer, which throws AdapterMisuse for a table that is not valid.
 [[nodiscard]] std::unique_ptr<Backend> api_backend_in(std::string folder, MakeApiTable make);

@@ -1,12 +1,27 @@
 #include "harness/api_store/open_store.h"
 
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "harness/api_store/plain_store.h"
 #include "harness/schedule/steady_runtime.h"
 
 namespace causalcheck {
+namespace {
+
+/// Names the type if it is that of a programming mistake, which never counts as a refusal.
+std::string text_of_exception(const std::exception& error) {
+  std::string type;
+  if (dynamic_cast<const std::out_of_range*>(&error) != nullptr) type = "std::out_of_range: ";
+  if (dynamic_cast<const std::bad_optional_access*>(&error) != nullptr)
+    type = "std::bad_optional_access: ";
+  if (dynamic_cast<const std::bad_variant_access*>(&error) != nullptr)
+    type = "std::bad_variant_access: ";
+  return type + error.what();
+}
+
+}  // namespace
 
 OpenApiStore::OpenApiStore(const MakeApiTable& make, std::map<std::string, std::uint32_t> options,
                            std::string place)
@@ -83,7 +98,7 @@ ApiReply OpenApiStore::call(const Invocation& call) {
   } catch (const ApiRejected& refusal) {
     reply = {ApiReply::Status::kRejected, refusal.what(), reply.called_ms};
   } catch (const std::exception& error) {
-    reply = {ApiReply::Status::kThrew, error.what(), reply.called_ms};
+    reply = {ApiReply::Status::kThrew, text_of_exception(error), reply.called_ms};
   }
   reply.returned_ms = now_ms();
   return reply;

@@ -69,7 +69,13 @@ class BackendWorker final : public Worker {
                                                   : kOne);
     }
     if (const OffersApi* const api = powers.api) {
-      planner_.emplace(api->api_offer(), [this](const Plan& plan) { return survey(plan); });
+      // A cluster is probed while it may still be electing its first leader, and any store with the
+      // default timeout.
+      const bool may_be_slow =
+          dynamic_cast<OwnsCluster*>(backend_.get()) != nullptr ||
+          options.limits.call_timeout.value_or(Time()) > RunInfo{}.call_timeout;
+      planner_.emplace(may_be_slow ? api->api_offer().with("probe_failure", {}) : api->api_offer(),
+                       [this](const Plan& plan) { return survey(plan); });
     }
   }
 
@@ -224,6 +230,8 @@ class BackendWorker final : public Worker {
       return nullptr;
     }
     if (result.report.why.starts_with(kWentDown)) seen_in_survey_ = result.report.why;
+    if (const FaultWindow* const crash = failure_in(runner().bare_history()))
+      seen_in_survey_ = crash->detail;
     return &runner().bare_history();
   }
   void name_cause(RunResult& result);

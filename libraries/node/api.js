@@ -153,21 +153,30 @@ class ApiAdapter {
     return areApart;
   }
 
+  /** The first calls of the store. They come after hello, so that a hang or an exit in them can be shown as calls. */
+  async #probe() {
+    const store = await this.#open({}, ''), {table} = store;
+    const apart = await this.#areStoresApart(store);
+    const synchronous = Boolean(table.get) && await answersAtOnce(store) && !table.operations && !table.enqueue;
+    await store.close();
+    this.#removeFolders();
+    return {api: {apart, synchronous}};
+  }
+
   async #hello() {
     const store = await this.#open({}, '');
     this.#isDescribed = true;
     const {table, contract, offer} = store;
-    const apart = await this.#areStoresApart(store), disposable = this.isDisposable;
-    const synchronous = Boolean(table.get) && await answersAtOnce(store) && !table.operations && !table.enqueue;
+    const disposable = this.isDisposable;
     const forgets = contract.evicts || contract.capacity !== undefined;
     const {hello} = new base._Adapter(plainStoreOf(table), {...(forgets && {keeps: 'cache'}), ...this.declaration});
     const cascade = takesCascade(table);
     await store.close();
     this.#removeFolders();
     const helpers = Object.fromEntries([...usedHelpers].map(([name, functions]) => [name, sourceOf(functions)]));
-    return {...hello, near_misses: undefined, new_store_each_run: apart, ...(this.isInFolder && {folder: true, closes: true, remounts: true}),
+    return {...hello, near_misses: undefined, ...(this.isInFolder && {folder: true, closes: true, remounts: true}),
             served_by: {...base._servedBy('api', table), helpers},
-            api: {...offer, options: this.#options, disposable, apart, owned: disposable && apart, overlaps: true, synchronous, cascade,
+            api: {...offer, options: this.#options, disposable, owned: disposable, probes: true, overlaps: true, cascade,
                   clock: clock.isInstalled(), stretches: 'overlapping'}};
   }
 
@@ -208,6 +217,7 @@ class ApiAdapter {
   /** @param {any} request */
   async #perform(request) {
     if (request.op === 'hello') return this.#hello();
+    if (request.op === 'probe') return this.#probe();
     if (request.op === 'reset') return this.#reset(request);
     if (request.op === 'shutdown' || request.op === 'unmount') return this.#endRun();
     if (request.op === 'mount') return void (this.#mounted = request.folder);

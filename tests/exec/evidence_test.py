@@ -70,6 +70,12 @@ class Trials(EvidenceTest):
             verbs = f"put: (k, v) => (state.held ? process.exit(9) : (state.held = !v) ? fail(new {error}('empty')) : map.set(k, v))"
             self.assertIn("exit code 9", self.table(verbs, 2)["why"])
 
+    def test_a_store_that_fails_in_its_very_first_call(self) -> None:
+        self.assertIn("put(", self.table("put: () => map.missing()", 1, "--runs 1")["violations"][0]["counterexample"])
+        self.assertIn("exit code 9", self.table("put: () => process.exit(9)", 2, "--runs 1")["errors"][0]["counterexample"])
+        hung = self.table("put: () => new Promise(() => {})", 2, "--runs 1 --call-timeout 1s")
+        self.assertIn("never returns", hung["errors"][0]["counterexample"])
+
     def test_a_wrong_result_that_does_not_recur(self) -> None:
         verbs = "get: (k) => (k === 'Ab' && !global.hasErred ? (global.hasErred = 'junk') : map.get(k))"
         self.assertRegex(self.table(verbs, 2)["why"], "trial calls.*junk")

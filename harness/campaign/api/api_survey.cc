@@ -90,6 +90,9 @@ const ApiMenu& ApiPlanner::menu_for(const Plan& like, const Options& options) {
     menu = menu_of(offer, declared, is_known ? usual->pools : pools_for(offer));
     if (has_opened)
       menu.pools = survey_limits(menu, variety_, trial_plan(like, options), trial_, findings_);
+    if (const Datum& failure = offer_["probe_failure"]; failure.is_text() && options.empty()) {
+      findings_.push_back({"a put, get or delete with two stores open failed: " + failure.text()});
+    }
     news_.push_back(&menu);
   }
   if (by_options_.size() < kOptionsRemembered) by_options_[options] = &menu;

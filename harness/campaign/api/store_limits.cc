@@ -12,6 +12,7 @@
 #include "checker/visible.h"
 #include "harness/campaign/api/legal_variation.h"
 #include "harness/campaign/gaps.h"
+#include "harness/report/broken_guarantee.h"
 
 namespace causalcheck {
 namespace {
@@ -28,7 +29,7 @@ std::string failed_call_text(const ApiCall& call) {
 /// The sentence for the violation, hang or error in `history`; empty if it has none.
 std::string problem_of_trial(const History& history) {
   if (const Report report = check(history); report.verdict == Verdict::kBreaks) {
-    return model_counterexample(*first_broken(report), history).sentence;
+    return describe_broken(*first_broken(report), history).sentence;
   }
   const ApiCall* const call = model::first_unexplained(history);
   return call == nullptr ? std::string() : failed_call_text(*call);
@@ -58,7 +59,10 @@ class Survey {
     const std::optional<TrialFinding> first = finding_in(*history);
     std::vector<ApiCall> calls(history->api_calls.begin() + 1, history->api_calls.end());
     const bool has_ended = note_fatal_call(*history, calls);
-    if (calls.size() < plan_.script.size()) return pools_;
+    if (calls.size() < plan_.script.size()) {
+      report(first);
+      return pools_;
+    }
     for (const auto& judge : std::exchange(judges_, {})) judge(calls.data());
     std::erase_if(pools_.families, [](const KeyFamily& family) { return family.keys.empty(); });
     const std::optional<TrialFinding> of_many_keys = try_many_keys();

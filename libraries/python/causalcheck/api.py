@@ -176,19 +176,26 @@ class _ApiAdapter(_Adapter):
         if self.open_store:
             _remove_key(self.open_store, self.open_store.table, key)
 
+    def probe(self) -> _Json:
+        """The first calls of the store. They come after hello, so that a hang or an exit in them can be shown as calls."""
+        self.open_store = self.new_store({})
+        apart = self.are_stores_apart(self.open_store)
+        self.end_run()
+        return {"api": {"apart": apart}}
+
     def greeting(self) -> _Json:
         store = self.new_store({})
         self.is_described = True
-        offer, apart = _offer_of(store.table), self.are_stores_apart(store)
+        offer = _offer_of(store.table)
         self.take_store(store)
         overlaps = not self.hello["in_turn"] or bool(self.hello.get("process_per_client"))
-        offer.update(options=self.options, disposable=self.is_disposable, apart=apart, owned=self.is_disposable and apart,
+        offer.update(options=self.options, disposable=self.is_disposable, owned=self.is_disposable, probes=True,
                      overlaps=overlaps, cascade=_takes_cascade(store), clock=Clock.is_installed, stretches="sequential")
         served_by = _served_as("api", offer["connects"], self.call.is_driven or any(map(_is_async_function, store.table.values())))
         served_by["helpers"] = {helper.__name__: _source_of(helper) for helper in _used_helpers}
         self.open_store = store
         self.end_run()
-        return {**self.hello, "near_misses": None, "served_by": served_by, "new_store_each_run": apart, "api": offer}
+        return {**self.hello, "near_misses": None, "served_by": served_by, "api": offer}
 
     def end_run(self) -> None:
         store, threads = self.open_store, list(self.threads.values())
@@ -216,8 +223,8 @@ class _ApiAdapter(_Adapter):
 
     def perform(self, request: _Json, key: str) -> _Json:
         op, store = request["op"], self.open_store
-        if op == "hello":
-            return self.greeting()
+        if op in ("hello", "probe"):
+            return self.greeting() if op == "hello" else self.probe()
         if op == "reset":
             return self.reset(request)
         if op in ("unmount", "mount"):
