@@ -102,7 +102,7 @@ class Verbs(ApiTest):
     def test_the_control_holds_and_every_verb_is_called(self) -> None:
         for arguments, claims in (("none", ""), ("none strict", " --claim linearizable,serializable")):
             result = self.holds(f"{MAP} {arguments}", "--runs 600" + claims)
-            self.assertNotIn("no call succeeded", json.dumps(result["not_tested"]))
+            self.assertNotIn(0, result["decided"]["methods"].values(), result["decided"])
 
     def test_each_planted_bug_is_found(self) -> None:
         for bug in VERBS.split():

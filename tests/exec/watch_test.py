@@ -109,7 +109,7 @@ class WatchCase(ProgramTest):
     def holds(self, backend: str, flags: str) -> str:
         """What was not tested."""
         untested = json.dumps(self.result(f"fuzz '{backend}' {FIXED} {flags}")["not_tested"])
-        self.assertNotRegex(untested, "watch[^\"]*no call succeeded")
+        self.assertNotRegex(untested, "watch[^\"]*no (call succeeded|notification came)")
         return untested
 
     def breaks(self, backend: str, flags: str = "--runs 2000 --shrink-time 0") -> dict:

@@ -140,8 +140,9 @@ class Survey {
     findings_.push_back({std::move(sentence), std::move(plan)});
     calls.resize(last + 1);
     while (calls.size() < plan_.script.size()) {
-      calls.push_back({plan_.script[calls.size()].invocation,
-                       {ApiReply::Status::kFailed, "the store had failed before"}});
+      calls.push_back(
+          {plan_.script[calls.size()].invocation,
+           {ApiReply::Status::kFailed, "the store had hung or exited before they were tried"}});
     }
     return true;
   }
@@ -167,7 +168,8 @@ class Survey {
   static bool is_refused(const ApiCall& call) { return is_clean_refusal(call) || is_untried(call); }
   void leave_out(const std::string& what, const ApiCall& refused) {
     has_refused_ = true;
-    pools_.left_out.try_emplace(what, failed_call_text(refused));
+    pools_.left_out.try_emplace(
+        what, refused.start == 0 ? refused.reply.result.text() : failed_call_text(refused));
   }
 
   void try_family(KeyFamily& family) {
@@ -376,6 +378,14 @@ class Survey {
     return filled;
   }
 
+  // The shrinker would need hundreds of long runs for the same.
+  std::optional<TrialFinding> with_fewer_keys(const std::optional<TrialFinding>& finding) {
+    for (std::size_t count = 10; finding && count < kManyKeysMax; count *= 2) {
+      if (Filled fewer = fill(count, true); fewer.finding) return std::move(fewer.finding);
+    }
+    return finding;
+  }
+
   // A cache has a capacity, even if its adapter does not say so. But a store that drops keys and
   // later holds many more was not full.
   std::optional<TrialFinding> try_many_keys() {
@@ -388,10 +398,11 @@ class Survey {
     }
     const Filled first = fill(kManyKeysMax, false);
     if (!first.is_like_full || first.kept == kManyKeysMax || first.kept < kKeptLeast)
-      return first.finding;
+      return with_fewer_keys(first.finding);
     const Filled second = fill(kMoreKeys, true);
     // The shards of a cache do not fill up at the same time.
-    if (!second.is_like_full || second.kept > kManyKeysMax * 11 / 10) return first.finding;
+    if (!second.is_like_full || second.kept > kManyKeysMax * 11 / 10)
+      return with_fewer_keys(first.finding);
     has_refused_ = true;
     pools_.keys_max = first.kept / 4;
     pools_.has_long_lists = false;
