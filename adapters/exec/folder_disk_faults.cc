@@ -55,7 +55,7 @@ bool FolderBackend::end_call(bool has_failed) {
     has_whole_recording_ = has_whole_recording_ && !has_failed;
     folder.with_model([this](DiskModel& disk) { recorder_->end_call(disk); });
   }
-  if (!faults_.contains(FaultKind::kIoError) || !is_suspect()) return false;
+  if (!faults_.contains(FaultKind::kIoError) || !is_suspect() || store_failure()) return false;
   const std::lock_guard lock(aftermath_mutex_);
   const auto count_down = [](std::uint32_t& left) {
     return std::exchange(left, std::max(left, 1U) - 1) == 0;

@@ -166,9 +166,7 @@ class BackendWorker final : public Worker {
     return result;
   }
   Attempt<bool> has_more(Verdict verdict) override {
-    if (causes_ != nullptr && options_.on_violation == OnViolation::kKeepGoing && !has_learned_ &&
-        verdict != Verdict::kHolds && is_of_api(plan_.script))
-      learn_cause(verdict);
+    if (causes_ != nullptr && !has_learned_ && is_of_api(plan_.script)) learn_cause(verdict);
     if (folder_planner_ && verdict != Verdict::kBreaks) {
       return folder_planner_->go_on(plan_, [this] { return is_over(); });
     }
@@ -263,13 +261,16 @@ class BackendWorker final : public Worker {
   bool has_other_steps_ = false;  // two runs with one history did
 };
 
+bool has_new_wrong_result(const Report& report, const std::vector<KnownFailure>& known) {
+  const std::optional<Violation>& wrong = report[Guarantee::kModel].violation;
+  return wrong && std::ranges::none_of(known, [&](const KnownFailure& one) {
+           return !one.is_over && has_fingerprint(*wrong, one.fingerprint);
+         });
+}
+
 // Gives a wrong result its cause, unless its whole kind is accepted.
 void BackendWorker::name_cause(RunResult& result) {
-  if (!result.report[Guarantee::kModel].violation) return;
-  Report unaccepted = result.report;
-  std::vector<KnownFailure> known = options_.known;
-  accept_known(known, unaccepted);
-  if (!unaccepted[Guarantee::kModel].violation) return;
+  if (!has_new_wrong_result(result.report, options_.known)) return;
   const std::optional<std::string> cause = plan_.long_fault ? std::nullopt : reduce_failure(result);
   if (std::optional<Violation>& wrong = result.report[Guarantee::kModel].violation) {
     wrong->cause = cause.value_or(wrong->anomaly + ", not reduced");
@@ -291,6 +292,7 @@ std::optional<std::string> BackendWorker::reduce_failure(RunResult& result) {
     has_stuck_call_ = abandoned();
     const std::optional<Violation>& wrong = tried.report[Guarantee::kModel].violation;
     if (!wrong || !(kind.empty() || wrong->anomaly == kind) ||
+        !has_new_wrong_result(tried.report, options_.known) ||
         !bounds.contain(runner().bare_history())) {
       std::swap(session_, spare);
       return false;
@@ -316,7 +318,12 @@ std::optional<std::string> BackendWorker::reduce_failure(RunResult& result) {
 // Of the last run, if it broke a guarantee, hung or ended the program.
 void BackendWorker::learn_cause(Verdict verdict) {
   using enum SpeaksExec::Expected;
-  if (verdict == Verdict::kBreaks) {
+  const bool is_known_crash =
+      verdict != Verdict::kBreaks && failure_in(runner().bare_history()) != nullptr;
+  const bool goes_on =
+      verdict != Verdict::kHolds && options_.on_violation == OnViolation::kKeepGoing;
+  if (!is_known_crash && !goes_on) return;
+  if (verdict == Verdict::kBreaks || is_known_crash) {
     causes_->learn(
         plan_, [this](const Plan& plan) { return trial(plan).report.verdict == Verdict::kBreaks; });
     return;

@@ -340,6 +340,10 @@ std::optional<Verdict> Campaign::run_one(Job& job, Worker& worker, std::uint64_t
 // Takes the known failures out of `result`, and adds it to the job's counts.
 void Campaign::count(Job& job, const Worker& worker, RunResult& result) {
   accept_known(job.known, result.report);
+  if (result.report[Guarantee::kAvailability].known) {  // it explains the calls that failed
+    result.errors.clear();
+    result.calls = {};
+  }
   job.summary.add(result);
   worker.count(job.summary);
   const auto add = [](std::atomic<std::uint64_t>& counter, std::uint64_t by) {

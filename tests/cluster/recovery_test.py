@@ -37,7 +37,7 @@ class Recovery(ClusterTest):
 
     def test_ctrl_c_ends_the_wait_for_a_node_and_blames_nobody(self) -> None:
         start = "if [ -e {data}/ran ]; then touch waits; exec sleep 3000; fi; touch {data}/ran; " + TOY["start"]
-        fuzz = self.start(f"causalcheck fuzz {self.toy(nodes=1, start=start, start_timeout='50m')} --faults crash --seed 1 --runs 9 {QUICK}")
+        fuzz = self.start(f"causalcheck fuzz {self.toy(nodes=1, start=start, start_timeout='10m')} --faults crash --seed 1 --runs 9 {QUICK}")
         self.wait_until((self.folder / "waits").exists)
         fuzz.send_signal(signal.SIGINT)
         self.wait_until(lambda: fuzz.poll() is not None)

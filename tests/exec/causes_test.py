@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from tests.program import FIND_ONLY, SOURCE, ProgramTest
+from tests.program import FIND_ONLY, SOURCE, UNTIMED, ProgramTest
 
 SIX_BUGS = """
 const bug = (name) => process.env.BUGS.includes(name);
@@ -92,7 +92,7 @@ class WrongResults(CausesTest):
         self.sh(fuzz, BUGS="")
 
     def test_a_known_cause_does_not_accept_another_of_its_kind(self) -> None:
-        fuzz = f"{self.node(SIX_BUGS)} --runs 200 --confirm-time 0"
+        fuzz = f"{self.node(SIX_BUGS)} --runs 200 {UNTIMED} --confirm-time 0"
         self.env["BUGS"] = "key"
         (found,) = self.result(f"{fuzz} --keep-going --corpus corpus", 1)["violations"]
         self.assertIn(f"fingerprint {found['fingerprint']}", found["counterexample"])
@@ -104,7 +104,7 @@ class WrongResults(CausesTest):
         for field in ("values", "stores_null", "keys"):
             with self.subTest(field):
                 self.env |= {"BUGS": "1", "FIELD": field}
-                (found,) = self.result(f"{self.node(NARROW_DEFAULT)} --runs 2000 --confirm-time 0", 1)["violations"]
+                (found,) = self.result(f"{self.node(NARROW_DEFAULT)} --runs 2000 {UNTIMED} --confirm-time 0", 1)["violations"]
                 self.sh(f"node {found['test']}", 1)
                 self.sh(f"node {found['test']}", BUGS="")
 
@@ -130,7 +130,14 @@ class Crashes(CausesTest):
 
     def test_a_report_is_shrunk_to_its_call(self) -> None:
         for self.env["FOLDER"] in ("", "1"):
-            self.assertEqual(self.fuzz(FREED, flags="--confirm-time 0")["shrunk"]["calls"], 1)
+            self.assertEqual(self.fuzz(FREED, flags=f"{UNTIMED} --confirm-time 0")["shrunk"]["calls"], 1)
+
+    def test_a_known_crash_is_accepted_and_no_other(self) -> None:
+        self.env |= {"FOLDER": "1", "EXIT": "1"}
+        one, other, _ = PANICS
+        self.write("known", f"{self.fuzz(one)['fingerprint']} 2999-01-01 ticket 3\n")
+        self.fuzz(other, 1, f"--known known {FIND_ONLY}")
+        self.assertGreater(self.fuzz(one, 0, "--known known")["known"][0]["runs"], 0)
 
     def test_a_crash_shows_its_cause_and_has_its_fingerprint(self) -> None:
         self.env |= {"FOLDER": "1", "EXIT": "1"}

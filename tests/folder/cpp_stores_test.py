@@ -38,7 +38,7 @@ class CppStores(ProgramTest):
         self.expect_test(test, "int main() { causalcheck::serve_folder_api(&stores::make_table); }", os.environ["CHECKER_LIBRARY"])
 
     def test_a_crash_has_a_stack_and_a_test_that_makes_its_calls(self):
-        found = self.fuzz("table", "aborts", "--runs 400 --confirm-time 0")
+        found = self.fuzz("table", "aborts", f"--runs 400 {UNTIMED} --confirm-time 0")
         self.assertRegex(self.read(f"{found['artifact']}/servers/adapter.log"), r"with this stack:(\n.*)*small_stores")
         self.write("user.cc", f'{HEAD}#include "{found["test"]}"\nint main() {{ causalcheck::serve_folder_api(&stores::make_table); }}\n')
         self.sh(f"{COMPILE} $LDFLAGS {os.environ['CHECKER_LIBRARY']} -lgtest -pthread -o regression")

@@ -1,12 +1,15 @@
 #include "harness/campaign/api/plain_failure.h"
 
 #include <algorithm>
+#include <chrono>
 #include <set>
 #include <utility>
 
 #include "checker/judge/failure_cause.h"
 #include "checker/model/model.h"
 #include "harness/api/arguments.h"
+#include "harness/campaign/scripts/drop_elements.h"
+#include "harness/campaign/scripts/script_edits.h"
 #include "harness/campaign/scripts/simpler_invocations.h"
 #include "harness/plan/script_rules.h"
 
@@ -52,14 +55,33 @@ Plan in_sequence_up_to_failure(Plan plan, const History& history) {
 }
 
 Plan plainest_failure(Plan plan, const std::function<bool(const Plan&)>& fails) {
-  for (const auto plainer :
-       {&with_gets_for_last_call, &with_plain_api_keys, &with_plain_api_values}) {
-    const std::vector<CallScript> scripts = plainer(plan.script);
-    if (scripts.empty() || scripts.front().empty()) continue;
+  // The campaign waits meanwhile, so a failure that needs many calls is left to the shrinker.
+  constexpr int kTrialsMax = 200;
+  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  int trials = 0;
+  const auto try_first = [&](std::vector<CallScript> scripts) {
+    if (scripts.empty() || scripts.front().empty()) return;
+    ++trials;
     Plan candidate = plan;
-    candidate.script = scripts.front();
+    candidate.script = std::move(scripts.front());
     if (fails(candidate)) plan = std::move(candidate);
-  }
+  };
+  const auto size = [&] {
+    return trials < kTrialsMax && std::chrono::steady_clock::now() < until ? plan.script.size() : 0;
+  };
+  const auto drop_calls = [&] {
+    for (std::size_t before = 0; before != size();) {
+      before = size();
+      drop_stretches(size, [&](std::size_t first, std::size_t count) {
+        try_first({without(plan.script, first, count)});
+      });
+    }
+  };
+  drop_calls();
+  try_first(with_gets_for_last_call(plan.script));
+  drop_calls();
+  try_first(with_plain_api_keys(plan.script));
+  try_first(with_plain_api_values(plan.script));
   return plan;
 }
 

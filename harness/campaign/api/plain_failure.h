@@ -16,8 +16,8 @@ namespace causalcheck {
 /// with the options of `plan`.
 [[nodiscard]] Plan in_sequence_up_to_failure(Plan plan, const History& history);
 
-/// Such a plan with gets in place of its last read, and with plain keys and values, as far as it
-/// still `fails`.
+/// Such a plan with fewer calls, with gets in place of its last read, and with plain keys and
+/// values, as far as it still `fails`.
 [[nodiscard]] Plan plainest_failure(Plan plan, const std::function<bool(const Plan&)>& fails);
 
 /// Puts and deletes that do about what `call` does, or else the first way of its verb.

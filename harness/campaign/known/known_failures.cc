@@ -155,6 +155,8 @@ void accept_known(std::vector<KnownFailure>& known, Report& report) {
     breaks = breaks || judgement.answer == Answer::kBreaks;
   }
   if (!accepted || breaks || report.verdict != Verdict::kBreaks) return;
+  // An accepted crash explains why its run did not finish.
+  if (report[Guarantee::kAvailability].known) report.cut_off = false;
   const bool has_verdict = !report.cut_off && !report.vacuous &&
                            std::ranges::none_of(report.guarantees, &Judgement::undecided);
   report.verdict = has_verdict ? Verdict::kHolds : Verdict::kUnknown;

@@ -435,8 +435,11 @@ std::string causes_to_text(const CampaignResult& result) {
                                  counted(result.found.size() + result.errors.size(), "cause"));
   for (const auto* const findings : {&result.found, &result.errors}) {
     for (const FoundViolation& found : *findings) {
-      const std::string& whole =
-          found.shrunk_comes_first() ? found.shrunk_sentence : found.sentence;
+      std::string whole = found.shrunk_comes_first() ? found.shrunk_sentence : found.sentence;
+      // A long path may stand before an assertion.
+      const bool is_crash = found.guarantee == Guarantee::kAvailability && !found.cause.empty();
+      if (is_crash && whole.size() > kSentenceBytesMax)
+        whole = whole.substr(0, whole.find(": ")) + ": " + visible(found.cause);
       const std::string_view start = utf8_start(whole, kSentenceBytesMax);
       text += fmt::format("  {:<11} {:>6}  {}{}\n", found.fingerprint, grouped(found.runs), start,
                           start == whole ? "" : "...");
