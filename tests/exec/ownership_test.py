@@ -5,7 +5,7 @@ import shutil
 import sqlite3
 import sys
 
-from tests.program import FIND_ONLY, SOURCE, ProgramTest
+from tests.program import FIND_ONLY, SOURCE, UNTIMED, ProgramTest
 
 ROWS = {"a": "private-1", "b": "private-2", "~last": "private-3"}
 
@@ -182,7 +182,7 @@ class SavedFailures(OwnershipTest):
     def test_the_flag_is_not_saved_with_a_failure(self) -> None:
         self.write("bug", "clear")
         self.adapter("() => { if (process.env.USERS) return saved(); const map = new Map(); return {...fromMap(map), clear: () => bug || map.clear()}; }")
-        (found,) = self.fuzz("--runs 100 --disposable", 1)["violations"]
+        (found,) = self.fuzz(f"--runs 100 --disposable {UNTIMED}", 1)["violations"]
         again = found["again"][0]["command"]
         self.sh(again, 1)
         self.assertIn("clear was not called", self.sh(again.replace(" --disposable", ""), 2))
@@ -202,7 +202,7 @@ class SavedFailures(OwnershipTest):
         self.write("adapter.py", PYTHON)
         for command in ("node adapter.js", "python3 adapter.py"):
             self.write("bug", "has")
-            (found,) = self.fuzz("--runs 100", 1, command)["violations"]
+            (found,) = self.fuzz(f"--runs 100 {UNTIMED}", 1, command)["violations"]
             self.run_test(found, 1, CAUSALCHECK="false")
             (self.folder / "bug").unlink()
             self.expect_unharmed(self.run_test(found, 0, CAUSALCHECK="false"))
@@ -211,7 +211,7 @@ class SavedFailures(OwnershipTest):
         self.adapter("() => saved((map) => ({...fromMap(map), keys() { if (bug === 'down') throw new Error('ECONNREFUSED'); "
                      "if (bug === 'refuses') throw new Rejected('no'); return [...map.keys()].slice(0, bug ? 3 : undefined); }}))")
         self.write("bug", "short")
-        (found,) = self.fuzz("--runs 100", 1)["violations"]
+        (found,) = self.fuzz(f"--runs 100 {UNTIMED}", 1)["violations"]
         for bug, told in (("short", "failed again"), ("down", "keys"), ("refuses", "keys")):
             self.write("bug", bug)
             self.assertIn(told, self.run_test(found, 1))
@@ -221,7 +221,7 @@ class SavedFailures(OwnershipTest):
     def test_a_call_that_no_longer_throws_needs_the_right_result(self) -> None:
         self.adapter("() => { const map = new Map(); return {...fromMap(map), has: (k) => map.has(k) && (bug === 'throws' ? map.x.y : !bug)}; }")
         self.write("bug", "throws")
-        (found,) = self.fuzz("--runs 100", 1)["violations"]
+        (found,) = self.fuzz(f"--runs 100 {UNTIMED}", 1)["violations"]
         self.write("bug", "wrong")
         self.run_test(found, 1)
         (self.folder / "bug").unlink()

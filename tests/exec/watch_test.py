@@ -62,7 +62,7 @@ def make(env):
     return {**{name: later(one) for name, one in verbs.items()},
             "contract": {"keys": ["plain"], "evicts": False, "lag_ms": 200 if BUG == "skips" else 5000,
                          "watch": ["ordered", "unique", "complete", "stops", "resumable", "readable"]}}
-serve(make)
+serve(make, disposable=True)
 """
 
 # Plain adapters. With an argument, some changes are first announced with another value.
