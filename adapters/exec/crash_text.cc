@@ -207,6 +207,12 @@ std::string end_of_text(std::string_view text) {
   return scrub_secrets(text);
 }
 
+/// Node.js prints the properties of an uncaught error below its stack. This cuts them off.
+std::string_view without_error_properties(std::string_view text) {
+  const std::size_t end = text.rfind("\n}\n\nNode.js v");
+  return end == kNowhere ? text : text.substr(0, text.rfind("    at ", end));
+}
+
 /// What Node.js prints after the message of a fatal error.
 bool is_of_stack_trace(const std::string& line) {
   const std::size_t digits = std::min(line.find_first_not_of("0123456789"), line.size());
@@ -262,7 +268,7 @@ std::string crash_text_in(int file) {
     return crash_text::fatal_message(rest) + crash_text::own_frames(rest);
   }
   const std::string_view before = std::string_view(text).substr(0, text.find(kFatalSignalLine));
-  return last_lines_of(crash_text::end_of_text(before)) +
+  return last_lines_of(crash_text::end_of_text(crash_text::without_error_properties(before))) +
          crash_text::own_frames({std::ranges::find(lines, kFatalSignalLine), lines.end()});
 }
 

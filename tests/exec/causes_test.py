@@ -70,6 +70,7 @@ PANICS = {
     "panic: page 7 is free\n\ngoroutine 1:\nmain.spill(0x1)\n\t/db.go:8 +0x3\n\ngoroutine 2:\nmain.idle()\n\t/db.go:1\n": "7 is free; stack: main.spill (db.go:8)",
     "thread 'main' panicked at src/db.rs:4:5:\nno root\nnote: one\nnote: two\nnote: three\n": "src/db.rs:4:5: | no root",
     "db: db.cc:4: void split(): Assertion `n > 1' failed.\na\nb\nc\n": "Assertion `n > 1' failed",
+    "Error: no such page\n    at get (db.js:1:2) {\n  a: 1,\n  b: 2\n}\n\nNode.js v18.0.0\n": "Error: no such page",
 }
 
 
@@ -134,7 +135,7 @@ class Crashes(CausesTest):
 
     def test_a_known_crash_is_accepted_and_no_other(self) -> None:
         self.env |= {"FOLDER": "1", "EXIT": "1"}
-        one, other, _ = PANICS
+        one, other, *_ = PANICS
         self.write("known", f"{self.fuzz(one)['fingerprint']} 2999-01-01 ticket 3\n")
         self.fuzz(other, 1, f"--known known {FIND_ONLY}")
         self.assertGreater(self.fuzz(one, 0, "--known known")["known"][0]["runs"], 0)
