@@ -1,0 +1,11 @@
+_causalcheck_name_files(store.cc)
+if(CAUSALCHECK_SANITIZE)
+  return()
+endif()
+
+add_executable(matrix_store store.cc)
+target_link_libraries(matrix_store PRIVATE causalcheck::folder causalcheck::gtest)
+_causalcheck_test_options(matrix_store)
+causalcheck_add_python_test(matrix/matrix_test.py)
+causalcheck_tests_need(matrix_test TARGETS matrix_store)
+set_property(TEST matrix_test PROPERTY ENVIRONMENT "MATRIX_STORE=$<TARGET_FILE:matrix_store>")

@@ -1,0 +1,133 @@
+"""Every verb, under every fault, scheduler and host, in every language: a wrong answer never passes in silence.
+
+A row is a verb of the program's own table, a second way, a drawn option or a namespace. The stores beside this file make it wrong by
+sending its calls to an empty store. A column is HOST/FAULT or HOST/SCHEDULER. A cell has to break, unless not_breaking.txt says that it
+is refused or named as not tested. The control of a column has all rows, none of them wrong, and must not break.
+
+By default a sample runs that has every row and column. MATRIX_SEED draws another one. MATRIX_CELLS runs all cells that match a pattern
+like those of not_breaking.txt: '* * *', or 'has,scan folder/* node'.
+"""
+
+import fnmatch
+import itertools
+import json
+import os
+import random
+import re
+import shlex
+import shutil
+import subprocess
+from typing import NamedTuple
+
+from tests.program import FIND_ONLY, SOURCE, ProgramTest
+
+HERE = SOURCE / "tests/matrix"
+PROGRAMS = {"node": ["node", str(HERE / "store.js")], "python": ["python3", str(HERE / "store.py")], "c++": [os.environ["MATRIX_STORE"]]}
+VERBS, *FAULTS = subprocess.check_output(PROGRAMS["c++"], text=True).splitlines()
+ROWS = [*VERBS.split(), "option", "way", "namespace"]
+HOSTS = ("table", "concurrent", "connect", "shared", "folder", "cluster", "plain", "simulate")
+SCHEDULERS = {"every-interleaving": "--every-interleaving --program=wr,r", "turns": "--env CAUSALCHECK_THREADS=turns"}
+COLUMNS = [*(f"{host}/none" for host in HOSTS), *FAULTS, "table/heavy", "connect/light", "cluster/crash", "folder/turns",
+           "folder/every-interleaving", "simulate/every-interleaving"]
+NOT_IN_CPP = ("connect", "cluster", "plain", "simulate")
+
+QUEUE = ["enqueue", "dequeue", "ack", "nack", "length"]
+# What a store offers for a row, if that is not the row alone; and how a summary may name it.
+OFFERS = {**dict.fromkeys(QUEUE, QUEUE), **{move: ["cursor"] for move in ("next", "prev", "seek")},
+          "timeToLive": ["timeToLive", "putExpiring"]}
+NAMES = {**dict.fromkeys(("next", "prev", "seek"), "cursor"), "way": "has", "option": "has|mode=other", "operation": "operations?",
+         "expire": "expire|expiry", "putExpiring": "putExpiring|expiry", "putIf": "putIf|compare-and-set",
+         "getMany": "getMany|multi-key-read", "transact": "transact(ion)?"}
+
+# The data stay in the adapter. The nodes are there to be hit.
+NODE = "import socket, sys\nserver = socket.create_server((sys.argv[1], 7411))\nwhile True: server.accept()[0].close()"
+CLUSTER = {"start": "python3 -S node.py {ip} {data}", "port": 7411, "failover": "100ms", "leave": "true", "join": "true",
+           "survives_disk_loss": True}
+
+
+class Cell(NamedTuple):
+    row: str
+    column: str
+    language: str
+
+    def matches(self, patterns: list[str]) -> bool:
+        return all(any(fnmatch.fnmatchcase(part, one) for one in pattern.split(",")) for part, pattern in zip(self, patterns, strict=True))
+
+    def expected(self) -> str:
+        return next((line[3] for line in NOT_BREAKING if self.matches(line[:3])), "breaks")
+
+
+NOT_BREAKING = [line.split() for line in (HERE / "not_breaking.txt").read_text().splitlines() if line and not line.startswith("#")]
+
+
+def chosen_cells() -> list[Cell]:
+    cells = [Cell(*parts) for parts in itertools.product(ROWS, COLUMNS, PROGRAMS)]
+    cells = [cell for cell in cells if cell.language != "c++" or not cell.column.startswith(NOT_IN_CPP)]
+    if pattern := os.environ.get("MATRIX_CELLS"):
+        return [cell for cell in cells if cell.matches(pattern.split())]
+    draws = random.Random(int(os.environ.get("MATRIX_SEED", "1")))
+    cells.sort(key=lambda _: draws.random())
+    sample: list[Cell] = []
+    for column in COLUMNS:
+        rows = {cell.row for cell in sample}
+        sample.append(min((cell for cell in cells if cell.column == column), key=lambda cell: cell.row in rows))
+    # Each row also has to break somewhere. These cells share the controls of the others.
+    controlled = {cell[1:] for cell in sample if not cell.column.startswith("cluster")}
+    for row in ROWS:
+        if not any(cell.row == row and cell.expected() == "breaks" for cell in sample):
+            sample.append(next(cell for cell in cells if cell.row == row and cell[1:] in controlled and cell.expected() == "breaks"))
+    return sample
+
+
+class Matrix(ProgramTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.needs(shutil.which("node"), "node")
+        self.env |= {"PYTHONPATH": str(SOURCE / "libraries/python"), "PYTHONPYCACHEPREFIX": str(self.folder),
+                     "NODE_PATH": str(SOURCE / "tests/simulation/node_modules")}
+
+    def command(self, cell: Cell, rows: list[str], runs: int) -> str:
+        host, fault = cell.column.split("/")
+        offered = dict.fromkeys(["put", "get", "delete", *(one for row in rows for one in OFFERS.get(row, [row]))])
+        program = shlex.join([*PROGRAMS[cell.language], host, cell.row, *offered])
+        if cell.language == "c++" and host != "folder":
+            return f"CAUSALCHECK_RUNS={runs} CAUSALCHECK_FAULTS={fault} {program}"
+        if cell.language == "node" and host == "simulate":
+            self.needs(os.path.exists(self.env["NODE_PATH"]), "@sinonjs/fake-timers")
+        backend, flags = shlex.quote(f"exec:{program}"), SCHEDULERS.get(fault, f"--faults {fault}")
+        if host == "cluster":
+            self.write("node.py", NODE)
+            self.write("cluster.json", json.dumps({**CLUSTER, "adapter": program}))
+            backend = "cluster:cluster.json"
+        if fault == "upgrade":
+            flags += f" --upgrade-from {shlex.quote(program)}"
+        if fault != "every-interleaving":
+            flags += f" --seed 1 --runs {runs} --topics 4 --events 30 {FIND_ONLY}"
+        return f"causalcheck fuzz {backend} --jobs 1 --out '' {flags}"
+
+    def outcome(self, cell: Cell, rows: list[str], runs: int) -> tuple[str, str]:
+        command = self.command(cell, rows, runs)
+        said, _, code = self.sh(f"{command} && echo @0 || echo @$?").rpartition("@")
+        outcome = {0: "holds", 1: "breaks", 2: "unknown", 3: "refused"}.get(int(code), "fails")
+        named = rf"^ *not tested [^:]*\b({NAMES.get(cell.row, cell.row)})\b"
+        if outcome in ("holds", "unknown") and re.search(named, said.replace("_", ""), re.IGNORECASE | re.MULTILINE):
+            outcome = "named"
+        return outcome, f"\n{command}\n{said}"
+
+    def test_each_cell_breaks_or_is_listed(self) -> None:
+        for cell in chosen_cells():
+            with self.subTest(" ".join(cell)):
+                # A campaign ends at its first failure, which mostly comes within ten runs.
+                outcome, said = self.outcome(cell, [cell.row], 600 if cell.expected() == "breaks" else 20)
+                self.assertEqual(outcome, cell.expected(), said)
+
+    def test_no_control_breaks(self) -> None:
+        runs = 60 if "MATRIX_CELLS" in os.environ else 8
+        for control in sorted({cell._replace(row="none") for cell in chosen_cells() if cell.expected() != "refused"}):
+            with self.subTest(" ".join(control)):
+                outcome, said = self.outcome(control, ROWS, runs // 4 if control.column.startswith("cluster") else runs)
+                self.assertIn(outcome, ("holds", "unknown"), said)
+                self.assertNotIn("could not be checked", said)
+
+    def test_the_list_excuses_no_silent_cell(self) -> None:
+        self.assertLessEqual({line[3] for line in NOT_BREAKING}, {"breaks", "named", "refused"})
