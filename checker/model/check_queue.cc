@@ -201,20 +201,26 @@ class QueueCheck {
     return waiting;
   }
 
-  /// A drain shows a nack that did nothing, and such an ack unless messages may come twice.
-  void decide_answers_before(std::size_t drain) {
-    for (std::size_t i = 0; i < drain; ++i) {
+  /// An empty queue shows an ack that did nothing, unless messages may come twice. A drain shows
+  /// such a nack, unless a restart has given the message back anyway.
+  void decide_answers_before(std::size_t empty) {
+    const bool shows_acks = delivers_once_ && !has_fault_before(calls_[empty].end);
+    bool shows_nacks = calls_[empty].invocation.verb == ApiVerb::kDrain;
+    for (std::size_t i = empty; i-- > 0;) {
       const ApiVerb verb = calls_[i].invocation.verb;
-      if (verb == ApiVerb::kNack ||
-          (verb == ApiVerb::kAck && delivers_once_ && !has_fault_before(calls_[drain].end))) {
+      const auto restarts_later = [&](const FaultWindow& fault) {
+        return (fault.kind == "crash" || fault.kind == "power-loss") && fault.end > calls_[i].start;
+      };
+      shows_nacks = shows_nacks && verb != ApiVerb::kReopen &&
+                    std::ranges::none_of(history_.faults, restarts_later);
+      if ((verb == ApiVerb::kNack && shows_nacks) || (verb == ApiVerb::kAck && shows_acks))
         result_.decide(i);
-      }
     }
   }
 
   void check_nothing_is_left(std::size_t index) {
     if (unseen_before(calls_[index]) == 0) result_.decide(index);
-    if (calls_[index].invocation.verb == ApiVerb::kDrain) decide_answers_before(index);
+    decide_answers_before(index);
     const auto waiting = waiting_at(calls_[index]);
     if (waiting.size() <= unseen_before(calls_[index])) return;
     const auto& [value, message] = *waiting.front();

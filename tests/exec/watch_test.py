@@ -126,7 +126,7 @@ class Libraries(WatchCase):
         for name in ("none", "coalesces", "repeats", "lists"):
             with self.subTest(name):
                 self.holds(f"{WATCHED} {name}", "--runs 60")
-        self.holds(f"{WATCHED} none", "--runs 12 --faults drop-answer,late-request,reset")
+        self.holds(f"{WATCHED} none", "--runs 60 --events 40 --faults drop-answer,late-request,reset")
 
     def test_only_what_is_promised_is_checked(self) -> None:
         self.assertIn("order, gaps and duplicates", self.holds(f"{WATCHED} reorder ,", "--runs 10"))
