@@ -5,6 +5,7 @@ causalcheck_add_library(
     explain/annotate.cc annotate.h
     judge/checker.cc checker.h
     client_steps.h
+    consistency.cc consistency.h
     datum.cc datum.h
     declaration.cc declaration.h
     enum_set.h
@@ -34,6 +35,7 @@ causalcheck_add_library(
     explain/explain_keys.cc explain/explain_keys.h
     explain/by_cause.cc
     explain/calls_text.cc
+    explain/chain_story.cc explain/chain_story.h
     explain/counterexample.cc explain/counterexample.h
     explain/explain_calls.cc explain/explain_calls.h
     explain/model_counterexample.cc explain/model_counterexample.h
@@ -107,6 +109,9 @@ causalcheck_add_library(
     keys/registers/value_order.cc keys/registers/value_order.h
     model/check_eviction.cc model/check_map.cc model/check_queue.cc model/models.h
     model/check_watches.cc model/watch_changes.cc model/watch_changes.h
+    model/accesses.cc model/accesses.h
+    model/final_reads.cc model/lost_updates.cc model/session_order.cc model/replicas.cc model/replicas.h
+    model/weak_operations.cc
     model/contract.cc model/contract.h
     model/linearize.h
     model/map_ranges.cc model/map_ranges.h

@@ -153,7 +153,9 @@ std::optional<Guarantee> parse_guarantee(std::string_view text) {
 std::optional<Slots> parse_slots(std::string_view text) { return value_of(kSlots, text); }
 std::optional<Reads> parse_reads(std::string_view text) { return value_of(kReads, text); }
 std::optional<Level> parse_level(std::string_view text) { return value_of(kLevels, text); }
-std::optional<Scope> parse_scope(std::string_view text) { return value_of(kScopes, text); }
+std::optional<Scope> parse_scope(std::string_view text) {
+  return text == "key" ? Scope::kTopic : value_of(kScopes, text);
+}
 std::optional<Retries> parse_retries(std::string_view text) { return value_of(kRetries, text); }
 std::optional<Keeps> parse_keeps(std::string_view text) { return value_of(kKeeps, text); }
 std::optional<Deletes> parse_deletes(std::string_view text) { return value_of(kDeletes, text); }

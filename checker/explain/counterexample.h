@@ -24,15 +24,23 @@ struct ShownCall {
   std::vector<std::string> steps{};  // of a transaction: one text for each operation
 };
 
+/// One call happened before another. They are named by their starts.
+struct ShownLink {
+  Position from = 0;
+  Position to = 0;
+  Principle why = Principle::kClientOrder;
+};
+
 /// A failure of a key-value store, as the calls that its author knows. Every text and picture of
 /// such a failure is made from this.
 struct Counterexample {
   std::string heading{};  // "read-your-writes breaks", or "error"
   std::string sentence{};
   std::vector<ShownCall> calls{};  // by start; of a long run, those that matter
-  std::string cycle{};             // of transactions, in lines
+  std::string cycle{};             // of transactions, or the chain of `links`; in lines
   std::vector<std::string> advice{};
   std::string fingerprint{};
+  std::vector<ShownLink> links{};  // from a write to the read that misses it
 };
 
 [[nodiscard]] ShownCall shown_fault(const FaultWindow& fault);

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "checker/explain/chain_story.h"
 #include "checker/explain/explain_calls.h"
 #include "checker/model/model.h"
 #include "checker/visible.h"
@@ -73,8 +74,9 @@ std::string call_text(const ApiCall& call, const Datum& contract) {
         return text + " -> " +
                notifications_text(call.reply.result, contract["stores_null"].is_true());
       }
-      const bool is_shown =
-          returns == 'f' ? call.reply.result.is_false() : returns != '-' && returns != 'h';
+      const bool is_shown = returns == 'f' || made.verb == ApiVerb::kReconnect
+                                ? call.reply.result.is_false()
+                                : returns != '-' && returns != 'h';
       return is_shown ? text + " -> " + result_text(call) : text;
     }
     case ApiReply::Status::kRejected:
@@ -94,6 +96,10 @@ std::string sentence_of_failure(const model::Failure& failure, const History& hi
   if (!failure.of_watch.empty()) return failure.mismatch.detail;
   const std::string returned = made + " returned " + result_text(call);
   const model::Mismatch& why = failure.mismatch;
+  const std::string client = client_label(call.client) + "'s ";
+  if (!failure.chain.empty())
+    return client + returned + ", " + missed_cause_clause(failure, history);
+  if (!failure.related.empty()) return client + returned + ", but " + why.detail;
   if (!failure.race.empty()) {
     return returned + ", and no order of the overlapping calls explains their results";
   }
@@ -133,6 +139,18 @@ std::vector<std::string> advice_on(const model::Failure& failure, const History&
     advice.emplace_back("if the store does not support such keys, declare keys: [\"plain\"]");
   }
   return advice;
+}
+
+std::string advice_on_level(Guarantee broken) {
+  switch (broken) {
+    case Guarantee::kConvergence:
+    case Guarantee::kNoLostWrites:
+      return "if replicas may take longer to converge, declare lag_ms";
+    case Guarantee::kNoLostUpdates:
+      return "if replicas may lose each other's updates, declare atomic: false";
+    default:
+      return "if the store promises less, declare its consistency and scope (docs/consistency.md)";
+  }
 }
 
 /// Of a long run: the involved calls, the faults, and the last calls before the failure.
@@ -182,14 +200,16 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
         failure && opens_watch(call.invocation.verb) &&
         all[failure->call].invocation.on == Datum::of_number(call.invocation.handle);
     calls.push_back(
-        {.client = client_label(call.client),
+        {.kind = call.invocation.verb == ApiVerb::kSettle ? ShownCall::Kind::kGap
+                                                          : ShownCall::Kind::kCall,
+         .client = client_label(call.client),
          .text = call_text(call, all.front().reply.result["contract"]),
          .expected = is_wrong && failure->race.empty() ? failure->mismatch.expected : "",
          .start = call.start,
          .end = call.end == 0 ? kNever : call.end,
-         .is_involved = is_wrong || is_its_watch ||
-                        (failure && (failure->mismatch.cause == i ||
-                                     std::ranges::count(failure->race, i) > 0))});
+         .is_involved =
+             is_wrong || is_its_watch ||
+             (failure && (failure->involves(i) || std::ranges::count(failure->race, i) > 0))});
   }
   for (const FaultWindow& fault : history.faults) {
     if (fault.start < last) calls.push_back(shown_fault(fault));
@@ -204,6 +224,10 @@ std::string invocation_text(const Invocation& call) {
   if (call.verb == ApiVerb::kWait) {
     return "wait(" + call.arguments.at(0).json() +
            (call.arguments.at(1).is_true() ? " ms, before timers fire)" : " ms)");
+  }
+  if (call.verb == ApiVerb::kSettle) return "at the end:";
+  if (call.verb == ApiVerb::kReconnect) {
+    return "connect(token of " + visible(call.arguments.at(0).text()) + ')';
   }
   const bool names_message = row_of(call.verb).reach == ApiReach::kQueue && call.on.is_number();
   std::string text = call.on.is_text() ? "namespace(" + brief_text(call.on) + ")."
@@ -221,15 +245,18 @@ std::string invocation_text(const Invocation& call) {
 }
 
 Counterexample model_counterexample(const Violation& violation, const History& history) {
-  const std::optional<model::Failure> failure = violation.reason == Reason::kAgainstModel
-                                                    ? model::check_calls(history).failure
-                                                    : std::nullopt;
+  const std::optional<model::Failure> failure =
+      violation.reason == Reason::kAgainstModel ? model::failure_of(violation.guarantee, history)
+                                                : std::nullopt;
   Counterexample made{.heading = std::string(to_string(violation.guarantee)) + " breaks",
                       .calls = calls_up_to(failure, history),
                       .fingerprint = fingerprint(violation)};
   if (failure) {
     made.sentence = sentence_of_failure(*failure, history);
-    made.advice = advice_on(*failure, history);
+    made.advice = violation.guarantee == Guarantee::kModel
+                      ? advice_on(*failure, history)
+                      : std::vector{advice_on_level(violation.guarantee)};
+    if (!failure->chain.empty()) add_chain_story(*failure, history, made);
   } else if (const FaultWindow* const failed = failure_in(history)) {
     made.sentence = visible(failed->detail.empty() ? failed->kind : failed->detail);
   }

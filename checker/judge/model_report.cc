@@ -4,6 +4,7 @@
 
 #include "checker/judge/availability.h"
 #include "checker/model/model.h"
+#include "checker/model/replicas.h"
 #include "checker/visible.h"
 
 namespace causalcheck {
@@ -39,6 +40,55 @@ void credit_searches(const History& history, const model::Result& found, Report&
   }
 }
 
+void record_failure(Guarantee id, const model::Failure& failure, const History& history,
+                    Report& report) {
+  report[id].answer = Answer::kBreaks;
+  report[id].broken = 1;
+  report[id].violation = {.guarantee = id,
+                          .reason = Reason::kAgainstModel,
+                          .anomaly = model::kind_of(failure, history)};
+}
+
+// Where each read must show the latest write, the model is stricter than all of these.
+void credit_exact_reads(const History& history, const model::Contract& contract, Report& report) {
+  using enum Guarantee;
+  std::uint64_t writes = 0;  // that a read has shown
+  for (std::size_t i = 0; i < report.decided_calls.size(); ++i) {
+    const ApiVerb verb = history.api_calls[i].invocation.verb;
+    if (report.decided_calls[i] && row_of(verb).writes && verb <= ApiVerb::kDeletePrefix) ++writes;
+  }
+  for (const Guarantee id :
+       {kNoLostWrites, kReadYourWrites, kMonotonicReads, kMonotonicWrites, kWritesFollowReads,
+        kFifo, kCausal, kIntegrity, kRealTime, kConvergence}) {
+    const bool applies =
+        id == kRealTime ? !contract.is_one_session : id != kNoLostWrites || !contract.evicts;
+    if (writes == 0 || !applies || !is_claimed(history.declared, id)) continue;
+    report[id] = {.answer = Answer::kHolds, .judged = report[id].judged + writes, .claimed = true};
+  }
+}
+
+void judge_replicas_of_table(const History& history, Report& report) {
+  const model::Contract contract =
+      model::contract_of(history.api_calls.front().reply.result, history.declared);
+  if (contract.sees_latest()) return credit_exact_reads(history, contract, report);
+  for (const auto& [id, found] : model::check_replicas(history)) {
+    if (found.checked == 0 && !found.failure) continue;
+    report[id] = {.answer = Answer::kHolds, .judged = found.checked, .claimed = true};
+    if (found.failure) record_failure(id, *found.failure, history, report);
+    for (std::size_t i = 0; i < found.decided.size(); ++i) {
+      if (found.decided[i]) report.decided_calls[i] = true;
+    }
+  }
+}
+
+// The search for views, or for one order, is what checks these claims of the user's operations.
+void credit_own_operations(const History& history, Report& report) {
+  using enum Guarantee;
+  for (const Guarantee id : {kReadYourWrites, kMonotonicReads, kCausal}) {
+    if (is_claimed(history.declared, id) && report[kModel].judged > 0) report[id] = report[kModel];
+  }
+}
+
 }  // namespace
 
 Report judge_against_model(const History& history) {
@@ -59,16 +109,16 @@ Report judge_against_model(const History& history) {
     report.vacuous = found.checked == 0 || (found.is_undecided && !found.failure);
     credit_searches(history, found, report);
     if (found.failure) {
-      judgement.answer = Answer::kBreaks;
-      judgement.broken = 1;
-      judgement.violation = {.guarantee = Guarantee::kModel,
-                             .reason = Reason::kAgainstModel,
-                             .anomaly = model::kind_of(*found.failure, history)};
+      record_failure(Guarantee::kModel, *found.failure, history, report);
     } else if (found.is_undecided) {
       judgement = {.why = "undecided: the calls have too many possible orders",
                    .claimed = true,
                    .undecided = true};
       report.why = judgement.why;
+    } else if (model::has_own_model(history)) {
+      credit_own_operations(history, report);
+    } else {
+      judge_replicas_of_table(history, report);
     }
   }
   if (first_broken(report) != nullptr) {

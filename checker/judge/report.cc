@@ -32,6 +32,19 @@ std::string failed_final_read(const History& history,
   return {};
 }
 
+// Without revisions, the order of writes shows only in what readers see. `fifo` and `causal` check
+// that, and imply these two.
+void credit_order_of_writes(std::array<Judgement, kGuaranteeCount>& judgements) {
+  const auto of = [&](Guarantee id) -> Judgement& {
+    return judgements[static_cast<std::size_t>(id)];
+  };
+  if (of(Guarantee::kCausal).answer != Answer::kHolds) return;
+  for (const auto& [id, by] : {std::pair(Guarantee::kMonotonicWrites, Guarantee::kFifo),
+                               std::pair(Guarantee::kWritesFollowReads, Guarantee::kCausal)}) {
+    if (of(id).answer == Answer::kHolds && of(id).judged == 0) of(id).judged = of(by).judged;
+  }
+}
+
 }  // namespace
 
 Report Checker::Impl::contaminated_report(std::string why) const {
@@ -159,6 +172,7 @@ void Checker::Impl::fill(Report& report) {
     judgement.why = "undecided: " + tell(*undecided);
     if (report.why.empty()) report.why = judgement.why;
   }
+  if (history_->has_header && !slots_ && !feed_) credit_order_of_writes(judgements_);
   describe_all();
   report.guarantees = std::move(judgements_);
   report.counts = counts_;

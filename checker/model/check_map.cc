@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "checker/model/accesses.h"
 #include "checker/model/linearize.h"
 #include "checker/model/map_state.h"
 #include "checker/model/models.h"
@@ -18,7 +19,7 @@ constexpr std::size_t kUnorderedCallsMax = 24;
 bool is_of_map(const ApiCall& call) {
   const ApiVerb verb = call.invocation.verb;
   const bool was_made = call.reply.is_ok() || call.reply.is_unknown();
-  return was_made && row_of(verb).reach != ApiReach::kQueue && verb < ApiVerb::kOperation &&
+  return was_made && row_of(verb).reach != ApiReach::kQueue && verb < ApiVerb::kReconnect &&
          verb != ApiVerb::kInvariant && !opens_watch(verb) && !returns_notifications(verb);
 }
 
@@ -36,7 +37,17 @@ bool calls_conflict(const ApiCall& one, const ApiCall& other) {
 class MapCheck {
  public:
   MapCheck(const History& history, const Contract& contract)
-      : history_(history), calls_(history.api_calls), contract_(contract) {}
+      : history_(history), calls_(history.api_calls), contract_(contract) {
+    // A range delete that arrives late also meets keys that are first written after its call.
+    const auto may_be_late = [&contract](const ApiCall& call) {
+      const ApiVerbRow& row = row_of(call.invocation.verb);
+      return row.writes && row.reach == ApiReach::kStore &&
+             (call.reply.is_unknown() || !contract.sees_latest());
+    };
+    if (std::ranges::none_of(calls_, may_be_late)) return;
+    const Accesses accesses = project(history, contract);
+    for (const AccessedKey& key : accesses.keys) states_.front().spaces[key.space][key.name];
+  }
 
   Result in_real_time() && {
     Group group;
@@ -177,12 +188,6 @@ class MapCheck {
   Result result_{};
 };
 
-bool has_only_transactions(const History& history) {
-  return std::ranges::all_of(history.api_calls, [](const ApiCall& call) {
-    return !is_of_map(call) || call.invocation.verb == ApiVerb::kTransact;
-  });
-}
-
 // Most serializable stores also respect real time, which is much faster to check.
 Result check_serializable(const History& history, Contract contract) {
   const bool is_strict = contract.is_strictly_serializable;
@@ -196,6 +201,12 @@ Result check_serializable(const History& history, Contract contract) {
 }
 
 }  // namespace
+
+bool has_only_transactions(const History& history) {
+  return std::ranges::all_of(history.api_calls, [](const ApiCall& call) {
+    return !is_of_map(call) || call.invocation.verb == ApiVerb::kTransact;
+  });
+}
 
 Result check_map(const History& history, Contract contract) {
   if (contract.is_serializable && has_only_transactions(history)) {

@@ -2,12 +2,16 @@
 
 namespace causalcheck::model {
 
+bool Contract::declares_atomic(ApiVerb verb) const {
+  return declared["atomic"].is_true() || declared["atomic"].lists(row_of(verb).name);
+}
+
 bool Contract::is_atomic(ApiVerb verb) const {
   const Datum& atomic = declared["atomic"];
   const ApiVerbRow& row = row_of(verb);
   if (verb == ApiVerb::kTransact && is_serializable) return true;
   if (row.returns == 'h' || verb >= ApiVerb::kNext) return false;
-  if (atomic.is_true() || atomic.lists(row.name)) return true;
+  if (declares_atomic(verb)) return true;
   if (!atomic.is_null() && verb > ApiVerb::kHas) return false;
   if (is_linearizable) return row.reach == ApiReach::kKey;
   // These exist only to be atomic.
@@ -51,6 +55,15 @@ Contract contract_of(const Datum& offer, const Declaration& declared) {
   contract.is_serializable = contract.is_strictly_serializable ||
                              is_claimed(declared, Guarantee::kSerializable) ||
                              is_claimed(declared, Guarantee::kStrongSessionSerializable);
+  if (given["scope"] == "namespace") contract.scope = Contract::OrderScope::kNamespace;
+  if (declared.scope == Scope::kTopic) contract.scope = Contract::OrderScope::kKey;
+  contract.has_tokens = offer["tokens"].is_true();
+  contract.has_revisions =
+      slots_tell_order(declared) && declared.revisions != Revisions::kUntilDeleted;
+  contract.notifications_are_reads =
+      given["watch"].lists("readable") ||
+      (is_claimed(declared, Guarantee::kCausal) && declared.scope == Scope::kAll);
+  contract.may_lose_updates = !is_claimed(declared, Guarantee::kNoLostUpdates);
   return contract;
 }
 

@@ -7,8 +7,6 @@
 namespace causalcheck::model {
 namespace {
 
-const Datum& key_of_row(const Datum& row) { return row.is_list() ? row.at(0) : row; }
-
 /// `"a" is missing`, with the write that put it there.
 Mismatch about_key(const KeyAccess& keys, const Datum& key, const std::string& clause) {
   return {{}, brief_text(key) + ' ' + clause, keys.expectation(key).cause};
@@ -73,9 +71,6 @@ std::optional<Mismatch> check_rows(KeyAccess& keys, const KeyRange& range,
   for (const Datum& row : rows) {
     if (auto wrong = check_row(keys, row)) return wrong;
   }
-  // A full page says nothing of the keys behind it.
-  const bool is_full = range.bounds["limit"].number() == static_cast<double>(rows.size());
-  const int direction = range.bounds["reverse"].is_true() ? -1 : 1;
   auto next = listed.begin();
   bool may_have_rows = false;
   const auto [first, last] = range.within(keys.space());
@@ -85,7 +80,7 @@ std::optional<Mismatch> check_rows(KeyAccess& keys, const KeyRange& range,
     while (next != listed.end() && **next < key) ++next;
     if (next != listed.end() && **next == key) continue;
     if (entry->second.versions.size() == 1 && keys.may_be_absent(entry->second)) continue;
-    if (is_full && !rows.empty() && direction * key.compare(key_of_row(rows.back())) > 0) continue;
+    if (range.is_behind_page(key, rows)) continue;
     if (range.contains(key) && !keys.sees_absent(key)) return about_key(keys, key, "is missing");
   }
   if (!may_have_rows) keys.decide();
@@ -113,6 +108,18 @@ std::pair<Space::iterator, Space::iterator> KeyRange::within(Space& space) const
   const auto first = space.lower_bound(low);
   if (high.is_null()) return {first, space.end()};
   return {first, high < low ? first : space.upper_bound(high)};
+}
+
+bool KeyRange::is_behind_page(const Datum& key, const std::vector<Datum>& rows) const {
+  if (rows.empty() || bounds["limit"].number() != static_cast<double>(rows.size())) return false;
+  return (bounds["reverse"].is_true() ? -1 : 1) * key.compare(key_of_row(rows.back())) > 0;
+}
+
+KeyRange range_of(const Invocation& call, const Contract& contract) {
+  const std::string_view letters = row_of(call.verb).arguments;
+  if (letters == "p") return {{}, call.arguments.at(0).text(), contract.is_sorted};
+  if (letters.empty()) return {{}, std::nullopt, contract.is_sorted};
+  return {call.arguments.at(0), std::nullopt, true};
 }
 
 std::optional<Mismatch> check_listing(KeyAccess& keys, const KeyRange& range, const Datum& result) {
@@ -192,9 +199,7 @@ std::optional<Mismatch> check_keys_with(KeyAccess& keys, const Datum& value, con
   return std::nullopt;
 }
 
-// A move is a scan with a limit of 1 from where the cursor stands.
-std::optional<Mismatch> check_move(KeyAccess& keys, OpenCursor& cursor, const Invocation& move,
-                                   const Datum& result) {
+KeyRange range_ahead(const OpenCursor& cursor, const Invocation& move) {
   const bool descends = cursor.range["reverse"].is_true() != (move.verb == ApiVerb::kPrev);
   Datum bounds =
       cursor.range.with("limit", Datum::of_number(1)).with("reverse", Datum::of_boolean(descends));
@@ -205,8 +210,13 @@ std::optional<Mismatch> check_move(KeyAccess& keys, OpenCursor& cursor, const In
   } else if (cursor.at) {
     bounds = bounds.with(inclusive, {}).with(exclusive, *cursor.at);
   }
+  return {std::move(bounds), std::nullopt, true};
+}
+
+std::optional<Mismatch> check_move(KeyAccess& keys, OpenCursor& cursor, const Invocation& move,
+                                   const Datum& result) {
   const bool is_end = result.is_null() || keys.is_absent(result);
-  const KeyRange ahead{std::move(bounds), std::nullopt, true};
+  const KeyRange ahead = range_ahead(cursor, move);
   std::optional<Mismatch> wrong =
       check_rows(keys, ahead, is_end ? std::vector<Datum>() : std::vector{result});
   if (!is_end) cursor.at = key_of_row(result);

@@ -19,7 +19,17 @@ struct KeyRange {
   [[nodiscard]] bool contains(const Datum& key) const;
   /// A part of `space` outside which it contains no key.
   [[nodiscard]] std::pair<Space::iterator, Space::iterator> within(Space& space) const;
+  /// Whether `rows` reach the limit before `key`, and so say nothing of it.
+  [[nodiscard]] bool is_behind_page(const Datum& key, const std::vector<Datum>& rows) const;
 };
+
+/// Of a call that takes a prefix, a range or no argument.
+[[nodiscard]] KeyRange range_of(const Invocation& call, const Contract& contract);
+/// A move is a scan with a limit of 1 from where the cursor stands.
+[[nodiscard]] KeyRange range_ahead(const OpenCursor& cursor, const Invocation& move);
+[[nodiscard]] inline const Datum& key_of_row(const Datum& row) {
+  return row.is_list() ? row.at(0) : row;
+}
 
 /// `result` has keys, or [key, value] pairs.
 [[nodiscard]] std::optional<Mismatch> check_listing(KeyAccess& keys, const KeyRange& range,

@@ -41,9 +41,7 @@ KeyAccess::KeyAccess(MapState& state, const Contract& contract, const ApiCall& c
           &state.spaces[state.cursors.contains(call.invocation.on) ? Datum() : call.invocation.on]),
       narrows_(contract.sees_latest() && mode.effect == Effect::kCertain) {}
 
-bool KeyAccess::is_absent(const Datum& result) const {
-  return result.is_null() ? !contract_.stores_null : result["$"] == "undefined";
-}
+bool KeyAccess::is_absent(const Datum& result) const { return contract_.is_absent(result); }
 
 bool KeyAccess::may_be_gone(const Version& version) const {
   if (version.holds == Holds::kNothing || version.holds == Holds::kAnything) return true;

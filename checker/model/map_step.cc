@@ -327,20 +327,13 @@ class MapStep {
     return wrong;
   }
 
-  [[nodiscard]] KeyRange range_of_call() const {
-    const std::string_view letters = row_of(call_.verb).arguments;
-    if (letters == "p") return {{}, argument(0).text(), contract_.is_sorted};
-    if (letters.empty()) return {{}, std::nullopt, contract_.is_sorted};
-    return {argument(0), std::nullopt, true};
-  }
-
   /// The store's own range calls may or may not reach into its namespaces.
   [[nodiscard]] bool may_reach_namespaces() const {
     return call_.on.is_null() && state_.spaces.rbegin()->first.is_text();
   }
 
   void delete_range() {
-    const KeyRange range = range_of_call();
+    const KeyRange range = range_of(call_, contract_);
     const auto [first, last] = range.within(keys_.space());
     for (auto entry = first; entry != last; ++entry) {
       if (range.contains(entry->first)) erase(entry->first);
@@ -358,7 +351,7 @@ class MapStep {
     if (call_.verb == ApiVerb::kValues) return check_values(keys_, result());
     if (call_.verb == ApiVerb::kKeysWith) return check_keys_with(keys_, argument(0), result());
     const bool counts = call_.verb == ApiVerb::kSize || call_.verb == ApiVerb::kCount;
-    return (counts ? check_count : check_listing)(keys_, range_of_call(), result());
+    return (counts ? check_count : check_listing)(keys_, range_of(call_, contract_), result());
   }
 
   Wrong on_handle() {

@@ -7,6 +7,7 @@
 
 #include "checker/model/linearize.h"
 #include "checker/model/models.h"
+#include "checker/model/replicas.h"
 
 namespace causalcheck::model {
 namespace {
@@ -102,7 +103,45 @@ void complete_decided(const History& history, Result& result) {
   }
 }
 
+/// Without read-your-writes, even one client may miss its own calls.
+bool needs_views(const History& history, const Contract& contract) {
+  return contract.has_weak_operations() &&
+         (!contract.reads_own_writes ||
+          std::ranges::any_of(history.api_calls,
+                              [](const ApiCall& one) { return one.client != 0; }));
+}
+
+/// A store that does not claim to detect corruption may lose any write to it, and must invent none.
+Result check_damaged_map(const History& history, const Contract& contract) {
+  const auto damage = std::ranges::find(history.faults, "corruption", &FaultWindow::kind);
+  if (damage == history.faults.end() || is_claimed(history.declared, Guarantee::kNoLostWrites)) {
+    return check_map(history, contract);
+  }
+  History intact = history;
+  std::erase_if(intact.api_calls, [&](const ApiCall& call) { return call.start > damage->start; });
+  Contract lossy = contract;
+  lossy.reads_own_writes = lossy.is_linearizable = false;
+  lossy.is_serializable = lossy.is_strictly_serializable = false;
+  Result result = check_map(intact, contract);
+  result.add(check_map(history, lossy));
+  return result;
+}
+
 }  // namespace
+
+bool Failure::involves(std::size_t other) const {
+  return other == call || other == mismatch.cause || std::ranges::count(chain, other) > 0 ||
+         std::ranges::count(related, other) > 0;
+}
+
+void Result::add(Result other) {
+  keep_earlier(std::move(other.failure), failure);
+  checked += other.checked;
+  for (std::size_t i = 0; i < other.decided.size(); ++i) {
+    if (other.decided[i]) decide(i);
+  }
+  is_undecided = is_undecided || other.is_undecided;
+}
 
 bool is_settled_by_crash(const ApiCall& call, const History& history, const Contract& contract) {
   if (!contract.is_in_folder || call.reply.status != ApiReply::Status::kFailed) return false;
@@ -184,17 +223,12 @@ Result check_calls(const History& history, const OwnModel& own) {
   const Contract contract = contract_of(history.api_calls.front().reply.result, history.declared);
   Result result;
   if (has_own_model(history)) {
-    result = check_own(history, contract, own ? own : recorded_model(history));
+    const auto check = needs_views(history, contract) ? &check_weak_own : &check_own;
+    result = check(history, contract, own ? own : recorded_model(history));
   } else {
-    result = check_map(history, contract);
+    result = check_damaged_map(history, contract);
     for (const auto check : {&check_eviction, &check_queue, &check_watches}) {
-      Result other = check(history, contract);
-      keep_earlier(std::move(other.failure), result.failure);
-      result.checked += other.checked;
-      for (std::size_t i = 0; i < other.decided.size(); ++i) {
-        if (other.decided[i]) result.decide(i);
-      }
-      result.is_undecided = result.is_undecided || other.is_undecided;
+      result.add(check(history, contract));
     }
   }
   keep_earlier(first_broken_call(history, contract), result.failure);
@@ -215,9 +249,18 @@ const ApiCall* first_unexplained(const History& history) {
   return nullptr;
 }
 
+std::optional<Failure> failure_of(Guarantee id, const History& history) {
+  return id == Guarantee::kModel ? check_calls(history).failure
+                                 : check_replicas(history)[id].failure;
+}
+
 std::optional<Failure> failure_or_error(const History& history) {
   std::optional<Failure> failure = check_calls(history).failure;
-  const ApiCall* const error = failure ? nullptr : first_unexplained(history);
+  if (failure) return failure;
+  for (auto& [id, result] : check_replicas(history)) {
+    if (result.failure) return std::move(result.failure);
+  }
+  const ApiCall* const error = first_unexplained(history);
   if (error != nullptr) failure = {static_cast<std::size_t>(error - history.api_calls.data())};
   return failure;
 }

@@ -37,6 +37,11 @@ struct Failure {
   std::vector<std::size_t> race{};
   /// Of a watch: the guarantee that it breaks. `mismatch.detail` is then a whole sentence.
   std::string of_watch{};
+  /// Of a stale read: calls from the write that it misses to `call`. Each happened before the next.
+  std::vector<std::size_t> chain{};
+  std::vector<std::size_t> related{};  // further calls that the proof needs
+
+  [[nodiscard]] bool involves(std::size_t other) const;
 };
 
 struct Result {
@@ -48,6 +53,8 @@ struct Result {
   /// rejected another plausible result, and a write if such a read showed its effect.
   std::vector<bool> decided{};
 
+  /// Of another check of the same history.
+  void add(Result other);
   void decide(std::size_t call) {
     if (call >= decided.size()) decided.resize(call + 1);
     decided[call] = true;
@@ -80,7 +87,10 @@ inline constexpr const char* kNoReturn = "it did not return in time (--call-time
 /// The first call whose error neither a fault nor the model accounts for; null if there is none.
 [[nodiscard]] const ApiCall* first_unexplained(const History& history);
 
-/// The failure that `check_calls` finds, or else that call.
+/// What breaks `id`, which is `model` or a guarantee of replicas.
+[[nodiscard]] std::optional<Failure> failure_of(Guarantee id, const History& history);
+
+/// The failure of the model, of the first guarantee that breaks, or else that call.
 [[nodiscard]] std::optional<Failure> failure_or_error(const History& history);
 
 /// The kind of `failure`, for its fingerprint: "get after clear", "error in scan".

@@ -13,6 +13,13 @@ namespace causalcheck::model {
 [[nodiscard]] Result check_own(const History& history, const Contract& contract,
                                const OwnModel& own);
 
+/// The search for views is exponential, so it checks only so many calls of a run.
+inline constexpr std::size_t kWeakOwnCallsMax = 8;
+[[nodiscard]] Result check_weak_own(const History& history, const Contract& contract,
+                                    const OwnModel& own);
+
+[[nodiscard]] bool has_only_transactions(const History& history);
+
 /// Whether `call`, which has no answer, had its effect by its end if it ever had one: only the
 /// death of the store's process can have kept the answer away.
 [[nodiscard]] bool is_settled_by_crash(const ApiCall& call, const History& history,

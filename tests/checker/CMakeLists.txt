@@ -12,6 +12,7 @@ causalcheck_add_tests(NAME checker_tests SANITIZED
     lost_updates_test.cc
     number_rows_test.cc
     races_test.cc
+    session_order_test.cc
     shorthand_test.cc
     snapshot_group.h
   DEPS causalcheck::checker causalcheck::random_histories rapidcheck)

@@ -1,0 +1,349 @@
+#include "checker/model/accesses.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "checker/model/map_ranges.h"
+
+namespace causalcheck::model {
+namespace {
+
+using Leaves = KeyWrite::Leaves;
+using Shows = KeyRead::Shows;
+
+class Projection {
+ public:
+  Projection(const History& history, const Contract& contract)
+      : calls_(history.api_calls), contract_(contract) {
+    made_.calls.resize(calls_.size());
+  }
+
+  // A range covers keys that only later calls write, so named keys come first.
+  Accesses make() && {
+    for_each_call(&Projection::add_named_writes);
+    for_each_call(&Projection::add_range_deletes);
+    for (AccessedKey& key : made_.keys) {
+      std::ranges::stable_sort(key.writes, {}, [&](std::size_t i) { return made_.writes[i].call; });
+    }
+    const auto keys = static_cast<double>(made_.keys.size());
+    made_.may_evict = contract_.evicts || keys > contract_.capacity.value_or(keys);
+    for_each_call(&Projection::add_reads);
+    return std::move(made_);
+  }
+
+ private:
+  struct Handle {
+    std::size_t opened_by = 0;
+    OpenCursor cursor{};
+  };
+
+  [[nodiscard]] const ApiCall& call() const { return calls_[now_]; }
+  [[nodiscard]] ApiVerb verb() const { return call().invocation.verb; }
+  [[nodiscard]] const Datum& argument(std::size_t i) const {
+    return call().invocation.arguments.at(i);
+  }
+  [[nodiscard]] const Datum& result() const { return call().reply.result; }
+  [[nodiscard]] CallAccesses& accesses() { return made_.calls[now_]; }
+  /// The store's own range calls may or may not reach into its namespaces.
+  [[nodiscard]] bool may_reach_namespaces() const {
+    return space_.is_null() && !ids_.empty() && ids_.rbegin()->first.is_text();
+  }
+
+  void for_each_call(void (Projection::*add)()) {
+    for (now_ = 1; now_ < calls_.size(); ++now_) {
+      if (!call().reply.is_ok() && !call().reply.is_unknown()) continue;
+      if (row_of(verb()).reach == ApiReach::kQueue || verb() >= ApiVerb::kOperation) continue;
+      space_ = call().invocation.on;
+      (this->*add)();
+    }
+  }
+
+  [[nodiscard]] double duration_ms() const {
+    double first = kNoExpiry;
+    double last = 0;
+    for (const ApiCall& one : calls_) {
+      if (one.reply.returned_ms != 0) first = std::min(first, one.reply.called_ms);
+      last = std::max(last, one.reply.returned_ms);
+    }
+    return std::max(last - first, 0.0);
+  }
+
+  std::size_t key_named(const Datum& name) {
+    const auto [found, is_new] = ids_[space_].try_emplace(name, made_.keys.size());
+    if (is_new) {
+      made_.keys.push_back({space_, name, {made_.writes.size()}});
+      made_.writes.push_back({.key = found->second});
+      if (contract_.ttl_ms > 0) note_expiry(found->second, contract_.ttl_ms);
+    }
+    return found->second;
+  }
+
+  void note_expiry(std::size_t key, double ttl_ms) {
+    if (ttl_ms <= duration_ms_ + kExpirySlackMs) made_.keys[key].may_expire = true;
+  }
+
+  KeyWrite& write(std::size_t key, Leaves leaves, Datum value = {}) {
+    made_.keys[key].writes.push_back(made_.writes.size());
+    accesses().writes.push_back(made_.writes.size());
+    return made_.writes.emplace_back(
+        KeyWrite{now_, key, leaves, std::move(value), call().reply.is_ok()});
+  }
+
+  // Replicas may merge the updates of several clients into a value that none of them saw.
+  void update(std::size_t key, const Datum& by) {
+    write(key, Leaves::kSomeValue).adds = by.number() + static_cast<double>(by.text().size());
+  }
+
+  /// Whether the result of a write of one key says that its condition did not hold.
+  [[nodiscard]] bool has_declined() const {
+    if (!call().reply.is_ok() || row_of(verb()).returns == '-') return false;
+    if (verb() == ApiVerb::kGetOrPut) return result() != argument(1);
+    return row_of(verb()).returns == 'v' ? contract_.is_absent(result()) : result().is_false();
+  }
+
+  void add_named_writes() {
+    const ApiVerbRow& row = row_of(verb());
+    if (!row.writes || row.reach == ApiReach::kStore || space_.is_number()) return;
+    if (row.reach == ApiReach::kKey) return add_write_of(key_named(argument(0)));
+    for (const Datum& item : argument(0).items()) {
+      if (row.arguments == "K") write(key_named(item), Leaves::kNothing);
+      if (row.arguments == "P") write(key_named(item.at(0)), Leaves::kValue, item.at(1));
+      if (item["op"] == "put") write(key_named(item["key"]), Leaves::kValue, item["value"]);
+      if (item["op"] == "delete") write(key_named(item["key"]), Leaves::kNothing);
+      if (item["op"] == "append") write(key_named(item["key"]), Leaves::kSomeValue);
+    }
+  }
+
+  void add_write_of(std::size_t key) {
+    if (verb() == ApiVerb::kExpire) return note_expiry(key, argument(1).number());
+    if (verb() == ApiVerb::kPutExpiring) note_expiry(key, argument(2).number());
+    if (row_of(verb()).arguments == "k") {
+      // A store may or may not write a tombstone for a key that it finds empty.
+      write(key, Leaves::kNothing).is_certain = call().reply.is_ok() && !has_declined();
+    }
+    if (row_of(verb()).arguments == "k" || has_declined()) return;
+    if (verb() == ApiVerb::kIncrement || verb() == ApiVerb::kAppend)
+      return update(key, argument(1));
+    const bool deletes = verb() == ApiVerb::kPutIf && argument(1).is_null();
+    write(key, deletes ? Leaves::kNothing : Leaves::kValue, argument(1));
+  }
+
+  void add_range_deletes() {
+    if (!row_of(verb()).writes || row_of(verb()).reach != ApiReach::kStore) return;
+    for (const std::size_t key : keys_in(range_of(call().invocation, contract_))) {
+      write(key, Leaves::kNothing);
+    }
+    for (std::size_t key = 0; may_reach_namespaces() && key < made_.keys.size(); ++key) {
+      if (made_.keys[key].space.is_text()) write(key, Leaves::kNothing).is_certain = false;
+    }
+  }
+
+  [[nodiscard]] std::vector<std::size_t> keys_in(const KeyRange& range) {
+    std::vector<std::size_t> keys;
+    for (const auto& [name, key] : ids_[space_]) {
+      if (range.contains(name)) keys.push_back(key);
+    }
+    return keys;
+  }
+
+  void read(const Datum& name, Shows shows, Datum value = {}) {
+    const std::map<Datum, std::size_t>& ids = ids_[space_];
+    const auto found = ids.find(name);
+    if (found == ids.end() || made_.keys[found->second].may_expire) return;
+    if (made_.may_evict && (shows == Shows::kNothing || shows == Shows::kOtherThanValue)) return;
+    if (std::ranges::count(written_here_, name) > 0) return;
+    accesses().reads.push_back({found->second, shows, std::move(value)});
+  }
+  void read_value(const Datum& name, const Datum& value) {
+    contract_.is_absent(value) ? read(name, Shows::kNothing) : read(name, Shows::kValue, value);
+  }
+  void read_presence(const Datum& name, bool is_present) {
+    read(name, is_present ? Shows::kSomeValue : Shows::kNothing);
+  }
+
+  void add_reads() {
+    accesses().as_of = now_;
+    written_here_.clear();
+    if (space_.is_number()) return add_reads_of_handle();
+    if (!call().reply.is_ok()) return;
+    if (row_of(verb()).returns != 'h') return add_reads_of_store();
+    handles_[call().invocation.handle] = {now_, {space_, argument(0)}};
+  }
+
+  void add_reads_of_store() {
+    if (row_of(verb()).reach == ApiReach::kKey) return add_read_of(argument(0));
+    if (verb() <= ApiVerb::kTransact) return add_named_reads();
+    if (verb() <= ApiVerb::kKeysWith && !may_reach_namespaces()) add_range_reads();
+  }
+
+  void add_reads_of_handle() {
+    const auto found = handles_.find(space_.number());
+    if (found == handles_.end()) return;
+    // After a move without an answer, the position of a cursor is unknown.
+    if (!call().reply.is_ok()) return static_cast<void>(handles_.erase(found));
+    OpenCursor& cursor = found->second.cursor;
+    space_ = cursor.space;
+    accesses().as_of = returns_notifications(verb()) ? 0 : found->second.opened_by;
+    if (returns_notifications(verb())) {
+      for (const Datum& event : result()["events"].items())
+        read_value(event["key"], event["value"]);
+    } else if (verb() >= ApiVerb::kNext && verb() <= ApiVerb::kSeek) {
+      const bool is_end = result().is_null() || contract_.is_absent(result());
+      add_listing(range_ahead(cursor, call().invocation),
+                  is_end ? std::vector<Datum>() : std::vector{result()});
+      if (!is_end) cursor.at = key_of_row(result());
+    } else if (!row_of(verb()).writes) {
+      add_reads_of_store();
+    }
+  }
+
+  void add_read_of(const Datum& name) {
+    switch (verb()) {
+      case ApiVerb::kGet:
+      case ApiVerb::kTake:
+        read_value(name, result());
+        break;
+      case ApiVerb::kHas:
+      case ApiVerb::kRemove:
+        read_presence(name, result().is_true());
+        break;
+      case ApiVerb::kPutIfAbsent:
+        read_presence(name, has_declined());
+        break;
+      case ApiVerb::kPutIf:
+        argument(2).is_null()
+            ? read_presence(name, has_declined())
+            : read(name, has_declined() ? Shows::kOtherThanValue : Shows::kValue, argument(2));
+        break;
+      case ApiVerb::kGetOrPut:
+        if (has_declined()) return read_value(name, result());
+        add_read_before_own_value(name);
+        break;
+      case ApiVerb::kIncrement:
+        return add_read_of_increment(name);
+      default:
+        return;
+    }
+    if (!row_of(verb()).writes) return;
+    accesses().observes = !has_declined();
+    accesses().is_exchange = !has_declined() && !accesses().reads.empty();
+  }
+
+  // A getOrPut that returns its argument may have found that value, if another call writes it too.
+  void add_read_before_own_value(const Datum& name) {
+    KeyWrite& own = made_.writes[accesses().writes.front()];
+    const KeyRead found{own.key, Shows::kValue, own.value};
+    own.is_certain = std::ranges::count_if(made_.keys[own.key].writes, [&](std::size_t i) {
+                       return found.may_show(made_.writes[i]);
+                     }) == 1;
+    if (own.is_certain) read_presence(name, false);
+  }
+
+  // If nothing puts a value and all amounts are positive, only an empty key gives the amount back.
+  void add_read_of_increment(const Datum& name) {
+    if (has_declined()) return;
+    const auto only_grows = [this](std::size_t i) {
+      return made_.writes[i].leaves == Leaves::kNothing || made_.writes[i].adds > 0;
+    };
+    if (!std::ranges::all_of(made_.keys[key_named(name)].writes, only_grows)) return;
+    read_presence(name, counter_in(result()) != argument(1).number());
+  }
+
+  void add_named_reads() {
+    const std::vector<Datum>& items = argument(0).items();
+    for (std::size_t i = 0; i < items.size() && result().items().size() == items.size(); ++i) {
+      const Datum& answer = result().at(i);
+      if (verb() == ApiVerb::kGetMany) {
+        read_value(items[i], answer);
+      } else if (verb() == ApiVerb::kHasMany) {
+        read_presence(items[i], answer.is_true() || answer.number() > 0);
+      } else if (items[i]["op"] == "get") {
+        read_value(items[i]["key"], answer);
+      } else if (items[i]["op"] == "scan") {
+        add_listing({items[i]["range"]}, answer.items());
+      } else {
+        written_here_.push_back(items[i]["key"]);
+      }
+    }
+  }
+
+  void add_range_reads() {
+    const KeyRange range =
+        verb() == ApiVerb::kKeysWith ? KeyRange{} : range_of(call().invocation, contract_);
+    if (verb() == ApiVerb::kSize || verb() == ApiVerb::kCount) {
+      if (result().is_number()) accesses().count = {keys_in(range), result().number()};
+    } else if (verb() == ApiVerb::kValues) {
+      add_values(keys_in(range));
+    } else if (verb() == ApiVerb::kKeysWith) {
+      for (const auto& [name, key] : ids_[space_]) {
+        const bool is_listed = std::ranges::count(result().items(), name) > 0;
+        read(name, is_listed ? Shows::kValue : Shows::kOtherThanValue, argument(0));
+      }
+    } else {
+      add_listing(range, result().items());
+    }
+  }
+
+  // A key is empty if none of its values is listed, and shows a value that only it has had.
+  void add_values(const std::vector<std::size_t>& keys) {
+    std::map<Datum, std::vector<std::size_t>> holders;
+    for (const Datum& value : result().items()) holders[value];
+    std::vector<std::size_t> empty;
+    for (const std::size_t key : keys) {
+      bool is_listed = false;
+      for (const std::size_t i : made_.keys[key].writes) {
+        const KeyWrite& one = made_.writes[i];
+        if (one.leaves == Leaves::kSomeValue) return;
+        const auto found = one.leaves == Leaves::kValue ? holders.find(one.value) : holders.end();
+        if (found != holders.end()) found->second.push_back(key);
+        is_listed = is_listed || found != holders.end();
+      }
+      if (!is_listed) empty.push_back(key);
+    }
+    for (const std::size_t key : empty) read_presence(made_.keys[key].name, false);
+    for (const auto& [value, of] : holders) {
+      if (!of.empty() && of.front() == of.back()) read_value(made_.keys[of.front()].name, value);
+    }
+  }
+
+  void add_listing(const KeyRange& range, const std::vector<Datum>& rows) {
+    if (may_reach_namespaces()) return;
+    std::vector<Datum> listed;
+    for (const Datum& row : rows) {
+      row.is_list() ? read(row.at(0), Shows::kValue, row.at(1)) : read_presence(row, true);
+      listed.push_back(key_of_row(row));
+    }
+    std::sort(listed.begin(), listed.end());
+    for (const auto& [name, key] : ids_[space_]) {
+      if (!range.contains(name) || range.is_behind_page(name, rows)) continue;
+      if (!std::binary_search(listed.begin(), listed.end(), name)) read_presence(name, false);
+    }
+  }
+
+  const std::vector<ApiCall>& calls_;
+  const Contract& contract_;
+  const double duration_ms_ = duration_ms();
+  Accesses made_{};
+  std::map<Datum, std::map<Datum, std::size_t>> ids_{};  // of the keys, by namespace and name
+  std::map<double, Handle> handles_{};
+  // Of the call that is being projected.
+  std::size_t now_ = 0;
+  Datum space_{};
+  std::vector<Datum> written_here_{};  // by earlier steps of its transaction
+};
+
+}  // namespace
+
+bool KeyRead::may_show(const KeyWrite& write) const {
+  if (shows == Shows::kOtherThanValue)
+    return write.leaves != Leaves::kValue || write.value != value;
+  if (shows == Shows::kValue && write.leaves == Leaves::kValue) return write.value == value;
+  return (shows == Shows::kNothing) == (write.leaves == Leaves::kNothing);
+}
+
+Accesses project(const History& history, const Contract& contract) {
+  return Projection(history, contract).make();
+}
+
+}  // namespace causalcheck::model

@@ -1,0 +1,73 @@
+#include "checker/model/replicas.h"
+
+#include <algorithm>
+
+#include "checker/model/models.h"
+
+namespace causalcheck::model {
+
+std::size_t settle_in(const History& history) {
+  const auto found = std::ranges::find_if(history.api_calls, [](const ApiCall& call) {
+    return call.invocation.verb == ApiVerb::kSettle;
+  });
+  return static_cast<std::size_t>(found - history.api_calls.begin());
+}
+
+std::string key_text(const AccessedKey& key) {
+  return brief_text(key.name) +
+         (key.space.is_text() ? " of namespace " + brief_text(key.space) : "");
+}
+
+std::optional<std::size_t> write_behind_count(
+    const KeyCount& counted, const Accesses& accesses, Position until, const History& history,
+    const std::function<bool(std::size_t write)>& is_possible) {
+  for (const bool is_empty : {true, false}) {
+    double keys = 0;  // that may be empty, or may have a value
+    std::optional<std::size_t> blamed;
+    for (const std::size_t key : counted.keys) {
+      bool may_be = accesses.keys[key].may_expire || (is_empty && accesses.may_evict);
+      std::optional<std::size_t> last;
+      for (const std::size_t i : accesses.keys[key].writes) {
+        const KeyWrite& write = accesses.writes[i];
+        if (history.api_calls[write.call].start > until) break;
+        if ((write.leaves == KeyWrite::Leaves::kNothing) != is_empty) continue;
+        may_be = may_be || is_possible(i);
+        last = i;
+      }
+      keys += may_be ? 1 : 0;
+      if (!may_be && last) blamed = last;
+    }
+    const auto all = static_cast<double>(counted.keys.size());
+    if (keys < (is_empty ? all - counted.count : counted.count)) return blamed;
+  }
+  return std::nullopt;
+}
+
+std::map<Guarantee, Result> check_replicas(const History& history) {
+  using enum Guarantee;
+  std::map<Guarantee, Result> results;
+  if (history.api_calls.empty() || has_own_model(history)) return results;
+  const Contract contract = contract_of(history.api_calls.front().reply.result, history.declared);
+  // A serializable transaction may read an old snapshot.
+  if (contract.sees_latest() || (contract.is_serializable && has_only_transactions(history))) {
+    return results;
+  }
+  const Accesses accesses = project(history, contract);
+  const auto claims = [&](Guarantee id) { return is_claimed(history.declared, id); };
+  for (const Guarantee id :
+       {kReadYourWrites, kMonotonicReads, kMonotonicWrites, kWritesFollowReads, kCausal}) {
+    // The order of writes shows only to a reader that never goes back.
+    const bool has_reader = id == kReadYourWrites || claims(kMonotonicReads) || claims(kCausal);
+    if (claims(id) && has_reader)
+      results[id] = check_session_order(id, history, contract, accesses);
+  }
+  if (claims(kNoLostUpdates)) {
+    results[kNoLostUpdates] = check_lost_updates(history, contract, accesses);
+  }
+  if (!claims(kConvergence)) return results;
+  results[kConvergence] = check_convergence(history, accesses);
+  if (claims(kNoLostWrites)) results[kNoLostWrites] = check_lost_writes(history, accesses);
+  return results;
+}
+
+}  // namespace causalcheck::model

@@ -1,0 +1,41 @@
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "checker/model/accesses.h"
+#include "checker/model/model.h"
+
+// The checks of a table whose reads need not show the latest write. docs/consistency.md defines
+// them.
+
+namespace causalcheck::model {
+
+/// The guarantees that are claimed and apply. `Result::checked` counts what could have broken each.
+[[nodiscard]] std::map<Guarantee, Result> check_replicas(const History& history);
+
+/// A session guarantee, or `causal`.
+[[nodiscard]] Result check_session_order(Guarantee id, const History& history,
+                                         const Contract& contract, const Accesses& accesses);
+
+/// Whether the reads after ApiVerb::kSettle agree, and whether they show any acknowledged write.
+[[nodiscard]] Result check_convergence(const History& history, const Accesses& accesses);
+[[nodiscard]] Result check_lost_writes(const History& history, const Accesses& accesses);
+
+/// Whether atomic verbs of several clients lost an update.
+[[nodiscard]] Result check_lost_updates(const History& history, const Contract& contract,
+                                        const Accesses& accesses);
+
+/// The index of ApiVerb::kSettle among the calls, or else their number.
+[[nodiscard]] std::size_t settle_in(const History& history);
+
+/// `"a"`, or `"a" of namespace "b"`.
+[[nodiscard]] std::string key_text(const AccessedKey& key);
+
+/// Why `counted` is impossible if each key shows one of the writes that are `possible`: a write
+/// that is not, and that would have moved the bound. None if the count is within the bounds.
+[[nodiscard]] std::optional<std::size_t> write_behind_count(
+    const KeyCount& counted, const Accesses& accesses, Position until, const History& history,
+    const std::function<bool(std::size_t write)>& is_possible);
+
+}  // namespace causalcheck::model
