@@ -58,6 +58,10 @@ struct ApiTable {
   /// keys get a prefix, and some verbs are left out (docs/your-data.md). A store that is served
   /// from its folder need not say so.
   bool disposable = false;
+
+  /// The same verbs for one client alone (docs/consistency.md). `token` is what the verb "close" of
+  /// an earlier connection returned, or null.
+  std::function<ApiTable(const std::string& client, const Datum& token)> connect{};
 };
 
 /// What a store is made from. It outlives the store.

@@ -116,7 +116,7 @@ class ApiBackend final : public Backend,
                                                       const ResumeToken* resume) override {
     if (plain_) return plain_->open(client, runtime, resume);
     if (!store_) return not_open();
-    return std::unique_ptr<Session>(std::make_unique<ApiSession>(*this));
+    return std::unique_ptr<Session>(std::make_unique<ApiSession>(*this, client.id));
   }
 
   [[nodiscard]] Result<std::vector<Entry>> drain(std::string_view topic, std::string_view node,
@@ -178,7 +178,7 @@ class ApiBackend final : public Backend,
     const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(1);
     std::size_t made = 0;
     for (ApiCall& call : calls) {
-      call.reply = store_->call(call.invocation);
+      call.reply = store_->call(call.invocation, call.client);
       call.end = 2 * ++made;
       call.start = call.end - 1;
       if (std::chrono::steady_clock::now() > until) break;
@@ -188,11 +188,11 @@ class ApiBackend final : public Backend,
 
   class ApiSession final : public CallSession {
    public:
-    explicit ApiSession(OffersApi& api) : api_(api) {}
+    ApiSession(OffersApi& api, ClientId client) : api_(api), client_(client) {}
     [[nodiscard]] Result<Reply> perform(const Call& call, Time) override {
       if (call.invocation == nullptr)
         return Error(ErrorCode::kUnavailable, "not a call of its API");
-      ApiCall made{*call.invocation, {}, 0, 1, 2};
+      ApiCall made{*call.invocation, {}, client_, 1, 2};
       if (const auto sent = api_.make_calls({&made, 1}); sent.has_error()) return sent.error();
       return Reply{.invoked = std::make_shared<ApiReply>(std::move(made.reply))};
     }
@@ -200,6 +200,7 @@ class ApiBackend final : public Backend,
    private:
     [[nodiscard]] Offer offer() const override { return {}; }
     OffersApi& api_;
+    const ClientId client_;
   };
 
   const MakeApiTable make_;

@@ -64,12 +64,14 @@ double OpenApiStore::now_ms() const {
 Datum OpenApiStore::offer() const {
   std::vector<Datum> verbs;
   for (const auto& [name, function] : table_->verbs) {
-    if (!name.starts_with("operation.")) verbs.emplace_back(name);
+    if (!name.starts_with("operation.") && !(name == "close" && table_->connect))
+      verbs.emplace_back(name);
   }
   for (const auto& [name, function] : table_->opens) {
     if (name != "namespace") verbs.emplace_back(name);
   }
   for (const auto& [name, function] : table_->watches) verbs.emplace_back(name);
+  const bool connects = table_->connect != nullptr;
   const ApiTable model = table_->reference ? table_->reference() : ApiTable{};
   return Datum::of_object({
       {"verbs", Datum::of_list(std::move(verbs))},
@@ -81,18 +83,20 @@ Datum OpenApiStore::offer() const {
       {"reference", Datum::of_boolean(true)},
       {"model_has_map", Datum::of_boolean(model.verbs.contains("put"))},
       {"overlaps", Datum::of_boolean(table_->is_thread_safe)},
-      {"cascade", Datum::of_boolean(takes_cascade(*table_))},
+      {"cascade", Datum::of_boolean(takes_cascade(*table_) && !connects)},
+      {"connects", Datum::of_boolean(connects)},
+      {"tokens", connects ? Datum::of_boolean(true) : Datum()},
       {"disposable", Datum::of_boolean(table_->disposable)},
       {"clock", Datum::of_boolean(true)},
       {"stretches", "sequential"},
   });
 }
 
-ApiReply OpenApiStore::call(const Invocation& call) {
+ApiReply OpenApiStore::call(const Invocation& call, ClientId client) {
   const auto one = is_thread_safe_ ? std::unique_lock<std::mutex>() : std::unique_lock(in_turn_);
   ApiReply reply{.called_ms = now_ms()};
   try {
-    std::optional<Datum> result = perform(call);
+    std::optional<Datum> result = perform(call, client);
     reply.status = result ? ApiReply::Status::kOk : ApiReply::Status::kSkipped;
     if (result && row_of(call.verb).returns != '-') reply.result = *std::move(result);
   } catch (const ApiRejected& refusal) {
@@ -104,43 +108,76 @@ ApiReply OpenApiStore::call(const Invocation& call) {
   return reply;
 }
 
-std::optional<Datum> OpenApiStore::perform(const Invocation& call) {
-  if (call.on.is_number()) return on_handle(call);
+std::optional<Datum> OpenApiStore::perform(const Invocation& call, ClientId client) {
+  if (call.on.is_number()) return on_handle(call, client);
   if (call.verb == ApiVerb::kWait) {
     moved_ms_ = moved_ms_ + call.arguments.at(0).number();
     return Datum();
   }
-  if (call.verb == ApiVerb::kDrain) return drain();
+  if (call.verb == ApiVerb::kDrain) return drain(client);
+  if (call.verb == ApiVerb::kReconnect)
+    return reconnect(client_label(client), call.arguments.at(0).text());
   if (opens_watch(call.verb)) {
-    if (function_for(table_of({})->watches, call) == nullptr) return std::nullopt;
-    const auto watch = std::make_shared<ApiWatch>(call, table_of({})->contract);
-    std::optional<Datum> result = on_watch(*watch, call);
+    if (function_for(table_of({}, client)->watches, call) == nullptr) return std::nullopt;
+    const auto watch = std::make_shared<ApiWatch>(call, table_->contract);
+    std::optional<Datum> result = on_watch(*watch, call, client);
     const std::lock_guard lock(mutex_);
     watches_[call.handle] = watch;
     return result;
   }
   if (call.verb != ApiVerb::kReopen) {
-    const std::shared_ptr<ApiTable> table = table_of(call.on);
+    const std::shared_ptr<ApiTable> table = table_of(call.on, client);
     return table == nullptr ? std::nullopt : on_table(*table, call);
   }
-  for (const Invocation& closing : closings_of_watches()) static_cast<void>(on_handle(closing));
+  for (const Invocation& closing : closings_of_watches())
+    static_cast<void>(on_handle(closing, client));
   const std::lock_guard lock(mutex_);
   handles_.clear();
   namespaces_.clear();
+  while (!connections_.empty()) disconnect(std::string(connections_.begin()->first));
   table_ = std::make_shared<ApiTable>();
   table_ = std::make_shared<ApiTable>(make_(*this));
   return Datum();
 }
 
-std::shared_ptr<ApiTable> OpenApiStore::table_of(const Datum& space) {
+std::shared_ptr<ApiTable> OpenApiStore::table_of(const Datum& space, ClientId client) {
   const std::lock_guard lock(mutex_);
-  if (space.is_null()) return table_;
-  const auto open = table_->opens.find("namespace");
-  std::shared_ptr<ApiTable>& table = namespaces_[space];
-  if (table == nullptr && open != table_->opens.end()) {
+  std::shared_ptr<ApiTable> own = table_;
+  if (table_->connect) {
+    const std::string name = client_label(client);
+    if (!connections_.contains(name)) {
+      connections_.emplace(name, std::make_shared<ApiTable>(table_->connect(name, tokens_[name])));
+    }
+    own = connections_[name];
+  }
+  if (space.is_null()) return own;
+  const auto open = own->opens.find("namespace");
+  std::shared_ptr<ApiTable>& table = namespaces_[{own.get(), space}];
+  if (table == nullptr && open != own->opens.end()) {
     table = std::make_shared<ApiTable>(open->second({space}));
   }
   return table;
+}
+
+void OpenApiStore::disconnect(const std::string& client) {
+  const auto taken = connections_.extract(client);
+  if (taken.empty()) return;
+  const ApiTable& table = *taken.mapped();
+  std::erase_if(namespaces_, [&table](const auto& one) { return one.first.first == &table; });
+  if (table.verbs.contains("close")) tokens_[client] = table.verbs.at("close")({});
+}
+
+std::optional<Datum> OpenApiStore::reconnect(const std::string& client, const std::string& giver) {
+  const std::lock_guard lock(mutex_);
+  // A client must not lose its session: to another one's token, or for want of any.
+  const auto open = connections_.find(giver);
+  if ((client != giver && tokens_.contains(client)) || !tokens_.contains(giver) ||
+      (open != connections_.end() && !open->second->verbs.contains("close"))) {
+    return std::nullopt;
+  }
+  disconnect(giver);
+  const Datum& token = tokens_[client] = tokens_[giver];
+  return Datum::of_boolean(!token.is_null());
 }
 
 std::optional<Datum> OpenApiStore::on_table(const ApiTable& table, const Invocation& call) {
@@ -161,12 +198,12 @@ std::optional<Datum> OpenApiStore::on_table(const ApiTable& table, const Invocat
   return made.message;
 }
 
-std::optional<Datum> OpenApiStore::on_handle(const Invocation& call) {
+std::optional<Datum> OpenApiStore::on_handle(const Invocation& call, ClientId client) {
   std::unique_lock lock(mutex_);
   if (const auto known = watches_.find(call.on.number()); known != watches_.end()) {
     const std::shared_ptr<ApiWatch> watch = known->second;
     lock.unlock();
-    return on_watch(*watch, call);
+    return on_watch(*watch, call, client);
   }
   const auto found = handles_.find(call.on.number());
   if (found == handles_.end()) return std::nullopt;
@@ -175,7 +212,7 @@ std::optional<Datum> OpenApiStore::on_handle(const Invocation& call) {
   lock.unlock();
   if (call.verb == ApiVerb::kClose) return Datum();
   if (handle.table == nullptr) {
-    return on_table(*table_of({}), {call.verb, call.way, Datum::of_list({handle.message})});
+    return on_table(*table_of({}, client), {call.verb, call.way, Datum::of_list({handle.message})});
   }
   const bool steps = call.verb == ApiVerb::kNext || call.verb == ApiVerb::kPrev;
   if (steps && !handle.can_move) return std::nullopt;
@@ -191,8 +228,9 @@ std::optional<Datum> OpenApiStore::on_handle(const Invocation& call) {
   return result;
 }
 
-std::optional<Datum> OpenApiStore::on_watch(ApiWatch& watch, const Invocation& call) {
-  const std::shared_ptr<ApiTable> table = table_of({});
+std::optional<Datum> OpenApiStore::on_watch(ApiWatch& watch, const Invocation& call,
+                                            ClientId client) {
+  const std::shared_ptr<ApiTable> table = table_of({}, client);
   const auto subscribe = [&](const Invocation& opening, std::int64_t after) {
     const ApiTable::Watch* const function = function_for(table->watches, opening);
     if (function == nullptr) throw ApiRejected("the store is not open");
@@ -221,9 +259,9 @@ std::vector<Invocation> OpenApiStore::closings_of_watches() {
   return all;
 }
 
-Datum OpenApiStore::drain() {
+Datum OpenApiStore::drain(ClientId client) {
   constexpr std::size_t kDrainedMax = 10'000;
-  const std::shared_ptr<ApiTable> table = table_of({});
+  const std::shared_ptr<ApiTable> table = table_of({}, client);
   std::vector<Datum> messages;
   while (messages.size() < kDrainedMax) {
     const Datum message = on_table(*table, {ApiVerb::kDequeue}).value_or(Datum());

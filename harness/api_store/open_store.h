@@ -27,7 +27,7 @@ class OpenApiStore final : private ApiEnvironment {
   /// As OffersApi::api_offer.
   [[nodiscard]] Datum offer() const;
   [[nodiscard]] const ApiTable& table() const { return *table_; }
-  [[nodiscard]] ApiReply call(const Invocation& call);
+  [[nodiscard]] ApiReply call(const Invocation& call, ClientId client = 0);
 
  private:
   struct Handle {
@@ -41,12 +41,16 @@ class OpenApiStore final : private ApiEnvironment {
   [[nodiscard]] double now_ms() const override;
 
   /// None if the call is skipped.
-  [[nodiscard]] std::optional<Datum> perform(const Invocation& call);
-  [[nodiscard]] std::optional<Datum> on_handle(const Invocation& call);
+  [[nodiscard]] std::optional<Datum> perform(const Invocation& call, ClientId client);
+  [[nodiscard]] std::optional<Datum> on_handle(const Invocation& call, ClientId client);
   [[nodiscard]] std::optional<Datum> on_table(const ApiTable& table, const Invocation& call);
-  [[nodiscard]] std::shared_ptr<ApiTable> table_of(const Datum& space);
-  [[nodiscard]] Datum drain();
-  [[nodiscard]] std::optional<Datum> on_watch(ApiWatch& watch, const Invocation& call);
+  [[nodiscard]] std::shared_ptr<ApiTable> table_of(const Datum& space, ClientId client);
+  [[nodiscard]] std::optional<Datum> reconnect(const std::string& client, const std::string& giver);
+  /// With `mutex_` held.
+  void disconnect(const std::string& client);
+  [[nodiscard]] Datum drain(ClientId client);
+  [[nodiscard]] std::optional<Datum> on_watch(ApiWatch& watch, const Invocation& call,
+                                              ClientId client);
   [[nodiscard]] std::vector<Invocation> closings_of_watches();
 
   const MakeApiTable& make_;
@@ -59,7 +63,9 @@ class OpenApiStore final : private ApiEnvironment {
   bool is_thread_safe_ = false;
   std::mutex in_turn_{};  // held during each call of a store that is not
   std::mutex mutex_{};    // guards the rest
-  std::map<Datum, std::shared_ptr<ApiTable>> namespaces_{};
+  std::map<std::string, std::shared_ptr<ApiTable>> connections_{};
+  std::map<std::string, Datum> tokens_{};  // of the clients that have had a connection
+  std::map<std::pair<const ApiTable*, Datum>, std::shared_ptr<ApiTable>> namespaces_{};
   std::map<double, Handle> handles_{};
   std::map<double, std::shared_ptr<ApiWatch>> watches_{};  // they outlast a reopening
 };

@@ -53,8 +53,16 @@ class OpenStore {
   #connections = new Map();
   /** @type {Map<string, any>} by client and name, likewise */
   #namespaces = new Map();
+  /** @type {Map<string, unknown>} by client: what the `close` of its last connection returned, if it has had one */
+  #tokens = new Map();
+  /** @type {Map<string, Promise<void>>} by client: a connection that is being closed */
+  #closing = new Map();
+  /** @type {Map<number, string>} the client of each session that owns a connection */
+  #sessions = new Map();
   /** @type {Map<number, Handle>} */
   #handles = new Map();
+  /** @type {Map<number, string>} the client of each snapshot and cursor */
+  #openers = new Map();
   /** @type {Map<number, Watch>} by handle; they outlast a reopening, to be resumed */
   #watches = new Map();
 
@@ -72,7 +80,7 @@ class OpenStore {
   tableFor(client, on) {
     let table = this.table;
     if (table.connect) {
-      if (!this.#connections.has(client)) this.#remember(this.#connections, client, table.connect(client));
+      if (!this.#connections.has(client)) this.#remember(this.#connections, client, after(this.#closing.get(client), () => this.#connect(client)));
       table = this.#connections.get(client);
     }
     if (typeof on !== 'string') return table;
@@ -81,10 +89,26 @@ class OpenStore {
     return this.#namespaces.get(name);
   }
 
+  /** @param {string} client */
+  #connect(client) {
+    const token = this.#tokens.get(client);
+    this.#tokens.set(client, token);
+    return token === undefined ? this.table.connect(client) : this.table.connect(client, token);
+  }
+
+  /** Gives `client` a new connection with the token of `giver`, and says whether there is one. @param {string} client @param {string} giver */
+  async #reconnect(client, giver) {
+    if (client !== giver && this.#tokens.has(client)) return SKIPPED;  // it would lose its own session
+    await this.disconnect(giver);
+    const token = this.#tokens.get(giver);
+    if (token !== undefined) this.#tokens.set(client, token);
+    return token !== undefined;
+  }
+
   /** @param {Map<string, any>} tables @param {string} name @param {any} made */
   #remember(tables, name, made) {
     tables.set(name, made);
-    if (isPromise(made)) made.then((table) => tables.set(name, table), () => tables.delete(name));
+    if (isPromise(made)) made.then((table) => tables.get(name) === made && tables.set(name, table), () => tables.get(name) === made && tables.delete(name));
   }
 
   /** The result of `call`, SKIPPED, or the promise of either. @param {Call} call */
@@ -95,6 +119,8 @@ class OpenStore {
     if (returns === 'h' && method.startsWith('watch')) return this.#watch(new Watch(client, method, args[0], this.encoder, this.contract), Number(handle));
     if (typeof on === 'number') return this.#callHandle(client, method, returns, args, on);
     if (method === 'wait') return (this.prefix ? clock.sleep(args[0]) : clock.wait(args[0], args[1])).then(() => null);
+    if (method === 'reconnect') return this.#reconnect(client, args[0]);
+    if (returns === 'h') this.#openers.set(Number(handle), client);
     if (method === 'reopen') return this.reopen().then(() => null);
     const table = this.tableFor(client, on);
     if (isPromise(table)) return table.then((own) => this.#callTable(own, method, returns, args, handle));
@@ -248,13 +274,37 @@ class OpenStore {
     });
   }
 
-  /** @param {string} client */
+  /** A late request has a second session of its client, which shares the connection. @param {number} session @param {string} client */
+  openSession(session, client) {
+    if (![...this.#sessions.values()].includes(client)) this.#sessions.set(session, client);
+  }
+
+  /** @param {number} session */
+  async closeSession(session) {
+    const client = this.#sessions.get(session);
+    this.#sessions.delete(session);
+    if (client !== undefined) await this.disconnect(client);
+  }
+
+  /** The client's next connection waits for this, to get its token. @param {string} client */
   async disconnect(client) {
-    for (const watch of this.#watches.values()) if (watch.client === client && this.table.connect) await watch.close();
-    const connection = await this.#connections.get(client);
+    if (!this.#connections.has(client)) return this.#closing.get(client);
+    const closed = this.#closeConnection(client, this.#connections.get(client));
     this.#connections.delete(client);
     for (const name of this.#namespaces.keys()) if (name.startsWith(`${client} `)) this.#namespaces.delete(name);
-    if (connection !== this.table) await connection?.close?.();
+    const forget = () => void this.#closing.delete(client);
+    this.#closing.set(client, closed.then(forget, forget));
+    return closed;
+  }
+
+  /** @param {string} client @param {any} opened a table, or the promise of one */
+  async #closeConnection(client, opened) {
+    for (const watch of this.#watches.values()) if (watch.client === client) await watch.close();
+    for (const [number, handle] of [...this.#handles].reverse()) {
+      if (this.#openers.get(number) === client && this.#handles.delete(number)) await handle.target?.close?.();
+    }
+    const connection = await opened;
+    if (connection !== this.table) this.#tokens.set(client, (await connection?.close?.()) ?? this.#tokens.get(client));
   }
 
   async close() {

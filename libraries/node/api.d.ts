@@ -33,6 +33,10 @@ export type Watcher<Target> = (target: Target, notify: Notify, after?: any) => u
 
 /** docs/whole-api.md says what each field means. */
 export interface Contract {
+  /** docs/consistency.md says what each level is held to. */
+  consistency?: 'eventual' | 'session' | 'causal' | 'linearizable';
+  /** Where causal order holds. */
+  scope?: 'key' | 'namespace' | 'all';
   keys?: 'number' | ('plain' | 'prefixes' | 'numeric' | 'reserved' | 'case' | 'separators' | 'symbols' | 'unicode' | 'long' | 'empty')[];
   values?: 'text' | 'json' | 'bytes' | 'number';
   stores_null?: boolean;
@@ -140,11 +144,19 @@ export interface Verbs {
 
   /** The same verbs for a part of the store with keys of its own. */
   namespace?(name: string): Soon<Verbs>;
-  /** The same verbs for one client alone. Without it all clients call this object. */
-  connect?(client: string): Soon<Verbs>;
+  /** The same verbs for one client alone. Without it all clients call this object. `token` is what the `close` of a connection returned. */
+  connect?(client: string, token?: any): Soon<Verbs>;
   close?(): unknown;
   crash?(node: string): unknown;
   restart?(node: string): unknown;
+  pause?(node: string): unknown;
+  resume?(node: string): unknown;
+  cut?(node: string): unknown;
+  heal?(node: string): unknown;
+  /** The node that takes writes now. Long faults aim at it. */
+  findLeader?(): Soon<string | null | undefined>;
+  /** Reads the data of one node alone, by which replicas are compared. */
+  getAt?(node: string, key: Key): unknown;
   contract?: Contract;
 }
 

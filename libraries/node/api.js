@@ -14,14 +14,18 @@ const {OpenStore, functionOf, isPromise} = require('./api-store.js');
 /** @typedef {import('./api-store.js').Table} Table */
 /** @typedef {import('./api').Options} Options */
 
-const NOT_VERBS = ['contract', 'operations', 'model', 'reference', 'namespace', 'connect', 'close', 'crash', 'restart'];
-const OF_THE_CASCADE = ['put', 'get', 'delete', 'putIf', 'getMany', 'list', 'transact', 'putExpiring', 'maintain', 'crash', 'restart'];
+const OF_NODES = ['crash', 'restart', 'pause', 'resume', 'cut', 'heal'];
+const NOT_VERBS = ['contract', 'operations', 'model', 'reference', 'namespace', 'connect', 'close', 'findLeader', 'getAt', ...OF_NODES];
+const OF_THE_CASCADE = ['put', 'get', 'delete', 'putIf', 'getMany', 'list', 'transact', 'putExpiring', 'maintain', 'findLeader', 'getAt', ...OF_NODES];
 
 /** @type {Map<string, Function[]>} The helpers that the adapter has used, each with the functions that a regression test needs for it. */
 const usedHelpers = new Map();
 
 /** @param {Function[]} functions */
 const sourceOf = (functions) => functions.join('\n\n').replace(/^ *(usedHelpers.*|\/\*\*.*\*\/)\n|\/\*\*.*?\*\/ /gm, '');
+
+/** Whether `connect` has a second parameter. Its length does not count one with a default. @param {Function} connect */
+const takesToken = (connect) => connect.length > 1 || /^[^(=]*\(\s*[\w$]+\s*,\s*[^\s)]/.test(String(connect).replace(/\/\*.*?\*\//gs, ''));
 
 /** What depends on the options. @param {Table} table */
 function offerOf(table) {
@@ -38,7 +42,8 @@ function offerOf(table) {
     throw new TypeError(`the operation ${name} needs run, and a model or a reference`);
   });
   return {verbs, contract: table.contract ?? {}, operations: Object.fromEntries(operations), namespaces: Boolean(table.namespace),
-          acks: Boolean(table.ack), reference: Boolean(table.reference), model_has_map: hasMap(table), connects: Boolean(table.connect)};
+          acks: Boolean(table.ack), reference: Boolean(table.reference), model_has_map: hasMap(table), connects: Boolean(table.connect),
+          tokens: table.connect ? takesToken(table.connect) : undefined};
 }
 
 /** Whether a cascade can run on it: that takes put and get of strings. @param {Table} table */
@@ -54,9 +59,9 @@ function plainStoreOf(table) {
     put() { throw new base.Rejected('the store has no put'); },
     get() { throw new base.Rejected('the store has no get'); },
     ...Object.fromEntries(methods.map((name) => [name, functionOf(table, name).bind(table)])),
-    ...(table.connect && {async connect(/** @type {string} */ client) {
-      const connection = await table.connect(client);
-      return {...plainStoreOf({...connection, connect: undefined}), close: () => connection === table || connection.close?.()};
+    ...(table.connect && {async connect(/** @type {string} */ client, /** @type {unknown[]} */ ...token) {
+      const connection = await table.connect(client, ...token);
+      return {...plainStoreOf({...connection, connect: undefined}), close: () => (connection === table ? undefined : connection.close?.())};
     }}),
   };
 }
@@ -143,10 +148,10 @@ class ApiAdapter {
     const read = async (/** @type {OpenStore} */ store) => JSON.stringify(await attempt(() => store.call(['A', 'get', 'v', [key]])));
     const before = await read(first);
     await attempt(() => first.call(['A', 'put', '-', [key, value]]));
-    const after = await read(first);
+    const after = await read(first), mayLag = Boolean(table.connect || contract.consistency === 'eventual');
     // Two stores that cannot be open at once share a file or a port.
     const second = await this.#open({}, '').catch(() => undefined);
-    const areApart = second !== undefined && await read(second) === before && await read(first) === after;
+    const areApart = second !== undefined && await read(second) === before && (mayLag || await read(first) === after);
     await attempt(async () => removeKey(await first.tableFor('A', null), key));
     if (second && !areApart) await attempt(async () => removeKey(await second.tableFor('A', null), key));
     await second?.close();
@@ -211,9 +216,6 @@ class ApiAdapter {
     return {};
   }
 
-  /** @type {Map<number, string>} */
-  #clients = new Map();
-
   /** @param {any} request */
   async #perform(request) {
     if (request.op === 'hello') return this.#hello();
@@ -230,13 +232,13 @@ class ApiAdapter {
         this.#model ??= new OwnModel(store.table, store.encoder);
         return {api: {steps: await this.#model.steps(request.state, request.calls)}};
       case 'open':
-        return void this.#clients.set(request.session, request.client.split('~')[0]);
+        return store.openSession(request.session, request.client.split('~')[0]);
       case 'close':
-        return store.disconnect(String(this.#clients.get(request.session)));
-      case 'crash':
-      case 'restart':
-        return void await store.table[request.op](request.node);
+        return store.closeSession(request.session);
+      case 'leader':
+        return {leader: (await store.table.findLeader?.()) ?? null};
       default:
+        if (OF_NODES.includes(request.op)) return void await store.table[request.op](request.node);
         throw new Error(`there is no ${request.op}`);
     }
   }

@@ -78,7 +78,9 @@ export interface Declaration {
   claims?: string[];
   waived?: string[];
   level?: 'fifo' | 'causal' | 'total';
-  scope?: 'all' | 'topic';
+  scope?: 'all' | 'key' | 'topic';
+  /** The level that the store is held to (docs/consistency.md). */
+  consistency?: 'eventual' | 'session' | 'causal' | 'linearizable';
   retries?: 'none' | 'at-least-once';
   nodes?: string[];
   /** 'partial' if a node need not hold every write, as with shards or quorums without repair. */

@@ -68,7 +68,7 @@ function replicaOf(store, node) {
 }
 
 /** The fields of `hello` in the exec protocol. */
-const FIELDS = ['claims', 'waived', 'offers', 'level', 'scope', 'retries', 'slots', 'reads', 'keeps', 'deletes', 'revisions',
+const FIELDS = ['consistency', 'claims', 'waived', 'offers', 'level', 'scope', 'retries', 'slots', 'reads', 'keeps', 'deletes', 'revisions',
                 'powers', 'concurrency', 'lag_ms', 'nodes', 'replicas', 'failover_ms', 'reads_nodes', 'process_per_client',
                 'in_turn', 'push', 'protocol', 'folder', 'closes', 'turns', 'lock_step', 'pairs_clients', 'transact_any_order',
                 'remounts', 'detects_corruption', 'strict', 'untested'];
@@ -173,7 +173,7 @@ function declared(store, declaration) {
   }
   if ('put' in store && 'get' in store) {
     // What the protocol assumes of keys without revisions. The other two session guarantees need a whole log.
-    const claims = declaration.slots ? {claims: ['read-your-writes', 'monotonic-reads']} : {};
+    const claims = declaration.slots && !declaration.consistency ? {claims: ['read-your-writes', 'monotonic-reads']} : {};
     return {protocol: 2, keeps: 'latest', deletes: store.delete ? 'nothing' : 'none', powers, ...claims};
   }
   if ('commit' in store && 'read' in store) {

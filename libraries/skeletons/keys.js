@@ -37,4 +37,4 @@ class Store {
   // maintain()                     compacts or vacuums
 }
 
-causalcheck.serve(new Store());
+causalcheck.serve(new Store(), {scope: 'all'});  // causal order holds across keys

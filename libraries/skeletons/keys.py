@@ -36,4 +36,4 @@ class Store:
 
 
 if __name__ == "__main__":
-    causalcheck.serve(Store())
+    causalcheck.serve(Store(), scope="all")  # causal order holds across keys

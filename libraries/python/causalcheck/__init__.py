@@ -189,7 +189,7 @@ _GRACE_S = 0.5  # the protocol ignores no response that comes sooner
 
 
 # The fields of `hello` in the exec protocol.
-_FIELDS = ("claims", "waived", "offers", "level", "scope", "retries", "slots", "reads", "keeps", "deletes", "revisions",
+_FIELDS = ("consistency", "claims", "waived", "offers", "level", "scope", "retries", "slots", "reads", "keeps", "deletes", "revisions",
            "powers", "concurrency", "lag_ms", "nodes", "replicas", "failover_ms", "reads_nodes", "process_per_client",
            "in_turn", "push", "protocol", "folder", "closes", "turns", "lock_step", "pairs_clients", "remounts", "detects_corruption",
            "transact_any_order", "strict", "untested")
@@ -290,7 +290,7 @@ def _declared(store: object, declaration: _Json) -> _Json:
     powers += sorted({power for method, power in _KEY_POWERS.items() if _has(store, method)})
     deletes = "nothing" if _has(store, "delete") else "none"
     # What the protocol assumes of keys without revisions. The other two session guarantees need a whole log.
-    claims = {"claims": ["read-your-writes", "monotonic-reads"]} if "slots" in declaration else {}
+    claims = {"claims": ["read-your-writes", "monotonic-reads"]} if "slots" in declaration and "consistency" not in declaration else {}
     return {"protocol": 2, "keeps": "latest", "deletes": deletes, "powers": powers, **claims}
 
 

@@ -8,9 +8,10 @@ import re
 import time
 from collections.abc import AsyncIterable, Callable, Iterable, Iterator, Mapping
 from functools import lru_cache
+from types import SimpleNamespace
 from typing import Any
 
-from . import Rejected, _Caller, _gathered, _is_awaitable, _Json
+from . import Rejected, _Caller, _connect_arguments, _gathered, _is_awaitable, _Json
 from ._api_watch import Watch
 
 Table = Mapping[str, Any]
@@ -171,6 +172,10 @@ def _problem_of(error: Exception) -> tuple[str, str]:
     return "failed" if is_of_system else "threw", repr(error)
 
 
+def connect_arguments(table: Table, client: str, token: object) -> tuple[object, ...]:
+    return _connect_arguments(SimpleNamespace(connect=table["connect"]), client, token)
+
+
 class _Handle:
     def __init__(self, target: Any, is_message: bool = False, can_move: bool = False) -> None:
         self.target, self.is_message, self.can_move = target, is_message, can_move
@@ -188,6 +193,8 @@ class OpenStore:
         self.encoder = Encoder(self.contract)
         self.is_timed = bool(self.table.get("put_expiring") or self.table.get("expire") or self.contract.get("ttl_ms"))
         self.connections: dict[str, Table] = {}
+        self.tokens: dict[str, object] = {}  # by client: what the `close` of its last connection returned, if it has had one
+        self.openers: dict[int, str] = {}  # the client of each snapshot and cursor
         self.namespaces: dict[tuple[str, str], Table] = {}
         self.handles: dict[int, _Handle] = {}
         self.watches: dict[int, Watch] = {}  # by handle; they outlast a reopening, to be resumed
@@ -199,11 +206,24 @@ class OpenStore:
             return self.caller.in_loop(lambda: result)
         return result
 
+    def connect(self, client: str, token: object) -> Any:
+        return self.awaited(self.table["connect"](*connect_arguments(self.table, client, token)))
+
+    def reconnect(self, client: str, giver: str) -> object:
+        """Gives `client` a new connection with the token of `giver`, and says whether there is one."""
+        if client != giver and client in self.tokens:
+            return _SKIPPED  # it would lose its own session
+        self.disconnect(giver)
+        token = self.tokens.get(giver)
+        if token is not None:
+            self.tokens[client] = token
+        return token is not None
+
     def table_for(self, client: str, on: object) -> Table:
         table = self.table
         if table.get("connect"):
             if client not in self.connections:
-                self.connections[client] = self.awaited(table["connect"](client))
+                self.connections[client] = self.connect(client, self.tokens.setdefault(client, None))
             table = self.connections[client]
         if not isinstance(on, str):
             return table
@@ -226,6 +246,10 @@ class OpenStore:
             if self.caller.is_driven and not arguments[1]:
                 self.caller.sleep_in_loop(0.001)
             return None
+        if method == "reconnect":
+            return self.reconnect(client, arguments[0])
+        if returns == "h":
+            self.openers[handle] = client
         if method == "reopen":
             self.close()
             self.table = self.awaited(self.open_table())
@@ -356,10 +380,9 @@ class OpenStore:
                 break
         return {"results": results, "problems": problems, "times": times}
 
-    def close_of(self, table: Any) -> None:
+    def close_of(self, table: Any) -> object:
         close = function_of(table, "close")
-        if close:
-            self.awaited(close())
+        return self.awaited(close()) if close else None
 
     def disconnect(self, client: str) -> None:
         for watch in self.watches.values():
@@ -368,7 +391,12 @@ class OpenStore:
         connection = self.connections.pop(client, None)
         self.namespaces = {name: table for name, table in self.namespaces.items() if name[0] != client}
         if connection is not None and connection is not self.table:
-            self.close_of(connection)
+            for number in reversed(list(self.handles)):
+                if self.openers.get(number) == client:
+                    self.close_of(self.handles.pop(number).target)
+            token = self.close_of(connection)
+            if token is not None:
+                self.tokens[client] = token
 
     def close(self) -> None:
         for watch in self.watches.values():

@@ -14,13 +14,14 @@ from typing import Any, TypeVar
 
 from . import Rejected, _Adapter, _Caller, _check_options, _is_async_function, _Json, _print_error, _served_as, _Session
 from ._api_model import OwnModel, has_map
-from ._api_store import MISSING, Clock, OpenStore, Table, function_of
+from ._api_store import MISSING, Clock, OpenStore, Table, connect_arguments, function_of
 
 __all__ = ["MISSING", "Environment", "Rejected", "from_mapping", "serve"]
 
 _T = TypeVar("_T")
-_NOT_VERBS = ("contract", "operations", "model", "reference", "namespace", "connect", "close", "crash", "restart")
-_OF_THE_CASCADE = ("put", "get", "delete", "put_if", "get_many", "list", "transact", "put_expiring", "maintain", "crash", "restart")
+_OF_NODES = ("crash", "restart", "pause", "resume", "cut", "heal", "find_leader", "get_at")
+_NOT_VERBS = ("contract", "operations", "model", "reference", "namespace", "connect", "close", *_OF_NODES)
+_OF_THE_CASCADE = ("put", "get", "delete", "put_if", "get_many", "list", "transact", "put_expiring", "maintain", *_OF_NODES)
 _used_helpers: set[Callable[..., object]] = set()  # a regression test gets their source
 
 
@@ -80,7 +81,8 @@ def _offer_of(table: Table) -> _Json:
             contract[field] = [*map(_camel, contract[field])]
     return {"verbs": verbs, "contract": contract, "operations": {name: one.get("args", []) for name, one in operations.items()},
             "namespaces": bool(table.get("namespace")), "acks": bool(table.get("ack")), "reference": bool(table.get("reference")),
-            "model_has_map": has_map(table), "connects": bool(table.get("connect"))}
+            "model_has_map": has_map(table), "connects": bool(table.get("connect")),
+            "tokens": len(connect_arguments(table, "A", "token")) == 2 if table.get("connect") else None}
 
 
 def _takes_cascade(store: OpenStore) -> bool:
@@ -108,7 +110,7 @@ def _plain_store_of(store: OpenStore, table: Table) -> object:
     if table is not store.table:
         plain.close = lambda: store.close_of(table)
     elif table.get("connect"):
-        plain.connect = lambda client: _plain_store_of(store, {**store.awaited(table["connect"](client))})
+        plain.connect = lambda client, token=None: _plain_store_of(store, {**store.connect(client, token)})
     return plain
 
 
@@ -129,6 +131,7 @@ class _ApiAdapter(_Adapter):
         self.open_store: OpenStore | None = None
         self.model: OwnModel | None = None
         self.is_of_api = False
+        self.owners: dict[str, _Session] = {}  # by client: the session whose end closes its connection
         self.folders: list[str] = []
         self.warning = ""
         self.mounted = os.environ.get("CAUSALCHECK_FOLDER")
@@ -164,7 +167,8 @@ class _ApiAdapter(_Adapter):
         after, stores = read(first), [first]
         with contextlib.suppress(Exception):  # two stores that cannot be open at once share a file or a port
             stores.append(self.new_store({}))
-        are_apart = len(stores) == 2 and read(stores[1]) == before and read(first) == after
+        may_lag = bool(table.get("connect")) or contract.get("consistency") == "eventual"
+        are_apart = len(stores) == 2 and read(stores[1]) == before and (may_lag or read(first) == after)
         for store in stores[:1] if are_apart else stores:
             with contextlib.suppress(Exception):
                 _remove_key(store, store.table_for("A", None), key)
@@ -203,6 +207,7 @@ class _ApiAdapter(_Adapter):
         for thread in threads:  # they close their connections
             thread.shutdown()
         self.open_store = self.model = None
+        self.owners = {}
         try:
             if store:
                 store.close()
@@ -214,10 +219,13 @@ class _ApiAdapter(_Adapter):
         Clock.offset_ms = 0
 
     def connection(self, session: _Session) -> object:
+        self.owners.setdefault(session.client, session)
         return self.store if self.is_of_api else super().connection(session)
 
     def disconnect(self, session: _Session) -> None:
-        if self.is_of_api and self.open_store:
+        # A late request has a second session of its client, which shares the connection.
+        if self.is_of_api and self.open_store and self.owners.get(session.client, session) is session:
+            self.owners.pop(session.client, None)
             self.open_store.disconnect(session.client.partition("~")[0])
         super().disconnect(session)
 
@@ -236,10 +244,11 @@ class _ApiAdapter(_Adapter):
         if op == "model":
             self.model = self.model or OwnModel(store)
             return {"api": {"steps": self.model.steps(request["state"], request["calls"])}}
-        if request["calls"][0][1] == "reopen" or not request["session"]:  # a connection is closed by its own thread
-            for number, session in list(self.sessions.items()):
-                if number in self.threads and number != request["session"]:
-                    self.threads[number].submit(self.disconnect, session).result()
+        _, method, _, arguments, *_ = request["calls"][0]
+        for number, session in list(self.sessions.items()):  # a connection is closed by its own thread
+            ends = method == "reopen" or not request["session"] or (method == "reconnect" and session.client == arguments[0])
+            if ends and number in self.threads and number != request["session"]:
+                self.threads[number].submit(self.disconnect, session).result()
         return {"api": store.stretch(request["calls"], request["call_timeout_ms"])}
 
     def reset(self, request: _Json) -> _Json:
@@ -248,7 +257,7 @@ class _ApiAdapter(_Adapter):
         folder = self.mounted if self.is_in_folder else None
         store = self.open_store = self.new_store(api.get("options", {}), api.get("prefix", ""), folder)
         self.is_of_api = bool(api)
-        if not api or not self.is_described or store.table.get("crash"):
+        if not api or not self.is_described or any(map(store.table.get, _OF_NODES)):
             self.take_store(store)
         return {"api": _offer_of(store.table), "text": self.warning} if api else {}
 

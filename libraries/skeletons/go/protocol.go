@@ -205,7 +205,7 @@ func (a *adapter) perform(ctx context.Context, r request, key string) (fields, e
 }
 
 func (a *adapter) hello() fields {
-	hello := fields{"protocol": 2, "keeps": "latest", "deletes": "nothing"}
+	hello := fields{"protocol": 2, "keeps": "latest", "deletes": "nothing", "scope": "all"}
 	if _, ok := a.store.(ConditionalStore); ok {
 		hello["powers"] = []string{"commit_if"}
 	}

@@ -47,5 +47,5 @@ impl Store for MemoryStore {
 
 fn main() -> Result<()> {
     // If a write takes time to become visible, declare that: json!({"lag_ms": 500}).
-    protocol::serve(|| Ok(MemoryStore::default()), serde_json::json!({}))
+    protocol::serve(|| Ok(MemoryStore::default()), serde_json::json!({ "scope": "all" }))
 }
