@@ -79,6 +79,9 @@ causalcheck_add_library(
     version.cc version.h
     view_reporter.h
     api/api_menu.cc api/api_menu.h api/api_script.cc api/api_script.h
+    api/chain_draws.cc api/chain_draws.h
+    api/fault_draws.cc api/fault_draws.h
+    api/revisions.cc api/revisions.h
     api/watch_draws.cc api/watch_draws.h
     api/argument_draws.cc api/argument_draws.h
     api/arguments.cc api/arguments.h
@@ -156,6 +159,7 @@ causalcheck_add_library(
     campaign/again/series.cc campaign/again/series.h
     campaign/again/steady.cc campaign/again/steady.h
     campaign/again/watched_runner.h
+    campaign/levels/level_ladder.cc campaign/levels/level_ladder.h
     campaign/known/known_failures.cc campaign/known/known_failures.h
 
     faults/disk_faults.h
@@ -327,6 +331,7 @@ causalcheck_add_library(
     run/run.cc run/run.h run/run_clients.cc run/run_parts.h
     run/run_record.cc run/run_record.h
     run/run_setup.cc run/run_setup.h
+    run/settled_reads.cc run/settled_reads.h
     run/steering.cc run/steering.h
     run/store_limit.h
     run/cascade/cascade.cc run/cascade/cascade.h

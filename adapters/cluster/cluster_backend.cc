@@ -21,10 +21,6 @@ constexpr Time kShortestCatchUp = std::chrono::seconds(30);
 constexpr Time kProbeWait = std::chrono::seconds(5);
 constexpr Time kWriteBehindWait = std::chrono::seconds(2);
 
-RunInfo probe_run(std::uint64_t number) {
-  return {fmt::format("probe-{}", number), {"t0"}, kProbeWait};
-}
-
 }  // namespace
 
 Result<void> ClusterBackend::start(bool watched) {
@@ -119,7 +115,7 @@ Result<void> ClusterBackend::await_service() {
 
 // A run of one write, which nobody checks.
 Result<void> ClusterBackend::probe() {
-  const RunInfo run = probe_run(++probes_);
+  const RunInfo run = probe_run(++probes_, kProbeWait, api_offer_);
   if (const Result<void> ready = program_->reset(run); !ready) {
     return Error(ready.error().code, "reset failed: " + ready.error().text);
   }
@@ -149,8 +145,8 @@ Result<void> ClusterBackend::locate_data(std::uint64_t earlier_probe) {
 std::optional<std::string> ClusterBackend::file_beside_data() {
   constexpr std::string_view kValue = "causalcheck-locates-data";
   SteadyRuntime clock;
-  const RunInfo run = probe_run(++probes_);
-  if (program_->reset(run).has_error()) return std::nullopt;
+  const RunInfo run = probe_run(++probes_, kProbeWait, api_offer_);
+  if (run.api_options || program_->reset(run).has_error()) return std::nullopt;
   const Result<std::unique_ptr<Session>> session = program_->open({0, "A"}, clock, nullptr);
   if (session.has_error()) return std::nullopt;
   static_cast<void>((*session)->commit({run.topics.front(), kValue}, clock.now() + kProbeWait));
@@ -160,8 +156,8 @@ std::optional<std::string> ClusterBackend::file_beside_data() {
 
 bool ClusterBackend::shows_probe(std::uint64_t number) {
   SteadyRuntime clock;
-  const RunInfo run = probe_run(number);
-  if (program_->reset(run).has_error()) return false;
+  const RunInfo run = probe_run(number, kProbeWait, api_offer_);
+  if (run.api_options || program_->reset(run).has_error()) return false;
   return std::ranges::any_of(nodes(), [&](const std::string& node) {
     const Result<std::vector<Entry>> listed = drain(run.topics.front(), node, clock);
     return listed.has_value() && std::ranges::count(*listed, kProbePayload, &Entry::payload) > 0;

@@ -199,7 +199,7 @@ Result<void> ClusterBackend::upgrade_in_turn(const Outage& outage) {
 Result<void> ClusterBackend::await_replicas() {
   SteadyRuntime clock;
   RetryPauses retries(clock, recovery_limit());
-  const RunInfo run{fmt::format("probe-{}", ++probes_), {"t0"}, traits_.failover};
+  const RunInfo run = probe_run(++probes_, traits_.failover, api_offer_);
   std::unique_ptr<Backend> adapter;
   const auto is_everywhere = [&]() -> Result<void> {
     if (adapter == nullptr) {
@@ -210,6 +210,7 @@ Result<void> ClusterBackend::await_replicas() {
         return written;
       adapter = *std::move(started);
     }
+    if (run.api_options) return {};  // it cannot read one node alone
     for (const std::string& node : addresses()) {
       const Result<std::vector<Entry>> listed = adapter->drain(run.topics.front(), node, clock);
       if (listed.has_error()) return listed.error();

@@ -13,6 +13,7 @@
 #include "checker/model/model.h"
 #include "checker/visible.h"
 #include "harness/api/offer.h"
+#include "harness/api/revisions.h"
 #include "harness/api/store_guard.h"
 #include "harness/secrets.h"
 
@@ -93,12 +94,14 @@ Error with_options(Error error, const Datum& offer,
   return error;
 }
 
-void write_api_call(JsonWriter& out, const ApiCall& call) {
+void write_api_call(JsonWriter& out, const ApiCall& call, bool has_revisions = false) {
   const Invocation& made = call.invocation;
   out.open('[');
   out.text(client_label(call.client));
   out.text(made.method());
-  out.text({&row_of(made.verb).returns, 1});
+  const char returns =
+      has_revisions && made.verb == ApiVerb::kPut ? 'v' : row_of(made.verb).returns;
+  out.text({&returns, 1});
   out.raw(made.arguments.json());
   if (!made.on.is_null() || made.handle != 0) {
     out.raw(made.on.json());
@@ -229,12 +232,13 @@ Result<std::size_t> ExecApi::send_guarded(std::uint64_t session, std::span<ApiCa
 }
 
 Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> calls, Time wait) {
+  const bool has_revisions = offer_["revisions"].is_true();
   const Result<ExecFrame> answer = channel_.ask(session, wait, [&](const ExecCall& id) {
     JsonWriter out = begin_request(id, "calls");
     out.key("call_timeout_ms")
         .number(std::chrono::ceil<std::chrono::milliseconds>(call_timeout_).count());
     out.key("calls").open('[');
-    for (const ApiCall& call : calls) write_api_call(out, call);
+    for (const ApiCall& call : calls) write_api_call(out, call, has_revisions);
     out.close(']');
     write_order(out, calls);
     return finish_line(out);
@@ -253,6 +257,7 @@ Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> call
   take_problems(answer->api["problems"], calls);
   take_order(answer->api["order"], calls);
   for (ApiCall& call : calls) {
+    if (has_revisions) take_revisions(call);
     if (call.end != 0) continue;
     call.reply.status = ApiReply::Status::kFailed;
     call.reply.result = model::kNoReturn;

@@ -11,6 +11,7 @@
 #include "adapters/exec/adapter_line.h"
 #include "adapters/exec/lock_step/step_protocol.h"
 #include "adapters/exec/request_writer.h"
+#include "checker/consistency.h"
 #include "checker/visible.h"
 #include "harness/api/offer.h"
 #include "harness/json/json_datum.h"
@@ -113,7 +114,6 @@ Declaration promises_in(const JsonNode& line, Declaration d) {
   line.given("slots").read(d.slots, &parse_slots, "none, sparse or contiguous");
   line.given("reads").read(d.reads, &parse_reads, "latest or feed");
   line.given("level").read(d.level, &parse_level, "fifo, causal or total");
-  line.given("scope").read(d.scope, &parse_scope, "topic or all");
   line.given("retries").read(d.retries, &parse_retries, "none or at-least-once");
   line.given("keeps").read(d.keeps, &parse_keeps, "log, latest or cache");
   line.given("deletes").read(d.deletes, &parse_deletes, "marked, nothing or none");
@@ -122,6 +122,11 @@ Declaration promises_in(const JsonNode& line, Declaration d) {
   // Of a write that was replaced nothing shows any more, and not its place either.
   const bool is_register = d.slots == Slots::kNone && d.reads == Reads::kLatest;
   if (is_register) d.claims = {Guarantee::kReadYourWrites, Guarantee::kMonotonicReads};
+  if (const JsonNode level = line.given("consistency")) {
+    d = at_level(d, static_cast<Consistency>(
+                        level.index_in({kConsistencyNames.begin(), kConsistencyNames.end()})));
+  }
+  line.given("scope").read(d.scope, &parse_scope, "topic or all");
   line.given("claims").read_set(d.claims, &parse_guarantee, "the id of a guarantee");
   line.given("waived").read_set(d.waived, &parse_guarantee, "the id of a guarantee");
   d.offers = all_judged(d);
@@ -146,7 +151,7 @@ ExecHello hello_in_line(const JsonNode& line) {
   hello.nodes = {std::string()};
   line.given("nodes").read(hello.nodes);
   if (hello.nodes.empty()) line["nodes"].refuse("a list of one name or more");
-  hello.declares_scope = static_cast<bool>(line.given("scope"));
+  hello.declares_scope = line.given("scope") || line.given("consistency");
   hello.process_per_client = line.given("process_per_client").flag();
   if (const JsonNode failover = line.given("failover_ms")) {
     hello.failover = std::chrono::milliseconds(failover.number(1, 60'000));
@@ -200,6 +205,9 @@ ExecHello hello_in_line(const JsonNode& line) {
     // From a library `owned` may be a guess. In any other program the user has written it.
     if (hello.served_by.language.empty() && hello.api["disposable"].is_null()) {
       hello.api = hello.api.with("disposable", hello.api["owned"]);
+    }
+    if (hello.declared.promises.slots != Slots::kNone) {
+      hello.api = hello.api.with("revisions", Datum::of_boolean(true));
     }
     if (hello.process_per_client) hello.api = hello.api.with("stretches", {});
   }

@@ -13,6 +13,7 @@
 #include "harness/json/json_codec.h"
 #include "harness/json/json_datum.h"
 #include "harness/json/json_text.h"
+#include "harness/plan/script_rules.h"
 #include "harness/record/call_session.h"
 #include "harness/text/base64.h"
 
@@ -43,7 +44,7 @@ ApiCall api_call_of(const Datum& call) {
   made->arguments = call.at(3);
   made->on = call.at(4);
   made->handle = static_cast<std::uint32_t>(call.at(5).number());
-  return {*std::move(made)};
+  return {*std::move(made), {}, client_index(call.at(0).text()).value_or(0)};
 }
 
 ExecRequest request_of(const json& line) {

@@ -7,6 +7,32 @@
 #include "harness/api/watch_draws.h"
 
 namespace causalcheck {
+namespace {
+
+/// Names what the checks of replicas leave out.
+void add_gaps_of_replicas(ApiMenu& menu) {
+  const model::Contract& contract = menu.contract;
+  for (const Invocation& method : menu.methods) {
+    const ApiVerb verb = method.verb;
+    const std::string name(row_of(verb).name);
+    const bool updates = verb == ApiVerb::kIncrement || verb == ApiVerb::kAppend;
+    const bool has_condition = verb >= ApiVerb::kRemove && verb <= ApiVerb::kGetOrPut;
+    if (contract.reads_own_writes && (updates || verb == ApiVerb::kDequeue)) {
+      menu.pools.left_out["causal order of " + name] =
+          "a result does not show which writes it reflects";
+    }
+    if (!contract.is_atomic(verb) || !(updates || has_condition)) continue;
+    if (contract.may_lose_updates) {
+      menu.pools.left_out["atomicity of " + name] =
+          "the declared consistency allows lost updates; --claim no-lost-updates checks for them";
+    } else if (has_condition && !contract.is_atomic_across_replicas(verb)) {
+      menu.pools.left_out["atomicity of " + name] =
+          "with connect, list it in the contract's atomic";
+    }
+  }
+}
+
+}  // namespace
 
 ApiMenu menu_of(Datum offer, const Declaration& declared, Pools pools) {
   ApiMenu menu{std::move(offer), {}, {}, std::move(pools)};
@@ -32,6 +58,7 @@ ApiMenu menu_of(Datum offer, const Declaration& declared, Pools pools) {
                      "or connect"
                    : R"(declare eviction: "lru" or "fifo", if the cache promises either)";
   }
+  if (!menu.contract.sees_latest()) add_gaps_of_replicas(menu);
   menu.methods.push_back({ApiVerb::kWait});
   if (menu.contract.declared["persistent"].is_true() || menu.contract.is_in_folder) {
     menu.methods.push_back({ApiVerb::kReopen});

@@ -7,8 +7,11 @@
 #include <string>
 #include <utility>
 
+#include "checker/model/models.h"
 #include "checker/model/watch_changes.h"
 #include "harness/api/argument_draws.h"
+#include "harness/api/chain_draws.h"
+#include "harness/api/fault_draws.h"
 #include "harness/api/offer.h"
 #include "harness/api/watch_draws.h"
 #include "harness/plan/script_rules.h"
@@ -16,15 +19,14 @@
 namespace causalcheck {
 namespace {
 
-constexpr FaultSet kCuts{FaultKind::kCrash, FaultKind::kPowerLoss};
-// Those that scripts of a store with cascades have too.
-constexpr FaultSet kInScripts = kCuts | FaultSet{FaultKind::kIoError, FaultKind::kUpgrade};
-constexpr std::uint32_t kDrawsOfACut = 32;
 constexpr std::size_t kOpenHandlesMax = 3;
 constexpr std::size_t kFinalReadsMax = 64;
 constexpr std::uint32_t kRealWaitMs = 25;
 // Without real time, or against a reference, the search grows too fast for longer runs.
 constexpr std::size_t kSearchedCallsMax = 14;
+constexpr std::size_t kCallsOfALongFault = 60;
+// Under faults each call is a request of its own, and may wait for a disk.
+constexpr std::size_t kKeysUnderFaultsMax = 600;
 constexpr std::size_t kWatchedCallsMin = 12;
 constexpr std::size_t kWatchedCallsMax = 60;
 
@@ -58,40 +60,53 @@ class ApiScriptMaker {
         plan_(plan),
         draws_(split_mix(plan.seed) + 11),
         arguments_(draws_, menu.offer, menu.pools),
-        faults_(faults_of(plan.faults)) {}
+        faults_(draws_, menu, plan) {}
 
   void make() {
-    enum class Kind : std::uint8_t { kMap, kQueue, kOwn, kTransactions, kWatches };
-    const bool can_overlap = menu_.offer["overlaps"].is_true() && plan_.clients > 1;
-    std::vector<Kind> kinds;
-    if (menu_has(menu_, ApiVerb::kPut)) kinds.insert(kinds.end(), 3, Kind::kMap);
-    if (menu_has(menu_, ApiVerb::kEnqueue)) kinds.insert(kinds.end(), 2, Kind::kQueue);
-    if (menu_has(menu_, ApiVerb::kOperation)) kinds.insert(kinds.end(), 2, Kind::kOwn);
-    if (menu_has(menu_, ApiVerb::kTransact) && menu_.contract.is_serializable && can_overlap) {
-      kinds.insert(kinds.end(), 45, Kind::kTransactions);
-    }
-    if (menu_has(menu_, ApiVerb::kPut) && WatchDraws::is_offered(menu_)) {
-      kinds.insert(kinds.end(), 3, Kind::kWatches);
-    }
-    if (kinds.empty()) return;
     length_ = std::clamp<std::size_t>(options_.events * draws_.one_of<4>({1, 2, 4, 12}) / 4, 4,
-                                      kScriptEntriesMax / 4);
-    overlaps_ = can_overlap && draws_.one_in(is_synchronous(menu_.offer) ? 10 : 3);
+                                      kScriptEntriesMax / 16);
+    if (faults_.has_long_faults()) length_ = kCallsOfALongFault * (1 + plan_.later_faults.size());
+    overlaps_ = can_overlap() && draws_.one_in(is_synchronous(menu_.offer) ? 10 : 3);
     has_several_clients_ = !menu_.contract.is_one_session && draws_.one_in(2);
-    const Kind kind = draws_.pick(kinds);
-    if (kind == Kind::kMap) make_map_run();
-    if (kind == Kind::kQueue) make_queue_run(can_overlap);
-    if (kind == Kind::kOwn) make_own_run(can_overlap);
-    if (kind == Kind::kTransactions) make_transaction_run();
-    if (kind == Kind::kWatches) make_watch_run();
+    const bool is_map = menu_has(menu_, ApiVerb::kPut) && menu_has(menu_, ApiVerb::kGet);
+    const bool transacts = menu_has(menu_, ApiVerb::kTransact) && menu_.contract.is_serializable;
+    const std::array<RunKind, 6> kinds{{
+        {&ApiScriptMaker::make_map_run, is_map, 3},
+        {&ApiScriptMaker::make_queue_run, menu_has(menu_, ApiVerb::kEnqueue), 2},
+        {&ApiScriptMaker::make_own_run, menu_has(menu_, ApiVerb::kOperation), 2},
+        {&ApiScriptMaker::make_transaction_run,
+         transacts && can_overlap() && !faults_.has_long_faults(), faults_.is_calm() ? 45U : 3U},
+        {&ApiScriptMaker::make_watch_run, is_map && WatchDraws::is_offered(menu_), 3},
+        {&ApiScriptMaker::make_chain_run, is_map && has_replicas(),
+         menu_.contract.sees_latest() ? 1U : 6U},
+    }};
+    std::vector<const RunKind*> lots;
+    for (const RunKind& kind : kinds)
+      lots.insert(lots.end(), kind.applies ? kind.weight : 0, &kind);
+    if (!lots.empty()) (this->*draws_.pick(lots)->make)();
+    faults_.finish();
   }
 
  private:
+  struct RunKind {
+    void (ApiScriptMaker::*make)() = nullptr;
+    bool applies = false;
+    std::uint32_t weight = 0;
+  };
   struct Handle {
     std::uint32_t number = 0;
     ApiVerb verb = ApiVerb::kSnapshot;
     std::string client{};
   };
+
+  [[nodiscard]] bool can_overlap() const {
+    return menu_.offer["overlaps"].is_true() && plan_.clients > 1;
+  }
+  [[nodiscard]] bool has_replicas() const {
+    return !menu_.contract.is_one_session || !menu_.contract.sees_latest();
+  }
+  [[nodiscard]] bool has_text_keys() const { return menu_.contract.declared["keys"] != "number"; }
+  [[nodiscard]] ChainDraws chains() { return {draws_, arguments_, faults_, menu_, plan_, spaces_}; }
 
   template <class Fits>
   void choose_methods(const Fits& fits) {
@@ -101,6 +116,8 @@ class ApiScriptMaker {
                             method.verb == ApiVerb::kEnqueue || method.verb == ApiVerb::kDequeue;
       const bool is_needed = is_basic && !uses(method.verb);
       if (opens_watch(method.verb)) continue;
+      // A reopening heals all faults first.
+      if (method.verb == ApiVerb::kReopen && faults_.has_long_faults()) continue;
       if (fits(method.verb) && (draws_.between(1, 4) <= of_four || is_needed)) use(method);
     }
   }
@@ -128,31 +145,64 @@ class ApiScriptMaker {
   void choose_keys(bool are_few) {
     const std::vector<KeyFamily>& families = menu_.pools.families;
     if (!variety_.keys) return arguments_.choose_keys(families.front(), options_.topics);
-    if (!are_few && faults_.empty() && draws_.one_in(40)) {
+    if (!are_few && !faults_.has_long_faults() && draws_.one_in(40)) {
       const std::size_t count = draws_.one_of<8>({40, 40, 40, 150, 150, 150, 600, kManyKeysMax});
-      return arguments_.choose_keys(families.front(), std::min(count, menu_.pools.keys_max));
+      return choose_many_keys(faults_.is_calm() ? count : std::min(count, kKeysUnderFaultsMax));
     }
     const KeyFamily& family = draws_.one_in(3) ? families.front() : draws_.pick(families);
     arguments_.choose_keys(family,
                            are_few ? draws_.between(1, 3) : draws_.one_of<6>({1, 2, 3, 5, 8, 16}));
   }
 
+  void choose_many_keys(std::size_t count) {
+    arguments_.choose_keys(menu_.pools.families.front(), std::min(count, menu_.pools.keys_max));
+  }
+
+  void choose_spaces() {
+    if (menu_.offer["namespaces"].is_true() && has_text_keys() && draws_.one_in(3)) {
+      spaces_ = {Datum(), "a", "ab", "b"};
+    }
+  }
+
+  // Short runs on few keys: a missing cause shows best while a key has had few writes.
+  void make_chain_run() {
+    choose_spaces();
+    const std::vector<KeyFamily>& families = menu_.pools.families;
+    const KeyFamily& family =
+        variety_.keys && draws_.one_in(6) ? draws_.pick(families) : families.front();
+    arguments_.choose_keys(family,
+                           variety_.keys ? draws_.one_of<6>({1, 2, 2, 3, 4, 8}) : options_.topics);
+    if (variety_.values && draws_.one_in(6)) arguments_.vary_values();
+    chains().add_chains(faults_.is_calm() && draws_.one_in(3) ? 1 + length_ / 8 : length_);
+    faults_.add_last_cut();
+    add_final_reads();
+  }
+
+  // Each wait for replicas takes as long as many runs.
+  void add_final_reads() {
+    if (!menu_.offer["stretches"].is_text()) return;
+    const bool compares = !menu_.contract.sees_latest() && draws_.one_in(4);
+    if (faults_.add_corruption() || faults_.has_long_faults() || compares) {
+      chains().add_final_reads(has_replicas() ? plan_.clients : 1);
+    }
+  }
+
   void make_map_run() {
     const Datum& contract = menu_.contract.declared;
     const bool has_texts = contract["values"] != "bytes" && contract["values"] != "number";
-    const bool has_text_keys = contract["keys"] != "number";
     const bool counts = menu_has(menu_, ApiVerb::kIncrement) && draws_.one_in(3);
     const bool appends = has_texts && !counts && draws_.one_in(2);
-    const bool expires = faults_.empty() && !draws_.one_in(3) &&
-                         (menu_has(menu_, ApiVerb::kPutExpiring) ||
-                          menu_has(menu_, ApiVerb::kExpire) || menu_.contract.ttl_ms > 0);
-    if (menu_.offer["namespaces"].is_true() && has_text_keys && draws_.one_in(3)) {
-      spaces_ = {Datum(), "a", "ab", "b"};
-    }
-    if (variety_.keys && faults_.empty() && spaces_.size() == 1 &&
-        draws_.one_in(overlaps_ ? 12 : 6)) {
-      const std::size_t count = draws_.one_of<6>({20, 20, 40, 40, 80, 160});
-      arguments_.choose_keys(menu_.pools.families.front(), std::min(count, menu_.pools.keys_max));
+    const bool expires =
+        !draws_.one_in(3) && (menu_has(menu_, ApiVerb::kPutExpiring) ||
+                              menu_has(menu_, ApiVerb::kExpire) || menu_.contract.ttl_ms > 0);
+    choose_spaces();
+    // A write that a fault loses shows only if no later one replaces it.
+    const bool may_lose_writes = faults_.restarts_process() || faults_.has_long_faults();
+    if (variety_.keys && spaces_.size() == 1 &&
+        draws_.one_in(may_lose_writes ? 3
+                      : overlaps_     ? 12
+                                      : 6)) {
+      choose_many_keys(draws_.one_of<6>({20, 20, 40, 40, 80, 160}));
     } else {
       choose_keys(overlaps_);
     }
@@ -165,7 +215,7 @@ class ApiScriptMaker {
       // A store may keep a counter as a number or as its digits.
       if (counts && (verb == ApiVerb::kPutIf || verb == ApiVerb::kKeysWith)) return false;
       if (verb == ApiVerb::kPutIf && menu_.contract.stores_null) return false;
-      if (row_of(verb).arguments == "p" && !has_text_keys) return false;
+      if (row_of(verb).arguments == "p" && !has_text_keys()) return false;
       return row_of(verb).reach != ApiReach::kQueue && (expires || !is_timed(verb)) &&
              (appends || verb != ApiVerb::kAppend);
     });
@@ -174,10 +224,14 @@ class ApiScriptMaker {
       if (expires && method.verb == ApiVerb::kWait && !uses(method.verb)) use(method);
     }
     weigh_methods();
-    if (arguments_.keys().size() > kFewKeysMax && uses(ApiVerb::kPut)) fill_and_thin_out();
+    if (arguments_.keys().size() > kFewKeysMax && uses(ApiVerb::kPut) &&
+        !faults_.has_long_faults()) {
+      fill_and_thin_out();
+    }
     make_calls();
     read_all_keys();
     read_whole_store();
+    add_final_reads();
   }
 
   // Random calls keep a store at one size. Nodes split and merge, and tables resize, when it
@@ -253,11 +307,11 @@ class ApiScriptMaker {
     return kKeys;
   }
 
-  void make_queue_run(bool can_overlap) {
-    overlaps_ = can_overlap && draws_.one_in(2);
+  void make_queue_run() {
+    overlaps_ = can_overlap() && draws_.one_in(2);
     has_several_clients_ = true;
     length_ = std::min<std::size_t>(length_, 1000);
-    const bool waits = menu_.pools.moves_clock && faults_.empty() &&
+    const bool waits = menu_.pools.moves_clock && faults_.is_calm() &&
                        menu_.contract.declared["redelivery_ms"].number() > 0;
     choose_methods([&](ApiVerb verb) {
       return verb == ApiVerb::kWait ? waits
@@ -275,14 +329,19 @@ class ApiScriptMaker {
     return Datum::of_list({Datum::of_number(ms), Datum::of_boolean(false)});
   }
 
-  void make_own_run(bool can_overlap) {
-    overlaps_ = can_overlap && !menu_.contract.declared["atomic"].is_false() && draws_.one_in(2);
-    has_several_clients_ = true;
-    const bool is_searched = overlaps_ || !faults_.empty();
+  void make_own_run() {
+    const bool is_weak = menu_.contract.has_weak_operations();
+    overlaps_ = can_overlap() && !is_weak && !menu_.contract.declared["atomic"].is_false() &&
+                draws_.one_in(2);
+    has_several_clients_ = !is_weak || !menu_.contract.reads_own_writes || !draws_.one_in(4);
+    const bool has_views = is_weak && has_several_clients_;
+    const bool is_searched = overlaps_ || !faults_.is_calm() || has_views;
     length_ = std::min<std::size_t>(length_, is_searched ? 40 : 200);
     if (is_searched && menu_.offer["reference"].is_true()) {
       length_ = std::min(length_, kSearchedCallsMax);
     }
+    // Equal states of a reference cannot be recognised, so each order of the calls is a new one.
+    if (has_views) length_ = model::kWeakOwnCallsMax - (menu_.offer["reference"].is_true() ? 3 : 1);
     choose_keys(is_searched);
     if (variety_.values) arguments_.vary_values();
     const bool has_map = menu_.offer["model_has_map"].is_true();
@@ -338,8 +397,7 @@ class ApiScriptMaker {
 
   void make_calls() {
     const std::size_t end = plan_.script.size() + length_;
-    const auto calls_per_fault =
-        static_cast<std::uint32_t>(1 + length_ / draws_.one_of<3>({1, 2, 5}));
+    faults_.spread_over(length_);
     plan_.script.reserve(end + kFinalReadsMax / 4);
     for (std::size_t left = 2 * length_; plan_.script.size() < end && left > 0; --left) {
       if (overlaps_ && draws_.one_in(3)) {
@@ -352,21 +410,9 @@ class ApiScriptMaker {
       } else {
         add_next_call(client_label(has_several_clients_ ? draws_.below(plan_.clients) : 0));
       }
-      if (!faults_.empty() && plan_.script.size() > before && draws_.one_in(calls_per_fault)) {
-        add_fault(faults_.nth(draws_.below(faults_.size())), false);
-      }
+      if (plan_.script.size() > before) faults_.after_call();
     }
-    const FaultSet cuts = faults_ & kCuts;
-    if (!cuts.empty()) add_fault(cuts.nth(cuts.size() - 1), true);
-  }
-
-  void add_fault(FaultKind kind, bool is_alone) {
-    const bool is_in_call = !is_alone && (plan_.script.back().writes() || !kCuts.contains(kind));
-    if (!is_in_call) plan_.script.push_back({.kind = ScriptEntry::Kind::kFault});
-    ScriptEntry& entry = plan_.script.back();
-    entry.faults.push_back({kind, draws_.between(0, 255)});
-    if (!kInScripts.contains(kind) || !menu_.contract.is_in_folder) return;
-    for (std::uint32_t i = 0; i < kDrawsOfACut; ++i) entry.draws.push_back(draws_.below(1U << 20U));
+    faults_.add_last_cut();
   }
 
   void add_next_call(const std::string& client) {
@@ -425,6 +471,7 @@ class ApiScriptMaker {
       return;
     }
     const bool is_moved = menu_.pools.moves_clock;
+    if (is_moved && faults_.restarts_process()) return;
     if (!is_moved && (std::exchange(has_waited_, true) || !draws_.one_in(4))) return;
     const Datum ms = Datum::of_number(is_moved ? draws_.one_of(kWaits) : kRealWaitMs);
     const Datum is_late = Datum::of_boolean(is_moved && draws_.one_in(3));
@@ -502,7 +549,7 @@ class ApiScriptMaker {
   Plan& plan_;
   ShapeDraws draws_;
   ArgumentDraws arguments_;
-  const FaultSet faults_;
+  FaultDraws faults_;
   std::size_t length_ = 0;
   bool overlaps_ = false;
   bool has_several_clients_ = false;  // also where no calls overlap
@@ -524,8 +571,9 @@ bool stays_a_cascade(const Plan& plan, const ApiMenu& menu) {
   const Datum& offer = menu.offer;
   if (!offer["cascade"].is_true()) return false;
   const FaultSet armed = faults_of(plan.faults);
-  if (plan.long_fault || armed.contains(FaultKind::kCorruption)) return true;
-  if (!armed.empty() && (armed & kInScripts).empty()) return true;
+  // Only cascades have these two, and compare the nodes after a long fault.
+  const FaultSet of_clients = armed & FaultSet{FaultKind::kOffline, FaultKind::kRestartClient};
+  if (plan.long_fault || !of_clients.empty()) return plan.seed % 2 == 0;
   // A cascade takes as long as many scripts. It pays where calls race or go to replicas.
   const std::uint64_t one_in = offer["connects"].is_true() || !armed.empty() ? 4
                                : is_synchronous(offer)                       ? 256
@@ -545,14 +593,17 @@ void draw_options(const Datum& offer, Plan& plan) {
 }
 
 void draw_api_script(const PlanOptions& options, const ApiMenu& menu, Plan& plan) {
-  if (menu.offer["cascade"].is_true()) plan.faults = names_of(faults_of(plan.faults) & kInScripts);
+  // A new process has the real clock again, so expiry needs some runs without restarts.
+  const bool expires = menu_has(menu, ApiVerb::kPutExpiring) || menu_has(menu, ApiVerb::kExpire) ||
+                       menu.contract.ttl_ms > 0 ||
+                       menu.contract.declared["redelivery_ms"].number() > 0;
+  // The model of a queue checks its length and acks only until the first fault.
+  const bool needs_calm = (expires && menu.pools.moves_clock) || menu_has(menu, ApiVerb::kEnqueue);
+  if (needs_calm && ShapeDraws(plan.seed).one_in(4)) plan.faults.clear();
   plan.workload = {};
   plan.strategy = {};
-  plan.long_fault.reset();
-  plan.later_faults.clear();
   plan.clock_offsets_ms.clear();
   plan.topics = plan.pipeline = 1;
-  plan.topics_apart = plan.converges = false;
   ApiScriptMaker(options, menu, plan).make();
   if (plan.script.empty()) {
     plan.script.push_back({.verb = Verb::kInvoke, .invocation = {ApiVerb::kClose}});

@@ -23,6 +23,16 @@ void shuffle_by(ShapeDraws& draws, std::vector<Item>& items) {
   for (std::size_t i = 0; i < items.size(); ++i) std::swap(items[i], items[draws.below(i + 1)]);
 }
 
+/// Sometimes a long prefix, which the nodes of a tree may compress or cut. With its number, a key
+/// is no longer than one that the store has taken.
+std::string stem_of_many_keys(const Pools& pools, ShapeDraws& draws) {
+  constexpr std::size_t kDigitsMax = 4;
+  const auto family = std::ranges::find(pools.families, "long", &KeyFamily::name);
+  if (family == pools.families.end() || !draws.one_in(5)) return "k";
+  const std::string& key = draws.pick(family->keys).text();
+  return key.size() > kDigitsMax ? key.substr(0, key.size() - kDigitsMax) : "k";
+}
+
 }  // namespace
 
 ArgumentDraws::ArgumentDraws(ShapeDraws& draws, const Datum& offer, const Pools& pools)
@@ -38,10 +48,11 @@ void ArgumentDraws::choose_keys(const KeyFamily& family, std::size_t count) {
   if (count > keys_.size() && family.name == "plain") {
     const int width = draws_.one_in(2) ? 0 : 4;
     const bool are_numbers = keys_.front().is_number();
+    const std::string stem = stem_of_many_keys(pools_, draws_);
     keys_.clear();
     for (std::size_t i = 1; i <= count; ++i) {
       keys_.push_back(are_numbers ? Datum::of_number(static_cast<double>(i))
-                                  : Datum(fmt::format("k{:0{}}", i, width)));
+                                  : Datum(fmt::format("{}{:0{}}", stem, i, width)));
     }
   }
   shuffle_by(draws_, keys_);

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "checker/consistency.h"
 #include "harness/api/pools.h"
 #include "harness/text/nearest_word.h"
 #include "harness/text/words.h"
@@ -40,6 +41,8 @@ std::vector<ContractField> contract_fields() {
   return {
       {"keys", false, false, {"number"}, families},
       {"values", false, false, {"text", "json", "bytes", "number"}},
+      {"consistency", false, false, {kConsistencyNames.begin(), kConsistencyNames.end()}},
+      {"scope", false, false, {"key", "namespace", "all"}},
       {"stores_null", true},
       {"sorted", true},
       {"ranges", false, false, {}, {"gt", "gte", "lt", "lte", "reverse", "limit"}},

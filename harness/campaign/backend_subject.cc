@@ -16,6 +16,7 @@
 #include "harness/campaign/api/plain_failure.h"
 #include "harness/campaign/campaign_shrink.h"
 #include "harness/campaign/folder/folder_planner.h"
+#include "harness/campaign/levels/level_ladder.h"
 #include "harness/campaign/offered.h"
 #include "harness/campaign/run_again.h"
 #include "harness/campaign/run_facts.h"
@@ -91,7 +92,7 @@ class BackendWorker final : public Worker {
 
   [[nodiscard]] bool may_leak() const override { return session_->runner.simulation() != nullptr; }
   std::vector<std::string> take_problems() override {
-    if (!may_leak()) return {};
+    if (!may_leak()) return std::exchange(problems_, {});
     for (std::string& one : runner().simulation()->take_warnings())
       problems_.push_back(std::move(one));
     return std::exchange(problems_, {});
@@ -157,6 +158,7 @@ class BackendWorker final : public Worker {
     if (folder_planner_) folder_planner_->begin_run(plan_);
     RunResult result = watched(run_plan);
     if (folder_planner_) folder_planner_->end_run(plan_);
+    if (!guided_ && !recorded_.entry) find_level(result);
     const std::string seen = std::exchange(seen_in_survey_, {});
     if (!seen.empty() && result.report.verdict != Verdict::kBreaks && !result.report.cut_off) {
       cut_off_by("in the trial calls before the run: " + seen, result.report);
@@ -234,6 +236,7 @@ class BackendWorker final : public Worker {
   }
   void name_cause(RunResult& result);
   std::optional<std::string> reduce_failure(RunResult& result);
+  void find_level(RunResult& result);
   void learn_cause(Verdict verdict);
   std::optional<std::string> difference(const Plan& again, RunResult& second);
   std::vector<SimulatedStep> confirm(FoundViolation& found);
@@ -249,6 +252,7 @@ class BackendWorker final : public Worker {
   mutable std::optional<ApiPlanner> planner_{};
   std::string seen_in_survey_{};  // what went wrong there; the next run cannot hold
   std::optional<FolderPlanner> folder_planner_{};
+  LevelLadder ladder_{*backend_};
   std::string name_{};
   WatchList* watches_ = nullptr;
   std::chrono::steady_clock::time_point attached_{};
@@ -313,6 +317,29 @@ std::optional<std::string> BackendWorker::reduce_failure(RunResult& result) {
   fails(Plan(recorded_.entry ? original : plan_));
   if (recorded_.entry) plan_ = original;
   return cause;
+}
+
+void BackendWorker::find_level(RunResult& result) {
+  if (result.failure || result.report.cut_off || plan_.topics > kPlanTopicsMax ||
+      faults_of(plan_.faults).contains(FaultKind::kCorruption)) {
+    return;
+  }
+  const auto save_at = [&](std::string level, const Declaration& claims, const Report& report) {
+    if (options_.out.empty() || result.report.verdict == Verdict::kBreaks) return std::string();
+    HistoryFile file = runner().history_file(plan_);
+    file.history.declared = claims;
+    const auto make = [&](const std::string& folder) {
+      return make_artifact(runner().explicit_plan(plan_), file, report, options_.grounding,
+                           again_command(options_, folder) + '\n');
+    };
+    std::ranges::replace(level, ' ', '-');
+    const Attempt<SavedRun> saved = save_run(
+        options_.out + "/levels/" + level, artifact_name(options_.plan.backend, plan_.seed), make,
+        [](const std::string&) { return std::vector<std::string>(); });
+    if (!saved) problems_.push_back("a counterexample was not saved: " + saved.error().text);
+    return saved ? saved->folder : std::string();
+  };
+  ladder_.add_run(runner(), save_at, result.coverage);
 }
 
 // Of the last run, if it broke a guarantee, hung or ended the program.

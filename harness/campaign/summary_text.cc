@@ -7,6 +7,7 @@
 
 #include "harness/campaign/campaign.h"
 #include "harness/campaign/coverage_text.h"
+#include "harness/campaign/levels/level_ladder.h"
 #include "harness/record/shaped_value.h"
 #include "harness/text/shell_word.h"
 #include "harness/text/words.h"
@@ -163,11 +164,13 @@ std::string not_tested_lines(const CampaignSummary& summary) {
 }
 
 std::string checked_lines(const CampaignSummary& summary) {
-  std::vector<Guarantee> checked;
+  const bool is_each_key = levels_found(summary.coverage).claims_each_key;
+  std::vector<std::string> checked;
   for (const Guarantee id : all_guarantees()) {
     if (id == Guarantee::kNoLostUpdates && leaves_out_lost_updates(summary)) continue;
     if (summary[id].answer() == Answer::kHolds && summary[id].runs_could_fail > 0) {
-      checked.push_back(id);
+      checked.emplace_back(to_string(id));
+      if (id == Guarantee::kCausal && is_each_key) checked.back() += " (for each key)";
     }
   }
   std::vector<std::string> hit;
@@ -178,10 +181,22 @@ std::string checked_lines(const CampaignSummary& summary) {
                      hit.empty() ? "none" : fmt::format("{}", fmt::join(hit, ", ")));
 }
 
+std::string level_lines(const CampaignSummary& summary) {
+  const LevelsFound found = levels_found(summary.coverage);
+  if (summary.broke > 0) return {};
+  std::string text;
+  if (!found.strongest.empty()) text += fmt::format("  {:<20} {}\n", "gives", found.strongest);
+  if (found.next.empty()) return text;
+  text += fmt::format("  {:<20} {}{}{}\n", "does not give", found.next,
+                      found.folder.empty() ? "" : ": ", found.folder);
+  if (!found.sentence.empty()) text += fmt::format("  {:<20} {}\n", "", found.sentence);
+  return text;
+}
+
 std::string checked_text(const CampaignSummary& summary) {
   return fmt::format("holds in {}, {}\n", counted(summary.runs, "run"),
                      counted(summary.events, "event")) +
-         checked_lines(summary) + not_tested_lines(summary);
+         checked_lines(summary) + level_lines(summary) + not_tested_lines(summary);
 }
 
 std::string rate_text(std::uint32_t ppm) { return fmt::format("{}%", ppm / 10'000.0); }

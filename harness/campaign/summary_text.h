@@ -26,6 +26,9 @@ struct Untested {
 /// Two indented lines: the guarantees that could have broken and held, and the faults that hit.
 [[nodiscard]] std::string checked_lines(const CampaignSummary& summary);
 
+/// The strongest consistency level that no run broke, and the next one. Empty if a claim broke.
+[[nodiscard]] std::string level_lines(const CampaignSummary& summary);
+
 /// In a few lines: how many runs there were, which guarantees they checked, and what they did not
 /// test.
 [[nodiscard]] std::string checked_text(const CampaignSummary& summary);

@@ -2,10 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <optional>
 #include <tuple>
 #include <utility>
 
+#include "harness/api/offer.h"
 #include "harness/call.h"
 #include "harness/faults/disk_faults.h"
 #include "harness/faults/fails_over.h"
@@ -43,9 +45,8 @@ Attempt<void> add_kind(std::string_view word, const FaultPowers& powers, FaultSe
   const auto kind = parse_fault_kind(word);
   if (!kind) {
     if (const auto profile = profile_of(word, powers)) {
-      return Refusal::because(
-          fmt::format("{} is a profile and cannot be part of a list; name each fault{}{}", word,
-                      profile->empty() ? "" : ". Here it stands for ", to_string(*profile)));
+      kinds = kinds | *profile;
+      return {};
     }
     std::vector<std::string> known = names_of(all_faults());
     known.insert(known.end(), {"none", "light", "heavy"});
@@ -78,8 +79,11 @@ std::string_view lacks_for_disk_fault(FaultKind kind, const FaultPowers& powers)
   }
   if (kind == FaultKind::kCorruption) {
     if (disk == nullptr) return "it needs a store made from a folder";
-    const bool has_strings = powers.api == nullptr || powers.api->api_offer()["cascade"].is_true();
-    return has_strings ? "" : "it needs put and get of strings";
+    if (powers.api == nullptr) return "";
+    const std::vector<Invocation> methods = methods_in(powers.api->api_offer());
+    return std::ranges::count(methods, ApiVerb::kGet, &Invocation::verb) > 0
+               ? ""
+               : "it needs put and get";
   }
   if (disk != nullptr) return powers.folder->why_no_power_loss();
   return "it needs a store made from a folder, or a cluster file whose start command uses {data}";
@@ -176,7 +180,6 @@ FaultSet can_undergo(const FaultPowers& powers) {
 
 Attempt<std::vector<std::string>> choose_faults(std::string_view words, Backend& backend) {
   const FaultPowers powers = powers_of(backend);
-  if (const auto profile = profile_of(words, powers)) return names_of(*profile);
   FaultSet kinds;
   while (true) {
     const std::size_t comma = words.find(',');

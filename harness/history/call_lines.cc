@@ -151,6 +151,7 @@ std::string api_call_line(const ApiCall& call) {
   if (call.reply.fatal != FatalEnd::kNone || implied_fatal_end(call.reply) != FatalEnd::kNone) {
     json.key("fatal").text(kFatalEndNames[static_cast<std::size_t>(call.reply.fatal)]);
   }
+  if (call.reply.revision) json.key("revision").raw(Datum::of_number(*call.reply.revision).json());
   if (call.reply.returned_ms != 0) {
     const Datum called = Datum::of_number(call.reply.called_ms);
     json.key("clock_ms")
@@ -179,6 +180,8 @@ Attempt<ApiCall> parse_api_call_line(std::string_view line) {
     const Datum clock = datum_of(json["clock_ms"].parsed());
     call.reply = {static_cast<ApiReply::Status>(status), datum_of(json["result"].parsed()),
                   clock.at(0).number(), clock.at(1).number()};
+    const Datum revision = datum_of(json["revision"].parsed());
+    if (revision.is_number()) call.reply.revision = revision.number();
     call.reply.fatal = implied_fatal_end(call.reply);
     if (const JsonNode fatal = json["fatal"];
         fatal && call.reply.status == ApiReply::Status::kFailed) {

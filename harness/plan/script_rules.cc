@@ -72,6 +72,15 @@ std::string problem_with_steps(const ScriptEntry& entry) {
   return {};
 }
 
+bool can_be_repeated(const ScriptEntry& entry) {
+  const Invocation& call = entry.invocation;
+  if (!entry.is(Verb::kInvoke) || !entry.faults.empty() || call.verb > ApiVerb::kClose)
+    return false;
+  const auto reads = [](const Datum& step) { return step["op"] == "get" || step["op"] == "scan"; };
+  return call.verb == ApiVerb::kTransact ? std::ranges::all_of(call.arguments.at(0).items(), reads)
+                                         : !entry.writes();
+}
+
 std::string problem_with_entry(const ScriptEntry& entry, const Plan& plan) {
   if (client_index(entry.client).value_or(plan.clients) >= plan.clients) {
     return fmt::format("has the client {}; clients are A, B, ... and after a restart A~2, A~3, ...",
@@ -144,6 +153,13 @@ FaultSet faults_in(const CallScript& script) {
     for (const ScriptFault& fault : entry.faults) kinds.insert(fault.kind);
   }
   return kinds;
+}
+
+std::size_t settle_in(const CallScript& script) {
+  const auto found = std::ranges::find_if(script, [](const ScriptEntry& entry) {
+    return entry.is(Verb::kInvoke) && entry.invocation.verb == ApiVerb::kSettle;
+  });
+  return static_cast<std::size_t>(found - script.begin());
 }
 
 std::optional<ClientId> client_index(std::string_view label) {
@@ -255,6 +271,7 @@ Attempt<void> validate_script(const Plan& plan) {
   }
   std::set<std::pair<std::string_view, std::string_view>> values;
   std::set<std::string_view> gone;
+  const std::size_t settle = settle_in(plan.script);
   for (std::size_t i = 0; i < plan.script.size(); ++i) {
     const ScriptEntry& entry = plan.script[i];
     std::string problem = problem_with_entry(entry, plan);
@@ -263,6 +280,7 @@ Attempt<void> validate_script(const Plan& plan) {
       problem = fmt::format("puts {} to {} again; a read could not tell which put it shows",
                             causalcheck::quoted(*step.value), shown(step.key));
     }
+    if (i > settle && !can_be_repeated(entry)) problem = "follows settle, and is not a plain read";
     const bool needs_client =
         entry.kind == ScriptEntry::Kind::kCall || entry.kind == ScriptEntry::Kind::kLeave;
     if (needs_client && gone.contains(entry.client)) problem = "comes after its client has left";

@@ -148,11 +148,14 @@ class ReportPage {
       also(plural(shown_.topics.size(), "topic"));
     }
     also(plural(shown_.clients.size(), "client"));
-    std::string events = plural(timeline_.events.size(), "event");
+    const bool is_table = !shown_.api_calls.empty();
+    std::string events = is_table ? plural(judged_.counts.operations, "call")
+                                  : plural(timeline_.events.size(), "event");
     for (std::size_t i = 1; i < report_.runs.size(); ++i) {
       const History& other = report_.runs[i].file->history;
-      events +=
-          fmt::format(" ({} from {})", report_.runs.front().name, timeline_of(other).events.size());
+      events += fmt::format(
+          " ({} from {})", report_.runs.front().name,
+          is_table ? report_.runs[i].report->counts.operations : timeline_of(other).events.size());
     }
     also(events);
     if (timeline_.events.size() > kPageEventsMax) {

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "checker/checker.h"
 #include "checker/judge/key_guarantees.h"
 #include "checker/judge/replica_logs.h"
 #include "harness/run/subscriptions.h"
@@ -100,6 +101,35 @@ class Agreement {
       if (is_feed() || (history().declared.partial_replicas && end_.nodes.size() > 1)) continue;
       for (const auto& listed : listings_[topic]) compare(topic, shown_by(topic, listed));
     }
+    return topics.empty() ? behind_everywhere() : topics;
+  }
+
+  /// At a weak consistency level all replicas that were asked may agree, and still lack a write.
+  [[nodiscard]] std::set<TopicId> behind_everywhere() const {
+    const Declaration& declared = history().declared;
+    if (is_claimed(declared, Guarantee::kNoLostUpdates) || !keeps_only_latest(declared)) return {};
+    History drained = history();
+    Position last = 0;
+    for (const Operation& o : drained.operations)
+      last = std::max(last, o.end == kNever ? o.start : o.end);
+    for (TopicId topic = 0; topic < listings_.size(); ++topic) {
+      for (std::uint32_t node = 0; node < listings_[topic].size(); ++node) {
+        const Result<std::vector<Entry>>& listed = listings_[topic][node];
+        const std::optional<MessageId> shown = shown_by(topic, listed);
+        if (!shown) return {};
+        last += 2;
+        drained.operations.push_back(
+            {.start = last - 1,
+             .end = last,
+             .slot = listed->empty() ? kNoSlot : listed->back().slot.value_or(kNoSlot),
+             .topic = topic,
+             .message = *shown,
+             .node = end_.nodes[node].empty() ? 0 : node + 1});
+      }
+    }
+    std::set<TopicId> topics;
+    const Violation lost = check(drained)[Guarantee::kNoLostWrites].violation.value_or(Violation{});
+    for (const OperationIndex i : lost.operations) topics.insert(drained.operations[i].topic);
     return topics;
   }
 
@@ -168,16 +198,21 @@ bool compares_final_reads(const Plan& plan, const History& history) {
 }
 
 bool wait_for_agreement(const RunEnd& end, const std::function<bool()>& agree) {
-  Runtime& runtime = end.runtime;
-  ConvergenceTimes& seen = end.calls.convergence_times();
+  return wait_for_agreement(
+      end.runtime, {end.calls.convergence_times(), end.lag_max, end.calls.catch_up()}, agree);
+}
+
+bool wait_for_agreement(Runtime& runtime, const AgreementLimits& limits,
+                        const std::function<bool()>& agree) {
+  ConvergenceTimes& seen = limits.seen;
   // Once the store has failed to converge it stands accused. The runs that then shrink and replay
   // the failure wait only several times as long as it has ever needed.
   const Time undeclared = seen.timed_out
                               ? std::min(kUndeclaredLag, kLongestAgreementPause + 4 * seen.longest)
                               : kUndeclaredLag;
   const Time began = runtime.now();
-  const Time lag = end.lag_max > Time::zero() ? end.lag_max : undeclared;
-  const Time until = began + std::max(lag, end.calls.catch_up());
+  const Time lag = limits.lag_max > Time::zero() ? limits.lag_max : undeclared;
+  const Time until = began + std::max(lag, limits.catch_up);
   for (Time pause = kFirstAgreementPause;; pause = std::min(2 * pause, kLongestAgreementPause)) {
     runtime.sleep_until(std::min(runtime.now() + pause, until));
     const bool is_last = runtime.now() >= until;

@@ -38,7 +38,16 @@ struct RunEnd {
 /// Whether a run of `plan` with this history ends by waiting for its final reads to agree.
 [[nodiscard]] bool compares_final_reads(const Plan& plan, const History& history);
 
+/// How long replicas get to agree.
+struct AgreementLimits {
+  ConvergenceTimes& seen;
+  Time lag_max{};   // as declared
+  Time catch_up{};  // after a long fault
+};
+
 /// Asks `agree` after longer and longer pauses, for the declared lag or else for five seconds.
+[[nodiscard]] bool wait_for_agreement(Runtime& runtime, const AgreementLimits& limits,
+                                      const std::function<bool()>& agree);
 [[nodiscard]] bool wait_for_agreement(const RunEnd& end, const std::function<bool()>& agree);
 
 /// Reopens the store through `reopener`, if there is one and `plan` reopens, and records the drain.

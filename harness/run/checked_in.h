@@ -1,19 +1,27 @@
 #pragma once
 
-#include "checker/declaration.h"
+#include "checker/consistency.h"
 #include "harness/plan/plan.h"
 #include "harness/settings.h"
 
 namespace causalcheck {
 
-/// The declaration that a run of `plan` is checked against: the backend's `promises`, as the plan
-/// and the settings change them.
+/// The declaration that a run of `plan` is checked against: the backend's `promises`, as the
+/// `contract` of a table, the plan and the settings change them.
 [[nodiscard]] inline Declaration checked_in(const Plan& plan, const SettingsOverride& settings,
-                                            Declaration promises) {
-  if (plan.topics_apart) promises.scope = Scope::kTopic;
+                                            Declaration promises, const Datum& contract = {}) {
+  promises = with_contract(promises, contract);
+  const bool declares_scope = contract["consistency"].is_text() || contract["scope"].is_text();
+  // The log checker's tables would grow with the square of an aging run's keys.
+  const bool follows_contract = plan.topics <= kPlanTopicsMax;
+  if (plan.topics_apart && !(declares_scope && follows_contract)) promises.scope = Scope::kTopic;
   Declaration checked = apply(settings, promises);
   const bool claims_replaced = (settings.claims && !settings.claim_all) || settings.claim_offered;
-  if (plan.converges && !claims_replaced) checked.claims.insert(Guarantee::kConvergence);
+  // Causal consistency alone would allow a table never to replicate anything.
+  const bool is_causal_table =
+      is_of_api(plan.script) && settings.named.contains(Guarantee::kCausal);
+  if (plan.converges && (!claims_replaced || is_causal_table))
+    checked.claims.insert(Guarantee::kConvergence);
   return checked;
 }
 

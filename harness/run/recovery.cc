@@ -12,6 +12,7 @@
 #include "harness/owns_cluster.h"
 #include "harness/run/interrupted.h"
 #include "harness/run/retries.h"
+#include "harness/run/settled_reads.h"
 #include "harness/schedule/steady_runtime.h"
 #include "harness/speaks_exec.h"
 
@@ -35,14 +36,23 @@ const FaultWindow* last_node_fault(const HealedRun& run) {
 bool is_answered(const Operation& o) { return o.end != kNever && o.outcome == Outcome::kOk; }
 
 bool acknowledges_write_from(Position from, const History& history) {
-  return std::ranges::any_of(history.operations, [from](const Operation& o) {
-    return o.is_write() && o.start >= from && is_answered(o);
-  });
+  const auto is_write = [from](const ApiCall& call) {
+    return row_of(call.invocation.verb).writes && call.start >= from && call.reply.is_ok();
+  };
+  return std::ranges::any_of(history.api_calls, is_write) ||
+         std::ranges::any_of(history.operations, [from](const Operation& o) {
+           return o.is_write() && o.start >= from && is_answered(o);
+         });
 }
 
 bool answers_call_from(Position from, const History& history) {
-  return std::ranges::any_of(
-      history.operations, [from](const Operation& o) { return o.start >= from && is_answered(o); });
+  const auto is_call = [from](const ApiCall& call) {
+    return call.start >= from && call.reply.is_ok();
+  };
+  return std::ranges::any_of(history.api_calls, is_call) ||
+         std::ranges::any_of(history.operations, [from](const Operation& o) {
+           return o.start >= from && is_answered(o);
+         });
 }
 
 std::optional<std::string> why_backend_is_down(const Backend& backend) {
@@ -126,8 +136,15 @@ Recovery blame_in_cluster(Backend& backend, OwnsCluster& cluster, const HealedRu
 
 }  // namespace
 
+RunInfo probe_run(std::uint64_t number, Time call_timeout, const Datum& offer) {
+  RunInfo run{fmt::format("probe-{}", number), {"t0"}, call_timeout};
+  if (!offer.is_null() && !offer["cascade"].is_true()) run.api_options.emplace();
+  return run;
+}
+
 Result<void> probe_service(Backend& backend, const RunInfo& run,
                            const std::vector<std::string>& nodes) {
+  if (run.api_options) return probe_table(*powers_of(backend).api);
   const auto failed = [](const std::string& what, const Error& error) {
     return Error(error.code, fmt::format("{} failed: {}", what, error.text));
   };

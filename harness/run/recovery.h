@@ -11,6 +11,9 @@
 
 namespace causalcheck {
 
+/// A run for `probe_service`. `offer` is that of a table, or null.
+[[nodiscard]] RunInfo probe_run(std::uint64_t number, Time call_timeout, const Datum& offer);
+
 /// The value that `probe_service` writes. No history records it.
 inline constexpr std::string_view kProbePayload = "probe";
 

@@ -206,7 +206,8 @@ void Replayer::act(const Act& act) {
   // Nothing may be left in the store at a reopening, and what a last receive lacks is missing.
   const bool reopens = entry.is(Verb::kReopen) ||
                        (entry.is(Verb::kInvoke) && entry.invocation.verb == ApiVerb::kReopen);
-  const bool needs_quiet = reopens || (act.is_last_read && act.follows_all_writes);
+  const bool drains = entry.is(Verb::kInvoke) && entry.invocation.verb == ApiVerb::kDrain;
+  const bool needs_quiet = reopens || drains || (act.is_last_read && act.follows_all_writes);
   if (needs_quiet && faults_ != nullptr && (!plan_->script.empty() || entry.is(Verb::kReopen))) {
     faults_->heal(runtime);
   }
@@ -333,7 +334,8 @@ void Replayer::inject(Client& client, const Act& act) {
 // The call has begun: waits until it is to be sent.
 void Replayer::hold_back(Client& client, const Act& act) {
   if (orders_returns_) await(act.sent);
-  if (act.follows_all_writes) let_replicas_catch_up(*client.runtime);
+  if (act.follows_all_writes && !act.entry->is(Verb::kInvoke))
+    let_replicas_catch_up(*client.runtime);
   pause_for(act.entry->delays.hold_us, *client.runtime);
 }
 
@@ -471,7 +473,7 @@ void Replayer::drain() {
     faults_->stop();
     faults_->heal(runtime);
   }
-  let_replicas_catch_up(runtime);
+  if (!is_of_api(script_)) let_replicas_catch_up(runtime);
   const auto reader_of = [this](ClientId id) {
     return FinalReader{clients_[id].session.get(), clients_[id].runtime};
   };

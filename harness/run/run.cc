@@ -253,6 +253,27 @@ void Runner::Parts::prepare_faults(const Plan& plan, const History* recorded) {
   disk_->prepare(faults_of_run(plan), is_drawn && !cuts_store(plan) && !reopens_store(plan));
 }
 
+// What the run of `plan` is checked against, once the backend has been reset for it.
+Declaration Runner::Parts::declaration_of(const Plan& plan) const {
+  const Datum offer = api_ == nullptr     ? Datum()
+                      : info_.api_options ? api_->api_offer_of_run()
+                                          : api_->api_offer();
+  Declaration checked =
+      checked_in(plan, options_.settings, promises_of(declared_), offer["contract"]);
+  if (folder_ != nullptr && cuts_store(plan)) checked.claims.insert(Guarantee::kAvailability);
+  if (disk_ == nullptr || !faults_of(plan.faults).contains(FaultKind::kCorruption) ||
+      disk_->disk_traits().detects_corruption) {
+    return checked;
+  }
+  // The model holds a table to its claims until the damage.
+  if (info_.api_options && !offer["connects"].is_true()) {
+    checked.waived.insert(Guarantee::kNoLostWrites);
+  } else {
+    waive_all_but_integrity(checked);
+  }
+  return checked;
+}
+
 std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* recorded,
                                                Guide* guide) {
   using Kind = RunFailure::Kind;
@@ -288,14 +309,7 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     if (recorded_.clients.size() != plan.clients) recorded_.clients = label_clients(plan);
     recorded_.topics = info_.topics;
     recorded_.nodes = backend_.nodes();
-    recorded_.declared = checked_in(plan, options_.settings, promises_of(declared_));
-    if (folder_ != nullptr && cuts_store(plan)) {
-      recorded_.declared.claims.insert(Guarantee::kAvailability);
-    }
-    if (disk_ != nullptr && faults_of(plan.faults).contains(FaultKind::kCorruption) &&
-        !disk_->disk_traits().detects_corruption) {
-      waive_all_but_integrity(recorded_.declared);
-    }
+    recorded_.declared = declaration_of(plan);
     recorded_.faults_asked = !plan.faults.empty();
     recorded_.filler_bytes = plan.workload.filler_bytes;
     recorder_.begin(recorded_, &checker_, holds_, views_);

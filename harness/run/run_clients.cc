@@ -2,20 +2,52 @@
 
 #include <algorithm>
 
+#include "checker/model/model.h"
+#include "harness/plan/script_rules.h"
 #include "harness/run/api_run.h"
 #include "harness/run/interrupted.h"
 #include "harness/run/run_parts.h"
+#include "harness/run/settled_reads.h"
 
 namespace causalcheck {
 
+std::optional<std::string> Runner::Parts::drive_script(const Plan& plan) {
+  if (has_lost_stretch_ || !can_go_in_stretches(plan, api_->api_offer())) {
+    return drive_clients(plan, nullptr);
+  }
+  has_lost_stretch_ = run_in_stretches(plan, *api_, recorder_).has_error();
+  ++resets_;
+  return std::nullopt;
+}
+
+std::optional<std::string> Runner::Parts::drive_until_settled(const Plan& plan) {
+  const std::size_t settle = settle_in(plan.script);
+  Plan calls = plan;
+  // If a stretch is lost, the reads are made once and one by one, to find the call that was fatal.
+  if (has_lost_stretch_ || !api_->api_offer()["stretches"].is_text()) {
+    calls.script.erase(calls.script.begin() + static_cast<std::ptrdiff_t>(settle));
+    return calls.script.empty() ? std::nullopt : drive_script(calls);
+  }
+  calls.script.resize(settle);
+  if (auto failed = settle == 0 ? std::nullopt : drive_script(calls)) return failed;
+  if (has_lost_stretch_ || (reporter_ != nullptr && reporter_->went_down()) ||
+      model::first_unexplained(bare_history()) != nullptr) {
+    return std::nullopt;
+  }
+  const Time catch_up = had_faults_ ? faults_->catch_up() : Time::zero();
+  const Result<void> read =
+      make_settled_reads(std::span(plan.script).subspan(settle), *api_, recorder_,
+                         {convergence_, declared_.lag_max, catch_up});
+  // With faults, the store's exit or hang is its failure to recover, and ends the run.
+  has_lost_stretch_ = read.has_error() && !had_faults_;
+  ++resets_;
+  return std::nullopt;
+}
+
 std::optional<std::string> Runner::Parts::drive_api(const Plan& plan) {
   record_opening(plan, *api_, recorder_);
-  if (!has_lost_stretch_ && can_go_in_stretches(plan, api_->api_offer())) {
-    has_lost_stretch_ = run_in_stretches(plan, *api_, recorder_).has_error();
-    ++resets_;
-  } else if (std::optional<std::string> failed = drive_clients(plan, nullptr)) {
-    return failed;
-  }
+  const bool settles = settle_in(plan.script) < plan.script.size();
+  if (auto failed = settles ? drive_until_settled(plan) : drive_script(plan)) return failed;
   if (reporter_ != nullptr && reporter_->went_down()) return std::nullopt;
   const Result<void> asked = record_model_steps(*api_, recorder_);
   if (asked.has_error()) throw AdapterMisuse("the model failed: " + asked.error().text);

@@ -106,9 +106,12 @@ class Runner::Parts {
   [[nodiscard]] bool may_be_spoilt(const RunResult& result) const;
   [[nodiscard]] Result<void> reset();
   std::optional<RunFailure> drive(const Plan& plan, const History* recorded, Guide* guide);
+  [[nodiscard]] Declaration declaration_of(const Plan& plan) const;
   void begin(const Plan& plan);
   void prepare_faults(const Plan& plan, const History* recorded);
   std::optional<std::string> drive_api(const Plan& plan);
+  std::optional<std::string> drive_script(const Plan& plan);
+  std::optional<std::string> drive_until_settled(const Plan& plan);
   std::optional<std::string> drive_clients(const Plan& plan, const History* recorded);
   std::optional<std::string> run_clients(const Plan& plan, const History* recorded,
                                          FaultInjector* faults);
@@ -168,7 +171,8 @@ class Runner::Parts {
   RecordedRun recorded_{};
   RunInfo info_{};
   bool abandoned_ = false;
-  bool has_interfered_ = false;  // with the store, in any run
+  bool has_interfered_ = false;     // with the store, in any run
+  ConvergenceTimes convergence_{};  // of the scripts of a table
   RetryBudget reset_budget_{};
   Recovery recovery_{};                              // of the last run
   std::atomic<Time> allowance_{};                    // of the run that is being made

@@ -159,8 +159,8 @@ TEST(ChooseFaults, SaysWhatANamedKindLacks) {
   EXPECT_NE(problem("duplicate").find("at-least-once"), std::string::npos);
   EXPECT_NE(problem("delay,").find("no fault \"\""), std::string::npos);
   EXPECT_NE(problem("earthquake").find("the profiles none, light and heavy"), std::string::npos);
-  EXPECT_NE(problem("light,delay").find("light is a profile and cannot be part of a list"),
-            std::string::npos);
+  EXPECT_EQ(*choose_faults("light,refuse", plain),
+            (std::vector<std::string>{"delay", "drop-answer", "refuse"}));
 }
 
 TEST(ChooseFaults, AllowsDuplicatesOnlyInAFeedThatDeclaresThem) {

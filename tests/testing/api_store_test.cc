@@ -88,6 +88,54 @@ TEST(ApiStore, EachPlantedBugIsShownInItsOwnCalls) {
   }
 }
 
+/// A connection to a log, which catches up in every fourth read. Its token is its position.
+ApiTable lagging_connection(const std::shared_ptr<std::vector<Arguments>>& log, double position) {
+  const auto seen = std::make_shared<std::size_t>(static_cast<std::size_t>(position));
+  ApiTable table;
+  table.verbs["put"] = [log, seen](const Arguments& a) {
+    log->push_back(a);
+    *seen = log->size();
+    return Datum();
+  };
+  table.verbs["get"] = [log, seen, reads = 0](const Arguments& a) mutable {
+    if (++reads % 4 == 0) *seen = log->size();
+    for (std::size_t i = *seen; i-- > 0;) {
+      if ((*log)[i][0] == a[0]) return (*log)[i][1];
+    }
+    return Datum();
+  };
+  table.verbs["close"] = [seen](const Arguments&) {
+    return Datum::of_number(static_cast<double>(*seen));
+  };
+  return table;
+}
+
+TEST(ApiStore, ConnectionsAreCausalOnlyIfTheyHonourTheirTokens) {
+  for (const bool honours : {true, false}) {
+    const auto make = [honours](ApiEnvironment&) {
+      const auto log = std::make_shared<std::vector<Arguments>>();
+      ApiTable table = lagging_connection(log, 0);
+      table.connect = [log, honours](const std::string&, const Datum& token) {
+        return lagging_connection(log, honours ? token.number() : 0);
+      };
+      table.contract =
+          Datum::of_object({{"consistency", "causal"}, {"evicts", Datum::of_boolean(false)}});
+      table.disposable = true;
+      return table;
+    };
+    BackendTestOptions options;
+    options.runs = 40;
+    options.seed = 1;
+    options.out = "";
+    const BackendTestResult result =
+        test_backend([make] { return make_api_backend(make); }, options, {"Api", "api"},
+                     [](const std::string&) {});
+    const std::string failure = result.failures.empty() ? "" : result.failures.front();
+    EXPECT_TRUE(honours ? failure.empty() : failure.find("connect(token of") != std::string::npos)
+        << failure;
+  }
+}
+
 TEST(ApiStore, AStoreOfTheUserKeepsItsDataAndGetsNoOther) {
   for (const bool is_declared : {false, true}) {
     const Data data = std::make_shared<Data::element_type>();

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "checker/model/replicas.h"
 #include "harness/api/arguments.h"
 #include "harness/api/offer.h"
 #include "harness/api/store_access.h"
@@ -17,6 +18,7 @@ namespace {
 std::string_view obstacle_in(const ApiCall& call, const Datum& offer) {
   const ApiVerb verb = call.invocation.verb;
   if (verb == ApiVerb::kWait) return "the clock that CausalCheck moves";
+  if (verb == ApiVerb::kReconnect) return "session tokens";
   if (opens_watch(verb)) return "a check of notifications";
   if (verb == ApiVerb::kDrain || (verb == ApiVerb::kDequeue && offer["acks"].is_true())) {
     return "an account of every message";
@@ -153,6 +155,11 @@ Attempt<ApiTest> direct_api_calls(const ShrinkResult& shrunk, const ServedStore&
   const Datum& offer = calls.front().reply.result;
   const std::optional<model::Failure> failure = model::failure_or_error(shrunk.history.history);
   if (!failure) return needs("calls that fail");
+  const bool settles = model::settle_in(shrunk.history.history) < calls.size();
+  if (!failure->chain.empty() || !failure->related.empty() || settles) {
+    return needs("a check of what each client has seen");
+  }
+  if (offer["revisions"].is_true()) return needs("the revisions of its values");
   if (calls[failure->call].reply.status == ApiReply::Status::kFailed &&
       !is_fatal_crash(shrunk.history.history))
     return needs("the adapter's own process");

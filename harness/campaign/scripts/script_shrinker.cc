@@ -295,6 +295,7 @@ std::optional<ShrinkResult> shrink_script(const RunnerSource& runners, const Fai
   trials.begin_with(std::move(script));
   const std::vector<ApiCall>& calls = failed.history.api_calls;
   const Datum offer = calls.empty() ? Datum() : calls.front().reply.result;
+  if (offer["connects"].is_true()) trials.expect_lag();
   const bool is_finished =
       ScriptShrinker(trials, std::move(lagging), on_threads, options.time, offer)
           .run(failed, symptom);

@@ -83,7 +83,8 @@ std::uint32_t ScriptTrials::rounds_for(const Plan& plan, const CallScript& scrip
     return std::clamp(2 * by_rate, is_lucky ? kSchedulesOfARace : kSchedulesLeast,
                       is_lucky || !has_overlaps(script_) ? kSchedulesMax : kSchedulesLeast);
   }
-  if (!races) return is_steady() || has_overlaps(script_) ? 1 : std::min(by_rate, kRaceRoundsMax);
+  if (!races && !may_lag_)
+    return is_steady() || has_overlaps(script_) ? 1 : std::min(by_rate, kRaceRoundsMax);
   const auto by_size = static_cast<std::uint32_t>(kCallsForARace / script.size());
   const bool is_frequent = has_failed() && script_.size() < 2 * script.size();
   return std::clamp(

@@ -57,6 +57,8 @@ class ScriptTrials {
   [[nodiscard]] std::chrono::nanoseconds elapsed() const { return Clock::now() - began_; }
   /// None if no candidate failed.
   [[nodiscard]] std::optional<ShrinkResult> result() const;
+  /// Replicas lag by chance, so that even calls in sequence need the rounds of a race.
+  void expect_lag() { may_lag_ = true; }
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -88,6 +90,7 @@ class ScriptTrials {
   std::map<std::string, std::uint32_t> rounds_given_{};  // by the hash of the plan
   std::uint64_t candidates_ = 0;
   std::uint64_t runs_ = 0;
+  bool may_lag_ = false;
   bool has_no_runner_ = false;
 };
 

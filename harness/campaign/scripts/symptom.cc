@@ -44,7 +44,7 @@ void mark_api_calls(const History& history, CallScript& script) {
     if (own.empty()) continue;
     const bool races = std::ranges::count(failure->race, i) > 0 &&
                        history.api_calls[i].start < history.api_calls[failure->call].end;
-    own.back()->is_involved = i == failure->call || i == failure->mismatch.cause || races;
+    own.back()->is_involved = failure->involves(i) || races;
     own.pop_back();
   }
 }

@@ -75,7 +75,7 @@ struct Tested {
 /// In what the plans on `backend` vary. By default those on an adapter program vary in all that no
 /// flag fixes; a log that does not declare `keeps` has one topic, since it may have no other.
 Attempt<std::optional<Variety>> choose_variety(const FuzzArguments& a, const Backend& backend,
-                                               const Declaration& checked) {
+                                               const Declaration& checked, GuaranteeSet named) {
   const auto* const program = dynamic_cast<const SpeaksExec*>(&backend);
   if (a.vary.empty() && (program == nullptr || a.every_interleaving))
     return std::optional<Variety>();
@@ -94,7 +94,11 @@ Attempt<std::optional<Variety>> choose_variety(const FuzzArguments& a, const Bac
       keeps_only_latest(checked) || backend.declare().promises.keeps == Keeps::kLog;
   if (keys_fixed || (a.vary.empty() && !has_topics)) variety->keys = false;
   if (a.events_given) variety->events = false;
-  variety->keys_apart = program != nullptr && !program->declares_scope();
+  const bool names_order = named.contains(Guarantee::kCausal) ||
+                           named.contains(Guarantee::kMonotonicWrites) ||
+                           named.contains(Guarantee::kWritesFollowReads);
+  variety->keys_apart = program != nullptr && !program->declares_scope() &&
+                        !(names_order && keeps_only_latest(checked));
   variety->converges = program != nullptr && checked.reads == Reads::kLatest;
   return std::optional(*variety);
 }
@@ -122,7 +126,7 @@ Result<Tested> choose_subject(const FuzzArguments& a, CampaignOptions& options) 
   use_idle_processors(a, **first, options);
   const BackendDeclaration declared = (*first)->declare();
   const Declaration checked = apply(options.settings, declared.promises);
-  const auto variety = choose_variety(a, **first, checked);
+  const auto variety = choose_variety(a, **first, checked, options.settings.named);
   if (!variety) return rejected("--vary: " + variety.error().text);
   options.plan.variety = *variety;
   // Write skew and long fork take two keys, and a run with one has no transactions.

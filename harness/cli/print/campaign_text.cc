@@ -496,7 +496,7 @@ std::string campaign_to_text(const CampaignOptions& options, const CampaignResul
   if (!result.declared.limit.empty()) {
     text += fmt::format("  limit                {}\n", result.declared.limit);
   }
-  text += not_tested_lines(s);
+  text += level_lines(s) + not_tested_lines(s);
   if (s.vacuous + s.contaminated + s.cut_off > 0) {
     text += fmt::format("  without a verdict    {} vacuous, {} contaminated, {} cut off\n",
                         grouped(s.vacuous), grouped(s.contaminated), grouped(s.cut_off));

@@ -51,6 +51,16 @@ class Canvas {
     extend(bend, std::max(from, to));
   }
 
+  /// From (x, y) to the right, and into the left side of a box at (to_x, to_y).
+  void link(double x, double y, double to_x, double to_y, std::string_view text) {
+    add(body_,
+        "<path d=\"M{0:.0f} {1:.0f}h8V{3:.0f}H{2:.0f}\" fill=\"none\" class=\"cc-broken\" "
+        "stroke=\"#b00020\" stroke-width=\"1.5\"/>\n"
+        "<path d=\"M{2:.0f} {3:.0f}l-9 -4v8z\" class=\"cc-brokenfill\" fill=\"#b00020\"/>\n",
+        x, y, to_x, to_y);
+    label(to_x - width_of(text) - 8, to_y - kLineHeight / 2, text, true);
+  }
+
   [[nodiscard]] std::string finish(const Counterexample& shown, SvgUse use,
                                    std::string_view id) const {
     return svg_head(width_ + kMargin, height_ + kMargin, use, id, shown.heading,
@@ -96,16 +106,32 @@ std::vector<Bar> bars_of(const std::vector<ShownCall>& calls) {
   return bars;
 }
 
-void draw_timeline(const std::vector<ShownCall>& calls, Canvas& canvas) {
+/// Where a call is drawn.
+struct Placed {
+  double left = 0;
+  double right = 0;
+  double y = 0;
+};
+
+void draw_links(const std::vector<ShownLink>& links, std::map<Position, Placed> placed,
+                Canvas& canvas) {
+  for (const ShownLink& link : links) {
+    const Placed& from = placed[link.from];
+    const Placed& to = placed[link.to];
+    canvas.link(from.right, from.y, to.left, to.y, to_string(link.why));
+  }
+}
+
+void draw_timeline(const Counterexample& shown, Canvas& canvas) {
   constexpr double kLeft = 110;
-  constexpr double kLeastStep = 10;
+  const double least_step = shown.links.empty() ? 10 : 38;
   constexpr double kPadding = 6;
   constexpr double kRowHeight = 2.6 * kLineHeight;
-  const std::vector<Bar> bars = bars_of(calls);
+  const std::vector<Bar> bars = bars_of(shown.calls);
   // Only the order of the ends has a meaning, so each bar is as wide as its text.
   std::vector<double> x(2 * bars.size(), kLeft);
   for (std::size_t place = 1; place < x.size(); ++place) {
-    x[place] = x[place - 1] + kLeastStep;
+    x[place] = x[place - 1] + least_step;
     for (const Bar& bar : bars) {
       if (bar.to != place) continue;
       const double text = std::max(Canvas::width_of(bar.call->text),
@@ -121,6 +147,7 @@ void draw_timeline(const std::vector<ShownCall>& calls, Canvas& canvas) {
         std::ranges::find_if(rows, [&](const auto& row) { return row.back()->to < bar.from; });
     (free == rows.end() ? rows.emplace_back() : *free).push_back(&bar);
   }
+  std::map<Position, Placed> placed;
   double y = kMargin;
   for (const auto& [name, rows] : lanes) {
     canvas.label(kMargin, y + kLineHeight * 0.7, shortened(name.substr(1), 11));
@@ -130,6 +157,7 @@ void draw_timeline(const std::vector<ShownCall>& calls, Canvas& canvas) {
         canvas.box(x[bar->from], y, x[bar->to] - x[bar->from], kLineHeight * 1.4, call.is_involved,
                    call.kind == ShownCall::Kind::kFault);
         canvas.label(x[bar->from] + kPadding, y + kLineHeight * 0.7, call.text);
+        placed[call.start] = {x[bar->from], x[bar->to], y + kLineHeight * 0.7};
         if (call.expected.empty()) continue;
         canvas.label(x[bar->from] + kPadding, y + kLineHeight * 1.9, "expected " + call.expected,
                      true);
@@ -137,6 +165,7 @@ void draw_timeline(const std::vector<ShownCall>& calls, Canvas& canvas) {
       y += kRowHeight;
     }
   }
+  draw_links(shown.links, std::move(placed), canvas);
   canvas.label(kLeft, y, "time runs to the right; a bar lasts from a call to its return");
 }
 
@@ -219,7 +248,7 @@ std::string call_picture(const Counterexample& counterexample, const Violation& 
                          const History& history, SvgUse use, std::string_view id) {
   Canvas canvas;
   if (violation.cycle.empty()) {
-    draw_timeline(counterexample.calls, canvas);
+    draw_timeline(counterexample, canvas);
   } else {
     draw_cycle(counterexample.calls, violation.cycle, history, canvas);
   }

@@ -5,6 +5,7 @@
 
 #include "harness/campaign/coverage_text.h"
 #include "harness/campaign/gaps.h"
+#include "harness/campaign/levels/level_ladder.h"
 #include "harness/campaign/summary_text.h"
 #include "harness/cli/print/json/json_object.h"
 #include "harness/cli/print/json/report_json.h"
@@ -242,6 +243,12 @@ ordered_json campaign_members(const CampaignOptions& options, const CampaignResu
   json["calls"] = calls_json(s.calls);
   if (!s.coverage.decided.empty()) {
     json["decided"] = {{"methods", s.coverage.decided}, {"options", s.coverage.decided_by_option}};
+  }
+  if (const LevelsFound found = levels_found(s.coverage); !s.coverage.levels.empty()) {
+    json["consistency"] = {{"scope", found.claims_each_key ? "key" : "all"},
+                           {"strongest", found.strongest},
+                           {"next", found.next},
+                           {"counterexample", found.folder}};
   }
   json["not_tested"] = not_tested_json(s);
   if (ordered_json latency = latency_json(s.latencies); !latency.empty()) {

@@ -1,0 +1,169 @@
+#include "harness/run/settled_reads.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "checker/judge/model_report.h"
+#include "checker/model/contract.h"
+#include "harness/api/argument_draws.h"
+#include "harness/api/offer.h"
+#include "harness/plan/script_rules.h"
+#include "harness/schedule/steady_runtime.h"
+
+namespace causalcheck {
+namespace {
+
+void number_from(Position next, std::span<ApiCall> calls) {
+  for (ApiCall& call : calls) {
+    call.start = next++;
+    call.end = call.reply.fatal == FatalEnd::kHang ? 0 : next++;
+  }
+}
+
+/// Returns the calls that were made. One that hangs is the last.
+Result<std::vector<ApiCall>> make_in_sequence(std::vector<ApiCall> calls, OffersApi& api) {
+  number_from(1, calls);
+  for (std::size_t done = 0; done < calls.size();) {
+    const Result<std::size_t> made = api.make_calls(std::span(calls).subspan(done));
+    if (made.has_error()) return made.error();
+    done += *made;
+    if (calls[done - 1].end == 0) calls.resize(done);
+  }
+  return calls;
+}
+
+bool lacks_answer(const ApiCall& call) {
+  return !call.reply.is_ok() && call.reply.status != ApiReply::Status::kSkipped;
+}
+
+// A connection that has failed may stay broken.
+Result<void> renew_connections(const std::set<ClientId>& clients, OffersApi& api) {
+  if (!api.api_offer_of_run()["tokens"].is_boolean()) return {};
+  std::vector<ApiCall> calls;
+  for (const ClientId client : clients) {
+    calls.push_back(
+        {{ApiVerb::kReconnect, {}, Datum::of_list({client_label(client)})}, {}, client});
+  }
+  const Result<std::vector<ApiCall>> made = make_in_sequence(std::move(calls), api);
+  return made.has_error() ? Result<void>(made.error()) : Result<void>();
+}
+
+class SettledReads {
+ public:
+  SettledReads(std::span<const ScriptEntry> entries, OffersApi& api, const History& history)
+      : api_(api), history_(history) {
+    for (const ScriptEntry& entry : entries.subspan(1)) {
+      reads_.push_back({entry.invocation, {}, client_index(entry.client).value_or(0)});
+    }
+  }
+
+  /// The calls to record, numbered from 1.
+  Result<std::vector<ApiCall>> make(const AgreementLimits& limits) && {
+    const bool may_lag =
+        !model::contract_of(api_.api_offer_of_run(), history_.declared).sees_latest();
+    const bool is_damaged = std::ranges::count(history_.faults, to_string(FaultKind::kCorruption),
+                                               &FaultWindow::kind) > 0;
+    awaits_replicas_ = may_lag && !is_damaged;
+    awaits_nodes_ = limits.catch_up > Time::zero();
+    if (awaits_replicas_ && (!is_claimed(history_.declared, Guarantee::kConvergence) || breaks())) {
+      return std::vector<ApiCall>();
+    }
+    SteadyRuntime clock;
+    if (!read_again()) {
+      static_cast<void>(wait_for_agreement(clock, limits, [this] { return read_again(); }));
+    }
+    if (outcome_.has_error()) return outcome_.error();
+    number_from(1, round_);
+    return std::move(round_);
+  }
+
+ private:
+  /// Whether this round is the last.
+  bool read_again() {
+    std::set<ClientId> failed;
+    for (const ApiCall& call : round_.empty() ? history_.api_calls : round_) {
+      if (round_.empty()) failed.erase(call.client);  // it has reconnected since
+      if (call.reply.is_unknown()) failed.insert(call.client);
+    }
+    outcome_ = renew_connections(failed, api_);
+    if (outcome_.has_error()) return true;
+    Result<std::vector<ApiCall>> made = make_in_sequence(reads_, api_);
+    if (made.has_error()) {
+      outcome_ = made.error();
+      return true;
+    }
+    round_ = *std::move(made);
+    round_.insert(round_.begin(), {{ApiVerb::kSettle}, {ApiReply::Status::kOk}});
+    if (awaits_nodes_ && std::ranges::any_of(round_, lacks_answer)) return false;
+    return !awaits_replicas_ || !breaks();
+  }
+
+  /// Whether the history breaks if the last round is added to it.
+  [[nodiscard]] bool breaks() {
+    History whole = history_;
+    Position last = 0;
+    for (const ApiCall& call : whole.api_calls) last = std::max({last, call.start, call.end});
+    for (const FaultWindow& fault : whole.faults) last = std::max(last, fault.start);
+    number_from(last + 1, round_);
+    whole.api_calls.insert(whole.api_calls.end(), round_.begin(), round_.end());
+    return judge_against_model(whole).verdict == Verdict::kBreaks;
+  }
+
+  OffersApi& api_;
+  const History& history_;
+  bool awaits_replicas_ = false;
+  bool awaits_nodes_ = false;
+  std::vector<ApiCall> reads_{};
+  std::vector<ApiCall> round_{};
+  Result<void> outcome_{};
+};
+
+/// A put; or an enqueue, and the drain that takes it back; or one of the user's own operations.
+std::vector<ApiCall> probing_calls(const Datum& offer) {
+  ShapeDraws draws(0);
+  const Pools pools = pools_for(offer);
+  ArgumentDraws arguments(draws, offer, pools);
+  arguments.choose_keys(pools.families.front(), 1);
+  const std::vector<Invocation> methods = methods_in(offer);
+  for (const ApiVerb verb : {ApiVerb::kPut, ApiVerb::kEnqueue, ApiVerb::kOperation}) {
+    const auto found = std::ranges::find(methods, verb, &Invocation::verb);
+    if (found == methods.end()) continue;
+    const Datum given = verb == ApiVerb::kOperation
+                            ? arguments.arguments_of(offer["operations"][found->way], "A")
+                            : arguments.arguments_of(verb);
+    const ApiCall write{{verb, found->way, given}};
+    if (verb != ApiVerb::kEnqueue) return {write};
+    return {write, ApiCall{{ApiVerb::kDrain}}};
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<void> make_settled_reads(std::span<const ScriptEntry> entries, OffersApi& api,
+                                Recorder& recorder, const AgreementLimits& limits) {
+  Result<std::vector<ApiCall>> calls = SettledReads(entries, api, recorder.history()).make(limits);
+  if (calls.has_error()) return calls.error();
+  recorder.add_api_calls(*calls);
+  return {};
+}
+
+Result<void> probe_table(OffersApi& api) {
+  if (!api.api_offer()["stretches"].is_text()) return {};
+  if (Result<void> renewed = renew_connections({0}, api); renewed.has_error()) return renewed;
+  const auto made = make_in_sequence(probing_calls(api.api_offer_of_run()), api);
+  if (made.has_error()) return made.error();
+  for (const ApiCall& call : *made) {
+    // An operation of the user's may be refused for its arguments.
+    if (call.invocation.verb == ApiVerb::kOperation ? call.reply.is_unknown()
+                                                    : lacks_answer(call)) {
+      return Error(ErrorCode::kUnavailable,
+                   call.invocation.method() + " failed: " + call.reply.result.text());
+    }
+  }
+  return {};
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,23 @@
+#pragma once
+
+#include <span>
+
+#include "harness/offers_api.h"
+#include "harness/record/recorder.h"
+#include "harness/run/agreement.h"
+
+namespace causalcheck {
+
+/// Makes and records the end of a script: `entries` are ApiVerb::kSettle and the reads after it.
+///
+/// Replicas may lag, and nodes may still be recovering, so the reads are repeated within `limits`
+/// until they agree and succeed. Only the last round is recorded. Without a claim of convergence,
+/// nothing says how long replicas may take, and their reads are left out. Errors: of make_calls.
+[[nodiscard]] Result<void> make_settled_reads(std::span<const ScriptEntry> entries, OffersApi& api,
+                                              Recorder& recorder, const AgreementLimits& limits);
+
+/// One write of whatever the table has, on a new connection. No history records it.
+/// Errors: the write's.
+[[nodiscard]] Result<void> probe_table(OffersApi& api);
+
+}  // namespace causalcheck

@@ -1,0 +1,161 @@
+"""Tables of replicated stores: each level holds for its own store and breaks at the next, and each verb is a link of causal chains."""
+
+from tests.program import FIND_ONLY, SOURCE, ProgramTest
+
+REPLICAS = f"node {SOURCE}/fixtures/api/replicas.js"
+FIXED = "--seed 1 --jobs 1 --out out"
+
+# A grow-only set whose replicas fetch the others' adds in every third call.
+SET = """
+import sys
+from causalcheck.api import serve
+def make(env):
+    log, replicas = [], {}
+    def replica():
+        known, calls = set(), [0]
+        def fetch():
+            calls[0] += 1
+            if calls[0] % 3 == 0: known.update(log)
+        def add(key):
+            fetch()
+            log.append(key)
+            if sys.argv[2] != "late": known.add(key)
+        def contains(key):
+            fetch()
+            return key in known or sys.argv[2] == "invents"
+        return {"model": set, "operations": {"add": {"args": ["key"], "run": add, "model": set.add},
+                                             "contains": {"args": ["key"], "run": contains, "model": set.__contains__}}}
+    return {**replica(), "connect": lambda client: replicas.setdefault(client, replica()), "contract": {"consistency": sys.argv[1]}}
+serve(make, disposable=True)
+"""
+
+# Reads lag behind a log by two writes while it is busy, but never behind the session's token.
+LOG = """
+import sys
+from causalcheck.api import serve
+bug = sys.argv[1]
+def make(env):
+    log, reads = [], [0]
+    def connect(client, token=0):
+        seen = 0 if bug == "token" else token
+        def put(key, value):
+            nonlocal seen
+            log.append((key, value))
+            seen, reads[0] = len(log), 0
+            return 10**6 - seen if bug == "revisions" else seen
+        def get(key):
+            nonlocal seen
+            reads[0] += 1
+            seen = max(seen, len(log) - (2 if reads[0] < 9 else 0))
+            return dict(log[:seen]).get(key)
+        return {"put": put, "get": get, "close": lambda: seen}
+    return {**connect(""), "connect": connect, "contract": {"consistency": "session", "values": "number", "evicts": False}}
+serve(make, disposable=True, slots="sparse", lag_ms=2000)
+"""
+
+# With "lags", every second read of a key other than the first is stale.
+PLAIN = """
+require('%s/libraries/node').serve(() => {
+  const logs = new Map(), log = (key) => logs.get(key) ?? logs.set(key, []).get(key);
+  const session = (isLate) => {
+    const seen = new Map(), asked = new Set();
+    return {put: (key, value) => void seen.set(key, log(key).push(value)),
+            get(key) {
+              if (!isLate || key.endsWith('0') || asked.delete(key)) seen.set(key, log(key).length); else asked.add(key);
+              return log(key)[seen.get(key) - 1];
+            }};
+  };
+  return {...session(false), connect: () => session(process.argv[2] === 'lags')};
+}, JSON.parse(process.env.OPTIONS ?? '{}'));
+"""
+
+
+class Levels(ProgramTest):
+    def test_each_store_holds_at_its_level_and_the_summary_names_the_next(self):
+        for store, gives, lacks in (("eventual", "eventual", "session"), ("key", "causal for each key", "causal across keys"),
+                                    ("causal", "causal across keys", "linearizable")):
+            with self.subTest(store):
+                levels = self.result(f"fuzz 'exec:{REPLICAS} {store}' {FIXED} --runs 100")["consistency"]
+                self.assertEqual((levels["strongest"], levels["next"]), (gives, lacks))
+                self.sh(f"causalcheck check {levels['counterexample']}/history.jsonl", 1)
+
+    def test_each_store_holds_under_faults(self):
+        for store in ("eventual", "key", "causal"):
+            with self.subTest(store):
+                self.sh(f"causalcheck fuzz 'exec:{REPLICAS} {store}' {FIXED} --runs 30 --faults drop-answer,late-request,refuse")
+
+    def test_each_store_breaks_at_the_next_level(self):
+        for store, level in (("eventual", "session"), ("key", "causal"), ("causal", "linearizable")):
+            with self.subTest(store):
+                self.sh(f"causalcheck fuzz 'exec:{REPLICAS} {store}' {FIXED} --runs 300 {FIND_ONLY}", 1,
+                        CONTRACT=f'{{"consistency": "{level}"}}')
+
+    def test_a_store_that_claims_nothing_is_held_to_each_key(self):
+        self.write("plain.js", PLAIN % SOURCE)
+        for adapter in (f"{REPLICAS} key", "node plain.js lags"):
+            with self.subTest(adapter):
+                said = self.sh(f"causalcheck fuzz 'exec:{adapter}' {FIXED} --runs 60", CONTRACT="{}")
+                self.assertIn("causal (for each key)", said)
+                self.assertRegex(said, r"does not give +causal across keys: out/levels/")
+                self.sh(f"causalcheck fuzz 'exec:{adapter}' {FIXED} --runs 300 --claim causal {FIND_ONLY}", 1, CONTRACT="{}")
+
+    def test_a_plain_adapter_declares_its_level_and_scope(self):
+        self.write("plain.js", PLAIN % SOURCE)
+        fuzz = f"causalcheck fuzz 'exec:node plain.js lags' {FIXED} --runs 60 {FIND_ONLY}"
+        self.sh(fuzz, 1, OPTIONS='{"consistency": "causal"}')
+        self.sh(fuzz + " --claim causal", OPTIONS='{"consistency": "causal", "scope": "key"}')
+
+    def test_the_order_of_writes_needs_no_revisions(self):
+        self.write("plain.js", PLAIN % SOURCE)
+        for store, code in (("prompt", 0), ("lags", 1)):
+            self.sh(f"causalcheck fuzz 'exec:node plain.js {store}' {FIXED} --runs 60 {FIND_ONLY} "
+                    "--claim monotonic-writes,writes-follow-reads", code)
+
+    def test_own_operations_are_held_to_the_declared_level(self):
+        self.write("set.py", SET)
+        for level, bug, code in (("causal", "none", 0), ("linearizable", "none", 1), ("session", "late", 1), ("eventual", "late", 0),
+                                 ("eventual", "invents", 1)):
+            with self.subTest(level=level, bug=bug):
+                self.sh(f"causalcheck fuzz 'exec:python3 set.py {level} {bug}' {FIXED} --runs 40 {FIND_ONLY}", code,
+                        PYTHONPATH=f"{SOURCE}/libraries/python")
+
+
+class Chains(ProgramTest):
+    def breaks(self, bug, flags=FIND_ONLY, **env):
+        return self.sh(f"causalcheck fuzz 'exec:{REPLICAS}' {FIXED} --runs 3000 {flags}", 1, BUG=bug, **env)
+
+    def test_a_stale_read_is_found_through_every_verb_way_and_option(self):
+        for bug in ("peek", "has", "scan", "keysWith", "values", "size", "iterate", "snapshot", "option"):
+            with self.subTest(bug):
+                self.assertIn("happened before it", self.breaks(bug))
+
+    def test_also_with_bytes_and_under_faults(self):
+        self.assertIn("happened before it", self.breaks("get", VALUES="bytes"))
+        self.breaks("scan", f"{FIND_ONLY} --faults drop-answer")
+
+    def test_a_bulk_write_that_overtakes_its_cause_is_told_as_a_chain(self):
+        said = self.breaks("overtakes", "")
+        self.assertRegex(said, r"(?s)the cause: .*P1 client order: +\w then calls putMany.*P2 send before receive: .*P3 observed order")
+        self.assertIn(">P2</text>", self.read("out/exec*/report.html"))
+
+    def test_a_bulk_write_has_to_reach_the_other_clients(self):
+        self.assertIn("convergence breaks", self.breaks("unsent", CONTRACT='{"consistency": "eventual"}'))
+
+    def test_chains_pass_through_notifications_and_tokens(self):
+        self.assertIn("is notified of that write", self.breaks("notification"))
+        self.assertIn("connects with the session token of", self.breaks("handover"))
+        self.breaks("reconnect")
+
+    def test_atomic_verbs_lose_no_update_unless_the_level_allows_it(self):
+        self.assertIn("no-lost-updates breaks", self.breaks("putIfAbsent", CONTRACT='{"atomic": ["putIfAbsent"]}'))
+        self.assertIn("add up to", self.breaks("increment", CONTRACT="{}"))
+        control = f"causalcheck fuzz 'exec:{REPLICAS}' {FIXED} --runs 100"
+        self.sh(control, CONTRACT='{"atomic": ["putIfAbsent", "increment", "putMany", "scan"], "scope": "all"}')
+        self.assertRegex(self.sh(control, BUG="increment"), "not tested .*atomicity of increment")
+
+    def test_python_carries_tokens_and_revisions(self):
+        self.write("log.py", LOG)
+        for bug, code in (("none", 0), ("token", 1), ("revisions", 1)):
+            with self.subTest(bug):
+                self.sh(f"causalcheck fuzz 'exec:python3 log.py {bug}' {FIXED} --runs 100 {FIND_ONLY}", code,
+                        PYTHONPATH=f"{SOURCE}/libraries/python")

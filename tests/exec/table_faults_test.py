@@ -1,0 +1,84 @@
+"""Bugs of tables that only a verb and a fault together show, each with its control."""
+
+import importlib.util
+import json
+import shutil
+
+from tests.program import FIND_ONLY, SOURCE, ProgramTest
+
+FIXED = f"--seed 1 --jobs 1 --out out {FIND_ONLY}"
+
+# One file with a checksum, replaced by each write. Values are numbers, so that every run is a script.
+FILE = """
+import hashlib, json, os, sys
+from causalcheck.api import serve
+def make(env):
+    path = env.folder + "/rows"
+    def load(verifies=True):
+        if not os.path.exists(path): return {}
+        with open(path, "rb") as file: data = file.read()
+        if verifies and hashlib.md5(data[16:]).digest() != data[:16]: raise ValueError("damaged")
+        return json.loads(data[16:])
+    def save(pairs):
+        data = json.dumps(load() | dict(pairs)).encode()
+        with open(path + "~", "wb") as file: file.write(hashlib.md5(data).digest() + data)
+        os.rename(path + "~", path)
+    def put_many(pairs):
+        for part in [[pair] for pair in pairs] if sys.argv[1] == "torn" else [pairs]: save(part)
+    return {"put": lambda key, value: save([(key, value)]), "get": lambda key: load().get(key), "put_many": put_many,
+            "entries": lambda: load(sys.argv[1] != "unverified").items(),
+            "contract": {"values": "number", "keys": ["plain"], "atomic": True}}
+serve(make, folder=True)
+"""
+
+# A queue on two nodes. With "async", the node that takes over lacks the last message.
+QUEUE = """
+import sys
+from causalcheck.api import serve
+def make(env):
+    messages = []
+    def crash(node):
+        if sys.argv[1] == "async": del messages[-1:]
+    return {"enqueue": messages.append, "dequeue": lambda: messages.pop(0) if messages else None,
+            "crash": crash, "restart": lambda node: None, "find_leader": lambda: "n1"}
+serve(make, disposable=True, nodes=["n1", "n2"], failover_ms=40)
+"""
+
+
+class Combinations(ProgramTest):
+    def fuzz(self, source, bug, flags, code):
+        self.write("store.py", source)
+        return self.sh(f"causalcheck fuzz 'exec:python3 store.py {bug}' {FIXED} {flags}", code, PYTHONPATH=f"{SOURCE}/libraries/python")
+
+    def test_a_listing_that_skips_the_checksum_shows_only_after_corruption(self):
+        self.fuzz(FILE, "unverified", "--runs 10", 0)
+        self.fuzz(FILE, "none", "--faults corruption --runs 10", 0)
+        self.assertIn("entries()", self.fuzz(FILE, "unverified", "--faults corruption --events 12 --runs 300", 1))
+
+    def test_a_torn_bulk_write_shows_only_after_a_crash(self):
+        self.fuzz(FILE, "torn", "--runs 10", 0)
+        self.fuzz(FILE, "none", "--faults crash --runs 8", 0)
+        self.assertIn("putMany(", self.fuzz(FILE, "torn", "--faults crash --events 20 --runs 300", 1))
+
+    def test_a_queue_loses_a_message_only_in_a_failover(self):
+        self.fuzz(QUEUE, "async", "--runs 10", 0)
+        self.assertRegex(self.fuzz(QUEUE, "sync", "--faults crash --long-faults all --runs 6", 0), "long faults +[1-9]")
+        self.fuzz(QUEUE, "async", "--faults crash --long-faults all --runs 100", 1)
+
+
+class Servers(ProgramTest):
+    def test_a_scan_of_a_standby_holds_only_with_the_token(self):
+        self.needs(shutil.which("pg_ctlcluster") and importlib.util.find_spec("psycopg2"), "PostgreSQL with psycopg2")
+        example = SOURCE / "examples/cluster/standby"
+        fuzz = f"causalcheck fuzz cluster:standby.json {FIXED} --faults none --events 20"
+        cluster = json.loads((example / "standby.json").read_text())
+        cluster["adapter"] = f"PYTHONPATH={SOURCE}/libraries/python python3 -B {example}/adapter.py"
+        self.folder.chmod(0o755)  # the server's user starts here
+        self.write("standby.json", json.dumps(cluster).replace("delay=5ms", "delay=50ms"))
+        self.sh(f"{fuzz} --runs 10")
+        self.assertIn("scan(", self.sh(f"{fuzz} --runs 200 --env WAIT=off", 1))
+
+    def test_a_queue_alone_runs_on_a_cluster(self):
+        self.needs(shutil.which("redis-server"), "redis-server")
+        said = self.sh(f"causalcheck fuzz cluster:{SOURCE}/examples/cluster/sentinel/queue.json {FIXED} --faults none --runs 5")
+        self.assertRegex(said, "dequeue.*enqueue")
