@@ -6,7 +6,8 @@ causalcheck_add_program(NAME manual_test
 find_program(PYTHON_PROGRAM python3)
 find_program(NODE_PROGRAM node)
 if(PYTHON_PROGRAM AND NODE_PROGRAM)
-  set(any_language README docs/manual/add-an-adapter-in-any-language docs/whole-api docs/watches)
+  set(any_language README docs/manual/add-an-adapter-in-any-language docs/whole-api docs/watches
+                   docs/consistency)
 else()
   causalcheck_leave_out_test(manual_README "pages that need python3 and node; scripts/setup ci installs them")
 endif()
