@@ -82,6 +82,7 @@ causalcheck_add_library(
     api/chain_draws.cc api/chain_draws.h
     api/fault_draws.cc api/fault_draws.h
     api/revisions.cc api/revisions.h
+    api/run_kinds.cc api/run_kinds.h
     api/watch_draws.cc api/watch_draws.h
     api/argument_draws.cc api/argument_draws.h
     api/arguments.cc api/arguments.h

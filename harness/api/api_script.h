@@ -5,8 +5,6 @@
 
 namespace causalcheck {
 
-/// Whether `plan`, as draw_plan made it, stays a cascade although the store has `menu`.
-[[nodiscard]] bool stays_a_cascade(const Plan& plan, const ApiMenu& menu);
 /// Draws the store's own options into `plan`.
 void draw_options(const Datum& offer, Plan& plan);
 /// Gives `plan` a script of calls from `menu`, with faults of the kinds that it has armed.

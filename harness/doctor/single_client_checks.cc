@@ -43,10 +43,11 @@ void declaration(ExaminedBackend& examined) {
   expect(!examined.backend().nodes().empty(), "nodes() is empty");
 }
 
-/// Without slots, and with reads that may skip messages, no run shows in which order two writes of
-/// a topic took effect.
+/// Without slots, and with reads that may skip messages, only the check of `causal` shows in which
+/// order two writes of a topic took effect.
 void claims(ExaminedBackend& examined) {
   if (examined.has_slots() || examined.is_feed()) return;
+  if (is_claimed(examined.declared().promises, Guarantee::kCausal)) return;
   GuaranteeSet testable = examined.declared().promises.claims;
   std::string idle;
   for (const Guarantee id : {Guarantee::kMonotonicWrites, Guarantee::kWritesFollowReads}) {

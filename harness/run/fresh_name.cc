@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <chrono>
+#include <random>
 
 namespace causalcheck {
 
@@ -11,5 +12,7 @@ std::string fresh_name(std::string_view name) {
   return fmt::format("{}-{:x}-{:x}", name, getpid(),
                      std::chrono::system_clock::now().time_since_epoch().count());
 }
+
+std::uint64_t fresh_seed() { return std::random_device{}() % 1'000'000'000; }
 
 }  // namespace causalcheck

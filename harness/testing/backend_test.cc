@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
-#include <random>
 #include <set>
 #include <system_error>
 
@@ -25,6 +24,7 @@
 #include "harness/history/history_file.h"
 #include "harness/plan/plan_file.h"
 #include "harness/plan/variety.h"
+#include "harness/run/fresh_name.h"
 #include "harness/search/search_text.h"
 #include "harness/takes_turns.h"
 #include "harness/text/words.h"
@@ -94,7 +94,7 @@ std::optional<Refusal> take_environment(BackendTestOptions& options) {
     if (!parsed) return Refusal::because("CAUSALCHECK_TIME: " + parsed.error().text);
     options.time = *parsed;
     options.runs = 0;  // as many as it gives
-    if (seed == nullptr) options.seed = std::random_device{}() % 1'000'000'000;
+    if (seed == nullptr) options.seed = fresh_seed();
   }
   if (runs != nullptr) {
     const Attempt<std::uint64_t> number = parse_count(runs, "CAUSALCHECK_RUNS");

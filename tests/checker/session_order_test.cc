@@ -202,7 +202,7 @@ TEST(SessionOrderOfTables, AgreesWithEveryChoiceOfSources) {
   std::map<Guarantee, int> found;
   int broken = 0;
   int missed = 0;
-  for (unsigned seed = 1; seed <= 3000; ++seed) {
+  for (unsigned seed = 1; seed <= 6000; ++seed) {
     const TableRun run(seed, seed % 3 == 0 ? Scope::kTopic : Scope::kAll);
     const bool is_ambiguous =
         std::ranges::any_of(run.reads, [](const auto& read) { return read.sources.size() > 1; });

@@ -205,7 +205,8 @@ TEST_F(Program, GivesTheGradeOfAReplayAsJson) {
   EXPECT_EQ(json.at("verdict"), "breaks");
   EXPECT_EQ(json.at("replay"), nlohmann::json::parse(R"({"grade": "identical history", "tries": 2,
                                    "identical": 2, "same_violation": 2,
-                                   "other_violation": 0})"));
+                                   "other_violation": 0, "passed": false,
+                                   "problem": "it failed again"})"));
   // Another seed's history beside the plan: neither its bytes nor what breaks in it come again.
   (void)run("fuzz memory --seed 8 --history " + artifact + "/history.jsonl");
   const auto other = nlohmann::json::parse(run("replay " + artifact + " --json").output);
@@ -214,7 +215,8 @@ TEST_F(Program, GivesTheGradeOfAReplayAsJson) {
   fs::remove(folder_ / (artifact + "/history.jsonl"));
   const auto alone = nlohmann::json::parse(run("replay " + artifact + " --json").output);
   EXPECT_EQ(alone.at("replay"),
-            nlohmann::json::parse(R"({"grade": "nothing to compare with", "tries": 1})"));
+            nlohmann::json::parse(R"({"grade": "nothing to compare with", "tries": 1,
+                                      "passed": false, "problem": "it failed again"})"));
 }
 
 TEST_F(Program, NeverAccusesTheLegalTwin) {

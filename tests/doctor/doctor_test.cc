@@ -145,7 +145,8 @@ MakeBackend late_store(Time lag, Time declared) {
 /// A register for each topic: a write replaces what was there, and a delete leaves nothing.
 class Registers final : public Backend {
  public:
-  explicit Registers(bool says_so) {
+  Registers(bool says_so, bool is_causal) {
+    if (!is_causal) declared_.promises.waived = {Guarantee::kCausal};
     if (!says_so) return;
     declared_.promises.claims = {Guarantee::kReadYourWrites, Guarantee::kMonotonicReads};
     declared_.deletes = Deletes::kLeaveNothing;
@@ -197,9 +198,9 @@ class Registers final : public Backend {
   std::map<std::string, std::string> values_{};
 };
 
-MakeBackend registers(bool says_so) {
+MakeBackend registers(bool says_so, bool is_causal = true) {
   return [=]() -> Result<std::unique_ptr<Backend>> {
-    return std::unique_ptr<Backend>(std::make_unique<Registers>(says_so));
+    return std::unique_ptr<Backend>(std::make_unique<Registers>(says_so, is_causal));
   };
 }
 
@@ -259,7 +260,7 @@ std::map<std::string, MakeBackend> known_bad() {
   };
   return {
       {"declaration", sick(Defect::kOffersUnclaimed)},
-      {"claims-can-break", registers(false)},
+      {"claims-can-break", registers(false, false)},
       {"writes-show-in-time", late_store(std::chrono::milliseconds(2), Time::zero())},
       {"reads-nothing-at-first", sick(Defect::kAnswersBeforeTheFirst)},
       {"reads-back", sick(Defect::kDrainsWithoutTheLast)},
@@ -460,19 +461,19 @@ TEST(Doctor, WhatIsLateIsFoundOnceAndTheLineToAddMendsIt) {
   }
 }
 
-// Nothing accuses it, but what it claims by default is never put to the test: no campaign would end
-// in a verdict.
+// Without `causal`, two of its default claims are never tested: no campaign would end in a verdict.
 TEST(Doctor, NamesWhatAPlainKeyValueStoreHasToDeclare) {
-  EXPECT_THAT(failures(registers(false)), testing::ElementsAre("claims-can-break"));
-  EXPECT_THAT(run_check(the_check("claims-can-break"), registers(false)).add,
+  EXPECT_THAT(failures(registers(false)), testing::IsEmpty());
+  EXPECT_THAT(failures(registers(false, false)), testing::ElementsAre("claims-can-break"));
+  EXPECT_THAT(run_check(the_check("claims-can-break"), registers(false, false)).add,
               HasSubstr("{causalcheck::Guarantee::kReadYourWrites, "
                         "causalcheck::Guarantee::kMonotonicReads}"));
-  for (const bool says_so : {false, true}) {
+  for (const auto& [says_so, is_causal] : {std::pair(false, false), {false, true}, {true, false}}) {
     CampaignOptions options;
-    options.make_backend = registers(says_so);
+    options.make_backend = registers(says_so, is_causal);
     options.runs = 200;
     const CampaignResult result = run_campaign(options);
-    EXPECT_EQ(result.verdict.verdict, says_so ? Verdict::kHolds : Verdict::kUnknown)
+    EXPECT_EQ(result.verdict.verdict, says_so || is_causal ? Verdict::kHolds : Verdict::kUnknown)
         << result.verdict.why;
   }
 }

@@ -147,7 +147,8 @@ class Manual : public testing::TestWithParam<std::string> {
 TEST_P(Manual, SaysWhatHappens) {
   const std::string page = read(GetParam());
   std::filesystem::path top = std::filesystem::absolute(GetParam()).parent_path();
-  if (GetParam().ends_with("docs/whole-api.md") || GetParam().ends_with("docs/watches.md")) {
+  if (GetParam().ends_with("docs/whole-api.md") || GetParam().ends_with("docs/watches.md") ||
+      GetParam().ends_with("docs/consistency.md")) {
     top = top.parent_path();  // they run in a clone
   }
   for (const char* name : {"fixtures", "libraries"}) {

@@ -37,8 +37,8 @@ std::unique_ptr<Backend> make_repairable() {
   auto toy = std::make_unique<ToyBackend>();
   if (std::string_view(repaired) != "unsteady") return toy;
   toy->refuse_commit = [b = toy.get()](std::uint64_t number) -> std::optional<Error> {
-    if (number != 1 + b->resets.size() % 2) return std::nullopt;
-    return Error(ErrorCode::kUnavailable, "busy");
+    if (number != 1 || b->resets.size() % 2 == 0) return std::nullopt;
+    return Error(ErrorCode::kRejected, "busy");
   };
   return toy;
 }

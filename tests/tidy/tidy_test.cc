@@ -64,13 +64,14 @@ TEST(Tidy, NothingThatASeedDoesNotFixDecidesARun) {
   for (const Line& line : lines_of({".h", ".cc"})) {
     for (const Banned& banned :
          {// A seed for who gave none, the date of a saved run, the last day of a failure that is
-          // accepted, and names that no other run has.
-          Banned{"std::random_device", "harness/cli/commands/fuzz/fuzz_arguments.cc"},
+          // accepted, and names that no other run has. cpp_source.cc has the text of generated
+          // tests, and no such call.
+          Banned{"std::random_device",
+                 "harness/run/fresh_name.cc, harness/campaign/regression/cpp_source.cc"},
           Banned{"_distribution<", ""}, Banned{"std::mt19937", ""}, Banned{"std::rand(", ""},
           Banned{"system_clock",
                  "harness/run/run.cc, harness/run/fresh_name.cc, harness/campaign/run_facts.cc, "
                  "harness/campaign/known/known_failures.cc"},
-          // In cpp_source.cc it is the text of a generated test, and not a call.
           Banned{"std::this_thread::sleep",
                  "harness/schedule/threads_scheduler.cc, harness/schedule/steady_runtime.h, "
                  "harness/cli/commands/cmd_proxy.cc, harness/campaign/regression/cpp_source.cc"}}) {

@@ -10,6 +10,7 @@
 #include "checker/explain/model_counterexample.h"
 #include "checker/model/model.h"
 #include "checker/visible.h"
+#include "harness/api/run_kinds.h"
 #include "harness/campaign/offered.h"
 
 namespace causalcheck {

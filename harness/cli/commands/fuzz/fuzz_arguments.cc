@@ -2,7 +2,6 @@
 
 #include <chrono>
 #include <optional>
-#include <random>
 #include <string_view>
 
 #include "harness/campaign/artifacts.h"
@@ -11,15 +10,13 @@
 #include "harness/cli/output.h"
 #include "harness/faults/disk_faults.h"
 #include "harness/files/files.h"
+#include "harness/run/fresh_name.h"
 #include "harness/text/words.h"
 
 namespace causalcheck::cli {
 namespace {
 
 constexpr std::string_view kDefaultTime = "10s";
-
-/// What makes a fresh seed when none is given. Short enough to be read out.
-std::uint64_t fresh_seed() { return std::random_device{}() % 1'000'000'000; }
 
 /// Understands which seeds to run and for how long.
 std::optional<Refusal> take_extent(const FuzzArguments& a, CampaignOptions& options) {
