@@ -38,7 +38,7 @@ std::unique_ptr<Backend> make_repairable() {
   if (std::string_view(repaired) != "unsteady") return toy;
   toy->refuse_commit = [b = toy.get()](std::uint64_t number) -> std::optional<Error> {
     if (number != 1 || b->resets.size() % 2 == 0) return std::nullopt;
-    return Error(ErrorCode::kRejected, "busy");
+    return Error(ErrorCode::kDeadline, "busy");
   };
   return toy;
 }
