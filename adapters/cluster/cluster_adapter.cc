@@ -14,8 +14,9 @@ Result<std::unique_ptr<Backend>> make_cluster_backend(const BackendUrl& url) {
   SettingsReader settings(url, cluster_adapter());
   if (const Result<void> known = settings.finish(); known.has_error()) return known.error();
   if (url.address.empty()) {
-    return Error(ErrorCode::kRejected,
-                 "cluster: it needs a file, as in cluster:etcd.json; see docs/clusters.md");
+    return Error(
+        ErrorCode::kRejected,
+        "cluster: it needs a file, as in cluster:etcd.json; see docs/reference/clusters.md");
   }
   Attempt<ClusterFile> file = read_cluster_file(url.address);
   if (!file) return Error(ErrorCode::kRejected, file.error().text);

@@ -38,7 +38,7 @@ std::string missing_file_hint(const std::string& command) {
 const AdapterKind& exec_adapter() {
   static const AdapterKind kKind = {
       "exec",
-      "a program in any language that speaks the protocol of docs/exec-protocol.md",
+      "a program in any language that speaks the protocol of docs/spec/exec-protocol.md",
       "exec:COMMAND",
       {},
       &make_exec_backend};
@@ -51,7 +51,7 @@ Result<std::unique_ptr<Backend>> make_exec_backend(const BackendUrl& url) {
   if (url.address.find_first_not_of(' ') == std::string::npos) {
     return Error(ErrorCode::kRejected,
                  "exec: it needs a command, as in 'exec:python3 my_backend.py'; "
-                 "docs/exec-protocol.md says what that has to do");
+                 "docs/spec/exec-protocol.md says what that has to do");
   }
   try {
     Result<std::unique_ptr<ExecBackend>> backend =

@@ -43,8 +43,8 @@ void write_order(JsonWriter& out, std::span<const ApiCall> calls) {
 }
 
 [[noreturn]] void refuse_response(std::string_view what) {
-  throw AdapterMisuse(
-      fmt::format("the adapter's response to calls needs {}; see docs/exec-protocol.md", what));
+  throw AdapterMisuse(fmt::format(
+      "the adapter's response to calls needs {}; see docs/spec/exec-protocol.md", what));
 }
 
 void take_order(const Datum& order, std::span<ApiCall> calls) {

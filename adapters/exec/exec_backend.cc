@@ -45,7 +45,7 @@ Result<ExecHello> hello_of(ExecChannel& channel, seconds wait) {
   if (!answer->hello) {
     throw AdapterMisuse(
         "the adapter's response to hello lacks \"protocol\" and what it declares; see "
-        "docs/exec-protocol.md");
+        "docs/spec/exec-protocol.md");
   }
   if (std::string& limit = answer->hello->declared.limit; answer->hello->in_turn) {
     limit.append(limit.empty() ? "" : "; ").append(kInTurn);

@@ -105,7 +105,7 @@ const ThreadLibrary* thread_library() {
   if (thread_library() == nullptr) {
     end_child(EXIT_FAILURE,
               fmt::format("{}={} needs a program that links causalcheck::threads and has no thread "
-                          "or memory sanitizer; see docs/threads.md",
+                          "or memory sanitizer; see docs/reference/simulation.md#threads-in-turns",
                           kThreadsVariable, mode));
   }
   KeyValueStore* store = nullptr;

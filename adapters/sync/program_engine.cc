@@ -394,8 +394,8 @@ Attempt<std::unique_ptr<Engine>> program_engine(const std::string& command,
     std::string text = introduced.error().text;
     if (whole == command) {
       text +=
-          "\nA program speaks the protocol of docs/sync-engines.md. A JavaScript module is "
-          "named alone, and ends in .mjs: sync:engine.mjs";
+          "\nA program speaks the protocol of docs/reference/sync-engines.md. A JavaScript module "
+          "is named alone, and ends in .mjs: sync:engine.mjs";
     }
     return Refusal::because(text);
   }

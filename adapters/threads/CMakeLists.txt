@@ -1,4 +1,4 @@
-# Not an adapter: lets the threads of a C++ store take turns (docs/threads.md). It replaces functions of the C library
+# Not an adapter: lets the threads of a C++ store take turns (docs/reference/simulation.md#threads-in-turns). It replaces functions of the C library
 # in the program that links it, so the program causalcheck never does.
 set(sources file_times.cc file_times.h hooks.cc outside_wakers.cc outside_wakers.h turn_server.cc turns.cc turns.h)
 _causalcheck_name_files(${sources})

@@ -149,7 +149,8 @@ std::string advice_on_level(Guarantee broken) {
     case Guarantee::kNoLostUpdates:
       return "if replicas may lose each other's updates, declare atomic: false";
     default:
-      return "if the store promises less, declare its consistency and scope (docs/consistency.md)";
+      return "if the store promises less, declare its consistency and scope "
+             "(docs/reference/guarantees.md#replicated-stores)";
   }
 }
 

@@ -2,7 +2,7 @@
 // A small store for `causalcheck fuzz 'exec:node examples/exec/store.js'`.
 //
 // One log for each topic, in memory; a poll answers with its last entry. The protocol is in
-// docs/exec-protocol.md: one JSON object per line, each request answered by a line with its id.
+// docs/spec/exec-protocol.md: one JSON object per line, each request answered by a line with its id.
 'use strict';
 const readline = require('readline');
 

@@ -49,7 +49,7 @@ ApiMenu menu_of(Datum offer, const Declaration& declared, Pools pools) {
   }
   if (WatchDraws::is_offered(menu) && menu.contract.declared["watch"].is_null()) {
     menu.pools.left_out["order, gaps and duplicates of notifications"] =
-        "list what the store promises in the contract's watch (docs/watches.md)";
+        "list what the store promises in the contract's watch (docs/reference/tables.md#watches)";
   }
   const bool has_policy = menu.contract.declared["eviction"].is_text();
   if ((has_policy || menu.contract.capacity) && !menu.contract.follows_eviction()) {

@@ -43,7 +43,7 @@ void add_ignored_methods(const SpeaksExec& program, Coverage& coverage) {
     if (!needs_table(name) || std::ranges::any_of(near_misses, is_named)) continue;
     coverage.left_out[name] =
         "a plain adapter never calls these methods of its store; serve a table with the module "
-        "causalcheck/api (docs/whole-api.md)";
+        "causalcheck/api (docs/reference/tables.md)";
   }
 }
 
@@ -82,9 +82,10 @@ Coverage offered_by(Backend& backend, const CampaignOptions& options) {
   }
   if (asks_for_turns(options.plan.environment) &&
       powers.declared.execution == Execution::kThreads) {
-    coverage.left_out["threads in turns"] =
-        fmt::format("this store ignores {}={}, and ran on plain threads (docs/threads.md)",
-                    kThreadsVariable, kThreadsInTurns);
+    coverage.left_out["threads in turns"] = fmt::format(
+        "this store ignores {}={}, and ran on plain threads "
+        "(docs/reference/simulation.md#threads-in-turns)",
+        kThreadsVariable, kThreadsInTurns);
   }
   return coverage;
 }

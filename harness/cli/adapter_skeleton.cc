@@ -214,13 +214,13 @@ Attempt<Skeleton> adapter_skeleton(std::string_view name, std::string_view langu
     if (language == "node") return sync_skeleton(names_of(name), place);
     return Refusal::because(
         "--kind sync is written in node only. In another language, implement the protocol in "
-        "docs/sync-engines.md");
+        "docs/reference/sync-engines.md");
   }
   if (language == "go" || language == "rust") {
     if (kind != StoreKind::kKeys) {
       return Refusal::because("--language " + std::string(language) +
                               " has --kind keys only. For another kind of store, extend that "
-                              "adapter as docs/exec-protocol.md describes");
+                              "adapter as docs/spec/exec-protocol.md describes");
     }
     return (language == "go" ? go_skeleton : rust_skeleton)(names_of(name), place);
   }
@@ -229,7 +229,7 @@ Attempt<Skeleton> adapter_skeleton(std::string_view name, std::string_view langu
   if (language == "node") return node_skeleton(names_of(name), kind, place);
   return Refusal::because("--language knows cpp, python, node, go and rust, not \"" +
                           std::string(language) +
-                          "\". In another language, implement docs/exec-protocol.md");
+                          "\". In another language, implement docs/spec/exec-protocol.md");
 }
 
 }  // namespace causalcheck::cli

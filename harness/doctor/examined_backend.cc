@@ -351,7 +351,7 @@ void ExaminedBackend::expect_no_misuse() const {
   if (backend_ == nullptr || backend_->misuse().empty()) return;
   throw CheckFailed{
       fmt::format("it broke the rules of {}: {}",
-                  advice_->speaks_exec() ? "docs/exec-protocol.md" : "harness/backend.h",
+                  advice_->speaks_exec() ? "docs/spec/exec-protocol.md" : "harness/backend.h",
                   backend_->misuse().front().text)};
 }
 

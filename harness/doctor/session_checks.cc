@@ -45,7 +45,8 @@ std::unique_ptr<Backend> second_backend(ExaminedBackend& examined) {
   throw CheckSkipped{
       "a second copy did not start while the first ran. If the store locks its folder, make it "
       "from "
-      "the folder that the harness gives it (docs/embedded.md), or keep to --jobs 1. The error: " +
+      "the folder that the harness gives it (docs/reference/disks.md), or keep to --jobs 1. The "
+      "error: " +
       problem};
 }
 

@@ -14,7 +14,8 @@ Attempt<FileSystem> choose_file_system(std::string_view word,
     const bool is_program = dynamic_cast<const SpeaksExec*>(&backend) != nullptr;
     if (powers.folder == nullptr && !(is_program && powers.power != nullptr)) {
       return Refusal::because(
-          "it applies to a store made from a folder, or a cluster file; see docs/embedded.md");
+          "it applies to a store made from a folder, or a cluster file; see "
+          "docs/reference/disks.md");
     }
     if (!faults_of(faults).contains(FaultKind::kPowerLoss)) {
       return Refusal::because("it applies to the fault power-loss, which is not asked for");

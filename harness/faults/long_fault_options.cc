@@ -28,7 +28,7 @@ Attempt<LongFaultOptions> choose_long_faults(const std::string& word,
   if (traits.kinds.empty()) {
     return Refusal::because(
         "long faults need several nodes that can be killed, paused or cut off; see "
-        "docs/clusters.md");
+        "docs/reference/clusters.md");
   }
   if (options.kinds.empty()) {
     return Refusal::because("--faults has to name one of " + to_string(traits.kinds));

@@ -155,7 +155,7 @@ void read_scripted_call(JsonMembers<>& in, ScriptEntry& entry) {
 Invocation read_invocation(JsonMembers<>& in, const std::string& member) {
   std::optional<Invocation> call = invocation_of(in[member].text());
   if (!call) {
-    in[member].refuse("a verb of docs/whole-api.md, such as get or get.WAY");
+    in[member].refuse("a verb of docs/reference/tables.md, such as get or get.WAY");
     return {};
   }
   if (in["args"]) call->arguments = datum_of(in["args"].parsed());

@@ -156,7 +156,7 @@ Verdict races(const StampedLog& log, std::uint64_t window_events, Page& page) {
     return Verdict::kUnknown;
   }
   if (found->writes == 0) {
-    page.line("unknown: no write is marked (docs/clocks.md says how)");
+    page.line("unknown: no write is marked (docs/reference/clocks.md says how)");
     return Verdict::kUnknown;
   }
   for (const ResourceRaces& resource : found->racing) {

@@ -297,8 +297,9 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
   info_.api_options = is_of_api(plan.script) ? std::optional(plan.options) : std::nullopt;
   info_.calls_of_older_plan = calls_of_older(plan);
   if (info_.api_options && api_ == nullptr) {
-    return RunFailure{Kind::kBackend,
-                      "the script needs an adapter that offers its whole API (docs/whole-api.md)"};
+    return RunFailure{
+        Kind::kBackend,
+        "the script needs an adapter that offers its whole API (docs/reference/tables.md)"};
   }
   prepare_faults(plan, recorded);
   if (simulation_ != nullptr) simulation_->prepare(plan.seed);

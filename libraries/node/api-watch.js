@@ -1,4 +1,4 @@
-// One watch of the whole API, and every notification that it gets. docs/watches.md has the rules.
+// One watch of the whole API, and every notification that it gets. docs/reference/tables.md#watches has the rules.
 'use strict';
 const {isDeepStrictEqual} = require('node:util');
 const clock = require('./api-clock.js');

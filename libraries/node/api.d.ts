@@ -31,9 +31,9 @@ export type Notify = ((...change: Change) => void) & ((changes: Change[] | Error
 /** Returns, once the watch is in place, a function that ends it. With `after` it begins behind that revision. */
 export type Watcher<Target> = (target: Target, notify: Notify, after?: any) => unknown;
 
-/** docs/whole-api.md says what each field means. */
+/** docs/reference/tables.md says what each field means. */
 export interface Contract {
-  /** docs/consistency.md says what each level is held to. */
+  /** docs/reference/guarantees.md#replicated-stores says what each level is held to. */
   consistency?: 'eventual' | 'session' | 'causal' | 'linearizable';
   /** Where causal order holds. */
   scope?: 'key' | 'namespace' | 'all';
@@ -59,7 +59,7 @@ export interface Contract {
   lag_ms?: number;
   /** The gaps that `strict` accepts, as its message names them. */
   untested?: string[];
-  /** docs/watches.md says what each word means. */
+  /** docs/reference/tables.md#watches says what each word means. */
   watch?: ('ordered' | 'ordered-by-key' | 'unique' | 'complete' | 'latest' | 'stops' | 'atomic' | 'resumable' | 'readable')[];
 }
 

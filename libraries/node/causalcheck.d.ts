@@ -79,7 +79,7 @@ export interface Declaration {
   waived?: string[];
   level?: 'fifo' | 'causal' | 'total';
   scope?: 'all' | 'key' | 'topic';
-  /** The level that the store is held to (docs/consistency.md). */
+  /** The level that the store is held to (docs/reference/guarantees.md#replicated-stores). */
   consistency?: 'eventual' | 'session' | 'causal' | 'linearizable';
   retries?: 'none' | 'at-least-once';
   nodes?: string[];

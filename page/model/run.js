@@ -4,7 +4,7 @@
 export const NONE = -1;
 const UNCONDITIONAL = -2;
 
-/** Reads one run of the data block (docs/report.md). */
+/** Reads one run of the data block (docs/reference/failures.md#the-html-report). */
 export function readRun(block) {
   const columns = block.columns;
   const count = columns.client.length;

@@ -1,4 +1,4 @@
-// A history in the pocket language of docs/semantics.md, as checker/shorthand/shorthand_writer.cc writes it: what
+// A history in the pocket language of docs/spec/semantics.md, as checker/shorthand/shorthand_writer.cc writes it: what
 // `history_of("...")` in a test reads back.
 import { NONE, isConditional, isDrain, numberOf } from './run.js';
 import { symbolText } from './words.js';

@@ -99,7 +99,7 @@ TEST(Adapters, EachReadsTheSettingsOfItsKindAndRefusesOthers) {
 }
 
 TEST(Adapters, TheirPageHasTheirForms) {
-  std::ifstream file(CAUSALCHECK_SOURCE_DIR "/docs/adapters.md");
+  std::ifstream file(CAUSALCHECK_SOURCE_DIR "/docs/reference/stores.md");
   const std::string page{std::istreambuf_iterator<char>(file), {}};
   for (const AdapterKind& kind : adapters()) {
     EXPECT_THAT(page, HasSubstr('`' + std::string(kind.url_form) + '`'));

@@ -26,7 +26,7 @@ Ran run(const std::string& arguments) {
 /// The commands that the page shows, each with the output it shows.
 std::vector<std::pair<std::string, std::string>> examples() {
   std::vector<std::pair<std::string, std::string>> found;
-  std::ifstream page(CAUSALCHECK_SOURCE_DIR "/docs/clocks.md");
+  std::ifstream page(CAUSALCHECK_SOURCE_DIR "/docs/reference/clocks.md");
   const std::string prompt = "$ causalcheck ";
   bool inside = false;
   for (std::string line; std::getline(page, line);) {

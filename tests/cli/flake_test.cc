@@ -23,7 +23,7 @@ struct Command {
 
 /// The commands of the page, with what it says of each.
 std::vector<Command> commands_of_page() {
-  const auto page = read_file(CAUSALCHECK_SOURCE_DIR "/docs/flake.md");
+  const auto page = read_file(CAUSALCHECK_SOURCE_DIR "/docs/results/flake.md");
   EXPECT_TRUE(page.has_value());
   constexpr std::string_view kBegin = "    causalcheck ";
   std::vector<Command> commands;

@@ -1,4 +1,4 @@
-"""Unmodified SQLite, LevelDB and LMDB give the durability table of docs/embedded.md, without root.
+"""Unmodified SQLite, LevelDB and LMDB give the durability table of docs/reference/stores.md, without root.
 
 With CAUSALCHECK_LONG=1 (scripts/nightly durability) it makes more runs, and compares the speed with disk=loop.
 """

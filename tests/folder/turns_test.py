@@ -1,4 +1,4 @@
-"""Stores whose threads take turns (docs/threads.md): those of threaded_stores.cc, the example engine and LevelDB."""
+"""Stores whose threads take turns (docs/reference/simulation.md#threads-in-turns): those of threaded_stores.cc, the example engine and LevelDB."""
 
 import os
 import re

@@ -166,7 +166,7 @@ TEST(Fixtures, HoldAPositiveAndANegativeOfEachGuarantee) {
 }
 
 TEST(FormatPage, ShowsAFileInTheFormThatIsWritten) {
-  const auto page = read_file(kSource / "docs" / "history-format.md");
+  const auto page = read_file(kSource / "docs/spec/history-format.md");
   ASSERT_TRUE(page.has_value()) << page.error().text;
   const std::string fence = "```\n";
   const std::size_t begin = page->find(fence) + fence.size();

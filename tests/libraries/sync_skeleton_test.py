@@ -32,7 +32,7 @@ class SyncSkeleton(ProgramTest):
         self.assertIn("sync:my_crdt_engine.mjs: breaks", said)
 
     def test_what_has_no_skeleton_names_the_protocol(self) -> None:
-        for flags, page in (("--kind sync --language cpp", "sync-engines"), ("--kind sync --language go", "sync-engines"),
-                            ("--kind log --language rust", "exec-protocol"), ("--language cobol", "exec-protocol")):
+        for flags, page in (("--kind sync --language cpp", "reference/sync-engines"), ("--kind sync --language go", "reference/sync-engines"),
+                            ("--kind log --language rust", "spec/exec-protocol"), ("--language cobol", "spec/exec-protocol")):
             self.assertIn(f"docs/{page}.md", self.sh(f"causalcheck new-adapter other {flags}", 3))
         self.assertFalse((self.folder / "other").exists())

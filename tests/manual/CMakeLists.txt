@@ -3,23 +3,21 @@
 causalcheck_add_program(NAME manual_test
   SOURCES manual_page.h manual_test.cc
   DEPS causalcheck::harness GTest::gtest)
+target_compile_definitions(manual_test PRIVATE CAUSALCHECK_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 find_program(PYTHON_PROGRAM python3)
 find_program(NODE_PROGRAM node)
 if(PYTHON_PROGRAM AND NODE_PROGRAM)
-  set(any_language README docs/manual/add-an-adapter-in-any-language docs/whole-api docs/watches
-                   docs/consistency)
+  set(any_language README docs/reference/older-adapters docs/reference/tables docs/reference/guarantees)
 else()
   causalcheck_leave_out_test(manual_README "pages that need python3 and node; scripts/setup ci installs them")
 endif()
 # The program itself is what the sanitizers see elsewhere.
 if(NOT CAUSALCHECK_SANITIZE)
   # These pages install packages from npm, so they run only with scripts/test --all.
-  set(with_network docs/simulation docs/manual/test-a-sync-engine)
-  foreach(page IN ITEMS docs/adapters docs/embedded docs/install docs/json docs/unknown
-                        docs/manual/first-fuzz docs/manual/every-interleaving
-                        docs/manual/fuzz-in-ci docs/manual/key-value-stores docs/manual/read-a-failure
-                        docs/manual/long-campaigns docs/manual/many-machines
-                        docs/manual/replay-and-shrink docs/manual/what-is-checked docs/sync-engines
+  set(with_network docs/guide/races docs/guide/sync-engines)
+  foreach(page IN ITEMS docs/guide/start docs/reference/stores docs/reference/install docs/spec/json
+                        docs/reference/unknown docs/reference/simulation docs/reference/campaigns
+                        docs/reference/failures docs/reference/sync-engines
                         ${any_language} ${with_network})
     string(REGEX REPLACE "[-/]" "_" name ${page})
     set(wrapper "")

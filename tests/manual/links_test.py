@@ -6,19 +6,19 @@ import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-SOURCES = ("adapters", "bench", "checker", "harness", "scripts")
+SOURCES = ("adapters", "bench", "checker", "examples", "harness", "libraries", "packaging", "page", "recipes", "scripts")
 # What a reader who knows the field searches for, by the page that has to turn up.
 TERMS = {
-    "exec-protocol.md": ("capabilities", "end of stderr", "response", "field"),
-    "faults.md": ("inject", "support"),
-    "glossary.md": ("offset", "revision", "subscription", "final read"),
-    "manual/every-interleaving.md": ("bounded model checking", "DPOR", "read and write set", "non-default random choice"),
-    "manual/first-fuzz.md": ("deterministic simulation",),
-    "manual/long-campaigns.md": ("checkpoint",),
-    "manual/replay-and-shrink.md": ("reproduces", "reproducible", "budget"),
-    "manual/what-is-checked.md": ("linearizability", "causal consistency"),
-    "power.md": ("PCT", "scheduling strategy", "which client runs next", "detection rate", "bug-free control",
-                 "false positive"),
+    "spec/exec-protocol.md": ("capabilities", "end of stderr", "response", "field"),
+    "reference/faults.md": ("inject", "support"),
+    "reference/glossary.md": ("offset", "revision", "subscription", "final read"),
+    "reference/simulation.md": ("bounded model checking", "DPOR", "read and write set", "non-default random choice"),
+    "guide/start.md": ("deterministic simulation",),
+    "reference/campaigns.md": ("checkpoint",),
+    "reference/failures.md": ("reproduces", "reproducible", "budget"),
+    "reference/guarantees.md": ("linearizability", "causal consistency"),
+    "results/power.md": ("PCT", "scheduling strategy", "which client runs next", "detection rate", "bug-free control",
+                         "false positive"),
 }
 
 
@@ -38,14 +38,20 @@ def links(page: pathlib.Path) -> list[str]:
     return re.findall(r"\]\((?!https?:)([^)\s]+)\)", prose(page))
 
 
+def leads_somewhere(link: str, page: pathlib.Path) -> bool:
+    path, _, fragment = link.partition("#")
+    target = page.parent / path if path else page
+    return target.exists() and (not fragment or fragment in anchors(target))
+
+
 def broken_links(page: pathlib.Path) -> list[str]:
-    broken = []
-    for link in links(page):
-        path, _, fragment = link.partition("#")
-        target = page.parent / path if path else page
-        if not target.exists() or (fragment and fragment not in anchors(target)):
-            broken.append(link)
-    return broken
+    return [link for link in links(page) if not leads_somewhere(link, page)]
+
+
+def named_pages(source: str) -> list[str]:
+    """The paths below docs/ in a source file, with their fragments, also where a string literal is continued on the next line."""
+    source = re.sub(r"// .*", "", source)
+    return re.findall(r"\bdocs/[\w/-]+\.md(?:#[\w-]+)?", re.sub(r'"\n\s*"', "", source))
 
 
 def stale_figures(page: pathlib.Path) -> list[str]:
@@ -81,12 +87,12 @@ class Links(unittest.TestCase):
         named = {name for script in scripts for name in re.findall(r"docs/[a-z0-9/-]+", script.read_text())}
         pages = {str(page.relative_to(ROOT).with_suffix("")) for page in ROOT.glob("docs/**/*.md")
                  if "```console" in page.read_text()}
-        self.assertGreater(len(pages), 15)
+        self.assertGreater(len(pages), 14)
         self.assertEqual(pages - named, set())
 
     def test_the_contents_list_every_page(self) -> None:
         contents = ROOT / "docs/README.md"
-        listed = {(contents.parent / link).resolve() for link in links(contents)}
+        listed = {(contents.parent / link.partition("#")[0]).resolve() for link in links(contents)}
         self.assertEqual(set(ROOT.glob("docs/**/*.md")) - listed, {contents})
 
     def test_the_usual_terms_find_their_pages(self) -> None:
@@ -96,7 +102,10 @@ class Links(unittest.TestCase):
 
     def test_pages_that_the_sources_name_exist(self) -> None:
         files = [file for folder in SOURCES for file in (ROOT / folder).rglob("*")
-                 if file.is_file() and "node_modules" not in file.parts]
-        named = {name for file in files for name in re.findall(rb"docs/[a-z/-]+\.md", file.read_bytes())}
+                 if file.is_file() and {"node_modules", "__pycache__", "target"}.isdisjoint(file.relative_to(ROOT).parts)]
+        named = {(str(file), name) for file in files for name in named_pages(file.read_text(errors="replace"))}
         self.assertGreater(len(named), 10)
-        self.assertEqual([name for name in named if not (ROOT / name.decode()).exists()], [])
+        self.assertEqual([(file, name) for file, name in named if not leads_somewhere(name, ROOT / "README.md")], [])
+
+    def test_a_path_in_two_literals_is_read_whole(self) -> None:
+        self.assertEqual(named_pages('f("see docs/a/"\n  "b.md#c-d.");'), ["docs/a/b.md#c-d"])

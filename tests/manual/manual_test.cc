@@ -29,6 +29,21 @@ std::vector<std::string>& pages() {
   return given;
 }
 
+bool& has_installed_package() {
+  static bool given = false;
+  return given;
+}
+
+/// A page may end in a part that builds C++. `--installed` runs that part in place of the first.
+std::string part_to_run(const std::string& page) {
+  const std::size_t at = page.find("<!-- The commands below need the installed C++ package. -->");
+  if (at == std::string::npos) return page;
+  std::string first = page.substr(0, at);
+  if (!has_installed_package()) return first;
+  std::erase_if(first, [](char c) { return c != '\n'; });  // keeps the numbers of lines
+  return first + page.substr(at);
+}
+
 std::string read(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
   return {std::istreambuf_iterator<char>(file), {}};
@@ -145,15 +160,10 @@ class Manual : public testing::TestWithParam<std::string> {
 };
 
 TEST_P(Manual, SaysWhatHappens) {
-  const std::string page = read(GetParam());
-  std::filesystem::path top = std::filesystem::absolute(GetParam()).parent_path();
-  if (GetParam().ends_with("docs/whole-api.md") || GetParam().ends_with("docs/watches.md") ||
-      GetParam().ends_with("docs/consistency.md")) {
-    top = top.parent_path();  // they run in a clone
-  }
+  const std::string page = part_to_run(read(GetParam()));
   for (const char* name : {"fixtures", "libraries"}) {
-    const std::filesystem::path beside = top / name;
-    if (std::filesystem::exists(beside)) std::filesystem::create_symlink(beside, folder_ / name);
+    std::filesystem::create_symlink(std::filesystem::path(CAUSALCHECK_SOURCE_DIR) / name,
+                                    folder_ / name);
   }
   ASSERT_FALSE(page.empty()) << GetParam() << " is not there";
   std::size_t commands = 0;
@@ -228,10 +238,11 @@ int main(int argc, char** argv) {
   // The instances are made from the pages, so these are taken first.
   for (int i = 1; i < argc; ++i) {
     const std::string argument = argv[i];
+    if (argument == "--installed") causalcheck::has_installed_package() = true;
     if (argument.rfind("--", 0) != 0) causalcheck::pages().push_back(argument);
   }
   if (causalcheck::pages().empty()) {
-    std::cerr << "usage: manual_test PAGE... [--gtest_...]\n";
+    std::cerr << "usage: manual_test PAGE... [--installed] [--gtest_...]\n";
     return 3;
   }
   testing::InitGoogleTest(&argc, argv);

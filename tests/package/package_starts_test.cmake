@@ -26,4 +26,5 @@ endif()
 # The pages on adapters and on the library, followed as a user would.
 must(${CMAKE_COMMAND} -E env "PATH=${WORK}/prefix/bin:$ENV{PATH}" CMAKE_PREFIX_PATH=${WORK}/prefix
      CMAKE_GENERATOR=${GENERATOR} CXX=${COMPILER} "CXXFLAGS=${FLAGS}"
-     ${MANUAL_TEST} ${SOURCE}/../../docs/manual/add-an-adapter.md ${SOURCE}/../../docs/library.md)
+     ${MANUAL_TEST} --installed ${SOURCE}/../../docs/reference/older-adapters.md
+     ${SOURCE}/../../docs/reference/library.md)

@@ -1,4 +1,4 @@
-"""What scripts/package makes, used as docs/install.md says. tests/package/nightly runs this, as root or in a namespace."""
+"""What scripts/package makes, used as docs/reference/install.md says. tests/package/nightly runs this, as root or in a namespace."""
 
 import os
 import re
@@ -8,7 +8,7 @@ from tests.program import SOURCE, ProgramTest
 
 def install_commands(word: str) -> str:
     """The block of commands that contains `word`."""
-    blocks: list[str] = re.findall(r"(?m)(?:^    .*\n)+", (SOURCE / "docs/install.md").read_text())
+    blocks: list[str] = re.findall(r"(?m)(?:^    .*\n)+", (SOURCE / "docs/reference/install.md").read_text())
     return next(block for block in blocks if word in block)
 
 

@@ -153,7 +153,7 @@ void expect_documented(const std::set<std::string>& members) {
   static const std::set<std::string> kOfIds{"guarantees", "faults",  "latency",         "reported",
                                             "strategies", "calls",   "missing_methods", "targets",
                                             "methods",    "options", "not_tested"};
-  std::ifstream file(CAUSALCHECK_SOURCE_DIR "/docs/json.md");
+  std::ifstream file(CAUSALCHECK_SOURCE_DIR "/docs/spec/json.md");
   std::set<std::string> documented;  // the words in its code spans
   bool in_code = false;
   for (std::string span; std::getline(file, span, '`'); in_code = !in_code) {
@@ -172,7 +172,7 @@ void expect_documented(const std::set<std::string>& members) {
     }
     if (name == "*" || name == "[]") continue;
     if (kOfIds.contains(place.substr(place.rfind('/') + 1))) continue;
-    EXPECT_TRUE(documented.contains(name)) << "docs/json.md does not name " << member;
+    EXPECT_TRUE(documented.contains(name)) << "docs/spec/json.md does not name " << member;
   }
 }
 

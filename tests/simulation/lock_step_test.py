@@ -1,4 +1,4 @@
-"""The parts of docs/lock-step-protocol.md that the libraries do not use, with a program that speaks it by hand."""
+"""The parts of docs/spec/lock-step-protocol.md that the libraries do not use, with a program that speaks it by hand."""
 
 from tests.simulation.simulation_case import SimulationCase
 

@@ -1,4 +1,4 @@
-"""docs/simulation-limits.md for Node.js: clocks, file times, other processes and unhandled errors."""
+"""docs/reference/simulation.md for Node.js: clocks, file times, other processes and unhandled errors."""
 
 import shutil
 

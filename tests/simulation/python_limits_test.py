@@ -1,4 +1,4 @@
-"""docs/simulation-limits.md for Python: executors, clocks, file times, other processes and background errors."""
+"""docs/reference/simulation.md for Python: executors, clocks, file times, other processes and background errors."""
 
 import shutil
 import sys

@@ -1,5 +1,5 @@
 // What a module exports by default so that `causalcheck fuzz sync:MODULE.mjs` can drive its engine.
-// docs/sync-engines.md says what each part has to do. Every function may be async.
+// docs/reference/sync-engines.md says what each part has to do. Every function may be async.
 
 type Soon<T> = T | Promise<T>;
 export type Shape = 'list' | 'set' | 'map' | 'text' | 'counter' | 'nested';

@@ -1,4 +1,4 @@
-// Speaks the protocol of sync engines (docs/sync-engines.md) for a module: node host.mjs MODULE [ARGUMENT...]
+// Speaks the protocol of sync engines (docs/reference/sync-engines.md) for a module: node host.mjs MODULE [ARGUMENT...]
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';

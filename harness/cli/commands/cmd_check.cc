@@ -119,7 +119,8 @@ void add_check(CLI::App& program, Action& action) {
       program.add_subcommand("check", "Check a recorded history, from CausalCheck or another tool");
   command
       ->add_option("history", arguments->paths,
-                   "One or more histories (docs/history-format.md, docs/formats.md) or artifact "
+                   "One or more histories (docs/spec/history-format.md, "
+                   "docs/reference/other-tools.md#formats) or artifact "
                    "directories, or - for standard input")
       ->required()
       ->type_name("PATH");

@@ -34,7 +34,7 @@ void add_child(CLI::App& program, Action& action) {
       "process=child starts this command, so that a store's process can be killed. To use it "
       "directly:\n"
       "  causalcheck fuzz 'exec:causalcheck child rocksdb?execution=threads'\n\n"
-      "It exits at the end of its input. docs/exec-protocol.md describes the protocol.");
+      "It exits at the end of its input. docs/spec/exec-protocol.md describes the protocol.");
   command->callback([&action, spec] { action = [spec] { return run_child(*spec); }; });
 }
 

@@ -107,8 +107,8 @@ void add_clocks(CLI::App& program, Action& action) {
       "      --parser '^(?<host>\\w+) (?<clock>{[^}]*}) (?<event>.*)$'\n"
       "  causalcheck clocks history.jsonl --cut --at C2\n\n"
       "Mark an event by putting #send=ID, #receive=ID or #write=RESOURCE in its text; see "
-      "docs/clocks.md. Exit code: 0 no problem found (with --cut: the ends of the logs are "
-      "consistent), 1 a problem found, 2 unknown, 3 unreadable log.");
+      "docs/reference/clocks.md. Exit code: 0 no problem found (with --cut: the ends of the logs "
+      "are consistent), 1 a problem found, 2 unknown, 3 unreadable log.");
   command->callback([&action, arguments, command] {
     action = unless_sync(*command, arguments->path, [arguments] { return run_clocks(*arguments); });
   });

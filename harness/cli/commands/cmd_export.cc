@@ -75,9 +75,10 @@ void add_export(CLI::App& program, Action& action) {
       "  causalcheck export --format shiviz history.jsonl -o history.log\n"
       "  causalcheck export --format jepsen history.jsonl -o history.edn\n\n"
       "shiviz has one lane per client and one for the log. Open the file in ShiViz or pass it "
-      "to `causalcheck clocks`; see docs/clocks.md.\n\n"
+      "to `causalcheck clocks`; see docs/reference/clocks.md.\n\n"
       "In jepsen, plume and dbcop, topics become keys and clients become sessions. A feed can "
-      "only be exported to jepsen, in the form of its Kafka tests. docs/formats.md lists what "
+      "only be exported to jepsen, in the form of its Kafka tests. "
+      "docs/reference/other-tools.md#formats lists what "
       "is lost.");
   command->callback([&action, arguments, command] {
     action = unless_sync(*command, arguments->path, [arguments] { return run_export(*arguments); });

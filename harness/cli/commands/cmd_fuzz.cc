@@ -329,9 +329,10 @@ void add_fuzz(CLI::App& program, Action& action) {
                    "Maximum writes in flight per client, if the backend supports it")
       ->capture_default_str();
   command
-      ->add_option("--faults", a->faults,
-                   "Faults to inject: none, light, heavy, or a list; see docs/faults.md. A "
-                   "cluster file gets all faults of its nodes by default")
+      ->add_option(
+          "--faults", a->faults,
+          "Faults to inject: none, light, heavy, or a list; see docs/reference/faults.md. A "
+          "cluster file gets all faults of its nodes by default")
       ->type_name("PROFILE|LIST")
       ->capture_default_str()
       ->each([given = &a->faults_given](const std::string&) { *given = true; });
@@ -342,14 +343,15 @@ void add_fuzz(CLI::App& program, Action& action) {
           "it, and the backend goes on with its files")
       ->type_name("COMMAND");
   command
-      ->add_option("--long-faults", a->long_faults,
-                   "Runs in which a fault of a node outlasts an election: none, some (one in "
-                   "eight) or all. Default: all for cluster:, else some; see docs/clusters.md")
+      ->add_option(
+          "--long-faults", a->long_faults,
+          "Runs in which a fault of a node outlasts an election: none, some (one in "
+          "eight) or all. Default: all for cluster:, else some; see docs/reference/clusters.md")
       ->type_name("SHARE");
   command
       ->add_option("--file-system", a->file_system,
                    "What power-loss may do to a store made from a folder: journal, the default, "
-                   "or posix; see docs/embedded.md")
+                   "or posix; see docs/reference/disks.md")
       ->type_name("MODEL");
   command
       ->add_option("--env", a->environment,

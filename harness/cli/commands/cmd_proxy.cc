@@ -189,7 +189,8 @@ void add_proxy(CLI::App& program, Action& action) {
       "      --block --every 10s --for 1s\n\n"
       "Without faults, traffic passes unchanged. HOST defaults to 127.0.0.1, which accepts "
       "only local connections. The proxy logs each connection and the faults that affected it "
-      "(docs/proxy.md). Exit code: 0 after Ctrl-C, 4 if it cannot listen.");
+      "(docs/reference/faults.md#the-tcp-proxy). Exit code: 0 after Ctrl-C, 4 if it cannot "
+      "listen.");
   command->callback([&action, a] { action = [a] { return run_proxy(*a); }; });
 }
 

@@ -87,8 +87,9 @@ void add_scenario(CLI::App& program, Action& action) {
   CLI::App* command = program.add_subcommand(
       "scenario", "Run a scripted scenario of a causal protocol and show which messages wait");
   command
-      ->add_option("scenario", arguments->path,
-                   "A scenario file (docs/scenarios.md), or - for standard input")
+      ->add_option(
+          "scenario", arguments->path,
+          "A scenario file (docs/reference/protocols.md#scenarios), or - for standard input")
       ->required()
       ->type_name("FILE");
   command

@@ -21,7 +21,7 @@ constexpr std::string_view kProgramPrefix = "sync:";
 AdapterKind sync_kind() {
   return {"sync",
           "a sync engine, whose replicas show whole documents: yours, or without a name the "
-          "reference engine, which has these settings (docs/sync-engines.md)",
+          "reference engine, which has these settings (docs/reference/sync-engines.md)",
           "sync[:MODULE.mjs|:COMMAND]",
           {{"document", "all|list|set|map|text|counter|nested",
             "what the replicas edit; all: each in turn"},
@@ -120,9 +120,10 @@ Attempt<documents::Faults> document_faults(const std::string& list,
   if (!faults) return faults;
   for (const documents::Fault fault : *faults) {
     if (possible.contains(fault)) continue;
-    return Refusal::because(fmt::format(
-        "--faults: this engine does not support {}; see docs/sync-engines.md for what it needs",
-        name_of(fault)));
+    return Refusal::because(
+        fmt::format("--faults: this engine does not support {}; see docs/reference/sync-engines.md "
+                    "for what it needs",
+                    name_of(fault)));
   }
   return faults;
 }

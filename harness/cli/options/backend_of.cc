@@ -21,7 +21,7 @@ Result<std::unique_ptr<Backend>> flake_of(const std::string& name) {
     known.emplace_back(flake.name);
   }
   return Error(ErrorCode::kRejected, "there is no flake \"" + name + "\"; known are " +
-                                         listed(known) + " (docs/flake.md)" +
+                                         listed(known) + " (docs/results/flake.md)" +
                                          did_you_mean(name, known, '"'));
 }
 

@@ -65,10 +65,10 @@ Report check_own(History& history, const Judging& judging) {
 }  // namespace
 
 Refusal only_for_our_histories(std::string_view flag, const std::string& path) {
-  return Refusal::because(fmt::format(
-      "{} does not apply to {}, which is checked as a history of keys (docs/formats.md); leave it "
-      "out",
-      flag, path == "-" ? "standard input" : path));
+  return Refusal::because(
+      fmt::format("{} does not apply to {}, which is checked as a history of keys "
+                  "(docs/reference/other-tools.md#formats); leave it out",
+                  flag, path == "-" ? "standard input" : path));
 }
 
 Attempt<CheckedFile> check_file(const std::string& path, const JudgingWords& words,

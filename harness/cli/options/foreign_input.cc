@@ -77,7 +77,7 @@ std::string initial_value_hint(const keys::KeyedHistory& history) {
 }  // namespace
 
 void add_foreign_options(CLI::App& command, ForeignWords& words) {
-  const std::string group = "Histories of other tools (docs/formats.md)";
+  const std::string group = "Histories of other tools (docs/reference/other-tools.md#formats)";
   command
       .add_option("--format", words.format,
                   "File format, instead of detecting it: " + foreign::format_names())

@@ -41,7 +41,7 @@ void add_disposable_flag(CLI::App& command) {
   command.add_flag_callback(
       "--disposable", [] { ::setenv(kDisposableVariable, "1", 1); },
       "The test may destroy all data that the adapter's stores can reach. Adds clear, queues, a "
-      "moved clock and keys without a prefix; see docs/your-data.md");
+      "moved clock and keys without a prefix; see docs/reference/your-data.md");
 }
 
 void add_key_options(CLI::App& command, JudgingWords& words) {

@@ -1,4 +1,4 @@
-"""The program's side of docs/lock-step-protocol.md: read a line, run until nothing more can happen, write a report."""
+"""The program's side of docs/spec/lock-step-protocol.md: read a line, run until nothing more can happen, write a report."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Serves a store's whole API: `serve(lambda env: from_mapping(MyCache()))`. docs/whole-api.md lists the verbs."""
+"""Serves a store's whole API: `serve(lambda env: from_mapping(MyCache()))`. docs/reference/tables.md lists the verbs."""
 
 from __future__ import annotations
 

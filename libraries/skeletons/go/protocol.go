@@ -1,4 +1,4 @@
-// CausalCheck's exec protocol (docs/exec-protocol.md) for a key-value store.
+// CausalCheck's exec protocol (docs/spec/exec-protocol.md) for a key-value store.
 
 package main
 

@@ -24,7 +24,7 @@ void add_search_options(CLI::App& fuzz, FuzzArguments& a) {
   fuzz.add_option("--strategy", a.strategy,
                   "Scheduling strategy of a deterministic simulation: rare-paths (the "
                   "default), plain, swarm, uniform, priorities (PCT), stall, stay or "
-                  "partial-order (POS); see docs/power.md")
+                  "partial-order (POS); see docs/results/power.md")
       ->type_name("NAME");
   fuzz.add_option("--small-first", a.small_first,
                   "Start a deterministic simulation with small programs and plans. The default "
@@ -34,7 +34,7 @@ void add_search_options(CLI::App& fuzz, FuzzArguments& a) {
       fuzz.add_flag("--every-interleaving", a.every_interleaving,
                     "Bounded model checking with DPOR: try all interleavings of all small "
                     "programs, smallest first. Resumes where it stopped; see "
-                    "docs/manual/every-interleaving.md");
+                    "docs/reference/simulation.md#every-interleaving");
   fuzz.add_option("--calls", a.scope.calls, "Maximum number of calls per program, over all clients")
       ->check(whole_number(1, kProgramCallsMax))
       ->capture_default_str();
