@@ -56,10 +56,14 @@ enum class ApiVerb : std::uint8_t {
   kLength,
   kWatch,
   kWatchPrefix,
+  kSync,
+  kBegin,
   // An adapter does not list the rest: they follow from the others, and from its contract.
   kNext,
   kPrev,
   kSeek,
+  kCommit,
+  kRollback,
   kClose,
   kReopen,
   kWait,
@@ -99,7 +103,7 @@ struct ApiVerbRow {
 };
 
 /// By ApiVerb.
-inline constexpr std::array<ApiVerbRow, 58> kApiVerbs{{
+inline constexpr std::array<ApiVerbRow, 62> kApiVerbs{{
     {"put", "kv", '-', ApiReach::kKey, true, 40},
     {"get", "k", 'v', ApiReach::kKey, false, 30},
     {"delete", "k", '-', ApiReach::kKey, true, 15},
@@ -143,9 +147,13 @@ inline constexpr std::array<ApiVerbRow, 58> kApiVerbs{{
     {"length", "", 'v', ApiReach::kQueue, false, 8},
     {"watch", "k", 'h', ApiReach::kKeys},
     {"watchPrefix", "p", 'h', ApiReach::kKeys},
+    {"sync", "", '-', ApiReach::kNothing, false, 10},
+    {"begin", "", 'h', ApiReach::kKeys, false, 8},
     {"next", "", 'v', ApiReach::kStore},
     {"prev", "", 'v', ApiReach::kStore},
     {"seek", "k", 'v', ApiReach::kStore},
+    {"commit", "", '-', ApiReach::kKeys, true},
+    {"rollback"},
     {"close"},
     {"reopen", "", '-', ApiReach::kNothing, false, 4},
     {"wait", "tf", '-', ApiReach::kNothing, false, 15},
@@ -168,6 +176,9 @@ constexpr const ApiVerbRow& row_of(ApiVerb verb) {
 constexpr bool opens_watch(ApiVerb verb) {
   return verb == ApiVerb::kWatch || verb == ApiVerb::kWatchPrefix;
 }
+constexpr bool ends_transaction(ApiVerb verb) {
+  return verb == ApiVerb::kCommit || verb == ApiVerb::kRollback;
+}
 constexpr bool returns_notifications(ApiVerb verb) {
   return verb == ApiVerb::kNotifications || verb == ApiVerb::kCatchUp;
 }
@@ -179,7 +190,7 @@ struct Invocation {
   Datum arguments = Datum::of_list({});
   /// Null: the store. A text: that namespace. A number: what the call with that `handle` made.
   Datum on{};
-  std::uint32_t handle = 0;  // of the snapshot, cursor, watch or message that it makes
+  std::uint32_t handle = 0;  // of the snapshot, cursor, transaction, watch or message it makes
 
   /// "get", "get.peek", "operation.lock"
   [[nodiscard]] std::string method() const;

@@ -10,6 +10,7 @@ bool Contract::is_atomic(ApiVerb verb) const {
   const Datum& atomic = declared["atomic"];
   const ApiVerbRow& row = row_of(verb);
   if (verb == ApiVerb::kTransact && is_serializable) return true;
+  if (verb == ApiVerb::kCommit) return !atomic.is_false();
   if (row.returns == 'h' || verb >= ApiVerb::kNext) return false;
   if (declares_atomic(verb)) return true;
   if (!atomic.is_null() && verb > ApiVerb::kHas) return false;
@@ -42,6 +43,8 @@ Contract contract_of(const Datum& offer, const Declaration& declared) {
   if (given["updates_keep_ttl"].is_boolean()) {
     contract.updates_keep_ttl = given["updates_keep_ttl"].is_true();
   }
+  contract.needs_sync = given["durability"] == "sync";
+  contract.is_isolated = given["isolated"].is_true();
   contract.is_owned = offer["owned"].is_true();
   contract.is_alone = offer["alone"].is_true();
   contract.is_in_folder = offer["folder"].is_true();

@@ -21,6 +21,8 @@ struct Contract {
   double ttl_ms = 0;  // of a plain put
   Cursors cursors = Cursors::kWeak;
   std::optional<bool> updates_keep_ttl{};
+  bool needs_sync = false;   // a crash may undo the writes since the last sync
+  bool is_isolated = false;  // the store can be read while a transaction is open
 
   // What follows from the adapter and from its claims.
   bool is_owned = false;

@@ -50,6 +50,8 @@ std::vector<ContractField> contract_fields() {
       {"cursors", false, false, {"weak", "snapshot", "live"}},
       {"atomic", true, false, {}, verb_names()},
       {"persistent", true},
+      {"durability", false, false, {"write", "sync"}},
+      {"isolated", true},
       {"evicts", true},
       {"capacity", false, true},
       {"eviction", false, false, {"lru", "fifo"}},
@@ -155,6 +157,9 @@ Attempt<void> validate_offer(const Datum& offer) {
   const bool is_queue = has(ApiVerb::kEnqueue) && has(ApiVerb::kDequeue);
   if (!is_map && !is_queue && !has(ApiVerb::kOperation)) {
     return Refusal::because("a store needs put and get, enqueue and dequeue, or operations");
+  }
+  if (offer["contract"]["durability"] == "sync" && !has(ApiVerb::kSync)) {
+    return Refusal::because(R"(the contract's durability is "sync", so the table needs sync)");
   }
   return validate_contract(offer["contract"]);
 }

@@ -36,6 +36,8 @@ struct Pools {
   bool moves_clock = false;
   bool has_long_ttls = true;  // of more than 2^31 milliseconds
   std::size_t keys_max = kManyKeysMax;
+  /// The arguments of puts that the store rejects. They make a step of a transaction fail.
+  std::vector<Datum> rejected_puts{};
   /// What was taken out, and why.
   std::map<std::string, std::string> left_out{};
 };

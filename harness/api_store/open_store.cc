@@ -37,7 +37,7 @@ OpenApiStore::OpenApiStore(const MakeApiTable& make, std::map<std::string, std::
 
 // The run has its verdict, and the next one another store.
 OpenApiStore::~OpenApiStore() {
-  for (const Invocation& closing : closings_of_watches()) static_cast<void>(call(closing));
+  for (const Invocation& closing : closings()) static_cast<void>(call(closing));
 }
 
 Datum OpenApiStore::draw(const std::string& name, const std::vector<Datum>& choices) {
@@ -129,8 +129,7 @@ std::optional<Datum> OpenApiStore::perform(const Invocation& call, ClientId clie
     const std::shared_ptr<ApiTable> table = table_of(call.on, client);
     return table == nullptr ? std::nullopt : on_table(*table, call);
   }
-  for (const Invocation& closing : closings_of_watches())
-    static_cast<void>(on_handle(closing, client));
+  for (const Invocation& closing : closings()) static_cast<void>(on_handle(closing, client));
   const std::lock_guard lock(mutex_);
   handles_.clear();
   namespaces_.clear();
@@ -185,7 +184,13 @@ std::optional<Datum> OpenApiStore::on_table(const ApiTable& table, const Invocat
   if (const auto* const open = function_for(table.opens, call)) {
     made = {std::make_shared<ApiTable>((*open)(call.arguments.items())),
             {},
-            call.verb != ApiVerb::kCursor};
+            call.verb != ApiVerb::kCursor,
+            call.verb == ApiVerb::kBegin};
+    for (const ApiVerb needed : {ApiVerb::kPut, ApiVerb::kCommit, ApiVerb::kRollback}) {
+      if (made.is_transaction && function_for(made.table->verbs, {needed}) == nullptr) {
+        throw AdapterMisuse("begin has to return a table with put, commit and rollback");
+      }
+    }
   } else if (const auto* const function = function_for(table.verbs, call)) {
     made.message = (*function)(call.arguments.items());
   } else {
@@ -208,9 +213,13 @@ std::optional<Datum> OpenApiStore::on_handle(const Invocation& call, ClientId cl
   const auto found = handles_.find(call.on.number());
   if (found == handles_.end()) return std::nullopt;
   const Handle handle = found->second;
-  if (handle.table == nullptr || call.verb == ApiVerb::kClose) handles_.erase(found);
+  if (handle.table == nullptr || call.verb == ApiVerb::kClose || ends_transaction(call.verb)) {
+    handles_.erase(found);
+  }
   lock.unlock();
-  if (call.verb == ApiVerb::kClose) return Datum();
+  if (call.verb == ApiVerb::kClose) {
+    return handle.is_transaction ? on_table(*handle.table, {ApiVerb::kRollback}) : Datum();
+  }
   if (handle.table == nullptr) {
     return on_table(*table_of({}, client), {call.verb, call.way, Datum::of_list({handle.message})});
   }
@@ -249,12 +258,16 @@ std::optional<Datum> OpenApiStore::on_watch(ApiWatch& watch, const Invocation& c
   return reply->is_ok() ? std::optional(reply->result) : std::nullopt;
 }
 
-std::vector<Invocation> OpenApiStore::closings_of_watches() {
+std::vector<Invocation> OpenApiStore::closings() {
   const std::lock_guard lock(mutex_);
   std::vector<Invocation> all;
   all.reserve(watches_.size());
   for (const auto& [handle, watch] : watches_) {
     all.push_back({.verb = ApiVerb::kClose, .on = Datum::of_number(handle)});
+  }
+  for (const auto& [number, handle] : handles_) {
+    if (handle.is_transaction)
+      all.push_back({.verb = ApiVerb::kClose, .on = Datum::of_number(number)});
   }
   return all;
 }

@@ -34,6 +34,7 @@ class OpenApiStore final : private ApiEnvironment {
     std::shared_ptr<ApiTable> table{};  // null for a message
     Datum message{};
     bool can_move = true;
+    bool is_transaction = false;
   };
 
   [[nodiscard]] Datum draw(const std::string& name, const std::vector<Datum>& choices) override;
@@ -51,7 +52,8 @@ class OpenApiStore final : private ApiEnvironment {
   [[nodiscard]] Datum drain(ClientId client);
   [[nodiscard]] std::optional<Datum> on_watch(ApiWatch& watch, const Invocation& call,
                                               ClientId client);
-  [[nodiscard]] std::vector<Invocation> closings_of_watches();
+  /// The calls that end the open watches and transactions.
+  [[nodiscard]] std::vector<Invocation> closings();
 
   const MakeApiTable& make_;
   const std::map<std::string, std::uint32_t> options_;

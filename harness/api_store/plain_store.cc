@@ -79,7 +79,7 @@ bool takes_cascade(const ApiTable& table) {
          contract["keys"] != "number" && contract["values"] != "number" &&
          contract["values"] != "bytes" && !contract["stores_null"].is_true() &&
          contract["ttl_ms"].is_null() && contract["capacity"].is_null() &&
-         !contract["evicts"].is_true();
+         !contract["evicts"].is_true() && contract["durability"] != "sync";
 }
 
 std::unique_ptr<KeyValueStore> plain_store_of(OpenApiStore& store, bool removes_keys) {

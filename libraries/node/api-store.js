@@ -8,7 +8,7 @@ const {Watch} = require('./api-watch.js');
 
 /** @typedef {Record<string, any>} Table */
 /** @typedef {[client: string, method: string, returns: string, args: any[], on?: string | number | null, handle?: number]} Call */
-/** @typedef {{target: any, isMessage?: boolean, canMove?: boolean}} Handle */
+/** @typedef {{target: any, isMessage?: boolean, isTransaction?: boolean, canMove?: boolean}} Handle */
 
 const SKIPPED = Symbol('skipped');
 const STRETCH_MS = 1000;
@@ -47,6 +47,9 @@ function cursorOver(iterable) {
   if (!iterator) return iterable;
   return {next: () => after(iterator.next(), ({done, value}) => (done ? undefined : value)), close: () => iterator.return?.()};
 }
+
+/** Closes a snapshot or cursor, or rolls a transaction back. @param {Handle} handle */
+const release = ({target, isTransaction}) => (isTransaction ? functionOf(target, 'rollback').call(target) : target?.close?.());
 
 class OpenStore {
   /** @type {Map<string, any>} by client: a table, or the promise of one */
@@ -140,8 +143,11 @@ class OpenStore {
   /** @param {Table} table @param {string} method @param {string} returns @param {any} result @param {any[]} args @param {number} [handle] */
   #result(table, method, returns, result, args, handle) {
     if (returns === 'h') {
-      const iterates = method.startsWith('iterate');
-      this.#handles.set(Number(handle), {target: iterates ? cursorOver(result) : result, canMove: iterates});
+      const iterates = method.startsWith('iterate'), isTransaction = method.startsWith('begin');
+      if (isTransaction && !['put', 'commit', 'rollback'].every((verb) => functionOf(result ?? {}, verb))) {
+        throw new AdapterError('begin has to return an object with put, commit and rollback');
+      }
+      this.#handles.set(Number(handle), {target: iterates ? cursorOver(result) : result, canMove: iterates, isTransaction});
     } else if (table.ack && method.startsWith('dequeue') && result !== undefined && result !== null) {
       if (handle) this.#handles.set(handle, {target: result, isMessage: true});
       return this.#valueOf(result);
@@ -159,9 +165,9 @@ class OpenStore {
   #callHandle(client, method, returns, args, number) {
     const handle = this.#handles.get(number);
     if (!handle || ((method === 'next' || method === 'prev') && !handle.canMove)) return SKIPPED;
-    if (handle.isMessage || method === 'close') this.#handles.delete(number);
+    if (handle.isMessage || method === 'close' || method === 'commit' || method === 'rollback') this.#handles.delete(number);
     if (handle.isMessage) return after(this.tableFor(client, null), (table) => this.#callTable(table, method, returns, [handle.target]));
-    if (method === 'close') return after(handle.target.close?.(), () => null);
+    if (method === 'close') return after(release(handle), () => null);
     const moves = method === 'next' || method === 'prev' || method === 'seek';
     if (!moves || !functionOf(handle.target, method)) return this.#callTable(handle.target, method, returns, args);
     handle.canMove = false;  // a cursor without a place must not be moved
@@ -301,7 +307,7 @@ class OpenStore {
   async #closeConnection(client, opened) {
     for (const watch of this.#watches.values()) if (watch.client === client) await watch.close();
     for (const [number, handle] of [...this.#handles].reverse()) {
-      if (this.#openers.get(number) === client && this.#handles.delete(number)) await handle.target?.close?.();
+      if (this.#openers.get(number) === client && this.#handles.delete(number)) await release(handle);
     }
     const connection = await opened;
     if (connection !== this.table) this.#tokens.set(client, (await connection?.close?.()) ?? this.#tokens.get(client));
@@ -311,7 +317,7 @@ class OpenStore {
     const handles = [...this.#handles.values()].reverse();
     this.#handles.clear();
     for (const watch of this.#watches.values()) await watch.close();
-    for (const {target, isMessage} of handles) if (!isMessage) await target?.close?.();
+    for (const handle of handles) if (!handle.isMessage) await release(handle);
     for (const client of this.#connections.keys()) await this.disconnect(client);
     this.#namespaces.clear();
     const {table} = this;

@@ -24,6 +24,14 @@ export interface Cursor {
   close?(): unknown;
 }
 
+/** Its reads show its own writes. `commit` and `rollback` end it, even if they throw. */
+export interface Transaction extends Pick<Verbs, 'get' | 'delete' | 'has' | 'scan' | 'size' | 'entries'> {
+  put(key: Key, value: Value): unknown;
+  /** Throws unless all steps that succeeded have taken effect. */
+  commit(): unknown;
+  rollback(): unknown;
+}
+
 /** The value of a delete is undefined or null. A revision is needed only to resume. */
 export type Change = [key: Key, value: Value, revision?: unknown];
 /** Takes one change, the changes of one transaction, or the error with which the watch ends. */
@@ -46,6 +54,10 @@ export interface Contract {
   cursors?: 'weak' | 'snapshot' | 'live';
   atomic?: boolean | string[];
   persistent?: boolean;
+  /** With 'sync', a crash may undo the writes since the last call of `sync`. */
+  durability?: 'write' | 'sync';
+  /** The store can be read while a transaction is open, and shows none of its writes. */
+  isolated?: boolean;
   evicts?: boolean;
   /** With `capacity`: a new key in a full cache evicts exactly one, by this policy. */
   eviction?: 'lru' | 'fifo';
@@ -123,6 +135,10 @@ export interface Verbs {
   cursor?: Ways<() => Soon<Cursor>>;
   watch?: Ways<Watcher<Key>>;
   watchPrefix?: Ways<Watcher<string>>;
+  /** Opens a write transaction. Until it ends, nothing else writes. */
+  begin?: Ways<() => Soon<Transaction>>;
+  /** Makes all writes since the store was opened durable. */
+  sync?: Ways<() => unknown>;
   /** Compacts, flushes or prunes, with no visible effect. */
   maintain?: Ways<() => unknown>;
   /** Fails by throwing, or by returning false or a string. No other call is open. */

@@ -48,7 +48,7 @@ function offerOf(table) {
 
 /** Whether a cascade can run on it: that takes put and get of strings. @param {Table} table */
 function takesCascade({put, get, contract = {}}) {
-  return Boolean(put && get) && contract.keys !== 'number' && !contract.ttl_ms && !contract.stores_null &&
+  return Boolean(put && get) && contract.keys !== 'number' && !contract.ttl_ms && !contract.stores_null && contract.durability !== 'sync' &&
     [undefined, 'text', 'json'].includes(contract.values);
 }
 

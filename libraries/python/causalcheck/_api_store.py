@@ -177,8 +177,9 @@ def connect_arguments(table: Table, client: str, token: object) -> tuple[object,
 
 
 class _Handle:
-    def __init__(self, target: Any, is_message: bool = False, can_move: bool = False) -> None:
+    def __init__(self, target: Any, is_message: bool = False, can_move: bool = False, ending: str = "close") -> None:
         self.target, self.is_message, self.can_move = target, is_message, can_move
+        self.ending = ending  # the verb that releases it
 
 
 class OpenStore:
@@ -268,7 +269,11 @@ class OpenStore:
         result = self.awaited(function(*arguments))
         if returns == "-":
             return None
-        if returns == "h":
+        if method.startswith("begin"):
+            if not all(function_of(result, verb) for verb in ("put", "commit", "rollback")):
+                raise AdapterError("begin has to return a dict or an object with put, commit and rollback")
+            self.handles[handle] = _Handle(result, ending="rollback")
+        elif returns == "h":
             iterates = method.startswith("iterate")
             self.handles[handle] = _Handle(self.cursor_over(result) if iterates else result, can_move=iterates)
         elif returns == "l" and isinstance(result, AsyncIterable):
@@ -305,12 +310,12 @@ class OpenStore:
         handle = self.handles.get(number)
         if handle is None or (method in ("next", "prev") and not handle.can_move):
             return _SKIPPED
-        if handle.is_message or method == "close":
+        if handle.is_message or method in ("close", "commit", "rollback"):
             del self.handles[number]
         if handle.is_message:
             return self.call_table(self.table_for(client, None), method, returns, [handle.target[1]])
         if method not in ("next", "prev", "seek") or function_of(handle.target, method) is None:
-            return self.call_table(handle.target, method, returns, arguments)
+            return self.call_table(handle.target, handle.ending if method == "close" else method, returns, arguments)
         handle.can_move = False  # a cursor without a place must not be moved
         row = self.call_table(handle.target, method, returns, arguments)
         handle.can_move = row is not None
@@ -380,8 +385,8 @@ class OpenStore:
                 break
         return {"results": results, "problems": problems, "times": times}
 
-    def close_of(self, table: Any) -> object:
-        close = function_of(table, "close")
+    def close_of(self, table: Any, verb: str = "close") -> object:
+        close = function_of(table, verb)
         return self.awaited(close()) if close else None
 
     def disconnect(self, client: str) -> None:
@@ -393,7 +398,8 @@ class OpenStore:
         if connection is not None and connection is not self.table:
             for number in reversed(list(self.handles)):
                 if self.openers.get(number) == client:
-                    self.close_of(self.handles.pop(number).target)
+                    handle = self.handles.pop(number)
+                    self.close_of(handle.target, handle.ending)
             token = self.close_of(connection)
             if token is not None:
                 self.tokens[client] = token
@@ -404,7 +410,7 @@ class OpenStore:
         while self.handles:
             _, handle = self.handles.popitem()
             if not handle.is_message:
-                self.close_of(handle.target)
+                self.close_of(handle.target, handle.ending)
         for client in list(self.connections):
             self.disconnect(client)
         self.namespaces = {}

@@ -90,7 +90,7 @@ def _takes_cascade(store: OpenStore) -> bool:
     contract = store.contract
     return bool(store.table.get("put") and store.table.get("get") and contract.get("keys") != "number"
                 and contract.get("values", "text") in ("text", "json") and not contract.get("ttl_ms")
-                and not contract.get("stores_null"))
+                and not contract.get("stores_null") and contract.get("durability") != "sync")
 
 
 def _refuse(*_: object) -> None:
