@@ -1,4 +1,4 @@
-"""Shows without CausalCheck what docs/results/bugs.md says against SQLite, LevelDB and LMDB: python3 confirm.py."""
+"""Shows without CausalCheck what docs/results/bugs.md says against SQLite, LevelDB and LMDB: python3 engines.py."""
 
 import contextlib
 import ctypes

@@ -1,0 +1,81 @@
+// Shows without CausalCheck what docs/results/bugs.md says against npm packages. scripts/bugs installs them.
+'use strict';
+const fs = require('node:fs');
+const {createRequire} = require('node:module');
+const os = require('node:os');
+const {setTimeout: sleep} = require('node:timers/promises');
+const {inspect, isDeepStrictEqual} = require('node:util');
+
+const load = createRequire(`${process.env.PACKAGES}/`);
+
+/** @type {Record<string, () => Promise<{expected: unknown, got: unknown}>>} */
+const BUGS = {
+  async 'rxdb'() {
+    const storage = load('rxdb/plugins/storage-memory').getRxStorageMemory();
+    const db = await load('rxdb').createRxDatabase({name: 'db', storage, multiInstance: false});
+    const properties = {id: {type: 'string', maxLength: 9}, value: {type: 'string'}};
+    const {rows} = await db.addCollections({rows: {schema: {version: 0, primaryKey: 'id', type: 'object', properties}}});
+    const read = async () => (await rows.findByIds(['a', 'a', 'b']).exec()).get('a').value;
+    await rows.upsert({id: 'a', value: 'old'});
+    await rows.upsert({id: 'b', value: 'other'});
+    await read();
+    await rows.upsert({id: 'a', value: 'new'});
+    const got = await read();
+    await db.close();
+    return {expected: 'new', got};
+  },
+  async 'pouchdb-node'() {
+    const folder = fs.mkdtempSync(`${os.tmpdir()}/pouchdb-`);
+    const db = new (load('pouchdb-node'))(folder);
+    await db.bulkDocs([{_id: 'a'}, {_id: '日'}]);
+    const {rows} = await db.allDocs();
+    await db.close();
+    fs.rmSync(folder, {recursive: true});
+    return {expected: ['a', '日'], got: rows.map((/** @type {{id: string}} */ row) => row.id)};
+  },
+  async 'sorted-btree'() {
+    const tree = new (load('sorted-btree').default)([['a', 1], ['b', 2], ['c', 3]]);
+    return {expected: [['a', 1]], got: tree.getRange('a', 'z', true, 1)};
+  },
+  async 'node-cache'() {
+    const cache = new (load('node-cache'))();
+    cache.set('__proto__', 'v');
+    return {expected: ['v', ['__proto__']], got: [cache.get('__proto__'), cache.keys()]};
+  },
+  async 'keyv'() {
+    const keyv = new (load('keyv').Keyv)();
+    await keyv.set('a', 'old', 1);
+    await sleep(10);
+    await Promise.all([keyv.getMany(['a']), keyv.set('a', 'new')]);
+    return {expected: 'new', got: await keyv.get('a')};
+  },
+  async 'cacheable'() {
+    const {Cacheable, Keyv} = load('cacheable');
+    const store = new Map(), secondary = new Keyv({store});
+    const cache = new Cacheable({secondary});
+    await secondary.set('a', 'old');
+    store.get = (key) => sleep(50, Map.prototype.get.call(store, key));  // a slow response
+    await Promise.all([cache.get('a'), sleep(10).then(() => cache.set('a', 'new'))]);
+    return {expected: 'new', got: await cache.get('a')};
+  },
+  async '@isaacs/ttlcache'() {
+    const now = performance.now.bind(performance);
+    performance.now = () => now() + 2 ** 32;  // 50 days of uptime
+    const cache = new (load('@isaacs/ttlcache').TTLCache)();
+    cache.set('long', 'v', {ttl: 60000}).set('short', 'v', {ttl: 10});
+    await sleep(200);
+    performance.now = now;
+    return {expected: undefined, got: cache.get('short')};
+  },
+};
+
+async function main() {
+  for (const [name, show] of Object.entries(BUGS)) {
+    const {expected, got} = await show();
+    const reproduced = !isDeepStrictEqual(got, expected);
+    console.log(reproduced ? `${name}: got ${inspect(got)}, expected ${inspect(expected)}` : `${name}: not reproduced`);
+    if (!reproduced) process.exitCode = 1;
+  }
+}
+
+main();
