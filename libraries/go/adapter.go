@@ -1,0 +1,195 @@
+package causalcheck
+
+// This file opens and closes the store of each run, and describes it to the program.
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"sync"
+)
+
+type adapter struct {
+	options Options
+	open    opener
+	mounted string // where a store with Options.Folder lives
+	drawn   object // the options of the first store; nil in a process that got no hello
+	warning string
+
+	// Of the current run.
+	store   *store
+	run     string
+	model   model
+	folders []string
+	written sync.Map // the keys of a cascade
+}
+
+// newStore fills in a temporary folder and a new name, unless env has a folder.
+func (a *adapter) newStore(env *Env) (*store, error) {
+	env.Name, env.drawn = "causalcheck", object{}
+	if env.Folder == "" {
+		parent := a.mounted
+		if a.options.Folder {
+			parent = ""
+		}
+		folder, err := os.MkdirTemp(parent, "causalcheck-store-")
+		if err != nil {
+			return nil, err
+		}
+		env.Name, env.Folder, a.folders = freshName(), folder, append(a.folders, folder)
+	}
+	described, err := a.open(env)
+	if err != nil {
+		return nil, err
+	}
+	s := &store{description: described, open: a.open, env: env}
+	s.root.start(described.methods)
+	if err := a.validate(s); err != nil {
+		return nil, firstError(err, s.close())
+	}
+	return s, nil
+}
+
+func (a *adapter) validate(s *store) error {
+	for name := range s.env.drawn {
+		if a.drawn != nil && a.drawn[name] == nil {
+			return misuse("the option " + name + " was not drawn for the first store; draw every option every time")
+		}
+	}
+	for name := range s.operations {
+		if s.methods["operation."+name] == nil || s.reference()["operation."+name] == nil {
+			return misuse("the operation " + name + " needs Run, both in the table and in its Reference")
+		}
+	}
+	return nil
+}
+
+func (a *adapter) overlaps() bool {
+	return a.store != nil && (a.options.Concurrent || a.store.connects())
+}
+
+func (s *store) isMap() bool { return s.methods.anyWay("put") != "" && s.methods.anyWay("get") != "" }
+
+// offer has the part of the declaration that may depend on drawn options.
+func (s *store) offer() object {
+	offer := object{
+		"verbs": s.methods.verbs(), "contract": s.contract.declared(), "operations": s.operations,
+		"namespaces": s.methods["namespace"] != nil, "acks": s.methods.anyWay("ack") != "", "connects": s.connects(),
+		"reference": true, "model_has_map": s.isMap() && s.reference()["put"] != nil,
+	}
+	if s.connects() {
+		offer["tokens"] = s.hasTokens
+	}
+	return offer
+}
+
+func (a *adapter) hello() (_ object, err error) {
+	defer a.endRun()
+	if a.store, err = a.newStore(&Env{}); err != nil {
+		return nil, err
+	}
+	a.drawn = a.store.env.drawn
+	contract, inFolder, api := a.store.contract, a.options.Folder, a.store.offer()
+	api["options"], api["clock"], api["probes"] = a.drawn, a.options.Clock, true
+	api["disposable"], api["owned"] = a.options.Disposable || inFolder, a.options.Disposable || inFolder
+	api["cascade"] = a.store.isMap() && contract.TTLMillis == 0 && contract.Durability != "sync"
+	api["overlaps"], api["stretches"] = a.overlaps(), "sequential"
+	if a.overlaps() {
+		api["stretches"] = "overlapping"
+	}
+	hello := object{
+		"protocol": 2, "api": api, "in_turn": !a.overlaps(), "key_separator": "-", "keeps": "latest", "deletes": "nothing",
+		"folder": inFolder, "closes": inFolder, "remounts": inFolder, "detects_corruption": a.options.DetectsCorruption,
+		"lag_ms": a.options.Lag.Milliseconds(),
+	}
+	if contract.Capacity > 0 || (contract.Evicts != nil && *contract.Evicts) {
+		hello["keeps"] = "cache"
+	}
+	if a.store.methods.anyWay("delete") == "" {
+		hello["deletes"] = "none"
+	}
+	if nodes := strings.Split(os.Getenv("CAUSALCHECK_NODES"), ","); len(nodes) > 1 {
+		hello["nodes"], hello["reads_nodes"] = nodes, false
+	}
+	return hello, nil
+}
+
+func (a *adapter) probe() (_ object, err error) {
+	defer a.endRun()
+	if a.store, err = a.newStore(&Env{}); err != nil {
+		return nil, err
+	}
+	return object{"api": object{"apart": !a.store.isMap() || a.isApart(a.store)}}, nil
+}
+
+// isApart reports whether a second store does not see a key of the first. That can veto Disposable, and never grants it.
+// It ignores the errors of put and get, because the runs make the same calls and report them.
+func (a *adapter) isApart(first *store) bool {
+	key := freshName()
+	read := func(s *store) any {
+		value, _ := s.do("A", "get", key)
+		return value
+	}
+	before := read(first)
+	_, _ = first.do("A", "put", key, "v")
+	after := read(first)
+	second, err := a.secondStore()
+	mayLag := first.connects() || first.contract.Consistency == "eventual"
+	isApart := err == nil && read(second) == before && (mayLag || read(first) == after)
+	a.warn("removing a key", first.removeKey(key))
+	if err == nil && !isApart {
+		a.warn("removing a key", second.removeKey(key))
+	}
+	if err == nil {
+		a.warn("closing the store", second.close())
+	}
+	return isApart
+}
+
+// secondStore fails if two stores share a file or a port. Tests often panic on that error.
+func (a *adapter) secondStore() (_ *store, err error) {
+	defer func() {
+		if reason := recover(); reason != nil {
+			err = fmt.Errorf("%v", reason)
+		}
+	}()
+	return a.newStore(&Env{})
+}
+
+func (a *adapter) reset(r *request) (_ object, err error) {
+	env := &Env{}
+	if r.API != nil {
+		// With a prefix the store has other data, which a moved clock could expire.
+		env.chosen, env.movesClock = r.API.Options, a.options.Clock && r.API.Prefix == ""
+	}
+	if a.options.Folder {
+		env.Folder = a.mounted
+	}
+	a.run = r.Run
+	if a.store, err = a.newStore(env); err != nil || r.API == nil {
+		return nil, err
+	}
+	return object{"api": a.store.offer(), "text": a.warning}, nil
+}
+
+func (a *adapter) endRun() {
+	a.written.Range(func(key, _ any) bool {
+		a.warn("removing a key", a.store.removeKey(key.(string)))
+		a.written.Delete(key)
+		return true
+	})
+	if a.store != nil {
+		a.warn("closing the store", a.store.close())
+	}
+	for _, folder := range a.folders {
+		a.warn("removing the folder", os.RemoveAll(folder))
+	}
+	a.store, a.model, a.folders = nil, nil, nil
+}
+
+func (a *adapter) warn(action string, err error) {
+	if err != nil {
+		a.warning = fmt.Sprintf("%s of a run failed: %v", action, err)
+		fmt.Fprintln(os.Stderr, a.warning)
+	}
+}

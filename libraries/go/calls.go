@@ -1,0 +1,185 @@
+package causalcheck
+
+// This file answers the requests "calls" and "model".
+
+import (
+	"encoding/json"
+	"errors"
+	"runtime"
+	"sync/atomic"
+	"syscall"
+	"time"
+)
+
+var errSkipped = errors.New("the table has no such method")
+
+// misuse is a mistake in a table, for which the store is not blamed.
+type misuse string
+
+func (m misuse) Error() string { return string(m) }
+func (m misuse) Unwrap() error { return ErrUnavailable }
+
+var systemErrors = []error{
+	ErrUnavailable, syscall.EIO, syscall.ENOSPC, syscall.EMFILE, syscall.EPIPE,
+	syscall.ECONNREFUSED, syscall.ECONNRESET, syscall.ECONNABORTED, syscall.EHOSTUNREACH, syscall.ENETUNREACH,
+}
+
+func statusOf(err error) string {
+	var timed interface{ Timeout() bool }
+	switch {
+	case err == errSkipped:
+		return "skipped"
+	case errors.Is(err, ErrRejected):
+		return "rejected"
+	case errors.As(err, &timed) && timed.Timeout():
+		return "failed"
+	}
+	for _, known := range systemErrors {
+		if errors.Is(err, known) {
+			return "failed"
+		}
+	}
+	return "threw"
+}
+
+type call struct {
+	client, method, returns string
+	args                    Args
+	on                      any // nil, a namespace, or the number of a handle
+	handle                  float64
+}
+
+func (c *call) UnmarshalJSON(text []byte) error {
+	return json.Unmarshal(text, &[]any{&c.client, &c.method, &c.returns, &c.args, &c.on, &c.handle})
+}
+
+type reply struct {
+	result           any
+	err              error
+	called, returned int64
+}
+
+func (s *store) timedCall(c call) reply {
+	called := s.env.Now().UnixMilli()
+	result, err := s.call(c)
+	if err != nil {
+		result = nil
+	}
+	return reply{encode(result, s.contract.Binary), err, called, s.env.Now().UnixMilli() + 1}
+}
+
+// answerCalls makes as many calls as it can in a second.
+func (s *store) answerCalls(r *request) object {
+	limit := time.Duration(r.CallTimeout) * time.Millisecond
+	if limit > time.Second {
+		limit = time.Second
+	}
+	until := time.Now().Add(limit)
+	if r.Order != nil {
+		replies, order := s.overlap(r.Calls, r.Order, until)
+		answer := s.report(replies)
+		answer["order"] = order
+		return answer
+	}
+	var replies []reply
+	for _, c := range r.Calls {
+		if replies = append(replies, s.timedCall(c)); time.Now().After(until) {
+			break
+		}
+	}
+	return s.report(replies)
+}
+
+// overlap follows order, in which 2 starts the second call and -2 waits for it. It returns the part that it has done.
+// Starting a goroutine takes longer than many calls, so the calls before a wait spin until all of them are ready.
+func (s *store) overlap(calls []call, order []int, until time.Time) ([]reply, []int) {
+	replies, done := make([]reply, len(calls)), make([]chan struct{}, len(calls))
+	var ready atomic.Int64
+	started, ended := 0, 0
+	for at, step := range order {
+		if step < 0 {
+			<-done[-step-1]
+			if ended++; ended == started && time.Now().After(until) {
+				return replies[:started], order[:at+1]
+			}
+			continue
+		}
+		last := at
+		for order[last+1] > 0 {
+			last++
+		}
+		started, done[step-1] = step, make(chan struct{})
+		go func(i int) {
+			for ready.Add(1); ready.Load() < int64(order[last]); {
+				runtime.Gosched()
+			}
+			replies[i] = s.timedCall(calls[i])
+			close(done[i])
+		}(step - 1)
+	}
+	return replies, order
+}
+
+func (s *store) report(replies []reply) object {
+	isTimed := s.contract.TTLMillis > 0 || s.methods.anyWay("putExpiring") != "" || s.methods.anyWay("expire") != ""
+	results, problems, times := []any{}, []any{}, []int64{}
+	for i, r := range replies {
+		results = append(results, r.result)
+		if r.err != nil {
+			problems = append(problems, []any{i, statusOf(r.err), r.err.Error()})
+		}
+		if isTimed {
+			times = append(times, r.called, r.returned)
+		}
+	}
+	return object{"results": results, "problems": problems, "times": times}
+}
+
+// modelState is a state of the reference: the number of the state before it, and the call that leads from there.
+type modelState struct {
+	before int
+	call   call
+}
+
+// model has the states from 1 on. State 0 is a new reference.
+type model []modelState
+
+func (m *model) steps(s *store, at int, calls []call) (any, error) {
+	reference, err := m.restore(s, at)
+	if err != nil {
+		return nil, err
+	}
+	steps := []any{}
+	for _, c := range calls {
+		if verbOf(c.method) != "operation" {
+			c.method = verbOf(c.method)
+		}
+		expected, err := reference.call(c.method, c.args...)
+		if err != nil {
+			return nil, misuse(c.method + " of the Reference: " + err.Error())
+		}
+		*m = append(*m, modelState{at, c})
+		at = len(*m)
+		steps = append(steps, []any{at, encode(expected, s.contract.Binary)})
+	}
+	return steps, nil
+}
+
+func (m model) restore(s *store, at int) (methods, error) {
+	if at == 0 {
+		return s.reference(), nil
+	}
+	state := m[at-1]
+	reference, err := m.restore(s, state.before)
+	if err == nil {
+		_, err = reference.call(state.call.method, state.call.args...)
+	}
+	return reference, err
+}
+
+// reference returns nil if the table has none.
+func (s *store) reference() methods {
+	made, _ := s.methods.call("reference")
+	table, _ := made.(methods)
+	return table
+}

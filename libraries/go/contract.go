@@ -1,0 +1,59 @@
+package causalcheck
+
+// Contract is what a store promises where stores legally differ. docs/reference/tables.md defines each field and its default,
+// which the zero value selects. Verbs have the names of that page, such as "putIf".
+type Contract struct {
+	Consistency string   `json:"consistency,omitempty"` // eventual, session, causal or linearizable
+	Scope       string   `json:"scope,omitempty"`       // key, namespace or all
+	Keys        []string `json:"keys"`
+	Binary      bool     `json:"-"` // values are arbitrary bytes instead of text
+	Sorted      bool     `json:"sorted,omitempty"`
+	Ranges      []string `json:"ranges"` // of gt, gte, lt, lte, reverse and limit
+	Steps       []Op     `json:"steps"`
+	Cursors     string   `json:"cursors,omitempty"` // weak, snapshot or live
+	Atomic      []string `json:"atomic"`            // verbs; an empty list that is not nil also exempts Operations
+	Isolated    bool     `json:"isolated,omitempty"`
+	Persistent  bool     `json:"persistent,omitempty"`
+	Durability  string   `json:"durability,omitempty"` // write or sync
+
+	Evicts         *bool    `json:"evicts"`
+	Capacity       int      `json:"capacity,omitempty"`
+	Eviction       string   `json:"eviction,omitempty"` // lru or fifo
+	TTLMillis      int      `json:"ttl_ms,omitempty"`
+	ExactExpiry    []string `json:"exact_expiry"` // verbs
+	UpdatesKeepTTL *bool    `json:"updates_keep_ttl"`
+
+	Queue            string   `json:"queue,omitempty"` // fifo or any
+	Duplicates       *bool    `json:"duplicates"`
+	RedeliveryMillis int      `json:"redelivery_ms,omitempty"`
+	LagMillis        int      `json:"lag_ms,omitempty"`
+	Watch            []string `json:"watch"`
+	Untested         []string `json:"untested"`
+}
+
+// Bool returns a pointer to b, for the fields whose default is not false.
+func Bool(b bool) *bool { return &b }
+
+func (c Contract) declared() any {
+	wire := struct {
+		Contract
+		Values string `json:"values,omitempty"`
+		Atomic any    `json:"atomic"`
+	}{Contract: c, Atomic: c.Atomic}
+	if c.Binary {
+		wire.Values = "bytes"
+	}
+	if c.Atomic != nil && len(c.Atomic) == 0 {
+		wire.Atomic = false
+	}
+	return wire
+}
+
+func (c Contract) watchesAre(promise string) bool {
+	for _, given := range c.Watch {
+		if given == promise {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,48 @@
+package causalcheck
+
+import (
+	"fmt"
+	"os"
+	"sync/atomic"
+	"time"
+)
+
+// Env is what a store is made from. A store that is reopened gets the same again.
+type Env struct {
+	Folder string // a directory that is empty at the start of each run
+	Name   string // a new name, for a table, queue or prefix on a server
+
+	chosen     map[string]int
+	drawn      object // the choices of each option
+	movesClock bool
+	offset     atomic.Int64 // of the clock, as a Duration
+}
+
+// Now returns the time on the clock that the test moves if Options.Clock is set.
+func (e *Env) Now() time.Time { return time.Now().Add(time.Duration(e.offset.Load())) }
+
+// Draw returns this run's choice for one of the store's own options. Shrinking returns to usual.
+// Draw every option every time, before returning the table.
+func Draw[T any](env *Env, name string, usual T, others ...T) T {
+	choices := append([]T{usual}, others...)
+	env.drawn[name] = mapped(choices, func(choice T) any {
+		switch any(choice).(type) {
+		case bool, int, int64, string:
+			return choice
+		}
+		return object{"$": fmt.Sprint(choice)}
+	})
+	return choices[env.chosen[name]]
+}
+
+func (e *Env) wait(duration time.Duration) {
+	if e.movesClock {
+		e.offset.Add(int64((duration + time.Second - 1).Truncate(time.Second)))
+	} else {
+		time.Sleep(duration)
+	}
+}
+
+func freshName() string {
+	return fmt.Sprintf("causalcheck%x%x", time.Now().UnixNano(), os.Getpid())
+}

@@ -1,0 +1,3 @@
+module causalcheck
+
+go 1.19

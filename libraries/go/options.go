@@ -1,0 +1,84 @@
+package causalcheck
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// Options describe a store and its test. The zero value tests for ten seconds, without faults, one call at a time,
+// and touches only keys with a new prefix.
+type Options struct {
+	// Disposable lets the test destroy all data that the store can reach. Each store has to be new and empty.
+	Disposable bool
+	// Folder says that the store keeps all its data in Env.Folder. It allows Crash and the disk faults, and implies Disposable.
+	Folder bool
+	// Concurrent lets several goroutines call the store at once.
+	Concurrent bool
+	// Clock says that the store reads the time from Env.Now, so that expiry is checked without waiting.
+	Clock bool
+	// DetectsCorruption promises that damage to the files never loses a write silently.
+	DetectsCorruption bool
+	// Lag is how long replicas may take to converge.
+	Lag time.Duration
+
+	// The rest is for Check, and means the same as the flags of `causalcheck fuzz`.
+	Time   time.Duration
+	Runs   int
+	Seed   uint64 // 0 draws a new one
+	Faults []Fault
+	Claims []Claim
+	Strict bool
+	Flags  []string // any others, such as "--clients=2"
+}
+
+// Fault is a fault or a profile of docs/reference/faults.md.
+type Fault string
+
+// Light and Heavy are profiles, and stand alone. The faults from Crash on need Options.Folder.
+const (
+	Light         Fault = "light"
+	Heavy         Fault = "heavy"
+	Delay         Fault = "delay"
+	DropRequest   Fault = "drop-request"
+	DropAnswer    Fault = "drop-answer"
+	LateRequest   Fault = "late-request"
+	RestartClient Fault = "restart-client"
+	Crash         Fault = "crash"
+	PowerLoss     Fault = "power-loss"
+	IOError       Fault = "io-error"
+	Corruption    Fault = "corruption"
+)
+
+// Claim is a guarantee of docs/reference/guarantees.md.
+type Claim string
+
+// The usual claims of a table.
+const (
+	ReadYourWrites     Claim = "read-your-writes"
+	MonotonicReads     Claim = "monotonic-reads"
+	Causal             Claim = "causal"
+	NoLostUpdates      Claim = "no-lost-updates"
+	Linearizable       Claim = "linearizable"
+	Serializable       Claim = "serializable"
+	StrictSerializable Claim = "strict-serializable"
+)
+
+func (o Options) flags() (flags []string) {
+	add := func(isGiven bool, format string, values ...any) {
+		if isGiven {
+			flags = append(flags, fmt.Sprintf(format, values...))
+		}
+	}
+	add(o.Time != 0, "--time=%dms", o.Time.Milliseconds())
+	add(o.Runs != 0, "--runs=%d", o.Runs)
+	add(o.Seed != 0, "--seed=%d", o.Seed)
+	add(len(o.Faults) > 0, "--faults=%s", commaList(o.Faults))
+	add(len(o.Claims) > 0, "--claim=%s", commaList(o.Claims))
+	add(o.Strict, "--strict")
+	return append(flags, o.Flags...)
+}
+
+func commaList[T ~string](words []T) string {
+	return strings.Join(mapped(words, func(word T) string { return string(word) }), ",")
+}

@@ -1,0 +1,207 @@
+package causalcheck
+
+// This file reads the requests of docs/spec/exec-protocol.md, and keeps those of each session in order.
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"sync"
+)
+
+// Serve makes this program an adapter for `causalcheck fuzz exec:PROGRAM` or a cluster file. A test uses Check instead.
+// What the program prints from now on goes to standard error.
+func Serve[K, V Data](options Options, open func(*Env) (Table[K, V], error)) error {
+	if flags := options.flags(); len(flags) > 0 {
+		return fmt.Errorf("causalcheck: Serve runs no campaign; pass %s to causalcheck fuzz", strings.Join(flags, " "))
+	}
+	responses, err := takeStdout()
+	if err != nil {
+		return err
+	}
+	return serve(options, erased(open), os.Stdin, responses)
+}
+
+type request struct {
+	ID, Session                    uint64
+	Op, Run, Client, Topic, Folder string
+	Payload                        any
+	Delete                         bool
+	Calls                          []call
+	Order                          []int
+	CallTimeout                    int64 `json:"call_timeout_ms"`
+	State                          int
+	API                            *struct {
+		Options map[string]int
+		Prefix  string
+	}
+}
+
+type session struct {
+	client string
+	last   chan struct{} // closed when its latest request is answered
+}
+
+type server struct {
+	adapter
+	sessions map[uint64]*session
+	closing  map[string][]chan struct{} // by client: the ends of its sessions that nothing has waited for
+	busy     sync.WaitGroup
+
+	writing   sync.Mutex
+	responses *json.Encoder
+}
+
+func serve(options Options, open opener, in io.Reader, out io.Writer) error {
+	s := &server{adapter: adapter{options: options, open: open, mounted: os.Getenv("CAUSALCHECK_FOLDER")}, responses: json.NewEncoder(out)}
+	s.endSessions()
+	for requests := json.NewDecoder(in); ; {
+		r := &request{}
+		if err := requests.Decode(r); err == io.EOF {
+			s.endSessions()
+			return nil
+		} else if err != nil {
+			return fmt.Errorf("causalcheck: malformed request: %w", err)
+		}
+		if r.Session != 0 {
+			s.dispatch(r)
+			continue
+		}
+		fields, err := s.control(r)
+		if s.respond(r, fields, err); r.Op == "shutdown" {
+			return nil
+		}
+	}
+}
+
+// endSessions waits for open calls, and closes the store.
+func (s *server) endSessions() {
+	s.busy.Wait()
+	s.sessions, s.closing = map[uint64]*session{}, map[string][]chan struct{}{}
+	s.endRun()
+}
+
+// control answers a request without a session.
+func (s *server) control(r *request) (object, error) {
+	switch r.Op {
+	case "hello":
+		return s.hello()
+	case "probe":
+		return s.probe()
+	case "reset":
+		s.endSessions()
+		return s.reset(r)
+	case "mount", "unmount", "shutdown":
+		s.endSessions()
+		s.mounted = r.Folder
+		return nil, nil
+	}
+	if r.Op == "calls" && s.store != nil && s.store.connects() {
+		s.busy.Wait() // a session may still be using or closing a connection
+	}
+	return s.perform("", r)
+}
+
+// dispatch answers a request after the earlier ones of its session. The sessions of a client share one connection:
+// the last one closes it, and the next one waits for that, because it needs the token.
+func (s *server) dispatch(r *request) {
+	if r.Op == "open" {
+		client, _, _ := strings.Cut(r.Client, "~")
+		s.sessions[r.Session] = &session{client: client}
+	}
+	own := s.sessions[r.Session]
+	if own == nil {
+		s.respond(r, nil, fmt.Errorf("%w: session %d is not open", ErrRejected, r.Session))
+		return
+	}
+	earlier, done := []chan struct{}{own.last}, make(chan struct{})
+	own.last = done
+	ownsConnection := s.store != nil && s.store.connects() && s.isOnlySession(own)
+	if ownsConnection && (r.Op == "open" || r.Op == "close") {
+		earlier = append(earlier, s.closing[own.client]...)
+		delete(s.closing, own.client)
+	}
+	if r.Op == "close" {
+		delete(s.sessions, r.Session)
+		s.closing[own.client] = append(s.closing[own.client], done)
+	}
+	s.after(earlier, func() {
+		fields, err := s.perform(own.client, r)
+		if r.Op == "close" && ownsConnection {
+			err = s.store.disconnect(own.client)
+		}
+		s.respond(r, fields, err)
+		close(done)
+	})
+}
+
+func (s *server) isOnlySession(own *session) bool {
+	for _, other := range s.sessions {
+		if other != own && other.client == own.client {
+			return false
+		}
+	}
+	return true
+}
+
+func (s *server) after(earlier []chan struct{}, job func()) {
+	if !s.overlaps() {
+		job()
+		return
+	}
+	s.busy.Add(1)
+	go func() {
+		defer s.busy.Done()
+		for _, done := range earlier {
+			if done != nil {
+				<-done
+			}
+		}
+		job()
+	}()
+}
+
+func (s *server) perform(client string, r *request) (object, error) {
+	if s.store == nil {
+		return nil, fmt.Errorf("%w: the store is not open", ErrRejected)
+	}
+	switch r.Op {
+	case "open":
+		return nil, nil
+	case "close":
+		return object{"resume": ""}, nil
+	case "calls":
+		return object{"api": s.store.answerCalls(r)}, nil
+	case "model":
+		steps, err := s.model.steps(s.store, r.State, r.Calls)
+		return object{"api": object{"steps": steps}}, err
+	case "commit":
+		return nil, s.commit(client, r)
+	case "poll":
+		return s.poll(client, r.Topic)
+	case "drain":
+		return s.finalRead(r.Topic)
+	}
+	return nil, fmt.Errorf("%w: there is no request %q", ErrRejected, r.Op)
+}
+
+func (s *server) respond(r *request, fields object, err error) {
+	response := object{"id": r.ID, "outcome": "ok"}
+	if errors.Is(err, ErrRejected) || err == errSkipped {
+		fields = object{"outcome": "fail", "text": err.Error()}
+	} else if err != nil {
+		fields = object{"outcome": "info", "text": err.Error()}
+	}
+	for name, value := range fields {
+		response[name] = value
+	}
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	if err := s.responses.Encode(response); err != nil {
+		fmt.Fprintln(os.Stderr, "causalcheck: cannot respond:", err)
+		os.Exit(1)
+	}
+}

@@ -1,0 +1,296 @@
+package causalcheck
+
+import (
+	"sync"
+	"time"
+)
+
+const maxDrained = 10_000
+
+// store is the open store of one run, with its connections and handles. Its methods may be called concurrently.
+type store struct {
+	description // as it was first opened
+	open        opener
+	env         *Env
+
+	reopening sync.RWMutex // every other call holds it for reading
+	root      connection
+	clients   registry[string, connection]
+	handles   registry[float64, handle]
+	messages  registry[float64, Message[stored]]
+	watches   registry[float64, watch] // they outlast a reopening, to be resumed
+}
+
+type connection struct {
+	sync.Mutex
+	methods      methods // nil while it is closed
+	namespaces   map[string]methods
+	token        string
+	wasConnected bool
+}
+
+// handle is a snapshot, cursor or transaction.
+type handle struct {
+	sync.Mutex
+	client      string
+	methods     methods // nil once it has ended
+	hasPosition bool
+}
+
+func (s *store) connects() bool { return s.methods["connect"] != nil }
+
+func (s *store) call(c call) (any, error) {
+	if c.method == "reopen" {
+		return nil, s.reopen()
+	}
+	s.reopening.RLock()
+	defer s.reopening.RUnlock()
+	if number, ok := c.on.(float64); ok {
+		return s.callNumbered(c, number)
+	}
+	switch verbOf(c.method) {
+	case "wait":
+		s.env.wait(c.args.duration(0))
+		return nil, nil
+	case "reconnect":
+		return s.reconnect(c.client, c.args.String(0))
+	case "close":
+		return nil, errSkipped
+	}
+	table, err := s.tableFor(c.client, c.on)
+	if err != nil {
+		return nil, err
+	}
+	switch verbOf(c.method) {
+	case "drain":
+		return s.drain(table)
+	case "watch", "watchPrefix":
+		return nil, s.addWatch(c, table)
+	}
+	return s.callTable(c, table)
+}
+
+// callTable keeps the handle or message that the call returns.
+func (s *store) callTable(c call, table methods) (any, error) {
+	result, err := table.call(c.method, c.args...)
+	if err != nil {
+		return nil, err
+	}
+	switch made := result.(type) {
+	case methods:
+		if verbOf(c.method) == "begin" && (made["put"] == nil || made["commit"] == nil || made["rollback"] == nil) {
+			return nil, firstError(made.release(), misuse("Begin has to return a table with Put, Commit and Rollback"))
+		}
+		kept := &handle{client: c.client, methods: made, hasPosition: verbOf(c.method) == "iterate"}
+		if old := s.handles.swap(c.handle, kept); old != nil {
+			return nil, old.release()
+		}
+		return nil, nil
+	case Message[stored]:
+		s.messages.swap(c.handle, &made)
+		return made.Value, nil
+	}
+	return result, nil
+}
+
+func (s *store) callNumbered(c call, number float64) (any, error) {
+	if w := s.watches.get(number); w != nil {
+		return s.callWatch(c, w)
+	}
+	if h := s.handles.get(number); h != nil {
+		return h.call(c)
+	}
+	message := s.messages.swap(number, nil)
+	if verb := verbOf(c.method); message == nil || (verb != "ack" && verb != "nack") {
+		return nil, errSkipped
+	}
+	table, err := s.tableFor(c.client, nil)
+	if err != nil {
+		return nil, err
+	}
+	return table.call(c.method, message.Receipt)
+}
+
+func (h *handle) call(c call) (any, error) {
+	h.Lock()
+	defer h.Unlock()
+	table := h.methods
+	if table != nil && c.method == "close" {
+		h.methods = nil
+		return nil, table.release()
+	}
+	if table[c.method] == nil || ((c.method == "next" || c.method == "prev") && !h.hasPosition) {
+		return nil, errSkipped
+	}
+	if c.method == "commit" || c.method == "rollback" {
+		h.methods = nil
+	}
+	result, err := table.call(c.method, c.args...)
+	h.hasPosition = result != nil
+	return result, err
+}
+
+func (h *handle) release() error {
+	if _, err := h.call(call{method: "close"}); err != errSkipped {
+		return err
+	}
+	return nil
+}
+
+// tableFor connects the client and opens the namespace when they are first used.
+func (s *store) tableFor(client string, namespace any) (methods, error) {
+	name, isNamed := namespace.(string)
+	if !s.connects() && !isNamed {
+		return s.root.methods, nil
+	}
+	conn := &s.root
+	if s.connects() {
+		conn = s.clients.ensure(client)
+	}
+	conn.Lock()
+	defer conn.Unlock()
+	if conn.methods == nil {
+		conn.wasConnected = true
+		made, err := s.root.methods.call("connect", client, conn.token)
+		if err != nil {
+			return nil, err
+		}
+		conn.start(made.(methods))
+	}
+	if !isNamed {
+		return conn.methods, nil
+	}
+	if conn.namespaces[name] == nil {
+		made, err := conn.methods.call("namespace", name)
+		if err != nil {
+			return nil, err
+		}
+		conn.namespaces[name] = made.(methods)
+	}
+	return conn.namespaces[name], nil
+}
+
+func (c *connection) start(table methods) { c.methods, c.namespaces = table, map[string]methods{} }
+
+func (c *connection) close() error {
+	c.Lock()
+	defer c.Unlock()
+	table := c.methods
+	c.methods = nil
+	if token, err := table.call("token"); err == nil && token != "" {
+		c.token = token.(string)
+	}
+	return table.release()
+}
+
+func (c *connection) session() (token string, hasBegun bool) {
+	c.Lock()
+	defer c.Unlock()
+	return c.token, c.wasConnected || c.token != ""
+}
+
+// reconnect hands the token of giver to the next connection of client, and reports whether there is one.
+func (s *store) reconnect(client, giver string) (any, error) {
+	heir := s.clients.ensure(client)
+	if _, hasBegun := heir.session(); hasBegun && client != giver {
+		return nil, errSkipped // it would lose its own session
+	}
+	if err := s.disconnect(giver); err != nil {
+		return nil, err
+	}
+	token, _ := s.clients.ensure(giver).session()
+	heir.Lock()
+	defer heir.Unlock()
+	heir.token = token
+	return token != "", nil
+}
+
+func (s *store) disconnect(client string) error {
+	if !s.connects() {
+		return nil
+	}
+	return firstError(s.releaseHandles(client), s.clients.ensure(client).close())
+}
+
+// releaseHandles ends the watches and handles of one client, or with "" those of all.
+func (s *store) releaseHandles(client string) (err error) {
+	for _, w := range s.watches.descending() {
+		if client == "" || w.opening.client == client {
+			err = firstError(err, w.close())
+		}
+	}
+	for _, h := range s.handles.descending() {
+		if client == "" || h.client == client {
+			err = firstError(err, h.release())
+		}
+	}
+	return err
+}
+
+func (s *store) close() error {
+	err := s.releaseHandles("")
+	for _, conn := range s.clients.descending() {
+		err = firstError(err, conn.close())
+	}
+	s.messages.clear()
+	return firstError(err, s.root.close())
+}
+
+func (s *store) reopen() error {
+	s.reopening.Lock()
+	defer s.reopening.Unlock()
+	if err := s.close(); err != nil {
+		return err
+	}
+	again, err := s.open(s.env)
+	if err == nil {
+		s.root.start(again.methods)
+	}
+	return err
+}
+
+// drain takes and acknowledges messages until none has come for the contract's lag.
+func (s *store) drain(table methods) (any, error) {
+	values := []any{}
+	for last := time.Now(); len(values) < maxDrained; {
+		result, err := table.call(table.anyWay("dequeue"))
+		message, ok := result.(Message[stored])
+		if ack := table.anyWay("ack"); ok && ack != "" {
+			_, err = table.call(ack, message.Receipt)
+		}
+		switch {
+		case err != nil:
+			return nil, err
+		case ok:
+			values, last = append(values, message.Value), time.Now()
+		case time.Since(last).Milliseconds() >= int64(s.contract.LagMillis):
+			return values, nil
+		default:
+			time.Sleep(pollInterval)
+		}
+	}
+	return values, nil
+}
+
+// do makes a call that the package itself needs, by any way of the verb.
+func (s *store) do(client, verb string, args ...any) (any, error) {
+	return s.call(call{client: client, method: s.methods.anyWay(verb), args: args})
+}
+
+// removeKey removes a key that the package itself has written, by whichever verb can.
+func (s *store) removeKey(key string) error {
+	steps := []any{object{"op": "delete", "key": key}}
+	for _, way := range []Args{{"delete", key}, {"remove", key}, {"take", key}, {"deleteMany", []any{key}}, {"batch", steps}} {
+		if _, err := s.do("A", way.String(0), way[1]); err != errSkipped {
+			return err
+		}
+	}
+	return nil
+}
+
+func firstError(first, second error) error {
+	if first != nil {
+		return first
+	}
+	return second
+}

@@ -1,0 +1,168 @@
+//! Opens and closes the store of each run, and describes it to the program.
+
+use crate::calls::Model;
+use crate::env::fresh_name;
+use crate::error::{misuse, Result};
+use crate::json::{object, Value};
+use crate::store::{Opener, Store};
+use crate::{lock, Env, Test};
+use std::collections::BTreeSet;
+use std::os::unix::fs::DirBuilderExt;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::{env, fs, mem};
+
+#[derive(Default)]
+pub struct Run<'a> {
+    pub store: Option<Arc<Store<'a>>>,
+    pub model: Model,
+    id: String,
+    folders: Vec<PathBuf>,
+    /// The keys of a cascade.
+    written: BTreeSet<String>,
+}
+
+pub struct Adapter<'a> {
+    pub run: Run<'a>,
+    /// Where a store with a folder lives, and the parent of the folders of any other.
+    pub mounted: Option<PathBuf>,
+    test: &'a Test,
+    open: Opener<'a>,
+    /// Those of the first store. Null in a process that got no hello.
+    options: Value,
+    warning: String,
+}
+
+impl<'a> Adapter<'a> {
+    pub fn new(test: &'a Test, open: Opener<'a>) -> Self {
+        let mounted = env::var_os("CAUSALCHECK_FOLDER").map(PathBuf::from);
+        Self { run: Run::default(), mounted, test, open, options: Value::Null, warning: String::new() }
+    }
+
+    fn temporary_env(&mut self) -> Result<Env> {
+        let name = fresh_name();
+        let folder = self.mounted.clone().filter(|_| !self.test.has_folder).unwrap_or_else(env::temp_dir).join(&name);
+        fs::DirBuilder::new().mode(0o700).create(&folder)?;
+        self.run.folders.push(folder.clone());
+        Ok(Env { folder, name, ..Env::default() })
+    }
+
+    fn start_run(&mut self, env: Option<Env>) -> Result<Arc<Store<'a>>> {
+        let store = Arc::new(Store::new(self.open, env.map_or_else(|| self.temporary_env(), Ok)?)?);
+        self.run.store = Some(Arc::clone(&store));
+        let is_new = |name: &&String| self.options != Value::Null && self.options[name] == Value::Null;
+        if let Some(name) = lock(&store.env.drawn).keys().find(is_new) {
+            return misuse(format!("the option {name} was not drawn for the first store; draw every option every time"));
+        }
+        Ok(store)
+    }
+
+    pub fn hello(&mut self) -> Result<Value> {
+        let store = self.start_run(None)?;
+        let (test, table, contract) = (self.test, store.table(), &store.contract);
+        self.options = Value::Object(lock(&store.env.drawn).clone());
+        let api = object! {
+            "options": self.options.clone(), "clock": test.has_clock, "probes": true,
+            "disposable": test.is_disposable, "owned": test.is_disposable,
+            "cascade": table.is_map() && contract["ttl_ms"].int() == 0 && contract["durability"].text() != "sync",
+            "overlaps": store.overlaps, "stretches": if store.overlaps { "overlapping" } else { "sequential" },
+        };
+        let hello = object! {
+            "protocol": 2, "api": offer(&store)?.merged(api), "in_turn": !store.overlaps, "key_separator": "-",
+            "keeps": if contract["evicts"].is_true() || contract["capacity"].given().is_some() { "cache" } else { "latest" },
+            "deletes": if table.has("delete") { "nothing" } else { "none" },
+            "folder": test.has_folder, "closes": test.has_folder, "remounts": test.has_folder,
+            "detects_corruption": test.detects_corruption, "lag_ms": test.lag,
+        };
+        let nodes = env::var("CAUSALCHECK_NODES").ok().filter(|nodes| nodes.contains(','));
+        Ok(hello.merged(nodes.map(|nodes| object! {"nodes": Value::from_iter(nodes.split(',')), "reads_nodes": false}).into()))
+    }
+
+    pub fn probe(&mut self) -> Result<Value> {
+        let store = self.start_run(None)?;
+        Ok(object! {"api": object! {"apart": !store.table().is_map() || self.is_apart(&store)?}})
+    }
+
+    /// Whether a second store does not see a key of the first. That can veto `disposable`, and never grants it.
+    /// It ignores the errors of put and get, because the runs make the same calls and report them.
+    fn is_apart(&mut self, first: &Store) -> Result<bool> {
+        let (key, env) = (fresh_name(), self.temporary_env()?);
+        let read = |store: &Store| store.ask("A", "get", &[key.as_str().into()]).unwrap_or_default();
+        let before = read(first);
+        drop(first.ask("A", "put", &[key.as_str().into(), "v".into()]));
+        let after = read(first);
+        // Two stores that cannot be open at once share a file or a port. Tests often unwrap that error.
+        let second = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| Store::new(self.open, env).ok())).unwrap_or(None);
+        let may_lag = first.connects || first.contract["consistency"].text() == "eventual";
+        let is_apart = second.as_ref().map(read) == Some(before) && (may_lag || read(first) == after);
+        self.warn("removing a key", first.remove_key(&key));
+        if let Some(second) = second {
+            if !is_apart {
+                self.warn("removing a key", second.remove_key(&key));
+            }
+            self.warn("closing the store", second.close());
+        }
+        Ok(is_apart)
+    }
+
+    pub fn reset(&mut self, request: &Value) -> Result<Value> {
+        let api = &request["api"];
+        let env = match self.mounted.clone() {
+            Some(folder) if self.test.has_folder => Env { folder, name: "causalcheck".into(), ..Env::default() },
+            _ => self.temporary_env()?,
+        };
+        // With a prefix the store has other data, which a moved clock could expire.
+        let offset = (self.test.has_clock && api["prefix"].text().is_empty()).then(Arc::default);
+        self.run.id = request["run"].text().into();
+        let store = self.start_run(Some(Env { chosen: api["options"].clone(), offset, ..env }))?;
+        Ok(if api.given().is_some() {
+            object! {"api": offer(&store)?, "text": self.warning.as_str()}
+        } else {
+            Value::Null
+        })
+    }
+
+    /// The key of a plain request. One that is written is removed after the run, unless the next process has to find it.
+    pub fn key_for(&mut self, request: &Value) -> String {
+        let key = format!("{}-{}", self.run.id, request["topic"].text());
+        if request["op"].text() == "commit" && !self.test.has_folder {
+            self.run.written.insert(key.clone());
+        }
+        key
+    }
+
+    pub fn end_run(&mut self) {
+        let run = mem::take(&mut self.run);
+        if let Some(store) = run.store {
+            for key in run.written {
+                self.warn("removing a key", store.remove_key(&key));
+            }
+            self.warn("closing the store", store.close());
+        }
+        for folder in run.folders.iter().filter(|folder| folder.exists()) {
+            self.warn("removing the folder", fs::remove_dir_all(folder).map_err(Into::into));
+        }
+    }
+
+    fn warn(&mut self, action: &str, result: Result) {
+        if let Err(error) = result {
+            self.warning = format!("{action} of a run failed: {error}");
+            eprintln!("{}", self.warning);
+        }
+    }
+}
+
+/// The part of the declaration that may depend on drawn options.
+fn offer(store: &Store) -> Result<Value> {
+    let table = store.table();
+    let reference = table.open("reference", &[]).unwrap_or_default();
+    if let Some(name) = table.operations.keys().find(|name| !reference.operations.contains_key(*name)) {
+        return misuse(format!("the operation {name} has to be in the table's reference too"));
+    }
+    Ok(object! {
+        "verbs": table.verbs(), "contract": store.contract.clone(), "operations": Value::Object(table.operations.clone()),
+        "namespaces": table.has("namespace"), "acks": table.has("ack"),
+        "connects": store.connects, "tokens": store.connects.then(|| table.has("connectWithToken")),
+        "reference": true, "model_has_map": table.is_map() && reference.has("put"),
+    })
+}

@@ -1,0 +1,96 @@
+//! The words in which a store and its test are declared.
+
+use crate::json::{object, Value};
+use std::time::Duration;
+
+macro_rules! words {
+    ($($(#[$doc:meta])* $name:ident { $($variant:ident $word:literal),* })*) => {$(
+        $(#[$doc])*
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        #[non_exhaustive]
+        pub enum $name { $($variant),* }
+
+        impl From<$name> for Value {
+            fn from(word: $name) -> Value {
+                match word { $($name::$variant => $word.into()),* }
+            }
+        }
+    )*};
+}
+
+words! {
+    /// See docs/reference/faults.md. `Light` and `Heavy` are profiles, and stand alone. Those from `Crash` on need a folder.
+    Fault {
+        Light "light", Heavy "heavy", Delay "delay", DropRequest "drop-request", DropAnswer "drop-answer",
+        LateRequest "late-request", RestartClient "restart-client", Crash "crash", PowerLoss "power-loss", IoError "io-error",
+        Corruption "corruption"
+    }
+    /// See docs/reference/guarantees.md.
+    Claim {
+        ReadYourWrites "read-your-writes", MonotonicReads "monotonic-reads", Causal "causal", NoLostUpdates "no-lost-updates",
+        Linearizable "linearizable", Serializable "serializable", StrictSerializable "strict-serializable"
+    }
+    /// How stale a read may be.
+    Consistency { Eventual "eventual", Session "session", Causal "causal", Linearizable "linearizable" }
+    /// Where causal order holds.
+    Scope { Key "key", Namespace "namespace", All "all" }
+    /// Whether values are UTF-8 or arbitrary.
+    Values { Text "text", Bytes "bytes" }
+    /// What an open cursor shows of later writes.
+    Cursors { Weak "weak", Snapshot "snapshot", Live "live" }
+    /// Which call makes a write durable.
+    Durability { Write "write", Sync "sync" }
+    /// Which key a full cache drops.
+    Eviction { Lru "lru", Fifo "fifo" }
+    /// The order in which a queue delivers.
+    QueueOrder { Any "any", Fifo "fifo" }
+}
+
+/// What a store promises where stores legally differ. docs/reference/tables.md defines each field and its default.
+/// Verbs have the names of that page, such as `"putIf"`.
+#[derive(Clone, Debug, Default)]
+#[must_use]
+pub struct Contract(pub(crate) Value);
+
+macro_rules! fields {
+    ($($method:ident $field:literal: $kind:ty,)*) => {$(
+        #[doc = concat!("Sets the field `", $field, "`.")]
+        pub fn $method(self, value: $kind) -> Self {
+            Self(self.0.merged(object! {$field: value}))
+        }
+    )*};
+}
+
+impl Contract {
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    fields! {
+        consistency "consistency": Consistency,
+        scope "scope": Scope,
+        keys "keys": &[&str],
+        values "values": Values,
+        sorted "sorted": bool,
+        ranges "ranges": &[&str],
+        steps "steps": &[&str],
+        cursors "cursors": Cursors,
+        atomic "atomic": &[&str],
+        all_atomic "atomic": bool,
+        isolated "isolated": bool,
+        persistent "persistent": bool,
+        durability "durability": Durability,
+        evicts "evicts": bool,
+        capacity "capacity": usize,
+        eviction "eviction": Eviction,
+        ttl "ttl_ms": Duration,
+        exact_expiry "exact_expiry": &[&str],
+        updates_keep_ttl "updates_keep_ttl": bool,
+        queue "queue": QueueOrder,
+        duplicates "duplicates": bool,
+        redelivery "redelivery_ms": Duration,
+        lag "lag_ms": Duration,
+        watch "watch": &[&str],
+        untested "untested": &[&str],
+    }
+}

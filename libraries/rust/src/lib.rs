@@ -1,0 +1,49 @@
+//! Tests a store with random concurrent calls and faults, from an ordinary `#[test]`.
+//!
+//! ```no_run
+//! use causalcheck::{Table, Test};
+//! use std::collections::HashMap;
+//!
+//! Test::new().disposable().check(|_| {
+//!     Ok(Table::exclusive(HashMap::new())
+//!         .put(|map, key, value| {
+//!             map.insert(key.to_vec(), value.to_vec());
+//!             Ok(())
+//!         })
+//!         .get(|map, key| Ok(map.get(key).cloned())))
+//! });
+//! ```
+//!
+//! The program `causalcheck` draws the calls, checks their results and shrinks failures. This crate only makes the calls.
+//! See docs/reference/go-and-rust.md.
+
+mod adapter;
+mod arguments;
+mod calls;
+mod cascade;
+mod contract;
+mod env;
+mod error;
+mod json;
+mod methods;
+mod serve;
+mod store;
+mod table;
+mod test;
+mod watch;
+
+pub use arguments::{Data, Param, Range, Step, StepResult, Write};
+pub use contract::{Claim, Consistency, Contract, Cursors, Durability, Eviction, Fault, QueueOrder, Scope, Values};
+pub use env::Env;
+pub use error::{Error, Rejected, Result, Unavailable};
+pub use json::Value;
+pub use table::{AnyTable, Exclusive, Shared, Table};
+pub use test::Test;
+pub use watch::{Change, Watcher};
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+/// Ignores poison: the panic that causes it ends the process, and a second one would hide its message.
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

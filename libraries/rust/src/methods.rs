@@ -1,0 +1,89 @@
+//! A table without its types, whose verbs are called by their names in the protocol: "get", "get.peek", "operation.lock".
+
+use crate::arguments::Input;
+use crate::error::{exit_on_panic, skipped, Result};
+use crate::{Value, Watcher};
+use std::collections::BTreeMap;
+
+pub type Method = Box<dyn Fn(&mut Input) -> Result<Reply> + Send + Sync>;
+pub type Stop = Box<dyn FnOnce() -> Result + Send>;
+
+pub enum Reply {
+    Value(Value),
+    Table(Methods),
+    Message { value: Value, receipt: Value },
+    Subscribed(Stop),
+}
+
+impl<T: Into<Value>> From<T> for Reply {
+    fn from(value: T) -> Reply {
+        Reply::Value(value.into())
+    }
+}
+
+#[derive(Default)]
+pub struct Methods {
+    pub functions: BTreeMap<String, Method>,
+    pub contract: Value,
+    /// The kinds of the arguments of each operation.
+    pub operations: BTreeMap<String, Value>,
+    pub is_shared: bool,
+}
+
+pub fn verb_of(name: &str) -> &str {
+    name.split_once('.').map_or(name, |(verb, _)| verb)
+}
+
+impl Methods {
+    /// A bare verb also stands for its first way.
+    fn find(&self, name: &str) -> Option<&Method> {
+        self.functions.get(name).or_else(|| self.functions.iter().find(|(way, _)| verb_of(way) == name).map(|found| found.1))
+    }
+
+    pub fn has(&self, name: &str) -> bool {
+        self.find(name).is_some()
+    }
+
+    pub fn is_map(&self) -> bool {
+        self.has("put") && self.has("get")
+    }
+
+    /// The names that the protocol lists as verbs.
+    pub fn verbs(&self) -> Value {
+        const OTHERS: [&str; 7] = ["close", "connect", "connectWithToken", "token", "namespace", "operation", "reference"];
+        self.functions.keys().filter(|name| !OTHERS.contains(&verb_of(name))).cloned().collect()
+    }
+
+    pub fn call(&self, name: &str, arguments: &[Value], watcher: Option<Watcher>) -> Result<Reply> {
+        let method = self.find(name).ok_or_else(skipped)?;
+        exit_on_panic(|| method(&mut Input { values: arguments.iter(), watcher }))
+    }
+
+    pub fn value(&self, name: &str, arguments: &[Value]) -> Result<Value> {
+        match self.call(name, arguments, None)? {
+            Reply::Value(value) => Ok(value),
+            _ => Err(skipped()),
+        }
+    }
+
+    pub fn open(&self, name: &str, arguments: &[Value]) -> Result<Methods> {
+        match self.call(name, arguments, None)? {
+            Reply::Table(table) => Ok(table),
+            _ => Err(skipped()),
+        }
+    }
+
+    /// Ends a transaction, or closes anything else. The caller then drops it.
+    pub fn release(&self) -> Result {
+        ["rollback", "close"].into_iter().find(|name| self.has(name)).map_or(Ok(()), |name| self.value(name, &[]).map(drop))
+    }
+}
+
+pub fn bytes(data: impl AsRef<[u8]>) -> Value {
+    Value::Bytes(data.as_ref().to_vec())
+}
+
+/// Keys are text, even where values are bytes.
+pub fn key(data: impl AsRef<[u8]>) -> Value {
+    bytes(data).textual()
+}

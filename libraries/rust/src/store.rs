@@ -1,0 +1,306 @@
+//! The open store of one run, with its connections and handles. Several threads may call it.
+
+use crate::arguments::Decode;
+use crate::error::{misuse, skipped, Result};
+use crate::json::{object, Value};
+use crate::methods::{verb_of, Methods, Reply};
+use crate::watch::Watch;
+use crate::{lock, Env};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, RwLock};
+use std::time::{Duration, Instant};
+
+const MAX_DRAINED: usize = 10_000;
+
+pub type Opener<'a> = &'a (dyn Fn(&Env) -> Result<Methods> + Sync);
+type Registry<K, V> = Mutex<BTreeMap<K, Arc<V>>>;
+
+pub struct Call<'a> {
+    pub client: &'a str,
+    pub method: &'a str,
+    pub arguments: &'a [Value],
+    /// Null, a namespace, or the number of a handle.
+    pub on: &'a Value,
+    pub handle: i64,
+}
+
+impl<'a> Decode<'a> for Call<'a> {
+    fn decode(call: &'a Value) -> Self {
+        let (client, method) = (call.at(0).text(), call.at(1).text());
+        Call { client, method, arguments: call.at(3).items(), on: call.at(4), handle: call.at(5).int() }
+    }
+}
+
+#[derive(Default)]
+struct Connection {
+    namespaces: BTreeMap<String, Arc<Methods>>,
+    table: Option<Arc<Methods>>,
+    token: Option<Value>,
+    was_connected: bool,
+}
+
+impl Connection {
+    fn table_for(&mut self, namespace: &Value) -> Result<Arc<Methods>> {
+        let table = self.table.clone().ok_or_else(skipped)?;
+        let name = match namespace {
+            Value::Text(name) => name,
+            _ => return Ok(table),
+        };
+        if !self.namespaces.contains_key(name) {
+            self.namespaces.insert(name.clone(), table.open("namespace", std::slice::from_ref(namespace))?.into());
+        }
+        Ok(Arc::clone(&self.namespaces[name]))
+    }
+
+    fn close(&mut self) -> Result {
+        self.namespaces.clear();
+        let table = self.table.take().unwrap_or_default();
+        if table.has("token") {
+            self.token = Some(table.value("token", &[])?);
+        }
+        table.release()
+    }
+}
+
+/// A snapshot, cursor or transaction.
+struct Handle {
+    table: Option<Methods>,
+    has_position: bool,
+}
+
+impl Handle {
+    fn call(&mut self, call: &Call) -> Result<Value> {
+        match call.method {
+            "close" | "rollback" => self.table.take().ok_or_else(skipped)?.release().map(Value::from),
+            "commit" => self.table.take().ok_or_else(skipped)?.value("commit", &[]),
+            "next" | "prev" if !self.has_position => Err(skipped()),
+            method => {
+                let table = self.table.as_ref().filter(|table| table.has(method)).ok_or_else(skipped)?;
+                let result = table.value(method, call.arguments);
+                self.has_position = matches!(result, Ok(Value::List(_)));
+                result
+            }
+        }
+    }
+}
+
+pub struct Store<'a> {
+    pub env: Env,
+    pub contract: Value,
+    pub connects: bool,
+    pub overlaps: bool,
+    pub is_timed: bool,
+    open: Opener<'a>,
+    /// Every call but `reopen` holds it for reading.
+    reopening: RwLock<()>,
+    root: Mutex<Connection>,
+    clients: Registry<String, Mutex<Connection>>,
+    /// With the client of each.
+    handles: Registry<i64, (String, Mutex<Handle>)>,
+    receipts: Mutex<BTreeMap<i64, Value>>,
+    /// They outlast a reopening, to be resumed.
+    watches: Registry<i64, Watch>,
+}
+
+impl<'a> Store<'a> {
+    pub fn new(open: Opener<'a>, env: Env) -> Result<Self> {
+        let table = open(&env)?;
+        let connects = table.has("connect") || table.has("connectWithToken");
+        Ok(Self {
+            env,
+            contract: object! {}.merged(table.contract.clone()),
+            connects,
+            overlaps: connects || table.is_shared,
+            is_timed: table.has("putExpiring") || table.has("expire") || table.contract["ttl_ms"].int() > 0,
+            open,
+            reopening: RwLock::default(),
+            root: Mutex::new(Connection { table: Some(table.into()), ..Connection::default() }),
+            clients: Mutex::default(),
+            handles: Mutex::default(),
+            receipts: Mutex::default(),
+            watches: Mutex::default(),
+        })
+    }
+
+    /// It is empty after a failed reopening.
+    pub fn table(&self) -> Arc<Methods> {
+        lock(&self.root).table.clone().unwrap_or_default()
+    }
+
+    pub fn call(&self, call: &Call) -> Result<Value> {
+        if call.method == "reopen" {
+            let _alone = self.reopening.write();
+            self.close()?;
+            lock(&self.root).table = Some((self.open)(&self.env)?.into());
+            return Ok(Value::Null);
+        }
+        let _open = self.reopening.read();
+        match verb_of(call.method) {
+            _ if matches!(call.on, Value::Number(_)) => self.call_numbered(call, call.on.int()),
+            "wait" => {
+                self.env.wait(Duration::decode(&call.arguments[0]));
+                Ok(Value::Null)
+            }
+            "reconnect" => self.reconnect(call.client, call.arguments[0].text()).map(Value::from),
+            "close" => Err(skipped()),
+            "drain" => self.drain(&*self.table_for(call.client, call.on)?),
+            "watch" | "watchPrefix" => self.add_watch(call).map(Value::from),
+            _ => self.call_table(call),
+        }
+    }
+
+    /// Keeps the handle or receipt that the call returns.
+    fn call_table(&self, call: &Call) -> Result<Value> {
+        let (verb, table) = (verb_of(call.method), self.table_for(call.client, call.on)?);
+        match table.call(call.method, call.arguments, None)? {
+            Reply::Value(results) if verb == "transact" && results.items().len() != call.arguments[0].items().len() => {
+                misuse("transact has to return a result for each step")
+            }
+            Reply::Value(Value::Bytes(_)) if verb == "dequeue" && table.has("ack") => misuse("ack needs dequeue_with_receipt"),
+            Reply::Value(value) => Ok(value),
+            Reply::Table(made) if verb == "begin" && !(made.has("put") && made.has("commit")) => {
+                made.release().and(misuse("begin has to return a table with put and commit"))
+            }
+            Reply::Table(made) => {
+                let handle = Handle { table: Some(made), has_position: verb == "iterate" };
+                lock(&self.handles).insert(call.handle, Arc::new((call.client.into(), handle.into())));
+                Ok(Value::Null)
+            }
+            Reply::Message { value, receipt } => {
+                lock(&self.receipts).insert(call.handle, receipt);
+                Ok(value)
+            }
+            Reply::Subscribed(_) => unreachable!("watches go through add_watch"),
+        }
+    }
+
+    fn call_numbered(&self, call: &Call, number: i64) -> Result<Value> {
+        let watch = lock(&self.watches).get(&number).cloned();
+        if let Some(watch) = watch {
+            return self.call_watch(call, &watch);
+        }
+        if matches!(verb_of(call.method), "ack" | "nack") {
+            let receipt = lock(&self.receipts).remove(&number).ok_or_else(skipped)?;
+            return self.table_for(call.client, &Value::Null)?.value(call.method, &[receipt]);
+        }
+        let entry = lock(&self.handles).get(&number).cloned().ok_or_else(skipped)?;
+        let mut handle = lock(&entry.1);
+        handle.call(call)
+    }
+
+    fn add_watch(&self, call: &Call) -> Result {
+        let watch = Watch::new(call.client, call.method, &call.arguments[0], &self.contract);
+        watch.subscribe(&self.table_for(call.client, &Value::Null)?)?;
+        let old = lock(&self.watches).insert(call.handle, watch.into());
+        old.map_or(Ok(()), |old| old.close())
+    }
+
+    fn call_watch(&self, call: &Call, watch: &Watch) -> Result<Value> {
+        let table = || self.table_for(&watch.client, &Value::Null);
+        match call.method {
+            "notifications" => Ok(watch.notifications()),
+            "catchUp" => watch.catch_up(&*table()?, &call.arguments[0]),
+            "close" => watch.close().map(Value::from),
+            "resume" if watch.revision().is_some() => watch.subscribe(&table()?).map(Value::from),
+            _ => Err(skipped()),
+        }
+    }
+
+    fn with_connection<T>(&self, client: &str, action: impl FnOnce(&mut Connection) -> T) -> T {
+        let entry = Arc::clone(lock(&self.clients).entry(client.into()).or_default());
+        let mut connection = lock(&entry);
+        action(&mut connection)
+    }
+
+    /// Connects the client and opens the namespace when they are first used.
+    fn table_for(&self, client: &str, namespace: &Value) -> Result<Arc<Methods>> {
+        if !self.connects {
+            return lock(&self.root).table_for(namespace);
+        }
+        self.with_connection(client, |connection| {
+            if connection.table.is_none() {
+                connection.was_connected = true;
+                let method = if self.table().has("connectWithToken") { "connectWithToken" } else { "connect" };
+                connection.table = Some(self.table().open(method, &[client.into(), connection.token.clone().into()])?.into());
+            }
+            connection.table_for(namespace)
+        })
+    }
+
+    /// Hands the token of `giver` to the next connection of `client`, and returns whether there is one.
+    fn reconnect(&self, client: &str, giver: &str) -> Result<bool> {
+        if client != giver && self.with_connection(client, |heir| heir.was_connected || heir.token.is_some()) {
+            return Err(skipped()); // it would lose its own session
+        }
+        self.disconnect(giver)?;
+        let token = self.with_connection(giver, |connection| connection.token.clone());
+        self.with_connection(client, |heir| heir.token.clone_from(&token));
+        Ok(token.is_some())
+    }
+
+    pub fn disconnect(&self, client: &str) -> Result {
+        self.release_handles(|owner| self.connects && owner == client).and(self.with_connection(client, Connection::close))
+    }
+
+    /// Goes on after an error, and returns the first one.
+    fn release_handles(&self, is_chosen: impl Fn(&str) -> bool) -> Result {
+        let mut result = Ok(());
+        for watch in newest_first(&self.watches).iter().filter(|watch| is_chosen(&watch.client)) {
+            result = result.and(watch.close());
+        }
+        for handle in newest_first(&self.handles).iter().filter(|handle| is_chosen(&handle.0)) {
+            result = result.and(lock(&handle.1).table.take().unwrap_or_default().release());
+        }
+        result
+    }
+
+    pub fn close(&self) -> Result {
+        let mut result = self.release_handles(|_| true);
+        for connection in newest_first(&self.clients) {
+            result = result.and(lock(&connection).close());
+        }
+        lock(&self.receipts).clear();
+        result.and(lock(&self.root).close())
+    }
+
+    /// Takes and acknowledges messages until none has come for the contract's lag.
+    fn drain(&self, table: &Methods) -> Result<Value> {
+        let (mut values, mut last) = (Vec::new(), Instant::now());
+        while values.len() < MAX_DRAINED {
+            match table.call("dequeue", &[], None)? {
+                Reply::Message { value, receipt } if table.has("ack") => {
+                    values.push(table.value("ack", &[receipt]).and(Ok(value))?)
+                }
+                Reply::Message { value, .. } | Reply::Value(value @ Value::Bytes(_)) => values.push(value),
+                _ if last.elapsed() >= Duration::decode(&self.contract["lag_ms"]) => break,
+                _ => {
+                    std::thread::sleep(Duration::from_millis(1));
+                    continue;
+                }
+            }
+            last = Instant::now();
+        }
+        Ok(values.into())
+    }
+
+    /// Makes a call that the crate itself needs.
+    pub fn ask(&self, client: &str, method: &str, arguments: &[Value]) -> Result<Value> {
+        self.call(&Call { client, method, arguments, on: &Value::Null, handle: 0 })
+    }
+
+    /// Removes a key that the crate itself has written, by whichever verb can.
+    pub fn remove_key(&self, key: &str) -> Result {
+        let verb = ["delete", "remove", "take", "deleteMany", "batch"].into_iter().find(|verb| self.table().has(verb));
+        let argument = match verb {
+            Some("deleteMany") => Value::from_iter([key]),
+            Some("batch") => Value::from_iter([object! {"op": "delete", "key": key}]),
+            _ => key.into(),
+        };
+        verb.map_or(Ok(()), |verb| self.ask("A", verb, &[argument]).map(drop))
+    }
+}
+
+/// A copy, so that the registry is not locked while the store is called.
+fn newest_first<K, V>(registry: &Registry<K, V>) -> Vec<Arc<V>> {
+    lock(registry).values().rev().cloned().collect()
+}

@@ -1,0 +1,19 @@
+use causalcheck::{Table, Test};
+use std::collections::HashMap;
+
+// For crashes and power loss, open the store in `_env.folder()`, and add `.folder().faults(...)`.
+// `disposable` lets the test destroy all data of the store. Remove it if the store has any that you want to keep.
+#[test]
+fn @name@_holds() {
+    Test::new().disposable().check(|_env| {
+        let store = HashMap::new(); // replace with your store
+        Ok(Table::exclusive(store) // or Table::shared, whose calls overlap
+            .put(|store, key, value| {
+                store.insert(key.to_vec(), value.to_vec());
+                Ok(())
+            })
+            .get(|store, key| Ok(store.get(key).cloned()))
+            .take(|store, key| Ok(store.remove(key)))
+            .size(|store| Ok(store.len())))
+    });
+}

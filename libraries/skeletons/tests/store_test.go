@@ -1,0 +1,21 @@
+package @package@
+
+import (
+	"testing"
+
+	"causalcheck"
+)
+
+// For crashes and power loss, open the store in env.Folder, and set Folder and Faults.
+// Disposable lets the test destroy all data of the store. Remove it if the store has any that you want to keep.
+func Test@Name@(t *testing.T) {
+	causalcheck.Check(t, causalcheck.Options{Disposable: true}, func(env *causalcheck.Env) (causalcheck.Strings, error) {
+		store := map[string]string{} // replace with your store
+		return causalcheck.Strings{
+			Put:    func(key, value string) error { store[key] = value; return nil },
+			Get:    func(key string) (string, bool, error) { value, found := store[key]; return value, found, nil },
+			Delete: func(key string) error { delete(store, key); return nil },
+			Size:   func() (int, error) { return len(store), nil },
+		}, nil
+	})
+}
