@@ -136,6 +136,7 @@ causalcheck_add_library(
     campaign/corpus.cc campaign/corpus.h
     campaign/coverage_text.cc campaign/coverage_text.h
     campaign/gaps.cc campaign/gaps.h
+    campaign/named_test.cc campaign/named_test.h campaign/named_test_replay.cc
     campaign/offered.cc campaign/offered.h
     campaign/intermission.h
     campaign/run_again.h
@@ -151,6 +152,7 @@ causalcheck_add_library(
     campaign/workload_notes.cc campaign/workload_notes.h
     campaign/again/afresh.cc campaign/again/afresh.h
     campaign/again/classes.h
+    campaign/again/debugging.h
     campaign/again/delays.cc campaign/again/delays.h
     campaign/again/from_files.h
     campaign/again/look_again.cc campaign/again/look_again.h

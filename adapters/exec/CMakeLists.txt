@@ -5,6 +5,7 @@ causalcheck_add_adapter(
     child.cc child.h
     child_deadlock.cc
     crash_text.cc crash_text.h
+    debug_terminal.cc debug_terminal.h
     exec_adapter.cc exec_adapter.h
     exec_backend.cc exec_backend.h
     exec_channel.cc exec_channel.h

@@ -13,10 +13,12 @@
 #include <cstring>
 #include <utility>
 
+#include "adapters/exec/debug_terminal.h"
 #include "adapters/servers/child_process.h"
 #include "adapters/servers/programs.h"
 #include "harness/schedule/loop/event_loop.h"
 #include "harness/secrets.h"
+#include "harness/simulated.h"
 #include "harness/text/shell_word.h"
 
 namespace causalcheck {
@@ -126,6 +128,11 @@ class Child::Process {
     guard_ = *std::move(started);
     streams.group = guard_->id();
     streams.closes_others = true;
+    if (adapter_is_debugged) {
+      terminal_ = std::make_unique<DebugTerminal>();
+      terminal_->lend_to(guard_->id());
+      streams.errors = terminal_->output();
+    }
     started = ChildProcess::start({"/bin/sh", "-c", script}, streams);
     if (started.has_error()) return started.error();
     program_ = *std::move(started);
@@ -138,6 +145,7 @@ class Child::Process {
     ::kill(-guard_->id(), SIGKILL);                  // Boost.Process has no process groups
     if (program_ != nullptr) program_->terminate();  // it may have left the group
     std::exchange(guard_, nullptr)->wait();
+    terminal_.reset();
   }
   [[nodiscard]] ChildProcess& program() const { return *program_; }
 
@@ -145,6 +153,7 @@ class Child::Process {
   // Leads the group, so that its number is nobody else's for as long as it may be killed.
   std::unique_ptr<ChildProcess> guard_{};
   std::unique_ptr<ChildProcess> program_{};
+  std::unique_ptr<DebugTerminal> terminal_{};
 };
 
 Child::Child() = default;
@@ -163,6 +172,9 @@ Result<std::unique_ptr<Child>> Child::start(const std::string& command,
   std::string script;
   for (const auto& [name, value] : variables) {
     script += fmt::format("export {}={}; ", name, shell_word(value));
+  }
+  if (adapter_is_debugged) {
+    script += "export CAUSALCHECK_DEBUG_INPUT=" + DebugTerminal::input_path() + "; ";
   }
   script += in_place_of_shell(*whole);
   int input[2] = {-1, -1};

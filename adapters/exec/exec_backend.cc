@@ -75,7 +75,7 @@ Result<std::unique_ptr<ExecBackend>> ExecBackend::start(const std::string& spec,
   channel->set_setup(std::move(setup));
   if (const Result<bool> started = channel->start(); started.has_error()) return started.error();
   const auto began = std::chrono::steady_clock::now();
-  Result<ExecHello> hello = hello_of(*channel, adapter_is_debugged ? kDebuggerWait : kHelloWait);
+  Result<ExecHello> hello = hello_of(*channel, kHelloWait);
   if (hello.has_error()) return hello.error();
   probe_store(*channel, std::chrono::steady_clock::now() - began, *hello);
   if (ExecChannel& link = *channel; hello->lock_step != nullptr) {

@@ -86,6 +86,7 @@ void ExecChannel::set_call_timeout(std::chrono::nanoseconds timeout) {
 }
 
 std::chrono::nanoseconds ExecChannel::stretched(std::chrono::nanoseconds wait) const {
+  if (adapter_is_debugged) return kDebuggerWait;
   return std::chrono::duration_cast<std::chrono::nanoseconds>(wait * stretch_.load());
 }
 
@@ -264,7 +265,7 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
   }
   mine->second.sent = true;
   const auto done = [&] { return mine->second.answered || mine->second.lost; };
-  if (lines_ == 0) {
+  if (lines_ == 0 && !adapter_is_debugged) {
     read_until(lock, std::min(deadline, Clock::now() + kQuietStart), done);
     if (!done() && alive_ && Clock::now() < deadline) {
       const auto left = std::chrono::ceil<std::chrono::seconds>(deadline - Clock::now());
@@ -325,7 +326,7 @@ Result<void> ExecChannel::converse(const std::string& line,
   if (!alive_) return Error(ErrorCode::kUnavailable, "the adapter has exited");
   const Clock::time_point asked = Clock::now();
   // In halves, so that a process that was suspended for a while gets a second chance.
-  const Clock::duration half = adapter_is_debugged ? kDebuggerWait : stretched(patience_);
+  const Clock::duration half = stretched(patience_);
   int halves = 0;
   Child::Got got = child_->write(line, asked + half) ? Child::Got::kLine : Child::Got::kEnd;
   for (std::string said; got != Child::Got::kEnd && halves < 2;) {

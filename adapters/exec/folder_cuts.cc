@@ -14,6 +14,7 @@
 #include "harness/files/temporary_folder.h"
 #include "harness/record/session_powers.h"
 #include "harness/schedule/backoff.h"
+#include "harness/simulated.h"
 
 namespace causalcheck {
 namespace {
@@ -419,7 +420,8 @@ FolderCuts::Entries FolderCuts::read_after_restarts(std::string_view topic, Runt
                                                     const std::function<Entries()>& read) {
   Entries entries = read();
   if (entries.has_value() || restarts_ == 0) return entries;
-  const Time until = runtime.now() + process_.stretched(kReadableWait) + lag_max;
+  const Time retries = adapter_is_debugged ? kReadableWait : process_.stretched(kReadableWait);
+  const Time until = runtime.now() + retries + lag_max;
   for (Backoff backoff; entries.has_error() && !is_down() && runtime.now() < until;) {
     static_cast<void>(backoff.sleep(runtime, until));
     entries = read();

@@ -32,7 +32,8 @@ void probe_store(ExecChannel& channel, std::chrono::nanoseconds start_time, Exec
   Datum& offer = hello.api;
   if (!offer["probes"].is_true()) return;
   // It opens two stores, and hello has opened one.
-  const Result<ExecFrame> answer = ask_for_probe(channel, RunInfo{}.call_timeout + 4 * start_time);
+  const Result<ExecFrame> answer =
+      ask_for_probe(channel, channel.stretched(RunInfo{}.call_timeout + 4 * start_time));
   bool is_apart = offer["disposable"].is_true() || hello.in_folder || is_disposable_by_flag();
   if (answer.has_value()) {
     is_apart = answer->api["apart"].is_true();

@@ -70,7 +70,7 @@ causalcheck_add_program(
     commands/cmd_doctor.cc
     commands/cmd_explain.cc
     commands/cmd_export.cc
-    commands/cmd_fuzz.cc
+    commands/cmd_fuzz.cc commands/cmd_fuzz.h
     commands/cmd_manual_pages.cc
     commands/cmd_merge.cc
     commands/cmd_new_adapter.cc
@@ -80,6 +80,7 @@ causalcheck_add_program(
     commands/cmd_scenario.cc
     commands/cmd_selftest.cc
     commands/cmd_serve.cc
+    commands/cmd_test.cc
     commands/commands.h
     commands/fuzz/fuzz_arguments.cc commands/fuzz/fuzz_arguments.h
     commands/fuzz/fuzz_faults.cc commands/fuzz/fuzz_faults.h

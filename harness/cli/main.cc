@@ -128,6 +128,7 @@ int run(int argc, const char* const* argv) {
   add_scenario(program, action);
   add_selftest(program, action);
   add_serve(program, action);
+  add_test(program, action);
   add_help_commands(program, action);
   hide_secrets_of_backends(program);
   if (asks_for_json(argc, argv)) answer_in_json();

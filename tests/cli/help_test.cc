@@ -44,9 +44,9 @@ TEST_F(Asked, HelpAndVersionAreThereUnderTheirUsualNames) {
 }
 
 TEST_F(Asked, HelpFitsEightyColumnsAndHasNoWordsOfTheLibrary) {
-  for (const std::string command :
-       {"", "backends", "check", "clocks", "doctor", "explain", "export", "fuzz", "help",
-        "new-adapter", "proxy", "replay", "report", "scenario", "selftest", "serve", "version"}) {
+  for (const std::string command : {"", "backends", "check", "clocks", "doctor", "explain",
+                                    "export", "fuzz", "help", "new-adapter", "proxy", "replay",
+                                    "report", "scenario", "selftest", "serve", "test", "version"}) {
     const Ran help = run(command + " --help");
     EXPECT_EQ(help.exit_code, 0);
     std::istringstream lines(help.output);

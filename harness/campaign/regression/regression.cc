@@ -133,6 +133,8 @@ std::vector<std::string> replay_arguments(const CampaignOptions& options,
 Attempt<std::string> write_regression_test(const CampaignOptions& options,
                                            const FoundViolation& found, const ShrinkResult& shrunk,
                                            const ServedStore& store, bool is_scheduled) {
+  // The test that found it replays it.
+  if (options.plan.backend.starts_with("test:")) return std::string();
   const std::string language =
       store.language.empty() ? language_of_command(options.plan.backend) : store.language;
   const auto* const writer = std::ranges::find(kTestWriters, language, &TestWriter::language);

@@ -1,3 +1,5 @@
+#include "harness/cli/commands/cmd_fuzz.h"
+
 #include <CLI/CLI.hpp>
 #include <cstdio>
 #include <functional>
@@ -65,13 +67,6 @@ void tell_interruption(CampaignResult& result) {
   verdict = {Verdict::kUnknown, std::string(interrupted_by()) + "; until then: " + until_then};
 }
 
-/// What `fuzz` tests, as far as the options do not say.
-struct Tested {
-  bool small_first = false;
-  bool simulated = false;
-  std::shared_ptr<SearchSubject> search{};
-};
-
 /// In what the plans on `backend` vary. By default those on an adapter program vary in all that no
 /// flag fixes; a log that does not declare `keeps` has one topic, since it may have no other.
 Attempt<std::optional<Variety>> choose_variety(const FuzzArguments& a, const Backend& backend,
@@ -105,63 +100,20 @@ Attempt<std::optional<Variety>> choose_variety(const FuzzArguments& a, const Bac
 
 /// Starts what `a` names and makes it the subject of `options`.
 Result<Tested> choose_subject(const FuzzArguments& a, CampaignOptions& options) {
-  const auto rejected = [](const std::string& text) { return Error(ErrorCode::kRejected, text); };
   if (is_sync_engine(a.backend)) {
     const auto plan = document_plan_options(a.backend, a.clients, a.events, a.words.claim);
-    if (!plan) return rejected(plan.error().text);
+    if (!plan) return Error(ErrorCode::kRejected, plan.error().text);
     const Result<void> used = use_sync_engine(*plan, a.faults, options);
     return used ? Result<Tested>(Tested{}) : used.error();
   }
-  Result<std::unique_ptr<Backend>> first = backend_of(a.backend);
-  if (first && a.every_interleaving && maker_with_threads(**first, kThreadsInSearch)) {
-    options.plan.environment[kThreadsVariable] = kThreadsInSearch;
-    const Attempt<Environment> set = set_environment({}, options.plan.environment);
-    if (!set) return rejected(set.error().text);
-    first = backend_of(a.backend);
-  }
-  if (!first) return first.error();
-  if (const Attempt<void> used = use_faults(a, **first, options); !used) {
-    return rejected(used.error().text);
-  }
-  use_idle_processors(a, **first, options);
-  const BackendDeclaration declared = (*first)->declare();
-  const Declaration checked = apply(options.settings, declared.promises);
-  const auto variety = choose_variety(a, **first, checked, options.settings.named);
-  if (!variety) return rejected("--vary: " + variety.error().text);
-  options.plan.variety = *variety;
-  // Write skew and long fork take two keys, and a run with one has no transactions.
-  if (!a.topics_given && !a.every_interleaving && claims_isolation(checked)) {
-    constexpr std::uint32_t kTopicsForIsolation = 3;
-    options.plan.topics = kTopicsForIsolation;
-  }
-  const Execution execution = declared.execution;
-  Tested tested;
-  tested.simulated = powers_of(**first).simulation != nullptr;
-  if (const auto fit = check_limits(options.limits, execution); !fit && !tested.simulated) {
-    return rejected(fit.error().text);
-  }
-  if (tested.simulated && !a.events_given) {
-    constexpr std::uint32_t kSimulatedEvents = 24;  // each takes several steps of another process
-    options.plan.events = kSimulatedEvents;
-  }
-  if (a.every_interleaving) {
-    const auto search = use_search(scope_of(a, options), **first, options);
-    if (!search) return rejected("--every-interleaving: " + search.error().text);
-    tested.search = *search;
-  } else if (execution == Execution::kDeterministic) {
-    if (a.strategy.empty()) options.plan.strategy = default_strategy(execution);
-    if (a.strategy == "plain") options.subject_flags = " --strategy plain";
-    tested.small_first = begins_small(a, options);
-  }
-  options.make_backend = first_then(*std::move(first), [&a] { return backend_of(a.backend); });
-  options.tries_again = !a.every_interleaving && options.confirm_time.count() > 0;
-  return tested;
+  return use_backend(
+      a, [&a] { return backend_of(a.backend); }, options);
 }
 
 /// Tells of each kind of failure when it is saved, before it is confirmed and shrunk.
 class FirstWords {
  public:
-  explicit FirstWords(ProgressLine& progress) : progress_(progress) {}
+  FirstWords(ProgressLine& progress, std::uint32_t events) : progress_(progress), events_(events) {}
 
   /// From any thread.
   void tell(const FoundViolation& found) {
@@ -169,13 +121,22 @@ class FirstWords {
     if (!told_.insert(found.fingerprint).second) return;
     std::string text = found.counterexample.substr(0, found.counterexample.find('\n'));
     if (text.empty()) text = std::string(to_string(found.guarantee)) + " breaks: " + found.sentence;
-    text = "seed " + std::to_string(found.seed) + ": " + text;
+    text = origin_of(found) + ": " + text;
     if (!found.folder.empty()) text += "\n  saved in " + found.folder;
     progress_.complain_now(text);
   }
 
  private:
+  /// The small programs and plans that come first are not what their seed alone would draw.
+  [[nodiscard]] std::string origin_of(const FoundViolation& found) const {
+    if (!found.plan.program.empty()) return "program " + program_text(found.plan.program);
+    const bool is_small = found.plan_events != 0 && found.plan_events != events_;
+    return "seed " + std::to_string(found.seed) +
+           (is_small ? " with --events " + std::to_string(found.plan_events) : "");
+  }
+
   ProgressLine& progress_;
+  std::uint32_t events_;
   std::mutex mutex_{};
   std::set<std::string> told_{};
 };
@@ -203,7 +164,7 @@ void run_with_progress(CampaignOptions options, const Tested& tested, Logbook& l
     outcome.problems_told.insert(problem);
   };
   options.on_search = options.on_problem;
-  FirstWords first_words(progress);
+  FirstWords first_words(progress, options.plan.events);
   options.on_found = [&](const FoundViolation& found) { first_words.tell(found); };
   options.keeps_unknown_runs = true;
   if (tested.small_first) {
@@ -272,15 +233,57 @@ ExitCode run_fuzz(const FuzzArguments& a) {
 
 }  // namespace
 
-void add_fuzz(CLI::App& program, Action& action) {
-  const auto a = std::make_shared<FuzzArguments>();
-  CLI::App* command = program.add_subcommand(
-      "fuzz", "Run random concurrent workloads on a backend and check each history");
-  command
-      ->add_option("backend", a->backend,
-                   "The store to test; `causalcheck backends` lists the choices")
-      ->required()
-      ->type_name("BACKEND");
+Result<Tested> use_backend(const FuzzArguments& a,
+                           const std::function<Result<std::unique_ptr<Backend>>()>& make,
+                           CampaignOptions& options) {
+  const auto rejected = [](const std::string& text) { return Error(ErrorCode::kRejected, text); };
+  Result<std::unique_ptr<Backend>> first = make();
+  if (first && a.every_interleaving && maker_with_threads(**first, kThreadsInSearch)) {
+    options.plan.environment[kThreadsVariable] = kThreadsInSearch;
+    const Attempt<Environment> set = set_environment({}, options.plan.environment);
+    if (!set) return rejected(set.error().text);
+    first = make();
+  }
+  if (!first) return first.error();
+  if (const Attempt<void> used = use_faults(a, **first, options); !used) {
+    return rejected(used.error().text);
+  }
+  use_idle_processors(a, **first, options);
+  const BackendDeclaration declared = (*first)->declare();
+  const Declaration checked = apply(options.settings, declared.promises);
+  const auto variety = choose_variety(a, **first, checked, options.settings.named);
+  if (!variety) return rejected("--vary: " + variety.error().text);
+  options.plan.variety = *variety;
+  // Write skew and long fork take two keys, and a run with one has no transactions.
+  if (!a.topics_given && !a.every_interleaving && claims_isolation(checked)) {
+    constexpr std::uint32_t kTopicsForIsolation = 3;
+    options.plan.topics = kTopicsForIsolation;
+  }
+  const Execution execution = declared.execution;
+  Tested tested;
+  tested.simulated = powers_of(**first).simulation != nullptr;
+  if (const auto fit = check_limits(options.limits, execution); !fit && !tested.simulated) {
+    return rejected(fit.error().text);
+  }
+  if (tested.simulated && !a.events_given) {
+    constexpr std::uint32_t kSimulatedEvents = 24;  // each takes several steps of another process
+    options.plan.events = kSimulatedEvents;
+  }
+  if (a.every_interleaving) {
+    const auto search = use_search(scope_of(a, options), **first, options);
+    if (!search) return rejected("--every-interleaving: " + search.error().text);
+    tested.search = *search;
+  } else if (execution == Execution::kDeterministic) {
+    if (a.strategy.empty()) options.plan.strategy = default_strategy(execution);
+    if (a.strategy == "plain") options.subject_flags = " --strategy plain";
+    tested.small_first = begins_small(a, options);
+  }
+  options.make_backend = first_then(*std::move(first), make);
+  options.tries_again = !a.every_interleaving && options.confirm_time.count() > 0;
+  return tested;
+}
+
+void add_fuzz_flags(CLI::App* command, FuzzArguments* a) {
   // A flag is listed under the heading that was set last.
   const auto group = [command](const char* heading) { command->option_defaults()->group(heading); };
   group("Budget");
@@ -411,6 +414,18 @@ void add_fuzz(CLI::App& program, Action& action) {
       ->type_name("FILE");
   group("Scheduling and model checking");
   add_search_options(*command, *a);
+}
+
+void add_fuzz(CLI::App& program, Action& action) {
+  const auto a = std::make_shared<FuzzArguments>();
+  CLI::App* command = program.add_subcommand(
+      "fuzz", "Run random concurrent workloads on a backend and check each history");
+  command
+      ->add_option("backend", a->backend,
+                   "The store to test; `causalcheck backends` lists the choices")
+      ->required()
+      ->type_name("BACKEND");
+  add_fuzz_flags(command, a.get());
   command->footer(
       "  causalcheck fuzz memory                            ten seconds, random seeds\n"
       "  causalcheck fuzz sqlite --runs 200 --jobs 2        a real database file\n"

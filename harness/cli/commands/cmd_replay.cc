@@ -12,6 +12,7 @@
 #include "checker/visible.h"
 #include "harness/backend_powers.h"
 #include "harness/campaign/again/classes.h"
+#include "harness/campaign/again/debugging.h"
 #include "harness/campaign/again/delays.h"
 #include "harness/campaign/again/recorded.h"
 #include "harness/campaign/again/replay_pass.h"
@@ -35,6 +36,7 @@
 #include "harness/run/run.h"
 #include "harness/secrets.h"
 #include "harness/server_logs.h"
+#include "harness/speaks_exec.h"
 
 namespace causalcheck::cli {
 namespace {
@@ -142,15 +144,17 @@ ExitCode run_replay(const ReplayArguments& a) {
   Simulated* const simulation = powers_of(**backend).simulation;
   if (simulation != nullptr) {
     simulation->trace();
-  } else if (a.debug) {
-    return refuse("--debug applies only to an adapter program that calls simulate");
+  } else if (a.debug && dynamic_cast<const SpeaksExec*>(backend->get()) == nullptr) {
+    return refuse("--debug applies only to an adapter program");
   } else if (const auto fit = check_limits(*limits, (*backend)->declare().execution); !fit) {
     return refuse(fit.error().text);
   }
+  const RunLimits asked =
+      a.debug ? without_timeouts(*limits, (*backend)->declare().execution) : *limits;
   const RunnerOptions options = recorded->checked_alike({.settings = judging->settings,
                                                          .grounding = judging->grounding,
                                                          .instance = "replay",
-                                                         .asked = *limits},
+                                                         .asked = asked},
                                                         judging->settings);
   Runner runner(*std::move(backend), options);
   const std::set<std::string> classes_then = recorded->classes(options);
@@ -164,7 +168,7 @@ ExitCode run_replay(const ReplayArguments& a) {
   }
   tally.broke_then = !classes_then.empty();
   const std::uint32_t once_or_more =
-      recorded->compares() || has_script ? times_again(runner, recorded->plan) : 1;
+      (recorded->compares() || has_script) && !a.debug ? times_again(runner, recorded->plan) : 1;
   const std::uint32_t times = a.times > 0 ? a.times : once_or_more;
   Worth best = Worth::kNothing;
   Shown shown;
@@ -246,8 +250,8 @@ void add_replay(CLI::App& program, Action& action) {
       ->take_all();
   add_disposable_flag(*command);
   command->add_flag("--debug", a->debug,
-                    "Wait without limit for a simulated adapter, so that it can stand at a "
-                    "breakpoint; name the debugger in --backend");
+                    "Replay once without timeouts, and lend the terminal to the adapter, so that "
+                    "it can stand at a breakpoint; name a debugger in --backend");
   command->add_flag("--verbose", a->verbose, "Print the proof of a failure, and all guarantees");
   add_file_options(*command, a->words);
   add_claim_options(*command, a->words);

@@ -37,6 +37,12 @@ std::string meant_by(const std::string& name) {
 }  // namespace
 
 Result<std::unique_ptr<Backend>> backend_of(const std::string& spec) {
+  if (spec.starts_with("test:")) {
+    return Error(ErrorCode::kRejected,
+                 spec +
+                     " is a test, which only its runner can start. To replay an artifact, run the "
+                     "test with CAUSALCHECK_REPLAY=DIR; report.txt there begins with the command");
+  }
   const Result<BackendUrl> url = parse_backend_url(spec);
   if (!url) return url.error();
   if (url->name != "planted" && url->name != "flake") {

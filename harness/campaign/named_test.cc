@@ -1,0 +1,239 @@
+#include "harness/campaign/named_test.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <cstdlib>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "harness/campaign/corpus.h"
+#include "harness/campaign/summary_text.h"
+#include "harness/campaign/workload_notes.h"
+#include "harness/files/out_folder.h"
+#include "harness/run/fresh_name.h"
+#include "harness/text/hex_hash.h"
+#include "harness/text/shell_word.h"
+#include "harness/text/words.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr const char* kKeptFailures = "causalcheck-corpus";
+
+std::string test_variable(const char* name) {
+  const char* const value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+/// The folder of `test` below `parent`. A name that had to be changed ends with its hash.
+std::string folder_of_test(const std::string& parent, const NamedTest& test) {
+  constexpr std::size_t kNameBytesMax = 80;
+  constexpr std::size_t kHashDigits = 6;
+  std::string name = test.name.substr(0, kNameBytesMax);
+  const auto is_special = [](unsigned char c) {
+    return std::isalnum(c) == 0 && c != '.' && c != '-';
+  };
+  std::ranges::replace_if(name, is_special, '_');
+  if (name.empty() || name.front() == '.') name.insert(0, "_");
+  if (name != test.name) name += '-' + hex_hash(test.name).substr(0, kHashDigits);
+  return parent + '/' + name;
+}
+
+/// Where new failures are saved. Empty if nowhere.
+std::string saved_failures_of(const NamedTest& test, const CampaignOptions& campaign) {
+  if (!test.corpus.empty()) return folder_of_test(test.corpus, test);
+  return campaign.out.empty() ? "" : folder_of_test(campaign.out + "/saved", test);
+}
+
+std::string keep_line(const NamedTest& test, const std::string& path) {
+  if (!test.corpus.empty()) return "Saved: " + path + '\n';
+  return fmt::format("Keep: mkdir -p {0} && cp {1} {0}\n", folder_of_test(kKeptFailures, test),
+                     shell_word(path));
+}
+
+/// Replays the entries of `folder` until one fails. What the user has kept has to pass. An entry
+/// that was saved unasked is passed over, with a note, if it no longer fits the store.
+TestOutcome replay_failures_in(const std::string& folder, bool are_kept, const NamedTest& test,
+                               const CampaignOptions& campaign) {
+  const Attempt<std::vector<std::string>> paths = corpus_files(folder);
+  if (!paths) return {.message = paths.error().text + '\n'};
+  TestOutcome all{.verdict = Verdict::kHolds};
+  const std::filesystem::path kept = folder_of_test(kKeptFailures, test);
+  for (const std::string& path : *paths) {
+    std::error_code error;
+    if (!are_kept && exists(kept / std::filesystem::path(path).filename(), error)) continue;
+    TestOutcome one = replay_for_test(test, campaign, path);
+    if (one.fails_again || (are_kept && one.verdict != Verdict::kHolds)) {
+      if (!are_kept) one.message += keep_line(test, path);
+      one.message += "Saved failures run first, so no new seed ran. To drop this one, delete it.\n";
+      return one;
+    }
+    all.message += one.message;
+  }
+  return all;
+}
+
+TestOutcome replay_earlier_failures(const NamedTest& test, const CampaignOptions& campaign) {
+  if (test.variables.seed) return {.verdict = Verdict::kHolds};
+  const std::string kept = folder_of_test(kKeptFailures, test);
+  const std::string saved = saved_failures_of(test, campaign);
+  TestOutcome first = replay_failures_in(kept, true, test, campaign);
+  if (first.verdict != Verdict::kHolds || saved.empty() || saved == kept) return first;
+  TestOutcome second = replay_failures_in(saved, !test.corpus.empty(), test, campaign);
+  if (second.verdict == Verdict::kHolds) second.message.insert(0, first.message);
+  return second;
+}
+
+/// Saves `found` under the test's name. Returns the line that says where, or why not.
+std::string save_for_test(const NamedTest& test, const CampaignOptions& campaign,
+                          const CampaignResult& result, const FoundViolation& found) {
+  const std::string folder = saved_failures_of(test, campaign);
+  if (folder.empty()) return {};
+  const auto paths =
+      save_to_corpus(folder, campaign, {.found = {found}, .declared = result.declared}, {});
+  if (!paths) return "problem: the failure was not saved: " + paths.error().text + '\n';
+  return paths->empty() ? "" : keep_line(test, paths->front());
+}
+
+std::string finding_message(const NamedTest& test, const CampaignOptions& campaign,
+                            const FoundViolation& found) {
+  std::string text = found.counterexample;
+  if (text.empty())
+    text = found.shrunk_comes_first() ? found.shrunk_explanation : found.explanation;
+  text += note_lines(found.notes);
+  if (found.shrunk_comes_first()) text += "  shrunk from " + shrunk_sizes(found) + '\n';
+  if (found.runs_before > 0) {
+    text += fmt::format("  it fails only after {} in the same process\n",
+                        counted(found.runs_before, "other run"));
+  }
+  if (!found.to_accept.empty()) {
+    text += fmt::format("To accept it, add to {}:\n{}", campaign.known_file, found.to_accept);
+  }
+  if (!found.folder.empty()) text += "Report: " + found.folder + '/' + kPageFile + '\n';
+  if (!found.test_file.empty())
+    text += "Test: " + found.shrunk_folder + '/' + found.test_file + '\n';
+  WayBack way = ways_back(campaign, found).front();
+  if (way.folder.empty()) way = {.command = campaign_command(test, campaign)};
+  return text + way.text();
+}
+
+std::string passing_message(const CampaignResult& result) {
+  std::string text = checked_text(result.summary);
+  if (!result.declared.limit.empty()) {
+    text += fmt::format("  {:<20} {}\n", "limit", result.declared.limit);
+  }
+  for (const KnownFailure& known : result.known) {
+    if (known.runs > 0) text += fmt::format("  {:<20} {}\n", known.fingerprint, known.text());
+  }
+  return text;
+}
+
+/// Saves the failures of `result`, and puts it into words.
+TestOutcome conclude_test(const NamedTest& test, const CampaignOptions& campaign,
+                          const CampaignResult& result) {
+  TestOutcome outcome{
+      .verdict = result.verdict.verdict, .runs = result.summary.runs, .failure = result.failure};
+  std::string& text = outcome.message;
+  if (result.failure || result.interrupted) {
+    outcome.verdict = result.found.empty() ? Verdict::kUnknown : Verdict::kBreaks;
+    text = result.failure ? "no verdict: " + result.failure->text + '\n' : "interrupted\n";
+  } else if (outcome.verdict == Verdict::kHolds) {
+    text = passing_message(result);
+  } else if (result.found.empty()) {
+    text = fmt::format("{}, {}\n", to_string(outcome.verdict), result.verdict.why);
+  }
+  const auto& findings = outcome.verdict == Verdict::kUnknown ? result.errors : result.found;
+  for (const FoundViolation& found : findings) {
+    text += finding_message(test, campaign, found);
+    text += save_for_test(test, campaign, result, found);
+  }
+  if (findings.empty()) {
+    for (const std::string& folder : result.unknown_folders) text += "Logs: " + folder + '\n';
+    text += "Again: " + campaign_command(test, campaign) + '\n';
+  }
+  for (const std::string& problem : result.problems) text += "problem: " + problem + '\n';
+  return outcome;
+}
+
+/// The runner's command with the faults that the environment has chosen.
+std::string command_with_faults(const NamedTest& test) {
+  const std::string& faults = test.variables.faults;
+  return (faults.empty() ? "" : "CAUSALCHECK_FAULTS=" + shell_word(faults) + ' ') + test.command;
+}
+
+}  // namespace
+
+Attempt<TestVariables> read_test_variables() {
+  TestVariables variables{.faults = test_variable("CAUSALCHECK_FAULTS"),
+                          .out = test_variable("CAUSALCHECK_OUT"),
+                          .replay = test_variable("CAUSALCHECK_REPLAY"),
+                          .debug = test_variable("CAUSALCHECK_DEBUG")};
+  if (const std::string text = test_variable("CAUSALCHECK_SEED"); !text.empty()) {
+    const Attempt<std::uint64_t> seed = parse_number(text, "CAUSALCHECK_SEED");
+    if (!seed) return seed.error();
+    variables.seed = *seed;
+  }
+  if (const std::string text = test_variable("CAUSALCHECK_RUNS"); !text.empty()) {
+    const Attempt<std::uint64_t> runs = parse_count(text, "CAUSALCHECK_RUNS");
+    if (!runs) return runs.error();
+    variables.runs = *runs;
+  }
+  if (const std::string text = test_variable("CAUSALCHECK_TIME"); !text.empty()) {
+    const Attempt<std::chrono::nanoseconds> time = parse_duration(text);
+    if (!time) return Refusal::because("CAUSALCHECK_TIME: " + time.error().text);
+    variables.time = *time;
+  }
+  if (!variables.debug.empty() && variables.replay.empty()) {
+    return Refusal::because(
+        "CAUSALCHECK_DEBUG needs CAUSALCHECK_REPLAY: put it before the `Again:` line of a failure");
+  }
+  return variables;
+}
+
+void configure_campaign(const NamedTest& test, CampaignOptions& campaign) {
+  const TestVariables& variables = test.variables;
+  if (!variables.out.empty()) campaign.out = variables.out;
+  if (variables.seed || variables.runs || variables.time) {
+    campaign.runs = variables.time ? variables.runs : variables.runs.value_or(1);
+    campaign.time = variables.time;
+  }
+  if (variables.seed || variables.time) campaign.first_seed = variables.seed.value_or(fresh_seed());
+  campaign.again.seed = [command = command_with_faults(test)](std::uint64_t seed) {
+    return fmt::format("CAUSALCHECK_SEED={} {}", seed, command);
+  };
+  campaign.again.folder = [command = test.command](const std::string& folder) {
+    return fmt::format("CAUSALCHECK_REPLAY={} {}", shell_word(folder), command);
+  };
+}
+
+std::string campaign_command(const NamedTest& test, const CampaignOptions& campaign) {
+  if (campaign.subject_kind == SubjectKind::kSearch) return command_with_faults(test);
+  std::string command = fmt::format("CAUSALCHECK_SEED={} ", campaign.first_seed);
+  if (campaign.runs) command += fmt::format("CAUSALCHECK_RUNS={} ", *campaign.runs);
+  if (campaign.time) {
+    const auto ms = std::chrono::ceil<std::chrono::milliseconds>(*campaign.time);
+    command += fmt::format("CAUSALCHECK_TIME={}ms ", ms.count());
+  }
+  return command + command_with_faults(test);
+}
+
+TestOutcome run_named_test(const NamedTest& test, const CampaignOptions& campaign,
+                           const std::function<CampaignResult()>& explore) {
+  if (!test.variables.replay.empty()) return replay_for_test(test, campaign, test.variables.replay);
+  TestOutcome earlier = replay_earlier_failures(test, campaign);
+  if (earlier.verdict != Verdict::kHolds) return earlier;
+  TestOutcome outcome = conclude_test(test, campaign, explore());
+  outcome.message += earlier.message;
+  // Runs without a verdict are saved in a subfolder, which gives the output folder no .gitignore.
+  if (std::error_code error; std::filesystem::exists(campaign.out, error)) {
+    const Attempt<void> ignored = make_out_folder(campaign.out);
+    if (!ignored) outcome.message += "problem: " + ignored.error().text + '\n';
+  }
+  return outcome;
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,65 @@
+#pragma once
+
+// What a test does in every runner and language. It draws new seeds, obeys the same environment
+// variables, saves a failure under its name and runs that first next time. `causalcheck test` and
+// the GoogleTest macros both call this; docs/reference/tests.md describes it for users.
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "harness/campaign/campaign.h"
+#include "harness/refusal.h"
+
+namespace causalcheck {
+
+/// CAUSALCHECK_SEED and its siblings. They override the options of a test.
+struct TestVariables {
+  std::optional<std::uint64_t> seed{};
+  std::optional<std::uint64_t> runs{};
+  std::optional<std::chrono::nanoseconds> time{};
+  std::string faults{};  // the caller applies these, since that takes a backend
+  std::string out{};
+  std::string replay{};
+  std::string debug{};  // "1", or the command of a debugger
+};
+
+/// Errors: a value that does not parse, with the variable's name.
+[[nodiscard]] Attempt<TestVariables> read_test_variables();
+
+struct NamedTest {
+  std::string name{};
+  std::string command{};  // the runner's, for this test alone
+  TestVariables variables{};
+  std::string corpus{};  // where failures are saved; empty: in the output folder
+};
+
+/// Applies the variables to the budget and output folder of `campaign`, and makes its `Again:`
+/// lines commands of the runner.
+void configure_campaign(const NamedTest& test, CampaignOptions& campaign);
+
+/// The runner's command that repeats all seeds of `campaign`.
+[[nodiscard]] std::string campaign_command(const NamedTest& test, const CampaignOptions& campaign);
+
+struct TestOutcome {
+  Verdict verdict = Verdict::kUnknown;
+  std::string message{};  // the assertion's, or after a pass what was checked
+  std::uint64_t runs = 0;
+  std::optional<RunFailure> failure{};  // why a run could not be made
+  bool repeats = true;                  // of a replay: all tries gave one history
+  bool fails_again = false;  // of a replay: with a violation, or an error that no fault explains
+};
+
+/// Runs the artifact or corpus entry at `path` on the store of `campaign`, against the claims that
+/// it makes today. Nothing that the file names is started.
+[[nodiscard]] TestOutcome replay_for_test(const NamedTest& test, const CampaignOptions& campaign,
+                                          const std::string& path);
+
+/// With CAUSALCHECK_REPLAY only that replay. Otherwise the saved failures, and if they pass
+/// `explore`, which runs the campaign. `campaign.make_backend` is called several times.
+[[nodiscard]] TestOutcome run_named_test(const NamedTest& test, const CampaignOptions& campaign,
+                                         const std::function<CampaignResult()>& explore);
+
+}  // namespace causalcheck

@@ -1,0 +1,150 @@
+// The replay of a saved failure inside a test.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <fstream>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "checker/explain/counterexample.h"
+#include "harness/campaign/again/debugging.h"
+#include "harness/campaign/again/recorded.h"
+#include "harness/campaign/again/replay_pass.h"
+#include "harness/campaign/again/watched_runner.h"
+#include "harness/campaign/named_test.h"
+#include "harness/simulated.h"
+#include "harness/takes_turns.h"
+#include "harness/text/words.h"
+
+namespace causalcheck {
+namespace {
+
+bool has_tracer() {
+  std::ifstream status("/proc/self/status");
+  for (std::string line; std::getline(status, line);) {
+    if (line.starts_with("TracerPid:")) return line.find_first_of("123456789") != std::string::npos;
+  }
+  return false;
+}
+
+/// The store of `campaign`, with its threads in the mode that `plan` was recorded in.
+Result<std::unique_ptr<Backend>> backend_for_plan(const CampaignOptions& campaign,
+                                                  const Plan& plan) {
+  Result<std::unique_ptr<Backend>> plain = campaign.make_backend();
+  const auto mode = plan.environment.find(kThreadsVariable);
+  if (!plain || mode == plan.environment.end() || mode->second == kPlainThreads) return plain;
+  const auto in_turns = maker_with_threads(**plain, mode->second);
+  if (!in_turns) return plain;
+  plain->reset();
+  return in_turns();
+}
+
+/// How often a failure is tried before it counts as gone: `least` times, and on up to `most` while
+/// that is quick.
+struct TestReplayBudget {
+  std::uint64_t least = 1;
+  std::uint64_t most = 1;
+};
+
+TestReplayBudget replay_budget(const Runner& runner, const Recorded& recorded,
+                               const std::optional<Replays>& then) {
+  constexpr std::uint64_t kTriesMost = 200;
+  const std::uint64_t least =
+      std::max({times_again(runner, recorded.plan), then.value_or(Replays{}).enough_tries(), 2U});
+  // A shrunk script says how many tries it needs, unless the store only seems deterministic.
+  const bool is_measured = !recorded.plan.script.empty() && times_again(runner) > 1 &&
+                           (recorded.entry || (then && then->fails == then->tries));
+  return {least, is_measured ? least : kTriesMost};
+}
+
+/// Replays until a run fails. The message has the failure or the doubt, and nothing after a pass.
+TestOutcome replay_until_failure(WatchedRunner& watched, const CampaignOptions& campaign,
+                                 const Recorded& recorded, TestReplayBudget budget) {
+  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  const Runner& runner = watched.runner();
+  TestOutcome outcome{.repeats = runner.declared().execution == Execution::kDeterministic};
+  ReplayPass pass(recorded.file ? &recorded.file->history : nullptr);
+  std::vector<KnownFailure> known = campaign.known;
+  History first;
+  while (outcome.runs < budget.least ||
+         (outcome.runs < budget.most && std::chrono::steady_clock::now() < until)) {
+    if (campaign.stopped()) return {.message = "interrupted\n"};
+    RunResult run = watched.again(recorded.plan, recorded.calls());
+    if (run.failure) return {.message = run.failure->text + '\n', .failure = run.failure};
+    if (outcome.runs++ == 0) first = runner.history();
+    outcome.repeats = outcome.repeats && runner.history() == first;
+    const bool broke = run.report.verdict == Verdict::kBreaks;
+    accept_known(known, run.report);
+    pass.add(run, runner.history());
+    if (broke && run.report.verdict != Verdict::kBreaks) {
+      return {.verdict = Verdict::kHolds, .message = "it is a known failure\n"};
+    }
+    if (!broke && run.errors.empty()) continue;
+    outcome.fails_again = true;
+    outcome.verdict = broke ? Verdict::kBreaks : Verdict::kUnknown;
+    outcome.message = failure_text(run.report, runner.history());
+    if (outcome.message.empty()) outcome.message = run.errors.front().method + " failed\n";
+    return outcome;
+  }
+  const std::string problem = pass.problem();
+  if (problem.empty()) outcome.verdict = Verdict::kHolds;
+  if (!problem.empty()) outcome.message = problem + '\n';
+  return outcome;
+}
+
+std::string passes_now_text(const std::string& path, std::uint64_t runs,
+                            const std::optional<Replays>& then) {
+  std::string text =
+      fmt::format("passes now: {} did not fail in {}", path, counted(runs, "replay"));
+  if (then && then->tries > 0) {
+    text += fmt::format("; when it was saved, it failed in {} of {}", then->fails, then->tries);
+  }
+  return text + '\n';
+}
+
+}  // namespace
+
+TestOutcome replay_for_test(const NamedTest& test, const CampaignOptions& campaign,
+                            const std::string& path) {
+  const std::string no_verdict = "no verdict on " + path + ": ";
+  const Attempt<Recorded> recorded = recorded_at(path);
+  if (!recorded) return {.message = no_verdict + recorded.error().text + '\n'};
+  // The folder of a renamed test may be renamed, too.
+  if (!recorded->entry && recorded->plan.backend != campaign.plan.backend) {
+    return {.message = fmt::format("{} holds a run of {}, not of {}; run only that test\n", path,
+                                   recorded->plan.backend, campaign.plan.backend)};
+  }
+  const bool is_debugged = !test.variables.debug.empty() || has_tracer();
+  if (is_debugged && !test.variables.replay.empty()) adapter_is_debugged = true;
+  Result<std::unique_ptr<Backend>> backend = backend_for_plan(campaign, recorded->plan);
+  if (!backend) {
+    return {.message = no_verdict + backend.error().text + '\n',
+            .failure = RunFailure{RunFailure::Kind::kBackend, backend.error().text}};
+  }
+  CampaignOptions options = campaign;
+  if (is_debugged) {
+    options.limits = without_timeouts(options.limits, (*backend)->declare().execution);
+    options.run_limit = kTimeAtBreakpoint;
+  }
+  WatchedRunner runner(*std::move(backend), options, "replay");
+  const std::optional<Replays> then = read_replays(path);
+  const bool runs_once = !test.variables.debug.empty();
+  TestOutcome outcome = replay_until_failure(
+      runner, options, *recorded,
+      runs_once ? TestReplayBudget{} : replay_budget(runner.runner(), *recorded, then));
+  if (outcome.fails_again) {
+    outcome.message += "Again: " + again_command(campaign, path) + '\n';
+  } else if (!outcome.message.empty()) {
+    outcome.message.insert(0, outcome.verdict == Verdict::kHolds ? path + ": " : no_verdict);
+  } else if (then && then->tries > 0 && (then->fails == 0 || outcome.runs < then->enough_tries())) {
+    outcome.verdict = Verdict::kUnknown;
+    outcome.message = fmt::format("{}it did not fail, but when it was saved it only {}\n",
+                                  no_verdict, then->doubt());
+  } else {
+    outcome.message = passes_now_text(path, outcome.runs, then);
+  }
+  return outcome;
+}
+
+}  // namespace causalcheck
