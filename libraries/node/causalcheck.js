@@ -587,13 +587,24 @@ function servedBy(given, {connect}) {
   return {language: 'node', ...(file && {file, arguments: rest, given, connects: Boolean(connect), module: require.main === undefined})};
 }
 
+/** Where the protocol is spoken. A test leaves the standard streams to its runner. */
+const descriptors = {input: 0, output: 1};
+
+/** @param {number} fd @param {boolean} readable */
+const pipeOf = (fd, readable) => new (require('node:net').Socket)({fd, readable, writable: !readable});
+
 /** @param {(request: Request) => Promise<string>} answer @param {(text: string, done?: () => void) => unknown} send */
 function serveLines(answer, send) {
   process.stdout.write = process.stderr.write.bind(process.stderr);
+  const input = descriptors.input === 0 ? process.stdin : pipeOf(descriptors.input, true);
+  if (descriptors.output !== 1) {
+    const output = pipeOf(descriptors.output, false);
+    send = output.write.bind(output);
+  }
   let last = Promise.resolve(), unfinished = '';
   const end = () => last.then(() => send('', () => process.exit()));
   // Not readline: from Node.js 24 on, it also ends a line at U+2028, which a value may contain.
-  process.stdin.setEncoding('utf8').on('end', end).on('data', (/** @type {string} */ text) => {
+  input.setEncoding('utf8').on('end', end).on('data', (/** @type {string} */ text) => {
     const lines = text.split('\n');
     lines[0] = unfinished + lines[0];
     unfinished = lines.pop() ?? '';
@@ -634,6 +645,10 @@ function program() {
   return process.env.CAUSALCHECK || brought || 'causalcheck';
 }
 
+/** @param {unknown} cause */
+const missingProgram = (cause) => new Error(`${program()} cannot be started: put it into PATH, or name it in CAUSALCHECK. ` +
+                                            'The release file brings it: npm install -D ./causalcheck-node-*.tgz', {cause});
+
 /** @param {string} adapter */
 function backendOf(adapter) {
   const isFile = /\.[cm]?[jt]s$/.test(adapter) && !/^(exec|sync):/.test(adapter);
@@ -647,8 +662,7 @@ function causalcheck(...words) {
     const said = {out: '', errors: ''};
     child.stdout.setEncoding('utf8').on('data', (text) => (said.out += text));
     child.stderr.setEncoding('utf8').on('data', (text) => (said.errors += text));
-    child.on('error', (cause) =>
-      reject(new Error(`${program()} cannot be started: put it into PATH, or name it in CAUSALCHECK`, {cause})));
+    child.on('error', (cause) => reject(missingProgram(cause)));
     child.on('close', (code) => resolve({code, ...said}));
   });
 }
@@ -691,4 +705,5 @@ async function assertConforms(adapter, ...flags) {
 }
 
 module.exports = {Rejected, Undecodable, nodes, serve, serveFolder, assertHolds, assertConforms, _Adapter: Adapter,
-                  _checkOptions: checkOptions, _FIELDS: FIELDS, _serveLines: serveLines, _servedBy: servedBy};
+                  _checkOptions: checkOptions, _FIELDS: FIELDS, _serveLines: serveLines, _servedBy: servedBy,
+                  _descriptors: descriptors, _program: program, _missingProgram: missingProgram, _shellWord: shellWord};

@@ -8,6 +8,7 @@ const path = require('node:path');
 const {fileURLToPath} = require('node:url');
 const {inspect} = require('node:util');
 const {Worker} = require('node:worker_threads');
+const descriptors = Reflect.get(require('./causalcheck.js'), '_descriptors');
 const {owner, real, skews, jobs, fileTimes, keepRealClocks, nextTimer, fireTimer, setTime, resetWorld} = require('./simulation-world.js');
 
 /** @typedef {{fault?: string, through?: boolean}} Opening */
@@ -141,13 +142,14 @@ async function throughGates(call) {
 /** Blocking input and output, which keeps nothing open in the event loop. */
 class Pipe {
   // Node.js makes its own descriptors non-blocking.
-  #input = Pipe.#reopened('/dev/stdin', 'r', 0);
-  #output = Pipe.#reopened('/dev/stdout', 'a', 1);
+  #input = Pipe.#reopened('r', descriptors.input);
+  #output = Pipe.#reopened('a', descriptors.output);
   #buffer = Buffer.allocUnsafe(1 << 16);
   #size = 0;
 
-  /** @param {string} name @param {string} flags @param {number} descriptor */
-  static #reopened(name, flags, descriptor) {
+  /** @param {string} flags @param {number} descriptor */
+  static #reopened(flags, descriptor) {
+    const name = `/dev/fd/${descriptor}`;
     return fs.fstatSync(descriptor).isFIFO() && fs.existsSync(name) ? fs.openSync(name, flags) : descriptor;
   }
 

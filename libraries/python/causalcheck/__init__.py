@@ -15,7 +15,7 @@ import types
 import warnings
 from collections import deque
 from collections.abc import AsyncIterable, Awaitable, Callable, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, Protocol, Union
+from typing import TYPE_CHECKING, Any, BinaryIO, Protocol, Union
 
 # A store's process starts after every crash, so what it may not need is imported where it is used.
 if TYPE_CHECKING:
@@ -25,6 +25,7 @@ if TYPE_CHECKING:
 
 __all__ = ["Keys", "Log", "Rejected", "Undecodable", "assert_conforms", "assert_holds", "nodes", "serve", "serve_async",
            "serve_folder"]
+__version__ = "0.1.0"
 
 _Json = dict[str, Any]
 _Value = Union[str, bytes]
@@ -100,6 +101,14 @@ def _is_async_function(function: object) -> bool:
 def _print_error() -> None:
     """Prints the exception that is being handled."""
     sys.__excepthook__(*sys.exc_info())  # type: ignore[arg-type]
+
+
+def _take_requests() -> BinaryIO:
+    """Moves the requests away from standard input, where pdb would read them as its commands."""
+    requests = os.fdopen(os.dup(0), "rb", closefd=False)
+    with open(os.environ.get("CAUSALCHECK_DEBUG_INPUT", os.devnull), "rb", buffering=0) as commands:
+        os.dup2(commands.fileno(), 0)
+    return requests
 
 
 class _Caller:
@@ -417,7 +426,7 @@ class _Adapter:
         self.connects = _has(store, "connect")
 
     def serve(self) -> None:
-        for line in sys.stdin.buffer:
+        for line in _take_requests():
             request = json.loads(line)
             self.take(request)
             if request["op"] == "shutdown":
@@ -906,7 +915,18 @@ def serve_folder(
 
 
 def _program() -> str:
-    return os.environ.get("CAUSALCHECK") or "causalcheck"
+    """The one that CAUSALCHECK names, the one that came with the wheel, or the one in PATH."""
+    brought = os.path.join(os.path.dirname(__file__), "program", "bin", "causalcheck")
+    return os.environ.get("CAUSALCHECK") or (brought if os.path.exists(brought) else "causalcheck")
+
+
+def _installed_program() -> str:
+    import shutil
+
+    if not shutil.which(_program()):
+        raise FileNotFoundError(f"{_program()} cannot be started: put it into PATH, or name it in CAUSALCHECK. "
+                                "The release file brings it: pip install --force-reinstall ./causalcheck-*.whl")
+    return _program()
 
 
 def _backend_of(adapter: str | os.PathLike[str]) -> str:
@@ -932,13 +952,10 @@ def _import_path(adapter: str | os.PathLike[str]) -> str:
 
 
 def _causalcheck(*words: str, path: str = "") -> subprocess.CompletedProcess[str]:
-    import shutil
     import subprocess
 
-    if not shutil.which(_program()):
-        raise FileNotFoundError(f"{_program()} cannot be started: put it into PATH, or name it in CAUSALCHECK")
     return subprocess.run(
-        [_program(), *words], stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", errors="replace",
+        [_installed_program(), *words], stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", errors="replace",
         env={**os.environ, "PYTHONPATH": path} if path else None,
     )
 

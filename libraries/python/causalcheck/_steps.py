@@ -17,7 +17,7 @@ from collections.abc import Callable, Generator
 from dataclasses import dataclass
 from typing import Any
 
-from . import _Adapter, _Caller, _has, _is_async
+from . import _Adapter, _Caller, _has, _is_async, _take_requests
 from ._clocks import seed_run, simulate_clocks
 from ._files import FileTimes
 from ._replace import rebind
@@ -99,6 +99,7 @@ class Runs:
         self.declaration = declaration
         self.loop = Loop(self.lose_control)
         self.file_times = FileTimes()
+        self.input = _take_requests()
         self.output = os.dup(1)
         self.adapter: _Adapter | None = None
         self.closed: object = None
@@ -134,7 +135,7 @@ class Runs:
 
     def lose_control(self, why: str) -> None:
         self.write(json.dumps({"gates": [], "lost": why}))
-        sys.stdin.read()
+        self.input.read()
         os._exit(1)
 
     def note_exception(self, _: object, context: _Json) -> None:
@@ -166,7 +167,7 @@ class Runs:
 
     def serve(self) -> Generator[None, None, None]:
         """Yields whenever the loop is to run until it is idle."""
-        for text in sys.stdin.buffer:
+        for text in self.input:
             line = json.loads(text)
             if line.get("op") == "shutdown":
                 break
