@@ -3,6 +3,9 @@ foreach(example IN ITEMS PYTHON_LOG=skeletons/log.py PYTHON_KEYS=skeletons/keys.
                          GO_STORE=skeletons/go/store.go GO_PROTOCOL=skeletons/go/protocol.go
                          GO_TEST=skeletons/go/store_test.go RUST_STORE=skeletons/rust/main.rs
                          RUST_PROTOCOL=skeletons/rust/protocol.rs RUST_TEST=skeletons/rust/causalcheck.rs
+                         NODE_TABLE_TEST=skeletons/tests/store.mjs PYTHON_TABLE_TEST=skeletons/tests/store.py
+                         GO_TABLE_TEST=skeletons/tests/store_test.go RUST_TABLE_TEST=skeletons/tests/store.rs
+                         CPP_TABLE_TEST=skeletons/tests/store_test.cc CPP_TABLE_CMAKE=skeletons/tests/store.cmake
                          SYNC_ENGINE=skeletons/sync/engine.mjs SYNC_TEST=skeletons/sync/suite.mjs
                          SYNC_TYPES=../adapters/sync/node/engine.d.ts
                          PYTHON_LIBRARY=python/causalcheck/__init__.py
@@ -62,6 +65,7 @@ causalcheck_add_program(
     run_files.cc run_files.h
     skeleton_keys_texts.h skeleton_texts.h
     terminal.cc terminal.h
+    test_skeleton.cc test_skeleton.h
     commands/cmd_backends.cc
     commands/cmd_check.cc
     commands/cmd_child.cc

@@ -7,6 +7,7 @@
 #include "harness/cli/example_stores.h"
 #include "harness/cli/skeleton_keys_texts.h"
 #include "harness/cli/skeleton_texts.h"
+#include "harness/cli/test_skeleton.h"
 
 namespace causalcheck::cli {
 namespace {
@@ -38,19 +39,6 @@ std::string filled(std::string_view text, const Names& names) {
   return out;
 }
 
-/// What makes CMake find the package.
-std::string configure(const OwnPlace& place) {
-  const std::string command = "cmake -B build -DCMAKE_PREFIX_PATH=";
-  if (!place.prefix.empty()) return command + shell_word(place.prefix) + '\n';
-  if (place.build.empty()) {
-    return "# this needs the libraries: the package causalcheck-dev, or cmake --install\n" +
-           command + "/where/causalcheck/is\n";
-  }
-  const std::string build = shell_word(place.build);
-  const std::string installed = "\"$PWD/causalcheck\"";
-  return "cmake --install " + build + " --prefix " + installed + '\n' + command + installed + '\n';
-}
-
 /// What makes `causalcheck` this program.
 std::string put_into_path(const OwnPlace& place) {
   return place.path.empty() ? "" : "export PATH=" + shell_word(place.path) + ":\"$PATH\"\n";
@@ -68,7 +56,7 @@ Skeleton cpp_skeleton(const Names& names, StoreKind kind, const OwnPlace& place)
                     {names.snake + ".cc", filled(keys ? kCppKeysSource : kCppLogSource, names)},
                     {names.snake + ".h", filled(keys ? kCppKeysHeader : kCppLogHeader, names)},
                     {names.snake + "_test.cc", filled(keys ? kCppKeysTest : kCppLogTest, names)}};
-  skeleton.next_steps = configure(place) + "cmake --build build\n";
+  skeleton.next_steps = configure_steps(place) + "cmake --build build\n";
   if (keys) {
     // Not main.cc: that is the store's own file if the adapter is called main.
     skeleton.files.push_back({names.snake + "_main.cc", filled(kCppKeysMain, names)});
@@ -192,10 +180,32 @@ Skeleton sync_skeleton(const Names& names, const OwnPlace& place) {
   return skeleton;
 }
 
+Attempt<Skeleton> named_test_skeleton(const Names& names, std::string_view language,
+                                      const std::filesystem::path& project, const OwnPlace& place) {
+  Attempt<Skeleton> skeleton = test_skeleton(std::string(language), project, place);
+  if (!skeleton) return skeleton;
+  for (SkeletonFile& file : skeleton->files)
+    file = {filled(file.path, names), filled(file.content, names)};
+  skeleton->next_steps = put_into_path(place) + filled(skeleton->next_steps, names);
+  return skeleton;
+}
+
 }  // namespace
 
+std::string configure_steps(const OwnPlace& place) {
+  const std::string command = "cmake -B build -DCMAKE_PREFIX_PATH=";
+  if (!place.prefix.empty()) return command + shell_word(place.prefix) + '\n';
+  if (place.build.empty()) {
+    return "# this needs the libraries: the package causalcheck-dev, or cmake --install\n" +
+           command + "/where/causalcheck/is\n";
+  }
+  const std::string build = shell_word(place.build);
+  const std::string installed = "\"$PWD/causalcheck\"";
+  return "cmake --install " + build + " --prefix " + installed + '\n' + command + installed + '\n';
+}
+
 Attempt<Skeleton> adapter_skeleton(std::string_view name, std::string_view language, StoreKind kind,
-                                   const OwnPlace& place) {
+                                   const std::filesystem::path& folder, const OwnPlace& place) {
   constexpr std::string_view kAllowed = "abcdefghijklmnopqrstuvwxyz0123456789-_";
   constexpr std::size_t kLongest = 40;
   if (name.empty() || name.size() > kLongest || name.find_first_not_of(kAllowed) != name.npos ||
@@ -205,6 +215,9 @@ Attempt<Skeleton> adapter_skeleton(std::string_view name, std::string_view langu
         "has at most 40 characters, as my-store; not \"" +
         std::string(name.substr(0, 2 * kLongest)) + "\"");
   }
+  if (kind == StoreKind::kTest) return named_test_skeleton(names_of(name), language, folder, place);
+  if (language == "typescript")
+    return Refusal::because("--language typescript has --kind test only");
   if (kind == StoreKind::kSimulated) {
     if (language == "node") return simulated_node_skeleton(names_of(name), place);
     if (language == "python") return simulated_python_skeleton(names_of(name), place);
@@ -227,7 +240,7 @@ Attempt<Skeleton> adapter_skeleton(std::string_view name, std::string_view langu
   if (language == "cpp") return cpp_skeleton(names_of(name), kind, place);
   if (language == "python") return python_skeleton(names_of(name), kind, place);
   if (language == "node") return node_skeleton(names_of(name), kind, place);
-  return Refusal::because("--language knows cpp, python, node, go and rust, not \"" +
+  return Refusal::because("--language knows cpp, python, node, typescript, go and rust, not \"" +
                           std::string(language) +
                           "\". In another language, implement docs/spec/exec-protocol.md");
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <filesystem>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,6 +29,7 @@ enum class StoreKind : std::uint8_t {
   kKeys,       // put, get and delete
   kSync,       // a sync engine
   kSimulated,  // keys, under `simulate`
+  kTest,       // a table in a test of an existing project
 };
 
 /// A new adapter called `name` for a store of that kind, in `language`. Its commands work as they
@@ -35,6 +37,11 @@ enum class StoreKind : std::uint8_t {
 /// digits, '-' and '_', beginning with a letter, at most 40 of them; a language, or a kind in
 /// that language, that has no skeleton.
 [[nodiscard]] Attempt<Skeleton> adapter_skeleton(std::string_view name, std::string_view language,
-                                                 StoreKind kind, const OwnPlace& place);
+                                                 StoreKind kind,
+                                                 const std::filesystem::path& folder,
+                                                 const OwnPlace& place);
+
+/// The commands that configure a CMake project so that it finds the package.
+[[nodiscard]] std::string configure_steps(const OwnPlace& place);
 
 }  // namespace causalcheck::cli

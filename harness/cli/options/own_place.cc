@@ -34,6 +34,16 @@ fs::path program_in_path() {
   return program ? fs::canonical(*program, error) : fs::path();
 }
 
+std::string libraries_near(const fs::path& program) {
+  std::error_code error;
+  for (fs::path at = program.parent_path(); at.has_relative_path(); at = at.parent_path()) {
+    for (const char* const folder : {"share/causalcheck", "libraries"}) {
+      if (fs::exists(at / folder / "node/causalcheck.js", error)) return (at / folder).string();
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 OwnPlace own_place() {
@@ -43,6 +53,7 @@ OwnPlace own_place() {
   if (error) return place;
   // That of the archive runs inside the loader beside it (packaging/launcher).
   if (program.filename() == "causalcheck-ld") program.replace_filename("causalcheck");
+  place.libraries = libraries_near(program);
   fs::path folder = program.parent_path();
   if (has_package(folder.parent_path())) place.prefix = folder.parent_path().string();
   for (fs::path at = folder; place.prefix.empty() && at.has_relative_path();

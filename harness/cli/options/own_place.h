@@ -12,6 +12,8 @@ struct OwnPlace {
   std::string build{};
   /// What has to come first in PATH, so that `causalcheck` is this program; empty: it is already.
   std::string path{};
+  /// Where the libraries for other languages are, installed or in the source; empty: not found.
+  std::string libraries{};
 };
 
 [[nodiscard]] OwnPlace own_place();

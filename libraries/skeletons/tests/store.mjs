@@ -1,0 +1,13 @@
+import {test} from 'causalcheck/node-test';
+
+// For crashes and power loss, open the store in the `folder` that this function gets, and set `folder` and `faults`.
+// `disposable` lets the test destroy all data of the store. Remove it if the store has any that you want to keep.
+test('@name@', () => {
+  const store = new Map();  // replace with your store
+  return {
+    put: (key, value) => store.set(key, value),
+    get: (key) => store.get(key),
+    delete: (key) => store.delete(key),
+    size: () => store.size,
+  };
+}, {disposable: true});

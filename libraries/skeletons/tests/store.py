@@ -1,0 +1,14 @@
+from causalcheck.testing import Environment, store_test
+
+
+# For crashes and power loss, open the store in `env.folder`, and set `folder` and `faults`.
+# `disposable` lets the test destroy all data of the store. Remove it if the store has any that you want to keep.
+@store_test(disposable=True)
+def test_holds(env: Environment) -> dict[str, object]:
+    store: dict[str, str] = {}  # replace with your store
+    return {
+        "put": store.__setitem__,
+        "get": store.get,
+        "delete": lambda key: store.pop(key, None),
+        "size": lambda: len(store),
+    }
