@@ -29,7 +29,8 @@ function commandsFor(task, flags) {
                 ...(projectName ? ['--project', projectName] : []), ...flags];
   const vitest = path.join(createRequire(filepath).resolve('vitest/package.json'), '../vitest.mjs');
   const quiet = ['--pool=forks', '--reporter=dot', '--no-cache', '--no-color', '--coverage.enabled=false', '--disableConsoleIntercept'];
-  return {again: ['npx', 'vitest', ...only], command: [process.execPath, vitest, ...only, ...quiet]};
+  const node = [process.execPath, '--require', require.resolve('./vitest-exit.js')];
+  return {again: ['npx', 'vitest', ...only], command: [...node, vitest, ...only, ...quiet]};
 }
 
 /** The protocol's pipes. Vitest's main process has them, and does not pass them on. */

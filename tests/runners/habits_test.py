@@ -66,6 +66,40 @@ socket.onmessage = ({data}) => {
   send('Debugger.resume');
 };
 """
+VITEST_CRASH = """import {test} from 'causalcheck/vitest';
+const has = () => new Promise(() => setImmediate(() => { throw new Error('out of pages'); }));
+test('crash', () => {
+  const map = new Map();
+  return {put: (key, value) => map.set(key, value), get: (key) => map.get(key), has};
+}, {seed: 1, runs: 3, shrinkTime: '0s', flags: ['--confirm-time=0']});
+"""
+NODE_RACE = """import {test} from 'causalcheck/RUNNER';
+test('counter', (env) => {
+  const map = new Map();
+  const remote = env.gated({get: async (key) => map.get(key), set: async (key, value) => void map.set(key, value)},
+                           {reads: ['get'], writes: ['set']});
+  async function increment(key, amount) {
+    const sum = (await remote.get(key) ?? 0) + amount;
+    await remote.set(key, sum);
+    return sum;
+  }
+  return {put: remote.set, get: remote.get, increment, contract: {values: 'number'}};
+}, {simulate: true});
+"""
+PYTHON_RACE = """from causalcheck.testing import store_test
+
+class Remote(dict):
+    def set(self, key, value): self[key] = value
+
+@store_test(simulate=True)
+def test_counter(env):
+    remote = env.gated(Remote(), reads=["get"], writes=["set"])
+    async def increment(key, amount):
+        total = (await remote.get(key) or 0) + amount
+        await remote.set(key, total)
+        return total
+    return {"put": remote.set, "get": remote.get, "increment": increment, "contract": {"values": "number"}}
+"""
 UNTIL_IT_FAILS = {"CAUSALCHECK_SEED": "1", "CAUSALCHECK_RUNS": "5000"}
 
 
@@ -138,10 +172,27 @@ class Habits(LibraryTest):
 
 
 class Options(LibraryTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.needs(shutil.which("pytest") and RUNNER_MODULES.exists(), "pytest or Vitest")
+        self.sh(f"rm map.test.js; ln -s '{RUNNER_MODULES}'/{{.bin,@sinonjs,vitest}} node_modules")
+
+    def test_vitest_does_not_hide_the_cause_of_a_crash(self) -> None:
+        self.write("crash.test.mjs", VITEST_CRASH)
+        self.assertRegex(self.sh("npx vitest run", 1), r"during has\(.*out of pages")
+
+    def test_a_simulated_race_replays_in_each_runner(self) -> None:
+        for runner, file, text in (("node --test", "a.test.mjs", NODE_RACE.replace("RUNNER", "node-test")),
+                                   ("npx vitest run", "b.test.mjs", NODE_RACE.replace("RUNNER", "vitest")),
+                                   ("pytest", "test_c.py", PYTHON_RACE)):
+            with self.subTest(runner):
+                self.write(file, text)
+                replay = line_after("Again", self.sh(f"{runner} {file}", 1, **UNTIL_IT_FAILS))
+                self.assertRegex(self.sh(replay, 1), r"(?s)model breaks.*increment\(")
+
     def test_power_loss_under_pytest(self) -> None:
-        self.needs(shutil.which("pytest"), "pytest")
         self.write("test_log.py", LOG_TEST)
-        self.assertRegex(self.sh("pytest", 1, **UNTIL_IT_FAILS), "(?s)power.*CAUSALCHECK_REPLAY")
+        self.assertRegex(self.sh("pytest", 1, **UNTIL_IT_FAILS), "(?s)breaks.*power.*CAUSALCHECK_REPLAY")
         self.sh("pytest", CAUSALCHECK_SEED="1", CAUSALCHECK_RUNS="4", CAUSALCHECK_FAULTS="none")
 
 
