@@ -54,7 +54,11 @@ class ReleaseFiles(ReleaseTest):
 
     def test_a_project_in_node(self) -> None:
         self.write("package.json", '{"type": "module"}')
-        self.assertIn("pass 2", self.sh(install_commands("npm"), npm_config_offline="true"))
+        self.assertIn("pass 1", self.sh(install_commands("npm"), npm_config_offline="true"))
+
+    def test_a_project_in_python(self) -> None:
+        self.sh("/usr/bin/python3 -m venv --without-pip --system-site-packages venv")
+        self.assertIn("1 passed", self.sh(". venv/bin/activate\n" + install_commands(".whl"), PIP_NO_INDEX="1"))
 
     def test_npm_pack_brings_types(self) -> None:
         self.write("package.json", '{"type": "module"}')

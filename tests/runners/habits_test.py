@@ -154,6 +154,10 @@ class Habits(LibraryTest):
         self.assertNotRegex(os.path.basename(written), "test|spec")  # by which Vitest and Jest go, too
         self.sh("rm map.test.js; node --test")
 
+    def test_a_small_run_is_not_announced_by_its_seed_alone(self) -> None:
+        said = self.sh("causalcheck fuzz planted:stale-follower --seed 1 --runs 5000 --small-first yes", 1)
+        self.assertRegex(said, r"causalcheck: (program \S+|seed \d+ with --events \d+): ")
+
     def test_the_manifests_agree_with_the_program(self) -> None:
         version = self.sh("causalcheck --version").split()[0]
         for file in ("package.json", "pyproject.toml", "libraries/node/package.json", "libraries/python/pyproject.toml",

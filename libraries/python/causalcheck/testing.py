@@ -135,5 +135,5 @@ def store_test(
     options = {**declaration, **{name: value for name, value in table.items() if value not in (None, False)}}
     if simulate:  # otherwise the adapter would restart itself to fix the order of sets
         campaign["env"] = "PYTHONHASHSEED=" + (os.environ.get("PYTHONHASHSEED") or "0")
-    decorate = functools.partial(_as_test, flags=[*_flags_of(campaign), *flags], options=options)
+    decorate: Callable[..., Callable[..., Any]] = functools.partial(_as_test, flags=[*_flags_of(campaign), *flags], options=options)
     return decorate if make is None else decorate(make)

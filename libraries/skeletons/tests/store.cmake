@@ -1,5 +1,5 @@
-if(NOT TARGET causalcheck::gtest)  # FetchContent may have brought it
-  find_package(CausalCheck REQUIRED COMPONENTS harness gtest folder)
+if(NOT TARGET causalcheck::store_test)  # FetchContent may have brought it
+  find_package(CausalCheck REQUIRED COMPONENTS store_test)
 endif()
 find_package(GTest REQUIRED)
 enable_testing()
@@ -7,5 +7,5 @@ include(GoogleTest)
 
 add_executable(@name@_causalcheck_test ${CMAKE_CURRENT_LIST_DIR}/@name@_causalcheck_test.cc)
 # Add the library of your store here.
-target_link_libraries(@name@_causalcheck_test PRIVATE causalcheck::gtest causalcheck::folder GTest::gtest_main)
-gtest_discover_tests(@name@_causalcheck_test)
+target_link_libraries(@name@_causalcheck_test PRIVATE causalcheck::store_test GTest::gtest_main)
+gtest_discover_tests(@name@_causalcheck_test WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
