@@ -117,6 +117,8 @@ causalcheck_add_library(
     model/map_ranges.cc model/map_ranges.h
     model/map_state.cc model/map_state.h
     model/map_step.cc
+    model/open_transactions.cc model/open_transactions.h
+    model/unsynced.cc model/unsynced.h
     model/model.cc model/model.h
     shorthand/shorthand.cc shorthand/shorthand.h
     shorthand/shorthand_steps.cc shorthand/shorthand_steps.h

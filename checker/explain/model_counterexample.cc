@@ -15,6 +15,7 @@ namespace {
 
 constexpr std::size_t kModelLinesWhole = 20;
 constexpr std::size_t kModelLinesKept = 12;
+constexpr std::size_t kFillCallsMin = 12;
 
 std::string handle_name(double handle) { return '#' + Datum::of_number(handle).json(); }
 
@@ -180,6 +181,24 @@ std::vector<ShownCall> shortened_calls(std::vector<ShownCall> calls) {
   return shown;
 }
 
+/// The last call of the row of like puts or deletes that begins at `first` and ends before `until`.
+/// `first` itself if they are few.
+std::size_t end_of_fill(std::size_t first, Position until, const History& history) {
+  const std::vector<ApiCall>& all = history.api_calls;
+  const Invocation& like = all[first].invocation;
+  if (like.verb != ApiVerb::kPut && like.verb != ApiVerb::kDelete) return first;
+  for (const FaultWindow& fault : history.faults) {
+    if (fault.start > all[first].start) until = std::min(until, fault.start);
+  }
+  std::size_t end = first;
+  for (; end < all.size() && all[end].reply.is_ok() && all[end].end < until; ++end) {
+    const Invocation& call = all[end].invocation;
+    const bool is_alike = call.verb == like.verb && call.way == like.way && call.on == like.on;
+    if (!is_alike || all[end].client != all[first].client) break;
+  }
+  return end - first < kFillCallsMin ? first : end - 1;
+}
+
 std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
                                    const History& history) {
   const std::vector<ApiCall>& all = history.api_calls;
@@ -197,9 +216,8 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
       continue;
     }
     const bool is_wrong = failure && failure->call == i;
-    const bool is_its_watch =
-        failure && opens_watch(call.invocation.verb) &&
-        all[failure->call].invocation.on == Datum::of_number(call.invocation.handle);
+    const bool is_its_handle =
+        failure && all[failure->call].invocation.on == Datum::of_number(call.invocation.handle);
     calls.push_back(
         {.kind = call.invocation.verb == ApiVerb::kSettle ? ShownCall::Kind::kGap
                                                           : ShownCall::Kind::kCall,
@@ -209,8 +227,17 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
          .start = call.start,
          .end = call.end == 0 ? kNever : call.end,
          .is_involved =
-             is_wrong || is_its_watch ||
+             is_wrong || is_its_handle ||
              (failure && (failure->involves(i) || std::ranges::count(failure->race, i) > 0))});
+    // A proof links single calls.
+    const bool has_proof = failure && !(failure->chain.empty() && failure->race.empty());
+    if (const std::size_t end = has_proof ? i : end_of_fill(i, last, history); end > i) {
+      ShownCall& fill = calls.back();
+      fill.text += " ... " + invocation_text(all[end].invocation) + ": " +
+                   std::to_string(end - i + 1) + " calls";
+      fill.end = all[end].end;
+      for (; i < end; ++i) fill.is_involved |= failure && failure->involves(i + 1);
+    }
   }
   for (const FaultWindow& fault : history.faults) {
     if (fault.start < last) calls.push_back(shown_fault(fault));

@@ -4,6 +4,7 @@
 
 #include "checker/judge/availability.h"
 #include "checker/model/model.h"
+#include "checker/model/open_transactions.h"
 #include "checker/model/replicas.h"
 #include "checker/visible.h"
 
@@ -94,8 +95,14 @@ void credit_own_operations(const History& history, Report& report) {
 Report judge_against_model(const History& history) {
   Report report;
   for (Judgement& judgement : report.guarantees) judgement.why = kOnlyModel;
-  report[Guarantee::kAvailability] = judge_availability(history);
   report.counts = counts_of_calls(history);
+  if (const ApiCall* const beside = model::call_beside_transaction(history)) {
+    report.cut_off = true;
+    report.why = visible(beside->invocation.method()) +
+                 " was called while a transaction was open; commit or roll back first";
+    return report;
+  }
+  report[Guarantee::kAvailability] = judge_availability(history);
   Judgement& judgement = report[Guarantee::kModel];
   if (history.declared.waived.contains(Guarantee::kModel)) {
     judgement.why = "not offered by these settings";

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "checker/model/map_ranges.h"
+#include "checker/model/open_transactions.h"
+#include "checker/model/unsynced.h"
 
 namespace causalcheck::model {
 namespace {
@@ -15,7 +17,7 @@ using Shows = KeyRead::Shows;
 class Projection {
  public:
   Projection(const History& history, const Contract& contract)
-      : calls_(history.api_calls), contract_(contract) {
+      : history_(history), calls_(history.api_calls), contract_(contract) {
     made_.calls.resize(calls_.size());
   }
 
@@ -25,6 +27,10 @@ class Projection {
     for_each_call(&Projection::add_range_deletes);
     for (AccessedKey& key : made_.keys) {
       std::ranges::stable_sort(key.writes, {}, [&](std::size_t i) { return made_.writes[i].call; });
+    }
+    const UnsyncedCalls unsynced = unsynced_calls(history_, contract_);
+    for (const KeyWrite& one : made_.writes) {
+      if (unsynced.may_undo(one.call)) made_.keys[one.key].may_expire = true;
     }
     const auto keys = static_cast<double>(made_.keys.size());
     made_.may_evict = contract_.evicts || keys > contract_.capacity.value_or(keys);
@@ -36,6 +42,7 @@ class Projection {
   struct Handle {
     std::size_t opened_by = 0;
     OpenCursor cursor{};
+    std::vector<Datum> written{};  // by the steps of a transaction
   };
 
   [[nodiscard]] const ApiCall& call() const { return calls_[now_]; }
@@ -104,7 +111,8 @@ class Projection {
 
   void add_named_writes() {
     const ApiVerbRow& row = row_of(verb());
-    if (!row.writes || row.reach == ApiReach::kStore || space_.is_number()) return;
+    if (space_.is_number()) return add_writes_of_transaction();
+    if (!row.writes || row.reach == ApiReach::kStore) return;
     if (row.reach == ApiReach::kKey) return add_write_of(key_named(argument(0)));
     for (const Datum& item : argument(0).items()) {
       if (row.arguments == "K") write(key_named(item), Leaves::kNothing);
@@ -113,6 +121,17 @@ class Projection {
       if (item["op"] == "delete") write(key_named(item["key"]), Leaves::kNothing);
       if (item["op"] == "append") write(key_named(item["key"]), Leaves::kSomeValue);
     }
+  }
+
+  void add_writes_of_transaction() {
+    const StoreWrites writes = store_writes_of(now_, history_, contract_);
+    space_ = {};
+    const auto add = [this](const Datum& step) -> KeyWrite& {
+      const Leaves leaves = step["op"] == "put" ? Leaves::kValue : Leaves::kNothing;
+      return write(key_named(step["key"]), leaves, step["value"]);
+    };
+    for (const Datum& step : writes.with_call) add(step);
+    for (const Datum& step : writes.uncertain) add(step).is_certain = false;
   }
 
   void add_write_of(std::size_t key) {
@@ -193,8 +212,14 @@ class Projection {
       add_listing(range_ahead(cursor, call().invocation),
                   is_end ? std::vector<Datum>() : std::vector{result()});
       if (!is_end) cursor.at = key_of_row(result());
-    } else if (!row_of(verb()).writes) {
+    } else if (row_of(verb()).writes) {
+      found->second.written.push_back(argument(0));
+    } else {
+      written_here_ = found->second.written;
       add_reads_of_store();
+      if (!written_here_.empty()) accesses().count.reset();
+      // A session need not remember what it read in a transaction that is rolled back.
+      accesses().observes = calls_[found->second.opened_by].invocation.verb != ApiVerb::kBegin;
     }
   }
 
@@ -321,6 +346,7 @@ class Projection {
     }
   }
 
+  const History& history_;
   const std::vector<ApiCall>& calls_;
   const Contract& contract_;
   const double duration_ms_ = duration_ms();

@@ -57,7 +57,7 @@ struct AccessedKey {
   Datum space{};
   Datum name{};
   std::vector<std::size_t> writes{};  // by start; the first one is the initial state
-  bool may_expire = false;            // during the run, so its reads are omitted
+  bool may_expire = false;            // or lose an unsynced write, so its reads are omitted
 };
 
 struct Accesses {

@@ -6,6 +6,7 @@
 #include "checker/model/linearize.h"
 #include "checker/model/map_state.h"
 #include "checker/model/models.h"
+#include "checker/model/unsynced.h"
 
 namespace causalcheck::model {
 namespace {
@@ -78,10 +79,30 @@ class MapCheck {
   }
 
  private:
+  /// Applies the losses that began before the end of `group`. True if one overlaps it.
+  bool apply_losses(const Group& group) {
+    Position end = 0;
+    for (const std::size_t call : group) end = std::max(end, end_of(calls_[call]));
+    bool overlaps = false;
+    std::erase_if(unsynced_.losses, [&](const LossWindow& loss) {
+      if (loss.start > end) return false;
+      const bool is_over = loss.end < calls_[group.front()].start;
+      for (MapState& state : states_) {
+        undo_unsynced(state);
+        if (contract_.capacity) state.evictable_upto = static_cast<std::uint32_t>(group.front());
+        if (is_over && loss.is_final) state.unsynced.clear();
+      }
+      overlaps = overlaps || !is_over;
+      return is_over;
+    });
+    return overlaps;
+  }
+
   /// False once the check is over.
   bool take(const Group& group) {
+    const bool meets_loss = !unsynced_.losses.empty() && apply_losses(group);
     // Under a capacity, a write of one key may evict another.
-    bool races = group.size() > 1 && contract_.capacity.has_value();
+    bool races = group.size() > 1 && (contract_.capacity.has_value() || meets_loss);
     bool is_atomic = contract_.sees_latest() && !races;
     for (std::size_t i = 0; i < group.size(); ++i) {
       for (std::size_t k = 0; k < i; ++k) {
@@ -109,6 +130,7 @@ class MapCheck {
   /// Keeps the states in which `call` is possible.
   bool apply(std::size_t call, StepMode mode) {
     mode.evidence = &result_;
+    mode.may_be_undone = unsynced_.may_undo(call);
     std::optional<Mismatch> first;
     for (std::size_t i = 0; i < states_.size();) {
       std::optional<Mismatch> wrong = step_map(states_[i], contract_, history_, call, mode);
@@ -124,14 +146,17 @@ class MapCheck {
   }
 
   bool alone(std::size_t call) {
-    const StepMode mode = mode_of(call);
+    StepMode mode = mode_of(call);
     const ApiVerb verb = calls_[call].invocation.verb;
-    const bool is_whole_or_nothing = mode.effect == StepMode::Effect::kMaybe &&
-                                     row_of(verb).reach != ApiReach::kKey &&
-                                     contract_.is_atomic(verb) && states_.size() < kStatesMax;
+    const auto is_atomic = [&] {
+      return row_of(verb).reach != ApiReach::kKey && contract_.is_atomic(verb);
+    };
+    mode.is_atomic = unsynced_.may_undo(call) && calls_[call].reply.is_ok() && is_atomic();
+    const bool is_whole_or_nothing =
+        mode.effect == StepMode::Effect::kMaybe && is_atomic() && states_.size() < kStatesMax;
     if (!is_whole_or_nothing) return apply(call, mode);
     std::vector<MapState> without = states_;
-    apply(call, {.checks = false});
+    apply(call, {.checks = false, .is_atomic = true});
     for (MapState& state : without) states_.push_back(std::move(state));
     return true;
   }
@@ -167,7 +192,8 @@ class MapCheck {
     std::map<std::size_t, Mismatch> first;
     const Linearized found = linearize(states_, spans, [&](MapState& state, std::size_t call) {
       std::optional<Mismatch> wrong =
-          step_map(state, contract_, history_, call, {.evidence = &result_});
+          step_map(state, contract_, history_, call,
+                   {.evidence = &result_, .may_be_undone = unsynced_.may_undo(call)});
       if (!wrong) return true;
       first.try_emplace(call, *std::move(wrong));
       return false;
@@ -184,6 +210,7 @@ class MapCheck {
   const History& history_;
   const std::vector<ApiCall>& calls_;
   const Contract& contract_;
+  UnsyncedCalls unsynced_ = unsynced_calls(history_, contract_);
   std::vector<MapState> states_{MapState{}};
   Result result_{};
 };

@@ -4,6 +4,8 @@
 #include <charconv>
 #include <string>
 
+#include "checker/model/unsynced.h"
+
 namespace causalcheck::model {
 namespace {
 
@@ -123,7 +125,9 @@ bool KeyAccess::observe(const Datum& key, const Fits& fits, bool shows_value) {
     decide(version.holds == Holds::kNothing || may_be_there(version) ? &version : nullptr);
   }
   if (narrows_ && versions.size() > 1 && !found->second.is_unsettled) {
+    const auto before = contract_.needs_sync ? versions : std::vector<Version>();
     std::erase_if(versions, [&](const Version& version) { return !fits(version); });
+    if (versions.size() < before.size()) narrow_atomic_calls(before, versions, *space_);
   }
   return true;
 }
@@ -175,6 +179,7 @@ Version KeyAccess::version_of(Datum value, double ttl_ms) const {
 void KeyAccess::write(const Datum& key, std::span<const Version> versions) {
   if (mode_.effect == Effect::kNone || versions.empty()) return;
   Cell& cell = (*space_)[key];
+  note_unsynced(key, cell, versions);
   const auto is_replaced = [this](const Version& old) {
     return !old.may_land_late && (mode_.effect == Effect::kCertain || old.call < mode_.race_begins);
   };
@@ -197,14 +202,27 @@ void KeyAccess::write(const Datum& key, std::span<const Version> versions) {
       added.writer = session_;
       added.hidden_from = 0;
       added.may_land_late = mode_.effect == Effect::kLate;
+      added.is_of_atomic_call = mode_.is_atomic && mode_.may_be_undone;
     }
   };
   add(cell);
+  if (mode_.may_be_undone) note_unsynced(key, cell, {});
   for (auto& [handle, cursor] : state_.cursors) {
     const bool is_weak = contract_.cursors == Contract::Cursors::kWeak;
     if (is_weak && cursor.space == call_.invocation.on) add(cursor.view[key]);
   }
   if (contract_.capacity) note_size();
+}
+
+// A durable write makes the earlier ones irrelevant, unless the store may skip it as a repeat.
+void KeyAccess::note_unsynced(const Datum& key, const Cell& cell, std::span<const Version> next) {
+  if (mode_.may_be_undone) {
+    add_missing_versions(cell.versions, state_.unsynced[{call_.invocation.on, key}]);
+  } else if (!state_.unsynced.empty() && mode_.effect == Effect::kCertain &&
+             contract_.sees_latest() &&
+             std::ranges::find_first_of(next, cell.versions, have_same_value) == next.end()) {
+    state_.unsynced.erase({call_.invocation.on, key});
+  }
 }
 
 // Keys that have expired count, since they may not have been removed yet.

@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "checker/model/contract.h"
@@ -26,10 +27,11 @@ struct Version {
   Datum value{};
   double expires_from = kNoExpiry;  // on the store's clock
   double expires_by = kNoExpiry;
-  std::uint32_t call = 0;         // that wrote it; 0 for a key that was never written
-  std::uint32_t writer = 0;       // the bit of its session
-  std::uint32_t hidden_from = 0;  // the bits of the sessions that have replaced it
-  bool may_land_late = false;     // its write had no answer, so no later one replaces it
+  std::uint32_t call = 0;          // that wrote it; 0 for a key that was never written
+  std::uint32_t writer = 0;        // the bit of its session
+  std::uint32_t hidden_from = 0;   // the bits of the sessions that have replaced it
+  bool may_land_late = false;      // its write had no answer, so no later one replaces it
+  bool is_of_atomic_call = false;  // a crash undoes it only with the other versions of its call
   bool operator==(const Version&) const = default;
 };
 
@@ -56,6 +58,9 @@ struct MapState {
   std::map<Datum, OpenCursor> cursors{};
   double timers_ran_ms = 0;          // every timer that was due by then has fired
   std::uint32_t evictable_upto = 0;  // versions of calls up to this one may have been evicted
+  /// By namespace and key: the versions that a crash may bring back.
+  std::map<std::pair<Datum, Datum>, std::vector<Version>> unsynced{};
+  Datum transaction{};  // the handle of the latest one; while it is open, it has a space
   bool operator==(const MapState&) const = default;
 };
 
@@ -73,6 +78,8 @@ struct StepMode {
   bool checks = true;
   std::uint32_t race_begins = 0;
   Result* evidence = nullptr;  // gets the calls that this step decides
+  bool may_be_undone = false;  // by a crash before the next sync
+  bool is_atomic = false;      // it writes several keys at once, and no other call conflicts
 };
 
 /// The keys of a MapState as one call sees and changes them.
@@ -129,6 +136,7 @@ class KeyAccess {
  private:
   template <class Fits>
   bool observe(const Datum& key, const Fits& fits, bool shows_value = false);
+  void note_unsynced(const Datum& key, const Cell& cell, std::span<const Version> next);
   void note_size();
 
   MapState& state_;

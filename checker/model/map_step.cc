@@ -5,6 +5,7 @@
 
 #include "checker/model/map_ranges.h"
 #include "checker/model/map_state.h"
+#include "checker/model/open_transactions.h"
 
 namespace causalcheck::model {
 namespace {
@@ -357,7 +358,10 @@ class MapStep {
   Wrong on_handle() {
     const Datum made = Datum::of_number(call_.handle);
     if (row_of(call_.verb).returns == 'h' && may_reach_namespaces()) return std::nullopt;
-    if (call_.verb == ApiVerb::kSnapshot) state_.spaces[made] = keys_.space();
+    if (call_.verb == ApiVerb::kBegin) state_.transaction = made;
+    if (call_.verb == ApiVerb::kSnapshot || call_.verb == ApiVerb::kBegin) {
+      state_.spaces[made] = keys_.space();
+    }
     if (call_.verb == ApiVerb::kIterate || call_.verb == ApiVerb::kCursor) {
       state_.cursors[made] = {call_.on, argument(0), keys_.space()};
     }
@@ -383,6 +387,20 @@ class MapStep {
   KeyAccess keys_;
 };
 
+/// Applies what a call on a transaction writes to the store itself.
+void step_store_writes(MapState& state, const Contract& contract, const History& history,
+                       std::size_t index, StepMode mode) {
+  const auto apply = [&](std::vector<Datum> steps, StepMode how) {
+    if (steps.empty()) return;
+    ApiCall batch = history.api_calls[index];
+    batch.invocation = {ApiVerb::kBatch, {}, Datum::of_list({Datum::of_list(std::move(steps))})};
+    MapStep(state, contract, batch, index, how).run();
+  };
+  StoreWrites writes = store_writes_of(index, history, contract);
+  apply(std::move(writes.with_call), mode);
+  apply(std::move(writes.uncertain), {StepMode::Effect::kLate, false});
+}
+
 }  // namespace
 
 std::optional<Mismatch> step_map(MapState& state, const Contract& contract, const History& history,
@@ -391,12 +409,18 @@ std::optional<Mismatch> step_map(MapState& state, const Contract& contract, cons
   const Datum& on = call.invocation.on;
   if (on.is_number()) {
     const bool is_open = state.spaces.contains(on) || state.cursors.contains(on);
-    const bool ends = call.invocation.verb == ApiVerb::kClose || !call.reply.is_ok();
+    const ApiVerb verb = call.invocation.verb;
+    const bool ends = verb == ApiVerb::kClose || ends_transaction(verb) || !call.reply.is_ok();
+    step_store_writes(state, contract, history, index, mode);
     if (ends && (mode.checks || !call.reply.is_ok())) {
       state.spaces.erase(on);
       state.cursors.erase(on);
     }
-    if (!is_open || ends || row_of(call.invocation.verb).writes) return std::nullopt;
+    // A rollback need not bring back what a step has evicted.
+    if (verb == ApiVerb::kPut && contract.capacity) {
+      state.evictable_upto = static_cast<std::uint32_t>(index);
+    }
+    if (!is_open || ends || (row_of(verb).writes && on != state.transaction)) return std::nullopt;
   }
   return MapStep(state, contract, call, index, mode).run();
 }

@@ -7,7 +7,9 @@
 
 #include "checker/model/linearize.h"
 #include "checker/model/models.h"
+#include "checker/model/open_transactions.h"
 #include "checker/model/replicas.h"
+#include "checker/model/unsynced.h"
 
 namespace causalcheck::model {
 namespace {
@@ -43,6 +45,13 @@ bool may_meet_other_type(std::size_t index, const History& history) {
   });
 }
 
+/// Whether earlier calls entitle the store to raise an error.
+bool may_refuse(std::size_t index, const History& history) {
+  return may_meet_other_type(index, history) ||
+         (history.api_calls[index].reply.status == ApiReply::Status::kThrew &&
+          follows_failed_step(index, history));
+}
+
 /// The first call that is wrong whatever the state: an error in a store that nothing disturbed, or
 /// an invariant that does not hold.
 std::optional<Failure> first_broken_call(const History& history, const Contract& contract) {
@@ -57,7 +66,7 @@ std::optional<Failure> first_broken_call(const History& history, const Contract&
     if (overlapped.empty()) overlapped = overlapped_calls(history);
     if (overlapped[i]) continue;
     if (is_denied) return Failure{i, {"true"}};
-    if (!has_excuse(call, history, contract) && !may_meet_other_type(i, history)) return Failure{i};
+    if (!has_excuse(call, history, contract) && !may_refuse(i, history)) return Failure{i};
   }
   return std::nullopt;
 }
@@ -143,6 +152,11 @@ void Result::add(Result other) {
   is_undecided = is_undecided || other.is_undecided;
 }
 
+bool restarts_store(const FaultWindow& fault) {
+  return is_cut(fault) || fault.kind == "restart" || fault.kind == "upgrade" ||
+         fault.kind == "corruption";
+}
+
 bool is_settled_by_crash(const ApiCall& call, const History& history, const Contract& contract) {
   if (!contract.is_in_folder || call.reply.status != ApiReply::Status::kFailed) return false;
   // What a store recovers after a crash may still be unsynced, and go with a later power loss.
@@ -221,14 +235,16 @@ Result check_own(const History& history, const Contract& contract, const OwnMode
 Result check_calls(const History& history, const OwnModel& own) {
   if (history.api_calls.empty()) return {};
   const Contract contract = contract_of(history.api_calls.front().reply.result, history.declared);
+  const std::optional<History> before_loss = before_first_loss(history, contract);
+  const History& durable = before_loss ? *before_loss : history;
   Result result;
   if (has_own_model(history)) {
     const auto check = needs_views(history, contract) ? &check_weak_own : &check_own;
-    result = check(history, contract, own ? own : recorded_model(history));
+    result = check(durable, contract, own ? own : recorded_model(history));
   } else {
     result = check_damaged_map(history, contract);
     for (const auto check : {&check_eviction, &check_queue, &check_watches}) {
-      result.add(check(history, contract));
+      result.add(check(durable, contract));
     }
   }
   keep_earlier(first_broken_call(history, contract), result.failure);
@@ -243,7 +259,7 @@ bool is_fatal(const ApiCall& call) { return call.reply.fatal != FatalEnd::kNone;
 const ApiCall* first_unexplained(const History& history) {
   for (std::size_t i = 0; i < history.api_calls.size(); ++i) {
     const ApiCall& call = history.api_calls[i];
-    if (!call.reply.is_unknown() || may_meet_other_type(i, history)) continue;
+    if (!call.reply.is_unknown() || may_refuse(i, history)) continue;
     if (!has_excuse(call, history, {})) return &call;
   }
   return nullptr;

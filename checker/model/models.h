@@ -25,6 +25,9 @@ inline constexpr std::size_t kWeakOwnCallsMax = 8;
 [[nodiscard]] bool is_settled_by_crash(const ApiCall& call, const History& history,
                                        const Contract& contract);
 
+/// Whether `fault` ends a process of the store.
+[[nodiscard]] bool restarts_store(const FaultWindow& fault);
+
 /// A call that never returned lasts for ever.
 [[nodiscard]] inline Position end_of(const ApiCall& call) {
   return call.end == 0 ? kNever : call.end;

@@ -1,0 +1,143 @@
+#include "checker/model/unsynced.h"
+
+#include <algorithm>
+#include <map>
+
+#include "checker/model/models.h"
+
+namespace causalcheck::model {
+namespace {
+
+std::vector<LossWindow> loss_windows(const History& history, const Contract& contract) {
+  const std::vector<ApiCall>& calls = history.api_calls;
+  const std::vector<bool> overlapped = overlapped_calls(history);
+  std::vector<LossWindow> losses;
+  Position first_error = kNever;
+  for (const FaultWindow& fault : history.faults) {
+    if (fault.kind == "io-error") first_error = std::min(first_error, fault.start);
+    if (!restarts_store(fault)) continue;
+    bool is_exact = contract.is_in_folder && (fault.kind == "crash" || fault.kind == "power-loss");
+    for (std::size_t i = 0; i < calls.size() && calls[i].start < fault.end; ++i) {
+      is_exact = is_exact && !(overlapped[i] && end_of(calls[i]) > fault.start);
+    }
+    losses.push_back({fault.start, fault.end, is_exact, is_exact && fault.kind == "power-loss"});
+  }
+  for (const ApiCall& call : calls) {
+    if (call.reply.status >= ApiReply::Status::kRejected && end_of(call) > first_error) {
+      losses.push_back({call.start, end_of(call)});
+    }
+  }
+  std::ranges::sort(losses, {}, &LossWindow::start);
+  return losses;
+}
+
+/// `sync` is the next one that may cover `write`, or null.
+bool is_at_risk(const ApiCall& write, const ApiCall* sync, const LossWindow& loss) {
+  if (loss.end < write.start) return false;
+  if (sync == nullptr || sync->start < end_of(write)) return true;
+  return loss.start < (loss.follows_call ? sync->start : sync->end);
+}
+
+/// Whether `call` has certainly changed the key. A store may skip a write that changes nothing.
+bool is_changed_by(std::uint32_t call, const std::vector<Version>& versions) {
+  bool is_written = false;
+  for (const Version& own : versions) {
+    if (own.call != call) continue;
+    const auto is_same = [&](const Version& v) { return v.call < call && have_same_value(v, own); };
+    if (std::ranges::any_of(versions, is_same)) return false;
+    is_written = true;
+  }
+  return is_written;
+}
+
+void narrow_to_outcome(std::uint32_t call, bool has_survived, Space& space) {
+  const auto is_ruled_out = [&](const Version& v) {
+    return has_survived ? v.call < call : v.call == call;
+  };
+  for (auto& [key, cell] : space) {
+    if (cell.versions.size() < 2 || cell.is_unsettled) continue;
+    if (is_changed_by(call, cell.versions) && !std::ranges::all_of(cell.versions, is_ruled_out)) {
+      std::erase_if(cell.versions, is_ruled_out);
+    }
+  }
+}
+
+}  // namespace
+
+UnsyncedCalls unsynced_calls(const History& history, const Contract& contract) {
+  if (!contract.needs_sync || history.faults.empty()) return {};
+  const std::vector<ApiCall>& calls = history.api_calls;
+  UnsyncedCalls found{loss_windows(history, contract), std::vector<bool>(calls.size())};
+  std::map<std::uint32_t, const ApiCall*> next_sync;  // by session
+  for (std::size_t i = calls.size(); i-- > 0;) {
+    const ApiCall& call = calls[i];
+    const ApiVerb verb = call.invocation.verb;
+    // A client whose call fails gets a new connection.
+    const bool reconnects =
+        !contract.is_one_session && (verb == ApiVerb::kReconnect || call.reply.is_unknown());
+    if (verb == ApiVerb::kReopen || reconnects) next_sync.clear();
+    const ApiCall*& sync = next_sync[contract.is_one_session ? 0 : call.client];
+    if (verb == ApiVerb::kSync && call.reply.is_ok()) sync = &call;
+    const bool is_step = call.invocation.on.is_number() && verb <= ApiVerb::kDelete;
+    if (!row_of(verb).writes || is_step) continue;
+    found.undoable[i] = std::ranges::any_of(
+        found.losses, [&](const LossWindow& loss) { return is_at_risk(call, sync, loss); });
+  }
+  return found;
+}
+
+std::optional<History> before_first_loss(const History& history, const Contract& contract) {
+  const UnsyncedCalls unsynced = unsynced_calls(history, contract);
+  if (unsynced.losses.empty()) return std::nullopt;
+  const std::vector<ApiCall>& calls = history.api_calls;
+  std::size_t first = 0;
+  while (first < calls.size() && !(unsynced.may_undo(first) && calls[first].reply.is_ok())) ++first;
+  if (first == calls.size()) return std::nullopt;
+  const Position lost = std::ranges::find_if(unsynced.losses, [&](const LossWindow& loss) {
+                          return loss.end >= calls[first].start;
+                        })->start;
+  std::size_t count = 1;  // no call is open after so many
+  Position until = 0;
+  for (std::size_t i = 0; i < calls.size() && end_of(calls[i]) < lost; ++i) {
+    until = std::max(until, calls[i].end);
+    if (i + 1 == calls.size() || calls[i + 1].start > until) count = i + 1;
+  }
+  History before = history;
+  before.api_calls.resize(count);
+  return before;
+}
+
+void add_missing_versions(const std::vector<Version>& versions, std::vector<Version>& to) {
+  for (const Version& version : versions) {
+    if (std::ranges::find(to, version) == to.end()) to.insert(to.begin(), version);
+  }
+}
+
+bool have_same_value(const Version& one, const Version& other) {
+  using enum Version::Holds;
+  if (one.holds == kAnything || other.holds == kAnything) return true;
+  return one.holds == other.holds && one.value == other.value;
+}
+
+void undo_unsynced(MapState& state) {
+  for (const auto& [place, versions] : state.unsynced) {
+    add_missing_versions(versions, state.spaces[place.first][place.second].versions);
+  }
+  std::erase_if(state.spaces, [](const auto& space) { return space.first.is_number(); });
+  state.cursors.clear();
+}
+
+void narrow_atomic_calls(const std::vector<Version>& before, const std::vector<Version>& after,
+                         Space& space) {
+  const std::uint32_t oldest = std::ranges::min_element(after, {}, &Version::call)->call;
+  const std::uint32_t newest = std::ranges::max_element(after, {}, &Version::call)->call;
+  for (const Version& version : before) {
+    const bool has_survived = oldest == version.call && newest == version.call;
+    if (version.is_of_atomic_call && (has_survived || newest < version.call) &&
+        is_changed_by(version.call, before)) {
+      narrow_to_outcome(version.call, has_survived, space);
+    }
+  }
+}
+
+}  // namespace causalcheck::model
