@@ -83,6 +83,7 @@ causalcheck_add_library(
     api/fault_draws.cc api/fault_draws.h
     api/revisions.cc api/revisions.h
     api/run_kinds.cc api/run_kinds.h
+    api/transaction_draws.cc api/transaction_draws.h
     api/watch_draws.cc api/watch_draws.h
     api/argument_draws.cc api/argument_draws.h
     api/arguments.cc api/arguments.h
@@ -113,6 +114,7 @@ causalcheck_add_library(
     campaign/folder/folder_planner.cc campaign/folder/folder_planner.h
     campaign/folder/folder_scripts.cc campaign/folder/folder_scripts.h
     campaign/scripts/fewer_long_faults.cc campaign/scripts/fewer_long_faults.h
+    campaign/scripts/long_scripts.cc campaign/scripts/long_scripts.h
     campaign/scripts/script_edits.cc campaign/scripts/script_edits.h
     campaign/scripts/script_shrinker.cc campaign/scripts/script_shrinker.h
     campaign/regression/api_calls.cc campaign/regression/api_calls.h

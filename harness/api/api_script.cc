@@ -10,10 +10,12 @@
 #include "checker/model/models.h"
 #include "checker/model/watch_changes.h"
 #include "harness/api/argument_draws.h"
+#include "harness/api/arguments.h"
 #include "harness/api/chain_draws.h"
 #include "harness/api/fault_draws.h"
 #include "harness/api/offer.h"
 #include "harness/api/run_kinds.h"
+#include "harness/api/transaction_draws.h"
 #include "harness/api/watch_draws.h"
 #include "harness/plan/script_rules.h"
 
@@ -33,16 +35,6 @@ constexpr std::size_t kWatchedCallsMax = 60;
 
 bool menu_has(const ApiMenu& menu, ApiVerb verb) {
   return std::ranges::count(menu.methods, verb, &Invocation::verb) > 0;
-}
-
-bool is_timed(ApiVerb verb) {
-  return verb == ApiVerb::kPutExpiring || verb == ApiVerb::kExpire ||
-         verb == ApiVerb::kTimeToLive || verb == ApiVerb::kWait;
-}
-
-bool puts_values(ApiVerb verb) {
-  const ApiVerbRow& row = row_of(verb);
-  return row.writes && row.arguments.find_first_of("vePBT") != std::string_view::npos;
 }
 
 /// Writes the script of one run. Each run has a random part of the methods (swarm testing).
@@ -193,25 +185,26 @@ class ApiScriptMaker {
     choose_spaces();
     // A write that a fault loses shows only if no later one replaces it.
     const bool may_lose_writes = faults_.restarts_process() || faults_.has_long_faults();
-    if (variety_.keys && spaces_.size() == 1 &&
-        draws_.one_in(may_lose_writes ? 3
-                      : overlaps_     ? 12
-                                      : 6)) {
+    const bool is_tree = menu_.contract.is_sorted || menu_has(menu_, ApiVerb::kScan);
+    const std::uint32_t rarity = may_lose_writes ? 3 : overlaps_ ? 12 : is_tree ? 3 : 6;
+    if (variety_.keys && spaces_.size() == 1 && draws_.one_in(rarity)) {
       choose_many_keys(draws_.one_of<6>({20, 20, 40, 40, 80, 160}));
     } else {
       choose_keys(overlaps_);
     }
+    if (variety_.keys && spaces_.size() == 1 && !may_lose_writes) arguments_.try_near_capacity();
     if (variety_.values) arguments_.vary_values();
     if (counts) arguments_.use_counters();
     if (appends) arguments_.use_texts();
     choose_methods([&](ApiVerb verb) {
       if (verb == ApiVerb::kIncrement || verb == ApiVerb::kOperation) return false;
+      if (verb == ApiVerb::kBegin && (counts || spaces_.size() > 1)) return false;
       if (counts && puts_values(verb) && !menu_.pools.puts_counters) return false;
       // A store may keep a counter as a number or as its digits.
       if (counts && (verb == ApiVerb::kPutIf || verb == ApiVerb::kKeysWith)) return false;
       if (verb == ApiVerb::kPutIf && menu_.contract.stores_null) return false;
       if (row_of(verb).arguments == "p" && !has_text_keys()) return false;
-      return row_of(verb).reach != ApiReach::kQueue && (expires || !is_timed(verb)) &&
+      return row_of(verb).reach != ApiReach::kQueue && (expires || !needs_clock(verb)) &&
              (appends || verb != ApiVerb::kAppend);
     });
     for (const Invocation& method : menu_.methods) {
@@ -417,6 +410,12 @@ class ApiScriptMaker {
     const Invocation& method = draw_method();
     if (method.verb == ApiVerb::kAck || method.verb == ApiVerb::kNack) {
       if (!handles_.empty()) end_handle(draws_.below(handles_.size()), method);
+    } else if (method.verb == ApiVerb::kBegin) {
+      if (!faults_.allows_transaction()) return;
+      const std::size_t first = plan_.script.size();
+      add_call(method, client).handle = ++handles_made_;
+      add_transaction_steps(menu_, draws_, arguments_, plan_.script);
+      faults_.after_transaction(first);
     } else if (row_of(method.verb).returns != 'h' || handles_.size() < kOpenHandlesMax) {
       add_drawn_call(method, client);
     }
@@ -504,6 +503,11 @@ class ApiScriptMaker {
     const bool is_focused = !arguments_.keys().empty() && draws_.one_in(2);
     const Invocation* const same = draws_.one_in(2) ? draw_racing_method() : nullptr;
     if (is_focused) arguments_.focus_on(arguments_.key());
+    const bool creates = same != nullptr &&
+                         (same->verb == ApiVerb::kPutIfAbsent || same->verb == ApiVerb::kGetOrPut);
+    if (is_focused && creates && menu_has(menu_, ApiVerb::kDelete)) {
+      add_drawn_call(first_way_of(ApiVerb::kDelete), "A");
+    }
     std::vector<std::size_t> open;
     const auto start = [&](const std::string& client) {
       const Invocation* const method = same != nullptr ? same : draw_racing_method();
@@ -564,7 +568,7 @@ class ApiScriptMaker {
 
 void draw_options(const Datum& offer, Plan& plan) {
   ShapeDraws draws(split_mix(plan.seed) + 10);
-  const std::uint32_t of_four = draws.between(0, 4);
+  const std::uint32_t of_four = draws.one_of<8>({0, 2, 4, 4, 4, 4, 4, 4});
   for (const auto& [name, choices] : offer["options"].members()) {
     const std::uint32_t choice = draws.below(choices.items().size());
     if (draws.between(1, 4) <= of_four && choice != 0) plan.options[name] = choice;

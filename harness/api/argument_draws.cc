@@ -13,6 +13,9 @@ namespace {
 
 constexpr std::array<std::uint32_t, 5> kTimesToLive{10'000, 10'000, 60'000, 60'000, 3'600'000};
 
+constexpr std::size_t kLargeBytesOfARun = 600'000;
+constexpr std::size_t kLargeBytesMin = 100;
+
 /// `text` without its last character.
 std::string shorter_text(const std::string& text) {
   return std::string(utf8_start(text, text.empty() ? 0 : text.size() - 1));
@@ -33,10 +36,30 @@ std::string stem_of_many_keys(const Pools& pools, ShapeDraws& draws) {
   return key.size() > kDigitsMax ? key.substr(0, key.size() - kDigitsMax) : "k";
 }
 
+/// Key `number` of many that are unusual in the way of `family`. Null if it makes no such keys.
+Datum one_of_many(const KeyFamily& family, std::size_t number) {
+  std::string text;
+  if (family.name == "prefixes") {
+    for (; number > 0; number = (number - 1) / 3) text += static_cast<char>('a' + (number - 1) % 3);
+    return text;
+  }
+  if (!family.may_differ && family.name != "binary") return {};
+  const std::string& like = family.keys[number % family.keys.size()].text();
+  if (family.name != "long") return like + std::to_string(number);
+  text = 'k' + std::to_string(number);
+  text.resize(std::max(text.size(), like.size()), 'a');
+  return text;
+}
+
+std::size_t bytes_in(const Datum& value) {
+  return value.text().size() + value["$bytes"].text().size() / 2;
+}
+
 }  // namespace
 
 ArgumentDraws::ArgumentDraws(ShapeDraws& draws, const Datum& offer, const Pools& pools)
     : draws_(draws),
+      sizes_(ShapeDraws(draws).between(0, UINT32_MAX)),
       contract_(offer["contract"]),
       pools_(pools),
       has_delete_(std::ranges::any_of(offer["verbs"].items(), [](const Datum& method) {
@@ -54,9 +77,21 @@ void ArgumentDraws::choose_keys(const KeyFamily& family, std::size_t count) {
       keys_.push_back(are_numbers ? Datum::of_number(static_cast<double>(i))
                                   : Datum(fmt::format("{}{:0{}}", stem, i, width)));
     }
+    const KeyFamily& like = sizes_.pick(pools_.families);
+    if (count > kFewKeysMax && stem == "k" && sizes_.one_in(2) && !one_of_many(like, 1).is_null()) {
+      for (std::size_t i = 0; i < count; ++i) keys_[i] = one_of_many(like, i + 1);
+    }
   }
   shuffle_by(draws_, keys_);
   keys_.resize(std::min(count, keys_.size()));
+}
+
+void ArgumentDraws::try_near_capacity() {
+  const double capacity = contract_["capacity"].number();
+  if (capacity < 1 || capacity >= static_cast<double>(pools_.keys_max)) return;
+  const auto full = static_cast<std::uint32_t>(capacity);
+  if (!sizes_.one_in(2 + full / 16)) return;
+  choose_keys(pools_.families.front(), full + sizes_.one_of<4>({1, 1, 2, 1 + full / 4}));
 }
 
 void ArgumentDraws::vary_values() {
@@ -67,6 +102,22 @@ void ArgumentDraws::vary_values() {
     const bool is_large = one.text().size() + one["$bytes"].text().size() >= 1000;
     if ((has_large || !is_large) && draws_.one_in(is_large ? 3 : 5)) unusual_.push_back(one);
   }
+  if (!sizes_.one_in(keys_.size() > kFewKeysMax ? 8 : 16)) return;
+  std::size_t taken = 0;  // by the store, in one value
+  for (const Datum& one : pools_.unusual_values) taken = std::max(taken, bytes_in(one));
+  large_bytes_ = std::min<std::size_t>({taken, sizes_.one_of<4>({400, 2000, 6000, 30'000}),
+                                        kLargeBytesOfARun / (2 * keys_.size() + 1)});
+  if (large_bytes_ >= kLargeBytesMin) large_values_left_ = kLargeBytesOfARun / large_bytes_;
+}
+
+Datum ArgumentDraws::large_value() {
+  --large_values_left_;
+  const std::size_t bytes = large_bytes_ - sizes_.below(large_bytes_ / 2);
+  const Datum plain = plain_value(contract_, values_);
+  // The filler differs between values, so that a page of another value shows.
+  std::string text = plain.is_text() ? plain.text() : plain["$bytes"].text();
+  text.resize(plain.is_text() ? bytes : 2 * bytes, static_cast<char>('a' + values_ % 6));
+  return plain.is_text() ? Datum(std::move(text)) : plain.with("$bytes", std::move(text));
 }
 
 const Datum& ArgumentDraws::key() {
@@ -102,6 +153,7 @@ Datum ArgumentDraws::value() {
     const bool is_text = contract_["values"].is_null() || contract_["values"] == "text";
     return is_text ? Datum(std::to_string(number)) : Datum::of_number(number);
   }
+  if (large_values_left_ > 0 && !sizes_.one_in(5)) return large_value();
   if (!unusual_.empty() && draws_.one_in(3)) {
     const Datum& one = draws_.pick(unusual_);
     if (!appends_ || one.is_text()) return one;

@@ -23,7 +23,9 @@ class ArgumentDraws {
 
   /// `count` keys of one family. More than it has are numbered.
   void choose_keys(const KeyFamily& family, std::size_t count);
-  /// Some of the unusual values, and repeats of a value.
+  /// Sometimes replaces the keys by a few more than the store's capacity.
+  void try_near_capacity();
+  /// Some of the unusual values, repeats of a value, and sometimes mostly large ones.
   void vary_values();
   /// Values that can be incremented, or appended to.
   void use_counters() { counts_ = true; }
@@ -50,6 +52,7 @@ class ArgumentDraws {
  private:
   [[nodiscard]] Datum argument(char letter, const std::vector<Datum>& before);
   [[nodiscard]] Datum written_value(const Datum& to);
+  [[nodiscard]] Datum large_value();
   [[nodiscard]] Datum bound();
   [[nodiscard]] Datum prefix();
   [[nodiscard]] Datum range(bool has_direction, bool has_limit);
@@ -57,6 +60,7 @@ class ArgumentDraws {
   [[nodiscard]] Datum step(const Datum& on, bool is_of_batch);
 
   ShapeDraws& draws_;
+  ShapeDraws sizes_;  // a second stream, so that sizes and shapes do not change the calls
   const Datum& contract_;
   const Pools& pools_;
   const bool has_delete_;
@@ -68,6 +72,8 @@ class ArgumentDraws {
   Datum focus_{};
   std::array<std::size_t, 6> last_keys_{};  // their places, the latest first
   std::size_t values_ = 0;
+  std::size_t large_bytes_ = 0;  // of each large value, at most
+  std::size_t large_values_left_ = 0;
   std::map<Datum, Datum> written_{};  // the last value of each key, which a putIf may expect
 };
 

@@ -123,6 +123,16 @@ bool moves_cursor(ApiVerb verb) {
   return verb == ApiVerb::kNext || verb == ApiVerb::kPrev || verb == ApiVerb::kSeek;
 }
 
+bool needs_clock(ApiVerb verb) {
+  return verb == ApiVerb::kPutExpiring || verb == ApiVerb::kExpire ||
+         verb == ApiVerb::kTimeToLive || verb == ApiVerb::kWait;
+}
+
+bool puts_values(ApiVerb verb) {
+  const ApiVerbRow& row = row_of(verb);
+  return row.writes && row.arguments.find_first_of("vePBT") != std::string_view::npos;
+}
+
 Datum with_texts(const Datum& datum, const std::function<std::string(const std::string&)>& edit) {
   if (datum.is_text()) return edit(datum.text());
   if (datum.is_list()) {

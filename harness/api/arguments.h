@@ -27,6 +27,10 @@ using DatumEdit = std::function<Datum(const Datum&)>;
 [[nodiscard]] bool lists_rows(ApiVerb verb);
 [[nodiscard]] bool moves_cursor(ApiVerb verb);
 
+/// Whether `verb` has to do with expiry; whether it writes values that it is given.
+[[nodiscard]] bool needs_clock(ApiVerb verb);
+[[nodiscard]] bool puts_values(ApiVerb verb);
+
 /// `datum` with `edit` applied to all texts in it, and to the names of members.
 [[nodiscard]] Datum with_texts(const Datum& datum,
                                const std::function<std::string(const std::string&)>& edit);

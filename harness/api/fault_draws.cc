@@ -48,30 +48,66 @@ void FaultDraws::spread_over(std::size_t calls) {
 void FaultDraws::after_call() {
   if (short_.empty() || !draws_.one_in(calls_per_fault_)) return;
   const ScriptEntry& last = plan_.script.back();
+  if (!last.faults.empty()) return;
   const ApiVerb verb = last.invocation.verb;
   const FaultKind kind = short_.nth(draws_.below(short_.size()));
-  const bool reaches_store = row_of(verb).reach != ApiReach::kNothing || verb == ApiVerb::kMaintain;
+  const bool is_upkeep = verb == ApiVerb::kMaintain || verb == ApiVerb::kSync;
+  const bool reaches_store = row_of(verb).reach != ApiReach::kNothing || is_upkeep;
   if (!reaches_store && !kFaultsOfFolder.contains(kind)) return;
   if (kOnlyOfWrites.contains(kind) && !last.writes()) return;
-  add(kind, kFaultsOfFolder.contains(kind) && !last.writes() && verb != ApiVerb::kMaintain);
+  // A commit that never arrives would leave its transaction open.
+  const bool is_of_disk = kFaultsOfFolder.contains(kind) && menu_.contract.is_in_folder;
+  if (verb == ApiVerb::kCommit && !is_of_disk && kind != FaultKind::kDropAnswer) return;
+  has_late_request_ = has_late_request_ || kOnlyOfWrites.contains(kind);
+  bool is_alone = kFaultsOfFolder.contains(kind) && !last.writes() && !is_upkeep;
+  if (kFaultsOfFolder.contains(kind) && menu_.contract.needs_sync && !draws_.one_in(3)) {
+    add_sync();
+    is_alone = kCuts.contains(kind) && draws_.one_in(2);
+  }
+  add(kind, is_alone);
   if (kFaultsOfFolder.contains(kind)) read_back();
+}
+
+void FaultDraws::after_transaction(std::size_t first) {
+  const FaultSet kinds = short_ & kFaultsOfFolder;
+  const std::size_t calls = plan_.script.size() - first;
+  if (kinds.empty() || !menu_.contract.is_in_folder || draws_.below(calls_per_fault_) >= calls) {
+    return;
+  }
+  const std::size_t place = first + (draws_.one_in(2) ? calls - 1 : draws_.below(calls));
+  add_to(plan_.script[place], kinds.nth(draws_.below(kinds.size())));
+  read_back();
+}
+
+void FaultDraws::add_sync() {
+  std::vector<Invocation> ways = menu_.methods;
+  std::erase_if(ways, [](const Invocation& method) { return method.verb != ApiVerb::kSync; });
+  if (ways.empty() || plan_.script.empty()) return;
+  ScriptEntry sync{.verb = Verb::kInvoke, .invocation = draws_.pick(ways)};
+  sync.client = plan_.script.back().client;
+  plan_.script.push_back(std::move(sync));
 }
 
 void FaultDraws::add_last_cut() {
   const FaultSet cuts = short_ & kCuts;
   if (cuts.empty()) return;
+  if (menu_.contract.needs_sync && !draws_.one_in(3)) add_sync();
   add(cuts.nth(cuts.size() - 1), true);
   read_back();
 }
 
 bool FaultDraws::add_corruption() {
+  if (corrupts_ && menu_.contract.needs_sync) add_sync();
   if (corrupts_) add(FaultKind::kCorruption, true);
   return corrupts_;
 }
 
 void FaultDraws::add(FaultKind kind, bool is_alone) {
   if (is_alone) plan_.script.push_back({.kind = ScriptEntry::Kind::kFault});
-  ScriptEntry& entry = plan_.script.back();
+  add_to(plan_.script.back(), kind);
+}
+
+void FaultDraws::add_to(ScriptEntry& entry, FaultKind kind) {
   entry.faults.push_back({kind, draws_.between(0, 255)});
   if (!kFaultsOfFolder.contains(kind) || !menu_.contract.is_in_folder) return;
   for (std::uint32_t i = 0; i < kDrawsOfACut; ++i) entry.draws.push_back(draws_.below(1U << 20U));
@@ -85,8 +121,10 @@ void FaultDraws::read_back() {
   for (std::size_t i = plan_.script.size(); i-- > read_back_ && keys.size() < kKeysReadBackMax;) {
     const Invocation& call = plan_.script[i].invocation;
     if (!row_of(call.verb).writes || call.verb > ApiVerb::kTransact) continue;
-    static_cast<void>(with_keys(
-        call, [&](const Datum& key) { return keys.emplace(call.on, key).first->second; }));
+    if (std::ranges::count(menu_.pools.rejected_puts, call.arguments) > 0) continue;
+    const Datum space = call.on.is_text() ? call.on : Datum();
+    static_cast<void>(
+        with_keys(call, [&](const Datum& key) { return keys.emplace(space, key).first->second; }));
   }
   for (const auto& [space, key] : keys) {
     plan_.script.push_back(

@@ -24,6 +24,10 @@ class FaultDraws {
   void spread_over(std::size_t calls);
   /// Sometimes gives the last call a fault, and reads the store back after a recovery.
   void after_call();
+  /// False where a request may arrive late, and so in the middle of a transaction.
+  [[nodiscard]] bool allows_transaction() const { return !has_long_faults() && !has_late_request_; }
+  /// Sometimes gives a call of the transaction that begins at the entry `first` a disk fault.
+  void after_transaction(std::size_t first);
   /// A crash or power loss before the last reads.
   void add_last_cut();
   /// Damages a file, if the plan has armed that. Only the reads after ApiVerb::kSettle meet it.
@@ -33,6 +37,8 @@ class FaultDraws {
 
  private:
   void add(FaultKind kind, bool is_alone);
+  void add_to(ScriptEntry& entry, FaultKind kind);
+  void add_sync();
   void read_back();
   void pace();
 
@@ -41,7 +47,8 @@ class FaultDraws {
   Plan& plan_;
   FaultSet short_{};  // those of single calls
   bool corrupts_ = false;
-  std::uint32_t calls_per_fault_ = 1;
+  bool has_late_request_ = false;
+  std::uint32_t calls_per_fault_ = UINT32_MAX;
   std::size_t read_back_ = 0;  // the entries whose keys have been read after a recovery
 };
 

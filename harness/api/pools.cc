@@ -63,6 +63,9 @@ const std::vector<KeyFamily>& key_families() {
         std::string(300, 'a') + 'b'},
        true},
       {"empty", {"", "a", "b"}},
+      {"binary",
+       {"a", std::string("a\0", 2), std::string("a\0\0", 3), std::string("a\0b", 3),
+        std::string(1, '\0'), "\x01", "a\n", "\x7f", "\u07ff"}},
   };
   return kFamilies;
 }
@@ -72,7 +75,7 @@ Pools pools_for(const Datum& offer) {
   const Datum& named = contract["keys"];
   Pools pools{.moves_clock = offer["clock"].is_true()};
   for (const KeyFamily& family : key_families()) {
-    const bool is_default = named.is_null() && family.name != "empty";
+    const bool is_default = named.is_null() && family.name != "empty" && family.name != "binary";
     if (is_default || family.name == "plain" || named.lists(family.name)) {
       pools.families.push_back(family);
     }
@@ -109,7 +112,10 @@ Datum plain_value(const Datum& contract, std::size_t n) {
 
 bool is_plain(const Datum& datum) {
   if (datum.is_number()) return datum.number() >= 1 && datum.number() == std::trunc(datum.number());
-  if (datum.is_object()) return datum["$bytes"].text().starts_with("763");
+  if (datum.is_object()) {
+    const std::string& hex = datum["$bytes"].text();
+    return hex.starts_with("763") && hex.back() <= '9';
+  }
   const std::string_view text = datum.text();
   return !text.empty() && text[0] >= 'a' && text[0] <= 'z' &&
          text.find_first_not_of("0123456789", 1) == std::string_view::npos;

@@ -31,11 +31,15 @@ StoreGuard::StoreGuard(const Datum& offer)
       is_apart_(says_apart(offer)) {}
 
 Result<void> StoreGuard::open_store(const RunInfo& run, const Open& open, const SendCalls& send) {
-  if (known_ != nullptr && run.id == run_id_) {
+  auto* const known =
+      &by_options_[run.api_options.value_or(std::map<std::string, std::uint32_t>())];
+  // All runs of a folder store or a simulation have one id.
+  if (known == known_ && run.id == run_id_) {
     const Result<Datum> opened = open(prefix_);
     return opened.has_error() ? Result<void>(opened.error()) : Result<void>();
   }
-  known_ = &by_options_[run.api_options.value_or(std::map<std::string, std::uint32_t>())];
+  known_ = known;
+  run_id_.clear();
   strayed_.clear();
   decide(run);
   bool is_open = false;
@@ -54,6 +58,7 @@ Result<void> StoreGuard::open_store(const RunInfo& run, const Open& open, const 
   told.offer = scrubbed_offer_;
   offer_of_run_ = told.recorded();
   run_id_ = run.id;
+  transaction_ = {};
   return {};
 }
 
@@ -156,14 +161,17 @@ Result<std::size_t> StoreGuard::make_calls(std::span<ApiCall> calls, const SendC
 
 void StoreGuard::note_keys(const Invocation& sent) {
   if (access_.is_owned || !row_of(sent.verb).writes) return;
+  const Datum space = sent.on.is_text() ? sent.on : Datum();
   static_cast<void>(with_all_keys(sent, access_.offer, [&](const Datum& key) {
-    if (key.text().starts_with(prefix_)) known_->keys.emplace(sent.on, key);
+    if (key.text().starts_with(prefix_)) known_->keys.emplace(space, key);
     return key;
   }));
 }
 
 void StoreGuard::keep_own_part(ApiCall& call) {
   const Invocation& made = call.invocation;
+  if (made.verb == ApiVerb::kBegin) transaction_ = Datum::of_number(made.handle);
+  if (ends_transaction(made.verb)) transaction_ = {};
   if (made.verb == ApiVerb::kSeek) strayed_.erase(made.on);
   if (drop_foreign_rows(call, prefix_)) {
     known_->foreign.sign = "it has shown keys of others";
@@ -195,6 +203,8 @@ Result<void> StoreGuard::verify_counts(std::span<ApiCall> calls, const SendCalls
   }
   std::optional<Invocation> listing = places.empty() ? std::nullopt : access_.listing();
   bool is_verified = std::ranges::count(calls, 0U, &ApiCall::end) == 0;
+  // The listing could wait for an open transaction.
+  if (const std::lock_guard lock(mutex_); !transaction_.is_null()) is_verified = false;
   for (const auto& [client, space] : places) {
     if (!listing || !is_verified) break;
     listing->on = space;
@@ -215,6 +225,9 @@ Result<void> StoreGuard::verify_counts(std::span<ApiCall> calls, const SendCalls
 Result<void> StoreGuard::remove_keys(const SendCalls& send) {
   if (!has_keys()) return {};
   std::vector<Invocation> removals;
+  if (!transaction_.is_null()) {
+    removals.push_back({.verb = ApiVerb::kRollback, .on = std::exchange(transaction_, {})});
+  }
   for (const auto& [space, key] : std::exchange(known_->keys, {})) {
     std::optional<Invocation> removal = access_.removal_of(key);
     if (!removal) break;

@@ -83,6 +83,7 @@ class StoreGuard {
   std::mutex mutex_{};  // during a run it guards `*known_` and the rest
   CallSecrets secrets_{};
   std::set<Datum> strayed_{};  // the cursors that have moved to a foreign row
+  Datum transaction_{};        // the handle of the open one, in a store that is not owned
 };
 
 }  // namespace causalcheck

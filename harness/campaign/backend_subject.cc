@@ -290,7 +290,7 @@ std::optional<std::string> BackendWorker::reduce_failure(RunResult& result) {
   auto spare = std::make_unique<Watched>(*backend_, session_->options, *watches_);
   std::string kind = result.report[Guarantee::kModel].violation.value_or(Violation{}).anomaly;
   const auto fails = [&](const Plan& plan) {
-    if (has_stuck_call_) return false;
+    if (has_stuck_call_ || !bounds.allow(plan.script)) return false;
     std::swap(session_, spare);
     const RunResult tried = trial(plan);
     has_stuck_call_ = abandoned();
@@ -350,12 +350,16 @@ void BackendWorker::learn_cause(Verdict verdict) {
   const bool goes_on =
       verdict != Verdict::kHolds && options_.on_violation == OnViolation::kKeepGoing;
   if (!is_known_crash && !goes_on) return;
+  auto* const program = dynamic_cast<SpeaksExec*>(backend_.get());
   if (verdict == Verdict::kBreaks || is_known_crash) {
+    const bool hangs = program != nullptr &&
+                       std::ranges::any_of(runner().bare_history().api_calls, model::has_hung);
+    if (hangs) program->expect(kHang);
     causes_->learn(
         plan_, [this](const Plan& plan) { return trial(plan).report.verdict == Verdict::kBreaks; });
+    if (hangs) program->expect(kNoFailure);
     return;
   }
-  auto* const program = dynamic_cast<SpeaksExec*>(backend_.get());
   const ApiCall* const failed = model::first_unexplained(runner().bare_history());
   if (program == nullptr || failed == nullptr || !model::is_fatal(*failed)) return;
   program->expect(model::has_hung(*failed) ? kHang : kError);

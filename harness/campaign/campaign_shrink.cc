@@ -93,6 +93,12 @@ Attempt<void> show_both(const CampaignOptions& options, const FoundViolation& fo
   return write_file_atomically(found.folder + "/report.html", html_report(page));
 }
 
+/// Whether a call did not return: of an adapter, which is an error, or of a store in a folder.
+bool is_any_hang(const FoundViolation& found) {
+  const FaultWindow* const failure = found.plan_run ? failure_in(found.plan_run->history) : nullptr;
+  return is_hang(found.fingerprint) || (failure != nullptr && failure->kind == "store-hang");
+}
+
 /// The search for a smaller run of one failure.
 class ShrinkSearch {
  public:
@@ -186,9 +192,10 @@ class ShrinkSearch {
     Result<std::unique_ptr<Backend>> made = options_.make_backend();
     if (!made) return Refusal::because(made.error().text);
     backend_ = made->get();
-    if (auto* const program = dynamic_cast<SpeaksExec*>(backend_); program && found_.is_error) {
+    if (auto* const program = dynamic_cast<SpeaksExec*>(backend_); program != nullptr) {
       using enum SpeaksExec::Expected;
-      program->expect(options_.tries_again && is_hang(wanted_) ? kHang : kError);
+      const bool hangs = options_.tries_again && is_any_hang(found_);
+      if (hangs || found_.is_error) program->expect(hangs ? kHang : kError);
     }
     runner_.emplace(*std::move(made), options_, "shrink");
     return {};
@@ -405,7 +412,7 @@ Attempt<void> shrink_one(const CampaignOptions& options, Backend* backend,
   ShrinkResult& shrunk = confirmed->shrunk;
   std::vector<SimulatedStep> steps;
   if (const std::optional<FreshReplays>& fresh = confirmed->fresh) {
-    if (!confirmed->fails_again() && is_hang(found.fingerprint)) {
+    if (!confirmed->fails_again() && is_any_hang(found)) {
       return not_shrunk("a smaller run had a slow call, but did not hang");
     }
     if (!confirmed->fails_again() && shrunk.fails == shrunk.tries) {

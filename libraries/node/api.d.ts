@@ -45,7 +45,7 @@ export interface Contract {
   consistency?: 'eventual' | 'session' | 'causal' | 'linearizable';
   /** Where causal order holds. */
   scope?: 'key' | 'namespace' | 'all';
-  keys?: 'number' | ('plain' | 'prefixes' | 'numeric' | 'reserved' | 'case' | 'separators' | 'symbols' | 'unicode' | 'long' | 'empty')[];
+  keys?: 'number' | ('plain' | 'prefixes' | 'numeric' | 'reserved' | 'case' | 'separators' | 'symbols' | 'unicode' | 'long' | 'empty' | 'binary')[];
   values?: 'text' | 'json' | 'bytes' | 'number';
   stores_null?: boolean;
   sorted?: boolean;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <utility>
 
 #include "harness/api/arguments.h"
@@ -19,11 +20,40 @@ bool takes_range(const Invocation& call) {
   return letters == "r" || letters == "b" || letters == "d";
 }
 
+/// `kind` is "key " or "value ". Runs make up ever new long values and numbered keys, so all of
+/// those are one feature. Empty for a plain key or value.
+std::string feature_of_argument(std::string_view kind, const Datum& datum) {
+  if (is_plain(datum)) return {};
+  const auto has_it = [&](const KeyFamily& one) { return std::ranges::count(one.keys, datum) > 0; };
+  if (kind == "key " && datum.is_text() && std::ranges::none_of(key_families(), has_it)) {
+    return "key of no family";
+  }
+  const std::string text = brief_text(datum);
+  const bool is_long = kind == "value " && text.find(" bytes)") != std::string::npos;
+  return is_long ? "value (of many bytes)" : std::string(kind) + text;
+}
+
+/// Without its end, a transaction would block the calls after it.
+void drop_transactions_with(const std::string& feature, CallScript& script) {
+  std::set<double> handles;
+  for (const ScriptEntry& entry : script) {
+    const Invocation& call = entry.invocation;
+    const bool begins = call.verb == ApiVerb::kBegin;
+    if ((begins || ends_transaction(call.verb)) && "call " + call.method() == feature) {
+      handles.insert(begins ? call.handle : call.on.number());
+    }
+  }
+  std::erase_if(script, [&handles](const ScriptEntry& entry) {
+    return handles.contains(entry.invocation.handle) ||
+           handles.contains(entry.invocation.on.number());
+  });
+}
+
 std::set<std::string> features_of(const Plan& plan) {
   std::set<std::string> features;
   const auto note = [&features](const char* kind) {
     return [&features, kind](const Datum& datum) {
-      if (!is_plain(datum)) features.insert(kind + brief_text(datum));
+      if (!is_plain(datum)) features.insert(feature_of_argument(kind, datum));
       return datum;
     };
   };
@@ -44,6 +74,7 @@ std::set<std::string> features_of(const Plan& plan) {
 
 Plan without_feature(Plan plan, const std::string& feature) {
   std::erase_if(plan.options, [&](const auto& one) { return "option " + one.first == feature; });
+  drop_transactions_with(feature, plan.script);
   std::erase_if(plan.script, [&](const ScriptEntry& entry) {
     if (!entry.is(Verb::kInvoke)) return false;
     const Invocation& call = entry.invocation;
@@ -51,7 +82,8 @@ Plan without_feature(Plan plan, const std::string& feature) {
         "call " + call.method() == feature || (feature == "namespaces" && call.on.is_text());
     const auto look_for = [&](const char* kind) {
       return [&has_it, &feature, kind](const Datum& datum) {
-        has_it = has_it || (feature.starts_with(kind) && kind + brief_text(datum) == feature);
+        has_it =
+            has_it || (feature.starts_with(kind) && feature_of_argument(kind, datum) == feature);
         return datum;
       };
     };
@@ -71,16 +103,17 @@ Plan without_feature(Plan plan, const std::string& feature) {
 
 /// `plan` with a plain key or value for the unusual one that `feature` names, so that the calls on
 /// it stay. Other features go with their calls.
-Plan with_plain_feature(Plan plan, const std::string& feature, std::size_t number) {
+Plan with_plain_feature(Plan plan, const std::string& feature, std::size_t& number) {
   const bool is_key = feature.starts_with("key ");
   if (!is_key && !feature.starts_with("value ")) return without_feature(std::move(plan), feature);
-  const std::string text = feature.substr(feature.find(' ') + 1);
+  std::map<Datum, std::size_t> numbers;
   const auto edit = [&](const Datum& datum) {
-    if (brief_text(datum) != text) return datum;
+    if (feature_of_argument(is_key ? "key " : "value ", datum) != feature) return datum;
+    if (!numbers.contains(datum)) numbers[datum] = ++number;
     const char* const type = datum.is_number()           ? "number"
                              : datum["$bytes"].is_text() ? "bytes"
                                                          : "text";
-    return plain_value(Datum::of_object({{"values", type}}), kScriptEntriesMax + number);
+    return plain_value(Datum::of_object({{"values", type}}), kScriptEntriesMax + numbers[datum]);
   };
   for (ScriptEntry& entry : plan.script) {
     entry.invocation = (is_key ? with_keys : with_values)(std::move(entry.invocation), edit);
@@ -152,7 +185,7 @@ std::optional<std::string> KnownCauses::learn(Plan failing,
     tried = features_of(failing);
     for (const std::string& feature : tried) {
       if (std::chrono::steady_clock::now() > until) return std::nullopt;
-      if (!take(with_plain_feature(failing, feature, ++number)))
+      if (!take(with_plain_feature(failing, feature, number)))
         take(with_plain_calls(failing, feature));
     }
   }

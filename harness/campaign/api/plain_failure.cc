@@ -38,6 +38,26 @@ std::vector<CallScript> with_gets_for_last_call(const CallScript& script) {
   return {std::move(reading)};
 }
 
+/// A wrong state may show only many calls later, and in another way each time. This reads the keys
+/// so far after each write, and leaves out the last call.
+std::vector<CallScript> with_gets_after_writes(const CallScript& script) {
+  constexpr std::size_t kCallsMax = 40;
+  if (script.size() > kCallsMax) return {};
+  CallScript reading;
+  std::set<Datum> keys;
+  for (std::size_t i = 0; i + 1 < script.size(); ++i) {
+    const Invocation& call = script[i].invocation;
+    if (call.verb == ApiVerb::kOperation || call.on.is_text()) return {};
+    reading.push_back(script[i]);
+    if (!script[i].writes() || call.verb > ApiVerb::kDeletePrefix || !call.on.is_null()) continue;
+    if (row_of(call.verb).reach == ApiReach::kKey) keys.insert(call.arguments.at(0));
+    for (const Datum& key : keys) {
+      reading.emplace_back(script[i]).invocation = {ApiVerb::kGet, {}, Datum::of_list({key})};
+    }
+  }
+  return {std::move(reading)};
+}
+
 }  // namespace
 
 Plan in_sequence_up_to_failure(Plan plan, const History& history) {
@@ -46,7 +66,8 @@ Plan in_sequence_up_to_failure(Plan plan, const History& history) {
   plan.faults.clear();
   for (std::size_t i = 1; i <= last; ++i) {
     const ApiCall& call = history.api_calls[i];
-    if (i < last && !call.reply.is_ok()) continue;
+    const bool is_step = call.invocation.on.is_number() || call.invocation.verb == ApiVerb::kBegin;
+    if (i < last && !call.reply.is_ok() && !is_step) continue;
     plan.script.push_back({.verb = Verb::kInvoke, .invocation = call.invocation});
     plan.script.back().client = client_label(call.client);
   }
@@ -60,11 +81,13 @@ Plan plainest_failure(Plan plan, const std::function<bool(const Plan&)>& fails) 
   const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(10);
   int trials = 0;
   const auto try_first = [&](std::vector<CallScript> scripts) {
-    if (scripts.empty() || scripts.front().empty()) return;
+    if (scripts.empty() || scripts.front().empty()) return false;
     ++trials;
     Plan candidate = plan;
     candidate.script = std::move(scripts.front());
-    if (fails(candidate)) plan = std::move(candidate);
+    if (!fails(candidate)) return false;
+    plan = std::move(candidate);
+    return true;
   };
   const auto size = [&] {
     return trials < kTrialsMax && std::chrono::steady_clock::now() < until ? plan.script.size() : 0;
@@ -78,7 +101,11 @@ Plan plainest_failure(Plan plan, const std::function<bool(const Plan&)>& fails) 
     }
   };
   drop_calls();
-  try_first(with_gets_for_last_call(plan.script));
+  try_first(without_transactions(plan.script));
+  if (!try_first(with_gets_after_writes(plan.script))) {
+    try_first(with_gets_for_last_call(plan.script));
+  }
+  trials = std::min(trials, kTrialsMax / 2);
   drop_calls();
   try_first(with_plain_api_keys(plan.script));
   try_first(with_plain_api_values(plan.script));

@@ -168,6 +168,10 @@ class Survey {
   static bool is_refused(const ApiCall& call) { return is_clean_refusal(call) || is_untried(call); }
   void leave_out(const std::string& what, const ApiCall& refused) {
     has_refused_ = true;
+    if (refused.invocation.verb == ApiVerb::kPut &&
+        refused.reply.status == ApiReply::Status::kRejected) {
+      pools_.rejected_puts.push_back(refused.invocation.arguments);
+    }
     pools_.left_out.try_emplace(
         what, refused.start == 0 ? refused.reply.result.text() : failed_call_text(refused));
   }

@@ -23,6 +23,8 @@ constexpr Syntax kReopen{"store = await open()", "store = open_store()", "store 
 constexpr Syntax kKeep{"keep({})", "keep({})", "{}"};
 constexpr Syntax kCursor{"cursor({})", "cursor({})", "{}"};
 constexpr Syntax kClose{"await close({})", "close({})", "{} = {{}}"};
+constexpr Syntax kAtEnd{"keep({{close: async () => {}}})", R"(keep({{"close": lambda: {}}}))",
+                        "const std::shared_ptr<void> ending(nullptr, [&](void*) {{ {}; }})"};
 constexpr Syntax kData{"await data({})", "data({})", "{}"};
 constexpr Syntax kRows{"await data({})", "rows({})", "{}"};
 constexpr Syntax kBoolean{"Boolean({})", "bool({})", "{}"};
@@ -241,6 +243,7 @@ class Writer {
   void add_call(const ApiCall& call) {
     const Invocation& made = call.invocation;
     if (made.verb == ApiVerb::kReopen) return add_reopening();
+    if (made.verb == ApiVerb::kBegin) return add_beginning(call);
     if (row_of(made.verb).returns == 'h') {
       const std::string opened = expression(call);
       handles_[made.handle] = define(
@@ -249,6 +252,20 @@ class Writer {
       // A listing may do its work only when it is read.
       add(row_of(made.verb).returns == 'l' ? result_of(call) : expression(call));
     }
+    if (ends_transaction(made.verb) && language_ == TestLanguage::kCpp) {
+      add(as(kClose, handles_[made.on.number()]));
+    }
+  }
+
+  // A store may not close while a transaction is open.
+  void add_beginning(const ApiCall& call) {
+    const Datum handle = Datum::of_number(call.invocation.handle);
+    handles_[handle.number()] = define("transaction", expression(call));
+    for (const std::vector<ApiCall>& stage : test_.stages) {
+      const Invocation& other = stage.front().invocation;
+      if (other.on == handle && ends_transaction(other.verb)) return;
+    }
+    add(as(kAtEnd, expression({{.verb = ApiVerb::kRollback, .on = handle}})));
   }
 
   void add_reopening() {

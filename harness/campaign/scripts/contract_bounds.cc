@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "checker/model/model.h"
+#include "checker/model/open_transactions.h"
 #include "harness/api/arguments.h"
 #include "harness/api/pools.h"
 
@@ -76,9 +77,22 @@ ContractBounds::ContractBounds(const History& original)
     : offer_(original.api_calls.empty() ? Datum() : original.api_calls.front().reply.result),
       has_declared_types_(has_declared_types(original)) {}
 
+bool ContractBounds::allow(const CallScript& script) const {
+  model::TransactionRule rule(offer_["contract"]["isolated"].is_true());
+  for (const ScriptEntry& entry : script) {
+    if (entry.is(Verb::kInvoke) && !rule.admits(entry.invocation)) return false;
+    for (const ScriptFault& fault : entry.faults) {
+      const bool kills = fault.kind == FaultKind::kCrash || fault.kind == FaultKind::kPowerLoss;
+      if (kills && offer_["folder"].is_true()) rule.restart();
+    }
+  }
+  return true;
+}
+
 bool ContractBounds::contain(const History& candidate) const {
   if (candidate.api_calls.empty()) return true;
   const Datum& offer = candidate.api_calls.front().reply.result;
+  if (model::call_beside_transaction(candidate) != nullptr) return false;
   const bool needs_types = has_declared_types_ || offer["contract"] != offer_["contract"];
   if (needs_types && !has_declared_types(candidate)) return false;
   if (offer["contract"]["atomic"] != offer_["contract"]["atomic"]) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "checker/history.h"
+#include "harness/plan/call_script.h"
 
 namespace causalcheck {
 
@@ -14,6 +15,8 @@ class ContractBounds {
 
   /// Whether the calls of `candidate` are legal for the store that it opened.
   [[nodiscard]] bool contain(const History& candidate) const;
+  /// False if `script` makes a call that could wait for an open transaction, and must not be run.
+  [[nodiscard]] bool allow(const CallScript& script) const;
 
  private:
   Datum offer_{};                   // of the original

@@ -8,6 +8,7 @@
 #include "harness/campaign/scripts/drop_elements.h"
 #include "harness/campaign/scripts/fewer_long_faults.h"
 #include "harness/campaign/scripts/guesses.h"
+#include "harness/campaign/scripts/long_scripts.h"
 #include "harness/campaign/scripts/script_edits.h"
 #include "harness/campaign/scripts/simpler_invocations.h"
 #include "harness/campaign/scripts/simpler_scripts.h"
@@ -53,6 +54,7 @@ class ScriptShrinker {
       if (!trials_.attempt_rare(up_to_failure(whole), 0.5) && !trials_.attempt_rare(whole, 1))
         return false;
     }
+    shrink_long_script(script(), [this](const CallScript& one) { return trials_.attempt(one); });
     // A large race resists deletion. Its core may not, once delays have made it certain.
     reduce(0.5);
     if (script().size() > kSmallScript && !trials_.is_steady()) guess_with_delays();
@@ -118,12 +120,14 @@ class ScriptShrinker {
       trials_.attempt(up_to_failure(script()));
       if (size() > kSmallScript) drop_clients();
       drop_stretches(size, [&](std::size_t first, std::size_t count) {
+        if (is_sliver_of_fill(script(), first, count)) return;
         trials_.attempt(without(script(), first, count));
       });
       for (std::size_t place = size(); place-- > 0;) {
         while (place < size() && first_of(smaller_at(script(), place))) {
         }
       }
+      if (size() > 0) first_of(without_transactions(script()));
       drop_long_fault();
       if (before != script() || size() > kReadableScript) continue;
       // Local minima: calls on two keys may do on one, and a get may do for a put.

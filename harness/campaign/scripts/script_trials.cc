@@ -176,7 +176,7 @@ bool ScriptTrials::attempt(const Plan& base, const CallScript& script, std::uint
 
 bool ScriptTrials::attempt_steady(const CallScript& script, std::uint32_t times) {
   const Plan plan = plan_of(base_, script);
-  if (is_spent() || !validate(plan)) return false;
+  if (is_spent() || !symptom_.is_possible_in(script) || !validate(plan)) return false;
   ++candidates_;
   for (std::uint32_t i = 0; i < times; ++i) {
     if (!fails(plan)) return false;

@@ -1,8 +1,11 @@
 #include "harness/campaign/scripts/simpler_invocations.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cmath>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -28,8 +31,10 @@ Invocation with_argument(Invocation call, std::size_t place, Datum argument) {
 void add_shorter_lists(const Invocation& call, std::vector<Invocation>& all) {
   const std::vector<Datum>& items = call.arguments.at(0).items();
   for (std::size_t stride = items.size() / 2; stride > 0; stride /= 2) {
-    if (items.size() / stride > 2 * kItemsTriedSingly) return;
-    for (std::size_t first = 0; first < items.size(); first += stride) {
+    // Small parts go only from the end, which finds the length that the failure needs.
+    const bool is_small = items.size() / stride > 2 * kItemsTriedSingly;
+    for (std::size_t first = is_small ? items.size() - stride : 0; first < items.size();
+         first += stride) {
       std::vector<Datum> rest = items;
       const auto from = rest.begin() + static_cast<std::ptrdiff_t>(first);
       rest.erase(from, from + static_cast<std::ptrdiff_t>(std::min(stride, items.size() - first)));
@@ -40,9 +45,10 @@ void add_shorter_lists(const Invocation& call, std::vector<Invocation>& all) {
 
 std::vector<Datum> distinct_in(const CallScript& script, Renaming each) {
   std::vector<Datum> all;
+  std::set<Datum> seen;
   for (const ScriptEntry& entry : script) {
-    static_cast<void>(each(entry.invocation, [&all](const Datum& one) {
-      if (std::ranges::count(all, one) == 0) all.push_back(one);
+    static_cast<void>(each(entry.invocation, [&](const Datum& one) {
+      if (seen.insert(one).second) all.push_back(one);
       return one;
     }));
   }
@@ -123,9 +129,11 @@ std::vector<CallScript> with_plain_api_keys(const CallScript& script) {
   std::vector<Datum> keys = distinct_in(script, &with_keys);
   std::sort(keys.begin(), keys.end());
   std::map<Datum, Datum> names;
-  for (std::size_t i = 0; i < keys.size() && keys.size() <= kLetters; ++i) {
-    names[keys[i]] = keys[i].is_number() ? Datum::of_number(static_cast<double>(i + 1))
-                                         : Datum(std::string(1, static_cast<char>('a' + i)));
+  const std::size_t digits = std::to_string(keys.size()).size();
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    names[keys[i]] = keys[i].is_number()      ? Datum::of_number(static_cast<double>(i + 1))
+                     : keys.size() > kLetters ? Datum(fmt::format("k{:0{}}", i + 1, digits))
+                                              : Datum(std::string(1, static_cast<char>('a' + i)));
   }
   return renamings(script, &with_keys, names);
 }
@@ -155,6 +163,26 @@ std::vector<CallScript> with_smaller_numbers(const CallScript& script, const Dat
             with_argument(call, i, Datum::of_number(given - static_cast<double>(step)));
       }
     }
+  }
+  return all;
+}
+
+std::vector<CallScript> without_transactions(const CallScript& script) {
+  const auto unwrap = [](const Datum& handle, CallScript& calls) {
+    std::erase_if(calls, [&](const ScriptEntry& entry) {
+      const Invocation& call = entry.invocation;
+      return call.handle == handle.number() || (call.verb == ApiVerb::kCommit && call.on == handle);
+    });
+    for (ScriptEntry& entry : calls) {
+      if (entry.invocation.on == handle) entry.invocation.on = {};
+    }
+  };
+  std::vector<CallScript> all;
+  for (const ScriptEntry& entry : script) {
+    if (entry.invocation.verb != ApiVerb::kCommit) continue;
+    if (all.empty()) all.push_back(script);
+    unwrap(entry.invocation.on, all.front());
+    if (all.size() <= kItemsTriedSingly) unwrap(entry.invocation.on, all.emplace_back(script));
   }
   return all;
 }

@@ -17,6 +17,8 @@ namespace causalcheck {
 [[nodiscard]] std::vector<CallScript> with_plain_api_keys(const CallScript& script);
 /// The same for values, in the order of their first use.
 [[nodiscard]] std::vector<CallScript> with_plain_api_values(const CallScript& script);
+/// `script` with the steps of all committed transactions, then of each, as calls of the store.
+[[nodiscard]] std::vector<CallScript> without_transactions(const CallScript& script);
 /// `script` with the handles 1, 2, ...
 [[nodiscard]] CallScript with_first_handles(CallScript script);
 

@@ -153,6 +153,7 @@ std::string Symptom::fingerprint_in(const Report& report) const {
 }
 
 bool Symptom::is_possible_in(const CallScript& script) const {
+  if (!bounds_.allow(script)) return false;
   if (group_ != Group::kWriteIsNotThere) return !script.empty();
   return script.size() > 1 && std::ranges::any_of(script, &ScriptEntry::writes);
 }
