@@ -21,6 +21,11 @@ using OrderedCursor = std::function<Datum(CursorMove move, const std::string& ke
 [[nodiscard]] ApiTable ordered_reads(std::function<Datum(const std::string& key)> get,
                                      const std::function<OrderedCursor()>& open_cursor);
 
+/// The contract's `durability`, as an option: whether each write syncs, or only `sync` does.
+[[nodiscard]] inline Datum draw_durability(ApiEnvironment& environment) {
+  return environment.draw("durability", {"write", "sync"});
+}
+
 // The rest is for LevelDB and RocksDB, which have the same methods.
 
 template <class Status>
@@ -56,13 +61,14 @@ ApiTable level_read_verbs(const std::shared_ptr<Db>& db, const ReadOptions& opti
 }
 
 template <class Batch, class ReadOptions, class WriteOptions, class Db>
-ApiTable level_verbs(const std::shared_ptr<Db>& db) {
+ApiTable level_verbs(const std::shared_ptr<Db>& db, const Datum& durability = "write") {
   using Arguments = ApiTable::Arguments;
   ReadOptions read;
   read.verify_checksums = true;
   WriteOptions write;
-  write.sync = true;
+  write.sync = durability == "write";
   ApiTable table = level_read_verbs(db, read);
+  table.contract = table.contract.with("durability", durability);
   table.verbs["put"] = [db, write](const Arguments& a) {
     return level_checked(db->Put(write, a[0].text(), a[1].text()));
   };

@@ -40,6 +40,10 @@ struct LmdbView {
         given.is_null() ? mdb_del(transaction.get(), lmdb->dbi(), &key, nullptr)
                         : mdb_put(transaction.get(), lmdb->dbi(), &key, &value, flags)));
   }
+  Datum commit() {
+    if (const auto done = transaction.commit(); !done) throw std::runtime_error(done.error().text);
+    return {};
+  }
 
   const std::shared_ptr<LmdbEnvironment> lmdb;
   LmdbTransaction transaction;
@@ -76,11 +80,25 @@ ApiTable lmdb_reads(const std::function<std::shared_ptr<LmdbView>()>& view) {
   return table;
 }
 
+/// It is aborted when the table is destroyed, which follows its rollback.
+ApiTable lmdb_transaction(const std::shared_ptr<LmdbView>& view) {
+  using Arguments = ApiTable::Arguments;
+  ApiTable table = lmdb_reads([view] { return view; });
+  table.verbs["put"] = [view](const Arguments& a) { return view->write(a[0], a[1]); };
+  table.verbs["delete"] = [view](const Arguments& a) { return view->write(a[0], {}); };
+  table.verbs["commit"] = [view](const Arguments&) { return view->commit(); };
+  table.verbs["rollback"] = [](const Arguments&) { return Datum(); };
+  return table;
+}
+
 }  // namespace
 
 ApiTable lmdb_api(ApiEnvironment& environment) {
   using Arguments = ApiTable::Arguments;
-  Result<std::unique_ptr<LmdbEnvironment>> opened = LmdbEnvironment::open(environment.folder(), 0);
+  // With MDB_NOMETASYNC a crash may undo the last transaction, and leaves the database intact.
+  const Datum durability = draw_durability(environment);
+  Result<std::unique_ptr<LmdbEnvironment>> opened =
+      LmdbEnvironment::open(environment.folder(), durability == "sync" ? 1 : 0);
   if (opened.has_error()) throw std::runtime_error(opened.error().text);
   const std::shared_ptr<LmdbEnvironment> lmdb = *std::move(opened);
   const auto now = [lmdb] { return std::make_shared<LmdbView>(lmdb, MDB_RDONLY); };
@@ -88,12 +106,18 @@ ApiTable lmdb_api(ApiEnvironment& environment) {
     return [lmdb, change](const Arguments& a) {
       LmdbView view(lmdb, 0);
       Datum result = change(view, a);
-      if (const auto done = view.transaction.commit(); !done)
-        throw std::runtime_error(done.error().text);
+      view.commit();
       return result;
     };
   };
   ApiTable table = lmdb_reads(now);
+  table.contract = table.contract.with("durability", durability);
+  table.verbs["sync"] = [lmdb](const Arguments&) {
+    return Datum::of_boolean(lmdb_checked(mdb_env_sync(lmdb->env(), 1)));
+  };
+  table.opens["begin"] = [lmdb](const Arguments&) {
+    return lmdb_transaction(std::make_shared<LmdbView>(lmdb, 0));
+  };
   table.opens["snapshot"] = [now](const Arguments&) {
     return lmdb_reads([view = now()] { return view; });
   };

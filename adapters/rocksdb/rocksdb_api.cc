@@ -55,8 +55,9 @@ ApiTable rocksdb_api(ApiEnvironment& environment) {
   std::unique_ptr<rocksdb::DB> opened;
   level_checked(open_rocksdb_into(opened, options, environment.folder()));
   const std::shared_ptr<rocksdb::DB> db = std::move(opened);
-  ApiTable table =
-      level_verbs<rocksdb::WriteBatch, rocksdb::ReadOptions, rocksdb::WriteOptions>(db);
+  ApiTable table = level_verbs<rocksdb::WriteBatch, rocksdb::ReadOptions, rocksdb::WriteOptions>(
+      db, draw_durability(environment));
+  table.verbs["sync"] = [db](const Arguments&) { return level_checked(db->SyncWAL()); };
   table.verbs["getMany"] = [db](const Arguments& a) { return rocksdb_get_many(*db, a[0].items()); };
   table.verbs["deleteRange"] = [db](const Arguments& a) { return rocksdb_delete_range(*db, a[0]); };
   table.verbs["maintain.flush"] = [db](const Arguments&) {

@@ -79,6 +79,26 @@ Datum sql_scan(const SqliteConnection& db, const Datum& range) {
                   range["limit"].is_number() ? range["limit"].number() : -1));
 }
 
+/// After some errors SQLite has rolled back by itself.
+Datum sql_rollback(const SqliteConnection& db) {
+  return sqlite3_get_autocommit(db.get()) == 0 ? sql_rows(db, "ROLLBACK") : Datum();
+}
+
+/// `table` has the verbs of the connection, which then act inside the transaction.
+ApiTable sql_begin(const std::shared_ptr<SqliteConnection>& db, ApiTable table) {
+  sql_rows(*db, "BEGIN");
+  table.verbs["rollback"] = [db](const SqlValues&) { return sql_rollback(*db); };
+  table.verbs["commit"] = [db](const SqlValues&) {
+    try {
+      return sql_rows(*db, "COMMIT");
+    } catch (const std::exception&) {
+      sql_rollback(*db);
+      throw;
+    }
+  };
+  return table;
+}
+
 Datum sql_transaction(SqliteConnection& db, const std::vector<Datum>& steps) {
   std::vector<Datum> results;
   results.reserve(steps.size());
@@ -92,7 +112,7 @@ Datum sql_transaction(SqliteConnection& db, const std::vector<Datum>& steps) {
     }
     sql_rows(db, "COMMIT");
   } catch (const std::exception&) {
-    if (sqlite3_get_autocommit(db.get()) == 0) sql_rows(db, "ROLLBACK");
+    sql_rollback(db);
     throw;
   }
   return Datum::of_list(std::move(results));
@@ -134,6 +154,9 @@ ApiTable sqlite_api(ApiEnvironment& environment) {
     return sql_in_range(*db, "DELETE", a[0]);
   };
   table.verbs["transact"] = [db](const SqlValues& a) { return sql_transaction(*db, a[0].items()); };
+  table.opens["begin"] = [db, verbs = table.verbs](const SqlValues&) {
+    return sql_begin(db, {verbs});
+  };
   return table;
 }
 

@@ -34,10 +34,10 @@ NOT_IN_CPP = ("connect", "cluster", "plain", "simulate")
 QUEUE = ["enqueue", "dequeue", "ack", "nack", "length"]
 # What a store offers for a row, if that is not the row alone; and how a summary may name it.
 OFFERS = {**dict.fromkeys(QUEUE, QUEUE), **{move: ["cursor"] for move in ("next", "prev", "seek")},
-          "timeToLive": ["timeToLive", "putExpiring"]}
+          "timeToLive": ["timeToLive", "putExpiring"], "commit": ["begin"], "rollback": ["begin"]}
 NAMES = {**dict.fromkeys(("next", "prev", "seek"), "cursor"), "way": "has", "option": "has|mode=other", "operation": "operations?",
          "expire": "expire|expiry", "putExpiring": "putExpiring|expiry", "putIf": "putIf|compare-and-set",
-         "getMany": "getMany|multi-key-read", "transact": "transact(ion)?"}
+         "getMany": "getMany|multi-key-read", "transact": "transact(ion)?", "commit": "begin", "rollback": "begin"}
 
 # The data stay in the adapter. The nodes are there to be hit.
 NODE = "import socket, sys\nserver = socket.create_server((sys.argv[1], 7411))\nwhile True: server.accept()[0].close()"

@@ -183,6 +183,7 @@ struct StoreCall {
         return Datum::of_list(std::move(found));
       }
       case kMaintain:
+      case kSync:
       case kInvariant:
         return Datum::of_boolean(true);
       default:
@@ -250,6 +251,8 @@ class MatrixStore : public std::enable_shared_from_this<MatrixStore> {
         return std::make_shared<MatrixStore>(MatrixCell{.rows = {"operation"}}, self->environment_)
             ->table();
       };
+    } else if (verb == kBegin) {
+      table.opens[row] = [self](const Items&) { return self->transaction(); };
     } else if (opens_watch(verb)) {
       table.watches[row] = [self, verb](const std::string& target, const ApiTable::Notify& notify,
                                         std::int64_t) { return self->watch(verb, target, notify); };
@@ -262,12 +265,31 @@ class MatrixStore : public std::enable_shared_from_this<MatrixStore> {
     }
   }
 
+  ApiTable transaction() {
+    const auto own = std::make_shared<std::map<Datum, Datum>>();
+    ApiTable open;
+    open.verbs["put"] = [own](const Items& given) { return (*own)[given[0]] = given[1]; };
+    open.verbs["delete"] = [own](const Items& given) { return (*own)[given[0]] = Datum(); };
+    open.verbs["get"] = [own, get = method("begin", kGet)](const Items& given) {
+      return own->contains(given[0]) ? own->at(given[0]) : get(given);
+    };
+    open.verbs["commit"] = [own, put_many = method("commit", kPutMany)](const Items&) {
+      Items pairs;
+      pairs.reserve(own->size());
+      for (const auto& [key, value] : *own) pairs.push_back(Datum::of_list({key, value}));
+      return put_many({Datum::of_list(std::move(pairs))});
+    };
+    open.verbs["rollback"] = [](const Items&) { return Datum(); };
+    if (cell_.wrong == "rollback") open.verbs["rollback"] = open.verbs["commit"];
+    return open;
+  }
+
   std::function<Datum(const Items&)> method(const std::string& row, ApiVerb verb,
                                             const std::string& space = {}) {
     const bool is_wrong = row == cell_.wrong;
     if (is_wrong && verb == kInvariant)
       return [](const Items&) { return Datum::of_boolean(false); };
-    if (is_wrong && verb == kMaintain) return method("clear", kClear);
+    if (is_wrong && (verb == kMaintain || verb == kSync)) return method("clear", kClear);
     if (is_wrong && verb == kAck) {
       return [ack = method("right ack", kAck), nack = method("nack", kNack), acks = 0](
                  const Items& given) mutable { return ++acks % 2 == 1 ? nack(given) : ack(given); };

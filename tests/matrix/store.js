@@ -67,6 +67,7 @@ function verbsOf(state, space = '') {
               ...(['seek', 'next', 'prev'].includes(wrong) && {[wrong]: () => null})};
     },
     maintain: () => wrong === 'maintain' && data.clear(),
+    sync: () => wrong === 'sync' && data.clear(),
     invariant: () => wrong !== 'invariant',
     enqueue: (value) => state.queue.push(value),
     dequeue: () => waiting().slice(0, 1).map((value) => (state.taken.add(value), {value}))[0],
@@ -110,6 +111,13 @@ function keepIn(folder, state) {
   };
 }
 
+function transactionOn(get, batch) {
+  const own = new Map(), put = (key, value = null) => own.set(key, value);
+  const end = (applies) => () => applies && batch(Array.from(own, ([key, value]) => ({key, value})));
+  return {put, delete: put, get: (key) => (own.has(key) || wrong === 'begin' ? own.get(key) : get(key)),
+          commit: end(wrong !== 'commit'), rollback: end(wrong === 'rollback')};
+}
+
 function make(environment) {
   const state = newState(), known = verbsOf(newState());
   const persistent = host === 'folder' || rows.includes('reopen');
@@ -117,12 +125,13 @@ function make(environment) {
   const isDrawn = !rows.includes('option') || !environment || environment.draw('mode', ['usual', 'other']) === 'other';
   const method = (name, space) => {
     if (!known[name]) throw new Error(`add ${name} to ${__filename}`);
-    const goesAstray = (space ? 'namespace' : name) === wrong && isDrawn && !['maintain', 'ack'].includes(name);
+    const goesAstray = (space ? 'namespace' : name) === wrong && isDrawn && !['maintain', 'sync', 'ack'].includes(name);
     const call = (...given) => [verbsOf(goesAstray ? newState() : state, space)[name](...given), save()][0];
     return host === 'concurrent' ? async (...given) => call(...await given) : call;
   };
   const special = {
     way: () => ({has: {first: method('has'), second: method('way')}}),
+    begin: () => ({begin: () => transactionOn(method('get'), method('batch'))}),
     option: () => ({has: method('option')}),
     reopen: () => !environment && {reopen: () => wrong === 'reopen' && state.spaces.clear()},
     namespace: () => ({namespace: (space) => ({put: method('put', space), get: method('get', space)})}),

@@ -117,6 +117,7 @@ def verbs_of(state, space=""):
         "snapshot": lambda: {"get": dict(scan()).get},
         "cursor": lambda: cursor_over(scan()),
         "maintain": lambda: WRONG == "maintain" and data.clear(),
+        "sync": lambda: WRONG == "sync" and data.clear(),
         "invariant": lambda: WRONG != "invariant",
         "watch": lambda key, notify: watch(key.__eq__, notify),
         "watch_prefix": lambda prefix, notify: watch(lambda key: key.startswith(prefix), notify),
@@ -158,6 +159,13 @@ def keep_in(folder, state):
     return save
 
 
+def transaction_on(get, put_many):
+    own = {}
+    return {"put": own.__setitem__, "delete": lambda key: own.update({key: None}),
+            "get": lambda key: own.get(key) if key in own or WRONG == "begin" else get(key),
+            "commit": lambda: WRONG != "commit" and put_many(own.items()), "rollback": lambda: WRONG == "rollback" and put_many(own.items())}
+
+
 def make(env=None):
     state, lock, known = new_state(), threading.RLock(), verbs_of(new_state())
     persistent = HOST == "folder" or "reopen" in ROWS
@@ -166,7 +174,7 @@ def make(env=None):
 
     def method(name, space=""):
         assert name in known, f"add {name} to {__file__}"
-        goes_astray = ("namespace" if space else name) == WRONG and is_drawn and name not in ("maintain", "ack")
+        goes_astray = ("namespace" if space else name) == WRONG and is_drawn and name not in ("maintain", "sync", "ack")
 
         def call(*given):
             with lock:
@@ -181,6 +189,7 @@ def make(env=None):
         return old
 
     special = {"way": {"has": {"first": method("has"), "second": method("way")}},
+               "begin": {"begin": lambda: transaction_on(method("get"), method("put_many"))},
                "option": {"has": method("option")},
                "reopen": {} if env else {"reopen": lambda: WRONG == "reopen" and state.spaces.clear()},
                "namespace": {"namespace": lambda space: {"put": method("put", space), "get": method("get", space)}},
