@@ -54,5 +54,17 @@ else()
   _causalcheck_name_files(redis_bench.cc)
 endif()
 
+# For scripts/mutant-benchmark, which preloads each mutant in place of the shared library.
+if(TARGET causalcheck::folder AND TARGET rapidcheck)
+  add_library(shared_engine SHARED ${PROJECT_SOURCE_DIR}/examples/engine/engine.cc)
+  target_include_directories(shared_engine PUBLIC ${PROJECT_SOURCE_DIR})
+  target_compile_features(shared_engine PUBLIC cxx_std_20)
+  causalcheck_add_program(NAME engine_table SOURCES mutants/engine_table.cc DEPS causalcheck::folder shared_engine)
+  causalcheck_add_program(NAME engine_rapidcheck SOURCES mutants/engine_rapidcheck.cc DEPS rapidcheck shared_engine)
+  add_custom_target(mutant_programs DEPENDS engine_table engine_rapidcheck)
+else()
+  _causalcheck_name_files(mutants/engine_rapidcheck.cc mutants/engine_table.cc)
+endif()
+
 get_directory_property(programs BUILDSYSTEM_TARGETS)
 add_custom_target(benchmarks DEPENDS ${programs})
