@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"time"
 )
 
 type adapter struct {
@@ -146,14 +147,31 @@ func (a *adapter) isApart(first *store) bool {
 	return isApart
 }
 
-// secondStore fails if two stores share a file or a port. Tests often panic on that error.
-func (a *adapter) secondStore() (_ *store, err error) {
-	defer func() {
-		if reason := recover(); reason != nil {
-			err = fmt.Errorf("%v", reason)
-		}
+// secondStore fails if two stores share a file or a port. Tests often panic or call t.Fatal on that error.
+func (a *adapter) secondStore() (second *store, err error) {
+	err = ErrUnavailable
+	onOwnGoroutine(func() {
+		defer func() { _ = recover() }()
+		second, err = a.newStore(&Env{})
+	})
+	return second, err
+}
+
+// onOwnGoroutine waits for action, and returns even if that calls runtime.Goexit.
+func onOwnGoroutine(action func()) {
+	done := make(chan struct{})
+	go func() {
+		hasReturned := false
+		defer func() {
+			if !hasReturned {
+				time.AfterFunc(time.Second, func() { close(done) }) // a panic has to end the process first
+			}
+		}()
+		action()
+		hasReturned = true
+		close(done)
 	}()
-	return a.newStore(&Env{})
+	<-done
 }
 
 func (a *adapter) reset(r *request) (_ object, err error) {

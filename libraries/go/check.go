@@ -27,9 +27,11 @@ var checked sync.Map // the tests that have called Check
 func Check[K, V Data](t *testing.T, options Options, open func(*Env) (Table[K, V], error)) {
 	t.Helper()
 	if served := os.Getenv("CAUSALCHECK_SERVE"); served == t.Name() {
-		if err := serve(options, erased(open), privatePipe(3), privatePipe(4)); err != nil {
-			t.Fatal(err)
-		}
+		onOwnGoroutine(func() { // so that the stack of a panic begins in the store, and not in package testing
+			if err := serve(options, erased(open), privatePipe(3), privatePipe(4)); err != nil {
+				t.Error(err)
+			}
+		})
 		t.SkipNow() // runs the test's cleanups, but not the rest of it
 	} else if served != "" {
 		return
