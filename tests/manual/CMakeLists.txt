@@ -7,7 +7,8 @@ target_compile_definitions(manual_test PRIVATE CAUSALCHECK_SOURCE_DIR="${PROJECT
 find_program(PYTHON_PROGRAM python3)
 find_program(NODE_PROGRAM node)
 if(PYTHON_PROGRAM AND NODE_PROGRAM)
-  set(any_language README docs/reference/older-adapters docs/reference/tables docs/reference/guarantees)
+  set(any_language README docs/reference/older-adapters docs/reference/tables docs/reference/guarantees
+                   docs/spec/table-protocol)
 else()
   causalcheck_leave_out_test(manual_README "pages that need python3 and node; scripts/setup ci installs them")
 endif()

@@ -19,10 +19,12 @@ import shutil
 import subprocess
 from typing import NamedTuple
 
+from tests.compiled import built
 from tests.program import FIND_ONLY, SOURCE, ProgramTest
 
 HERE = SOURCE / "tests/matrix"
 PROGRAMS = {"node": ["node", str(HERE / "store.js")], "python": ["python3", str(HERE / "store.py")], "c++": [os.environ["MATRIX_STORE"]]}
+TOOLS = {"go": "go", "rust": "cargo"}  # these stores are built by the test
 VERBS, *FAULTS = subprocess.check_output(PROGRAMS["c++"], text=True).splitlines()
 ROWS = [*VERBS.split(), "option", "way", "namespace"]
 HOSTS = ("table", "concurrent", "connect", "shared", "folder", "cluster", "plain", "simulate")
@@ -53,6 +55,12 @@ class Cell(NamedTuple):
     def matches(self, patterns: list[str]) -> bool:
         return all(any(fnmatch.fnmatchcase(part, one) for one in pattern.split(",")) for part, pattern in zip(self, patterns, strict=True))
 
+    def exists(self) -> bool:
+        host, fault = self.column.split("/")
+        if self.language in TOOLS:
+            return host in ("table", "concurrent", "connect", "shared", "folder", "cluster") and fault not in SCHEDULERS
+        return self.language != "c++" or not self.column.startswith(NOT_IN_CPP)
+
     def expected(self) -> str:
         return next((line[3] for line in NOT_BREAKING if self.matches(line[:3])), "breaks")
 
@@ -60,15 +68,14 @@ class Cell(NamedTuple):
 NOT_BREAKING = [line.split() for line in (HERE / "not_breaking.txt").read_text().splitlines() if line and not line.startswith("#")]
 
 
-def chosen_cells() -> list[Cell]:
-    cells = [Cell(*parts) for parts in itertools.product(ROWS, COLUMNS, PROGRAMS)]
-    cells = [cell for cell in cells if cell.language != "c++" or not cell.column.startswith(NOT_IN_CPP)]
+def chosen_cells(languages: tuple[str, ...] = (*PROGRAMS, *TOOLS), sampled: tuple[str, ...] = (*COLUMNS,)) -> list[Cell]:
+    cells = [cell for cell in map(Cell._make, itertools.product(ROWS, COLUMNS, languages)) if cell.exists()]
     if pattern := os.environ.get("MATRIX_CELLS"):
         return [cell for cell in cells if cell.matches(pattern.split())]
     draws = random.Random(int(os.environ.get("MATRIX_SEED", "1")))
     cells.sort(key=lambda _: draws.random())
     sample: list[Cell] = []
-    for column in COLUMNS:
+    for column in sampled:
         rows = {cell.row for cell in sample}
         sample.append(min((cell for cell in cells if cell.column == column), key=lambda cell: cell.row in rows))
     # Each row also has to break somewhere. These cells share the controls of the others.
@@ -86,10 +93,16 @@ class Matrix(ProgramTest):
         self.env |= {"PYTHONPATH": str(SOURCE / "libraries/python"), "PYTHONPYCACHEPREFIX": str(self.folder),
                      "NODE_PATH": str(SOURCE / "tests/simulation/node_modules")}
 
+    def cells(self) -> list[Cell]:
+        return chosen_cells((*PROGRAMS,))
+
+    def program(self, language: str) -> list[str]:
+        return PROGRAMS[language]
+
     def command(self, cell: Cell, rows: list[str], runs: int) -> str:
         host, fault = cell.column.split("/")
         offered = dict.fromkeys(["put", "get", "delete", *(one for row in rows for one in OFFERS.get(row, [row]))])
-        program = shlex.join([*PROGRAMS[cell.language], host, cell.row, *offered])
+        program = shlex.join([*self.program(cell.language), host, cell.row, *offered])
         if cell.language == "c++" and host != "folder":
             return f"CAUSALCHECK_RUNS={runs} CAUSALCHECK_FAULTS={fault} {program}"
         if cell.language == "node" and host == "simulate":
@@ -115,7 +128,7 @@ class Matrix(ProgramTest):
         return outcome, f"\n{command}\n{said}"
 
     def test_each_cell_breaks_or_is_listed(self) -> None:
-        for cell in chosen_cells():
+        for cell in self.cells():
             with self.subTest(" ".join(cell)):
                 # A campaign ends at its first failure, which mostly comes within ten runs.
                 outcome, said = self.outcome(cell, [cell.row], 600 if cell.expected() == "breaks" else 20)
@@ -123,7 +136,7 @@ class Matrix(ProgramTest):
 
     def test_no_control_breaks(self) -> None:
         runs = 60 if "MATRIX_CELLS" in os.environ else 8
-        for control in sorted({cell._replace(row="none") for cell in chosen_cells() if cell.expected() != "refused"}):
+        for control in sorted({cell._replace(row="none") for cell in self.cells() if cell.expected() != "refused"}):
             with self.subTest(" ".join(control)):
                 outcome, said = self.outcome(control, ROWS, runs // 4 if control.column.startswith("cluster") else runs)
                 self.assertIn(outcome, ("holds", "unknown"), said)
@@ -131,3 +144,15 @@ class Matrix(ProgramTest):
 
     def test_the_list_excuses_no_silent_cell(self) -> None:
         self.assertLessEqual({line[3] for line in NOT_BREAKING}, {"breaks", "named", "refused"})
+
+
+class GoAndRust(Matrix):
+    """Their sample has every row in each language, and the columns in which a library has work of its own."""
+
+    def cells(self) -> list[Cell]:
+        columns = "concurrent/none", "table/restart-client", "connect/light", "shared/none", "folder/power-loss"
+        return [cell for language in TOOLS for cell in chosen_cells((language,), columns)]
+
+    def program(self, language: str) -> list[str]:
+        self.needs(shutil.which(TOOLS[language]), TOOLS[language])
+        return [built(f"tests/matrix/{language}")]
