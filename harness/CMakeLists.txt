@@ -97,6 +97,7 @@ causalcheck_add_library(
     api_store/api_backend.cc api_store/api_backend.h api_store.h
     api_store/api_watch.cc api_store/api_watch.h
     api_store/plain_store.cc api_store/plain_store.h
+    api_store/quiet_mutex.h
     api_store/open_store.cc api_store/open_store.h
     api_store/watched_store.cc api_store/watched_store.h
 

@@ -62,6 +62,9 @@ struct ApiTable {
   /// The same verbs for one client alone (docs/consistency.md). `token` is what the verb "close" of
   /// an earlier connection returned, or null.
   std::function<ApiTable(const std::string& client, const Datum& token)> connect{};
+
+  /// "put" returns the revision of its write. Of two puts of a key, the lower one is the older.
+  bool has_revisions = false;
 };
 
 /// What a store is made from. It outlives the store.

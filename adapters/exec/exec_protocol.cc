@@ -198,7 +198,8 @@ ExecHello hello_in_line(const JsonNode& line) {
   if (line["api"].parsed().contains("verbs")) {
     hello.api =
         datum_of(line["api"].parsed())
-            .with("folder", Datum::of_boolean(hello.in_folder))
+            .with("folder",
+                  Datum::of_boolean(hello.in_folder && line["api"]["in_memory"].parsed() != true))
             .with("connects",
                   Datum::of_boolean(hello.process_per_client ||
                                     line["api"].parsed().value("connects", json()) == true));

@@ -123,12 +123,12 @@ class Server {
     const std::uint64_t id = request.call.id;
     turn_time_.set(turn_time_.now() + kOneRequest);
     if (request.op == "hello") {
-      hello_.declared = backend_.declare();
       hello_.nodes = backend_.nodes();
       if (dynamic_cast<PrefixesKeys*>(&backend_) != nullptr) hello_.key_separator = "/";
       hello_.in_turn = !on_threads_ && callers_ == nullptr;
       guarded(id, [&] {
         if (api_ != nullptr) hello_.api = api_->api_offer();
+        hello_.declared = backend_.declare();  // which may follow from the offer
         answers_.give(hello_answer(id, hello_));
       });
     } else if (request.op == "probe") {

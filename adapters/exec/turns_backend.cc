@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "adapters/exec/exec_session.h"
+#include "harness/api/store_access.h"
 
 namespace causalcheck {
 namespace {
@@ -50,8 +51,30 @@ BackendDeclaration TurnsBackend::declare() const {
 
 Result<void> TurnsBackend::reset(const RunInfo& run) {
   static_cast<void>(take_listed());
+  // With other options than last time, the guard may look for foreign data. A replay might not make
+  // those calls, so they get a process of their own.
+  if (run.api_options && run.api_options != last_options_) {
+    forget_run();
+    last_options_.reset();
+    if (Result<void> begun = begin_run(run); !begun) return begun;
+    // The process is killed after the run, and could not remove its keys.
+    if (const auto access = StoreAccess::recorded_in(api().api_offer_of_run()); !access.is_owned) {
+      return Error(
+          ErrorCode::kRejected,
+          "threads take turns only in a store that is new in each run; " + access.remedy());
+    }
+    last_options_ = run.api_options;
+  }
   forget_run();
   return begin_run(run);
+}
+
+FaultPowers TurnsBackend::fault_powers(FaultPowers own) {
+  FaultPowers powers = LockStepBackend::fault_powers(own);
+  if (!api().api_offer()["in_memory"].is_true()) return with_cuts(powers, own);
+  powers.power = nullptr;
+  powers.folder = nullptr;
+  return powers;
 }
 
 void TurnsBackend::opened(ExecSession& session, std::uint64_t number, const ClientInfo& client) {

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -33,9 +34,7 @@ class TurnsBackend final : public LockStepBackend, public FolderCuts {
     return watched_folder().interruption();
   }
   [[nodiscard]] std::vector<ServerLog> server_logs() const override { return {log_of_run()}; }
-  [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override {
-    return with_cuts(LockStepBackend::fault_powers(own), own);
-  }
+  [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override;
 
   void aim_cut(Runtime& runtime) override;
   [[nodiscard]] Result<void> crash_and_restart(std::string_view /*node*/,
@@ -58,6 +57,8 @@ class TurnsBackend final : public LockStepBackend, public FolderCuts {
   }
   [[nodiscard]] bool has_lost_control() const override;
   [[nodiscard]] Result<void> make_cut(FaultKind kind, Runtime& runtime) override;
+
+  std::optional<std::map<std::string, std::uint32_t>> last_options_{};  // of a table
 };
 
 }  // namespace causalcheck

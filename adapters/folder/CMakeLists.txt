@@ -5,6 +5,7 @@ causalcheck_add_library(
     diagnostics.cc diagnostics.h
     folder_store.cc folder_store.h
     gtest.h
+    table_process.h
     thread_library.h
   DEPS causalcheck::harness
   PRIVATE_DEPS causalcheck::adapter_exec fmt::fmt ${CMAKE_DL_LIBS})

@@ -19,6 +19,7 @@
 #include "adapters/exec/exec_server.h"
 #include "adapters/exec/folder_cuts.h"
 #include "adapters/folder/diagnostics.h"
+#include "adapters/folder/table_process.h"
 #include "adapters/folder/thread_library.h"
 #include "harness/api_store/api_backend.h"
 #include "harness/files/files.h"
@@ -91,13 +92,18 @@ std::unique_ptr<KeyValueStore> open_or_end(const OpenStore& open, const std::str
   return *std::move(store);
 }
 
-/// Null unless the program links causalcheck::threads, and that can work.
-const ThreadLibrary* thread_library() {
-  return &causalcheck_thread_library == nullptr ? nullptr : causalcheck_thread_library();
+std::string threads_mode() {
+  const char* const variable = std::getenv(kThreadsVariable);
+  return variable == nullptr ? "" : variable;
 }
 
-[[noreturn]] void serve_in_mode(std::string_view mode, const OpenStore& open, const char* folder,
-                                std::istream& in, std::ostream& out) {
+bool offers_turns() { return threads_mode().empty() && thread_library() != nullptr; }
+
+/// Returns only if the threads are to be plain.
+void serve_in_turns_if_asked(const ThreadLibrary::Open& open, const ThreadLibrary::Close& close,
+                             std::istream& in, std::ostream& out) {
+  const std::string mode = threads_mode();
+  if (mode.empty() || mode == kPlainThreads) return;
   if (mode != kThreadsInTurns && mode != kThreadsInSearch) {
     end_child(EXIT_FAILURE, fmt::format("{} is '{}'; expected {}, {} or {}", kThreadsVariable, mode,
                                         kPlainThreads, kThreadsInTurns, kThreadsInSearch));
@@ -108,15 +114,8 @@ const ThreadLibrary* thread_library() {
                           "or memory sanitizer; see docs/reference/simulation.md#threads-in-turns",
                           kThreadsVariable, mode));
   }
-  KeyValueStore* store = nullptr;
-  const auto make = [&] {
-    std::unique_ptr<KeyValueStore> opened = open_or_end(open, folder);
-    store = opened.get();
-    return std::make_unique<KeyValueBackend>(std::move(opened), KeyValueOptions{});
-  };
-  const auto close = [&] { std::default_delete<KeyValueStore>()(store); };
   const Attempt<void> served =
-      thread_library()->serve(make, close, mode == kThreadsInSearch, in, out);
+      thread_library()->serve(open, close, mode == kThreadsInSearch, in, out);
   if (!served) end_child(EXIT_FAILURE, served.error().text);
   end_child(EXIT_SUCCESS);
 }
@@ -151,12 +150,18 @@ const ThreadLibrary* thread_library() {
 
 Attempt<void> serve_store(const OpenStore& open, FolderStoreOptions options, const char* folder,
                           std::istream& in, std::ostream& out) {
-  const char* const variable = std::getenv(kThreadsVariable);
-  const std::string mode = variable == nullptr ? "" : variable;
-  if (!mode.empty() && mode != kPlainThreads) serve_in_mode(mode, open, folder, in, out);
+  std::unique_ptr<KeyValueBackend> backend;
+  KeyValueStore* in_turns = nullptr;
+  const auto open_in_turns = [&](bool) -> Backend& {
+    std::unique_ptr<KeyValueStore> opened = open_or_end(open, folder);
+    in_turns = opened.get();
+    backend = std::make_unique<KeyValueBackend>(std::move(opened), KeyValueOptions{});
+    return *backend;
+  };
+  serve_in_turns_if_asked(
+      open_in_turns, [&] { std::default_delete<KeyValueStore>()(in_turns); }, in, out);
 
   print_stack_at_fatal_signals();
-  std::unique_ptr<KeyValueBackend> backend;
   const auto serve = [&backend](std::unique_ptr<KeyValueStore> store) {
     backend = std::make_unique<KeyValueBackend>(std::move(store),
                                                 KeyValueOptions{.execution = Execution::kThreads});
@@ -172,11 +177,10 @@ Attempt<void> serve_store(const OpenStore& open, FolderStoreOptions options, con
     backend.reset();
     write_coverage();
   };
-  const bool can_take_turns = mode.empty() && thread_library() != nullptr;
   Attempt<void> served = serve_mounted(*serve(open_or_end(open, folder)),
                                        {mount,
                                         close,
-                                        can_take_turns,
+                                        offers_turns(),
                                         options.detects_corruption,
                                         {.language = "c++", .given = "folder"}},
                                        in, out);
@@ -193,30 +197,44 @@ MakeApiTable with_leak_checks(const MakeApiTable& make) {
   };
 }
 
-Attempt<void> serve_tables(const MakeApiTable& make, FolderStoreOptions options,
-                           const ServedStore& by, const char* folder, std::istream& in,
-                           std::ostream& out) {
-  print_stack_at_fatal_signals();
+Attempt<void> serve_tables(const MakeApiTable& make, const TableProcess& process,
+                           const char* folder, std::istream& in, std::ostream& out) {
   std::unique_ptr<Backend> backend;
+  const auto open_in_turns = [&](bool is_first_process) -> Backend& {
+    backend = api_backend_in(folder, make,
+                             {.claims = process.claims,
+                              .is_in_folder = process.is_in_folder,
+                              .takes_turns = true,
+                              .is_offer_known = !is_first_process});
+    return *backend;
+  };
+  serve_in_turns_if_asked(
+      open_in_turns, [&backend] { backend.reset(); }, in, out);
+
+  print_stack_at_fatal_signals();
   const auto close = [&backend] {
     backend.reset();
     write_coverage();
   };
   const auto mount = [&](const std::string& place) {
-    backend = api_backend_in(place, with_leak_checks(make));
+    backend = api_backend_in(place, with_leak_checks(make), {process.claims});
     return backend.get();
   };
-  return serve_mounted(*mount(folder), {mount, close, false, options.detects_corruption, by}, in,
-                       out);
+  return serve_mounted(
+      *mount(folder), {mount, close, offers_turns(), process.detects_corruption, process.served_by},
+      in, out);
 }
 
-std::function<Result<std::unique_ptr<Backend>>()> child_maker(const std::string& command) {
-  return [command]() -> Result<std::unique_ptr<Backend>> {
+std::function<Result<std::unique_ptr<Backend>>()> child_maker(const std::string& command,
+                                                              const std::string& threads = {}) {
+  return [command, threads]() -> Result<std::unique_ptr<Backend>> {
     // Until the child serves, what it prints is a test framework's, and of no interest.
     const std::string script = fmt::format("export {}=1; exec {} {}>&1 >/dev/null", kChildVariable,
                                            command, kChildAnswers);
+    ChildSetup setup = setup_with_folder();
+    if (!threads.empty()) setup.variables[kThreadsVariable] = threads;
     try {
-      auto backend = ExecBackend::start("the store", script, setup_with_folder());
+      auto backend = ExecBackend::start("the store", script, std::move(setup));
       if (backend.has_error()) return backend.error();
       return std::unique_ptr<Backend>(*std::move(backend));
     } catch (const AdapterMisuse& misuse) {
@@ -236,8 +254,9 @@ void serve_folder_store(const OpenStore& open, FolderStoreOptions options) {
 void serve_folder_api(const MakeApiTable& make) { serve_folder_api(make, {}); }
 
 void serve_folder_api(const MakeApiTable& make, FolderStoreOptions options) {
-  const ServedStore by{.language = "c++", .given = "api"};
-  serve_process(STDOUT_FILENO, std::bind_front(&serve_tables, make, options, by));
+  const TableProcess process{.detects_corruption = options.detects_corruption,
+                             .served_by = {.language = "c++", .given = "api"}};
+  serve_process(STDOUT_FILENO, std::bind_front(&serve_tables, make, process));
 }
 
 std::function<Result<std::unique_ptr<Backend>>()> folder_store_maker(const OpenStore& open,
@@ -248,9 +267,14 @@ std::function<Result<std::unique_ptr<Backend>>()> folder_store_maker(const OpenS
 
 std::function<Result<std::unique_ptr<Backend>>()> folder_api_maker(const MakeApiTable& make,
                                                                    const std::string& command) {
-  if (std::getenv(kChildVariable) == nullptr) return child_maker(command);
-  serve_process(kChildAnswers,
-                std::bind_front(&serve_tables, make, FolderStoreOptions{}, ServedStore{}));
+  return table_process_maker(make, {}, command);
+}
+
+std::function<Result<std::unique_ptr<Backend>>()> table_process_maker(const MakeApiTable& make,
+                                                                      const TableProcess& process,
+                                                                      const std::string& command) {
+  if (std::getenv(kChildVariable) == nullptr) return child_maker(command, process.threads);
+  serve_process(kChildAnswers, std::bind_front(&serve_tables, make, process));
 }
 
 }  // namespace causalcheck

@@ -31,7 +31,7 @@ struct FolderStoreOptions {
 [[noreturn]] void serve_folder_store(const OpenStore& open, FolderStoreOptions options);
 
 /// The same for a store with its whole API (docs/whole-api.md), whose data are all in
-/// ApiEnvironment::folder. Its threads do not take turns.
+/// ApiEnvironment::folder.
 [[noreturn]] void serve_folder_api(const MakeApiTable& make);
 [[noreturn]] void serve_folder_api(const MakeApiTable& make, FolderStoreOptions options);
 

@@ -2,7 +2,6 @@
 
 #include <functional>
 #include <iosfwd>
-#include <memory>
 
 #include "harness/backend.h"
 #include "harness/refusal.h"
@@ -11,8 +10,8 @@ namespace causalcheck {
 
 /// What the opt-in library causalcheck::threads gives the process of a store.
 struct ThreadLibrary {
-  /// Opens the store, or ends the process.
-  using Open = std::function<std::unique_ptr<Backend>()>;
+  /// Makes the backend, or ends the process. The first process of a campaign only says hello.
+  using Open = std::function<Backend&(bool is_first_process)>;
   /// Destroys the store that was opened, and nothing else.
   using Close = std::function<void()>;
   /// Serves one run in lock step, with one thread running at a time. With `is_search` threads
@@ -23,5 +22,10 @@ struct ThreadLibrary {
 
 /// Its address is null unless the library is linked. Returns null where the library cannot work.
 extern "C" __attribute__((weak)) const ThreadLibrary* causalcheck_thread_library();
+
+/// Null unless the program links causalcheck::threads, and that can work.
+inline const ThreadLibrary* thread_library() {
+  return &causalcheck_thread_library == nullptr ? nullptr : causalcheck_thread_library();
+}
 
 }  // namespace causalcheck

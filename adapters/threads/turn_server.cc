@@ -125,7 +125,10 @@ class TurnServer {
     } else if (const ExecRequest request = request_in(line); request.op == "hello") {
       turns::advance_to(line.value("clock_us", Instant{0}) * kNanosecondsPerMicrosecond);
       turns::begin_file_times(folder_);
-      greet(request);
+      greet(request, !line.contains("clock_us"));
+    } else if (request.op == "probe") {
+      if (run_alone(request, [this, request] { serve_(request); }))
+        out_ << take_answers() << std::flush;
     } else {
       // The store is not closed: its threads may stand anywhere, and its folder is thrown away.
       out_ << plain_answer(request.call.id) << std::flush;
@@ -141,14 +144,10 @@ class TurnServer {
     return *std::move(request);
   }
 
-  void greet(const ExecRequest& hello) {
+  /// Does the `work` of a request outside of any step. False if that was answered with an error.
+  bool run_alone(const ExecRequest& request, std::function<void()> work) {
     const Instant opens_by = turns::now() + kOpeningTimeMax;
-    const Caller& opener = start(0, false, {hello.call.id, turns::kNever, [this, hello] {
-                                              backend_ = open_();
-                                              serve_ =
-                                                  request_server(*backend_, runtime_, answers_);
-                                              serve_(hello);
-                                            }});
+    const Caller& opener = start(0, false, {request.call.id, turns::kNever, std::move(work)});
     while (lost_.empty() && !opener.jobs.empty()) {
       if (run_each_once()) {
         turns::advance_to(turns::now() + kNanosecondsPerMicrosecond);
@@ -164,12 +163,22 @@ class TurnServer {
     }
     if (turns::has_uncontrolled_thread()) lost_ = kUncontrolledThread;
     if (!lost_.empty()) {
-      out_ << error_answer(hello.call.id, Error(ErrorCode::kUnavailable, lost_)) << std::flush;
-      return;
+      out_ << error_answer(request.call.id, Error(ErrorCode::kUnavailable, lost_)) << std::flush;
     }
+    return lost_.empty();
+  }
+
+  void greet(const ExecRequest& hello, bool is_first_process) {
+    const auto open = [this, hello, is_first_process] {
+      serve_ = request_server(open_(is_first_process), runtime_, answers_);
+      serve_(hello);
+    };
+    if (!run_alone(hello, open)) return;
     nlohmann::json answer = parse_json_or_throw(take_answers());
     answer["folder"] = true;
-    answer["closes"] = true;
+    const bool has_table = answer.contains("api");
+    answer["closes"] = !has_table || !answer["api"].contains("in_memory");
+    if (has_table) answer["served_by"]["given"] = "api";
     answer["lock_step"] = {{"version", 1},
                            {"step_us", 1},
                            {"max_wait_us", 500},
@@ -398,7 +407,6 @@ class TurnServer {
   const std::string folder_ = folder_of_store();
   std::ostringstream answers_{};
   TurnRuntime runtime_{};
-  std::unique_ptr<Backend> backend_{};
   std::function<void(const ExecRequest&)> serve_{};
   std::map<std::pair<std::uint64_t, bool>, Caller> callers_{};  // by session, and whether it writes
   std::set<std::size_t> gates_{};  // that the harness knows: the places of threads, from 1

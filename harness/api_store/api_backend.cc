@@ -9,6 +9,7 @@
 
 #include "harness/api/offer.h"
 #include "harness/api/pools.h"
+#include "harness/api/revisions.h"
 #include "harness/api/store_guard.h"
 #include "harness/api_store/open_store.h"
 #include "harness/api_store/plain_store.h"
@@ -60,8 +61,12 @@ class ApiBackend final : public Backend,
                          public ProbesStores {
  public:
   /// A null `offer` is found out when it is needed. Without `folder` each store gets a new one.
-  ApiBackend(MakeApiTable make, Datum offer, GuaranteeSet claims, std::string folder = {})
-      : make_(std::move(make)), folder_(std::move(folder)), offer_(std::move(offer)) {
+  ApiBackend(MakeApiTable make, Datum offer, const ServedTable& served, std::string folder = {})
+      : make_(std::move(make)),
+        served_(served),
+        folder_(std::move(folder)),
+        offer_(std::move(offer)) {
+    GuaranteeSet claims = served.claims;
     claims.insert(Guarantee::kReadYourWrites);
     claims.insert(Guarantee::kMonotonicReads);
     declared_.promises = {.claims = claims, .keeps = Keeps::kLatest};
@@ -75,12 +80,16 @@ class ApiBackend final : public Backend,
   ApiBackend(const ApiBackend&) = delete;
   ApiBackend& operator=(const ApiBackend&) = delete;
 
-  [[nodiscard]] BackendDeclaration declare() const override { return declared_; }
+  [[nodiscard]] BackendDeclaration declare() const override {
+    BackendDeclaration declared = declared_;
+    if (offer_["revisions"].is_true()) declared.promises.slots = Slots::kSparse;
+    return declared;
+  }
   [[nodiscard]] const Datum& api_offer() const override {
-    const Attempt<Datum> offer = offer_.is_null() ? offer_of_tables(make_, true) : offer_;
+    if (!offer_.is_null() || served_.is_offer_known) return offer_;
+    const Attempt<Datum> offer = offer_of_tables(make_, true);
     if (!offer) throw AdapterMisuse(offer.error().text);
-    if (offer_.is_null()) offer_ = *offer;
-    return offer_;
+    return offer_ = as_served(*offer);
   }
   [[nodiscard]] const Datum& api_offer_of_run() const override { return offer_of_run_; }
   [[nodiscard]] bool makes_separate_stores() const override {
@@ -101,7 +110,7 @@ class ApiBackend final : public Backend,
     }
     open_store(run);
     if (run.api_options) {
-      offer_of_run_ = store_->offer();
+      offer_of_run_ = as_served(store_->offer());
       return {};
     }
     if (!takes_cascade(store_->table())) {
@@ -160,6 +169,12 @@ class ApiBackend final : public Backend,
  private:
   static Error not_open() { return Error(ErrorCode::kUnavailable, "the store is not open"); }
 
+  [[nodiscard]] Datum as_served(Datum offer) const {
+    // In turns the harness schedules every call.
+    if (served_.takes_turns) offer = offer.with("stretches", {});
+    return served_.is_in_folder ? offer : offer.with("in_memory", Datum::of_boolean(true));
+  }
+
   OpenApiStore& open_store(const RunInfo& run) {
     store_.reset();
     store_ = std::make_unique<OpenApiStore>(
@@ -179,6 +194,7 @@ class ApiBackend final : public Backend,
     std::size_t made = 0;
     for (ApiCall& call : calls) {
       call.reply = store_->call(call.invocation, call.client);
+      if (guard_ && offer_["revisions"].is_true()) take_revisions(call);
       call.end = 2 * ++made;
       call.start = call.end - 1;
       if (std::chrono::steady_clock::now() > until) break;
@@ -204,6 +220,7 @@ class ApiBackend final : public Backend,
   };
 
   const MakeApiTable make_;
+  const ServedTable served_;
   const std::string folder_;
   mutable Datum offer_;
   BackendDeclaration declared_{};
@@ -221,11 +238,13 @@ class ApiBackend final : public Backend,
 Result<std::unique_ptr<Backend>> make_api_backend(MakeApiTable make, GuaranteeSet claims) {
   const Attempt<Datum> offer = offer_of_tables(make, false);
   if (!offer) return Error(ErrorCode::kRejected, offer.error().text);
-  return std::unique_ptr<Backend>(std::make_unique<ApiBackend>(std::move(make), *offer, claims));
+  return std::unique_ptr<Backend>(
+      std::make_unique<ApiBackend>(std::move(make), *offer, ServedTable{claims}));
 }
 
-std::unique_ptr<Backend> api_backend_in(std::string folder, MakeApiTable make) {
-  return std::make_unique<ApiBackend>(std::move(make), Datum(), GuaranteeSet{}, std::move(folder));
+std::unique_ptr<Backend> api_backend_in(std::string folder, MakeApiTable make,
+                                        const ServedTable& served) {
+  return std::make_unique<ApiBackend>(std::move(make), Datum(), served, std::move(folder));
 }
 
 }  // namespace causalcheck

@@ -15,8 +15,17 @@ class ProbesStores {
   [[nodiscard]] virtual bool makes_separate_stores() const = 0;
 };
 
+struct ServedTable {
+  GuaranteeSet claims{};
+  bool is_in_folder = true;
+  bool takes_turns = false;
+  /// The harness has the offer from an earlier process, so hello opens no store to find it out.
+  bool is_offer_known = false;
+};
+
 /// The backend of a process whose store is in `folder`. It makes no store before it is reset or
 /// asked for its offer, which throws AdapterMisuse for a table that is not valid.
-[[nodiscard]] std::unique_ptr<Backend> api_backend_in(std::string folder, MakeApiTable make);
+[[nodiscard]] std::unique_ptr<Backend> api_backend_in(std::string folder, MakeApiTable make,
+                                                      const ServedTable& served);
 
 }  // namespace causalcheck

@@ -28,6 +28,7 @@ OpenApiStore::OpenApiStore(const MakeApiTable& make, std::map<std::string, std::
     : make_(make), options_(std::move(options)), place_(std::move(place)) {
   table_ = std::make_shared<ApiTable>(make_(*this));
   is_thread_safe_ = table_->is_thread_safe;
+  has_revisions_ = table_->has_revisions && table_->connect != nullptr;
   const auto is_text = [](const Datum& kind) { return !kind.is_text() || kind == "text"; };
   if (!table_->watches.empty() &&
       !(is_text(table_->contract["keys"]) && is_text(table_->contract["values"]))) {
@@ -86,6 +87,7 @@ Datum OpenApiStore::offer() const {
       {"cascade", Datum::of_boolean(takes_cascade(*table_) && !connects)},
       {"connects", Datum::of_boolean(connects)},
       {"tokens", connects ? Datum::of_boolean(true) : Datum()},
+      {"revisions", has_revisions_ ? Datum::of_boolean(true) : Datum()},
       {"disposable", Datum::of_boolean(table_->disposable)},
       {"clock", Datum::of_boolean(true)},
       {"stretches", "sequential"},
@@ -93,12 +95,14 @@ Datum OpenApiStore::offer() const {
 }
 
 ApiReply OpenApiStore::call(const Invocation& call, ClientId client) {
-  const auto one = is_thread_safe_ ? std::unique_lock<std::mutex>() : std::unique_lock(in_turn_);
+  const auto one = is_thread_safe_ ? std::unique_lock<QuietMutex>() : std::unique_lock(in_turn_);
   ApiReply reply{.called_ms = now_ms()};
   try {
     std::optional<Datum> result = perform(call, client);
     reply.status = result ? ApiReply::Status::kOk : ApiReply::Status::kSkipped;
-    if (result && row_of(call.verb).returns != '-') reply.result = *std::move(result);
+    const bool returns =
+        row_of(call.verb).returns != '-' || (has_revisions_ && call.verb == ApiVerb::kPut);
+    if (result && returns) reply.result = *std::move(result);
   } catch (const ApiRejected& refusal) {
     reply = {ApiReply::Status::kRejected, refusal.what(), reply.called_ms};
   } catch (const std::exception& error) {

@@ -10,6 +10,7 @@
 
 #include "checker/invocation.h"
 #include "harness/api_store/api_watch.h"
+#include "harness/api_store/quiet_mutex.h"
 #include "harness/files/temporary_folder.h"
 
 namespace causalcheck {
@@ -63,8 +64,9 @@ class OpenApiStore final : private ApiEnvironment {
   std::atomic<double> moved_ms_{0};
   std::shared_ptr<ApiTable> table_{};
   bool is_thread_safe_ = false;
-  std::mutex in_turn_{};  // held during each call of a store that is not
-  std::mutex mutex_{};    // guards the rest
+  bool has_revisions_ = false;
+  QuietMutex in_turn_{};  // held during each call of a store that is not
+  QuietMutex mutex_{};    // guards the rest
   std::map<std::string, std::shared_ptr<ApiTable>> connections_{};
   std::map<std::string, Datum> tokens_{};  // of the clients that have had a connection
   std::map<std::pair<const ApiTable*, Datum>, std::shared_ptr<ApiTable>> namespaces_{};

@@ -493,12 +493,6 @@ Attempt<SavedRun> BackendWorker::write_run(const std::string& out, const Plan& p
 
 }  // namespace
 
-std::unique_ptr<Worker> make_seeded_worker(const CampaignOptions& options,
-                                           std::unique_ptr<Backend> backend) {
-  static const BackendSubject::Guided kNoGuide;
-  return std::make_unique<BackendWorker>(options, kNoGuide, std::move(backend));
-}
-
 Result<std::unique_ptr<Worker>> BackendSubject::make_worker(const CampaignOptions& options) {
   Result<std::unique_ptr<Backend>> made = options.make_backend();
   if (!made) return made.error();

@@ -207,6 +207,12 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   result.overlaps_inside = overlaps_ != nullptr ? overlaps_->overlaps() - overlaps_before
                            : on_threads_        ? result.report.counts.overlaps
                                                 : result.switches_inside;
+  if (simulation_ != nullptr && api_ != nullptr) {
+    // The scheduler does not count inside the calls of a table, and not every table lets them
+    // overlap.
+    if (is_of_api(plan.script)) result.switches_inside = result.overlaps_inside;
+    result.interleaves = result.interleaves && api_->api_offer()["overlaps"].is_true();
+  }
   result.steps = scheduler_.steps();
   result.virtual_time = scheduler_.now();
   result.latencies = latencies_;

@@ -109,9 +109,7 @@ Result<void> LockStepBackend::greet_new_process(const RunInfo& run, Time wait) {
   }
   start_.varies = run.varies_services;
   program_.begin_process(start_, std::max(clock, answer->hello->lock_step->clock));
-  answer = link_.ask(0, wait, [&](const ExecCall& call) { return reset_line(call, run); });
-  if (answer.has_error()) return answer.error();
-  return {};
+  return api().reset(run, wait);
 }
 
 void LockStepBackend::expect_kill() {

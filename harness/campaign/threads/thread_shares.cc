@@ -6,6 +6,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -124,8 +125,11 @@ class ThreadShares {
 /// Hands each seed to a worker on plain threads, or to one in turns that it starts when needed.
 class SharingWorker final : public Worker {
  public:
-  SharingWorker(ThreadShares& shares, std::unique_ptr<Backend> backend)
-      : shares_(shares), plain_(make_seeded_worker(shares.plain, std::move(backend))) {}
+  using MakeWorker =
+      std::function<std::unique_ptr<Worker>(const CampaignOptions&, std::unique_ptr<Backend>)>;
+
+  SharingWorker(ThreadShares& shares, MakeWorker make, std::unique_ptr<Backend> backend)
+      : shares_(shares), make_(std::move(make)), plain_(make_(shares.plain, std::move(backend))) {}
 
   [[nodiscard]] BackendDeclaration declared() const override { return current_->declared(); }
   void attach(const std::string& name, WatchList& watches) override {
@@ -163,7 +167,10 @@ class SharingWorker final : public Worker {
     return result;
   }
   Attempt<bool> has_more(Verdict verdict) override { return current_->has_more(verdict); }
-  void count(CampaignSummary& summary) const override { plain_->count(summary); }
+  void count(CampaignSummary& summary) const override {
+    plain_->count(summary);
+    if (turns_ != nullptr) turns_->count(summary);
+  }
   void count_between_runs(CampaignSummary& summary) override {
     plain_->count_between_runs(summary);
   }
@@ -210,7 +217,7 @@ class SharingWorker final : public Worker {
       give_up_turns(backend.error().text);
       return false;
     }
-    turns_ = make_seeded_worker(shares_.turns, *std::move(backend));
+    turns_ = make_(shares_.turns, *std::move(backend));
     turns_->attach(name_, *watches_);
     return true;
   }
@@ -229,6 +236,7 @@ class SharingWorker final : public Worker {
   }
 
   ThreadShares& shares_;
+  const MakeWorker make_;
   const std::unique_ptr<Worker> plain_;
   std::unique_ptr<Worker> turns_{};
   Worker* current_ = plain_.get();
@@ -248,7 +256,8 @@ class SeededSubject final : public BackendSubject {
       return worker_on(options, *std::move(made));
     }
     if (!shares_) shares_.emplace(options, std::move(in_turns));
-    return std::unique_ptr<Worker>(std::make_unique<SharingWorker>(*shares_, *std::move(made)));
+    return std::unique_ptr<Worker>(std::make_unique<SharingWorker>(
+        *shares_, std::bind_front(&SeededSubject::worker_on, this), *std::move(made)));
   }
 
   void shrink(const CampaignOptions& options, Workers& workers, CampaignResult& result) override {

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <mutex>
+
+namespace causalcheck {
+
+/// A mutex that calls the C library only when it is contended (a benaphore). Where threads take
+/// turns, the harness's own bookkeeping therefore adds no scheduling points.
+class QuietMutex {
+ public:
+  void lock() {
+    if (contenders_.fetch_add(1) == 0) return;
+    std::unique_lock held(mutex_);
+    handed_over_.wait(held, [this] { return is_handed_over_; });
+    is_handed_over_ = false;
+  }
+
+  void unlock() {
+    if (contenders_.fetch_sub(1) == 1) return;
+    const std::lock_guard held(mutex_);
+    is_handed_over_ = true;
+    handed_over_.notify_one();
+  }
+
+ private:
+  std::atomic<int> contenders_{0};  // the holder and the waiters
+  std::mutex mutex_{};
+  std::condition_variable handed_over_{};
+  bool is_handed_over_ = false;
+};
+
+}  // namespace causalcheck
