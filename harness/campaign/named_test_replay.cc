@@ -20,14 +20,6 @@
 namespace causalcheck {
 namespace {
 
-bool has_tracer() {
-  std::ifstream status("/proc/self/status");
-  for (std::string line; std::getline(status, line);) {
-    if (line.starts_with("TracerPid:")) return line.find_first_of("123456789") != std::string::npos;
-  }
-  return false;
-}
-
 /// The store of `campaign`, with its threads in the mode that `plan` was recorded in.
 Result<std::unique_ptr<Backend>> backend_for_plan(const CampaignOptions& campaign,
                                                   const Plan& plan) {
@@ -104,6 +96,14 @@ std::string passes_now_text(const std::string& path, std::uint64_t runs,
 }
 
 }  // namespace
+
+bool has_tracer() {
+  std::ifstream status("/proc/self/status");
+  for (std::string line; std::getline(status, line);) {
+    if (line.starts_with("TracerPid:")) return line.find_first_of("123456789") != std::string::npos;
+  }
+  return false;
+}
 
 TestOutcome replay_for_test(const NamedTest& test, const CampaignOptions& campaign,
                             const std::string& path) {
