@@ -18,6 +18,7 @@
 #include "adapters/exec/exec_backend.h"
 #include "adapters/exec/exec_server.h"
 #include "adapters/exec/folder_cuts.h"
+#include "adapters/folder/debugged_replay.h"
 #include "adapters/folder/diagnostics.h"
 #include "adapters/folder/table_process.h"
 #include "adapters/folder/thread_library.h"
@@ -29,9 +30,10 @@
 namespace causalcheck {
 namespace {
 
-// Set in the child of `folder_store_maker`, whose answers go to this descriptor.
+// Set in the child of `folder_store_maker`, which talks on these descriptors.
 constexpr const char* kChildVariable = "CAUSALCHECK_STORE_CHILD";
 constexpr int kChildAnswers = 3;
+constexpr int kChildRequests = 4;
 
 class RequestBuffer final : public std::streambuf {
  public:
@@ -101,7 +103,7 @@ bool offers_turns() { return threads_mode().empty() && thread_library() != nullp
 
 /// Returns only if the threads are to be plain.
 void serve_in_turns_if_asked(const ThreadLibrary::Open& open, const ThreadLibrary::Close& close,
-                             std::istream& in, std::ostream& out) {
+                             const ServedStore& by, std::istream& in, std::ostream& out) {
   const std::string mode = threads_mode();
   if (mode.empty() || mode == kPlainThreads) return;
   if (mode != kThreadsInTurns && mode != kThreadsInSearch) {
@@ -115,7 +117,7 @@ void serve_in_turns_if_asked(const ThreadLibrary::Open& open, const ThreadLibrar
                           kThreadsVariable, mode));
   }
   const Attempt<void> served =
-      thread_library()->serve(open, close, mode == kThreadsInSearch, in, out);
+      thread_library()->serve(open, close, by, mode == kThreadsInSearch, in, out);
   if (!served) end_child(EXIT_FAILURE, served.error().text);
   end_child(EXIT_SUCCESS);
 }
@@ -133,12 +135,17 @@ void serve_in_turns_if_asked(const ThreadLibrary::Open& open, const ThreadLibrar
   // standard descriptors do not wait for the harness to look at them.
   std::cout.flush();
   std::fflush(stdout);
-  const int requests = ::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, kChildAnswers + 1);
+  const bool is_child = answers == kChildAnswers;
+  const int requests =
+      ::fcntl(is_child ? kChildRequests : STDIN_FILENO, F_DUPFD_CLOEXEC, kChildRequests);
   if (requests < 0 || ::dup2(answers, STDIN_FILENO) < 0 ||
       ::dup2(STDERR_FILENO, STDOUT_FILENO) < 0) {
     end_child(EXIT_FAILURE, "the standard streams of the store's process cannot be set up");
   }
-  if (answers != STDOUT_FILENO) ::close(answers);
+  if (is_child) {
+    ::close(kChildAnswers);
+    ::close(kChildRequests);
+  }
   RequestBuffer request_buffer(requests);
   AnswerBuffer answer_buffer(STDIN_FILENO);
   std::istream in(&request_buffer);
@@ -151,6 +158,7 @@ void serve_in_turns_if_asked(const ThreadLibrary::Open& open, const ThreadLibrar
 Attempt<void> serve_store(const OpenStore& open, FolderStoreOptions options, const char* folder,
                           std::istream& in, std::ostream& out) {
   std::unique_ptr<KeyValueBackend> backend;
+  const ServedStore by{.language = "c++", .given = "folder"};
   KeyValueStore* in_turns = nullptr;
   const auto open_in_turns = [&](bool) -> Backend& {
     std::unique_ptr<KeyValueStore> opened = open_or_end(open, folder);
@@ -159,7 +167,7 @@ Attempt<void> serve_store(const OpenStore& open, FolderStoreOptions options, con
     return *backend;
   };
   serve_in_turns_if_asked(
-      open_in_turns, [&] { std::default_delete<KeyValueStore>()(in_turns); }, in, out);
+      open_in_turns, [&] { std::default_delete<KeyValueStore>()(in_turns); }, by, in, out);
 
   print_stack_at_fatal_signals();
   const auto serve = [&backend](std::unique_ptr<KeyValueStore> store) {
@@ -177,13 +185,9 @@ Attempt<void> serve_store(const OpenStore& open, FolderStoreOptions options, con
     backend.reset();
     write_coverage();
   };
-  Attempt<void> served = serve_mounted(*serve(open_or_end(open, folder)),
-                                       {mount,
-                                        close,
-                                        offers_turns(),
-                                        options.detects_corruption,
-                                        {.language = "c++", .given = "folder"}},
-                                       in, out);
+  Attempt<void> served =
+      serve_mounted(*serve(open_or_end(open, folder)),
+                    {mount, close, offers_turns(), options.detects_corruption, by}, in, out);
   close();
   report_leaks();
   return served;
@@ -209,7 +213,7 @@ Attempt<void> serve_tables(const MakeApiTable& make, const TableProcess& process
     return *backend;
   };
   serve_in_turns_if_asked(
-      open_in_turns, [&backend] { backend.reset(); }, in, out);
+      open_in_turns, [&backend] { backend.reset(); }, process.served_by, in, out);
 
   print_stack_at_fatal_signals();
   const auto close = [&backend] {
@@ -225,16 +229,36 @@ Attempt<void> serve_tables(const MakeApiTable& make, const TableProcess& process
       in, out);
 }
 
+std::string child_script(const std::string& command) {
+  const std::string debugger = debugger_of_child();
+  // Until the child serves, what it prints is a test framework's, and of no interest.
+  const std::string streams = debugger.empty() ? "</dev/null >/dev/null"
+                                               : R"(<"${CAUSALCHECK_DEBUG_INPUT:-/dev/null}" >&2)";
+  // In a sharded run the child would leave its one test to another shard.
+  return fmt::format(
+      "unset GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX GTEST_SHARD_STATUS_FILE "
+      "TEST_PREMATURE_EXIT_FILE; "
+      "export {}=1; exec {} {} {}>&1 {}<&0 {}",
+      kChildVariable, debugger, command, kChildAnswers, kChildRequests, streams);
+}
+
+/// What `make` makes, with the promises of a store in a folder.
+MakeApiTable as_folder_store(const MakeApiTable& make) {
+  return [make](ApiEnvironment& environment) {
+    ApiTable table = make(environment);
+    table.disposable = true;
+    table.contract = table.contract.with("persistent", Datum::of_boolean(true));
+    return table;
+  };
+}
+
 std::function<Result<std::unique_ptr<Backend>>()> child_maker(const std::string& command,
                                                               const std::string& threads = {}) {
   return [command, threads]() -> Result<std::unique_ptr<Backend>> {
-    // Until the child serves, what it prints is a test framework's, and of no interest.
-    const std::string script = fmt::format("export {}=1; exec {} {}>&1 >/dev/null", kChildVariable,
-                                           command, kChildAnswers);
     ChildSetup setup = setup_with_folder();
     if (!threads.empty()) setup.variables[kThreadsVariable] = threads;
     try {
-      auto backend = ExecBackend::start("the store", script, std::move(setup));
+      auto backend = ExecBackend::start("the store", child_script(command), std::move(setup));
       if (backend.has_error()) return backend.error();
       return std::unique_ptr<Backend>(*std::move(backend));
     } catch (const AdapterMisuse& misuse) {
@@ -273,8 +297,13 @@ std::function<Result<std::unique_ptr<Backend>>()> folder_api_maker(const MakeApi
 std::function<Result<std::unique_ptr<Backend>>()> table_process_maker(const MakeApiTable& make,
                                                                       const TableProcess& process,
                                                                       const std::string& command) {
-  if (std::getenv(kChildVariable) == nullptr) return child_maker(command, process.threads);
-  serve_process(kChildAnswers, std::bind_front(&serve_tables, make, process));
+  if (std::getenv(kChildVariable) != nullptr) {
+    serve_process(kChildAnswers, std::bind_front(&serve_tables, make, process));
+  }
+  if (!replays_in_debugged_process() || !process.is_in_folder)
+    return child_maker(command, process.threads);
+  return
+      [make, claims = process.claims] { return make_api_backend(as_folder_store(make), claims); };
 }
 
 }  // namespace causalcheck

@@ -15,15 +15,18 @@
 
 namespace causalcheck {
 
+namespace testing_detail {
+
+inline std::string child_command() {
+  return current_test().command + " --gtest_also_run_disabled_tests";
+}
+
+}  // namespace testing_detail
+
 template <class Make>
 struct FolderStoreTest {
   static BackendMaker maker(Make make) {
-    // In a sharded run the child would leave its one test to another shard.
-    const std::string unsharded =
-        "env -u GTEST_TOTAL_SHARDS -u GTEST_SHARD_INDEX -u GTEST_SHARD_STATUS_FILE "
-        "-u TEST_PREMATURE_EXIT_FILE ";
-    const std::string command =
-        unsharded + testing_detail::current_test().command + " --gtest_also_run_disabled_tests";
+    const std::string command = testing_detail::child_command();
     if constexpr (std::is_invocable_v<Make&, const std::string&>) {
       return folder_store_maker(make, command);
     } else {

@@ -5,6 +5,7 @@
 
 #include "harness/backend.h"
 #include "harness/refusal.h"
+#include "harness/served_store.h"
 
 namespace causalcheck {
 
@@ -16,8 +17,8 @@ struct ThreadLibrary {
   using Close = std::function<void()>;
   /// Serves one run in lock step, with one thread running at a time. With `is_search` threads
   /// switch before every lock, and nowhere else. Errors: a line that does not fit.
-  Attempt<void> (*serve)(const Open& open, const Close& close, bool is_search, std::istream& in,
-                         std::ostream& out) = nullptr;
+  Attempt<void> (*serve)(const Open& open, const Close& close, const ServedStore& by,
+                         bool is_search, std::istream& in, std::ostream& out) = nullptr;
 };
 
 /// Its address is null unless the library is linked. Returns null where the library cannot work.

@@ -113,9 +113,13 @@ struct Caller {
 
 class TurnServer {
  public:
-  TurnServer(ThreadLibrary::Open open, ThreadLibrary::Close close, bool is_search,
+  TurnServer(ThreadLibrary::Open open, ThreadLibrary::Close close, ServedStore by, bool is_search,
              std::ostream& out)
-      : open_(std::move(open)), close_(std::move(close)), is_search_(is_search), out_(out) {}
+      : open_(std::move(open)),
+        close_(std::move(close)),
+        by_(std::move(by)),
+        is_search_(is_search),
+        out_(out) {}
 
   /// False after the last line.
   bool take(const std::string& text) {
@@ -176,9 +180,8 @@ class TurnServer {
     if (!run_alone(hello, open)) return;
     nlohmann::json answer = parse_json_or_throw(take_answers());
     answer["folder"] = true;
-    const bool has_table = answer.contains("api");
-    answer["closes"] = !has_table || !answer["api"].contains("in_memory");
-    if (has_table) answer["served_by"]["given"] = "api";
+    answer["closes"] = !answer.contains("api") || !answer["api"].contains("in_memory");
+    answer["served_by"] = {{"language", by_.language}, {"given", by_.given}};
     answer["lock_step"] = {{"version", 1},
                            {"step_us", 1},
                            {"max_wait_us", 500},
@@ -402,6 +405,7 @@ class TurnServer {
 
   const ThreadLibrary::Open open_;
   const ThreadLibrary::Close close_;
+  const ServedStore by_;
   const bool is_search_;
   std::ostream& out_;
   const std::string folder_ = folder_of_store();
@@ -425,11 +429,12 @@ bool can_take_turns() {
 }
 
 Attempt<void> serve_in_turns(const ThreadLibrary::Open& open, const ThreadLibrary::Close& close,
-                             bool is_search, std::istream& in, std::ostream& out) {
+                             const ServedStore& by, bool is_search, std::istream& in,
+                             std::ostream& out) {
   turns::begin();
   try {
     static auto* const server =
-        new TurnServer(open, close, is_search, out);  // its threads never end
+        new TurnServer(open, close, by, is_search, out);  // its threads never end
     for (std::string line; std::getline(in, line) && server->take(line);) {
     }
   } catch (const std::exception& error) {

@@ -5,8 +5,12 @@ causalcheck_add_library(
   SOURCES
     backend_test.cc backend_test.h
     gtest.h
+    named_backend_test.h
     plan_run.cc plan_run.h
     rapidcheck.h
+    table_plans.cc table_plans.h
+    typed_data.cc typed_data.h
+    verbs.h
   DEPS causalcheck::doctor causalcheck::harness causalcheck::search
   PRIVATE_DEPS fmt::fmt)
 

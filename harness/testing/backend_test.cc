@@ -11,10 +11,12 @@
 #include <system_error>
 
 #include "checker/explain.h"
+#include "harness/campaign/again/debugging.h"
 #include "harness/campaign/again/replay_pass.h"
 #include "harness/campaign/artifacts.h"
 #include "harness/campaign/broken_text.h"
 #include "harness/campaign/campaign.h"
+#include "harness/campaign/named_test.h"
 #include "harness/campaign/run_again.h"
 #include "harness/campaign/subject.h"
 #include "harness/campaign/summary_text.h"
@@ -24,9 +26,11 @@
 #include "harness/history/history_file.h"
 #include "harness/plan/plan_file.h"
 #include "harness/plan/variety.h"
-#include "harness/run/fresh_name.h"
 #include "harness/search/search_text.h"
+#include "harness/search/small_first.h"
+#include "harness/simulated.h"
 #include "harness/takes_turns.h"
+#include "harness/testing/named_backend_test.h"
 #include "harness/text/words.h"
 
 namespace causalcheck {
@@ -37,8 +41,9 @@ namespace fs = std::filesystem;
 /// The file that says which seed is being run, for when this process does not come back.
 class RunningFile {
  public:
-  RunningFile(const std::string& out, const std::string& name)
-      : folder_(out), path_((fs::path(out) / (name + ".running")).string()) {
+  RunningFile(const std::string& out, std::string name) : folder_(out) {
+    std::ranges::replace(name, '/', '_');  // of a parameterised test
+    path_ = (fs::path(out) / (name + ".running")).string();
     std::error_code error;
     fs::create_directories(folder_, error);
     if (const Attempt<std::string> left = read_file(path_); left.has_value()) left_behind_ = *left;
@@ -70,39 +75,6 @@ class RunningFile {
   std::string left_behind_{};
   int file_ = -1;
 };
-
-const char* environment(const char* name) {
-  const char* value = std::getenv(name);
-  return value != nullptr && *value != '\0' ? value : nullptr;
-}
-
-/// Lays what the environment says over `options`. Errors: a value that is none.
-std::optional<Refusal> take_environment(BackendTestOptions& options) {
-  const char* seed = environment("CAUSALCHECK_SEED");
-  const char* runs = environment("CAUSALCHECK_RUNS");
-  const char* time = environment("CAUSALCHECK_TIME");
-  if (const char* out = environment("CAUSALCHECK_OUT")) options.out = out;
-  if (const char* faults = environment("CAUSALCHECK_FAULTS")) options.faults = faults;
-  if (seed != nullptr) {
-    const Attempt<std::uint64_t> number = parse_number(seed, "CAUSALCHECK_SEED");
-    if (!number) return number.error();
-    options.seed = *number;
-    if (runs == nullptr && time == nullptr) options.runs = 1;
-  }
-  if (time != nullptr) {
-    const Attempt<std::chrono::nanoseconds> parsed = parse_duration(time);
-    if (!parsed) return Refusal::because("CAUSALCHECK_TIME: " + parsed.error().text);
-    options.time = *parsed;
-    options.runs = 0;  // as many as it gives
-    if (seed == nullptr) options.seed = fresh_seed();
-  }
-  if (runs != nullptr) {
-    const Attempt<std::uint64_t> number = parse_count(runs, "CAUSALCHECK_RUNS");
-    if (!number) return number.error();
-    options.runs = *number;
-  }
-  return std::nullopt;
-}
 
 /// A test that lists claims in its options has named them, as `--claim` does.
 SettingsOverride with_claims_named(SettingsOverride settings) {
@@ -136,15 +108,6 @@ CampaignOptions campaign_of(const BackendMaker& make, const BackendTestOptions& 
     campaign.shrink = ShrinkOptions{};
     campaign.shrink->time = options.shrink_time;
   }
-  campaign.again.seed = [name](std::uint64_t seed) {
-    return fmt::format("CAUSALCHECK_SEED={} {}", seed, name.command);
-  };
-  campaign.again.folder = [name](const std::string& folder) {
-    std::error_code error;
-    const fs::path absolute = fs::absolute(folder, error);
-    return fmt::format("CAUSALCHECK_REPLAY={} {}", shell_word(error ? folder : absolute.string()),
-                       name.command);
-  };
   return campaign;
 }
 
@@ -246,7 +209,9 @@ BackendTestResult replay(const std::string& folder, const BackendMaker& make,
   RunnerOptions runner_options;
   runner_options.settings = options.settings;
   runner_options.instance = "replay";
-  runner_options.asked = options.limits;
+  runner_options.asked = adapter_is_debugged
+                             ? without_timeouts(options.limits, (*backend)->declare().execution)
+                             : options.limits;
   Runner runner(*std::move(backend), runner_options);
   const std::string path = (fs::path(folder) / "history.jsonl").string();
   const Attempt<std::string> before = read_file(path);
@@ -297,22 +262,11 @@ CampaignResult search_for_test(const CampaignOptions& campaign, SearchScope scop
   return std::move(searched->campaign);
 }
 
-}  // namespace
-
-BackendTestResult test_backend(const BackendMaker& make, const BackendTestOptions& given,
-                               const BackendTestName& name,
-                               const std::function<void(const std::string&)>& say) {
-  BackendTestOptions options = given;
-  if (const std::optional<Refusal> problem = take_environment(options)) {
-    return no_verdict(problem->text);
-  }
-  if (const char* folder = environment("CAUSALCHECK_REPLAY")) {
-    return replay(folder, make, options, name, say, true);
-  }
-  CampaignOptions campaign = campaign_of(make, options, name);
-  // If there is no backend, the campaign says why.
-  Result<std::unique_ptr<Backend>> first = make();
-  if (const char* mode = environment(kThreadsVariable)) {
+/// Fits `campaign` to the powers of its backend. If there is none, the campaign says why.
+Attempt<void> fit_to_backend(const BackendTestOptions& options, const TestVariables& variables,
+                             CampaignOptions& campaign) {
+  Result<std::unique_ptr<Backend>> first = campaign.make_backend();
+  if (const char* mode = std::getenv(kThreadsVariable); mode != nullptr && *mode != '\0') {
     campaign.plan.environment[kThreadsVariable] = mode;
   } else if (first && options.every_interleaving) {
     if (const BackendMaker in_turns = maker_with_threads(**first, kThreadsInSearch)) {
@@ -321,47 +275,40 @@ BackendTestResult test_backend(const BackendMaker& make, const BackendTestOption
       first = in_turns();
     }
   }
-  if (first) {
-    Attempt<std::vector<std::string>> faults = choose_faults(options.faults, **first);
-    if (!faults) return no_verdict(faults.error().text);
-    campaign.plan.faults = *std::move(faults);
-    const bool is_in_turns = campaign.plan.environment.contains(kThreadsVariable) &&
-                             powers_of(**first).simulation != nullptr;
-    if (options.execution && options.execution != (*first)->declare().execution && !is_in_turns) {
-      return no_verdict("execution: this backend declares another one itself");
-    }
-    // CAUSALCHECK_FAULTS may have replaced the fault that the model belongs to.
-    if (options.file_system != FileSystem::kJournal && options.faults == given.faults) {
-      const auto model =
-          choose_file_system(to_string(options.file_system), campaign.plan.faults, **first);
-      if (!model) return no_verdict("file_system: " + model.error().text);
-    }
-    campaign.plan.file_system = options.file_system;
-    const Attempt<std::optional<Variety>> variety = variety_of(options, **first);
-    if (!variety) return no_verdict("vary: " + variety.error().text);
-    campaign.plan.variety = *variety;
-    campaign.make_backend = first_then(*std::move(first), campaign.make_backend);
-  } else {
+  if (!first) {
     campaign.make_backend = [error = first.error()] {
       return Result<std::unique_ptr<Backend>>(error);
     };
+    return validate(campaign);
   }
-  if (const Attempt<void> valid = validate(campaign); !valid) return no_verdict(valid.error().text);
+  const std::string& words = variables.faults.empty() ? options.faults : variables.faults;
+  Attempt<std::vector<std::string>> faults = choose_faults(words, **first);
+  if (!faults) return faults.error();
+  campaign.plan.faults = *std::move(faults);
+  const bool is_in_turns = campaign.plan.environment.contains(kThreadsVariable) &&
+                           powers_of(**first).simulation != nullptr;
+  if (options.execution && options.execution != (*first)->declare().execution && !is_in_turns) {
+    return Refusal::because("execution: this backend declares another one itself");
+  }
+  // CAUSALCHECK_FAULTS may have replaced the fault that the model belongs to.
+  if (options.file_system != FileSystem::kJournal && words == options.faults) {
+    const auto model =
+        choose_file_system(to_string(options.file_system), campaign.plan.faults, **first);
+    if (!model) return Refusal::because("file_system: " + model.error().text);
+  }
+  campaign.plan.file_system = options.file_system;
+  const Attempt<std::optional<Variety>> variety = variety_of(options, **first);
+  if (!variety) return Refusal::because("vary: " + variety.error().text);
+  campaign.plan.variety = *variety;
+  campaign.make_backend = first_then(*std::move(first), campaign.make_backend);
+  return validate(campaign);
+}
 
-  BackendTestResult result;
-  result.command = fmt::format("CAUSALCHECK_SEED={} ", options.seed);
-  if (campaign.runs) result.command += fmt::format("CAUSALCHECK_RUNS={} ", *campaign.runs);
-  if (campaign.time) {
-    const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(*campaign.time);
-    result.command += fmt::format("CAUSALCHECK_TIME={}ms ", ms.count());
-  }
-  result.command += name.command;
-  if (options.every_interleaving) {
-    result.command = name.command;
-    campaign.again.seed = [name](std::uint64_t) { return name.command; };
-  }
-  say("Again: " + result.command);
-  const RunningFile running(options.out, name.name);
+/// Runs the seeds or the search, and keeps the current seed on disk in case this process dies.
+CampaignResult explore_for_test(CampaignOptions campaign, const BackendTestOptions& options,
+                                bool begins_small,
+                                const std::function<void(const std::string&)>& say) {
+  const RunningFile running(campaign.out, campaign.plan.backend);
   if (!running.left_behind().empty()) {
     say("The last process of this test died in: " + running.left_behind());
   }
@@ -369,13 +316,77 @@ BackendTestResult test_backend(const BackendMaker& make, const BackendTestOption
   campaign.before_run = [&](std::uint64_t seed) {
     noted = running.write(campaign.again.seed(seed) + '\n') && noted;
   };
+  CampaignResult found = options.every_interleaving
+                             ? search_for_test(campaign, *options.every_interleaving, say)
+                         : begins_small ? run_small_first(campaign, true).campaign
+                                        : run_campaign(campaign);
+  if (!noted) found.problems.push_back("could not write to " + running.path());
+  return found;
+}
 
-  const CampaignResult found = options.every_interleaving
-                                   ? search_for_test(campaign, *options.every_interleaving, say)
-                                   : run_campaign(campaign);
+}  // namespace
+
+BackendTestResult test_named_backend(const BackendMaker& make, const BackendTestOptions& options,
+                                     const Environment& environment, const BackendTestName& name,
+                                     const std::function<void(const std::string&)>& say) {
+  const Attempt<TestVariables> variables = read_test_variables();
+  if (!variables) return no_verdict(variables.error().text);
+  const NamedTest test{name.name, name.command, *variables};
+  CampaignOptions campaign = campaign_of(make, options, name);
+  campaign.plan.environment = environment;
+  campaign.tries_again = !options.every_interleaving;
+  campaign.keeps_unknown_runs = true;
+  configure_campaign(test, campaign);
+  if (options.every_interleaving) campaign.subject_kind = SubjectKind::kSearch;
+  if (variables->replay.empty()) {
+    const Attempt<void> fitted = fit_to_backend(options, *variables, campaign);
+    if (!fitted) return no_verdict(fitted.error().text);
+  }
+  const bool begins_small = environment.contains(kThreadsVariable) && !campaign.runs;
+  const TestOutcome outcome = run_named_test(
+      test, campaign, [&] { return explore_for_test(campaign, options, begins_small, say); });
+  BackendTestResult result{.runs = outcome.runs, .command = campaign_command(test, campaign)};
+  const std::string message = outcome.message.substr(0, outcome.message.find_last_not_of('\n') + 1);
+  if (outcome.verdict == Verdict::kHolds) {
+    say(message);
+  } else {
+    result.failures.push_back(message);
+  }
+  return result;
+}
+
+BackendTestResult test_backend(const BackendMaker& make, const BackendTestOptions& options,
+                               const BackendTestName& name,
+                               const std::function<void(const std::string&)>& say) {
+  const Attempt<TestVariables> variables = read_test_variables();
+  if (!variables) return no_verdict(variables.error().text);
+  if (!variables->replay.empty()) {
+    if (!variables->debug.empty() || has_tracer()) adapter_is_debugged = true;
+    return replay(variables->replay, make, options, name, say, true);
+  }
+  const NamedTest test{name.name, name.command, *variables};
+  CampaignOptions campaign = campaign_of(make, options, name);
+  configure_campaign(test, campaign);
+  // These commands work in any directory, and only CAUSALCHECK_TIME replaces the test's own time.
+  campaign.again.folder = [relative = campaign.again.folder](const std::string& folder) {
+    std::error_code error;
+    const fs::path absolute = fs::absolute(folder, error);
+    return relative(error ? folder : absolute.string());
+  };
+  if (!campaign.time) campaign.time = options.time;
+  if (const auto fitted = fit_to_backend(options, *variables, campaign); !fitted) {
+    return no_verdict(fitted.error().text);
+  }
+
+  BackendTestResult result{.command = campaign_command(test, campaign)};
+  if (options.every_interleaving) {
+    result.command = name.command;
+    campaign.again.seed = [name](std::uint64_t) { return name.command; };
+  }
+  say("Again: " + result.command);
+  const CampaignResult found = explore_for_test(campaign, options, false, say);
   result.runs = found.summary.runs;
   for (const std::string& problem : found.problems) say("problem: " + problem);
-  if (!noted) say("problem: could not write to " + running.path());
   if (found.failure) {
     result.failures.push_back(fmt::format("no verdict: {}\nAgain: {}", found.failure->text,
                                           campaign.again.seed(found.failed_seed)));

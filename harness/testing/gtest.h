@@ -26,17 +26,14 @@ inline BackendTestName current_test() {
   return name;
 }
 
+inline void say(const std::string& text) {
+  std::printf("%s\n", text.c_str());
+  std::fflush(stdout);
+}
+
 /// The text goes into the failure itself, so that it is in GoogleTest's XML as well.
-inline void expect_holds(const BackendMaker& make, const BackendTestOptions& options,
-                         const char* file, int line, const ServedStore& served = {}) {
-  BackendTestName name = current_test();
-  name.served = served;
-  name.served.test = name.name;
-  const auto say = [](const std::string& text) {
-    std::printf("%s\n", text.c_str());
-    std::fflush(stdout);
-  };
-  const BackendTestResult result = test_backend(make, options, name, say);
+inline void report(const BackendTestResult& result, const BackendTestName& name, const char* file,
+                   int line) {
   ::testing::Test::RecordProperty("causalcheck_runs", std::to_string(result.runs));
   ::testing::Test::RecordProperty("causalcheck_again", result.command);
   for (const std::string& failure : result.failures) {
@@ -45,6 +42,14 @@ inline void expect_holds(const BackendMaker& make, const BackendTestOptions& opt
     std::fputs(annotation(AnnotationLevel::kError, name.name, failure, {file, line}).c_str(),
                stdout);
   }
+}
+
+inline void expect_holds(const BackendMaker& make, const BackendTestOptions& options,
+                         const char* file, int line, const ServedStore& served = {}) {
+  BackendTestName name = current_test();
+  name.served = served;
+  name.served.test = name.name;
+  report(test_backend(make, options, name, &say), name, file, line);
 }
 
 template <class Make>

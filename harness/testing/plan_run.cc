@@ -4,39 +4,39 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <set>
 #include <stdexcept>
 #include <utility>
 
 #include "checker/explain.h"
-#include "checker/visible.h"
-#include "harness/api/offer.h"
+#include "checker/explain/counterexample.h"
 #include "harness/backend_powers.h"
 #include "harness/offers_api.h"
 #include "harness/run/run.h"
+#include "harness/testing/table_plans.h"
 #include "harness/text/words.h"
 
 namespace causalcheck {
 namespace {
 
-/// A drawn plan calls only the plain methods of a table. This says so once for each table.
-void name_uncalled_methods(Backend& backend) {
-  const OffersApi* const api = powers_of(backend).api;
-  if (api == nullptr) return;
-  std::set<ApiVerb> plain{ApiVerb::kPut, ApiVerb::kGet, ApiVerb::kDelete};
-  std::vector<std::string> names;
-  for (const Invocation& method : methods_in(api->api_offer())) {
-    if (plain.erase(method.verb) == 0) names.push_back(visible(method.method()));
+PlanRun run_on(Runner& runner, const Plan& plan) {
+  RunResult result = runner.run(plan);
+  if (result.failure) throw std::runtime_error(result.failure->text);
+  PlanRun run{std::move(result.report), {}};
+  if (run.report.verdict == Verdict::kBreaks) {
+    run.text = !is_of_api(plan.script) ? explain_violations(run.report, runner.history())
+                                       : failure_text(run.report, runner.history());
   }
-  for (const auto& [name, choices] : api->api_offer()["options"].members()) {
-    names.push_back("the option " + visible(name));
-  }
-  thread_local std::vector<std::string> last_named;
-  if (std::exchange(last_named, names) == names || names.empty()) return;
-  fmt::print(
-      "not tested: {}; a plan without a script calls only put, get and delete. Use "
-      "CAUSALCHECK_TEST for the whole table\n",
-      listed(names));
+  return run;
+}
+
+/// A script of all verbs in `offer`, with the seed and the sizes of `like`.
+PlanRun run_script_like(const Plan& like, const Datum& offer, Runner& runner) {
+  const PlanOptions options{.clients = like.clients,
+                            .topics = like.topics,
+                            .events = like.events,
+                            .faults = like.faults,
+                            .file_system = like.file_system};
+  return run_on(runner, TablePlans(runner, offer).draw(options, like.seed));
 }
 
 }  // namespace
@@ -44,15 +44,15 @@ void name_uncalled_methods(Backend& backend) {
 PlanRun run_plan(const BackendMaker& make, const Plan& plan) {
   Result<std::unique_ptr<Backend>> backend = make();
   if (!backend) throw std::runtime_error("the backend could not be made: " + backend.error().text);
-  if (plan.script.empty()) name_uncalled_methods(**backend);
+  const OffersApi* const table = powers_of(**backend).api;
   Runner runner(*std::move(backend), RunnerOptions{});
-  RunResult result = runner.run(plan);
-  if (result.failure) throw std::runtime_error(result.failure->text);
-  PlanRun run{std::move(result.report), {}};
-  if (run.report.verdict == Verdict::kBreaks) {
-    run.text = explain_violations(run.report, runner.history());
-  }
-  return run;
+  if (table == nullptr || !plan.script.empty() || plan.choices) return run_on(runner, plan);
+  const Datum& offer = table->api_offer();
+  if (!offer["cascade"].is_true()) return run_script_like(plan, offer, runner);
+  PlanRun cascade = run_on(runner, plan);
+  if (cascade.report.verdict == Verdict::kBreaks || runner.abandoned()) return cascade;
+  PlanRun script = run_script_like(plan, offer, runner);
+  return script.report.verdict == Verdict::kBreaks || script.report.cut_off ? script : cascade;
 }
 
 Plan drawn_plan(std::uint64_t seed, std::uint32_t clients, std::uint32_t topics,

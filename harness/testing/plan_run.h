@@ -20,6 +20,7 @@ struct PlanRun {
 
 /// Runs `plan` on a backend that `make` makes. Throws std::runtime_error when the run has no
 /// verdict: the backend cannot be made, or breaks the rules of harness/backend.h.
+/// A table also gets a script of all its verbs, with the seed and the sizes of `plan`.
 [[nodiscard]] PlanRun run_plan(const BackendMaker& make, const Plan& plan);
 template <class Make>
 [[nodiscard]] PlanRun run_plan(Make make, const Plan& plan) {

@@ -20,6 +20,11 @@ namespace causalcheck {
 
 /// A counterexample as RapidCheck prints it.
 inline void showValue(const Plan& plan, std::ostream& out) { out << describe(plan); }
+// A template, so that a showValue of the user's own takes precedence.
+template <class = void>
+void showValue(Verdict verdict, std::ostream& out) {
+  out << to_string(verdict);
+}
 
 }  // namespace causalcheck
 
@@ -51,7 +56,7 @@ namespace causalcheck::testing_detail {
 
 /// As RC_GTEST_PROP, with seed and runs from CAUSALCHECK_SEED and CAUSALCHECK_RUNS.
 template <class Property>
-void check_property(const Property& property) {
+void check_property(const Property& property, const PropertyExtent& defaults = {}) {
   const BackendTestName name = current_test();
   rc::detail::TestMetadata metadata;
   metadata.id = name.name;
@@ -59,8 +64,10 @@ void check_property(const Property& property) {
   rc::detail::TestParams params = rc::detail::configuration().testParams;
   const PropertyExtent extent = property_extent();
   ASSERT_TRUE(extent.problem.empty()) << extent.problem;
-  if (extent.seed) params.seed = *extent.seed;
-  if (extent.runs) params.maxSuccess = static_cast<int>(*extent.runs);
+  for (const PropertyExtent& given : {defaults, extent}) {
+    if (given.seed) params.seed = *given.seed;
+    if (given.runs) params.maxSuccess = static_cast<int>(*given.runs);
+  }
   std::printf("Again: CAUSALCHECK_SEED=%llu CAUSALCHECK_RUNS=%d %s\n",
               static_cast<unsigned long long>(params.seed), params.maxSuccess,
               name.command.c_str());

@@ -8,3 +8,14 @@ causalcheck_add_tests(NAME testing_tests
   DEPS causalcheck::testing pugixml::pugixml
   DEFINES CAUSALCHECK_SAMPLE="$<TARGET_FILE:sample_suite>"
   PROGRAMS sample_suite)
+
+_causalcheck_name_files(store_suite.cc)
+if(TARGET causalcheck::threads)
+  add_executable(store_suite store_suite.cc)
+  target_link_libraries(store_suite PRIVATE causalcheck::store_scripts causalcheck::threads GTest::gtest_main)
+  _causalcheck_test_options(store_suite)
+  target_precompile_headers(store_suite REUSE_FROM test_headers)
+  causalcheck_add_python_test(testing/store_macro_test.py)
+  causalcheck_tests_need(store_macro_test TARGETS store_suite)
+  set_property(TEST store_macro_test PROPERTY ENVIRONMENT "STORE_SUITE=$<TARGET_FILE:store_suite>")
+endif()

@@ -1,7 +1,9 @@
 if(NOT TARGET causalcheck::store_test)  # FetchContent may have brought it
   find_package(CausalCheck REQUIRED COMPONENTS store_test)
 endif()
-find_package(GTest REQUIRED)
+if(NOT TARGET GTest::gtest_main)
+  find_package(GTest REQUIRED)
+endif()
 enable_testing()
 include(GoogleTest)
 
