@@ -13,12 +13,15 @@
 #include "harness/campaign/again/replay_pass.h"
 #include "harness/campaign/again/watched_runner.h"
 #include "harness/campaign/named_test.h"
+#include "harness/campaign/subject.h"
 #include "harness/simulated.h"
 #include "harness/takes_turns.h"
 #include "harness/text/words.h"
 
 namespace causalcheck {
 namespace {
+
+constexpr const char* kIsKnownFailure = "it is a known failure\n";
 
 /// The store of `campaign`, with its threads in the mode that `plan` was recorded in.
 Result<std::unique_ptr<Backend>> backend_for_plan(const CampaignOptions& campaign,
@@ -70,7 +73,7 @@ TestOutcome replay_until_failure(WatchedRunner& watched, const CampaignOptions& 
     accept_known(known, run.report);
     pass.add(run, runner.history());
     if (broke && run.report.verdict != Verdict::kBreaks) {
-      return {.verdict = Verdict::kHolds, .message = "it is a known failure\n"};
+      return {.verdict = Verdict::kHolds, .message = kIsKnownFailure};
     }
     if (!broke && run.errors.empty()) continue;
     outcome.fails_again = true;
@@ -83,6 +86,36 @@ TestOutcome replay_until_failure(WatchedRunner& watched, const CampaignOptions& 
   if (problem.empty()) outcome.verdict = Verdict::kHolds;
   if (!problem.empty()) outcome.message = problem + '\n';
   return outcome;
+}
+
+/// Applies the known failures to an `outcome` that breaks. They may name the cause of a wrong
+/// result, which only a worker finds, by reducing the script.
+void apply_known_causes(CampaignOptions options, const CorpusEntry& entry, TestOutcome& outcome) {
+  options.make_backend = [options, &entry] { return backend_for_plan(options, entry.plan); };
+  BackendSubject subject(nullptr);
+  Watchdog watchdog(run_limit(options));
+  const Result<std::unique_ptr<Worker>> made = subject.make_worker(options);
+  if (!made) {
+    outcome.message += "problem: its cause was not looked for: " + made.error().text + '\n';
+    return;
+  }
+  Worker& worker = **made;
+  worker.attach("cause", watchdog.list());
+  const Attempt<std::uint32_t> times = worker.select(entry);
+  Report report;
+  for (std::uint32_t i = 0; times && i < *times && report.verdict != Verdict::kBreaks; ++i) {
+    report = worker.run().report;
+  }
+  const bool broke = report.verdict == Verdict::kBreaks;
+  accept_known(options.known, report);
+  if (report.verdict == Verdict::kBreaks) {
+    const auto say = [&worker](const Violation& one) { return worker.describe(one).sentence; };
+    outcome.message += fmt::format("To accept it, add to {}:\n{}", options.known_file,
+                                   lines_to_accept(report, say));
+  } else if (broke) {
+    outcome = {.verdict = Verdict::kHolds, .message = kIsKnownFailure};
+  }
+  worker.detach();
 }
 
 std::string passes_now_text(const std::string& path, std::uint64_t runs,
@@ -127,12 +160,20 @@ TestOutcome replay_for_test(const NamedTest& test, const CampaignOptions& campai
     options.limits = without_timeouts(options.limits, (*backend)->declare().execution);
     options.run_limit = kTimeAtBreakpoint;
   }
-  WatchedRunner runner(*std::move(backend), options, "replay");
+  auto runner = std::make_unique<WatchedRunner>(*std::move(backend), options, "replay");
   const std::optional<Replays> then = read_replays(path);
   const bool runs_once = !test.variables.debug.empty();
   TestOutcome outcome = replay_until_failure(
-      runner, options, *recorded,
-      runs_once ? TestReplayBudget{} : replay_budget(runner.runner(), *recorded, then));
+      *runner, options, *recorded,
+      runs_once ? TestReplayBudget{} : replay_budget(runner->runner(), *recorded, then));
+  if (outcome.verdict == Verdict::kBreaks && !campaign.known_file.empty() && !is_debugged) {
+    CorpusEntry entry{.judged_by = runner->runner().history().declared,
+                      .grounding = campaign.grounding,
+                      .plan = recorded->plan};
+    if (entry.plan.script.empty()) entry.run = recorded->file;
+    runner.reset();  // two backends of one kind may conflict
+    apply_known_causes(options, entry, outcome);
+  }
   if (outcome.fails_again) {
     outcome.message += "Again: " + again_command(campaign, path) + '\n';
   } else if (!outcome.message.empty()) {

@@ -82,7 +82,7 @@ Skeleton node_test_skeleton(bool is_typed, const fs::path& project, const OwnPla
       std::string(kNodeTableTest)};
   std::string steps;
   if (!project_has(project, "node_modules/causalcheck")) {
-    steps = "npm install --save-dev --install-links " + library_path(place, "node") + '\n';
+    steps = "npm install --save-dev ./$(npm pack --silent " + library_path(place, "node") + ")\n";
   }
   if (has_vitest) {
     boost::replace_all(test.content, "causalcheck/node-test", "causalcheck/vitest");

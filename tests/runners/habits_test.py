@@ -136,6 +136,14 @@ class Habits(LibraryTest):
         self.sh(line_after("Keep", self.sh("node --test", 1, BUG="has", **UNTIL_IT_FAILS)))
         self.assertIn("no verdict on causalcheck-corpus/", self.sh("truncate -s 9 *-corpus/*/*; node --test", 1))
 
+    def test_a_saved_failure_can_be_accepted_as_known(self) -> None:
+        self.write("known.txt", "")
+        self.env |= {"BUG": "has", "OPTIONS": '{"known": "known.txt", "seed": 1, "runs": 60}'}
+        new, saved = (re.findall(r"add to known.txt:\s+(\w+)", self.sh("node map.test.js", 1))[0] for _ in range(2))
+        self.assertEqual(new, saved)
+        self.write("known.txt", f"{saved} 2999-01-01 has is wrong\n")
+        self.assertIn("it is a known failure", self.sh("node map.test.js"))
+
     def test_mistakes_are_named(self) -> None:
         for name, value, text in (("OPTIONS", '{"fault": ["crash"]}', "did you mean 'faults'"),
                                   ("OPTIONS", '{"faults": ["power-loss"]}', "--faults"),
