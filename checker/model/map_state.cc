@@ -20,6 +20,11 @@ std::uint32_t session_bit(const Contract& contract, std::uint32_t client) {
   return client < kSessionsTold ? 1U << client : 0;
 }
 
+bool have_same_value(const Version& one, const Version& other) {
+  if (one.holds == Holds::kAnything || other.holds == Holds::kAnything) return true;
+  return one.holds == other.holds && one.value == other.value;
+}
+
 }  // namespace
 
 std::optional<double> counter_in(const Datum& value) {
@@ -195,6 +200,12 @@ void KeyAccess::write(const Datum& key, std::span<const Version> versions) {
     }
   }
   if (mode_.effect == Effect::kRacing || mode_.effect == Effect::kLate) cell.is_unsettled = true;
+  // A store may skip a write that changes nothing.
+  const auto is_change = [&](const Version& version) {
+    return std::ranges::none_of(state_.unsynced[{call_.invocation.on, key}], [&](const Version& v) {
+      return v.call < index_ && have_same_value(v, version);
+    });
+  };
   const auto add = [&](Cell& to) {
     for (const Version& version : versions) {
       Version& added = to.versions.emplace_back(version);
@@ -202,7 +213,7 @@ void KeyAccess::write(const Datum& key, std::span<const Version> versions) {
       added.writer = session_;
       added.hidden_from = 0;
       added.may_land_late = mode_.effect == Effect::kLate;
-      added.is_of_atomic_call = mode_.is_atomic && mode_.may_be_undone;
+      added.is_of_atomic_call = mode_.is_atomic && mode_.may_be_undone && is_change(version);
     }
   };
   add(cell);
@@ -217,12 +228,18 @@ void KeyAccess::write(const Datum& key, std::span<const Version> versions) {
 // A durable write makes the earlier ones irrelevant, unless the store may skip it as a repeat.
 void KeyAccess::note_unsynced(const Datum& key, const Cell& cell, std::span<const Version> next) {
   if (mode_.may_be_undone) {
-    add_missing_versions(cell.versions, state_.unsynced[{call_.invocation.on, key}]);
-  } else if (!state_.unsynced.empty() && mode_.effect == Effect::kCertain &&
-             contract_.sees_latest() &&
-             std::ranges::find_first_of(next, cell.versions, have_same_value) == next.end()) {
-    state_.unsynced.erase({call_.invocation.on, key});
+    return add_missing_versions(cell.versions, state_.unsynced[{call_.invocation.on, key}]);
   }
+  if (state_.unsynced.empty() || mode_.effect != Effect::kCertain || !contract_.sees_latest())
+    return;
+  const auto found = state_.unsynced.find({call_.invocation.on, key});
+  if (found == state_.unsynced.end()) return;
+  // A later step of the same call may restore the value.
+  const auto is_on_key = [&](const Datum& item) { return item["key"] == key || item.at(0) == key; };
+  const bool may_repeat =
+      std::ranges::find_first_of(next, cell.versions, have_same_value) != next.end() ||
+      std::ranges::count_if(call_.invocation.arguments.at(0).items(), is_on_key) > 1;
+  if (!may_repeat) state_.unsynced.erase(found);
 }
 
 // Keys that have expired count, since they may not have been removed yet.

@@ -38,13 +38,12 @@ bool is_at_risk(const ApiCall& write, const ApiCall* sync, const LossWindow& los
   return loss.start < (loss.follows_call ? sync->start : sync->end);
 }
 
-/// Whether `call` has certainly changed the key. A store may skip a write that changes nothing.
+/// Whether `call` is atomic, and has certainly changed the key.
 bool is_changed_by(std::uint32_t call, const std::vector<Version>& versions) {
   bool is_written = false;
   for (const Version& own : versions) {
     if (own.call != call) continue;
-    const auto is_same = [&](const Version& v) { return v.call < call && have_same_value(v, own); };
-    if (std::ranges::any_of(versions, is_same)) return false;
+    if (!own.is_of_atomic_call) return false;
     is_written = true;
   }
   return is_written;
@@ -113,12 +112,6 @@ void add_missing_versions(const std::vector<Version>& versions, std::vector<Vers
   }
 }
 
-bool have_same_value(const Version& one, const Version& other) {
-  using enum Version::Holds;
-  if (one.holds == kAnything || other.holds == kAnything) return true;
-  return one.holds == other.holds && one.value == other.value;
-}
-
 void undo_unsynced(MapState& state) {
   for (const auto& [place, versions] : state.unsynced) {
     add_missing_versions(versions, state.spaces[place.first][place.second].versions);
@@ -133,8 +126,7 @@ void narrow_atomic_calls(const std::vector<Version>& before, const std::vector<V
   const std::uint32_t newest = std::ranges::max_element(after, {}, &Version::call)->call;
   for (const Version& version : before) {
     const bool has_survived = oldest == version.call && newest == version.call;
-    if (version.is_of_atomic_call && (has_survived || newest < version.call) &&
-        is_changed_by(version.call, before)) {
+    if ((has_survived || newest < version.call) && is_changed_by(version.call, before)) {
       narrow_to_outcome(version.call, has_survived, space);
     }
   }

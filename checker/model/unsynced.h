@@ -42,7 +42,6 @@ struct UnsyncedCalls {
 
 /// Adds those of `versions` that `to` lacks, before its own.
 void add_missing_versions(const std::vector<Version>& versions, std::vector<Version>& to);
-[[nodiscard]] bool have_same_value(const Version& one, const Version& other);
 
 /// Lets reads show what unsynced writes have replaced, and forgets all handles.
 void undo_unsynced(MapState& state);
