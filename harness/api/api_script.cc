@@ -581,7 +581,9 @@ void draw_api_script(const PlanOptions& options, const ApiMenu& menu, Plan& plan
                        menu.contract.ttl_ms > 0 ||
                        menu.contract.declared["redelivery_ms"].number() > 0;
   // The model of a queue checks its length and acks only until the first fault.
-  const bool needs_calm = (expires && menu.pools.moves_clock) || menu_has(menu, ApiVerb::kEnqueue);
+  const bool needs_calm = (expires && menu.pools.moves_clock) ||
+                          menu_has(menu, ApiVerb::kEnqueue) ||
+                          (plan.long_fault && menu_has(menu, ApiVerb::kBegin));
   if (needs_calm && ShapeDraws(plan.seed).one_in(4)) plan.faults.clear();
   plan.workload = {};
   plan.strategy = {};

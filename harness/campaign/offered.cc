@@ -75,6 +75,13 @@ Coverage offered_by(Backend& backend, const CampaignOptions& options) {
   coverage.merge({.is_strict = options.limits.strict, .untested = options.limits.untested});
   const FaultPowers powers = powers_of(backend);
   if (powers.api != nullptr) add_offer(powers.api->api_offer(), coverage);
+  const LongFaultOptions& long_faults = options.plan.long_faults;
+  if (powers.api != nullptr && long_faults.one_in != 0 && !long_faults.kinds.empty() &&
+      std::ranges::count(methods_in(powers.api->api_offer()), ApiVerb::kBegin, &Invocation::verb) >
+          0) {
+    coverage.left_out["open transactions under long faults"] =
+        "a late request could join or block one; offer transact, which meets them";
+  }
   if (const auto* const program = dynamic_cast<const SpeaksExec*>(&backend)) {
     const SpeaksExec::Gaps gaps = program->gaps();
     coverage.merge({.is_strict = gaps.is_strict, .untested = gaps.untested});
