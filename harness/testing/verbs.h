@@ -54,7 +54,7 @@ Kind<std::conditional_t<std::is_pointer_v<T>, std::string, T>> one_of(
 template <class Store, class Key = std::string, class Value = std::string>
 class Verbs {
   /// What becomes of the result of a function. An error in it is always thrown.
-  enum class Gives : std::uint8_t { kNothing, kData, kTruth, kTable };
+  enum class Gives : std::uint8_t { kVoid, kData, kTruth, kTable };
   using Arguments = ApiTable::Arguments;
   using Keys = std::vector<Key>;
   using Steps = std::vector<BatchStep<Key, Value>>;
@@ -75,8 +75,8 @@ class Verbs {
   Verbs& member(Function function, const std::string& way = {}) { \
     return add<Gives::__VA_ARGS__>(verb, way, function);          \
   }
-  CAUSALCHECK_VERB(put, "put", kNothing, Key, Value)
-  CAUSALCHECK_VERB(erase, "delete", kNothing, Key)
+  CAUSALCHECK_VERB(put, "put", kVoid, Key, Value)
+  CAUSALCHECK_VERB(erase, "delete", kVoid, Key)
   CAUSALCHECK_VERB(has, "has", kTruth, Key)
   CAUSALCHECK_VERB(remove, "remove", kTruth, Key)
   CAUSALCHECK_VERB(take, "take", kData, Key)
@@ -85,14 +85,14 @@ class Verbs {
   CAUSALCHECK_VERB(get_or_put, "getOrPut", kData, Key, Value)
   CAUSALCHECK_VERB(increment, "increment", kData, Key, int)
   CAUSALCHECK_VERB(append, "append", kData, Key, std::string)
-  CAUSALCHECK_VERB(put_expiring, "putExpiring", kNothing, Key, Value, Milliseconds)
-  CAUSALCHECK_VERB(expire, "expire", kNothing, Key, Milliseconds)
+  CAUSALCHECK_VERB(put_expiring, "putExpiring", kVoid, Key, Value, Milliseconds)
+  CAUSALCHECK_VERB(expire, "expire", kVoid, Key, Milliseconds)
   CAUSALCHECK_VERB(time_to_live, "timeToLive", kData, Key)
   CAUSALCHECK_VERB(get_many, "getMany", kData, Keys)
   CAUSALCHECK_VERB(has_many, "hasMany", kData, Keys)
-  CAUSALCHECK_VERB(put_many, "putMany", kNothing, std::vector<std::pair<Key, Value>>)
-  CAUSALCHECK_VERB(delete_many, "deleteMany", kNothing, Keys)
-  CAUSALCHECK_VERB(batch, "batch", kNothing, Steps)
+  CAUSALCHECK_VERB(put_many, "putMany", kVoid, std::vector<std::pair<Key, Value>>)
+  CAUSALCHECK_VERB(delete_many, "deleteMany", kVoid, Keys)
+  CAUSALCHECK_VERB(batch, "batch", kVoid, Steps)
   CAUSALCHECK_VERB(transact, "transact", kData, Steps)
   CAUSALCHECK_VERB(list, "list", kData, std::string)
   CAUSALCHECK_VERB(scan, "scan", kData, ScanRange<Key>)
@@ -102,16 +102,16 @@ class Verbs {
   CAUSALCHECK_VERB(values, "values", kData)
   CAUSALCHECK_VERB(entries, "entries", kData)
   CAUSALCHECK_VERB(keys_with, "keysWith", kData, Value)
-  CAUSALCHECK_VERB(clear, "clear", kNothing)
-  CAUSALCHECK_VERB(delete_range, "deleteRange", kNothing, ScanRange<Key>)
-  CAUSALCHECK_VERB(delete_prefix, "deletePrefix", kNothing, std::string)
-  CAUSALCHECK_VERB(sync, "sync", kNothing)
-  CAUSALCHECK_VERB(maintain, "maintain", kNothing)
+  CAUSALCHECK_VERB(clear, "clear", kVoid)
+  CAUSALCHECK_VERB(delete_range, "deleteRange", kVoid, ScanRange<Key>)
+  CAUSALCHECK_VERB(delete_prefix, "deletePrefix", kVoid, std::string)
+  CAUSALCHECK_VERB(sync, "sync", kVoid)
+  CAUSALCHECK_VERB(maintain, "maintain", kVoid)
   CAUSALCHECK_VERB(invariant, "invariant", kData)
-  CAUSALCHECK_VERB(enqueue, "enqueue", kNothing, Value)
+  CAUSALCHECK_VERB(enqueue, "enqueue", kVoid, Value)
   CAUSALCHECK_VERB(dequeue, "dequeue", kData)
-  CAUSALCHECK_VERB(ack, "ack", kNothing, Value)
-  CAUSALCHECK_VERB(nack, "nack", kNothing, Value)
+  CAUSALCHECK_VERB(ack, "ack", kVoid, Value)
+  CAUSALCHECK_VERB(nack, "nack", kVoid, Value)
   CAUSALCHECK_VERB(length, "length", kData)
   // These return the verbs of what they open.
   CAUSALCHECK_VERB(snapshot, "snapshot", kTable)
@@ -122,8 +122,8 @@ class Verbs {
   // Of cursors, transactions and connections.
   CAUSALCHECK_VERB(next, "next", kData)
   CAUSALCHECK_VERB(prev, "prev", kData)
-  CAUSALCHECK_VERB(commit, "commit", kNothing)
-  CAUSALCHECK_VERB(rollback, "rollback", kNothing)
+  CAUSALCHECK_VERB(commit, "commit", kVoid)
+  CAUSALCHECK_VERB(rollback, "rollback", kVoid)
   CAUSALCHECK_VERB(session_token, "close", kData)
 #undef CAUSALCHECK_VERB
 
@@ -217,7 +217,7 @@ class Verbs {
     if constexpr (kGives == Gives::kTable) {
       const ApiTable& opened = result;
       return opened;
-    } else if constexpr (kGives == Gives::kNothing) {
+    } else if constexpr (kGives == Gives::kVoid) {
       typed_data::throw_if_error(result);
       return Datum();
     } else if constexpr (kGives == Gives::kTruth) {
