@@ -20,7 +20,7 @@ if(NOT CAUSALCHECK_SANITIZE)
   set_property(TEST package_starts_test APPEND PROPERTY LABELS slow)
   causalcheck_add_python_test(runners/cpp_journey_test.py)
   set_tests_properties(cpp_journey_test PROPERTIES RESOURCE_LOCK build ENVIRONMENT
-    "CAUSALCHECK_BUILD=${PROJECT_BINARY_DIR};CMAKE_GENERATOR=${CMAKE_GENERATOR};CXX=${CMAKE_CXX_COMPILER};CXXFLAGS=${flags}")
+    "BUILD_TO_INSTALL=${PROJECT_BINARY_DIR};CMAKE_GENERATOR=${CMAKE_GENERATOR};CXX=${CMAKE_CXX_COMPILER};CXXFLAGS=${flags}")
 endif()
 
 # Tests in Python, of the program from outside. The script `nightly` runs the other ones of this folder.

@@ -52,7 +52,7 @@ class GoogleTest(Shared.Journey):
             self.write("install.cmake", FETCH.format(url))
             return
         self.env["CMAKE_PREFIX_PATH"] = str(self.home / "prefix")
-        self.sh('cmake --install "$CAUSALCHECK_BUILD" --prefix "$CMAKE_PREFIX_PATH"')
+        self.sh('cmake --install "$BUILD_TO_INSTALL" --prefix "$CMAKE_PREFIX_PATH"')
         self.write("install.cmake", "find_package(CausalCheck REQUIRED COMPONENTS store_test)\n")
 
     def build(self) -> None:
