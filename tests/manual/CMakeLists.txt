@@ -8,22 +8,25 @@ find_program(PYTHON_PROGRAM python3)
 find_program(NODE_PROGRAM node)
 if(PYTHON_PROGRAM AND NODE_PROGRAM)
   set(any_language README docs/reference/older-adapters docs/reference/tables docs/reference/guarantees
-                   docs/spec/table-protocol)
+                   docs/guide/start docs/guide/table docs/guide/consistency docs/guide/failures docs/guide/races
+                   docs/guide/crashes docs/guide/clusters docs/guide/ci docs/spec/table-protocol)
 else()
   causalcheck_leave_out_test(manual_README "pages that need python3 and node; scripts/setup ci installs them")
 endif()
 # The program itself is what the sanitizers see elsewhere.
 if(NOT CAUSALCHECK_SANITIZE)
-  # These pages install packages from npm, so they run only with scripts/test --all.
-  set(with_network docs/guide/races docs/guide/sync-engines)
-  foreach(page IN ITEMS docs/guide/start docs/reference/stores docs/reference/install docs/spec/json
+  foreach(page IN ITEMS docs/reference/stores docs/reference/install docs/spec/json
                         docs/reference/unknown docs/reference/simulation docs/reference/campaigns
                         docs/reference/failures docs/reference/sync-engines
-                        ${any_language} ${with_network})
+                        ${any_language} docs/guide/sync-engines)
     string(REGEX REPLACE "[-/]" "_" name ${page})
     set(wrapper "")
-    if(page IN_LIST with_network)
+    if(page STREQUAL "docs/guide/sync-engines")
       set(wrapper ${CMAKE_CURRENT_SOURCE_DIR}/with-network)
+    elseif(page STREQUAL "docs/guide/races")
+      set(wrapper ${CMAKE_CURRENT_SOURCE_DIR}/with-program pytest)
+    elseif(page STREQUAL "docs/guide/clusters")
+      set(wrapper ${CMAKE_CURRENT_SOURCE_DIR}/with-program redis-server)
     endif()
     add_test(NAME manual_${name} COMMAND ${wrapper} $<TARGET_FILE:manual_test> ${PROJECT_SOURCE_DIR}/${page}.md
                                          --gtest_filter=-*ServersGet*)

@@ -13,7 +13,7 @@ TERMS = {
     "reference/faults.md": ("inject", "support"),
     "reference/glossary.md": ("offset", "revision", "subscription", "final read"),
     "reference/simulation.md": ("bounded model checking", "DPOR", "read and write set", "non-default random choice"),
-    "guide/start.md": ("deterministic simulation",),
+    "guide/races.md": ("deterministic simulation",),
     "reference/campaigns.md": ("checkpoint",),
     "reference/failures.md": ("reproduces", "reproducible", "budget"),
     "reference/guarantees.md": ("linearizability", "causal consistency"),
@@ -87,7 +87,7 @@ class Links(unittest.TestCase):
         named = {name for script in scripts for name in re.findall(r"docs/[a-z0-9/-]+", script.read_text())}
         pages = {str(page.relative_to(ROOT).with_suffix("")) for page in ROOT.glob("docs/**/*.md")
                  if "```console" in page.read_text()}
-        self.assertGreater(len(pages), 14)
+        self.assertGreater(len(pages), 15)
         self.assertEqual(pages - named, set())
 
     def test_the_contents_list_every_page(self) -> None:

@@ -6,6 +6,8 @@
 // workflow ("```yaml") the lines that call `causalcheck fuzz` are run, for a second each. A block
 // without a language, as the README has them, lists commands of a clone; those that call the
 // program are run, for a second or 20 runs each, and must not break.
+//
+// Pages of the guide, and the README, run as in a project that has installed the libraries.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -59,6 +61,26 @@ std::vector<std::string> lines_of(const std::string& text) {
   return lines;
 }
 
+bool starts_test_runner(const std::string& command) {
+  return std::regex_search(command, std::regex("(^| )(node --test|pytest)( |$)"));
+}
+
+/// Test runners indent and mark the lines of a message, each version in its own way.
+std::vector<std::string> without_runner_marks(std::vector<std::string> lines) {
+  static const std::regex kMarks("^ *(# |ℹ |E )? *(\\w*Error: |Failed: )?");
+  for (std::string& line : lines) line = std::regex_replace(line, kMarks, "");
+  return lines;
+}
+
+/// Variables that replace a test's ten seconds of new seeds. One that is to fail ends early.
+std::string fixed_budget(const ManualCommand& said) {
+  if (said.exit_code != 0) return "CAUSALCHECK_SEED=1 CAUSALCHECK_RUNS=100000 ";
+  for (const std::string& line : said.output) {
+    if (line.starts_with("passes now")) return "CAUSALCHECK_RUNS=300 ";  // a seed skips those
+  }
+  return "CAUSALCHECK_SEED=1 CAUSALCHECK_RUNS=30 ";
+}
+
 class Manual : public testing::TestWithParam<std::string> {
  protected:
   /// Where the shell of the page is.
@@ -72,7 +94,7 @@ class Manual : public testing::TestWithParam<std::string> {
     const std::string command = std::regex_replace(
         typed, kProgram,
         typed.find("scripts/fuzz") == std::string::npos ? "causalcheck" : "causalcheck fuzz");
-    std::ofstream(folder_ / ".command") << command << '\n';
+    std::ofstream(folder_ / ".command") << exports_ << command << '\n';
     return run_in_shell("cd '" + here() + "' && unset GITHUB_ACTIONS && { . '" +
                         (folder_ / ".command") + "' ; } 2>&1 ; code=$? ; pwd > '" +
                         (folder_ / ".here") + "' ; exit $code");
@@ -81,6 +103,7 @@ class Manual : public testing::TestWithParam<std::string> {
   /// seed.
   static std::string without_luck(const ManualCommand& said) {
     std::string command = said.command;
+    if (starts_test_runner(command)) return fixed_budget(said) + command;
     const auto has = [&said](const char* pattern) {
       return std::regex_search(said.command, std::regex(pattern));
     };
@@ -97,7 +120,11 @@ class Manual : public testing::TestWithParam<std::string> {
     if (said.output.empty()) return;
     std::vector<std::string> expected = said.output;
     while (!expected.empty() && expected.back().empty()) expected.pop_back();
-    const std::size_t at = first_mismatch(expected, lines_of(ran.output));
+    const std::vector<std::string> lines = lines_of(ran.output);
+    const std::size_t at =
+        starts_test_runner(said.command)
+            ? first_mismatch(without_runner_marks(expected), without_runner_marks(lines))
+            : first_mismatch(expected, lines);
     EXPECT_EQ(at, expected.size())
         << place << said.command << "\nis said to print\n  "
         << (at < expected.size() ? expected[at] : "") << "\nand printed\n"
@@ -155,8 +182,16 @@ class Manual : public testing::TestWithParam<std::string> {
       EXPECT_TRUE(ran.exit_code == 0 || ran.exit_code == 2) << command << "\n" << ran.output;
     }
   }
+  void install_libraries() {
+    std::filesystem::create_directory(folder_ / "node_modules");
+    std::filesystem::copy(CAUSALCHECK_SOURCE_DIR "/libraries/node",
+                          folder_ / "node_modules/causalcheck");
+    exports_ = "CLONE='" CAUSALCHECK_SOURCE_DIR "'\n";
+    exports_ += "export PYTHONPATH=\"$CLONE/libraries/python\" PYTHONDONTWRITEBYTECODE=1\n";
+  }
 
   ScratchFolder folder_{};
+  std::string exports_{};
 };
 
 TEST_P(Manual, SaysWhatHappens) {
@@ -164,6 +199,9 @@ TEST_P(Manual, SaysWhatHappens) {
   for (const char* name : {"fixtures", "libraries"}) {
     std::filesystem::create_symlink(std::filesystem::path(CAUSALCHECK_SOURCE_DIR) / name,
                                     folder_ / name);
+  }
+  if (GetParam().find("docs/guide/") != std::string::npos || GetParam().ends_with("README.md")) {
+    install_libraries();
   }
   ASSERT_FALSE(page.empty()) << GetParam() << " is not there";
   std::size_t commands = 0;
@@ -218,6 +256,12 @@ TEST(ManualPage, FindsBlocksFilesAndCommands) {
   EXPECT_EQ(commands[0].output, std::vector<std::string>{"out"});
   EXPECT_EQ(commands[1].command, "two \\\n  more");
   EXPECT_EQ(commands[1].line, 8U);
+}
+
+TEST(ManualPage, IgnoresOnlyTheMarksOfTestRunners) {
+  using Lines = std::vector<std::string>;
+  EXPECT_EQ(without_runner_marks({"#   a  b", "  Error: c", "E   d", "Each # e"}),
+            (Lines{"a  b", "c", "d", "Each # e"}));
 }
 
 TEST(ManualPage, TellsOutputThatIsNotAsSaid) {
