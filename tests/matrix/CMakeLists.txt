@@ -4,7 +4,7 @@ if(CAUSALCHECK_SANITIZE)
 endif()
 
 add_executable(matrix_store store.cc)
-target_link_libraries(matrix_store PRIVATE causalcheck::folder causalcheck::gtest)
+target_link_libraries(matrix_store PRIVATE causalcheck::folder causalcheck::gtest $<TARGET_NAME_IF_EXISTS:causalcheck::threads>)
 _causalcheck_test_options(matrix_store)
 causalcheck_add_python_test(matrix/matrix_test.py)
 causalcheck_tests_need(matrix_test TARGETS matrix_store)

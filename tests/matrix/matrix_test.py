@@ -105,6 +105,8 @@ class Matrix(ProgramTest):
         program = shlex.join([*self.program(cell.language), host, cell.row, *offered])
         if cell.language == "c++" and host != "folder":
             return f"CAUSALCHECK_RUNS={runs} CAUSALCHECK_FAULTS={fault} {program}"
+        if cell.language == "c++" and fault != "turns":
+            program = f"CAUSALCHECK_THREADS=plain {program}"
         if cell.language == "node" and host == "simulate":
             self.needs(os.path.exists(self.env["NODE_PATH"]), "@sinonjs/fake-timers")
         backend, flags = shlex.quote(f"exec:{program}"), SCHEDULERS.get(fault, f"--faults {fault}")
