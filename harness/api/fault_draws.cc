@@ -60,7 +60,11 @@ void FaultDraws::after_call() {
   if (verb == ApiVerb::kCommit && !is_of_disk && kind != FaultKind::kDropAnswer) return;
   has_late_request_ = has_late_request_ || kOnlyOfWrites.contains(kind);
   bool is_alone = kFaultsOfFolder.contains(kind) && !last.writes() && !is_upkeep;
-  if (kFaultsOfFolder.contains(kind) && menu_.contract.needs_sync && !draws_.one_in(3)) {
+  // Only a call that is not yet synced can be torn.
+  const bool may_tear =
+      last.writes() && menu_.contract.is_atomic(verb) && row_of(verb).reach == ApiReach::kKeys;
+  if (kFaultsOfFolder.contains(kind) && menu_.contract.needs_sync && !may_tear &&
+      draws_.one_in(2)) {
     add_sync();
     is_alone = kCuts.contains(kind) && draws_.one_in(2);
   }
@@ -91,7 +95,7 @@ void FaultDraws::add_sync() {
 void FaultDraws::add_last_cut() {
   const FaultSet cuts = short_ & kCuts;
   if (cuts.empty()) return;
-  if (menu_.contract.needs_sync && !draws_.one_in(3)) add_sync();
+  if (menu_.contract.needs_sync && draws_.one_in(2)) add_sync();
   add(cuts.nth(cuts.size() - 1), true);
   read_back();
 }

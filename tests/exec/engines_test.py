@@ -39,7 +39,7 @@ require('{SOURCE}/libraries/node/api').serve(() => ({{put, get, delete: put, beg
 class JournalTest(ProgramTest):
     def setUp(self):
         super().setUp()
-        self.env |= {"PYTHONPATH": str(SOURCE / "libraries/python"), "PYTHONPYCACHEPREFIX": str(self.folder)}
+        self.env |= {"PYTHONPATH": str(SOURCE / "libraries/python"), "PYTHONPYCACHEPREFIX": str(self.folder), "PYTHONDONTWRITEBYTECODE": ""}
         shutil.copy(SOURCE / "fixtures/api/journal.py", self.folder)
 
     def fuzz(self, words, flags, code):
