@@ -1,5 +1,5 @@
-// The measured tables of docs/power.md: `power_bench search`, `deep` or `speed`. All times are
-// those of the processor.
+// The measured tables of docs/results/power.md: `power_bench search`, `deep` or `speed`. All times
+// are those of the processor.
 #include <fmt/format.h>
 
 #include <algorithm>

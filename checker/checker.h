@@ -20,8 +20,8 @@ namespace causalcheck {
 ///
 /// Cost per event: constant for `fifo` and for `total` with slots, O(clients) for `causal`, times
 /// the number of topics for latest reads with scope `all` and more than one topic. Memory follows
-/// what is in the history (docs/semantics.md, section 6). Not thread-safe. The history must outlive
-/// the checker, and its operations must not be removed or reordered.
+/// what is in the history (docs/spec/semantics.md, section 6). Not thread-safe. The history must
+/// outlive the checker, and its operations must not be removed or reordered.
 class Checker {
  public:
   explicit Checker(Grounding grounding = Grounding::kHappenedBefore);

@@ -6,9 +6,9 @@
 
 namespace causalcheck {
 
-/// The steps of one client, as docs/semantics.md counts them. Each publish is one, and each answer
-/// that shows a message; but of latest reads an answer equal to the client's latest event is that
-/// event again. `Message` is what tells messages apart: an index, or a name.
+/// The steps of one client, as docs/spec/semantics.md counts them. Each publish is one, and each
+/// answer that shows a message; but of latest reads an answer equal to the client's latest event is
+/// that event again. `Message` is what tells messages apart: an index, or a name.
 template <class Message>
 class ClientSteps {
  public:

@@ -10,7 +10,8 @@
 
 namespace causalcheck {
 
-/// What a store with several clients promises, in one word (docs/consistency.md). Weakest first.
+/// What a store with several clients promises, in one word (docs/reference/guarantees.md). Weakest
+/// first.
 enum class Consistency : std::uint8_t { kEventual, kSession, kCausal, kLinearizable };
 inline constexpr std::array<std::string_view, 4> kConsistencyNames{"eventual", "session", "causal",
                                                                    "linearizable"};

@@ -10,7 +10,7 @@
 
 namespace causalcheck {
 
-/// What is judged; docs/semantics.md says when each breaks. In the order reports list them.
+/// What is judged; docs/spec/semantics.md says when each breaks. In the order reports list them.
 enum class Guarantee : std::uint8_t {
   kNoLostWrites,       // SG-1
   kReadYourWrites,     // SG-2
@@ -26,11 +26,11 @@ enum class Guarantee : std::uint8_t {
   kIntegrity,          // only what was written is ever read
   kRealTime,           // linearizability of the log, slots as the witness order
   kNoLostUpdates,      // of conditional writes, one alone replaces a message
-  kReadCommitted,      // of transactions, as the next two: docs/keys.md
+  kReadCommitted,      // of transactions, as the next two: docs/spec/keys.md
   kReadAtomic,
   kCausalConvergence,
   kVirtualSynchrony,  // of a group: who goes on together has delivered the same
-  // The rest are opt-in, and defined in docs/keys.md.
+  // The rest are opt-in, and defined in docs/spec/keys.md.
   kCausalMemory,
   kConvergence,
   kVersionOrder,
@@ -40,14 +40,14 @@ enum class Guarantee : std::uint8_t {
   kStrongSessionSerializable,
   kStrongSnapshotIsolation,
   kStrictSerializable,
-  // Of sync engines alone: docs/semantics.md, "Documents".
+  // Of sync engines alone: docs/spec/semantics.md, "Documents".
   kNoDuplicates,
   kOrder,
   kAddWins,
   kMoves,
   // Opt-in, and claimed by any history in which the store failed.
   kAvailability,
-  // Claimed by any run of the whole API: docs/whole-api.md.
+  // Claimed by any run of the whole API: docs/reference/tables.md.
   kModel,
   // More of sync engines alone. They come last because checkpoints store these values.
   kReload,
@@ -104,7 +104,7 @@ enum class Deletes : std::uint8_t {
 /// not at all, where what is told as a slot has no order. Undeclared: for ever.
 enum class Revisions : std::uint8_t { kUndeclared, kForEver, kUntilDeleted, kNone };
 
-/// What a backend says of itself (docs/exec-protocol.md, "What hello declares").
+/// What a backend says of itself (docs/spec/exec-protocol.md, "What hello declares").
 ///
 /// `claims` is what gets judged beside what every backend owes; `offers` is what the chosen
 /// settings are documented to give. Levels are not listed in the sets: `level` stands for itself
@@ -143,7 +143,7 @@ bool deletes_read_as_nothing(const Declaration& declared);
 
 /// Whether `id` is judged of a backend that declares this: what every backend owes, the levels up
 /// to the declared one, and what it claims, but for what is waived. Not whether it applies
-/// (docs/semantics.md, "Guarantees").
+/// (docs/spec/semantics.md, "Guarantees").
 bool is_claimed(const Declaration& declared, Guarantee id);
 
 /// Whether `declared` claims any isolation level.

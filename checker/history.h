@@ -36,7 +36,7 @@ inline constexpr MessageId kNoCondition = kNothing - 1;
 /// The end of an operation that has not returned (yet, or never).
 inline constexpr Position kNever = std::numeric_limits<Position>::max();
 
-/// What a client may conclude about an operation. docs/semantics.md, "Outcomes".
+/// What a client may conclude about an operation. docs/spec/semantics.md, "Outcomes".
 enum class Outcome : std::uint8_t {
   kOk,    // it happened
   kFail,  // it certainly did not happen
@@ -78,7 +78,7 @@ struct Operation {
 
 /// A window in which a fault of ours took effect. `end` is kNever while it lasts.
 struct FaultWindow {
-  std::string kind{};    // one of docs/semantics.md's fault names
+  std::string kind{};    // one of docs/spec/semantics.md's fault names
   std::string target{};  // a client's label, a node, or empty: everything
   Position start = 0;
   Position end = kNever;

@@ -11,7 +11,8 @@
 
 namespace causalcheck {
 
-/// What a run of the whole API can ask of a store (docs/whole-api.md). Each has a row in kApiVerbs.
+/// What a run of the whole API can ask of a store (docs/reference/tables.md). Each has a row in
+/// kApiVerbs.
 enum class ApiVerb : std::uint8_t {
   kPut,
   kGet,

@@ -13,7 +13,7 @@
 
 namespace causalcheck {
 
-/// Why one event must precede another (docs/semantics.md, "Clauses").
+/// Why one event must precede another (docs/spec/semantics.md, "Clauses").
 enum class Principle : std::uint8_t {
   kClientOrder = 1,        // P1: a client's own order
   kSendBeforeReceive = 2,  // P2: a publish precedes every observation of it
@@ -37,7 +37,8 @@ struct Clause {
   bool operator==(const Clause&) const = default;
 };
 
-/// The concrete way in which a guarantee was broken. Each belongs to one rule of docs/semantics.md.
+/// The concrete way in which a guarantee was broken. Each belongs to one rule of
+/// docs/spec/semantics.md.
 enum class Reason : std::uint8_t {
   kObservedAgainstOrder,    // a message was observed after one that it precedes
   kReadNothing,             // nothing was read where something had to be there

@@ -26,7 +26,7 @@ struct SettingHelp {
 };
 
 /// All there is to say about one adapter. It stands in the adapter's folder; the URL parser,
-/// `causalcheck backends` and docs/reference.md take it from there.
+/// `causalcheck backends` and docs/reference/commands.md take it from there.
 struct AdapterKind {
   std::string_view name{};
   std::string_view summary{};

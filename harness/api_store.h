@@ -29,8 +29,8 @@ struct WatchedChange {
 };
 using WatchedChanges = std::vector<WatchedChange>;
 
-/// The whole API of a store in this process. docs/whole-api.md lists the verbs and the contract.
-/// Its functions own the store: that is closed when the last of them is destroyed.
+/// The whole API of a store in this process. docs/reference/tables.md lists the verbs and the
+/// contract. Its functions own the store: that is closed when the last of them is destroyed.
 struct ApiTable {
   using Arguments = std::vector<Datum>;
   /// By name: "get", "get.peek" for one of several ways, "operation.lock" for one's own. A missing
@@ -51,16 +51,17 @@ struct ApiTable {
   /// Watches a key or prefix, behind the revision `after` unless that is 0. Returns what ends it.
   using Watch = std::function<std::function<void()>(const std::string& target, const Notify& notify,
                                                     std::int64_t after)>;
-  /// "watch" and "watchPrefix" (docs/watches.md), of a store whose keys and values are text.
+  /// "watch" and "watchPrefix" (docs/reference/tables.md), of a store whose keys and values are
+  /// text.
   std::map<std::string, Watch> watches{};
 
   /// The store is new and empty, and the test may destroy all data that it can reach. Otherwise
-  /// keys get a prefix, and some verbs are left out (docs/your-data.md). A store that is served
-  /// from its folder need not say so.
+  /// keys get a prefix, and some verbs are left out (docs/reference/your-data.md). A store that is
+  /// served from its folder need not say so.
   bool disposable = false;
 
-  /// The same verbs for one client alone (docs/consistency.md). `token` is what the verb "close" of
-  /// an earlier connection returned, or null.
+  /// The same verbs for one client alone (docs/reference/guarantees.md). `token` is what the verb
+  /// "close" of an earlier connection returned, or null.
   std::function<ApiTable(const std::string& client, const Datum& token)> connect{};
 
   /// "put" returns the revision of its write. Of two puts of a key, the lower one is the older.

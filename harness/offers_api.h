@@ -9,8 +9,8 @@
 
 namespace causalcheck {
 
-/// Optional power of a Backend: its sessions take Verb::kInvoke (docs/whole-api.md). An offer says
-/// what a store has, in the form of the `api` member of the exec protocol.
+/// Optional power of a Backend: its sessions take Verb::kInvoke (docs/reference/tables.md). An
+/// offer says what a store has, in the form of the `api` member of the exec protocol.
 class OffersApi {
  public:
   virtual ~OffersApi() = default;

@@ -12,7 +12,8 @@
 
 namespace causalcheck {
 
-/// What a store may offer beside plain reads and writes. docs/workload.md says how runs use each.
+/// What a store may offer beside plain reads and writes. docs/reference/older-adapters.md says how
+/// runs use each.
 enum class Method : std::uint8_t { kList, kSubscribe, kExpiry, kMaintain, kReopen };
 using MethodSet = EnumSet<Method>;
 

@@ -10,7 +10,7 @@ namespace causalcheck {
 using Time = std::chrono::nanoseconds;
 
 /// Something that clients share, and whether a step changes it. Two steps can be swapped unless one
-/// writes what the other reads or writes (docs/manual/every-interleaving.md).
+/// writes what the other reads or writes (docs/reference/simulation.md).
 struct Touches {
   enum class Access : std::uint8_t { kNone, kRead, kWrite, kBlocked };
   Access access = Access::kNone;

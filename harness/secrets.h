@@ -10,7 +10,7 @@ namespace causalcheck {
 
 // Passwords in a backend's address or command. They are taken out where the text enters the
 // program and put back where it is used, so that everything in between handles only placeholders
-// such as ${CAUSALCHECK_SECRET}. docs/manual/replay-and-shrink.md lists what counts as a secret.
+// such as ${CAUSALCHECK_SECRET}. docs/reference/failures.md lists what counts as a secret.
 
 /// `spec` with a placeholder for each secret. The same spec with other passwords gives the same
 /// text, and a text that has placeholders already stays as it is.

@@ -35,7 +35,7 @@ struct SimulatedStep {
 };
 
 /// Optional power: a backend in another process that runs in lock step with the deterministic
-/// scheduler (docs/lock-step-protocol.md).
+/// scheduler (docs/spec/lock-step-protocol.md).
 class Simulated {
  public:
   virtual ~Simulated() = default;

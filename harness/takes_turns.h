@@ -8,8 +8,9 @@
 
 namespace causalcheck {
 
-/// How the threads of a store with causalcheck::threads run (docs/threads.md). Plans record it in
-/// their environment. Where it is not set, a campaign has runs in turns and plain ones.
+/// How the threads of a store with causalcheck::threads run (docs/reference/simulation.md). Plans
+/// record it in their environment. Where it is not set, a campaign has runs in turns and plain
+/// ones.
 inline constexpr const char* kThreadsVariable = "CAUSALCHECK_THREADS";
 inline constexpr const char* kPlainThreads = "plain";
 inline constexpr const char* kThreadsInTurns = "turns";

@@ -21,8 +21,8 @@ struct GroupSend {
 };
 
 /// Optional power: a feed whose clients are the members of a group with views. Its runs are judged
-/// view by view (docs/semantics.md, "Groups"). No call may wait; on threads they come while other
-/// clients are in theirs.
+/// view by view (docs/spec/semantics.md, "Groups"). No call may wait; on threads they come while
+/// other clients are in theirs.
 class ViewReporter {
  public:
   virtual ~ViewReporter() = default;

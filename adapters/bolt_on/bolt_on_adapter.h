@@ -13,7 +13,7 @@ namespace causalcheck {
 const AdapterKind& bolt_on_adapter();
 
 /// `bolt-on`: a causal shim over an eventually consistent store, after Bailis et al. 2013,
-/// simulated or over Redis (docs/bolt-on.md).
+/// simulated or over Redis (docs/reference/protocols.md).
 ///
 /// Errors: kRejected for an address or a setting it does not know; kUnavailable without Redis.
 [[nodiscard]] Result<std::unique_ptr<Backend>> make_bolt_on_backend(const BackendUrl& url);

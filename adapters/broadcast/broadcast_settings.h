@@ -44,7 +44,7 @@ struct BroadcastSettings {
   AtCap at_cap = AtCap::kBlock;
 };
 
-/// What a group with these settings says of itself. docs/broadcast.md argues each row.
+/// What a group with these settings says of itself. docs/reference/protocols.md argues each row.
 [[nodiscard]] Declaration promises_of(const BroadcastSettings& settings);
 
 /// The settings in `url`, which takes no address. Errors: kRejected, with all that is wrong.

@@ -74,7 +74,7 @@ struct ScenarioRun {
   std::string queues{};
 };
 
-/// Reads a scenario from JSON (docs/scenarios.md). Errors: the first thing that does
+/// Reads a scenario from JSON (docs/reference/protocols.md). Errors: the first thing that does
 /// not fit, by name: an unknown member, a process that is not listed, a message sent twice.
 [[nodiscard]] Attempt<Scenario> parse_scenario(std::string_view text);
 [[nodiscard]] Attempt<Scenario> read_scenario(const std::string& path);

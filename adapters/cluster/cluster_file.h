@@ -21,7 +21,8 @@ struct ClusterRole {
   std::string setup{};  // may be empty
 };
 
-/// What a cluster file says (docs/clusters.md). Commands are for /bin/sh, and have placeholders.
+/// What a cluster file says (docs/reference/clusters.md). Commands are for /bin/sh, and have
+/// placeholders.
 struct ClusterFile {
   std::string text{};    // of the whole file, without its passwords
   std::string folder{};  // absolute: where the file is, and where its commands run

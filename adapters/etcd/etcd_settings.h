@@ -34,7 +34,7 @@ struct EtcdSettings {
   bool watches = false;
 };
 
-/// What etcd promises when it is used like this. docs/etcd.md argues each row.
+/// What etcd promises when it is used like this. docs/reference/stores.md argues each row.
 [[nodiscard]] Declaration promises_of(const EtcdSettings& settings);
 
 /// The settings in `url`. Errors: kRejected, with all that is wrong.

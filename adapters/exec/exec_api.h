@@ -15,7 +15,7 @@ namespace causalcheck {
 
 class StoreGuard;
 
-/// The requests of the whole API to one adapter program (docs/exec-protocol.md).
+/// The requests of the whole API to one adapter program (docs/spec/exec-protocol.md).
 class ExecApi final : public OffersApi {
  public:
   /// `channel` outlives this object. `offer` is null if the program has none.

@@ -24,7 +24,7 @@ namespace causalcheck {
 
 class ExecSession;
 
-/// A backend in another program, in any language, by the protocol of docs/exec-protocol.md.
+/// A backend in another program, in any language, by the protocol of docs/spec/exec-protocol.md.
 ///
 /// The program is kept over runs. When it ends, what was asked of it ended `info`, what is asked of
 /// it later `fail`, the run counts as cut off, and the next `reset` starts it again. One that hangs

@@ -8,7 +8,7 @@
 
 namespace causalcheck {
 
-// What lines of docs/exec-protocol.md hold in both directions.
+// What lines of docs/spec/exec-protocol.md hold in both directions.
 
 /// Appends `,"key":"value"`.
 void append_member(std::string& line, std::string_view key, std::string_view value);

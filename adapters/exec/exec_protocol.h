@@ -19,7 +19,7 @@
 
 namespace causalcheck {
 
-// The lines of docs/exec-protocol.md. The only place that knows how they are written.
+// The lines of docs/spec/exec-protocol.md. The only place that knows how they are written.
 
 inline constexpr std::uint32_t kExecProtocol = 1;
 /// What hello may answer, too: it declares something that a harness of protocol 1 would pass over.

@@ -14,8 +14,8 @@
 
 namespace causalcheck {
 
-// The lines of docs/exec-protocol.md as the child sees them: what exec_protocol.h writes is read
-// here, and what it reads is written.
+// The lines of docs/spec/exec-protocol.md as the child sees them: what exec_protocol.h writes is
+// read here, and what it reads is written.
 
 /// A request, with the members of all kinds.
 struct ExecRequest {

@@ -10,8 +10,9 @@
 
 namespace causalcheck {
 
-/// Serves `backend` by the protocol of docs/exec-protocol.md: reads requests from `in` and writes
-/// answers to `out`, until it is asked to shut down or `in` ends. The other end is an ExecBackend.
+/// Serves `backend` by the protocol of docs/spec/exec-protocol.md: reads requests from `in` and
+/// writes answers to `out`, until it is asked to shut down or `in` ends. The other end is an
+/// ExecBackend.
 ///
 /// A backend that declares threads is called from two for each session, one of which commits; its
 /// answers come in any order. One that does not is called from this thread, in turn, and says so.

@@ -14,8 +14,9 @@
 
 namespace causalcheck {
 
-/// A store in a folder whose threads take turns (docs/threads.md): its hello declares `folder` and
-/// `lock_step`. Each run has an empty folder and a new process, since threads outlive a run.
+/// A store in a folder whose threads take turns (docs/reference/simulation.md): its hello declares
+/// `folder` and `lock_step`. Each run has an empty folder and a new process, since threads outlive
+/// a run.
 ///
 /// Only one thread makes file calls at a time, so a cut falls at the same call in every replay.
 class TurnsBackend final : public LockStepBackend, public FolderCuts {

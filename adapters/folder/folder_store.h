@@ -9,7 +9,7 @@
 #include "harness/key_value_store.h"
 
 // A KeyValueStore that keeps all its data in one folder. It runs in a process of its own, on real
-// threads, where the harness can kill it and cut its power (docs/embedded.md). Link
+// threads, where the harness can kill it and cut its power (docs/reference/disks.md). Link
 // causalcheck::folder, of the package's component `folder`.
 
 namespace causalcheck {
@@ -30,7 +30,7 @@ struct FolderStoreOptions {
 };
 [[noreturn]] void serve_folder_store(const OpenStore& open, FolderStoreOptions options);
 
-/// The same for a store with its whole API (docs/whole-api.md), whose data are all in
+/// The same for a store with its whole API (docs/reference/tables.md), whose data are all in
 /// ApiEnvironment::folder.
 [[noreturn]] void serve_folder_api(const MakeApiTable& make);
 [[noreturn]] void serve_folder_api(const MakeApiTable& make, FolderStoreOptions options);

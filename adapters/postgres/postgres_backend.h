@@ -26,7 +26,8 @@ class WatchApi;
 /// write-ahead log, was flushed and replicated as far as synchronous_commit says, and everybody can
 /// see it. So the commits of a run follow one another in the order of the counter, in the log, on
 /// the disk, on the standby and for readers. A transaction that is rolled back takes its number
-/// back with it. docs/postgres.md says why neither a sequence nor a transaction id would do.
+/// back with it. docs/reference/stores.md says why neither a sequence nor a transaction id would
+/// do.
 ///
 /// Each session has a connection to write and one to each server that it reads: a read is one
 /// statement, and so one snapshot. A run's rows are removed when the next one begins, and the

@@ -56,7 +56,7 @@ struct PostgresSettings {
   bool watches = false;
 };
 
-/// What PostgreSQL promises when it is run like this. docs/postgres.md argues each row.
+/// What PostgreSQL promises when it is run like this. docs/reference/stores.md argues each row.
 [[nodiscard]] Declaration promises_of(const PostgresSettings& settings);
 
 /// "off", "local", ...: as the server takes it.

@@ -63,7 +63,7 @@ struct RedisSettings {
   bool watches = false;
 };
 
-/// What a store with these settings claims, and what they give. docs/redis.md argues it.
+/// What a store with these settings claims, and what they give. docs/reference/stores.md argues it.
 [[nodiscard]] Declaration promises_of(const RedisSettings& settings);
 
 /// The settings in `url`. Errors: kRejected, with all that is wrong.

@@ -11,7 +11,7 @@ namespace causalcheck {
 /// Its name, its settings and what they mean.
 const AdapterKind& replicated_adapter();
 
-/// `replicated`: a simulated replicated store in this process (docs/replicated.md).
+/// `replicated`: a simulated replicated store in this process (docs/reference/protocols.md).
 ///
 /// Errors: kRejected for an address or a setting it does not know.
 [[nodiscard]] Result<std::unique_ptr<Backend>> make_replicated_backend(const BackendUrl& url);

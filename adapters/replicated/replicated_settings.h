@@ -38,7 +38,7 @@ struct ReplicatedSettings {
 /// The longest that a record takes: one that was lost three times in a row gets through.
 [[nodiscard]] Time longest_lag(const ReplicatedSettings& settings);
 
-/// What a store with these settings says of itself. docs/replicated.md argues each row.
+/// What a store with these settings says of itself. docs/reference/protocols.md argues each row.
 [[nodiscard]] Declaration promises_of(const ReplicatedSettings& settings);
 
 /// The settings in `url`, which takes no address. Errors: kRejected, with all that is wrong.

@@ -1,5 +1,5 @@
-// Serves a store whose threads take turns, by docs/lock-step-protocol.md. A gate is a thread that
-// could go on.
+// Serves a store whose threads take turns, by docs/spec/lock-step-protocol.md. A gate is a thread
+// that could go on.
 #include <dlfcn.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -45,7 +45,7 @@ class VsyncRules {
 };
 
 /// A virtually synchronous group, after Birman and Joseph 1987: causal broadcast inside a view, and
-/// a flush between two (docs/vsync.md).
+/// a flush between two (docs/reference/protocols.md).
 ///
 /// Nothing happens by itself: `advance` catches up with the time, and comes before all that is done
 /// to the group or its connections.

@@ -12,7 +12,7 @@ namespace causalcheck {
 /// Its name, its settings and what they mean.
 const AdapterKind& vsync_adapter();
 
-/// `vsync`: a virtually synchronous group over simulated links (docs/vsync.md).
+/// `vsync`: a virtually synchronous group over simulated links (docs/reference/protocols.md).
 ///
 /// Errors: kRejected for an address or a setting it does not know.
 [[nodiscard]] Result<std::unique_ptr<Backend>> make_vsync_backend(const BackendUrl& url);

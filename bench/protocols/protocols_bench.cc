@@ -1,6 +1,6 @@
 // Which protocol costs what: the same reads and writes on all of them, over the same links, in
-// virtual time. Prints a Markdown table for each measure; scripts/protocols makes docs/protocols.md
-// of them.
+// virtual time. Prints a Markdown table for each measure; scripts/protocols makes
+// docs/results/protocols.md of them.
 //
 //     protocols_bench [WRITES]
 #include <fmt/format.h>

@@ -12,7 +12,7 @@
 namespace causalcheck {
 
 /// A clock as it travels on a message and is stored beside data: by labels, not by indices, so that
-/// it means the same wherever it is read. docs/clocks.md, "The header".
+/// it means the same wherever it is read. docs/reference/clocks.md, "The header".
 struct ClockHeader {
   struct Entry {
     std::string label{};

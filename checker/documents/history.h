@@ -10,7 +10,7 @@
 
 #include "checker/documents/names.h"
 
-/// Replicas that each show a whole document (docs/semantics.md, "Documents").
+/// Replicas that each show a whole document (docs/spec/semantics.md, "Documents").
 namespace causalcheck::documents {
 
 inline constexpr std::size_t kEventsMax = 2048;

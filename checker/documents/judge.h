@@ -39,7 +39,7 @@ struct Report {
   [[nodiscard]] const Finding* finding_of(Guarantee id) const;
 };
 
-/// Judges every view of `history` as docs/semantics.md says under "Documents".
+/// Judges every view of `history` as docs/spec/semantics.md says under "Documents".
 /// REQUIRES: no more than kEventsMax events, where each character written counts as one; each
 /// fits its container and shows its viewers_of.
 [[nodiscard]] Report judge(const History& history);

@@ -5,8 +5,8 @@
 
 namespace causalcheck {
 
-/// Judges `availability` (docs/semantics.md). A history that records a failure of the store claims
-/// it, unless it is waived.
+/// Judges `availability` (docs/spec/semantics.md). A history that records a failure of the store
+/// claims it, unless it is waived.
 [[nodiscard]] Judgement judge_availability(const History& history);
 
 }  // namespace causalcheck

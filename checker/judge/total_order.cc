@@ -1,6 +1,6 @@
 // Level total, as far as it is judged at the end. Where slots do not decide: is there one order
-// that satisfies happened-before and what every receiver observed? docs/semantics.md, "How it is
-// computed".
+// that satisfies happened-before and what every receiver observed? docs/spec/semantics.md, "How it
+// is computed".
 #include <algorithm>
 
 #include "checker/judge/checker_impl.h"

@@ -5,7 +5,7 @@
 
 namespace causalcheck {
 
-/// Judges the transactions of a whole history by the judge of keys (docs/semantics.md,
+/// Judges the transactions of a whole history by the judge of keys (docs/spec/semantics.md,
 /// "Transactions"): those guarantees of transactions to which `report` has no objection yet. What
 /// could not be decided goes into `report.why`.
 void judge_transactions(const History& history, Report& report);

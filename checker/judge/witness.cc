@@ -35,7 +35,7 @@ class Checker::Impl::Witness {
   }
 
   /// Calls `visit(operation)` for everything that counts as w when `reader` gets the answer of
-  /// `read` (docs/semantics.md, "Clauses"), own acks included.
+  /// `read` (docs/spec/semantics.md, "Clauses"), own acks included.
   template <class Visit>
   void for_each_counted(OperationIndex read, Visit visit) const {
     const Operation& r = op(read);

@@ -9,7 +9,7 @@
 
 namespace causalcheck::keys {
 
-/// What is judged of a store of keys; docs/keys.md says when each breaks. In the order reports
+/// What is judged of a store of keys; docs/spec/keys.md says when each breaks. In the order reports
 /// list them. Ids that logs have too mean the same.
 enum class Guarantee : std::uint8_t {
   kIntegrity,

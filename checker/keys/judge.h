@@ -7,7 +7,7 @@
 
 namespace causalcheck::keys {
 
-/// Judges a history of keys: every guarantee of `asked`, by the definitions of docs/keys.md.
+/// Judges a history of keys: every guarantee of `asked`, by the definitions of docs/spec/keys.md.
 ///
 /// Near-linear where every value was written once and nothing was deleted. What would take too long
 /// is unknown, and says so.

@@ -13,7 +13,7 @@
 
 /// Histories of reads and writes of keys, alone or in transactions, and their judge.
 ///
-/// HistoryBuilder makes a KeyedHistory, judge() makes a Judgement of it (docs/keys.md).
+/// HistoryBuilder makes a KeyedHistory, judge() makes a Judgement of it (docs/spec/keys.md).
 namespace causalcheck::keys {
 
 /// Indices into the columns of a KeyedHistory. Dense from 0.
@@ -85,7 +85,7 @@ enum class Unwritten : std::uint8_t { kNeverWas, kWasThereBefore };
 /// What the store says of itself.
 ///
 /// `claims` is what it promises beside the versions it shows: a promise also says what other
-/// guarantees may build on (docs/keys.md). The defaults are those of a file that says nothing.
+/// guarantees may build on (docs/spec/keys.md). The defaults are those of a file that says nothing.
 struct StoreRules {
   Revisions revisions = Revisions::kForEver;
   OwnWrites own_writes = OwnWrites::kSeen;

@@ -1,4 +1,4 @@
-// Checks the notifications of each watch against the writes of a run (docs/watches.md).
+// Checks the notifications of each watch against the writes of a run (docs/reference/tables.md).
 //
 // Values may repeat, so a notification is attributed to the earliest write that it can stand for.
 // That is the reading which leaves the most for later notifications.

@@ -8,7 +8,8 @@
 
 namespace causalcheck::model {
 
-/// What the store of one run promises beyond its verbs. docs/whole-api.md describes the fields.
+/// What the store of one run promises beyond its verbs. docs/reference/tables.md describes the
+/// fields.
 struct Contract {
   enum class Cursors : std::uint8_t { kWeak, kSnapshot, kLive };
   enum class OrderScope : std::uint8_t { kKey, kNamespace, kAll };

@@ -6,8 +6,8 @@
 #include "checker/model/accesses.h"
 #include "checker/model/model.h"
 
-// The checks of a table whose reads need not show the latest write. docs/consistency.md defines
-// them.
+// The checks of a table whose reads need not show the latest write. docs/reference/guarantees.md
+// defines them.
 
 namespace causalcheck::model {
 

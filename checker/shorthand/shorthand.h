@@ -14,7 +14,7 @@ struct ShorthandError {
   std::string text{};
 };
 
-/// Reads a history written in the pocket language of docs/semantics.md, section 7, with this
+/// Reads a history written in the pocket language of docs/spec/semantics.md, section 7, with this
 /// repository's additions. Tokens are separated by blanks; each operation takes the next two
 /// positions, its call and its return, and overlaps nothing.
 ///

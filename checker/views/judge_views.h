@@ -19,7 +19,7 @@ inline constexpr GuaranteeSet kInsideViews{Guarantee::kMonotonicWrites,
          !(history.views.empty() && history.stalls.empty());
 }
 
-/// Judges the whole history of a group (docs/semantics.md, "Groups"): `virtual-synchrony` and
+/// Judges the whole history of a group (docs/spec/semantics.md, "Groups"): `virtual-synchrony` and
 /// kInsideViews, as far as `report` says that they hold. A group that stalled is cut off, and
 /// `report.why` says so.
 void judge_views(const History& history, Grounding grounding, Report& report);

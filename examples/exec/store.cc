@@ -1,8 +1,9 @@
 // A small store for `causalcheck fuzz 'exec:build/release/examples/example_store'`.
 //
 // One log for each topic, in memory; a poll answers with its last entry. The protocol is in
-// docs/exec-protocol.md: one JSON object per line, each request answered by a line with its id.
-// Standard library only, so it has its own way to find a member; a real adapter takes a library.
+// docs/spec/exec-protocol.md: one JSON object per line, each request answered by a line with its
+// id. Standard library only, so it has its own way to find a member; a real adapter takes a
+// library.
 #include <iostream>
 #include <map>
 #include <string>

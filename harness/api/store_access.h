@@ -14,8 +14,8 @@ namespace causalcheck {
 inline constexpr const char* kDisposableVariable = "CAUSALCHECK_DISPOSABLE";
 [[nodiscard]] bool is_disposable_by_flag();
 
-/// What one run may do to its store (docs/your-data.md). The generator and StoreGuard both follow
-/// it, and the run's offer records it.
+/// What one run may do to its store (docs/reference/your-data.md). The generator and StoreGuard
+/// both follow it, and the run's offer records it.
 struct StoreAccess {
   /// The store is disposable. Otherwise keys get a prefix, and the other members apply.
   bool is_owned = false;

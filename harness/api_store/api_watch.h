@@ -38,7 +38,8 @@ struct WatchSource {
   Time deadline;
 };
 
-/// A watch in this process, and every notification that it gets (docs/watches.md). Thread-safe.
+/// A watch in this process, and every notification that it gets (docs/reference/tables.md).
+/// Thread-safe.
 class ApiWatch {
  public:
   /// `prefix` is taken off the keys of notifications.

@@ -15,7 +15,7 @@
 #include "harness/backend_url.h"
 #include "harness/offers_api.h"
 
-// The watches of a built-in server, as verbs of the whole API (docs/watches.md).
+// The watches of a built-in server, as verbs of the whole API (docs/reference/tables.md).
 
 namespace causalcheck {
 

@@ -121,7 +121,8 @@ struct CampaignVerdict {
   bool operator==(const CampaignVerdict&) const = default;
 };
 
-/// Judges a campaign. This is the only way to `holds`; docs/unknown.md lists the reasons against.
+/// Judges a campaign. This is the only way to `holds`; docs/reference/unknown.md lists the reasons
+/// against.
 ///
 /// Breaks if any run broke. Unknown if
 ///  - nothing ran, or any run was cut off or contaminated;

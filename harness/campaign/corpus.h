@@ -34,7 +34,8 @@ struct CorpusEntry {
 /// How such a file starts.
 inline constexpr std::string_view kSyncEntryHead = R"({"sync_plan":1,"class":)";
 
-/// The entry as a file: one JSON object (docs/corpus.md). Equal entries give equal bytes.
+/// The entry as a file: one JSON object (docs/reference/campaigns.md). Equal entries give equal
+/// bytes.
 [[nodiscard]] std::string corpus_entry_to_json(const CorpusEntry& entry);
 /// Whether `text` says that it is one: the rest may still not fit.
 [[nodiscard]] bool is_corpus_entry(std::string_view text);

@@ -12,7 +12,7 @@ struct FoundViolation;
 
 /// Something that a reader could take a campaign to have tested, and it has not.
 struct Untested {
-  std::string id{};    // for programs; docs/json.md lists them
+  std::string id{};    // for programs; docs/spec/json.md lists them
   std::string text{};  // one line for people
   /// What the adapter offers of it. Empty for a limit of the campaign or of CausalCheck.
   std::vector<std::string> gaps{};

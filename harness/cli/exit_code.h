@@ -4,7 +4,7 @@
 
 namespace causalcheck::cli {
 
-/// What the program ends with (docs/reference.md, "Commands").
+/// What the program ends with (docs/reference/commands.md, "Commands").
 enum class ExitCode : int {
   kHolds = 0,
   kBreaks = 1,

@@ -71,7 +71,7 @@ struct DoctorCheck {
 
 /// The conformance kit, in the order in which a new adapter is best put right. Each check stands
 /// for itself: it begins with a reset, on whatever backend `make` gives it. What they ask for is in
-/// harness/backend.h, harness/object_store.h and docs/manual/add-an-adapter.md.
+/// harness/backend.h, harness/object_store.h and docs/reference/older-adapters.md.
 [[nodiscard]] const std::vector<DoctorCheck>& doctor_checks();
 
 /// Examines a backend made by `make`. Never throws what the backend throws: that is a failure. A

@@ -7,7 +7,7 @@
 #include "harness/documents/plan.h"
 #include "harness/refusal.h"
 
-/// Histories and plans of documents as files (docs/sync-engines.md, "Files").
+/// Histories and plans of documents as files (docs/reference/sync-engines.md, "Files").
 namespace causalcheck::documents {
 
 [[nodiscard]] std::string history_text(const History& history);

@@ -39,8 +39,8 @@ struct ImageReading {
 };
 
 /// What can be done to a store in a folder beyond cuts: I/O errors, corruption, upgrades, and
-/// opening many images of one run. docs/embedded.md describes them. OwnsFolder::last_cut tells what
-/// the last restart did.
+/// opening many images of one run. docs/reference/disks.md describes them. OwnsFolder::last_cut
+/// tells what the last restart did.
 class DiskFaults {
  public:
   struct Traits {

@@ -10,7 +10,7 @@
 
 namespace causalcheck::foreign {
 
-/// The formats of other tools' histories (docs/formats.md).
+/// The formats of other tools' histories (docs/reference/other-tools.md).
 enum class Format : std::uint8_t {
   kPlume,
   kAwdit,

@@ -29,8 +29,8 @@ struct Recording {
   std::string incomplete{};  // as of ForeignHistory
 };
 
-// One reader a format (docs/formats.md), each in a file of its own. Errors: the first line that
-// does not fit, with what was expected.
+// One reader a format (docs/reference/other-tools.md), each in a file of its own. Errors: the first
+// line that does not fit, with what was expected.
 
 [[nodiscard]] Attempt<void> read_plume(std::string_view text, Recording& recording);
 [[nodiscard]] Attempt<void> read_awdit(std::string_view text, Recording& recording);

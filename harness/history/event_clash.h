@@ -15,7 +15,7 @@ struct EventClash {
 };
 
 /// The first operation whose event stands where its client already has one, or nothing. Events are
-/// the start of a write and the end of an ok read that found a message (docs/semantics.md,
+/// the start of a write and the end of an ok read that found a message (docs/spec/semantics.md,
 /// "Words"). Linear while each client's events come in order, which is usual; else it sorts.
 [[nodiscard]] std::optional<EventClash> first_event_clash(const History& history);
 

@@ -43,7 +43,7 @@ struct LineExtras {
   bool operator==(const LineExtras&) const = default;
 };
 
-/// A history file in memory (docs/history-format.md). A value.
+/// A history file in memory (docs/spec/history-format.md). A value.
 struct HistoryFile {
   History history{};
   HistoryHeader header{};  // written when history.has_header

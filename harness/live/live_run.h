@@ -11,7 +11,8 @@ namespace causalcheck {
 
 /// A run as a sequence of records for a live view, in the order in which it recorded them.
 ///
-/// Each record is one JSON object (docs/report.md, "The live view"), told by its "type":
+/// Each record is one JSON object (docs/reference/failures.md, "The live view"), told by its
+/// "type":
 ///
 ///     run                opens: clients, topics, what is judged, where the run comes from
 ///     called, returned   an operation's call, and its return with what it brought

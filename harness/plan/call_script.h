@@ -30,7 +30,7 @@ struct ScriptFault {
   bool operator==(const ScriptFault&) const = default;
 };
 
-/// One line of a script. docs/scripts.md describes the members as files have them.
+/// One line of a script. docs/spec/scripts.md describes the members as files have them.
 struct ScriptEntry {
   enum class Kind : std::uint8_t {
     kCall,

@@ -11,8 +11,8 @@
 
 namespace causalcheck {
 
-/// The ways in which the world can be unkind to a run. docs/faults.md tells what each does and what
-/// it needs of a backend. A correct backend keeps its promises under all of them.
+/// The ways in which the world can be unkind to a run. docs/reference/faults.md tells what each
+/// does and what it needs of a backend. A correct backend keeps its promises under all of them.
 ///
 /// The numbers stand in saved plans: new kinds are added at the end.
 enum class FaultKind : std::uint8_t {

@@ -92,7 +92,8 @@ inline constexpr std::uint32_t kLongFaultPicks = 840;
 inline constexpr std::uint32_t kLongFaultMaxMs = 600'000;
 inline constexpr std::uint32_t kLongFaultsMax = 64;  // of one run
 
-/// A fault of the nodes that outlasts an election. docs/clusters.md describes the targets.
+/// A fault of the nodes that outlasts an election. docs/reference/clusters.md describes the
+/// targets.
 struct LongFault {
   enum class Target : std::uint8_t {
     kLeader,
@@ -167,7 +168,7 @@ struct Plan {
 };
 
 /// The dimensions in which the plans of a campaign differ from its options. Each plan varies a
-/// random subset of them (swarm testing). docs/workload.md has the distributions.
+/// random subset of them (swarm testing). docs/reference/older-adapters.md has the distributions.
 struct Variety {
   bool keys = false;    // up to kPlanTopicsMax topics, hot and cold
   bool sizes = false;   // a size for each value

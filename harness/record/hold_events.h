@@ -75,8 +75,8 @@ struct HoldSummary {
 /// sent again follow where there is any.
 [[nodiscard]] std::string to_string(const HoldMetrics& metrics);
 
-/// The line of a history file for `event` at position `start` (docs/history-format.md), without its
-/// line end:
+/// The line of a history file for `event` at position `start` (docs/spec/history-format.md),
+/// without its line end:
 ///
 ///     {"held":"C2","at":"A","from":"C","blocked_by":{"process":"B","needs":1,"has":0},"start":7}
 ///     {"released":"C2","at":"A","by":"B1","start":9}

@@ -525,7 +525,7 @@ std::uint32_t Recorder::digest_index(std::string digest) {
   return index + 1;
 }
 
-// Counts the event, if it is one: the rules of docs/semantics.md, "What counts as seen".
+// Counts the event, if it is one: the rules of docs/spec/semantics.md, "What counts as seen".
 void Recorder::observe(const Operation& operation, Observed& observed) {
   if (operation.outcome != Outcome::kOk || operation.message == kNothing || operation.foreign) {
     if (operation.undecodable) observed.failed = observed.unknown = true;

@@ -15,9 +15,9 @@ struct ReportedRun {
   const Report* report = nullptr;
 };
 
-/// The JSON that a page draws its runs from (docs/report.md, "The data block"): tables, columns
-/// with an entry for each operation, what came of the run, and nothing that follows from these.
-/// Names are as they are in the history.
+/// The JSON that a page draws its runs from (docs/reference/failures.md, "The data block"): tables,
+/// columns with an entry for each operation, what came of the run, and nothing that follows from
+/// these. Names are as they are in the history.
 ///
 /// Numbers above 2^53 are not exact in a page: positions are then numbered anew in their order, and
 /// slots written as strings.

@@ -99,7 +99,7 @@ struct RunLimits {
   std::optional<Time> call_timeout{};
   /// How long a run may go without a successful call.
   std::optional<Time> stall_timeout{};
-  /// Whether a campaign is unknown if it has a gap (docs/unknown.md) other than those in
+  /// Whether a campaign is unknown if it has a gap (docs/reference/unknown.md) other than those in
   /// `untested`.
   bool strict = false;
   std::vector<std::string> untested{};

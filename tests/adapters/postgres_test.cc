@@ -90,7 +90,7 @@ TEST(PostgresSettings, ReadsAnAddress) {
   EXPECT_EQ(settings.addresses[1].database, "d");
 }
 
-// docs/postgres.md has the table.
+// docs/reference/stores.md has the table.
 TEST(PostgresSettings, OffersWhatTheServersAreDocumentedToGive) {
   const GuaranteeSet everything = postgres_offers("postgres");
   EXPECT_TRUE(everything.contains(Guarantee::kNoLostWrites));

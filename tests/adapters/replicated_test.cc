@@ -127,7 +127,7 @@ struct Caught {
   Guarantee guarantee;
 };
 
-// The commands of docs/replicated.md: each shows its break without any fault from outside.
+// The commands of docs/reference/protocols.md: each shows its break without any fault from outside.
 TEST(ReplicatedTest, IsCaughtWhenItClaimsTooMuch) {
   const Caught rows[] = {
       {"replicated?claim=log&read=follower", Guarantee::kReadYourWrites},

@@ -109,7 +109,7 @@ TEST_P(OrderFails, AtTheSeedsOfTheTable) {
   for (const std::uint64_t seed : GetParam().seeds) EXPECT_TRUE(breaks(seed)) << "seed " << seed;
 }
 
-// docs/broadcast.md has the same table.
+// docs/reference/protocols.md has the same table.
 INSTANTIATE_TEST_SUITE_P(
     Broadcast, OrderFails,
     testing::Values(

@@ -79,7 +79,7 @@ TEST(Races, WritesThatAreOrderedOrOfAnotherResourceDoNot) {
 
 TEST(Races, AHopThatDropsTheClockMakesUpARace) {
   // A writes x and hands over to C through B, which does not pass the clock on. C's write follows
-  // A's, and the clocks cannot tell: docs/clocks.md.
+  // A's, and the clocks cannot tell: docs/reference/clocks.md.
   const Races dropped = races_of(log_of_lines({{0, {1}, kX}, {1, {0, 1}}, {2, {0, 1, 1}, kX}}));
   EXPECT_EQ(dropped.pairs, 1U);
   const Races kept = races_of(log_of_lines({{0, {1}, kX}, {1, {1, 1}}, {2, {1, 1, 1}, kX}}));

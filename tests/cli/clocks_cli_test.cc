@@ -1,5 +1,5 @@
-// `causalcheck clocks` and `causalcheck export` from outside: the examples of docs/clocks.md, word
-// for word, and the exit codes.
+// `causalcheck clocks` and `causalcheck export` from outside: the examples of
+// docs/reference/clocks.md, word for word, and the exit codes.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
-// docs/flake.md, command by command: what it says holds, holds; what it says breaks, breaks, in the
-// way it says.
+// docs/results/flake.md, command by command: what it says holds, holds; what it says breaks,
+// breaks, in the way it says.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
-// What docs/keys.md says of small histories in which much comes together. Both judges have to say
-// the same.
+// What docs/spec/keys.md says of small histories in which much comes together. Both judges have to
+// say the same.
 #include <gtest/gtest.h>
 
 #include <ostream>

@@ -10,7 +10,7 @@ namespace causalcheck::keys {
 /// What the definitions say of each guarantee, in the order of `Guarantee`.
 using Answers = std::array<Answer, kGuaranteeCount>;
 
-/// Judges a history of keys by the letter of docs/keys.md, without a thought for time: the
+/// Judges a history of keys by the letter of docs/spec/keys.md, without a thought for time: the
 /// fast judge is held to it. At most 32 transactions; fit for about a dozen operations.
 [[nodiscard]] Answers literal_judge(const KeyedHistory& history,
                                     GuaranteeSet asked = kJudgedUnasked);

@@ -50,7 +50,6 @@ def broken_links(page: pathlib.Path) -> list[str]:
 
 def named_pages(source: str) -> list[str]:
     """The paths below docs/ in a source file, with their fragments, also where a string literal is continued on the next line."""
-    source = re.sub(r"// .*", "", source)
     return re.findall(r"\bdocs/[\w/-]+\.md(?:#[\w-]+)?", re.sub(r'"\n\s*"', "", source))
 
 

@@ -1,5 +1,5 @@
-// The slow checker against every example of docs/semantics.md, the twelve labelled histories, and
-// the cases that the decisions page settles. What the slow checker gets wrong, agreement cannot
+// The slow checker against every example of docs/spec/semantics.md, the twelve labelled histories,
+// and the cases that the decisions page settles. What the slow checker gets wrong, agreement cannot
 // find.
 
 #include <gmock/gmock.h>

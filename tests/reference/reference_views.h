@@ -6,7 +6,7 @@
 
 namespace causalcheck::reference {
 
-/// What docs/semantics.md, "Groups", says of a history with views.
+/// What docs/spec/semantics.md, "Groups", says of a history with views.
 struct GroupFacts {
   bool breaks_synchrony = false;
   bool stayer_lacks = false;  // a message of somebody who stays with it to the end

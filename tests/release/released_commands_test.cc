@@ -147,7 +147,7 @@ void expect_members(const std::string& release, const std::string& subcommand,
   }
 }
 
-/// Expects docs/json.md to name each of `members`, but where names are ids: of guarantees, of
+/// Expects docs/spec/json.md to name each of `members`, but where names are ids: of guarantees, of
 /// kinds.
 void expect_documented(const std::set<std::string>& members) {
   static const std::set<std::string> kOfIds{"guarantees", "faults",  "latency",         "reported",

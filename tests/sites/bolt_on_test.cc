@@ -1,4 +1,5 @@
-// The causal shim step by step: the scenario of docs/bolt-on.md, and what a crash leaves.
+// The causal shim step by step: the scenario of docs/reference/protocols.md, and what a crash
+// leaves.
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -46,7 +47,7 @@ class BoltOnTest : public testing::Test {
   std::vector<std::unique_ptr<Session>> sessions_{};
 };
 
-// docs/bolt-on.md, "A photo that is replaced"
+// docs/reference/protocols.md, "A photo that is replaced"
 TEST_F(BoltOnTest, ShowsWhatItHasOnceTheCutIsClosed) {
   runtime_.choices = {0, 999};  // how long the photo takes to d1 and to d2
   write(0, "photo", "sunset");

@@ -1,4 +1,4 @@
-// COPS step by step: the scenario of docs/cops.md, and reads of several keys.
+// COPS step by step: the scenario of docs/reference/protocols.md, and reads of several keys.
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -50,7 +50,7 @@ class CopsTest : public testing::Test {
   std::vector<std::unique_ptr<Session>> sessions_{};
 };
 
-// docs/cops.md, "A comment before its photo"
+// docs/reference/protocols.md, "A comment before its photo"
 TEST_F(CopsTest, ACommentWaitsForItsPhoto) {
   open("delay=1000..50000&local=0");
   runtime_.choices = {0, 999};  // how long the photo takes to d1 and to d2

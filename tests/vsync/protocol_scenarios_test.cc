@@ -1,4 +1,4 @@
-// The scenarios of docs/scenarios.md beside those of broadcast.
+// The scenarios of docs/reference/protocols.md beside those of broadcast.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -16,8 +16,9 @@
 
 namespace causalcheck {
 
-/// An adapter program that declares `lock_step` (docs/lock-step-protocol.md), as a deterministic
-/// backend. Its sessions are those of any adapter program; their requests travel inside steps.
+/// An adapter program that declares `lock_step` (docs/spec/lock-step-protocol.md), as a
+/// deterministic backend. Its sessions are those of any adapter program; their requests travel
+/// inside steps.
 ///
 /// In a run a Gatekeeper orders the steps. Outside of one, as in a reset or under `doctor`, gates
 /// open in the order in which they appeared.

@@ -14,7 +14,7 @@
 
 namespace causalcheck {
 
-// The lines of docs/lock-step-protocol.md.
+// The lines of docs/spec/lock-step-protocol.md.
 
 class JsonNode;
 struct ExecCall;

@@ -17,8 +17,8 @@ namespace causalcheck {
 ///
 /// Entry c of an event's clock is the largest step of client c that happens before it or is it. It
 /// counts only events from which P1 leads on: a publish that did not end ok hangs off its client's
-/// chain (docs/semantics.md, "Outcomes"), so that a later step of its client says nothing about it.
-/// Such publishes are kept beside the clock, one by one.
+/// chain (docs/spec/semantics.md, "Outcomes"), so that a later step of its client says nothing
+/// about it. Such publishes are kept beside the clock, one by one.
 ///
 /// For explanations, pictures and exports. Memory: 4 bytes per event and client.
 class EventClocks {

@@ -44,7 +44,8 @@ struct Races {
 /// not even in any order.
 ///
 /// A write that the clocks do not tie to another although something else did (a lock, a queue, a
-/// file that dropped the clock) counts as concurrent: docs/clocks.md, "A hop that drops the clock".
+/// file that dropped the clock) counts as concurrent: docs/reference/clocks.md, "A hop that drops
+/// the clock".
 ///
 /// Each write costs one step, and a logarithm where there is a race, per process that writes to the
 /// same resource, however long the log and however many pairs race: counting them lists none.

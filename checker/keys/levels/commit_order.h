@@ -18,7 +18,7 @@ namespace causalcheck::keys {
 
 class NearbyPasts;
 
-/// Which other writers of a key count for a read of it (docs/keys.md, "Cycles").
+/// Which other writers of a key count for a read of it (docs/spec/keys.md, "Cycles").
 enum class Visible : std::uint8_t {
   kNothing,         // then it is only about happened-before
   kReadEarlier,     // read-committed: what the transaction had read from

@@ -14,9 +14,9 @@ namespace causalcheck::keys {
 /// Judges the guarantees of reads and transactions where some reads may show several versions.
 ///
 /// For each guarantee it strikes out the sources that would break it, and binds a read to the last
-/// one left, until nothing changes (docs/keys.md, "Several sources"). One explanation of all reads
-/// is enough for a guarantee to hold, because no source that is part of one is struck out: so that
-/// comes first. In a long history with many such reads a source is tried against what its own
+/// one left, until nothing changes (docs/spec/keys.md, "Several sources"). One explanation of all
+/// reads is enough for a guarantee to hold, because no source that is part of one is struck out: so
+/// that comes first. In a long history with many such reads a source is tried against what its own
 /// transaction and session know, and no longer against all reads; the answer then says so.
 class SeveralSources {
  public:

@@ -15,7 +15,7 @@
 namespace causalcheck::keys {
 
 /// Judges the guarantees that speak of single reads: read-your-writes, monotonic-reads,
-/// monotonic-writes, writes-follow-reads and causal (docs/keys.md). Each breaks when a read
+/// monotonic-writes, writes-follow-reads and causal (docs/spec/keys.md). Each breaks when a read
 /// shows an older version than one that counts for it; they differ in what counts.
 ///
 /// It goes through each session in program order and keeps what its next read has to know.

@@ -23,8 +23,9 @@ bool is_named_history(std::filesystem::path path) {
   return path.extension() == ".jsonl";
 }
 
-/// Whether the end of a recorded run is missing: it has a drain there (docs/history-format.md). A
-/// run that breaks before its final read fails has all that a replay needs.
+/// Whether the end of a recorded run is missing: it has a drain there
+/// (docs/spec/history-format.md). A run that breaks before its final read fails has all that a
+/// replay needs.
 bool is_cut_off(const History& history) {
   if (history.is_scripted) return false;
   if (failure_in(history) != nullptr) return false;  // a store that is down has no final read

@@ -21,7 +21,7 @@ enum class FolderScript : std::uint8_t { kNone, kRecorded, kErrors, kAging };
 /// What a FolderPlanner makes of `seed`.
 [[nodiscard]] FolderScript folder_script_of(const PlanOptions& options, std::uint64_t seed);
 
-/// Turns some seeds into scripts for a store in a folder (docs/embedded.md).
+/// Turns some seeds into scripts for a store in a folder (docs/reference/disks.md).
 ///
 /// An aging run fills the store with many keys, and another kind has many I/O errors. A recorded
 /// run is short, and afterwards the store opens the folders that faults could have left at each of

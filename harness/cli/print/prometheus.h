@@ -6,7 +6,7 @@
 
 namespace causalcheck::cli {
 
-/// Where a campaign stands, in the text format of Prometheus (docs/manual/long-campaigns.md).
+/// Where a campaign stands, in the text format of Prometheus (docs/reference/campaigns.md).
 [[nodiscard]] std::string campaign_to_prometheus(const CampaignOptions& options,
                                                  const CampaignResult& result, bool running);
 

@@ -6,7 +6,7 @@
 
 namespace causalcheck {
 
-/// The objects of a history file that have members (docs/history-format.md).
+/// The objects of a history file that have members (docs/spec/history-format.md).
 enum class HistoryObject : std::uint8_t { kOperation, kFault, kLeave, kHeader, kBackend };
 
 /// What a member that is not known was probably meant to be.

@@ -22,8 +22,8 @@ enum class OtherLines : std::uint8_t {
 
 /// How a log is to be read.
 struct ShivizOptions {
-  /// What an event looks like; with groups host, clock and event, and as docs/clocks.md says.
-  /// Empty: what the log's first line says, if it is such an expression, else kShivizParser.
+  /// What an event looks like; with groups host, clock and event, and as docs/reference/clocks.md
+  /// says. Empty: what the log's first line says, if it is such an expression, else kShivizParser.
   std::string parser{};
   /// What stands between two executions; a group `trace` names the one that follows. Empty: what
   /// the log's second line says, if the first one is an expression.
@@ -45,7 +45,7 @@ struct MarkDoubt {
   std::string text{};               // for people
 };
 
-/// A log from elsewhere, in the format of ShiViz. docs/clocks.md, "Logs from elsewhere".
+/// A log from elsewhere, in the format of ShiViz. docs/reference/clocks.md, "Logs from elsewhere".
 struct ShivizLog {
   std::vector<ShivizExecution> executions{};  // one at least, with one event at least
   std::uint64_t lines_skipped = 0;

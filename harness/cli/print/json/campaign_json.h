@@ -7,7 +7,7 @@
 
 namespace causalcheck::cli {
 
-/// What a campaign came to as the members of one JSON object (docs/json.md): the shape of
+/// What a campaign came to as the members of one JSON object (docs/spec/json.md): the shape of
 /// `check --json`, summed over runs, with seeds, artifacts and the commands that run them again.
 nlohmann::ordered_json campaign_members(const CampaignOptions& options,
                                         const CampaignResult& result, const std::string& command);

@@ -6,8 +6,8 @@
 
 namespace causalcheck::cli {
 
-/// `members` as the text of the one object that a command prints with --json (docs/json.md): before
-/// them stand the version of that format and the program's. Ends with a newline.
+/// `members` as the text of the one object that a command prints with --json (docs/spec/json.md):
+/// before them stand the version of that format and the program's. Ends with a newline.
 [[nodiscard]] std::string json_object(nlohmann::ordered_json members);
 
 /// What is printed where there is no answer at all: the verdict "unknown" and the error.

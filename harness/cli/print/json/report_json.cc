@@ -20,7 +20,7 @@ ordered_json clause_json(const Clause& clause, const History& history) {
           {"after_number", clause.after.number}};
 }
 
-/// The operation as its line of a history file has it (docs/history-format.md).
+/// The operation as its line of a history file has it (docs/spec/history-format.md).
 ordered_json line_json(Operation operation, const History& history) {
   HistoryFile file;
   const auto only = [](auto& index, const auto& from, auto& into) {
