@@ -114,6 +114,8 @@ causalcheck_add_library(
     campaign/scripts/guesses.cc campaign/scripts/guesses.h
     campaign/folder/folder_planner.cc campaign/folder/folder_planner.h
     campaign/folder/folder_scripts.cc campaign/folder/folder_scripts.h
+    campaign/folder/image_judge.cc campaign/folder/image_judge.h
+    campaign/folder/image_script.cc campaign/folder/image_script.h
     campaign/scripts/fewer_long_faults.cc campaign/scripts/fewer_long_faults.h
     campaign/scripts/long_scripts.cc campaign/scripts/long_scripts.h
     campaign/scripts/script_edits.cc campaign/scripts/script_edits.h

@@ -174,6 +174,7 @@ Result<void> ExecApi::reset(const RunInfo& run, std::chrono::nanoseconds wait) {
 
 Result<Datum> ExecApi::open_store(const RunInfo& run, const std::string& prefix,
                                   std::chrono::nanoseconds wait) {
+  if (before_open_) before_open_();
   const Result<ExecFrame> answer = channel_.ask(0, wait, [&](const ExecCall& call) {
     JsonWriter out = begin_reset(call, run);
     out.key("api").open('{');
@@ -213,7 +214,7 @@ Result<std::size_t> ExecApi::send_between_runs(std::span<ApiCall> calls) {
 }
 
 void ExecApi::remove_keys() {
-  if (!is_open_ || channel_.end() || needs_new_process()) return;
+  if (!std::exchange(is_open_, false) || channel_.end() || needs_new_process()) return;
   const Result<void> removed = guard_->remove_keys([this](std::span<ApiCall> calls) {
     if (has_given_up_removal_) return Result<std::size_t>(Error(ErrorCode::kUnavailable, ""));
     return send_between_runs(calls);

@@ -3,9 +3,11 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
+#include <utility>
 
 #include "adapters/exec/exec_channel.h"
 #include "harness/json/json_writer.h"
@@ -28,6 +30,8 @@ class ExecApi final : public OffersApi {
 
   /// Sends `reset`, and notes the offer in its response. Errors: those of the request.
   [[nodiscard]] Result<void> reset(const RunInfo& run, std::chrono::nanoseconds wait);
+  /// `hook` is called before each request that opens a store. A `reset` that probes has two.
+  void before_each_open(std::function<void()> hook) { before_open_ = std::move(hook); }
   /// One call of a session. Errors: it has ApiReply::Status::kFailed, or no answer.
   [[nodiscard]] Result<ApiReply> make_call(std::uint64_t session, ClientId client,
                                            const Invocation& call, Time wait);
@@ -63,6 +67,7 @@ class ExecApi final : public OffersApi {
   std::shared_ptr<StoreGuard> guard_;  // null without an offer
   Datum as_sent_{};                    // what the last options changed in the offer
   Datum offer_of_options_{};
+  std::function<void()> before_open_{};
   bool is_open_ = false;  // for calls of the whole API
   bool is_in_cluster_ = false;
   bool has_failed_between_runs_ = false;

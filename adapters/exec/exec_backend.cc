@@ -87,7 +87,9 @@ Result<std::unique_ptr<ExecBackend>> ExecBackend::start(const std::string& spec,
   return std::make_unique<ExecBackend>(std::move(channel), *std::move(hello));
 }
 
-ExecBackend::~ExecBackend() {
+ExecBackend::~ExecBackend() { remove_last_keys(); }
+
+void ExecBackend::remove_last_keys() noexcept {
   if (serves_one_client_ || hello_.in_folder || !api_.has_left_keys()) return;
   try {
     of_clients_.clear();

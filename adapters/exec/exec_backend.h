@@ -103,6 +103,8 @@ class ExecBackend : public Backend,
   [[nodiscard]] Result<void> end_outage(const Outage& outage) override;
 
   [[nodiscard]] ExecApi& api() { return api_; }
+  /// From a store that is the user's, when the backend ends.
+  void remove_last_keys() noexcept;
 
   /// Ends the child at once by SIGKILL. The next `reset` starts it again, for the same run as well.
   void kill() {

@@ -93,12 +93,14 @@ class FolderBackend final : public ExecBackend,
     next_recording_ = {kinds, seed};
   }
   [[nodiscard]] std::vector<ImageCase> finish_recording() override;
-  [[nodiscard]] Result<ImageReading> read_image(std::size_t image, bool in_new_process) override;
+  [[nodiscard]] Result<ImageReading> read_image(std::size_t image, std::span<const ApiCall> reads,
+                                                bool in_new_process) override;
   void force_image(std::size_t image_case) override {
     next_forced_ = recorder_->left_by(image_case);
   }
   /// None if the store cannot have an ImageReader.
-  [[nodiscard]] std::optional<ImageReading> read_beside(const FolderImage& image);
+  [[nodiscard]] std::optional<ImageReading> read_beside(const FolderImage& image,
+                                                        const ImageQuery& query);
   void begin_disk_faults(const RunInfo& run);
   [[nodiscard]] Result<void> undo_damage();
 

@@ -7,6 +7,15 @@
 #include "adapters/exec/folder_backend.h"
 
 namespace causalcheck {
+namespace {
+
+/// Whether a read of an empty store would hardly have this result.
+bool shows_data(const Datum& result) {
+  return result.is_text() || result.number() != 0 || !result.items().empty() ||
+         result["$bytes"].is_text();
+}
+
+}  // namespace
 
 void FolderBackend::prepare(FaultSet faults, bool may_reuse_process) {
   faults_ = faults;
@@ -180,13 +189,14 @@ std::vector<ImageCase> FolderBackend::finish_recording() {
   return is_sound ? recorder_->cases() : std::vector<ImageCase>();
 }
 
-std::optional<ImageReading> FolderBackend::read_beside(const FolderImage& image) {
+std::optional<ImageReading> FolderBackend::read_beside(const FolderImage& image,
+                                                       const ImageQuery& query) {
   constexpr std::uint32_t kMistakesMax = 2;
   if (!remounts_ || !traits_.is_self_contained || reader_mistakes_ >= kMistakesMax)
     return std::nullopt;
-  if (reader_ == nullptr) reader_ = ImageReader::beside(channel(), api().api_offer().is_null());
+  if (reader_ == nullptr) reader_ = ImageReader::beside(channel(), api());
   if (reader_ != nullptr) {
-    Result<ImageReading> reading = reader_->read(image, current_run(), nodes().front());
+    Result<ImageReading> reading = reader_->read(image, query);
     if (reading.has_value()) return *std::move(reading);
   }
   reader_.reset();
@@ -194,11 +204,13 @@ std::optional<ImageReading> FolderBackend::read_beside(const FolderImage& image)
   return std::nullopt;
 }
 
-Result<ImageReading> FolderBackend::read_image(std::size_t image, bool in_new_process) {
+Result<ImageReading> FolderBackend::read_image(std::size_t image, std::span<const ApiCall> reads,
+                                               bool in_new_process) {
+  const ImageQuery query{current_run(), nodes().front(), reads};
   // Only a new process can be given another boot.
   in_new_process = in_new_process || watched_folder().uses_boot_state();
   if (!in_new_process) {
-    last_of_reader_ = read_beside(recorder_->image(image));
+    last_of_reader_ = read_beside(recorder_->image(image), query);
     if (last_of_reader_ && is_reader_proven_) return *last_of_reader_;
   }
   Result<void> opened;
@@ -218,15 +230,18 @@ Result<ImageReading> FolderBackend::read_image(std::size_t image, bool in_new_pr
     channel().forget_sanitizer_report();
     opened = start_store();
   }
-  ImageReading reading = read_store(channel(), opened, current_run(), nodes().front());
+  ImageReading reading = read_store(channel(), api(), opened, query);
   // A store that writes its path into its files cannot be read in another folder.
   if (const std::optional<ImageReading> other = std::exchange(last_of_reader_, std::nullopt)) {
-    const bool agrees = other->has_error == reading.has_error && other->values == reading.values;
-    const auto is_there = [](const std::optional<std::string>& value) { return value.has_value(); };
+    const bool agrees = other->has_error == reading.has_error &&
+                        (reading.has_error || other->results() == reading.results());
+    const auto is_there = [](const ApiReply& reply) {
+      return reply.is_ok() && shows_data(reply.result);
+    };
     if (!agrees) {
       ++reader_mistakes_;
       reader_.reset();
-    } else if (std::ranges::any_of(reading.values, is_there)) {
+    } else if (std::ranges::any_of(reading.replies, is_there)) {
       reader_mistakes_ = 0;
       is_reader_proven_ = true;
     }

@@ -8,8 +8,45 @@
 #include "adapters/disk/store_processes.h"
 #include "adapters/exec/folder_cuts.h"
 #include "adapters/exec/request_writer.h"
+#include "harness/run/settled_reads.h"
 
 namespace causalcheck {
+namespace {
+
+/// Up to the first error.
+ImageReading read_keys(ExecChannel& process, const ImageQuery& query) {
+  ImageReading reading;
+  for (const ApiCall& read : query.reads) {
+    const std::string& key = read.invocation.arguments.at(0).text();
+    Result<ExecFrame> answer = process.ask(
+        0, process.stretched(kMountWait),
+        [&](const ExecCall& call) { return drain_line(call, key, query.node); },
+        ExecBrings::kEntries);
+    const auto is_unreadable = [](const Delivered& one) { return one.entry.unreadable; };
+    reading.has_error = answer.has_error() || std::ranges::any_of(answer->delivered, is_unreadable);
+    if (reading.has_error) break;
+    std::vector<Delivered>& found = answer->delivered;
+    const bool has_value = !found.empty() && !found.back().entry.is_delete;
+    reading.replies.push_back({ApiReply::Status::kOk,
+                               has_value ? Datum(std::move(found.back().entry.payload)) : Datum()});
+  }
+  return reading;
+}
+
+ImageReading read_table(ExecApi& api, const ImageQuery& query) {
+  Result<std::vector<ApiCall>> made =
+      make_in_sequence({query.reads.begin(), query.reads.end()}, api);
+  if (made.has_error()) return {.has_error = true};
+  ImageReading reading;
+  for (ApiCall& call : *made) {
+    reading.has_error = reading.has_error || call.reply.is_unknown();
+    reading.has_crashed = call.reply.fatal != FatalEnd::kNone;
+    reading.replies.push_back(std::move(call.reply));
+  }
+  return reading;
+}
+
+}  // namespace
 
 Result<void> remount_store(ExecChannel& process, const std::string& folder,
                            const std::function<Result<void>()>& fill) {
@@ -27,23 +64,12 @@ Result<void> remount_store(ExecChannel& process, const std::string& folder,
   return {};
 }
 
-ImageReading read_store(ExecChannel& process, const Result<void>& opened, const RunInfo& run,
-                        std::string_view node) {
-  ImageReading reading{.has_error = opened.has_error()};
-  if (opened.has_error()) reading.refusal = opened.error().text;
-  for (const std::string& key : run.topics) {
-    if (reading.has_error) break;
-    Result<ExecFrame> answer = process.ask(
-        0, process.stretched(kMountWait),
-        [&](const ExecCall& call) { return drain_line(call, key, node); }, ExecBrings::kEntries);
-    const auto is_unreadable = [](const Delivered& one) { return one.entry.unreadable; };
-    reading.has_error = answer.has_error() || std::ranges::any_of(answer->delivered, is_unreadable);
-    if (reading.has_error) break;
-    std::vector<Delivered>& found = answer->delivered;
-    std::optional<std::string>& value = reading.values.emplace_back();
-    if (!found.empty() && !found.back().entry.is_delete)
-      value = std::move(found.back().entry.payload);
-  }
+ImageReading read_store(ExecChannel& process, ExecApi& api, const Result<void>& opened,
+                        const ImageQuery& query) {
+  ImageReading reading = opened.has_error()
+                             ? ImageReading{.refusal = opened.error().text, .has_error = true}
+                         : query.run.api_options ? read_table(api, query)
+                                                 : read_keys(process, query);
   if (process.sanitizer_report()) reading.has_error = reading.has_crashed = true;
   if (!reading.has_error || reading.has_crashed) return reading;
   process.await_overdue();
@@ -53,18 +79,19 @@ ImageReading read_store(ExecChannel& process, const Result<void>& opened, const 
   return reading;
 }
 
-std::unique_ptr<ImageReader> ImageReader::beside(const ExecChannel& original, bool needs_hello) {
+std::unique_ptr<ImageReader> ImageReader::beside(const ExecChannel& original, const ExecApi& api) {
   ChildSetup setup = setup_with_folder();
   if (setup.home == nullptr) return nullptr;
   setup.variables.insert(original.setup().variables.begin(), original.setup().variables.end());
-  return std::unique_ptr<ImageReader>(new ImageReader(original, std::move(setup), needs_hello));
+  return std::unique_ptr<ImageReader>(new ImageReader(original, std::move(setup), api));
 }
 
-ImageReader::ImageReader(const ExecChannel& original, ChildSetup setup, bool needs_hello)
+ImageReader::ImageReader(const ExecChannel& original, ChildSetup setup, const ExecApi& api)
     : data_(setup.variables.at("CAUSALCHECK_FOLDER")),
       parent_(data_.substr(0, data_.rfind('/'))),
-      needs_hello_(needs_hello),
-      process_(original.spec(), original.command()) {
+      process_(original.spec(), original.command()),
+      api_(process_, api.api_offer()) {
+  api_.share_store_of(api);
   process_.set_setup(std::move(setup));
   process_.host_store(&gate_, &launch_without_syncs);
 }
@@ -86,27 +113,23 @@ Result<void> ImageReader::start() {
   if (ready.has_error()) return ready;
   if (const Result<bool> started = process_.start(); !started) return started.error();
   mounts_ = 0;
-  if (!needs_hello_) return {};
+  // To say hello, a table makes stores of its own.
+  if (!api_.api_offer().is_null()) return {};
   const Result<ExecFrame> hello = process_.ask(0, process_.stretched(kMountWait), &hello_line);
   if (hello.has_error()) return hello.error();
   return {};
 }
 
-Result<ImageReading> ImageReader::read(const FolderImage& image, const RunInfo& run,
-                                       std::string_view node) {
-  process_.set_call_timeout(run.call_timeout);
+Result<ImageReading> ImageReader::read(const FolderImage& image, const ImageQuery& query) {
+  process_.set_call_timeout(query.run.call_timeout);
   process_.forget_sanitizer_report();
-  if (mounts_ >= kMountsOfAProcess || process_.end()) {
+  if (mounts_ >= kMountsOfAProcess || process_.end() || api_.needs_new_process()) {
     if (const Result<void> started = start(); !started) return started.error();
   }
   ++mounts_;
   Result<void> opened = remount_store(process_, data_, [&] { return fill_folder(parent_, image); });
-  if (opened.has_value()) {
-    const auto reset = [&run](const ExecCall& call) { return reset_line(call, run); };
-    const Result<ExecFrame> answer = process_.ask(0, process_.stretched(kMountWait), reset);
-    if (answer.has_error()) opened = answer.error();
-  }
-  return read_store(process_, opened, run, node);
+  if (opened.has_value()) opened = api_.reset(query.run, process_.stretched(kMountWait));
+  return read_store(process_, api_, opened, query);
 }
 
 }  // namespace causalcheck

@@ -60,15 +60,6 @@ class BackendWorker final : public Worker {
         causes_(std::move(causes)),
         offered_(offered_by(*backend_, options)) {
     const FaultPowers powers = powers_of(*backend_);
-    const bool has_strings = powers.api == nullptr || powers.api->api_offer()["cascade"].is_true();
-    if (powers.folder != nullptr && powers.folder->disk_faults() != nullptr && has_strings) {
-      using enum FolderPlanner::Rounds;
-      folder_planner_.emplace(*powers.folder->disk_faults(),
-                              deletes_of(powers.declared) != Deletes::kNone,
-                              !options.runs       ? kShareOfTime
-                              : options.runs == 1 ? kAll
-                                                  : kOne);
-    }
     if (const OffersApi* const api = powers.api) {
       // A cluster is probed while it may still be electing its first leader, and any store with the
       // default timeout.
@@ -77,6 +68,18 @@ class BackendWorker final : public Worker {
           options.limits.call_timeout.value_or(Time()) > RunInfo{}.call_timeout;
       planner_.emplace(may_be_slow ? api->api_offer().with("probe_failure", {}) : api->api_offer(),
                        [this](const Plan& plan) { return survey(plan); });
+    }
+    const bool has_scripts = powers.api == nullptr ||
+                             powers.api->api_offer()["cascade"].is_true() ||
+                             powers.api->api_offer()["stretches"].is_text();
+    if (powers.folder != nullptr && powers.folder->disk_faults() != nullptr && has_scripts) {
+      using enum FolderPlanner::Rounds;
+      folder_planner_.emplace(
+          *powers.folder->disk_faults(), deletes_of(powers.declared) != Deletes::kNone,
+          !options.runs       ? kShareOfTime
+          : options.runs == 1 ? kAll
+                              : kOne,
+          FolderPlanner::Table{powers.api, planner_ ? &*planner_ : nullptr, causes_.get()});
     }
   }
 
@@ -170,7 +173,7 @@ class BackendWorker final : public Worker {
   Attempt<bool> has_more(Verdict verdict) override {
     if (causes_ != nullptr && !has_learned_ && is_of_api(plan_.script)) learn_cause(verdict);
     if (folder_planner_ && verdict != Verdict::kBreaks) {
-      return folder_planner_->go_on(plan_, [this] { return is_over(); });
+      return folder_planner_->go_on(plan_, runner().bare_history(), [this] { return is_over(); });
     }
     return runs_ == nullptr ? Attempt<bool>(false) : runs_->go_on(runner().bare_history(), verdict);
   }

@@ -130,7 +130,8 @@ std::vector<std::string> workload_notes(const Plan& plan, const History& history
         "the nodes were read again and again, and still differed. If they need longer, declare "
         "lag_ms; if a node need not hold every write, as with shards or quorums without repair, "
         "declare replicas: \"partial\" in the adapter");
-  } else if (cause.guarantee == Guarantee::kConvergence && plan.converges) {
+  } else if (cause.guarantee == Guarantee::kConvergence && plan.converges &&
+             !is_of_api(plan.script)) {
     notes.emplace_back(
         "the reads were repeated, and still differed. If the store needs longer, declare lag_ms; "
         "if its clients need never agree, declare waived: [\"convergence\"]");

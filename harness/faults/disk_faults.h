@@ -2,11 +2,13 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "checker/invocation.h"
 #include "harness/plan/fault_kind.h"
 #include "harness/result.h"
 #include "harness/runtime.h"
@@ -31,11 +33,17 @@ struct ImageCase {
 
 /// What a store made of a folder.
 struct ImageReading {
-  std::string refusal{};     // why the store did not open
-  bool has_crashed = false;  // or it hung
-  bool has_error = false;    // it did not open, or a read failed
-  /// The newest value of each key of the run, up to the first error.
-  std::vector<std::optional<std::string>> values{};
+  std::string refusal{};            // why the store did not open
+  bool has_crashed = false;         // or it hung
+  bool has_error = false;           // it did not open, or a read failed
+  std::vector<ApiReply> replies{};  // of the reads that were made
+
+  [[nodiscard]] Datum results() const {
+    std::vector<Datum> all;
+    all.reserve(replies.size());
+    for (const ApiReply& reply : replies) all.push_back(reply.result);
+    return Datum::of_list(std::move(all));
+  }
 };
 
 /// What can be done to a store in a folder beyond cuts: I/O errors, corruption, upgrades, and
@@ -85,8 +93,10 @@ class DiskFaults {
   virtual void record_images(FaultSet kinds, std::uint64_t seed) = 0;
   /// After that run. They are valid until the next recording.
   [[nodiscard]] virtual std::vector<ImageCase> finish_recording() = 0;
-  /// Errors: the harness failed, and not the store.
-  [[nodiscard]] virtual Result<ImageReading> read_image(std::size_t image, bool in_new_process) = 0;
+  /// After a run of plain calls, `reads` are gets. Errors: the harness failed, and not the store.
+  [[nodiscard]] virtual Result<ImageReading> read_image(std::size_t image,
+                                                        std::span<const ApiCall> reads,
+                                                        bool in_new_process) = 0;
   /// In the next run, the first cut or corruption leaves the folder of this case, by its index.
   virtual void force_image(std::size_t image_case) = 0;
 };

@@ -121,9 +121,7 @@ Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& record
   return {};
 }
 
-Result<void> record_model_steps(OffersApi& api, Recorder& recorder) {
-  const History& history = recorder.history();
-  if (!model::has_own_model(history)) return {};
+Result<ApiCall> model_steps(OffersApi& api, const History& history) {
   const std::vector<ApiCall>& calls = history.api_calls;
   const std::vector<bool> overlapped = model::overlapped_calls(history);
   std::map<std::pair<double, std::size_t>, model::OwnStep> known;
@@ -151,6 +149,7 @@ Result<void> record_model_steps(OffersApi& api, Recorder& recorder) {
     const auto found = known.find({state, call});
     return found == known.end() ? std::nullopt : std::optional(found->second);
   }));
+  if (outcome.has_error()) return outcome.error();
   std::vector<Datum> steps;
   steps.reserve(known.size());
   for (const auto& [from, step] : known) {
@@ -158,10 +157,8 @@ Result<void> record_model_steps(OffersApi& api, Recorder& recorder) {
                                     Datum::of_number(static_cast<double>(calls[from.second].start)),
                                     Datum::of_number(step.next), step.expected}));
   }
-  ApiCall table{
+  return ApiCall{
       {ApiVerb::kModel}, {ApiReply::Status::kOk, Datum::of_list(std::move(steps))}, 0, 1, 2};
-  recorder.add_api_calls({&table, 1});
-  return outcome;
 }
 
 void note_api_error(const Report& report, Recorder& recorder) {

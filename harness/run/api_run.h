@@ -25,8 +25,9 @@ void note_withheld_calls(const Plan& plan, const History& history, Report& repor
 /// Runs it in a few requests. A drawn script on a slow store ends early. Errors: of make_calls.
 [[nodiscard]] Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& recorder);
 
-/// Asks the user's model for the steps that the check needs, and records them. Errors: the model's.
-[[nodiscard]] Result<void> record_model_steps(OffersApi& api, Recorder& recorder);
+/// Asks the user's model for the steps that the check of `history` needs, and returns them as its
+/// ApiVerb::kModel call. Errors: the model's.
+[[nodiscard]] Result<ApiCall> model_steps(OffersApi& api, const History& history);
 
 /// Notes an error, a hang or an exit that neither a fault nor the model accounts for, so
 /// that the run is shrunk. `report` is of the run.

@@ -313,6 +313,10 @@ void Replayer::make_other_call(Client& client, const Act& act) {
         outcome_of(reply.error().code) == Outcome::kInfo) {
       client.must_reconnect = true;
     }
+    if (entry.is_unanswered && entry.verb == Verb::kInvoke && reply.has_value()) {
+      Result<Reply> lost = Error(ErrorCode::kConnectionLost, "no response");
+      static_cast<void>(recorder_.complete_call(made, lost));
+    }
   }
   --(takes_commit_place(entry) ? client.commits_open : client.reads_open);
   finish(act);

@@ -12,7 +12,8 @@
 namespace causalcheck {
 
 std::optional<std::string> Runner::Parts::drive_script(const Plan& plan) {
-  if (has_lost_stretch_ || !can_go_in_stretches(plan, api_->api_offer())) {
+  if (has_lost_stretch_ || simulation_ != nullptr ||
+      !can_go_in_stretches(plan, api_->api_offer())) {
     return drive_clients(plan, nullptr);
   }
   has_lost_stretch_ = run_in_stretches(plan, *api_, recorder_).has_error();
@@ -35,9 +36,10 @@ std::optional<std::string> Runner::Parts::drive_until_settled(const Plan& plan) 
     return std::nullopt;
   }
   const Time catch_up = had_faults_ ? faults_->catch_up() : Time::zero();
+  if (simulation_ != nullptr) convergence_ = {};  // earlier runs must not change this one
   const Result<void> read =
       make_settled_reads(std::span(plan.script).subspan(settle), *api_, recorder_,
-                         {convergence_, declared_.lag_max, catch_up});
+                         {convergence_, declared_.lag_max, catch_up}, simulation_ != nullptr);
   // With faults, the store's exit or hang is its failure to recover, and ends the run.
   has_lost_stretch_ = read.has_error() && !had_faults_;
   ++resets_;
@@ -49,8 +51,10 @@ std::optional<std::string> Runner::Parts::drive_api(const Plan& plan) {
   const bool settles = settle_in(plan.script) < plan.script.size();
   if (auto failed = settles ? drive_until_settled(plan) : drive_script(plan)) return failed;
   if (reporter_ != nullptr && reporter_->went_down()) return std::nullopt;
-  const Result<void> asked = record_model_steps(*api_, recorder_);
-  if (asked.has_error()) throw AdapterMisuse("the model failed: " + asked.error().text);
+  if (!model::has_own_model(bare_history())) return std::nullopt;
+  Result<ApiCall> steps = model_steps(*api_, bare_history());
+  if (steps.has_error()) throw AdapterMisuse("the model failed: " + steps.error().text);
+  recorder_.add_api_calls({&*steps, 1});
   return std::nullopt;
 }
 

@@ -22,17 +22,30 @@ void number_from(Position next, std::span<ApiCall> calls) {
   }
 }
 
-/// Returns the calls that were made. One that hangs is the last.
-Result<std::vector<ApiCall>> make_in_sequence(std::vector<ApiCall> calls, OffersApi& api) {
-  number_from(1, calls);
-  for (std::size_t done = 0; done < calls.size();) {
-    const Result<std::size_t> made = api.make_calls(std::span(calls).subspan(done));
-    if (made.has_error()) return made.error();
-    done += *made;
-    if (calls[done - 1].end == 0) calls.resize(done);
+/// The virtual clock of a simulated store, which moves only in its calls.
+class ClockOfStore final : public Runtime {
+ public:
+  /// The error of a wait goes to `outcome`.
+  ClockOfStore(OffersApi& api, Result<void>& outcome) : api_(api), outcome_(outcome) {}
+
+  Time now() override { return now_; }
+  Time wall_now() override { return now_; }
+  void sleep_until(Time time) override {
+    const auto ms = std::chrono::ceil<std::chrono::milliseconds>(time - now_);
+    const Datum arguments = Datum::of_list(
+        {Datum::of_number(static_cast<double>(ms.count())), Datum::of_boolean(false)});
+    const auto waited = make_in_sequence({ApiCall{{ApiVerb::kWait, {}, arguments}}}, api_);
+    if (waited.has_error()) outcome_ = waited.error();
+    now_ += ms;
   }
-  return calls;
-}
+  void yield() override {}
+  std::uint32_t choose(std::uint32_t) override { return 0; }
+
+ private:
+  OffersApi& api_;
+  Result<void>& outcome_;
+  Time now_{};
+};
 
 bool lacks_answer(const ApiCall& call) {
   return !call.reply.is_ok() && call.reply.status != ApiReply::Status::kSkipped;
@@ -60,7 +73,7 @@ class SettledReads {
   }
 
   /// The calls to record, numbered from 1.
-  Result<std::vector<ApiCall>> make(const AgreementLimits& limits) && {
+  Result<std::vector<ApiCall>> make(const AgreementLimits& limits, bool is_simulated) && {
     const bool may_lag =
         !model::contract_of(api_.api_offer_of_run(), history_.declared).sees_latest();
     const bool is_damaged = std::ranges::count(history_.faults, to_string(FaultKind::kCorruption),
@@ -70,7 +83,9 @@ class SettledReads {
     if (awaits_replicas_ && (!is_claimed(history_.declared, Guarantee::kConvergence) || breaks())) {
       return std::vector<ApiCall>();
     }
-    SteadyRuntime clock;
+    SteadyRuntime real;
+    ClockOfStore simulated(api_, outcome_);
+    Runtime& clock = is_simulated ? static_cast<Runtime&>(simulated) : real;
     if (!read_again()) {
       static_cast<void>(wait_for_agreement(clock, limits, [this] { return read_again(); }));
     }
@@ -87,7 +102,7 @@ class SettledReads {
       if (round_.empty()) failed.erase(call.client);  // it has reconnected since
       if (call.reply.is_unknown()) failed.insert(call.client);
     }
-    outcome_ = renew_connections(failed, api_);
+    if (outcome_.has_value()) outcome_ = renew_connections(failed, api_);
     if (outcome_.has_error()) return true;
     Result<std::vector<ApiCall>> made = make_in_sequence(reads_, api_);
     if (made.has_error()) {
@@ -142,9 +157,22 @@ std::vector<ApiCall> probing_calls(const Datum& offer) {
 
 }  // namespace
 
+Result<std::vector<ApiCall>> make_in_sequence(std::vector<ApiCall> calls, OffersApi& api) {
+  number_from(1, calls);
+  for (std::size_t done = 0; done < calls.size();) {
+    const Result<std::size_t> made = api.make_calls(std::span(calls).subspan(done));
+    if (made.has_error()) return made.error();
+    done += *made;
+    if (calls[done - 1].end == 0) calls.resize(done);
+  }
+  return calls;
+}
+
 Result<void> make_settled_reads(std::span<const ScriptEntry> entries, OffersApi& api,
-                                Recorder& recorder, const AgreementLimits& limits) {
-  Result<std::vector<ApiCall>> calls = SettledReads(entries, api, recorder.history()).make(limits);
+                                Recorder& recorder, const AgreementLimits& limits,
+                                bool is_simulated) {
+  Result<std::vector<ApiCall>> calls =
+      SettledReads(entries, api, recorder.history()).make(limits, is_simulated);
   if (calls.has_error()) return calls.error();
   recorder.add_api_calls(*calls);
   return {};

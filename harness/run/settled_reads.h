@@ -1,6 +1,7 @@
 #pragma once
 
 #include <span>
+#include <vector>
 
 #include "harness/offers_api.h"
 #include "harness/record/recorder.h"
@@ -8,13 +9,18 @@
 
 namespace causalcheck {
 
+/// Returns the calls that were made. One that hangs is the last. Errors: of make_calls.
+[[nodiscard]] Result<std::vector<ApiCall>> make_in_sequence(std::vector<ApiCall> calls,
+                                                            OffersApi& api);
+
 /// Makes and records the end of a script: `entries` are ApiVerb::kSettle and the reads after it.
 ///
 /// Replicas may lag, and nodes may still be recovering, so the reads are repeated within `limits`
 /// until they agree and succeed. Only the last round is recorded. Without a claim of convergence,
 /// nothing says how long replicas may take, and their reads are left out. Errors: of make_calls.
 [[nodiscard]] Result<void> make_settled_reads(std::span<const ScriptEntry> entries, OffersApi& api,
-                                              Recorder& recorder, const AgreementLimits& limits);
+                                              Recorder& recorder, const AgreementLimits& limits,
+                                              bool is_simulated);
 
 /// One write of whatever the table has, on a new connection. No history records it.
 /// Errors: the write's.

@@ -8,9 +8,11 @@ causalcheck_add_library(
     search.cc search.h
     search_subject.h
     search_text.cc search_text.h
+    searched_programs.cc searched_programs.h
     sleepers.h
     small_first.cc small_first.h
     surprises.cc surprises.h
+    table_races.cc table_races.h
     trace.cc trace.h
   DEPS causalcheck::harness
   PRIVATE_DEPS causalcheck::shards)

@@ -8,13 +8,10 @@
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <typeinfo>
 #include <utility>
 
-#include "harness/key_value/key_value_backend.h"
-#include "harness/object_log/object_log.h"
-#include "harness/search/programs.h"
 #include "harness/search/search_subject.h"
+#include "harness/search/searched_programs.h"
 #include "harness/shards/checkpoint.h"
 #include "harness/text/words.h"
 
@@ -52,39 +49,12 @@ Attempt<void> validate_scope(const PlanOptions& plan, const SearchScope& scope) 
   return {};
 }
 
-Attempt<std::vector<CallProgram>> programs_for(const Backend& backend,
-                                               const CampaignOptions& options,
-                                               const SearchScope& scope) {
-  const BackendDeclaration declared = backend.declare();
-  if (declared.execution != Execution::kDeterministic) {
-    return Refusal::because(
-        "this backend runs on threads, which the operating system schedules, so its interleavings "
-        "cannot be enumerated. Fuzz it with seeds");
-  }
-  if (has_any_of("d", scope.only.empty() ? scope.kinds : program_text(scope.only)) &&
-      (deletes_of(declared) == Deletes::kNone || !options.plan.deletes)) {
-    return Refusal::because("this backend has no deletes: leave out the d");
-  }
-  if (!scope.only.empty()) return std::vector<CallProgram>(1, scope.only);
-  ProgramSpace space{options.plan.clients, scope.calls};
-  for (const char kind : std::string_view("wrdc")) {
-    if (scope.kinds.find(kind) == std::string::npos) continue;
-    const bool of_all_topics = kind == 'r' && declared.promises.reads == Reads::kFeed;
-    for (std::uint32_t topic = 0; topic < (of_all_topics ? 1 : options.plan.topics); ++topic) {
-      space.alphabet.push_back(
-          {static_cast<ListedCall::Kind>(kind), static_cast<std::uint8_t>(topic)});
-    }
-  }
-  // These two never tell their store who calls. Any other may give each client a node of its own.
-  space.clients_alike = !declared.reads_clock && (typeid(backend) == typeid(ObjectLog) ||
-                                                  typeid(backend) == typeid(KeyValueBackend));
-  return all_programs(space);
-}
-
 std::string search_flags(const CampaignOptions& options, const SearchScope& scope) {
   const SearchScope usual;
   std::string flags = " --every-interleaving";
-  if (scope.only.empty()) {
+  if (!scope.only_race.empty()) {
+    flags += " --program=" + shell_word(scope.only_race);
+  } else if (scope.only.empty()) {
     flags += fmt::format(" --clients {} --calls {}", options.plan.clients, scope.calls);
     if (scope.kinds != usual.kinds) flags += " --call-kinds " + shell_word(scope.kinds);
   } else {
@@ -120,17 +90,19 @@ struct Position {
 class ProgramSearch final : public SearchSubject {
  public:
   ProgramSearch(const CampaignOptions& options, SearchScope scope,
-                std::shared_ptr<const std::vector<CallProgram>> programs, const Backend& backend)
+                std::shared_ptr<const SearchedPrograms> programs, const Backend& backend)
       : SearchSubject([this](std::uint64_t seed) { return begin(seed - 1); }),
         options_(options),
         scope_(std::move(scope)),
         programs_(std::move(programs)),
         declared_(backend.declare()),
         nodes_(static_cast<std::uint32_t>(backend.nodes().size())) {
-    position_.programs.resize(programs_->size());
+    position_.programs.resize(programs_->all.size());
   }
 
-  [[nodiscard]] std::optional<std::uint64_t> seeds() const override { return programs_->size(); }
+  [[nodiscard]] std::optional<std::uint64_t> seeds() const override {
+    return programs_->all.size();
+  }
   std::string stage() override {
     const SearchTally now = tally();
     return fmt::format("{} of {} left", grouped(now.left()), counted(now.all.programs, "program"));
@@ -148,13 +120,14 @@ class ProgramSearch final : public SearchSubject {
 
   const CampaignOptions& options_;
   const SearchScope scope_;
-  const std::shared_ptr<const std::vector<CallProgram>> programs_;  // the commands keep them, too
+  const std::shared_ptr<const SearchedPrograms> programs_;  // the commands keep them, too
   const BackendDeclaration declared_;
   const std::uint32_t nodes_;
   std::uint64_t runs_before_ = 0;
   std::atomic<std::uint64_t> runs_{0};  // counted where they are limited
   std::mutex mutex_{};
   Position position_{};
+  const SearchedProgram* broken_ = nullptr;
 };
 
 /// The runs of one program. Its explorer stays in the position until the program is done.
@@ -193,14 +166,16 @@ ExplorerOptions ProgramSearch::how_to_explore(const CallProgram& program) const 
       has_any_of("dc", program_text(program)) || options_.grounding != Grounding::kHappenedBefore) {
     how.equivalence = Equivalence::kCalls;
   }
-  if (scope_.ignore_touches || !options_.plan.faults.empty()) how.equivalence = Equivalence::kNone;
+  // The clients of a script wait for each other, which no footprint shows.
+  if (scope_.ignore_touches || !options_.plan.faults.empty() || program.empty())
+    how.equivalence = Equivalence::kNone;
   return how;
 }
 
 std::unique_ptr<GuidedRuns> ProgramSearch::begin(std::size_t program) {
   const std::lock_guard lock(mutex_);
   if (position_.programs[program].done || spent()) return nullptr;
-  Plan plan = program_plan(options_.plan, (*programs_)[program]);
+  Plan plan = programs_->plan_of(program, options_.plan);
   plan.seed = program + 1;
   for (std::uint32_t i = 0; declared_.reads_clock && i < plan.clients; ++i) {
     plan.clock_offsets_ms.push_back(kClocksApartMs * static_cast<std::int32_t>(i));
@@ -214,9 +189,10 @@ SearchTally ProgramSearch::tally() {
   const std::lock_guard lock(mutex_);
   SearchTally sum{scope_};
   sum.runs_before = runs_before_;
-  for (std::size_t i = 0; i < programs_->size(); ++i) {
+  if (broken_ != nullptr) sum.broken = {broken_->text(), broken_->calls()};
+  for (std::size_t i = 0; i < programs_->all.size(); ++i) {
     if (i % options_.shards != options_.shard) continue;
-    const ProgramsTally size{callers_in((*programs_)[i]), calls_in((*programs_)[i])};
+    const ProgramsTally size{programs_->all[i].callers(), programs_->all[i].calls()};
     if (sum.sizes.empty() || sum.sizes.back().callers != size.callers ||
         sum.sizes.back().calls != size.calls) {
       sum.sizes.push_back(size);
@@ -235,7 +211,7 @@ void ProgramSearch::restore(const CampaignResult& earlier) {
   Bookmark bookmark(earlier.position);
   Position kept = position_;
   kept.keep_in(bookmark);
-  const bool in_range = kept.begun.empty() || kept.begun.rbegin()->first < programs_->size();
+  const bool in_range = kept.begun.empty() || kept.begun.rbegin()->first < programs_->all.size();
   // Otherwise every program is searched again.
   if (bookmark.used_up() && in_range) position_ = std::move(kept);
 }
@@ -246,18 +222,22 @@ void ProgramSearch::conclude(CampaignResult& result) {
     for (const auto& [program, explorer] : position_.begun) {
       position_.programs[program].explored = explorer.explored();
     }
+    // A plan of the corpus has any seed.
+    const std::uint64_t first = result.found.empty() ? 0 : result.found.front().seed;
+    if (first > 0 && first <= programs_->all.size()) broken_ = &programs_->all[first - 1];
   }
   const SearchTally now = tally();
   result.seeds_done = 0;  // the position says which programs are done
   result.summary.interleaves =
       false;  // all switches are tried, even where no call has room for one
   if (std::optional<RunFailure>& failure = result.failure) {
-    const std::size_t program = std::min<std::size_t>(result.failed_seed, programs_->size()) - 1;
+    const std::size_t program =
+        std::min<std::size_t>(result.failed_seed, programs_->all.size()) - 1;
     if (failure->is_livelock) {
       failure->kind = RunFailure::Kind::kMisuse;
       failure->text += "\nA client that waits for another one has to sleep, not to yield.";
     }
-    failure->text.insert(0, "program " + program_text((*programs_)[program]) + ": ");
+    failure->text.insert(0, "program " + programs_->all[program].text() + ": ");
     return;
   }
   result.verdict = judge_campaign(result.summary);
@@ -277,16 +257,18 @@ void ProgramSearch::conclude(CampaignResult& result) {
 
 }  // namespace
 
-Attempt<std::shared_ptr<SearchSubject>> use_search(const SearchScope& scope, const Backend& backend,
+Attempt<std::shared_ptr<SearchSubject>> use_search(const SearchScope& scope, Backend& backend,
                                                    CampaignOptions& options) {
   if (const Attempt<void> valid = validate_scope(options.plan, scope); !valid) return valid.error();
-  Attempt<std::vector<CallProgram>> programs = programs_for(backend, options, scope);
+  Attempt<SearchedPrograms> programs = programs_for(backend, options, scope);
   if (!programs) return programs.error();
-  const auto all = std::make_shared<const std::vector<CallProgram>>(*std::move(programs));
+  const auto all = std::make_shared<const SearchedPrograms>(*std::move(programs));
   if (!options.again.seed) {
     options.again.seed = [options, scope, all](std::uint64_t seed) {
       SearchScope one = scope;
-      one.only = all->at(seed - 1);
+      const SearchedProgram& program = all->all.at(seed - 1);
+      one.only = program.lists;
+      if (program.is_race()) one.only_race = program.text();
       return search_command(options, one);
     };
   }

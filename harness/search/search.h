@@ -26,6 +26,7 @@ struct SearchScope {
   std::optional<std::uint64_t> runs_max{};
   /// A program is left unfinished after so many runs, and the next one begins.
   std::optional<std::uint64_t> runs_per_program{};
+  std::string only_race{};  // where not empty: this race of a table's methods, and no other
 };
 
 /// The programs of one size, or all.
@@ -44,6 +45,10 @@ struct SearchTally {
   ProgramsTally all{};
   std::uint64_t runs_before = 0;  // made before it was interrupted
   std::string bookmark{};         // the file that it left; empty: none
+  struct Broken {
+    std::string program{};
+    std::uint32_t calls = 0;
+  } broken{};  // of the campaign's first failure
   [[nodiscard]] std::uint64_t left() const { return all.programs - all.done; }
 };
 

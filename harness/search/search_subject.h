@@ -15,10 +15,10 @@ class SearchSubject : public BackendSubject {
   [[nodiscard]] virtual SearchTally tally() = 0;
 };
 
-/// Makes the search of `scope` the subject of `options`, which outlive it. `backend` is only asked
-/// what it supports. Errors: as search_every_interleaving.
+/// Makes the search of `scope` the subject of `options`, which outlive it. `backend` is not kept.
+/// Errors: as search_every_interleaving.
 [[nodiscard]] Attempt<std::shared_ptr<SearchSubject>> use_search(const SearchScope& scope,
-                                                                 const Backend& backend,
+                                                                 Backend& backend,
                                                                  CampaignOptions& options);
 
 }  // namespace causalcheck

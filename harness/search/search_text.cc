@@ -53,11 +53,14 @@ std::string limits_of(const SearchTally& tally) {
 std::string conclusion_of(const SearchTally& tally, const CampaignResult& campaign) {
   if (!campaign.found.empty()) {
     const CallProgram& program = campaign.found.front().plan.program;
-    const bool is_smallest = tally.scope.only.empty() &&
+    const SearchTally::Broken broken =
+        program.empty() ? tally.broken
+                        : SearchTally::Broken{program_text(program), calls_in(program)};
+    const bool is_smallest = tally.scope.only.empty() && tally.scope.only_race.empty() &&
                              std::ranges::all_of(tally.sizes, [&](const ProgramsTally& size) {
-                               return size.calls >= calls_in(program) || size.done == size.programs;
+                               return size.calls >= broken.calls || size.done == size.programs;
                              });
-    return fmt::format("breaks in the program {}{}", program_text(program),
+    return fmt::format("breaks in the program {}{}", broken.program,
                        is_smallest ? ", and in none of these with fewer calls" : "");
   }
   const std::string runs = counted(tally.all.explored.interleavings, "interleaving");

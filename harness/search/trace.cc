@@ -84,6 +84,12 @@ std::uint64_t behaviour_of(const History& history) {
     for (const char c : history.messages[operation.message])
       mix(line, static_cast<unsigned char>(c));
   }
+  for (const ApiCall& call : history.api_calls) {
+    if (call.invocation.verb >= ApiVerb::kOpen) continue;
+    for (const char c : call.reply.result.json()) {
+      mix(lines[call.client], static_cast<unsigned char>(c));
+    }
+  }
   std::uint64_t all = 0;
   for (const std::uint64_t line : lines) mix(all, line);
   return all;

@@ -257,7 +257,8 @@ class OpenStore {
       }
     };
     const running = run();
-    if (open.size > 0) await Promise.race([running, this.#silence(() => lastNews + timeoutMs, running)]);
+    if (timeoutMs === Infinity) await running;
+    else if (open.size > 0) await Promise.race([running, this.#silence(() => lastNews + timeoutMs, running)]);
     isOver = true;
     await clock.turn();  // an error that a call has deferred ends the process now, and not in a later request
     if (open.size > 0) told.order ??= results.flatMap((_, i) => (open.has(i) ? [i + 1] : [i + 1, -i - 1]));

@@ -186,6 +186,8 @@ export interface Environment {
   readonly name: string;
   /** Date.now on the clock that the test moves. */
   now(): number;
+  /** With `simulate`, the schedule and the faults reach these methods of `object`. Otherwise it returns `object`. */
+  gated<T extends object>(object: T, methods: {reads?: (keyof T & string)[], writes?: (keyof T & string)[], lists?: (keyof T & string)[]}): T;
 }
 
 export interface Options extends Declaration {
@@ -198,6 +200,8 @@ export interface Options extends Declaration {
   clock?: boolean;
   /** The store keeps all its data in `folder`, so that `--faults crash` and `--faults power-loss` work. */
   folder?: boolean;
+  /** Calls overlap in an order that the seed chooses, in virtual time, so a failure replays exactly. See `Environment.gated`. */
+  simulate?: boolean;
 }
 
 /** Makes this process the adapter of the stores that `make` returns, one for each run. Only the listed verbs are called. */

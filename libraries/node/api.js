@@ -1,6 +1,6 @@
 // Serves a store's whole API. api.d.ts says what each function does.
 'use strict';
-const {randomUUID} = require('node:crypto');
+const crypto = require('node:crypto');
 const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
@@ -99,7 +99,10 @@ class ApiAdapter {
   #mounted = process.env.CAUSALCHECK_FOLDER;
 
   /** @param {(environment: import('./api').Environment) => any} make @param {Options} options */
-  constructor(make, {clock: movesClock = false, folder = false, disposable = false, ...declaration}) {
+  constructor(make, {clock: movesClock = false, folder = false, disposable = false, simulate = false, ...declaration}) {
+    if (simulate && folder) throw new TypeError('simulate cannot be combined with folder; test disk faults in a second test without simulate');
+    if (simulate && movesClock) throw new TypeError('simulate cannot be combined with clock; test expiry in a second test without simulate');
+    this.isSimulated = simulate;
     if (typeof disposable !== 'boolean') throw new TypeError('disposable has to be true or false');
     this.isDisposable = disposable || folder;
     this.make = make;
@@ -113,8 +116,10 @@ class ApiAdapter {
     const adapter = this;
     let folder = place;
     const environment = {
-      name: `causalcheck${place ? '' : randomUUID().replaceAll('-', '')}`,
+      name: `causalcheck${place ? '' : crypto.randomUUID().replaceAll('-', '')}`,
       now: clock.now,
+      /** @type {import('./api').Environment['gated']} */
+      gated: (object, methods) => (this.isSimulated ? require('./simulation.js').gated(object, methods) : object),
       get folder() {
         const parent = (!adapter.isInFolder && process.env.CAUSALCHECK_FOLDER) || os.tmpdir();
         if (folder === undefined) adapter.#folders.push(folder = fs.mkdtempSync(path.join(parent, 'store-')));
@@ -141,7 +146,7 @@ class ApiAdapter {
     const {table, contract} = first;
     const isDeclared = this.isDisposable || process.env.CAUSALCHECK_DISPOSABLE === '1';
     if (!table.put || !table.get || (contract.keys === 'number' && !isDeclared)) return true;
-    const key = contract.keys === 'number' ? 914237061 : `causalcheck${randomUUID().replaceAll('-', '')}`;
+    const key = contract.keys === 'number' ? 914237061 : `causalcheck${crypto.randomUUID().replaceAll('-', '')}`;
     const value = {bytes: {$bytes: '76'}, number: 1}[String(contract.values)] ?? 'v';
     // The runs make the same calls, and report their errors.
     const attempt = (/** @type {() => unknown} */ call) => Promise.resolve().then(call).catch(() => null);
@@ -227,7 +232,7 @@ class ApiAdapter {
     if (!store) throw new Error('the store is not open');
     switch (request.op) {
       case 'calls':
-        return {api: await store.stretch(request.calls, request.order, request.call_timeout_ms)};
+        return {api: await store.stretch(request.calls, request.order, this.isSimulated ? Infinity : request.call_timeout_ms)};
       case 'model':
         this.#model ??= new OwnModel(store.table, store.encoder);
         return {api: {steps: await this.#model.steps(request.state, request.calls)}};
@@ -257,12 +262,21 @@ class ApiAdapter {
   }
 }
 
+/** Loading the simulation replaces the clocks of this process. @param {ApiAdapter} adapter */
+function serveSimulated(adapter) {
+  const {serveInLockStep} = require('./simulation-steps.js');
+  Object.assign(clock.real, {now: () => Date.now(), setTimeout, clearTimeout});
+  const answer = (/** @type {unknown} */ request) => adapter.answer(request);
+  serveInLockStep(async () => ({isTable: true, answer, store: {close: () => answer({op: 'shutdown'})}}), false);
+}
+
 /** @type {typeof import('./api').serve} */
 function serve(make, options = {}) {
   if (typeof make !== 'function') throw new TypeError('serve needs a function that makes a new store, such as () => fromMap(new Map())');
-  base._checkOptions('serve', options, [...base._FIELDS, 'clock', 'disposable']);
+  base._checkOptions('serve', options, [...base._FIELDS, 'clock', 'disposable', 'simulate']);
   const adapter = new ApiAdapter(make, options);
-  base._serveLines((/** @type {unknown} */ request) => adapter.answer(request), process.stdout.write.bind(process.stdout));
+  if (options.simulate) serveSimulated(adapter);
+  else base._serveLines((/** @type {unknown} */ request) => adapter.answer(request), process.stdout.write.bind(process.stdout));
 }
 
 /** @type {typeof import('./api').fromMap} */

@@ -86,7 +86,7 @@ function callSite() {
   const places = stack.split('\n').flatMap((line) => {
     const [, name, row] = /(?:\(|at (?:async )?)((?:file:\/\/)?\/.*):(\d+):\d+\)?$/.exec(line) ?? [];
     const file = name?.startsWith('file:') ? fileURLToPath(name) : name;
-    const isOurs = file && path.dirname(file) === __dirname && /^(causalcheck|simulation(-\w+)?)\.js$/.test(path.basename(file));
+    const isOurs = file && path.dirname(file) === __dirname && /^(causalcheck|(api|simulation)(-\w+)?)\.js$/.test(path.basename(file));
     return file && !isOurs ? [`${path.relative('.', file)}:${row}`] : [];
   });
   const own = places.find((place) => !place.includes('node_modules/'));
@@ -357,8 +357,13 @@ class Runs {
         console.error(made?.reason ?? 'the function that was given to simulate does not return');
         process.exit(1);
       }
-      answer = {outcome: 'ok', ...this.#adapter.hello, lock_step: {version: 1, isolated: this.isolated, faults: [...state.faults]}};
+      answer = {outcome: 'ok', ...this.#adapter.hello};
     }
+    if (this.#adapter?.isTable) {
+      const told = yield* freely(() => this.#adapter.answer({id, op}));
+      answer = told?.status === 'fulfilled' ? JSON.parse(String(told.value)) : {outcome: 'info', text: 'the store does not return'};
+    }
+    if (op === 'hello') answer = {...answer, lock_step: {version: 1, isolated: this.isolated, faults: [...state.faults]}};
     this.#pipe.write(`${JSON.stringify({id, ...answer})}\n`);
   }
 

@@ -11,6 +11,9 @@ namespace {
 
 // Every run has the same keys, so that code which hashes them does the same in a replay.
 constexpr const char* kSameRunId = "run";
+constexpr const char* kKeepsData =
+    "the store still has the data of the run before, so runs get keys of their own and may not "
+    "replay exactly. Make all state anew inside the function that makes the store";
 // Whether data outlives a reset is looked at after the first few runs, and now and then.
 constexpr std::uint64_t kFirstResetsProbed = 3;
 constexpr std::uint64_t kProbeOneIn = 256;
@@ -31,7 +34,11 @@ LockStepBackend::LockStepBackend(ExecChannel& link, std::unique_ptr<ExecChannel>
   link_.carry_by(this);
 }
 
-LockStepBackend::~LockStepBackend() { link_.carry_by(nullptr); }
+LockStepBackend::~LockStepBackend() {
+  remove_last_keys();
+  api().before_each_open(nullptr);
+  link_.carry_by(nullptr);
+}
 
 BackendDeclaration LockStepBackend::declare() const {
   BackendDeclaration declared = ExecBackend::declare();
@@ -72,13 +79,23 @@ bool LockStepBackend::keeps_data() {
   });
 }
 
+// The probe of a store must leave no trace in the run, so the simulation starts anew after it.
+Result<void> LockStepBackend::reset_table(const RunInfo& run) {
+  api().remove_keys();
+  deadlock_.reset();
+  const bool is_apart = api().api_offer()["apart"].is_true();
+  if (!is_apart && !std::exchange(needs_new_keys_, true)) program_.warn(kKeepsData);
+  const std::string id = is_apart ? kSameRunId : run.id;
+  api().before_each_open([this, id] { begin_run_as(id); });
+  return reset_as(run, id);
+}
+
 Result<void> LockStepBackend::reset(const RunInfo& run) {
+  if (!api().api_offer().is_null()) return reset_table(run);
   const bool probes = resets_ > 0 && (resets_ <= kFirstResetsProbed || resets_ % kProbeOneIn == 0);
   if (probes && !needs_new_keys_ && !link_.ended() && keeps_data()) {
     needs_new_keys_ = true;
-    program_.warn(
-        "the store still has the data of the run before, so runs get keys of their own and may not "
-        "replay exactly. Make all state anew inside the function that is given to simulate");
+    program_.warn(kKeepsData);
   }
   ++resets_;
   last_run_ = run;

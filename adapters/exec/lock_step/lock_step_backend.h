@@ -93,6 +93,7 @@ class LockStepBackend : public ExecBackend, public Simulated, private ExecChanne
   [[nodiscard]] Error unanswered(const std::string& line, const Caller& caller, Time wait);
   void begin_run_as(const std::string& id);
   [[nodiscard]] Result<void> reset_as(RunInfo run, const std::string& id);
+  [[nodiscard]] Result<void> reset_table(const RunInfo& run);
   [[nodiscard]] bool keeps_data();
 
   ExecChannel& link_;

@@ -63,8 +63,35 @@ std::string value_in(const nlohmann::json& entry) {
   return is_named ? payload->get<std::string>() : payload->dump();
 }
 
+/// The items of a list, without its brackets.
+std::string items_in(const nlohmann::json& list) {
+  std::string text;
+  for (const nlohmann::json& item : list) text += (text.empty() ? "" : ", ") + dump_json(item);
+  return text;
+}
+
+std::string calls_in_words(const nlohmann::json& calls) {
+  std::string text;
+  for (const nlohmann::json& call : calls) {
+    text += fmt::format("{}{}({})", text.empty() ? "" : ", ", call[1].get<std::string>(),
+                        items_in(call[3]));
+  }
+  return text;
+}
+
+std::string results_in_words(const nlohmann::json& api) {
+  const nlohmann::json problems = api.value("problems", nlohmann::json::array());
+  if (problems.is_array() && problems.size() == 1 && problems[0].is_array() &&
+      problems[0].size() == 3) {
+    return problems[0][1] == "skipped" ? "is skipped" : "fails: " + dump_json(problems[0][2]);
+  }
+  const std::string results = items_in(api["results"]);
+  return results == "null" ? "returns" : "returns " + results;
+}
+
 std::string request_in_words(const nlohmann::json& request) {
   const std::string op = request.value("op", "");
+  if (op == "calls") return calls_in_words(request["calls"]);
   std::string words = op == "drain" ? "final read" : op == "poll" ? "read" : op;
   if (op == "commit" || op == "commit_if") words = request["delete"] == true ? "delete" : "write";
   if (request.contains("topic")) words += ' ' + request["topic"].get<std::string>();
@@ -83,6 +110,9 @@ std::string response_in_words(const nlohmann::json& response) {
     const auto text = response.find("text");
     return (response["outcome"] == "fail" ? "is refused: " : "fails: ") +
            (text != response.end() && text->is_string() ? text->get<std::string>() : "");
+  }
+  if (response.contains("api") && response["api"].contains("results")) {
+    return results_in_words(response["api"]);
   }
   if (response.contains("entry")) return "returns " + value_in(response["entry"]);
   if (!response.contains("entries") || !response["entries"].is_array()) return "returns";

@@ -107,11 +107,18 @@ void ApiPlanner::add_news(Coverage& coverage) {
   }
 }
 
+const ApiMenu& ApiPlanner::draw_menu(const PlanOptions& options, Plan& plan) {
+  variety_ = options.variety.value_or(Variety{});
+  draw_options(offer_, plan);
+  return menu_for(plan, plan.options);
+}
+
 std::string ApiPlanner::complete(const PlanOptions& options, Plan& plan) {
   variety_ = options.variety.value_or(Variety{});
-  if (!stays_a_cascade(plan, menu(plan))) {
-    draw_options(offer_, plan);
-    draw_api_script(options, menu_for(plan, plan.options), plan);
+  const ApiMenu& usual = menu(plan);
+  const StoreTraits store{.takes_strings = usual.offer["cascade"].is_true(), .table = &usual};
+  if (kind_of_run(options, plan, store) == KindOfRun::kScript) {
+    draw_api_script(options, draw_menu(options, plan), plan);
   }
   if (findings_.empty()) return {};
   TrialFinding finding = std::move(findings_.front());

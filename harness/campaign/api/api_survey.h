@@ -21,6 +21,8 @@ class ApiPlanner {
   /// Gives `plan`, which draw_plan made, options and a script, unless it stays a cascade. If a
   /// trial went wrong, `plan` gets its calls instead, and its sentence is returned.
   [[nodiscard]] std::string complete(const PlanOptions& options, Plan& plan);
+  /// Gives `plan` options, and returns their menu.
+  [[nodiscard]] const ApiMenu& draw_menu(const PlanOptions& options, Plan& plan);
   /// Adds the methods and limits that were met since the last call.
   void add_news(Coverage& coverage);
   /// Of the default options.

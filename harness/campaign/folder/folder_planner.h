@@ -9,17 +9,17 @@
 #include <string>
 #include <vector>
 
+#include "harness/api/run_kinds.h"
+#include "harness/campaign/api/api_survey.h"
+#include "harness/campaign/api/known_causes.h"
 #include "harness/campaign/folder/folder_scripts.h"
+#include "harness/campaign/folder/image_judge.h"
 #include "harness/faults/disk_faults.h"
 #include "harness/faults/fault_tally.h"
 #include "harness/plan/plan.h"
 #include "harness/refusal.h"
 
 namespace causalcheck {
-
-enum class FolderScript : std::uint8_t { kNone, kRecorded, kErrors, kAging };
-/// What a FolderPlanner makes of `seed`.
-[[nodiscard]] FolderScript folder_script_of(const PlanOptions& options, std::uint64_t seed);
 
 /// Turns some seeds into scripts for a store in a folder (docs/reference/disks.md).
 ///
@@ -36,9 +36,16 @@ class FolderPlanner {
     kAll,          // at least as many as any such campaign has made of this seed
   };
 
+  /// What a table adds. The pointers outlive the planner.
+  struct Table {
+    OffersApi* api = nullptr;
+    ApiPlanner* planner = nullptr;
+    KnownCauses* causes = nullptr;  // null unless failures are told apart
+  };
+
   /// `disk` outlives this object.
-  FolderPlanner(DiskFaults& disk, bool has_deletes, Rounds rounds)
-      : disk_(disk), has_deletes_(has_deletes), rounds_(rounds) {}
+  FolderPlanner(DiskFaults& disk, bool has_deletes, Rounds rounds, Table table)
+      : disk_(disk), has_deletes_(has_deletes), rounds_(rounds), table_(table) {}
 
   /// Whether a campaign leaves `seed` out, because aging runs have had a quarter of its time.
   [[nodiscard]] bool skips_seed(const PlanOptions& options, std::uint64_t seed) const;
@@ -53,7 +60,8 @@ class FolderPlanner {
   void end_run(Plan& plan);
   /// After a run that did not break: whether `plan` has become another one to run.
   /// Errors: an image could not be written.
-  [[nodiscard]] Attempt<bool> go_on(Plan& plan, const std::function<bool()>& is_stopped);
+  [[nodiscard]] Attempt<bool> go_on(Plan& plan, const History& history,
+                                    const std::function<bool()>& is_stopped);
   /// Adds the images that were read since the last call.
   void add_news(FaultTallies& tallies);
 
@@ -61,15 +69,21 @@ class FolderPlanner {
   enum class Stage : std::uint8_t { kDone, kAges, kRecords, kConfirms, kForces, kContinues };
 
   [[nodiscard]] Result<std::optional<std::size_t>> find_suspect(
-      const Plan& plan, const std::function<bool()>& is_stopped);
-  void begin_round(Plan& plan);
+      const Plan& plan, const History& history, const std::function<bool()>& is_stopped);
+  [[nodiscard]] KindOfRun kind_of(const PlanOptions& options, std::uint64_t seed) const;
+  [[nodiscard]] bool begin_round(Plan& plan);
+  [[nodiscard]] bool draw_from_table(const Plan& plan, std::uint32_t length, ShapeDraws& draws);
+  [[nodiscard]] FaultSet kinds_of_round() const;
   [[nodiscard]] bool take_next_run(Plan& plan);
 
   DiskFaults& disk_;
   const bool has_deletes_;
   const Rounds rounds_;
+  const Table table_;
   FolderVerbs verbs_{};
-  std::uint32_t events_ = 0;
+  PlanOptions options_{};
+  const ApiMenu* menu_ = nullptr;  // of this seed; null if its calls are plain
+  ImageScript script_{};
   std::uint64_t round_ = 0;  // of this seed, from 0
   /// Until then this seed has more rounds. The time since then was that of other seeds.
   std::chrono::steady_clock::time_point rounds_end_ = std::chrono::steady_clock::now();

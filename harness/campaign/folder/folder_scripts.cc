@@ -111,7 +111,8 @@ void use_script(CallScript script, FaultSet faults, Plan& plan) {
   plan.strategy = {};
   plan.clock_offsets_ms.clear();
   plan.clients = plan.topics = plan.pipeline = 1;
-  plan.topics_apart = true;  // the checker's tables would grow with the square of the keys
+  // The log checker's tables would grow with the square of the keys.
+  if (!is_of_api(script)) plan.topics_apart = true;
   plan.faults = names_of(faults);
   plan.events = static_cast<std::uint32_t>(script.size());
   plan.script = std::move(script);

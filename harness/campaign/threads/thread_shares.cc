@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "harness/campaign/folder/folder_planner.h"
+#include "harness/api/run_kinds.h"
 #include "harness/plan/fault_kind.h"
 #include "harness/takes_turns.h"
 #include "harness/text/words.h"
@@ -69,7 +69,7 @@ class ThreadShares {
 
   /// Such seeds need plain threads, and come on top of their share.
   [[nodiscard]] bool has_script(std::uint64_t seed) const {
-    return folder_script_of(plain.plan, seed) != FolderScript::kNone;
+    return kind_of_run(plain.plan, {.seed = seed}, {.is_in_folder = true}) != KindOfRun::kCascade;
   }
 
   /// True the first time.

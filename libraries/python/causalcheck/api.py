@@ -10,7 +10,7 @@ import sys
 import tempfile
 import types
 from collections.abc import Callable, MutableMapping, Sequence
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 from . import Rejected, _Adapter, _Caller, _check_options, _is_async_function, _Json, _print_error, _served_as, _Session
 from ._api_model import OwnModel, has_map
@@ -50,6 +50,17 @@ class Environment:
                 raise TypeError(f"the option {name} was not drawn for the first store; draw every option every time")
             options[name] = [one if isinstance(one, (str, int, type(None))) else {"$": repr(one)} for one in choices]
         return choices[self._chosen.get(name, 0)]
+
+    def gated(self, inner: _T, **methods: Any) -> _T:
+        """With `simulate`, the schedule and the faults reach the methods of `inner` that `reads`, `writes` and `lists` name.
+
+        Otherwise it returns `inner`. See `causalcheck.simulation.gated`.
+        """
+        if not self._adapter.is_simulated:
+            return inner
+        from .simulation import gated
+
+        return cast("_T", gated(inner, **methods))
 
     @staticmethod
     def now() -> float:
@@ -137,6 +148,7 @@ class _ApiAdapter(_Adapter):
         self.mounted = os.environ.get("CAUSALCHECK_FOLDER")
         self.options: dict[str, list[object]] = {}  # the choices of each
         self.is_described = False
+        self.is_simulated = False
 
     def new_store(self, chosen: dict[str, int], prefix: str = "", folder: str | None = None) -> OpenStore:
         environment = Environment(self, chosen, folder)
@@ -148,6 +160,7 @@ class _ApiAdapter(_Adapter):
         forgets = store.contract.get("evicts") or "capacity" in store.contract
         self.adopt(_plain_store_of(store, table), self.has_threads or _is_async_function(first),
                    {**({"keeps": "cache"} if forgets else {}), **self.declaration})
+        self.hello["in_turn"] |= self.is_simulated  # the simulation has a thread for each request
 
     def are_stores_apart(self, first: OpenStore) -> bool:
         """Whether a second store does not see a key of the first. That can veto `disposable`, and never grants it."""
@@ -192,7 +205,7 @@ class _ApiAdapter(_Adapter):
         self.is_described = True
         offer = _offer_of(store.table)
         self.take_store(store)
-        overlaps = not self.hello["in_turn"] or bool(self.hello.get("process_per_client"))
+        overlaps = self.is_simulated or not self.hello["in_turn"] or bool(self.hello.get("process_per_client"))
         offer.update(options=self.options, disposable=self.is_disposable, owned=self.is_disposable, probes=True,
                      overlaps=overlaps, cascade=_takes_cascade(store), clock=Clock.is_installed, stretches="sequential")
         served_by = _served_as("api", offer["connects"], self.call.is_driven or any(map(_is_async_function, store.table.values())))
@@ -262,8 +275,18 @@ class _ApiAdapter(_Adapter):
         return {"api": _offer_of(store.table), "text": self.warning} if api else {}
 
 
+def _serve_simulated(make: Callable[[Environment], object], disposable: bool, declaration: _Json) -> None:
+    from ._api_steps import TableRuns  # late, for it replaces the clocks
+    from .simulation import _fix_hash_seed
+
+    _fix_hash_seed()
+    adapter = _ApiAdapter(make, False, False, disposable, declaration)
+    adapter.is_simulated = True
+    TableRuns(adapter).run()
+
+
 def serve(make: Callable[[Environment], object], *, threads: bool = False, clock: bool = False, folder: bool = False,
-          disposable: bool = False, **declaration: object) -> None:
+          disposable: bool = False, simulate: bool = False, **declaration: object) -> None:
     """Makes this process the adapter of the stores that `make` returns, one for each run.
 
     `make` returns a dict of verbs, in snake case: {"put": ..., "get": ..., "put_if_absent": ..., "contract": {...}}.
@@ -274,14 +297,21 @@ def serve(make: Callable[[Environment], object], *, threads: bool = False, clock
     folder: the store keeps all its data in `env.folder`, so that `--faults crash` and `--faults power-loss` work.
     disposable: each store is new and empty, and the test may destroy all data that it can reach. Otherwise keys get a prefix, and
         clear, queues and the moved clock are left out. `folder` implies it.
+    simulate: calls overlap in an order that the seed chooses, in virtual time, so a failure replays exactly. See `env.gated`.
     `declaration` is as for `causalcheck.serve`.
     """
     if not callable(make):
         raise TypeError("serve needs a function that makes a new store, such as lambda env: from_mapping({})")
     if not isinstance(disposable, bool):
         raise TypeError("disposable has to be True or False")
-    for warning in _check_options("serve", declaration, "threads", "clock", "disposable"):
+    for warning in _check_options("serve", declaration, "threads", "clock", "disposable", "simulate"):
         print(warning, file=sys.stderr)
+    if simulate and (folder or clock):
+        other, tested = ("folder", "disk faults") if folder else ("clock", "expiry")
+        raise TypeError(f"simulate cannot be combined with {other}; test {tested} in a second test without simulate")
+    if simulate:
+        _serve_simulated(make, disposable, declaration)
+        return
     if clock:
         Clock.install()
     _ApiAdapter(make, threads, folder, disposable, declaration).serve()

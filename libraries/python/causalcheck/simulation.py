@@ -32,14 +32,18 @@ def simulate(
     if not callable(make):
         raise TypeError("simulate needs a function that makes the store: write simulate(MyStore)")
     warnings = _check_options("simulate", declaration, "isolated")
-    if "PYTHONHASHSEED" not in os.environ and sys.gettrace() is None:
-        arguments = getattr(sys, "orig_argv", [sys.executable, *sys.argv])
-        environment = {**os.environ, "PYTHONHASHSEED": "0", RESTARTED: "1"}
-        os.execve(sys.executable, [sys.executable, *arguments[1:]], environment)
+    _fix_hash_seed()
     runs = Runs(make, isolated, dict(declaration))
     for warning in warnings:
         runs.warn(warning)
     runs.run()
+
+
+def _fix_hash_seed() -> None:
+    if "PYTHONHASHSEED" not in os.environ and sys.gettrace() is None:
+        arguments = getattr(sys, "orig_argv", [sys.executable, *sys.argv])
+        environment = {**os.environ, "PYTHONHASHSEED": "0", RESTARTED: "1"}
+        os.execve(sys.executable, [sys.executable, *arguments[1:]], environment)
 
 
 async def _gathered(listing: Any) -> Any:

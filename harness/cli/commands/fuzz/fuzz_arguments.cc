@@ -18,6 +18,8 @@ namespace {
 
 constexpr std::string_view kDefaultTime = "10s";
 
+bool names_race(const FuzzArguments& a) { return a.program.find(':') != std::string::npos; }
+
 /// Understands which seeds to run and for how long.
 std::optional<Refusal> take_extent(const FuzzArguments& a, CampaignOptions& options) {
   if (!a.seeds.empty() && !(a.seed.empty() && a.runs.empty())) {
@@ -74,6 +76,10 @@ std::optional<Refusal> take_search(const FuzzArguments& a, CampaignOptions& opti
   }
   if (a.every_interleaving) options.first_seed = 1;
   if (a.program.empty()) return std::nullopt;
+  if (names_race(a)) {
+    options.plan.clients = 1 + static_cast<std::uint32_t>(std::ranges::count(a.program, ','));
+    return std::nullopt;
+  }
   const Attempt<CallProgram> program = parse_program(a.program);
   if (!program) return Refusal::because("--program: " + program.error().text);
   options.plan.clients = static_cast<std::uint32_t>(program->size());
@@ -175,7 +181,11 @@ Attempt<CampaignOptions> campaign_of(const FuzzArguments& a) {
 
 SearchScope scope_of(const FuzzArguments& a, const CampaignOptions& options) {
   SearchScope scope = a.scope;
-  if (!a.program.empty()) scope.only = parse_program(a.program).value();
+  if (names_race(a)) {
+    scope.only_race = a.program;
+  } else if (!a.program.empty()) {
+    scope.only = parse_program(a.program).value();
+  }
   scope.runs_max = options.runs;
   return scope;
 }

@@ -44,7 +44,8 @@ void add_search_options(CLI::App& fuzz, FuzzArguments& a) {
       ->capture_default_str();
   CLI::Option* program =
       fuzz.add_option("--program", a.program,
-                      "Check only this program. In wr,w client A writes then reads, and B writes")
+                      "Check only this program. In wr,w client A writes then reads, and B writes. "
+                      "With a table, new:put,delete races two of its methods")
           ->type_name("CALLS");
   fuzz.add_option("--surprises", a.scope.surprises,
                   "Maximum number of faults, pauses and non-default random choices per run")

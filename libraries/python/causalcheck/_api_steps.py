@@ -1,0 +1,46 @@
+"""Serves a table in lock step. One adapter lasts for all runs, and makes a store for each."""
+
+from __future__ import annotations
+
+import functools
+import gc
+import json
+from collections.abc import Generator
+from typing import TYPE_CHECKING
+
+from . import _Json
+from ._steps import Runs, _TurnCaller, faults
+
+if TYPE_CHECKING:
+    from .api import _ApiAdapter
+
+
+class TableRuns(Runs):
+    def __init__(self, table: _ApiAdapter) -> None:
+        super().__init__(lambda: None, False, {})
+        self.table = table
+        self.channel = table.answers  # the adapter has taken standard output
+        self.output = self.channel.fileno()
+        table.call = _TurnCaller(None, False)
+
+    def answer_plainly(self, request: _Json) -> Generator[None, None, None]:
+        made = yield from self.freely(self.loop.in_worker(functools.partial(self.table.perform, request, "")))
+        answer: _Json = {"outcome": "info", "text": "the store does not return"}
+        if made.done():
+            answer = {"outcome": "info", "text": repr(made.exception())} if made.exception() else {"outcome": "ok", **made.result()}
+        if request["op"] == "hello":
+            gc.freeze()  # the collections of send_report need not look at modules
+            answer.update(in_turn=False, lock_step={"version": 1, "isolated": False, "faults": faults})
+        self.write(json.dumps({"id": request["id"], **answer}))
+
+    async def make_adapter(self) -> _ApiAdapter:
+        self.table.answers = self.responses
+        self.adapter = self.table
+        return self.table
+
+    def end_run(self) -> Generator[None, None, None]:
+        self.adapter = None
+        yield from super().end_run()
+        yield from self.freely(self.loop.in_worker(self.table.end_run))
+        self.loop.cancel_all()
+        yield
