@@ -25,6 +25,7 @@ causalcheck_add_adapter(
     exec_api.cc exec_api.h
     folder_backend.cc folder_backend.h
     folder_cuts.cc folder_cuts.h
+    folder_damage.cc folder_damage.h
     folder_disk_faults.cc
     image_reader.cc image_reader.h
     image_recorder.cc image_recorder.h

@@ -58,8 +58,8 @@ Result<std::unique_ptr<ExecBackend>> FolderBackend::adopt(std::unique_ptr<ExecCh
 FolderBackend::FolderBackend(std::unique_ptr<ExecChannel> own_channel, const ExecHello& own_hello,
                              std::unique_ptr<WatchedFolder> folder, bool is_self_contained)
     : ExecBackend(std::move(own_channel), own_hello),
-      FolderCuts(channel(), own_hello, std::move(folder),
-                 [](const std::function<void()>& start) { start(); }),
+      FolderDamage(channel(), own_hello, std::move(folder),
+                   [](const std::function<void()>& start) { start(); }),
       can_take_turns_(own_hello.can_take_turns),
       old_version_(old_version_command()),
       traits_{own_hello.sessions.methods.contains(Method::kMaintain), own_hello.detects_corruption,
@@ -143,14 +143,7 @@ Result<std::vector<Entry>> FolderBackend::drain(std::string_view topic, std::str
                                                 Runtime& runtime) {
   channel().await_overdue();
   const auto read = [&] { return ExecBackend::drain(topic, node, runtime); };
-  if (intact_) {
-    Entries entries = read();
-    if (entries.has_value() && std::ranges::none_of(*entries, &Entry::unreadable)) return entries;
-    // The store has reported the damage, unless it has crashed or hangs.
-    channel().await_overdue();
-    if (why_down()) return entries;
-    if (const Result<void> reopened = reopen(); reopened.has_error()) return reopened.error();
-  }
+  if (std::optional<Entries> entries = read_damaged(read)) return *std::move(entries);
   return read_after_restarts(topic, runtime, declare().lag_max, read);
 }
 

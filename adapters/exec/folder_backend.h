@@ -4,17 +4,15 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "adapters/exec/exec_backend.h"
-#include "adapters/exec/folder_cuts.h"
+#include "adapters/exec/folder_damage.h"
 #include "adapters/exec/image_reader.h"
 #include "adapters/exec/image_recorder.h"
-#include "harness/faults/disk_faults.h"
 #include "harness/takes_turns.h"
 
 namespace causalcheck {
@@ -22,10 +20,7 @@ namespace causalcheck {
 /// An adapter program whose hello declares `folder`: all its data are in the folder that it was
 /// given. Each run has an empty folder. The harness kills the process, cuts its power and restarts
 /// it by itself, and a process that fails breaks `availability`.
-class FolderBackend final : public ExecBackend,
-                            public FolderCuts,
-                            public TakesTurns,
-                            private DiskFaults {
+class FolderBackend final : public ExecBackend, public FolderDamage, public TakesTurns {
  public:
   /// Takes over from the process that said `hello`. Errors: kRejected when the declaration does not
   /// go with a folder; kUnavailable.
@@ -34,7 +29,6 @@ class FolderBackend final : public ExecBackend,
 
   ~FolderBackend() override { watched_folder().observe(nullptr); }
 
-  [[nodiscard]] DiskFaults* disk_faults() override { return this; }
   [[nodiscard]] bool shares_one_thread() const override { return false; }
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
   [[nodiscard]] Result<std::vector<Entry>> drain(std::string_view topic, std::string_view node,
@@ -65,7 +59,6 @@ class FolderBackend final : public ExecBackend,
     return channel().shut_down(wait);
   }
   [[nodiscard]] Result<void> make_cut(FaultKind kind, Runtime& runtime) override;
-  [[nodiscard]] bool may_exit() const override { return is_suspect(); }
   [[nodiscard]] bool is_before_first_call() const override { return calls_ == 0; }
   [[nodiscard]] bool can_remount() const;
   /// Has the process close its store, and open `image`, whose store lies in the directory `name`.
@@ -79,14 +72,6 @@ class FolderBackend final : public ExecBackend,
   [[nodiscard]] bool give_up_reuse() override;
   [[nodiscard]] bool begin_call() override;
   [[nodiscard]] bool end_call(bool has_failed) override;
-  void aim_error(Runtime& runtime) override;
-  [[nodiscard]] std::string take_failed_calls() override {
-    return std::exchange(earlier_errors_, {}) + watched_folder().take_failed_calls();
-  }
-  void end_errors() override;
-  [[nodiscard]] bool is_suspect() const override { return watched_folder().has_failed_call(); }
-  [[nodiscard]] Result<void> reopen() override;
-  [[nodiscard]] Result<void> corrupt(Runtime& runtime) override;
   [[nodiscard]] bool runs_old_version() const override { return runs_old_version_; }
   [[nodiscard]] Result<void> upgrade(Runtime& runtime) override;
   void record_images(FaultSet kinds, std::uint64_t seed) override {
@@ -102,17 +87,6 @@ class FolderBackend final : public ExecBackend,
   [[nodiscard]] std::optional<ImageReading> read_beside(const FolderImage& image,
                                                         const ImageQuery& query);
   void begin_disk_faults(const RunInfo& run);
-  [[nodiscard]] Result<void> undo_damage();
-
-  /// What follows an I/O error.
-  struct Aftermath {
-    std::uint32_t calls_until_healed = 0;
-    std::uint32_t failures_until_reopened = 0;
-    bool reopens_at_once = false;        // even if the call succeeds
-    bool reopens_after_success = false;  // before a compaction saves what a sync has dropped
-    bool closes = false;
-    std::optional<IoError> in_next_open{};
-  };
 
   const bool can_take_turns_;
   const std::string new_version_ = channel().command();
@@ -126,9 +100,6 @@ class FolderBackend final : public ExecBackend,
   FaultSet faults_{};  // of this run, like the rest
   bool runs_old_version_ = false;
   std::atomic<std::uint64_t> calls_{0};
-  std::mutex aftermath_mutex_{};
-  Aftermath aftermath_{};                // guarded by `aftermath_mutex_`
-  std::optional<FolderImage> intact_{};  // while a file is damaged
   std::optional<std::pair<FaultSet, std::uint64_t>> next_recording_{};
   std::optional<LeftFolder> next_forced_{};
   std::unique_ptr<ImageRecorder> recorder_{};
@@ -138,7 +109,6 @@ class FolderBackend final : public ExecBackend,
   bool is_reader_proven_ = false;  // it has read the same values as the first process
   bool is_recording_ = false;
   bool has_whole_recording_ = false;  // of the last run
-  std::string earlier_errors_{};      // of the process before the last reopening
 };
 
 }  // namespace causalcheck

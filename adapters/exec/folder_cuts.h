@@ -90,6 +90,7 @@ class FolderCuts : public PowerLosable, public OwnsFolder {
   void forget_cuts(const RunInfo& run);
   /// Whether the cut that was aimed last waits for a file call in the background.
   [[nodiscard]] bool awaits_rename() const { return awaits_rename_; }
+  [[nodiscard]] ExecChannel& store_process() const { return process_; }
   [[nodiscard]] WatchedFolder& watched_folder() const { return *folder_; }
   [[nodiscard]] Result<void> cut_and_recover(FaultKind kind, Runtime& runtime);
   [[nodiscard]] Result<void> reopen_cleanly();

@@ -39,7 +39,8 @@ Result<std::unique_ptr<ExecBackend>> TurnsBackend::adopt(std::unique_ptr<ExecCha
 TurnsBackend::TurnsBackend(ExecChannel& link, std::unique_ptr<ExecChannel> own_channel,
                            const ExecHello& hello, std::unique_ptr<WatchedFolder> folder)
     : LockStepBackend(link, std::move(own_channel), hello),
-      FolderCuts(link, hello, std::move(folder), &launch_at_fixed_addresses) {}
+      FolderDamage(link, hello, std::move(folder), &launch_at_fixed_addresses),
+      traits_{.detects_corruption = hello.detects_corruption} {}
 
 BackendDeclaration TurnsBackend::declare() const {
   BackendDeclaration declared = LockStepBackend::declare();
@@ -51,6 +52,8 @@ BackendDeclaration TurnsBackend::declare() const {
 
 Result<void> TurnsBackend::reset(const RunInfo& run) {
   static_cast<void>(take_listed());
+  take_down();
+  begin_damage(faults_of_run_);
   // With other options than last time, the guard may look for foreign data. A replay might not make
   // those calls, so they get a process of their own.
   if (run.api_options && run.api_options != last_options_) {
@@ -105,8 +108,17 @@ Result<void> TurnsBackend::make_cut(FaultKind kind, Runtime& runtime) {
 
 Result<std::vector<Entry>> TurnsBackend::drain(std::string_view topic, std::string_view node,
                                                Runtime& runtime) {
-  return read_after_restarts(topic, runtime, declare().lag_max,
-                             [&] { return LockStepBackend::drain(topic, node, runtime); });
+  const auto read = [&] { return LockStepBackend::drain(topic, node, runtime); };
+  if (std::optional<Entries> entries = read_damaged(read)) return *std::move(entries);
+  return read_after_restarts(topic, runtime, declare().lag_max, read);
+}
+
+Result<void> TurnsBackend::reopen() {
+  return restart_by([this] { return FolderDamage::reopen(); });
+}
+
+Result<void> TurnsBackend::corrupt(Runtime& runtime) {
+  return restart_by([&] { return FolderDamage::corrupt(runtime); });
 }
 
 // A silent process has lost control too, which is not the store's fault.

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "adapters/exec/folder_cuts.h"
+#include "adapters/exec/folder_damage.h"
 #include "adapters/exec/lock_step/lock_step_backend.h"
 
 namespace causalcheck {
@@ -19,7 +19,7 @@ namespace causalcheck {
 /// a run.
 ///
 /// Only one thread makes file calls at a time, so a cut falls at the same call in every replay.
-class TurnsBackend final : public LockStepBackend, public FolderCuts {
+class TurnsBackend final : public LockStepBackend, public FolderDamage {
  public:
   /// Takes over from the process that said `hello`. Errors: kUnavailable.
   [[nodiscard]] static Result<std::unique_ptr<ExecBackend>> adopt(
@@ -37,6 +37,7 @@ class TurnsBackend final : public LockStepBackend, public FolderCuts {
   [[nodiscard]] std::vector<ServerLog> server_logs() const override { return {log_of_run()}; }
   [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override;
 
+  using LockStepBackend::prepare;
   void aim_cut(Runtime& runtime) override;
   [[nodiscard]] Result<void> crash_and_restart(std::string_view /*node*/,
                                                Runtime& runtime) override {
@@ -59,6 +60,27 @@ class TurnsBackend final : public LockStepBackend, public FolderCuts {
   [[nodiscard]] bool has_lost_control() const override;
   [[nodiscard]] Result<void> make_cut(FaultKind kind, Runtime& runtime) override;
 
+  [[nodiscard]] Traits disk_traits() const override { return traits_; }
+  void prepare(FaultSet faults, bool /*may_reuse_process*/) override { faults_of_run_ = faults; }
+  [[nodiscard]] Result<void> reopen() override;
+  [[nodiscard]] Result<void> corrupt(Runtime& runtime) override;
+  // Reused processes, upgrades and crash images need plain threads.
+  [[nodiscard]] bool give_up_reuse() override { return false; }
+  [[nodiscard]] bool runs_old_version() const override { return false; }
+  [[nodiscard]] Result<void> upgrade(Runtime&) override { return needs_plain_threads(); }
+  void record_images(FaultSet, std::uint64_t) override {}
+  [[nodiscard]] std::vector<ImageCase> finish_recording() override { return {}; }
+  [[nodiscard]] Result<ImageReading> read_image(std::size_t, std::span<const ApiCall>,
+                                                bool) override {
+    return needs_plain_threads();
+  }
+  void force_image(std::size_t) override {}
+  [[nodiscard]] static Error needs_plain_threads() {
+    return Error(ErrorCode::kRejected, "it needs plain threads");
+  }
+
+  const Traits traits_;
+  FaultSet faults_of_run_{};
   std::optional<std::map<std::string, std::uint32_t>> last_options_{};  // of a table
 };
 

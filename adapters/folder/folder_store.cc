@@ -103,7 +103,8 @@ bool offers_turns() { return threads_mode().empty() && thread_library() != nullp
 
 /// Returns only if the threads are to be plain.
 void serve_in_turns_if_asked(const ThreadLibrary::Open& open, const ThreadLibrary::Close& close,
-                             const ServedStore& by, std::istream& in, std::ostream& out) {
+                             const ThreadLibrary::Declared& declared, std::istream& in,
+                             std::ostream& out) {
   const std::string mode = threads_mode();
   if (mode.empty() || mode == kPlainThreads) return;
   if (mode != kThreadsInTurns && mode != kThreadsInSearch) {
@@ -117,7 +118,7 @@ void serve_in_turns_if_asked(const ThreadLibrary::Open& open, const ThreadLibrar
                           kThreadsVariable, mode));
   }
   const Attempt<void> served =
-      thread_library()->serve(open, close, by, mode == kThreadsInSearch, in, out);
+      thread_library()->serve(open, close, declared, mode == kThreadsInSearch, in, out);
   if (!served) end_child(EXIT_FAILURE, served.error().text);
   end_child(EXIT_SUCCESS);
 }
@@ -167,7 +168,8 @@ Attempt<void> serve_store(const OpenStore& open, FolderStoreOptions options, con
     return *backend;
   };
   serve_in_turns_if_asked(
-      open_in_turns, [&] { std::default_delete<KeyValueStore>()(in_turns); }, by, in, out);
+      open_in_turns, [&] { std::default_delete<KeyValueStore>()(in_turns); },
+      {by, options.detects_corruption}, in, out);
 
   print_stack_at_fatal_signals();
   const auto serve = [&backend](std::unique_ptr<KeyValueStore> store) {
@@ -208,12 +210,13 @@ Attempt<void> serve_tables(const MakeApiTable& make, const TableProcess& process
     backend = api_backend_in(folder, make,
                              {.claims = process.claims,
                               .is_in_folder = process.is_in_folder,
-                              .takes_turns = true,
+
                               .is_offer_known = !is_first_process});
     return *backend;
   };
   serve_in_turns_if_asked(
-      open_in_turns, [&backend] { backend.reset(); }, process.served_by, in, out);
+      open_in_turns, [&backend] { backend.reset(); },
+      {process.served_by, process.detects_corruption}, in, out);
 
   print_stack_at_fatal_signals();
   const auto close = [&backend] {

@@ -15,9 +15,13 @@ struct ThreadLibrary {
   using Open = std::function<Backend&(bool is_first_process)>;
   /// Destroys the store that was opened, and nothing else.
   using Close = std::function<void()>;
+  struct Declared {
+    ServedStore by{};
+    bool detects_corruption = false;
+  };
   /// Serves one run in lock step, with one thread running at a time. With `is_search` threads
   /// switch before every lock, and nowhere else. Errors: a line that does not fit.
-  Attempt<void> (*serve)(const Open& open, const Close& close, const ServedStore& by,
+  Attempt<void> (*serve)(const Open& open, const Close& close, const Declared& declared,
                          bool is_search, std::istream& in, std::ostream& out) = nullptr;
 };
 

@@ -31,6 +31,7 @@
 #include "adapters/threads/file_times.h"
 #include "adapters/threads/outside_wakers.h"
 #include "adapters/threads/turns.h"
+#include "harness/api/arguments.h"
 #include "harness/json/json_codec.h"
 #include "harness/json/json_datum.h"
 #include "harness/json/json_text.h"
@@ -113,11 +114,11 @@ struct Caller {
 
 class TurnServer {
  public:
-  TurnServer(ThreadLibrary::Open open, ThreadLibrary::Close close, ServedStore by, bool is_search,
-             std::ostream& out)
+  TurnServer(ThreadLibrary::Open open, ThreadLibrary::Close close, ThreadLibrary::Declared declared,
+             bool is_search, std::ostream& out)
       : open_(std::move(open)),
         close_(std::move(close)),
-        by_(std::move(by)),
+        declared_(std::move(declared)),
         is_search_(is_search),
         out_(out) {}
 
@@ -181,7 +182,8 @@ class TurnServer {
     nlohmann::json answer = parse_json_or_throw(take_answers());
     answer["folder"] = true;
     answer["closes"] = !answer.contains("api") || !answer["api"].contains("in_memory");
-    answer["served_by"] = {{"language", by_.language}, {"given", by_.given}};
+    answer["served_by"] = {{"language", declared_.by.language}, {"given", declared_.by.given}};
+    answer["detects_corruption"] = declared_.detects_corruption;
     answer["lock_step"] = {{"version", 1},
                            {"step_us", 1},
                            {"max_wait_us", 500},
@@ -308,7 +310,10 @@ class TurnServer {
     return caller;
   }
 
-  std::string take_answers() { return std::move(answers_).str(); }
+  /// An error may quote the folder, whose path is another one in a replay.
+  std::string take_answers() {
+    return with_replaced(std::move(answers_).str(), folder_, "$CAUSALCHECK_FOLDER").text();
+  }
 
   [[nodiscard]] const Caller* caller_on(const turns::Thread& thread) const {
     for (const auto& [key, caller] : callers_) {
@@ -405,7 +410,7 @@ class TurnServer {
 
   const ThreadLibrary::Open open_;
   const ThreadLibrary::Close close_;
-  const ServedStore by_;
+  const ThreadLibrary::Declared declared_;
   const bool is_search_;
   std::ostream& out_;
   const std::string folder_ = folder_of_store();
@@ -429,12 +434,12 @@ bool can_take_turns() {
 }
 
 Attempt<void> serve_in_turns(const ThreadLibrary::Open& open, const ThreadLibrary::Close& close,
-                             const ServedStore& by, bool is_search, std::istream& in,
-                             std::ostream& out) {
+                             const ThreadLibrary::Declared& declared, bool is_search,
+                             std::istream& in, std::ostream& out) {
   turns::begin();
   try {
     static auto* const server =
-        new TurnServer(open, close, by, is_search, out);  // its threads never end
+        new TurnServer(open, close, declared, is_search, out);  // its threads never end
     for (std::string line; std::getline(in, line) && server->take(line);) {
     }
   } catch (const std::exception& error) {

@@ -169,9 +169,7 @@ class ApiBackend final : public Backend,
  private:
   static Error not_open() { return Error(ErrorCode::kUnavailable, "the store is not open"); }
 
-  [[nodiscard]] Datum as_served(Datum offer) const {
-    // In turns the harness schedules every call.
-    if (served_.takes_turns) offer = offer.with("stretches", {});
+  [[nodiscard]] Datum as_served(const Datum& offer) const {
     return served_.is_in_folder ? offer : offer.with("in_memory", Datum::of_boolean(true));
   }
 

@@ -18,7 +18,6 @@ class ProbesStores {
 struct ServedTable {
   GuaranteeSet claims{};
   bool is_in_folder = true;
-  bool takes_turns = false;
   /// The harness has the offer from an earlier process, so hello opens no store to find it out.
   bool is_offer_known = false;
 };

@@ -72,7 +72,8 @@ class BackendWorker final : public Worker {
     const bool has_scripts = powers.api == nullptr ||
                              powers.api->api_offer()["cascade"].is_true() ||
                              powers.api->api_offer()["stretches"].is_text();
-    if (powers.folder != nullptr && powers.folder->disk_faults() != nullptr && has_scripts) {
+    if (powers.folder != nullptr && powers.folder->disk_faults() != nullptr &&
+        powers.simulation == nullptr && has_scripts) {
       using enum FolderPlanner::Rounds;
       folder_planner_.emplace(
           *powers.folder->disk_faults(), deletes_of(powers.declared) != Deletes::kNone,

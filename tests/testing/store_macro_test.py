@@ -71,6 +71,14 @@ class Turns(SuiteTest):
         self.assertRegex(said, r"(?s)increment\(.*power.loss")
         self.expect_exact_replays("Kv.InTurnsThroughCuts", "unsynced", said, 3)
 
+    def test_io_errors_and_corruption_replay_byte_for_byte(self) -> None:
+        for fault, bug in ("io-error", "ignored-error"), ("corruption", "no-checksum"):
+            with self.subTest(fault):
+                self.assertNotIn("problem", self.gtest("Kv.InTurnsThroughCuts", 0, 30, CAUSALCHECK_FAULTS=fault))
+                said = self.gtest("Kv.InTurnsThroughCuts", 1, BUG=bug, CAUSALCHECK_FAULTS=fault)
+                self.assertIn(fault, said)
+                self.expect_exact_replays("Kv.InTurnsThroughCuts", bug, said, 3)
+
 
 class Debugger(SuiteTest):
     BREAK = "-ex 'break Kv::size' -ex run -ex delete -ex continue"

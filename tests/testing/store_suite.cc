@@ -31,21 +31,28 @@ struct WriteStatus {
   std::string text{};
 };
 
+std::size_t checksum(std::size_t key_size, const std::string& row) {
+  return key_size + std::hash<std::string>()(row);
+}
+
 /// A map with a log in its folder, if it has one.
 class Kv {
  public:
   explicit Kv(const std::string& folder = {}, bool syncs_counters = true)
       : syncs_counters_(syncs_counters) {
     if (folder.empty()) return;
+    log_ = ::open((folder + "/log").c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
     std::ifstream in(folder + "/log");
     off_t whole = 0;
-    for (std::size_t key = 0, both = 0, sum = 0; in >> key >> both >> sum && in.get() == ':';
+    for (std::size_t key = 0, both = 0, sum = 0;
+         in >> key >> both >> sum && in.get() == ':' && key <= both && both < 100'000;
          whole = in.tellg()) {
       std::string row(both, '\0');
-      if (!in.read(row.data(), std::ssize(row)) || std::hash<std::string>()(row) != sum) break;
+      if (!in.read(row.data(), std::ssize(row))) break;
+      if (checksum(key, row) != sum && !has_bug("no-checksum")) break;
       rows_[row.substr(0, key)] = row.substr(key);
     }
-    log_ = ::open((folder + "/log").c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    if (!in.is_open() || in.bad()) throw std::runtime_error("the log cannot be read");
     if (::ftruncate(log_, whole) != 0 || ::fsync(log_) != 0) throw std::runtime_error("no log");
   }
   ~Kv() {
@@ -88,10 +95,10 @@ class Kv {
     if (log_ < 0) return;
     const std::string row = key + value;
     const std::string record = std::to_string(key.size()) + ' ' + std::to_string(row.size()) + ' ' +
-                               std::to_string(std::hash<std::string>()(row)) + ':' + row;
-    if (::write(log_, record.data(), record.size()) != std::ssize(record) ||
-        (syncs && ::fsync(log_) != 0))
-      std::abort();
+                               std::to_string(checksum(key.size(), row)) + ':' + row;
+    const bool is_written = ::write(log_, record.data(), record.size()) == std::ssize(record) &&
+                            (!syncs || ::fsync(log_) == 0);
+    if (!is_written && !has_bug("ignored-error")) std::abort();
   }
 
   const bool syncs_counters_;
@@ -125,7 +132,8 @@ CAUSALCHECK_STORE(Kv, InTurnsThroughCuts,
                   {.folder = true,
                    .simulate = true,
                    .faults = {FaultKind::kCrash, FaultKind::kPowerLoss},
-                   .events = 12}) {
+                   .events = 12,
+                   .shrink_time = {}}) {
   const std::string folder = env.folder() + env.draw("place", {"/a", "/b"}).text();
   std::filesystem::create_directory(folder);
   return table_of(std::make_shared<Kv>(folder, !has_bug("unsynced")));

@@ -43,7 +43,8 @@ Attempt<FaultSet> kinds_asked_for(const FuzzArguments& a, Backend& backend) {
     for (std::uint32_t i = 0; i < only_long.size(); ++i) kinds.erase(only_long.nth(i));
   }
   if (a.upgrade_from.empty()) return kinds;
-  if (powers.folder == nullptr || powers.folder->disk_faults() == nullptr) {
+  if (powers.folder == nullptr || powers.folder->disk_faults() == nullptr ||
+      powers.simulation != nullptr) {
     return Refusal::because(
         R"(--upgrade-from: it needs a store made from a folder, on plain threads; a cluster file has "upgrade")");
   }
