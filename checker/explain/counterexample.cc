@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "checker/explain.h"
+#include "checker/explain/chain_story.h"
 #include "checker/explain/explain_calls.h"
 #include "checker/explain/explain_keys.h"
 #include "checker/explain/model_counterexample.h"
@@ -57,6 +58,7 @@ class CounterexampleMaker {
   CounterexampleMaker(const Violation* violation, const History& history)
       : violation_(violation), history_(history), named_(history) {
     if (violation != nullptr) wrong_ = wrong_read_of(*violation, history);
+    if (wrong_ && violation->cycle.empty()) chain_ = chain_of(*violation, *wrong_, history);
     group_operations();
     name_values();
   }
@@ -78,6 +80,7 @@ class CounterexampleMaker {
     made.heading = std::string(to_string(violation_->guarantee)) + " breaks";
     made.sentence = sentence_of_violation();
     made.cycle = cycle_lines(*violation_, named_);
+    if (!chain_.empty()) add_chain_story(chain_calls(), made);
     made.fingerprint = fingerprint(*violation_);
     if (wrong_ && made.calls.size() < calls_.size()) {
       made.advice.push_back(describe(at(*wrong_), history_) + " is that read in the history");
@@ -100,7 +103,8 @@ class CounterexampleMaker {
     // Where no single read is wrong, the failure is in the order of several.
     const bool is_in_chain =
         !wrong_ && std::ranges::count(violation_->chain, i, &Clause::learned_from) > 0;
-    return wrong_ == i || is_in_chain || std::ranges::count(violation_->operations, i) > 0;
+    return wrong_ == i || is_in_chain || std::ranges::count(chain_, i) > 0 ||
+           std::ranges::count(violation_->operations, i) > 0;
   }
   /// Whether the bytes of this key's values are what went wrong.
   [[nodiscard]] bool is_damaged(const Operation& o) const {
@@ -187,6 +191,20 @@ class CounterexampleMaker {
     }
     return o.is_delete ? "delete(" + key_of(o) + ')'
                        : "put(" + key_of(o) + ", " + value_at(i) + ')';
+  }
+
+  [[nodiscard]] std::vector<ChainCall> chain_calls() const {
+    std::vector<ChainCall> chain;
+    for (const OperationIndex i : chain_) {
+      const auto shown = std::ranges::find_if(
+          calls_, [i](const ShownCall& one) { return std::ranges::count(one.operations, i) > 0; });
+      const RecordedCall* const call = call_with(at(i), history_);
+      const std::string method = call == nullptr || at(i).transaction != 0 ? "get" : call->method;
+      const std::string read =
+          visible(method) + '(' + (method == "list" ? "" : key_of(at(i))) + ')';
+      chain.push_back({shown->client, at(i).is_write() ? step_text(i, call) : read, shown->start});
+    }
+    return chain;
   }
 
   /// list() -> {"k1": "v1"}
@@ -405,6 +423,7 @@ class CounterexampleMaker {
   const History& history_;
   History named_;  // with each value in place of its message's name
   std::optional<OperationIndex> wrong_{};
+  std::vector<OperationIndex> chain_{};  // from the write that `wrong_` misses
   std::vector<std::vector<OperationIndex>> groups_{};
   std::vector<const RecordedStep*> steps_{};  // by operation; null if its call is not recorded
   std::string prefix_{};                      // of the run's keys, which is not shown

@@ -99,7 +99,7 @@ std::string sentence_of_failure(const model::Failure& failure, const History& hi
   const model::Mismatch& why = failure.mismatch;
   const std::string client = client_label(call.client) + "'s ";
   if (!failure.chain.empty())
-    return client + returned + ", " + missed_cause_clause(failure, history);
+    return client + returned + ", " + missed_cause_clause(chain_of(failure, history).front());
   if (!failure.related.empty()) return client + returned + ", but " + why.detail;
   if (!failure.race.empty()) {
     return returned + ", and no order of the overlapping calls explains their results";
@@ -284,7 +284,7 @@ Counterexample model_counterexample(const Violation& violation, const History& h
     made.advice = violation.guarantee == Guarantee::kModel
                       ? advice_on(*failure, history)
                       : std::vector{advice_on_level(violation.guarantee)};
-    if (!failure->chain.empty()) add_chain_story(*failure, history, made);
+    if (!failure->chain.empty()) add_chain_story(chain_of(*failure, history), made);
   } else if (const FaultWindow* const failed = failure_in(history)) {
     made.sentence = visible(failed->detail.empty() ? failed->kind : failed->detail);
   }

@@ -114,7 +114,10 @@ std::vector<std::string> workload_notes(const Plan& plan, const History& history
   const bool is_race =
       history.is_scripted && plan.script.size() <= kShrunkScriptMax &&
       std::ranges::any_of(plan.script, [](const auto& entry) { return entry.start != 0; });
-  if (is_gone && is_plain_store && !is_race) {
+  // Nor does it need a second key that a client has seen.
+  const bool is_of_order = cause.guarantee == Guarantee::kMonotonicWrites ||
+                           cause.guarantee == Guarantee::kWritesFollowReads;
+  if (is_gone && is_plain_store && !is_race && !is_of_order) {
     notes.emplace_back(
         plan.converges
             ? "if this store is a cache that may evict keys, declare keeps: \"cache\" in its "

@@ -1,6 +1,8 @@
 """Tables of replicated stores: each level holds for its own store and breaks at the next, and each verb is a link of causal chains."""
 
-from tests.program import FIND_ONLY, SOURCE, ProgramTest
+import json
+
+from tests.program import FIND_ONLY, SOURCE, UNTIMED, ProgramTest
 
 REPLICAS = f"node {SOURCE}/fixtures/api/replicas.js"
 FIXED = "--seed 1 --jobs 1 --out out"
@@ -134,9 +136,19 @@ class Chains(ProgramTest):
         self.breaks("scan", f"{FIND_ONLY} --faults drop-answer")
 
     def test_a_bulk_write_that_overtakes_its_cause_is_told_as_a_chain(self):
-        said = self.breaks("overtakes", "")
+        said = self.breaks("overtakes", UNTIMED)
         self.assertRegex(said, r"(?s)the cause: .*P1 client order: +\w then calls putMany.*P2 send before receive: .*P3 observed order")
         self.assertIn(">P2</text>", self.read("out/exec*/report.html"))
+
+    def test_a_history_of_puts_and_gets_is_told_as_a_chain_too(self):
+        calls = (("A", "write", "x", "A1"), ("B", "read", "x", "A1"), ("B", "write", "y", "B1"), ("C", "read", "y", "B1"), ("C", "read", "x", None))
+        lines = [{"format": "causalcheck-history", "version": 2, "payloads": "checked",
+                  "backend": {"slots": "none", "reads": "latest", "level": "causal", "scope": "all", "keeps": "latest"}}]
+        lines += [{"client": client, "op": op, "topic": key, "msg": value, "outcome": "ok", "start": 2 * i + 1, "end": 2 * i + 2}
+                  for i, (client, op, key, value) in enumerate(calls)]
+        self.write("history.jsonl", "\n".join(map(json.dumps, lines)))
+        self.assertRegex(self.sh("causalcheck explain history.jsonl", 1),
+                         r'cause: A.s put."x".*\n  P2.*B sees.*\n  P1.*put."y".*\n  P2.*C sees.*\n  P1.*get."x".*\n  P3')
 
     def test_a_bulk_write_has_to_reach_the_other_clients(self):
         self.assertIn("convergence breaks", self.breaks("unsent", CONTRACT='{"consistency": "eventual"}'))
