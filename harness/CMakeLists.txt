@@ -308,6 +308,7 @@ causalcheck_add_library(
     ${page_assets} report/page_assets.h
     report/conflict/conflict.cc report/conflict/conflict.h
     report/calls/call_picture.cc report/calls/call_picture.h
+    report/calls/call_table.cc report/calls/call_table.h
     report/conflict/conflict_svg.cc report/conflict/conflict_svg.h
     report/conflict/conflict_text.cc report/conflict/conflict_text.h
     report/conflict/window.cc report/conflict/window.h

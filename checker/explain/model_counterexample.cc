@@ -243,7 +243,12 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
     if (fault.start < last) calls.push_back(shown_fault(fault));
   }
   std::ranges::stable_sort(calls, {}, &ShownCall::start);
-  return shortened_calls(std::move(calls));
+  return calls;
+}
+
+std::optional<model::Failure> model_failure_of(const Violation& violation, const History& history) {
+  if (violation.reason != Reason::kAgainstModel) return std::nullopt;
+  return model::failure_of(violation.guarantee, history);
 }
 
 }  // namespace
@@ -272,12 +277,15 @@ std::string invocation_text(const Invocation& call) {
   return text + ')';
 }
 
+std::vector<ShownCall> calls_of_table(const Violation* violation, const History& history) {
+  return calls_up_to(violation == nullptr ? std::nullopt : model_failure_of(*violation, history),
+                     history);
+}
+
 Counterexample model_counterexample(const Violation& violation, const History& history) {
-  const std::optional<model::Failure> failure =
-      violation.reason == Reason::kAgainstModel ? model::failure_of(violation.guarantee, history)
-                                                : std::nullopt;
+  const std::optional<model::Failure> failure = model_failure_of(violation, history);
   Counterexample made{.heading = std::string(to_string(violation.guarantee)) + " breaks",
-                      .calls = calls_up_to(failure, history),
+                      .calls = shortened_calls(calls_up_to(failure, history)),
                       .fingerprint = fingerprint(violation)};
   if (failure) {
     made.sentence = sentence_of_failure(*failure, history);
@@ -292,10 +300,11 @@ Counterexample model_counterexample(const Violation& violation, const History& h
 }
 
 Counterexample model_counterexample(const RecordedCall& error, const History& history) {
-  Counterexample made{.heading = "error",
-                      .sentence = error_sentence(error, history),
-                      .calls = calls_up_to(model::failure_or_error(history), history),
-                      .fingerprint = error_fingerprint(error)};
+  Counterexample made{
+      .heading = "error",
+      .sentence = error_sentence(error, history),
+      .calls = shortened_calls(calls_up_to(model::failure_or_error(history), history)),
+      .fingerprint = error_fingerprint(error)};
   const ApiCall* const call = model::first_unexplained(history);
   if (call != nullptr && model::has_hung(*call)) {
     made.sentence = invocation_text(call->invocation) + " did not return";

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "checker/explain/counterexample.h"
 
@@ -8,6 +9,10 @@ namespace causalcheck {
 
 /// `scan({gte: "a"})`, `cursor1.next()`, `namespace("a").clear()`
 [[nodiscard]] std::string invocation_text(const Invocation& call);
+
+/// Every call and fault of a run of the whole API, up to its `violation` if that is not null.
+[[nodiscard]] std::vector<ShownCall> calls_of_table(const Violation* violation,
+                                                    const History& history);
 
 /// The counterexample of a run of the whole API. `violation` is of `model` or of `availability`.
 [[nodiscard]] Counterexample model_counterexample(const Violation& violation,

@@ -13,6 +13,7 @@
 #include "harness/plan/plan_file.h"
 #include "harness/record/hold_events.h"
 #include "harness/report/calls/call_picture.h"
+#include "harness/report/calls/call_table.h"
 #include "harness/report/conflict/conflict.h"
 #include "harness/report/conflict/conflict_svg.h"
 #include "harness/report/conflict/conflict_text.h"
@@ -67,7 +68,8 @@ class ReportPage {
   std::string write() {
     out_ = page_head(report_.title);
     add(out_, "<div class=\"running\" aria-hidden=\"true\">{}</div>\n", markup(report_.title));
-    add(out_, "<a class=\"skip\" href=\"#run\">Skip to the run</a>\n<main id=\"report\">\n");
+    add(out_, "<a class=\"skip\" href=\"#{}\">Skip to the run</a>\n<main id=\"report\">\n",
+        is_table() ? "calls" : "run");
     head();
     for (std::size_t i = 0; i < groups_.size(); ++i) conflict(i);
     if (!report_.fault_timeline.empty()) {
@@ -77,9 +79,13 @@ class ReportPage {
           report_.fault_timeline);
     }
     guarantees();
-    out_ += "<section id=\"run\" aria-label=\"The run\"></section>\n";
-    events();
-    lists();
+    if (is_table()) {
+      out_ += call_tables(report_.runs);
+    } else {
+      out_ += "<section id=\"run\" aria-label=\"The run\"></section>\n";
+      events();
+      lists();
+    }
     out_ += "</main>\n<script type=\"application/json\" id=\"data\">";
     out_ += json_for_script(data_block(report_.runs, report_.grounding));
     out_ += "</script>\n" + page_script_element() + "</body>\n</html>\n";
@@ -87,12 +93,14 @@ class ReportPage {
   }
 
  private:
+  [[nodiscard]] bool is_table() const { return !shown_.api_calls.empty(); }
+
   void head() {
     const bool breaks = judged_.verdict == Verdict::kBreaks;
     const bool unknown = judged_.verdict == Verdict::kUnknown;
     out_ += verdict_heading(judged_.verdict);
     if (!judged_.why.empty()) add(out_, "<p class=\"why\">{}</p>\n", markup(judged_.why));
-    if (unknown) not_judged();
+    if (unknown && !is_table()) not_judged();
     if (breaks) {
       const Violation& v = *groups_.front().violation;
       const std::optional<Counterexample> calls = counterexample_of(&v, shown_);
@@ -142,20 +150,18 @@ class ReportPage {
         plan = loaded->plan;
     }
     if (plan && !plan->backend.empty()) also(plan->backend);
-    if (shown_.topics.size() == 1) {
-      also("topic " + shown_.topics.front());
-    } else {
-      also(plural(shown_.topics.size(), "topic"));
+    if (!is_table()) {
+      also(shown_.topics.size() == 1 ? "topic " + shown_.topics.front()
+                                     : plural(shown_.topics.size(), "topic"));
     }
     also(plural(shown_.clients.size(), "client"));
-    const bool is_table = !shown_.api_calls.empty();
-    std::string events = is_table ? plural(judged_.counts.operations, "call")
-                                  : plural(timeline_.events.size(), "event");
+    std::string events = is_table() ? plural(judged_.counts.operations, "call")
+                                    : plural(timeline_.events.size(), "event");
     for (std::size_t i = 1; i < report_.runs.size(); ++i) {
       const History& other = report_.runs[i].file->history;
-      events += fmt::format(
-          " ({} from {})", report_.runs.front().name,
-          is_table ? report_.runs[i].report->counts.operations : timeline_of(other).events.size());
+      events += fmt::format(" ({} from {})", report_.runs.front().name,
+                            is_table() ? report_.runs[i].report->counts.operations
+                                       : timeline_of(other).events.size());
     }
     also(events);
     if (timeline_.events.size() > kPageEventsMax) {
@@ -172,8 +178,10 @@ class ReportPage {
     }
     if (!file_.history.faults.empty()) also(plural(file_.history.faults.size(), "fault"));
     const Declaration& d = file_.history.declared;
-    also(fmt::format("checked: {}, {} reads, {}", to_string(d.level), to_string(d.reads),
-                     d.scope == Scope::kAll ? "order across topics" : "order inside a topic"));
+    if (!is_table()) {
+      also(fmt::format("checked: {}, {} reads, {}", to_string(d.level), to_string(d.reads),
+                       d.scope == Scope::kAll ? "order across topics" : "order inside a topic"));
+    }
     if (file_.header.seed) also(fmt::format("seed {}", *file_.header.seed));
     if (plan) also(fmt::format("{} scheduling", to_string(plan->strategy.kind)));
     // What campaigns and a corpus file the run under, whatever the page begins with.
@@ -207,6 +215,11 @@ class ReportPage {
     } else {
       proof(group, picture, index, words);
     }
+    if (!is_table()) operations(picture, v);
+    add(out_, "</{}>\n", first ? "section" : "details");
+  }
+
+  void operations(const Conflict& picture, const Violation& v) {
     out_ += "<details class=\"operations\"><summary>The operations involved</summary>\n<ul>\n";
     for (const ConflictRow& row : picture.rows) {
       add(out_, "<li><code>{}</code></li>\n",
@@ -217,7 +230,6 @@ class ReportPage {
         "this "
         "kind.</p></details>\n",
         markup(class_of(v)), fingerprint(v));
-    add(out_, "</{}>\n", first ? "section" : "details");
   }
 
   void proof(const ViolationGroup& group, const Conflict& picture, std::size_t index,

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { Browser } from './driver.js';
-import { historyOf, reportOf, shots } from './reports.js';
+import { causalcheck, historyOf, reportOf, shots } from './reports.js';
 
 const header = (...claims) => ({
   format: 'causalcheck-history', version: 2, payloads: 'checked',
@@ -28,8 +29,8 @@ describe('a failure of a key-value store', () => {
   after(() => browser?.stop());
 
   /** Every text is inside the picture, and covers no other. */
-  async function legiblePicture(name, text, lines) {
-    await browser.go(reportOf(historyOf(name, lines), name).url);
+  async function legiblePicture(name, text, history) {
+    await browser.go(reportOf(Array.isArray(history) ? historyOf(name, history) : history, name).url);
     const picture = await browser.run(PICTURE, text) ?? assert.fail(`no picture has ${text}`);
     await browser.screenshot(join(shots, `${name}.png`));
     for (const one of picture.texts) {
@@ -51,6 +52,24 @@ describe('a failure of a key-value store', () => {
     assert.ok(first.right <= racing.left && racing.right <= wrong.left);
     assert.ok(!sideBySide(racing, second) && racing.top !== second.top);
     assert.ok(second.right <= label('crash of n1').left && label('crash of n1').left <= wrong.left);
+  });
+
+  const REPLICAS = fileURLToPath(new URL('../../../fixtures/api/replicas.js', import.meta.url));
+  const fuzz = (bug, ...flags) => causalcheck('fuzz', `exec:BUG=${bug} VALUES=bytes node ${REPLICAS}`, '--seed', '1', '--jobs', '1', ...flags);
+  const rows = (selector) => browser.run(`return [...document.querySelectorAll('#calls ${selector}')].map((row) => row.innerText)`);
+
+  test('of a table has its chain and its calls, and no empty timeline', async () => {
+    const { violations } = JSON.parse(fuzz('overtakes', '--runs', '3000', '--shrink-time', '10m', '--json'));
+    const { label } = await legiblePicture('chain', 'putMany(', `${violations[0].artifact}/shrunk`);
+    assert.equal(label('P2').text, 'P2');
+    assert.match((await rows('tr.involved')).join(), /putMany\(/);
+    assert.doesNotMatch(await browser.run('return document.body.innerText'), /\b0 (operations|events)/);
+  });
+
+  test('is not needed for the timeline of a table', async () => {
+    fuzz('none', '--runs', '1', '--events', '12', '--history', 'holds.jsonl');
+    const { boxes } = await legiblePicture('holds', 'The last calls', 'holds.jsonl');
+    assert.ok(boxes.length > 5 && (await rows('tbody tr')).length > 5);
   });
 
   test('has a box for each transaction, and labelled edges between them', async () => {
