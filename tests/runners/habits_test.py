@@ -155,13 +155,6 @@ class Habits(LibraryTest):
         self.sh("""sed -i 's/"version": "[^"]*"/"version": "99.0.0"/' node_modules/causalcheck/package.json""")
         self.assertIn("library has version 99.0.0", self.sh("node map.test.js", 1))
 
-    def test_the_regression_test_of_fuzz_is_not_collected(self) -> None:
-        self.write("adapter.js", "require('causalcheck/api').serve(() => ({put() {}, get() {}}));")
-        written = self.result("fuzz 'exec:node adapter.js' --seed 1 --runs 100", 1)["violations"][0]["test"]
-        self.sh(f"node --test {written}", 1)
-        self.assertNotRegex(os.path.basename(written), "test|spec")  # by which Vitest and Jest go, too
-        self.sh("rm map.test.js; node --test")
-
     def test_a_small_run_is_not_announced_by_its_seed_alone(self) -> None:
         said = self.sh("causalcheck fuzz planted:stale-follower --seed 1 --runs 5000 --small-first yes", 1)
         self.assertRegex(said, r"causalcheck: (program \S+|seed \d+ with --events \d+): ")
@@ -192,6 +185,12 @@ class Options(LibraryTest):
     def test_vitest_does_not_hide_the_cause_of_a_crash(self) -> None:
         self.write("crash.test.mjs", VITEST_CRASH)
         self.assertRegex(self.sh("npx vitest run", 1), r"during has\(.*out of pages")
+
+    def test_vitest_skips_the_regression_test_of_fuzz(self) -> None:
+        self.write("adapter.js", "require('causalcheck/api').serve(() => ({put() {}, get() {}}));")
+        self.sh("causalcheck fuzz 'exec:node adapter.js' --seed 1 --runs 100", 1)
+        self.assertIn("AssertionError", self.sh("node --test causalcheck-out/*/shrunk/regression.test.cjs", 1))
+        self.assertIn("1 skipped", self.sh("npx vitest run"))
 
     def test_a_simulated_race_replays_in_each_runner(self) -> None:
         for runner, file, text in (("node --test", "a.test.mjs", NODE_RACE.replace("RUNNER", "node-test")),

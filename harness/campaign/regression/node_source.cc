@@ -12,7 +12,8 @@ constexpr TestLanguage kNode = TestLanguage::kNode;
 
 constexpr std::string_view kImports = R"('use strict';
 const assert = require('node:assert/strict');
-const {test} = require('node:test');
+// Vitest and Jest skip this file, which is for `node --test`.
+const test = (globalThis.__vitest_index__ ?? globalThis).test?.skip ?? require('node:test').test;
 )";
 
 constexpr std::string_view kReplay = R"(const {{spawnSync}} = require('node:child_process');

@@ -7,8 +7,7 @@
 
 namespace causalcheck {
 
-// Not *.test.cjs, which Vitest, Jest and `node --test` would collect from the output folder.
-inline constexpr const char* kNodeTestFile = "regression.cjs";
+inline constexpr const char* kNodeTestFile = "regression.test.cjs";
 inline constexpr const char* kPythonTestFile = "test_regression.py";
 inline constexpr const char* kCppTestFile = "regression_test.cc";
 
