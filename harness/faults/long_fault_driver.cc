@@ -21,10 +21,6 @@ constexpr Time kOutageWorkLimit = std::chrono::minutes(3);
 constexpr Time kPhasePollInterval = std::chrono::milliseconds(2);
 constexpr Time kLeaderPollInterval = std::chrono::milliseconds(50);
 constexpr Time kShortestCallLimit = std::chrono::milliseconds(200);
-// PlannedCall::due_ms of a call between the trigger and the moment the fault took effect, and of a
-// call at that moment.
-constexpr std::uint32_t kDueAtTrigger = 1;
-constexpr std::uint32_t kDueAtEffect = 2;
 constexpr std::size_t kLeaderShownMax = 200;
 // Of a failover time: how long a new leader works before its fault ends, and how long clients go on
 // once a leader is known again.

@@ -143,8 +143,11 @@ ClientId Replayer::client_named(const std::string& label) {
 // Acts of one client that overlap get lanes of their own.
 void Replayer::make_lanes() {
   Position writes_end = 0;
+  first_write_end_ = 0;
   for (const ScriptEntry& entry : script_) {
-    if (entry.writes()) writes_end = std::max(writes_end, entry.end);
+    if (!entry.writes()) continue;
+    if (first_write_end_ == 0) first_write_end_ = entry.end;
+    writes_end = std::max(writes_end, entry.end);
   }
   lanes_.clear();
   places_.assign(2 * script_.size(), {});
@@ -364,8 +367,12 @@ void Replayer::finish(const Act& act) {
 // A call is made no earlier after the long fault than it was recorded.
 void Replayer::keep_time(const Act& act, Runtime& runtime) {
   if (faults_ == nullptr || faults_->long_fault() == nullptr) return;
+  // A fault that overtakes the first write has nothing to lose, so a later call triggers it.
+  const ScriptEntry& entry = *act.entry;
+  const bool is_early = entry.due_fault == 0 && entry.due_ms == LongFaultDriver::kDueAtTrigger &&
+                        entry.start < first_write_end_ && entry.start < script_.back().start;
   ++keeping_time_;
-  faults_->long_fault()->await(act.entry->due_fault, act.entry->due_ms, runtime);
+  faults_->long_fault()->await(entry.due_fault, is_early ? 0 : entry.due_ms, runtime);
   --keeping_time_;
   moved_at_ = clients_time();
 }

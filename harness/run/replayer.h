@@ -160,6 +160,7 @@ class Replayer {
   std::vector<Waiting> waiting_{};
   Time moved_at_{};  // when the cursor last moved
   std::uint64_t early_ = 0;
+  Position first_write_end_ = 0;
   std::uint32_t keeping_time_ = 0;  // calls that have their turn and wait for their time
   std::string open_problem_{};      // of the last session that could not be opened
   std::optional<std::string> failure_{};
