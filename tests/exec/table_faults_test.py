@@ -80,5 +80,9 @@ class Servers(ProgramTest):
 
     def test_a_queue_alone_runs_on_a_cluster(self):
         self.needs(shutil.which("redis-server"), "redis-server")
-        said = self.sh(f"causalcheck fuzz cluster:{SOURCE}/examples/cluster/sentinel/queue.json {FIXED} --faults none --runs 5")
+        # With the example's short timeouts, a slow disk alone causes a failover.
+        self.sh(f"""cp '{SOURCE}'/examples/cluster/sentinel/*.{{py,json}} .
+            sed -i 's/main 300/main 600000/; s/fsync always/fsync no/; s|../../../libraries|{SOURCE}/libraries|' queue.json
+            sed -i 's/, timeout).makefile/).makefile/' resp.py""")
+        said = self.sh(f"causalcheck fuzz cluster:queue.json {FIXED} --faults none --runs 5")
         self.assertRegex(said, "dequeue.*enqueue")

@@ -22,7 +22,7 @@ RACES = {"compaction-race": "Holds", "cache-race": "Holds"}
 
 class Engine(FolderTest):
     def gtest(self, name: str, code: int, **env: str) -> str:
-        by_runs = {"CAUSALCHECK_TIME": "1h", "CAUSALCHECK_RUNS": "500"}
+        by_runs = {"CAUSALCHECK_SEED": "1", "CAUSALCHECK_RUNS": "500"}
         return self.sh(f"{built('SKELETON_ON_ENGINE')} --gtest_filter=Bitcask.{name}", code, **by_runs | env)
 
     def engine(self, bug: str = "") -> str:

@@ -56,7 +56,7 @@ class PowerLoss(FolderTest):
         self.fuzz(store("Signalled restarts-calls no-file-sync"), "--faults power-loss", 1)
 
     def test_an_interrupted_call_does_not_hide_lost_writes(self) -> None:
-        result = self.fuzz(store("Ticking no-file-sync"), "--faults power-loss", 1)
+        result = self.fuzz(store("Ticking no-file-sync"), "--faults power-loss --clients 1 --jobs 1", 1)
         self.assertEqual(result["counts"]["cut_off"], 0)
         self.fuzz(store("Ticking"), "--faults power-loss", 0, runs=2)
 

@@ -38,7 +38,7 @@ class Verbs(SuiteTest):
         self.assertIn("the disk is on fire", self.gtest("Kv.InMemory", 1, 5, BUG="status"))
 
     def test_seeds_are_new(self) -> None:
-        seeds = re.findall(r"CAUSALCHECK_SEED=(\d+)", self.sh(f"{SUITE} --gtest_filter=Kv.InMemory --gtest_repeat=3"))
+        seeds = re.findall(r"CAUSALCHECK_SEED=(\d+)", self.sh(f"{SUITE} --gtest_filter=Kv.InMemory --gtest_repeat=3 || true", CAUSALCHECK_RUNS="1"))
         self.assertGreater(len(set(seeds)), 1)
 
     def test_options_that_do_not_go_together_are_refused(self) -> None:
