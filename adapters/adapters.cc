@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "harness/secrets.h"
+#include "harness/support/secrets.h"
 #include "listed_adapters.h"
 
 namespace causalcheck {

@@ -5,9 +5,9 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/adapter_kind.h"
 #include "harness/backend.h"
-#include "harness/backend_url.h"
+#include "harness/store/adapter_kind.h"
+#include "harness/store/backend_url.h"
 
 namespace causalcheck {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "adapters/adapters.h"
-#include "harness/record/checked_backend.h"
+#include "harness/run/record/checked_backend.h"
 
 namespace causalcheck {
 namespace {

@@ -9,8 +9,8 @@
 #include "adapters/adapters.h"
 #include "checker/holdback/delivery_rules.h"
 #include "checker/holdback/holdback_queue.h"
-#include "harness/plan/plan.h"
 #include "harness/run/run.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
 namespace {

@@ -8,8 +8,8 @@
 #include <string>
 
 #include "checker/checker.h"
-#include "harness/files/files.h"
-#include "harness/history/history_file.h"
+#include "harness/formats/history/history_file.h"
+#include "harness/support/files/files.h"
 
 namespace causalcheck {
 namespace {

@@ -14,7 +14,7 @@
 #include "checker/clocks/logs/races.h"
 #include "checker/clocks/logs/stamped_log.h"
 #include "checker/clocks/vector_clock.h"
-#include "harness/history/shiviz/shiviz.h"
+#include "harness/formats/history/shiviz/shiviz.h"
 
 namespace causalcheck {
 namespace {

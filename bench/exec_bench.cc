@@ -12,10 +12,10 @@
 #include <utility>
 
 #include "adapters/adapters.h"
-#include "adapters/exec/child.h"
-#include "adapters/exec/exec_protocol.h"
-#include "harness/plan/plan.h"
+#include "adapters/hosts/exec/child.h"
+#include "adapters/hosts/exec/exec_protocol.h"
 #include "harness/run/run.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
 namespace {

@@ -19,9 +19,9 @@
 #include <vector>
 
 #include "checker/keys/judge.h"
-#include "harness/files/files.h"
-#include "harness/foreign/foreign_history.h"
-#include "harness/plan/split_mix.h"
+#include "harness/formats/foreign/foreign_history.h"
+#include "harness/support/files/files.h"
+#include "harness/workload/plan/split_mix.h"
 
 namespace causalcheck {
 namespace {

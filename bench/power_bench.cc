@@ -12,10 +12,10 @@
 #include <string>
 #include <vector>
 
-#include "adapters/memory/memory_adapter.h"
+#include "adapters/stores/memory/memory_adapter.h"
 #include "fixtures/bugs/planted_bug.h"
 #include "harness/search/search.h"
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "harness/proxy/tcp_proxy.h"
+#include "harness/faults/proxy/tcp_proxy.h"
 #include "tests/tcp_peer.h"
 
 namespace causalcheck {

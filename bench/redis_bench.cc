@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "adapters/redis/redis_adapter.h"
-#include "adapters/redis/redis_servers.h"
-#include "adapters/redis/redis_session.h"
+#include "adapters/stores/redis/redis_adapter.h"
+#include "adapters/stores/redis/redis_servers.h"
+#include "adapters/stores/redis/redis_session.h"
 #include "harness/run/run.h"
 
 namespace causalcheck {

@@ -10,10 +10,10 @@
 
 #include "adapters/adapters.h"
 #include "harness/faults/fault_powers.h"
-#include "harness/plan/plan.h"
-#include "harness/record/payload.h"
-#include "harness/record/recorder.h"
+#include "harness/run/record/payload.h"
+#include "harness/run/record/recorder.h"
 #include "harness/run/run.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
 namespace {

@@ -1,7 +1,7 @@
 #include <benchmark/benchmark.h>
 
-#include "harness/schedule/scheduler.h"
-#include "harness/schedule/watchdog.h"
+#include "harness/run/schedule/scheduler.h"
+#include "harness/run/schedule/watchdog.h"
 
 namespace causalcheck {
 namespace {

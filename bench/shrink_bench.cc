@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "fixtures/bugs/planted_bug.h"
-#include "harness/campaign/shrink.h"
-#include "harness/plan/plan.h"
+#include "harness/shrink/shrink.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
 namespace {

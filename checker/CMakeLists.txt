@@ -128,4 +128,4 @@ causalcheck_add_library(
     views/membership.cc views/membership.h
     views/view_part.cc views/view_part.h)
 
-causalcheck_forward_moved_headers(checker ${CMAKE_CURRENT_SOURCE_DIR}/moved_headers.txt)
+causalcheck_forward_moved_headers(checker ${PROJECT_SOURCE_DIR}/harness/compat/moved_checker_headers.txt)

@@ -1,6 +1,6 @@
 # Which files a unity build compiles as one unit, and with which extra options.
 #
-# A unit holds the files of one target below one folder, such as harness/campaign or harness/cli/print. Their
+# A unit holds the files of one target below one folder, such as harness/formats or harness/cli/print. Their
 # file-local names must differ. The rule looks at paths alone, so an edit never moves a file to another unit.
 
 option(CAUSALCHECK_QUICK_BUILD "Compile code that no run and no check spends time in with -Og, in half the time" OFF)
@@ -8,35 +8,36 @@ option(CAUSALCHECK_LARGE_UNITS "Make as few units as possible: a full build is q
 
 # The code that every run goes through. It is one unit, so that the compiler can inline across its files, and
 # scripts/profile compiles it with a profile.
-set(CAUSALCHECK_RUN_CODE
-  "adapters/memory|checker/(declaration|history|judge|rows)|harness/(faults|key_value|object_log|plan|record|run|schedule)/")
+string(JOIN | CAUSALCHECK_RUN_CODE adapters/stores/memory "checker/(declaration|history|judge|rows)"
+  "harness/(faults|run|store/key_value|store/object_log|workload/cascade|workload/plan)/")
 set(CAUSALCHECK_RUN_CODE_OPTIONS "" CACHE STRING "More compiler options for that unit, such as -O1 under a sanitizer")
 
-# The folders in which runs and checks spend little time. A quick build compiles them with -Og. An entry covers its
-# subfolders, except that `adapters` and `harness` mean only the files directly in them.
-set(CAUSALCHECK_COLD_FOLDERS
-  adapters adapters/child adapters/cluster adapters/disk adapters/etcd adapters/exec adapters/folder adapters/http
-  adapters/leveldb adapters/lmdb adapters/postgres adapters/redis adapters/remote adapters/rocksdb adapters/s3
-  adapters/scenarios adapters/servers adapters/sqlite adapters/sync
-  checker/clocks checker/explain checker/holdback checker/shorthand checker/views
-  fixtures/sync
-  harness harness/api_store harness/campaign harness/cli harness/doctor harness/documents harness/live harness/proxy
-  harness/report harness/search harness/shards harness/testing harness/text
-  tests/manual tests/page)
+# The code of campaigns is another unit.
+set(CAUSALCHECK_CAMPAIGN_CODE "harness/(campaign|report/regression|report/summary|shrink|workload/disk|workload/survey)/")
+
+# The folders in which runs and checks spend little time. A quick build compiles them with -Og.
+set(CAUSALCHECK_COLD_CODE ${CAUSALCHECK_CAMPAIGN_CODE} "(adapters|harness/store|harness/support)/[^/]+$"
+  "adapters/(folder|protocols/scenarios|support|sync)/" "adapters/hosts/(child|cluster|disk|exec)/"
+  "adapters/stores/(etcd|leveldb|lmdb|postgres|redis|rocksdb|s3|sqlite)/"
+  "checker/(clocks|explain|holdback|shorthand|views)/"
+  "harness/(cli|doctor|faults/proxy|report|search|store/table|support/text|sync|testing)/"
+  fixtures/sync/ "tests/(manual|page)/")
 
 # Sets `group` to the name of a file's unit within its target, and `is_cold` to whether that unit gets -Og.
 function(_causalcheck_unit_of path)
-  cmake_path(GET path PARENT_PATH parent)
-  string(REGEX MATCH "^[^/]+(/[^/]+)?" folder ${parent})
   set(is_cold FALSE)
-  if(CAUSALCHECK_QUICK_BUILD AND folder IN_LIST CAUSALCHECK_COLD_FOLDERS)
-    set(is_cold TRUE)
-  endif()
-  if(path MATCHES "^(${CAUSALCHECK_RUN_CODE})")
+  foreach(cold IN LISTS CAUSALCHECK_COLD_CODE)
+    if(CAUSALCHECK_QUICK_BUILD AND path MATCHES "^${cold}")
+      set(is_cold TRUE)
+    endif()
+  endforeach()
+  if(path MATCHES "^(${CAUSALCHECK_RUN_CODE})" AND NOT path MATCHES "^harness/faults/proxy/")
     set(group run_)
-  elseif(is_cold AND NOT folder STREQUAL harness/campaign)
-    set(group cold_)  # they share their instances of templates; harness/campaign is large enough alone
-  elseif(CAUSALCHECK_LARGE_UNITS AND path MATCHES "^harness/(api|api_store|campaign|report)/")
+  elseif(path MATCHES "^${CAUSALCHECK_CAMPAIGN_CODE}")
+    set(group campaigns_)
+  elseif(is_cold)
+    set(group cold_)  # they share their instances of templates
+  elseif(CAUSALCHECK_LARGE_UNITS AND path MATCHES "^harness/(report|store/table|workload/table)/")
     set(group campaigns_)
   elseif(CAUSALCHECK_LARGE_UNITS AND NOT path MATCHES "^tests/")
     set(group rest_)
@@ -60,7 +61,7 @@ function(_causalcheck_group_sources target)
     cmake_path(ABSOLUTE_PATH file BASE_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} NORMALIZE OUTPUT_VARIABLE path)
     cmake_path(RELATIVE_PATH path BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
     # version.cc changes with every commit. Generated files are compiled alone, too.
-    if(NOT path MATCHES "\\.cc$" OR path STREQUAL harness/version.cc OR path MATCHES "page_assets.cc$")
+    if(NOT path MATCHES "\\.cc$" OR path STREQUAL harness/support/version.cc OR path MATCHES "page_assets.cc$")
       continue()
     endif()
     _causalcheck_unit_of(${path})

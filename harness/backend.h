@@ -12,9 +12,9 @@
 #include "checker/declaration.h"
 #include "checker/history.h"
 #include "checker/invocation.h"
-#include "harness/file_system.h"
-#include "harness/result.h"
-#include "harness/runtime.h"
+#include "harness/store/file_system.h"
+#include "harness/store/runtime.h"
+#include "harness/support/result.h"
 
 namespace causalcheck {
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "harness/backend.h"
-#include "harness/optional_methods.h"
-#include "harness/store_upkeep.h"
+#include "harness/store/optional_methods.h"
+#include "harness/store/store_upkeep.h"
 
 namespace causalcheck {
 

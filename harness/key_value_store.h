@@ -6,8 +6,8 @@
 
 #include "checker/declaration.h"
 #include "harness/backend.h"
-#include "harness/result.h"
-#include "harness/runtime.h"
+#include "harness/store/runtime.h"
+#include "harness/support/result.h"
 
 namespace causalcheck {
 
@@ -47,7 +47,7 @@ class KeyValues {
 };
 
 /// A key-value store: the smaller interface. `KeyValueBackend`
-/// (harness/key_value/key_value_backend.h) turns any of them into a Backend.
+/// (harness/store/key_value/key_value_backend.h) turns any of them into a Backend.
 class KeyValueStore : public KeyValues {
  public:
   /// Removes what this object put under keys that begin with `prefix`, the run before; no call is

@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/result.h"
-#include "harness/runtime.h"
+#include "harness/store/runtime.h"
+#include "harness/support/result.h"
 #include "harness/transactions.h"
 
 namespace causalcheck {

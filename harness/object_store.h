@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/result.h"
-#include "harness/runtime.h"
+#include "harness/store/runtime.h"
+#include "harness/support/result.h"
 
 namespace causalcheck {
 

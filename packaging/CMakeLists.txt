@@ -17,7 +17,7 @@ install(FILES completion/causalcheck.zsh DESTINATION ${data}/zsh/site-functions 
 install(FILES completion/causalcheck.fish DESTINATION ${data}/fish/vendor_completions.d)
 
 install(PROGRAMS ../recipes/slurm/causalcheck-slurm TYPE BIN)
-install(DIRECTORY ../libraries/node ../libraries/python ../libraries/go ../libraries/rust ../adapters/servers/npm
+install(DIRECTORY ../libraries/node ../libraries/python ../libraries/go ../libraries/rust ../adapters/support/servers/npm
         DESTINATION ${data}/causalcheck PATTERN target EXCLUDE PATTERN node_modules EXCLUDE PATTERN __pycache__ EXCLUDE)
 install(FILES ../README.md ../CHANGELOG.md TYPE DOC)
 install(DIRECTORY ../docs ../recipes TYPE DOC USE_SOURCE_PERMISSIONS)

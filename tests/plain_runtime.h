@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <functional>
 
-#include "harness/runtime.h"
+#include "harness/store/runtime.h"
 
 namespace causalcheck {
 

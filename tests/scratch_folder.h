@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-#include "harness/files/temporary_folder.h"
+#include "harness/support/files/temporary_folder.h"
 
 namespace causalcheck {
 

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "adapters/memory/memory_store.h"
+#include "adapters/stores/memory/memory_store.h"
 #include "harness/object_store.h"
 
 namespace causalcheck {

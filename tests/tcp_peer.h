@@ -19,7 +19,7 @@
 #include <thread>
 #include <utility>
 
-#include "harness/proxy/endpoint.h"
+#include "harness/faults/proxy/endpoint.h"
 
 namespace causalcheck {
 

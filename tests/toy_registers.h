@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "harness/backend.h"
-#include "harness/conditional_writes.h"
-#include "harness/reads_many.h"
+#include "harness/store/conditional_writes.h"
+#include "harness/store/reads_many.h"
 
 namespace causalcheck {
 

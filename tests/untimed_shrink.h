@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-#include "harness/campaign/shrink.h"
+#include "harness/shrink/shrink.h"
 
 namespace causalcheck {
 

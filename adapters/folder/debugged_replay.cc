@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "harness/campaign/again/debugging.h"
-#include "harness/campaign/again/recorded.h"
 #include "harness/campaign/named_test.h"
-#include "harness/takes_turns.h"
+#include "harness/shrink/replay/debugging.h"
+#include "harness/shrink/replay/recorded.h"
+#include "harness/store/takes_turns.h"
 
 namespace causalcheck {
 namespace {

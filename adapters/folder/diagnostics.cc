@@ -16,9 +16,9 @@
 #include <span>
 #include <string_view>
 
-#include "adapters/exec/crash_text.h"
-#include "harness/files/file_descriptor.h"
-#include "harness/files/files.h"
+#include "adapters/hosts/exec/crash_text.h"
+#include "harness/support/files/file_descriptor.h"
+#include "harness/support/files/files.h"
 
 extern "C" {
 [[gnu::weak]] int causalcheck_leak_check() __asm__("__lsan_do_recoverable_leak_check");

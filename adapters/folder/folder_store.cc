@@ -15,17 +15,17 @@
 #include <string_view>
 #include <utility>
 
-#include "adapters/exec/exec_backend.h"
-#include "adapters/exec/exec_server.h"
-#include "adapters/exec/folder_cuts.h"
 #include "adapters/folder/debugged_replay.h"
 #include "adapters/folder/diagnostics.h"
 #include "adapters/folder/table_process.h"
 #include "adapters/folder/thread_library.h"
-#include "harness/api_store/api_backend.h"
-#include "harness/files/files.h"
-#include "harness/key_value/key_value_backend.h"
-#include "harness/takes_turns.h"
+#include "adapters/hosts/exec/exec_backend.h"
+#include "adapters/hosts/exec/exec_server.h"
+#include "adapters/hosts/exec/folder_cuts.h"
+#include "harness/store/key_value/key_value_backend.h"
+#include "harness/store/table/api_backend.h"
+#include "harness/store/takes_turns.h"
+#include "harness/support/files/files.h"
 
 namespace causalcheck {
 namespace {

@@ -9,11 +9,11 @@
 #include <set>
 
 #include "checker/visible.h"
-#include "harness/api/arguments.h"
-#include "harness/campaign/scripts/drop_elements.h"
-#include "harness/campaign/scripts/simpler_invocations.h"
-#include "harness/campaign/scripts/simpler_scripts.h"
-#include "harness/plan/script_rules.h"
+#include "harness/shrink/scripts/drop_elements.h"
+#include "harness/shrink/scripts/simpler_invocations.h"
+#include "harness/shrink/scripts/simpler_scripts.h"
+#include "harness/workload/plan/script_rules.h"
+#include "harness/workload/table/arguments.h"
 
 namespace causalcheck {
 namespace {

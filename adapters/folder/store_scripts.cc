@@ -8,11 +8,11 @@
 #include "adapters/folder/hosted_store.h"
 #include "adapters/folder/script_draft.h"
 #include "checker/explain/model_counterexample.h"
-#include "harness/api/offer.h"
-#include "harness/backend_powers.h"
 #include "harness/faults/fault_powers.h"
-#include "harness/offers_api.h"
+#include "harness/store/backend_powers.h"
+#include "harness/store/offers_api.h"
 #include "harness/testing/table_plans.h"
+#include "harness/workload/table/offer.h"
 
 namespace causalcheck {
 namespace {

@@ -12,11 +12,11 @@
 #include "adapters/folder/hosted_store.h"
 #include "adapters/folder/table_process.h"
 #include "adapters/folder/thread_library.h"
-#include "harness/api/store_access.h"
 #include "harness/run/fresh_name.h"
-#include "harness/takes_turns.h"
+#include "harness/store/takes_turns.h"
+#include "harness/support/text/shell_word.h"
 #include "harness/testing/named_backend_test.h"
-#include "harness/text/shell_word.h"
+#include "harness/workload/table/store_access.h"
 
 namespace causalcheck {
 namespace {

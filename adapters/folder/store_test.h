@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "harness/plan/fault_kind.h"
 #include "harness/testing/gtest.h"
 #include "harness/testing/verbs.h"
+#include "harness/workload/plan/fault_kind.h"
 
 // One GoogleTest that holds a store's table and runs it (docs/reference/cpp.md). Users include this
 // as <causalcheck/gtest.h>, and link causalcheck::store_test.

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "harness/api_store.h"
-#include "harness/served_store.h"
+#include "harness/store/served_store.h"
 
 namespace causalcheck {
 

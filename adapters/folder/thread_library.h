@@ -4,8 +4,8 @@
 #include <iosfwd>
 
 #include "harness/backend.h"
-#include "harness/refusal.h"
-#include "harness/served_store.h"
+#include "harness/store/served_store.h"
+#include "harness/support/refusal.h"
 
 namespace causalcheck {
 

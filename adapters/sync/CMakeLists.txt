@@ -1,4 +1,4 @@
-# Sync engines. They are no Backend: harness/documents/engine.h is their interface.
+# Sync engines. They are no Backend: harness/sync/engine.h is their interface.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS node/host.mjs)
 file(READ node/host.mjs CAUSALCHECK_NODE_HOST)
 configure_file(node_host.h.in node_host.h @ONLY)

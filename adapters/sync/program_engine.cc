@@ -7,18 +7,18 @@
 #include <map>
 #include <utility>
 
-#include "adapters/exec/adapter_line.h"
-#include "adapters/exec/child.h"
+#include "adapters/hosts/exec/adapter_line.h"
+#include "adapters/hosts/exec/child.h"
 #include "checker/documents/edits.h"
 #include "checker/visible.h"
-#include "harness/documents/json_value.h"
-#include "harness/documents/plan.h"
-#include "harness/files/files.h"
-#include "harness/files/temporary_folder.h"
-#include "harness/json/json_text.h"
-#include "harness/secrets.h"
-#include "harness/text/shell_word.h"
-#include "harness/text/words.h"
+#include "harness/formats/json/json_text.h"
+#include "harness/support/files/files.h"
+#include "harness/support/files/temporary_folder.h"
+#include "harness/support/secrets.h"
+#include "harness/support/text/shell_word.h"
+#include "harness/support/text/words.h"
+#include "harness/sync/json_value.h"
+#include "harness/sync/plan.h"
 #include "node_host.h"
 
 namespace causalcheck::documents {

@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "harness/documents/engine.h"
+#include "harness/sync/engine.h"
 
 namespace causalcheck::documents {
 

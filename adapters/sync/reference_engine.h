@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/documents/engine.h"
+#include "harness/sync/engine.h"
 
 namespace causalcheck::documents {
 

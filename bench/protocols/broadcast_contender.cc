@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "adapters/broadcast/group.h"
+#include "adapters/protocols/broadcast/group.h"
 #include "bench/protocols/contender.h"
 
 namespace causalcheck {

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "adapters/network/link.h"
-#include "harness/runtime.h"
+#include "adapters/protocols/network/link.h"
+#include "harness/store/runtime.h"
 
 namespace causalcheck {
 

@@ -17,8 +17,8 @@
 #include <vector>
 
 #include "bench/protocols/contender.h"
-#include "harness/plan/choices.h"
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
+#include "harness/workload/plan/choices.h"
 
 namespace causalcheck {
 namespace {

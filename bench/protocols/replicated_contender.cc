@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "adapters/replicated/replica_group.h"
+#include "adapters/protocols/replicated/replica_group.h"
 #include "bench/protocols/contender.h"
 
 namespace causalcheck {

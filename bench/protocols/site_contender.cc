@@ -4,8 +4,8 @@
 #include <string>
 #include <utility>
 
-#include "adapters/bolt_on/bolt_on_store.h"
-#include "adapters/cops/cops_store.h"
+#include "adapters/protocols/bolt_on/bolt_on_store.h"
+#include "adapters/protocols/cops/cops_store.h"
 #include "bench/protocols/contender.h"
 
 namespace causalcheck {

@@ -2,7 +2,7 @@
 #include <string>
 #include <vector>
 
-#include "adapters/vsync/view_group.h"
+#include "adapters/protocols/vsync/view_group.h"
 #include "bench/protocols/contender.h"
 
 namespace causalcheck {

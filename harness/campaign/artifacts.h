@@ -7,12 +7,12 @@
 #include <vector>
 
 #include "checker/verdict.h"
-#include "harness/history/history_file.h"
-#include "harness/plan/plan.h"
-#include "harness/refusal.h"
-#include "harness/server_logs.h"
-#include "harness/settings.h"
-#include "harness/text/shell_word.h"
+#include "harness/formats/history/history_file.h"
+#include "harness/store/server_logs.h"
+#include "harness/store/settings.h"
+#include "harness/support/refusal.h"
+#include "harness/support/text/shell_word.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
 

@@ -13,12 +13,12 @@
 
 #include "harness/campaign/artifacts.h"
 #include "harness/campaign/intermission.h"
-#include "harness/campaign/simulation/step_text.h"
 #include "harness/campaign/subject.h"
-#include "harness/plan/script_rules.h"
+#include "harness/report/summary/step_text.h"
 #include "harness/run/api_run.h"
 #include "harness/run/inconclusive.h"
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
+#include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
 namespace {

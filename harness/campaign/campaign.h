@@ -13,15 +13,15 @@
 #include "harness/campaign/artifacts.h"
 #include "harness/campaign/campaign_summary.h"
 #include "harness/campaign/known/known_failures.h"
-#include "harness/campaign/shrink.h"
-#include "harness/history/history_file.h"
-#include "harness/plan/plan.h"
+#include "harness/formats/history/history_file.h"
 #include "harness/report/broken_guarantee.h"
-#include "harness/result.h"
 #include "harness/run/run.h"
-#include "harness/schedule/watchdog.h"
-#include "harness/served_store.h"
-#include "harness/settings.h"
+#include "harness/run/schedule/watchdog.h"
+#include "harness/shrink/shrink.h"
+#include "harness/store/served_store.h"
+#include "harness/store/settings.h"
+#include "harness/support/result.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
 
@@ -100,7 +100,7 @@ struct CampaignOptions {
   /// Where these are not set: with the program `causalcheck`.
   AgainCommands again{};
   /// Whether the commands that run a violation again are tried before they are offered, on backends
-  /// that are made anew when those of the jobs are gone (harness/campaign/again). `make_backend` is
+  /// that are made anew when those of the jobs are gone (harness/shrink/replay). `make_backend` is
   /// called more often then.
   bool tries_again = false;
   /// Called with a sentence for people before a search among runs that may take a while.

@@ -5,9 +5,9 @@
 #include <limits>
 #include <utility>
 
-#include "harness/api/store_access.h"
 #include "harness/campaign/campaign.h"
-#include "harness/campaign/summary_text.h"
+#include "harness/report/summary/summary_text.h"
+#include "harness/workload/table/store_access.h"
 
 namespace causalcheck {
 namespace {

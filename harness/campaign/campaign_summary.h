@@ -11,8 +11,8 @@
 
 #include "checker/verdict.h"
 #include "harness/faults/fault_tally.h"
-#include "harness/run/cascade/latency.h"
 #include "harness/run/run.h"
+#include "harness/workload/cascade/latency.h"
 
 namespace causalcheck {
 

@@ -6,11 +6,11 @@
 #include <cmath>
 
 #include "harness/campaign/campaign_summary.h"
-#include "harness/campaign/coverage_text.h"
 #include "harness/campaign/gaps.h"
-#include "harness/campaign/summary_text.h"
+#include "harness/report/summary/coverage_text.h"
+#include "harness/report/summary/summary_text.h"
 #include "harness/run/coverage.h"
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck {
 namespace {

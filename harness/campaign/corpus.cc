@@ -12,21 +12,21 @@
 #include <utility>
 
 #include "checker/visible.h"
-#include "harness/campaign/again/classes.h"
 #include "harness/campaign/artifacts.h"
 #include "harness/campaign/same_backend.h"
-#include "harness/campaign/shrink.h"
 #include "harness/campaign/subject.h"
-#include "harness/files/files.h"
-#include "harness/files/folders.h"
-#include "harness/json/json_codec.h"
-#include "harness/json/json_datum.h"
-#include "harness/json/json_node.h"
-#include "harness/plan/plan_file.h"
+#include "harness/formats/json/json_codec.h"
+#include "harness/formats/json/json_datum.h"
+#include "harness/formats/json/json_node.h"
 #include "harness/run/checked_in.h"
-#include "harness/secrets.h"
-#include "harness/settings.h"
-#include "harness/text/hex_hash.h"
+#include "harness/shrink/replay/classes.h"
+#include "harness/shrink/shrink.h"
+#include "harness/store/settings.h"
+#include "harness/support/files/files.h"
+#include "harness/support/files/folders.h"
+#include "harness/support/secrets.h"
+#include "harness/support/text/hex_hash.h"
+#include "harness/workload/plan/plan_file.h"
 
 namespace causalcheck {
 namespace {

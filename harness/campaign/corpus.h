@@ -8,10 +8,10 @@
 
 #include "checker/checker.h"
 #include "harness/campaign/campaign.h"
-#include "harness/history/history_file.h"
-#include "harness/plan/plan.h"
-#include "harness/refusal.h"
+#include "harness/formats/history/history_file.h"
 #include "harness/run/run.h"
+#include "harness/support/refusal.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
 

@@ -8,8 +8,8 @@
 #include <set>
 
 #include "checker/visible.h"
-#include "harness/text/shell_word.h"
-#include "harness/text/words.h"
+#include "harness/support/text/shell_word.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck {
 namespace {

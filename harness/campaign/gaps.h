@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/campaign/summary_text.h"
+#include "harness/report/summary/summary_text.h"
 
 // A gap is something that the adapter offers, and for which a campaign has no decided result.
 

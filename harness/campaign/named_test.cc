@@ -11,13 +11,13 @@
 #include <vector>
 
 #include "harness/campaign/corpus.h"
-#include "harness/campaign/summary_text.h"
-#include "harness/campaign/workload_notes.h"
-#include "harness/files/out_folder.h"
+#include "harness/report/summary/summary_text.h"
+#include "harness/report/summary/workload_notes.h"
 #include "harness/run/fresh_name.h"
-#include "harness/text/hex_hash.h"
-#include "harness/text/shell_word.h"
-#include "harness/text/words.h"
+#include "harness/support/files/out_folder.h"
+#include "harness/support/text/hex_hash.h"
+#include "harness/support/text/shell_word.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck {
 namespace {

@@ -11,7 +11,7 @@
 #include <string>
 
 #include "harness/campaign/campaign.h"
-#include "harness/refusal.h"
+#include "harness/support/refusal.h"
 
 namespace causalcheck {
 

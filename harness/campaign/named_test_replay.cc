@@ -8,15 +8,15 @@
 #include <vector>
 
 #include "checker/explain/counterexample.h"
-#include "harness/campaign/again/debugging.h"
-#include "harness/campaign/again/recorded.h"
-#include "harness/campaign/again/replay_pass.h"
-#include "harness/campaign/again/watched_runner.h"
 #include "harness/campaign/named_test.h"
 #include "harness/campaign/subject.h"
-#include "harness/simulated.h"
-#include "harness/takes_turns.h"
-#include "harness/text/words.h"
+#include "harness/shrink/replay/debugging.h"
+#include "harness/shrink/replay/recorded.h"
+#include "harness/shrink/replay/replay_pass.h"
+#include "harness/shrink/replay/watched_runner.h"
+#include "harness/store/simulated.h"
+#include "harness/store/takes_turns.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck {
 namespace {

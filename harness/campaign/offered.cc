@@ -6,12 +6,12 @@
 #include <cctype>
 #include <cstdlib>
 
-#include "harness/api/offer.h"
-#include "harness/backend_powers.h"
-#include "harness/offers_api.h"
 #include "harness/run/decided_calls.h"
-#include "harness/speaks_exec.h"
-#include "harness/takes_turns.h"
+#include "harness/store/backend_powers.h"
+#include "harness/store/offers_api.h"
+#include "harness/store/speaks_exec.h"
+#include "harness/store/takes_turns.h"
+#include "harness/workload/table/offer.h"
 
 namespace causalcheck {
 namespace {

@@ -11,10 +11,10 @@
 #include <utility>
 
 #include "harness/campaign/artifacts.h"
-#include "harness/files/files.h"
-#include "harness/json/json_codec.h"
-#include "harness/text/words.h"
-#include "harness/version.h"
+#include "harness/formats/json/json_codec.h"
+#include "harness/support/files/files.h"
+#include "harness/support/text/words.h"
+#include "harness/support/version.h"
 
 namespace causalcheck {
 namespace {

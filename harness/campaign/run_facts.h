@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "harness/refusal.h"
+#include "harness/support/refusal.h"
 
 namespace causalcheck {
 

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "harness/secrets.h"
+#include "harness/support/secrets.h"
 
 namespace causalcheck {
 namespace {

@@ -12,9 +12,9 @@
 #include <system_error>
 #include <utility>
 
-#include "harness/campaign/campaign_shrink.h"
-#include "harness/files/files.h"
-#include "harness/files/out_folder.h"
+#include "harness/shrink/campaign_shrink.h"
+#include "harness/support/files/files.h"
+#include "harness/support/files/out_folder.h"
 
 namespace causalcheck {
 namespace {

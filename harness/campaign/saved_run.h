@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "harness/campaign/artifacts.h"
-#include "harness/files/file_descriptor.h"
-#include "harness/refusal.h"
+#include "harness/support/files/file_descriptor.h"
+#include "harness/support/refusal.h"
 
 namespace causalcheck {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "harness/cli/options/own_place.h"
-#include "harness/refusal.h"
+#include "harness/support/refusal.h"
 
 namespace causalcheck::cli {
 

@@ -9,8 +9,8 @@
 
 #include "harness/cli/output.h"
 #include "harness/cli/terminal.h"
-#include "harness/text/nearest_word.h"
-#include "harness/version.h"
+#include "harness/support/text/nearest_word.h"
+#include "harness/support/version.h"
 
 namespace causalcheck::cli {
 namespace {

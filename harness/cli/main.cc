@@ -11,9 +11,9 @@
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/help.h"
 #include "harness/cli/output.h"
-#include "harness/secrets.h"
-#include "harness/text/nearest_word.h"
-#include "harness/text/words.h"
+#include "harness/support/secrets.h"
+#include "harness/support/text/nearest_word.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck::cli {
 namespace {

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "harness/cli/print/json/json_object.h"
-#include "harness/files/files.h"
-#include "harness/secrets.h"
+#include "harness/support/files/files.h"
+#include "harness/support/secrets.h"
 
 namespace causalcheck::cli {
 namespace {

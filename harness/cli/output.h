@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "harness/cli/exit_code.h"
-#include "harness/refusal.h"
+#include "harness/support/refusal.h"
 
 namespace CLI {
 class App;

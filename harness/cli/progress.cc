@@ -9,7 +9,7 @@
 #include "harness/cli/output.h"
 #include "harness/cli/print/campaign_text.h"
 #include "harness/cli/terminal.h"
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck::cli {
 namespace {

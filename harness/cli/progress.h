@@ -8,7 +8,7 @@
 
 #include "fixtures/selftest.h"
 #include "harness/campaign/campaign.h"
-#include "harness/campaign/shrink.h"
+#include "harness/shrink/shrink.h"
 
 namespace causalcheck::cli {
 

@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/history/history_file.h"
-#include "harness/refusal.h"
+#include "harness/formats/history/history_file.h"
+#include "harness/support/refusal.h"
 
 namespace causalcheck::cli {
 

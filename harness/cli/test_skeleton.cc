@@ -9,8 +9,8 @@
 
 #include "harness/cli/example_stores.h"
 #include "harness/cli/options/values.h"
-#include "harness/files/files.h"
-#include "harness/text/shell_word.h"
+#include "harness/support/files/files.h"
+#include "harness/support/text/shell_word.h"
 
 namespace causalcheck::cli {
 namespace {

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "harness/object_store.h"
-#include "harness/record/checked_session.h"
-#include "harness/speaks_exec.h"
+#include "harness/run/record/checked_session.h"
+#include "harness/store/speaks_exec.h"
 
 namespace causalcheck {
 namespace {

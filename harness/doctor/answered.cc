@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "harness/record/checked_session.h"
+#include "harness/run/record/checked_session.h"
 
 namespace causalcheck {
 namespace {

@@ -8,8 +8,8 @@
 
 #include "harness/doctor/checks.h"
 #include "harness/doctor/examined_backend.h"
-#include "harness/record/checked_session.h"
-#include "harness/record/session_powers.h"
+#include "harness/run/record/checked_session.h"
+#include "harness/run/record/session_powers.h"
 
 namespace causalcheck {
 namespace {

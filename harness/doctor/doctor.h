@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "harness/backend.h"
-#include "harness/settings.h"
+#include "harness/store/settings.h"
 
 namespace causalcheck {
 

@@ -6,12 +6,12 @@
 #include <array>
 #include <utility>
 
-#include "harness/backend_powers.h"
 #include "harness/doctor/answered.h"
 #include "harness/doctor/checks.h"
 #include "harness/doctor/examined_backend.h"
 #include "harness/object_store.h"
-#include "harness/record/checked_session.h"
+#include "harness/run/record/checked_session.h"
+#include "harness/store/backend_powers.h"
 
 namespace causalcheck {
 namespace {

@@ -7,13 +7,13 @@
 #include <thread>
 #include <utility>
 
-#include "harness/backend_powers.h"
 #include "harness/doctor/key_words.h"
-#include "harness/record/checked_session.h"
-#include "harness/reports_crashes.h"
 #include "harness/run/fresh_name.h"
 #include "harness/run/late_listing.h"
-#include "harness/view_reporter.h"
+#include "harness/run/record/checked_session.h"
+#include "harness/store/backend_powers.h"
+#include "harness/store/reports_crashes.h"
+#include "harness/store/view_reporter.h"
 
 namespace causalcheck {
 namespace {

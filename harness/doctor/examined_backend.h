@@ -12,10 +12,10 @@
 
 #include "harness/doctor/advice.h"
 #include "harness/doctor/doctor.h"
-#include "harness/plan/choices.h"
-#include "harness/record/checked_backend.h"
-#include "harness/schedule/scheduler.h"
-#include "harness/schedule/steady_runtime.h"
+#include "harness/run/record/checked_backend.h"
+#include "harness/run/schedule/scheduler.h"
+#include "harness/run/schedule/steady_runtime.h"
+#include "harness/workload/plan/choices.h"
 
 namespace causalcheck {
 

@@ -3,11 +3,11 @@
 #include <string_view>
 #include <utility>
 
-#include "harness/backend_powers.h"
 #include "harness/doctor/missing_methods.h"
-#include "harness/reports_crashes.h"
-#include "harness/server_logs.h"
-#include "harness/speaks_exec.h"
+#include "harness/store/backend_powers.h"
+#include "harness/store/reports_crashes.h"
+#include "harness/store/server_logs.h"
+#include "harness/store/speaks_exec.h"
 
 namespace causalcheck {
 namespace {

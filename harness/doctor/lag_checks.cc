@@ -6,8 +6,8 @@
 
 #include "harness/doctor/checks.h"
 #include "harness/doctor/examined_backend.h"
-#include "harness/run/cascade/cascade.h"
 #include "harness/run/late_listing.h"
+#include "harness/workload/cascade/cascade.h"
 
 namespace causalcheck {
 namespace {

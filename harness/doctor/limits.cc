@@ -7,7 +7,7 @@
 
 #include "checker/visible.h"
 #include "harness/run/store_limit.h"
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck {
 namespace {

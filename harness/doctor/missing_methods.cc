@@ -2,10 +2,10 @@
 
 #include <memory>
 
-#include "harness/backend_powers.h"
-#include "harness/record/session_powers.h"
 #include "harness/run/fresh_name.h"
-#include "harness/schedule/steady_runtime.h"
+#include "harness/run/record/session_powers.h"
+#include "harness/run/schedule/steady_runtime.h"
+#include "harness/store/backend_powers.h"
 
 namespace causalcheck {
 

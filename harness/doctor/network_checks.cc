@@ -4,12 +4,12 @@
 
 #include <chrono>
 
-#include "harness/backend_powers.h"
 #include "harness/doctor/answered.h"
 #include "harness/doctor/checks.h"
 #include "harness/doctor/examined_backend.h"
 #include "harness/faults/wire/client_links.h"
-#include "harness/record/checked_session.h"
+#include "harness/run/record/checked_session.h"
+#include "harness/store/backend_powers.h"
 
 namespace causalcheck {
 namespace {

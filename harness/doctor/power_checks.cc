@@ -6,12 +6,12 @@
 #include <atomic>
 #include <vector>
 
-#include "harness/backend_powers.h"
 #include "harness/doctor/answered.h"
 #include "harness/doctor/checks.h"
 #include "harness/doctor/examined_backend.h"
 #include "harness/faults/fails_over.h"
-#include "harness/record/checked_session.h"
+#include "harness/run/record/checked_session.h"
+#include "harness/store/backend_powers.h"
 
 namespace causalcheck {
 namespace {

@@ -12,9 +12,9 @@
 
 #include "harness/doctor/checks.h"
 #include "harness/doctor/examined_backend.h"
-#include "harness/record/checked_session.h"
 #include "harness/run/fresh_name.h"
-#include "harness/text/words.h"
+#include "harness/run/record/checked_session.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck {
 namespace {

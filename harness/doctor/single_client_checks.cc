@@ -6,7 +6,7 @@
 #include "harness/doctor/checks.h"
 #include "harness/doctor/examined_backend.h"
 #include "harness/doctor/limits.h"
-#include "harness/record/checked_session.h"
+#include "harness/run/record/checked_session.h"
 
 namespace causalcheck {
 namespace {

@@ -4,12 +4,12 @@
 
 #include <algorithm>
 
-#include "harness/backend_powers.h"
 #include "harness/doctor/checks.h"
 #include "harness/doctor/examined_backend.h"
 #include "harness/object_store.h"
-#include "harness/record/checked_session.h"
-#include "harness/schedule/backoff.h"
+#include "harness/run/record/checked_session.h"
+#include "harness/run/schedule/backoff.h"
+#include "harness/store/backend_powers.h"
 
 namespace causalcheck {
 namespace {

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "checker/invocation.h"
-#include "harness/plan/fault_kind.h"
-#include "harness/result.h"
-#include "harness/runtime.h"
+#include "harness/store/runtime.h"
+#include "harness/support/result.h"
+#include "harness/workload/plan/fault_kind.h"
 
 namespace causalcheck {
 

@@ -23,8 +23,8 @@ namespace causalcheck {
 //   Answer cut(answer, n)     the answer, cut somewhere that `n` in [0, 256) says
 //   keep(answer)              what the answer held, and nobody will be told, must not get lost
 //
-// Each fault is seen by the caller as harness/result.h says that it may be: kUnavailable only when
-// nothing was sent.
+// Each fault is seen by the caller as harness/support/result.h says that it may be: kUnavailable
+// only when nothing was sent.
 
 /// How long a late request may take: nobody waits for its answer.
 inline constexpr Time kLateAnswerLimit = std::chrono::seconds(10);

@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "harness/plan/fault_kind.h"
-#include "harness/result.h"
-#include "harness/runtime.h"
+#include "harness/store/runtime.h"
+#include "harness/support/result.h"
+#include "harness/workload/plan/fault_kind.h"
 
 namespace causalcheck {
 

@@ -12,9 +12,9 @@
 #include "harness/faults/faulty_store.h"
 #include "harness/faults/long_fault_driver.h"
 #include "harness/faults/wire/wire_fault.h"
-#include "harness/owns_folder.h"
-#include "harness/plan/guide.h"
-#include "harness/plan/long_fault.h"
+#include "harness/store/owns_folder.h"
+#include "harness/workload/plan/guide.h"
+#include "harness/workload/plan/long_fault.h"
 
 namespace causalcheck {
 namespace {

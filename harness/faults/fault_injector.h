@@ -18,13 +18,13 @@
 #include "harness/faults/link_faults.h"
 #include "harness/faults/request_fate.h"
 #include "harness/faults/wire/client_links.h"
-#include "harness/plan/choices.h"
-#include "harness/plan/fault_kind.h"
-#include "harness/plan/plan.h"
-#include "harness/record/checked_backend.h"
-#include "harness/record/recorder.h"
-#include "harness/reports_crashes.h"
-#include "harness/schedule/threads_scheduler.h"
+#include "harness/run/record/checked_backend.h"
+#include "harness/run/record/recorder.h"
+#include "harness/run/schedule/threads_scheduler.h"
+#include "harness/store/reports_crashes.h"
+#include "harness/workload/plan/choices.h"
+#include "harness/workload/plan/fault_kind.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
 

@@ -7,18 +7,18 @@
 #include <tuple>
 #include <utility>
 
-#include "harness/api/offer.h"
-#include "harness/call.h"
 #include "harness/faults/disk_faults.h"
 #include "harness/faults/fails_over.h"
 #include "harness/key_value_store.h"
-#include "harness/offers_api.h"
-#include "harness/owns_folder.h"
-#include "harness/record/listed_entries.h"
-#include "harness/reports_crashes.h"
-#include "harness/server_logs.h"
-#include "harness/simulated.h"
-#include "harness/text/nearest_word.h"
+#include "harness/run/record/listed_entries.h"
+#include "harness/store/call.h"
+#include "harness/store/offers_api.h"
+#include "harness/store/owns_folder.h"
+#include "harness/store/reports_crashes.h"
+#include "harness/store/server_logs.h"
+#include "harness/store/simulated.h"
+#include "harness/support/text/nearest_word.h"
+#include "harness/workload/table/offer.h"
 
 namespace causalcheck {
 namespace {

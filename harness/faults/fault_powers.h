@@ -5,13 +5,13 @@
 #include <vector>
 
 #include "harness/backend.h"
-#include "harness/backend_powers.h"
 #include "harness/faults/laggable.h"
 #include "harness/faults/link_faults.h"
 #include "harness/faults/proxied.h"
 #include "harness/object_store.h"
-#include "harness/plan/fault_kind.h"
-#include "harness/refusal.h"
+#include "harness/store/backend_powers.h"
+#include "harness/support/refusal.h"
+#include "harness/workload/plan/fault_kind.h"
 
 namespace causalcheck {
 

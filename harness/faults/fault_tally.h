@@ -6,8 +6,8 @@
 #include <string>
 
 #include "checker/history.h"
-#include "harness/plan/fault_kind.h"
-#include "harness/runtime.h"
+#include "harness/store/runtime.h"
+#include "harness/workload/plan/fault_kind.h"
 
 namespace causalcheck {
 

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/runtime.h"
+#include "harness/store/runtime.h"
 
 namespace causalcheck {
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "harness/backend.h"
-#include "harness/plan/fault_kind.h"
-#include "harness/runtime.h"
+#include "harness/store/runtime.h"
+#include "harness/workload/plan/fault_kind.h"
 
 namespace causalcheck {
 

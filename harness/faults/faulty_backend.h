@@ -8,8 +8,8 @@
 
 #include "harness/backend.h"
 #include "harness/faults/fault_injector.h"
-#include "harness/record/call_session.h"
-#include "harness/schedule/turn_queue.h"
+#include "harness/run/record/call_session.h"
+#include "harness/run/schedule/turn_queue.h"
 
 namespace causalcheck {
 

@@ -1,8 +1,8 @@
 #include "harness/faults/file_system_choice.h"
 
-#include "harness/backend_powers.h"
-#include "harness/plan/fault_kind.h"
-#include "harness/speaks_exec.h"
+#include "harness/store/backend_powers.h"
+#include "harness/store/speaks_exec.h"
+#include "harness/workload/plan/fault_kind.h"
 
 namespace causalcheck {
 

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "harness/backend.h"
-#include "harness/file_system.h"
-#include "harness/refusal.h"
+#include "harness/store/file_system.h"
+#include "harness/support/refusal.h"
 
 namespace causalcheck {
 

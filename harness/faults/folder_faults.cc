@@ -6,8 +6,8 @@
 
 #include "harness/faults/disk_faults.h"
 #include "harness/faults/fault_injector.h"
-#include "harness/owns_folder.h"
-#include "harness/plan/script_rules.h"
+#include "harness/store/owns_folder.h"
+#include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
 namespace {

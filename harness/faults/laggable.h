@@ -2,8 +2,8 @@
 
 #include <string_view>
 
-#include "harness/result.h"
-#include "harness/runtime.h"
+#include "harness/store/runtime.h"
+#include "harness/support/result.h"
 
 namespace causalcheck {
 

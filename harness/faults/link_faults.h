@@ -2,7 +2,7 @@
 
 #include <string_view>
 
-#include "harness/runtime.h"
+#include "harness/store/runtime.h"
 
 namespace causalcheck {
 

@@ -8,9 +8,9 @@
 #include <tuple>
 #include <utility>
 
-#include "harness/json/json_text.h"
-#include "harness/plan/long_fault.h"
-#include "harness/secrets.h"
+#include "harness/formats/json/json_text.h"
+#include "harness/support/secrets.h"
+#include "harness/workload/plan/long_fault.h"
 
 namespace causalcheck {
 namespace {

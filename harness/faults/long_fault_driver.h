@@ -12,10 +12,10 @@
 #include "harness/faults/fails_over.h"
 #include "harness/faults/fault_tally.h"
 #include "harness/faults/fault_timeline.h"
-#include "harness/plan/plan.h"
-#include "harness/record/recorder.h"
-#include "harness/refusal.h"
-#include "harness/schedule/threads_scheduler.h"
+#include "harness/run/record/recorder.h"
+#include "harness/run/schedule/threads_scheduler.h"
+#include "harness/support/refusal.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
 

@@ -3,9 +3,9 @@
 #include <chrono>
 #include <cstdint>
 
-#include "harness/backend_powers.h"
 #include "harness/faults/fails_over.h"
-#include "harness/speaks_exec.h"
+#include "harness/store/backend_powers.h"
+#include "harness/store/speaks_exec.h"
 
 namespace causalcheck {
 

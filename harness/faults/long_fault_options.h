@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "harness/backend.h"
-#include "harness/plan/plan.h"
-#include "harness/refusal.h"
+#include "harness/support/refusal.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
 

@@ -2,8 +2,8 @@
 
 #include <string_view>
 
-#include "harness/proxy/endpoint.h"
-#include "harness/result.h"
+#include "harness/faults/proxy/endpoint.h"
+#include "harness/support/result.h"
 
 namespace causalcheck {
 
@@ -22,8 +22,8 @@ class Routes {
 };
 
 /// Optional power: a backend on threads whose sessions talk to servers over TCP. It has to map what
-/// can happen to a connection to the outcomes of harness/result.h by itself, and to open another
-/// one when one is lost.
+/// can happen to a connection to the outcomes of harness/support/result.h by itself, and to open
+/// another one when one is lost.
 class Proxied {
  public:
   virtual ~Proxied() = default;

@@ -3,8 +3,8 @@
 #include <cstdint>
 
 #include "harness/faults/faulted_client.h"
-#include "harness/plan/fault_kind.h"
-#include "harness/runtime.h"
+#include "harness/store/runtime.h"
+#include "harness/workload/plan/fault_kind.h"
 
 namespace causalcheck {
 

@@ -11,9 +11,9 @@
 #include "checker/clocks/logs/log_check.h"
 #include "checker/clocks/logs/races.h"
 #include "checker/visible.h"
-#include "harness/files/text_input.h"
-#include "harness/history/history_file.h"
-#include "harness/text/words.h"
+#include "harness/formats/history/history_file.h"
+#include "harness/support/files/text_input.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck {
 namespace {

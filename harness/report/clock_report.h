@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "checker/verdict.h"
-#include "harness/history/shiviz/shiviz.h"
-#include "harness/refusal.h"
+#include "harness/formats/history/shiviz/shiviz.h"
+#include "harness/support/refusal.h"
 
 namespace causalcheck {
 

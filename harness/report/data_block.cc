@@ -12,9 +12,9 @@
 #include "checker/explain.h"
 #include "checker/timeline.h"
 #include "checker/views/explain_views.h"
-#include "harness/history/shiviz/shiviz.h"
-#include "harness/json/json_text.h"
-#include "harness/json/json_writer.h"
+#include "harness/formats/history/shiviz/shiviz.h"
+#include "harness/formats/json/json_text.h"
+#include "harness/formats/json/json_writer.h"
 #include "harness/report/conflict/conflict.h"
 #include "harness/report/conflict/window.h"
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "checker/verdict.h"
-#include "harness/history/history_file.h"
+#include "harness/formats/history/history_file.h"
 
 namespace causalcheck {
 

@@ -10,8 +10,6 @@
 #include "checker/explain.h"
 #include "checker/holdback/holdback.h"
 #include "checker/timeline.h"
-#include "harness/plan/plan_file.h"
-#include "harness/record/hold_events.h"
 #include "harness/report/calls/call_picture.h"
 #include "harness/report/calls/call_table.h"
 #include "harness/report/conflict/conflict.h"
@@ -20,7 +18,9 @@
 #include "harness/report/conflict/window.h"
 #include "harness/report/markup.h"
 #include "harness/report/page_assets.h"
-#include "harness/text/words.h"
+#include "harness/run/record/hold_events.h"
+#include "harness/support/text/words.h"
+#include "harness/workload/plan/plan_file.h"
 
 namespace causalcheck {
 namespace {

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "harness/backend.h"
-#include "harness/plan/plan.h"
-#include "harness/record/recorder.h"
 #include "harness/run/backend_calls.h"
+#include "harness/run/record/recorder.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
 

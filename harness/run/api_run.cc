@@ -8,10 +8,10 @@
 
 #include "checker/explain/explain_calls.h"
 #include "checker/model/model.h"
-#include "harness/api/offer.h"
-#include "harness/api/store_access.h"
-#include "harness/plan/script_rules.h"
 #include "harness/run/inconclusive.h"
+#include "harness/workload/plan/script_rules.h"
+#include "harness/workload/table/offer.h"
+#include "harness/workload/table/store_access.h"
 
 namespace causalcheck {
 namespace {

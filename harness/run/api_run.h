@@ -3,10 +3,10 @@
 #include <string_view>
 
 #include "checker/verdict.h"
-#include "harness/offers_api.h"
-#include "harness/plan/plan.h"
-#include "harness/record/recorder.h"
 #include "harness/run/call_outcomes.h"
+#include "harness/run/record/recorder.h"
+#include "harness/store/offers_api.h"
+#include "harness/workload/plan/plan.h"
 
 // What a run of the whole API needs beside the Replayer.
 

@@ -1,6 +1,6 @@
 #include "harness/run/backend_calls.h"
 
-#include "harness/record/call_session.h"
+#include "harness/run/record/call_session.h"
 
 namespace causalcheck {
 namespace {

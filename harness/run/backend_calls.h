@@ -13,15 +13,15 @@
 
 #include "harness/backend.h"
 #include "harness/faults/fault_injector.h"
-#include "harness/record/recorder.h"
-#include "harness/record/session_powers.h"
-#include "harness/reports_crashes.h"
 #include "harness/run/call_monitor.h"
-#include "harness/run/cascade/latency.h"
 #include "harness/run/late_listing.h"
 #include "harness/run/method_calls.h"
+#include "harness/run/record/recorder.h"
+#include "harness/run/record/session_powers.h"
 #include "harness/run/retries.h"
-#include "harness/schedule/threads_scheduler.h"
+#include "harness/run/schedule/threads_scheduler.h"
+#include "harness/store/reports_crashes.h"
+#include "harness/workload/cascade/latency.h"
 
 namespace causalcheck {
 

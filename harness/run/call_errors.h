@@ -4,7 +4,7 @@
 
 #include <string_view>
 
-#include "harness/result.h"
+#include "harness/support/result.h"
 
 namespace causalcheck {
 

@@ -4,8 +4,8 @@
 #include <chrono>
 
 #include "checker/judge/fault_overlap.h"
-#include "harness/plan/fault_kind.h"
 #include "harness/run/coverage.h"
+#include "harness/workload/plan/fault_kind.h"
 
 namespace causalcheck {
 namespace {

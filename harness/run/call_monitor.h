@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "checker/history.h"
-#include "harness/result.h"
 #include "harness/run/call_outcomes.h"
-#include "harness/runtime.h"
+#include "harness/store/runtime.h"
+#include "harness/support/result.h"
 
 namespace causalcheck {
 

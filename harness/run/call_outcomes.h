@@ -8,9 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/run/cascade/latency.h"
-#include "harness/value_shape.h"
-#include "harness/verb.h"
+#include "harness/store/value_shape.h"
+#include "harness/store/verb.h"
+#include "harness/workload/cascade/latency.h"
 
 namespace causalcheck {
 

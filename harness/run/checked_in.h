@@ -1,8 +1,8 @@
 #pragma once
 
 #include "checker/consistency.h"
-#include "harness/plan/plan.h"
-#include "harness/settings.h"
+#include "harness/store/settings.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
 

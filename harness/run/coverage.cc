@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <vector>
 
-#include "harness/backend_powers.h"
-#include "harness/run/cascade/cascade.h"
-#include "harness/speaks_exec.h"
+#include "harness/store/backend_powers.h"
+#include "harness/store/speaks_exec.h"
+#include "harness/workload/cascade/cascade.h"
 
 namespace causalcheck {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "checker/explain/model_counterexample.h"
 #include "checker/visible.h"
-#include "harness/api/offer.h"
+#include "harness/workload/table/offer.h"
 
 namespace causalcheck {
 namespace {

@@ -8,8 +8,8 @@
 
 #include "checker/explain/explain_calls.h"
 #include "checker/model/model.h"
-#include "harness/record/shaped_value.h"
 #include "harness/run/coverage.h"
+#include "harness/run/record/shaped_value.h"
 
 namespace causalcheck {
 namespace {

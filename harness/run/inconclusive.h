@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "harness/record/recorder.h"
+#include "harness/run/record/recorder.h"
 #include "harness/run/run.h"
 
 // How the result of a run that came to no proper end is amended and explained.

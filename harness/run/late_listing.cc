@@ -4,7 +4,7 @@
 #include <unordered_set>
 
 #include "checker/timeline.h"
-#include "harness/record/payload.h"
+#include "harness/run/record/payload.h"
 
 namespace causalcheck {
 

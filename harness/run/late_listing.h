@@ -7,7 +7,7 @@
 
 #include "checker/history.h"
 #include "harness/backend.h"
-#include "harness/schedule/backoff.h"
+#include "harness/run/schedule/backoff.h"
 
 namespace causalcheck {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "harness/faults/fault_injector.h"
-#include "harness/record/call_session.h"
+#include "harness/run/record/call_session.h"
 
 namespace causalcheck {
 namespace {

@@ -7,12 +7,12 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/call_variant.h"
-#include "harness/optional_methods.h"
-#include "harness/record/recorder.h"
-#include "harness/record/session_powers.h"
 #include "harness/run/call_monitor.h"
-#include "harness/schedule/scheduler.h"
+#include "harness/run/record/recorder.h"
+#include "harness/run/record/session_powers.h"
+#include "harness/run/schedule/scheduler.h"
+#include "harness/store/call_variant.h"
+#include "harness/store/optional_methods.h"
 
 namespace causalcheck {
 

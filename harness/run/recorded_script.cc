@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "checker/explain/explain_calls.h"
-#include "harness/plan/script_rules.h"
-#include "harness/record/call_groups.h"
 #include "harness/run/method_calls.h"
+#include "harness/run/record/call_groups.h"
+#include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
 namespace {

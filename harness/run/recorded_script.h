@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "checker/history.h"
-#include "harness/plan/plan.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
 

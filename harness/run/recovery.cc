@@ -9,12 +9,12 @@
 
 #include "checker/judge/fault_overlap.h"
 #include "harness/faults/fault_powers.h"
-#include "harness/owns_cluster.h"
 #include "harness/run/interrupted.h"
 #include "harness/run/retries.h"
+#include "harness/run/schedule/steady_runtime.h"
 #include "harness/run/settled_reads.h"
-#include "harness/schedule/steady_runtime.h"
-#include "harness/speaks_exec.h"
+#include "harness/store/owns_cluster.h"
+#include "harness/store/speaks_exec.h"
 
 namespace causalcheck {
 namespace {

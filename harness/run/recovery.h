@@ -7,7 +7,7 @@
 
 #include "checker/history.h"
 #include "harness/backend.h"
-#include "harness/reports_crashes.h"
+#include "harness/store/reports_crashes.h"
 
 namespace causalcheck {
 

@@ -5,14 +5,14 @@
 #include <utility>
 
 #include "harness/faults/long_fault_driver.h"
-#include "harness/json/json_text.h"
-#include "harness/plan/guide.h"
-#include "harness/plan/script_rules.h"
+#include "harness/formats/json/json_text.h"
 #include "harness/run/agreement.h"
-#include "harness/run/cascade/listed_pause.h"
 #include "harness/run/recorded_script.h"
 #include "harness/run/subscriptions.h"
-#include "harness/simulated.h"
+#include "harness/store/simulated.h"
+#include "harness/workload/cascade/listed_pause.h"
+#include "harness/workload/plan/guide.h"
+#include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
 namespace {

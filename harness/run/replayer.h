@@ -11,13 +11,13 @@
 #include "checker/history.h"
 #include "harness/backend.h"
 #include "harness/faults/fault_injector.h"
-#include "harness/plan/plan.h"
-#include "harness/record/recorder.h"
-#include "harness/record/session_powers.h"
 #include "harness/run/backend_calls.h"
-#include "harness/run/cascade/cascade.h"
+#include "harness/run/record/recorder.h"
+#include "harness/run/record/session_powers.h"
+#include "harness/run/schedule/threads_scheduler.h"
 #include "harness/run/steering.h"
-#include "harness/schedule/threads_scheduler.h"
+#include "harness/workload/cascade/cascade.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
 

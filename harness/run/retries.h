@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "harness/runtime.h"
+#include "harness/store/runtime.h"
 
 namespace causalcheck {
 

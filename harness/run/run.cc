@@ -8,19 +8,19 @@
 #include <utility>
 
 #include "harness/faults/long_fault_driver.h"
-#include "harness/plan/guide.h"
-#include "harness/plan/long_fault.h"
-#include "harness/plan/plan_file.h"
-#include "harness/plan/script_rules.h"
 #include "harness/run/api_run.h"
 #include "harness/run/checked_in.h"
 #include "harness/run/decided_calls.h"
 #include "harness/run/inconclusive.h"
 #include "harness/run/retries.h"
 #include "harness/run/run_parts.h"
-#include "harness/schedule/loop/event_loop.h"
-#include "harness/schedule/steady_runtime.h"
-#include "harness/schedule/watchdog.h"
+#include "harness/run/schedule/loop/event_loop.h"
+#include "harness/run/schedule/steady_runtime.h"
+#include "harness/run/schedule/watchdog.h"
+#include "harness/workload/plan/guide.h"
+#include "harness/workload/plan/long_fault.h"
+#include "harness/workload/plan/plan_file.h"
+#include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
 namespace {

@@ -13,14 +13,14 @@
 #include "checker/verdict.h"
 #include "harness/backend.h"
 #include "harness/faults/fault_tally.h"
-#include "harness/history/history_file.h"
-#include "harness/plan/plan.h"
-#include "harness/record/hold_events.h"
+#include "harness/formats/history/history_file.h"
 #include "harness/run/call_outcomes.h"
-#include "harness/run/cascade/cascade.h"
-#include "harness/run/cascade/latency.h"
-#include "harness/schedule/threads_scheduler.h"
-#include "harness/settings.h"
+#include "harness/run/record/hold_events.h"
+#include "harness/run/schedule/threads_scheduler.h"
+#include "harness/store/settings.h"
+#include "harness/workload/cascade/cascade.h"
+#include "harness/workload/cascade/latency.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
 

@@ -3,11 +3,11 @@
 #include <algorithm>
 
 #include "checker/model/model.h"
-#include "harness/plan/script_rules.h"
 #include "harness/run/api_run.h"
 #include "harness/run/interrupted.h"
 #include "harness/run/run_parts.h"
 #include "harness/run/settled_reads.h"
+#include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
 

@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "harness/faults/long_fault_driver.h"
-#include "harness/plan/method_knobs.h"
-#include "harness/plan/plan_file.h"
-#include "harness/plan/script_rules.h"
 #include "harness/run/recorded_script.h"
+#include "harness/workload/plan/method_knobs.h"
+#include "harness/workload/plan/plan_file.h"
+#include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
 namespace {

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "harness/faults/fault_injector.h"
-#include "harness/history/history_file.h"
-#include "harness/record/recorder.h"
-#include "harness/run/cascade/cascade.h"
+#include "harness/formats/history/history_file.h"
+#include "harness/run/record/recorder.h"
+#include "harness/workload/cascade/cascade.h"
 
 namespace causalcheck {
 

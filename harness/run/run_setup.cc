@@ -7,8 +7,8 @@
 
 #include "harness/faults/fails_over.h"
 #include "harness/faults/fault_powers.h"
-#include "harness/plan/long_fault.h"
-#include "harness/speaks_exec.h"
+#include "harness/store/speaks_exec.h"
+#include "harness/workload/plan/long_fault.h"
 
 namespace causalcheck {
 

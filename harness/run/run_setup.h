@@ -1,9 +1,9 @@
 #pragma once
 
 #include "harness/backend.h"
-#include "harness/owns_cluster.h"
-#include "harness/plan/plan.h"
 #include "harness/run/run.h"
+#include "harness/store/owns_cluster.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
 

@@ -7,10 +7,10 @@
 
 #include "checker/judge/model_report.h"
 #include "checker/model/contract.h"
-#include "harness/api/argument_draws.h"
-#include "harness/api/offer.h"
-#include "harness/plan/script_rules.h"
-#include "harness/schedule/steady_runtime.h"
+#include "harness/run/schedule/steady_runtime.h"
+#include "harness/workload/plan/script_rules.h"
+#include "harness/workload/table/argument_draws.h"
+#include "harness/workload/table/offer.h"
 
 namespace causalcheck {
 namespace {

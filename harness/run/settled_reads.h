@@ -3,9 +3,9 @@
 #include <span>
 #include <vector>
 
-#include "harness/offers_api.h"
-#include "harness/record/recorder.h"
 #include "harness/run/agreement.h"
+#include "harness/run/record/recorder.h"
+#include "harness/store/offers_api.h"
 
 namespace causalcheck {
 

@@ -8,8 +8,8 @@
 #include "harness/backend.h"
 #include "harness/faults/fault_powers.h"
 #include "harness/faults/wire/client_links.h"
-#include "harness/plan/plan.h"
-#include "harness/schedule/scheduler.h"
+#include "harness/run/schedule/scheduler.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
 

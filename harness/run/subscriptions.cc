@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "checker/judge/key_guarantees.h"
-#include "harness/record/session_powers.h"
+#include "harness/run/record/session_powers.h"
 
 namespace causalcheck {
 namespace {

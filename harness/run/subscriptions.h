@@ -1,7 +1,7 @@
 #pragma once
 
-#include "harness/plan/plan.h"
 #include "harness/run/agreement.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
 

@@ -5,8 +5,8 @@
 #include <filesystem>
 #include <string_view>
 
-#include "harness/files/files.h"
-#include "harness/record/payload.h"
+#include "harness/run/record/payload.h"
+#include "harness/support/files/files.h"
 
 namespace causalcheck {
 

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "harness/refusal.h"
+#include "harness/support/refusal.h"
 
 namespace causalcheck {
 

@@ -5,8 +5,8 @@
 #include <functional>
 #include <utility>
 
-#include "harness/plan/split_mix.h"
 #include "harness/search/surprises.h"
+#include "harness/workload/plan/split_mix.h"
 
 namespace causalcheck {
 namespace {

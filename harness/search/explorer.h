@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "checker/history.h"
-#include "harness/plan/guide.h"
-#include "harness/refusal.h"
 #include "harness/search/bookmark.h"
 #include "harness/search/sleepers.h"
 #include "harness/search/trace.h"
+#include "harness/support/refusal.h"
+#include "harness/workload/plan/guide.h"
 
 namespace causalcheck {
 

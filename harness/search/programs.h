@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/plan/program.h"
-#include "harness/refusal.h"
+#include "harness/support/refusal.h"
+#include "harness/workload/plan/program.h"
 
 namespace causalcheck {
 

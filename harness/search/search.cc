@@ -10,10 +10,10 @@
 #include <optional>
 #include <utility>
 
+#include "harness/campaign/shards/checkpoint.h"
 #include "harness/search/search_subject.h"
 #include "harness/search/searched_programs.h"
-#include "harness/shards/checkpoint.h"
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck {
 namespace {

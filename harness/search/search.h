@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "harness/campaign/campaign.h"
-#include "harness/plan/program.h"
 #include "harness/search/explorer.h"
+#include "harness/workload/plan/program.h"
 
 namespace causalcheck {
 

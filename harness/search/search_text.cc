@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "harness/search/surprises.h"
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck {
 namespace {

@@ -4,11 +4,11 @@
 #include <typeinfo>
 #include <utility>
 
-#include "harness/backend_powers.h"
-#include "harness/key_value/key_value_backend.h"
-#include "harness/object_log/object_log.h"
-#include "harness/offers_api.h"
 #include "harness/search/programs.h"
+#include "harness/store/backend_powers.h"
+#include "harness/store/key_value/key_value_backend.h"
+#include "harness/store/object_log/object_log.h"
+#include "harness/store/offers_api.h"
 
 namespace causalcheck {
 namespace {

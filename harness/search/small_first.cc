@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "harness/search/search.h"
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck {
 namespace {

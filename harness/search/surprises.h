@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "harness/plan/fault_kind.h"
+#include "harness/workload/plan/fault_kind.h"
 
 namespace causalcheck {
 

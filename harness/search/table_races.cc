@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "harness/api/argument_draws.h"
 #include "harness/search/programs.h"
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
+#include "harness/workload/table/argument_draws.h"
 
 namespace causalcheck {
 namespace {

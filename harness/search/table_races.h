@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "harness/api/api_menu.h"
-#include "harness/plan/plan.h"
-#include "harness/refusal.h"
+#include "harness/support/refusal.h"
+#include "harness/workload/plan/plan.h"
+#include "harness/workload/table/api_menu.h"
 
 namespace causalcheck {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "harness/plan/split_mix.h"
+#include "harness/workload/plan/split_mix.h"
 
 namespace causalcheck {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "checker/history.h"
-#include "harness/plan/program.h"
+#include "harness/workload/plan/program.h"
 
 namespace causalcheck {
 

@@ -12,12 +12,12 @@
 #include <vector>
 
 #include "harness/backend.h"
-#include "harness/campaign/shrink.h"
-#include "harness/key_value/key_value_backend.h"
-#include "harness/object_log/object_log.h"
 #include "harness/search/search.h"
-#include "harness/served_store.h"
-#include "harness/settings.h"
+#include "harness/shrink/shrink.h"
+#include "harness/store/key_value/key_value_backend.h"
+#include "harness/store/object_log/object_log.h"
+#include "harness/store/served_store.h"
+#include "harness/store/settings.h"
 
 namespace causalcheck {
 

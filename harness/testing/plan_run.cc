@@ -9,11 +9,11 @@
 
 #include "checker/explain.h"
 #include "checker/explain/counterexample.h"
-#include "harness/backend_powers.h"
-#include "harness/offers_api.h"
 #include "harness/run/run.h"
+#include "harness/store/backend_powers.h"
+#include "harness/store/offers_api.h"
+#include "harness/support/text/words.h"
 #include "harness/testing/table_plans.h"
-#include "harness/text/words.h"
 
 namespace causalcheck {
 namespace {

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "checker/verdict.h"
-#include "harness/plan/plan.h"
 #include "harness/testing/backend_test.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
 

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "harness/plan/plan.h"
 #include "harness/testing/gtest.h"
 #include "harness/testing/plan_run.h"
+#include "harness/workload/plan/plan.h"
 
 // RapidCheck properties over plans. Link causalcheck::rapidcheck, of the package's component
 // `rapidcheck`.

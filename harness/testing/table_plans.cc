@@ -1,6 +1,6 @@
 #include "harness/testing/table_plans.h"
 
-#include "harness/plan/split_mix.h"
+#include "harness/workload/plan/split_mix.h"
 
 namespace causalcheck {
 

@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <map>
 
-#include "harness/campaign/api/api_survey.h"
 #include "harness/run/run.h"
+#include "harness/workload/survey/api_survey.h"
 
 namespace causalcheck {
 

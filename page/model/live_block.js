@@ -1,4 +1,4 @@
-// A run as it is told record by record (harness/live/live_run.h), kept as a block of the data that a
+// A run as it is told record by record (harness/report/live/live_run.h), kept as a block of the data that a
 // report would have; and the hold-back queues.
 import { NONE } from './run.js';
 

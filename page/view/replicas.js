@@ -1,4 +1,4 @@
-// The live view of a sync engine: its replicas side by side, a row for each event (harness/documents/page.h).
+// The live view of a sync engine: its replicas side by side, a row for each event (harness/sync/page.h).
 import { h } from './dom.js';
 
 /** @param {{text: string, marks: string}[]} chips */

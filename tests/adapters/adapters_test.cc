@@ -10,7 +10,7 @@
 #include <set>
 #include <string>
 
-#include "adapters/servers/loop_disk.h"
+#include "adapters/support/servers/loop_disk.h"
 #include "tests/adapters/by_spec.h"
 
 namespace causalcheck {

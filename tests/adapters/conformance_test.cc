@@ -15,8 +15,8 @@
 #include "harness/doctor/doctor.h"
 #include "harness/doctor/examiner.h"
 #include "harness/faults/fault_powers.h"
-#include "harness/record/session_powers.h"
-#include "harness/schedule/steady_runtime.h"
+#include "harness/run/record/session_powers.h"
+#include "harness/run/schedule/steady_runtime.h"
 #include "tests/adapters/erring_front.h"
 
 namespace causalcheck {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "adapters/adapters.h"
-#include "harness/backend_powers.h"
 #include "harness/campaign/campaign.h"
+#include "harness/store/backend_powers.h"
 #include "tests/adapters/by_spec.h"
 #include "tests/adapters/far_deadline.h"
 #include "tests/adapters/loop_disk_here.h"

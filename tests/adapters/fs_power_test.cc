@@ -14,14 +14,14 @@
 #include <vector>
 
 #include "adapters/adapters.h"
-#include "adapters/fs/fs_store.h"
-#include "adapters/fs/simulated_files.h"
+#include "adapters/stores/fs/fs_store.h"
+#include "adapters/stores/fs/simulated_files.h"
 #include "checker/explain.h"
 #include "harness/backend.h"
 #include "harness/faults/fault_powers.h"
-#include "harness/plan/fault_kind.h"
-#include "harness/plan/plan.h"
 #include "harness/run/run.h"
+#include "harness/workload/plan/fault_kind.h"
+#include "harness/workload/plan/plan.h"
 #include "tests/adapters/by_spec.h"
 #include "tests/adapters/far_deadline.h"
 

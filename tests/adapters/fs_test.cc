@@ -11,7 +11,7 @@
 #include <filesystem>
 
 #include "adapters/adapters.h"
-#include "adapters/fs/fs_store.h"
+#include "adapters/stores/fs/fs_store.h"
 #include "tests/adapters/far_deadline.h"
 #include "tests/plain_runtime.h"
 #include "tests/scratch_folder.h"

@@ -3,8 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "adapters/http/http_client.h"
-#include "adapters/http/http_origin.h"
+#include "adapters/support/http/http_client.h"
+#include "adapters/support/http/http_origin.h"
 #include "tests/adapters/byte_server.h"
 #include "tests/adapters/far_deadline.h"
 

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "adapters/adapters.h"
-#include "harness/schedule/steady_runtime.h"
+#include "harness/run/schedule/steady_runtime.h"
 
 namespace causalcheck {
 

@@ -4,7 +4,7 @@
 
 #include <cstdlib>
 
-#include "adapters/servers/loop_disk.h"
+#include "adapters/support/servers/loop_disk.h"
 
 namespace causalcheck {
 

@@ -1,5 +1,5 @@
 // A disk that loses its power: what is left on it, and that nothing is left of it.
-#include "adapters/servers/loop_disk.h"
+#include "adapters/support/servers/loop_disk.h"
 
 #include <fcntl.h>
 #include <gmock/gmock.h>

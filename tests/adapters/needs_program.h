@@ -4,7 +4,7 @@
 
 #include <cstdlib>
 
-#include "adapters/servers/programs.h"
+#include "adapters/support/servers/programs.h"
 
 /// Ends the calling test when a server's program is not here: with a failure where everything has
 /// to run (CAUSALCHECK_CI), else as skipped, with the line that names the package. First in a test,

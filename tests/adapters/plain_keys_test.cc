@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "adapters/adapters.h"
-#include "harness/record/session_powers.h"
-#include "harness/schedule/steady_runtime.h"
+#include "harness/run/record/session_powers.h"
+#include "harness/run/schedule/steady_runtime.h"
 #include "tests/adapters/by_spec.h"
 #include "tests/adapters/campaign_on.h"
 #include "tests/adapters/far_deadline.h"

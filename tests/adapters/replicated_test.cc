@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "adapters/adapters.h"
-#include "harness/plan/plan.h"
 #include "harness/run/run.h"
+#include "harness/workload/plan/plan.h"
 #include "tests/adapters/troubled_store.h"
 #include "tests/plain_runtime.h"
 

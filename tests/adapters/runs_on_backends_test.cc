@@ -10,8 +10,8 @@
 #include "adapters/adapters.h"
 #include "checker/explain.h"
 #include "harness/campaign/campaign.h"
-#include "harness/plan/plan_file.h"
 #include "harness/run/run.h"
+#include "harness/workload/plan/plan_file.h"
 
 namespace causalcheck {
 namespace {

@@ -12,14 +12,14 @@
 #include <vector>
 
 #include "adapters/adapters.h"
-#include "adapters/s3/s3_listing.h"
-#include "adapters/s3/s3_probe.h"
-#include "adapters/s3/s3_settings.h"
-#include "adapters/s3/s3_store.h"
-#include "adapters/s3/sigv4.h"
-#include "adapters/servers/owner_mark.h"
-#include "harness/schedule/steady_runtime.h"
-#include "harness/server_logs.h"
+#include "adapters/stores/s3/s3_listing.h"
+#include "adapters/stores/s3/s3_probe.h"
+#include "adapters/stores/s3/s3_settings.h"
+#include "adapters/stores/s3/s3_store.h"
+#include "adapters/stores/s3/sigv4.h"
+#include "adapters/support/servers/owner_mark.h"
+#include "harness/run/schedule/steady_runtime.h"
+#include "harness/store/server_logs.h"
 #include "tests/adapters/byte_server.h"
 #include "tests/adapters/campaign_on.h"
 #include "tests/adapters/far_deadline.h"
@@ -444,7 +444,7 @@ class S3Servers : public testing::Test {
  protected:
   void SetUp() override {
     CAUSALCHECK_NEEDS_PROGRAM("node", "nodejs");
-    const std::filesystem::path npm = CAUSALCHECK_SOURCE_DIR "/adapters/servers/npm";
+    const std::filesystem::path npm = CAUSALCHECK_SOURCE_DIR "/adapters/support/servers/npm";
     const bool there = std::filesystem::exists(npm / "node_modules");
     const std::string missing = "no " + (npm / "node_modules").string() + "; scripts/setup s3";
     if (!there) {

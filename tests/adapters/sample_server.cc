@@ -1,5 +1,6 @@
-// A server for the tests of adapters/servers: listens on a port of 127.0.0.1, and so does a process
-// of its that began a session of its own, as those of PostgreSQL do. Prints "PID PID" when both do.
+// A server for the tests of adapters/support/servers: listens on a port of 127.0.0.1, and so does a
+// process of its that began a session of its own, as those of PostgreSQL do. Prints "PID PID" when
+// both do.
 //
 //   sample_server PORT PORT [ends | works | mourns]
 //

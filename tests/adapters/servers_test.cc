@@ -18,11 +18,11 @@
 #include <set>
 #include <sstream>
 
-#include "adapters/servers/child_process.h"
-#include "adapters/servers/owner_mark.h"
-#include "adapters/servers/server.h"
-#include "adapters/servers/server_folder.h"
-#include "harness/files/temporary_folder.h"
+#include "adapters/support/servers/child_process.h"
+#include "adapters/support/servers/owner_mark.h"
+#include "adapters/support/servers/server.h"
+#include "adapters/support/servers/server_folder.h"
+#include "harness/support/files/temporary_folder.h"
 #include "tests/adapters/watching.h"
 
 namespace causalcheck {

@@ -7,7 +7,7 @@
 #include <filesystem>
 
 #include "adapters/adapters.h"
-#include "harness/schedule/scheduler.h"
+#include "harness/run/schedule/scheduler.h"
 #include "tests/adapters/far_deadline.h"
 #include "tests/plain_runtime.h"
 #include "tests/scratch_folder.h"

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "harness/backend.h"
-#include "harness/record/session_powers.h"
-#include "harness/schedule/steady_runtime.h"
+#include "harness/run/record/session_powers.h"
+#include "harness/run/schedule/steady_runtime.h"
 
 namespace causalcheck {
 

@@ -23,7 +23,7 @@
 #include <vector>
 
 #include "adapters/adapters.h"
-#include "adapters/rocksdb/rocksdb_open.h"
+#include "adapters/stores/rocksdb/rocksdb_open.h"
 #include "tests/program.h"
 #include "tests/scratch_folder.h"
 #include "tests/started_program.h"

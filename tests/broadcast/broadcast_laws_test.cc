@@ -16,7 +16,7 @@
 #include "checker/holdback/delivery_rules.h"
 #include "checker/holdback/holdback.h"
 #include "checker/holdback/holdback_queue.h"
-#include "harness/plan/choices.h"
+#include "harness/workload/plan/choices.h"
 
 namespace causalcheck {
 namespace {

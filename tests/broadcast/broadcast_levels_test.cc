@@ -10,8 +10,8 @@
 #include "adapters/adapters.h"
 #include "checker/explain.h"
 #include "fixtures/bugs/broadcast_bugs.h"
-#include "harness/plan/plan.h"
 #include "harness/run/run.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
 

@@ -8,8 +8,8 @@
 #include <optional>
 #include <vector>
 
-#include "adapters/network/link.h"
-#include "adapters/network/network.h"
+#include "adapters/protocols/network/link.h"
+#include "adapters/protocols/network/network.h"
 
 namespace causalcheck {
 namespace {

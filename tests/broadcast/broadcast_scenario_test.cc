@@ -5,10 +5,10 @@
 #include <optional>
 #include <string>
 
-#include "adapters/broadcast/scenario.h"
+#include "adapters/protocols/broadcast/scenario.h"
 #include "checker/checker.h"
 #include "checker/holdback/holdback.h"
-#include "harness/history/history_file.h"
+#include "harness/formats/history/history_file.h"
 
 namespace causalcheck {
 namespace {

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "adapters/broadcast/broadcast_adapter.h"
+#include "adapters/protocols/broadcast/broadcast_adapter.h"
 #include "harness/backend.h"
 #include "tests/plain_runtime.h"
 

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "adapters/broadcast/group.h"
+#include "adapters/protocols/broadcast/group.h"
 #include "tests/broadcast/calm_group.h"
 #include "tests/plain_runtime.h"
 

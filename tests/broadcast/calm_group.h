@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "adapters/broadcast/group.h"
+#include "adapters/protocols/broadcast/group.h"
 #include "tests/plain_runtime.h"
 
 namespace causalcheck {

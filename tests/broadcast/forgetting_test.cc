@@ -8,11 +8,11 @@
 #include <vector>
 
 #include "adapters/adapters.h"
-#include "adapters/broadcast/broadcast_settings.h"
+#include "adapters/protocols/broadcast/broadcast_settings.h"
 #include "checker/explain.h"
 #include "harness/faults/fault_powers.h"
-#include "harness/plan/choices.h"
 #include "harness/run/run.h"
+#include "harness/workload/plan/choices.h"
 #include "tests/broadcast/calm_group.h"
 
 namespace causalcheck {

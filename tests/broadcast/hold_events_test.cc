@@ -1,5 +1,5 @@
 // The lines of a history file about messages that had to wait, and what they say to people.
-#include "harness/record/hold_events.h"
+#include "harness/run/record/hold_events.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 
 #include "adapters/adapters.h"
 #include "checker/holdback/holdback.h"
-#include "harness/record/payload.h"
+#include "harness/run/record/payload.h"
 #include "harness/run/run.h"
 
 namespace causalcheck {

@@ -11,10 +11,10 @@
 #include <utility>
 #include <vector>
 
-#include "adapters/network/link.h"
-#include "adapters/network/network.h"
+#include "adapters/protocols/network/link.h"
+#include "adapters/protocols/network/network.h"
 #include "checker/clocks/logs/cuts.h"
-#include "harness/plan/choices.h"
+#include "harness/workload/plan/choices.h"
 #include "tests/checker/snapshot_group.h"
 
 namespace causalcheck {

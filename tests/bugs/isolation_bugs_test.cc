@@ -9,8 +9,8 @@
 #include <string>
 
 #include "checker/explain.h"
-#include "harness/plan/plan.h"
 #include "harness/run/run.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
 namespace {

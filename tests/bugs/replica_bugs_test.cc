@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "harness/campaign/campaign.h"
-#include "harness/plan/plan.h"
 #include "harness/run/run.h"
+#include "harness/workload/plan/plan.h"
 #include "tests/untimed_shrink.h"
 
 namespace causalcheck {

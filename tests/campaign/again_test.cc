@@ -5,11 +5,11 @@
 #include <functional>
 #include <memory>
 
-#include "harness/campaign/again/look_again.h"
-#include "harness/campaign/again/series.h"
 #include "harness/campaign/campaign.h"
-#include "harness/files/files.h"
-#include "harness/files/temporary_folder.h"
+#include "harness/shrink/replay/look_again.h"
+#include "harness/shrink/replay/series.h"
+#include "harness/support/files/files.h"
+#include "harness/support/files/temporary_folder.h"
 #include "tests/toy_backend.h"
 
 namespace causalcheck {

@@ -6,9 +6,9 @@
 #include <fstream>
 #include <iterator>
 
-#include "harness/files/temporary_folder.h"
-#include "harness/plan/plan_file.h"
 #include "harness/run/run.h"
+#include "harness/support/files/temporary_folder.h"
+#include "harness/workload/plan/plan_file.h"
 #include "tests/toy_backend.h"
 
 namespace causalcheck {

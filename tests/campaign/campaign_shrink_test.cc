@@ -8,9 +8,9 @@
 
 #include "fixtures/bugs/stale_follower.h"
 #include "harness/campaign/campaign.h"
-#include "harness/files/files.h"
-#include "harness/files/temporary_folder.h"
-#include "harness/plan/plan_file.h"
+#include "harness/support/files/files.h"
+#include "harness/support/files/temporary_folder.h"
+#include "harness/workload/plan/plan_file.h"
 #include "tests/threaded_log.h"
 #include "tests/untimed_shrink.h"
 

@@ -11,10 +11,10 @@
 #include <string>
 #include <vector>
 
-#include "harness/files/files.h"
-#include "harness/files/temporary_folder.h"
-#include "harness/plan/plan_file.h"
-#include "harness/server_logs.h"
+#include "harness/store/server_logs.h"
+#include "harness/support/files/files.h"
+#include "harness/support/files/temporary_folder.h"
+#include "harness/workload/plan/plan_file.h"
 #include "tests/toy_backend.h"
 
 namespace causalcheck {

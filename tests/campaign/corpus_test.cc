@@ -12,15 +12,15 @@
 #include <string>
 #include <vector>
 
-#include "adapters/memory/memory_adapter.h"
+#include "adapters/stores/memory/memory_adapter.h"
 #include "fixtures/bugs/log_server.h"
 #include "fixtures/bugs/stale_follower.h"
-#include "harness/campaign/again/recorded.h"
 #include "harness/campaign/same_backend.h"
-#include "harness/files/files.h"
-#include "harness/files/temporary_folder.h"
-#include "harness/plan/plan_file.h"
-#include "harness/reports_crashes.h"
+#include "harness/shrink/replay/recorded.h"
+#include "harness/store/reports_crashes.h"
+#include "harness/support/files/files.h"
+#include "harness/support/files/temporary_folder.h"
+#include "harness/workload/plan/plan_file.h"
 #include "tests/threaded_log.h"
 #include "tests/untimed_shrink.h"
 

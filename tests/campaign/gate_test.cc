@@ -10,9 +10,9 @@
 #include <string>
 
 #include "harness/campaign/campaign.h"
-#include "harness/campaign/summary_text.h"
 #include "harness/faults/fault_powers.h"
-#include "harness/key_value/key_value_backend.h"
+#include "harness/report/summary/summary_text.h"
+#include "harness/store/key_value/key_value_backend.h"
 #include "tests/toy_backend.h"
 
 namespace causalcheck {

@@ -1,4 +1,4 @@
-#include "harness/campaign/scripts/guesses.h"
+#include "harness/shrink/scripts/guesses.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

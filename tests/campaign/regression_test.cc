@@ -4,8 +4,8 @@
 
 #include <string>
 
-#include "harness/campaign/regression/test_source.h"
-#include "harness/text/shell_word.h"
+#include "harness/report/regression/test_source.h"
+#include "harness/support/text/shell_word.h"
 #include "tests/program.h"
 #include "tests/scratch_folder.h"
 

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "harness/campaign/run_facts.h"
-#include "harness/files/files.h"
-#include "harness/files/temporary_folder.h"
+#include "harness/support/files/files.h"
+#include "harness/support/files/temporary_folder.h"
 
 namespace causalcheck {
 namespace {

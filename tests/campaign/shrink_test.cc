@@ -1,4 +1,4 @@
-#include "harness/campaign/shrink.h"
+#include "harness/shrink/shrink.h"
 
 #include <gtest/gtest.h>
 
@@ -15,8 +15,8 @@
 
 #include "fixtures/bugs/planted_bug.h"
 #include "fixtures/bugs/stale_follower.h"
-#include "harness/campaign/shrinker.h"
-#include "harness/plan/plan_file.h"
+#include "harness/shrink/shrinker.h"
+#include "harness/workload/plan/plan_file.h"
 #include "tests/toy_backend.h"
 #include "tests/untimed_shrink.h"
 

@@ -1,5 +1,5 @@
 // Whether a failure on threads is made to come back.
-#include "harness/campaign/again/steady.h"
+#include "harness/shrink/replay/steady.h"
 
 #include <gtest/gtest.h>
 
@@ -10,9 +10,9 @@
 #include <utility>
 
 #include "checker/checker.h"
-#include "harness/campaign/again/delays.h"
 #include "harness/faults/laggable.h"
-#include "harness/plan/plan_file.h"
+#include "harness/shrink/replay/delays.h"
+#include "harness/workload/plan/plan_file.h"
 #include "tests/threaded_log.h"
 
 namespace causalcheck {

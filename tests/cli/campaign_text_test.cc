@@ -7,11 +7,11 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "harness/campaign/broken_text.h"
 #include "harness/cli/print/campaign_page.h"
 #include "harness/cli/print/json/campaign_json.h"
 #include "harness/cli/print/junit.h"
 #include "harness/cli/print/prometheus.h"
+#include "harness/report/summary/broken_text.h"
 
 namespace causalcheck::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/files/files.h"
+#include "harness/support/files/files.h"
 #include "tests/cli/program_test.h"
 
 namespace causalcheck {

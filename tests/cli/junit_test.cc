@@ -10,8 +10,8 @@
 #include <set>
 #include <string>
 
-#include "harness/campaign/shrink.h"
 #include "harness/report/annotation.h"
+#include "harness/shrink/shrink.h"
 #include "tests/toy_backend.h"
 
 namespace causalcheck::cli {

@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "adapters/memory/memory_store.h"
+#include "adapters/stores/memory/memory_store.h"
 #include "harness/campaign/campaign.h"
-#include "harness/key_value/key_value_backend.h"
-#include "harness/object_log/object_log.h"
+#include "harness/store/key_value/key_value_backend.h"
+#include "harness/store/object_log/object_log.h"
 #include "tests/doctor/sick_backend.h"
 #include "tests/tcp_log.h"
 

@@ -1,5 +1,5 @@
-// What harness/runtime.h promises a backend, wherever the product calls one: in the conformance
-// kit, while it fuzzes, shrinks and replays.
+// What harness/store/runtime.h promises a backend, wherever the product calls one: in the
+// conformance kit, while it fuzzes, shrinks and replays.
 #include <gtest/gtest.h>
 
 #include <map>
@@ -8,12 +8,12 @@
 #include <string>
 #include <utility>
 
-#include "adapters/memory/memory_store.h"
+#include "adapters/stores/memory/memory_store.h"
 #include "harness/campaign/campaign.h"
 #include "harness/doctor/doctor.h"
-#include "harness/object_log/object_log.h"
 #include "harness/run/run.h"
-#include "harness/runtime.h"
+#include "harness/store/object_log/object_log.h"
+#include "harness/store/runtime.h"
 
 namespace causalcheck {
 namespace {

@@ -5,9 +5,9 @@
 #include <cstdlib>
 
 #include "fixtures/sync/sync_bugs.h"
-#include "harness/documents/files.h"
-#include "harness/documents/run.h"
-#include "harness/plan/choices.h"
+#include "harness/sync/files.h"
+#include "harness/sync/run.h"
+#include "harness/workload/plan/choices.h"
 #include "tests/documents/literal_judge.h"
 
 namespace causalcheck::documents {

@@ -4,8 +4,8 @@
 #include <sstream>
 
 #include "checker/documents/judge.h"
-#include "harness/documents/explain.h"
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
+#include "harness/sync/explain.h"
 #include "tests/documents/literal_judge.h"
 
 namespace causalcheck::documents {

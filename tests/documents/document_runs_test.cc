@@ -3,10 +3,10 @@
 #include <gtest/gtest.h>
 
 #include "fixtures/sync/sync_bugs.h"
-#include "harness/documents/campaign.h"
-#include "harness/documents/explain.h"
-#include "harness/documents/files.h"
-#include "harness/documents/page.h"
+#include "harness/sync/campaign.h"
+#include "harness/sync/explain.h"
+#include "harness/sync/files.h"
+#include "harness/sync/page.h"
 #include "tests/scratch_folder.h"
 
 namespace causalcheck::documents {

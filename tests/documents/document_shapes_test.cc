@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "checker/documents/judge.h"
-#include "harness/documents/explain.h"
-#include "harness/documents/files.h"
+#include "harness/sync/explain.h"
+#include "harness/sync/files.h"
 #include "tests/scratch_folder.h"
 
 namespace causalcheck::documents {

@@ -4,7 +4,7 @@
 #include <fstream>
 #include <string>
 
-#include "harness/files/temporary_folder.h"
+#include "harness/support/files/temporary_folder.h"
 #include "tests/exec/fuzz_exec.h"
 
 namespace causalcheck {

@@ -7,9 +7,9 @@
 #include <iterator>
 #include <string>
 
-#include "adapters/exec/exec_channel.h"
-#include "adapters/exec/exec_protocol.h"
-#include "harness/files/temporary_folder.h"
+#include "adapters/hosts/exec/exec_channel.h"
+#include "adapters/hosts/exec/exec_protocol.h"
+#include "harness/support/files/temporary_folder.h"
 #include "tests/exec/fuzz_exec.h"
 
 namespace causalcheck {

@@ -1,6 +1,6 @@
 // The child's side of the exec protocol, line by line. The other side is tested by whatever runs in
 // a child.
-#include "adapters/exec/exec_server.h"
+#include "adapters/hosts/exec/exec_server.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

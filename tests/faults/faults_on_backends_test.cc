@@ -9,13 +9,13 @@
 #include <vector>
 
 #include "adapters/adapters.h"
-#include "adapters/broadcast/broadcast_backend.h"
-#include "adapters/memory/memory_store.h"
+#include "adapters/protocols/broadcast/broadcast_backend.h"
+#include "adapters/stores/memory/memory_store.h"
 #include "harness/campaign/campaign.h"
-#include "harness/campaign/shrink.h"
 #include "harness/faults/fault_powers.h"
-#include "harness/object_log/object_log.h"
 #include "harness/run/run.h"
+#include "harness/shrink/shrink.h"
+#include "harness/store/object_log/object_log.h"
 #include "tests/toy_backend.h"
 #include "tests/untimed_shrink.h"
 

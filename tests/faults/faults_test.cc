@@ -10,9 +10,9 @@
 #include "harness/campaign/campaign.h"
 #include "harness/faults/fault_powers.h"
 #include "harness/faults/fault_tally.h"
-#include "harness/history/history_file.h"
-#include "harness/plan/fault_kind.h"
+#include "harness/formats/history/history_file.h"
 #include "harness/run/run.h"
+#include "harness/workload/plan/fault_kind.h"
 #include "tests/toy_backend.h"
 
 namespace causalcheck {

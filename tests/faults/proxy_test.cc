@@ -14,9 +14,9 @@
 #include <thread>
 #include <vector>
 
-#include "harness/proxy/endpoint.h"
-#include "harness/proxy/lane.h"
-#include "harness/proxy/tcp_proxy.h"
+#include "harness/faults/proxy/endpoint.h"
+#include "harness/faults/proxy/lane.h"
+#include "harness/faults/proxy/tcp_proxy.h"
 #include "tests/tcp_peer.h"
 
 namespace causalcheck {

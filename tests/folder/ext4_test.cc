@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "adapters/servers/loop_disk.h"
+#include "adapters/support/servers/loop_disk.h"
 #include "tests/folder/file_idioms.h"
 #include "tests/folder/watched_child.h"
 

@@ -25,9 +25,9 @@
 #include <vector>
 
 #include "adapters/folder/folder_store.h"
-#include "harness/files/file_descriptor.h"
-#include "harness/files/temporary_folder.h"
-#include "harness/schedule/steady_runtime.h"
+#include "harness/run/schedule/steady_runtime.h"
+#include "harness/support/files/file_descriptor.h"
+#include "harness/support/files/temporary_folder.h"
 
 namespace causalcheck {
 namespace {

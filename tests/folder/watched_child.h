@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "adapters/disk/watched_folder.h"
+#include "adapters/hosts/disk/watched_folder.h"
 #include "tests/scratch_folder.h"
 
 namespace causalcheck {

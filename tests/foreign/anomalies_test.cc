@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "checker/keys/judge.h"
-#include "harness/foreign/foreign_history.h"
+#include "harness/formats/foreign/foreign_history.h"
 
 namespace causalcheck::foreign {
 namespace {

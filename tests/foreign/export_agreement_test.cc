@@ -11,7 +11,7 @@
 
 #include "checker/keys/judge.h"
 #include "fixtures/bugs/planted_bug.h"
-#include "harness/foreign/export.h"
+#include "harness/formats/foreign/export.h"
 #include "harness/run/run.h"
 
 namespace causalcheck::foreign {

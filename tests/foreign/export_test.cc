@@ -1,4 +1,4 @@
-#include "harness/foreign/export.h"
+#include "harness/formats/foreign/export.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -6,7 +6,7 @@
 #include <string>
 
 #include "checker/keys/judge.h"
-#include "harness/history/history_file.h"
+#include "harness/formats/history/history_file.h"
 #include "tests/foreign/told.h"
 
 namespace causalcheck::foreign {

@@ -1,4 +1,4 @@
-#include "harness/foreign/foreign_history.h"
+#include "harness/formats/foreign/foreign_history.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

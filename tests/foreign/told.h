@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "harness/foreign/foreign_history.h"
+#include "harness/formats/foreign/foreign_history.h"
 
 namespace causalcheck::foreign {
 

@@ -1,4 +1,4 @@
-#include "harness/backend_url.h"
+#include "harness/store/backend_url.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,7 +7,7 @@
 #include <stdexcept>
 #include <string>
 
-#include "harness/adapter_kind.h"
+#include "harness/store/adapter_kind.h"
 
 namespace causalcheck {
 namespace {

@@ -1,4 +1,4 @@
-#include "harness/files/files.h"
+#include "harness/support/files/files.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "harness/record/payload.h"
+#include "harness/run/record/payload.h"
 #include "tests/history_of.h"
 
 namespace causalcheck {

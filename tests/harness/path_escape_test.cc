@@ -1,4 +1,4 @@
-#include "harness/text/path_escape.h"
+#include "harness/support/text/path_escape.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "harness/result.h"
+#include "harness/support/result.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

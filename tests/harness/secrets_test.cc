@@ -1,4 +1,4 @@
-#include "harness/secrets.h"
+#include "harness/support/secrets.h"
 
 #include <gtest/gtest.h>
 

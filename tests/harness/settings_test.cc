@@ -1,4 +1,4 @@
-#include "harness/settings.h"
+#include "harness/store/settings.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

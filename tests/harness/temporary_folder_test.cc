@@ -1,4 +1,4 @@
-#include "harness/files/temporary_folder.h"
+#include "harness/support/files/temporary_folder.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "harness/files/text_input.h"
+#include "harness/support/files/text_input.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

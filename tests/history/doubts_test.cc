@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "checker/checker.h"
-#include "harness/history/history_file.h"
-#include "harness/history/json/member_slips.h"
+#include "harness/formats/history/history_file.h"
+#include "harness/formats/history/json/member_slips.h"
 
 namespace causalcheck {
 namespace {

@@ -16,9 +16,9 @@
 
 #include "checker/checker.h"
 #include "checker/declaration.h"
-#include "harness/files/files.h"
-#include "harness/history/history_file.h"
-#include "harness/settings.h"
+#include "harness/formats/history/history_file.h"
+#include "harness/store/settings.h"
+#include "harness/support/files/files.h"
 
 namespace causalcheck {
 namespace {

@@ -1,4 +1,4 @@
-#include "harness/history/history_file.h"
+#include "harness/formats/history/history_file.h"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -9,8 +9,8 @@
 #include <sstream>
 #include <string>
 
-#include "harness/history/call_lines.h"
-#include "harness/json/json_text.h"
+#include "harness/formats/history/call_lines.h"
+#include "harness/formats/json/json_text.h"
 
 namespace causalcheck {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/history/history_file.h"
+#include "harness/formats/history/history_file.h"
 #include "tests/scratch_folder.h"
 
 namespace causalcheck {

@@ -1,7 +1,7 @@
 // Logs in ShiViz's format: what is read, what is refused and where, and what is said of their
 // clocks.
 
-#include "harness/history/shiviz/shiviz.h"
+#include "harness/formats/history/shiviz/shiviz.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -14,8 +14,8 @@
 
 #include "checker/clocks/logs/history_clocks.h"
 #include "checker/clocks/logs/races.h"
-#include "harness/history/history_file.h"
-#include "harness/history/shiviz/shiviz_expression.h"
+#include "harness/formats/history/history_file.h"
+#include "harness/formats/history/shiviz/shiviz_expression.h"
 #include "harness/report/clock_report.h"
 #include "tests/checker/clock_run.h"
 #include "tests/history/log_fixture.h"

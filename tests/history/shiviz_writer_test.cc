@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "checker/clocks/logs/history_clocks.h"
-#include "harness/history/shiviz/shiviz.h"
+#include "harness/formats/history/shiviz/shiviz.h"
 #include "harness/report/clock_report.h"
 #include "tests/checker/clock_run.h"
 #include "tests/history/log_fixture.h"

@@ -9,10 +9,10 @@
 #include <utility>
 #include <vector>
 
-#include "harness/key_value/key_value_backend.h"
-#include "harness/plan/plan_file.h"
-#include "harness/plan/variety.h"
 #include "harness/run/run.h"
+#include "harness/store/key_value/key_value_backend.h"
+#include "harness/workload/plan/plan_file.h"
+#include "harness/workload/plan/variety.h"
 
 namespace causalcheck {
 namespace {

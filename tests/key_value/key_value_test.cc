@@ -7,14 +7,14 @@
 #include <string>
 #include <vector>
 
-#include "adapters/memory/memory_values.h"
+#include "adapters/stores/memory/memory_values.h"
 #include "harness/campaign/campaign.h"
 #include "harness/doctor/doctor.h"
 #include "harness/faults/fault_powers.h"
-#include "harness/key_value/key_value_backend.h"
 #include "harness/key_value_transactions.h"
-#include "harness/record/checked_backend.h"
-#include "harness/record/session_powers.h"
+#include "harness/run/record/checked_backend.h"
+#include "harness/run/record/session_powers.h"
+#include "harness/store/key_value/key_value_backend.h"
 #include "harness/testing/backend_test.h"
 #include "tests/plain_runtime.h"
 

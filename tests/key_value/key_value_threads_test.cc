@@ -7,11 +7,11 @@
 #include <utility>
 #include <vector>
 
-#include "adapters/fs/fs_values.h"
-#include "adapters/memory/memory_values.h"
-#include "harness/key_value/key_value_backend.h"
-#include "harness/record/checked_backend.h"
-#include "harness/schedule/steady_runtime.h"
+#include "adapters/stores/fs/fs_values.h"
+#include "adapters/stores/memory/memory_values.h"
+#include "harness/run/record/checked_backend.h"
+#include "harness/run/schedule/steady_runtime.h"
+#include "harness/store/key_value/key_value_backend.h"
 #include "tests/scratch_folder.h"
 
 namespace causalcheck {

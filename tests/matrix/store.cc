@@ -12,10 +12,10 @@
 
 #include "adapters/folder/folder_store.h"
 #include "checker/invocation.h"
-#include "harness/files/files.h"
-#include "harness/json/json_datum.h"
-#include "harness/plan/fault_kind.h"
+#include "harness/formats/json/json_datum.h"
+#include "harness/support/files/files.h"
 #include "harness/testing/backend_test.h"
+#include "harness/workload/plan/fault_kind.h"
 
 namespace causalcheck {
 namespace {

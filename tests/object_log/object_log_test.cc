@@ -1,12 +1,12 @@
-#include "harness/object_log/object_log.h"
+#include "harness/store/object_log/object_log.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <set>
 
-#include "harness/object_log/object_format.h"
-#include "harness/schedule/scheduler.h"
+#include "harness/run/schedule/scheduler.h"
+#include "harness/store/object_log/object_format.h"
 #include "tests/plain_runtime.h"
 #include "tests/scripted_store.h"
 

@@ -4,10 +4,10 @@
 #include <set>
 #include <thread>
 
-#include "adapters/memory/memory_store.h"
-#include "harness/object_log/object_log.h"
-#include "harness/record/checked_backend.h"
-#include "harness/schedule/steady_runtime.h"
+#include "adapters/stores/memory/memory_store.h"
+#include "harness/run/record/checked_backend.h"
+#include "harness/run/schedule/steady_runtime.h"
+#include "harness/store/object_log/object_log.h"
 
 namespace causalcheck {
 namespace {

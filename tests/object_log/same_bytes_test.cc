@@ -1,7 +1,7 @@
 // A seed means the same run with g++ and clang, which both run this, and changes only on purpose.
 #include <gtest/gtest.h>
 
-#include "adapters/memory/memory_adapter.h"
+#include "adapters/stores/memory/memory_adapter.h"
 #include "harness/run/run.h"
 
 namespace causalcheck {

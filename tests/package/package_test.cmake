@@ -4,7 +4,7 @@ include(${CMAKE_CURRENT_LIST_DIR}/install.cmake)
 # Exactly the listed headers are installed, and the old paths of those that moved.
 set(root ${SOURCE}/../..)
 file(STRINGS ${root}/cmake/installed_headers.txt listed REGEX "^[^#]")
-file(GLOB moves ${root}/*/moved_headers.txt)
+file(GLOB moves ${root}/harness/compat/moved_*.txt)
 foreach(list IN LISTS moves)
   file(STRINGS ${list} old_paths)
   list(TRANSFORM old_paths REPLACE " .*" "")

@@ -21,12 +21,12 @@
 #include "checker/holdback/holdback.h"
 #include "checker/shorthand/shorthand.h"
 #include "checker/timeline.h"
-#include "harness/files/files.h"
-#include "harness/history/history_file.h"
-#include "harness/live/live_run.h"
+#include "harness/formats/history/history_file.h"
 #include "harness/report/data_block.h"
 #include "harness/report/html_report.h"
-#include "harness/settings.h"
+#include "harness/report/live/live_run.h"
+#include "harness/store/settings.h"
+#include "harness/support/files/files.h"
 #include "tests/reference/random_history.h"
 
 namespace causalcheck {

@@ -1,4 +1,4 @@
-#include "harness/plan/plan_file.h"
+#include "harness/workload/plan/plan_file.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "harness/plan/plan.h"
+#include "harness/workload/plan/plan.h"
 
 #include <gtest/gtest.h>
 

@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "harness/campaign/corpus.h"
-#include "harness/documents/files.h"
-#include "harness/files/files.h"
-#include "harness/history/history_file.h"
-#include "harness/plan/plan_file.h"
+#include "harness/formats/history/history_file.h"
+#include "harness/support/files/files.h"
+#include "harness/sync/files.h"
+#include "harness/workload/plan/plan_file.h"
 
 namespace causalcheck {
 namespace {

@@ -12,15 +12,15 @@
 #include "checker/explain.h"
 #include "checker/holdback/holdback.h"
 #include "checker/timeline.h"
-#include "harness/campaign/shrink.h"
-#include "harness/files/files.h"
-#include "harness/history/history_file.h"
+#include "harness/formats/history/history_file.h"
 #include "harness/report/conflict/conflict.h"
 #include "harness/report/conflict/conflict_svg.h"
 #include "harness/report/conflict/conflict_text.h"
 #include "harness/report/data_block.h"
 #include "harness/report/html_report.h"
 #include "harness/report/markup.h"
+#include "harness/shrink/shrink.h"
+#include "harness/support/files/files.h"
 #include "tests/history_of.h"
 
 namespace causalcheck {

@@ -1,4 +1,4 @@
-#include "harness/run/cascade/cascade.h"
+#include "harness/workload/cascade/cascade.h"
 
 #include <gtest/gtest.h>
 

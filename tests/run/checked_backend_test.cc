@@ -1,4 +1,4 @@
-#include "harness/record/checked_backend.h"
+#include "harness/run/record/checked_backend.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

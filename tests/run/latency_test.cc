@@ -1,11 +1,11 @@
-#include "harness/run/cascade/latency.h"
+#include "harness/workload/cascade/latency.h"
 
 #include <gtest/gtest.h>
 
 #include <utility>
 #include <vector>
 
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck {
 namespace {

@@ -1,4 +1,4 @@
-#include "harness/record/payload.h"
+#include "harness/run/record/payload.h"
 
 #include <gtest/gtest.h>
 

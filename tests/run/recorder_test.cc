@@ -1,4 +1,4 @@
-#include "harness/record/recorder.h"
+#include "harness/run/record/recorder.h"
 
 #include <gtest/gtest.h>
 

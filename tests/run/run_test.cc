@@ -7,8 +7,8 @@
 #include <stdexcept>
 #include <string>
 
-#include "harness/plan/plan_file.h"
-#include "harness/reports_crashes.h"
+#include "harness/store/reports_crashes.h"
+#include "harness/workload/plan/plan_file.h"
 #include "tests/toy_backend.h"
 
 namespace causalcheck {

@@ -7,10 +7,10 @@
 #include "adapters/adapters.h"
 #include "checker/checker.h"
 #include "checker/explain.h"
-#include "harness/campaign/shrink.h"
-#include "harness/history/history_file.h"
-#include "harness/plan/plan_file.h"
+#include "harness/formats/history/history_file.h"
 #include "harness/run/run.h"
+#include "harness/shrink/shrink.h"
+#include "harness/workload/plan/plan_file.h"
 #include "tests/untimed_shrink.h"
 
 namespace causalcheck {

@@ -1,4 +1,4 @@
-#include "harness/schedule/loop/event_loop.h"
+#include "harness/run/schedule/loop/event_loop.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>
@@ -8,7 +8,7 @@
 #include <string>
 #include <thread>
 
-#include "harness/schedule/threads_scheduler.h"
+#include "harness/run/schedule/threads_scheduler.h"
 
 namespace causalcheck {
 namespace {

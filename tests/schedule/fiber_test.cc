@@ -1,4 +1,4 @@
-#include "harness/schedule/fiber.h"
+#include "harness/run/schedule/fiber.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/schedule/scheduler.h"
+#include "harness/run/schedule/scheduler.h"
 
 namespace causalcheck {
 namespace {

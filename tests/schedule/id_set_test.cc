@@ -1,4 +1,4 @@
-#include "harness/schedule/picking/id_set.h"
+#include "harness/run/schedule/picking/id_set.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

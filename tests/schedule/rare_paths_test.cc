@@ -1,4 +1,4 @@
-#include "harness/schedule/picking/rare_paths.h"
+#include "harness/run/schedule/picking/rare_paths.h"
 
 #include <gtest/gtest.h>
 

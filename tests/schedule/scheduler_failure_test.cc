@@ -7,7 +7,7 @@
 #include <stdexcept>
 #include <string>
 
-#include "harness/schedule/scheduler.h"
+#include "harness/run/schedule/scheduler.h"
 
 namespace causalcheck {
 namespace {

@@ -1,4 +1,4 @@
-#include "harness/schedule/scheduler.h"
+#include "harness/run/schedule/scheduler.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

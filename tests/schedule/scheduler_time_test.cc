@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/schedule/scheduler.h"
+#include "harness/run/schedule/scheduler.h"
 
 namespace causalcheck {
 namespace {

@@ -1,4 +1,4 @@
-#include "harness/schedule/threads_scheduler.h"
+#include "harness/run/schedule/threads_scheduler.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "harness/schedule/turn_queue.h"
+#include "harness/run/schedule/turn_queue.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,8 +7,8 @@
 #include <thread>
 #include <vector>
 
-#include "harness/schedule/scheduler.h"
-#include "harness/schedule/steady_runtime.h"
+#include "harness/run/schedule/scheduler.h"
+#include "harness/run/schedule/steady_runtime.h"
 #include "tests/plain_runtime.h"
 
 namespace causalcheck {

@@ -1,4 +1,4 @@
-#include "harness/schedule/watchdog.h"
+#include "harness/run/schedule/watchdog.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,7 +9,7 @@
 #include <thread>
 #include <vector>
 
-#include "harness/schedule/scheduler.h"
+#include "harness/run/schedule/scheduler.h"
 
 namespace causalcheck {
 namespace {

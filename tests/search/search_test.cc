@@ -12,10 +12,10 @@
 
 #include "adapters/adapters.h"
 #include "fixtures/bugs/planted_bug.h"
-#include "harness/plan/plan_file.h"
 #include "harness/search/search_text.h"
 #include "harness/search/small_first.h"
 #include "harness/testing/backend_test.h"
+#include "harness/workload/plan/plan_file.h"
 #include "tests/scratch_folder.h"
 
 namespace causalcheck {

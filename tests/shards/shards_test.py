@@ -157,7 +157,7 @@ class SharedCorpus(ProgramTest):
         self.share("corpus")
 
     def test_a_bucket_loses_nothing(self) -> None:
-        s3rver = SOURCE / "adapters/servers/npm/node_modules/s3rver/bin/s3rver.js"
+        s3rver = SOURCE / "adapters/support/servers/npm/node_modules/s3rver/bin/s3rver.js"
         self.needs(s3rver.exists(), "s3rver")
         port = free_port()
         self.sh("mkdir data")

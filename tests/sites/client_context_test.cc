@@ -1,5 +1,5 @@
 // What a client depends on: all of it by key, and the writes that nothing else covers.
-#include "adapters/sites/client_context.h"
+#include "adapters/protocols/sites/client_context.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

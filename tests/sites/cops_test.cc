@@ -11,7 +11,7 @@
 
 #include "adapters/adapters.h"
 #include "harness/backend.h"
-#include "harness/record/hold_events.h"
+#include "harness/run/record/hold_events.h"
 #include "harness/transactions.h"
 #include "tests/sites/scripted_runtime.h"
 

@@ -1,6 +1,6 @@
 // Messages between the nodes of a simulated store: none is lost for good, and what is cut off or
 // slowed down goes on afterwards.
-#include "adapters/network/courier.h"
+#include "adapters/protocols/network/courier.h"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@
 #include <optional>
 #include <set>
 
-#include "harness/plan/choices.h"
+#include "harness/workload/plan/choices.h"
 #include "tests/sites/scripted_runtime.h"
 
 namespace causalcheck {

@@ -5,7 +5,7 @@
 #include <deque>
 #include <functional>
 
-#include "harness/runtime.h"
+#include "harness/store/runtime.h"
 
 namespace causalcheck {
 

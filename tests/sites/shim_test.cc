@@ -1,5 +1,5 @@
 // The shim for real stores: step by step, and over Redis replicas.
-#include "adapters/bolt_on/shim.h"
+#include "adapters/protocols/bolt_on/shim.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

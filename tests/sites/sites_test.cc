@@ -9,8 +9,8 @@
 
 #include "adapters/adapters.h"
 #include "checker/keys/judge.h"
-#include "harness/plan/plan.h"
 #include "harness/run/run.h"
+#include "harness/workload/plan/plan.h"
 #include "tests/adapters/troubled_store.h"
 #include "tests/plain_runtime.h"
 #include "tests/sites/keyed_run.h"

@@ -24,12 +24,13 @@ def read_includes():
 
 INCLUDES = read_includes()
 INSTALLED = set(lines_of("cmake/installed_headers.txt"))
-MOVED = dict(line.split() for path in ROOT.glob("*/moved_headers.txt") for line in lines_of(path))
-LAYERS = {folder: rank for rank, line in enumerate(lines_of("tests/tidy/layers.txt")) for folder in line.split()}
+MOVED = dict(line.split() for path in ROOT.glob("harness/compat/moved_*.txt") for line in lines_of(path))
+LAYERS = {layer: rank for rank, line in enumerate(lines_of("tests/tidy/layers.txt")) for layer in line.split()}
+FOLDERS = {folder: layer for layer in LAYERS for folder in layer.split("+")}
 
 
 def layer_of(file):
-    return next(str(folder) for folder in pathlib.PurePath(file).parents if str(folder) in LAYERS)
+    return next(FOLDERS[str(folder)] for folder in pathlib.PurePath(file).parents if str(folder) in FOLDERS)
 
 
 def upward_includes(includes):
@@ -71,15 +72,18 @@ class Layers(unittest.TestCase):
         self.assertEqual(upward_includes(INCLUDES), [], "tests/tidy/layers.txt has the order of the folders")
 
     def test_every_folder_has_a_layer(self):
-        folders = {"/".join(pathlib.PurePath(file).parent.parts[:2]) for file in INCLUDES}
-        self.assertEqual(folders ^ LAYERS.keys(), set(), "update tests/tidy/layers.txt")
+        folders = {pathlib.PurePath(file).parent for file in INCLUDES}
+        # A top folder does not stand for those below it.
+        unlisted = [one for one in folders if not any(str(above) in FOLDERS for above in (one, *one.parents[:-2]))]
+        self.assertEqual(unlisted, [], "update tests/tidy/layers.txt")
+        self.assertEqual(FOLDERS.keys() - set(map(str, folders)), set())
 
     def test_a_planted_upward_include_is_found(self):
         for file, name in [
-            ("harness/plan/plan.cc", "harness/run/run.h"),
-            ("harness/run/cascade/cascade.cc", "harness/campaign/again/series.h"),
+            ("harness/workload/plan/plan.cc", "harness/run/run.h"),
+            ("harness/workload/cascade/cascade.cc", "harness/shrink/replay/series.h"),
             ("harness/campaign/campaign.cc", "adapters/adapters.h"),
             ("checker/keys/judge.cc", "checker/judge/checker_impl.h"),
-            ("adapters/redis/redis_adapter.cc", "adapters/etcd/etcd_adapter.h"),
+            ("adapters/stores/redis/redis_adapter.cc", "adapters/stores/etcd/etcd_adapter.h"),
         ]:
             self.assertIn((file, name), upward_includes({**INCLUDES, file: [name]}))

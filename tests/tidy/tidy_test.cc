@@ -67,14 +67,15 @@ TEST(Tidy, NothingThatASeedDoesNotFixDecidesARun) {
           // accepted, and names that no other run has. cpp_source.cc has the text of generated
           // tests, and no such call.
           Banned{"std::random_device",
-                 "harness/run/fresh_name.cc, harness/campaign/regression/cpp_source.cc"},
+                 "harness/run/fresh_name.cc, harness/report/regression/cpp_source.cc"},
           Banned{"_distribution<", ""}, Banned{"std::mt19937", ""}, Banned{"std::rand(", ""},
           Banned{"system_clock",
                  "harness/run/run.cc, harness/run/fresh_name.cc, harness/campaign/run_facts.cc, "
                  "harness/campaign/known/known_failures.cc"},
-          Banned{"std::this_thread::sleep",
-                 "harness/schedule/threads_scheduler.cc, harness/schedule/steady_runtime.h, "
-                 "harness/cli/commands/cmd_proxy.cc, harness/campaign/regression/cpp_source.cc"}}) {
+          Banned{
+              "std::this_thread::sleep",
+              "harness/run/schedule/threads_scheduler.cc, harness/run/schedule/steady_runtime.h, "
+              "harness/cli/commands/cmd_proxy.cc, harness/report/regression/cpp_source.cc"}}) {
       // Tests and benchmarks may sleep and measure; a run may not.
       const bool product = !line.file.starts_with("tests/") && !line.file.starts_with("bench/");
       EXPECT_FALSE(product && line.has(banned.what) &&

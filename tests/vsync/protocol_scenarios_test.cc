@@ -5,10 +5,10 @@
 #include <chrono>
 #include <string>
 
-#include "adapters/scenarios/play.h"
+#include "adapters/protocols/scenarios/play.h"
 #include "checker/checker.h"
 #include "checker/explain.h"
-#include "harness/plan/choices.h"
+#include "harness/workload/plan/choices.h"
 
 namespace causalcheck {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "checker/checker.h"
 #include "checker/explain.h"
-#include "harness/history/history_file.h"
+#include "harness/formats/history/history_file.h"
 #include "tests/reference/reference_checker.h"
 
 namespace causalcheck {

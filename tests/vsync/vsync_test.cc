@@ -5,13 +5,13 @@
 #include <map>
 #include <string>
 
-#include "adapters/vsync/vsync_adapter.h"
-#include "adapters/vsync/vsync_backend.h"
+#include "adapters/protocols/vsync/vsync_adapter.h"
+#include "adapters/protocols/vsync/vsync_backend.h"
 #include "checker/explain.h"
 #include "harness/campaign/campaign_summary.h"
 #include "harness/faults/fault_powers.h"
-#include "harness/plan/choices.h"
 #include "harness/run/run.h"
+#include "harness/workload/plan/choices.h"
 #include "tests/reference/reference_checker.h"
 
 namespace causalcheck {

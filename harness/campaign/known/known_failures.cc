@@ -10,7 +10,7 @@
 
 #include "checker/explain.h"
 #include "checker/visible.h"
-#include "harness/files/text_input.h"
+#include "harness/support/files/text_input.h"
 
 namespace causalcheck {
 namespace {

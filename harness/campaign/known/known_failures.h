@@ -8,7 +8,7 @@
 
 #include "checker/history.h"
 #include "checker/verdict.h"
-#include "harness/refusal.h"
+#include "harness/support/refusal.h"
 
 namespace causalcheck {
 

@@ -10,9 +10,9 @@
 #include "checker/explain/wrong_read.h"
 #include "checker/model/model.h"
 #include "harness/faults/fault_powers.h"
-#include "harness/offers_api.h"
-#include "harness/served_store.h"
-#include "harness/speaks_exec.h"
+#include "harness/store/offers_api.h"
+#include "harness/store/served_store.h"
+#include "harness/store/speaks_exec.h"
 
 namespace causalcheck {
 namespace {

@@ -13,10 +13,10 @@
 #include <utility>
 #include <vector>
 
-#include "harness/api/run_kinds.h"
-#include "harness/plan/fault_kind.h"
-#include "harness/takes_turns.h"
-#include "harness/text/words.h"
+#include "harness/store/takes_turns.h"
+#include "harness/support/text/words.h"
+#include "harness/workload/plan/fault_kind.h"
+#include "harness/workload/table/run_kinds.h"
 
 namespace causalcheck {
 namespace {

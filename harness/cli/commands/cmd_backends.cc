@@ -7,14 +7,14 @@
 #include <vector>
 
 #include "adapters/adapters.h"
-#include "adapters/servers/loop_disk.h"
+#include "adapters/support/servers/loop_disk.h"
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/documents/commands.h"
 #include "harness/cli/output.h"
 #include "harness/cli/print/json/json_object.h"
 #include "harness/faults/fault_powers.h"
-#include "harness/settings.h"
-#include "harness/text/words.h"
+#include "harness/store/settings.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck::cli {
 namespace {

@@ -18,7 +18,7 @@
 #include "harness/cli/print/json/keyed_report_json.h"
 #include "harness/cli/print/json/report_json.h"
 #include "harness/cli/run_files.h"
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck::cli {
 namespace {

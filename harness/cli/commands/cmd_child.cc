@@ -3,7 +3,7 @@
 #include <memory>
 #include <string>
 
-#include "adapters/exec/exec_server.h"
+#include "adapters/hosts/exec/exec_server.h"
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/options/backend_of.h"
 #include "harness/cli/output.h"

@@ -12,9 +12,9 @@
 #include "harness/cli/output.h"
 #include "harness/cli/print/json/json_object.h"
 #include "harness/cli/run_files.h"
-#include "harness/files/files.h"
 #include "harness/report/clock_report.h"
 #include "harness/report/html_report.h"
+#include "harness/support/files/files.h"
 
 namespace causalcheck::cli {
 namespace {

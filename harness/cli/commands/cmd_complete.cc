@@ -4,7 +4,7 @@
 #include "adapters/adapters.h"
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/output.h"
-#include "harness/plan/fault_kind.h"
+#include "harness/workload/plan/fault_kind.h"
 
 namespace causalcheck::cli {
 namespace {

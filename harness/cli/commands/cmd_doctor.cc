@@ -10,8 +10,6 @@
 #include <vector>
 
 #include "checker/visible.h"
-#include "harness/backend_powers.h"
-#include "harness/campaign/api/api_survey.h"
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/documents/commands.h"
 #include "harness/cli/interrupt.h"
@@ -22,13 +20,15 @@
 #include "harness/doctor/doctor.h"
 #include "harness/doctor/examiner.h"
 #include "harness/doctor/missing_methods.h"
-#include "harness/json/json_codec.h"
-#include "harness/offers_api.h"
-#include "harness/refusal.h"
+#include "harness/formats/json/json_codec.h"
 #include "harness/run/run.h"
-#include "harness/schedule/watchdog.h"
-#include "harness/text/nearest_word.h"
-#include "harness/text/words.h"
+#include "harness/run/schedule/watchdog.h"
+#include "harness/store/backend_powers.h"
+#include "harness/store/offers_api.h"
+#include "harness/support/refusal.h"
+#include "harness/support/text/nearest_word.h"
+#include "harness/support/text/words.h"
+#include "harness/workload/survey/api_survey.h"
 
 namespace causalcheck::cli {
 namespace {

@@ -9,7 +9,6 @@
 #include "checker/checker.h"
 #include "checker/explain.h"
 #include "checker/holdback/holdback.h"
-#include "harness/campaign/simulation/step_text.h"
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/documents/commands.h"
 #include "harness/cli/options/checked_file.h"
@@ -19,9 +18,10 @@
 #include "harness/cli/print/json/keyed_report_json.h"
 #include "harness/cli/print/json/report_json.h"
 #include "harness/cli/run_files.h"
-#include "harness/files/files.h"
-#include "harness/record/hold_events.h"
 #include "harness/report/html_report.h"
+#include "harness/report/summary/step_text.h"
+#include "harness/run/record/hold_events.h"
+#include "harness/support/files/files.h"
 
 namespace causalcheck::cli {
 namespace {

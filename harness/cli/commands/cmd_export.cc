@@ -8,10 +8,10 @@
 #include "harness/cli/options/values.h"
 #include "harness/cli/output.h"
 #include "harness/cli/run_files.h"
-#include "harness/files/files.h"
-#include "harness/foreign/export.h"
-#include "harness/history/history_file.h"
-#include "harness/history/shiviz/shiviz.h"
+#include "harness/formats/foreign/export.h"
+#include "harness/formats/history/history_file.h"
+#include "harness/formats/history/shiviz/shiviz.h"
+#include "harness/support/files/files.h"
 
 namespace causalcheck::cli {
 namespace {

@@ -28,11 +28,11 @@
 #include "harness/cli/print/json/campaign_json.h"
 #include "harness/cli/progress.h"
 #include "harness/faults/fault_powers.h"
-#include "harness/plan/variety.h"
 #include "harness/search/search_subject.h"
-#include "harness/speaks_exec.h"
-#include "harness/takes_turns.h"
-#include "harness/text/words.h"
+#include "harness/store/speaks_exec.h"
+#include "harness/store/takes_turns.h"
+#include "harness/support/text/words.h"
+#include "harness/workload/plan/variety.h"
 
 namespace causalcheck::cli {
 namespace {

@@ -8,9 +8,9 @@
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/help.h"
 #include "harness/cli/output.h"
-#include "harness/files/files.h"
-#include "harness/files/folders.h"
-#include "harness/version.h"
+#include "harness/support/files/files.h"
+#include "harness/support/files/folders.h"
+#include "harness/support/version.h"
 
 namespace causalcheck::cli {
 namespace {

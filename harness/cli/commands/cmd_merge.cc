@@ -7,15 +7,15 @@
 #include <set>
 
 #include "checker/visible.h"
+#include "harness/campaign/shards/merge.h"
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/commands/fuzz/fuzz_outcome.h"
 #include "harness/cli/output.h"
 #include "harness/cli/print/corpus_text.h"
 #include "harness/cli/print/json/campaign_json.h"
 #include "harness/cli/print/json/json_object.h"
-#include "harness/files/folders.h"
-#include "harness/shards/merge.h"
-#include "harness/text/words.h"
+#include "harness/support/files/folders.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck::cli {
 namespace {

@@ -15,7 +15,7 @@
 #include "harness/cli/options/values.h"
 #include "harness/cli/output.h"
 #include "harness/cli/terminal.h"
-#include "harness/files/files.h"
+#include "harness/support/files/files.h"
 
 namespace causalcheck::cli {
 namespace {

@@ -15,9 +15,9 @@
 #include "harness/cli/interrupt.h"
 #include "harness/cli/options/values.h"
 #include "harness/cli/output.h"
-#include "harness/proxy/effects_text.h"
-#include "harness/proxy/tcp_proxy.h"
-#include "harness/text/words.h"
+#include "harness/faults/proxy/effects_text.h"
+#include "harness/faults/proxy/tcp_proxy.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck::cli {
 namespace {

@@ -14,11 +14,11 @@
 #include "harness/cli/options/values.h"
 #include "harness/cli/output.h"
 #include "harness/cli/run_files.h"
-#include "harness/files/files.h"
-#include "harness/history/history_file.h"
-#include "harness/plan/plan_file.h"
+#include "harness/formats/history/history_file.h"
 #include "harness/report/html_report.h"
 #include "harness/report/keys/keyed_page.h"
+#include "harness/support/files/files.h"
+#include "harness/workload/plan/plan_file.h"
 
 namespace causalcheck::cli {
 namespace {

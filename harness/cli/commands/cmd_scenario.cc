@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "adapters/scenarios/play.h"
+#include "adapters/protocols/scenarios/play.h"
 #include "checker/checker.h"
 #include "checker/explain.h"
 #include "checker/holdback/holdback.h"
@@ -16,9 +16,9 @@
 #include "harness/cli/output.h"
 #include "harness/cli/print/json/json_object.h"
 #include "harness/cli/print/json/report_json.h"
-#include "harness/files/files.h"
-#include "harness/history/history_file.h"
+#include "harness/formats/history/history_file.h"
 #include "harness/report/html_report.h"
+#include "harness/support/files/files.h"
 
 namespace causalcheck::cli {
 namespace {

@@ -15,8 +15,8 @@
 #include "harness/cli/output.h"
 #include "harness/cli/print/selftest_text.h"
 #include "harness/cli/progress.h"
-#include "harness/text/nearest_word.h"
-#include "harness/text/words.h"
+#include "harness/support/text/nearest_word.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck::cli {
 namespace {

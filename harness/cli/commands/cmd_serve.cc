@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "adapters/scenarios/play.h"
+#include "adapters/protocols/scenarios/play.h"
 #include "harness/campaign/artifacts.h"
 #include "harness/campaign/campaign.h"
 #include "harness/campaign/run_facts.h"
@@ -19,10 +19,10 @@
 #include "harness/cli/options/values.h"
 #include "harness/cli/output.h"
 #include "harness/faults/fault_powers.h"
-#include "harness/live/live_server.h"
-#include "harness/plan/fault_kind.h"
-#include "harness/plan/plan_file.h"
+#include "harness/report/live/live_server.h"
 #include "harness/run/run.h"
+#include "harness/workload/plan/fault_kind.h"
+#include "harness/workload/plan/plan_file.h"
 
 namespace causalcheck::cli {
 namespace {

@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "adapters/exec/debug_terminal.h"
-#include "adapters/exec/exec_backend.h"
-#include "adapters/exec/store_folder.h"
+#include "adapters/hosts/exec/debug_terminal.h"
+#include "adapters/hosts/exec/exec_backend.h"
+#include "adapters/hosts/exec/store_folder.h"
 #include "harness/campaign/named_test.h"
 #include "harness/cli/commands/cmd_fuzz.h"
 #include "harness/cli/commands/commands.h"
@@ -19,8 +19,8 @@
 #include "harness/cli/output.h"
 #include "harness/search/search_text.h"
 #include "harness/search/small_first.h"
-#include "harness/text/shell_word.h"
-#include "harness/version.h"
+#include "harness/support/text/shell_word.h"
+#include "harness/support/version.h"
 
 namespace causalcheck::cli {
 namespace {

@@ -15,12 +15,12 @@
 #include "harness/cli/print/json/json_object.h"
 #include "harness/cli/print/replay_text.h"
 #include "harness/cli/run_files.h"
-#include "harness/documents/explain.h"
-#include "harness/documents/files.h"
-#include "harness/documents/page.h"
-#include "harness/live/live_server.h"
-#include "harness/secrets.h"
-#include "harness/text/words.h"
+#include "harness/report/live/live_server.h"
+#include "harness/support/secrets.h"
+#include "harness/support/text/words.h"
+#include "harness/sync/explain.h"
+#include "harness/sync/files.h"
+#include "harness/sync/page.h"
 
 namespace causalcheck::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "harness/cli/exit_code.h"
-#include "harness/refusal.h"
+#include "harness/support/refusal.h"
 
 namespace CLI {
 class App;

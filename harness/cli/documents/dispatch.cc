@@ -7,8 +7,8 @@
 #include "harness/cli/documents/engine_of.h"
 #include "harness/cli/output.h"
 #include "harness/cli/run_files.h"
-#include "harness/documents/files.h"
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
+#include "harness/sync/files.h"
 
 namespace causalcheck::cli {
 

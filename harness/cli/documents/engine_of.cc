@@ -6,12 +6,12 @@
 
 #include "adapters/sync/program_engine.h"
 #include "fixtures/sync/sync_bugs.h"
-#include "harness/adapter_kind.h"
-#include "harness/backend_url.h"
 #include "harness/cli/documents/commands.h"
 #include "harness/cli/options/values.h"
-#include "harness/guarantee_ids.h"
-#include "harness/text/words.h"
+#include "harness/store/adapter_kind.h"
+#include "harness/store/backend_url.h"
+#include "harness/store/guarantee_ids.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck::cli {
 namespace {

@@ -6,8 +6,8 @@
 #include <set>
 #include <string>
 
-#include "harness/documents/plan.h"
-#include "harness/result.h"
+#include "harness/support/result.h"
+#include "harness/sync/plan.h"
 
 /// What the words of a command line mean for a sync engine.
 namespace causalcheck::cli {

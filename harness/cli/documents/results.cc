@@ -4,12 +4,12 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "harness/campaign/campaign_shrink.h"
 #include "harness/campaign/run_facts.h"
-#include "harness/documents/explain.h"
-#include "harness/documents/files.h"
-#include "harness/documents/page.h"
-#include "harness/files/files.h"
+#include "harness/shrink/campaign_shrink.h"
+#include "harness/support/files/files.h"
+#include "harness/sync/explain.h"
+#include "harness/sync/files.h"
+#include "harness/sync/page.h"
 
 namespace causalcheck::cli {
 namespace {

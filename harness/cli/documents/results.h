@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "harness/campaign/saved_run.h"
-#include "harness/documents/campaign.h"
+#include "harness/sync/campaign.h"
 
 /// Runs of sync engines as JSON and as folders.
 namespace causalcheck::cli {

@@ -9,7 +9,7 @@
 #include "harness/cli/options/values.h"
 #include "harness/cli/output.h"
 #include "harness/cli/print/json/json_object.h"
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck::cli {
 namespace {

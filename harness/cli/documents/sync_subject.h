@@ -1,8 +1,8 @@
 #pragma once
 
 #include "harness/campaign/campaign.h"
-#include "harness/documents/plan.h"
-#include "harness/result.h"
+#include "harness/support/result.h"
+#include "harness/sync/plan.h"
 
 namespace causalcheck::cli {
 

@@ -7,9 +7,9 @@
 #include "adapters/adapters.h"
 #include "fixtures/bugs/planted_bug.h"
 #include "fixtures/flake/flaky_log.h"
-#include "harness/backend_url.h"
-#include "harness/text/nearest_word.h"
-#include "harness/text/words.h"
+#include "harness/store/backend_url.h"
+#include "harness/support/text/nearest_word.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck::cli {
 namespace {

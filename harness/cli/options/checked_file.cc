@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "checker/checker.h"
-#include "harness/guarantee_ids.h"
+#include "harness/store/guarantee_ids.h"
 
 namespace causalcheck::cli {
 namespace {

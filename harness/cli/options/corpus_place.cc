@@ -4,12 +4,12 @@
 #include <filesystem>
 #include <memory>
 
-#include "harness/files/files.h"
-#include "harness/files/folders.h"
 #include "harness/object_store.h"
-#include "harness/schedule/steady_runtime.h"
+#include "harness/run/schedule/steady_runtime.h"
+#include "harness/support/files/files.h"
+#include "harness/support/files/folders.h"
 #ifdef CAUSALCHECK_HAS_S3
-#include "adapters/s3/s3_settings.h"
+#include "adapters/stores/s3/s3_settings.h"
 #endif
 
 namespace causalcheck::cli {

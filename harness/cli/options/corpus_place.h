@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "harness/campaign/corpus.h"
-#include "harness/refusal.h"
+#include "harness/support/refusal.h"
 
 // What --corpus names is a folder, or a bucket: s3://HOST:PORT/BUCKET, with /FOLDER or without.
 // Many machines may use either at once: each entry is a file of its own, and none is ever removed.

@@ -2,7 +2,7 @@
 
 #include <cstdlib>
 
-#include "harness/secrets.h"
+#include "harness/support/secrets.h"
 
 namespace causalcheck::cli {
 

@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/plan/plan.h"
-#include "harness/refusal.h"
+#include "harness/support/refusal.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck::cli {
 

@@ -10,10 +10,10 @@
 #include "checker/keys/judge.h"
 #include "harness/cli/options/room_to_judge.h"
 #include "harness/cli/run_files.h"
-#include "harness/files/text_input.h"
-#include "harness/foreign/initial_values.h"
-#include "harness/guarantee_ids.h"
+#include "harness/formats/foreign/initial_values.h"
 #include "harness/report/keys/keyed_words.h"
+#include "harness/store/guarantee_ids.h"
+#include "harness/support/files/text_input.h"
 
 namespace causalcheck::cli {
 namespace {

@@ -5,10 +5,10 @@
 #include <optional>
 #include <string>
 
-#include "harness/foreign/foreign_history.h"
-#include "harness/history/history_file.h"
-#include "harness/refusal.h"
+#include "harness/formats/foreign/foreign_history.h"
+#include "harness/formats/history/history_file.h"
 #include "harness/report/keys/keyed_report.h"
+#include "harness/support/refusal.h"
 
 namespace causalcheck::cli {
 

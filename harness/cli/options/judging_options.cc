@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/api/store_access.h"
 #include "harness/cli/options/values.h"
+#include "harness/workload/table/store_access.h"
 
 namespace causalcheck::cli {
 

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "checker/verdict.h"
-#include "harness/refusal.h"
-#include "harness/settings.h"
+#include "harness/store/settings.h"
+#include "harness/support/refusal.h"
 
 namespace causalcheck::cli {
 

@@ -8,7 +8,7 @@
 #include <cmath>
 #include <string_view>
 
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck::cli {
 namespace {

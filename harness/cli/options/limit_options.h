@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "harness/backend.h"
-#include "harness/refusal.h"
 #include "harness/run/run.h"
+#include "harness/support/refusal.h"
 
 namespace causalcheck::cli {
 

@@ -5,7 +5,7 @@
 #include <system_error>
 #include <vector>
 
-#include "adapters/servers/child_process.h"
+#include "adapters/support/servers/child_process.h"
 
 namespace causalcheck::cli {
 namespace {

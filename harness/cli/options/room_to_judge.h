@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "checker/history.h"
-#include "harness/refusal.h"
+#include "harness/support/refusal.h"
 
 namespace causalcheck::cli {
 

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "harness/text/nearest_word.h"
-#include "harness/text/words.h"
+#include "harness/support/text/nearest_word.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck::cli {
 

@@ -6,14 +6,14 @@
 #include <filesystem>
 #include <system_error>
 
-#include "harness/campaign/broken_text.h"
 #include "harness/campaign/run_facts.h"
-#include "harness/campaign/summary_text.h"
 #include "harness/cli/print/campaign_text.h"
 #include "harness/cli/print/plots.h"
 #include "harness/report/html_report.h"
 #include "harness/report/markup.h"
-#include "harness/text/words.h"
+#include "harness/report/summary/broken_text.h"
+#include "harness/report/summary/summary_text.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck::cli {
 namespace {

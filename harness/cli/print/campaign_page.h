@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "harness/campaign/campaign.h"
-#include "harness/shards/merge.h"
+#include "harness/campaign/shards/merge.h"
 
 namespace causalcheck::cli {
 

@@ -7,15 +7,15 @@
 #include <set>
 
 #include "checker/visible.h"
-#include "harness/campaign/broken_text.h"
-#include "harness/campaign/coverage_text.h"
 #include "harness/campaign/gaps.h"
-#include "harness/campaign/summary_text.h"
-#include "harness/campaign/workload_notes.h"
-#include "harness/documents/explain.h"
 #include "harness/report/html_report.h"
+#include "harness/report/summary/broken_text.h"
+#include "harness/report/summary/coverage_text.h"
+#include "harness/report/summary/summary_text.h"
+#include "harness/report/summary/workload_notes.h"
 #include "harness/run/inconclusive.h"
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
+#include "harness/sync/explain.h"
 
 namespace causalcheck::cli {
 namespace {

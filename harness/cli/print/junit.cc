@@ -8,11 +8,11 @@
 #include <sstream>
 
 #include "harness/campaign/artifacts.h"
-#include "harness/campaign/broken_text.h"
-#include "harness/campaign/coverage_text.h"
-#include "harness/campaign/summary_text.h"
 #include "harness/report/annotation.h"
-#include "harness/text/words.h"
+#include "harness/report/summary/broken_text.h"
+#include "harness/report/summary/coverage_text.h"
+#include "harness/report/summary/summary_text.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck::cli {
 namespace {

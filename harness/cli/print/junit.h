@@ -7,7 +7,7 @@
 
 #include "harness/campaign/campaign.h"
 #include "harness/campaign/corpus.h"
-#include "harness/shards/merge.h"
+#include "harness/campaign/shards/merge.h"
 
 namespace causalcheck::cli {
 

@@ -6,7 +6,7 @@
 
 #include "harness/cli/print/campaign_text.h"
 #include "harness/report/markup.h"
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "harness/campaign/campaign.h"
-#include "harness/run/cascade/latency.h"
+#include "harness/workload/cascade/latency.h"
 
 namespace causalcheck::cli {
 

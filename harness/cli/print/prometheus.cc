@@ -1,7 +1,7 @@
 #include "harness/cli/print/prometheus.h"
 
 #include "harness/report/markup.h"
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck::cli {
 namespace {

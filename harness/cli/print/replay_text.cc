@@ -10,7 +10,7 @@
 #include "checker/visible.h"
 #include "harness/campaign/artifacts.h"
 #include "harness/cli/print/json/json_object.h"
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck::cli {
 namespace {

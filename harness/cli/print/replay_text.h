@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "harness/cli/commands/replay/other_answer.h"
-#include "harness/plan/plan.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck::cli {
 

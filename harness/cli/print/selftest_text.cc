@@ -11,7 +11,7 @@
 
 #include "harness/cli/print/campaign_text.h"
 #include "harness/cli/print/json/json_object.h"
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck::cli {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "harness/proxy/effects_text.h"
+#include "harness/faults/proxy/effects_text.h"
 
 namespace causalcheck {
 

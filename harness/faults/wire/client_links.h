@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "harness/faults/proxied.h"
-#include "harness/proxy/tcp_proxy.h"
+#include "harness/faults/proxy/tcp_proxy.h"
 
 namespace causalcheck {
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "harness/faults/faulted_client.h"
-#include "harness/proxy/stream_fault.h"
+#include "harness/faults/proxy/stream_fault.h"
 
 namespace causalcheck {
 

@@ -6,7 +6,7 @@
 #include "harness/report/keys/keyed_picture.h"
 #include "harness/report/keys/keyed_words.h"
 #include "harness/report/markup.h"
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck::keys {
 namespace {

@@ -11,7 +11,7 @@
 
 #include "harness/report/keys/keyed_chain.h"
 #include "harness/report/keys/keyed_words.h"
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck::keys {
 

@@ -9,9 +9,9 @@
 #include "harness/cli/options/environment.h"
 #include "harness/cli/output.h"
 #include "harness/faults/disk_faults.h"
-#include "harness/files/files.h"
 #include "harness/run/fresh_name.h"
-#include "harness/text/words.h"
+#include "harness/support/files/files.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck::cli {
 namespace {

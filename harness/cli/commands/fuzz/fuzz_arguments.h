@@ -7,8 +7,8 @@
 #include "harness/campaign/campaign.h"
 #include "harness/cli/options/judging_options.h"
 #include "harness/cli/options/limit_options.h"
-#include "harness/refusal.h"
 #include "harness/search/search.h"
+#include "harness/support/refusal.h"
 
 namespace causalcheck::cli {
 

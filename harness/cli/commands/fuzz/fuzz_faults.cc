@@ -15,10 +15,10 @@
 #include "harness/faults/fault_powers.h"
 #include "harness/faults/file_system_choice.h"
 #include "harness/faults/long_fault_options.h"
-#include "harness/owns_cluster.h"
-#include "harness/owns_folder.h"
-#include "harness/plan/long_fault.h"
-#include "harness/schedule/steady_runtime.h"
+#include "harness/run/schedule/steady_runtime.h"
+#include "harness/store/owns_cluster.h"
+#include "harness/store/owns_folder.h"
+#include "harness/workload/plan/long_fault.h"
 
 namespace causalcheck::cli {
 namespace {

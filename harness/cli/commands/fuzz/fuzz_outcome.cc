@@ -21,10 +21,10 @@
 #include "harness/cli/print/json/json_object.h"
 #include "harness/cli/print/junit.h"
 #include "harness/cli/print/prometheus.h"
-#include "harness/files/files.h"
-#include "harness/files/folders.h"
 #include "harness/report/annotation.h"
 #include "harness/search/search_text.h"
+#include "harness/support/files/files.h"
+#include "harness/support/files/folders.h"
 
 namespace causalcheck::cli {
 namespace {

@@ -6,12 +6,12 @@
 
 #include "harness/campaign/campaign.h"
 #include "harness/campaign/corpus.h"
+#include "harness/campaign/shards/merge.h"
 #include "harness/cli/commands/fuzz/fuzz_arguments.h"
 #include "harness/cli/commands/fuzz/fuzz_search.h"
 #include "harness/cli/exit_code.h"
 #include "harness/cli/print/campaign_page.h"
-#include "harness/refusal.h"
-#include "harness/shards/merge.h"
+#include "harness/support/refusal.h"
 
 namespace causalcheck::cli {
 

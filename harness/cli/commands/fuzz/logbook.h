@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "harness/campaign/shards/checkpoint.h"
 #include "harness/cli/commands/fuzz/fuzz_outcome.h"
-#include "harness/shards/checkpoint.h"
 
 namespace causalcheck::cli {
 

@@ -4,7 +4,7 @@
 
 #include <string_view>
 
-#include "harness/text/words.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck::cli {
 namespace {

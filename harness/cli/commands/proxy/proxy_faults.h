@@ -4,9 +4,9 @@
 #include <optional>
 #include <string>
 
-#include "harness/proxy/stream_fault.h"
-#include "harness/proxy/tcp_proxy.h"
-#include "harness/refusal.h"
+#include "harness/faults/proxy/stream_fault.h"
+#include "harness/faults/proxy/tcp_proxy.h"
+#include "harness/support/refusal.h"
 
 namespace causalcheck::cli {
 

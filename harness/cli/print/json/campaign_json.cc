@@ -3,14 +3,14 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "harness/campaign/coverage_text.h"
 #include "harness/campaign/gaps.h"
 #include "harness/campaign/levels/level_ladder.h"
-#include "harness/campaign/summary_text.h"
 #include "harness/cli/print/json/json_object.h"
 #include "harness/cli/print/json/report_json.h"
-#include "harness/json/json_codec.h"
-#include "harness/text/words.h"
+#include "harness/formats/json/json_codec.h"
+#include "harness/report/summary/coverage_text.h"
+#include "harness/report/summary/summary_text.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck::cli {
 namespace {

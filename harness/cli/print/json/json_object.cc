@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "checker/verdict.h"
-#include "harness/json/json_codec.h"
-#include "harness/version.h"
+#include "harness/formats/json/json_codec.h"
+#include "harness/support/version.h"
 
 namespace causalcheck::cli {
 namespace {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "checker/explain.h"
-#include "harness/history/history_file.h"
-#include "harness/json/json_codec.h"
+#include "harness/formats/history/history_file.h"
+#include "harness/formats/json/json_codec.h"
 
 namespace causalcheck::cli {
 namespace {

@@ -1,0 +1,340 @@
+#include "adapters/hosts/cluster/cluster_backend.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+
+#include "adapters/hosts/exec/exec_session.h"
+#include "checker/judge/failure_cause.h"
+#include "checker/visible.h"
+#include "harness/run/interrupted.h"
+#include "harness/run/recovery.h"
+#include "harness/run/retries.h"
+#include "harness/run/schedule/steady_runtime.h"
+#include "harness/support/secrets.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr Time kShortestCatchUp = std::chrono::seconds(30);
+constexpr Time kProbeWait = std::chrono::seconds(5);
+constexpr Time kWriteBehindWait = std::chrono::seconds(2);
+
+}  // namespace
+
+Result<void> ClusterBackend::start(bool watched) {
+  program_.reset();
+  nodes_.reset();
+  is_spent_ = is_upgraded_ = may_be_damaged_ = false;
+  const std::uint64_t earlier_probe = served_probe_;
+  Result<std::unique_ptr<ClusterNodes>> started = ClusterNodes::start(file_, watched);
+  if (started.has_error()) return started.error();
+  nodes_ = *std::move(started);
+  Result<void> done = start_program();
+  if (done.has_value()) take_declaration();
+  if (done.has_value()) done = await_service();
+  if (done.has_value() && watched && !data_elsewhere_) done = locate_data(earlier_probe);
+  if (done.has_value()) return done;
+  program_.reset();
+  nodes_.reset();
+  return done;
+}
+
+// A program that connects before it says hello may fail until the first election is over.
+Result<void> ClusterBackend::start_program() {
+  SteadyRuntime clock;
+  const Time failover = file_.failover.value_or(FailoverTraits{}.failover);
+  RetryPauses retries(clock, std::min(file_.start_timeout, kProbeWait + 2 * failover));
+  const std::string name = scrub_script(file_.adapter);
+  try {
+    while (true) {
+      auto started = ExecBackend::start(name, nodes_->adapter_command());
+      if (started.has_value()) {
+        program_ = *std::move(started);
+        program_->api().declare_disposable();
+        return {};
+      }
+      if (const auto dead = nodes_->died()) return Error(ErrorCode::kUnavailable, *dead);
+      if (!process_is_interrupted && retries.pause()) continue;
+      return Error(ErrorCode::kUnavailable,
+                   fmt::format("the adapter '{}': {}", name, scrub_secrets(started.error().text)));
+    }
+  } catch (const AdapterMisuse& misuse) {
+    return Error(ErrorCode::kUnavailable, misuse.what());
+  }
+}
+
+void ClusterBackend::take_declaration() {
+  api_offer_ = program_->api().api_offer();
+  declared_ = program_->declare();
+  declares_scope_ = program_->declares_scope();
+  near_misses_ = program_->near_misses();
+  gaps_ = program_->gaps();
+  why_no_cuts_ = nodes_->network().why_no_cuts();
+  const auto add_limit = [this](const std::string& text) {
+    declared_.limit.append(declared_.limit.empty() ? "" : "; ").append(text);
+  };
+  if (program_->nodes().size() < nodes().size()) {
+    add_limit("the adapter's hello lists no nodes, so its final reads may all ask the same one");
+  }
+  if (!why_no_cuts_.empty()) add_limit("no partitions, since " + why_no_cuts_);
+
+  traits_ = program_->failover_traits();
+  traits_.failover = file_.failover.value_or(traits_.failover);
+  traits_.catch_up = std::max(kShortestCatchUp, 4 * traits_.failover);
+  traits_.kinds = {FaultKind::kCrash, FaultKind::kPause};
+  const auto uses_data = [](const std::string& line) { return line.find("{data}") != line.npos; };
+  if (nodes_->data(0).why_unwatched().empty() && std::ranges::all_of(file_.start, uses_data)) {
+    traits_.kinds = traits_.kinds | FaultSet{FaultKind::kPowerLoss, FaultKind::kIoError};
+  }
+  if (!file_.upgrade.empty()) traits_.kinds.insert(FaultKind::kUpgrade);
+  if (!file_.join.empty()) traits_.kinds.insert(FaultKind::kMembership);
+  if (file_.survives_disk_loss) traits_.kinds.insert(FaultKind::kDiskLoss);
+  traits_.cuts_links = why_no_cuts_.empty();
+  if (traits_.cuts_links) traits_.kinds.insert(FaultKind::kPartition);
+  traits_.stops_all = traits_.in_every_run = true;
+}
+
+Result<void> ClusterBackend::await_service() {
+  SteadyRuntime clock;
+  RetryPauses retries(clock, file_.start_timeout);
+  try {
+    while (true) {
+      const Result<void> served = probe();
+      if (served.has_value()) return served;
+      if (const auto dead = nodes_->died()) return Error(ErrorCode::kUnavailable, *dead);
+      if (!process_is_interrupted && retries.pause()) continue;
+      return Error(ErrorCode::kUnavailable,
+                   "the cluster did not serve within \"start_timeout\": " + served.error().text);
+    }
+  } catch (const AdapterMisuse& misuse) {
+    return Error(ErrorCode::kUnavailable, misuse.what());
+  }
+}
+
+// A run of one write, which nobody checks.
+Result<void> ClusterBackend::probe() {
+  const RunInfo run = probe_run(++probes_, kProbeWait, api_offer_);
+  if (const Result<void> ready = program_->reset(run); !ready) {
+    return Error(ready.error().code, "reset failed: " + ready.error().text);
+  }
+  Result<void> served = probe_service(*this, run, nodes());
+  if (served.has_value()) served_probe_ = probes_;
+  return served;
+}
+
+// `earlier_probe` was written to another cluster, which had other data directories.
+Result<void> ClusterBackend::locate_data(std::uint64_t earlier_probe) {
+  if (shows_probe(earlier_probe)) {
+    data_elsewhere_ = "a value outlived the removal of {data}";
+    return {};
+  }
+  const Result<bool> changes = probe_changes_data();
+  if (changes.has_error()) return changes.error();
+  data_elsewhere_ = *changes ? "" : "a write changed no file in {data}";
+  if (!*changes) return {};
+  // What changed may be a mere log.
+  if (const std::optional<std::string> file = file_beside_data()) {
+    data_elsewhere_ = fmt::format("a value went to {}, outside {{data}}", visible(*file));
+  }
+  return {};
+}
+
+// The value is no part of any key, which an access log might show. A failed write is not found.
+std::optional<std::string> ClusterBackend::file_beside_data() {
+  constexpr std::string_view kValue = "causalcheck-locates-data";
+  SteadyRuntime clock;
+  const RunInfo run = probe_run(++probes_, kProbeWait, api_offer_);
+  if (run.api_options || program_->reset(run).has_error()) return std::nullopt;
+  const Result<std::unique_ptr<Session>> session = program_->open({0, "A"}, clock, nullptr);
+  if (session.has_error()) return std::nullopt;
+  static_cast<void>((*session)->commit({run.topics.front(), kValue}, clock.now() + kProbeWait));
+  static_cast<void>((*session)->close());
+  return nodes_->find_beside_data(kValue);
+}
+
+bool ClusterBackend::shows_probe(std::uint64_t number) {
+  SteadyRuntime clock;
+  const RunInfo run = probe_run(number, kProbeWait, api_offer_);
+  if (run.api_options || program_->reset(run).has_error()) return false;
+  return std::ranges::any_of(nodes(), [&](const std::string& node) {
+    const Result<std::vector<Entry>> listed = drain(run.topics.front(), node, clock);
+    return listed.has_value() && std::ranges::count(*listed, kProbePayload, &Entry::payload) > 0;
+  });
+}
+
+// A server may write to its files a while after it has acknowledged.
+Result<bool> ClusterBackend::probe_changes_data() {
+  const std::vector<FolderImage> before = nodes_->images();
+  if (Result<void> served = await_service(); served.has_error()) return served.error();
+  SteadyRuntime clock;
+  RetryPauses retries(clock, std::max(kWriteBehindWait, traits_.failover));
+  while (std::ranges::equal(nodes_->images(), before, &FolderImage::has_data_of)) {
+    if (!retries.pause(kWriteBehindWait / 20)) return false;
+  }
+  return true;
+}
+
+void ClusterBackend::expect_faults(FaultSet kinds, bool is_replay) {
+  constexpr FaultSet kOfDisks{FaultKind::kPowerLoss, FaultKind::kIoError, FaultKind::kDiskLoss};
+  may_be_damaged_ = may_be_damaged_ || !(expected_ & kOfDisks).empty();
+  is_spent_ = is_spent_ || (is_replay && may_be_damaged_);
+  expected_ = kinds;
+}
+
+Result<void> ClusterBackend::reset(const RunInfo& run) {
+  {
+    const std::lock_guard lock(mutex_);
+    is_spent_ = is_spent_ || failure_ || (nodes_ != nullptr && nodes_->sanitizer_report());
+    failure_.reset();
+  }
+  has_lost_power_ = false;
+  const bool was_disturbed = disturbed_.exchange(false);
+  file_system_ = run.power_loss.value_or(file_system_);
+  const bool is_watched = nodes_ != nullptr && nodes_->is_watched();
+  const bool needs_watch = run.power_loss || expected_.contains(FaultKind::kIoError);
+  if (nodes_ == nullptr || is_spent_ || is_upgraded_ || nodes_->died() ||
+      (needs_watch && !is_watched)) {
+    if (Result<void> started = start(is_watched || needs_watch); started.has_error())
+      return started;
+  } else if (was_disturbed) {
+    if (Result<void> served = await_service(); served.has_error()) return served;
+  }
+  for (std::size_t i = 0; i < file_.nodes; ++i) nodes_->data(i).forget_interruption();
+  return program_->reset(run);
+}
+
+std::vector<std::string> ClusterBackend::nodes() const {
+  std::vector<std::string> names;
+  while (names.size() < file_.nodes) names.push_back(fmt::format("n{}", names.size() + 1));
+  return names;
+}
+
+std::size_t ClusterBackend::index_of(std::string_view node) const {
+  const std::vector<std::string> names = nodes();
+  const auto found = std::ranges::find(names, node);
+  if (found == names.end()) throw AdapterMisuse(fmt::format("'{}' is not a node", node));
+  return static_cast<std::size_t>(found - names.begin());
+}
+
+Result<std::vector<Entry>> ClusterBackend::drain(std::string_view topic, std::string_view node,
+                                                 Runtime& runtime) {
+  return program_->drain(topic, nodes_->address(index_of(node)), runtime);
+}
+
+Result<std::string> ClusterBackend::leader() {
+  const Result<std::string> said = program_->leader();
+  return said.has_error() ? said : name_of(*said);
+}
+
+// An adapter that waits for a node which is away may keep its clients waiting too.
+Result<std::string> ClusterBackend::leader_within(Time wait) {
+  constexpr std::uint32_t kSlowAnswersMax = 3;
+  if (slow_leader_answers_ >= kSlowAnswersMax)
+    return Error(ErrorCode::kDeadline, "it is not asked");
+  Result<std::string> said = program_->leader_within(wait);
+  if (said.has_error() && said.error().code == ErrorCode::kDeadline) ++slow_leader_answers_;
+  if (said.has_error()) return said;
+  slow_leader_answers_ = 0;
+  return name_of(*said);
+}
+
+// Adapters name a node by its name, by its address, or by an address with another port.
+std::string ClusterBackend::name_of(const std::string& node) const {
+  for (const NodePlace& place : nodes_->places()) {
+    if (node.substr(0, node.find(':')) == place.ip) return place.name;
+  }
+  return node;
+}
+
+Result<std::unique_ptr<Session>> ClusterBackend::open(const ClientInfo& client, Runtime& runtime,
+                                                      const ResumeToken* resume) {
+  Result<std::unique_ptr<Session>> opened = program_->open(client, runtime, resume);
+  if (auto* const session =
+          opened.has_value() ? dynamic_cast<ExecSession*>(opened->get()) : nullptr) {
+    session->name_nodes_by([this](const std::string& node) { return name_of(node); });
+  }
+  return opened;
+}
+
+bool ClusterBackend::adapter_has_exited() const {
+  return nodes_ != nullptr && !nodes_->died() && program_->adapter_has_exited();
+}
+
+std::optional<std::string> ClusterBackend::went_down() const {
+  if (nodes_ == nullptr) return std::nullopt;
+  const std::optional<std::string> dead = nodes_->died();
+  return dead ? dead : program_->went_down();
+}
+
+std::optional<std::string> ClusterBackend::interference() const {
+  for (std::size_t i = 0; nodes_ != nullptr && i < file_.nodes; ++i) {
+    if (std::optional<std::string> why = nodes_->data(i).interruption()) return why;
+  }
+  return std::nullopt;
+}
+
+std::optional<StoreFailure> ClusterBackend::failure() const {
+  const std::lock_guard lock(mutex_);
+  if (const auto report =
+          failure_ || nodes_ == nullptr ? std::nullopt : nodes_->sanitizer_report()) {
+    return StoreFailure{StoreFailure::Kind::kCrash, kSanitizerMark + *report};
+  }
+  return failure_ || program_ == nullptr ? failure_ : program_->failure();
+}
+
+std::optional<std::string> ClusterBackend::blind_spot() const {
+  if (!has_lost_power_) return std::nullopt;
+  for (std::size_t node = 0; node < file_.nodes; ++node) {
+    if (std::optional<std::string> why = nodes_->data(node).blind_spot()) return why;
+  }
+  const std::string evidence = data_elsewhere_.value_or("");
+  if (evidence.empty()) return std::nullopt;
+  return evidence +
+         ", so a power loss there proves nothing; make the server keep all its data in that "
+         "directory";
+}
+
+// Each node has `setup` and a port to wait for; `init`, the adapter and the probes are retried.
+Time ClusterBackend::reset_limit() const {
+  constexpr int kOtherSteps = 10;
+  return (2 * file_.nodes + kOtherSteps) * std::max(file_.start_timeout, kShortestCatchUp);
+}
+
+Time ClusterBackend::recovery_limit() const {
+  return file_.sets_start_timeout ? std::max(file_.start_timeout, 4 * traits_.failover)
+                                  : traits_.catch_up;
+}
+
+Result<std::unique_ptr<Backend>> ClusterBackend::another_adapter() {
+  auto started = ExecBackend::start(scrub_script(file_.adapter), nodes_->adapter_command());
+  if (started.has_error()) return Error(started.error().code, scrub_secrets(started.error().text));
+  return std::unique_ptr<Backend>(*std::move(started));
+}
+
+std::vector<std::string> ClusterBackend::addresses() const {
+  std::vector<std::string> all;
+  while (all.size() < file_.nodes) all.push_back(nodes_->address(all.size()));
+  return all;
+}
+
+std::vector<ServerLog> ClusterBackend::server_logs() const {
+  if (nodes_ == nullptr) return {};
+  std::vector<ServerLog> logs = nodes_->logs();
+  for (ServerLog& log : program_->server_logs()) {
+    log.start_command = scrub_script(file_.adapter);
+    logs.push_back(std::move(log));
+  }
+  return logs;
+}
+
+FaultPowers ClusterBackend::fault_powers(FaultPowers own) {
+  if (!traits_.kinds.contains(FaultKind::kPowerLoss)) own.power = nullptr;
+  own.no_partitions = why_no_cuts_;
+  if (api_offer_.is_null()) own.api = nullptr;
+  if (!why_no_cuts_.empty() || file_.nodes < 2) own.partition = nullptr;
+  return own;
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,161 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "adapters/hosts/cluster/cluster_file.h"
+#include "adapters/hosts/cluster/cluster_nodes.h"
+#include "adapters/hosts/exec/exec_backend.h"
+#include "harness/store/has_blind_spots.h"
+#include "harness/store/offers_api.h"
+#include "harness/store/owns_cluster.h"
+
+namespace causalcheck {
+
+/// The nodes of a cluster file, and the adapter program through which clients reach them.
+///
+/// The harness calls the nodes n1, n2 and so on. The program knows them by their addresses.
+class ClusterBackend final : public Backend,
+                             public SpeaksExec,
+                             public ReportsCrashes,
+                             public OwnsServers,
+                             public OwnsCluster,
+                             public HasBlindSpots,
+                             public ReadsWholeLogs,
+                             public Crashable,
+                             public PowerLosable,
+                             public Pausable,
+                             public Partitionable,
+                             public FailsOver,
+                             public OffersApi,
+                             public LendsFaultPowers {
+ public:
+  explicit ClusterBackend(ClusterFile file) : file_(std::move(file)) {}
+
+  /// Starts new nodes and the program, and waits until a write succeeds and every node can be read.
+  /// Nothing else may be called before it has succeeded once.
+  [[nodiscard]] Result<void> start(bool watched = false);
+
+  [[nodiscard]] BackendDeclaration declare() const override { return declared_; }
+  [[nodiscard]] bool declares_scope() const override { return declares_scope_; }
+  [[nodiscard]] std::map<std::string, std::string> near_misses() const override {
+    return near_misses_;
+  }
+  [[nodiscard]] Gaps gaps() const override { return gaps_; }
+  /// After a fault it first waits as `start` does. A cluster that has failed is replaced,
+  /// and so is one that is not watched when a run first needs that, or that has been upgraded.
+  [[nodiscard]] Result<void> reset(const RunInfo& run) override;
+  [[nodiscard]] Result<std::unique_ptr<Session>> open(const ClientInfo& client, Runtime& runtime,
+                                                      const ResumeToken* resume) override;
+  [[nodiscard]] std::vector<std::string> nodes() const override;
+  [[nodiscard]] Result<std::vector<Entry>> drain(std::string_view topic, std::string_view node,
+                                                 Runtime& runtime) override;
+  [[nodiscard]] std::vector<ListedEntry> take_listed() override { return program_->take_listed(); }
+
+  [[nodiscard]] const Datum& api_offer() const override { return api_offer_; }
+  [[nodiscard]] const Datum& api_offer_of_run() const override {
+    return program_->api().api_offer_of_run();
+  }
+  [[nodiscard]] Result<std::size_t> make_calls(std::span<ApiCall> calls) override {
+    return program_->api().make_calls(calls);
+  }
+  [[nodiscard]] Result<Datum> step_model(double state, std::span<const ApiCall> calls) override {
+    return program_->api().step_model(state, calls);
+  }
+
+  [[nodiscard]] std::optional<std::string> went_down() const override;
+  [[nodiscard]] bool adapter_has_exited() const override;
+  [[nodiscard]] std::optional<StoreFailure> failure() const override;
+  [[nodiscard]] std::optional<std::string> interference() const override;
+  [[nodiscard]] std::vector<ServerLog> server_logs() const override;
+  [[nodiscard]] std::optional<std::string> blind_spot() const override;
+
+  [[nodiscard]] Time reset_limit() const override;
+  [[nodiscard]] Time recovery_limit() const override;
+  [[nodiscard]] Result<std::unique_ptr<Backend>> another_adapter() override;
+  [[nodiscard]] std::vector<std::string> addresses() const override;
+  void replace_at_reset() override { is_spent_ = true; }
+  void expect_faults(FaultSet kinds, bool is_replay) override;
+  [[nodiscard]] bool allows_copies() const override {
+    return file_.parallel && why_no_cuts_.empty();
+  }
+
+  [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override;
+  [[nodiscard]] Result<void> crash_and_restart(std::string_view node, Runtime& runtime) override;
+  [[nodiscard]] Result<void> lose_power(std::string_view node, Runtime& runtime) override;
+  [[nodiscard]] Result<void> pause(std::string_view node) override {
+    return begin_outage(of_one(FaultKind::kPause, node));
+  }
+  [[nodiscard]] Result<void> resume(std::string_view node) override {
+    return end_outage(of_one(FaultKind::kPause, node));
+  }
+  [[nodiscard]] Result<void> cut(std::string_view node) override {
+    return begin_outage(of_one(FaultKind::kPartition, node));
+  }
+  [[nodiscard]] Result<void> heal(std::string_view node) override {
+    return end_outage(of_one(FaultKind::kPartition, node));
+  }
+  [[nodiscard]] FailoverTraits failover_traits() const override { return traits_; }
+  [[nodiscard]] Result<std::string> leader() override;
+  [[nodiscard]] Result<std::string> leader_within(Time wait) override;
+  [[nodiscard]] Result<void> begin_outage(const Outage& outage) override;
+  [[nodiscard]] Result<void> end_outage(const Outage& outage) override;
+  [[nodiscard]] std::string last_losses() const override;
+
+ private:
+  [[nodiscard]] Result<void> start_program();
+  void take_declaration();
+  [[nodiscard]] Result<void> await_service();
+  [[nodiscard]] Result<void> probe();
+  [[nodiscard]] bool shows_probe(std::uint64_t number);
+  [[nodiscard]] Result<bool> probe_changes_data();
+  [[nodiscard]] std::optional<std::string> file_beside_data();
+  [[nodiscard]] Result<void> locate_data(std::uint64_t earlier_probe);
+  [[nodiscard]] Result<void> cut_power(const Outage& outage);
+  [[nodiscard]] Result<void> restart(const Outage& outage);
+  [[nodiscard]] Result<void> fail_file_calls(const Outage& outage);
+  [[nodiscard]] Result<void> heal_disks(const Outage& outage);
+  [[nodiscard]] Result<void> remove_node(const Outage& outage);
+  [[nodiscard]] Result<void> bring_back_empty(const Outage& outage);
+  [[nodiscard]] Result<void> upgrade_in_turn(const Outage& outage);
+  [[nodiscard]] Result<void> await_replicas();
+  [[nodiscard]] std::string name_of(const std::string& node) const;
+  [[nodiscard]] Outage of_one(FaultKind kind, std::string_view node) const;
+  [[nodiscard]] std::size_t index_of(std::string_view node) const;
+  [[nodiscard]] std::vector<ClusterNetwork::Link> links_of(const Outage& outage) const;
+
+  const ClusterFile file_;
+  Datum api_offer_{};
+  std::unique_ptr<ClusterNodes> nodes_{};  // both are null after a `start` that failed
+  std::unique_ptr<ExecBackend> program_{};
+  BackendDeclaration declared_{};
+  bool declares_scope_ = false;
+  std::map<std::string, std::string> near_misses_{};
+  Gaps gaps_{};
+  FailoverTraits traits_{};
+  std::string why_no_cuts_{};
+  FileSystem file_system_ = FileSystem::kJournal;
+  std::uint64_t probes_ = 0;
+  std::uint64_t served_probe_ = 0;  // the last one that succeeded
+  /// Why the data are not in {data}; empty if they are. None before the first watched start.
+  std::optional<std::string> data_elsewhere_{};
+  bool is_spent_ = false;
+  bool is_upgraded_ = false;
+  bool may_be_damaged_ = false;  // its files
+  FaultSet expected_{};
+  std::uint32_t slow_leader_answers_ = 0;    // in a row
+  std::atomic<bool> has_lost_power_{false};  // since the last reset
+  std::atomic<bool> disturbed_{false};       // by a fault, since the last reset
+  mutable std::mutex mutex_{};
+  std::optional<StoreFailure> failure_{};  // guarded by `mutex_`
+  std::string losses_{};                   // guarded by `mutex_`
+};
+
+}  // namespace causalcheck

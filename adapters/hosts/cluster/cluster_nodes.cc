@@ -1,0 +1,292 @@
+#include "adapters/hosts/cluster/cluster_nodes.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <poll.h>
+
+#include <algorithm>
+#include <cctype>
+#include <chrono>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+#include <system_error>
+
+#include "adapters/hosts/cluster/run_to_exit.h"
+#include "adapters/hosts/exec/crash_text.h"
+#include "adapters/support/servers/programs.h"
+#include "harness/run/interrupted.h"
+#include "harness/support/files/file_descriptor.h"
+#include "harness/support/secrets.h"
+#include "harness/support/text/shell_word.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr int kPortPollMs = 20;
+constexpr int kInitRetryMs = 200;
+constexpr const char* kUpgradedSuffix = ".upgraded";
+constexpr std::chrono::seconds kVersionWait{10};
+
+// `PROGRAM --version` for the first word of `start`. Empty for a script, which may take that for
+// the order to start.
+std::string guess_version_command(const std::string& start, const std::string& folder) {
+  std::istringstream words(start);
+  std::string word;
+  while (words >> word && (word == "exec" || word.find('=') != std::string::npos)) {
+  }
+  const Result<std::filesystem::path> program = word.find('/') == std::string::npos
+                                                    ? find_program(word, "")
+                                                    : folder / std::filesystem::path(word);
+  if (program.has_error()) return {};
+  std::string magic(4, '\0');
+  std::ifstream(*program, std::ios::binary).read(magic.data(), 4);
+  return magic.ends_with("ELF") ? shell_word(program->string()) + " --version" : "";
+}
+
+/// Only the start of a large file is searched: a new cluster has next to no data.
+bool file_holds_text(const std::filesystem::path& file, std::string_view text) {
+  constexpr std::uintmax_t kSearchedBytes = 64U << 20U;
+  std::error_code error;
+  const std::uintmax_t size = std::filesystem::file_size(file, error);
+  if (error) return false;  // it is no regular file, or the server has just removed it
+  std::string bytes(std::min(size, kSearchedBytes), '\0');
+  std::ifstream(file, std::ios::binary)
+      .read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
+  return bytes.find(text) != std::string::npos;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<ClusterNodes>> ClusterNodes::start(const ClusterFile& file, bool watched) {
+  Result<ServerFolder> folder = ServerFolder::make("cluster");
+  if (folder.has_error()) return folder.error();
+  Result<PlainPath> plain = PlainPath::to(folder->path());
+  if (plain.has_error()) return plain.error();
+  std::unique_ptr<ClusterNodes> nodes(
+      new ClusterNodes(file, watched, *std::move(folder), *std::move(plain)));
+  const std::string& path = nodes->set_.folder.path();
+  std::vector<NodePlace>& places = nodes->places_ = places_of(file);
+  Result<std::unique_ptr<ClusterNetwork>> network = ClusterNetwork::make(places.size(), path);
+  if (network.has_error()) return network.error();
+  nodes->network_ = *std::move(network);
+  for (std::size_t i = 0; i < places.size(); ++i) {
+    places[i].ip = nodes->network_->ip(i);
+    places[i].data = nodes->plain_.path() + '/' + places[i].name;
+  }
+  if (!file.user.empty() && can_change_user()) {
+    std::error_code ignored;  // a server that cannot enter it says so
+    std::filesystem::permissions(path, std::filesystem::perms::others_exec,
+                                 std::filesystem::perm_options::add, ignored);
+  }
+  Result<void> done{};
+  for (std::size_t i = 0; i < places.size() && done.has_value(); ++i) done = nodes->launch(i);
+  for (std::size_t i = 0; i < places.size() && done.has_value(); ++i) done = nodes->await_port(i);
+  if (done.has_value() && !file.init.empty()) done = nodes->run_until_done("init", file.init, {});
+  if (done.has_error()) return done.error();
+  // A real cluster was set up long before it loses its power.
+  for (std::size_t i = 0; watched && !file.init.empty() && i < file.nodes; ++i)
+    nodes->data(i).sync();
+  return nodes;
+}
+
+// The placeholders were checked when the file was read. A password may have one in it.
+std::string ClusterNodes::expanded(const std::string& line, std::optional<std::size_t> node) const {
+  std::string script = expand_placeholders(line, places_, node).value();
+  learn_secrets(script);
+  return script;
+}
+
+ServerCommand ClusterNodes::command(std::string name, const std::string& line,
+                                    std::optional<std::size_t> node) const {
+  const bool changes_user = node && !file_.user.empty() && can_change_user();
+  const std::string as_user =
+      changes_user
+          ? fmt::format(
+                "exec setpriv --reuid={0} --regid=$(id -g {0}) --clear-groups /bin/sh -c {1}",
+                shell_word(file_.user), shell_word(line))
+          : line;
+  return {
+      std::move(name),
+      network_->shell(node, fmt::format("cd {} || exit; {}", shell_word(file_.folder), as_user)),
+      set_.folder.path()};
+}
+
+Result<void> ClusterNodes::set_up(std::size_t node) {
+  const NodePlace& place = places_[node];
+  std::error_code ignored;  // a server that insists on it says so
+  std::filesystem::permissions(place.data, std::filesystem::perms::owner_all, ignored);
+  if (const Result<void> given = give_to(data(node).path(), file_.user); given.has_error()) {
+    return Error(ErrorCode::kUnavailable, "\"user\": " + given.error().text);
+  }
+  const std::string& setup = place.role == nullptr ? file_.setup : place.role->setup;
+  if (setup.empty()) return {};
+  const auto ran = run_to_exit(command("setup", expanded(setup, node), node), file_.start_timeout);
+  if (ran.has_value()) return {};
+  return Error(ErrorCode::kUnavailable,
+               fmt::format("\"setup\" of {} {}", place.name, ran.error().text));
+}
+
+// A supervisor starts the same command each time, so a file beside the data chooses the version.
+std::string ClusterNodes::start_line(std::size_t node) const {
+  const NodePlace& place = places_[node];
+  if (place.role != nullptr) return expanded(place.role->start, node);
+  if (file_.upgrade.empty()) return expanded(file_.start[node], node);
+  return fmt::format("if [ -e {}{} ]; then\n{}\nelse\n{}\nfi", place.data, kUpgradedSuffix,
+                     expanded(file_.upgrade[node], node), expanded(file_.start[node], node));
+}
+
+Result<void> ClusterNodes::use_new_version(std::size_t node) {
+  const std::string mark = places_[node].data + kUpgradedSuffix;
+  if (std::ofstream(mark)) return {};
+  return Error(ErrorCode::kUnavailable, "cannot write " + mark);
+}
+
+Result<void> ClusterNodes::empty_disk(std::size_t node) {
+  Result<void> done = data(node).keep_everything();
+  if (done.has_value()) done = data(node).replace({}, true);
+  return done.has_error() ? done : set_up(node);
+}
+
+Result<void> ClusterNodes::launch(std::size_t node) {
+  const NodePlace& place = places_[node];
+  Result<std::unique_ptr<WatchedFolder>> folder =
+      WatchedFolder::make(set_.folder.path() + '/' + place.name);
+  if (folder.has_error()) return folder.error();
+  data_.push_back(*std::move(folder));
+  if (Result<void> ready = set_up(node); ready.has_error()) return ready;
+  Result<std::unique_ptr<Server>> server = Error(ErrorCode::kUnavailable, "it was not started");
+  const auto run = [&] {
+    server = Server::start(command(place.name, start_line(node), node), [] { return true; }, {});
+  };
+  if (watched_ && place.role == nullptr) {
+    // What `setup` wrote counts as synced long ago.
+    data(node).accept_changes();
+    data(node).launch(run);
+  } else {
+    run();
+  }
+  if (server.has_error()) return server.error();
+  set_.servers.push_back(*std::move(server));
+  return {};
+}
+
+Result<void> ClusterNodes::await_port(std::size_t node) {
+  using Listening = ClusterNetwork::Listening;
+  const auto until = std::chrono::steady_clock::now() + file_.start_timeout;
+  const Server& one = server(node);
+  Listening listening = Listening::kNo;
+  while (one.alive() && std::chrono::steady_clock::now() < until) {
+    listening = network_->listening(node, places_[node].port);
+    if (listening == Listening::kYes) return {};
+    if (process_is_interrupted) return Error(ErrorCode::kUnavailable, "interrupted");
+    ::poll(nullptr, 0, kPortPollMs);
+  }
+  std::string what = fmt::format("{} before it listened on {}", one.state(), address(node));
+  if (one.has_succeeded()) what += "; \"start\" has to keep the server in the foreground";
+  if (one.alive()) {
+    what = fmt::format("did not listen on {} within \"start_timeout\"; {}", address(node),
+                       listening == Listening::kElsewhere
+                           ? "the port is open on another address, so make the server bind to {ip}"
+                           : "check \"port\", and that the server binds to {ip}");
+  }
+  const std::string said = one.last_words();
+  return Error(ErrorCode::kUnavailable,
+               fmt::format("{} {}{}", places_[node].name, what,
+                           said.empty() ? "" : "; the end of its log:\n" + said));
+}
+
+// It is repeated, since an open port does not mean that a server takes commands.
+Result<void> ClusterNodes::run_until_done(const std::string& member, const std::string& line,
+                                          std::optional<std::size_t> node) {
+  const auto until = std::chrono::steady_clock::now() + file_.start_timeout;
+  while (true) {
+    const auto ran = run_to_exit(command(member, expanded(line, node), node), file_.start_timeout);
+    if (ran.has_value()) return {};
+    if (const auto dead = died()) return Error(ErrorCode::kUnavailable, *dead);
+    if (process_is_interrupted || std::chrono::steady_clock::now() >= until) {
+      return Error(ErrorCode::kUnavailable, fmt::format("\"{}\" {}", member, ran.error().text));
+    }
+    ::poll(nullptr, 0, kInitRetryMs);
+  }
+}
+
+Result<void> ClusterNodes::restart(const std::vector<std::size_t>& nodes) {
+  for (const std::size_t node : nodes) {
+    if (Result<void> up = server(node).start_again([] { return true; }, {}); !up) return up;
+  }
+  for (const std::size_t node : nodes) {
+    if (Result<void> up = await_port(node); up.has_error()) return up;
+  }
+  return {};
+}
+
+std::vector<FolderImage> ClusterNodes::images() const {
+  std::vector<FolderImage> all;
+  while (all.size() < file_.nodes) all.push_back(data_[all.size()]->image());
+  return all;
+}
+
+std::optional<std::string> ClusterNodes::find_beside_data(std::string_view text) const {
+  namespace fs = std::filesystem;
+  const fs::path folder = set_.folder.path();
+  std::error_code error;
+  fs::recursive_directory_iterator at(folder, fs::directory_options::skip_permission_denied, error);
+  for (; !error && at != fs::recursive_directory_iterator(); at.increment(error)) {
+    const std::string name = at->path().lexically_relative(folder).string();
+    const auto is_of_node = [&name](const NodePlace& place) {
+      return name == place.name || name == place.name + ".log";
+    };
+    std::error_code gone;
+    if (std::ranges::any_of(places_, is_of_node) || at->is_symlink(gone)) {
+      at.disable_recursion_pending();
+    } else if (file_holds_text(at->path(), text)) {
+      return name;
+    }
+  }
+  return std::nullopt;
+}
+
+std::string ClusterNodes::address(std::size_t node) const {
+  return fmt::format("{}:{}", places_[node].ip, places_[node].port);
+}
+
+std::string ClusterNodes::adapter_command() const {
+  std::string line = "exec env";
+  for (std::size_t i = 0; i < places_.size(); ++i) {
+    std::string role = places_[i].role == nullptr ? "" : '_' + places_[i].role->name;
+    for (char& letter : role) letter = static_cast<char>(std::toupper(letter));
+    line += (places_[i].number == 1 ? " CAUSALCHECK_NODES" + role + '=' : ",") + address(i);
+  }
+  for (const std::string& word : command("", expanded(file_.adapter, {}), {}).argv)
+    line += " " + shell_word(word);
+  return line;
+}
+
+std::string ClusterNodes::version() const {
+  const std::string line = file_.version.empty()
+                               ? guess_version_command(file_.start.front(), file_.folder)
+                               : expanded(file_.version, {});
+  if (line.empty()) return "unknown; name a command as \"version\" in the cluster file";
+  const Result<std::string> said = run_to_exit(command("version", line, {}), kVersionWait);
+  return said.has_value() ? *said : scrub_script(line) + " " + said.error().text;
+}
+
+std::optional<std::string> ClusterNodes::sanitizer_report() {
+  clean_bytes_.resize(set_.servers.size());
+  for (std::size_t i = 0; i < clean_bytes_.size(); ++i) {
+    const FileDescriptor log(::open(server(i).log().c_str(), O_RDONLY | O_CLOEXEC));
+    if (const auto report = sanitizer_report_in(log.get(), clean_bytes_[i])) {
+      return fmt::format("on {}, {}", places_[i].name, *report);
+    }
+  }
+  return std::nullopt;
+}
+
+std::vector<ServerLog> ClusterNodes::logs() const {
+  std::vector<ServerLog> all = set_.logs();
+  all.push_back({"cluster", "version: " + version(), {}, file_.text});
+  return all;
+}
+
+}  // namespace causalcheck

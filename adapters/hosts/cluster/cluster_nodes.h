@@ -1,0 +1,88 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "adapters/hosts/cluster/cluster_file.h"
+#include "adapters/hosts/cluster/cluster_network.h"
+#include "adapters/hosts/cluster/plain_path.h"
+#include "adapters/hosts/disk/watched_folder.h"
+#include "adapters/support/servers/server_nodes.h"
+
+namespace causalcheck {
+
+/// The running nodes of a cluster file, with their folders and their network. They go with this
+/// object, and with this process. Different nodes may be handled from different threads.
+class ClusterNodes {
+ public:
+  /// Runs `setup` and `start` on each node, waits for the ports, and runs `init`. `file` outlives
+  /// this object. Only `watched` nodes can lose their power, which slows their file calls.
+  /// Errors: kUnavailable, with the command's last output.
+  [[nodiscard]] static Result<std::unique_ptr<ClusterNodes>> start(const ClusterFile& file,
+                                                                   bool watched);
+  // The servers end before whatever watches their folders.
+  ~ClusterNodes() { set_.servers.clear(); }
+  ClusterNodes(const ClusterNodes&) = delete;
+  ClusterNodes& operator=(const ClusterNodes&) = delete;
+
+  /// The nodes, and then those of the roles.
+  [[nodiscard]] const std::vector<NodePlace>& places() const { return places_; }
+  /// "10.77.1.2:2379"
+  [[nodiscard]] std::string address(std::size_t node) const;
+  /// The shell command that runs the adapter program where it reaches the nodes.
+  [[nodiscard]] std::string adapter_command() const;
+  [[nodiscard]] ClusterNetwork& network() { return *network_; }
+  [[nodiscard]] bool is_watched() const { return watched_; }
+  [[nodiscard]] WatchedFolder& data(std::size_t node) { return *data_[node]; }
+  [[nodiscard]] Server& server(std::size_t node) { return *set_.servers[node]; }
+  /// What is in each node's data directory now.
+  [[nodiscard]] std::vector<FolderImage> images() const;
+  /// The name of a file that holds `text` and lies beside the data directories, as "n1.db" does.
+  /// What the nodes print does not count.
+  [[nodiscard]] std::optional<std::string> find_beside_data(std::string_view text) const;
+  /// Starts `nodes` again, all before any is waited for: one may need the others to open its port.
+  /// Errors: as of `start`.
+  [[nodiscard]] Result<void> restart(const std::vector<std::size_t>& nodes);
+  /// Empties the data directory of `node`, which is down, and runs `setup` there.
+  [[nodiscard]] Result<void> empty_disk(std::size_t node);
+  /// Runs the command `line` on `node` until it succeeds. `member` is its name in the file.
+  [[nodiscard]] Result<void> run_until_done(const std::string& member, const std::string& line,
+                                            std::optional<std::size_t> node);
+  /// Makes `node` run the `upgrade` command from its next start on.
+  [[nodiscard]] Result<void> use_new_version(std::size_t node);
+  [[nodiscard]] std::optional<std::string> died() const { return set_.died(); }
+  /// The first report of a sanitizer in the log of a node. From one thread at a time.
+  [[nodiscard]] std::optional<std::string> sanitizer_report();
+  /// Those of the nodes, and one with the cluster file and the server's version.
+  [[nodiscard]] std::vector<ServerLog> logs() const;
+
+ private:
+  ClusterNodes(const ClusterFile& file, bool watched, ServerFolder folder, PlainPath plain)
+      : file_(file), watched_(watched), set_{std::move(folder)}, plain_(std::move(plain)) {}
+
+  [[nodiscard]] Result<void> launch(std::size_t node);
+  [[nodiscard]] Result<void> await_port(std::size_t node);
+  [[nodiscard]] Result<void> set_up(std::size_t node);
+  [[nodiscard]] std::string start_line(std::size_t node) const;
+  [[nodiscard]] std::string version() const;
+  [[nodiscard]] std::string expanded(const std::string& line,
+                                     std::optional<std::size_t> node) const;
+  [[nodiscard]] ServerCommand command(std::string name, const std::string& line,
+                                      std::optional<std::size_t> node) const;
+
+  const ClusterFile& file_;
+  const bool watched_;
+  ServerNodes set_;
+  const PlainPath plain_;  // to the folder of `set_`
+  std::vector<std::unique_ptr<WatchedFolder>> data_{};
+  std::unique_ptr<ClusterNetwork> network_{};
+  std::vector<NodePlace> places_{};
+  std::vector<std::int64_t> clean_bytes_{};  // of each log: so many have no report
+};
+
+}  // namespace causalcheck

@@ -1,0 +1,259 @@
+// The faults of a ClusterBackend.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <fstream>
+#include <utility>
+
+#include "adapters/hosts/cluster/cluster_backend.h"
+#include "adapters/hosts/disk/power_cut.h"
+#include "harness/faults/disk_faults.h"
+#include "harness/formats/json/json_text.h"
+#include "harness/run/interrupted.h"
+#include "harness/run/recovery.h"
+#include "harness/run/retries.h"
+#include "harness/run/schedule/steady_runtime.h"
+#include "harness/support/secrets.h"
+
+namespace causalcheck {
+namespace {
+
+/// The last line of the log, or the panic of a Go program, which stands above its stack trace.
+std::string reason_of_exit(const Server& server) {
+  constexpr std::size_t kPanicBytesMax = 200;
+  const std::string said = server.last_words();
+  std::string last = said.substr(said.rfind('\n') + 1);
+  if (last.find(".go:") == std::string::npos) return last;
+  std::ifstream log(server.log());
+  for (std::string line; std::getline(log, line);) {
+    if (line.starts_with("panic: ")) last = shown(scrub_secrets(line), kPanicBytesMax);
+  }
+  return last;
+}
+
+}  // namespace
+
+Outage ClusterBackend::of_one(FaultKind kind, std::string_view node) const {
+  Outage outage{kind, {std::string(node)}};
+  for (const std::string& other : nodes()) {
+    if (other == node || kind != FaultKind::kPartition) continue;
+    outage.links.emplace_back(node, other);
+    outage.links.emplace_back(other, node);
+  }
+  return outage;
+}
+
+std::vector<ClusterNetwork::Link> ClusterBackend::links_of(const Outage& outage) const {
+  std::vector<ClusterNetwork::Link> links;
+  for (const auto& [from, to] : outage.links) links.emplace_back(index_of(from), index_of(to));
+  // The nodes of roles stay on the side that is not cut off.
+  for (const std::string& node : outage.nodes) {
+    const bool is_mute =
+        std::ranges::any_of(outage.links, [&](const auto& link) { return link.first == node; });
+    const bool is_deaf =
+        std::ranges::any_of(outage.links, [&](const auto& link) { return link.second == node; });
+    for (std::size_t other = file_.nodes; other < nodes_->places().size(); ++other) {
+      if (is_mute) links.emplace_back(index_of(node), other);
+      if (is_deaf) links.emplace_back(other, index_of(node));
+    }
+  }
+  return links;
+}
+
+Result<void> ClusterBackend::crash_and_restart(std::string_view node, Runtime&) {
+  const Outage outage = of_one(FaultKind::kCrash, node);
+  if (Result<void> killed = begin_outage(outage); killed.has_error()) return killed;
+  return end_outage(outage);
+}
+
+Result<void> ClusterBackend::lose_power(std::string_view node, Runtime& runtime) {
+  Outage outage = of_one(FaultKind::kPowerLoss, node);
+  outage.runtime = &runtime;
+  const Result<void> lost = begin_outage(outage);
+  const Result<void> back = end_outage(outage);
+  return lost.has_error() ? lost : back;
+}
+
+Result<void> ClusterBackend::cut_power(const Outage& outage) {
+  const PowerCut cut = draw_power_cut(choices_of(*outage.runtime), file_system_);
+  has_lost_power_ = true;
+  std::string losses;
+  Result<void> done = for_each_node(outage, [&](const std::string& node) -> Result<void> {
+    const Result<std::string> lost = nodes_->data(index_of(node)).lose_power(cut);
+    if (lost.has_error()) return lost.error();
+    losses += fmt::format("{}{}: {}", losses.empty() ? "" : "; ", node, *lost);
+    return {};
+  });
+  const std::lock_guard lock(mutex_);
+  losses_ = std::move(losses);
+  return done;
+}
+
+std::string ClusterBackend::last_losses() const {
+  const std::lock_guard lock(mutex_);
+  return losses_;
+}
+
+Result<void> ClusterBackend::begin_outage(const Outage& outage) {
+  disturbed_ = true;
+  if (outage.kind == FaultKind::kPartition) return nodes_->network().cut(links_of(outage));
+  if (outage.kind == FaultKind::kIoError) return fail_file_calls(outage);
+  if (outage.kind == FaultKind::kUpgrade) return upgrade_in_turn(outage);
+  if (outage.kind == FaultKind::kDiskLoss || outage.kind == FaultKind::kMembership)
+    return remove_node(outage);
+  // Nodes that are killed together all stand still first, so that none sees the others go.
+  Result<void> paused = for_each_node(outage, [&](const std::string& node) -> Result<void> {
+    // A node that is held inside a synchronous write cannot be stopped, and changes no more files.
+    constexpr std::chrono::milliseconds kWriteWait{100};
+    const bool is_held = outage.kind == FaultKind::kPowerLoss &&
+                         nodes_->data(index_of(node)).hold_synchronous_write(kWriteWait);
+    return is_held ? Result<void>() : nodes_->server(index_of(node)).pause();
+  });
+  if (outage.kind == FaultKind::kPause) return paused;
+  for (const std::string& node : outage.nodes) nodes_->server(index_of(node)).take_down();
+  return paused.has_value() && outage.kind == FaultKind::kPowerLoss ? cut_power(outage) : paused;
+}
+
+Result<void> ClusterBackend::end_outage(const Outage& outage) {
+  if (outage.kind == FaultKind::kPartition) return nodes_->network().heal(links_of(outage));
+  if (outage.kind == FaultKind::kIoError) return heal_disks(outage);
+  if (outage.kind == FaultKind::kUpgrade) return {};
+  if (outage.kind == FaultKind::kDiskLoss || outage.kind == FaultKind::kMembership)
+    return bring_back_empty(outage);
+  if (outage.kind != FaultKind::kPause) return restart(outage);
+  return for_each_node(
+      outage, [this](const std::string& node) { return nodes_->server(index_of(node)).resume(); });
+}
+
+Result<void> ClusterBackend::fail_file_calls(const Outage& outage) {
+  IoError error = draw_io_error(choices_of(*outage.runtime));
+  // A node's reads are not watched, and it may open no file for a long time.
+  if (error.first >= IoError::Calls::kNames) error.first = IoError::Calls::kSyncs;
+  error.limit = std::chrono::ceil<std::chrono::milliseconds>(2 * traits_.failover);
+  for (const std::string& node : outage.nodes) {
+    nodes_->server(index_of(node)).allow_exit();
+    nodes_->data(index_of(node)).fail_calls(error);
+  }
+  return {};
+}
+
+// A server may exit, or refuse work until it is started again.
+Result<void> ClusterBackend::heal_disks(const Outage& outage) {
+  std::string failed;
+  const Result<void> kept = for_each_node(outage, [&](const std::string& node) {
+    WatchedFolder& data = nodes_->data(index_of(node));
+    data.end_errors();
+    nodes_->server(index_of(node)).take_down();
+    const std::string calls = data.take_failed_calls();
+    failed += fmt::format("{}{}: {}, and it was restarted", failed.empty() ? "" : "; ", node,
+                          calls.empty() ? std::string(kNoFailedCall) : calls);
+    return data.keep_everything();
+  });
+  {
+    const std::lock_guard lock(mutex_);
+    losses_ = std::move(failed);
+  }
+  return kept.has_error() ? kept : restart(outage);
+}
+
+// A node loses its data only while all others have theirs.
+Result<void> ClusterBackend::remove_node(const Outage& outage) {
+  const std::size_t node = index_of(outage.nodes.front());
+  Result<void> done = await_replicas();
+  if (done.has_error()) return done;
+  nodes_->server(node).allow_exit();
+  if (outage.kind == FaultKind::kMembership)
+    done = nodes_->run_until_done("leave", file_.leave, node);
+  nodes_->server(node).take_down();
+  return done.has_error() ? done : nodes_->empty_disk(node);
+}
+
+Result<void> ClusterBackend::bring_back_empty(const Outage& outage) {
+  const std::size_t node = index_of(outage.nodes.front());
+  const bool was_spent = std::exchange(is_spent_, true);  // unless all goes well
+  if (nodes_->server(node).alive() || !nodes_->server(node).is_taken_down()) return {};
+  Result<void> done;
+  if (outage.kind == FaultKind::kMembership)
+    done = nodes_->run_until_done("join", file_.join, node);
+  nodes_->data(node).accept_changes();  // of `setup` and `join`
+  if (done.has_value()) done = restart(outage);
+  if (done.has_value()) done = await_replicas();
+  if (done.has_value()) is_spent_ = was_spent;
+  return done;
+}
+
+Result<void> ClusterBackend::upgrade_in_turn(const Outage& outage) {
+  is_upgraded_ = true;
+  for (const std::string& node : outage.nodes) {
+    Result<void> done = await_replicas();
+    if (done.has_value()) done = nodes_->use_new_version(index_of(node));
+    if (done.has_error()) return done;
+    nodes_->server(index_of(node)).take_down();
+    if (done = restart(of_one(FaultKind::kCrash, node)); done.has_error()) return done;
+  }
+  return {};
+}
+
+// Another adapter process writes a new key, which then has to show on every node.
+Result<void> ClusterBackend::await_replicas() {
+  SteadyRuntime clock;
+  RetryPauses retries(clock, recovery_limit());
+  const RunInfo run = probe_run(++probes_, traits_.failover, api_offer_);
+  std::unique_ptr<Backend> adapter;
+  const auto is_everywhere = [&]() -> Result<void> {
+    if (adapter == nullptr) {
+      Result<std::unique_ptr<Backend>> started = another_adapter();
+      if (started.has_error()) return started.error();
+      if (Result<void> ready = (*started)->reset(run); ready.has_error()) return ready;
+      if (Result<void> written = probe_service(**started, run, {}); written.has_error())
+        return written;
+      adapter = *std::move(started);
+    }
+    if (run.api_options) return {};  // it cannot read one node alone
+    for (const std::string& node : addresses()) {
+      const Result<std::vector<Entry>> listed = adapter->drain(run.topics.front(), node, clock);
+      if (listed.has_error()) return listed.error();
+      if (listed->empty() && !declared_.promises.partial_replicas) {
+        return Error(ErrorCode::kUnavailable, node + " lacks a new write");
+      }
+    }
+    return {};
+  };
+  Result<void> served = is_everywhere();
+  while (served.has_error() && !nodes_->died() && !process_is_interrupted && retries.pause())
+    served = is_everywhere();
+  if (served.has_value()) return served;
+  const std::string why = served.error().text.substr(0, served.error().text.find_first_of(";\n"));
+  const std::lock_guard lock(mutex_);
+  if (!failure_ && !nodes_->died()) {
+    failure_ = {StoreFailure::Kind::kRecovery,
+                "the nodes did not catch up after all faults had healed: " + why};
+  }
+  return served;
+}
+
+// A server is to blame if it exits on its own data, or needs longer than the file allows.
+Result<void> ClusterBackend::restart(const Outage& outage) {
+  std::vector<std::size_t> indices;
+  for (const std::string& node : outage.nodes) indices.push_back(index_of(node));
+  Result<void> up = nodes_->restart(indices);
+  if (up.has_value()) return up;
+  for (const std::string& node : outage.nodes) {
+    const Server& server = nodes_->server(index_of(node));
+    const std::lock_guard lock(mutex_);
+    if (server.alive() || server.is_taken_down() || failure_) continue;
+    failure_ = {StoreFailure::Kind::kRecovery,
+                fmt::format("node {} did not start again, and {}: {}", node, server.state(),
+                            reason_of_exit(server))};
+  }
+  const std::string& why = up.error().text;
+  const std::lock_guard lock(mutex_);
+  if (!failure_) {
+    failure_ = {StoreFailure::Kind::kRecovery,
+                "a node did not start again: " + why.substr(0, why.find(';'))};
+  }
+  return up;
+}
+
+}  // namespace causalcheck

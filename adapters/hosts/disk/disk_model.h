@@ -1,0 +1,148 @@
+#pragma once
+
+#include <sys/stat.h>
+#include <sys/types.h>
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "adapters/hosts/disk/file_image.h"
+#include "adapters/hosts/disk/file_write.h"
+#include "adapters/hosts/disk/folder_image.h"
+#include "adapters/hosts/disk/power_cut.h"
+#include "harness/support/files/file_descriptor.h"
+
+namespace causalcheck {
+
+/// What is durable below one folder, under both models of FileSystem.
+///
+/// It remembers states and not writes: a sync copies the real file, and changes of names are found
+/// by listing the real folder. So it also covers writes through a mapping. It is told of each call
+/// before the call runs. Where the order of concurrent calls is unknown, it takes more to be
+/// durable, and never less. Not thread-safe.
+///
+/// The journal is that of ext4: all changes of metadata join one running transaction. A sync of a
+/// directory commits it, and so does a sync of a file whose own metadata are in it.
+class DiskModel {
+ public:
+  struct Node;
+  using NodePointer = std::shared_ptr<Node>;
+
+  /// Everything that is in `folder` now is durable. Paths in messages leave out `hidden_prefix`.
+  explicit DiskModel(const std::string& folder, std::string hidden_prefix = {});
+
+  /// `thread` makes another call, so its earlier ones have ended.
+  void catch_up(pid_t thread);
+  /// The file or directory with this status, if it is or was in the folder.
+  [[nodiscard]] NodePointer find(const struct stat& status) const;
+  /// The same by number. Without a device, that of any file in the folder will do.
+  [[nodiscard]] NodePointer find(std::optional<dev_t> device, ino_t inode) const;
+  /// The device of the folder.
+  [[nodiscard]] dev_t device() const;
+  [[nodiscard]] static const std::string& name_of(const Node& node);
+  /// Whether `node` is or was in the folder.
+  [[nodiscard]] static bool was_named(const Node& node);
+  /// `thread` syncs a file that has no name in the folder, and may be about to give it one. `path`
+  /// opens it.
+  [[nodiscard]] NodePointer follow_outsider(pid_t thread, const std::string& path,
+                                            const std::string& name);
+
+  /// `thread` is about to create, rename, remove or truncate something.
+  void expect_change(pid_t thread);
+  /// `thread` is about to set the size of `file`.
+  void expect_size(pid_t thread, Node& file, std::uint64_t size);
+  /// `thread` is about to call fallocate on this range, which then holds only zeros if it `clears`.
+  void expect_allocation(pid_t thread, Node& file, std::uint64_t offset, std::uint64_t length,
+                         bool clears);
+  /// `thread` is about to make `write`. A synchronous one becomes durable as soon as any later call
+  /// finds its bytes in the file, or else when `thread` makes its next call.
+  void expect_write(pid_t thread, const NodePointer& file, FileWrite write);
+  /// Whether a synchronous write to `file` may still be running.
+  [[nodiscard]] bool is_being_written(const Node& file) const;
+  /// The file with this status gets a shared mapping, through which it can change unseen.
+  void expect_mapping(const struct stat& status);
+  void sync(Node& node, SyncKind kind);
+  /// A sync of `node` fails, and what calls have written to it since the last one never reaches the
+  /// disk. False if there is no such thing, or if it is not certain what that is.
+  [[nodiscard]] bool drop_unsynced(Node& node);
+  [[nodiscard]] bool has_dropped_data() const;
+  void sync_range(Node& file, std::uint64_t offset, std::uint64_t length, SyncKind kind);
+  void sync_everything();
+
+  /// The folder as `cut` leaves it. Nothing may use the folder any more. Adds what was lost to
+  /// `losses`, in words. Of no use if there is a blind spot afterwards.
+  [[nodiscard]] FolderImage after(const PowerCut& cut, std::vector<std::string>& losses);
+  /// Right after `after` or `current`: what another cut leaves at the same moment. It is quicker.
+  [[nodiscard]] FolderImage alternative(const PowerCut& cut, std::vector<std::string>& losses);
+  /// The folder with everything that was written, and was not dropped.
+  [[nodiscard]] FolderImage current();
+
+  /// Why this model may be wrong; empty if nothing is known against it.
+  [[nodiscard]] const std::string& blind_spot() const { return blind_spot_; }
+  void note_blind_spot(std::string why);
+
+ private:
+  using Names = std::map<std::string, NodePointer>;
+  using Listing = std::map<NodePointer, Names>;  // by directory
+
+  struct NameEdit {
+    NodePointer directory{};
+    std::string name{};
+    NodePointer node{};  // null: the name is removed
+  };
+  /// A change of metadata that reaches the disk as a whole or not at all.
+  struct Change {
+    std::vector<NameEdit> edits{};
+    NodePointer resized{};
+    std::uint64_t new_size = 0;
+    std::string text{};  // "rename to CURRENT"
+    bool is_rename = false;
+    bool in_journal = false;  // its transaction has been committed
+    bool synced = false;      // a sync of its directory, or of the resized file, came after it
+    /// The sizes of the files that had grown since their last sync, by Node::number.
+    std::map<std::uint64_t, std::uint64_t> sizes{};
+  };
+  struct SyncedWrite {
+    pid_t thread = 0;
+    NodePointer file{};
+    FileWrite write{};
+  };
+  class Rebuilder;
+
+  [[nodiscard]] NodePointer open_node(int directory, const std::string& name, int flags);
+  void list(const NodePointer& directory, const std::string& prefix, Listing& listing);
+  [[nodiscard]] Listing stable_listing();
+  void scan();
+  void record_names(const Listing& listing);
+  void record(Change change);
+  void settle_writes(std::optional<pid_t> thread);
+  void commit_for(const Node& file, SyncKind kind, bool has_grown);
+  void commit_journal();
+  void read_range(Node& file, std::uint64_t offset, std::uint64_t length);
+  [[nodiscard]] std::vector<bool> survivors(const PowerCut& cut) const;
+  void check_outsiders();
+
+  const std::string hidden_prefix_;
+  std::map<std::pair<dev_t, ino_t>, std::weak_ptr<Node>> nodes_{};
+  std::uint64_t nodes_made_ = 0;
+  std::uint64_t transaction_ = 1;  // the number of the running one
+  NodePointer root_{};
+  std::time_t began_ = 0;             // by the clock of the file system
+  std::vector<NodePointer> files_{};  // that have a name now
+  std::vector<NodePointer> outsiders_{};
+  std::deque<Change> changes_{};  // in order; all before them are durable under both models
+  std::set<pid_t> changing_{};    // threads whose last call may change metadata
+  std::vector<SyncedWrite> synced_writes_{};
+  std::set<std::pair<dev_t, ino_t>> mapped_{};
+  std::map<std::uint64_t, FolderImage::Item> inspected_{};  // by node, for `alternative`
+  std::string blind_spot_{};
+};
+
+}  // namespace causalcheck

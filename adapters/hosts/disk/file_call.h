@@ -1,0 +1,82 @@
+#pragma once
+
+#include <fcntl.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sys/types.h>
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "harness/support/result.h"
+
+namespace causalcheck {
+
+/// A system call on files that a watched thread is about to make.
+struct FileCall {
+  enum class Kind : std::uint8_t {
+    kUnknown,     // of another architecture, such as a 32-bit program
+    kAsyncSetup,  // io_uring or kernel AIO, whose operations no filter sees
+    kOpen,
+    kCreate,  // of a directory or a link
+    kRename,
+    kRemove,
+    kTruncatePath,
+    kResize,
+    kAllocate,
+    kWrite,
+    kRead,
+    kMapShared,
+    kLock,
+    kSync,
+    kSyncData,
+    kSyncMapping,
+    kSyncFileSystem,
+    kSyncEverything,
+    kSignalHandler,       // decides whether a signal makes a watched call fail
+    kDescribeFileSystem,  // fstatfs
+    kGetIpcObject,        // of System V
+  };
+  /// A path in the thread's memory, and the directory that it is relative to.
+  struct Path {
+    int directory = 0;
+    std::uint64_t address = 0;
+  };
+
+  Kind kind = Kind::kUnknown;
+  std::string_view name{};  // "fsync"
+  pid_t thread = 0;
+  int file = -1;
+  std::vector<Path> paths{};
+  int flags = 0;                           // of an open, pwritev2, fallocate or msync
+  std::optional<std::uint64_t> offset{};   // of a read, a write or fallocate
+  std::uint64_t offset_address = 0;        // of that offset, if the call takes a pointer
+  std::uint64_t length = 0;                // of a read, write or range; the new size of a file
+  std::optional<std::uint64_t> buffers{};  // their number, if a write takes a list
+  std::optional<int> source{};             // the descriptor that a write copies from
+  /// Of the bytes, the list of buffers or the source's offset; of a mapping; of a signal's action.
+  std::uint64_t address = 0;
+  int signal = 0;
+  int ipc_key = 0;
+  /// Since the last call that was reported, a signal has ended a thread's wait for the listener.
+  bool follows_interruption = false;
+
+  [[nodiscard]] bool opens_to_read() const {
+    return kind == Kind::kOpen && (flags & (O_ACCMODE | O_CREAT | O_TRUNC)) == O_RDONLY;
+  }
+};
+
+/// The seccomp program that reports these calls to a listener, reads only `with_reads`.
+/// Errors: kUnavailable if libseccomp is missing, or finds the kernel too old.
+[[nodiscard]] const Result<std::vector<sock_filter>>& file_call_filter(bool with_reads = false);
+
+/// Runs `start`. In the processes that it starts, fsync and fdatasync do nothing, where seccomp can
+/// arrange that.
+void launch_without_syncs(const std::function<void()>& start);
+
+[[nodiscard]] FileCall file_call_of(const seccomp_notif& notification);
+
+}  // namespace causalcheck

@@ -1,0 +1,135 @@
+#include "adapters/hosts/disk/store_processes.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <poll.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <charconv>
+#include <csignal>
+#include <cstdlib>
+#include <filesystem>
+#include <initializer_list>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "adapters/hosts/disk/traced_thread.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr int kExitWaitMilliseconds = 30'000;
+
+/// Whether a healthy process can receive `signal` during a file call. The others end it, or are
+/// raised by the thread's own instruction or call.
+bool can_interrupt(int signal) {
+  constexpr int kSignalMax = 64;
+  const std::initializer_list<int> others{SIGINT, SIGTERM, SIGQUIT, SIGABRT, SIGSEGV, SIGBUS,
+                                          SIGFPE, SIGILL,  SIGTRAP, SIGSYS,  SIGPIPE, SIGXFSZ};
+  return signal >= 1 && signal <= kSignalMax && std::ranges::count(others, signal) == 0;
+}
+
+/// Those with `folder` in their environment.
+std::vector<pid_t> processes_told_of(const std::string& folder) {
+  std::vector<pid_t> all;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at("/proc", error), end; !error && at != end;
+       at.increment(error)) {
+    const std::string name = at->path().filename();
+    pid_t id = 0;
+    if (std::from_chars(name.data(), name.data() + name.size(), id).ec != std::errc()) continue;
+    if (TracedThread(id).environment().find(folder) != std::string::npos) all.push_back(id);
+  }
+  return all;
+}
+
+std::string target_of(const std::string& link) {
+  std::error_code gone;
+  return std::filesystem::read_symlink(link, gone);
+}
+
+}  // namespace
+
+bool keep_to_folder(const std::string& folder) {
+  std::error_code error;
+  const std::string inside = std::filesystem::canonical(folder, error).string() + '/';
+  const std::vector<pid_t> processes = processes_told_of(folder);
+  for (const pid_t id : processes) {
+    const TracedThread process(id);
+    for (const std::string& link : process.open_paths()) {
+      const std::string target = target_of(link);
+      const int file = std::atoi(link.substr(link.rfind('/') + 1).c_str());
+      if (file <= STDERR_FILENO || target.starts_with(inside)) continue;
+      const auto open = process.open_file(file);
+      const bool is_written = open && (open->flags & O_ACCMODE) != O_RDONLY &&
+                              std::filesystem::is_regular_file(target, error);
+      if (is_written || target.starts_with("socket:")) return false;
+    }
+  }
+  return !processes.empty();
+}
+
+void StoreProcesses::remember(pid_t thread) {
+  if (!threads_.insert(thread).second) return;
+  const std::optional<TracedThread::Process> process = TracedThread(thread).process();
+  if (!process || process->id == ::getpid() || processes_.contains(process->id)) return;
+  FileDescriptor handle(static_cast<int>(::syscall(SYS_pidfd_open, process->id, 0)));
+  if (!handle.is_open()) return;
+  processes_.emplace(process->id, std::move(handle));
+  // Handlers are inherited by fork and reset by exec, and neither call is watched.
+  interrupting_.try_emplace(process->id, inheritable_).first->second &= process->caught_signals;
+}
+
+void StoreProcesses::search(const std::string& folder) {
+  std::error_code error;
+  const std::string inside = std::filesystem::canonical(folder, error).string() + '/';
+  const auto is_inside = [&inside](const std::string& file) {
+    return (target_of(file) + '/').starts_with(inside);
+  };
+  for (const pid_t id : processes_told_of(folder)) {
+    if (std::ranges::any_of(TracedThread(id).open_paths(), is_inside)) remember(id);
+  }
+}
+
+Result<void> StoreProcesses::end() {
+  for (const auto& [id, process] : processes_) {
+    ::syscall(SYS_pidfd_send_signal, process.get(), SIGKILL, nullptr, 0);
+  }
+  for (const auto& [id, process] : processes_) {
+    pollfd exit{process.get(), POLLIN, 0};
+    int ready = 0;
+    do {
+      ready = ::poll(&exit, 1, kExitWaitMilliseconds);
+    } while (ready < 0 && errno == EINTR);
+    if (ready > 0) continue;
+    return Error(ErrorCode::kUnavailable, fmt::format("process {} outlives SIGKILL", id));
+  }
+  *this = {};
+  return {};
+}
+
+void StoreProcesses::note_handler(const FileCall& call) {
+  if (!can_interrupt(call.signal)) return;
+  const Signals bit = Signals{1} << static_cast<unsigned>(call.signal - 1);
+  const TracedThread thread(call.thread);
+  const bool interrupts = thread.is_interrupting_handler(call.address);
+  if (!interrupts && (inheritable_ & bit) == 0) return;
+  const std::optional<TracedThread::Process> process = thread.process();
+  if (!process) return;
+  Signals& signals =
+      interrupting_.try_emplace(process->id, inheritable_ & process->caught_signals).first->second;
+  signals = interrupts ? signals | bit : signals & ~bit;
+  inheritable_ |= signals;
+}
+
+bool StoreProcesses::can_be_interrupted() const {
+  return std::ranges::any_of(interrupting_, [this](const auto& one) {
+    return one.second != 0 && processes_.contains(one.first);
+  });
+}
+
+}  // namespace causalcheck

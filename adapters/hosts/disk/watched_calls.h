@@ -1,0 +1,108 @@
+#pragma once
+
+#include <condition_variable>
+#include <cstdint>
+#include <functional>
+#include <future>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include "adapters/hosts/disk/boot_state.h"
+#include "adapters/hosts/disk/disk_model.h"
+#include "adapters/hosts/disk/file_call_listener.h"
+#include "adapters/hosts/disk/io_errors.h"
+#include "adapters/hosts/disk/store_processes.h"
+#include "adapters/hosts/disk/traced_thread.h"
+#include "adapters/hosts/disk/watched_folder.h"
+#include "harness/support/files/file_descriptor.h"
+
+namespace causalcheck {
+
+/// The state of a WatchedFolder, and what becomes of each file call of its processes.
+class WatchedCalls {
+ public:
+  WatchedCalls(std::string folder, std::string hidden);
+
+  /// Makes later launches report their reads too, or not.
+  void watch_reads(bool watches);
+  /// Kills what still uses the folder, and waits until its locks are free.
+  [[nodiscard]] Result<void> end_processes();
+  /// Everything in the folder is durable from here on.
+  void start_over();
+
+  /// A synchronous write that was held. Its bytes have reached the page cache, and not the disk.
+  struct HeldWrite {
+    FileDescriptor file{};
+    FileWrite write{};
+  };
+
+  const std::string path;
+  const std::string hidden_prefix;
+  std::string real_path{};  // without symbolic links
+  std::string why_unwatched{};
+  mutable std::mutex mutex{};  // guards the rest, but for the listeners
+  std::condition_variable killed{};
+  std::unique_ptr<DiskModel> disk{};  // null while no fault can follow
+  std::string unseen{};               // the first blind spot of earlier models
+  std::optional<std::string> blind_spot{};
+  bool refuses_async_io = true;
+  bool has_refused_async_io = false;
+  bool watches_launches = true;
+  bool has_unwatched = false;  // processes
+  bool was_interrupted = false;
+  bool writes_synchronously = false;
+  bool awaits_synchronous_write = false;
+  StoreProcesses processes{};
+  BootState boot{};
+  std::uint64_t calls = 0;
+  std::uint64_t writes = 0;
+  std::optional<KillPoint> point{};
+  std::function<void()> kill{};
+  std::optional<std::string> held_call{};
+  std::optional<HeldWrite> held_write{};
+  std::future<void> killing{};
+  bool is_frozen = false;
+  IoErrors errors{};
+  bool has_failed_call = false;  // of the processes that there are now
+  WatchedFolder::Observer observer{};
+  FileCallListener* listener = nullptr;  // of later launches
+
+ private:
+  using Reply = FileCallListener::Reply;
+  using Kind = FileCall::Kind;
+
+  void note_interruption();
+  [[nodiscard]] Reply on_call(const FileCall& call, bool watches_reads);
+  [[nodiscard]] Reply on_path(const FileCall& call);
+  [[nodiscard]] Reply on_descriptor(const FileCall& call);
+  [[nodiscard]] Reply on_resize(const FileCall& call, DiskModel::Node& file);
+  [[nodiscard]] Reply on_write(const FileCall& call, DiskModel::NodePointer node,
+                               std::uint64_t size);
+  [[nodiscard]] Reply on_sync(const FileCall& call, const DiskModel::NodePointer& node,
+                              bool is_regular);
+  [[nodiscard]] Reply sync_everything(const FileCall& call);
+  [[nodiscard]] Reply on_mapping(const FileCall& call);
+  [[nodiscard]] Reply fail(const FileCall& call, const std::string& name, const IoErrors::Hit& hit,
+                           bool has_dropped = false);
+  [[nodiscard]] Reply fail_write(const FileCall& call, const DiskModel::NodePointer& node,
+                                 std::uint64_t size, FileWrite write, const IoErrors::Hit& hit);
+  [[nodiscard]] Reply fail_read(const FileCall& call, const std::string& name, std::uint64_t size,
+                                const IoErrors::Hit& hit);
+  [[nodiscard]] static bool can_sync(const FileCall& call);
+  [[nodiscard]] DiskModel::NodePointer follow_outsider(const FileCall& call);
+  [[nodiscard]] DiskModel::NodePointer open_mapped(pid_t thread,
+                                                   const TracedThread::MappedRange& range,
+                                                   bool began_inside);
+  void cannot_inspect();
+  [[nodiscard]] bool admit(const FileCall& call, const std::string& target,
+                           const FileWrite* tearable = nullptr);
+  [[nodiscard]] bool reaches_point(const FileCall& call, std::uint32_t counts_as);
+
+  // They end first.
+  std::unique_ptr<FileCallListener> without_reads_{};
+  std::unique_ptr<FileCallListener> with_reads_{};
+};
+
+}  // namespace causalcheck

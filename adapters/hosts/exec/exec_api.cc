@@ -1,0 +1,310 @@
+#include "adapters/hosts/exec/exec_api.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+#include <cstdio>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "adapters/hosts/exec/request_writer.h"
+#include "checker/model/model.h"
+#include "checker/visible.h"
+#include "harness/support/secrets.h"
+#include "harness/workload/table/offer.h"
+#include "harness/workload/table/revisions.h"
+#include "harness/workload/table/store_guard.h"
+
+namespace causalcheck {
+namespace {
+
+// An adapter ends a stretch after a second or a call's timeout, whichever is less, once its open
+// calls have returned or timed out.
+constexpr Time kStretchGrace = std::chrono::seconds(3);
+constexpr Time kExpectedHang = std::chrono::milliseconds(200);
+constexpr std::size_t kApiErrorBytesMax = 500;
+constexpr std::uint64_t kSessionBetweenRuns = 2'000'000'000;
+
+/// 3 starts the third call, and -3 waits for it. Writes nothing if no calls overlap.
+void write_order(JsonWriter& out, std::span<const ApiCall> calls) {
+  const auto overlaps = [](const ApiCall& a, const ApiCall& b) { return b.start < a.end; };
+  if (std::ranges::adjacent_find(calls, overlaps) == calls.end()) return;
+  std::vector<std::pair<Position, std::int64_t>> events;
+  for (std::size_t i = 0; i < calls.size(); ++i) {
+    events.emplace_back(calls[i].start, static_cast<std::int64_t>(i + 1));
+    events.emplace_back(calls[i].end, -static_cast<std::int64_t>(i + 1));
+  }
+  std::ranges::sort(events);
+  out.key("order").open('[');
+  for (const auto& [position, event] : events) out.number(event);
+  out.close(']');
+}
+
+[[noreturn]] void refuse_response(std::string_view what) {
+  throw AdapterMisuse(fmt::format(
+      "the adapter's response to calls needs {}; see docs/spec/exec-protocol.md", what));
+}
+
+void take_order(const Datum& order, std::span<ApiCall> calls) {
+  for (std::size_t i = 0; i < calls.size(); ++i) {
+    calls[i].start = order.is_null() ? 2 * i + 1 : 0;
+    calls[i].end = order.is_null() ? 2 * i + 2 : 0;
+  }
+  Position position = 0;
+  std::size_t started = 0;
+  for (const Datum& event : order.items()) {
+    const double number = std::abs(event.number());
+    const bool starts = event.number() > 0;
+    if (starts ? number != static_cast<double>(++started) || started > calls.size()
+               : number < 1 || number > static_cast<double>(started)) {
+      refuse_response("an \"order\" that starts the calls one by one, and ends them later");
+    }
+    ApiCall& call = calls[static_cast<std::size_t>(number) - 1];
+    (starts ? call.start : call.end) = ++position;
+  }
+  if (!order.is_null() && started != calls.size()) refuse_response("every call in its \"order\"");
+}
+
+Datum error_text(const std::string& text) {
+  const std::string line = scrub_secrets(text.substr(0, text.find('\n')));
+  return std::string(utf8_start(line, kApiErrorBytesMax));
+}
+
+void take_problems(const Datum& problems, std::span<ApiCall> calls) {
+  for (const Datum& problem : problems.items()) {
+    const auto* const status = std::ranges::find(kApiStatusNames, problem.at(1).text());
+    const double place = problem.at(0).is_number() ? problem.at(0).number() : -1;
+    if (status == kApiStatusNames.end() || place < 0 ||
+        place >= static_cast<double>(calls.size())) {
+      refuse_response("[index, status, text] for each of its \"problems\"");
+    }
+    ApiReply& reply = calls[static_cast<std::size_t>(place)].reply;
+    reply.status = static_cast<ApiReply::Status>(status - kApiStatusNames.begin());
+    reply.result = error_text(problem.at(2).text());
+  }
+}
+
+/// Names the options that differ from their defaults.
+Error with_options(Error error, const Datum& offer,
+                   const std::map<std::string, std::uint32_t>& options) {
+  if (!options.empty())
+    error.text += "; with the options " + brief_text(chosen_options(offer, options));
+  return error;
+}
+
+void write_api_call(JsonWriter& out, const ApiCall& call, bool has_revisions = false) {
+  const Invocation& made = call.invocation;
+  out.open('[');
+  out.text(client_label(call.client));
+  out.text(made.method());
+  const char returns =
+      has_revisions && made.verb == ApiVerb::kPut ? 'v' : row_of(made.verb).returns;
+  out.text({&returns, 1});
+  out.raw(made.arguments.json());
+  if (!made.on.is_null() || made.handle != 0) {
+    out.raw(made.on.json());
+    out.number(made.handle);
+  }
+  out.close(']');
+}
+
+/// Makes `calls` in a session of their own, for a program that takes no stretches.
+Result<std::size_t> send_in_session(ExecChannel& channel, Time wait, std::span<ApiCall> calls,
+                                    const SendCalls& send) {
+  const Result<ExecFrame> opened = channel.ask(kSessionBetweenRuns, wait, [](const ExecCall& id) {
+    return open_line(id, {0, "A"}, nullptr);
+  });
+  if (opened.has_error()) return opened.error();
+  std::size_t count = 0;
+  while (count < calls.size()) {
+    if (auto made = send(calls.subspan(count, 1)); made.has_error()) return made;
+    if (calls[count++].reply.status == ApiReply::Status::kFailed) break;
+  }
+  const Result<ExecFrame> closed = channel.ask(
+      kSessionBetweenRuns, wait, [](const ExecCall& id) { return plain_line(id, "close"); });
+  return closed.has_error() ? Result<std::size_t>(closed.error()) : count;
+}
+
+}  // namespace
+
+ExecApi::ExecApi(ExecChannel& channel, Datum offer)
+    : channel_(channel),
+      offer_(with_scrubbed_options(offer)),
+      guard_(offer.is_null() ? nullptr : std::make_shared<StoreGuard>(offer)),
+      offer_of_options_(std::move(offer)) {}
+
+const Datum& ExecApi::api_offer_of_run() const { return guard_ ? guard_->offer_of_run() : offer_; }
+bool ExecApi::is_shared() const { return guard_ && guard_->is_shared(); }
+bool ExecApi::has_left_keys() const { return guard_ && guard_->has_keys() && !is_in_cluster_; }
+
+bool ExecApi::needs_new_process() const {
+  return has_failed_between_runs_ || (has_hung_ && !is_shared());
+}
+
+void ExecApi::declare_disposable() {
+  is_in_cluster_ = true;
+  if (guard_) guard_->declare_disposable();
+}
+
+void ExecApi::warn_once(const std::string& text) {
+  if (std::exchange(has_warned_, true)) return;
+  fmt::print(stderr, "causalcheck: {}: warning: {}\n", channel_.spec(),
+             visible(error_text(text).text()));
+}
+
+Result<void> ExecApi::reset(const RunInfo& run, std::chrono::nanoseconds wait) {
+  call_timeout_ = full_call_timeout_ = run.call_timeout;
+  repeats_lost_stretch_ = std::exchange(has_lost_stretch_, false);
+  has_hung_ = has_failed_between_runs_ = is_open_ = false;
+  if (!run.api_options || !guard_) {
+    const Result<ExecFrame> answer =
+        channel_.ask(0, wait, [&](const ExecCall& call) { return reset_line(call, run); });
+    return answer.has_error() ? Result<void>(answer.error()) : Result<void>();
+  }
+  const Result<void> opened = guard_->open_store(
+      run, [&](const std::string& prefix) { return open_store(run, prefix, wait); },
+      [this](std::span<ApiCall> calls) { return send_between_runs(calls); });
+  if (opened.has_error()) return with_options(opened.error(), offer_, *run.api_options);
+  if (expects_hang_) call_timeout_ = std::min(kExpectedHang, run.call_timeout);
+  is_open_ = true;
+  return {};
+}
+
+Result<Datum> ExecApi::open_store(const RunInfo& run, const std::string& prefix,
+                                  std::chrono::nanoseconds wait) {
+  if (before_open_) before_open_();
+  const Result<ExecFrame> answer = channel_.ask(0, wait, [&](const ExecCall& call) {
+    JsonWriter out = begin_reset(call, run);
+    out.key("api").open('{');
+    out.key("options").open('{');
+    for (const auto& [name, choice] : *run.api_options) out.key(name).number(choice);
+    out.close('}');
+    out.key("prefix").text(prefix);
+    out.close('}');
+    return finish_line(out);
+  });
+  if (answer.has_error()) return answer.error();
+  if (!answer->text.empty()) warn_once(answer->text);
+  if (answer->api == as_sent_) return offer_of_options_;
+  // The response has only what the options change.
+  Datum offer = offer_;
+  for (const auto& [name, value] : answer->api.members()) offer = offer.with(name, value);
+  if (const Attempt<void> valid = validate_offer(offer); !valid) {
+    throw AdapterMisuse(scrub_secrets(valid.error().text));
+  }
+  as_sent_ = answer->api;
+  return offer_of_options_ = offer;
+}
+
+Result<std::size_t> ExecApi::send_between_runs(std::span<ApiCall> calls) {
+  call_timeout_ = full_call_timeout_;
+  has_hung_ = false;
+  const Time wait = call_timeout_ + std::min(call_timeout_, kStretchGrace);
+  const auto send_one = [&](std::span<ApiCall> one) {
+    return send(kSessionBetweenRuns, one, wait);
+  };
+  Result<std::size_t> made = offer_["stretches"].is_text()
+                                 ? send(0, calls, wait)
+                                 : send_in_session(channel_, wait, calls, send_one);
+  if (made.has_value() && has_hung_) made = Error(ErrorCode::kDeadline, model::kNoReturn);
+  has_failed_between_runs_ = made.has_error();
+  return made;
+}
+
+void ExecApi::remove_keys() {
+  if (!std::exchange(is_open_, false) || channel_.end() || needs_new_process()) return;
+  const Result<void> removed = guard_->remove_keys([this](std::span<ApiCall> calls) {
+    if (has_given_up_removal_) return Result<std::size_t>(Error(ErrorCode::kUnavailable, ""));
+    return send_between_runs(calls);
+  });
+  if (removed.has_value()) return;
+  warn_once("keys of the test may stay in the store, since a delete failed: " +
+            removed.error().text);
+  // A delete that hangs would cost a whole timeout after every run.
+  has_given_up_removal_ |= removed.error().code == ErrorCode::kDeadline && !is_shared();
+}
+
+Result<std::size_t> ExecApi::send_guarded(std::uint64_t session, std::span<ApiCall> calls,
+                                          Time wait) {
+  return guard_->make_calls(calls,
+                            [&](std::span<ApiCall> sent) { return send(session, sent, wait); });
+}
+
+Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> calls, Time wait) {
+  const bool has_revisions = offer_["revisions"].is_true();
+  const Result<ExecFrame> answer = channel_.ask(session, wait, [&](const ExecCall& id) {
+    JsonWriter out = begin_request(id, "calls");
+    out.key("call_timeout_ms")
+        .number(std::chrono::ceil<std::chrono::milliseconds>(call_timeout_).count());
+    out.key("calls").open('[');
+    for (const ApiCall& call : calls) write_api_call(out, call, has_revisions);
+    out.close(']');
+    write_order(out, calls);
+    return finish_line(out);
+  });
+  if (answer.has_error()) return answer.error();
+  const std::vector<Datum>& results = answer->api["results"].items();
+  if (results.empty() || results.size() > calls.size()) {
+    refuse_response("\"results\" for one or more of them");
+  }
+  calls = calls.first(results.size());
+  const Datum& times = answer->api["times"];
+  for (std::size_t i = 0; i < calls.size(); ++i) {
+    calls[i].reply = {ApiReply::Status::kOk, results[i], times.at(2 * i).number(),
+                      times.at(2 * i + 1).number()};
+  }
+  take_problems(answer->api["problems"], calls);
+  take_order(answer->api["order"], calls);
+  for (ApiCall& call : calls) {
+    if (has_revisions) take_revisions(call);
+    if (call.end != 0) continue;
+    call.reply.status = ApiReply::Status::kFailed;
+    call.reply.result = model::kNoReturn;
+    call.reply.fatal = FatalEnd::kHang;
+    has_hung_ = true;
+  }
+  return calls.size();
+}
+
+Result<std::size_t> ExecApi::make_calls(std::span<ApiCall> calls) {
+  Result<std::size_t> made =
+      send_guarded(0, calls, call_timeout_ + std::min(call_timeout_, kStretchGrace));
+  has_lost_stretch_ = made.has_error();
+  if (made.has_error()) channel_.end_if_silent();
+  return made;
+}
+
+Result<ApiReply> ExecApi::make_call(std::uint64_t session, ClientId client, const Invocation& call,
+                                    Time wait) {
+  ApiCall made{call, {}, client, 1, 2};
+  const auto sent = send_guarded(session, {&made, 1}, std::min(wait, call_timeout_));
+  if (sent.has_error() && sent.error().code == ErrorCode::kDeadline) {
+    if (expects_hang_ || repeats_lost_stretch_) channel_.end_if_silent();
+    return Error(ErrorCode::kDeadline, model::kNoReturn, FatalEnd::kHang);
+  }
+  if (sent.has_error()) {
+    const bool was_open = sent.error().code == ErrorCode::kConnectionLost;
+    return was_open && channel_.hung()
+               ? Error(ErrorCode::kConnectionLost, model::kNoReturn, FatalEnd::kHang)
+               : sent.error();
+  }
+  if (made.reply.status != ApiReply::Status::kFailed) return std::move(made.reply);
+  return Error(ErrorCode::kConnectionLost, made.reply.result.text(), made.reply.fatal);
+}
+
+Result<Datum> ExecApi::step_model(double state, std::span<const ApiCall> calls) {
+  const Result<ExecFrame> answer = channel_.ask(0, call_timeout_, [&](const ExecCall& id) {
+    JsonWriter out = begin_request(id, "model");
+    out.key("state").raw(Datum::of_number(state).json());
+    out.key("calls").open('[');
+    for (const ApiCall& call : guard_->as_sent(calls)) write_api_call(out, call);
+    out.close(']');
+    return finish_line(out);
+  });
+  if (answer.has_error()) return answer.error();
+  return guard_->as_recorded(answer->api["steps"]);
+}
+
+}  // namespace causalcheck

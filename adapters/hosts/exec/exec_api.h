@@ -1,0 +1,84 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <span>
+#include <string>
+#include <utility>
+
+#include "adapters/hosts/exec/exec_channel.h"
+#include "harness/formats/json/json_writer.h"
+#include "harness/store/offers_api.h"
+
+namespace causalcheck {
+
+class StoreGuard;
+
+/// The requests of the whole API to one adapter program (docs/spec/exec-protocol.md).
+class ExecApi final : public OffersApi {
+ public:
+  /// `channel` outlives this object. `offer` is null if the program has none.
+  ExecApi(ExecChannel& channel, Datum offer);
+
+  [[nodiscard]] const Datum& api_offer() const override { return offer_; }
+  [[nodiscard]] const Datum& api_offer_of_run() const override;
+  [[nodiscard]] Result<std::size_t> make_calls(std::span<ApiCall> calls) override;
+  [[nodiscard]] Result<Datum> step_model(double state, std::span<const ApiCall> calls) override;
+
+  /// Sends `reset`, and notes the offer in its response. Errors: those of the request.
+  [[nodiscard]] Result<void> reset(const RunInfo& run, std::chrono::nanoseconds wait);
+  /// `hook` is called before each request that opens a store. A `reset` that probes has two.
+  void before_each_open(std::function<void()> hook) { before_open_ = std::move(hook); }
+  /// One call of a session. Errors: it has ApiReply::Status::kFailed, or no answer.
+  [[nodiscard]] Result<ApiReply> make_call(std::uint64_t session, ClientId client,
+                                           const Invocation& call, Time wait);
+
+  /// See SpeaksExec::Expected::kHang. It applies from the next reset on.
+  void expect_hang(bool is_expected) { expects_hang_ = is_expected; }
+  /// Whether a call hung in a store that nothing else uses, or one outside a run got no answer.
+  [[nodiscard]] bool needs_new_process() const;
+
+  /// For the store of a cluster that the harness has started.
+  void declare_disposable();
+  /// Makes this the connection to one more process on the stores of `first`.
+  void share_store_of(const ExecApi& first) { guard_ = first.guard_; }
+  /// Whether runs have left keys in a store that is the user's.
+  [[nodiscard]] bool has_left_keys() const;
+  /// Whether other runs or programs are known to use the store.
+  [[nodiscard]] bool is_shared() const;
+  /// Removes the keys of the runs so far, if their store is still open. Warns if that fails.
+  void remove_keys();
+
+ private:
+  [[nodiscard]] Result<Datum> open_store(const RunInfo& run, const std::string& prefix,
+                                         std::chrono::nanoseconds wait);
+  [[nodiscard]] Result<std::size_t> send(std::uint64_t session, std::span<ApiCall> calls,
+                                         Time wait);
+  [[nodiscard]] Result<std::size_t> send_guarded(std::uint64_t session, std::span<ApiCall> calls,
+                                                 Time wait);
+  [[nodiscard]] Result<std::size_t> send_between_runs(std::span<ApiCall> calls);
+  void warn_once(const std::string& text);
+
+  ExecChannel& channel_;
+  const Datum offer_;
+  std::shared_ptr<StoreGuard> guard_;  // null without an offer
+  Datum as_sent_{};                    // what the last options changed in the offer
+  Datum offer_of_options_{};
+  std::function<void()> before_open_{};
+  bool is_open_ = false;  // for calls of the whole API
+  bool is_in_cluster_ = false;
+  bool has_failed_between_runs_ = false;
+  bool has_given_up_removal_ = false;
+  Time full_call_timeout_{};
+  Time call_timeout_{};
+  bool has_warned_ = false;
+  bool expects_hang_ = false;
+  bool has_lost_stretch_ = false;
+  bool repeats_lost_stretch_ = false;  // call by call, to see which one it was
+  std::atomic<bool> has_hung_{false};
+};
+
+}  // namespace causalcheck

@@ -1,0 +1,110 @@
+// What an ExecChannel does for a store whose process the harness restarts itself.
+#include <algorithm>
+#include <csignal>
+#include <utility>
+
+#include "adapters/hosts/exec/crash_text.h"
+#include "adapters/hosts/exec/exec_channel.h"
+#include "checker/judge/failure_cause.h"
+
+namespace causalcheck {
+
+bool ChildEnd::is_from_outside() const {
+  constexpr int kShellSignalBase = 128;
+  const int by = signal != 0 ? signal : code.value_or(0) - kShellSignalBase;
+  return by == SIGKILL || by == SIGTERM || by == SIGINT || by == SIGHUP;
+}
+
+std::string ChildEnd::in_one_line() const {
+  const std::string text = cause.empty() ? last_lines_of(words) : cause;
+  return how + (text.empty() || text.starts_with(kStackMark) ? "" : ": ") + text;
+}
+
+void ExecChannel::host_store(Gate* gate, Launch launch) {
+  const std::lock_guard lock(mutex_);
+  gate_ = gate;
+  launch_ = std::move(launch);
+}
+
+Result<ExecFrame> ExecChannel::exchange_through_gate(const ExecCall& call, const std::string& line,
+                                                     Clock::time_point deadline,
+                                                     ExecBrings brings) {
+  const Clock::time_point arrived = Clock::now();
+  if (const Result<void> entered = gate_->enter(call.session, deadline); !entered) {
+    return entered.error();
+  }
+  const auto leave = [](Gate* gate) { gate->leave(); };
+  const std::unique_ptr<Gate, decltype(leave)> inside(gate_);
+  // The wait at the gate is not held against the store.
+  return exchange(call, line, deadline + (Clock::now() - arrived), brings);
+}
+
+std::vector<std::uint64_t> ExecChannel::sessions() const {
+  const std::lock_guard lock(mutex_);
+  std::vector<std::uint64_t> numbers;
+  for (const auto& [number, delivered] : delivered_) numbers.push_back(number);
+  return numbers;
+}
+
+std::optional<ChildEnd> ExecChannel::end() const {
+  const std::lock_guard lock(mutex_);
+  if (child_ == nullptr || alive_) return std::nullopt;
+  return end_of_child();
+}
+
+ChildEnd ExecChannel::end_of_child() const {
+  ChildEnd made{how_,  child_->last_words(), was_killed_,
+                hung_, child_->signal(),     child_->exit_code()};
+  if (!was_killed_ && !hung_) made.cause = crash_text_in(child_->errors_file());
+  return made;
+}
+
+std::optional<std::string> ExecChannel::find_report() const {
+  if (earlier_report_ || child_ == nullptr || !clean_bytes_) return earlier_report_;
+  return sanitizer_report_in(child_->errors_file(), *clean_bytes_);
+}
+
+std::optional<std::string> ExecChannel::sanitizer_report() const {
+  const std::lock_guard lock(mutex_);
+  return find_report();
+}
+
+void ExecChannel::forget_sanitizer_report() {
+  if (!sanitizer_report()) return;
+  kill();
+  const std::lock_guard lock(mutex_);
+  earlier_report_.reset();
+  clean_bytes_.reset();
+}
+
+Result<void> ExecChannel::shut_down(std::chrono::nanoseconds wait) {
+  const Result<ExecFrame> answer =
+      ask(0, wait, [](const ExecCall& call) { return plain_line(call, "shutdown"); });
+  const std::lock_guard lock(mutex_);
+  if (alive_ && overdue_) end_silent_child();
+  if (alive_) note_end(child_->end(Clock::now() + wait));
+  // A program may also exit without an answer.
+  if (answer.has_error() && child_->exit_code() != 0) return answer.error();
+  return {};
+}
+
+void ExecChannel::await_end_of_output() {
+  const Clock::time_point until = Clock::now() + std::chrono::seconds(1);
+  const std::lock_guard lock(mutex_);
+  if (child_ == nullptr || alive_ || reading_) return;
+  std::string ignored;
+  while (child_->read_line(ignored, until) == Child::Got::kLine && Clock::now() < until) {
+  }
+}
+
+void ExecChannel::end_if_stuck() {
+  const Waiting* const open = first_open();
+  if (!alive_ || ((open == nullptr || !open->sent) && !overdue_) || !child_->is_stuck()) return;
+  const std::string request = overdue_ ? overdue_->request : shown_request(*open);
+  child_->kill();
+  hung_ = true;
+  note_end("deadlocked: every thread waits without a time limit, and this request is open: " +
+           request);
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,146 @@
+#include "adapters/hosts/exec/lock_step/storage_faults.h"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <utility>
+
+namespace causalcheck {
+namespace {
+
+// Long enough for most timeouts of a client library, and short of the deadline of a call.
+constexpr Time kVeryLate = std::chrono::seconds(3);
+
+std::string held_for(Time time) {
+  return fmt::format("{:g} ms", std::chrono::duration<double, std::milli>(time).count());
+}
+
+}  // namespace
+
+void StorageFaults::begin(FaultInjector* injector) {
+  injector_ = injector;
+  outages_.clear();
+  open_.clear();
+}
+
+void StorageFaults::end() {
+  while (!open_.empty()) close_window(*open_.begin());
+  begin(nullptr);
+}
+
+// Clients may share a storage call, so the window is that of a link and concerns them all.
+std::size_t StorageFaults::open_window(FaultKind kind, const std::string& client) {
+  return *open_.insert(injector_->began(kind, client.empty() ? "storage" : client + ">storage"))
+              .first;
+}
+
+void StorageFaults::close_window(std::size_t window) {
+  if (open_.erase(window) > 0) injector_->ended(window);
+}
+
+// From 1 step to 128, in doublings.
+Time StorageFaults::length(std::uint32_t parameter) const {
+  return hello_.step * (1U << (parameter & 7U));
+}
+
+FaultSet StorageFaults::possible_at(const GateReport& gate) const {
+  FaultSet possible = hello_.faults;
+  if (gate.kind != GateReport::Kind::kWrite) {
+    possible.erase(FaultKind::kLateRequest);
+    possible.erase(FaultKind::kConflict);
+  }
+  if (gate.kind != GateReport::Kind::kList) possible.erase(FaultKind::kStaleList);
+  if (gate.is_s3) return possible;
+  possible.erase(FaultKind::kTruncate);
+  for (std::uint32_t i = 0; i < kFaultsOfS3.size(); ++i) possible.erase(kFaultsOfS3.nth(i));
+  return possible;
+}
+
+// harness/search/surprises.cc relies on the meaning of the bits.
+StorageFate StorageFaults::fate_by(const DrawnFault& fault) const {
+  const Time hold = fault.parameter >> 4U == 15 ? kVeryLate : length(fault.parameter);
+  switch (*fault.kind) {
+    case FaultKind::kDelay:
+      if ((fault.parameter & 8U) == 0) {
+        return {.first_hold = hold, .told = "delayed by " + held_for(hold)};
+      }
+      return {.second_hold = hold, .told = "response delayed by " + held_for(hold)};
+    case FaultKind::kDropRequest:
+      return {.fault = fault.kind, .first_hold = hold, .told = "request lost: no effect"};
+    case FaultKind::kDropAnswer:
+      return {.fault = fault.kind, .second_hold = hold, .told = "response lost"};
+    case FaultKind::kLateRequest:
+      return {.fault = fault.kind,
+              .second_hold = 4 * length(fault.parameter >> 5U),
+              .told = "fails now, and takes effect later"};
+    case FaultKind::kRefuse:
+      return {.fault = fault.kind, .told = "connection refused: no effect"};
+    case FaultKind::kReset:
+      return {.fault = fault.kind, .told = "connection reset after the effect"};
+    case FaultKind::kTruncate:
+      return {.fault = fault.kind, .told = "response cut short"};
+    case FaultKind::kThrottle:
+      return {.fault = fault.kind, .told = "503: no effect"};
+    case FaultKind::kConflict:
+      return {.fault = fault.kind, .told = "409: no effect"};
+    case FaultKind::kStaleList:
+      return {.fault = fault.kind, .told = "stale listing"};
+    default:
+      return {};
+  }
+}
+
+StorageFate StorageFaults::fate_in(const Outage& outage, Time now) {
+  if (outage.kind == FaultKind::kFlip) {
+    if ((now - outage.from) / outage.period % 2 == 1) return {};
+    return {.fault = FaultKind::kRefuse, .told = "link down: no effect"};
+  }
+  if (outage.loses_responses) {
+    return {.fault = FaultKind::kDropAnswer,
+            .second_hold = outage.period,
+            .told = "cut off: response lost"};
+  }
+  return {
+      .fault = FaultKind::kDropRequest, .first_hold = outage.period, .told = "cut off: no effect"};
+}
+
+StorageFate StorageFaults::draw(const GateReport& gate, Time now) {
+  if (injector_ == nullptr) return {};
+  std::erase_if(outages_, [&](const auto& entry) {
+    const bool is_over = entry.second.until <= now || injector_->stopped();
+    if (is_over) close_window(entry.second.window);
+    return is_over;
+  });
+  if (gate.kind == GateReport::Kind::kPlain) return {};
+  if (const auto outage = outages_.find(gate.client); outage != outages_.end()) {
+    return fate_in(outage->second, now);
+  }
+  const DrawnFault fault = injector_->draw_for_storage(possible_at(gate));
+  if (!fault.kind) return {};
+  const std::size_t window = open_window(*fault.kind, gate.client);
+  if (fault.kind == FaultKind::kPartition || fault.kind == FaultKind::kFlip) {
+    const Time lasts = 2 * length(fault.parameter >> 1U);
+    const bool loses_responses = (fault.parameter >> 4U) % 3 == 1;
+    const Outage outage{*fault.kind, loses_responses, now, now + 2 * lasts, lasts / 2, window};
+    return fate_in(outages_[gate.client] = outage, now);
+  }
+  StorageFate fate = fate_by(fault);
+  fate.window = window;
+  // Its caller may have given up by the time that such a write lands.
+  fate.delays_last_reads =
+      gate.kind == GateReport::Kind::kWrite &&
+      (fault.kind == FaultKind::kLateRequest || fault.kind == FaultKind::kDelay);
+  if (fate.delays_last_reads) injector_->late_request_sent();
+  return fate;
+}
+
+void StorageFaults::finish(StorageFate& fate) {
+  if (fate.window) close_window(*std::exchange(fate.window, std::nullopt));
+  land(fate);
+}
+
+void StorageFaults::land(StorageFate& fate) {
+  if (std::exchange(fate.delays_last_reads, false)) injector_->late_request_landed();
+}
+
+}  // namespace causalcheck

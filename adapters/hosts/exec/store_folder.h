@@ -1,0 +1,16 @@
+#pragma once
+
+#include "adapters/hosts/exec/child.h"
+
+namespace causalcheck {
+
+/// The store's folder lies inside the watched one, so that the store may also replace it, sync its
+/// parent, or put files next to it.
+inline constexpr const char* kWatchedName = "/disk";
+inline constexpr const char* kDataName = "data";
+
+/// The setup of a program that gets a folder of its own in $CAUSALCHECK_FOLDER. Where no temporary
+/// folder can be made, the program gets none.
+[[nodiscard]] ChildSetup setup_with_folder();
+
+}  // namespace causalcheck

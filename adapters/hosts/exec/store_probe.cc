@@ -1,0 +1,50 @@
+#include "adapters/hosts/exec/store_probe.h"
+
+#include <map>
+#include <mutex>
+#include <string>
+
+#include "harness/workload/table/store_access.h"
+
+namespace causalcheck {
+namespace {
+
+// Shrinking starts an adapter many times, and need not wait for the same hang each time.
+Result<ExecFrame> ask_for_probe(ExecChannel& channel, std::chrono::nanoseconds wait) {
+  static std::mutex mutex;
+  static std::map<std::string, Error> hangs;  // by command
+  std::unique_lock lock(mutex);
+  if (const auto known = hangs.find(channel.command()); known != hangs.end()) return known->second;
+  lock.unlock();
+  Result<ExecFrame> answer =
+      channel.ask(0, wait, [](const ExecCall& call) { return plain_line(call, "probe"); });
+  if (answer.has_value()) return answer;
+  const bool has_hung = !channel.end() || channel.hung();
+  channel.kill();
+  lock.lock();
+  if (has_hung) hangs.emplace(channel.command(), answer.error());
+  return answer;
+}
+
+}  // namespace
+
+void probe_store(ExecChannel& channel, std::chrono::nanoseconds start_time, ExecHello& hello) {
+  Datum& offer = hello.api;
+  if (!offer["probes"].is_true()) return;
+  // It opens two stores, and hello has opened one.
+  const Result<ExecFrame> answer =
+      ask_for_probe(channel, channel.stretched(RunInfo{}.call_timeout + 4 * start_time));
+  bool is_apart = offer["disposable"].is_true() || hello.in_folder || is_disposable_by_flag();
+  if (answer.has_value()) {
+    is_apart = answer->api["apart"].is_true();
+    offer = offer.with("synchronous", answer->api["synchronous"]);
+  } else {
+    offer = offer.with("probe_failure", answer.error().text);
+  }
+  offer = offer.with("probes", {})
+              .with("apart", Datum::of_boolean(is_apart))
+              .with("owned", Datum::of_boolean(is_apart && offer["owned"].is_true()));
+  hello.declared.starts_afresh = is_apart;
+}
+
+}  // namespace causalcheck

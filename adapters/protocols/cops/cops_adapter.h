@@ -1,0 +1,20 @@
+#pragma once
+
+#include <memory>
+
+#include "harness/backend.h"
+#include "harness/store/adapter_kind.h"
+#include "harness/store/backend_url.h"
+
+namespace causalcheck {
+
+/// Its name, its settings and what they mean.
+const AdapterKind& cops_adapter();
+
+/// `cops`: a causal+ key-value store after Lloyd et al. 2011, simulated
+/// (docs/reference/protocols.md).
+///
+/// Errors: kRejected for an address or a setting it does not know.
+[[nodiscard]] Result<std::unique_ptr<Backend>> make_cops_backend(const BackendUrl& url);
+
+}  // namespace causalcheck

@@ -1,0 +1,160 @@
+#include "adapters/support/servers/supervisor.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdlib>
+#include <optional>
+#include <string>
+#include <system_error>
+#include <utility>
+
+#include "adapters/support/servers/child_process.h"
+#include "harness/support/files/temporary_folder.h"
+
+namespace causalcheck {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+// Killing and unmounting are the longest; the supervisor bounds them itself.
+constexpr std::chrono::seconds kAnswerLimit{30};
+
+std::string reason(int error) { return std::generic_category().message(error); }
+
+/// Where the running program lies.
+std::filesystem::path own_folder() {
+  std::error_code ignored;
+  return std::filesystem::read_symlink("/proc/self/exe", ignored).parent_path();
+}
+
+/// Where the supervisor's program is: where the environment says, beside us, in the build that this
+/// library came from, or where it is installed.
+std::optional<std::filesystem::path> find_supervisor() {
+  if (const char* told = std::getenv("CAUSALCHECK_SUPERVISOR"); told != nullptr) return told;
+  std::vector<std::filesystem::path> places;
+  if (const std::filesystem::path folder = own_folder(); !folder.empty()) {
+    places.push_back(folder / "causalcheck-supervisor");
+    places.push_back(folder.parent_path() / CAUSALCHECK_SUPERVISOR_FROM_PREFIX);
+  }
+  places.emplace_back(CAUSALCHECK_SUPERVISOR_BUILT);
+  places.emplace_back(CAUSALCHECK_SUPERVISOR_INSTALLED);
+  for (std::filesystem::path& place : places) {
+    if (::access(place.c_str(), X_OK) == 0) return std::move(place);
+  }
+  return std::nullopt;
+}
+
+int milliseconds_until(Clock::time_point when) {
+  const auto left = std::chrono::ceil<std::chrono::milliseconds>(when - Clock::now()).count();
+  return left > 0 ? static_cast<int>(left) : 0;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Supervisor>> Supervisor::start(const std::vector<std::string>& words) {
+  const auto failed = [](const std::string& why) {
+    return Error(ErrorCode::kUnavailable, "no server can be started: " + why);
+  };
+  const std::optional<std::filesystem::path> program = find_supervisor();
+  if (!program) {
+    return failed(
+        fmt::format("the program causalcheck-supervisor is missing. Copy it, too, into {}; "
+                    "where causalcheck is installed, it is {}",
+                    own_folder().string(), CAUSALCHECK_SUPERVISOR_FROM_PREFIX));
+  }
+  std::array<int, 2> sockets = {-1, -1};
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sockets.data()) != 0) {
+    return failed(reason(errno));
+  }
+  std::vector<std::string> arguments{program->string()};
+  arguments.insert(arguments.end(), words.begin(), words.end());
+  auto process = ChildProcess::start(
+      std::move(arguments), {.input = sockets[1], .errors = kSameAsOurs, .own_session = true});
+  ::close(sockets[1]);
+  if (process.has_error()) {
+    ::close(sockets[0]);
+    return failed(fmt::format("{}: {}", program->string(), process.error().text));
+  }
+  return std::unique_ptr<Supervisor>(new Supervisor(sockets[0], *std::move(process)));
+}
+
+Supervisor::Supervisor(int socket, std::unique_ptr<ChildProcess> process)
+    : socket_(socket), process_(std::move(process)) {}
+
+Supervisor::~Supervisor() {
+  ::shutdown(socket_, SHUT_WR);
+  // It ends, and its end of the socket with it, when it has cleaned up. Should it hang in that, it
+  // is left alone: killing it would leave behind what it looks after.
+  std::string rest;
+  const Clock::time_point until = Clock::now() + kAnswerLimit;
+  while (receive(rest, until)) rest.clear();
+  ::close(socket_);
+  process_->wait_until(until);
+}
+
+bool Supervisor::receive(std::string& bytes, Clock::time_point until) const {
+  while (true) {
+    pollfd waiting{socket_, POLLIN, 0};
+    const int ready = ::poll(&waiting, 1, milliseconds_until(until));
+    if (ready == 0 && Clock::now() >= until) return false;
+    if (ready <= 0) continue;
+    std::array<char, 512> some{};
+    const ssize_t got = ::recv(socket_, some.data(), some.size(), MSG_DONTWAIT);
+    if (got < 0 && (errno == EINTR || errno == EAGAIN)) continue;
+    if (got <= 0) return false;
+    bytes.append(some.data(), static_cast<std::size_t>(got));
+    return true;
+  }
+}
+
+Result<std::string> Supervisor::ask(std::string_view command) {
+  const auto failed = [](std::string why) {
+    return Error(ErrorCode::kUnavailable, std::move(why));
+  };
+  if (command.find('\n') != std::string_view::npos) return failed("a name holds a line end");
+  const std::lock_guard lock(mutex_);
+  const std::string line = fmt::format("{}\n", command);
+  const ssize_t sent = ::send(socket_, line.data(), line.size(), MSG_NOSIGNAL);
+  if (sent != static_cast<ssize_t>(line.size())) return failed("the supervisor has ended");
+  std::string answer;
+  const Clock::time_point until = Clock::now() + kAnswerLimit;
+  while (!answer.ends_with('\n')) {
+    if (receive(answer, until)) continue;
+    return failed(fmt::format("the supervisor did not answer to '{}'", command));
+  }
+  answer.pop_back();
+  if (answer.starts_with("ok")) return answer.substr(std::min<std::size_t>(3, answer.size()));
+  return failed(answer.substr(std::min<std::size_t>(6, answer.size())));
+}
+
+Result<void> Supervisor::guard_mount(const std::filesystem::path& path) {
+  const Result<std::string> answer = ask("mount " + path.string());
+  if (answer.has_error()) return answer.error();
+  return {};
+}
+
+Result<void> Supervisor::forget_mount(const std::filesystem::path& path) {
+  const Result<std::string> answer = ask("forget " + path.string());
+  if (answer.has_error()) return answer.error();
+  return {};
+}
+
+Result<std::string> Supervisor::make_folder(std::string_view purpose) {
+  std::error_code error;
+  const std::filesystem::path pattern =
+      std::filesystem::absolute(temporary_folder_pattern(purpose), error);
+  Result<std::string> made = ask("folder " + pattern.string());
+  if (made.has_value()) return made;
+  return Error(ErrorCode::kUnavailable, fmt::format("cannot make the temporary folder {}: {}",
+                                                    pattern.string(), made.error().text));
+}
+
+}  // namespace causalcheck

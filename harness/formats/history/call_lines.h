@@ -1,0 +1,26 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "checker/invocation.h"
+#include "checker/recorded_call.h"
+#include "harness/support/refusal.h"
+
+namespace causalcheck {
+
+// The lines of History::calls. They are notes, which earlier versions keep and do not read.
+
+inline constexpr std::string_view kCallLineStart = R"({"note":"call",)";
+
+/// Without its line end.
+[[nodiscard]] std::string recorded_call_line(const RecordedCall& call);
+
+/// Errors: the first member that does not fit.
+[[nodiscard]] Attempt<RecordedCall> parse_call_line(std::string_view line);
+
+/// The same for a call of the whole API.
+[[nodiscard]] std::string api_call_line(const ApiCall& call);
+[[nodiscard]] Attempt<ApiCall> parse_api_call_line(std::string_view line);
+
+}  // namespace causalcheck

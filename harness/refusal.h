@@ -1,4 +1,0 @@
-#pragma once
-
-// Refusal and Attempt are defined in the lowest folder of the harness, which needs them too.
-#include "harness/text/refusal.h"

@@ -1,0 +1,201 @@
+#include "harness/report/regression/api_calls.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "checker/model/replicas.h"
+#include "harness/report/regression/direct_calls.h"
+#include "harness/workload/table/arguments.h"
+#include "harness/workload/table/offer.h"
+#include "harness/workload/table/store_access.h"
+
+namespace causalcheck {
+namespace {
+
+std::string_view obstacle_in(const ApiCall& call, const Datum& offer) {
+  const ApiVerb verb = call.invocation.verb;
+  if (verb == ApiVerb::kWait) return "the clock that CausalCheck moves";
+  if (verb == ApiVerb::kReconnect) return "session tokens";
+  if (opens_watch(verb)) return "a check of notifications";
+  if (verb == ApiVerb::kDrain || (verb == ApiVerb::kDequeue && offer["acks"].is_true())) {
+    return "an account of every message";
+  }
+  return {};
+}
+
+std::string_view obstacle_in(const std::vector<ApiCall>& stage, const ServedStore& store) {
+  for (const ApiCall& call : stage) {
+    // A Python connection may belong to its thread.
+    if (call.end < stage.back().start ||
+        (stage.size() > 1 && store.connects && store.language == "python")) {
+      return "calls that overlap in their recorded order";
+    }
+  }
+  return {};
+}
+
+/// A bare verb stands for the store's first way of it.
+ApiCall with_way(ApiCall call, const std::vector<Invocation>& methods) {
+  Invocation& made = call.invocation;
+  const auto first = std::ranges::find(methods, made.verb, &Invocation::verb);
+  if (made.way.empty() && !made.on.is_number() && first != methods.end()) made.way = first->way;
+  return call;
+}
+
+/// What the call at `place`, which threw, had to return. The model says so for a wrong result.
+std::optional<model::RightResult> right_for_error(History history, std::size_t place) {
+  ApiCall& call = history.api_calls[place];
+  const char returns = row_of(call.invocation.verb).returns;
+  if (returns != 'v' && returns != 'b') return std::nullopt;
+  for (const Datum& wrong :
+       {Datum::of_number(-0.25), Datum::of_boolean(true), Datum::of_boolean(false)}) {
+    call.reply.status = ApiReply::Status::kOk;
+    call.reply.result = wrong;
+    const std::optional<model::Failure> failure = model::check_calls(history).failure;
+    if (failure && failure->call == place && failure->mismatch.right)
+      return failure->mismatch.right;
+  }
+  return std::nullopt;
+}
+
+/// The keys of the calls, by namespace. A namespace may have none.
+std::map<Datum, std::set<Datum>> keys_in(const ApiTest& test, const Datum& offer) {
+  std::map<Datum, std::set<Datum>> all{{Datum(), {}}};
+  for (const std::vector<ApiCall>& stage : test.stages) {
+    for (const ApiCall& call : stage) {
+      std::set<Datum>& keys = all[call.invocation.on.is_text() ? call.invocation.on : Datum()];
+      if (!row_of(call.invocation.verb).writes) continue;
+      static_cast<void>(with_all_keys(
+          call.invocation, offer, [&keys](const Datum& key) { return *keys.insert(key).first; }));
+    }
+  }
+  return all;
+}
+
+void add_call_in(const Datum& space, std::optional<Invocation> call, std::vector<ApiCall>& calls) {
+  if (!call) return;
+  call->on = space;
+  calls.push_back({*std::move(call)});
+}
+
+void add_probes(const StoreAccess& access, ApiTest& test) {
+  std::optional<Invocation> whole = access.listing();
+  if (!whole) whole = access.call_of(ApiVerb::kSize);
+  for (const auto& [space, keys] : keys_in(test, access.offer)) {
+    add_call_in(space, whole, test.probes);
+    if (whole || !access.is_owned) continue;
+    for (const Datum& key : keys)
+      add_call_in(space, access.call_of(ApiVerb::kGet, {key}), test.probes);
+  }
+  if (access.is_owned) add_call_in({}, access.call_of(ApiVerb::kLength), test.probes);
+}
+
+Datum marked_key(const Datum& key) { return Datum::of_object({{"$key", key}}); }
+
+/// `result` of `verb` with its keys marked.
+Datum with_marked_keys(ApiVerb verb, const Datum& result) {
+  const auto of_row = [](const Datum& row) {
+    return row.is_list() ? Datum::of_list({marked_key(row.at(0)), row.at(1)}) : marked_key(row);
+  };
+  if (moves_cursor(verb) && !result.is_null()) return of_row(result);
+  if (!lists_rows(verb)) return result;
+  std::vector<Datum> rows = result.items();
+  std::ranges::transform(rows, rows.begin(), of_row);
+  return Datum::of_list(std::move(rows));
+}
+
+/// Keeps `test` to prefixed keys, as StoreGuard has kept the run. False if that takes the guard.
+bool keep_to_prefix(const StoreAccess& access, ApiTest& test) {
+  bool sees_other_keys = false;
+  for (std::vector<ApiCall>& stage : test.stages) {
+    for (ApiCall& call : stage) {
+      const ApiVerb verb = call.invocation.verb;
+      if (verb == ApiVerb::kTransact && test.contract["steps"].lists("scan")) return false;
+      sees_other_keys = sees_other_keys || row_of(verb).reach == ApiReach::kStore ||
+                        verb == ApiVerb::kScan || verb == ApiVerb::kCount;
+      call.invocation = with_all_keys(call.invocation, access.offer, marked_key);
+    }
+  }
+  if (test.right) {
+    const ApiVerb last = test.stages.back().back().invocation.verb;
+    // Any text in the result of an operation may be a key.
+    if (last == ApiVerb::kOperation && test.right->value.kind() >= Datum::Kind::kText) return false;
+    test.right->value = with_marked_keys(last, test.right->value);
+  }
+  for (const auto& [space, keys] : keys_in(test, access.offer)) {
+    for (const Datum& key : keys) add_call_in(space, access.removal_of(key), test.removals);
+  }
+  if (sees_other_keys) add_probes(access, test);
+  return !sees_other_keys || access.is_alone;
+}
+
+/// Makes `test` as careful with the store as its run was. False if a direct test cannot be.
+bool protect_store(const Datum& offer, ApiTest& test) {
+  const StoreAccess access = StoreAccess::recorded_in(offer);
+  if (!access.is_owned) return keep_to_prefix(access, test);
+  test.needs_declaration = !offer["folder"].is_true();
+  add_probes(access, test);
+  return true;
+}
+
+}  // namespace
+
+bool has_result(const ApiCall& call) {
+  const char returns = row_of(call.invocation.verb).returns;
+  return returns != '-' && returns != 'h';
+}
+
+Attempt<ApiTest> direct_api_calls(const ShrinkResult& shrunk, const ServedStore& store) {
+  const auto needs = [](std::string_view what) { return Refusal::because(std::string(what)); };
+  if (const auto why = obstacle_to_direct_test(shrunk, store); !why.empty()) return needs(why);
+  const std::vector<ApiCall>& calls = shrunk.history.history.api_calls;
+  const Datum& offer = calls.front().reply.result;
+  const std::optional<model::Failure> failure = model::failure_or_error(shrunk.history.history);
+  if (!failure) return needs("calls that fail");
+  const bool settles = model::settle_in(shrunk.history.history) < calls.size();
+  if (!failure->chain.empty() || !failure->related.empty() || settles) {
+    return needs("a check of what each client has seen");
+  }
+  if (offer["revisions"].is_true()) return needs("the revisions of its values");
+  if (calls[failure->call].reply.status == ApiReply::Status::kFailed &&
+      !is_fatal_crash(shrunk.history.history))
+    return needs("the adapter's own process");
+  if (offer["connects"].is_true() && !store.connects) return needs("a process for each client");
+  const auto is_timed = [](const ScriptEntry& entry) { return entry.delays != CallDelays{}; };
+  if (std::ranges::any_of(shrunk.plan.script, is_timed)) return needs("calls that are held back");
+
+  ApiTest test{.contract = offer["contract"]};
+  const std::vector<Invocation> methods = methods_in(offer);
+  Position open_until = 0;
+  for (std::size_t i = 1; i < calls.size() && (i <= failure->call || calls[i].start < open_until);
+       ++i) {
+    const ApiCall& call = calls[i];
+    if (call.reply.status == ApiReply::Status::kSkipped) continue;
+    if (!call.reply.is_ok() && i != failure->call) return needs("calls that fail");
+    if (const auto why = obstacle_in(call, offer); !why.empty()) return needs(why);
+    if (call.start > open_until) test.stages.emplace_back();
+    open_until = std::max(open_until, call.end);
+    test.stages.back().push_back(with_way(call, methods));
+  }
+  // After a race, what is right depends on how the race went.
+  const bool races = std::ranges::any_of(test.stages, [](const auto& s) { return s.size() > 1; });
+  const ApiCall& failed = calls[failure->call];
+  if (!races) {
+    test.right = failed.reply.is_ok() ? failure->mismatch.right
+                                      : right_for_error(shrunk.history.history, failure->call);
+  }
+  // To rule out only the recorded results would pass every other wrong one.
+  if (!test.right && (failed.reply.is_ok() || (!races && has_result(failed)))) {
+    return needs("the model of the store's API");
+  }
+  if (!protect_store(offer, test)) return needs("a check that leaves out the keys of others");
+  for (const std::vector<ApiCall>& stage : test.stages) {
+    if (const auto why = obstacle_in(stage, store); !why.empty()) return needs(why);
+  }
+  return test;
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,101 @@
+#include "harness/report/summary/step_text.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <tuple>
+#include <utility>
+
+#include "harness/support/files/files.h"
+#include "harness/support/text/words.h"
+
+namespace causalcheck {
+namespace {
+
+using StepKind = SimulatedStep::Kind;
+
+constexpr std::size_t kStepLinesInReport = 60;
+
+std::string step_words(const SimulatedStep& step) {
+  if (step.kind == StepKind::kResponse) return "  gets the response to " + step.text;
+  if (step.kind != StepKind::kEffect) return step.text;
+  std::string words = "  " + (step.detail.empty() ? step.text : step.detail);
+  if (!step.result.empty()) words += " -> " + step.result;
+  if (!step.fault.empty()) words += "  [" + step.fault + ']';
+  if (!step.where.empty()) words += "  at " + step.where;
+  return words;
+}
+
+std::string step_line(const SimulatedStep& step, std::string_view words) {
+  return fmt::format("{:>7}  {:<3} {}", step.at / std::chrono::milliseconds(1), step.client, words);
+}
+
+bool is_housekeeping(const SimulatedStep& call) {
+  return call.text == "reset" || call.text == "open" || call.text == "close";
+}
+
+/// Whether `step` adds nothing to the one before it.
+bool follows_as_usual(const SimulatedStep& before, const SimulatedStep& step) {
+  if (step.kind == StepKind::kTimer) return before.kind == StepKind::kTimer;
+  return step.kind == StepKind::kResponse && before.kind == StepKind::kEffect &&
+         before.client == step.client && before.text == step.text;
+}
+
+}  // namespace
+
+std::vector<std::string> step_lines(const std::vector<SimulatedStep>& steps,
+                                    std::size_t lines_max) {
+  std::vector<std::string> lines;
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    const SimulatedStep& step = steps[i];
+    if (i > 0 && follows_as_usual(steps[i - 1], step)) continue;
+    const bool returns_at_once = step.kind == StepKind::kCall && i + 1 < steps.size() &&
+                                 steps[i + 1].kind == StepKind::kReturn &&
+                                 steps[i + 1].client == step.client;
+    if (!returns_at_once) {
+      lines.push_back(step_line(step, step_words(step)));
+      continue;
+    }
+    const std::string& returned = steps[++i].text;
+    const bool is_idle = (is_housekeeping(step) && returned == "returns") ||
+                         (step.text == "receive" && returned == "returns nothing");
+    if (!is_idle) lines.push_back(step_line(step, step.text + ' ' + returned));
+  }
+  // The first steps of a long run say nothing about its failure.
+  if (lines.size() > lines_max) {
+    return {fmt::format("{} lists the {} of this run", kStepsFile, counted(lines.size(), "step"))};
+  }
+  if (lines.empty()) return lines;
+  lines.insert(lines.begin(),
+               "calls and storage calls, in the order of their effects (ms, client):");
+  return lines;
+}
+
+void add_step_notes(const std::vector<SimulatedStep>& steps, std::vector<std::string>& notes) {
+  for (std::string& line : step_lines(steps, kStepLinesInReport)) notes.push_back(std::move(line));
+}
+
+Attempt<void> write_steps(const std::string& folder, const std::vector<SimulatedStep>& steps) {
+  if (steps.empty()) return {};
+  std::string text;
+  for (const std::string& line : step_lines(steps)) text += line + '\n';
+  return write_file_atomically(folder + '/' + kStepsFile, text);
+}
+
+std::optional<std::string> first_other_step(const std::vector<SimulatedStep>& first,
+                                            const std::vector<SimulatedStep>& second) {
+  const auto is_same = [](const SimulatedStep& a, const SimulatedStep& b) {
+    return std::tie(a.kind, a.at, a.client, a.text, a.fault) ==
+           std::tie(b.kind, b.at, b.client, b.text, b.fault);
+  };
+  const auto [one, other] = std::ranges::mismatch(first, second, is_same);
+  if (one == first.end() && other == second.end()) return std::nullopt;
+  const auto told = [](auto at, const std::vector<SimulatedStep>& all) {
+    return at == all.end() ? std::string("    the run has ended") : step_line(*at, step_words(*at));
+  };
+  return fmt::format("step {} (ms, client):\n  first {}\n  second{}", one - first.begin() + 1,
+                     told(one, first), told(other, second));
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,463 @@
+#include "harness/shrink/campaign_shrink.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <string>
+#include <system_error>
+#include <utility>
+
+#include "checker/checker.h"
+#include "checker/explain.h"
+#include "checker/explain/counterexample.h"
+#include "checker/explain/explain_calls.h"
+#include "checker/visible.h"
+#include "harness/campaign/artifacts.h"
+#include "harness/campaign/run_facts.h"
+#include "harness/formats/history/history_file.h"
+#include "harness/report/html_report.h"
+#include "harness/report/regression/regression.h"
+#include "harness/report/summary/step_text.h"
+#include "harness/report/summary/workload_notes.h"
+#include "harness/report/timeline_svg.h"
+#include "harness/run/api_run.h"
+#include "harness/run/inconclusive.h"
+#include "harness/shrink/replay/classes.h"
+#include "harness/shrink/replay/delays.h"
+#include "harness/shrink/replay/from_files.h"
+#include "harness/shrink/replay/watched_runner.h"
+#include "harness/shrink/scripts/script_shrinker.h"
+#include "harness/shrink/shrink.h"
+#include "harness/store/backend_powers.h"
+#include "harness/store/owns_cluster.h"
+#include "harness/store/owns_folder.h"
+#include "harness/store/speaks_exec.h"
+#include "harness/support/files/files.h"
+#include "harness/workload/plan/long_fault.h"
+#include "harness/workload/plan/plan_file.h"
+#include "harness/workload/plan/script_rules.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr const char* kFolder = "shrunk";
+// State that earlier runs left behind can hardly keep a script of this size from being smaller.
+constexpr std::size_t kTinyScript = 4;
+constexpr std::chrono::seconds kShowAgainTime{10};
+// Between one saved plan and the next: saving syncs the disk.
+constexpr std::chrono::seconds kSaveInterval{1};
+
+// Keeps the best plan so far on the disk, in case a candidate takes the process with it.
+class Saver {
+ public:
+  explicit Saver(std::string folder) : folder_(std::move(folder)) {}
+
+  void look_at(const ShrinkProgress& progress) {
+    if (folder_.empty() || progress.best == nullptr) return;
+    if (saved_at_ && progress.elapsed - *saved_at_ < kSaveInterval) return;
+    if (*progress.best == saved_) return;
+    saved_at_ = progress.elapsed;
+    saved_ = *progress.best;
+    std::error_code error;
+    std::filesystem::create_directories(folder_, error);
+    // A failure shows again, and is reported, when everything is written at the end.
+    static_cast<void>(write_file_atomically(folder_ + "/plan.json", plan_to_json(saved_)));
+  }
+
+ private:
+  const std::string folder_;
+  std::optional<std::chrono::nanoseconds> saved_at_{};
+  Plan saved_{};
+};
+
+// The recorded run's page once more, with what it was shrunk to: opening with that, if it fails
+// reliably. Errors: as reading and writing files have them.
+Attempt<void> show_both(const CampaignOptions& options, const FoundViolation& found,
+                        const ShrinkResult& shrunk, std::string_view commands) {
+  const Attempt<HistoryFile> recorded = read_history(found.folder + "/history.jsonl");
+  if (!recorded) return recorded.error();
+  const Report report = check(recorded->history, options.grounding);
+  HtmlReport page{artifact_name(options.plan.backend, found.seed),
+                  lines_of(commands),
+                  options.grounding,
+                  {{shrunk_run_name(found.shrunk_replays), &shrunk.history, &shrunk.report},
+                   {kRecordedRunName, &*recorded, &report}},
+                  to_string(run_facts(options.plan.backend, found.command))};
+  if (const auto timeline = read_file(found.folder + kTimelineFile))
+    page.fault_timeline = *timeline;
+  if (!found.shrunk_comes_first()) std::swap(page.runs.front(), page.runs.back());
+  return write_file_atomically(found.folder + "/report.html", html_report(page));
+}
+
+/// Whether a call did not return: of an adapter, which is an error, or of a store in a folder.
+bool is_any_hang(const FoundViolation& found) {
+  const FaultWindow* const failure = found.plan_run ? failure_in(found.plan_run->history) : nullptr;
+  return is_hang(found.fingerprint) || (failure != nullptr && failure->kind == "store-hang");
+}
+
+/// The search for a smaller run of one failure.
+class ShrinkSearch {
+ public:
+  /// It runs on `backend`, or on ones made anew where that is null.
+  ShrinkSearch(const CampaignOptions& options, Backend* backend, const FoundViolation& found,
+               bool is_exact, std::string folder)
+      : options_(options),
+        given_(backend),
+        found_(found),
+        is_exact_(is_exact),
+        folder_(std::move(folder)),
+        how_(*options.shrink) {
+    if (!options.known.empty()) how_.match = ShrinkMatch::kAnyBroken;
+    if (how_.stop == nullptr) how_.stop = options.stop;
+    how_.progress = [this](const ShrinkProgress& progress) {
+      saver_.look_at(progress);
+      if (options_.shrink->progress) options_.shrink->progress(progress);
+    };
+  }
+
+  /// Makes all runs on one backend, which is gone afterwards. Errors: nothing failed again.
+  Attempt<ShrinkResult> in_one_process() {
+    if (const Attempt<void> started = start(); !started) return started.error();
+    Runner& runner = runner_->runner();
+    const OwnsFolder* const store = powers_of(*backend_).folder;
+    may_have_past_ = store == nullptr && !runner.declared().starts_afresh && given_ == nullptr &&
+                     runner.simulation() == nullptr &&
+                     dynamic_cast<SpeaksExec*>(backend_) != nullptr &&
+                     dynamic_cast<OwnsCluster*>(backend_) == nullptr;
+    if (const auto* const program = dynamic_cast<ServesStore*>(backend_))
+      served_ = program->served_store();
+    if (!options_.served.language.empty()) served_ = options_.served;
+    failed_ = as_script(store != nullptr);
+    if (failed_ && store != nullptr) failed_->interrupting_cuts = store->interrupting_cuts();
+    std::optional<ShrinkResult> shrunk;
+    if (failed_)
+      shrunk = shrink_script([this] { return usable_runner(); }, *failed_, symptom(), how_);
+    if (!shrunk && !found_.plan_run) shrunk = by_choices();
+    if (shrunk && shrunk->plan.script.empty() && !served_.given.empty()) list_calls_of(*shrunk);
+    Attempt<void> saved;
+    if (shrunk && store != nullptr && !folder_.empty() && show_again(*shrunk)) {
+      saved = store->save_folders(folder_);
+    }
+    runner_.reset();
+    if (!saved) return saved.error();
+    if (!shrunk) return Refusal::because("it did not fail in the same way again");
+    return *std::move(shrunk);
+  }
+
+  /// Whether what the runs left in the adapter's process may have decided which ones failed.
+  [[nodiscard]] bool may_have_past() const { return may_have_past_; }
+
+  /// Starts a new process for each run. It begins with `from`, or with the recorded run.
+  std::optional<ShrinkResult> in_new_processes(const ShrinkResult* from) {
+    const auto next = [this] { return start() ? usable_runner() : nullptr; };
+    FailedScript failed =
+        from == nullptr ? *failed_ : FailedScript{from->plan, from->history.history, from->report};
+    failed.may_be_rare = false;  // the one process has tried that
+    std::optional<ShrinkResult> shrunk = shrink_script(next, failed, symptom(), how_);
+    runner_.reset();
+    if (shrunk && from != nullptr) {
+      shrunk->events_before = from->events_before;
+      shrunk->runs += from->runs;
+    }
+    return shrunk;
+  }
+
+  [[nodiscard]] const ServedStore& served() const { return served_; }
+
+  /// `shrunk`, or the same failure as a script if `shrunk` has only choices.
+  [[nodiscard]] const ShrinkResult& for_a_test(const ShrinkResult& shrunk) const {
+    return listed_ ? *listed_ : shrunk;
+  }
+
+  /// The fingerprint of what `shrunk` shows.
+  [[nodiscard]] std::string fingerprint_of(const ShrinkResult& shrunk) const {
+    return shrunk.plan.script.empty() ? wanted_ : symptom().fingerprint_in(shrunk.report);
+  }
+  [[nodiscard]] std::uint64_t calls_before() const {
+    return failed_ ? size_of(failed_->plan.script).calls : 0;
+  }
+
+ private:
+  Attempt<void> start() {
+    runner_.reset();  // two backends of one kind may conflict
+    backend_ = given_;
+    if (given_ != nullptr) {
+      runner_.emplace(*given_, options_, "shrink");
+      return {};
+    }
+    Result<std::unique_ptr<Backend>> made = options_.make_backend();
+    if (!made) return Refusal::because(made.error().text);
+    backend_ = made->get();
+    if (auto* const program = dynamic_cast<SpeaksExec*>(backend_); program != nullptr) {
+      using enum SpeaksExec::Expected;
+      const bool hangs = options_.tries_again && is_any_hang(found_);
+      if (hangs || found_.is_error) program->expect(hangs ? kHang : kError);
+    }
+    runner_.emplace(*std::move(made), options_, "shrink");
+    return {};
+  }
+
+  WatchedRunner* usable_runner() { return runner_->runner().abandoned() ? nullptr : &*runner_; }
+  [[nodiscard]] Symptom symptom() const {
+    return {wanted_, failed_->report, failed_->history, is_exact_};
+  }
+
+  /// None for a backend in this process, whose runs are fast enough to shrink their choices.
+  std::optional<FailedScript> as_script(bool in_folder) {
+    Runner& runner = runner_->runner();
+    if (found_.plan_run) {
+      const History& history = found_.plan_run->history;
+      return failed_script(found_.plan, history, check(history, options_.grounding), in_folder);
+    }
+    if (runner.simulation() == nullptr) return std::nullopt;
+    const RunResult run = runner_->again(found_.plan, nullptr);
+    if (run.failure || !classes_of(run).contains(wanted_)) return std::nullopt;
+    return FailedScript{runner.script_plan(found_.plan), runner.history(), run.report};
+  }
+
+  std::optional<ShrinkResult> by_choices() {
+    ShrinkOptions how = how_;
+    how.watch = &runner_->watch();
+    ShrinkResult shrunk =
+        shrink(runner_->runner(), draw_plan(options_.plan, found_.seed), wanted_, how);
+    std::vector<KnownFailure> known = options_.known;
+    accept_known(known, shrunk.report);
+    const bool is_same = found_.is_error
+                             ? shrunk.fails > 0
+                             : is_of_class(wanted_, shrunk.report, ShrinkMatch::kAnyBroken);
+    return is_same ? std::optional(std::move(shrunk)) : std::nullopt;
+  }
+
+  void list_calls_of(const ShrinkResult& shrunk) {
+    const RunResult run = runner_->again(shrunk.plan, nullptr);
+    if (run.failure) return;
+    const Runner& runner = runner_->runner();
+    const FailedScript failed{runner.script_plan(shrunk.plan), runner.history(), run.report};
+    ShrinkOptions how = how_;
+    how.progress = nullptr;
+    listed_ = shrink_script([this] { return usable_runner(); }, failed,
+                            {wanted_, failed.report, failed.history, is_exact_}, how);
+  }
+
+  /// Runs `shrunk` until it fails, and takes that run for it, so that the backend still has what
+  /// belongs to its history. False if it did not fail.
+  bool show_again(ShrinkResult& shrunk) {
+    const Symptom same(fingerprint_of(shrunk), shrunk.report, shrunk.history.history, is_exact_);
+    const auto until = std::chrono::steady_clock::now() + kShowAgainTime;
+    for (std::uint32_t i = 0; i < times_again(runner_->runner(), shrunk.plan); ++i) {
+      if (usable_runner() == nullptr || std::chrono::steady_clock::now() > until) break;
+      const RunResult run = runner_->again(shrunk.plan, nullptr);
+      if (!same.is_shown_by(run)) continue;
+      shrunk.history = runner_->runner().history_file(shrunk.plan);
+      shrunk.report = run.report;
+      return true;
+    }
+    return false;
+  }
+
+  const CampaignOptions& options_;
+  Backend* const given_;
+  const FoundViolation& found_;
+  // The cause of a wrong result is not in its history, but its run has been reduced to that cause.
+  const std::string wanted_ =
+      found_.guarantee == Guarantee::kModel ? found_.replays_as() : found_.fingerprint;
+  const bool is_exact_;
+  const std::string folder_;
+  ShrinkOptions how_;
+  Saver saver_{folder_};
+  Backend* backend_ = nullptr;
+  std::optional<WatchedRunner> runner_{};
+  std::optional<FailedScript> failed_{};
+  std::optional<ShrinkResult> listed_{};
+  bool may_have_past_ = false;
+  ServedStore served_{};
+};
+
+/// Notes in `found` what it was shrunk to.
+void note_shrunk(FoundViolation& found, const ShrinkSearch& search, const ShrinkResult& shrunk,
+                 bool on_threads) {
+  const History& history = shrunk.history.history;
+  found.events = shrunk.events_before;
+  found.shrunk_events = shrunk.events;
+  found.shrink_runs = shrunk.runs;
+  found.shrink_finished = shrunk.fixed_point;
+  found.shrunk_replays = {shrunk.fails, shrunk.tries};
+  if (const Violation* const broken = first_broken(shrunk.report)) {
+    found.shrunk_sentence = sentence(*broken, history);
+  } else if (const RecordedCall* const error = first_unexplained_error(history)) {
+    found.shrunk_sentence = error_sentence(*error, history);
+  }
+  found.shrunk_explanation = explain_violations(shrunk.report, history);
+  found.shrunk_broken = broken_guarantees(shrunk.report, history);
+  if (!shrunk.plan.script.empty()) {
+    const ScriptSize size = size_of(shrunk.plan.script);
+    found.calls = search.calls_before();
+    found.shrunk_calls = size.calls;
+    // In a simulation, the faults of storage calls are choices.
+    found.shrunk_faults = on_threads ? size.faults + long_faults_of(shrunk.plan).size()
+                                     : static_cast<std::uint64_t>(std::ranges::count(
+                                           history.faults, false, &FaultWindow::is_failure));
+    found.shrunk_fingerprint = search.fingerprint_of(shrunk);
+  }
+  if (found.shrunk_comes_first()) {
+    found.plan = shrunk.plan;
+    found.counterexample = failure_text(shrunk.report, history);
+    found.notes = workload_notes(shrunk.plan, history, shrunk.report);
+    if (!shrunk.plan.script.empty()) {
+      for (const std::string& delay : delays_in_words(shrunk.plan, history)) {
+        found.notes.push_back("held back: " + visible(delay));
+      }
+    }
+    if (on_threads) found.plan_run = shrunk.history;
+  }
+}
+
+/// Writes the files that tell of the shrunk run in `found.shrunk_folder`, which has its artifact.
+Attempt<void> describe_shrunk(const CampaignOptions& options, const FoundViolation& found,
+                              const ShrinkResult& shrunk, std::string_view commands) {
+  const auto told =
+      write_run_facts(found.shrunk_folder, run_facts(options.plan.backend, found.command));
+  if (!told) return told;
+  if (!found.shrunk_replays.doubt().empty()) {
+    const auto kept = write_replays(found.shrunk_folder, found.shrunk_replays);
+    if (!kept) return kept;
+  }
+  return show_both(options, found, shrunk, commands);
+}
+
+/// A shrunk run as it was saved, and how it fared when it was read from its files.
+struct Confirmed {
+  ShrinkResult shrunk{};
+  Attempt<std::string> folder{};
+  std::optional<FreshReplays> fresh{};  // none if it was not tried
+
+  [[nodiscard]] bool fails_again() const { return !fresh || fresh->replays.fails > 0; }
+  [[nodiscard]] bool is_sequential() const {
+    return std::ranges::all_of(shrunk.plan.script,
+                               [](const auto& entry) { return entry.start == 0; });
+  }
+};
+
+/// Errors: no backend starts.
+Attempt<Confirmed> confirm(const CampaignOptions& options, const FoundViolation& found,
+                           const ShrinkSearch& search, ShrinkResult shrunk,
+                           const std::string& commands) {
+  std::vector<KnownFailure> known = options.known;
+  std::optional<Violation>& wrong = shrunk.report[Guarantee::kModel].violation;
+  if (wrong && found.guarantee == Guarantee::kModel) wrong->cause = found.cause;
+  accept_known(known, shrunk.report);
+  if (found.is_error) {
+    shrunk.report.verdict = Verdict::kUnknown;
+    shrunk.report.why = kUnexplainedError;
+  }
+  Confirmed made{std::move(shrunk)};
+  if (!found.folder.empty()) {
+    made.folder = write_artifact(found.folder, kFolder,
+                                 make_artifact(made.shrunk.plan, made.shrunk.history,
+                                               made.shrunk.report, options.grounding, commands));
+  }
+  if (!options.tries_again || options.stopped()) return made;
+  Attempt<FreshReplays> fresh =
+      replay_from_files(options, made.folder ? *made.folder : "", made.shrunk.plan,
+                        &made.shrunk.history, search.fingerprint_of(made.shrunk));
+  if (!fresh) return fresh.error();
+  if (fresh->replays.tries > 0) made.fresh = *std::move(fresh);
+  return made;
+}
+
+/// Shrinks in one process. Where that may have misled, it goes on with a new one for each run.
+Attempt<Confirmed> shrink_and_confirm(const CampaignOptions& options, const FoundViolation& found,
+                                      ShrinkSearch& search, const std::string& commands) {
+  Attempt<ShrinkResult> shrunk = search.in_one_process();
+  Attempt<Confirmed> confirmed =
+      shrunk ? confirm(options, found, search, *std::move(shrunk), commands) : shrunk.error();
+  if (!search.may_have_past() || options.stopped()) return confirmed;
+  const bool is_tried = confirmed && confirmed->fresh;
+  const bool stands = is_tried && (confirmed->is_sequential() ? confirmed->fresh->at_once
+                                                              : confirmed->fails_again());
+  if (stands &&
+      (!confirmed->is_sequential() || confirmed->shrunk.plan.script.size() <= kTinyScript)) {
+    return confirmed;
+  }
+  std::optional<ShrinkResult> again =
+      search.in_new_processes(stands ? &confirmed->shrunk : nullptr);
+  const bool is_better =
+      again && (!is_tried || !confirmed->fails_again() || !stands ||
+                again->plan.script.size() < confirmed->shrunk.plan.script.size());
+  if (!is_better && !confirmed) return confirmed;
+  // The search has saved plans of its own in the meantime.
+  return confirm(options, found, search, is_better ? *std::move(again) : confirmed->shrunk,
+                 commands);
+}
+
+/// Errors: why there is no shrunk run, or not all that tells of it.
+Attempt<void> shrink_one(const CampaignOptions& options, Backend* backend,
+                         const CampaignResult& result, FoundViolation& found) {
+  const std::string folder = found.folder.empty() ? std::string() : shrunk_folder_of(found.folder);
+  const auto not_shrunk = [&](std::string_view why) {
+    if (!folder.empty()) remove_artifact(folder);  // whatever was saved on the way
+    return Refusal::because(fmt::format("seed {} was not shrunk: {}", found.seed, why));
+  };
+  const std::string commands =
+      fmt::format("{}\n{}\n", again_command(options, folder), found.command);
+  // Failures that the user tells apart must not turn into each other.
+  const bool is_exact = !options.known.empty() || options.on_violation == OnViolation::kKeepGoing;
+  ShrinkSearch search(options, backend, found, is_exact, folder);
+  Attempt<Confirmed> confirmed = shrink_and_confirm(options, found, search, commands);
+  if (!confirmed) return not_shrunk(confirmed.error().text);
+  ShrinkResult& shrunk = confirmed->shrunk;
+  std::vector<SimulatedStep> steps;
+  if (const std::optional<FreshReplays>& fresh = confirmed->fresh) {
+    if (!confirmed->fails_again() && is_any_hang(found)) {
+      return not_shrunk("a smaller run had a slow call, but did not hang");
+    }
+    if (!confirmed->fails_again() && shrunk.fails == shrunk.tries) {
+      return not_shrunk("a smaller run failed only after many others in the same process");
+    }
+    shrunk.fails = fresh->replays.fails;
+    shrunk.tries = fresh->replays.tries;
+    steps = fresh->steps;
+  }
+  const bool on_threads = result.declared.execution == Execution::kThreads;
+  note_shrunk(found, search, shrunk, on_threads);
+  if (found.shrunk_comes_first()) add_step_notes(steps, found.notes);
+  if (!confirmed->folder) return confirmed->folder.error();
+  if (confirmed->folder->empty()) return {};
+  found.shrunk_folder = *confirmed->folder;
+  const Attempt<void> described = describe_shrunk(options, found, shrunk, commands);
+  if (!described) return described;
+  if (found.shrunk_comes_first()) {
+    const Attempt<std::string> test = write_regression_test(
+        options, found, search.for_a_test(shrunk), search.served(), !on_threads);
+    if (!test) return test.error();
+    found.test_file = *test;
+  }
+  return write_steps(found.shrunk_folder, steps);
+}
+
+}  // namespace
+
+std::string shrunk_folder_of(const std::string& folder) { return folder + '/' + kFolder; }
+
+void shrink_found(const CampaignOptions& options, Backend* backend, CampaignResult& result) {
+  for (FoundViolation& found : result.found) {
+    if (options.stopped()) break;
+    if (found.runs_before > 0) continue;
+    const Attempt<void> done = shrink_one(options, backend, result, found);
+    if (done) continue;
+    result.problems.push_back(done.error().text);
+    if (options.on_problem) options.on_problem(done.error().text);
+  }
+  const auto is_open = [](const FoundViolation& found) {
+    return found.runs_before == 0 && !found.shrink_finished;
+  };
+  if (options.stopped() && std::any_of(result.found.begin(), result.found.end(), is_open)) {
+    result.interrupted = true;
+  }
+}
+
+}  // namespace causalcheck

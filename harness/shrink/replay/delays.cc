@@ -1,0 +1,82 @@
+#include "harness/shrink/replay/delays.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <cstddef>
+#include <cstdint>
+
+#include "harness/run/recorded_script.h"
+#include "harness/shrink/scripts/delayed_scripts.h"
+#include "harness/workload/plan/script_rules.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr std::size_t kDelayLinesMax = 4;
+
+std::string in_milliseconds(std::uint32_t micros) {
+  return fmt::format("{:g} ms", micros / 1000.0);
+}
+
+}  // namespace
+
+// Each entry has the place of its call in `script` as its client.
+std::vector<Script> delayed_forms(const Script& script, const std::vector<std::string>& lagging) {
+  CallScript entries;
+  for (const ScriptedCall& call : script) {
+    entries.push_back({.client = std::to_string(entries.size()),
+                       .steps = {{call.writes() ? StepAction::kPut : StepAction::kGet}},
+                       .start = call.start(),
+                       .end = call.end(),
+                       .faults = faults_chosen_by(call.planned.faults),
+                       .draws = call.planned.draws,
+                       .delays = call.planned.delays,
+                       .is_involved = call.in_conflict});
+  }
+  std::vector<Script> forms;
+  for (const CallScript& delayed : delayed_scripts(entries, lagging)) {
+    Script& form = forms.emplace_back();
+    for (const ScriptEntry& entry : delayed) {
+      ScriptedCall& call = form.emplace_back(script[std::stoul(entry.client)]);
+      call.planned.draws = entry.draws;
+      call.planned.delays = entry.delays;
+      for (Operation& o : call.operations) {
+        o.start = entry.start;
+        if (o.end != kNever) o.end = entry.end;
+      }
+    }
+  }
+  return forms;
+}
+
+std::vector<std::string> delays_in_words(const Plan& plan, const History& history) {
+  const CallScript script = plan.script.empty() ? script_of_run(plan, history, {}) : plan.script;
+  std::vector<std::string> lines;
+  for (std::size_t i = 0; i < script.size(); ++i) {
+    const ScriptEntry& entry = script[i];
+    const CallDelays& d = entry.delays;
+    if (!d.any()) continue;
+    if (lines.size() == kDelayLinesMax) {
+      lines.emplace_back("and more: see the plan");
+      break;
+    }
+    std::vector<std::string> parts;
+    if (d.pause_us > 0) parts.push_back("comes after a pause of " + in_milliseconds(d.pause_us));
+    if (d.hold_us > 0) parts.push_back("is sent " + in_milliseconds(d.hold_us) + " late");
+    if (d.slow_us > 0)
+      parts.push_back("takes " + in_milliseconds(d.slow_us) + " longer at each step");
+    if (d.lag_us > 0) {
+      parts.push_back(
+          fmt::format("is the first with {} of lag between {}", in_milliseconds(d.lag_us),
+                      d.lag_node.empty() ? "the nodes" : d.lag_node + " and the others"));
+    }
+    const std::string where = plan.script.empty() ? fmt::format("at {}", entry.start / 2)
+                                                  : fmt::format("in entry {}", i + 1);
+    lines.push_back(fmt::format("{}'s {} {} {}", entry.client, row_of(entry.verb).name, where,
+                                fmt::join(parts, " and ")));
+  }
+  return lines;
+}
+
+}  // namespace causalcheck

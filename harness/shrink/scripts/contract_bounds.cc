@@ -1,0 +1,107 @@
+#include "harness/shrink/scripts/contract_bounds.h"
+
+#include <algorithm>
+#include <cmath>
+
+#include "checker/model/model.h"
+#include "checker/model/open_transactions.h"
+#include "harness/workload/table/arguments.h"
+#include "harness/workload/table/pools.h"
+
+namespace causalcheck {
+namespace {
+
+/// `each` is with_keys or with_values.
+template <class Predicate>
+bool all_arguments(Invocation (*each)(Invocation, const DatumEdit&), const Invocation& call,
+                   const Predicate& holds) {
+  bool all = true;
+  static_cast<void>(each(call, [&](const Datum& one) {
+    all = all && holds(one);
+    return one;
+  }));
+  return all;
+}
+
+bool is_declared_value(const Datum& value, const Datum& contract) {
+  const Datum& type = contract["values"];
+  if (value.is_null()) return contract["stores_null"].is_true();
+  if (value["$bytes"].is_text()) return type == "bytes";
+  if (type == "number") return value.is_number() && value.number() == std::trunc(value.number());
+  return type == "json" || (type != "bytes" && value.is_text());
+}
+
+bool has_declared_types(const History& history) {
+  return std::ranges::all_of(history.api_calls, [&history](const ApiCall& call) {
+    const Datum& contract = history.api_calls.front().reply.result["contract"];
+    const auto is_key = [&](const Datum& key) {
+      return key.is_number() == (contract["keys"] == "number");
+    };
+    const auto is_value = [&](const Datum& value) {
+      return is_declared_value(value, contract) ||
+             (value.is_null() && call.invocation.verb == ApiVerb::kPutIf);
+    };
+    return all_arguments(&with_keys, call.invocation, is_key) &&
+           all_arguments(&with_values, call.invocation, is_value);
+  });
+}
+
+/// Whether `call` may have been drawn only because of what the offer `was` has, and `now` has not.
+bool relies_on_difference(const Invocation& call, const Datum& was, const Datum& now) {
+  const auto differs = [&](const char* field) {
+    return was["contract"][field] != now["contract"][field];
+  };
+  const auto is_plain_key = [](const Datum& key) { return is_plain(key); };
+  if (differs("keys") && !all_arguments(&with_keys, call, is_plain_key)) return true;
+  if (opens_watch(call.verb)) return differs("watch");
+  switch (call.verb) {
+    case ApiVerb::kOperation:
+      return was["operations"][call.way] != now["operations"][call.way] || differs("keys") ||
+             differs("values") || differs("stores_null");
+    case ApiVerb::kIncrement:
+    case ApiVerb::kAppend:
+      return differs("values");
+    case ApiVerb::kTransact:
+      return differs("steps") || differs("ranges") || differs("values");
+    case ApiVerb::kReopen:
+      return differs("persistent");
+    default:
+      return differs("ranges") &&
+             row_of(call.verb).arguments.find_first_of("bdr") != std::string_view::npos;
+  }
+}
+
+}  // namespace
+
+ContractBounds::ContractBounds(const History& original)
+    : offer_(original.api_calls.empty() ? Datum() : original.api_calls.front().reply.result),
+      has_declared_types_(has_declared_types(original)) {}
+
+bool ContractBounds::allow(const CallScript& script) const {
+  model::TransactionRule rule(offer_["contract"]["isolated"].is_true());
+  for (const ScriptEntry& entry : script) {
+    if (entry.is(Verb::kInvoke) && !rule.admits(entry.invocation)) return false;
+    for (const ScriptFault& fault : entry.faults) {
+      const bool kills = fault.kind == FaultKind::kCrash || fault.kind == FaultKind::kPowerLoss;
+      if (kills && offer_["folder"].is_true()) rule.restart();
+    }
+  }
+  return true;
+}
+
+bool ContractBounds::contain(const History& candidate) const {
+  if (candidate.api_calls.empty()) return true;
+  const Datum& offer = candidate.api_calls.front().reply.result;
+  if (model::call_beside_transaction(candidate) != nullptr) return false;
+  const bool needs_types = has_declared_types_ || offer["contract"] != offer_["contract"];
+  if (needs_types && !has_declared_types(candidate)) return false;
+  if (offer["contract"]["atomic"] != offer_["contract"]["atomic"]) {
+    const std::vector<bool> overlapped = model::overlapped_calls(candidate);
+    if (std::count(overlapped.begin(), overlapped.end(), true) > 0) return false;
+  }
+  return std::ranges::none_of(candidate.api_calls, [&](const ApiCall& call) {
+    return relies_on_difference(call.invocation, offer_, offer);
+  });
+}
+
+}  // namespace causalcheck

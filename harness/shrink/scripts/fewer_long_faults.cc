@@ -1,0 +1,123 @@
+#include "harness/shrink/scripts/fewer_long_faults.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+
+#include "harness/shrink/scripts/script_edits.h"
+#include "harness/workload/plan/long_fault.h"
+#include "harness/workload/plan/script_rules.h"
+
+namespace causalcheck {
+namespace {
+
+using FaultNumbers = std::vector<std::uint32_t>;  // ascending
+
+PlanAndScript with_only(const FaultNumbers& kept, Plan plan, const CallScript& script) {
+  const std::vector<LongFault> all = long_faults_of(plan);
+  const auto is_kept = [&kept](std::uint32_t fault) {
+    return std::ranges::binary_search(kept, fault);
+  };
+  std::vector<LongFault> faults;
+  for (const std::uint32_t i : kept) {
+    LongFault& fault = faults.emplace_back(all[i]);
+    if (i > 0 && is_kept(i - 1)) continue;
+    fault.overlaps = false;
+    if (i > 0 && fault.target == LongFault::Target::kSame) fault.target = all[i - 1].target;
+  }
+  CallScript calls = sublist(script, [&](const ScriptEntry& entry) {
+    return entry.due_ms == 0 || entry.is_involved || is_kept(entry.due_fault) ||
+           entry.kind != ScriptEntry::Kind::kCall;
+  });
+  for (ScriptEntry& entry : calls) {
+    if (entry.due_ms == 0) continue;
+    const auto up_to_it =
+        static_cast<std::uint32_t>(std::ranges::upper_bound(kept, entry.due_fault) - kept.begin());
+    // A call of a dropped fault is made once the kept fault before it is over.
+    if (!is_kept(entry.due_fault)) {
+      const LongFault& before = up_to_it == 0 ? all.front() : faults[up_to_it - 1];
+      entry.due_ms =
+          up_to_it == 0 ? 0 : std::min(before.length_ms + before.recovery_ms + 2, kLongFaultMaxMs);
+    }
+    entry.due_fault = std::max(up_to_it, 1U) - 1;
+  }
+  set_long_faults(std::move(faults), plan);
+  plan.faults = names_of(faults_in(calls) | kinds_of_long_faults(plan));
+  return {std::move(plan), std::move(calls)};
+}
+
+/// The faults in the order in which they are suspected: those during which the calls of the failure
+/// were made, then the later ones, then the earlier ones.
+FaultNumbers by_suspicion(std::uint32_t count, const CallScript& script) {
+  FaultNumbers order;
+  const auto add = [&](std::uint32_t fault) {
+    if (fault < count && std::ranges::count(order, fault) == 0) order.push_back(fault);
+  };
+  for (auto entry = script.rbegin(); entry != script.rend(); ++entry) {
+    if (entry->is_involved && entry->due_ms > 0) add(entry->due_fault);
+  }
+  const bool has_clue = std::ranges::any_of(script, &ScriptEntry::is_involved);
+  const std::uint32_t first = order.empty() ? (has_clue ? 0 : count) : std::ranges::min(order);
+  for (std::uint32_t fault = first; fault < count; ++fault) add(fault);
+  for (std::uint32_t fault = first; fault-- > 0;) add(fault);
+  return order;
+}
+
+/// The newest put of the failure and the final read of its key, with one fault at a time. Most
+/// failures of clusters are a lost write, and their runs are too slow to delete down to it.
+std::vector<PlanAndScript> lost_write_guesses(const Plan& plan, const CallScript& script,
+                                              FaultNumbers suspects) {
+  constexpr std::size_t kSuspectsMax = 3;
+  const auto put = std::find_if(script.rbegin(), script.rend(), [](const ScriptEntry& entry) {
+    return entry.is_involved && entry.is(Verb::kPut);
+  });
+  if (put == script.rend() || script.size() <= 2) return {};
+  CallScript calls = as_they_stand(
+      {*put, {.kind = ScriptEntry::Kind::kFinalRead, .steps = {{.key = put->steps[0].key}}}});
+  calls.front().reconnects = false;
+  const std::vector<LongFault> faults = long_faults_of(plan);
+  const auto hits_all = [&](std::uint32_t fault) {
+    return faults[fault].target == LongFault::Target::kAll;
+  };
+  std::stable_partition(suspects.begin(), suspects.end(), hits_all);
+  std::stable_partition(suspects.begin(), suspects.end(),
+                        [&](std::uint32_t fault) { return fault == put->due_fault; });
+  suspects.resize(std::min(suspects.size(), kSuspectsMax));
+  std::vector<PlanAndScript> guesses;
+  for (const std::uint32_t fault : suspects) {
+    // No write succeeds while all nodes are down, and one after that meets no fault.
+    calls.front().due_ms = hits_all(fault) ? 0 : put->due_ms;
+    calls.front().due_fault = hits_all(fault) ? 0 : put->due_fault;
+    guesses.push_back(with_only({fault}, plan, calls));
+  }
+  return guesses;
+}
+
+}  // namespace
+
+std::vector<PlanAndScript> with_fewer_long_faults(const Plan& plan, const CallScript& script) {
+  if (!plan.long_fault || !plan.long_fault->in_sequence) return {};
+  const auto count = static_cast<std::uint32_t>(long_faults_of(plan).size());
+  const FaultNumbers order = by_suspicion(count, script);
+  std::vector<FaultNumbers> parts;
+  const auto add = [&](FaultNumbers part) {
+    if (part.size() < count && std::ranges::count(parts, part) == 0)
+      parts.push_back(std::move(part));
+  };
+  if (count == 1) add({});
+  for (const std::uint32_t fault : order) add({fault});
+  for (const std::uint32_t fault : order) {
+    if (fault > 0) add({fault - 1, fault});
+  }
+  for (auto dropped = order.rbegin(); dropped != order.rend(); ++dropped) {
+    FaultNumbers others = order;
+    std::erase(others, *dropped);
+    std::ranges::sort(others);
+    add(std::move(others));
+  }
+  std::vector<PlanAndScript> all = lost_write_guesses(plan, script, order);
+  for (const FaultNumbers& part : parts) all.push_back(with_only(part, plan, script));
+  return all;
+}
+
+}  // namespace causalcheck

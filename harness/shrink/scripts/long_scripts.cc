@@ -1,0 +1,154 @@
+#include "harness/shrink/scripts/long_scripts.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "harness/shrink/scripts/guesses.h"
+#include "harness/shrink/scripts/script_edits.h"
+#include "harness/shrink/scripts/simpler_invocations.h"
+#include "harness/workload/table/pools.h"
+
+namespace causalcheck {
+namespace long_scripts {
+namespace {
+
+constexpr std::size_t kFewKeys = 16;
+constexpr std::size_t kPartsOfAFill = 32;
+
+using Try = std::function<bool(const CallScript&)>;
+
+bool is_put(const ScriptEntry& entry) {
+  return entry.invocation.verb == ApiVerb::kPut && entry.faults.empty();
+}
+bool has_one_key(const ScriptEntry& entry) {
+  return entry.is(Verb::kInvoke) && row_of(entry.invocation.verb).reach == ApiReach::kKey;
+}
+const Datum& key_in(const ScriptEntry& entry) { return entry.invocation.arguments.at(0); }
+
+/// In the order of their first puts.
+std::vector<Datum> put_keys(const CallScript& script) {
+  std::set<Datum> seen;
+  std::vector<Datum> keys;
+  for (const ScriptEntry& entry : script) {
+    if (is_put(entry) && seen.insert(key_in(entry)).second) keys.push_back(key_in(entry));
+  }
+  return keys;
+}
+
+/// If `script` ends with a get, `shorter` ends with a get of each of its keys.
+CallScript reading_all(CallScript shorter, const CallScript& script) {
+  ScriptEntry get = script.back();
+  if (get.is(Verb::kInvoke) && get.invocation.verb == ApiVerb::kGet && get.faults.empty()) {
+    for (const Datum& key : put_keys(shorter)) {
+      get.invocation.arguments = Datum::of_list({key});
+      shorter.push_back(get);
+    }
+  }
+  return as_they_stand(std::move(shorter));
+}
+
+/// Keeps the faults and the last call.
+template <class Predicate>
+CallScript without_calls(const CallScript& script, const Predicate& goes) {
+  return sublist(script, [&](const ScriptEntry& entry) {
+    return !entry.is(Verb::kInvoke) || !entry.faults.empty() || &entry == &script.back() ||
+           !goes(entry);
+  });
+}
+
+void drop_reads(const CallScript& best, const Try& attempt) {
+  attempt(up_to_failure(best));
+  attempt(without_calls(best, [](const ScriptEntry& entry) {
+    return !entry.is_involved && !entry.writes() && entry.invocation.verb <= ApiVerb::kKeysWith;
+  }));
+}
+
+void drop_kinds_of_calls(const CallScript& best, const Try& attempt) {
+  const auto drop = [&](const auto& goes) {
+    const CallScript shorter = without_calls(best, goes);
+    if (shorter.size() < best.size() && attempt(reading_all(shorter, best)))
+      drop_reads(best, attempt);
+  };
+  std::set<ApiVerb> verbs;
+  for (const ScriptEntry& entry : best) verbs.insert(entry.invocation.verb);
+  verbs.erase(ApiVerb::kPut);
+  for (const ApiVerb verb : verbs) {
+    drop([verb](const ScriptEntry& entry) { return entry.invocation.verb == verb; });
+  }
+  std::set<Datum> seen;
+  drop([&](const ScriptEntry& entry) {
+    return is_put(entry) && !seen.insert(key_in(entry)).second;
+  });
+}
+
+/// Keeps the calls on as few of the first `keys` as possible.
+void bisect_keys(const std::vector<Datum>& keys, const CallScript& best, const Try& attempt) {
+  const CallScript whole = as_they_stand(best);
+  for (std::size_t passes = 0, fails = keys.size(); fails - passes > 1;) {
+    const std::size_t count = (passes + fails) / 2;
+    const std::set<Datum> gone(keys.begin() + static_cast<std::ptrdiff_t>(count), keys.end());
+    const CallScript shorter = without_calls(whole, [&](const ScriptEntry& entry) {
+      return has_one_key(entry) && gone.contains(key_in(entry));
+    });
+    (attempt(reading_all(shorter, whole)) ? fails : passes) = count;
+  }
+  drop_reads(best, attempt);
+}
+
+CallScript with_sorted_fills(CallScript script) {
+  for (auto first = script.begin(); first != script.end();) {
+    const auto last = std::find_if_not(first, script.end(), is_put);
+    std::stable_sort(first, last, [](const ScriptEntry& one, const ScriptEntry& other) {
+      return key_in(one) < key_in(other);
+    });
+    first = std::find_if(last, script.end(), is_put);
+  }
+  return script;
+}
+
+CallScript with_numbered_values(CallScript script) {
+  std::size_t number = 0;
+  for (ScriptEntry& entry : script) {
+    if (!is_put(entry) || !entry.invocation.arguments.at(1).is_text()) continue;
+    entry.invocation.arguments = Datum::of_list({key_in(entry), plain_value({}, ++number)});
+  }
+  return script;
+}
+
+void shrink(const CallScript& best, const Try& attempt) {
+  drop_reads(best, attempt);
+  bisect_keys(put_keys(best), best, attempt);
+  drop_kinds_of_calls(best, attempt);
+  if (attempt(reading_all(with_sorted_fills(best), best))) drop_reads(best, attempt);
+  bisect_keys(put_keys(best), best, attempt);
+  const std::vector<Datum> keys = put_keys(best);
+  bisect_keys({keys.rbegin(), keys.rend()}, best, attempt);
+  if (const auto plain = with_plain_api_keys(best); !plain.empty()) attempt(plain.front());
+  // A counter needs its digits.
+  const auto counts = [](const auto& entry) {
+    return entry.invocation.verb == ApiVerb::kIncrement;
+  };
+  if (std::ranges::none_of(best, counts)) attempt(with_numbered_values(best));
+}
+
+}  // namespace
+}  // namespace long_scripts
+
+void shrink_long_script(const CallScript& best,
+                        const std::function<bool(const CallScript&)>& attempt) {
+  if (long_scripts::put_keys(best).size() <= long_scripts::kFewKeys) return;
+  if (!has_overlaps(best) || attempt(in_sequence(best))) long_scripts::shrink(best, attempt);
+}
+
+bool is_sliver_of_fill(const CallScript& script, std::size_t first, std::size_t count) {
+  std::size_t begin = first;
+  std::size_t end = first;
+  while (begin > 0 && long_scripts::is_put(script[begin - 1])) --begin;
+  while (end < script.size() && long_scripts::is_put(script[end])) ++end;
+  return begin < first && first + count < end &&
+         count < (end - begin) / long_scripts::kPartsOfAFill;
+}
+
+}  // namespace causalcheck

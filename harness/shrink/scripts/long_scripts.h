@@ -1,0 +1,24 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+
+#include "harness/workload/plan/call_script.h"
+
+// Shrinks a table's failure that needs many keys, as a split of a node or a full index does.
+//
+// Deleting calls one by one takes a run for each, and mostly fails: with one key less, another key
+// is the one that gets lost. So these passes drop whole kinds of calls, and then bisect the number
+// of keys while they read all keys back.
+
+namespace causalcheck {
+
+/// `attempt(candidate)` makes the candidate the new `best` if it fails, and marks its calls.
+void shrink_long_script(const CallScript& best,
+                        const std::function<bool(const CallScript&)>& attempt);
+
+/// Whether these entries are so small a part of a long row of puts that a run is wasted on them.
+[[nodiscard]] bool is_sliver_of_fill(const CallScript& script, std::size_t first,
+                                     std::size_t count);
+
+}  // namespace causalcheck

@@ -1,0 +1,313 @@
+#include "harness/shrink/scripts/script_shrinker.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "harness/run/recorded_script.h"
+#include "harness/shrink/scripts/delayed_scripts.h"
+#include "harness/shrink/scripts/drop_elements.h"
+#include "harness/shrink/scripts/fewer_long_faults.h"
+#include "harness/shrink/scripts/guesses.h"
+#include "harness/shrink/scripts/long_scripts.h"
+#include "harness/shrink/scripts/script_edits.h"
+#include "harness/shrink/scripts/simpler_invocations.h"
+#include "harness/shrink/scripts/simpler_scripts.h"
+#include "harness/workload/plan/long_fault.h"
+#include "harness/workload/plan/script_rules.h"
+
+namespace causalcheck {
+namespace {
+
+// Below this size deleting is cheaper than guessing again, and pairs are worth trying.
+constexpr std::size_t kSmallScript = 10;
+// Entries are made plainer one by one only up to this size.
+constexpr std::size_t kReadableScript = 40;
+constexpr std::uint32_t kRoundsOfAGuess = 2;
+constexpr std::uint32_t kRoundsWithReplicas = 6;
+constexpr std::uint32_t kRoundsOfTheWhole = 10;
+// A script with delays replaces one without if it fails so often in a row.
+constexpr std::uint32_t kSteadyRuns = 8;
+constexpr double kShareForSteadying = 0.2;
+
+class ScriptShrinker {
+ public:
+  ScriptShrinker(ScriptTrials& trials, std::vector<std::string> lagging, bool on_threads,
+                 std::chrono::nanoseconds time, Datum offer)
+      : trials_(trials),
+        lagging_(std::move(lagging)),
+        on_threads_(on_threads),
+        time_(time),
+        offer_(std::move(offer)) {}
+
+  /// False if the budget ran out first.
+  bool run(const FailedScript& failed, const Symptom& symptom) {
+    drop_long_faults();
+    const CallScript whole = script();
+    guess();
+    if (symptom.is_foreign_value()) first_of(only_smaller(overwrite_guesses(script())));
+    first_of(only_smaller(interrupted_write_guesses(script(), failed.interrupting_cuts)));
+    drop_options();
+    if (!trials_.has_failed()) guess_with_delays();
+    if (!trials_.has_failed() && !trials_.attempt(whole, kRoundsOfTheWhole)) {
+      if (!failed.may_be_rare) return false;
+      if (!trials_.attempt_rare(up_to_failure(whole), 0.5) && !trials_.attempt_rare(whole, 1))
+        return false;
+    }
+    shrink_long_script(script(), [this](const CallScript& one) { return trials_.attempt(one); });
+    // A large race resists deletion. Its core may not, once delays have made it certain.
+    reduce(0.5);
+    if (script().size() > kSmallScript && !trials_.is_steady()) guess_with_delays();
+    reduce();
+    simplify();
+    trials_.measure();
+    if (!trials_.is_steady()) reduce();
+    const bool is_finished = !trials_.is_spent();
+    if (!trials_.is_steady()) make_frequent();
+    return is_finished;
+  }
+
+ private:
+  [[nodiscard]] const CallScript& script() const { return trials_.script(); }
+
+  /// Accepts the first of `candidates` that fails.
+  bool first_of(const std::vector<CallScript>& candidates, std::uint32_t least_rounds = 1) {
+    return std::ranges::any_of(
+        candidates, [&](const CallScript& one) { return trials_.attempt(one, least_rounds); });
+  }
+
+  [[nodiscard]] std::vector<CallScript> only_smaller(std::vector<CallScript> candidates) const {
+    const std::size_t limit = script().size() + (trials_.has_failed() ? 0 : 1);
+    std::erase_if(candidates, [&](const CallScript& one) { return one.size() >= limit; });
+    return candidates;
+  }
+
+  // Each hit marks other calls, which may lead to a better guess.
+  void guess() {
+    const std::uint32_t rounds = lagging_.empty() ? kRoundsOfAGuess : kRoundsWithReplicas;
+    while (first_of(only_smaller(sequential_guesses(script())), rounds) ||
+           first_of(only_smaller(racing_guesses(script())))) {
+      if (script().size() <= kSmallScript) return;
+    }
+  }
+
+  void guess_with_delays() {
+    if (!on_threads_) return;
+    std::vector<CallScript> cores = cores_of(script());
+    if (!trials_.has_failed()) cores.push_back(up_to_failure(script()));
+    // The likeliest delays of each core come before the other ones of any.
+    std::vector<std::pair<std::size_t, CallScript>> ranked;
+    for (const CallScript& core : only_smaller(std::move(cores))) {
+      std::size_t rank = core.size() > kReadableScript ? kSmallScript : 0;
+      for (CallScript& form : delayed_scripts(core, lagging_))
+        ranked.emplace_back(rank++, std::move(form));
+    }
+    std::ranges::stable_sort(ranked, {}, &std::pair<std::size_t, CallScript>::first);
+    for (const auto& [rank, form] : ranked) {
+      if (!trials_.is_before(0.75) || trials_.attempt_steady(form, 2)) return;
+    }
+  }
+
+  /// Deletes until nothing more can go, or until `share` of the time is used.
+  void reduce(std::optional<double> share = std::nullopt) {
+    const auto size = [&] {
+      const bool is_late = share && !trials_.is_before(*share) && script().size() > kSmallScript;
+      return is_late || trials_.is_spent() ? 0 : script().size();
+    };
+    for (CallScript before; size() > 0 && before != script();) {
+      before = script();
+      if (has_overlaps(script())) trials_.attempt(in_sequence(script()));
+      trials_.attempt(up_to_failure(script()));
+      if (size() > kSmallScript) drop_clients();
+      drop_stretches(size, [&](std::size_t first, std::size_t count) {
+        if (is_sliver_of_fill(script(), first, count)) return;
+        trials_.attempt(without(script(), first, count));
+      });
+      for (std::size_t place = size(); place-- > 0;) {
+        while (place < size() && first_of(smaller_at(script(), place))) {
+        }
+      }
+      if (size() > 0) first_of(without_transactions(script()));
+      drop_long_fault();
+      if (before != script() || size() > kReadableScript) continue;
+      // Local minima: calls on two keys may do on one, and a get may do for a put.
+      while (first_of(with_merged_names(script()))) {
+      }
+      if (before != script() || size() > kSmallScript) continue;
+      drop_a_pair(size, [&](std::size_t first, std::size_t second) {
+        return trials_.attempt(without(without(script(), second, 1), first, 1));
+      });
+      if (before == script()) replace_a_put();
+    }
+  }
+
+  void drop_clients() {
+    std::set<std::string> clients;
+    for (const ScriptEntry& entry : script()) clients.insert(entry.client);
+    for (const std::string& client : clients) {
+      trials_.attempt(sublist(script(), [&](const ScriptEntry& entry) {
+        return entry.client != client || entry.kind != ScriptEntry::Kind::kCall;
+      }));
+    }
+  }
+
+  /// Faults go first, since they take most of the time of each run.
+  void drop_long_faults() {
+    const auto is_accepted = [this](const PlanAndScript& one) {
+      return trials_.attempt(one.plan, CallScript(one.script));
+    };
+    while (std::ranges::any_of(with_fewer_long_faults(trials_.base(), script()), is_accepted)) {
+    }
+  }
+
+  void drop_long_fault() {
+    CallScript calm = script();
+    for (ScriptEntry& entry : calm) entry.due_ms = entry.due_fault = 0;
+    trials_.attempt(calm);
+  }
+
+  void replace_a_put() {
+    if (std::ranges::count_if(script(), &ScriptEntry::writes) < 3) return;
+    for (std::size_t place = script().size(); place-- > 0;) {
+      if (!script()[place].is(Verb::kPut)) continue;
+      CallScript reading = script();
+      reading[place].verb = Verb::kGet;
+      reading[place].steps = {{.key = reading[place].steps[0].key}};
+      if (trials_.attempt(reading)) return;
+    }
+  }
+
+  void simplify() {
+    const std::size_t size_before = script().size();
+    for (std::size_t place = std::min(script().size(), kReadableScript); place-- > 0;) {
+      while (first_of(plainer_at(script(), place))) {
+      }
+    }
+    while (script().size() <= kSmallScript && first_of(with_smaller_numbers(script(), offer_))) {
+    }
+    simplify_plan();
+    shorten_values();
+    if (script().size() != size_before) reduce();
+    if (is_of_api(script())) {
+      first_of(with_plain_api_keys(script()));
+      first_of(with_plain_api_values(script()));
+      trials_.attempt(with_first_handles(script()));
+    }
+    trials_.attempt(with_short_keys(script()));
+    if (!trials_.attempt(with_first_clients(script(), false))) {
+      trials_.attempt(with_first_clients(script(), true));
+    }
+  }
+
+  void shorten_values() {
+    const auto fails = [this](const CallScript& one) {
+      return one == script() || trials_.attempt(one);
+    };
+    const std::vector<CallScript> shorter = with_short_values(script());
+    if (fails(shorter.front())) return;
+    if (script().size() <= kReadableScript && first_of(with_graded_values(script()))) {
+      // A generated value names its client and call, so some of those stayed only for its length.
+      reduce();
+      static_cast<void>(std::ranges::any_of(with_graded_values(script()), fails));
+      return;
+    }
+    static_cast<void>(std::any_of(shorter.begin() + 1, shorter.end(), fails));
+  }
+
+  void drop_options() {
+    const auto options = trials_.base().options;
+    for (const auto& [name, choice] : options) {
+      Plan base = trials_.base();
+      base.options.erase(name);
+      trials_.attempt(base, CallScript(script()));
+    }
+  }
+
+  void simplify_plan() {
+    drop_options();
+    const auto attempt = [this](const auto& edit) {
+      Plan base = trials_.base();
+      edit(base);
+      if (base != trials_.base()) trials_.attempt(base, CallScript(script()));
+    };
+    attempt([](Plan& base) {
+      base.choices.emplace();
+      base.clock_offsets_ms.clear();
+      base.workload = {};
+      base.pipeline = 1;
+    });
+    attempt([this](Plan& base) {
+      base.faults = names_of(faults_in(script()) | kinds_of_long_faults(base));
+    });
+  }
+
+  void make_frequent() {
+    const std::chrono::nanoseconds began = trials_.elapsed();
+    CallScript racing = script();
+    for (ScriptEntry& entry : racing) {
+      entry.is_involved = entry.is_involved || std::ranges::any_of(racing, [&](const auto& other) {
+                            return overlap(entry, other);
+                          });
+    }
+    for (const CallScript& form : delayed_scripts(racing, lagging_)) {
+      if (trials_.elapsed() - began > kShareForSteadying * time_) return;
+      if (!trials_.attempt_steady(form, kSteadyRuns)) continue;
+      // On a busy machine a short delay can fail that often by luck.
+      trials_.measure();
+      if (trials_.is_steady()) return;
+    }
+  }
+
+  ScriptTrials& trials_;
+  const std::vector<std::string> lagging_;
+  const bool on_threads_;
+  const std::chrono::nanoseconds time_;
+  const Datum offer_;  // of a store with its whole API
+};
+
+}  // namespace
+
+FailedScript failed_script(Plan plan, History history, Report report, bool in_folder) {
+  if (plan.script.empty()) {
+    std::vector<std::string> topics = name_topics(plan);
+    CallScript script = script_of_run(plan, history, topics);
+    if (in_folder) add_final_cut(plan, {}, script);
+    plan.script = std::move(script);
+    plan.calls.clear();
+    fit_to_script(plan);
+  }
+  return {std::move(plan), std::move(history), std::move(report)};
+}
+
+std::optional<ShrinkResult> shrink_script(const RunnerSource& runners, const FailedScript& failed,
+                                          const Symptom& symptom, const ShrinkOptions& options) {
+  WatchedRunner* const first = runners();
+  if (first == nullptr) return std::nullopt;
+  const bool on_threads = first->runner().declared().execution == Execution::kThreads;
+  std::vector<std::string> lagging = first->runner().nodes_that_can_lag();
+  Plan plan = failed.plan;
+  if (!on_threads) {
+    // A random schedule injects only the kinds that had an effect.
+    FaultSet fired = faults_in(plan.script);
+    for (const FaultWindow& window : failed.history.faults)
+      fired = fired | faults_of({window.kind});
+    plan.faults = names_of(fired & faults_of(plan.faults));
+  }
+  ScriptTrials trials(runners, plan, on_threads, symptom, options);
+  CallScript script = with_all_spans(plan.script);
+  symptom.mark(failed.history, failed.report, script);
+  trials.begin_with(std::move(script));
+  const std::vector<ApiCall>& calls = failed.history.api_calls;
+  const Datum offer = calls.empty() ? Datum() : calls.front().reply.result;
+  if (offer["connects"].is_true()) trials.expect_lag();
+  const bool is_finished =
+      ScriptShrinker(trials, std::move(lagging), on_threads, options.time, offer)
+          .run(failed, symptom);
+  std::optional<ShrinkResult> result = trials.result();
+  if (!result) return result;
+  result->events_before = failed.report.counts.publishes + failed.report.counts.observes;
+  result->fixed_point = is_finished;
+  return result;
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,246 @@
+#include "harness/shrink/scripts/script_trials.h"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+#include "harness/shrink/scripts/random_schedule.h"
+#include "harness/shrink/scripts/script_edits.h"
+#include "harness/workload/plan/plan_file.h"
+#include "harness/workload/plan/script_rules.h"
+
+namespace causalcheck {
+namespace {
+
+// A candidate with overlaps gets about so many calls, in at least and at most so many rounds.
+constexpr std::size_t kCallsForARace = 256;
+constexpr std::uint32_t kRaceRoundsLeast = 4;
+constexpr std::uint32_t kRaceRoundsMax = 48;
+constexpr std::uint32_t kRoundsOfFrequentRace = 16;
+constexpr std::uint32_t kRunsOfARareRace = 500;
+constexpr std::uint32_t kSchedulesLeast = 3;
+constexpr std::uint32_t kSchedulesOfARace = 30;
+constexpr std::uint32_t kSchedulesMax = 150;
+// No candidate begins another round after this share of the time.
+constexpr double kShareOfOneCandidate = 0.05;
+// A saved race gets extra tries as long as all of them take about this time.
+constexpr std::chrono::duration<double> kTimeOfAReplay{5};
+// A rate is known well enough after so many failures, runs or seconds.
+constexpr std::uint32_t kFailuresToMeasure = 6;
+constexpr std::uint32_t kRunsToMeasure = 300;
+constexpr std::chrono::seconds kTimeToMeasure{2};
+
+}  // namespace
+
+bool is_out_of_time(const ShrinkOptions& options, std::chrono::nanoseconds elapsed,
+                    std::uint64_t candidates) {
+  constexpr int kStretchMax = 10;
+  constexpr std::chrono::minutes kOvertimeMax{2};
+  if (candidates >= options.candidates_least) return elapsed >= options.time;
+  return elapsed >= std::min(kStretchMax * options.time, options.time + kOvertimeMax);
+}
+
+ScriptTrials::ScriptTrials(RunnerSource runners, const Plan& failing, bool on_threads,
+                           const Symptom& symptom, const ShrinkOptions& options)
+    : runners_(std::move(runners)),
+      on_threads_(on_threads),
+      symptom_(symptom),
+      options_(options),
+      calls_before_(size_of(failing.script).calls),
+      base_(failing),
+      draws_(failing.seed) {
+  base_.script.clear();
+  base_.workload = {.filler_bytes = failing.workload.filler_bytes};
+  base_.strategy = {};
+  base_.tries = 0;
+  if (!on_threads) base_.choices.emplace();
+}
+
+Plan ScriptTrials::plan_of(Plan base, const CallScript& script) const {
+  base.script = with_least_spans(script);
+  for (ScriptEntry& entry : base.script) entry.is_involved = false;
+  base.events = static_cast<std::uint32_t>(script.size());
+  base.topics = 1;
+  // On threads the choices are dealt out by the number of clients.
+  if (!on_threads_ || base.choices.value_or(std::vector<std::uint32_t>()).empty()) base.clients = 1;
+  if (base.long_fault && !base.long_fault->in_sequence &&
+      std::ranges::none_of(script, [](const ScriptEntry& entry) { return entry.due_ms > 0; })) {
+    base.long_fault.reset();
+  }
+  if (on_threads_ && !base.long_fault && faults_in(script).empty()) base.faults.clear();
+  fit_to_script(base);
+  base.clock_offsets_ms.resize(std::min<std::size_t>(base.clock_offsets_ms.size(), base.clients));
+  return base;
+}
+
+std::uint32_t ScriptTrials::rounds_for(const Plan& plan, const CallScript& script) const {
+  const bool races = has_overlaps(script);
+  // Three times the expected number misses once in twenty.
+  const auto by_rate = static_cast<std::uint32_t>(fails_ == 0 ? 1 : std::ceil(3 * tries_ / fails_));
+  if (!on_threads_) {
+    const bool draws_faults = (faults_of(plan.faults) | faults_in(script)) != faults_in(script);
+    const bool is_lucky = races || (draws_faults && script.size() < kCallsForARace);
+    return std::clamp(2 * by_rate, is_lucky ? kSchedulesOfARace : kSchedulesLeast,
+                      is_lucky || !has_overlaps(script_) ? kSchedulesMax : kSchedulesLeast);
+  }
+  if (!races && !may_lag_)
+    return is_steady() || has_overlaps(script_) ? 1 : std::min(by_rate, kRaceRoundsMax);
+  const auto by_size = static_cast<std::uint32_t>(kCallsForARace / script.size());
+  const bool is_frequent = has_failed() && script_.size() < 2 * script.size();
+  return std::clamp(
+      by_size, kRaceRoundsLeast,
+      is_frequent ? std::clamp(by_rate, kRoundsOfFrequentRace, kRaceRoundsMax) : kRaceRoundsMax);
+}
+
+bool ScriptTrials::must_stop() const {
+  return has_no_runner_ || runs_ >= options_.runs_max ||
+         (options_.stop != nullptr && options_.stop->load());
+}
+
+bool ScriptTrials::is_spent() const {
+  return must_stop() || is_out_of_time(options_, elapsed(), candidates_);
+}
+
+bool ScriptTrials::fails(const Plan& plan, Guide* guide) {
+  WatchedRunner* const watched = must_stop() ? nullptr : runners_();
+  if (watched == nullptr) {
+    has_no_runner_ = true;
+    return false;
+  }
+  Runner& runner = watched->runner();
+  watched->watch().arm();
+  const RunResult run = guide == nullptr ? runner.run(plan) : runner.run(plan, *guide);
+  watched->watch().disarm();
+  ++runs_;
+  has_no_runner_ = runner.abandoned();
+  if (options_.progress) {
+    options_.progress({runs_, calls_before_, size_of(script_).calls, elapsed(),
+                       best_ ? &best_->plan : nullptr, true});
+  }
+  if (has_no_runner_ || !symptom_.is_shown_by(run) || !symptom_.is_legal(runner.bare_history()))
+    return false;
+  last_.plan = runner.explicit_plan(plan);
+  last_.history = runner.history_file(plan);
+  last_.report = run.report;
+  return true;
+}
+
+std::optional<Replays> ScriptTrials::try_on_threads(const Plan& plan, std::uint32_t rounds) {
+  const Clock::time_point began = Clock::now();
+  Replays replays;
+  while (replays.fails < 2) {
+    // What has failed once is worth three times the effort.
+    const std::uint32_t effort = replays.fails == 0 ? 1 : 3;
+    const bool is_late = Clock::now() - began > effort * kShareOfOneCandidate * options_.time;
+    if (replays.tries >= effort * rounds || (is_late && replays.tries >= effort) || must_stop()) {
+      return std::nullopt;
+    }
+    ++replays.tries;
+    if (fails(plan)) ++replays.fails;
+  }
+  return replays;
+}
+
+std::optional<Replays> ScriptTrials::try_schedules(Plan plan, std::uint32_t rounds) {
+  const Clock::time_point began = Clock::now();
+  if (fails(plan)) return Replays{1, 1};
+  if (best_ && best_->plan.choices != plan.choices) {
+    plan.choices = best_->plan.choices;
+    if (fails(plan)) return Replays{1, static_cast<std::uint32_t>(tries_ / fails_)};
+  }
+  plan.choices.reset();
+  for (std::uint32_t round = 2; round <= rounds && !must_stop(); ++round) {
+    if (round > 2 && Clock::now() - began > kShareOfOneCandidate * options_.time) break;
+    RandomSchedule schedule(draws_);
+    if (fails(plan, &schedule)) return Replays{1, round};
+  }
+  return std::nullopt;
+}
+
+bool ScriptTrials::attempt(const Plan& base, const CallScript& script, std::uint32_t least_rounds) {
+  if (is_spent() || !symptom_.is_possible_in(script)) return false;
+  const Plan plan = plan_of(base, script);
+  const std::uint32_t rounds = std::max(least_rounds, rounds_for(plan, with_all_spans(script)));
+  std::uint32_t& given = rounds_given_[plan_hash(plan)];
+  // A script is tried again only when its failure has turned out to be much rarer.
+  if ((given > 0 && rounds < 2 * given) || !validate(plan)) return false;
+  given = rounds;
+  ++candidates_;
+  const std::optional<Replays> replays =
+      on_threads_ ? try_on_threads(plan, rounds) : try_schedules(plan, rounds);
+  if (!replays) return false;
+  given = UINT32_MAX / 2;
+  accept(base, script, *replays);
+  return true;
+}
+
+bool ScriptTrials::attempt_steady(const CallScript& script, std::uint32_t times) {
+  const Plan plan = plan_of(base_, script);
+  if (is_spent() || !symptom_.is_possible_in(script) || !validate(plan)) return false;
+  ++candidates_;
+  for (std::uint32_t i = 0; i < times; ++i) {
+    if (!fails(plan)) return false;
+  }
+  fails_ = tries_ = 0;
+  accept(base_, script, {times, times});
+  return true;
+}
+
+bool ScriptTrials::attempt_rare(const CallScript& script, double share) {
+  const Plan plan = plan_of(base_, script);
+  if (!on_threads_ || !has_overlaps(script) || !validate(plan)) return false;
+  Replays replays;
+  for (; replays.fails < 2 && replays.tries < kRunsOfARareRace && is_before(share) && !must_stop();
+       ++replays.tries) {
+    if (fails(plan)) ++replays.fails;
+  }
+  if (replays.fails > 0) accept(base_, script, replays);
+  return replays.fails > 0;
+}
+
+void ScriptTrials::accept(const Plan& base, const CallScript& script, Replays replays) {
+  CallScript accepted = with_all_spans(script);
+  if (has_overlaps(script_) && !has_overlaps(accepted)) fails_ = tries_ = 0;
+  fails_ = fails_ / 2 + replays.fails;
+  tries_ = tries_ / 2 + replays.tries;
+  symptom_.mark(last_.history.history, last_.report, accepted);
+  script_ = std::move(accepted);
+  if (&base != &base_) base_ = base;
+  best_ = std::move(last_);
+  best_->fails = on_threads_ ? replays.fails : 1;
+  best_->tries = on_threads_ ? replays.tries : 1;
+}
+
+void ScriptTrials::measure() {
+  if (!best_ || !on_threads_) return;
+  const Clock::time_point until = Clock::now() + kTimeToMeasure;
+  const bool races = has_overlaps(script_);
+  while (best_->fails < (races ? 2 : 1) * kFailuresToMeasure && best_->tries < kRunsToMeasure &&
+         Clock::now() < until) {
+    const bool has_failed_again = fails(best_->plan);
+    if (must_stop()) break;
+    ++best_->tries;
+    if (has_failed_again) ++best_->fails;
+  }
+  fails_ = best_->fails;
+  tries_ = best_->tries;
+}
+
+std::optional<ShrinkResult> ScriptTrials::result() const {
+  std::optional<ShrinkResult> shrunk = best_;
+  if (!shrunk) return shrunk;
+  shrunk->runs = runs_;
+  shrunk->events = shrunk->report.counts.publishes + shrunk->report.counts.observes;
+  // The measured rate flatters it: it was chosen for having failed.
+  const std::uint32_t tries = 2 * Replays{shrunk->fails, shrunk->tries}.enough_tries();
+  if (tries <= kReplaysOnThreads) return shrunk;
+  // A race can be several times rarer in a new process, so quick runs get a wider margin.
+  const double affordable = static_cast<double>(runs_) * (kTimeOfAReplay / elapsed());
+  const auto wider = static_cast<std::uint32_t>(std::clamp<double>(affordable, tries, 4.0 * tries));
+  shrunk->plan.tries = std::min(wider, kPlanTriesMax);
+  shrunk->history.header.plan_hash = plan_hash(shrunk->plan);
+  shrunk->history.header.config = plan_to_config(shrunk->plan);
+  return shrunk;
+}
+
+}  // namespace causalcheck

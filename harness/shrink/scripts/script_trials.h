@@ -1,0 +1,97 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "harness/shrink/replay/watched_runner.h"
+#include "harness/shrink/scripts/symptom.h"
+#include "harness/shrink/shrink.h"
+
+namespace causalcheck {
+
+/// Whether shrinking has to end, given that ShrinkOptions::candidates_least stretches its time.
+[[nodiscard]] bool is_out_of_time(const ShrinkOptions& options, std::chrono::nanoseconds elapsed,
+                                  std::uint64_t candidates);
+
+/// The runner for the next run: always the same one, or one in a new process each time. Null if no
+/// run can be made any more.
+using RunnerSource = std::function<WatchedRunner*()>;
+
+/// Runs the candidates of one shrinking within its budget, and keeps the best so far.
+///
+/// On threads a candidate is accepted once it has failed twice. How many runs it gets for that
+/// follows from its overlaps and from how often the best one fails. In virtual time a candidate
+/// runs under random schedules, and the first that fails is kept with its choices.
+class ScriptTrials {
+ public:
+  /// `failing` has a script. `symptom` and `options` outlive this object.
+  ScriptTrials(RunnerSource runners, const Plan& failing, bool on_threads, const Symptom& symptom,
+               const ShrinkOptions& options);
+
+  /// True if `script` is accepted. `least_rounds` are for a failure that may be rarer.
+  bool attempt(const CallScript& script, std::uint32_t least_rounds = 1) {
+    return attempt(base_, script, least_rounds);
+  }
+  /// The same with other members of the plan.
+  bool attempt(const Plan& base, const CallScript& script, std::uint32_t least_rounds = 1);
+  /// Accepts `script` if it fails `times` in a row.
+  bool attempt_steady(const CallScript& script, std::uint32_t times);
+  /// Accepts `script` if it fails at all in many runs, before `share` of the time is used.
+  bool attempt_rare(const CallScript& script, double share);
+  /// Runs the best script until its failure rate is roughly known.
+  void measure();
+
+  /// Marked, with all spans. Until a candidate is accepted, it is what `begin_with` was given.
+  [[nodiscard]] const CallScript& script() const { return script_; }
+  void begin_with(CallScript script) { script_ = std::move(script); }
+  [[nodiscard]] const Plan& base() const { return base_; }
+  [[nodiscard]] bool has_failed() const { return best_.has_value(); }
+  [[nodiscard]] bool is_steady() const { return fails_ >= kSteadyShare * tries_; }
+  [[nodiscard]] bool is_spent() const;
+  /// Whether less than `share` of the time is used.
+  [[nodiscard]] bool is_before(double share) const { return elapsed() < share * options_.time; }
+  [[nodiscard]] std::chrono::nanoseconds elapsed() const { return Clock::now() - began_; }
+  /// None if no candidate failed.
+  [[nodiscard]] std::optional<ShrinkResult> result() const;
+  /// Replicas lag by chance, so that even calls in sequence need the rounds of a race.
+  void expect_lag() { may_lag_ = true; }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  static constexpr double kSteadyShare = 0.9;
+
+  [[nodiscard]] Plan plan_of(Plan base, const CallScript& script) const;
+  [[nodiscard]] std::uint32_t rounds_for(const Plan& plan, const CallScript& script) const;
+  [[nodiscard]] bool must_stop() const;
+  /// Runs `plan` once. If it fails, its evidence is in `last_`.
+  bool fails(const Plan& plan, Guide* guide = nullptr);
+  std::optional<Replays> try_on_threads(const Plan& plan, std::uint32_t rounds);
+  std::optional<Replays> try_schedules(Plan plan, std::uint32_t rounds);
+  void accept(const Plan& base, const CallScript& script, Replays replays);
+
+  const RunnerSource runners_;
+  const bool on_threads_;
+  const Symptom& symptom_;
+  const ShrinkOptions& options_;
+  const Clock::time_point began_ = Clock::now();
+  const std::uint64_t calls_before_;
+  Plan base_;  // without a script
+  CallScript script_{};
+  Choices draws_;
+  std::optional<ShrinkResult> best_{};
+  ShrinkResult last_{};
+  // Of the last few accepted scripts, the older ones with less weight.
+  double fails_ = 0;
+  double tries_ = 0;
+  std::map<std::string, std::uint32_t> rounds_given_{};  // by the hash of the plan
+  std::uint64_t candidates_ = 0;
+  std::uint64_t runs_ = 0;
+  bool may_lag_ = false;
+  bool has_no_runner_ = false;
+};
+
+}  // namespace causalcheck

@@ -1,0 +1,203 @@
+#include "harness/shrink/scripts/simpler_invocations.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "harness/workload/table/arguments.h"
+#include "harness/workload/table/pools.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr std::size_t kItemsTriedSingly = 8;
+constexpr std::size_t kLetters = 26;
+
+using Renaming = Invocation (*)(Invocation, const DatumEdit&);
+
+Invocation with_argument(Invocation call, std::size_t place, Datum argument) {
+  std::vector<Datum> arguments = call.arguments.items();
+  arguments[place] = std::move(argument);
+  call.arguments = Datum::of_list(std::move(arguments));
+  return call;
+}
+
+// Never an empty list, which a store may refuse.
+void add_shorter_lists(const Invocation& call, std::vector<Invocation>& all) {
+  const std::vector<Datum>& items = call.arguments.at(0).items();
+  for (std::size_t stride = items.size() / 2; stride > 0; stride /= 2) {
+    // Small parts go only from the end, which finds the length that the failure needs.
+    const bool is_small = items.size() / stride > 2 * kItemsTriedSingly;
+    for (std::size_t first = is_small ? items.size() - stride : 0; first < items.size();
+         first += stride) {
+      std::vector<Datum> rest = items;
+      const auto from = rest.begin() + static_cast<std::ptrdiff_t>(first);
+      rest.erase(from, from + static_cast<std::ptrdiff_t>(std::min(stride, items.size() - first)));
+      all.push_back(with_argument(call, 0, Datum::of_list(std::move(rest))));
+    }
+  }
+}
+
+std::vector<Datum> distinct_in(const CallScript& script, Renaming each) {
+  std::vector<Datum> all;
+  std::set<Datum> seen;
+  for (const ScriptEntry& entry : script) {
+    static_cast<void>(each(entry.invocation, [&](const Datum& one) {
+      if (seen.insert(one).second) all.push_back(one);
+      return one;
+    }));
+  }
+  return all;
+}
+
+CallScript renamed(CallScript script, Renaming each, const std::map<Datum, Datum>& names) {
+  for (ScriptEntry& entry : script) {
+    entry.invocation = each(std::move(entry.invocation), [&names](const Datum& one) {
+      const auto name = names.find(one);
+      return name == names.end() ? one : name->second;
+    });
+  }
+  return script;
+}
+
+/// All of `names` at once, then all but one unusual one, then each unusual one alone.
+std::vector<CallScript> renamings(const CallScript& script, Renaming each,
+                                  const std::map<Datum, Datum>& names) {
+  std::vector<CallScript> all{renamed(script, each, names)};
+  if (names.size() > kItemsTriedSingly) return all;
+  for (const bool is_alone : {false, true}) {
+    for (const auto& [old, plain] : names) {
+      std::map<Datum, Datum> some = is_alone ? std::map<Datum, Datum>{{old, plain}} : names;
+      if (!is_alone) some.erase(old);
+      if (!is_plain(old)) all.push_back(renamed(script, each, some));
+    }
+  }
+  std::erase(all, script);
+  return all;
+}
+
+}  // namespace
+
+std::vector<Invocation> smaller_invocations(const Invocation& call) {
+  const std::string_view letters = row_of(call.verb).arguments;
+  std::vector<Invocation> all;
+  if (letters.size() != 1 || letters == "v") return all;
+  add_shorter_lists(call, all);
+  const Datum& range = call.arguments.at(0);
+  for (const auto& [name, value] : range.members()) {
+    all.push_back(with_argument(call, 0, range.with(name, {})));
+  }
+  return all;
+}
+
+std::vector<Invocation> plainer_invocations(const Invocation& call) {
+  std::vector<Invocation> all;
+  const std::string_view letters = row_of(call.verb).arguments;
+  const Datum& item = call.arguments.at(0).at(0);
+  // The bare verb is the store's first way of it.
+  if (letters.starts_with("kv") && call.verb != ApiVerb::kPut) {
+    all.push_back(
+        {ApiVerb::kPut, {}, Datum::of_list({call.arguments.at(0), call.arguments.at(1)}), call.on});
+  }
+  if (call.arguments.at(0).items().size() == 1 && (letters == "P" || item["op"] == "put")) {
+    const Datum pair = letters == "P" ? item : Datum::of_list({item["key"], item["value"]});
+    all.push_back({ApiVerb::kPut, {}, pair, call.on});
+  }
+  if (call.on.is_text()) all.emplace_back(call).on = {};
+  for (std::size_t i = 0; i < call.arguments.items().size(); ++i) {
+    const Datum& given = call.arguments.at(i);
+    const char letter = i < letters.size() ? letters[i] : ' ';
+    if (letter == 'f' && given.is_true())
+      all.push_back(with_argument(call, i, Datum::of_boolean(false)));
+    if (letter == 'n' && given.number() > 1)
+      all.push_back(with_argument(call, i, Datum::of_number(1)));
+    if (letter != 't') continue;
+    for (const double ms : call.verb == ApiVerb::kWait ? std::vector<double>{13'000, 63'000}
+                                                       : std::vector<double>{10'000, 60'000}) {
+      if (ms < given.number()) all.push_back(with_argument(call, i, Datum::of_number(ms)));
+    }
+  }
+  return all;
+}
+
+std::vector<CallScript> with_plain_api_keys(const CallScript& script) {
+  std::vector<Datum> keys = distinct_in(script, &with_keys);
+  std::sort(keys.begin(), keys.end());
+  std::map<Datum, Datum> names;
+  const std::size_t digits = std::to_string(keys.size()).size();
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    names[keys[i]] = keys[i].is_number()      ? Datum::of_number(static_cast<double>(i + 1))
+                     : keys.size() > kLetters ? Datum(fmt::format("k{:0{}}", i + 1, digits))
+                                              : Datum(std::string(1, static_cast<char>('a' + i)));
+  }
+  return renamings(script, &with_keys, names);
+}
+
+std::vector<CallScript> with_plain_api_values(const CallScript& script) {
+  std::map<Datum, Datum> names;
+  for (const Datum& value : distinct_in(script, &with_values)) {
+    const char* const type = value.is_number()           ? "number"
+                             : value["$bytes"].is_text() ? "bytes"
+                                                         : "text";
+    names[value] = plain_value(Datum::of_object({{"values", type}}), names.size() + 1);
+  }
+  return renamings(script, &with_values, names);
+}
+
+std::vector<CallScript> with_smaller_numbers(const CallScript& script, const Datum& offer) {
+  std::vector<CallScript> all;
+  for (std::size_t place = 0; place < script.size(); ++place) {
+    const Invocation& call = script[place].invocation;
+    if (call.verb != ApiVerb::kOperation) continue;
+    for (std::size_t i = 0; i < call.arguments.items().size(); ++i) {
+      const Datum& least = offer["operations"][call.way].at(i)["min"];
+      const double given = call.arguments.at(i).number();
+      for (auto step = least.is_number() ? std::llround(given - least.number()) : 0; step > 0;
+           step /= 2) {
+        all.emplace_back(script)[place].invocation =
+            with_argument(call, i, Datum::of_number(given - static_cast<double>(step)));
+      }
+    }
+  }
+  return all;
+}
+
+std::vector<CallScript> without_transactions(const CallScript& script) {
+  const auto unwrap = [](const Datum& handle, CallScript& calls) {
+    std::erase_if(calls, [&](const ScriptEntry& entry) {
+      const Invocation& call = entry.invocation;
+      return call.handle == handle.number() || (call.verb == ApiVerb::kCommit && call.on == handle);
+    });
+    for (ScriptEntry& entry : calls) {
+      if (entry.invocation.on == handle) entry.invocation.on = {};
+    }
+  };
+  std::vector<CallScript> all;
+  for (const ScriptEntry& entry : script) {
+    if (entry.invocation.verb != ApiVerb::kCommit) continue;
+    if (all.empty()) all.push_back(script);
+    unwrap(entry.invocation.on, all.front());
+    if (all.size() <= kItemsTriedSingly) unwrap(entry.invocation.on, all.emplace_back(script));
+  }
+  return all;
+}
+
+CallScript with_first_handles(CallScript script) {
+  std::map<double, std::uint32_t> numbers;
+  const auto number_of = [&numbers](double old) {
+    return numbers.try_emplace(old, static_cast<std::uint32_t>(numbers.size() + 1)).first->second;
+  };
+  for (ScriptEntry& entry : script) {
+    Invocation& call = entry.invocation;
+    if (call.on.is_number()) call.on = Datum::of_number(number_of(call.on.number()));
+    if (call.handle != 0) call.handle = number_of(call.handle);
+  }
+  return script;
+}
+
+}  // namespace causalcheck

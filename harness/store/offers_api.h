@@ -1,0 +1,33 @@
+#pragma once
+
+#include <cstddef>
+#include <span>
+
+#include "checker/invocation.h"
+#include "harness/store/runtime.h"
+#include "harness/support/result.h"
+
+namespace causalcheck {
+
+/// Optional power of a Backend: its sessions take Verb::kInvoke (docs/reference/tables.md). An
+/// offer says what a store has, in the form of the `api` member of the exec protocol.
+class OffersApi {
+ public:
+  virtual ~OffersApi() = default;
+  /// With default options. Constant.
+  [[nodiscard]] virtual const Datum& api_offer() const = 0;
+  /// With the options of the last reset, if that had RunInfo::api_options.
+  [[nodiscard]] virtual const Datum& api_offer_of_run() const = 0;
+
+  /// Makes a stretch of `calls` without sessions, in the order of their starts and ends, and fills
+  /// in their replies and the order that came about, counted from 1. Returns how many it made: it
+  /// may stop early where no call is open. Only for an offer with `stretches`. Errors: the adapter
+  /// exited or hung, so that nothing is known of any call.
+  [[nodiscard]] virtual Result<std::size_t> make_calls(std::span<ApiCall> calls) = 0;
+
+  /// Takes the user's model from `state` through `calls`, and returns a list of [next state,
+  /// expected result]. Errors: those of the model.
+  [[nodiscard]] virtual Result<Datum> step_model(double state, std::span<const ApiCall> calls) = 0;
+};
+
+}  // namespace causalcheck

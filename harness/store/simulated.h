@@ -1,0 +1,66 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "harness/store/runtime.h"
+
+namespace causalcheck {
+
+class DeterministicScheduler;
+class FaultInjector;
+class FaultSet;
+
+/// One thing that a simulated program did.
+struct SimulatedStep {
+  enum class Kind : std::uint8_t {
+    kCall,      // a client's request arrives
+    kReturn,    // and is answered
+    kEffect,    // a storage call takes effect
+    kResponse,  // its result reaches the code that made it
+    kTimer,
+    kNote,  // such as an unhandled rejection
+  };
+  Kind kind = Kind::kCall;
+  Time at{};
+  std::string client{};  // empty: none
+  std::string text{};
+  std::string fault{};  // what struck it, in words
+  // Only when the run is traced. They take no part in comparisons.
+  std::string detail{};  // `text` with all arguments
+  std::string result{};
+  std::string where{};  // file and line
+};
+
+/// Optional power: a backend in another process that runs in lock step with the deterministic
+/// scheduler (docs/spec/lock-step-protocol.md).
+class Simulated {
+ public:
+  virtual ~Simulated() = default;
+
+  /// Before the reset of each run: the seed of the program's random numbers.
+  virtual void prepare(std::uint64_t seed) = 0;
+  /// After the reset, once the scheduler has begun. `faults` may be null. Both outlive `detach`.
+  virtual void attach(DeterministicScheduler& scheduler, FaultInjector* faults) = 0;
+  /// When all fibers have ended.
+  virtual void detach() = 0;
+  /// In a client's fiber, between two of its calls: it may wait here for a timer of the program.
+  virtual void between_calls() = 0;
+
+  /// The faults that can strike the program's storage calls.
+  [[nodiscard]] virtual FaultSet storage_faults() const = 0;
+
+  /// From the next run on, steps have their details. That slows the program.
+  virtual void trace() = 0;
+  /// Of the last run.
+  [[nodiscard]] virtual const std::vector<SimulatedStep>& steps() const = 0;
+  /// Sentences on what escapes the simulation, such as an open socket. Each is returned once.
+  [[nodiscard]] virtual std::vector<std::string> take_warnings() = 0;
+};
+
+/// Set by `replay --debug`: an adapter program may stand at a breakpoint for as long as it likes.
+inline std::atomic<bool> adapter_is_debugged{false};
+
+}  // namespace causalcheck

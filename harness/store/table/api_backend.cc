@@ -1,0 +1,248 @@
+// A backend for a store in this process: make_api_backend of harness/api_store.h.
+#include "harness/store/table/api_backend.h"
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "harness/run/record/call_session.h"
+#include "harness/store/key_value/key_value_backend.h"
+#include "harness/store/offers_api.h"
+#include "harness/store/table/open_store.h"
+#include "harness/store/table/plain_store.h"
+#include "harness/workload/table/offer.h"
+#include "harness/workload/table/pools.h"
+#include "harness/workload/table/revisions.h"
+#include "harness/workload/table/store_guard.h"
+
+namespace causalcheck {
+namespace {
+
+/// Whether a second store does not see a key of the first.
+bool are_stores_apart(const MakeApiTable& make, const Datum& offer, bool is_declared) {
+  const bool has_numbers = offer["contract"]["keys"] == "number";
+  if (has_numbers && !is_declared) return true;  // no number is safe to write
+  const auto now = std::chrono::steady_clock::now().time_since_epoch().count();
+  const Datum key =
+      has_numbers ? Datum::of_number(914'237'061) : Datum("causalcheck" + std::to_string(now));
+  const Datum value = plain_value(offer["contract"], 1);
+  const Invocation get{ApiVerb::kGet, {}, Datum::of_list({key})};
+  OpenApiStore one(make, {});
+  static_cast<void>(one.call({ApiVerb::kPut, {}, Datum::of_list({key, value})}));
+  bool are_apart = false;
+  try {
+    are_apart = OpenApiStore(make, {}).call(get).result != value;
+  } catch (const std::exception&) {
+    are_apart = false;  // two stores that cannot be open at once share a file or a port
+  }
+  if (const auto removal = StoreAccess::recorded_in(offer).removal_of(key)) {
+    static_cast<void>(one.call(*removal));
+  }
+  return are_apart;
+}
+
+/// Errors: why the stores of `make` cannot be tested.
+Attempt<Datum> offer_of_tables(const MakeApiTable& make, bool is_in_folder) {
+  const Datum offer = with_scrubbed_options(OpenApiStore(make, {}).offer());
+  if (const Attempt<void> valid = validate_offer(offer); !valid) return valid.error();
+  const Datum yes = Datum::of_boolean(true);
+  if (is_in_folder) return offer.with("probes", yes).with("apart", yes).with("owned", yes);
+  const bool is_declared = offer["disposable"].is_true() || is_disposable_by_flag();
+  const bool are_apart = are_stores_apart(make, offer, is_declared);
+  return offer.with("apart", Datum::of_boolean(are_apart))
+      .with("owned", Datum::of_boolean(are_apart && is_declared));
+}
+
+class ApiBackend final : public Backend,
+                         public OffersApi,
+                         public PrefixesKeys,
+                         public ProbesStores {
+ public:
+  /// A null `offer` is found out when it is needed. Without `folder` each store gets a new one.
+  ApiBackend(MakeApiTable make, Datum offer, const ServedTable& served, std::string folder = {})
+      : make_(std::move(make)),
+        served_(served),
+        folder_(std::move(folder)),
+        offer_(std::move(offer)) {
+    GuaranteeSet claims = served.claims;
+    claims.insert(Guarantee::kReadYourWrites);
+    claims.insert(Guarantee::kMonotonicReads);
+    declared_.promises = {.claims = claims, .keeps = Keeps::kLatest};
+    declared_.promises.deletes = Deletes::kLeaveNothing;
+    declared_.promises.offers = all_judged(declared_.promises);
+    declared_.execution = Execution::kThreads;
+    declared_.starts_afresh = !offer_["apart"].is_false();
+    if (folder_.empty()) guard_.emplace(offer_);
+  }
+  ~ApiBackend() override { end_run(); }
+  ApiBackend(const ApiBackend&) = delete;
+  ApiBackend& operator=(const ApiBackend&) = delete;
+
+  [[nodiscard]] BackendDeclaration declare() const override {
+    BackendDeclaration declared = declared_;
+    if (offer_["revisions"].is_true()) declared.promises.slots = Slots::kSparse;
+    return declared;
+  }
+  [[nodiscard]] const Datum& api_offer() const override {
+    if (!offer_.is_null() || served_.is_offer_known) return offer_;
+    const Attempt<Datum> offer = offer_of_tables(make_, true);
+    if (!offer) throw AdapterMisuse(offer.error().text);
+    return offer_ = as_served(*offer);
+  }
+  [[nodiscard]] const Datum& api_offer_of_run() const override { return offer_of_run_; }
+  [[nodiscard]] bool makes_separate_stores() const override {
+    return are_stores_apart(make_, api_offer(), true);
+  }
+  [[nodiscard]] std::string key_prefix() const override {
+    return plain_ ? plain_->key_prefix() : "";
+  }
+
+  [[nodiscard]] Result<void> reset(const RunInfo& run) override {
+    end_run();
+    states_.assign(1, {});
+    if (run.api_options && guard_) {
+      const auto open_new = [&](const std::string&) { return open_store(run).offer(); };
+      Result<void> opened = guard_->open_store(run, open_new, send_);
+      offer_of_run_ = guard_->offer_of_run();
+      return opened;
+    }
+    open_store(run);
+    if (run.api_options) {
+      offer_of_run_ = as_served(store_->offer());
+      return {};
+    }
+    if (!takes_cascade(store_->table())) {
+      return Error(ErrorCode::kRejected, "it runs only scripts of its API");
+    }
+    plain_ = std::make_unique<KeyValueBackend>(plain_store_of(*store_, guard_.has_value()),
+                                               KeyValueOptions{Execution::kThreads});
+    return plain_->reset(run);
+  }
+
+  [[nodiscard]] Result<std::unique_ptr<Session>> open(const ClientInfo& client, Runtime& runtime,
+                                                      const ResumeToken* resume) override {
+    if (plain_) return plain_->open(client, runtime, resume);
+    if (!store_) return not_open();
+    return std::unique_ptr<Session>(std::make_unique<ApiSession>(*this, client.id));
+  }
+
+  [[nodiscard]] Result<std::vector<Entry>> drain(std::string_view topic, std::string_view node,
+                                                 Runtime& runtime) override {
+    if (plain_) return plain_->drain(topic, node, runtime);
+    return Error(ErrorCode::kRejected, "a script of the whole API has no final read");
+  }
+
+  [[nodiscard]] Result<std::size_t> make_calls(std::span<ApiCall> calls) override {
+    if (!store_) return not_open();
+    return guard_ ? guard_->make_calls(calls, send_) : send(calls);
+  }
+
+  // A state is the list of the calls that lead to it.
+  [[nodiscard]] Result<Datum> step_model(double state, std::span<const ApiCall> calls) override {
+    if (!store_) return not_open();
+    if (!store_->table().reference)
+      return Error(ErrorCode::kRejected, "the table has no reference");
+    const ApiTable model = store_->table().reference();
+    const auto apply = [&model](const Invocation& call) {
+      const auto* const function = function_for(model.verbs, call);
+      if (function == nullptr) throw AdapterMisuse("the reference has no " + call.method());
+      return (*function)(call.arguments.items());
+    };
+    auto at = static_cast<std::size_t>(state);
+    std::vector<std::size_t> path;
+    for (std::size_t step = at; step != 0; step = states_[step].first) path.push_back(step);
+    std::for_each(path.rbegin(), path.rend(),
+                  [&](std::size_t step) { apply(states_[step].second); });
+    std::vector<Datum> steps;
+    for (const ApiCall& call :
+         guard_ ? guard_->as_sent(calls) : std::vector(calls.begin(), calls.end())) {
+      states_.emplace_back(std::exchange(at, states_.size()), call.invocation);
+      steps.push_back(
+          Datum::of_list({Datum::of_number(static_cast<double>(at)), apply(call.invocation)}));
+    }
+    const Datum all = Datum::of_list(std::move(steps));
+    return guard_ ? guard_->as_recorded(all) : all;
+  }
+
+ private:
+  static Error not_open() { return Error(ErrorCode::kUnavailable, "the store is not open"); }
+
+  [[nodiscard]] Datum as_served(const Datum& offer) const {
+    return served_.is_in_folder ? offer : offer.with("in_memory", Datum::of_boolean(true));
+  }
+
+  OpenApiStore& open_store(const RunInfo& run) {
+    store_.reset();
+    store_ = std::make_unique<OpenApiStore>(
+        make_, run.api_options.value_or(std::map<std::string, std::uint32_t>()), folder_);
+    return *store_;
+  }
+
+  // A call in this process always has an answer, so the removal has no error to report.
+  void end_run() {
+    if (guard_ && store_ && !plain_) static_cast<void>(guard_->remove_keys(send_));
+    plain_.reset();
+    store_.reset();
+  }
+
+  Result<std::size_t> send(std::span<ApiCall> calls) {
+    const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+    std::size_t made = 0;
+    for (ApiCall& call : calls) {
+      call.reply = store_->call(call.invocation, call.client);
+      if (guard_ && offer_["revisions"].is_true()) take_revisions(call);
+      call.end = 2 * ++made;
+      call.start = call.end - 1;
+      if (std::chrono::steady_clock::now() > until) break;
+    }
+    return made;
+  }
+
+  class ApiSession final : public CallSession {
+   public:
+    ApiSession(OffersApi& api, ClientId client) : api_(api), client_(client) {}
+    [[nodiscard]] Result<Reply> perform(const Call& call, Time) override {
+      if (call.invocation == nullptr)
+        return Error(ErrorCode::kUnavailable, "not a call of its API");
+      ApiCall made{*call.invocation, {}, client_, 1, 2};
+      if (const auto sent = api_.make_calls({&made, 1}); sent.has_error()) return sent.error();
+      return Reply{.invoked = std::make_shared<ApiReply>(std::move(made.reply))};
+    }
+
+   private:
+    [[nodiscard]] Offer offer() const override { return {}; }
+    OffersApi& api_;
+    const ClientId client_;
+  };
+
+  const MakeApiTable make_;
+  const ServedTable served_;
+  const std::string folder_;
+  mutable Datum offer_;
+  BackendDeclaration declared_{};
+  Datum offer_of_run_{};
+  std::optional<StoreGuard> guard_{};  // that of a store in a folder is in the parent process
+  const SendCalls send_ = [this](std::span<ApiCall> calls) { return send(calls); };
+  std::unique_ptr<OpenApiStore> store_{};
+  std::unique_ptr<KeyValueBackend> plain_{};  // in a run without the whole API
+  /// Of the model: the state before each one, and the call that leads from there.
+  std::vector<std::pair<std::size_t, Invocation>> states_{};
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Backend>> make_api_backend(MakeApiTable make, GuaranteeSet claims) {
+  const Attempt<Datum> offer = offer_of_tables(make, false);
+  if (!offer) return Error(ErrorCode::kRejected, offer.error().text);
+  return std::unique_ptr<Backend>(
+      std::make_unique<ApiBackend>(std::move(make), *offer, ServedTable{claims}));
+}
+
+std::unique_ptr<Backend> api_backend_in(std::string folder, MakeApiTable make,
+                                        const ServedTable& served) {
+  return std::make_unique<ApiBackend>(std::move(make), Datum(), served, std::move(folder));
+}
+
+}  // namespace causalcheck

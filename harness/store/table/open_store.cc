@@ -1,0 +1,292 @@
+#include "harness/store/table/open_store.h"
+
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "harness/run/schedule/steady_runtime.h"
+#include "harness/store/table/plain_store.h"
+
+namespace causalcheck {
+namespace {
+
+/// Names the type if it is that of a programming mistake, which never counts as a refusal.
+std::string text_of_exception(const std::exception& error) {
+  std::string type;
+  if (dynamic_cast<const std::out_of_range*>(&error) != nullptr) type = "std::out_of_range: ";
+  if (dynamic_cast<const std::bad_optional_access*>(&error) != nullptr)
+    type = "std::bad_optional_access: ";
+  if (dynamic_cast<const std::bad_variant_access*>(&error) != nullptr)
+    type = "std::bad_variant_access: ";
+  return type + error.what();
+}
+
+}  // namespace
+
+OpenApiStore::OpenApiStore(const MakeApiTable& make, std::map<std::string, std::uint32_t> options,
+                           std::string place)
+    : make_(make), options_(std::move(options)), place_(std::move(place)) {
+  table_ = std::make_shared<ApiTable>(make_(*this));
+  is_thread_safe_ = table_->is_thread_safe;
+  has_revisions_ = table_->has_revisions && table_->connect != nullptr;
+  const auto is_text = [](const Datum& kind) { return !kind.is_text() || kind == "text"; };
+  if (!table_->watches.empty() &&
+      !(is_text(table_->contract["keys"]) && is_text(table_->contract["values"]))) {
+    throw AdapterMisuse("the watches of a table need keys and values that are text");
+  }
+}
+
+// The run has its verdict, and the next one another store.
+OpenApiStore::~OpenApiStore() {
+  for (const Invocation& closing : closings()) static_cast<void>(call(closing));
+}
+
+Datum OpenApiStore::draw(const std::string& name, const std::vector<Datum>& choices) {
+  const Datum& all = drawn_[name] = Datum::of_list(choices);
+  const auto chosen = options_.find(name);
+  return all.at(chosen == options_.end() ? 0 : chosen->second);
+}
+
+const std::string& OpenApiStore::folder() {
+  if (!place_.empty()) return place_;
+  if (!folder_) {
+    Result<TemporaryFolder> made = TemporaryFolder::make("store");
+    if (made.has_error()) throw AdapterMisuse(made.error().text);
+    folder_.emplace(*std::move(made));
+  }
+  return folder_->path();
+}
+
+double OpenApiStore::now_ms() const {
+  constexpr double kStartMs = 1'700'000'000'000;
+  return kStartMs + moved_ms_.load();
+}
+
+Datum OpenApiStore::offer() const {
+  std::vector<Datum> verbs;
+  for (const auto& [name, function] : table_->verbs) {
+    if (!name.starts_with("operation.") && !(name == "close" && table_->connect))
+      verbs.emplace_back(name);
+  }
+  for (const auto& [name, function] : table_->opens) {
+    if (name != "namespace") verbs.emplace_back(name);
+  }
+  for (const auto& [name, function] : table_->watches) verbs.emplace_back(name);
+  const bool connects = table_->connect != nullptr;
+  const ApiTable model = table_->reference ? table_->reference() : ApiTable{};
+  return Datum::of_object({
+      {"verbs", Datum::of_list(std::move(verbs))},
+      {"contract", table_->contract},
+      {"operations", Datum::of_object({table_->operations.begin(), table_->operations.end()})},
+      {"options", Datum::of_object({drawn_.begin(), drawn_.end()})},
+      {"namespaces", Datum::of_boolean(table_->opens.contains("namespace"))},
+      {"acks", Datum::of_boolean(table_->verbs.contains("ack"))},
+      {"reference", Datum::of_boolean(true)},
+      {"model_has_map", Datum::of_boolean(model.verbs.contains("put"))},
+      {"overlaps", Datum::of_boolean(table_->is_thread_safe)},
+      {"cascade", Datum::of_boolean(takes_cascade(*table_) && !connects)},
+      {"connects", Datum::of_boolean(connects)},
+      {"tokens", connects ? Datum::of_boolean(true) : Datum()},
+      {"revisions", has_revisions_ ? Datum::of_boolean(true) : Datum()},
+      {"disposable", Datum::of_boolean(table_->disposable)},
+      {"clock", Datum::of_boolean(true)},
+      {"stretches", "sequential"},
+  });
+}
+
+ApiReply OpenApiStore::call(const Invocation& call, ClientId client) {
+  const auto one = is_thread_safe_ ? std::unique_lock<QuietMutex>() : std::unique_lock(in_turn_);
+  ApiReply reply{.called_ms = now_ms()};
+  try {
+    std::optional<Datum> result = perform(call, client);
+    reply.status = result ? ApiReply::Status::kOk : ApiReply::Status::kSkipped;
+    const bool returns =
+        row_of(call.verb).returns != '-' || (has_revisions_ && call.verb == ApiVerb::kPut);
+    if (result && returns) reply.result = *std::move(result);
+  } catch (const ApiRejected& refusal) {
+    reply = {ApiReply::Status::kRejected, refusal.what(), reply.called_ms};
+  } catch (const std::exception& error) {
+    reply = {ApiReply::Status::kThrew, text_of_exception(error), reply.called_ms};
+  }
+  reply.returned_ms = now_ms();
+  return reply;
+}
+
+std::optional<Datum> OpenApiStore::perform(const Invocation& call, ClientId client) {
+  if (call.on.is_number()) return on_handle(call, client);
+  if (call.verb == ApiVerb::kWait) {
+    moved_ms_ = moved_ms_ + call.arguments.at(0).number();
+    return Datum();
+  }
+  if (call.verb == ApiVerb::kDrain) return drain(client);
+  if (call.verb == ApiVerb::kReconnect)
+    return reconnect(client_label(client), call.arguments.at(0).text());
+  if (opens_watch(call.verb)) {
+    if (function_for(table_of({}, client)->watches, call) == nullptr) return std::nullopt;
+    const auto watch = std::make_shared<ApiWatch>(call, table_->contract);
+    std::optional<Datum> result = on_watch(*watch, call, client);
+    const std::lock_guard lock(mutex_);
+    watches_[call.handle] = watch;
+    return result;
+  }
+  if (call.verb != ApiVerb::kReopen) {
+    const std::shared_ptr<ApiTable> table = table_of(call.on, client);
+    return table == nullptr ? std::nullopt : on_table(*table, call);
+  }
+  for (const Invocation& closing : closings()) static_cast<void>(on_handle(closing, client));
+  const std::lock_guard lock(mutex_);
+  handles_.clear();
+  namespaces_.clear();
+  while (!connections_.empty()) disconnect(std::string(connections_.begin()->first));
+  table_ = std::make_shared<ApiTable>();
+  table_ = std::make_shared<ApiTable>(make_(*this));
+  return Datum();
+}
+
+std::shared_ptr<ApiTable> OpenApiStore::table_of(const Datum& space, ClientId client) {
+  const std::lock_guard lock(mutex_);
+  std::shared_ptr<ApiTable> own = table_;
+  if (table_->connect) {
+    const std::string name = client_label(client);
+    if (!connections_.contains(name)) {
+      connections_.emplace(name, std::make_shared<ApiTable>(table_->connect(name, tokens_[name])));
+    }
+    own = connections_[name];
+  }
+  if (space.is_null()) return own;
+  const auto open = own->opens.find("namespace");
+  std::shared_ptr<ApiTable>& table = namespaces_[{own.get(), space}];
+  if (table == nullptr && open != own->opens.end()) {
+    table = std::make_shared<ApiTable>(open->second({space}));
+  }
+  return table;
+}
+
+void OpenApiStore::disconnect(const std::string& client) {
+  const auto taken = connections_.extract(client);
+  if (taken.empty()) return;
+  const ApiTable& table = *taken.mapped();
+  std::erase_if(namespaces_, [&table](const auto& one) { return one.first.first == &table; });
+  if (table.verbs.contains("close")) tokens_[client] = table.verbs.at("close")({});
+}
+
+std::optional<Datum> OpenApiStore::reconnect(const std::string& client, const std::string& giver) {
+  const std::lock_guard lock(mutex_);
+  // A client must not lose its session: to another one's token, or for want of any.
+  const auto open = connections_.find(giver);
+  if ((client != giver && tokens_.contains(client)) || !tokens_.contains(giver) ||
+      (open != connections_.end() && !open->second->verbs.contains("close"))) {
+    return std::nullopt;
+  }
+  disconnect(giver);
+  const Datum& token = tokens_[client] = tokens_[giver];
+  return Datum::of_boolean(!token.is_null());
+}
+
+std::optional<Datum> OpenApiStore::on_table(const ApiTable& table, const Invocation& call) {
+  Handle made;
+  if (const auto* const open = function_for(table.opens, call)) {
+    made = {std::make_shared<ApiTable>((*open)(call.arguments.items())),
+            {},
+            call.verb != ApiVerb::kCursor,
+            call.verb == ApiVerb::kBegin};
+    for (const ApiVerb needed : {ApiVerb::kPut, ApiVerb::kCommit, ApiVerb::kRollback}) {
+      if (made.is_transaction && function_for(made.table->verbs, {needed}) == nullptr) {
+        throw AdapterMisuse("begin has to return a table with put, commit and rollback");
+      }
+    }
+  } else if (const auto* const function = function_for(table.verbs, call)) {
+    made.message = (*function)(call.arguments.items());
+  } else {
+    return std::nullopt;
+  }
+  if (call.handle != 0 && (made.table != nullptr || !made.message.is_null())) {
+    const std::lock_guard lock(mutex_);
+    handles_[call.handle] = made;
+  }
+  return made.message;
+}
+
+std::optional<Datum> OpenApiStore::on_handle(const Invocation& call, ClientId client) {
+  std::unique_lock lock(mutex_);
+  if (const auto known = watches_.find(call.on.number()); known != watches_.end()) {
+    const std::shared_ptr<ApiWatch> watch = known->second;
+    lock.unlock();
+    return on_watch(*watch, call, client);
+  }
+  const auto found = handles_.find(call.on.number());
+  if (found == handles_.end()) return std::nullopt;
+  const Handle handle = found->second;
+  if (handle.table == nullptr || call.verb == ApiVerb::kClose || ends_transaction(call.verb)) {
+    handles_.erase(found);
+  }
+  lock.unlock();
+  if (call.verb == ApiVerb::kClose) {
+    return handle.is_transaction ? on_table(*handle.table, {ApiVerb::kRollback}) : Datum();
+  }
+  if (handle.table == nullptr) {
+    return on_table(*table_of({}, client), {call.verb, call.way, Datum::of_list({handle.message})});
+  }
+  const bool steps = call.verb == ApiVerb::kNext || call.verb == ApiVerb::kPrev;
+  if (steps && !handle.can_move) return std::nullopt;
+  const bool moves =
+      (steps || call.verb == ApiVerb::kSeek) && function_for(handle.table->verbs, call) != nullptr;
+  const auto note_place = [&](bool has_one) {
+    const std::lock_guard again(mutex_);
+    if (moves) handles_[call.on.number()] = {handle.table, {}, has_one};
+  };
+  note_place(false);  // in case the move throws
+  std::optional<Datum> result = on_table(*handle.table, call);
+  note_place(result && !result->is_null());
+  return result;
+}
+
+std::optional<Datum> OpenApiStore::on_watch(ApiWatch& watch, const Invocation& call,
+                                            ClientId client) {
+  const std::shared_ptr<ApiTable> table = table_of({}, client);
+  const auto subscribe = [&](const Invocation& opening, std::int64_t after) {
+    const ApiTable::Watch* const function = function_for(table->watches, opening);
+    if (function == nullptr) throw ApiRejected("the store is not open");
+    return stream_of(*function, opening.arguments.at(0).text(), after);
+  };
+  const auto get = [&](const Datum& key) -> Result<Datum> {
+    try {
+      return on_table(*table, {ApiVerb::kGet, {}, Datum::of_list({key})}).value_or(Datum());
+    } catch (const std::exception& error) {
+      return Error(ErrorCode::kConnectionLost, error.what());
+    }
+  };
+  SteadyRuntime clock;
+  const Result<ApiReply> reply = watch.call(call, {subscribe, get, clock, Time::max()});
+  if (reply.has_error()) throw std::runtime_error(reply.error().text);
+  return reply->is_ok() ? std::optional(reply->result) : std::nullopt;
+}
+
+std::vector<Invocation> OpenApiStore::closings() {
+  const std::lock_guard lock(mutex_);
+  std::vector<Invocation> all;
+  all.reserve(watches_.size());
+  for (const auto& [handle, watch] : watches_) {
+    all.push_back({.verb = ApiVerb::kClose, .on = Datum::of_number(handle)});
+  }
+  for (const auto& [number, handle] : handles_) {
+    if (handle.is_transaction)
+      all.push_back({.verb = ApiVerb::kClose, .on = Datum::of_number(number)});
+  }
+  return all;
+}
+
+Datum OpenApiStore::drain(ClientId client) {
+  constexpr std::size_t kDrainedMax = 10'000;
+  const std::shared_ptr<ApiTable> table = table_of({}, client);
+  std::vector<Datum> messages;
+  while (messages.size() < kDrainedMax) {
+    const Datum message = on_table(*table, {ApiVerb::kDequeue}).value_or(Datum());
+    if (message.is_null()) break;
+    messages.push_back(message);
+    static_cast<void>(on_table(*table, {ApiVerb::kAck, {}, Datum::of_list({message})}));
+  }
+  return Datum::of_list(std::move(messages));
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,88 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include "checker/invocation.h"
+#include "harness/store/table/api_watch.h"
+#include "harness/store/table/quiet_mutex.h"
+#include "harness/support/files/temporary_folder.h"
+
+namespace causalcheck {
+
+/// The store of one run in this process, with its handles. Thread-safe.
+class OpenApiStore final : private ApiEnvironment {
+ public:
+  /// `make` outlives this object. Throws what it throws. Without `place` the folder is a new one.
+  OpenApiStore(const MakeApiTable& make, std::map<std::string, std::uint32_t> options,
+               std::string place = {});
+  ~OpenApiStore() override;
+  OpenApiStore(const OpenApiStore&) = delete;
+  OpenApiStore& operator=(const OpenApiStore&) = delete;
+
+  /// As OffersApi::api_offer.
+  [[nodiscard]] Datum offer() const;
+  [[nodiscard]] const ApiTable& table() const { return *table_; }
+  [[nodiscard]] ApiReply call(const Invocation& call, ClientId client = 0);
+
+ private:
+  struct Handle {
+    std::shared_ptr<ApiTable> table{};  // null for a message
+    Datum message{};
+    bool can_move = true;
+    bool is_transaction = false;
+  };
+
+  [[nodiscard]] Datum draw(const std::string& name, const std::vector<Datum>& choices) override;
+  [[nodiscard]] const std::string& folder() override;
+  [[nodiscard]] double now_ms() const override;
+
+  /// None if the call is skipped.
+  [[nodiscard]] std::optional<Datum> perform(const Invocation& call, ClientId client);
+  [[nodiscard]] std::optional<Datum> on_handle(const Invocation& call, ClientId client);
+  [[nodiscard]] std::optional<Datum> on_table(const ApiTable& table, const Invocation& call);
+  [[nodiscard]] std::shared_ptr<ApiTable> table_of(const Datum& space, ClientId client);
+  [[nodiscard]] std::optional<Datum> reconnect(const std::string& client, const std::string& giver);
+  /// With `mutex_` held.
+  void disconnect(const std::string& client);
+  [[nodiscard]] Datum drain(ClientId client);
+  [[nodiscard]] std::optional<Datum> on_watch(ApiWatch& watch, const Invocation& call,
+                                              ClientId client);
+  /// The calls that end the open watches and transactions.
+  [[nodiscard]] std::vector<Invocation> closings();
+
+  const MakeApiTable& make_;
+  const std::map<std::string, std::uint32_t> options_;
+  const std::string place_;
+  std::map<std::string, Datum> drawn_{};  // the choices of each option
+  std::optional<TemporaryFolder> folder_{};
+  std::atomic<double> moved_ms_{0};
+  std::shared_ptr<ApiTable> table_{};
+  bool is_thread_safe_ = false;
+  bool has_revisions_ = false;
+  QuietMutex in_turn_{};  // held during each call of a store that is not
+  QuietMutex mutex_{};    // guards the rest
+  std::map<std::string, std::shared_ptr<ApiTable>> connections_{};
+  std::map<std::string, Datum> tokens_{};  // of the clients that have had a connection
+  std::map<std::pair<const ApiTable*, Datum>, std::shared_ptr<ApiTable>> namespaces_{};
+  std::map<double, Handle> handles_{};
+  std::map<double, std::shared_ptr<ApiWatch>> watches_{};  // they outlast a reopening
+};
+
+/// The function for `call` among `all`: its way, or the first one. Null if there is none.
+template <class Function>
+[[nodiscard]] const Function* function_for(const std::map<std::string, Function>& all,
+                                           const Invocation& call) {
+  const std::string method = call.method();
+  const auto found = all.lower_bound(method);
+  const bool fits =
+      found != all.end() && (found->first == method || found->first.starts_with(method + '.'));
+  return fits ? &found->second : nullptr;
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,22 @@
+#pragma once
+
+#include <filesystem>
+#include <string>
+#include <system_error>
+
+#include "harness/support/files/files.h"
+#include "harness/support/files/folders.h"
+
+namespace causalcheck {
+
+/// Makes the folder of a campaign's output. Git ignores the default one; any other is the user's,
+/// and may hold files to commit. Errors: the system's.
+[[nodiscard]] inline Attempt<void> make_out_folder(const std::string& path) {
+  if (Attempt<void> made = make_folders(path); !made) return made;
+  const std::filesystem::path rules = std::filesystem::path(path) / ".gitignore";
+  std::error_code error;
+  if (rules.parent_path().filename() != "causalcheck-out" || exists(rules, error)) return {};
+  return write_file_atomically(rules.string(), "*\n");
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,14 @@
+#include "harness/support/text/hex_hash.h"
+
+#include <fmt/format.h>
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+namespace causalcheck {
+
+std::string hex_hash(std::string_view text) {
+  return fmt::format("{:016x}", XXH3_64bits(text.data(), text.size()));
+}
+
+}  // namespace causalcheck

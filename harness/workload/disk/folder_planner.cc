@@ -1,0 +1,261 @@
+#include "harness/workload/disk/folder_planner.h"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "harness/workload/plan/script_rules.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr FaultSet kCrashes{FaultKind::kCrash, FaultKind::kPowerLoss};
+// The images of one run get so long. A store that needs a new process for each sees a sample.
+constexpr std::chrono::seconds kImagesTime{1};
+// With a number of runs, what a seed finds should not depend on the load of the machine. So this
+// many images are read even if they take ten times as long.
+constexpr std::size_t kImagesLeast = 100;
+constexpr Time kRoundsTimeMax = std::chrono::seconds(4);
+constexpr std::chrono::seconds kEarlyAgingTime{3};
+constexpr std::chrono::seconds kAgingTime{15};
+constexpr std::size_t kContinuationsMax = 2;
+
+/// The numbers of the cases of each image, in a random order of the images.
+std::vector<std::vector<std::size_t>> cases_by_image(const std::vector<ImageCase>& cases,
+                                                     std::size_t calls, std::uint64_t seed) {
+  std::map<std::size_t, std::vector<std::size_t>> cases_of;
+  for (std::size_t i = 0; i < cases.size(); ++i) {
+    if (cases[i].calls <= calls) cases_of[cases[i].image].push_back(i);
+  }
+  std::vector<std::vector<std::size_t>> images;
+  images.reserve(cases_of.size());
+  for (auto& [image, numbers] : cases_of) images.push_back(std::move(numbers));
+  ShapeDraws draws(seed);
+  for (std::size_t left = images.size(); left > 1; --left) {
+    std::swap(images[left - 1], images[draws.below(left)]);
+  }
+  return images;
+}
+
+struct FlawedCase {
+  ImageFlaw flaw = ImageFlaw::kNone;
+  std::size_t number = 0;
+};
+
+/// The first of the worst cases with these `numbers`. Errors: those of the user's model.
+Result<FlawedCase> worst_case(const std::vector<ImageCase>& cases,
+                              const std::vector<std::size_t>& numbers, const ImageReading& reading,
+                              ImageJudge& judge) {
+  FlawedCase worst;
+  for (const std::size_t number : numbers) {
+    const Result<ImageFlaw> flaw = judge.flaw_of(reading, cases[number]);
+    if (flaw.has_error()) return flaw.error();
+    if (*flaw > worst.flaw) worst = {*flaw, number};
+  }
+  return worst;
+}
+
+}  // namespace
+
+KindOfRun FolderPlanner::kind_of(const PlanOptions& options, std::uint64_t seed) const {
+  const bool takes_strings = table_.api == nullptr || table_.api->api_offer()["cascade"].is_true();
+  return kind_of_run(options, {.seed = seed},
+                     {.is_in_folder = true, .takes_strings = takes_strings});
+}
+
+bool FolderPlanner::skips_seed(const PlanOptions& options, std::uint64_t seed) const {
+  return rounds_ == Rounds::kShareOfTime && kind_of(options, seed) == KindOfRun::kAging &&
+         4 * aged_for_ > std::chrono::steady_clock::now() - campaign_began_;
+}
+
+bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
+  const bool has_broken = stage_ == Stage::kConfirms || stage_ == Stage::kForces;
+  if (has_broken && !suspect_refusal_.empty()) known_refusals_.insert(suspect_refusal_);
+  stage_ = Stage::kDone;
+  const auto now = std::chrono::steady_clock::now();
+  if (rounds_end_ > now) time_left_ = std::exchange(rounds_end_, now) - now;
+  const KindOfRun kind = kind_of(options, plan.seed);
+  if (kind == KindOfRun::kCascade || kind == KindOfRun::kScript) return false;
+  ShapeDraws draws(split_mix(plan.seed) + 12);
+  verbs_ = {has_deletes_ && options.deletes, disk_.disk_traits().maintains};
+  kinds_ = faults_of(options.faults) & kWithImages;
+  if (kind == KindOfRun::kCrashImages) {
+    // Images get half of the time, or a quarter if other faults are injected too.
+    const Time share = std::exchange(time_left_, {}) +
+                       (now - rounds_end_) / (kinds_ == faults_of(options.faults) ? 1 : 3);
+    rounds_end_ =
+        now + (rounds_ == Rounds::kAll ? 2 * kRoundsTimeMax : std::min(share, kRoundsTimeMax));
+    if (rounds_ == Rounds::kOne || !options.variety.value_or(Variety{}).events) rounds_end_ = now;
+    round_ = 0;
+    options_ = options;
+    // Images are read in stretches.
+    const bool is_table = table_.api != nullptr && table_.api->api_offer()["stretches"].is_text();
+    menu_ = is_table ? &table_.planner->draw_menu(options, plan) : nullptr;
+    return begin_round(plan);
+  }
+  if (kind == KindOfRun::kIoErrors) {
+    const CallScript calls = draw_short_script(draws, verbs_, std::clamp(options.events, 4U, 200U));
+    use_script(with_io_errors(calls, kinds_ & kCrashes, draws), {}, plan);
+    return true;
+  }
+  const FaultSet faults = faults_of(plan.faults) & kFaultsOfFolder;
+  use_script(draw_aging_script(draws, verbs_, faults), faults, plan);
+  stage_ = Stage::kAges;
+  return true;
+}
+
+FaultSet FolderPlanner::kinds_of_round() const {
+  return script_.only_reads() ? kinds_ : kinds_ & kCrashes;
+}
+
+// A run of watches, for instance, may have too few writes.
+bool FolderPlanner::draw_from_table(const Plan& plan, std::uint32_t length, ShapeDraws& draws) {
+  constexpr int kScriptsTried = 8;
+  for (int i = 0; i < kScriptsTried; ++i) {
+    Plan calm{.seed = draws.below(UINT32_MAX), .clients = 1};
+    calm.options = plan.options;
+    draw_api_script(options_, *menu_, calm);
+    if (table_.causes != nullptr) table_.causes->avoid(calm);
+    script_ = image_script_of(calm.script, *menu_, length, draws);
+    const bool is_whole = !script_.calls.empty() && !script_.reads.empty();
+    if (is_whole && !kinds_of_round().empty() && calm.options == plan.options) return true;
+  }
+  return false;
+}
+
+bool FolderPlanner::begin_round(Plan& plan) {
+  ShapeDraws draws(split_mix(plan.seed) + 12 + (round_ << 8U));
+  const std::uint32_t length =
+      std::clamp(options_.events * draws.one_of<3>({1, 2, 4}) / 5, 2U, 200U);
+  FaultSet armed = kinds_;
+  if (menu_ == nullptr) {
+    script_ = image_script_of(draw_short_script(draws, verbs_, length));
+  } else {
+    if (!draw_from_table(plan, length, draws)) return false;
+    plan.store = menu_->contract.is_owned ? StoreNeed::kDisposable : StoreNeed::kAny;
+    // The images are judged by the claims of the run, and corruption would waive most of those.
+    if (!(armed & kCrashes).empty()) armed = armed & kCrashes;
+  }
+  use_script(script_.whole(), armed, plan);
+  stage_ = Stage::kRecords;
+  return true;
+}
+
+void FolderPlanner::begin_run(const Plan& plan) {
+  began_ = std::chrono::steady_clock::now();
+  if (stage_ == Stage::kRecords) disk_.record_images(kinds_of_round(), plan.seed + (round_ << 32U));
+  if (stage_ == Stage::kForces) disk_.force_image(suspect_);
+}
+
+bool FolderPlanner::skips_call(std::size_t place, bool is_late) {
+  if (stage_ != Stage::kAges) return false;
+  // Early in a campaign, a long run would delay what short ones find at once.
+  const Time limit = rounds_ == Rounds::kShareOfTime
+                         ? std::clamp<Time>(began_ - campaign_began_, kEarlyAgingTime, kAgingTime)
+                         : kAgingTime;
+  const bool is_over = is_late || std::chrono::steady_clock::now() - began_ > limit;
+  if (!skipped_from_ && is_over && place > 0) skipped_from_ = place;
+  return skipped_from_ && place >= *skipped_from_;
+}
+
+void FolderPlanner::end_run(Plan& plan) {
+  if (stage_ == Stage::kAges) {
+    stage_ = Stage::kDone;
+    aged_for_ += std::chrono::steady_clock::now() - began_;
+  }
+  const std::size_t first = std::exchange(skipped_from_, std::nullopt).value_or(plan.script.size());
+  const auto is_call = [](const ScriptEntry& one) { return one.kind == ScriptEntry::Kind::kCall; };
+  CallScript& script = plan.script;
+  script.erase(
+      std::remove_if(script.begin() + static_cast<std::ptrdiff_t>(first), script.end(), is_call),
+      script.end());
+}
+
+Attempt<bool> FolderPlanner::go_on(Plan& plan, const History& history,
+                                   const std::function<bool()>& is_stopped) {
+  const Stage stage = std::exchange(stage_, Stage::kDone);
+  if (stage == Stage::kConfirms) {
+    // A failure that --known accepts does not break its run.
+    if (failure_in(history) != nullptr && !suspect_refusal_.empty())
+      known_refusals_.insert(suspect_refusal_);
+    // Background threads have made other file calls this time, so the next run gets the folder.
+    stage_ = Stage::kForces;
+    const ImageCase& fault = cases_[suspect_];
+    if (fault.is_in_call && fault.calls > 0) plan.script[fault.calls - 1].is_unanswered = true;
+    return true;
+  }
+  if (stage == Stage::kContinues) return !is_stopped() && take_next_run(plan);
+  if (stage != Stage::kRecords) return false;
+  continuations_.clear();
+  cases_ = disk_.finish_recording();
+  const Result<std::optional<std::size_t>> found = find_suspect(plan, history, is_stopped);
+  if (found.has_error()) return Refusal::because(found.error().text);
+  const std::optional<std::size_t> suspect = *found;
+  if (!suspect) return !is_stopped() && take_next_run(plan);
+  suspect_ = *suspect;
+  use_script(script_.up_to(cases_[suspect_]), {}, plan);
+  stage_ = Stage::kConfirms;
+  return true;
+}
+
+bool FolderPlanner::take_next_run(Plan& plan) {
+  if (continuations_.empty()) {
+    const auto now = std::chrono::steady_clock::now();
+    rounds_end_ = std::max(rounds_end_, now);
+    if (now == rounds_end_ || cases_.empty()) return false;
+    ++round_;
+    return begin_round(plan);
+  }
+  use_script(std::move(continuations_.back()), {}, plan);
+  continuations_.pop_back();
+  stage_ = Stage::kContinues;
+  return true;
+}
+
+Result<std::optional<std::size_t>> FolderPlanner::find_suspect(
+    const Plan& plan, const History& history, const std::function<bool()>& is_stopped) {
+  ImageJudge judge(script_, history, table_.api, disk_.disk_traits().detects_corruption);
+  std::optional<std::size_t> suspect;
+  ImageFlaw worst = ImageFlaw::kNone;
+  const auto began = std::chrono::steady_clock::now();
+  std::size_t images_read = 0;
+  for (const auto& cases : cases_by_image(cases_, script_.calls.size(), plan.seed)) {
+    const bool is_owed = rounds_ != Rounds::kShareOfTime && images_read++ < kImagesLeast;
+    const auto until = began + (is_owed ? 10 : 1) * kImagesTime;
+    if (worst == ImageFlaw::kFailure || is_stopped() || std::chrono::steady_clock::now() > until)
+      break;
+    const std::size_t image = cases_[cases.front()].image;
+    std::string refusal;
+    for (const bool in_new_process : {false, true}) {
+      const Result<ImageReading> reading = disk_.read_image(image, judge.reads(), in_new_process);
+      if (reading.has_error()) return reading.error();
+      if (!in_new_process) refusal = reading->refusal;
+      std::erase_if(refusal, [](char c) { return c >= '0' && c <= '9'; });
+      if (known_refusals_.contains(refusal)) break;
+      const Result<FlawedCase> flawed = worst_case(cases_, cases, *reading, judge);
+      // The user's model needs an open store, which an earlier image may have taken away.
+      if (flawed.has_error()) return suspect;
+      if (flawed->flaw <= worst) break;
+      if (!in_new_process) continue;
+      worst = flawed->flaw;
+      suspect = flawed->number;
+      suspect_refusal_ = refusal;
+    }
+    ++news_[static_cast<std::size_t>(cases_[cases.front()].kind)].images;
+    const bool is_torn =
+        std::ranges::all_of(cases, [&](std::size_t i) { return cases_[i].may_be_torn; });
+    if (round_ == 0 && is_torn && refusal.empty() && continuations_.size() < kContinuationsMax)
+      continuations_.push_back(script_.continued_after(cases_[cases.front()]));
+  }
+  return suspect;
+}
+
+void FolderPlanner::add_news(FaultTallies& tallies) {
+  for (std::size_t i = 0; i < tallies.size(); ++i) {
+    tallies[i].images += std::exchange(news_[i].images, 0);
+  }
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,106 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "harness/faults/disk_faults.h"
+#include "harness/faults/fault_tally.h"
+#include "harness/support/refusal.h"
+#include "harness/workload/disk/folder_scripts.h"
+#include "harness/workload/disk/image_judge.h"
+#include "harness/workload/plan/plan.h"
+#include "harness/workload/survey/api_survey.h"
+#include "harness/workload/survey/known_causes.h"
+#include "harness/workload/table/run_kinds.h"
+
+namespace causalcheck {
+
+/// Turns some seeds into scripts for a store in a folder (docs/reference/disks.md).
+///
+/// An aging run fills the store with many keys, and another kind has many I/O errors. A recorded
+/// run is short, and afterwards the store opens the folders that faults could have left at each of
+/// its file calls. That only finds suspects: the worst becomes an ordinary run, which the checkers
+/// judge. Without a suspect, a few torn folders become runs that write after the recovery.
+class FolderPlanner {
+ public:
+  /// How many recorded runs a seed has.
+  enum class Rounds : std::uint8_t {
+    kOne,
+    kShareOfTime,  // as many as fit into their share of the campaign's time
+    kAll,          // at least as many as any such campaign has made of this seed
+  };
+
+  /// What a table adds. The pointers outlive the planner.
+  struct Table {
+    OffersApi* api = nullptr;
+    ApiPlanner* planner = nullptr;
+    KnownCauses* causes = nullptr;  // null unless failures are told apart
+  };
+
+  /// `disk` outlives this object.
+  FolderPlanner(DiskFaults& disk, bool has_deletes, Rounds rounds, Table table)
+      : disk_(disk), has_deletes_(has_deletes), rounds_(rounds), table_(table) {}
+
+  /// Whether a campaign leaves `seed` out, because aging runs have had a quarter of its time.
+  [[nodiscard]] bool skips_seed(const PlanOptions& options, std::uint64_t seed) const;
+  /// Gives `plan`, which draw_plan made, a script. False if its seed is for another kind of run.
+  [[nodiscard]] bool complete(const PlanOptions& options, Plan& plan);
+  /// Before each run of that plan.
+  void begin_run(const Plan& plan);
+  /// As RunnerOptions::skips_call. An aging run makes no more calls once it `is_late`, or has taken
+  /// long. Its last fault and its final reads remain.
+  [[nodiscard]] bool skips_call(std::size_t place, bool is_late);
+  /// After each run: takes the calls that were skipped out of `plan`.
+  void end_run(Plan& plan);
+  /// After a run that did not break: whether `plan` has become another one to run.
+  /// Errors: an image could not be written.
+  [[nodiscard]] Attempt<bool> go_on(Plan& plan, const History& history,
+                                    const std::function<bool()>& is_stopped);
+  /// Adds the images that were read since the last call.
+  void add_news(FaultTallies& tallies);
+
+ private:
+  enum class Stage : std::uint8_t { kDone, kAges, kRecords, kConfirms, kForces, kContinues };
+
+  [[nodiscard]] Result<std::optional<std::size_t>> find_suspect(
+      const Plan& plan, const History& history, const std::function<bool()>& is_stopped);
+  [[nodiscard]] KindOfRun kind_of(const PlanOptions& options, std::uint64_t seed) const;
+  [[nodiscard]] bool begin_round(Plan& plan);
+  [[nodiscard]] bool draw_from_table(const Plan& plan, std::uint32_t length, ShapeDraws& draws);
+  [[nodiscard]] FaultSet kinds_of_round() const;
+  [[nodiscard]] bool take_next_run(Plan& plan);
+
+  DiskFaults& disk_;
+  const bool has_deletes_;
+  const Rounds rounds_;
+  const Table table_;
+  FolderVerbs verbs_{};
+  PlanOptions options_{};
+  const ApiMenu* menu_ = nullptr;  // of this seed; null if its calls are plain
+  ImageScript script_{};
+  std::uint64_t round_ = 0;  // of this seed, from 0
+  /// Until then this seed has more rounds. The time since then was that of other seeds.
+  std::chrono::steady_clock::time_point rounds_end_ = std::chrono::steady_clock::now();
+  Time time_left_{};  // by a seed whose rounds ended with a failure
+  const std::chrono::steady_clock::time_point campaign_began_ = rounds_end_;
+  Time aged_for_{};  // in all aging runs
+  Stage stage_ = Stage::kDone;
+  std::chrono::steady_clock::time_point began_{};  // of the run
+  std::optional<std::size_t> skipped_from_{};
+  FaultSet kinds_{};  // of the images
+  std::vector<ImageCase> cases_{};
+  std::vector<CallScript> continuations_{};
+  std::size_t suspect_ = 0;
+  std::string suspect_refusal_{};  // as ImageReading has it, without digits
+  /// Those of suspects that broke their runs. They would hide every other image of later runs.
+  std::set<std::string> known_refusals_{};
+  FaultTallies news_{};
+};
+
+}  // namespace causalcheck

@@ -1,0 +1,188 @@
+#include "harness/workload/disk/image_script.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <span>
+#include <string>
+#include <utility>
+
+#include "harness/workload/plan/script_rules.h"
+#include "harness/workload/table/arguments.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr std::size_t kKeysOfAnImageMax = 96;
+constexpr std::size_t kOperationsOfAnImage = 6;
+constexpr std::size_t kValueOfLaterWrite = 999'999;
+
+ScriptEntry entry_calling(Invocation call) {
+  return {.verb = Verb::kInvoke, .invocation = std::move(call)};
+}
+
+bool calls_verb(const CallScript& script, ApiVerb verb) {
+  return std::ranges::any_of(
+      script, [verb](const ScriptEntry& entry) { return entry.invocation.verb == verb; });
+}
+
+// A recovery has the real clock, so nothing may depend on a moved one.
+bool may_change_files(ApiVerb verb) {
+  using enum ApiVerb;
+  if (verb == kDrain) return false;
+  return row_of(verb).writes || verb == kMaintain || verb == kSync || verb == kBegin ||
+         verb == kRollback;
+}
+
+/// Of the longest value that the store has taken, in bytes.
+std::size_t longest_value(const Pools& pools) {
+  std::size_t longest = 0;
+  for (const Datum& one : pools.unusual_values) {
+    longest = std::max({longest, one.text().size(), one["$bytes"].text().size() / 2});
+  }
+  return longest;
+}
+
+// Equal values stay equal, for conditional writes.
+void lengthen_values(const Pools& pools, ShapeDraws& draws, CallScript& script) {
+  const std::size_t drawn = draws.one_of<8>({1, 100, 700, 4900, 1, 100, 300, 700});
+  const std::size_t bytes_max = std::clamp<std::size_t>(longest_value(pools), 1, drawn);
+  std::map<Datum, Datum> longer;
+  const auto lengthened = [&](const Datum& value) {
+    if (value.is_number() || !is_plain(value)) return value;
+    const auto [place, is_new] = longer.try_emplace(value);
+    if (!is_new) return place->second;
+    std::string text = value.is_text() ? value.text() : value["$bytes"].text();
+    for (std::uint32_t left = draws.below(bytes_max) * (value.is_text() ? 1 : 2); left > 0;
+         --left) {
+      text += static_cast<char>('a' + draws.below(value.is_text() ? 26 : 6));
+    }
+    return place->second = value.is_text() ? Datum(text) : Datum::of_object({{"$bytes", text}});
+  };
+  for (ScriptEntry& entry : script) {
+    if (entry.invocation.verb > ApiVerb::kTransact) continue;
+    entry.invocation = with_values(entry.invocation, lengthened);
+  }
+}
+
+/// A get of each key, and one way to list or count them: an index may recover differently.
+void add_reads_of_map(const ApiMenu& menu, ShapeDraws& draws, ImageScript& script) {
+  const auto get = std::ranges::find(menu.methods, ApiVerb::kGet, &Invocation::verb);
+  const auto put = std::ranges::find(menu.methods, ApiVerb::kPut, &Invocation::verb);
+  if (get == menu.methods.end() || put == menu.methods.end()) return;
+  std::set<std::pair<Datum, Datum>> keys;
+  for (const ScriptEntry& entry : script.calls) {
+    const Invocation& call = entry.invocation;
+    if (call.verb > ApiVerb::kTransact) continue;
+    const Datum space = call.on.is_text() ? call.on : Datum();
+    static_cast<void>(
+        with_keys(call, [&](const Datum& key) { return keys.emplace(space, key).first->second; }));
+  }
+  if (keys.empty()) return;
+  const auto& [last_space, last_key] = *keys.rbegin();
+  std::vector<Invocation> listings;
+  for (Invocation method : menu.methods) {
+    if (method.verb < ApiVerb::kScan || method.verb > ApiVerb::kEntries) continue;
+    if (method.verb <= ApiVerb::kCount) method.arguments = Datum::of_list({Datum::of_object({})});
+    method.on = last_space;
+    listings.push_back(std::move(method));
+  }
+  script.reads.push_back(entry_calling({ApiVerb::kSettle}));
+  if (!listings.empty() && draws.one_in(2)) {
+    script.reads.push_back(entry_calling(draws.pick(listings)));
+  }
+  std::size_t left = keys.size();
+  for (const auto& [space, key] : keys) {
+    if (--left % (1 + keys.size() / kKeysOfAnImageMax) != 0) continue;
+    script.reads.push_back(entry_calling({get->verb, get->way, Datum::of_list({key}), space}));
+  }
+  const Datum value = plain_value(menu.contract.declared, kValueOfLaterWrite);
+  script.later_write =
+      entry_calling({put->verb, put->way, Datum::of_list({last_key, value}), last_space});
+}
+
+// Nothing says which of the user's operations only read, so the last few serve as reads.
+void take_last_operations(ImageScript& script) {
+  const auto count = std::min(kOperationsOfAnImage, script.calls.size() / 2);
+  const auto first = script.calls.end() - static_cast<std::ptrdiff_t>(count);
+  script.reads.assign(first, script.calls.end());
+  script.calls.erase(first, script.calls.end());
+}
+
+/// Leaves out the fill of a store with many keys, which has only puts, and a transaction that would
+/// be cut in two.
+CallScript last_calls(CallScript calls, std::size_t length) {
+  std::size_t first = calls.size() - std::min(calls.size(), length);
+  while (first > 0 && calls[first].invocation.on.is_number()) --first;
+  calls.erase(calls.begin(), calls.begin() + static_cast<std::ptrdiff_t>(first));
+  return calls;
+}
+
+}  // namespace
+
+CallScript ImageScript::whole() const {
+  CallScript script = calls;
+  script.insert(script.end(), reads.begin(), reads.end());
+  return script;
+}
+
+CallScript ImageScript::up_to(const ImageCase& fault) const {
+  CallScript script(calls.begin(), calls.begin() + static_cast<std::ptrdiff_t>(fault.calls));
+  // A fault that belongs to a call counts the file calls from its start, also after its return. A
+  // sync that a fault overlaps promises nothing.
+  const bool follows_sync =
+      !script.empty() && !fault.is_in_call && script.back().invocation.verb == ApiVerb::kSync;
+  if (script.empty() || script.back().is(Verb::kGet) || follows_sync ||
+      fault.kind == FaultKind::kCorruption) {
+    script.push_back({.kind = ScriptEntry::Kind::kFault});
+  }
+  script.back().faults = {{fault.kind}};
+  script.back().draws = fault.draws;
+  script.insert(script.end(), reads.begin(), reads.end());
+  return script;
+}
+
+CallScript ImageScript::continued_after(const ImageCase& fault) const {
+  CallScript script = up_to(fault);
+  CallScript more;
+  if (later_write) more.push_back(*later_write);
+  const auto verb_of = [](const ScriptEntry& entry) { return entry.invocation.verb; };
+  const auto sync = std::ranges::find(calls, ApiVerb::kSync, verb_of);
+  if (sync != calls.end()) more.push_back(*sync);
+  more.push_back({.kind = ScriptEntry::Kind::kFault, .faults = {{fault.kind}}});
+  script.insert(script.end() - std::ssize(reads), more.begin(), more.end());
+  return script;
+}
+
+bool ImageScript::only_reads() const { return !is_of_api(reads) || settle_in(reads) == 0; }
+
+ImageScript image_script_of(CallScript plain) {
+  const auto reads = std::ranges::find(plain, ScriptEntry::Kind::kFinalRead, &ScriptEntry::kind);
+  ScriptEntry write = plain.front();
+  write.steps[0].value = "after";
+  return {{plain.begin(), reads}, {reads, plain.end()}, std::move(write)};
+}
+
+ImageScript image_script_of(const CallScript& drawn, const ApiMenu& menu, std::size_t length,
+                            ShapeDraws& draws) {
+  ImageScript script;
+  const bool has_operations = calls_verb(drawn, ApiVerb::kOperation);
+  for (const ScriptEntry& entry : std::span(drawn).first(settle_in(drawn))) {
+    const ApiVerb verb = entry.invocation.verb;
+    if (may_change_files(verb) || (has_operations && verb == ApiVerb::kGet)) {
+      script.calls.push_back(entry_calling(entry.invocation));
+    }
+  }
+  script.calls = last_calls(std::move(script.calls), length);
+  if (has_operations) {
+    take_last_operations(script);
+  } else if (calls_verb(drawn, ApiVerb::kDrain)) {
+    script.reads.push_back(entry_calling({ApiVerb::kDrain}));
+  } else {
+    lengthen_values(menu.pools, draws, script.calls);
+    add_reads_of_map(menu, draws, script);
+  }
+  return script;
+}
+
+}  // namespace causalcheck

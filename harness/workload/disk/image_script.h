@@ -1,0 +1,38 @@
+#pragma once
+
+#include <cstddef>
+#include <optional>
+
+#include "harness/faults/disk_faults.h"
+#include "harness/workload/plan/plan.h"
+#include "harness/workload/plan/shape_draws.h"
+#include "harness/workload/table/api_menu.h"
+
+namespace causalcheck {
+
+/// The script of a run whose crash images are opened.
+struct ImageScript {
+  CallScript calls{};  // one after another
+  CallScript reads{};  // what is asked of each image
+  /// A write of a new value that `reads` would show, for after a recovery.
+  std::optional<ScriptEntry> later_write{};
+
+  [[nodiscard]] CallScript whole() const;
+  /// The calls up to `fault`, that fault, and the reads.
+  [[nodiscard]] CallScript up_to(const ImageCase& fault) const;
+  /// The same, with `later_write` and another fault before the reads. A recovery that leaves a torn
+  /// record in place reads well, and loses only what is written after it.
+  [[nodiscard]] CallScript continued_after(const ImageCase& fault) const;
+  /// Whether the reads leave the store as it is, so that they can meet a damaged file.
+  [[nodiscard]] bool only_reads() const;
+};
+
+/// Splits a script of plain calls that begins with a put and ends with final reads.
+[[nodiscard]] ImageScript image_script_of(CallScript plain);
+
+/// Takes up to `length` calls that may change files from a table's script, which has one client and
+/// no faults. Some values are made long enough to span sectors.
+[[nodiscard]] ImageScript image_script_of(const CallScript& drawn, const ApiMenu& menu,
+                                          std::size_t length, ShapeDraws& draws);
+
+}  // namespace causalcheck

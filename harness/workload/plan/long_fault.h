@@ -1,0 +1,42 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "harness/support/refusal.h"
+#include "harness/workload/plan/fault_kind.h"
+#include "harness/workload/plan/plan.h"
+
+namespace causalcheck {
+
+/// The names of LongFault::Target in plan files.
+inline constexpr std::array<std::string_view, 7> kLongFaultTargets{
+    "leader", "follower", "minority", "one-way", "bridge", "all", "same"};
+
+/// The targets that a sequence gives to faults of `kind`, in the order of their turns.
+[[nodiscard]] std::vector<LongFault::Target> long_fault_targets(FaultKind kind, bool cuts_links,
+                                                                bool stops_all);
+/// "crash of leader"
+[[nodiscard]] std::string long_fault_name(std::string_view kind, LongFault::Target target);
+
+/// The number of events that keeps clients busy throughout a sequence.
+[[nodiscard]] std::uint32_t events_of_sequence(const LongFaultOptions& options);
+
+/// Plan::long_fault and Plan::later_faults as one list, and back.
+[[nodiscard]] std::vector<LongFault> long_faults_of(const Plan& plan);
+void set_long_faults(std::vector<LongFault> faults, Plan& plan);
+[[nodiscard]] FaultSet kinds_of_long_faults(const Plan& plan);
+
+/// Gives `plan` long faults, if its seed is one of those that have any, and arms their kinds.
+void draw_long_faults(const PlanOptions& options, Plan& plan);
+
+/// Whether a run of `plan` has a long fault: the shrinker may have disarmed its kind.
+[[nodiscard]] bool has_long_fault(const Plan& plan);
+
+/// Errors: a kind that no node can undergo, a target that does not fit it, a time out of range.
+[[nodiscard]] Attempt<void> validate(const LongFault& fault);
+
+}  // namespace causalcheck

@@ -1,0 +1,241 @@
+#include "harness/workload/plan/script_file.h"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <nlohmann/json.hpp>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "harness/formats/json/json_datum.h"
+
+namespace causalcheck {
+namespace {
+
+using EntryKind = ScriptEntry::Kind;
+using nlohmann::json;
+
+// Each is left out when it is 0.
+constexpr std::array<std::pair<const char*, std::uint32_t CallDelays::*>, 4> kDelayMembers{{
+    {"hold_us", &CallDelays::hold_us},
+    {"lag_us", &CallDelays::lag_us},
+    {"pause_us", &CallDelays::pause_us},
+    {"slow_us", &CallDelays::slow_us},
+}};
+
+std::vector<std::string> action_names() { return {"get", "put", "delete"}; }
+
+void write_step(json& out, const ScriptStep& step) {
+  out["key"] = step.key;
+  if (step.value) out["value"] = *step.value;
+  if (step.shape.kind != ValueKind::kPlain) out["shape"] = to_string(step.shape.kind);
+  if (step.shape.bytes != 0) out["bytes"] = step.shape.bytes;
+}
+
+ScriptStep read_step(JsonMembers<>& in, StepAction action) {
+  ScriptStep step{action, in["key"].text()};
+  if (action != StepAction::kPut) return step;
+  in["value"].read(step.value);
+  if (step.value) return step;
+  if (const JsonNode shape = in["shape"]) {
+    step.shape.kind =
+        static_cast<ValueKind>(shape.index_in({kValueKindNames.begin(), kValueKindNames.end()}));
+  }
+  in["bytes"].read(step.shape.bytes);
+  return step;
+}
+
+void write_fault(json& out, const ScriptFault& fault) {
+  out["inject"] = to_string(fault.kind);
+  if (fault.how != 0) out["how"] = fault.how;
+  if (fault.request != 0) out["request"] = fault.request;
+}
+
+ScriptFault read_fault(JsonMembers<>& in) {
+  ScriptFault fault{static_cast<FaultKind>(in["inject"].index_in(names_of(all_faults())))};
+  in["how"].read(fault.how);
+  in["request"].read(fault.request);
+  return fault;
+}
+
+void write_arguments(json& out, const ScriptEntry& entry) {
+  const VerbTakes takes = row_of(entry.verb).takes;
+  for (const ScriptStep& step : entry.steps) {
+    if (takes == VerbTakes::kKey) write_step(out, step);
+    if (takes == VerbTakes::kKeys) out["keys"].push_back(step.key);
+    if (takes != VerbTakes::kSteps) continue;
+    json& one = out["steps"].emplace_back();
+    one["call"] = action_names()[static_cast<std::size_t>(step.action)];
+    write_step(one, step);
+  }
+  const bool deletes = !entry.steps.empty() && entry.steps[0].action == StepAction::kDelete;
+  if (entry.verb == Verb::kPutExpiring) out["ttl_ms"] = (deletes ? kShortTtl : kLongTtl).count();
+  if (entry.verb == Verb::kPutIf && deletes) out["deletes"] = true;
+  if (entry.expects_nothing) out["expects_nothing"] = true;
+  if (entry.awaits_expiry) out["awaits_expiry"] = true;
+  if (entry.messages != 0) out["messages"] = entry.messages;
+}
+
+StepAction read_action(JsonMembers<>& in, ScriptEntry& entry) {
+  if (entry.verb == Verb::kPutIf) {
+    entry.expects_nothing = in["expects_nothing"].flag();
+    return in["deletes"].flag() ? StepAction::kDelete : StepAction::kPut;
+  }
+  if (entry.verb == Verb::kPutExpiring) {
+    const std::chrono::milliseconds ttl(in["ttl_ms"].signed_number(0, INT64_MAX));
+    if (ttl != kShortTtl && ttl != kLongTtl) {
+      in["ttl_ms"].refuse(fmt::format("{} or {}", kShortTtl.count(), kLongTtl.count()));
+    }
+    if (ttl == kLongTtl) return StepAction::kPut;
+    entry.awaits_expiry = in["awaits_expiry"].flag();
+    return StepAction::kDelete;
+  }
+  if (entry.verb == Verb::kDelete) return StepAction::kDelete;
+  return entry.verb == Verb::kPut ? StepAction::kPut : StepAction::kGet;
+}
+
+void read_arguments(JsonMembers<>& in, ScriptEntry& entry) {
+  const VerbTakes takes = row_of(entry.verb).takes;
+  if (takes == VerbTakes::kKey) entry.steps.push_back(read_step(in, read_action(in, entry)));
+  if (takes == VerbTakes::kKeys) {
+    for (const JsonNode& key : in["keys"].list()) entry.steps.push_back({.key = key.text()});
+  }
+  if (takes == VerbTakes::kSteps) {
+    for (const JsonNode& node : in["steps"].list()) {
+      JsonMembers step(node);
+      const auto action = static_cast<StepAction>(step["call"].index_in(action_names()));
+      entry.steps.push_back(read_step(step, action));
+      step.expect_no_more();
+    }
+  }
+  if (entry.verb == Verb::kReceive) in["messages"].read(entry.messages);
+}
+
+void write_invocation(json& out, const Invocation& call) {
+  out["invoke"] = call.method();
+  if (!call.arguments.items().empty()) out["args"] = json_of_datum(call.arguments);
+  if (!call.on.is_null()) out["on"] = json_of_datum(call.on);
+  if (call.handle != 0) out["handle"] = call.handle;
+}
+
+/// A final read has Verb::kInvoke's place among the names.
+Verb read_verb(JsonMembers<>& in, ScriptEntry& entry) {
+  if (in["invoke"]) {
+    entry.invocation = read_invocation(in, "invoke");
+    if (entry.invocation.verb >= ApiVerb::kOpen) in["invoke"].refuse("a verb of the store");
+    return Verb::kInvoke;
+  }
+  std::vector<std::string> names;
+  names.reserve(kVerbs.size());
+  for (const VerbRow& row : kVerbs) names.emplace_back(row.name);
+  names.back() = kFinalReadName;
+  const auto verb = static_cast<Verb>(in["call"].index_in(names));
+  if (verb != Verb::kInvoke) return verb;
+  entry.kind = EntryKind::kFinalRead;
+  return Verb::kGet;
+}
+
+void read_scripted_call(JsonMembers<>& in, ScriptEntry& entry) {
+  entry.verb = read_verb(in, entry);
+  read_arguments(in, entry);
+  if (entry.kind == EntryKind::kFinalRead) return;
+  entry.reconnects = in["reconnects"].flag();
+  entry.is_unanswered = in["unanswered"].flag();
+  if (!in["faults"]) return;
+  for (const JsonNode& node : in["faults"].list()) {
+    JsonMembers fault(node);
+    entry.faults.push_back(read_fault(fault));
+    fault.expect_no_more();
+  }
+}
+
+}  // namespace
+
+Invocation read_invocation(JsonMembers<>& in, const std::string& member) {
+  std::optional<Invocation> call = invocation_of(in[member].text());
+  if (!call) {
+    in[member].refuse("a verb of docs/reference/tables.md, such as get or get.WAY");
+    return {};
+  }
+  if (in["args"]) call->arguments = datum_of(in["args"].parsed());
+  call->on = datum_of(in["on"].parsed());
+  in["handle"].read(call->handle);
+  return *std::move(call);
+}
+
+void write_delays(json& out, const CallDelays& delays) {
+  for (const auto& [name, member] : kDelayMembers) {
+    if (delays.*member != 0) out[name] = delays.*member;
+  }
+  if (!delays.lag_node.empty()) out["lag_node"] = delays.lag_node;
+}
+
+void read_delays(JsonMembers<>& in, CallDelays& delays) {
+  for (const auto& [name, member] : kDelayMembers) in[name].read(delays.*member);
+  in["lag_node"].read(delays.lag_node);
+}
+
+json script_entry_to_json(const ScriptEntry& entry) {
+  json out = json::object();
+  if (entry.kind == EntryKind::kFinalRead) {
+    out["call"] = kFinalReadName;
+    for (const ScriptStep& step : entry.steps) write_step(out, step);
+    return out;
+  }
+  if (entry.kind == EntryKind::kLeave) {
+    out["leaves"] = entry.client;
+  } else if (entry.kind == EntryKind::kFault) {
+    for (const ScriptFault& fault : entry.faults) write_fault(out, fault);
+    if (entry.client != "A") out["client"] = entry.client;
+  } else {
+    if (entry.verb == Verb::kInvoke) {
+      write_invocation(out, entry.invocation);
+    } else {
+      out["call"] = row_of(entry.verb).name;
+    }
+    out["client"] = entry.client;
+    write_arguments(out, entry);
+    for (const ScriptFault& fault : entry.faults) write_fault(out["faults"].emplace_back(), fault);
+  }
+  if (entry.reconnects) out["reconnects"] = true;
+  if (entry.is_unanswered) out["unanswered"] = true;
+  if (entry.start != 0) out["span"] = {entry.start, entry.end};
+  if (entry.sent != 0) out["sent"] = entry.sent;
+  if (!entry.draws.empty()) out["draws"] = entry.draws;
+  if (entry.due_ms != 0) out["due_ms"] = entry.due_ms;
+  if (entry.due_fault != 0) out["due_fault"] = entry.due_fault;
+  write_delays(out, entry.delays);
+  return out;
+}
+
+ScriptEntry read_script_entry(JsonMembers<> json) {
+  ScriptEntry entry;
+  if (json["call"] || !(json["inject"] || json["leaves"])) {
+    read_scripted_call(json, entry);
+  } else if (json["inject"]) {
+    entry.kind = EntryKind::kFault;
+    entry.faults.push_back(read_fault(json));
+  } else {
+    entry.kind = EntryKind::kLeave;
+    entry.client = json["leaves"].text();
+  }
+  if (entry.kind != EntryKind::kFinalRead) {
+    json["client"].read(entry.client);
+    std::vector<Position> span{0, 0};
+    json["span"].read(span);
+    if (span.size() != 2) json["span"].refuse("a start and an end");
+    span.resize(2);
+    entry.start = span[0];
+    entry.end = span[1];
+    json["sent"].read(entry.sent);
+    json["draws"].read(entry.draws);
+    json["due_ms"].read(entry.due_ms);
+    json["due_fault"].read(entry.due_fault);
+    read_delays(json, entry.delays);
+  }
+  json.expect_no_more();
+  return entry;
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,293 @@
+#include "harness/workload/plan/script_rules.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <span>
+#include <tuple>
+#include <utility>
+
+#include "harness/formats/json/json_text.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr std::size_t kKeyBytesMax = 64;
+constexpr std::uint32_t kHowMax = 255;
+constexpr std::uint32_t kRequestsMax = 100'000;
+constexpr Position kSpanMax = Position{1} << 60U;
+
+bool is_plain_key(std::string_view key) {
+  const auto is_plain = [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
+           c == '-';
+  };
+  return !key.empty() && key.size() <= kKeyBytesMax && std::ranges::all_of(key, is_plain);
+}
+
+/// Numbers the starts and ends of `run`, whose entries all have them, from `next` on.
+void renumber(std::span<ScriptEntry> run, Position& next) {
+  std::vector<std::tuple<Position, std::size_t, Position*>> places;
+  for (ScriptEntry& entry : run) {
+    places.emplace_back(entry.start, places.size(), &entry.start);
+    places.emplace_back(std::max(entry.start, entry.end), places.size(), &entry.end);
+  }
+  std::ranges::sort(places);
+  for (ScriptEntry& entry : run) {
+    if (entry.sent == 0) continue;
+    const auto after = std::ranges::upper_bound(
+        places, entry.sent, {}, [](const auto& place) { return std::get<0>(place); });
+    entry.sent = next + static_cast<Position>(after - places.begin()) - 1;
+  }
+  for (const auto& place : places) *std::get<2>(place) = next++;
+  for (ScriptEntry& entry : run) {
+    if (entry.sent <= entry.start || entry.sent >= entry.end) entry.sent = 0;
+  }
+  std::ranges::sort(run, {}, &ScriptEntry::start);
+}
+
+std::string problem_with_steps(const ScriptEntry& entry) {
+  const VerbTakes takes = entry.kind == ScriptEntry::Kind::kFinalRead ? VerbTakes::kKey
+                          : entry.kind == ScriptEntry::Kind::kCall    ? row_of(entry.verb).takes
+                                                                      : VerbTakes::kNone;
+  if (entry.steps.empty() != (takes == VerbTakes::kNone)) {
+    return entry.steps.empty() ? "needs a key" : "takes no key";
+  }
+  if (takes == VerbTakes::kKey && entry.steps.size() > 1) return "takes one key";
+  std::set<std::string_view> named;
+  for (const ScriptStep& step : entry.steps) {
+    if (!is_plain_key(step.key)) {
+      return fmt::format("has the key {}; a key has up to {} letters, digits, _ and -",
+                         causalcheck::quoted(step.key), kKeyBytesMax);
+    }
+    if (step.shape.bytes > kPlanFillerBytesMax ||
+        step.value.value_or("").size() > kPlanFillerBytesMax) {
+      return fmt::format("has a value of more than {} bytes", kPlanFillerBytesMax);
+    }
+    if (takes != VerbTakes::kSteps && !named.insert(step.key).second) {
+      return fmt::format("uses {} twice; only a transaction may", step.key);
+    }
+  }
+  return {};
+}
+
+bool can_be_repeated(const ScriptEntry& entry) {
+  const Invocation& call = entry.invocation;
+  if (!entry.is(Verb::kInvoke) || !entry.faults.empty() || call.verb > ApiVerb::kClose)
+    return false;
+  const auto reads = [](const Datum& step) { return step["op"] == "get" || step["op"] == "scan"; };
+  return call.verb == ApiVerb::kTransact ? std::ranges::all_of(call.arguments.at(0).items(), reads)
+                                         : !entry.writes();
+}
+
+std::string problem_with_entry(const ScriptEntry& entry, const Plan& plan) {
+  if (client_index(entry.client).value_or(plan.clients) >= plan.clients) {
+    return fmt::format("has the client {}; clients are A, B, ... and after a restart A~2, A~3, ...",
+                       causalcheck::quoted(entry.client));
+  }
+  if (entry.is(Verb::kNotified)) return "cannot be scripted: subscriptions are checked at the end";
+  if (entry.end < entry.start || entry.end > kSpanMax || (entry.start == 0) != (entry.end == 0)) {
+    return "needs a span of two ascending numbers from 1 on";
+  }
+  if (entry.kind == ScriptEntry::Kind::kFault &&
+      (entry.faults.size() != 1 || !stands_alone(entry.faults[0].kind))) {
+    return R"(is a fault of a request, which belongs into the "faults" of a call)";
+  }
+  std::uint32_t requests = 0;
+  for (const ScriptFault& fault : entry.faults) {
+    if (fault.how > kHowMax) return fmt::format(R"(needs a "how" of at most {})", kHowMax);
+    if (fault.request < requests || fault.request > kRequestsMax) {
+      return R"(needs an ascending "request" for each of its faults)";
+    }
+    requests = fault.request + 1;
+  }
+  const CallDelays& d = entry.delays;
+  if (std::max({d.pause_us, d.hold_us, d.slow_us, d.lag_us}) > kCallDelayMaxUs) {
+    return fmt::format("has a delay of more than {} microseconds", kCallDelayMaxUs);
+  }
+  if (entry.due_ms > kLongFaultMaxMs) return fmt::format("is due after {} ms", kLongFaultMaxMs);
+  if (entry.is_call() && entry.is(Verb::kInvoke) != is_of_api(plan.script)) {
+    return R"(is not like the first call; either all calls have "invoke", or none has)";
+  }
+  return entry.is(Verb::kInvoke) ? problem_with(entry.invocation) : problem_with_steps(entry);
+}
+
+}  // namespace
+
+bool is_of_api(const CallScript& script) {
+  const auto call = std::ranges::find_if(script, &ScriptEntry::is_call);
+  return call != script.end() && call->is(Verb::kInvoke);
+}
+
+bool ScriptEntry::writes() const {
+  if (is(Verb::kInvoke)) return row_of(invocation.verb).writes;
+  return std::ranges::any_of(
+      steps, [](const ScriptStep& step) { return step.action != StepAction::kGet; });
+}
+
+ScriptSize size_of(const CallScript& script) {
+  ScriptSize size;
+  for (const ScriptEntry& entry : script) {
+    size.calls += entry.is_call() ? 1U : 0U;
+    size.faults += entry.faults.size();
+  }
+  return size;
+}
+
+std::vector<std::string> keys_of(const CallScript& script) {
+  std::set<std::pair<std::size_t, std::string_view>> sorted;
+  for (const ScriptEntry& entry : script) {
+    for (const ScriptStep& step : entry.steps) sorted.emplace(step.key.size(), step.key);
+  }
+  std::vector<std::string> keys;
+  keys.reserve(sorted.size());
+  for (const auto& [length, key] : sorted) keys.emplace_back(key);
+  if (keys.empty()) keys.emplace_back("t0");
+  return keys;
+}
+
+FaultSet faults_in(const CallScript& script) {
+  FaultSet kinds;
+  for (const ScriptEntry& entry : script) {
+    for (const ScriptFault& fault : entry.faults) kinds.insert(fault.kind);
+  }
+  return kinds;
+}
+
+std::size_t settle_in(const CallScript& script) {
+  const auto found = std::ranges::find_if(script, [](const ScriptEntry& entry) {
+    return entry.is(Verb::kInvoke) && entry.invocation.verb == ApiVerb::kSettle;
+  });
+  return static_cast<std::size_t>(found - script.begin());
+}
+
+std::optional<ClientId> client_index(std::string_view label) {
+  constexpr ClientId kLetters = 26;
+  const Incarnation who = incarnation_of(label);
+  if (who.base.empty() || who.base.size() > 2) return std::nullopt;
+  ClientId number = 0;
+  for (const char letter : who.base) {
+    if (letter < 'A' || letter > 'Z') return std::nullopt;
+    number = number * kLetters + static_cast<ClientId>(letter - 'A') + 1;
+  }
+  const bool is_canonical =
+      label == who.base || (who.number > 1 && label == fmt::format("{}~{}", who.base, who.number));
+  return is_canonical && number <= kPlanClientsMax ? std::optional(number - 1) : std::nullopt;
+}
+
+std::optional<FaultKind> final_fault_of(FaultSet armed) {
+  for (const FaultKind kind : {FaultKind::kCorruption, FaultKind::kPowerLoss, FaultKind::kCrash}) {
+    if (armed.contains(kind)) return kind;
+  }
+  return std::nullopt;
+}
+
+bool stands_alone(FaultKind kind) {
+  constexpr FaultSet kAlone = kFaultsOfFolder | FaultSet{FaultKind::kPause, FaultKind::kPartition,
+                                                         FaultKind::kFlip, FaultKind::kSkew};
+  return kAlone.contains(kind);
+}
+
+// Each request takes one choice, which is 0 or one more than the kind. A fault takes a second one.
+PlannedCall planned_call_of(const ScriptEntry& entry) {
+  PlannedCall planned{.draws = entry.draws,
+                      .delays = entry.delays,
+                      .due_ms = entry.due_ms,
+                      .due_fault = entry.due_fault};
+  std::uint32_t requests = 0;
+  for (const ScriptFault& fault : entry.faults) {
+    planned.faults.insert(planned.faults.end(), fault.request - requests, 0);
+    planned.faults.insert(planned.faults.end(),
+                          {static_cast<std::uint32_t>(fault.kind) + 1, fault.how});
+    requests = fault.request + 1;
+  }
+  return planned;
+}
+
+std::vector<ScriptFault> faults_chosen_by(const std::vector<std::uint32_t>& choices) {
+  std::vector<ScriptFault> faults;
+  for (std::uint32_t at = 0, request = 0; at < choices.size(); ++request) {
+    const auto number = static_cast<std::uint32_t>(choices[at++] % (kFaultKindCount + 1));
+    if (number == 0) continue;
+    const std::uint32_t how = at < choices.size() ? choices[at++] % (kHowMax + 1) : 0;
+    faults.push_back({static_cast<FaultKind>(number - 1), how, request});
+  }
+  return faults;
+}
+
+CallScript with_all_spans(CallScript script) {
+  Position next = 1;
+  for (auto entry = script.begin(); entry != script.end();) {
+    const auto end = std::find_if(entry, script.end(), [](const auto& e) { return e.start == 0; });
+    renumber({entry, end}, next);
+    entry = end;
+    if (entry == script.end()) break;
+    entry->start = next++;
+    entry->end = next++;
+    entry++->sent = 0;
+  }
+  return script;
+}
+
+CallScript with_least_spans(CallScript script) {
+  script = with_all_spans(std::move(script));
+  Position open_until = 0;
+  Position left_out = 0;
+  for (ScriptEntry& entry : script) {
+    const bool is_alone = entry.start > open_until && entry.end == entry.start + 1;
+    open_until = std::max(open_until, entry.end);
+    if (is_alone) {
+      entry.start = entry.end = 0;
+      left_out += 2;
+      continue;
+    }
+    entry.start -= left_out;
+    entry.end -= left_out;
+    if (entry.sent != 0) entry.sent -= left_out;
+  }
+  return script;
+}
+
+void fit_to_script(Plan& plan) {
+  if (plan.script.empty()) return;
+  plan.records_calls = true;
+  for (const ScriptEntry& entry : plan.script) {
+    plan.clients = std::max(plan.clients, client_index(entry.client).value_or(0) + 1);
+  }
+  plan.topics = std::max(plan.topics, static_cast<std::uint32_t>(keys_of(plan.script).size()));
+  for (const std::string& name : names_of(faults_in(plan.script))) {
+    if (std::ranges::find(plan.faults, name) == plan.faults.end()) plan.faults.push_back(name);
+  }
+}
+
+Attempt<void> validate_script(const Plan& plan) {
+  if (plan.script.empty()) return {};
+  if (!plan.program.empty() || !plan.calls.empty()) {
+    return Refusal::because(R"(a plan with a "script" can have neither "program" nor "calls")");
+  }
+  if (plan.script.size() > kScriptEntriesMax) {
+    return Refusal::because(fmt::format("a script has at most {} entries", kScriptEntriesMax));
+  }
+  std::set<std::pair<std::string_view, std::string_view>> values;
+  std::set<std::string_view> gone;
+  const std::size_t settle = settle_in(plan.script);
+  for (std::size_t i = 0; i < plan.script.size(); ++i) {
+    const ScriptEntry& entry = plan.script[i];
+    std::string problem = problem_with_entry(entry, plan);
+    for (const ScriptStep& step : entry.steps) {
+      if (!step.value || values.emplace(step.key, *step.value).second) continue;
+      problem = fmt::format("puts {} to {} again; a read could not tell which put it shows",
+                            causalcheck::quoted(*step.value), shown(step.key));
+    }
+    if (i > settle && !can_be_repeated(entry)) problem = "follows settle, and is not a plain read";
+    const bool needs_client =
+        entry.kind == ScriptEntry::Kind::kCall || entry.kind == ScriptEntry::Kind::kLeave;
+    if (needs_client && gone.contains(entry.client)) problem = "comes after its client has left";
+    if (entry.kind == ScriptEntry::Kind::kLeave) gone.insert(entry.client);
+    if (!problem.empty()) return Refusal::because(fmt::format("script[{}] {}", i, problem));
+  }
+  return {};
+}
+
+}  // namespace causalcheck

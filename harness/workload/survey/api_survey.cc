@@ -1,0 +1,178 @@
+#include "harness/workload/survey/api_survey.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "checker/checker.h"
+#include "checker/explain/model_counterexample.h"
+#include "checker/model/model.h"
+#include "checker/visible.h"
+#include "harness/campaign/offered.h"
+#include "harness/workload/table/run_kinds.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr std::size_t kOptionsRemembered = 10'000;
+
+Plan trial_plan(const Plan& like, const std::map<std::string, std::uint32_t>& options) {
+  Plan plan{.backend = like.backend, .clients = 1, .environment = like.environment};
+  plan.records_calls = true;
+  plan.options = options;
+  return plan;
+}
+
+/// A stricter contract that a store may turn out to keep.
+struct Candidate {
+  const char* field;
+  Datum value;
+  std::vector<ApiVerb> needs;  // one of them has to be offered
+  bool holds = true;
+};
+
+bool holds_under(History history, const Candidate& candidate) {
+  Datum& offer = history.api_calls.front().reply.result;
+  offer = offer.with("contract", offer["contract"].with(candidate.field, candidate.value));
+  return !model::check_calls(history).failure;
+}
+
+std::vector<Candidate> candidates_for(const ApiMenu& menu) {
+  const Datum yes = Datum::of_boolean(true);
+  const std::vector cursors{ApiVerb::kIterate, ApiVerb::kCursor};
+  const std::vector updates{ApiVerb::kIncrement, ApiVerb::kAppend};
+  std::vector<Candidate> all{{"sorted", yes, {ApiVerb::kKeys, ApiVerb::kEntries, ApiVerb::kList}},
+                             {"cursors", "snapshot", cursors},
+                             {"cursors", "live", cursors},
+                             {"queue", "fifo", {ApiVerb::kDequeue}},
+                             {"duplicates", Datum::of_boolean(false), {ApiVerb::kDequeue}}};
+  if (menu.contract.capacity) {
+    all.push_back({"eviction", "lru", {ApiVerb::kPut}});
+    all.push_back({"eviction", "fifo", {ApiVerb::kPut}});
+  }
+  if (menu.pools.moves_clock) {
+    all.push_back({"exact_expiry", yes, {ApiVerb::kPutExpiring}});
+    all.push_back({"updates_keep_ttl", yes, updates});
+    all.push_back({"updates_keep_ttl", Datum::of_boolean(false), updates});
+  }
+  std::erase_if(all, [&](const Candidate& one) {
+    return !menu.contract.declared[one.field].is_null() ||
+           std::ranges::none_of(menu.methods, [&](const Invocation& method) {
+             return std::ranges::count(one.needs, method.verb) > 0;
+           });
+  });
+  return all;
+}
+
+}  // namespace
+
+const ApiMenu& ApiPlanner::menu_for(const Plan& like, const Options& options) {
+  if (const auto known = by_options_.find(options); known != by_options_.end()) {
+    return *known->second;
+  }
+  const ApiMenu* const usual = options.empty() ? nullptr : &menu_for(like, {});
+  Plan opening = trial_plan(like, options);
+  opening.script.push_back({.verb = Verb::kInvoke, .invocation = {ApiVerb::kClose}});
+  // If the store cannot be made, the run will say so.
+  const History* const history = trial_(opening);
+  const bool has_opened = history != nullptr && !history->api_calls.empty();
+  const Datum offer = has_opened ? history->api_calls.front().reply.result : offer_;
+  const Declaration declared = has_opened ? history->declared : Declaration{};
+  const auto [place, is_new] = by_offer_.try_emplace(offer);
+  ApiMenu& menu = place->second;
+  if (is_new) {
+    const auto is_as_usual = [&](const char* field) {
+      return usual != nullptr && usual->offer["contract"][field] == offer["contract"][field];
+    };
+    const bool is_known =
+        is_as_usual("keys") && is_as_usual("values") && is_as_usual("stores_null");
+    menu = menu_of(offer, declared, is_known ? usual->pools : pools_for(offer));
+    if (has_opened)
+      menu.pools = survey_limits(menu, variety_, trial_plan(like, options), trial_, findings_);
+    if (const Datum& failure = offer_["probe_failure"]; failure.is_text() && options.empty()) {
+      findings_.push_back({"a put, get or delete with two stores open failed: " + failure.text()});
+    }
+    news_.push_back(&menu);
+  }
+  if (by_options_.size() < kOptionsRemembered) by_options_[options] = &menu;
+  return menu;
+}
+
+void ApiPlanner::add_news(Coverage& coverage) {
+  for (const ApiMenu* const menu : std::exchange(news_, {})) {
+    add_offer(menu->offer, coverage);
+    coverage.left_out.insert(menu->pools.left_out.begin(), menu->pools.left_out.end());
+  }
+}
+
+const ApiMenu& ApiPlanner::draw_menu(const PlanOptions& options, Plan& plan) {
+  variety_ = options.variety.value_or(Variety{});
+  draw_options(offer_, plan);
+  return menu_for(plan, plan.options);
+}
+
+std::string ApiPlanner::complete(const PlanOptions& options, Plan& plan) {
+  variety_ = options.variety.value_or(Variety{});
+  const ApiMenu& usual = menu(plan);
+  const StoreTraits store{.takes_strings = usual.offer["cascade"].is_true(), .table = &usual};
+  if (kind_of_run(options, plan, store) == KindOfRun::kScript) {
+    draw_api_script(options, draw_menu(options, plan), plan);
+  }
+  if (findings_.empty()) return {};
+  TrialFinding finding = std::move(findings_.front());
+  findings_.erase(findings_.begin());
+  if (finding.plan) {
+    finding.plan->seed = plan.seed;
+    plan = *std::move(finding.plan);
+    plan.events = static_cast<std::uint32_t>(plan.script.size());
+  }
+  return std::move(finding.sentence);
+}
+
+ApiFindings examine_api(const Datum& offer, const ApiTrial& trial) {
+  constexpr std::uint64_t kRuns = 300;
+  constexpr std::chrono::seconds kTime{10};
+  const PlanOptions options{.variety = Variety{.keys = true, .values = true}};
+  ApiPlanner planner(offer, trial);
+  const ApiMenu& menu = planner.menu({});
+  ApiFindings found{.left_out = menu.pools.left_out};
+  for (const Invocation& method : menu.methods) {
+    if (method.verb != ApiVerb::kWait) found.methods.push_back(method.method());
+  }
+  if (!planner.findings().empty()) {
+    found.failure = planner.findings().front().sentence;
+    return found;
+  }
+  std::vector<Candidate> candidates = candidates_for(menu);
+  const auto until = std::chrono::steady_clock::now() + kTime;
+  for (std::uint64_t seed = 1; seed <= kRuns && std::chrono::steady_clock::now() < until; ++seed) {
+    Plan plan = draw_plan(options, seed);
+    draw_api_script(options, menu, plan);
+    const History* const history = trial(plan);
+    if (history == nullptr) continue;
+    if (const ApiCall* const call = model::first_unexplained(*history);
+        call && model::is_fatal(*call)) {
+      found.failure =
+          invocation_text(call->invocation) + " failed: " + visible(call->reply.result.text());
+      return found;
+    }
+    if (const Report report = check(*history); report.verdict == Verdict::kBreaks) {
+      found.failure = model_counterexample(*first_broken(report), *history).sentence;
+      return found;
+    }
+    for (Candidate& one : candidates) one.holds = one.holds && holds_under(*history, one);
+  }
+  for (const Candidate& one : candidates) {
+    // Where both of two opposites hold, no run told them apart.
+    const auto holds_too = [&](const Candidate& other) {
+      return &other != &one && other.holds && std::string_view(other.field) == one.field;
+    };
+    if (!one.holds || std::ranges::any_of(candidates, holds_too)) continue;
+    found.declarations.push_back(fmt::format("{}: {}", one.field, one.value.json()));
+  }
+  return found;
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,146 @@
+#include "harness/workload/survey/plain_failure.h"
+
+#include <algorithm>
+#include <chrono>
+#include <set>
+#include <utility>
+
+#include "checker/judge/failure_cause.h"
+#include "checker/model/model.h"
+#include "harness/shrink/scripts/drop_elements.h"
+#include "harness/shrink/scripts/script_edits.h"
+#include "harness/shrink/scripts/simpler_invocations.h"
+#include "harness/workload/plan/script_rules.h"
+#include "harness/workload/table/arguments.h"
+
+namespace causalcheck {
+namespace {
+
+/// If gets show the failure too, the state was wrong already, and the last call is not to blame.
+/// They read its key, or all keys if it has not just one.
+std::vector<CallScript> with_gets_for_last_call(const CallScript& script) {
+  ScriptEntry last = script.back();
+  const ApiVerbRow& row = row_of(last.invocation.verb);
+  if (row.reach == ApiReach::kQueue || last.invocation.verb == ApiVerb::kOperation) return {};
+  std::set<Datum> keys;
+  for (const ScriptEntry& entry : row.reach == ApiReach::kKey ? CallScript{last} : script) {
+    if (row_of(entry.invocation.verb).arguments.find_first_of("kKPBT") == std::string_view::npos)
+      continue;
+    static_cast<void>(
+        with_keys(entry.invocation, [&keys](const Datum& key) { return *keys.insert(key).first; }));
+  }
+  const Datum place = last.invocation.on.is_text() ? last.invocation.on : Datum();
+  CallScript reading(script.begin(), script.end() - 1);
+  for (const Datum& key : keys) {
+    last.invocation = {ApiVerb::kGet, {}, Datum::of_list({key}), place};
+    reading.push_back(last);
+  }
+  return {std::move(reading)};
+}
+
+/// A wrong state may show only many calls later, and in another way each time. This reads the keys
+/// so far after each write, and leaves out the last call.
+std::vector<CallScript> with_gets_after_writes(const CallScript& script) {
+  constexpr std::size_t kCallsMax = 40;
+  if (script.size() > kCallsMax) return {};
+  CallScript reading;
+  std::set<Datum> keys;
+  for (std::size_t i = 0; i + 1 < script.size(); ++i) {
+    const Invocation& call = script[i].invocation;
+    if (call.verb == ApiVerb::kOperation || call.on.is_text()) return {};
+    reading.push_back(script[i]);
+    if (!script[i].writes() || call.verb > ApiVerb::kDeletePrefix || !call.on.is_null()) continue;
+    if (row_of(call.verb).reach == ApiReach::kKey) keys.insert(call.arguments.at(0));
+    for (const Datum& key : keys) {
+      reading.emplace_back(script[i]).invocation = {ApiVerb::kGet, {}, Datum::of_list({key})};
+    }
+  }
+  return {std::move(reading)};
+}
+
+}  // namespace
+
+Plan in_sequence_up_to_failure(Plan plan, const History& history) {
+  const std::size_t last = model::check_calls(history).failure.value_or(model::Failure{}).call;
+  plan.script.clear();
+  plan.faults.clear();
+  for (std::size_t i = 1; i <= last; ++i) {
+    const ApiCall& call = history.api_calls[i];
+    const bool is_step = call.invocation.on.is_number() || call.invocation.verb == ApiVerb::kBegin;
+    if (i < last && !call.reply.is_ok() && !is_step) continue;
+    plan.script.push_back({.verb = Verb::kInvoke, .invocation = call.invocation});
+    plan.script.back().client = client_label(call.client);
+  }
+  fit_to_script(plan);
+  return plan;
+}
+
+Plan plainest_failure(Plan plan, const std::function<bool(const Plan&)>& fails) {
+  // The campaign waits meanwhile, so a failure that needs many calls is left to the shrinker.
+  constexpr int kTrialsMax = 200;
+  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  int trials = 0;
+  const auto try_first = [&](std::vector<CallScript> scripts) {
+    if (scripts.empty() || scripts.front().empty()) return false;
+    ++trials;
+    Plan candidate = plan;
+    candidate.script = std::move(scripts.front());
+    if (!fails(candidate)) return false;
+    plan = std::move(candidate);
+    return true;
+  };
+  const auto size = [&] {
+    return trials < kTrialsMax && std::chrono::steady_clock::now() < until ? plan.script.size() : 0;
+  };
+  const auto drop_calls = [&] {
+    for (std::size_t before = 0; before != size();) {
+      before = size();
+      drop_stretches(size, [&](std::size_t first, std::size_t count) {
+        try_first({without(plan.script, first, count)});
+      });
+    }
+  };
+  drop_calls();
+  try_first(without_transactions(plan.script));
+  if (!try_first(with_gets_after_writes(plan.script))) {
+    try_first(with_gets_for_last_call(plan.script));
+  }
+  trials = std::min(trials, kTrialsMax / 2);
+  drop_calls();
+  try_first(with_plain_api_keys(plan.script));
+  try_first(with_plain_api_values(plan.script));
+  return plan;
+}
+
+std::vector<Invocation> as_plain_calls(const Invocation& call) {
+  const ApiVerbRow& row = row_of(call.verb);
+  std::vector<Invocation> calls;
+  const auto add = [&](ApiVerb verb, std::vector<Datum> arguments) {
+    calls.push_back({verb, {}, Datum::of_list(std::move(arguments)), call.on});
+  };
+  const Datum& first = call.arguments.at(0);
+  if (row.arguments.starts_with("kv")) add(ApiVerb::kPut, {first, call.arguments.at(1)});
+  if (row.arguments == "k" && row.writes) add(ApiVerb::kDelete, {first});
+  const bool has_steps = row.arguments == "B" || row.arguments == "T";
+  for (const Datum& item : first.items()) {
+    if (row.arguments == "P") add(ApiVerb::kPut, item.items());
+    if (row.arguments == "K" && row.writes) add(ApiVerb::kDelete, {item});
+    if (has_steps && item["op"] == "put") add(ApiVerb::kPut, {item["key"], item["value"]});
+    if (has_steps && item["op"] == "delete") add(ApiVerb::kDelete, {item["key"]});
+  }
+  if (!calls.empty() || (first.is_list() && row.writes)) return calls;
+  calls.push_back(call);
+  if (call.verb != ApiVerb::kOperation) calls.back().way.clear();
+  return calls;
+}
+
+std::string cause_of_wrong_result(const History& history, const std::string& features) {
+  const model::Failure failure = model::check_calls(history).failure.value_or(model::Failure{});
+  const ApiReply& reply = history.api_calls[failure.call].reply;
+  std::string kind = model::kind_of(failure, history);
+  if (!reply.is_ok()) return kind + ": " + gist_of_error(reply.result.text()) + "; " + features;
+  if (features.empty()) return kind;
+  return failure.of_watch.empty() ? features : kind + "; " + features;
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,69 @@
+#include "harness/workload/table/api_menu.h"
+
+#include <utility>
+
+#include "harness/workload/table/offer.h"
+#include "harness/workload/table/store_access.h"
+#include "harness/workload/table/watch_draws.h"
+
+namespace causalcheck {
+namespace {
+
+/// Names what the checks of replicas leave out.
+void add_gaps_of_replicas(ApiMenu& menu) {
+  const model::Contract& contract = menu.contract;
+  for (const Invocation& method : menu.methods) {
+    const ApiVerb verb = method.verb;
+    const std::string name(row_of(verb).name);
+    const bool updates = verb == ApiVerb::kIncrement || verb == ApiVerb::kAppend;
+    const bool has_condition = verb >= ApiVerb::kRemove && verb <= ApiVerb::kGetOrPut;
+    if (contract.reads_own_writes && (updates || verb == ApiVerb::kDequeue)) {
+      menu.pools.left_out["causal order of " + name] =
+          "a result does not show which writes it reflects";
+    }
+    if (!contract.is_atomic(verb) || !(updates || has_condition)) continue;
+    if (contract.may_lose_updates) {
+      menu.pools.left_out["atomicity of " + name] =
+          "the declared consistency allows lost updates; --claim no-lost-updates checks for them";
+    } else if (has_condition && !contract.is_atomic_across_replicas(verb)) {
+      menu.pools.left_out["atomicity of " + name] =
+          "with connect, list it in the contract's atomic";
+    }
+  }
+}
+
+}  // namespace
+
+ApiMenu menu_of(Datum offer, const Declaration& declared, Pools pools) {
+  ApiMenu menu{std::move(offer), {}, {}, std::move(pools)};
+  menu.contract = model::contract_of(menu.offer, declared);
+  const StoreAccess access = StoreAccess::recorded_in(menu.offer);
+  menu.pools.moves_clock = menu.pools.moves_clock && access.is_owned;
+  menu.pools.left_out.merge(access.other_gaps());
+  for (Invocation& method : methods_in(menu.offer)) {
+    if (const char* const obstacle = access.obstacle_to(method)) {
+      menu.pools.left_out[method.method()] = obstacle + ("; " + access.remedy());
+    } else {
+      menu.methods.push_back(std::move(method));
+    }
+  }
+  if (WatchDraws::is_offered(menu) && menu.contract.declared["watch"].is_null()) {
+    menu.pools.left_out["order, gaps and duplicates of notifications"] =
+        "list what the store promises in the contract's watch (docs/reference/tables.md#watches)";
+  }
+  const bool has_policy = menu.contract.declared["eviction"].is_text();
+  if ((has_policy || menu.contract.capacity) && !menu.contract.follows_eviction()) {
+    menu.pools.left_out["which keys are evicted"] =
+        has_policy ? "that needs a capacity and a new store for each run, without evicts, ttl_ms "
+                     "or connect"
+                   : R"(declare eviction: "lru" or "fifo", if the cache promises either)";
+  }
+  if (!menu.contract.sees_latest()) add_gaps_of_replicas(menu);
+  menu.methods.push_back({ApiVerb::kWait});
+  if (menu.contract.declared["persistent"].is_true() || menu.contract.is_in_folder) {
+    menu.methods.push_back({ApiVerb::kReopen});
+  }
+  return menu;
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,80 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "checker/invocation.h"
+#include "harness/workload/plan/shape_draws.h"
+#include "harness/workload/table/pools.h"
+
+namespace causalcheck {
+
+/// Up to so many keys, random calls alone reach every state that matters.
+inline constexpr std::size_t kFewKeysMax = 16;
+
+/// The keys and values of one run of the whole API, and the arguments made of them.
+class ArgumentDraws {
+ public:
+  /// All three outlive this object.
+  ArgumentDraws(ShapeDraws& draws, const Datum& offer, const Pools& pools);
+
+  /// `count` keys of one family. More than it has are numbered.
+  void choose_keys(const KeyFamily& family, std::size_t count);
+  /// Sometimes replaces the keys by a few more than the store's capacity.
+  void try_near_capacity();
+  /// Some of the unusual values, repeats of a value, and sometimes mostly large ones.
+  void vary_values();
+  /// Values that can be incremented, or appended to.
+  void use_counters() { counts_ = true; }
+  void use_texts() { appends_ = true; }
+  /// While it is set, every call is on this key.
+  void focus_on(Datum key) { focus_ = std::move(key); }
+
+  [[nodiscard]] const std::vector<Datum>& keys() const { return keys_; }
+  /// Often one of the last few.
+  [[nodiscard]] const Datum& key();
+  /// The one at this place of `keys`. It then counts among the last few.
+  [[nodiscard]] const Datum& key_at(std::size_t place);
+  /// The places of all keys: by ascending keys, by descending keys, or shuffled.
+  [[nodiscard]] std::vector<std::size_t> sweep();
+  [[nodiscard]] Datum value();
+  /// For a call of `verb`, by the letters of its row.
+  [[nodiscard]] Datum arguments_of(ApiVerb verb);
+  /// For an operation of the user's, by the kinds that it lists.
+  [[nodiscard]] Datum arguments_of(const Datum& kinds, const std::string& client);
+
+  /// A list of so many steps. Where a key may not repeat it can be shorter.
+  [[nodiscard]] Datum transaction(std::size_t steps);
+
+ private:
+  [[nodiscard]] Datum argument(char letter, const std::vector<Datum>& before);
+  [[nodiscard]] Datum written_value(const Datum& to);
+  [[nodiscard]] Datum large_value();
+  [[nodiscard]] Datum bound();
+  [[nodiscard]] Datum prefix();
+  [[nodiscard]] Datum range(bool has_direction, bool has_limit);
+  [[nodiscard]] std::vector<Datum> key_list();
+  [[nodiscard]] Datum step(const Datum& on, bool is_of_batch);
+
+  ShapeDraws& draws_;
+  ShapeDraws sizes_;  // a second stream, so that sizes and shapes do not change the calls
+  const Datum& contract_;
+  const Pools& pools_;
+  const bool has_delete_;
+  std::vector<Datum> keys_{};
+  std::vector<Datum> unusual_{};
+  bool repeats_values_ = false;
+  bool counts_ = false;
+  bool appends_ = false;
+  Datum focus_{};
+  std::array<std::size_t, 6> last_keys_{};  // their places, the latest first
+  std::size_t values_ = 0;
+  std::size_t large_bytes_ = 0;  // of each large value, at most
+  std::size_t large_values_left_ = 0;
+  std::map<Datum, Datum> written_{};  // the last value of each key, which a putIf may expect
+};
+
+}  // namespace causalcheck

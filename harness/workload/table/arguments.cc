@@ -1,0 +1,167 @@
+#include "harness/workload/table/arguments.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace causalcheck {
+namespace {
+
+Datum each_of(const Datum& list, const DatumEdit& edit) {
+  std::vector<Datum> items;
+  items.reserve(list.items().size());
+  for (const Datum& item : list.items()) items.push_back(edit(item));
+  return Datum::of_list(std::move(items));
+}
+
+/// What to make of the keys, values and ranges in the arguments of a call.
+struct ArgumentEdits {
+  DatumEdit key = [](const Datum& same) { return same; };
+  DatumEdit value = key;
+  DatumEdit range = key;
+
+  [[nodiscard]] Datum of_step(const Datum& step) const {
+    Datum::Members members = step.members();
+    for (auto& [name, member] : members) {
+      if (name != "op") member = (name == "key" ? key : name == "range" ? range : value)(member);
+    }
+    return step["op"] == "append" ? step.with("key", key(step["key"]))
+                                  : Datum::of_object(std::move(members));
+  }
+
+  [[nodiscard]] Datum of_argument(char letter, const Datum& given) const {
+    if (letter == 'k' || letter == 'p') return key(given);
+    if (letter == 'v' || (letter == 'e' && !given.is_null())) return value(given);
+    if (letter == 'b' || letter == 'd' || letter == 'r') return range(given);
+    if (letter == 'K') return each_of(given, key);
+    if (letter == 'B' || letter == 'T') {
+      return each_of(given, [this](const Datum& step) { return of_step(step); });
+    }
+    if (letter != 'P') return given;
+    return each_of(given, [this](const Datum& pair) {
+      return Datum::of_list({key(pair.at(0)), value(pair.at(1))});
+    });
+  }
+
+  [[nodiscard]] Invocation applied_to(Invocation call) const {
+    const std::string_view letters = row_of(call.verb).arguments;
+    if (letters.empty()) return call;
+    std::vector<Datum> arguments;
+    for (std::size_t i = 0; i < letters.size(); ++i) {
+      arguments.push_back(of_argument(letters[i], call.arguments.at(i)));
+    }
+    call.arguments = Datum::of_list(std::move(arguments));
+    return call;
+  }
+};
+
+Datum with_bounds(const Datum& range, const DatumEdit& edit) {
+  Datum::Members members = range.members();
+  for (auto& [name, member] : members) {
+    if (name != "limit" && name != "reverse") member = edit(member);
+  }
+  return Datum::of_object(std::move(members));
+}
+
+}  // namespace
+
+Invocation with_keys(Invocation call, const DatumEdit& edit) {
+  const auto of_range = [&edit](const Datum& range) { return with_bounds(range, edit); };
+  ArgumentEdits edits;
+  edits.key = edit;
+  edits.range = of_range;
+  return edits.applied_to(std::move(call));
+}
+
+Invocation with_values(Invocation call, const DatumEdit& edit) {
+  ArgumentEdits edits;
+  edits.value = edit;
+  return edits.applied_to(std::move(call));
+}
+
+Invocation with_all_keys(Invocation call, const Datum& offer, const DatumEdit& edit) {
+  if (call.verb != ApiVerb::kOperation) return with_keys(std::move(call), edit);
+  const Datum& kinds = offer["operations"][call.way];
+  std::size_t place = 0;
+  call.arguments = each_of(call.arguments, [&](const Datum& argument) {
+    return kinds.at(place++) == "key" ? edit(argument) : argument;
+  });
+  return call;
+}
+
+Invocation with_prefix(const Invocation& call, const std::string& prefix) {
+  const auto of_key = [&prefix](const Datum& key) { return Datum(prefix + key.text()); };
+  return with_closed_ranges(with_keys(call, of_key), prefix, {});
+}
+
+Invocation with_closed_ranges(const Invocation& call, const std::string& prefix,
+                              const Datum& ranges) {
+  const auto beside = [&prefix](int step) {
+    return prefix.substr(0, prefix.size() - 1) + static_cast<char>(prefix.back() + step);
+  };
+  ArgumentEdits edits;
+  edits.range = [&](Datum range) {
+    const auto close = [&](const char* name, const char* other, const std::string& bound) {
+      const bool is_open = range[name].is_null() && range[other].is_null();
+      if (is_open && (ranges.is_null() || ranges.lists(name))) range = range.with(name, bound);
+    };
+    close("gte", "gt", prefix);
+    close("gt", "gte", beside(-1));
+    close("lt", "lte", beside(1));
+    close("lte", "lt", beside(1));
+    return range;
+  };
+  return edits.applied_to(call);
+}
+
+bool lists_rows(ApiVerb verb) {
+  return verb == ApiVerb::kList || verb == ApiVerb::kScan || verb == ApiVerb::kKeys ||
+         verb == ApiVerb::kEntries || verb == ApiVerb::kKeysWith;
+}
+
+bool moves_cursor(ApiVerb verb) {
+  return verb == ApiVerb::kNext || verb == ApiVerb::kPrev || verb == ApiVerb::kSeek;
+}
+
+bool needs_clock(ApiVerb verb) {
+  return verb == ApiVerb::kPutExpiring || verb == ApiVerb::kExpire ||
+         verb == ApiVerb::kTimeToLive || verb == ApiVerb::kWait;
+}
+
+bool puts_values(ApiVerb verb) {
+  const ApiVerbRow& row = row_of(verb);
+  return row.writes && row.arguments.find_first_of("vePBT") != std::string_view::npos;
+}
+
+Datum with_texts(const Datum& datum, const std::function<std::string(const std::string&)>& edit) {
+  if (datum.is_text()) return edit(datum.text());
+  if (datum.is_list()) {
+    return each_of(datum, [&edit](const Datum& item) { return with_texts(item, edit); });
+  }
+  if (!datum.is_object()) return datum;
+  Datum::Members members = datum.members();
+  for (auto& member : members) member = {edit(member.first), with_texts(member.second, edit)};
+  return Datum::of_object(std::move(members));
+}
+
+bool has_text(const Datum& datum, const std::string& part) {
+  const auto is_in = [&part](const Datum& item) { return has_text(item, part); };
+  if (datum.is_list()) return std::ranges::any_of(datum.items(), is_in);
+  if (!datum.is_object()) return datum.text().find(part) != std::string::npos;
+  return std::ranges::any_of(datum.members(), [&is_in](const auto& member) {
+    return is_in(member.first) || is_in(member.second);
+  });
+}
+
+Datum with_replaced(const Datum& datum, const std::string& part, const std::string& other) {
+  if (part.empty() || !has_text(datum, part)) return datum;
+  return with_texts(datum, [&](std::string text) {
+    for (std::size_t at = text.find(part); at != std::string::npos;
+         at = text.find(part, at + other.size())) {
+      text.replace(at, part.size(), other);
+    }
+    return text;
+  });
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,248 @@
+#include "harness/workload/table/chain_draws.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace causalcheck {
+namespace {
+
+constexpr std::uint32_t kChainClientsMax = 6;
+constexpr std::uint32_t kPausesOfARunMs = 60;
+constexpr std::size_t kFinalKeysMax = 24;
+
+}  // namespace
+
+ChainDraws::ChainDraws(ShapeDraws& draws, ArgumentDraws& arguments, FaultDraws& faults,
+                       const ApiMenu& menu, Plan& plan, std::vector<Datum> spaces)
+    : draws_(draws),
+      arguments_(arguments),
+      faults_(faults),
+      menu_(menu),
+      plan_(plan),
+      spaces_(std::move(spaces)) {
+  for (const ScriptEntry& entry : plan.script)
+    handles_ = std::max(handles_, entry.invocation.handle);
+}
+
+bool ChainDraws::has_step(const char* op) const {
+  const Datum& steps = menu_.contract.declared["steps"];
+  return steps.is_null() || steps.lists(op);
+}
+
+bool ChainDraws::can_read(ApiVerb verb) const {
+  const ApiVerbRow& row = row_of(verb);
+  if (verb == ApiVerb::kTransact) return has_step("get");
+  if (row.arguments == "p" && menu_.contract.declared["keys"] == "number") return false;
+  return !row.writes && verb <= ApiVerb::kCursor && verb != ApiVerb::kTimeToLive;
+}
+
+bool ChainDraws::can_write(ApiVerb verb) const {
+  const ApiVerbRow& row = row_of(verb);
+  if (verb == ApiVerb::kTransact) return has_step("put");
+  if (row.arguments == "p" && menu_.contract.declared["keys"] == "number") return false;
+  if (verb == ApiVerb::kPutIf) return !menu_.contract.stores_null;
+  return row.writes && verb <= ApiVerb::kDeletePrefix && verb != ApiVerb::kExpire &&
+         verb != ApiVerb::kIncrement && verb != ApiVerb::kAppend;
+}
+
+// Beside put and get, a run has a few verbs, so that each of them is a link of many chains.
+void ChainDraws::choose_methods() {
+  const Datum& values = menu_.contract.declared["values"];
+  std::vector<Invocation> reads;
+  std::vector<Invocation> writes;
+  std::vector<Invocation> updates;
+  for (const Invocation& method : menu_.methods) {
+    if (can_read(method.verb)) reads.push_back(method);
+    if (can_write(method.verb)) writes.push_back(method);
+    if (method.verb == ApiVerb::kIncrement ||
+        (method.verb == ApiVerb::kAppend && values != "bytes" && values != "number")) {
+      updates.push_back(method);
+    }
+    const bool has_text_keys = menu_.contract.declared["keys"] != "number";
+    if (method.verb == ApiVerb::kWatch || (opens_watch(method.verb) && has_text_keys)) {
+      watches_.push_back(method);
+    }
+  }
+  reads_ = {*std::ranges::find(reads, ApiVerb::kGet, &Invocation::verb)};
+  writes_ = {*std::ranges::find(writes, ApiVerb::kPut, &Invocation::verb)};
+  for (std::uint32_t left = draws_.between(1, 3); left > 0; --left) {
+    reads_.push_back(draws_.pick(reads));
+    if (!draws_.one_in(3)) writes_.push_back(draws_.pick(writes));
+  }
+  // The total of a key is known only if one kind of update writes it.
+  const bool only_updates = !updates.empty() && draws_.one_in(4);
+  if (only_updates) {
+    writes_ = {draws_.pick(updates)};
+    std::erase_if(reads_, [](const Invocation& one) { return one.verb == ApiVerb::kKeysWith; });
+  }
+  if (only_updates || spaces_.size() > 1 || draws_.one_in(2)) watches_.clear();
+}
+
+void ChainDraws::add_chains(std::size_t length) {
+  choose_methods();
+  clients_ = std::min(plan_.clients, kChainClientsMax);
+  reconnects_ = menu_.contract.has_tokens && draws_.one_in(3);
+  if (menu_.contract.has_tokens && clients_ > 1 && draws_.one_in(3)) heir_ = --clients_;
+  // Replicas that sync on a timer need real time to pass.
+  if (draws_.one_in(4)) {
+    pause_ms_ = draws_.one_of<6>({1, 1, 2, 2, 5, 15});
+    pauses_left_ = std::min(kPausesOfARunMs / pause_ms_, 16U);
+  }
+  faults_.spread_over(length);
+  for (const std::size_t end = plan_.script.size() + length; plan_.script.size() < end;)
+    add_chain();
+}
+
+ChainDraws::Target ChainDraws::draw_target() {
+  const Datum& space = spaces_.size() == 1 ? spaces_[0] : spaces_[1 + draws_.below(2)];
+  return {space, draws_.pick(arguments_.keys())};
+}
+
+void ChainDraws::add_chain() {
+  ClientId client = draws_.below(clients_);
+  const std::uint32_t stride = draws_.one_in(2) ? 1 : clients_ - 1;
+  std::vector<Target> targets{draw_target()};
+  for (std::uint32_t left = draws_.one_of<4>({1, 1, 2, 3}); left > 0; --left) {
+    // The writer goes on by itself, or another client reads what it wrote.
+    const ClientId next = draws_.one_in(3) ? client : (client + stride) % clients_;
+    if (next != client && !watches_.empty() && draws_.one_in(2)) {
+      add(next, call_on(draws_.pick(watches_), targets.back()));
+      const Datum watch = Datum::of_number(handles_);
+      add_write(client, targets.back());
+      add_pause();
+      add(next, {.verb = ApiVerb::kNotifications, .on = watch});
+      add(next, {.verb = ApiVerb::kClose, .on = watch});
+    } else {
+      add_write(client, targets.back());
+      if (next != client) add_link(next, targets.back());
+    }
+    client = next;
+    targets.push_back(draw_target());
+  }
+  add_write(client, targets.back());
+  if (!draws_.one_in(8)) add_link(client = (client + stride) % clients_, targets.back());
+  if (heir_ && draws_.one_in(2)) {
+    add(*heir_, {ApiVerb::kReconnect, {}, Datum::of_list({client_label(client)})});
+    client = clients_++;
+    heir_.reset();
+  }
+  if (draws_.one_in(2)) std::ranges::reverse(targets);
+  for (const Target& target : targets) add_read(draws_.pick(reads_), client, target);
+}
+
+void ChainDraws::add_link(ClientId reader, const Target& target) {
+  add_pause();
+  for (std::uint32_t left = draws_.one_of<4>({1, 1, 2, 3}); left > 0; --left) {
+    add_read(draws_.pick(reads_), reader, target);
+  }
+  if (reconnects_ && draws_.one_in(3)) {
+    add(reader, {ApiVerb::kReconnect, {}, Datum::of_list({client_label(reader)})});
+  }
+}
+
+void ChainDraws::add_pause() {
+  if (pauses_left_ == 0 || draws_.one_in(3)) return;
+  --pauses_left_;
+  add(0, {ApiVerb::kWait,
+          {},
+          Datum::of_list({Datum::of_number(pause_ms_), Datum::of_boolean(false)})});
+}
+
+Invocation ChainDraws::call_on(const Invocation& method, const Target& target) {
+  Invocation call = method;
+  call.on = target.space;
+  if (row_of(call.verb).returns == 'h') call.handle = ++handles_;
+  const std::string_view letters = row_of(call.verb).arguments;
+  const bool covers_all = !row_of(call.verb).writes && (is_final_ || !draws_.one_in(3));
+  if (letters == "p" && covers_all) {
+    call.arguments = Datum::of_list({""});
+  } else if ((letters == "b" || letters == "d" || letters == "r") && covers_all) {
+    call.arguments = Datum::of_list({Datum::of_object({})});
+  } else {
+    arguments_.focus_on(target.key);
+    call.arguments = arguments_.arguments_of(call.verb);
+    arguments_.focus_on({});
+  }
+  return call;
+}
+
+/// The argument of a verb that takes a list: `key`, and sometimes another one.
+Datum ChainDraws::list_with(const Invocation& method, const Datum& key, bool writes) {
+  std::vector<Datum> items{key};
+  const Datum& other = draws_.pick(arguments_.keys());
+  if (other != key && draws_.one_in(2)) items.insert(items.begin() + draws_.below(2), other);
+  for (Datum& item : items) {
+    if (method.verb == ApiVerb::kPutMany) item = Datum::of_list({item, arguments_.value()});
+    if (method.verb != ApiVerb::kBatch && method.verb != ApiVerb::kTransact) continue;
+    item = writes ? Datum::of_object({{"key", item}, {"op", "put"}, {"value", arguments_.value()}})
+                  : Datum::of_object({{"key", item}, {"op", "get"}});
+  }
+  return Datum::of_list({Datum::of_list(std::move(items))});
+}
+
+void ChainDraws::add_write(ClientId client, const Target& target) {
+  const Invocation& method = draws_.pick(writes_);
+  Invocation call = call_on(method, target);
+  if (row_of(call.verb).reach == ApiReach::kKeys && !draws_.one_in(4)) {
+    call.arguments = list_with(method, target.key, true);
+  }
+  add(client, std::move(call));
+}
+
+void ChainDraws::add_read(const Invocation& method, ClientId client, const Target& target) {
+  Invocation call = call_on(method, target);
+  if (call.verb >= ApiVerb::kGetMany && call.verb <= ApiVerb::kTransact) {
+    call.arguments = list_with(method, target.key, false);
+  }
+  add(client, std::move(call));
+  if (row_of(method.verb).returns == 'h') add_reads_of_handle(client, target, method.verb);
+}
+
+void ChainDraws::add_reads_of_handle(ClientId client, const Target& target, ApiVerb opened_by) {
+  const Datum handle = Datum::of_number(handles_);
+  if (opened_by == ApiVerb::kIterate) {
+    for (std::size_t i = 0; i < std::min(arguments_.keys().size(), kFinalKeysMax); ++i) {
+      add(client, {.verb = ApiVerb::kNext, .on = handle});
+    }
+  } else {
+    const ApiVerb verb = opened_by == ApiVerb::kCursor ? ApiVerb::kSeek : ApiVerb::kGet;
+    add(client, {verb, {}, Datum::of_list({target.key}), handle});
+  }
+  add(client, {.verb = ApiVerb::kClose, .on = handle});
+}
+
+void ChainDraws::add_final_reads(std::uint32_t clients) {
+  is_final_ = true;
+  add(0, {ApiVerb::kSettle});
+  std::vector<Invocation> methods = menu_.methods;
+  // A store may keep a counter as a number or as its digits.
+  const bool counts = std::ranges::any_of(plan_.script, [](const ScriptEntry& entry) {
+    return entry.invocation.verb == ApiVerb::kIncrement;
+  });
+  std::erase_if(methods, [&](const Invocation& one) {
+    return !can_read(one.verb) || (counts && one.verb == ApiVerb::kKeysWith);
+  });
+  // The first way of reading may repair or report what the others would show.
+  std::rotate(methods.begin(), methods.begin() + draws_.below(methods.size()), methods.end());
+  const std::vector<Datum>& keys = arguments_.keys();
+  for (ClientId client = 0; client < std::min(clients, kChainClientsMax); ++client) {
+    for (std::size_t space = spaces_.size() == 1 ? 0 : 1; space < spaces_.size(); ++space) {
+      for (const Invocation& method : methods) {
+        const bool lists = method.verb >= ApiVerb::kList && method.verb != ApiVerb::kSnapshot &&
+                           method.verb != ApiVerb::kCursor && method.verb != ApiVerb::kKeysWith;
+        const std::size_t stride = lists ? keys.size() : 1 + keys.size() / kFinalKeysMax;
+        for (std::size_t i = 0; i < keys.size(); i += stride) {
+          add_read(method, client, {spaces_[space], keys[i]});
+        }
+      }
+    }
+  }
+}
+
+void ChainDraws::add(ClientId client, Invocation call) {
+  plan_.script.push_back(
+      {.verb = Verb::kInvoke, .client = client_label(client), .invocation = std::move(call)});
+  if (!is_final_) faults_.after_call();
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,162 @@
+#include "harness/workload/table/fault_draws.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "harness/workload/plan/long_fault.h"
+#include "harness/workload/plan/script_rules.h"
+#include "harness/workload/table/arguments.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr FaultSet kCuts{FaultKind::kCrash, FaultKind::kPowerLoss};
+constexpr FaultSet kOnlyOfWrites{FaultKind::kLateRequest, FaultKind::kDuplicate};
+constexpr std::uint32_t kDrawsOfACut = 32;
+constexpr std::size_t kKeysReadBackMax = 48;
+
+}  // namespace
+
+FaultDraws::FaultDraws(ShapeDraws& draws, const ApiMenu& menu, Plan& plan)
+    : draws_(draws), menu_(menu), plan_(plan) {
+  if (!has_long_fault(plan)) set_long_faults({}, plan);
+  const FaultSet armed = faults_of(plan.faults);
+  corrupts_ = armed.contains(FaultKind::kCorruption) && menu.offer["stretches"].is_text();
+  // The first two are behaviours of a cascade's clients.
+  FaultSet others{FaultKind::kOffline, FaultKind::kRestartClient, FaultKind::kCorruption};
+  if (!menu.contract.is_in_folder) others = others | kOnlyLongFaults;
+  if (has_long_faults()) others = others | kCuts | kinds_of_long_faults(plan);
+  for (std::uint32_t i = 0; i < armed.size(); ++i) {
+    if (!others.contains(armed.nth(i))) short_.insert(armed.nth(i));
+  }
+}
+
+bool FaultDraws::restarts_process() const {
+  return menu_.contract.is_in_folder && (corrupts_ || !(short_ & kFaultsOfFolder).empty());
+}
+
+void FaultDraws::spread_over(std::size_t calls) {
+  calls_per_fault_ = static_cast<std::uint32_t>(1 + calls / draws_.one_of<3>({1, 2, 5}));
+  // A fault of a request costs little, unlike a restart.
+  if ((short_ & kFaultsOfFolder).empty()) {
+    calls_per_fault_ = std::max(4U, calls_per_fault_ / (2 + short_.size() / 2));
+  }
+}
+
+void FaultDraws::after_call() {
+  if (short_.empty() || !draws_.one_in(calls_per_fault_)) return;
+  const ScriptEntry& last = plan_.script.back();
+  if (!last.faults.empty()) return;
+  const ApiVerb verb = last.invocation.verb;
+  const FaultKind kind = short_.nth(draws_.below(short_.size()));
+  const bool is_upkeep = verb == ApiVerb::kMaintain || verb == ApiVerb::kSync;
+  const bool reaches_store = row_of(verb).reach != ApiReach::kNothing || is_upkeep;
+  if (!reaches_store && !kFaultsOfFolder.contains(kind)) return;
+  if (kOnlyOfWrites.contains(kind) && !last.writes()) return;
+  // A commit that never arrives would leave its transaction open.
+  const bool is_of_disk = kFaultsOfFolder.contains(kind) && menu_.contract.is_in_folder;
+  if (verb == ApiVerb::kCommit && !is_of_disk && kind != FaultKind::kDropAnswer) return;
+  has_late_request_ = has_late_request_ || kOnlyOfWrites.contains(kind);
+  bool is_alone = kFaultsOfFolder.contains(kind) && !last.writes() && !is_upkeep;
+  // Only a call that is not yet synced can be torn.
+  const bool may_tear =
+      last.writes() && menu_.contract.is_atomic(verb) && row_of(verb).reach == ApiReach::kKeys;
+  if (kFaultsOfFolder.contains(kind) && menu_.contract.needs_sync && !may_tear &&
+      draws_.one_in(2)) {
+    add_sync();
+    is_alone = kCuts.contains(kind) && draws_.one_in(2);
+  }
+  add(kind, is_alone);
+  if (kFaultsOfFolder.contains(kind)) read_back();
+}
+
+void FaultDraws::after_transaction(std::size_t first) {
+  const FaultSet kinds = short_ & kFaultsOfFolder;
+  const std::size_t calls = plan_.script.size() - first;
+  if (kinds.empty() || !menu_.contract.is_in_folder || draws_.below(calls_per_fault_) >= calls) {
+    return;
+  }
+  const std::size_t place = first + (draws_.one_in(2) ? calls - 1 : draws_.below(calls));
+  add_to(plan_.script[place], kinds.nth(draws_.below(kinds.size())));
+  read_back();
+}
+
+void FaultDraws::add_sync() {
+  std::vector<Invocation> ways = menu_.methods;
+  std::erase_if(ways, [](const Invocation& method) { return method.verb != ApiVerb::kSync; });
+  if (ways.empty() || plan_.script.empty()) return;
+  ScriptEntry sync{.verb = Verb::kInvoke, .invocation = draws_.pick(ways)};
+  sync.client = plan_.script.back().client;
+  plan_.script.push_back(std::move(sync));
+}
+
+void FaultDraws::add_last_cut() {
+  const FaultSet cuts = short_ & kCuts;
+  if (cuts.empty()) return;
+  if (menu_.contract.needs_sync && draws_.one_in(2)) add_sync();
+  add(cuts.nth(cuts.size() - 1), true);
+  read_back();
+}
+
+bool FaultDraws::add_corruption() {
+  if (corrupts_ && menu_.contract.needs_sync) add_sync();
+  if (corrupts_) add(FaultKind::kCorruption, true);
+  return corrupts_;
+}
+
+void FaultDraws::add(FaultKind kind, bool is_alone) {
+  if (is_alone) plan_.script.push_back({.kind = ScriptEntry::Kind::kFault});
+  add_to(plan_.script.back(), kind);
+}
+
+void FaultDraws::add_to(ScriptEntry& entry, FaultKind kind) {
+  entry.faults.push_back({kind, draws_.between(0, 255)});
+  if (!kFaultsOfFolder.contains(kind) || !menu_.contract.is_in_folder) return;
+  for (std::uint32_t i = 0; i < kDrawsOfACut; ++i) entry.draws.push_back(draws_.below(1U << 20U));
+}
+
+// A later write would hide what the recovery has lost. The latest writes are most at risk.
+void FaultDraws::read_back() {
+  const auto get = std::ranges::find(menu_.methods, ApiVerb::kGet, &Invocation::verb);
+  if (get == menu_.methods.end()) return;
+  std::set<std::pair<Datum, Datum>> keys;
+  for (std::size_t i = plan_.script.size(); i-- > read_back_ && keys.size() < kKeysReadBackMax;) {
+    const Invocation& call = plan_.script[i].invocation;
+    if (!row_of(call.verb).writes || call.verb > ApiVerb::kTransact) continue;
+    if (std::ranges::count(menu_.pools.rejected_puts, call.arguments) > 0) continue;
+    const Datum space = call.on.is_text() ? call.on : Datum();
+    static_cast<void>(
+        with_keys(call, [&](const Datum& key) { return keys.emplace(space, key).first->second; }));
+  }
+  for (const auto& [space, key] : keys) {
+    plan_.script.push_back(
+        {.verb = Verb::kInvoke, .invocation = {get->verb, get->way, Datum::of_list({key}), space}});
+  }
+  read_back_ = plan_.script.size();
+}
+
+void FaultDraws::finish() {
+  if (has_long_faults()) pace();
+  plan_.faults = names_of(faults_in(plan_.script) | kinds_of_long_faults(plan_));
+}
+
+// A quarter of each fault's calls race with its start, and the rest lasts until the recovery ends.
+void FaultDraws::pace() {
+  const std::vector<LongFault> faults = long_faults_of(plan_);
+  const std::size_t calls = settle_in(plan_.script);
+  const std::size_t first = calls / (2 * faults.size() + 1);
+  const std::size_t share = 1 + (calls - first) / faults.size();
+  for (std::size_t i = first; i < calls; ++i) {
+    ScriptEntry& entry = plan_.script[i];
+    entry.due_fault = static_cast<std::uint32_t>((i - first) / share);
+    const LongFault& fault = faults[entry.due_fault];
+    const std::size_t place = (i - first) % share;
+    const std::size_t span = std::min(fault.length_ms + fault.recovery_ms, kLongFaultMaxMs);
+    entry.due_ms =
+        place < share / 4 ? 1 : static_cast<std::uint32_t>(2 + span * (place - share / 4) / share);
+  }
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "harness/support/result.h"
+#include "harness/workload/table/store_access.h"
+
+// Finds the data in a store that no call of this run has written, and keeps it out of results.
+
+namespace causalcheck {
+
+/// Makes calls exactly as given; otherwise as OffersApi::make_calls.
+using SendCalls = std::function<Result<std::size_t>(std::span<ApiCall>)>;
+
+/// Makes `invocations` one after another. Errors: those of `send`, or of a call that failed.
+[[nodiscard]] Result<std::vector<ApiCall>> send_all(const std::vector<Invocation>& invocations,
+                                                    const SendCalls& send,
+                                                    std::uint32_t client = 0);
+
+/// What a new store has shown.
+struct ForeignData {
+  std::string sign{};       // that it is not empty, without quoting its data; empty if none
+  bool is_certain = false;  // false if only a count shows it, and a listing contradicts that
+  bool is_large = false;
+};
+
+/// Reads the counts and listings of a new store, in each of `spaces`. Where it has no listing, it
+/// gets `keys`. Errors: as of `send_all`.
+[[nodiscard]] Result<ForeignData> look_for_data(const StoreAccess& store,
+                                                const std::vector<Datum>& spaces,
+                                                const std::vector<Datum>& keys,
+                                                const SendCalls& send);
+
+/// Takes the rows without `prefix` out of the result of `call`. True if there were any. If the rest
+/// cannot be checked, the call becomes skipped.
+bool drop_foreign_rows(ApiCall& call, const std::string& prefix);
+
+}  // namespace causalcheck

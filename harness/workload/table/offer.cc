@@ -1,0 +1,188 @@
+#include "harness/workload/table/offer.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <string>
+#include <string_view>
+
+#include "checker/consistency.h"
+#include "harness/support/text/nearest_word.h"
+#include "harness/support/text/words.h"
+#include "harness/workload/table/pools.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr std::size_t kMethodsMax = 256;
+
+/// A field of a contract, and the values that it takes.
+struct ContractField {
+  std::string_view name{};
+  bool takes_boolean = false;
+  bool takes_number = false;
+  std::vector<std::string> words{};     // one of which it may be
+  std::vector<std::string> elements{};  // of which it may be a list
+  bool takes_names = false;             // a list of any texts
+};
+
+std::vector<std::string> verb_names() {
+  std::vector<std::string> names;
+  for (std::size_t i = 0; i < static_cast<std::size_t>(ApiVerb::kNext); ++i) {
+    names.emplace_back(kApiVerbs[i].name);
+  }
+  return names;
+}
+
+std::vector<ContractField> contract_fields() {
+  std::vector<std::string> families;
+  for (const KeyFamily& family : key_families()) families.push_back(family.name);
+  return {
+      {"keys", false, false, {"number"}, families},
+      {"values", false, false, {"text", "json", "bytes", "number"}},
+      {"consistency", false, false, {kConsistencyNames.begin(), kConsistencyNames.end()}},
+      {"scope", false, false, {"key", "namespace", "all"}},
+      {"stores_null", true},
+      {"sorted", true},
+      {"ranges", false, false, {}, {"gt", "gte", "lt", "lte", "reverse", "limit"}},
+      {"steps", false, false, {}, {"get", "put", "delete", "append", "scan"}},
+      {"cursors", false, false, {"weak", "snapshot", "live"}},
+      {"atomic", true, false, {}, verb_names()},
+      {"persistent", true},
+      {"durability", false, false, {"write", "sync"}},
+      {"isolated", true},
+      {"evicts", true},
+      {"capacity", false, true},
+      {"eviction", false, false, {"lru", "fifo"}},
+      {"ttl_ms", false, true},
+      {"exact_expiry", true, false, {}, verb_names()},
+      {"updates_keep_ttl", true},
+      {"queue", false, false, {"fifo", "any"}},
+      {"duplicates", true},
+      {"redelivery_ms", false, true},
+      {"lag_ms", false, true},
+      {"untested", false, false, {}, {}, true},
+      {"watch",
+       false,
+       false,
+       {},
+       {"ordered", "ordered-by-key", "unique", "complete", "latest", "stops", "atomic", "resumable",
+        "readable"}},
+  };
+}
+
+bool is_among(const Datum& word, const std::vector<std::string>& words) {
+  return word.is_text() && std::ranges::count(words, word.text()) > 0;
+}
+
+Attempt<void> validate_field(const ContractField& field, const Datum& value) {
+  const auto is_element = [&](const Datum& item) { return is_among(item, field.elements); };
+  if (value.is_null() || (value.is_boolean() && field.takes_boolean) ||
+      (value.is_number() && value.number() >= 0 && field.takes_number) ||
+      is_among(value, field.words) ||
+      (value.is_list() && field.takes_names &&
+       std::ranges::all_of(value.items(), &Datum::is_text)) ||
+      (value.is_list() && !field.elements.empty() &&
+       std::ranges::all_of(value.items(), is_element))) {
+    return {};
+  }
+  std::vector<std::string> forms = field.words;
+  if (field.takes_boolean) forms.emplace_back("true or false");
+  if (field.takes_number) forms.emplace_back("a number from 0 on");
+  if (field.takes_names) forms.emplace_back("a list of names");
+  if (!field.elements.empty()) forms.push_back("a list of " + listed(field.elements));
+  return Refusal::because(fmt::format("the contract's {} is {}; it takes {}", field.name,
+                                      brief_text(value), listed(forms)));
+}
+
+Attempt<void> validate_contract(const Datum& contract) {
+  static const std::vector<ContractField> kFields = contract_fields();
+  for (const auto& [name, value] : contract.members()) {
+    const auto field = std::ranges::find(kFields, name, &ContractField::name);
+    if (field != kFields.end()) {
+      if (const Attempt<void> valid = validate_field(*field, value); !valid) return valid;
+      continue;
+    }
+    std::vector<std::string> names;
+    for (const ContractField& known : kFields) names.emplace_back(known.name);
+    return Refusal::because(fmt::format("a contract has no field {}; it has {}{}", brief_text(name),
+                                        listed(names), did_you_mean(name, names, '"')));
+  }
+  return {};
+}
+
+bool is_argument_kind(const Datum& kind) {
+  if (kind.is_list()) return !kind.items().empty();
+  if (!kind.is_object()) return is_among(kind, {"key", "value", "client"});
+  constexpr double kSpanMax = 1e9;
+  const double span = kind["max"].number() - kind["min"].number();
+  return kind["min"].is_number() && kind["max"].is_number() && span >= 0 && span <= kSpanMax;
+}
+
+}  // namespace
+
+Attempt<void> validate_offer(const Datum& offer) {
+  if (!offer["verbs"].is_list()) return Refusal::because(R"("api" needs a list of "verbs")");
+  for (const Datum& method : offer["verbs"].items()) {
+    const std::optional<Invocation> known = invocation_of(method.text());
+    if (known && known->verb < ApiVerb::kNext) continue;
+    const std::string name = method.text().substr(0, method.text().find('.'));
+    return Refusal::because(fmt::format(
+        "there is no verb {}; list a call of your own under operations. The verbs are {}{}",
+        brief_text(name), listed(verb_names()), did_you_mean(name, verb_names(), '"')));
+  }
+  for (const auto& [name, kinds] : offer["operations"].members()) {
+    if (!name.empty() && kinds.is_list() && std::ranges::all_of(kinds.items(), is_argument_kind)) {
+      continue;
+    }
+    return Refusal::because(fmt::format(
+        R"(the args of the operation {} are {}; each is "key", "value", "client", a list of )"
+        "choices, or {{min, max}}",
+        brief_text(name), brief_text(kinds)));
+  }
+  for (const auto& [name, choices] : offer["options"].members()) {
+    if (choices.items().empty()) {
+      return Refusal::because("the option " + brief_text(name) + " needs a list of choices");
+    }
+  }
+  const std::vector<Invocation> methods = methods_in(offer);
+  const auto has = [&](ApiVerb verb) {
+    return std::ranges::count(methods, verb, &Invocation::verb) > 0;
+  };
+  if (methods.size() > kMethodsMax) {
+    return Refusal::because(fmt::format("a store offers at most {} methods", kMethodsMax));
+  }
+  const bool is_map = has(ApiVerb::kPut) && has(ApiVerb::kGet);
+  const bool is_queue = has(ApiVerb::kEnqueue) && has(ApiVerb::kDequeue);
+  if (!is_map && !is_queue && !has(ApiVerb::kOperation)) {
+    return Refusal::because("a store needs put and get, enqueue and dequeue, or operations");
+  }
+  if (offer["contract"]["durability"] == "sync" && !has(ApiVerb::kSync)) {
+    return Refusal::because(R"(the contract's durability is "sync", so the table needs sync)");
+  }
+  return validate_contract(offer["contract"]);
+}
+
+std::vector<Invocation> methods_in(const Datum& offer) {
+  std::vector<Invocation> methods;
+  for (const Datum& method : offer["verbs"].items()) {
+    if (std::optional<Invocation> known = invocation_of(method.text())) {
+      methods.push_back(*std::move(known));
+    }
+  }
+  for (const auto& [name, kinds] : offer["operations"].members()) {
+    methods.push_back({ApiVerb::kOperation, name});
+  }
+  return methods;
+}
+
+Datum chosen_options(const Datum& offer, const std::map<std::string, std::uint32_t>& choices) {
+  Datum::Members chosen;
+  for (const auto& [name, choice] : choices) {
+    chosen.emplace_back(name, offer["options"][name].at(choice));
+  }
+  return Datum::of_object(std::move(chosen));
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,24 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "checker/invocation.h"
+#include "harness/support/refusal.h"
+
+namespace causalcheck {
+
+/// Checks what an adapter says of its store's API. Errors: a verb, a field of the contract or an
+/// argument of an operation that does not exist or has the wrong type, and what was likely meant.
+[[nodiscard]] Attempt<void> validate_offer(const Datum& offer);
+
+/// The verbs of a valid offer, one for each way, and the user's operations. Without arguments.
+[[nodiscard]] std::vector<Invocation> methods_in(const Datum& offer);
+
+/// An object with the values that `choices` pick among the options of `offer`.
+[[nodiscard]] Datum chosen_options(const Datum& offer,
+                                   const std::map<std::string, std::uint32_t>& choices);
+
+}  // namespace causalcheck

@@ -1,0 +1,58 @@
+#include "harness/workload/table/run_kinds.h"
+
+#include <array>
+
+namespace causalcheck {
+namespace {
+
+/// One in so many seeds of a table stays a cascade.
+std::uint64_t seeds_per_cascade(const Plan& plan, const ApiMenu& menu) {
+  const FaultSet armed = faults_of(plan.faults);
+  // Only cascades have these two, and compare the nodes after a long fault.
+  const FaultSet of_clients = armed & FaultSet{FaultKind::kOffline, FaultKind::kRestartClient};
+  if (plan.long_fault || !of_clients.empty()) return 2;
+  // A cascade takes as long as many scripts. It pays where calls race or go to replicas.
+  if (!armed.empty()) return 4;
+  const std::uint64_t seeds = menu.offer["connects"].is_true() ? 4
+                              : is_synchronous(menu.offer)     ? 256
+                                                               : 16;
+  // A run of transactions is ten times as short as other scripts.
+  return menu.contract.is_serializable ? 16 * seeds : seeds;
+}
+
+}  // namespace
+
+KindOfRun kind_of_run(const PlanOptions& options, const Plan& plan, const StoreTraits& store) {
+  // Seeds are dealt out in turn and not drawn, so that a short campaign has every kind.
+  struct Share {
+    KindOfRun kind{};
+    std::uint64_t one_in = 1;
+    std::uint64_t first_seed = 0;
+    bool applies = false;
+  };
+  const Variety variety = options.variety.value_or(Variety{});
+  const FaultSet faults = faults_of(options.faults);
+  const bool on_disk =
+      store.is_in_folder && variety.keys && !options.workload && options.clients > 1;
+  const bool is_plain_on_disk = on_disk && store.takes_strings;
+  const std::array<Share, 4> shares{{
+      {KindOfRun::kCrashImages, 4, 4, on_disk && !(faults & kWithImages).empty()},
+      {KindOfRun::kIoErrors, 4, 3, is_plain_on_disk && faults.contains(FaultKind::kIoError)},
+      {KindOfRun::kAging, 16, 6, is_plain_on_disk && variety.events},
+      {KindOfRun::kCascade, store.table == nullptr ? 1 : seeds_per_cascade(plan, *store.table), 2,
+       store.takes_strings},
+  }};
+  for (const Share& share : shares) {
+    if (share.applies && plan.seed % share.one_in == share.first_seed % share.one_in) {
+      return share.kind;
+    }
+  }
+  return KindOfRun::kScript;
+}
+
+bool is_synchronous(const Datum& offer) {
+  return !offer["connects"].is_true() &&
+         (offer["synchronous"].is_true() || !offer["overlaps"].is_true());
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,35 @@
+#pragma once
+
+#include <cstdint>
+
+#include "harness/workload/plan/plan.h"
+#include "harness/workload/table/api_menu.h"
+
+namespace causalcheck {
+
+inline constexpr FaultSet kWithImages{FaultKind::kCrash, FaultKind::kPowerLoss,
+                                      FaultKind::kCorruption};
+
+enum class KindOfRun : std::uint8_t {
+  kCrashImages,  // a short script; then the store opens each folder that a fault could have left
+  kIoErrors,     // a short script with an I/O error at every third write
+  kAging,        // hundreds or thousands of keys
+  kCascade,
+  kScript,  // of a table's verbs
+};
+
+/// What decides which kinds of run a store can have.
+struct StoreTraits {
+  bool is_in_folder = false;
+  bool takes_strings = true;       // it has put and get of strings
+  const ApiMenu* table = nullptr;  // with default options
+};
+
+/// Chooses the kind of run for `plan`, as draw_plan made it.
+[[nodiscard]] KindOfRun kind_of_run(const PlanOptions& options, const Plan& plan,
+                                    const StoreTraits& store);
+
+/// Whether few of a table's calls can overlap in its store.
+[[nodiscard]] bool is_synchronous(const Datum& offer);
+
+}  // namespace causalcheck
