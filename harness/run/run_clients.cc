@@ -12,7 +12,10 @@
 namespace causalcheck {
 
 std::optional<std::string> Runner::Parts::drive_script(const Plan& plan) {
-  if (has_lost_stretch_ || simulation_ != nullptr ||
+  // One client that fills a store would take seconds in lock step, and race with nobody.
+  constexpr std::size_t kCallsOfAFill = 4000;
+  const bool is_fill = plan.clients == 1 && plan.script.size() > kCallsOfAFill;
+  if (has_lost_stretch_ || (simulation_ != nullptr && !is_fill) ||
       !can_go_in_stretches(plan, api_->api_offer())) {
     return drive_clients(plan, nullptr);
   }
