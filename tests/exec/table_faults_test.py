@@ -44,11 +44,49 @@ def make(env):
 serve(make, disposable=True, nodes=["n1", "n2"], failover_ms=40)
 """
 
+# A map on two nodes, whose follower is one record behind. With "torn", each pair of a batch is a record, and the last one is not awaited.
+FAILOVER = """
+import sys
+from causalcheck.api import serve
+def make(env):
+    log, unsent = [], [0]
+    def put_many(pairs):
+        log.extend(pairs)
+        unsent[0] = sys.argv[1] == "torn" and len(pairs) > 1
+    def crash(node):
+        if unsent[0]: log.pop()
+        unsent[0] = False
+    return {"put": lambda key, value: put_many([(key, value)]), "get": lambda key: dict(log).get(key), "put_many": put_many,
+            "crash": crash, "restart": lambda node: None, "find_leader": lambda: "n1",
+            "contract": {"values": "number", "atomic": True, "evicts": False}}
+serve(make, disposable=True, nodes=["n1", "n2"], failover_ms=40)
+"""
+
+# A transfer between two balances. With "torn", it saves one after the other.
+TRANSFER = """
+import os, sys
+from causalcheck.api import serve
+def make(env):
+    path = env.folder + "/balances"
+    def load(): return [int(word) for word in open(path).read().split()] if os.path.exists(path) else [0, 0]
+    def save(one, other):
+        with open(path + "~", "w") as file: file.write(f"{one} {other}")
+        os.rename(path + "~", path)
+    def transfer():
+        one, other = load()
+        if sys.argv[1] == "torn": save(one - 1, other)
+        save(one - 1, other + 1)
+    return {"model": list, "operations": {"transfer": {"args": [], "run": transfer, "model": lambda done: done.append(1)},
+                                          "balances": {"args": [], "run": load, "model": lambda done: [-len(done), len(done)]}}}
+serve(make, folder=True)
+"""
+
 
 class Combinations(ProgramTest):
     def fuzz(self, source, bug, flags, code):
         self.write("store.py", source)
-        return self.sh(f"causalcheck fuzz 'exec:python3 store.py {bug}' {FIXED} {flags}", code, PYTHONPATH=f"{SOURCE}/libraries/python")
+        fixed = FIXED.replace("--seed 1", "") if "--seed" in flags else FIXED
+        return self.sh(f"causalcheck fuzz 'exec:python3 store.py {bug}' {fixed} {flags}", code, PYTHONPATH=f"{SOURCE}/libraries/python")
 
     def test_a_listing_that_skips_the_checksum_shows_only_after_corruption(self):
         self.fuzz(FILE, "unverified", "--runs 10", 0)
@@ -59,6 +97,18 @@ class Combinations(ProgramTest):
         self.fuzz(FILE, "torn", "--runs 10", 0)
         self.fuzz(FILE, "none", "--faults crash --runs 8", 0)
         self.assertIn("putMany(", self.fuzz(FILE, "torn", "--faults crash --events 20 --runs 300", 1))
+
+    def test_crash_images_show_a_torn_verb_or_operation(self):
+        for source, call in (FILE, "putMany("), (TRANSFER, "transfer("):
+            with self.subTest(call):
+                images = "--faults crash --seed 8 --events 60"  # every fourth seed reads images
+                self.assertRegex(self.fuzz(source, "none", f"{images} --runs 3", 0), "folders opened +[1-9]")
+                self.assertIn(call, self.fuzz(source, "torn", f"{images} --runs 1", 1))
+
+    def test_a_bulk_write_is_torn_only_by_a_failover(self):
+        self.fuzz(FAILOVER, "torn", "--runs 10", 0)
+        self.fuzz(FAILOVER, "none", "--faults crash --long-faults all --runs 6", 0)
+        self.assertIn("putMany(", self.fuzz(FAILOVER, "torn", "--faults crash --long-faults all --runs 300", 1))
 
     def test_a_queue_loses_a_message_only_in_a_failover(self):
         self.fuzz(QUEUE, "async", "--runs 10", 0)

@@ -27,11 +27,11 @@ PROGRAMS = {"node": ["node", str(HERE / "store.js")], "python": ["python3", str(
 TOOLS = {"go": "go", "rust": "cargo"}  # these stores are built by the test
 VERBS, *FAULTS = subprocess.check_output(PROGRAMS["c++"], text=True).splitlines()
 ROWS = [*VERBS.split(), "option", "way", "namespace"]
-HOSTS = ("table", "concurrent", "connect", "shared", "folder", "cluster", "plain", "simulate")
+HOSTS = ("table", "concurrent", "connect", "shared", "folder", "cluster", "lock-step", "plain", "simulate")
 SCHEDULERS = {"every-interleaving": "--every-interleaving --program=wr,r", "turns": "--env CAUSALCHECK_THREADS=turns"}
 COLUMNS = [*(f"{host}/none" for host in HOSTS), *FAULTS, "table/heavy", "connect/light", "cluster/crash", "folder/turns",
-           "folder/every-interleaving", "simulate/every-interleaving"]
-NOT_IN_CPP = ("connect", "cluster", "plain", "simulate")
+           "lock-step/light", "folder/every-interleaving", "simulate/every-interleaving"]
+NOT_IN_CPP = ("connect", "cluster", "lock-step", "plain", "simulate")
 
 QUEUE = ["enqueue", "dequeue", "ack", "nack", "length"]
 # What a store offers for a row, if that is not the row alone; and how a summary may name it.
@@ -107,7 +107,7 @@ class Matrix(ProgramTest):
             return f"CAUSALCHECK_RUNS={runs} CAUSALCHECK_FAULTS={fault} {program}"
         if cell.language == "c++" and fault != "turns":
             program = f"CAUSALCHECK_THREADS=plain {program}"
-        if cell.language == "node" and host == "simulate":
+        if cell.language == "node" and host in ("lock-step", "simulate"):
             self.needs(os.path.exists(self.env["NODE_PATH"]), "@sinonjs/fake-timers")
         backend, flags = shlex.quote(f"exec:{program}"), SCHEDULERS.get(fault, f"--faults {fault}")
         if host == "cluster":

@@ -145,4 +145,5 @@ function make(environment) {
 
 if (host === 'plain') require('../../libraries/node').serve(() => make());
 else if (host === 'simulate') require('../../libraries/node/simulation').simulate(() => make());
-else require('../../libraries/node/api').serve(make, {clock: true, folder: host === 'folder', disposable: host !== 'shared'});
+else require('../../libraries/node/api').serve(make, {clock: host !== 'lock-step', simulate: host === 'lock-step',
+                                                     folder: host === 'folder', disposable: host !== 'shared'});

@@ -209,4 +209,5 @@ elif HOST == "simulate":
     simulate(lambda: types.SimpleNamespace(**make()))
 else:
     from causalcheck import api
-    api.serve(make, clock=True, threads=HOST == "concurrent", folder=HOST == "folder", disposable=HOST != "shared")
+    api.serve(make, clock=HOST != "lock-step", simulate=HOST == "lock-step", threads=HOST == "concurrent",
+              folder=HOST == "folder", disposable=HOST != "shared")
