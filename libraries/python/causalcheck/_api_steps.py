@@ -5,10 +5,11 @@ from __future__ import annotations
 import functools
 import gc
 import json
+import time
 from collections.abc import Generator
 from typing import TYPE_CHECKING
 
-from . import _Json
+from . import _api_store, _api_watch, _Json
 from ._steps import Runs, _TurnCaller, faults
 
 if TYPE_CHECKING:
@@ -22,6 +23,9 @@ class TableRuns(Runs):
         self.channel = table.answers  # the adapter has taken standard output
         self.output = self.channel.fileno()
         table.call = _TurnCaller(None, False)
+        # The table's own waits and timestamps follow the virtual clock too.
+        _api_store.real_time, _api_store.real_sleep = time.time, time.sleep
+        _api_watch._real_monotonic, _api_watch._real_sleep = time.monotonic, time.sleep
 
     def answer_plainly(self, request: _Json) -> Generator[None, None, None]:
         made = yield from self.freely(self.loop.in_worker(functools.partial(self.table.perform, request, "")))
