@@ -1,5 +1,6 @@
 """Tables of replicated stores: each level holds for its own store and breaks at the next, and each verb is a link of causal chains."""
 
+import html
 import json
 
 from tests.program import FIND_ONLY, SOURCE, UNTIMED, ProgramTest
@@ -147,7 +148,8 @@ class Chains(ProgramTest):
         lines += [{"client": client, "op": op, "topic": key, "msg": value, "outcome": "ok", "start": 2 * i + 1, "end": 2 * i + 2}
                   for i, (client, op, key, value) in enumerate(calls)]
         self.write("history.jsonl", "\n".join(map(json.dumps, lines)))
-        self.assertRegex(self.sh("causalcheck explain history.jsonl", 1),
+        self.sh("causalcheck report history.jsonl -o page.html", 1)
+        self.assertRegex(html.unescape(self.read("page.html")),
                          r'cause: A.s put."x".*\n  P2.*B sees.*\n  P1.*put."y".*\n  P2.*C sees.*\n  P1.*get."x".*\n  P3')
 
     def test_a_bulk_write_has_to_reach_the_other_clients(self):

@@ -10,7 +10,7 @@ from urllib.parse import quote
 from tests.program import SOURCE, free_port
 from tests.simulation.simulation_case import SimulationCase
 
-NPM = SOURCE / "adapters" / "servers" / "npm"
+NPM = SOURCE / "adapters/support/servers/npm"
 ONE, TWO = '"f97c5d29941bfb1b2fdab0874906ab82"', '"b8a9f715dbb64fd5c56e7783c6820a61"'  # MD5 of "one" and "two"
 
 # Method, path, headers, body. TOKEN stands for the last continuation token, UPLOAD for the id of the last upload, and
