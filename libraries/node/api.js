@@ -118,7 +118,7 @@ class ApiAdapter {
     const environment = {
       name: `causalcheck${place ? '' : crypto.randomUUID().replaceAll('-', '')}`,
       now: clock.now,
-      /** @type {import('./api').Environment['gated']} */
+      /** @type {(object: any, methods: any) => any} */
       gated: (object, methods) => (this.isSimulated ? require('./simulation.js').gated(object, methods) : object),
       get folder() {
         const parent = (!adapter.isInFolder && process.env.CAUSALCHECK_FOLDER) || os.tmpdir();
