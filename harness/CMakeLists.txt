@@ -47,6 +47,7 @@ causalcheck_add_library(
     key_value_store.h
     key_value_transactions.h
     object_store.h
+    store_upkeep.h
     transactions.h
 
     campaign/artifacts.cc campaign/artifacts.h
@@ -290,7 +291,6 @@ causalcheck_add_library(
     store/settings.cc store/settings.h
     store/simulated.h
     store/speaks_exec.h
-    store/store_upkeep.h
     store/takes_turns.h
     store/value_shape.h
     store/verb.h

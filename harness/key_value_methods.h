@@ -10,7 +10,7 @@
 
 #include "harness/backend.h"
 #include "harness/store/optional_methods.h"
-#include "harness/store/store_upkeep.h"
+#include "harness/store_upkeep.h"
 
 namespace causalcheck {
 

@@ -56,7 +56,7 @@ inline constexpr std::string_view kCppKeysHeader = R"(#pragma once
 ///   causalcheck::ComparesAndSets  compare-and-set         harness/key_value_store.h
 ///   causalcheck::GetsMany         reads of several keys   harness/key_value_store.h
 ///   causalcheck::ListsKeys        a listing or iterator   harness/key_value_methods.h
-///   causalcheck::Maintains        compaction              harness/store/store_upkeep.h
+///   causalcheck::Maintains        compaction              harness/store_upkeep.h
 ///   causalcheck::TransactsKeys    transactions            harness/key_value_transactions.h
 class @Name@ final : public causalcheck::KeyValueStore {
  public:

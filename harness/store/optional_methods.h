@@ -29,7 +29,7 @@ struct Notified {
 };
 
 /// Optional power of a Session. Only those in `methods` are called. A KeyValueStore offers them
-/// through harness/key_value_methods.h and harness/store/store_upkeep.h instead.
+/// through harness/key_value_methods.h and harness/store_upkeep.h instead.
 class OptionalMethods {
  public:
   virtual ~OptionalMethods() = default;

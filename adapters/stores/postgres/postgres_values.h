@@ -11,7 +11,7 @@
 #include "harness/backend.h"
 #include "harness/key_value_store.h"
 #include "harness/key_value_transactions.h"
-#include "harness/store/store_upkeep.h"
+#include "harness/store_upkeep.h"
 
 namespace causalcheck {
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "checker/visible.h"
-#include "harness/store/store_upkeep.h"
+#include "harness/store_upkeep.h"
 #include "harness/support/secrets.h"
 
 namespace causalcheck {
