@@ -109,6 +109,12 @@ void apply_known_causes(CampaignOptions options, const CorpusEntry& entry, TestO
   const bool broke = report.verdict == Verdict::kBreaks;
   accept_known(options.known, report);
   if (report.verdict == Verdict::kBreaks) {
+    // The replay has shown the fingerprint of the kind, which would accept other causes too.
+    for (const Violation* const one : all_violations(report)) {
+      const std::string kind = kind_fingerprint(*one);
+      const std::size_t at = outcome.message.rfind(kind);
+      if (at != std::string::npos) outcome.message.replace(at, kind.size(), fingerprint(*one));
+    }
     const auto say = [&worker](const Violation& one) { return worker.describe(one).sentence; };
     outcome.message += fmt::format("To accept it, add to {}:\n{}", options.known_file,
                                    lines_to_accept(report, say));

@@ -139,7 +139,7 @@ class Habits(LibraryTest):
     def test_a_saved_failure_can_be_accepted_as_known(self) -> None:
         self.write("known.txt", "")
         self.env |= {"BUG": "has", "OPTIONS": '{"known": "known.txt", "seed": 1, "runs": 60}'}
-        new, saved = (re.findall(r"add to known.txt:\s+(\w+)", self.sh("node map.test.js", 1))[0] for _ in range(2))
+        new, saved = (re.findall(r"(?s)fingerprint (\w+).*add to known.txt:\s+\1", self.sh("node map.test.js", 1))[0] for _ in range(2))
         self.assertEqual(new, saved)
         self.write("known.txt", f"{saved} 2999-01-01 has is wrong\n")
         self.assertIn("it is a known failure", self.sh("node map.test.js"))
