@@ -97,8 +97,10 @@ void excuse_store(const std::string& why, const History& history, RunResult& res
     judgement = {.why = why, .claimed = judgement.claimed, .undecided = true};
   }
   if (first_broken(report) != nullptr) return;
+  // The run may lack a verdict for another reason too.
+  const bool has_reason = report.verdict == Verdict::kUnknown && report.cut_off;
   report.verdict = Verdict::kUnknown;
-  cut_off_by(why, report);
+  cut_off_by(has_reason ? report.why + "; also, " + why : why, report);
 }
 
 std::string advice_on_values(const Recorder& recorder) {
