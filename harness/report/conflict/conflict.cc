@@ -45,7 +45,7 @@ ConflictRow::Kind kind_of(const Operation& o) {
 }
 
 /// " (fault: drop-answer)": what was at work at the operation; empty when nothing was.
-std::string faults_of(OperationIndex index, const History& history) {
+std::string faults_during(OperationIndex index, const History& history) {
   std::set<std::string> kinds;
   for (const FaultWindow& fault : history.faults) {
     if (!struck_by(fault, {index}, history).empty()) kinds.insert(fault.kind);
@@ -64,7 +64,7 @@ ConflictRow row_of(OperationIndex index, const History& history, const Timeline&
     row.symbol = to_string(timeline.events[event].at, history);
     row.step = std::to_string(timeline.events[event].at.step);
   }
-  row.text = visible(row_text(o, history) + faults_of(index, history));
+  row.text = visible(row_text(o, history) + faults_during(index, history));
   const bool answered = final_outcome(o) == Outcome::kOk;
   row.in_log = answered && o.message != kNothing;
   if (o.slot != kNoSlot) row.log_text = "#" + std::to_string(o.slot);
