@@ -5,7 +5,7 @@ foreach(example IN ITEMS PYTHON_LOG=skeletons/log.py PYTHON_KEYS=skeletons/keys.
                          RUST_PROTOCOL=skeletons/rust/protocol.rs RUST_TEST=skeletons/rust/causalcheck.rs
                          NODE_TABLE_TEST=skeletons/tests/store.mjs PYTHON_TABLE_TEST=skeletons/tests/store.py
                          GO_TABLE_TEST=skeletons/tests/store_test.go RUST_TABLE_TEST=skeletons/tests/store.rs
-                         CPP_TABLE_TEST=skeletons/tests/store_test.cc CPP_TABLE_CMAKE=skeletons/tests/store.cmake
+                         CPP_TABLE_TEST=skeletons/tests/store_test.cc.in CPP_TABLE_CMAKE=skeletons/tests/store.cmake
                          SYNC_ENGINE=skeletons/sync/engine.mjs SYNC_TEST=skeletons/sync/suite.mjs
                          SYNC_TYPES=../adapters/sync/node/engine.d.ts
                          PYTHON_LIBRARY=python/causalcheck/__init__.py
