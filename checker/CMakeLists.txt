@@ -110,6 +110,7 @@ causalcheck_add_library(
     model/check_eviction.cc model/check_map.cc model/check_queue.cc model/models.h
     model/check_watches.cc model/watch_changes.cc model/watch_changes.h
     model/accesses.cc model/accesses.h
+    model/table_offer.cc model/table_offer.h
     model/final_reads.cc model/lost_updates.cc model/session_order.cc model/replicas.cc model/replicas.h
     model/weak_operations.cc
     model/contract.cc model/contract.h

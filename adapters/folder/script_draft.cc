@@ -56,9 +56,9 @@ Invocation with_edited_argument(Invocation call, std::size_t place, const DatumE
   return call;
 }
 
-Invocation with_all_values(const Datum& offer, Invocation call, const DatumEdit& edit) {
+Invocation with_all_values(const TableOffer& offer, Invocation call, const DatumEdit& edit) {
   if (call.verb != ApiVerb::kOperation) return with_values(std::move(call), edit);
-  const std::vector<Datum>& kinds = offer["operations"][call.way].items();
+  const std::vector<Datum>& kinds = offer.operations[call.way].items();
   for (std::size_t place = 0; place < kinds.size(); ++place) {
     if (kinds[place] == "value") call = with_edited_argument(std::move(call), place, edit);
   }

@@ -1,13 +1,14 @@
 #pragma once
 
 #include "adapters/folder/store_scripts.h"
+#include "checker/model/table_offer.h"
 
 namespace causalcheck {
 
 /// What the calls of a script have to keep to.
 struct ScriptRules {
   ScriptGenerators generators{};
-  Datum offer{};
+  TableOffer offer{};
   bool has_repeats = true;  // as in Pools, like the next
   bool has_inverted_ranges = true;
 };

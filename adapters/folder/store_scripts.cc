@@ -8,6 +8,7 @@
 #include "adapters/folder/hosted_store.h"
 #include "adapters/folder/script_draft.h"
 #include "checker/explain/model_counterexample.h"
+#include "checker/model/table_offer.h"
 #include "harness/faults/fault_powers.h"
 #include "harness/store/backend_powers.h"
 #include "harness/store/offers_api.h"
@@ -23,10 +24,10 @@ auto value_or_throw(Outcome outcome) {
   return *std::move(outcome);
 }
 
-void require_argument(const ScriptGenerators::Argument& argument, const Datum& offer) {
+void require_argument(const ScriptGenerators::Argument& argument, const TableOffer& offer) {
   const auto has_it = [&](const Invocation& method) {
     const std::size_t count = method.verb == ApiVerb::kOperation
-                                  ? offer["operations"][method.way].items().size()
+                                  ? offer.operations[method.way].items().size()
                                   : row_of(method.verb).arguments.size();
     return belongs_to(argument, method) && argument.place < count;
   };
@@ -41,7 +42,7 @@ void require_argument(const ScriptGenerators::Argument& argument, const Datum& o
 struct StoreScripts::Parts {
   StoreOptions given{};
   PlanOptions options{};
-  Datum offer{};
+  TableOffer offer{};
   std::unique_ptr<Runner> runner{};
   Coverage coverage{};
 };
@@ -66,7 +67,7 @@ StoreScripts::StoreScripts(const MakeApiTable& make, const StoreOptions& options
                      .file_system = options.file_system};
   if (const Attempt<void> valid = validate(parts_->options); !valid)
     throw std::runtime_error(valid.error().text);
-  parts_->offer = powers_of(*backend).api->api_offer();
+  parts_->offer = TableOffer(powers_of(*backend).api->api_offer());
   parts_->runner = std::make_unique<Runner>(
       std::move(backend),
       RunnerOptions{.settings = store.options.settings, .asked = options.limits});
@@ -74,7 +75,7 @@ StoreScripts::StoreScripts(const MakeApiTable& make, const StoreOptions& options
 
 rc::Gen<StoreScript> StoreScripts::scripts(const ScriptGenerators& generators) const {
   for (const auto& argument : generators.arguments) require_argument(argument, parts_->offer);
-  const auto plans = std::make_shared<TablePlans>(*parts_->runner, parts_->offer);
+  const auto plans = std::make_shared<TablePlans>(*parts_->runner, parts_->offer.json);
   return [parts = parts_, plans, generators](rc::Random random, int size) {
     rc::Random shape = random.split();
     const auto scale = static_cast<std::uint32_t>(std::max(size, 0));

@@ -8,6 +8,7 @@
 #include "checker/explain/chain_story.h"
 #include "checker/explain/explain_calls.h"
 #include "checker/model/model.h"
+#include "checker/model/table_offer.h"
 #include "checker/visible.h"
 
 namespace causalcheck {
@@ -63,7 +64,7 @@ std::string result_text(const ApiCall& call) {
   return brief_text(result);
 }
 
-std::string call_text(const ApiCall& call, const Datum& contract) {
+std::string call_text(const ApiCall& call, const ContractTerms& contract) {
   const Invocation& made = call.invocation;
   const char returns = row_of(made.verb).returns;
   std::string text = invocation_text(made);
@@ -72,8 +73,7 @@ std::string call_text(const ApiCall& call, const Datum& contract) {
   switch (call.reply.status) {
     case ApiReply::Status::kOk: {
       if (returns_notifications(made.verb)) {
-        return text + " -> " +
-               notifications_text(call.reply.result, contract["stores_null"].is_true());
+        return text + " -> " + notifications_text(call.reply.result, contract.stores_null);
       }
       const bool is_shown = returns == 'f' || made.verb == ApiVerb::kReconnect
                                 ? call.reply.result.is_false()
@@ -116,22 +116,21 @@ bool has_unusual_text(const Datum& datum) {
 /// The declaration that makes the failure legal, where a store may have meant it.
 std::vector<std::string> advice_on(const model::Failure& failure, const History& history) {
   const ApiCall& call = history.api_calls[failure.call];
-  const Datum& offer = history.api_calls.front().reply.result;
-  const Datum& contract = offer["contract"];
+  const ContractTerms contract = offer_in(history).contract;
   const ApiVerbRow& row = row_of(call.invocation.verb);
   std::vector<std::string> advice;
-  if (call.reply.result["timed_out"].is_true() && contract["lag_ms"].is_null() &&
+  if (call.reply.result["timed_out"].is_true() && contract.lag_ms == 0 &&
       (failure.of_watch == "complete" || failure.of_watch == "latest")) {
     advice.emplace_back("if notifications may take longer than that, declare lag_ms");
   }
-  if (!failure.race.empty() && contract["atomic"].is_null() && row.name != "transact") {
+  if (!failure.race.empty() && contract.atomic.is_null() && row.name != "transact") {
     advice.emplace_back("if these calls are not meant to be atomic, declare atomic: false");
   }
   const bool is_gone =
       call.invocation.verb == ApiVerb::kGet && call.reply.is_ok() && call.reply.result.is_null();
   if (is_gone && history.faults.empty() && failure.mismatch.cause &&
       history.api_calls[*failure.mismatch.cause].invocation.verb == ApiVerb::kPut &&
-      !contract["persistent"].is_true() && contract["capacity"].is_null()) {
+      !contract.is_persistent && !contract.capacity) {
     advice.emplace_back("if this store is a cache, declare its capacity, or evicts: true");
   }
   if (!call.reply.is_ok()) {
@@ -206,6 +205,7 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
   // Without real time, a later transaction may be what rules an order out.
   if (failure && !failure->race.empty() && all[failure->call].invocation.verb == ApiVerb::kTransact)
     last = kNever;
+  const ContractTerms contract = offer_in(history).contract;
   std::vector<ShownCall> calls;
   if (const Datum& options = all.front().invocation.arguments.at(0); !options.members().empty()) {
     calls.push_back({.kind = ShownCall::Kind::kGap, .text = "options: " + brief_text(options)});
@@ -222,7 +222,7 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
         {.kind = call.invocation.verb == ApiVerb::kSettle ? ShownCall::Kind::kGap
                                                           : ShownCall::Kind::kCall,
          .client = client_label(call.client),
-         .text = call_text(call, all.front().reply.result["contract"]),
+         .text = call_text(call, contract),
          .expected = is_wrong && failure->race.empty() ? failure->mismatch.expected : "",
          .start = call.start,
          .end = call.end == 0 ? kNever : call.end,

@@ -6,6 +6,7 @@
 #include "checker/model/model.h"
 #include "checker/model/open_transactions.h"
 #include "checker/model/replicas.h"
+#include "checker/model/table_offer.h"
 #include "checker/visible.h"
 
 namespace causalcheck {
@@ -69,8 +70,7 @@ void credit_exact_reads(const History& history, const model::Contract& contract,
 }
 
 void judge_replicas_of_table(const History& history, Report& report) {
-  const model::Contract contract =
-      model::contract_of(history.api_calls.front().reply.result, history.declared);
+  const model::Contract contract = model::contract_of(offer_in(history), history.declared);
   if (contract.sees_latest()) return credit_exact_reads(history, contract, report);
   for (const auto& [id, found] : model::check_replicas(history)) {
     if (found.checked == 0 && !found.failure) continue;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "checker/model/models.h"
+#include "checker/model/table_offer.h"
 
 namespace causalcheck::model {
 namespace {
@@ -29,8 +30,9 @@ class EvictionCheck {
       : history_(history),
         contract_(contract),
         capacity_(capacity),
-        is_lru_(contract.declared["eviction"] == "lru") {
-    for (const Datum& method : history.api_calls.front().reply.result["verbs"].items()) {
+        is_lru_(contract.eviction == ContractTerms::Eviction::kLru) {
+    const Datum verbs = offer_in(history).verbs;
+    for (const Datum& method : verbs.items()) {
       const bool is_get = method == "get" || method.text().starts_with("get.");
       if (is_get && first_get_.empty()) first_get_ = method.text();
     }

@@ -6,6 +6,7 @@
 
 #include "checker/model/map_state.h"
 #include "checker/model/models.h"
+#include "checker/model/table_offer.h"
 
 namespace causalcheck::model {
 namespace {
@@ -27,11 +28,11 @@ class QueueCheck {
   QueueCheck(const History& history, const Contract& contract)
       : history_(history),
         calls_(history.api_calls),
-        is_fifo_(contract.declared["queue"] == "fifo"),
-        delivers_once_(contract.declared["duplicates"].is_false()),
-        lags_(contract.declared["lag_ms"].number() > 0),
-        redelivery_ms_(contract.declared["redelivery_ms"].number()),
-        acks_(calls_.front().reply.result["acks"].is_true()) {}
+        is_fifo_(contract.is_fifo),
+        delivers_once_(contract.delivers_once),
+        lags_(contract.lag_ms > 0),
+        redelivery_ms_(contract.redelivery_ms),
+        acks_(offer_in(history).has_acks) {}
 
   Result run() && {
     if (!collect()) return std::move(result_);

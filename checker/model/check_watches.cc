@@ -46,9 +46,7 @@ class WatchCheck {
     std::size_t latest = 0;  // that write
   };
 
-  [[nodiscard]] bool promises(std::string_view word) const {
-    return contract_.declared["watch"].lists(word);
-  }
+  [[nodiscard]] bool promises(std::string_view word) const { return contract_.watch.lists(word); }
   [[nodiscard]] bool is_ordered() const {
     return promises("ordered") || promises("ordered-by-key");
   }

@@ -9,6 +9,7 @@
 #include "checker/model/models.h"
 #include "checker/model/open_transactions.h"
 #include "checker/model/replicas.h"
+#include "checker/model/table_offer.h"
 #include "checker/model/unsynced.h"
 
 namespace causalcheck::model {
@@ -234,7 +235,7 @@ Result check_own(const History& history, const Contract& contract, const OwnMode
 
 Result check_calls(const History& history, const OwnModel& own) {
   if (history.api_calls.empty()) return {};
-  const Contract contract = contract_of(history.api_calls.front().reply.result, history.declared);
+  const Contract contract = contract_of(offer_in(history), history.declared);
   const std::optional<History> before_loss = before_first_loss(history, contract);
   const History& durable = before_loss ? *before_loss : history;
   Result result;

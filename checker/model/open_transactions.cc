@@ -43,8 +43,8 @@ bool TransactionRule::admits(const Invocation& call) {
 }
 
 const ApiCall* call_beside_transaction(const History& history) {
-  const Datum& offer = history.api_calls.front().reply.result;
-  TransactionRule rule(offer["contract"]["isolated"].is_true());
+  const TableOffer offer = offer_in(history);
+  TransactionRule rule(offer.contract.is_isolated);
   Position began = 0;
   Position busy_until = 0;  // the end of the latest call
   bool was_inside = false;  // whether the previous call was made in a transaction
@@ -55,7 +55,7 @@ const ApiCall* call_beside_transaction(const History& history) {
     };
     if (!rule.is_open()) {
       began = call.start;
-    } else if (offer["folder"].is_true() && std::ranges::any_of(history.faults, ends_it)) {
+    } else if (offer.is_in_folder && std::ranges::any_of(history.faults, ends_it)) {
       rule.restart();
       began = call.start;
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "checker/model/models.h"
+#include "checker/model/table_offer.h"
 
 namespace causalcheck::model {
 
@@ -47,7 +48,7 @@ std::map<Guarantee, Result> check_replicas(const History& history) {
   using enum Guarantee;
   std::map<Guarantee, Result> results;
   if (history.api_calls.empty() || has_own_model(history)) return results;
-  const Contract contract = contract_of(history.api_calls.front().reply.result, history.declared);
+  const Contract contract = contract_of(offer_in(history), history.declared);
   // A serializable transaction may read an old snapshot.
   if (contract.sees_latest() || (contract.is_serializable && has_only_transactions(history))) {
     return results;

@@ -7,6 +7,7 @@
 #include "checker/explain/counterexample.h"
 #include "checker/explain/explain_calls.h"
 #include "checker/model/model.h"
+#include "checker/model/table_offer.h"
 #include "harness/campaign/levels/level_ladder.h"
 #include "harness/campaign/offered.h"
 #include "harness/campaign/run_again.h"
@@ -70,8 +71,8 @@ class BackendWorker final : public Worker {
                        [this](const Plan& plan) { return survey(plan); });
     }
     const bool has_scripts = powers.api == nullptr ||
-                             powers.api->api_offer()["cascade"].is_true() ||
-                             powers.api->api_offer()["stretches"].is_text();
+                             TableOffer(powers.api->api_offer()).takes_cascade ||
+                             TableOffer(powers.api->api_offer()).takes_stretches;
     if (powers.folder != nullptr && powers.folder->disk_faults() != nullptr &&
         powers.simulation == nullptr && has_scripts) {
       using enum FolderPlanner::Rounds;

@@ -56,16 +56,16 @@ bool asks_for_turns(const Environment& environment) {
 
 }  // namespace
 
-void add_offer(const Datum& offer, Coverage& coverage) {
+void add_offer(const TableOffer& offer, Coverage& coverage) {
   for (const Invocation& method : methods_in(offer)) coverage.decided.try_emplace(method.method());
-  if (offer["namespaces"].is_true()) coverage.decided.try_emplace(kNamespaceMethod);
-  if (offer["contract"]["persistent"].is_true()) coverage.decided.try_emplace("reopen");
-  for (const auto& [name, choices] : offer["options"].members()) {
+  if (offer.has_namespaces) coverage.decided.try_emplace(kNamespaceMethod);
+  if (offer.contract.is_persistent) coverage.decided.try_emplace("reopen");
+  for (const auto& [name, choices] : offer.options.members()) {
     for (const Datum& choice : choices.items()) {
       coverage.decided_by_option.try_emplace(option_label(name, choice));
     }
   }
-  for (const Datum& gap : offer["contract"]["untested"].items()) {
+  for (const Datum& gap : offer.contract.untested.items()) {
     coverage.merge({.untested = {gap.text()}});
   }
 }
@@ -74,11 +74,11 @@ Coverage offered_by(Backend& backend, const CampaignOptions& options) {
   Coverage coverage;
   coverage.merge({.is_strict = options.limits.strict, .untested = options.limits.untested});
   const FaultPowers powers = powers_of(backend);
-  if (powers.api != nullptr) add_offer(powers.api->api_offer(), coverage);
+  if (powers.api != nullptr) add_offer(TableOffer(powers.api->api_offer()), coverage);
   const LongFaultOptions& long_faults = options.plan.long_faults;
   if (powers.api != nullptr && long_faults.one_in != 0 && !long_faults.kinds.empty() &&
-      std::ranges::count(methods_in(powers.api->api_offer()), ApiVerb::kBegin, &Invocation::verb) >
-          0) {
+      std::ranges::count(methods_in(TableOffer(powers.api->api_offer())), ApiVerb::kBegin,
+                         &Invocation::verb) > 0) {
     coverage.left_out["open transactions under long faults"] =
         "a late request could join or block one; offer transact, which meets them";
   }

@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include "checker/model/table_offer.h"
 #include "harness/faults/disk_faults.h"
 #include "harness/faults/fails_over.h"
 #include "harness/key_value_store.h"
@@ -80,7 +81,7 @@ std::string_view lacks_for_disk_fault(FaultKind kind, const FaultPowers& powers)
   if (kind == FaultKind::kCorruption) {
     if (disk == nullptr) return "it needs a store made from a folder";
     if (powers.api == nullptr) return "";
-    const std::vector<Invocation> methods = methods_in(powers.api->api_offer());
+    const std::vector<Invocation> methods = methods_in(TableOffer(powers.api->api_offer()));
     return std::ranges::count(methods, ApiVerb::kGet, &Invocation::verb) > 0
                ? ""
                : "it needs put and get";
@@ -131,7 +132,8 @@ std::string_view lacks_for(FaultKind kind, const FaultPowers& powers) {
     if (kOfStorageCalls.contains(kind)) return "it has no storage call to inject this into";
   }
   const bool is_of_cascade = kind == FaultKind::kOffline || kind == FaultKind::kRestartClient;
-  if (is_of_cascade && powers.api != nullptr && !powers.api->api_offer()["cascade"].is_true()) {
+  if (is_of_cascade && powers.api != nullptr &&
+      !TableOffer(powers.api->api_offer()).takes_cascade) {
     return "it needs put and get of strings";
   }
   if (kFaultsOfS3.contains(kind)) return "it is not a simulation with a SimulatedS3";

@@ -55,9 +55,9 @@ bool is_in_own_model(const ApiCall& call) {
 }  // namespace
 
 void record_opening(const Plan& plan, const OffersApi& api, Recorder& recorder) {
-  const Datum& offer = api.api_offer_of_run();
+  const TableOffer offer(api.api_offer_of_run());
   ApiCall opening{{ApiVerb::kOpen, {}, Datum::of_list({chosen_options(offer, plan.options)})},
-                  {ApiReply::Status::kOk, offer},
+                  {ApiReply::Status::kOk, offer.json},
                   0,
                   1,
                   2};
@@ -75,7 +75,7 @@ std::vector<Invocation> calls_of_older(const Plan& plan) {
 
 void note_withheld_calls(const Plan& plan, const History& history, Report& report) {
   if (history.api_calls.empty() || report.cut_off || report.verdict == Verdict::kBreaks) return;
-  const StoreAccess access = StoreAccess::recorded_in(history.api_calls.front().reply.result);
+  const StoreAccess access = StoreAccess::recorded_in(offer_in(history));
   if (access.is_owned) return;
   if (const char* const obstacle = access.obstacle_to_all()) {
     return cut_off_by(std::string("nothing was tested: ") + obstacle + "; " + access.remedy(),
@@ -95,11 +95,10 @@ void note_withheld_calls(const Plan& plan, const History& history, Report& repor
   }
 }
 
-bool can_go_in_stretches(const Plan& plan, const Datum& offer) {
-  const Datum& taken = offer["stretches"];
-  if (!plan.faults.empty() || !taken.is_text()) return false;
+bool can_go_in_stretches(const Plan& plan, const TableOffer& offer) {
+  if (!plan.faults.empty() || !offer.takes_stretches) return false;
   return std::ranges::all_of(plan.script, [&](const ScriptEntry& entry) {
-    return (entry.start == 0 || taken == "overlapping") && entry.sent == 0 && !entry.reconnects &&
+    return (entry.start == 0 || offer.stretches_overlap) && entry.sent == 0 && !entry.reconnects &&
            !entry.is_unanswered && entry.delays == CallDelays{} && entry.is(Verb::kInvoke) &&
            entry.client.find('~') == std::string::npos;
   });

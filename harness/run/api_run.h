@@ -2,6 +2,7 @@
 
 #include <string_view>
 
+#include "checker/model/table_offer.h"
 #include "checker/verdict.h"
 #include "harness/run/call_outcomes.h"
 #include "harness/run/record/recorder.h"
@@ -21,7 +22,7 @@ void record_opening(const Plan& plan, const OffersApi& api, Recorder& recorder);
 void note_withheld_calls(const Plan& plan, const History& history, Report& report);
 
 /// Whether the script of `plan` needs nothing but its order, so that the adapter can run it.
-[[nodiscard]] bool can_go_in_stretches(const Plan& plan, const Datum& offer);
+[[nodiscard]] bool can_go_in_stretches(const Plan& plan, const TableOffer& offer);
 /// Runs it in a few requests. A drawn script on a slow store ends early. Errors: of make_calls.
 [[nodiscard]] Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& recorder);
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "checker/consistency.h"
+#include "checker/model/table_offer.h"
 #include "harness/store/settings.h"
 #include "harness/workload/plan/plan.h"
 
@@ -11,7 +12,7 @@ namespace causalcheck {
 [[nodiscard]] inline Declaration checked_in(const Plan& plan, const SettingsOverride& settings,
                                             Declaration promises, const Datum& contract = {}) {
   promises = with_contract(promises, contract);
-  const bool declares_scope = contract["consistency"].is_text() || contract["scope"].is_text();
+  const bool declares_scope = !contract.is_null() && ContractTerms(contract).declares_scope;
   // The log checker's tables would grow with the square of an aging run's keys.
   const bool follows_contract = plan.topics <= kPlanTopicsMax;
   if (plan.topics_apart && !(declares_scope && follows_contract)) promises.scope = Scope::kTopic;

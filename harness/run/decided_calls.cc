@@ -88,7 +88,7 @@ void count_by_method(const History& history, const Report& report, Coverage& cov
 }
 
 /// Cascades and plain scripts call the first ways of put, get and delete.
-void count_plain_calls(const History& history, const Datum& offer, Coverage& coverage) {
+void count_plain_calls(const History& history, const TableOffer& offer, Coverage& coverage) {
   std::vector<bool> was_read(history.messages.size());
   std::map<ApiVerb, std::uint64_t> decided;
   for (const Operation& one : history.operations) {
@@ -106,7 +106,7 @@ void count_plain_calls(const History& history, const Datum& offer, Coverage& cov
   }
 }
 
-bool offers_method(const Datum& offer, const Invocation& call) {
+bool offers_method(const TableOffer& offer, const Invocation& call) {
   return std::ranges::any_of(methods_in(offer), [&call](const Invocation& method) {
     return method.verb == call.verb && (call.way.empty() || method.way == call.way);
   });
@@ -118,9 +118,9 @@ std::string option_label(const std::string& name, const Datum& choice) {
   return name + '=' + (choice.is_text() ? choice.text() : brief_text(choice));
 }
 
-void count_decided(const History& history, const Datum& offer, RunResult& result) {
+void count_decided(const History& history, const TableOffer& offer, RunResult& result) {
   count_by_fault(history, result);
-  if (offer.is_null()) return;
+  if (offer.json.is_null()) return;
   Datum chosen;
   if (history.api_calls.empty()) {
     count_plain_calls(history, offer, result.coverage);
@@ -129,7 +129,7 @@ void count_decided(const History& history, const Datum& offer, RunResult& result
     chosen = history.api_calls.front().invocation.arguments.at(0);
   }
   std::map<std::string, Datum> options;
-  for (const auto& [name, choices] : offer["options"].members()) options[name] = choices.at(0);
+  for (const auto& [name, choices] : offer.options.members()) options[name] = choices.at(0);
   for (const auto& [name, choice] : chosen.members()) options[name] = choice;
   const std::uint32_t decided = options.empty() ? 0 : decided_after(0, history, result.report);
   for (const auto& [name, choice] : options) {
@@ -150,16 +150,15 @@ std::string missing_call(const Plan& plan, const History& history) {
                                 (call.verb >= ApiVerb::kNext && call.verb != ApiVerb::kSeek &&
                                  call.verb != ApiVerb::kOperation);
     if (is_conditional) continue;
-    const Datum& offer = calls.front().reply.result;
+    const TableOffer offer = offer_in(history);
     const bool is_lacking = !call.on.is_number() && !offers_method(offer, call);
     // Reads of a shared store are also skipped when foreign rows turn up during a run.
-    const bool is_needed = offer["owned"].is_true() || row_of(call.verb).writes || plan.choices;
-    const bool is_of_store = call.on.is_null() && !offer["connects"].is_true() && is_needed;
+    const bool is_needed = offer.is_owned || row_of(call.verb).writes || plan.choices;
+    const bool is_of_store = call.on.is_null() && !offer.connects && is_needed;
     if (!is_lacking && !is_of_store && !(plan.choices && i + 1 == calls.size())) continue;
     return fmt::format("call {} of the script, {}, was not made: {}", i, invocation_text(call),
-                       is_lacking || offer["owned"].is_true()
-                           ? "the adapter has no " + visible(call.method())
-                           : "it needs a store that is disposable");
+                       is_lacking || offer.is_owned ? "the adapter has no " + visible(call.method())
+                                                    : "it needs a store that is disposable");
   }
   return {};
 }

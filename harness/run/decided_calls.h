@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "checker/model/table_offer.h"
 #include "harness/run/run.h"
 
 // The count of decided results, from which a campaign's summary and verdict follow. A result is
@@ -17,7 +18,7 @@ inline constexpr const char* kNamespaceMethod = "namespace";
 
 /// Counts the results of a run for each method, option and fault. `result` has the run's report
 /// and faults. `offer` is that of the store's default options, or null without a table.
-void count_decided(const History& history, const Datum& offer, RunResult& result);
+void count_decided(const History& history, const TableOffer& offer, RunResult& result);
 
 /// Names a call of `plan` that the store could not make, so that the run proves nothing about its
 /// script. Empty if there is none.

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "checker/judge/fault_overlap.h"
+#include "checker/model/table_offer.h"
 #include "harness/faults/fault_powers.h"
 #include "harness/run/interrupted.h"
 #include "harness/run/retries.h"
@@ -138,7 +139,7 @@ Recovery blame_in_cluster(Backend& backend, OwnsCluster& cluster, const HealedRu
 
 RunInfo probe_run(std::uint64_t number, Time call_timeout, const Datum& offer) {
   RunInfo run{fmt::format("probe-{}", number), {"t0"}, call_timeout};
-  if (!offer.is_null() && !offer["cascade"].is_true()) run.api_options.emplace();
+  if (!offer.is_null() && !TableOffer(offer).takes_cascade) run.api_options.emplace();
   return run;
 }
 

@@ -7,6 +7,7 @@
 #include <exception>
 #include <utility>
 
+#include "checker/model/table_offer.h"
 #include "harness/faults/long_fault_driver.h"
 #include "harness/run/api_run.h"
 #include "harness/run/checked_in.h"
@@ -211,7 +212,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
     // The scheduler does not count inside the calls of a table, and not every table lets them
     // overlap.
     if (is_of_api(plan.script)) result.switches_inside = result.overlaps_inside;
-    result.interleaves = result.interleaves && api_->api_offer()["overlaps"].is_true();
+    result.interleaves = result.interleaves && offer_.overlaps;
   }
   result.steps = scheduler_.steps();
   result.virtual_time = scheduler_.now();
@@ -224,7 +225,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   if (!plan.faults.empty()) {
     result.faults = count_faults(recorder_.history(), faults_of(plan.faults));
   }
-  count_decided(bare_history(), api_ == nullptr ? Datum() : api_->api_offer(), result);
+  count_decided(bare_history(), offer_, result);
   if (had_faults_ && faults_->long_fault() != nullptr) {
     result.long_faults = faults_->long_fault()->tally();
   }
@@ -272,7 +273,7 @@ Declaration Runner::Parts::declaration_of(const Plan& plan) const {
     return checked;
   }
   // The model holds a table to its claims until the damage.
-  if (info_.api_options && !offer["connects"].is_true()) {
+  if (info_.api_options && !TableOffer(offer).connects) {
     checked.waived.insert(Guarantee::kNoLostWrites);
   } else {
     waive_all_but_integrity(checked);

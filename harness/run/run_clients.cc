@@ -16,7 +16,7 @@ std::optional<std::string> Runner::Parts::drive_script(const Plan& plan) {
   constexpr std::size_t kCallsOfAFill = 4000;
   const bool is_fill = plan.clients == 1 && plan.script.size() > kCallsOfAFill;
   if (has_lost_stretch_ || (simulation_ != nullptr && !is_fill) ||
-      !can_go_in_stretches(plan, api_->api_offer())) {
+      !can_go_in_stretches(plan, offer_)) {
     return drive_clients(plan, nullptr);
   }
   has_lost_stretch_ = run_in_stretches(plan, *api_, recorder_).has_error();
@@ -28,7 +28,7 @@ std::optional<std::string> Runner::Parts::drive_until_settled(const Plan& plan) 
   const std::size_t settle = settle_in(plan.script);
   Plan calls = plan;
   // If a stretch is lost, the reads are made once and one by one, to find the call that was fatal.
-  if (has_lost_stretch_ || !api_->api_offer()["stretches"].is_text()) {
+  if (has_lost_stretch_ || !offer_.takes_stretches) {
     calls.script.erase(calls.script.begin() + static_cast<std::ptrdiff_t>(settle));
     return calls.script.empty() ? std::nullopt : drive_script(calls);
   }

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <utility>
 
+#include "checker/model/table_offer.h"
 #include "harness/faults/disk_faults.h"
 #include "harness/faults/fault_injector.h"
 #include "harness/run/coverage.h"
@@ -139,6 +140,7 @@ class Runner::Parts {
   Simulated* const simulation_;
   const PrefixesKeys* const keys_ = powers_of(user_backend_).keys;
   OffersApi* const api_ = powers_of(user_backend_).api;
+  const TableOffer offer_{api_ == nullptr ? Datum() : api_->api_offer()};
   const TestReach reach_;
   const Coverage coverage_;
   RunnerOptions options_;

@@ -53,7 +53,7 @@ bool lacks_answer(const ApiCall& call) {
 
 // A connection that has failed may stay broken.
 Result<void> renew_connections(const std::set<ClientId>& clients, OffersApi& api) {
-  if (!api.api_offer_of_run()["tokens"].is_boolean()) return {};
+  if (!TableOffer(api.api_offer_of_run()).takes_tokens.has_value()) return {};
   std::vector<ApiCall> calls;
   for (const ClientId client : clients) {
     calls.push_back(
@@ -75,7 +75,7 @@ class SettledReads {
   /// The calls to record, numbered from 1.
   Result<std::vector<ApiCall>> make(const AgreementLimits& limits, bool is_simulated) && {
     const bool may_lag =
-        !model::contract_of(api_.api_offer_of_run(), history_.declared).sees_latest();
+        !model::contract_of(TableOffer(api_.api_offer_of_run()), history_.declared).sees_latest();
     const bool is_damaged = std::ranges::count(history_.faults, to_string(FaultKind::kCorruption),
                                                &FaultWindow::kind) > 0;
     awaits_replicas_ = may_lag && !is_damaged;
@@ -136,7 +136,7 @@ class SettledReads {
 };
 
 /// A put; or an enqueue, and the drain that takes it back; or one of the user's own operations.
-std::vector<ApiCall> probing_calls(const Datum& offer) {
+std::vector<ApiCall> probing_calls(const TableOffer& offer) {
   ShapeDraws draws(0);
   const Pools pools = pools_for(offer);
   ArgumentDraws arguments(draws, offer, pools);
@@ -146,7 +146,7 @@ std::vector<ApiCall> probing_calls(const Datum& offer) {
     const auto found = std::ranges::find(methods, verb, &Invocation::verb);
     if (found == methods.end()) continue;
     const Datum given = verb == ApiVerb::kOperation
-                            ? arguments.arguments_of(offer["operations"][found->way], "A")
+                            ? arguments.arguments_of(offer.operations[found->way], "A")
                             : arguments.arguments_of(verb);
     const ApiCall write{{verb, found->way, given}};
     if (verb != ApiVerb::kEnqueue) return {write};
@@ -179,9 +179,9 @@ Result<void> make_settled_reads(std::span<const ScriptEntry> entries, OffersApi&
 }
 
 Result<void> probe_table(OffersApi& api) {
-  if (!api.api_offer()["stretches"].is_text()) return {};
+  if (!TableOffer(api.api_offer()).takes_stretches) return {};
   if (Result<void> renewed = renew_connections({0}, api); renewed.has_error()) return renewed;
-  const auto made = make_in_sequence(probing_calls(api.api_offer_of_run()), api);
+  const auto made = make_in_sequence(probing_calls(TableOffer(api.api_offer_of_run())), api);
   if (made.has_error()) return made.error();
   for (const ApiCall& call : *made) {
     // An operation of the user's may be refused for its arguments.

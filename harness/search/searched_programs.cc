@@ -4,6 +4,7 @@
 #include <typeinfo>
 #include <utility>
 
+#include "checker/model/table_offer.h"
 #include "harness/search/programs.h"
 #include "harness/store/backend_powers.h"
 #include "harness/store/key_value/key_value_backend.h"
@@ -48,7 +49,7 @@ Attempt<ApiMenu> menu_of_table(Backend& backend, const CampaignOptions& options)
   if (run.failure) return Refusal::because(run.failure->text);
   const History& history = runner.bare_history();
   if (history.api_calls.empty()) return Refusal::because(run.report.why);
-  const Datum& offer = history.api_calls.front().reply.result;
+  const TableOffer offer = offer_in(history);
   Pools pools = pools_for(offer);
   pools.has_empty_lists = pools.has_repeats = false;
   pools.has_inverted_ranges = pools.has_long_ttls = false;
@@ -104,7 +105,8 @@ Attempt<SearchedPrograms> programs_for(Backend& backend, const CampaignOptions& 
     const Attempt<void> added = add_races(backend, options, scope, programs);
     if (!added) return added.error();
   }
-  if (scope.only_race.empty() && (table == nullptr || table->api_offer()["cascade"].is_true())) {
+  if (scope.only_race.empty() &&
+      (table == nullptr || TableOffer(table->api_offer()).takes_cascade)) {
     Attempt<std::vector<CallProgram>> plain = plain_programs(backend, options, scope);
     if (!plain) return plain.error();
     for (CallProgram& lists : *plain) programs.all.push_back({std::move(lists)});

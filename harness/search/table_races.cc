@@ -28,14 +28,14 @@ ApiVerb first_write_for(const std::vector<Invocation>& methods) {
 bool can_race(ApiVerb verb, ApiVerb first_write, const ApiMenu& menu) {
   using enum ApiVerb;
   if (verb == kMaintain || verb == first_write) return true;
-  if (first_write == kOperation) return verb <= kDelete && menu.offer["model_has_map"].is_true();
+  if (first_write == kOperation) return verb <= kDelete && menu.offer.model_has_map;
   if (first_write == kEnqueue) return verb == kDequeue || verb == kLength;
-  const Datum& contract = menu.contract.declared;
+  const ContractTerms& contract = menu.contract;
   const std::string_view letters = row_of(verb).arguments;
-  if (verb > kDeletePrefix || (letters == "p" && contract["keys"] == "number")) return false;
+  if (verb > kDeletePrefix || (letters == "p" && contract.has_number_keys)) return false;
   // A store may keep a counter as a number or as its digits.
   if (first_write == kIncrement) return letters.find_first_of("vesPBT") == std::string_view::npos;
-  if (verb == kAppend) return contract["values"] != "bytes" && contract["values"] != "number";
+  if (verb == kAppend) return contract.takes_texts();
   return verb != kPutIf || !menu.contract.stores_null;
 }
 
@@ -103,12 +103,12 @@ class RaceWriter {
   ScriptEntry& add(Invocation call, ClientId client) {
     const std::string label = client_label(client);
     call.arguments = call.verb == ApiVerb::kOperation
-                         ? arguments_.arguments_of(menu_.offer["operations"][call.way], label)
+                         ? arguments_.arguments_of(menu_.offer.operations[call.way], label)
                          : arguments_.arguments_of(call.verb);
     if (call.verb == ApiVerb::kPutIf) {
       call.arguments = Datum::of_list({call.arguments.at(0), arguments_.value(), written_});
     }
-    if (call.verb == ApiVerb::kDequeue && menu_.offer["acks"].is_true()) call.handle = client + 1;
+    if (call.verb == ApiVerb::kDequeue && menu_.offer.has_acks) call.handle = client + 1;
     return script_.emplace_back(
         ScriptEntry{.verb = Verb::kInvoke, .client = label, .invocation = std::move(call)});
   }

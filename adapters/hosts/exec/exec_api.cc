@@ -11,6 +11,7 @@
 
 #include "adapters/hosts/exec/request_writer.h"
 #include "checker/model/model.h"
+#include "checker/model/table_offer.h"
 #include "checker/visible.h"
 #include "harness/support/secrets.h"
 #include "harness/workload/table/offer.h"
@@ -90,7 +91,7 @@ void take_problems(const Datum& problems, std::span<ApiCall> calls) {
 Error with_options(Error error, const Datum& offer,
                    const std::map<std::string, std::uint32_t>& options) {
   if (!options.empty())
-    error.text += "; with the options " + brief_text(chosen_options(offer, options));
+    error.text += "; with the options " + brief_text(chosen_options(TableOffer(offer), options));
   return error;
 }
 
@@ -132,7 +133,7 @@ Result<std::size_t> send_in_session(ExecChannel& channel, Time wait, std::span<A
 ExecApi::ExecApi(ExecChannel& channel, Datum offer)
     : channel_(channel),
       offer_(with_scrubbed_options(offer)),
-      guard_(offer.is_null() ? nullptr : std::make_shared<StoreGuard>(offer)),
+      guard_(offer.is_null() ? nullptr : std::make_shared<StoreGuard>(TableOffer(offer))),
       offer_of_options_(std::move(offer)) {}
 
 const Datum& ExecApi::api_offer_of_run() const { return guard_ ? guard_->offer_of_run() : offer_; }
@@ -205,7 +206,7 @@ Result<std::size_t> ExecApi::send_between_runs(std::span<ApiCall> calls) {
   const auto send_one = [&](std::span<ApiCall> one) {
     return send(kSessionBetweenRuns, one, wait);
   };
-  Result<std::size_t> made = offer_["stretches"].is_text()
+  Result<std::size_t> made = TableOffer(offer_).takes_stretches
                                  ? send(0, calls, wait)
                                  : send_in_session(channel_, wait, calls, send_one);
   if (made.has_value() && has_hung_) made = Error(ErrorCode::kDeadline, model::kNoReturn);
@@ -233,7 +234,7 @@ Result<std::size_t> ExecApi::send_guarded(std::uint64_t session, std::span<ApiCa
 }
 
 Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> calls, Time wait) {
-  const bool has_revisions = offer_["revisions"].is_true();
+  const bool has_revisions = guard_->offer().has_revisions;
   const Result<ExecFrame> answer = channel_.ask(session, wait, [&](const ExecCall& id) {
     JsonWriter out = begin_request(id, "calls");
     out.key("call_timeout_ms")

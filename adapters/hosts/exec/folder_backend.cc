@@ -12,6 +12,7 @@
 
 #include "adapters/hosts/disk/store_processes.h"
 #include "adapters/hosts/exec/exec_session.h"
+#include "checker/model/table_offer.h"
 #include "harness/run/schedule/steady_runtime.h"
 
 namespace causalcheck {
@@ -103,7 +104,7 @@ bool FolderBackend::reuse_process(const RunInfo& run) {
   constexpr std::size_t kKeysProbed = 64;
   const Datum& offer = api().api_offer();
   if (has_given_up_reuse_ || !can_remount() || !watched_folder().watches_launches() ||
-      (!offer.is_null() && !offer["owned"].is_true())) {
+      (!offer.is_null() && !TableOffer(offer).is_owned)) {
     return false;
   }
   const std::string name = fmt::format("{}-{}", kDataName, mounts_);

@@ -4,6 +4,7 @@
 #include <mutex>
 #include <string>
 
+#include "checker/model/table_offer.h"
 #include "harness/workload/table/store_access.h"
 
 namespace causalcheck {
@@ -30,11 +31,12 @@ Result<ExecFrame> ask_for_probe(ExecChannel& channel, std::chrono::nanoseconds w
 
 void probe_store(ExecChannel& channel, std::chrono::nanoseconds start_time, ExecHello& hello) {
   Datum& offer = hello.api;
-  if (!offer["probes"].is_true()) return;
+  const TableOffer said(offer);
+  if (!said.takes_probe) return;
   // It opens two stores, and hello has opened one.
   const Result<ExecFrame> answer =
       ask_for_probe(channel, channel.stretched(RunInfo{}.call_timeout + 4 * start_time));
-  bool is_apart = offer["disposable"].is_true() || hello.in_folder || is_disposable_by_flag();
+  bool is_apart = said.is_disposable || hello.in_folder || is_disposable_by_flag();
   if (answer.has_value()) {
     is_apart = answer->api["apart"].is_true();
     offer = offer.with("synchronous", answer->api["synchronous"]);
@@ -43,7 +45,7 @@ void probe_store(ExecChannel& channel, std::chrono::nanoseconds start_time, Exec
   }
   offer = offer.with("probes", {})
               .with("apart", Datum::of_boolean(is_apart))
-              .with("owned", Datum::of_boolean(is_apart && offer["owned"].is_true()));
+              .with("owned", Datum::of_boolean(is_apart && said.is_owned));
   hello.declared.starts_afresh = is_apart;
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "adapters/hosts/exec/exec_session.h"
+#include "checker/model/table_offer.h"
 #include "harness/workload/table/store_access.h"
 
 namespace causalcheck {
@@ -61,7 +62,8 @@ Result<void> TurnsBackend::reset(const RunInfo& run) {
     last_options_.reset();
     if (Result<void> begun = begin_run(run); !begun) return begun;
     // The process is killed after the run, and could not remove its keys.
-    if (const auto access = StoreAccess::recorded_in(api().api_offer_of_run()); !access.is_owned) {
+    if (const auto access = StoreAccess::recorded_in(TableOffer(api().api_offer_of_run()));
+        !access.is_owned) {
       return Error(
           ErrorCode::kRejected,
           "threads take turns only in a store that is new in each run; " + access.remedy());
@@ -74,7 +76,7 @@ Result<void> TurnsBackend::reset(const RunInfo& run) {
 
 FaultPowers TurnsBackend::fault_powers(FaultPowers own) {
   FaultPowers powers = LockStepBackend::fault_powers(own);
-  if (!api().api_offer()["in_memory"].is_true()) return with_cuts(powers, own);
+  if (!TableOffer(api().api_offer()).is_in_memory) return with_cuts(powers, own);
   powers.power = nullptr;
   powers.folder = nullptr;
   return powers;

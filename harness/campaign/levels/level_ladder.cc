@@ -9,6 +9,7 @@
 #include "checker/explain/counterexample.h"
 #include "checker/explain/wrong_read.h"
 #include "checker/model/model.h"
+#include "checker/model/table_offer.h"
 #include "harness/faults/fault_powers.h"
 #include "harness/store/offers_api.h"
 #include "harness/store/served_store.h"
@@ -60,7 +61,7 @@ LevelLadder::LevelLadder(Backend& backend) {
   const bool may_connect = served == nullptr || served->served_store().connects ||
                            served->served_store().language.empty() || backend.nodes().size() > 1;
   has_replicas_ =
-      api == nullptr ? is_plain_program_ && may_connect : api->api_offer()["connects"].is_true();
+      api == nullptr ? is_plain_program_ && may_connect : TableOffer(api->api_offer()).connects;
 }
 
 void LevelLadder::add_run(const Runner& runner, const Save& save, Coverage& coverage) {

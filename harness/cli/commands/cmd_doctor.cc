@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "checker/model/table_offer.h"
 #include "checker/visible.h"
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/documents/commands.h"
@@ -186,12 +187,13 @@ std::optional<ApiFindings> api_findings(Examiner& examiner, const SettingsOverri
   if (backend == nullptr) return std::nullopt;
   Runner runner(*backend, {.settings = settings, .instance = "doctor"});
   std::optional<std::string> problem;
-  ApiFindings found = examine_api(powers_of(*backend).api->api_offer(), [&](const Plan& plan) {
-    if (problem || interrupt.requested()) return static_cast<const History*>(nullptr);
-    const RunResult run = runner.run(plan);
-    if (run.failure) problem = run.failure->text;
-    return run.failure ? nullptr : &runner.bare_history();
-  });
+  ApiFindings found =
+      examine_api(TableOffer(powers_of(*backend).api->api_offer()), [&](const Plan& plan) {
+        if (problem || interrupt.requested()) return static_cast<const History*>(nullptr);
+        const RunResult run = runner.run(plan);
+        if (run.failure) problem = run.failure->text;
+        return run.failure ? nullptr : &runner.bare_history();
+      });
   if (problem) found.failure = problem;
   return found;
 }
@@ -244,7 +246,7 @@ ExitCode run_doctor(const DoctorArguments& a) {
   Backend* const with_api = examiner.with_api();
   // The checks are those of a store with put and get of strings.
   const bool applies =
-      with_api == nullptr || powers_of(*with_api).api->api_offer()["cascade"].is_true();
+      with_api == nullptr || TableOffer(powers_of(*with_api).api->api_offer()).takes_cascade;
   if (!applies && !a.only.empty())
     return refuse("--check needs a store with put and get of strings");
   Examination all = applies ? examine(*checks, examiner, a, interrupt) : Examination{};

@@ -15,12 +15,12 @@
 namespace causalcheck {
 namespace {
 
-std::string_view obstacle_in(const ApiCall& call, const Datum& offer) {
+std::string_view obstacle_in(const ApiCall& call, const TableOffer& offer) {
   const ApiVerb verb = call.invocation.verb;
   if (verb == ApiVerb::kWait) return "the clock that CausalCheck moves";
   if (verb == ApiVerb::kReconnect) return "session tokens";
   if (opens_watch(verb)) return "a check of notifications";
-  if (verb == ApiVerb::kDrain || (verb == ApiVerb::kDequeue && offer["acks"].is_true())) {
+  if (verb == ApiVerb::kDrain || (verb == ApiVerb::kDequeue && offer.has_acks)) {
     return "an account of every message";
   }
   return {};
@@ -62,7 +62,7 @@ std::optional<model::RightResult> right_for_error(History history, std::size_t p
 }
 
 /// The keys of the calls, by namespace. A namespace may have none.
-std::map<Datum, std::set<Datum>> keys_in(const ApiTest& test, const Datum& offer) {
+std::map<Datum, std::set<Datum>> keys_in(const ApiTest& test, const TableOffer& offer) {
   std::map<Datum, std::set<Datum>> all{{Datum(), {}}};
   for (const std::vector<ApiCall>& stage : test.stages) {
     for (const ApiCall& call : stage) {
@@ -113,7 +113,7 @@ bool keep_to_prefix(const StoreAccess& access, ApiTest& test) {
   for (std::vector<ApiCall>& stage : test.stages) {
     for (ApiCall& call : stage) {
       const ApiVerb verb = call.invocation.verb;
-      if (verb == ApiVerb::kTransact && test.contract["steps"].lists("scan")) return false;
+      if (verb == ApiVerb::kTransact && test.contract.steps.lists("scan")) return false;
       sees_other_keys = sees_other_keys || row_of(verb).reach == ApiReach::kStore ||
                         verb == ApiVerb::kScan || verb == ApiVerb::kCount;
       call.invocation = with_all_keys(call.invocation, access.offer, marked_key);
@@ -133,10 +133,10 @@ bool keep_to_prefix(const StoreAccess& access, ApiTest& test) {
 }
 
 /// Makes `test` as careful with the store as its run was. False if a direct test cannot be.
-bool protect_store(const Datum& offer, ApiTest& test) {
+bool protect_store(const TableOffer& offer, ApiTest& test) {
   const StoreAccess access = StoreAccess::recorded_in(offer);
   if (!access.is_owned) return keep_to_prefix(access, test);
-  test.needs_declaration = !offer["folder"].is_true();
+  test.needs_declaration = !offer.is_in_folder;
   add_probes(access, test);
   return true;
 }
@@ -152,22 +152,22 @@ Attempt<ApiTest> direct_api_calls(const ShrinkResult& shrunk, const ServedStore&
   const auto needs = [](std::string_view what) { return Refusal::because(std::string(what)); };
   if (const auto why = obstacle_to_direct_test(shrunk, store); !why.empty()) return needs(why);
   const std::vector<ApiCall>& calls = shrunk.history.history.api_calls;
-  const Datum& offer = calls.front().reply.result;
+  const TableOffer offer = offer_in(shrunk.history.history);
   const std::optional<model::Failure> failure = model::failure_or_error(shrunk.history.history);
   if (!failure) return needs("calls that fail");
   const bool settles = model::settle_in(shrunk.history.history) < calls.size();
   if (!failure->chain.empty() || !failure->related.empty() || settles) {
     return needs("a check of what each client has seen");
   }
-  if (offer["revisions"].is_true()) return needs("the revisions of its values");
+  if (offer.has_revisions) return needs("the revisions of its values");
   if (calls[failure->call].reply.status == ApiReply::Status::kFailed &&
       !is_fatal_crash(shrunk.history.history))
     return needs("the adapter's own process");
-  if (offer["connects"].is_true() && !store.connects) return needs("a process for each client");
+  if (offer.connects && !store.connects) return needs("a process for each client");
   const auto is_timed = [](const ScriptEntry& entry) { return entry.delays != CallDelays{}; };
   if (std::ranges::any_of(shrunk.plan.script, is_timed)) return needs("calls that are held back");
 
-  ApiTest test{.contract = offer["contract"]};
+  ApiTest test{.contract = offer.contract};
   const std::vector<Invocation> methods = methods_in(offer);
   Position open_until = 0;
   for (std::size_t i = 1; i < calls.size() && (i <= failure->call || calls[i].start < open_until);

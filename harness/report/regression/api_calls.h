@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "checker/model/model.h"
+#include "checker/model/table_offer.h"
 #include "harness/shrink/shrink.h"
 #include "harness/store/served_store.h"
 #include "harness/support/refusal.h"
@@ -14,7 +15,7 @@ namespace causalcheck {
 struct ApiTest {
   /// One call, or several that all overlap. Each names its way.
   std::vector<std::vector<ApiCall>> stages{};
-  Datum contract{};
+  ContractTerms contract{};
   /// The only result that the last call may have. Without it, the failure is an exception.
   std::optional<model::RightResult> right{};
   /// The test refuses a store that is not declared disposable.

@@ -158,7 +158,7 @@ class Writer {
 
   /// `datum` in the form that the test gives to results.
   std::string expected(const Datum& datum) {
-    return test_.contract["values"] == "bytes" ? as(kData, literal(datum)) : literal(datum);
+    return test_.contract.values == ValueType::kBytes ? as(kData, literal(datum)) : literal(datum);
   }
 
   std::string arguments_of(const Invocation& call) {

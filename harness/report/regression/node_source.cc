@@ -218,7 +218,7 @@ class Writer {
                                                  outline_.opens_store() ? ", open" : "", calls());
     text.append(rounds()).append(kNewName);
     const std::string data =
-        fmt::format(kData, outline_.api.contract["stores_null"].is_true() ? "" : " ?? null");
+        fmt::format(kData, outline_.api.contract.stores_null ? "" : " ?? null");
     if (!is_of_api()) text += kText;
     text += helpers_for(text, {{"listed", kListed},
                                {"withKeys", kWithKeys},

@@ -313,7 +313,7 @@ class Writer {
                     : has_table ? kApiStandIn
                                 : "",
                     string_literal(store_.file, kPython), list_literal(store_.arguments, kPython));
-    const bool stores_null = outline_.api.contract["stores_null"].is_true();
+    const bool stores_null = outline_.api.contract.stores_null;
     text += is_of_api()
                 ? fmt::format(kData, stores_null ? "value" : "None if value is MISSING else value")
                 : std::string(kText);

@@ -23,19 +23,20 @@ bool all_arguments(Invocation (*each)(Invocation, const DatumEdit&), const Invoc
   return all;
 }
 
-bool is_declared_value(const Datum& value, const Datum& contract) {
-  const Datum& type = contract["values"];
-  if (value.is_null()) return contract["stores_null"].is_true();
-  if (value["$bytes"].is_text()) return type == "bytes";
-  if (type == "number") return value.is_number() && value.number() == std::trunc(value.number());
-  return type == "json" || (type != "bytes" && value.is_text());
+bool is_declared_value(const Datum& value, const ContractTerms& contract) {
+  const ValueType type = contract.values;
+  if (value.is_null()) return contract.stores_null;
+  if (value["$bytes"].is_text()) return type == ValueType::kBytes;
+  if (type == ValueType::kNumber)
+    return value.is_number() && value.number() == std::trunc(value.number());
+  return type == ValueType::kJson || (type != ValueType::kBytes && value.is_text());
 }
 
 bool has_declared_types(const History& history) {
-  return std::ranges::all_of(history.api_calls, [&history](const ApiCall& call) {
-    const Datum& contract = history.api_calls.front().reply.result["contract"];
+  const ContractTerms contract = offer_in(history).contract;
+  return std::ranges::all_of(history.api_calls, [&contract](const ApiCall& call) {
     const auto is_key = [&](const Datum& key) {
-      return key.is_number() == (contract["keys"] == "number");
+      return key.is_number() == contract.has_number_keys;
     };
     const auto is_value = [&](const Datum& value) {
       return is_declared_value(value, contract) ||
@@ -47,26 +48,26 @@ bool has_declared_types(const History& history) {
 }
 
 /// Whether `call` may have been drawn only because of what the offer `was` has, and `now` has not.
-bool relies_on_difference(const Invocation& call, const Datum& was, const Datum& now) {
-  const auto differs = [&](const char* field) {
-    return was["contract"][field] != now["contract"][field];
-  };
+bool relies_on_difference(const Invocation& call, const TableOffer& was, const TableOffer& now) {
+  const auto differs = [&](auto field) { return was.contract.*field != now.contract.*field; };
   const auto is_plain_key = [](const Datum& key) { return is_plain(key); };
-  if (differs("keys") && !all_arguments(&with_keys, call, is_plain_key)) return true;
-  if (opens_watch(call.verb)) return differs("watch");
+  if (!was.contract.has_keys_of(now.contract) && !all_arguments(&with_keys, call, is_plain_key))
+    return true;
+  if (opens_watch(call.verb)) return differs(&ContractTerms::watch);
   switch (call.verb) {
     case ApiVerb::kOperation:
-      return was["operations"][call.way] != now["operations"][call.way] || differs("keys") ||
-             differs("values") || differs("stores_null");
+      return was.operations[call.way] != now.operations[call.way] ||
+             !was.contract.has_types_of(now.contract);
     case ApiVerb::kIncrement:
     case ApiVerb::kAppend:
-      return differs("values");
+      return differs(&ContractTerms::values);
     case ApiVerb::kTransact:
-      return differs("steps") || differs("ranges") || differs("values");
+      return differs(&ContractTerms::steps) || differs(&ContractTerms::ranges) ||
+             differs(&ContractTerms::values);
     case ApiVerb::kReopen:
-      return differs("persistent");
+      return differs(&ContractTerms::is_persistent);
     default:
-      return differs("ranges") &&
+      return differs(&ContractTerms::ranges) &&
              row_of(call.verb).arguments.find_first_of("bdr") != std::string_view::npos;
   }
 }
@@ -74,16 +75,15 @@ bool relies_on_difference(const Invocation& call, const Datum& was, const Datum&
 }  // namespace
 
 ContractBounds::ContractBounds(const History& original)
-    : offer_(original.api_calls.empty() ? Datum() : original.api_calls.front().reply.result),
-      has_declared_types_(has_declared_types(original)) {}
+    : offer_(offer_in(original)), has_declared_types_(has_declared_types(original)) {}
 
 bool ContractBounds::allow(const CallScript& script) const {
-  model::TransactionRule rule(offer_["contract"]["isolated"].is_true());
+  model::TransactionRule rule(offer_.contract.is_isolated);
   for (const ScriptEntry& entry : script) {
     if (entry.is(Verb::kInvoke) && !rule.admits(entry.invocation)) return false;
     for (const ScriptFault& fault : entry.faults) {
       const bool kills = fault.kind == FaultKind::kCrash || fault.kind == FaultKind::kPowerLoss;
-      if (kills && offer_["folder"].is_true()) rule.restart();
+      if (kills && offer_.is_in_folder) rule.restart();
     }
   }
   return true;
@@ -91,11 +91,11 @@ bool ContractBounds::allow(const CallScript& script) const {
 
 bool ContractBounds::contain(const History& candidate) const {
   if (candidate.api_calls.empty()) return true;
-  const Datum& offer = candidate.api_calls.front().reply.result;
+  const TableOffer offer = offer_in(candidate);
   if (model::call_beside_transaction(candidate) != nullptr) return false;
-  const bool needs_types = has_declared_types_ || offer["contract"] != offer_["contract"];
+  const bool needs_types = has_declared_types_ || offer.contract != offer_.contract;
   if (needs_types && !has_declared_types(candidate)) return false;
-  if (offer["contract"]["atomic"] != offer_["contract"]["atomic"]) {
+  if (offer.contract.atomic != offer_.contract.atomic) {
     const std::vector<bool> overlapped = model::overlapped_calls(candidate);
     if (std::count(overlapped.begin(), overlapped.end(), true) > 0) return false;
   }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "checker/history.h"
+#include "checker/model/table_offer.h"
 #include "harness/workload/plan/call_script.h"
 
 namespace causalcheck {
@@ -19,7 +20,7 @@ class ContractBounds {
   [[nodiscard]] bool allow(const CallScript& script) const;
 
  private:
-  Datum offer_{};                   // of the original
+  TableOffer offer_{};              // of the original
   bool has_declared_types_ = true;  // its keys and values do
 };
 

@@ -112,7 +112,8 @@ CallScript with_numbered_values(CallScript script) {
   std::size_t number = 0;
   for (ScriptEntry& entry : script) {
     if (!is_put(entry) || !entry.invocation.arguments.at(1).is_text()) continue;
-    entry.invocation.arguments = Datum::of_list({key_in(entry), plain_value({}, ++number)});
+    entry.invocation.arguments =
+        Datum::of_list({key_in(entry), plain_value(ValueType::kText, ++number)});
   }
   return script;
 }

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "checker/model/table_offer.h"
 #include "harness/run/recorded_script.h"
 #include "harness/shrink/scripts/delayed_scripts.h"
 #include "harness/shrink/scripts/drop_elements.h"
@@ -33,7 +34,7 @@ constexpr double kShareForSteadying = 0.2;
 class ScriptShrinker {
  public:
   ScriptShrinker(ScriptTrials& trials, std::vector<std::string> lagging, bool on_threads,
-                 std::chrono::nanoseconds time, Datum offer)
+                 std::chrono::nanoseconds time, TableOffer offer)
       : trials_(trials),
         lagging_(std::move(lagging)),
         on_threads_(on_threads),
@@ -262,7 +263,7 @@ class ScriptShrinker {
   const std::vector<std::string> lagging_;
   const bool on_threads_;
   const std::chrono::nanoseconds time_;
-  const Datum offer_;  // of a store with its whole API
+  const TableOffer offer_;  // of a store with its whole API
 };
 
 }  // namespace
@@ -297,9 +298,8 @@ std::optional<ShrinkResult> shrink_script(const RunnerSource& runners, const Fai
   CallScript script = with_all_spans(plan.script);
   symptom.mark(failed.history, failed.report, script);
   trials.begin_with(std::move(script));
-  const std::vector<ApiCall>& calls = failed.history.api_calls;
-  const Datum offer = calls.empty() ? Datum() : calls.front().reply.result;
-  if (offer["connects"].is_true()) trials.expect_lag();
+  const TableOffer offer = offer_in(failed.history);
+  if (offer.connects) trials.expect_lag();
   const bool is_finished =
       ScriptShrinker(trials, std::move(lagging), on_threads, options.time, offer)
           .run(failed, symptom);

@@ -141,21 +141,18 @@ std::vector<CallScript> with_plain_api_keys(const CallScript& script) {
 std::vector<CallScript> with_plain_api_values(const CallScript& script) {
   std::map<Datum, Datum> names;
   for (const Datum& value : distinct_in(script, &with_values)) {
-    const char* const type = value.is_number()           ? "number"
-                             : value["$bytes"].is_text() ? "bytes"
-                                                         : "text";
-    names[value] = plain_value(Datum::of_object({{"values", type}}), names.size() + 1);
+    names[value] = plain_value(type_of(value), names.size() + 1);
   }
   return renamings(script, &with_values, names);
 }
 
-std::vector<CallScript> with_smaller_numbers(const CallScript& script, const Datum& offer) {
+std::vector<CallScript> with_smaller_numbers(const CallScript& script, const TableOffer& offer) {
   std::vector<CallScript> all;
   for (std::size_t place = 0; place < script.size(); ++place) {
     const Invocation& call = script[place].invocation;
     if (call.verb != ApiVerb::kOperation) continue;
     for (std::size_t i = 0; i < call.arguments.items().size(); ++i) {
-      const Datum& least = offer["operations"][call.way].at(i)["min"];
+      const Datum& least = offer.operations[call.way].at(i)["min"];
       const double given = call.arguments.at(i).number();
       for (auto step = least.is_number() ? std::llround(given - least.number()) : 0; step > 0;
            step /= 2) {

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "checker/model/table_offer.h"
 #include "harness/workload/plan/call_script.h"
 
 // The candidates of the shrinker for scripts of the whole API, the most promising first.
@@ -25,6 +26,6 @@ namespace causalcheck {
 /// `script` with a smaller number in one of the user's own operations, within the range that
 /// `offer` gives for it.
 [[nodiscard]] std::vector<CallScript> with_smaller_numbers(const CallScript& script,
-                                                           const Datum& offer);
+                                                           const TableOffer& offer);
 
 }  // namespace causalcheck

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "checker/model/table_offer.h"
 #include "harness/run/record/call_session.h"
 #include "harness/store/key_value/key_value_backend.h"
 #include "harness/store/offers_api.h"
@@ -21,13 +22,13 @@ namespace causalcheck {
 namespace {
 
 /// Whether a second store does not see a key of the first.
-bool are_stores_apart(const MakeApiTable& make, const Datum& offer, bool is_declared) {
-  const bool has_numbers = offer["contract"]["keys"] == "number";
+bool are_stores_apart(const MakeApiTable& make, const TableOffer& offer, bool is_declared) {
+  const bool has_numbers = offer.contract.has_number_keys;
   if (has_numbers && !is_declared) return true;  // no number is safe to write
   const auto now = std::chrono::steady_clock::now().time_since_epoch().count();
   const Datum key =
       has_numbers ? Datum::of_number(914'237'061) : Datum("causalcheck" + std::to_string(now));
-  const Datum value = plain_value(offer["contract"], 1);
+  const Datum value = plain_value(offer.contract.values, 1);
   const Invocation get{ApiVerb::kGet, {}, Datum::of_list({key})};
   OpenApiStore one(make, {});
   static_cast<void>(one.call({ApiVerb::kPut, {}, Datum::of_list({key, value})}));
@@ -49,8 +50,8 @@ Attempt<Datum> offer_of_tables(const MakeApiTable& make, bool is_in_folder) {
   if (const Attempt<void> valid = validate_offer(offer); !valid) return valid.error();
   const Datum yes = Datum::of_boolean(true);
   if (is_in_folder) return offer.with("probes", yes).with("apart", yes).with("owned", yes);
-  const bool is_declared = offer["disposable"].is_true() || is_disposable_by_flag();
-  const bool are_apart = are_stores_apart(make, offer, is_declared);
+  const bool is_declared = TableOffer(offer).is_disposable || is_disposable_by_flag();
+  const bool are_apart = are_stores_apart(make, TableOffer(offer), is_declared);
   return offer.with("apart", Datum::of_boolean(are_apart))
       .with("owned", Datum::of_boolean(are_apart && is_declared));
 }
@@ -73,8 +74,8 @@ class ApiBackend final : public Backend,
     declared_.promises.deletes = Deletes::kLeaveNothing;
     declared_.promises.offers = all_judged(declared_.promises);
     declared_.execution = Execution::kThreads;
-    declared_.starts_afresh = !offer_["apart"].is_false();
-    if (folder_.empty()) guard_.emplace(offer_);
+    declared_.starts_afresh = TableOffer(offer_).is_apart != false;
+    if (folder_.empty()) guard_.emplace(TableOffer(offer_));
   }
   ~ApiBackend() override { end_run(); }
   ApiBackend(const ApiBackend&) = delete;
@@ -82,7 +83,7 @@ class ApiBackend final : public Backend,
 
   [[nodiscard]] BackendDeclaration declare() const override {
     BackendDeclaration declared = declared_;
-    if (offer_["revisions"].is_true()) declared.promises.slots = Slots::kSparse;
+    if (TableOffer(offer_).has_revisions) declared.promises.slots = Slots::kSparse;
     return declared;
   }
   [[nodiscard]] const Datum& api_offer() const override {
@@ -93,7 +94,7 @@ class ApiBackend final : public Backend,
   }
   [[nodiscard]] const Datum& api_offer_of_run() const override { return offer_of_run_; }
   [[nodiscard]] bool makes_separate_stores() const override {
-    return are_stores_apart(make_, api_offer(), true);
+    return are_stores_apart(make_, TableOffer(api_offer()), true);
   }
   [[nodiscard]] std::string key_prefix() const override {
     return plain_ ? plain_->key_prefix() : "";
@@ -192,7 +193,7 @@ class ApiBackend final : public Backend,
     std::size_t made = 0;
     for (ApiCall& call : calls) {
       call.reply = store_->call(call.invocation, call.client);
-      if (guard_ && offer_["revisions"].is_true()) take_revisions(call);
+      if (guard_ && guard_->offer().has_revisions) take_revisions(call);
       call.end = 2 * ++made;
       call.start = call.end - 1;
       if (std::chrono::steady_clock::now() > until) break;

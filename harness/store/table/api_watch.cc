@@ -11,10 +11,10 @@ constexpr std::chrono::milliseconds kPromisedWatchLag{2000};
 constexpr std::chrono::milliseconds kUnpromisedWatchLag{20};
 constexpr std::chrono::milliseconds kWatchPollInterval{2};
 
-Time watch_lag_of(const Datum& contract) {
-  const auto declared = static_cast<std::int64_t>(contract["lag_ms"].number());
+Time watch_lag_of(const ContractTerms& contract) {
+  const auto declared = static_cast<std::int64_t>(contract.lag_ms);
   if (declared > 0) return std::chrono::milliseconds(declared);
-  const bool delivers = contract["watch"].lists("complete") || contract["watch"].lists("latest");
+  const bool delivers = contract.watch.lists("complete") || contract.watch.lists("latest");
   return delivers ? kPromisedWatchLag : kUnpromisedWatchLag;
 }
 
@@ -58,10 +58,10 @@ std::unique_ptr<WatchStream> stream_of(const ApiTable::Watch& watch, const std::
   return std::make_unique<NotifiedStream>(watch, target, after);
 }
 
-ApiWatch::ApiWatch(Invocation opening, const Datum& contract, std::string prefix)
+ApiWatch::ApiWatch(Invocation opening, const ContractTerms& contract, std::string prefix)
     : opening_(std::move(opening)),
       prefix_(std::move(prefix)),
-      is_readable_(contract["watch"].lists("readable")),
+      is_readable_(contract.watch.lists("readable")),
       lag_(watch_lag_of(contract)) {}
 
 Result<ApiReply> ApiWatch::call(const Invocation& call, const WatchSource& source) {

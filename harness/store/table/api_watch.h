@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "checker/invocation.h"
+#include "checker/model/table_offer.h"
 #include "harness/api_store.h"
 
 namespace causalcheck {
@@ -43,7 +44,7 @@ struct WatchSource {
 class ApiWatch {
  public:
   /// `prefix` is taken off the keys of notifications.
-  ApiWatch(Invocation opening, const Datum& contract, std::string prefix = {});
+  ApiWatch(Invocation opening, const ContractTerms& contract, std::string prefix = {});
 
   /// Takes the call that opens it, and the calls on its handle. Errors: those of `source`.
   [[nodiscard]] Result<ApiReply> call(const Invocation& call, const WatchSource& source);

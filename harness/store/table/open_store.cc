@@ -4,6 +4,7 @@
 #include <variant>
 #include <vector>
 
+#include "checker/model/table_offer.h"
 #include "harness/run/schedule/steady_runtime.h"
 #include "harness/store/table/plain_store.h"
 
@@ -29,9 +30,9 @@ OpenApiStore::OpenApiStore(const MakeApiTable& make, std::map<std::string, std::
   table_ = std::make_shared<ApiTable>(make_(*this));
   is_thread_safe_ = table_->is_thread_safe;
   has_revisions_ = table_->has_revisions && table_->connect != nullptr;
-  const auto is_text = [](const Datum& kind) { return !kind.is_text() || kind == "text"; };
+  const ContractTerms contract(table_->contract);
   if (!table_->watches.empty() &&
-      !(is_text(table_->contract["keys"]) && is_text(table_->contract["values"]))) {
+      (contract.has_number_keys || contract.values != ValueType::kText)) {
     throw AdapterMisuse("the watches of a table need keys and values that are text");
   }
 }
@@ -123,7 +124,7 @@ std::optional<Datum> OpenApiStore::perform(const Invocation& call, ClientId clie
     return reconnect(client_label(client), call.arguments.at(0).text());
   if (opens_watch(call.verb)) {
     if (function_for(table_of({}, client)->watches, call) == nullptr) return std::nullopt;
-    const auto watch = std::make_shared<ApiWatch>(call, table_->contract);
+    const auto watch = std::make_shared<ApiWatch>(call, ContractTerms(table_->contract));
     std::optional<Datum> result = on_watch(*watch, call, client);
     const std::lock_guard lock(mutex_);
     watches_[call.handle] = watch;

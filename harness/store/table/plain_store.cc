@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "checker/model/table_offer.h"
 #include "checker/visible.h"
 #include "harness/store_upkeep.h"
 #include "harness/support/secrets.h"
@@ -73,13 +74,12 @@ class MaintainedTableStore final : public PlainTableStore, public Maintains {
 }  // namespace
 
 bool takes_cascade(const ApiTable& table) {
-  const Datum& contract = table.contract;
+  const ContractTerms contract(table.contract);
   const auto has = [&table](ApiVerb verb) { return function_for(table.verbs, {verb}) != nullptr; };
   return has(ApiVerb::kPut) && has(ApiVerb::kGet) && has(ApiVerb::kDelete) &&
-         contract["keys"] != "number" && contract["values"] != "number" &&
-         contract["values"] != "bytes" && !contract["stores_null"].is_true() &&
-         contract["ttl_ms"].is_null() && contract["capacity"].is_null() &&
-         !contract["evicts"].is_true() && contract["durability"] != "sync";
+         !contract.has_number_keys && contract.values != ValueType::kNumber &&
+         contract.values != ValueType::kBytes && !contract.stores_null && contract.ttl_ms == 0 &&
+         !contract.capacity && !contract.says_it_evicts.value_or(false) && !contract.needs_sync;
 }
 
 std::unique_ptr<KeyValueStore> plain_store_of(OpenApiStore& store, bool removes_keys) {

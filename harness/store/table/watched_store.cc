@@ -94,7 +94,7 @@ class WatchApi::WatchSession final : public CallSession {
         changes.push_back(change_of(step["key"], step["value"]));
       return reply_to(store_->write(changes, left()));
     }
-    if (!api_.offer_["verbs"].lists(row_of(call.verb).name)) return skipped();
+    if (!api_.offer_.verbs.lists(row_of(call.verb).name)) return skipped();
     const Result<Datum> value = call.verb == ApiVerb::kGet
                                     ? get(first)
                                     : store_->invoke(with_prefix(call, prefix_), left());
@@ -111,7 +111,7 @@ class WatchApi::WatchSession final : public CallSession {
   }
 
   Result<ApiReply> open_watch(const Invocation& call) {
-    const auto watch = std::make_shared<ApiWatch>(call, api_.offer_["contract"], prefix_);
+    const auto watch = std::make_shared<ApiWatch>(call, api_.offer_.contract, prefix_);
     Result<ApiReply> reply = watch->call(call, source());
     const std::lock_guard lock(api_.mutex_);
     if (reply.has_value() && api_.prefix_ == prefix_) api_.watches_[call.handle] = watch;

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "checker/model/table_offer.h"
 #include "harness/backend.h"
 #include "harness/store/adapter_kind.h"
 #include "harness/store/backend_url.h"
@@ -58,8 +59,8 @@ class WatchApi final : public OffersApi {
   [[nodiscard]] std::unique_ptr<Session> open(std::unique_ptr<WatchedStore> store,
                                               Runtime& runtime);
 
-  [[nodiscard]] const Datum& api_offer() const override { return offer_; }
-  [[nodiscard]] const Datum& api_offer_of_run() const override { return offer_; }
+  [[nodiscard]] const Datum& api_offer() const override { return offer_.json; }
+  [[nodiscard]] const Datum& api_offer_of_run() const override { return offer_.json; }
   [[nodiscard]] Result<std::size_t> make_calls(std::span<ApiCall>) override {
     return Error(ErrorCode::kRejected, "it takes calls only through sessions");
   }
@@ -70,7 +71,7 @@ class WatchApi final : public OffersApi {
  private:
   class WatchSession;
 
-  const Datum offer_;
+  const TableOffer offer_;
   std::mutex mutex_{};  // guards the rest
   std::string prefix_{};
   /// By handle. They outlast the sessions that a fault ends.

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "checker/model/table_offer.h"
 #include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
@@ -60,7 +61,8 @@ Result<FlawedCase> worst_case(const std::vector<ImageCase>& cases,
 }  // namespace
 
 KindOfRun FolderPlanner::kind_of(const PlanOptions& options, std::uint64_t seed) const {
-  const bool takes_strings = table_.api == nullptr || table_.api->api_offer()["cascade"].is_true();
+  const bool takes_strings =
+      table_.api == nullptr || TableOffer(table_.api->api_offer()).takes_cascade;
   return kind_of_run(options, {.seed = seed},
                      {.is_in_folder = true, .takes_strings = takes_strings});
 }
@@ -91,7 +93,8 @@ bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
     round_ = 0;
     options_ = options;
     // Images are read in stretches.
-    const bool is_table = table_.api != nullptr && table_.api->api_offer()["stretches"].is_text();
+    const bool is_table =
+        table_.api != nullptr && TableOffer(table_.api->api_offer()).takes_stretches;
     menu_ = is_table ? &table_.planner->draw_menu(options, plan) : nullptr;
     return begin_round(plan);
   }

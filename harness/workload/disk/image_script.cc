@@ -96,7 +96,7 @@ void add_reads_of_map(const ApiMenu& menu, ShapeDraws& draws, ImageScript& scrip
     if (--left % (1 + keys.size() / kKeysOfAnImageMax) != 0) continue;
     script.reads.push_back(entry_calling({get->verb, get->way, Datum::of_list({key}), space}));
   }
-  const Datum value = plain_value(menu.contract.declared, kValueOfLaterWrite);
+  const Datum value = plain_value(menu.contract.values, kValueOfLaterWrite);
   script.later_write =
       entry_calling({put->verb, put->way, Datum::of_list({last_key, value}), last_space});
 }

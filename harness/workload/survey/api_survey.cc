@@ -34,8 +34,8 @@ struct Candidate {
 };
 
 bool holds_under(History history, const Candidate& candidate) {
-  Datum& offer = history.api_calls.front().reply.result;
-  offer = offer.with("contract", offer["contract"].with(candidate.field, candidate.value));
+  Datum& json = history.api_calls.front().reply.result;
+  json = json.with("contract", json["contract"].with(candidate.field, candidate.value));
   return !model::check_calls(history).failure;
 }
 
@@ -58,7 +58,7 @@ std::vector<Candidate> candidates_for(const ApiMenu& menu) {
     all.push_back({"updates_keep_ttl", Datum::of_boolean(false), updates});
   }
   std::erase_if(all, [&](const Candidate& one) {
-    return !menu.contract.declared[one.field].is_null() ||
+    return !menu.offer.json["contract"][one.field].is_null() ||
            std::ranges::none_of(menu.methods, [&](const Invocation& method) {
              return std::ranges::count(one.needs, method.verb) > 0;
            });
@@ -78,21 +78,18 @@ const ApiMenu& ApiPlanner::menu_for(const Plan& like, const Options& options) {
   // If the store cannot be made, the run will say so.
   const History* const history = trial_(opening);
   const bool has_opened = history != nullptr && !history->api_calls.empty();
-  const Datum offer = has_opened ? history->api_calls.front().reply.result : offer_;
+  const TableOffer offer = has_opened ? offer_in(*history) : offer_;
   const Declaration declared = has_opened ? history->declared : Declaration{};
-  const auto [place, is_new] = by_offer_.try_emplace(offer);
+  const auto [place, is_new] = by_offer_.try_emplace(offer.json);
   ApiMenu& menu = place->second;
   if (is_new) {
-    const auto is_as_usual = [&](const char* field) {
-      return usual != nullptr && usual->offer["contract"][field] == offer["contract"][field];
-    };
-    const bool is_known =
-        is_as_usual("keys") && is_as_usual("values") && is_as_usual("stores_null");
+    const bool is_known = usual != nullptr && usual->contract.has_types_of(offer.contract);
     menu = menu_of(offer, declared, is_known ? usual->pools : pools_for(offer));
     if (has_opened)
       menu.pools = survey_limits(menu, variety_, trial_plan(like, options), trial_, findings_);
-    if (const Datum& failure = offer_["probe_failure"]; failure.is_text() && options.empty()) {
-      findings_.push_back({"a put, get or delete with two stores open failed: " + failure.text()});
+    if (!offer_.probe_failure.empty() && options.empty()) {
+      findings_.push_back(
+          {"a put, get or delete with two stores open failed: " + offer_.probe_failure});
     }
     news_.push_back(&menu);
   }
@@ -116,7 +113,7 @@ const ApiMenu& ApiPlanner::draw_menu(const PlanOptions& options, Plan& plan) {
 std::string ApiPlanner::complete(const PlanOptions& options, Plan& plan) {
   variety_ = options.variety.value_or(Variety{});
   const ApiMenu& usual = menu(plan);
-  const StoreTraits store{.takes_strings = usual.offer["cascade"].is_true(), .table = &usual};
+  const StoreTraits store{.takes_strings = usual.offer.takes_cascade, .table = &usual};
   if (kind_of_run(options, plan, store) == KindOfRun::kScript) {
     draw_api_script(options, draw_menu(options, plan), plan);
   }
@@ -131,11 +128,11 @@ std::string ApiPlanner::complete(const PlanOptions& options, Plan& plan) {
   return std::move(finding.sentence);
 }
 
-ApiFindings examine_api(const Datum& offer, const ApiTrial& trial) {
+ApiFindings examine_api(const TableOffer& offer, const ApiTrial& trial) {
   constexpr std::uint64_t kRuns = 300;
   constexpr std::chrono::seconds kTime{10};
   const PlanOptions options{.variety = Variety{.keys = true, .values = true}};
-  ApiPlanner planner(offer, trial);
+  ApiPlanner planner(offer.json, trial);
   const ApiMenu& menu = planner.menu({});
   ApiFindings found{.left_out = menu.pools.left_out};
   for (const Invocation& method : menu.methods) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "checker/model/table_offer.h"
 #include "harness/run/call_outcomes.h"
 #include "harness/workload/survey/store_limits.h"
 #include "harness/workload/table/api_script.h"
@@ -15,8 +16,8 @@ namespace causalcheck {
 /// on the store, and leaves out those in which stores may legally differ and this one does.
 class ApiPlanner {
  public:
-  /// `offer` is that of the default options.
-  ApiPlanner(Datum offer, ApiTrial trial) : offer_(std::move(offer)), trial_(std::move(trial)) {}
+  /// `json` is the offer with the default options.
+  ApiPlanner(Datum json, ApiTrial trial) : offer_(std::move(json)), trial_(std::move(trial)) {}
 
   /// Gives `plan`, which draw_plan made, options and a script, unless it stays a cascade. If a
   /// trial went wrong, `plan` gets its calls instead, and its sentence is returned.
@@ -34,7 +35,7 @@ class ApiPlanner {
   using Options = std::map<std::string, std::uint32_t>;
   [[nodiscard]] const ApiMenu& menu_for(const Plan& like, const Options& options);
 
-  const Datum offer_;
+  const TableOffer offer_;
   const ApiTrial trial_;
   std::map<Options, const ApiMenu*> by_options_{};
   std::map<Datum, ApiMenu> by_offer_{};
@@ -53,6 +54,6 @@ struct ApiFindings {
 };
 
 /// Makes some runs of a store with `offer`.
-[[nodiscard]] ApiFindings examine_api(const Datum& offer, const ApiTrial& trial);
+[[nodiscard]] ApiFindings examine_api(const TableOffer& offer, const ApiTrial& trial);
 
 }  // namespace causalcheck

@@ -110,10 +110,7 @@ Plan with_plain_feature(Plan plan, const std::string& feature, std::size_t& numb
   const auto edit = [&](const Datum& datum) {
     if (feature_of_argument(is_key ? "key " : "value ", datum) != feature) return datum;
     if (!numbers.contains(datum)) numbers[datum] = ++number;
-    const char* const type = datum.is_number()           ? "number"
-                             : datum["$bytes"].is_text() ? "bytes"
-                                                         : "text";
-    return plain_value(Datum::of_object({{"values", type}}), kScriptEntriesMax + numbers[datum]);
+    return plain_value(type_of(datum), kScriptEntriesMax + numbers[datum]);
   };
   for (ScriptEntry& entry : plan.script) {
     entry.invocation = (is_key ? with_keys : with_values)(std::move(entry.invocation), edit);

@@ -43,7 +43,7 @@ class Survey {
          std::vector<TrialFinding>& findings)
       : menu_(menu),
         variety_(variety),
-        contract_(menu.contract.declared),
+        contract_(menu.contract),
         trial_(trial),
         findings_(findings),
         plan_(std::move(plan)),
@@ -79,7 +79,7 @@ class Survey {
  private:
   const History* make_probes() {
     begin_script();
-    const bool has_families = variety_.keys && contract_["keys"].is_null();
+    const bool has_families = variety_.keys && contract_.has_default_keys();
     for (std::size_t i = 1; i < pools_.families.size() && has_families; ++i) {
       try_family(pools_.families[i]);
     }
@@ -152,7 +152,9 @@ class Survey {
     return found == menu_.methods.end() ? nullptr : &*found;
   }
   [[nodiscard]] const Datum& plain_key(std::size_t i) const { return pools_.families[0].keys[i]; }
-  [[nodiscard]] Datum next_value() const { return plain_value(contract_, plan_.script.size() + 1); }
+  [[nodiscard]] Datum next_value() const {
+    return plain_value(contract_.values, plan_.script.size() + 1);
+  }
 
   /// Returns its place among the calls.
   std::size_t add(const Invocation& method, std::vector<Datum> arguments) {
@@ -298,7 +300,7 @@ class Survey {
       if (letters.empty() || std::string_view("KPBT").find(letters[0]) == std::string_view::npos) {
         continue;
       }
-      if (letters[0] == 'T' && contract_["steps"].is_list() && !contract_["steps"].lists("put")) {
+      if (letters[0] == 'T' && contract_.steps.is_list() && !contract_.steps.lists("put")) {
         continue;
       }
       try_edge(method, list_for(letters[0], {}), &Pools::has_empty_lists, "empty lists");
@@ -310,7 +312,7 @@ class Survey {
   }
 
   void try_ranges() {
-    const Datum& named = contract_["ranges"];
+    const Datum& named = contract_.ranges;
     const char* const low = named.is_null() || named.lists("gte") ? "gte" : "gt";
     const char* const high = named.is_null() || named.lists("lt") ? "lt" : "lte";
     if (!named.is_null() && !(named.lists(low) && named.lists(high))) return;
@@ -324,9 +326,9 @@ class Survey {
 
   // A store with types may decline to add to a text, by any error.
   void try_counter() {
-    if (contract_["values"] == "bytes") pools_.puts_counters = false;
+    if (contract_.values == ValueType::kBytes) pools_.puts_counters = false;
     if (way_of(ApiVerb::kIncrement) == nullptr || !pools_.puts_counters) return;
-    const bool is_text = contract_["values"].is_null() || contract_["values"] == "text";
+    const bool is_text = contract_.values == ValueType::kText;
     add(ApiVerb::kPut, {plain_key(3), is_text ? Datum("5") : Datum::of_number(5)});
     const std::size_t place = add(ApiVerb::kIncrement, {plain_key(3), Datum::of_number(1)});
     judges_.emplace_back([this, place, is_text](const ApiCall* calls) {
@@ -396,8 +398,8 @@ class Survey {
     constexpr std::size_t kKeptLeast = 64;  // a run has up to 16 keys in each of its namespaces
     constexpr std::size_t kMoreKeys = 8000;
     const model::Contract& contract = menu_.contract;
-    if (!variety_.keys || contract.evicts || contract_["evicts"].is_false() || contract.capacity ||
-        contract.is_in_folder || contract_["persistent"].is_true()) {
+    if (!variety_.keys || contract.evicts || contract_.says_it_evicts == false ||
+        contract.capacity || contract.is_in_folder || contract_.is_persistent) {
       return std::nullopt;
     }
     const Filled first = fill(kManyKeysMax, false);
@@ -460,7 +462,7 @@ class Survey {
         "a value did not expire when the clock was moved; load the store inside the function "
         "that makes it, or give it the clock `now`";
     const std::string gap = gap_name(kMomentOfExpiry);
-    if (!contract_["untested"].lists(gap)) {
+    if (!contract_.untested.lists(gap)) {
       if (!can_choose_ttl() && menu_.contract.ttl_ms > model::kExpirySlackMs) {
         findings_.push_back({fmt::format(
             R"({}. If it has to read another clock, add untested: ["{}"] to the contract)", advice,
@@ -490,7 +492,7 @@ class Survey {
 
   const ApiMenu& menu_;
   const Variety& variety_;
-  const Datum& contract_;
+  const ContractTerms& contract_;
   const ApiTrial& trial_;
   std::vector<TrialFinding>& findings_;
   bool has_refused_ = false;

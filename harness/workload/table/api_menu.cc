@@ -34,7 +34,7 @@ void add_gaps_of_replicas(ApiMenu& menu) {
 
 }  // namespace
 
-ApiMenu menu_of(Datum offer, const Declaration& declared, Pools pools) {
+ApiMenu menu_of(TableOffer offer, const Declaration& declared, Pools pools) {
   ApiMenu menu{std::move(offer), {}, {}, std::move(pools)};
   menu.contract = model::contract_of(menu.offer, declared);
   const StoreAccess access = StoreAccess::recorded_in(menu.offer);
@@ -47,11 +47,11 @@ ApiMenu menu_of(Datum offer, const Declaration& declared, Pools pools) {
       menu.methods.push_back(std::move(method));
     }
   }
-  if (WatchDraws::is_offered(menu) && menu.contract.declared["watch"].is_null()) {
+  if (WatchDraws::is_offered(menu) && menu.contract.watch.is_null()) {
     menu.pools.left_out["order, gaps and duplicates of notifications"] =
         "list what the store promises in the contract's watch (docs/reference/tables.md#watches)";
   }
-  const bool has_policy = menu.contract.declared["eviction"].is_text();
+  const bool has_policy = menu.contract.eviction != ContractTerms::Eviction::kUndeclared;
   if ((has_policy || menu.contract.capacity) && !menu.contract.follows_eviction()) {
     menu.pools.left_out["which keys are evicted"] =
         has_policy ? "that needs a capacity and a new store for each run, without evicts, ttl_ms "
@@ -60,7 +60,7 @@ ApiMenu menu_of(Datum offer, const Declaration& declared, Pools pools) {
   }
   if (!menu.contract.sees_latest()) add_gaps_of_replicas(menu);
   menu.methods.push_back({ApiVerb::kWait});
-  if (menu.contract.declared["persistent"].is_true() || menu.contract.is_in_folder) {
+  if (menu.contract.is_persistent || menu.contract.is_in_folder) {
     menu.methods.push_back({ApiVerb::kReopen});
   }
   return menu;

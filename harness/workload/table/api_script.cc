@@ -86,13 +86,11 @@ class ApiScriptMaker {
     std::string client{};
   };
 
-  [[nodiscard]] bool can_overlap() const {
-    return menu_.offer["overlaps"].is_true() && plan_.clients > 1;
-  }
+  [[nodiscard]] bool can_overlap() const { return menu_.offer.overlaps && plan_.clients > 1; }
   [[nodiscard]] bool has_replicas() const {
     return !menu_.contract.is_one_session || !menu_.contract.sees_latest();
   }
-  [[nodiscard]] bool has_text_keys() const { return menu_.contract.declared["keys"] != "number"; }
+  [[nodiscard]] bool has_text_keys() const { return !menu_.contract.has_number_keys; }
   [[nodiscard]] ChainDraws chains() { return {draws_, arguments_, faults_, menu_, plan_, spaces_}; }
 
   template <class Fits>
@@ -146,7 +144,7 @@ class ApiScriptMaker {
   }
 
   void choose_spaces() {
-    if (menu_.offer["namespaces"].is_true() && has_text_keys() && draws_.one_in(3)) {
+    if (menu_.offer.has_namespaces && has_text_keys() && draws_.one_in(3)) {
       spaces_ = {Datum(), "a", "ab", "b"};
     }
   }
@@ -167,7 +165,7 @@ class ApiScriptMaker {
 
   // Each wait for replicas takes as long as many runs.
   void add_final_reads() {
-    if (!menu_.offer["stretches"].is_text()) return;
+    if (!menu_.offer.takes_stretches) return;
     const bool compares = !menu_.contract.sees_latest() && draws_.one_in(4);
     if (faults_.add_corruption() || faults_.has_long_faults() || compares) {
       chains().add_final_reads(has_replicas() ? plan_.clients : 1);
@@ -175,8 +173,8 @@ class ApiScriptMaker {
   }
 
   void make_map_run() {
-    const Datum& contract = menu_.contract.declared;
-    const bool has_texts = contract["values"] != "bytes" && contract["values"] != "number";
+    const ContractTerms& contract = menu_.contract;
+    const bool has_texts = contract.takes_texts();
     const bool counts = menu_has(menu_, ApiVerb::kIncrement) && draws_.one_in(3);
     const bool appends = has_texts && !counts && draws_.one_in(2);
     const bool expires =
@@ -259,8 +257,7 @@ class ApiScriptMaker {
     if (variety_.values && draws_.one_in(3)) arguments_.vary_values();
     choose_methods([this](ApiVerb verb) {
       if (verb == ApiVerb::kPutIf && menu_.contract.stores_null) return false;
-      if (row_of(verb).arguments == "p" && menu_.contract.declared["keys"] == "number")
-        return false;
+      if (row_of(verb).arguments == "p" && menu_.contract.has_number_keys) return false;
       return row_of(verb).writes ? model::has_known_changes(verb)
                                  : verb == ApiVerb::kMaintain || verb == ApiVerb::kReopen;
     });
@@ -299,8 +296,8 @@ class ApiScriptMaker {
     overlaps_ = can_overlap() && draws_.one_in(2);
     has_several_clients_ = true;
     length_ = std::min<std::size_t>(length_, 1000);
-    const bool waits = menu_.pools.moves_clock && faults_.is_calm() &&
-                       menu_.contract.declared["redelivery_ms"].number() > 0;
+    const bool waits =
+        menu_.pools.moves_clock && faults_.is_calm() && menu_.contract.redelivery_ms > 0;
     choose_methods([&](ApiVerb verb) {
       return verb == ApiVerb::kWait ? waits
                                     : row_of(verb).reach == ApiReach::kQueue ||
@@ -313,26 +310,25 @@ class ApiScriptMaker {
   }
 
   [[nodiscard]] Datum redelivery_wait() const {
-    const double ms = menu_.contract.declared["redelivery_ms"].number() + 3000;
+    const double ms = menu_.contract.redelivery_ms + 3000;
     return Datum::of_list({Datum::of_number(ms), Datum::of_boolean(false)});
   }
 
   void make_own_run() {
     const bool is_weak = menu_.contract.has_weak_operations();
-    overlaps_ = can_overlap() && !is_weak && !menu_.contract.declared["atomic"].is_false() &&
-                draws_.one_in(2);
+    overlaps_ = can_overlap() && !is_weak && !menu_.contract.atomic.is_false() && draws_.one_in(2);
     has_several_clients_ = !is_weak || !menu_.contract.reads_own_writes || !draws_.one_in(4);
     const bool has_views = is_weak && has_several_clients_;
     const bool is_searched = overlaps_ || !faults_.is_calm() || has_views;
     length_ = std::min<std::size_t>(length_, is_searched ? 40 : 200);
-    if (is_searched && menu_.offer["reference"].is_true()) {
+    if (is_searched && menu_.offer.has_reference) {
       length_ = std::min(length_, kSearchedCallsMax);
     }
     // Equal states of a reference cannot be recognised, so each order of the calls is a new one.
-    if (has_views) length_ = model::kWeakOwnCallsMax - (menu_.offer["reference"].is_true() ? 3 : 1);
+    if (has_views) length_ = model::kWeakOwnCallsMax - (menu_.offer.has_reference ? 3 : 1);
     choose_keys(is_searched);
     if (variety_.values) arguments_.vary_values();
-    const bool has_map = menu_.offer["model_has_map"].is_true();
+    const bool has_map = menu_.offer.model_has_map;
     choose_methods([has_map](ApiVerb verb) {
       if (verb <= ApiVerb::kDelete) return has_map;
       return verb == ApiVerb::kOperation ||
@@ -434,15 +430,15 @@ class ApiScriptMaker {
     if (method.verb == ApiVerb::kWait) return add_wait();
     Invocation& call = add_call(method, client);
     if (method.verb == ApiVerb::kOperation) {
-      call.arguments = arguments_.arguments_of(menu_.offer["operations"][method.way], client);
+      call.arguments = arguments_.arguments_of(menu_.offer.operations[method.way], client);
     } else if (method.verb == ApiVerb::kEnqueue) {
-      call.arguments = Datum::of_list({plain_value(menu_.contract.declared, ++messages_)});
+      call.arguments = Datum::of_list({plain_value(menu_.contract.values, ++messages_)});
     } else {
       call.arguments = arguments_.arguments_of(method.verb);
     }
     if (spaces_.size() > 1 && row.reach != ApiReach::kNothing) put_into_namespace(call);
     if (method.verb == ApiVerb::kReopen) handles_.clear();
-    if (row.returns == 'h' || (method.verb == ApiVerb::kDequeue && menu_.offer["acks"].is_true())) {
+    if (row.returns == 'h' || (method.verb == ApiVerb::kDequeue && menu_.offer.has_acks)) {
       call.handle = ++handles_made_;
       handles_.push_back({call.handle, method.verb, client});
     }
@@ -566,10 +562,10 @@ class ApiScriptMaker {
 
 }  // namespace
 
-void draw_options(const Datum& offer, Plan& plan) {
+void draw_options(const TableOffer& offer, Plan& plan) {
   ShapeDraws draws(split_mix(plan.seed) + 10);
   const std::uint32_t of_four = draws.one_of<8>({0, 2, 4, 4, 4, 4, 4, 4});
-  for (const auto& [name, choices] : offer["options"].members()) {
+  for (const auto& [name, choices] : offer.options.members()) {
     const std::uint32_t choice = draws.below(choices.items().size());
     if (draws.between(1, 4) <= of_four && choice != 0) plan.options[name] = choice;
   }
@@ -578,8 +574,7 @@ void draw_options(const Datum& offer, Plan& plan) {
 void draw_api_script(const PlanOptions& options, const ApiMenu& menu, Plan& plan) {
   // A new process has the real clock again, so expiry needs some runs without restarts.
   const bool expires = menu_has(menu, ApiVerb::kPutExpiring) || menu_has(menu, ApiVerb::kExpire) ||
-                       menu.contract.ttl_ms > 0 ||
-                       menu.contract.declared["redelivery_ms"].number() > 0;
+                       menu.contract.ttl_ms > 0 || menu.contract.redelivery_ms > 0;
   // The model of a queue checks its length and acks only until the first fault.
   const bool needs_calm = (expires && menu.pools.moves_clock) ||
                           menu_has(menu, ApiVerb::kEnqueue) ||

@@ -1,12 +1,13 @@
 #pragma once
 
+#include "checker/model/table_offer.h"
 #include "harness/workload/plan/plan.h"
 #include "harness/workload/table/api_menu.h"
 
 namespace causalcheck {
 
 /// Draws the store's own options into `plan`.
-void draw_options(const Datum& offer, Plan& plan);
+void draw_options(const TableOffer& offer, Plan& plan);
 /// Gives `plan` a script of calls from `menu`, with faults of the kinds that it has armed.
 void draw_api_script(const PlanOptions& options, const ApiMenu& menu, Plan& plan);
 

@@ -57,12 +57,12 @@ std::size_t bytes_in(const Datum& value) {
 
 }  // namespace
 
-ArgumentDraws::ArgumentDraws(ShapeDraws& draws, const Datum& offer, const Pools& pools)
+ArgumentDraws::ArgumentDraws(ShapeDraws& draws, const TableOffer& offer, const Pools& pools)
     : draws_(draws),
       sizes_(ShapeDraws(draws).between(0, UINT32_MAX)),
-      contract_(offer["contract"]),
+      contract_(offer.contract),
       pools_(pools),
-      has_delete_(std::ranges::any_of(offer["verbs"].items(), [](const Datum& method) {
+      has_delete_(std::ranges::any_of(offer.verbs.items(), [](const Datum& method) {
         return method == "delete" || method.text().starts_with("delete.");
       })) {}
 
@@ -87,7 +87,7 @@ void ArgumentDraws::choose_keys(const KeyFamily& family, std::size_t count) {
 }
 
 void ArgumentDraws::try_near_capacity() {
-  const double capacity = contract_["capacity"].number();
+  const double capacity = contract_.capacity.value_or(0);
   if (capacity < 1 || capacity >= static_cast<double>(pools_.keys_max)) return;
   const auto full = static_cast<std::uint32_t>(capacity);
   if (!sizes_.one_in(2 + full / 16)) return;
@@ -113,7 +113,7 @@ void ArgumentDraws::vary_values() {
 Datum ArgumentDraws::large_value() {
   --large_values_left_;
   const std::size_t bytes = large_bytes_ - sizes_.below(large_bytes_ / 2);
-  const Datum plain = plain_value(contract_, values_);
+  const Datum plain = plain_value(contract_.values, values_);
   // The filler differs between values, so that a page of another value shows.
   std::string text = plain.is_text() ? plain.text() : plain["$bytes"].text();
   text.resize(plain.is_text() ? bytes : 2 * bytes, static_cast<char>('a' + values_ % 6));
@@ -150,7 +150,7 @@ Datum ArgumentDraws::value() {
   ++values_;
   if (counts_) {
     const std::uint32_t number = draws_.between(0, 99);
-    const bool is_text = contract_["values"].is_null() || contract_["values"] == "text";
+    const bool is_text = contract_.values == ValueType::kText;
     return is_text ? Datum(std::to_string(number)) : Datum::of_number(number);
   }
   if (large_values_left_ > 0 && !sizes_.one_in(5)) return large_value();
@@ -158,7 +158,7 @@ Datum ArgumentDraws::value() {
     const Datum& one = draws_.pick(unusual_);
     if (!appends_ || one.is_text()) return one;
   }
-  return plain_value(contract_,
+  return plain_value(contract_.values,
                      repeats_values_ && !draws_.one_in(3) ? draws_.between(1, 2) : values_);
 }
 
@@ -183,7 +183,7 @@ Datum ArgumentDraws::prefix() {
 }
 
 Datum ArgumentDraws::range(bool has_direction, bool has_limit) {
-  const Datum& supported = contract_["ranges"];
+  const Datum& supported = contract_.ranges;
   const auto allows = [&](const char* name) {
     return supported.is_null() || supported.lists(name);
   };
@@ -226,7 +226,7 @@ std::vector<Datum> ArgumentDraws::key_list() {
 Datum ArgumentDraws::step(const Datum& on, bool is_of_batch) {
   static const std::vector<Datum> kOfBatch{"put", "put", "delete"};
   static const std::vector<Datum> kOfTransaction{"get", "get", "put", "put", "delete"};
-  const std::vector<Datum>& named = contract_["steps"].items();
+  const std::vector<Datum>& named = contract_.steps.items();
   Datum op = draws_.pick(is_of_batch ? kOfBatch : named.empty() ? kOfTransaction : named);
   if (op == "delete" && !has_delete_ && named.empty()) op = "put";
   if (op == "append" && !appends_) op = "get";
@@ -292,7 +292,7 @@ Datum ArgumentDraws::arguments_of(ApiVerb verb) {
   for (const char letter : letters) arguments.push_back(argument(letter, arguments));
   if (verb == ApiVerb::kSeek) arguments[0] = bound();
   if (verb == ApiVerb::kKeysWith && arguments[0].is_null())
-    arguments[0] = plain_value(contract_, 1);
+    arguments[0] = plain_value(contract_.values, 1);
   return Datum::of_list(std::move(arguments));
 }
 

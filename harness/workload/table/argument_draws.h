@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "checker/invocation.h"
+#include "checker/model/table_offer.h"
 #include "harness/workload/plan/shape_draws.h"
 #include "harness/workload/table/pools.h"
 
@@ -19,7 +20,7 @@ inline constexpr std::size_t kFewKeysMax = 16;
 class ArgumentDraws {
  public:
   /// All three outlive this object.
-  ArgumentDraws(ShapeDraws& draws, const Datum& offer, const Pools& pools);
+  ArgumentDraws(ShapeDraws& draws, const TableOffer& offer, const Pools& pools);
 
   /// `count` keys of one family. More than it has are numbered.
   void choose_keys(const KeyFamily& family, std::size_t count);
@@ -61,7 +62,7 @@ class ArgumentDraws {
 
   ShapeDraws& draws_;
   ShapeDraws sizes_;  // a second stream, so that sizes and shapes do not change the calls
-  const Datum& contract_;
+  const ContractTerms& contract_;
   const Pools& pools_;
   const bool has_delete_;
   std::vector<Datum> keys_{};

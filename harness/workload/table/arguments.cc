@@ -79,9 +79,9 @@ Invocation with_values(Invocation call, const DatumEdit& edit) {
   return edits.applied_to(std::move(call));
 }
 
-Invocation with_all_keys(Invocation call, const Datum& offer, const DatumEdit& edit) {
+Invocation with_all_keys(Invocation call, const TableOffer& offer, const DatumEdit& edit) {
   if (call.verb != ApiVerb::kOperation) return with_keys(std::move(call), edit);
-  const Datum& kinds = offer["operations"][call.way];
+  const Datum& kinds = offer.operations[call.way];
   std::size_t place = 0;
   call.arguments = each_of(call.arguments, [&](const Datum& argument) {
     return kinds.at(place++) == "key" ? edit(argument) : argument;

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "checker/invocation.h"
+#include "checker/model/table_offer.h"
 
 namespace causalcheck {
 
@@ -13,7 +14,8 @@ using DatumEdit = std::function<Datum(const Datum&)>;
 [[nodiscard]] Invocation with_keys(Invocation call, const DatumEdit& edit);
 [[nodiscard]] Invocation with_values(Invocation call, const DatumEdit& edit);
 /// As `with_keys`, also for those of the operations in `offer`.
-[[nodiscard]] Invocation with_all_keys(Invocation call, const Datum& offer, const DatumEdit& edit);
+[[nodiscard]] Invocation with_all_keys(Invocation call, const TableOffer& offer,
+                                       const DatumEdit& edit);
 
 /// In a store that other runs or programs may share, a run keeps to the keys that begin with
 /// `prefix`. That ends with a letter between a and z.

@@ -25,21 +25,21 @@ ChainDraws::ChainDraws(ShapeDraws& draws, ArgumentDraws& arguments, FaultDraws& 
 }
 
 bool ChainDraws::has_step(const char* op) const {
-  const Datum& steps = menu_.contract.declared["steps"];
+  const Datum& steps = menu_.contract.steps;
   return steps.is_null() || steps.lists(op);
 }
 
 bool ChainDraws::can_read(ApiVerb verb) const {
   const ApiVerbRow& row = row_of(verb);
   if (verb == ApiVerb::kTransact) return has_step("get");
-  if (row.arguments == "p" && menu_.contract.declared["keys"] == "number") return false;
+  if (row.arguments == "p" && menu_.contract.has_number_keys) return false;
   return !row.writes && verb <= ApiVerb::kCursor && verb != ApiVerb::kTimeToLive;
 }
 
 bool ChainDraws::can_write(ApiVerb verb) const {
   const ApiVerbRow& row = row_of(verb);
   if (verb == ApiVerb::kTransact) return has_step("put");
-  if (row.arguments == "p" && menu_.contract.declared["keys"] == "number") return false;
+  if (row.arguments == "p" && menu_.contract.has_number_keys) return false;
   if (verb == ApiVerb::kPutIf) return !menu_.contract.stores_null;
   return row.writes && verb <= ApiVerb::kDeletePrefix && verb != ApiVerb::kExpire &&
          verb != ApiVerb::kIncrement && verb != ApiVerb::kAppend;
@@ -47,7 +47,6 @@ bool ChainDraws::can_write(ApiVerb verb) const {
 
 // Beside put and get, a run has a few verbs, so that each of them is a link of many chains.
 void ChainDraws::choose_methods() {
-  const Datum& values = menu_.contract.declared["values"];
   std::vector<Invocation> reads;
   std::vector<Invocation> writes;
   std::vector<Invocation> updates;
@@ -55,10 +54,10 @@ void ChainDraws::choose_methods() {
     if (can_read(method.verb)) reads.push_back(method);
     if (can_write(method.verb)) writes.push_back(method);
     if (method.verb == ApiVerb::kIncrement ||
-        (method.verb == ApiVerb::kAppend && values != "bytes" && values != "number")) {
+        (method.verb == ApiVerb::kAppend && menu_.contract.takes_texts())) {
       updates.push_back(method);
     }
-    const bool has_text_keys = menu_.contract.declared["keys"] != "number";
+    const bool has_text_keys = !menu_.contract.has_number_keys;
     if (method.verb == ApiVerb::kWatch || (opens_watch(method.verb) && has_text_keys)) {
       watches_.push_back(method);
     }

@@ -23,7 +23,7 @@ FaultDraws::FaultDraws(ShapeDraws& draws, const ApiMenu& menu, Plan& plan)
     : draws_(draws), menu_(menu), plan_(plan) {
   if (!has_long_fault(plan)) set_long_faults({}, plan);
   const FaultSet armed = faults_of(plan.faults);
-  corrupts_ = armed.contains(FaultKind::kCorruption) && menu.offer["stretches"].is_text();
+  corrupts_ = armed.contains(FaultKind::kCorruption) && menu.offer.takes_stretches;
   // The first two are behaviours of a cascade's clients.
   FaultSet others{FaultKind::kOffline, FaultKind::kRestartClient, FaultKind::kCorruption};
   if (!menu.contract.is_in_folder) others = others | kOnlyLongFaults;

@@ -32,7 +32,7 @@ std::vector<Invocation> counting_calls(const StoreAccess& store) {
 
 std::vector<Invocation> reading_calls(const StoreAccess& store, const std::vector<Datum>& keys) {
   if (std::optional<Invocation> listing = store.listing()) {
-    const Datum& ranges = store.offer["contract"]["ranges"];
+    const Datum& ranges = store.offer.contract.ranges;
     if (listing->verb == ApiVerb::kScan && (ranges.is_null() || ranges.lists("limit"))) {
       const Datum limit = Datum::of_number(kForeignRowsListedMax + 1);
       listing->arguments = Datum::of_list({Datum::of_object({{"limit", limit}})});

@@ -96,9 +96,9 @@ Attempt<void> validate_field(const ContractField& field, const Datum& value) {
                                       brief_text(value), listed(forms)));
 }
 
-Attempt<void> validate_contract(const Datum& contract) {
+Attempt<void> validate_contract(const Datum& fields) {
   static const std::vector<ContractField> kFields = contract_fields();
-  for (const auto& [name, value] : contract.members()) {
+  for (const auto& [name, value] : fields.members()) {
     const auto field = std::ranges::find(kFields, name, &ContractField::name);
     if (field != kFields.end()) {
       if (const Attempt<void> valid = validate_field(*field, value); !valid) return valid;
@@ -122,9 +122,10 @@ bool is_argument_kind(const Datum& kind) {
 
 }  // namespace
 
-Attempt<void> validate_offer(const Datum& offer) {
-  if (!offer["verbs"].is_list()) return Refusal::because(R"("api" needs a list of "verbs")");
-  for (const Datum& method : offer["verbs"].items()) {
+Attempt<void> validate_offer(const Datum& json) {
+  const TableOffer offer(json);
+  if (!offer.verbs.is_list()) return Refusal::because(R"("api" needs a list of "verbs")");
+  for (const Datum& method : offer.verbs.items()) {
     const std::optional<Invocation> known = invocation_of(method.text());
     if (known && known->verb < ApiVerb::kNext) continue;
     const std::string name = method.text().substr(0, method.text().find('.'));
@@ -132,7 +133,7 @@ Attempt<void> validate_offer(const Datum& offer) {
         "there is no verb {}; list a call of your own under operations. The verbs are {}{}",
         brief_text(name), listed(verb_names()), did_you_mean(name, verb_names(), '"')));
   }
-  for (const auto& [name, kinds] : offer["operations"].members()) {
+  for (const auto& [name, kinds] : offer.operations.members()) {
     if (!name.empty() && kinds.is_list() && std::ranges::all_of(kinds.items(), is_argument_kind)) {
       continue;
     }
@@ -141,7 +142,7 @@ Attempt<void> validate_offer(const Datum& offer) {
         "choices, or {{min, max}}",
         brief_text(name), brief_text(kinds)));
   }
-  for (const auto& [name, choices] : offer["options"].members()) {
+  for (const auto& [name, choices] : offer.options.members()) {
     if (choices.items().empty()) {
       return Refusal::because("the option " + brief_text(name) + " needs a list of choices");
     }
@@ -158,29 +159,29 @@ Attempt<void> validate_offer(const Datum& offer) {
   if (!is_map && !is_queue && !has(ApiVerb::kOperation)) {
     return Refusal::because("a store needs put and get, enqueue and dequeue, or operations");
   }
-  if (offer["contract"]["durability"] == "sync" && !has(ApiVerb::kSync)) {
+  if (offer.contract.needs_sync && !has(ApiVerb::kSync)) {
     return Refusal::because(R"(the contract's durability is "sync", so the table needs sync)");
   }
-  return validate_contract(offer["contract"]);
+  return validate_contract(json["contract"]);
 }
 
-std::vector<Invocation> methods_in(const Datum& offer) {
+std::vector<Invocation> methods_in(const TableOffer& offer) {
   std::vector<Invocation> methods;
-  for (const Datum& method : offer["verbs"].items()) {
+  for (const Datum& method : offer.verbs.items()) {
     if (std::optional<Invocation> known = invocation_of(method.text())) {
       methods.push_back(*std::move(known));
     }
   }
-  for (const auto& [name, kinds] : offer["operations"].members()) {
+  for (const auto& [name, kinds] : offer.operations.members()) {
     methods.push_back({ApiVerb::kOperation, name});
   }
   return methods;
 }
 
-Datum chosen_options(const Datum& offer, const std::map<std::string, std::uint32_t>& choices) {
+Datum chosen_options(const TableOffer& offer, const std::map<std::string, std::uint32_t>& choices) {
   Datum::Members chosen;
   for (const auto& [name, choice] : choices) {
-    chosen.emplace_back(name, offer["options"][name].at(choice));
+    chosen.emplace_back(name, offer.options[name].at(choice));
   }
   return Datum::of_object(std::move(chosen));
 }

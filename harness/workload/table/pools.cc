@@ -70,41 +70,45 @@ const std::vector<KeyFamily>& key_families() {
   return kFamilies;
 }
 
-Pools pools_for(const Datum& offer) {
-  const Datum& contract = offer["contract"];
-  const Datum& named = contract["keys"];
-  Pools pools{.moves_clock = offer["clock"].is_true()};
+Pools pools_for(const TableOffer& offer) {
+  const ContractTerms& contract = offer.contract;
+  const Datum& named = contract.key_families;
+  Pools pools{.moves_clock = offer.moves_clock};
   for (const KeyFamily& family : key_families()) {
     const bool is_default = named.is_null() && family.name != "empty" && family.name != "binary";
     if (is_default || family.name == "plain" || named.lists(family.name)) {
       pools.families.push_back(family);
     }
   }
-  if (named == "number") {
+  if (contract.has_number_keys) {
     pools.families = {{"plain", numbers({1, 2, 3, 4, 5, 6, 7, 8})},
                       {"number", numbers({0, 1, -1, 2, 10, 9, 100, 0.5, -20, 4'294'967'296})}};
   }
   std::vector<Datum>& values = pools.unusual_values;
-  if (contract["values"] == "bytes") {
+  if (contract.values == ValueType::kBytes) {
     values = {bytes_of(""), bytes_of("00"), bytes_of("fffe80"), bytes_of("0a000d"),
               bytes_of(std::string(10'000, 'e'))};
-  } else if (contract["values"] == "number") {
+  } else if (contract.values == ValueType::kNumber) {
     values = numbers({0, -1, 4'294'967'296});  // no fraction: many such stores are counters
   } else {
     values = unusual_texts();
   }
-  if (contract["values"] == "json") {
+  if (contract.values == ValueType::kJson) {
     for (Datum& value : unusual_json()) values.push_back(std::move(value));
   }
-  if (contract["stores_null"].is_true()) values.insert(values.end(), 3, Datum());
+  if (contract.stores_null) values.insert(values.end(), 3, Datum());
   return pools;
 }
 
-Datum plain_value(const Datum& contract, std::size_t n) {
-  const std::string& type = contract["values"].text();
-  if (type == "number") return Datum::of_number(static_cast<double>(n));
+ValueType type_of(const Datum& value) {
+  if (value.is_number()) return ValueType::kNumber;
+  return value["$bytes"].is_text() ? ValueType::kBytes : ValueType::kText;
+}
+
+Datum plain_value(ValueType type, std::size_t n) {
+  if (type == ValueType::kNumber) return Datum::of_number(static_cast<double>(n));
   const std::string digits = std::to_string(n);
-  if (type != "bytes") return {'v' + digits};
+  if (type != ValueType::kBytes) return {'v' + digits};
   std::string hex = "76";
   for (const char digit : digits) hex += {'3', digit};
   return bytes_of(std::move(hex));

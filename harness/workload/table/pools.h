@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "checker/datum.h"
+#include "checker/model/table_offer.h"
 
 namespace causalcheck {
 
@@ -43,10 +43,12 @@ struct Pools {
 };
 
 /// All that the contract of `offer` allows.
-[[nodiscard]] Pools pools_for(const Datum& offer);
+[[nodiscard]] Pools pools_for(const TableOffer& offer);
 
-/// The plain value number `n`, of the type that `contract` names.
-[[nodiscard]] Datum plain_value(const Datum& contract, std::size_t n);
+/// Never ValueType::kJson.
+[[nodiscard]] ValueType type_of(const Datum& value);
+/// The plain value number `n`.
+[[nodiscard]] Datum plain_value(ValueType type, std::size_t n);
 /// Whether `datum` is a key of the first family or of a long run, or a plain value.
 [[nodiscard]] bool is_plain(const Datum& datum);
 

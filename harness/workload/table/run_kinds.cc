@@ -13,9 +13,7 @@ std::uint64_t seeds_per_cascade(const Plan& plan, const ApiMenu& menu) {
   if (plan.long_fault || !of_clients.empty()) return 2;
   // A cascade takes as long as many scripts. It pays where calls race or go to replicas.
   if (!armed.empty()) return 4;
-  const std::uint64_t seeds = menu.offer["connects"].is_true() ? 4
-                              : is_synchronous(menu.offer)     ? 256
-                                                               : 16;
+  const std::uint64_t seeds = menu.offer.connects ? 4 : is_synchronous(menu.offer) ? 256 : 16;
   // A run of transactions is ten times as short as other scripts.
   return menu.contract.is_serializable ? 16 * seeds : seeds;
 }
@@ -50,9 +48,8 @@ KindOfRun kind_of_run(const PlanOptions& options, const Plan& plan, const StoreT
   return KindOfRun::kScript;
 }
 
-bool is_synchronous(const Datum& offer) {
-  return !offer["connects"].is_true() &&
-         (offer["synchronous"].is_true() || !offer["overlaps"].is_true());
+bool is_synchronous(const TableOffer& offer) {
+  return !offer.connects && (offer.is_synchronous || !offer.overlaps);
 }
 
 }  // namespace causalcheck

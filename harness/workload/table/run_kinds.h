@@ -2,6 +2,7 @@
 
 #include <cstdint>
 
+#include "checker/model/table_offer.h"
 #include "harness/workload/plan/plan.h"
 #include "harness/workload/table/api_menu.h"
 
@@ -30,6 +31,6 @@ struct StoreTraits {
                                     const StoreTraits& store);
 
 /// Whether few of a table's calls can overlap in its store.
-[[nodiscard]] bool is_synchronous(const Datum& offer);
+[[nodiscard]] bool is_synchronous(const TableOffer& offer);
 
 }  // namespace causalcheck

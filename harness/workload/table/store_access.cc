@@ -17,8 +17,8 @@ constexpr const char* kTouchesOthers = "it could touch keys of others";
 constexpr const char* kCountsOthers = "its result could include keys of others";
 constexpr const char* kExpiresOthers = "a moved clock could expire keys of others";
 
-bool has_only_text_keys(const Invocation& call, const Datum& offer) {
-  bool are_texts = offer["contract"]["keys"] != "number";
+bool has_only_text_keys(const Invocation& call, const TableOffer& offer) {
+  bool are_texts = !offer.contract.has_number_keys;
   if (call.arguments.items().empty()) return are_texts;
   static_cast<void>(with_all_keys(call, offer, [&are_texts](const Datum& key) {
     are_texts = are_texts && key.is_text();
@@ -27,15 +27,15 @@ bool has_only_text_keys(const Invocation& call, const Datum& offer) {
   return are_texts;
 }
 
-bool takes_both_bounds(const Datum& contract) {
-  const Datum& ranges = contract["ranges"];
+bool takes_both_bounds(const ContractTerms& contract) {
+  const Datum& ranges = contract.ranges;
   return ranges.is_null() || ((ranges.lists("gt") || ranges.lists("gte")) &&
                               (ranges.lists("lt") || ranges.lists("lte")));
 }
 
 /// Whether the part of the result of `verb` that belongs to the run can be told from the rest.
 bool can_single_out(ApiVerb verb, const StoreAccess& access) {
-  const Datum& contract = access.offer["contract"];
+  const ContractTerms& contract = access.offer.contract;
   switch (verb) {
     case ApiVerb::kSize:
       return access.is_alone;
@@ -44,7 +44,7 @@ bool can_single_out(ApiVerb verb, const StoreAccess& access) {
     case ApiVerb::kCount:
       return access.is_alone || takes_both_bounds(contract);
     case ApiVerb::kTransact:
-      return access.is_alone || takes_both_bounds(contract) || !contract["steps"].lists("scan");
+      return access.is_alone || takes_both_bounds(contract) || !contract.steps.lists("scan");
     case ApiVerb::kScan:
       return !access.is_crowded || takes_both_bounds(contract);
     case ApiVerb::kKeys:
@@ -63,14 +63,14 @@ bool is_disposable_by_flag() {
   return value != nullptr && std::string_view(value) == "1";
 }
 
-StoreAccess StoreAccess::recorded_in(const Datum& offer) {
-  return {offer["owned"].is_true(), offer["alone"].is_true(), offer["crowded"].is_true(),
-          offer["veto"].text(), offer};
+StoreAccess StoreAccess::recorded_in(const TableOffer& offer) {
+  return {offer.is_owned, offer.is_alone, offer.is_crowded, offer.veto, offer};
 }
 
 Datum StoreAccess::recorded() const {
-  Datum told =
-      offer.with("disposable", {}).with("apart", {}).with("owned", Datum::of_boolean(is_owned));
+  Datum told = offer.json.with("disposable", {})
+                   .with("apart", {})
+                   .with("owned", Datum::of_boolean(is_owned));
   if (is_owned) return told;
   return told.with("alone", Datum::of_boolean(is_alone))
       .with("crowded", Datum::of_boolean(is_crowded))
@@ -80,7 +80,7 @@ Datum StoreAccess::recorded() const {
 const char* StoreAccess::obstacle_to(const Invocation& call) const {
   if (is_owned) return nullptr;
   const ApiVerbRow& row = row_of(call.verb);
-  if (call.verb == ApiVerb::kWait && offer["clock"].is_true() &&
+  if (call.verb == ApiVerb::kWait && offer.moves_clock &&
       call.arguments.at(0).number() > kRealWaitMsMax) {
     return kExpiresOthers;
   }
@@ -88,7 +88,7 @@ const char* StoreAccess::obstacle_to(const Invocation& call) const {
   if (row.reach == ApiReach::kQueue) return "a test of a queue could take messages of others";
   if (!has_only_text_keys(call, offer)) return "keys that are numbers cannot get a prefix";
   if (row.reach == ApiReach::kStore && row.writes) return kTouchesOthers;
-  if (call.verb == ApiVerb::kOperation && !offer["operations"][call.way].lists("key")) {
+  if (call.verb == ApiVerb::kOperation && !offer.operations[call.way].lists("key")) {
     return "it takes no key, so it could touch data of others";
   }
   return can_single_out(call.verb, *this) ? nullptr : kCountsOthers;
@@ -115,15 +115,15 @@ std::string StoreAccess::remedy() const {
 
 std::map<std::string, std::string> StoreAccess::other_gaps() const {
   std::map<std::string, std::string> gaps;
-  if (is_owned || offer["contract"]["keys"] == "number") return gaps;
+  if (is_owned || offer.contract.has_number_keys) return gaps;
   const auto takes_key = [](const auto& operation) { return operation.second.lists("key"); };
-  if (!call_of(ApiVerb::kPut) && std::ranges::none_of(offer["operations"].members(), takes_key)) {
+  if (!call_of(ApiVerb::kPut) && std::ranges::none_of(offer.operations.members(), takes_key)) {
     return gaps;
   }
   gaps["keys without a prefix"] = "they could be keys of others; " + remedy();
-  const bool expires = call_of(ApiVerb::kPutExpiring) || call_of(ApiVerb::kExpire) ||
-                       offer["contract"]["ttl_ms"].number() > 0;
-  if (expires && offer["clock"].is_true()) {
+  const bool expires =
+      call_of(ApiVerb::kPutExpiring) || call_of(ApiVerb::kExpire) || offer.contract.ttl_ms > 0;
+  if (expires && offer.moves_clock) {
     gaps["the moment of expiry"] = kExpiresOthers + ("; " + remedy());
   }
   if (!removal_of("")) {
@@ -133,7 +133,7 @@ std::map<std::string, std::string> StoreAccess::other_gaps() const {
 }
 
 std::optional<Invocation> StoreAccess::call_of(ApiVerb verb, std::vector<Datum> arguments) const {
-  for (const Datum& method : offer["verbs"].items()) {
+  for (const Datum& method : offer.verbs.items()) {
     const std::string_view name = method.text();
     if (name.substr(0, name.find('.')) != row_of(verb).name) continue;
     std::optional<Invocation> call = invocation_of(name);
@@ -147,7 +147,7 @@ std::optional<Invocation> StoreAccess::listing() const {
   if (auto call = call_of(ApiVerb::kKeys)) return call;
   if (auto call = call_of(ApiVerb::kEntries)) return call;
   if (auto call = call_of(ApiVerb::kScan, {Datum::of_object({})})) return call;
-  return offer["contract"]["keys"] == "number" ? std::nullopt : call_of(ApiVerb::kList, {""});
+  return offer.contract.has_number_keys ? std::nullopt : call_of(ApiVerb::kList, {""});
 }
 
 std::optional<Invocation> StoreAccess::removal_of(const Datum& key) const {
@@ -157,7 +157,7 @@ std::optional<Invocation> StoreAccess::removal_of(const Datum& key) const {
   if (auto call = call_of(ApiVerb::kDeleteMany, {Datum::of_list({key})})) return call;
   const Datum steps = Datum::of_list({Datum::of_object({{"key", key}, {"op", "delete"}})});
   if (auto call = call_of(ApiVerb::kBatch, {steps})) return call;
-  const Datum& allowed = offer["contract"]["steps"];
+  const Datum& allowed = offer.contract.steps;
   return allowed.is_null() || allowed.lists("delete") ? call_of(ApiVerb::kTransact, {steps})
                                                       : std::nullopt;
 }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "checker/invocation.h"
+#include "checker/model/table_offer.h"
 
 namespace causalcheck {
 
@@ -23,9 +24,9 @@ struct StoreAccess {
   bool is_alone = false;
   bool is_crowded = false;  // it has too many foreign keys to list
   std::string veto{};       // why it is not owned, although it was declared disposable
-  Datum offer{};
+  TableOffer offer{};
 
-  [[nodiscard]] static StoreAccess recorded_in(const Datum& offer);
+  [[nodiscard]] static StoreAccess recorded_in(const TableOffer& offer);
   /// `offer`, with the other members recorded in it.
   [[nodiscard]] Datum recorded() const;
 

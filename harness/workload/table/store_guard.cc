@@ -16,19 +16,12 @@ bool is_keyless(ApiVerb verb) {
   return verb == ApiVerb::kSize || verb == ApiVerb::kCount || verb == ApiVerb::kValues;
 }
 
-// Libraries that know nothing of `apart` send their guess as `owned`.
-bool says_apart(const Datum& offer) {
-  const Datum& said = offer["apart"].is_null() ? offer["owned"] : offer["apart"];
-  return said.is_null() ? offer["disposable"].is_true() || is_disposable_by_flag() : said.is_true();
-}
-
 }  // namespace
 
-StoreGuard::StoreGuard(const Datum& offer)
-    : is_declared_(offer["disposable"].is_true() || offer["folder"].is_true() ||
-                   is_disposable_by_flag()),
-      is_in_folder_(offer["folder"].is_true()),
-      is_apart_(says_apart(offer)) {}
+StoreGuard::StoreGuard(const TableOffer& offer)
+    : is_declared_(offer.is_disposable || offer.is_in_folder || is_disposable_by_flag()),
+      is_in_folder_(offer.is_in_folder),
+      is_apart_(offer.is_apart.value_or(offer.is_disposable || is_disposable_by_flag())) {}
 
 Result<void> StoreGuard::open_store(const RunInfo& run, const Open& open, const SendCalls& send) {
   auto* const known =
@@ -49,13 +42,13 @@ Result<void> StoreGuard::open_store(const RunInfo& run, const Open& open, const 
     if (const Result<void> probed = probe(run, send); !probed) return probed;
     decide(run);
     // A second store in the same folder would not be a new one.
-    is_open = is_in_folder_ && prefix_ == first && !access_.offer["connects"].is_true();
+    is_open = is_in_folder_ && prefix_ == first && !access_.offer.connects;
   }
   if (const auto opened = is_open ? Result<void>() : open_with(open, prefix_); !opened) {
     return opened;
   }
   StoreAccess told = access_;
-  told.offer = scrubbed_offer_;
+  told.offer.json = scrubbed_offer_;
   offer_of_run_ = told.recorded();
   run_id_ = run.id;
   transaction_ = {};
@@ -65,8 +58,9 @@ Result<void> StoreGuard::open_store(const RunInfo& run, const Open& open, const 
 Result<void> StoreGuard::open_with(const Open& open, const std::string& prefix) {
   const Result<Datum> offer = open(prefix);
   if (offer.has_error()) return offer.error();
-  if (*offer != access_.offer) scrubbed_offer_ = secrets_.take_offer(*offer);
-  access_.offer = *offer;
+  if (*offer == access_.offer.json) return {};
+  scrubbed_offer_ = secrets_.take_offer(*offer);
+  access_.offer = TableOffer(*offer);
   return {};
 }
 
@@ -79,7 +73,7 @@ bool StoreGuard::needs_probe(const RunInfo& run) const {
 
 Result<void> StoreGuard::probe(const RunInfo& run, const SendCalls& send) {
   std::set<Datum> spaces{Datum()};
-  if (access_.offer["namespaces"].is_true() && !is_in_folder_) spaces.insert({"a", "ab", "b"});
+  if (access_.offer.has_namespaces && !is_in_folder_) spaces.insert({"a", "ab", "b"});
   std::set<Datum> keys;
   if (access_.is_owned) {
     const Pools pools = pools_for(access_.offer);
@@ -127,7 +121,7 @@ std::vector<ApiCall> StoreGuard::as_sent(std::span<const ApiCall> calls) const {
                          [this](const Datum& key) { return Datum(prefix_ + key.text()); });
     // Open ranges stay open while they show no foreign rows. A transaction could not be skipped.
     if (!access_.is_alone || call.verb == ApiVerb::kTransact) {
-      call = with_closed_ranges(call, prefix_, access_.offer["contract"]["ranges"]);
+      call = with_closed_ranges(call, prefix_, access_.offer.contract.ranges);
     }
   }
   return sent;

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "checker/model/table_offer.h"
 #include "harness/backend.h"
 #include "harness/workload/table/call_secrets.h"
 #include "harness/workload/table/foreign_data.h"
@@ -30,7 +31,7 @@ class StoreGuard {
   using Open = std::function<Result<Datum>(const std::string& prefix)>;
 
   /// `offer` is the adapter's, with default options.
-  explicit StoreGuard(const Datum& offer);
+  explicit StoreGuard(const TableOffer& offer);
   /// For a store that the harness has made.
   void declare_disposable() { is_declared_ = true; }
 
@@ -38,6 +39,8 @@ class StoreGuard {
   /// which the store hung or exited. Such a probe is not repeated.
   [[nodiscard]] Result<void> open_store(const RunInfo& run, const Open& open,
                                         const SendCalls& send);
+  /// Of the open store, as the adapter has sent it; and as the history has it.
+  [[nodiscard]] const TableOffer& offer() const { return access_.offer; }
   [[nodiscard]] const Datum& offer_of_run() const { return offer_of_run_; }
   /// Whether other runs or programs are known to use the store.
   [[nodiscard]] bool is_shared() const { return !access_.is_owned && !access_.is_alone; }

@@ -13,7 +13,7 @@ constexpr std::size_t kOpenWatchesMax = 3;
 std::vector<Invocation> ways_to_watch(const ApiMenu& menu) {
   std::vector<Invocation> ways;
   for (const Invocation& method : menu.methods) {
-    const bool fits = method.verb == ApiVerb::kWatch || menu.contract.declared["keys"] != "number";
+    const bool fits = method.verb == ApiVerb::kWatch || !menu.contract.has_number_keys;
     if (opens_watch(method.verb) && fits) ways.push_back(method);
   }
   return ways;
@@ -124,7 +124,7 @@ void WatchDraws::catch_up(Drawn& watch) {
   add(watch, ApiVerb::kCatchUp, {watch.written.back()});
   watch.written.pop_back();
   // Where keys have one order, the others have caught up too.
-  const Datum& promised = menu_.contract.declared["watch"];
+  const Datum& promised = menu_.contract.watch;
   if (promised.lists("ordered") && promised.lists("complete")) watch.written.clear();
 }
 

@@ -42,9 +42,7 @@ class WatchDraws {
   void catch_up(Drawn& watch);
   void add(const Drawn& watch, ApiVerb verb, std::vector<Datum> arguments = {});
   void add(const std::string& client, Invocation call);
-  [[nodiscard]] bool can_resume() const {
-    return menu_.contract.declared["watch"].lists("resumable");
-  }
+  [[nodiscard]] bool can_resume() const { return menu_.contract.watch.lists("resumable"); }
 
   ShapeDraws& draws_;
   ArgumentDraws& arguments_;

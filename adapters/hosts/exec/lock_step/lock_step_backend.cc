@@ -6,6 +6,8 @@
 #include <chrono>
 #include <utility>
 
+#include "checker/model/table_offer.h"
+
 namespace causalcheck {
 namespace {
 
@@ -83,7 +85,7 @@ bool LockStepBackend::keeps_data() {
 Result<void> LockStepBackend::reset_table(const RunInfo& run) {
   api().remove_keys();
   deadlock_.reset();
-  const bool is_apart = api().api_offer()["apart"].is_true();
+  const bool is_apart = TableOffer(api().api_offer()).is_apart == true;
   if (!is_apart && !std::exchange(needs_new_keys_, true)) program_.warn(kKeepsData);
   const std::string id = is_apart ? kSameRunId : run.id;
   api().before_each_open([this, id] { begin_run_as(id); });

@@ -1,0 +1,94 @@
+#include "checker/model/table_offer.h"
+
+#include <initializer_list>
+#include <string_view>
+#include <utility>
+
+namespace causalcheck {
+namespace {
+
+std::optional<bool> optional_flag(const Datum& field) {
+  return field.is_boolean() ? std::optional(field.is_true()) : std::nullopt;
+}
+
+/// `words` name the values of `Choice` in their order.
+template <class Choice>
+Choice choice_named(const Datum& field, std::initializer_list<std::string_view> words,
+                    Choice otherwise) {
+  for (const std::string_view& word : words) {
+    if (field.text() == word) return static_cast<Choice>(&word - words.begin());
+  }
+  return otherwise;
+}
+
+}  // namespace
+
+ContractTerms::ContractTerms(const Datum& contract)
+    : has_number_keys(contract["keys"].text() == "number"),
+      values(
+          choice_named(contract["values"], {"text", "json", "bytes", "number"}, ValueType::kText)),
+      stores_null(contract["stores_null"].is_true()),
+      is_sorted(contract["sorted"].is_true()),
+      cursors(choice_named(contract["cursors"], {"weak", "snapshot", "live"}, Cursors::kWeak)),
+      scope(choice_named(contract["scope"], {"key", "namespace"}, OrderScope::kAll)),
+      declares_scope(contract["consistency"].is_text() || contract["scope"].is_text()),
+      is_persistent(contract["persistent"].is_true()),
+      needs_sync(contract["durability"].text() == "sync"),
+      is_isolated(contract["isolated"].is_true()),
+      says_it_evicts(optional_flag(contract["evicts"])),
+      eviction(choice_named(contract["eviction"], {"", "lru", "fifo"}, Eviction::kUndeclared)),
+      ttl_ms(contract["ttl_ms"].number()),
+      updates_keep_ttl(optional_flag(contract["updates_keep_ttl"])),
+      is_fifo(contract["queue"].text() == "fifo"),
+      delivers_once(contract["duplicates"].is_false()),
+      redelivery_ms(contract["redelivery_ms"].number()),
+      lag_ms(contract["lag_ms"].number()),
+      key_families(has_number_keys ? Datum() : contract["keys"]),
+      ranges(contract["ranges"]),
+      steps(contract["steps"]),
+      watch(contract["watch"]),
+      untested(contract["untested"]),
+      atomic(contract["atomic"]),
+      exact_expiry(contract["exact_expiry"]) {
+  if (contract["capacity"].is_number()) capacity = contract["capacity"].number();
+}
+
+TableOffer::TableOffer(Datum offer)
+    : json(std::move(offer)),
+      contract(json["contract"]),
+      verbs(json["verbs"]),
+      operations(json["operations"]),
+      options(json["options"]),
+      has_namespaces(json["namespaces"].is_true()),
+      has_acks(json["acks"].is_true()),
+      has_reference(json["reference"].is_true()),
+      model_has_map(json["model_has_map"].is_true()),
+      has_revisions(json["revisions"].is_true()),
+      connects(json["connects"].is_true()),
+      takes_tokens(optional_flag(json["tokens"])),
+      overlaps(json["overlaps"].is_true()),
+      is_synchronous(json["synchronous"].is_true()),
+      moves_clock(json["clock"].is_true()),
+      takes_cascade(json["cascade"].is_true()),
+      takes_stretches(json["stretches"].is_text()),
+      stretches_overlap(json["stretches"].text() == "overlapping"),
+      is_in_folder(json["folder"].is_true()),
+      is_in_memory(json["in_memory"].is_true()),
+      takes_probe(json["probes"].is_true()),
+      probe_failure(json["probe_failure"].text()),
+      is_disposable(json["disposable"].is_true()),
+      is_owned(json["owned"].is_true()),
+      is_alone(json["alone"].is_true()),
+      is_crowded(json["crowded"].is_true()),
+      veto(json["veto"].text()) {
+  // Libraries that know nothing of `apart` send their guess as `owned`.
+  const Datum& apart = json["apart"].is_null() ? json["owned"] : json["apart"];
+  if (!apart.is_null()) is_apart = apart.is_true();
+}
+
+TableOffer offer_in(const History& history) {
+  return history.api_calls.empty() ? TableOffer()
+                                   : TableOffer(history.api_calls.front().reply.result);
+}
+
+}  // namespace causalcheck

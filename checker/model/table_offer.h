@@ -1,0 +1,103 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "checker/history.h"
+
+namespace causalcheck {
+
+enum class ValueType : std::uint8_t { kText, kJson, kBytes, kNumber };
+
+/// The contract of a table, parsed. docs/reference/tables.md describes the fields.
+struct ContractTerms {
+  enum class Cursors : std::uint8_t { kWeak, kSnapshot, kLive };
+  enum class Eviction : std::uint8_t { kUndeclared, kLru, kFifo };
+  enum class OrderScope : std::uint8_t { kKey, kNamespace, kAll };
+
+  ContractTerms() = default;
+  explicit ContractTerms(const Datum& contract);
+
+  bool has_number_keys = false;
+  ValueType values = ValueType::kText;
+  bool stores_null = false;
+  bool is_sorted = false;  // listings that take no range are, too
+  Cursors cursors = Cursors::kWeak;
+  OrderScope scope = OrderScope::kAll;  // of causal order
+  bool declares_scope = false;          // by itself or with a level of consistency
+  bool is_persistent = false;
+  bool needs_sync = false;   // a crash may undo the writes since the last sync
+  bool is_isolated = false;  // the store can be read while a transaction is open
+  std::optional<bool> says_it_evicts{};
+  std::optional<double> capacity{};
+  Eviction eviction = Eviction::kUndeclared;
+  double ttl_ms = 0;  // of a plain put
+  std::optional<bool> updates_keep_ttl{};
+  bool is_fifo = false;
+  bool delivers_once = false;
+  double redelivery_ms = 0;
+  double lag_ms = 0;
+
+  // Lists of words. Each is null if it is not declared.
+  Datum key_families{};
+  Datum ranges{};
+  Datum steps{};
+  Datum watch{};
+  Datum untested{};
+  // Lists of verbs, or a boolean for all verbs, or null.
+  Datum atomic{};
+  Datum exact_expiry{};
+
+  [[nodiscard]] bool takes_texts() const { return values <= ValueType::kJson; }
+  [[nodiscard]] bool has_default_keys() const { return !has_number_keys && key_families.is_null(); }
+  [[nodiscard]] bool has_keys_of(const ContractTerms& other) const {
+    return has_number_keys == other.has_number_keys && key_families == other.key_families;
+  }
+  [[nodiscard]] bool has_types_of(const ContractTerms& other) const {
+    return has_keys_of(other) && values == other.values && stores_null == other.stores_null;
+  }
+  bool operator==(const ContractTerms&) const = default;
+};
+
+/// What an adapter says of its table, parsed: the member `api` of docs/spec/exec-protocol.md.
+struct TableOffer {
+  TableOffer() = default;
+  explicit TableOffer(Datum offer);
+
+  Datum json{};  // as histories and OffersApi have it
+  ContractTerms contract{};
+  Datum verbs{};       // a list of methods
+  Datum operations{};  // the kinds of the arguments of each, by its name
+  Datum options{};     // the choices of each, by its name
+  bool has_namespaces = false;
+  bool has_acks = false;
+  bool has_reference = false;
+  bool model_has_map = false;
+  bool has_revisions = false;
+  bool connects = false;
+  std::optional<bool> takes_tokens{};  // none: its library cannot reconnect a client
+  bool overlaps = false;
+  bool is_synchronous = false;
+  bool moves_clock = false;
+  bool takes_cascade = false;
+  bool takes_stretches = false;
+  bool stretches_overlap = false;
+  bool is_in_folder = false;
+  bool is_in_memory = false;
+
+  // See StoreAccess.
+  bool takes_probe = false;
+  std::string probe_failure{};
+  bool is_disposable = false;
+  std::optional<bool> is_apart{};  // a store does not see the keys of another
+  bool is_owned = false;
+  bool is_alone = false;
+  bool is_crowded = false;
+  std::string veto{};
+};
+
+/// That of the run's store. It has no verbs unless the run was a table's script.
+[[nodiscard]] TableOffer offer_in(const History& history);
+
+}  // namespace causalcheck
