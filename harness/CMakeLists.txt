@@ -166,7 +166,7 @@ causalcheck_add_library(
     report/regression/api_calls.cc report/regression/api_calls.h
     report/regression/api_source.cc
     report/regression/cpp_source.cc
-    report/regression/direct_calls.cc report/regression/direct_calls.h
+    report/regression/plain_test.cc
     report/regression/node_source.cc
     report/regression/python_source.cc
     report/regression/regression.cc report/regression/regression.h
@@ -376,6 +376,7 @@ causalcheck_add_library(
     workload/table/fault_draws.cc workload/table/fault_draws.h
     workload/table/foreign_data.cc workload/table/foreign_data.h
     workload/table/offer.cc workload/table/offer.h
+    workload/table/plain_calls.cc workload/table/plain_calls.h
     workload/table/pools.cc workload/table/pools.h
     workload/table/revisions.cc workload/table/revisions.h
     workload/table/run_kinds.cc workload/table/run_kinds.h

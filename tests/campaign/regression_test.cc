@@ -40,13 +40,15 @@ class TestOfARace : public ::testing::Test {
   /// The get of B has to come between the two calls of A.
   void expect_right_test(const ServedStore& store, const std::string& adapter,
                          std::string (*source_of)(const TestOutline&), const std::string& command) {
-    const CallStage race{{.verb = Verb::kPut, .client = "A", .keys = {"k"}, .value = "v"},
-                         {.verb = Verb::kGet, .client = "B", .keys = {"k"}},
-                         {.verb = Verb::kDelete, .client = "A", .keys = {"k"}}};
-    const CallStage read{{.client = "A", .keys = {"k"}, .allowed = {std::nullopt}}};
+    const Datum key = Datum::of_list({marked_key("k")});
+    const TestStage race{{{ApiVerb::kPut, {}, Datum::of_list({key.at(0), "v"})}, "A"},
+                         {{ApiVerb::kGet, {}, key}, "B"},
+                         {{ApiVerb::kDelete, {}, key}, "A"}};
+    const TestStage read{{.invocation = {ApiVerb::kGet, {}, key}, .right = model::RightResult{}}};
+    const ApiTest calls{.stages = {race, read}, .is_plain = true};
     folder_.write(store.file, adapter);
     const auto run = [&](const std::string& bug, std::uint32_t rounds) {
-      folder_.write("test", source_of({.store = store, .stages = {race, read}, .rounds = rounds}));
+      folder_.write("test", source_of({.store = store, .api = calls, .rounds = rounds}));
       return run_in_shell("cd " + shell_word(folder_.path()) + " && BUG=" + bug + ' ' + command +
                           " 2>&1");
     };
@@ -83,11 +85,11 @@ TEST(DirectCalls, NeedSlowStepsOnlyForAStoreInTheSameProcess) {
   shrunk.plan.script = {{.verb = Verb::kGet, .client = "A", .steps = {{.key = "k"}}}};
   shrunk.plan.script[0].delays = {.hold_us = 4000, .slow_us = 16'000};
 
-  const auto served = direct_calls(shrunk, {.language = "python", .given = "class"});
+  const auto served = direct_test_of(shrunk, {.language = "python", .given = "class"});
   ASSERT_TRUE(served) << served.error().text;
-  EXPECT_EQ(served->at(0).at(0).delay_us, 4000U);
+  EXPECT_EQ(served->stages.at(0).at(0).delay_us, 4000U);
   const auto linked =
-      direct_calls(shrunk, {.language = "c++", .given = "function", .maker = "make"});
+      direct_test_of(shrunk, {.language = "c++", .given = "function", .maker = "make"});
   ASSERT_FALSE(linked);
   EXPECT_EQ(linked.error().text, "a slow network");
 }

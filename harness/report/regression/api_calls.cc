@@ -6,14 +6,18 @@
 #include <string_view>
 #include <utility>
 
+#include "checker/judge/failure_cause.h"
 #include "checker/model/replicas.h"
-#include "harness/report/regression/direct_calls.h"
+#include "harness/store/reports_crashes.h"
+#include "harness/support/secrets.h"
 #include "harness/workload/table/arguments.h"
 #include "harness/workload/table/offer.h"
 #include "harness/workload/table/store_access.h"
 
 namespace causalcheck {
 namespace {
+
+constexpr std::size_t kDirectCallsMax = 60;
 
 std::string_view obstacle_in(const ApiCall& call, const TableOffer& offer) {
   const ApiVerb verb = call.invocation.verb;
@@ -26,23 +30,60 @@ std::string_view obstacle_in(const ApiCall& call, const TableOffer& offer) {
   return {};
 }
 
-std::string_view obstacle_in(const std::vector<ApiCall>& stage, const ServedStore& store) {
-  for (const ApiCall& call : stage) {
-    // A Python connection may belong to its thread.
-    if (call.end < stage.back().start ||
-        (stage.size() > 1 && store.connects && store.language == "python")) {
-      return "calls that overlap in their recorded order";
-    }
+std::string_view obstacle_to_direct_test(const ShrinkResult& shrunk, const ServedStore& store) {
+  const History& history = shrunk.history.history;
+  if (!std::ranges::all_of(history.faults, &FaultWindow::is_failure) || shrunk.plan.long_fault)
+    return "injected faults";
+  if (!history.faults.empty() && !is_fatal_crash(history))
+    return "a process of its own, whose end and output are watched";
+  if (shrunk.plan.script.empty()) return "its schedule";
+  const bool has_secret = std::ranges::any_of(
+      store.arguments, [](const std::string& word) { return scrub_secrets(word) != word; });
+  if (store.given.empty() || has_secret ||
+      mask_secrets(shrunk.plan.backend).find("${") != std::string::npos) {
+    return "the schedule, the folder or the settings that CausalCheck gives the adapter";
   }
-  return {};
+  if (!keeps_only_latest(history.declared) || history.nodes.size() > 1 ||
+      std::ranges::any_of(history.operations, [](const auto& o) { return o.slot != kNoSlot; })) {
+    return "a check of positions or of several nodes";
+  }
+  return shrunk.plan.script.size() > kDirectCallsMax ? "many calls in their recorded order" : "";
 }
 
 /// A bare verb stands for the store's first way of it.
-ApiCall with_way(ApiCall call, const std::vector<Invocation>& methods) {
-  Invocation& made = call.invocation;
+TestCall with_way(const ApiCall& call, const std::vector<Invocation>& methods) {
+  Invocation made = call.invocation;
   const auto first = std::ranges::find(methods, made.verb, &Invocation::verb);
   if (made.way.empty() && !made.on.is_number() && first != methods.end()) made.way = first->way;
-  return call;
+  return {std::move(made), client_label(call.client)};
+}
+
+/// The calls up to the one at `failed`, and those that overlap it. Errors: as of `direct_test_of`.
+Attempt<std::vector<TestStage>> stages_up_to(std::size_t failed, const History& history,
+                                             const ServedStore& store) {
+  const std::vector<ApiCall>& calls = history.api_calls;
+  const TableOffer offer = offer_in(history);
+  const std::vector<Invocation> methods = methods_in(offer);
+  std::vector<TestStage> stages;
+  Position open_until = 0;
+  Position first_end = 0;
+  for (std::size_t i = 1; i < calls.size() && (i <= failed || calls[i].start < open_until); ++i) {
+    const ApiCall& call = calls[i];
+    if (call.reply.status == ApiReply::Status::kSkipped) continue;
+    if (!call.reply.is_ok() && i != failed) return Refusal::because("calls that fail");
+    if (const auto why = obstacle_in(call, offer); !why.empty())
+      return Refusal::because(std::string(why));
+    const bool races = call.start <= open_until;
+    first_end = races ? std::min(first_end, call.end) : call.end;
+    // A Python connection may belong to its thread.
+    if (first_end < call.start || (races && store.connects && store.language == "python")) {
+      return Refusal::because("calls that overlap in their recorded order");
+    }
+    if (!races) stages.emplace_back();
+    open_until = std::max(open_until, call.end);
+    stages.back().push_back(with_way(call, methods));
+  }
+  return stages;
 }
 
 /// What the call at `place`, which threw, had to return. The model says so for a wrong result.
@@ -64,8 +105,8 @@ std::optional<model::RightResult> right_for_error(History history, std::size_t p
 /// The keys of the calls, by namespace. A namespace may have none.
 std::map<Datum, std::set<Datum>> keys_in(const ApiTest& test, const TableOffer& offer) {
   std::map<Datum, std::set<Datum>> all{{Datum(), {}}};
-  for (const std::vector<ApiCall>& stage : test.stages) {
-    for (const ApiCall& call : stage) {
+  for (const TestStage& stage : test.stages) {
+    for (const TestCall& call : stage) {
       std::set<Datum>& keys = all[call.invocation.on.is_text() ? call.invocation.on : Datum()];
       if (!row_of(call.invocation.verb).writes) continue;
       static_cast<void>(with_all_keys(
@@ -75,7 +116,7 @@ std::map<Datum, std::set<Datum>> keys_in(const ApiTest& test, const TableOffer& 
   return all;
 }
 
-void add_call_in(const Datum& space, std::optional<Invocation> call, std::vector<ApiCall>& calls) {
+void add_call_in(const Datum& space, std::optional<Invocation> call, std::vector<TestCall>& calls) {
   if (!call) return;
   call->on = space;
   calls.push_back({*std::move(call)});
@@ -93,8 +134,6 @@ void add_probes(const StoreAccess& access, ApiTest& test) {
   if (access.is_owned) add_call_in({}, access.call_of(ApiVerb::kLength), test.probes);
 }
 
-Datum marked_key(const Datum& key) { return Datum::of_object({{"$key", key}}); }
-
 /// `result` of `verb` with its keys marked.
 Datum with_marked_keys(ApiVerb verb, const Datum& result) {
   const auto of_row = [](const Datum& row) {
@@ -110,8 +149,8 @@ Datum with_marked_keys(ApiVerb verb, const Datum& result) {
 /// Keeps `test` to prefixed keys, as StoreGuard has kept the run. False if that takes the guard.
 bool keep_to_prefix(const StoreAccess& access, ApiTest& test) {
   bool sees_other_keys = false;
-  for (std::vector<ApiCall>& stage : test.stages) {
-    for (ApiCall& call : stage) {
+  for (TestStage& stage : test.stages) {
+    for (TestCall& call : stage) {
       const ApiVerb verb = call.invocation.verb;
       if (verb == ApiVerb::kTransact && test.contract.steps.lists("scan")) return false;
       sees_other_keys = sees_other_keys || row_of(verb).reach == ApiReach::kStore ||
@@ -119,11 +158,11 @@ bool keep_to_prefix(const StoreAccess& access, ApiTest& test) {
       call.invocation = with_all_keys(call.invocation, access.offer, marked_key);
     }
   }
-  if (test.right) {
+  if (std::optional<model::RightResult>& right = test.stages.back().back().right) {
     const ApiVerb last = test.stages.back().back().invocation.verb;
     // Any text in the result of an operation may be a key.
-    if (last == ApiVerb::kOperation && test.right->value.kind() >= Datum::Kind::kText) return false;
-    test.right->value = with_marked_keys(last, test.right->value);
+    if (last == ApiVerb::kOperation && right->value.kind() >= Datum::Kind::kText) return false;
+    right->value = with_marked_keys(last, right->value);
   }
   for (const auto& [space, keys] : keys_in(test, access.offer)) {
     for (const Datum& key : keys) add_call_in(space, access.removal_of(key), test.removals);
@@ -143,15 +182,28 @@ bool protect_store(const TableOffer& offer, ApiTest& test) {
 
 }  // namespace
 
-bool has_result(const ApiCall& call) {
-  const char returns = row_of(call.invocation.verb).returns;
+Datum marked_key(const Datum& key) { return Datum::of_object({{"$key", key}}); }
+
+bool is_fatal_crash(const History& history) {
+  const FaultWindow* const failure = failure_in(history);
+  if (failure == nullptr || failure->kind != to_string(StoreFailure::Kind::kCrash)) return false;
+  // An exit with code 0 would pass for success, and the other sanitizers report and go on.
+  const auto says = [failure](const char* text) {
+    return failure->detail.find(text) != std::string::npos;
+  };
+  return says(kSanitizerMark) ? says("AddressSanitizer") : !says("exit code 0");
+}
+
+bool has_result(const Invocation& call) {
+  const char returns = row_of(call.verb).returns;
   return returns != '-' && returns != 'h';
 }
 
-Attempt<ApiTest> direct_api_calls(const ShrinkResult& shrunk, const ServedStore& store) {
+Attempt<ApiTest> direct_test_of(const ShrinkResult& shrunk, const ServedStore& store) {
   const auto needs = [](std::string_view what) { return Refusal::because(std::string(what)); };
   if (const auto why = obstacle_to_direct_test(shrunk, store); !why.empty()) return needs(why);
   const std::vector<ApiCall>& calls = shrunk.history.history.api_calls;
+  if (calls.empty()) return plain_test_of(shrunk, store);
   const TableOffer offer = offer_in(shrunk.history.history);
   const std::optional<model::Failure> failure = model::failure_or_error(shrunk.history.history);
   if (!failure) return needs("calls that fail");
@@ -167,34 +219,23 @@ Attempt<ApiTest> direct_api_calls(const ShrinkResult& shrunk, const ServedStore&
   const auto is_timed = [](const ScriptEntry& entry) { return entry.delays != CallDelays{}; };
   if (std::ranges::any_of(shrunk.plan.script, is_timed)) return needs("calls that are held back");
 
-  ApiTest test{.contract = offer.contract};
-  const std::vector<Invocation> methods = methods_in(offer);
-  Position open_until = 0;
-  for (std::size_t i = 1; i < calls.size() && (i <= failure->call || calls[i].start < open_until);
-       ++i) {
-    const ApiCall& call = calls[i];
-    if (call.reply.status == ApiReply::Status::kSkipped) continue;
-    if (!call.reply.is_ok() && i != failure->call) return needs("calls that fail");
-    if (const auto why = obstacle_in(call, offer); !why.empty()) return needs(why);
-    if (call.start > open_until) test.stages.emplace_back();
-    open_until = std::max(open_until, call.end);
-    test.stages.back().push_back(with_way(call, methods));
-  }
+  Attempt<std::vector<TestStage>> stages =
+      stages_up_to(failure->call, shrunk.history.history, store);
+  if (!stages) return stages.error();
+  ApiTest test{.stages = *std::move(stages), .contract = offer.contract};
+  std::optional<model::RightResult>& right = test.stages.back().back().right;
   // After a race, what is right depends on how the race went.
   const bool races = std::ranges::any_of(test.stages, [](const auto& s) { return s.size() > 1; });
   const ApiCall& failed = calls[failure->call];
   if (!races) {
-    test.right = failed.reply.is_ok() ? failure->mismatch.right
-                                      : right_for_error(shrunk.history.history, failure->call);
+    right = failed.reply.is_ok() ? failure->mismatch.right
+                                 : right_for_error(shrunk.history.history, failure->call);
   }
   // To rule out only the recorded results would pass every other wrong one.
-  if (!test.right && (failed.reply.is_ok() || (!races && has_result(failed)))) {
+  if (!right && (failed.reply.is_ok() || (!races && has_result(failed.invocation)))) {
     return needs("the model of the store's API");
   }
   if (!protect_store(offer, test)) return needs("a check that leaves out the keys of others");
-  for (const std::vector<ApiCall>& stage : test.stages) {
-    if (const auto why = obstacle_in(stage, store); !why.empty()) return needs(why);
-  }
   return test;
 }
 

@@ -1,8 +1,5 @@
 // A regression test for GoogleTest: cpp_test of harness/report/regression/test_source.h.
 #include <fmt/format.h>
-#include <fmt/ranges.h>
-
-#include <set>
 
 #include "harness/report/regression/test_source.h"
 #include "harness/support/text/shell_word.h"
@@ -51,6 +48,7 @@ constexpr std::string_view kHead = R"text(#include <gtest/gtest.h>
 #include <future>
 #include <iostream>
 #include <random>
+#include <set>
 #include <thread>
 
 {}#include "harness/{}.h"
@@ -138,17 +136,14 @@ struct Store {
 
 constexpr std::string_view kTogether = R"text(
 // The threads begin at nearly the same time, so that rounds differ.
-template <class T = {}>
-std::vector<T> together(const std::vector<std::function<T()>>& clients) {{
+inline void together(const std::vector<std::function<void()>>& clients) {
   std::barrier start(std::ssize(clients));
-  std::vector<std::future<T>> running;
-  for (const auto& client : clients) {{
-    running.push_back(std::async(std::launch::async, [&] {{ return start.arrive_and_wait(), client(); }}));
-  }}
-  std::vector<T> results;
-  for (auto& one : running) results.push_back(one.get());
-  return results;
-}}
+  std::vector<std::future<void>> running;
+  for (const auto& client : clients) {
+    running.push_back(std::async(std::launch::async, [&] { start.arrive_and_wait(), client(); }));
+  }
+  for (auto& one : running) one.get();
+}
 )text";
 
 constexpr std::string_view kJitter = R"text(
@@ -224,62 +219,6 @@ void causalcheck::{1}(const {2}& make, FolderStoreOptions) {{
 void causalcheck::{1}(const {2}& make) {{ {1}(make, {{}}); }}
 )text";
 
-std::string statement(const DirectCall& call, std::string_view indent, ValueNames& values) {
-  std::string text;
-  if (call.delay_us > 0) {
-    text = fmt::format("{}std::this_thread::sleep_for(std::chrono::microseconds({}));\n", indent,
-                       call.delay_us);
-  }
-  std::string arguments = call.keys.empty() ? "" : string_literal(call.keys[0], kCpp);
-  if (call.verb == Verb::kPut) arguments += ", " + values.of(call.value);
-  const std::string made = fmt::format(
-      "store.{}({})", call.verb == Verb::kDelete ? "remove" : row_of(call.verb).name, arguments);
-  const std::vector<std::string> allowed = values.of_each(call.allowed);
-  if (allowed.empty()) return text + fmt::format("{}{};\n", indent, made);
-  if (allowed.size() == 1) {
-    return text + fmt::format("{}EXPECT_EQ({}, Value({}));\n", indent, made, allowed[0]);
-  }
-  return text + fmt::format(
-                    "{0}if (const Value found = {1}; found != {2}) {{\n"
-                    "{0}  ADD_FAILURE() << \"got \" << found.value_or(\"nothing\");\n{0}}}\n",
-                    indent, made, fmt::join(allowed, " && found != "));
-}
-
-std::string statements(const std::vector<CallStage>& stages, ValueNames& values) {
-  std::string text;
-  for (const CallStage& stage : stages) {
-    const std::vector<std::string> clients = clients_in(stage);
-    const bool races = clients.size() > 1;
-    for (const std::string& client : clients) {
-      if (races) text += &client == clients.data() ? "  together({[&] {\n" : "  }, [&] {\n";
-      // Otherwise the last thread to reach the barrier begins first, and not between two calls.
-      if (races && stage.size() > clients.size()) text += "    jitter();\n";
-      text += statements_of(
-          client, stage, races ? "    jitter();\n" : "",
-          [&](const DirectCall& call) { return statement(call, races ? "    " : "  ", values); });
-      if (races) text += "    return true;\n";
-    }
-    if (races) text += "  }});\n";
-  }
-  return text;
-}
-
-/// As `api_functions`, for a plain store.
-std::string plain_functions(const TestOutline& outline, ValueNames& values) {
-  std::string text = fmt::format("\ninline void calls(Store store) {{\n{}}}\n",
-                                 statements(outline.stages, values));
-  std::set<std::string> removals;
-  for (const CallStage& stage : outline.stages) {
-    for (const DirectCall& call : stage) {
-      if (call.verb != Verb::kPut || outline.opens_store()) continue;
-      removals.insert(statement({.verb = Verb::kDelete, .keys = call.keys}, "  ", values));
-    }
-  }
-  if (removals.empty()) return text;
-  return text +
-         fmt::format("\ninline void remove_keys(Store store) {{\n{}}}\n", fmt::join(removals, ""));
-}
-
 std::string replaying_test(const TestOutline& outline) {
   const ServedStore& store = outline.store;
   if (!store.maker.empty()) {
@@ -294,19 +233,17 @@ std::string replaying_test(const TestOutline& outline) {
 std::string direct_test(const TestOutline& outline) {
   const ServedStore& store = outline.store;
   const bool has_table = store.given == "api";
-  const bool is_of_api = !outline.api.stages.empty();
+  const bool is_of_api = !outline.api.is_plain;
   const bool has_main = store.maker.empty();
   ValueNames values(kCpp);
-  const std::string body =
-      is_of_api ? api_functions(outline, kCpp, values) : plain_functions(outline, values);
+  const std::string body = api_functions(outline, kCpp, values);
   const std::string_view opener = has_table ? "MakeApiTable" : "OpenStore";
   const std::string plain(is_of_api ? "" : has_table ? kPlainTable : kKeyValues);
-  const std::string together = fmt::format(kTogether, is_of_api ? "Datum" : "bool");
 
   std::string text =
       fmt::format(kHead, has_main ? "#include \"adapters/folder/folder_store.h\"\n" : "",
                   has_table ? "api_store" : "store_upkeep", outline.name);
-  text += helpers_for(body, {{"together", together}, {"jitter", kJitter}});
+  text += helpers_for(body, {{"together", kTogether}, {"jitter", kJitter}});
   if (has_table) {
     text += fmt::format(kEnvironment, options_literal(outline, kCpp));
     text += helpers_for(plain + body, {{"verb", kVerb},

@@ -1,6 +1,5 @@
 // A regression test for node:test: node_test of harness/report/regression/test_source.h.
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include "harness/report/regression/test_source.h"
 
@@ -213,9 +212,7 @@ class Writer {
   explicit Writer(const TestOutline& outline) : outline_(outline), store_(outline.store) {}
 
   std::string write() {
-    std::string text = is_of_api() ? api_functions(outline_, kNode, values_)
-                                   : fmt::format("\nasync function calls(store, key{}) {{\n{}}}\n",
-                                                 outline_.opens_store() ? ", open" : "", calls());
+    std::string text = api_functions(outline_, kNode, values_);
     text.append(rounds()).append(kNewName);
     const std::string data =
         fmt::format(kData, outline_.api.contract.stores_null ? "" : " ?? null");
@@ -243,7 +240,7 @@ class Writer {
   }
 
  private:
-  [[nodiscard]] bool is_of_api() const { return !outline_.api.stages.empty(); }
+  [[nodiscard]] bool is_of_api() const { return !outline_.api.is_plain; }
 
   /// The test itself, which makes a store and runs `calls`.
   [[nodiscard]] std::string rounds() const {
@@ -270,75 +267,6 @@ class Writer {
                        outline_.api.removals.empty()
                            ? ""
                            : ".finally(() => removeKeys(open, given.name).catch(console.warn))");
-  }
-
-  static std::string key(const std::string& name) {
-    return "key(" + string_literal(name, kNode) + ')';
-  }
-
-  std::string expression(const DirectCall& call) {
-    if (call.verb == Verb::kReopen && outline_.opens_store()) return "store = await open()";
-    const bool is_of_store = !store_.connects || call.client.empty() || call.keys.empty();
-    const std::string on = is_of_store ? "store" : variable_of(call.client);
-    std::vector<std::string> arguments;
-    arguments.reserve(call.keys.size() + 1);
-    for (const std::string& name : call.keys) arguments.push_back(key(name));
-    if (call.verb == Verb::kList) {
-      return fmt::format("await listed({}, {}, {})", on, key(""), arguments.at(call.checked));
-    }
-    if (call.verb == Verb::kGetMany) {
-      const std::string all = fmt::format("await {}.getMany([{}])", on, fmt::join(arguments, ", "));
-      return call.allowed.empty() ? all : fmt::format("({})[{}]", all, call.checked);
-    }
-    if (call.verb == Verb::kPut) arguments.push_back(values_.of(call.value));
-    return fmt::format("await {}.{}({})", on, row_of(call.verb).name, fmt::join(arguments, ", "));
-  }
-
-  std::string statement(const DirectCall& call, std::string_view indent) {
-    std::string text;
-    if (call.delay_us > 0) {
-      text = fmt::format("{}await new Promise((wake) => setTimeout(wake, {}));\n", indent,
-                         (call.delay_us + 999) / 1000);
-    }
-    const std::string made = expression(call);
-    const std::vector<std::string> allowed = values_.of_each(call.allowed);
-    if (allowed.empty()) return text + fmt::format("{}{};\n", indent, made);
-    if (allowed.size() == 1) {
-      return text + fmt::format("{}assert.equal(text({}), {});\n", indent, made, allowed[0]);
-    }
-    return text +
-           fmt::format(
-               "{0}{{\n{0}  const found = text({1});\n"
-               "{0}  assert.ok([{2}].includes(found), `got ${{JSON.stringify(found)}}`);\n{0}}}\n",
-               indent, made, fmt::join(allowed, ", "));
-  }
-
-  std::string stage_text(const CallStage& stage) {
-    const std::vector<std::string> clients = clients_in(stage);
-    std::string text;
-    if (clients.size() == 1) {
-      for (const DirectCall& call : stage) text += statement(call, "  ");
-      return text;
-    }
-    for (const std::string& client : clients) {
-      text += text.empty() ? "  await together(async () => {\n" : "  }, async () => {\n";
-      text += statements_of(client, stage, "    await jitter();\n",
-                            [this](const DirectCall& call) { return statement(call, "    "); });
-    }
-    return text + "  });\n";
-  }
-
-  std::string calls() {
-    std::string opening;
-    std::string closing;
-    for (const std::string& client : clients_in(outline_.stages)) {
-      if (!store_.connects) break;
-      opening += fmt::format("  const {} = (await store.connect({})) ?? store;\n",
-                             variable_of(client), string_literal(client, kNode));
-      closing += fmt::format("  if ({0} !== store) await {0}.close?.();\n", variable_of(client));
-    }
-    for (const CallStage& stage : outline_.stages) opening += stage_text(stage);
-    return opening + closing;
   }
 
   const TestOutline& outline_;

@@ -1,6 +1,5 @@
 // A regression test for pytest: python_test of harness/report/regression/test_source.h.
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include "harness/report/regression/test_source.h"
 
@@ -301,10 +300,7 @@ class Writer {
         await_(is_async() ? "await " : "") {}
 
   std::string write() {
-    std::string text = is_of_api()
-                           ? api_functions(outline_, kPython, values_)
-                           : fmt::format("\n\n{}def calls(store, key{}):\n{}", async_,
-                                         outline_.opens_store() ? ", open_store" : "", calls());
+    std::string text = api_functions(outline_, kPython, values_);
     text += rounds();
     const bool has_table = store_.given == "api";
     text +=
@@ -336,7 +332,7 @@ class Writer {
   }
 
  private:
-  [[nodiscard]] bool is_of_api() const { return !outline_.api.stages.empty(); }
+  [[nodiscard]] bool is_of_api() const { return !outline_.api.is_plain; }
   /// Whether `calls` is a coroutine function. A test of the whole API awaits each call by itself.
   [[nodiscard]] bool is_async() const { return store_.is_async && !is_of_api(); }
 
@@ -371,10 +367,6 @@ class Writer {
                : "calls(open_store, given.name)";
   }
 
-  static std::string key(const std::string& name) {
-    return "key(" + string_literal(name, kPython) + ')';
-  }
-
   [[nodiscard]] std::string imports_for(const std::string& code) const {
     std::string text = store_.helpers.empty() ? "" : "from __future__ import annotations\n\n";
     for (const std::string name :
@@ -383,72 +375,6 @@ class Writer {
       if (code.find(name + '.') != std::string::npos) text += "import " + name + '\n';
     }
     return text;
-  }
-
-  std::string expression(const DirectCall& call) {
-    if (call.verb == Verb::kReopen && outline_.opens_store()) return "store = open_store()";
-    const bool is_of_store = !store_.connects || call.client.empty() || call.keys.empty();
-    const std::string on = is_of_store ? "store" : variable_of(call.client);
-    std::vector<std::string> arguments;
-    arguments.reserve(call.keys.size() + 1);
-    for (const std::string& name : call.keys) arguments.push_back(key(name));
-    if (call.verb == Verb::kList) {
-      return fmt::format("{}listed({}, {}, {})", await_, on, key(""), arguments.at(call.checked));
-    }
-    if (call.verb == Verb::kGetMany) {
-      const std::string all =
-          fmt::format("{}{}.get_many([{}])", await_, on, fmt::join(arguments, ", "));
-      return call.allowed.empty() ? all : fmt::format("list({})[{}]", all, call.checked);
-    }
-    if (call.verb == Verb::kPut) arguments.push_back(values_.of(call.value));
-    return fmt::format("{}{}.{}({})", await_, on, row_of(call.verb).name,
-                       fmt::join(arguments, ", "));
-  }
-
-  std::string statement(const DirectCall& call, std::string_view indent) {
-    std::string text;
-    if (call.delay_us > 0) {
-      text = fmt::format("{}{}.sleep({})\n", indent, store_.is_async ? "await asyncio" : "time",
-                         call.delay_us / 1e6);
-    }
-    const std::string made = expression(call);
-    const std::vector<std::string> allowed = values_.of_each(call.allowed);
-    if (allowed.empty()) return text + fmt::format("{}{}\n", indent, made);
-    const std::string test = allowed.size() > 1 ? fmt::format("in ({})", fmt::join(allowed, ", "))
-                             : call.allowed[0]  ? "== " + allowed[0]
-                                                : "is None";
-    return text + fmt::format("{}assert text({}) {}\n", indent, made, test);
-  }
-
-  std::string stage_text(const CallStage& stage) {
-    const std::vector<std::string> clients = clients_in(stage);
-    std::string text;
-    if (clients.size() == 1) {
-      for (const DirectCall& call : stage) text += statement(call, "    ");
-      return text;
-    }
-    std::vector<std::string> functions;
-    for (const std::string& client : clients) {
-      functions.push_back("as_" + variable_of(client));
-      text += fmt::format("\n    {}def {}():\n", async_, functions.back());
-      text += statements_of(client, stage, fmt::format("        {}jitter()\n", await_),
-                            [this](const DirectCall& call) { return statement(call, "        "); });
-    }
-    return text + fmt::format("\n    {}together({})\n", await_, fmt::join(functions, ", "));
-  }
-
-  std::string calls() {
-    std::string opening;
-    std::string closing;
-    for (const std::string& client : clients_in(outline_.stages)) {
-      if (!store_.connects) break;
-      opening += fmt::format("    {} = {}store.connect({})\n", variable_of(client), await_,
-                             string_literal(client, kPython));
-      closing += fmt::format("    if {0} is not store:\n        {1}close({0})\n",
-                             variable_of(client), await_);
-    }
-    for (const CallStage& stage : outline_.stages) opening += stage_text(stage);
-    return opening + closing;
   }
 
   const TestOutline& outline_;

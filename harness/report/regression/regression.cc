@@ -79,25 +79,18 @@ std::optional<std::string> loaders_in(const std::string& backend, const std::str
   return std::ranges::all_of(flags, is_plain) ? std::optional(flags) : std::nullopt;
 }
 
-/// Gives `outline` the calls of a direct test. Errors: as of `direct_calls`.
+/// Gives `outline` the calls of a direct test. Errors: as of `direct_test_of`.
 Attempt<void> add_direct_calls(const ShrinkResult& shrunk, const Replays& replays,
                                bool is_scheduled, TestOutline& outline) {
-  if (shrunk.history.history.api_calls.empty()) {
-    Attempt<std::vector<CallStage>> stages = direct_calls(shrunk, outline.store);
-    if (!stages) return stages.error();
-    outline.stages = *std::move(stages);
-  } else {
-    Attempt<ApiTest> test = direct_api_calls(shrunk, outline.store);
-    if (!test) return test.error();
-    outline.api = *std::move(test);
-  }
+  Attempt<ApiTest> test = direct_test_of(shrunk, outline.store);
+  if (!test) return test.error();
+  outline.api = *std::move(test);
   // One store serves all rounds of a test, as it served all but the first of the replays.
   if (outline.store.given == "object" && replays.fails == 1 && replays.tries > 1) {
     return Refusal::because("a new store for each try; pass `serve` a function that makes one");
   }
   const auto overlaps = [](const auto& stage) { return stage.size() > 1; };
-  const bool is_race = std::ranges::any_of(outline.stages, overlaps) ||
-                       std::ranges::any_of(outline.api.stages, overlaps);
+  const bool is_race = std::ranges::any_of(outline.api.stages, overlaps);
   const auto choices = shrunk.plan.choices.value_or(std::vector<std::uint32_t>());
   if (is_scheduled && (is_race || std::ranges::count(choices, 0U) < std::ssize(choices))) {
     return Refusal::because("its schedule");

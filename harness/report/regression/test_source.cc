@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 
 #include "checker/visible.h"
 
@@ -114,58 +113,10 @@ std::string opening_comment(const TestOutline& outline, TestLanguage language) {
   return text;
 }
 
-std::vector<std::string> clients_in(const CallStage& stage) {
-  std::vector<std::string> clients;
-  for (const DirectCall& call : stage) {
-    if (std::ranges::count(clients, call.client) == 0) clients.push_back(call.client);
-  }
-  return clients;
-}
-
-std::vector<std::string> clients_in(const std::vector<CallStage>& stages) {
-  CallStage all;
-  for (const CallStage& stage : stages) all.insert(all.end(), stage.begin(), stage.end());
-  std::vector<std::string> clients = clients_in(all);
-  std::erase(clients, std::string());
-  return clients;
-}
-
-std::string statements_of(const std::string& client, const CallStage& stage,
-                          std::string_view between,
-                          const std::function<std::string(const DirectCall&)>& statement) {
-  std::string text;
-  for (const DirectCall& call : stage) {
-    if (call.client != client) continue;
-    if (!text.empty()) text += between;
-    text += statement(call);
-  }
-  return text;
-}
-
-std::string variable_of(std::string_view client) {
-  std::string name = "client_";
-  for (const char c : client) {
-    const auto byte = static_cast<unsigned char>(c);
-    name += std::isalnum(byte) != 0 ? static_cast<char>(std::tolower(byte)) : '_';
-  }
-  return name;
-}
-
-std::string ValueNames::of(const std::optional<std::string>& value) {
-  constexpr std::array kNothingIn{"null", "None", "std::nullopt"};
-  if (!value) return kNothingIn[static_cast<std::size_t>(language_)];
-  if (value->size() <= kInlineValueBytesMax) return string_literal(*value, language_);
-  if (std::ranges::count(long_values_, *value) == 0) long_values_.push_back(*value);
-  return fmt::format("VALUE_{}",
-                     std::ranges::find(long_values_, *value) - long_values_.begin() + 1);
-}
-
-std::vector<std::string> ValueNames::of_each(
-    const std::vector<std::optional<std::string>>& values) {
-  std::vector<std::string> all;
-  all.reserve(values.size());
-  for (const auto& value : values) all.push_back(of(value));
-  return all;
+std::string ValueNames::of(const std::string& value) {
+  if (value.size() <= kInlineValueBytesMax) return string_literal(value, language_);
+  if (std::ranges::count(long_values_, value) == 0) long_values_.push_back(value);
+  return fmt::format("VALUE_{}", std::ranges::find(long_values_, value) - long_values_.begin() + 1);
 }
 
 std::string ValueNames::definitions() const {

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <initializer_list>
 #include <map>
 #include <string>
@@ -10,7 +9,6 @@
 #include <vector>
 
 #include "harness/report/regression/api_calls.h"
-#include "harness/report/regression/direct_calls.h"
 
 namespace causalcheck {
 
@@ -21,8 +19,6 @@ struct TestOutline {
   std::string backend{};  // with the variables of its environment
   ServedStore store{};
   std::map<std::string, std::uint32_t> options{};  // as Plan::options
-  // With neither of these two, the test replays the saved run.
-  std::vector<CallStage> stages{};
   ApiTest api{};
   std::uint32_t rounds = 1;
   std::string needs{};                // why it replays
@@ -53,25 +49,13 @@ enum class TestLanguage : std::uint8_t { kNode, kPython, kCpp };
     std::initializer_list<std::pair<std::string_view, std::string_view>> helpers);
 /// The comment with which a test begins. Its first two lines hold nothing of the user's.
 [[nodiscard]] std::string opening_comment(const TestOutline& outline, TestLanguage language);
-/// The clients of `stage`, in the order of their first calls.
-[[nodiscard]] std::vector<std::string> clients_in(const CallStage& stage);
-/// Those of all stages, without the final reads.
-[[nodiscard]] std::vector<std::string> clients_in(const std::vector<CallStage>& stages);
-/// The `statement` of each call of `client` in `stage`, separated by `between`.
-[[nodiscard]] std::string statements_of(
-    const std::string& client, const CallStage& stage, std::string_view between,
-    const std::function<std::string(const DirectCall&)>& statement);
-/// "client_a", also for the label "A~2".
-[[nodiscard]] std::string variable_of(std::string_view client);
 
 /// Gives long values a name, so that the calls stay readable.
 class ValueNames {
  public:
   explicit ValueNames(TestLanguage language) : language_(language) {}
   /// A literal, or the name of a constant.
-  [[nodiscard]] std::string of(const std::optional<std::string>& value);
-  [[nodiscard]] std::vector<std::string> of_each(
-      const std::vector<std::optional<std::string>>& values);
+  [[nodiscard]] std::string of(const std::string& value);
   /// The definitions of the constants, one a line.
   [[nodiscard]] std::string definitions() const;
 
@@ -81,7 +65,7 @@ class ValueNames {
 };
 
 /// The function `calls`, and those that check the store and remove keys if `outline.api` has them.
-/// Each takes what opens the store, and the prefix of keys.
+/// Each takes the store or what opens it, and the prefix of keys or what adds it.
 [[nodiscard]] std::string api_functions(const TestOutline& outline, TestLanguage language,
                                         ValueNames& values);
 
