@@ -343,7 +343,6 @@ causalcheck_add_library(
     workload/cascade/latency.cc workload/cascade/latency.h
     workload/cascade/listed_pause.h
     workload/disk/folder_planner.cc workload/disk/folder_planner.h
-    workload/disk/folder_scripts.cc workload/disk/folder_scripts.h
     workload/disk/image_judge.cc workload/disk/image_judge.h
     workload/disk/image_script.cc workload/disk/image_script.h
     workload/plan/call_script.h
@@ -375,6 +374,7 @@ causalcheck_add_library(
     workload/table/chain_draws.cc workload/table/chain_draws.h
     workload/table/fault_draws.cc workload/table/fault_draws.h
     workload/table/foreign_data.cc workload/table/foreign_data.h
+    workload/table/method_draws.cc workload/table/method_draws.h
     workload/table/offer.cc workload/table/offer.h
     workload/table/plain_calls.cc workload/table/plain_calls.h
     workload/table/pools.cc workload/table/pools.h

@@ -8,6 +8,7 @@
 
 #include "checker/model/table_offer.h"
 #include "harness/workload/plan/script_rules.h"
+#include "harness/workload/table/plain_calls.h"
 
 namespace causalcheck {
 namespace {
@@ -38,6 +39,43 @@ std::vector<std::vector<std::size_t>> cases_by_image(const std::vector<ImageCase
     std::swap(images[left - 1], images[draws.below(left)]);
   }
   return images;
+}
+
+/// Makes `plan` one that runs `script`, and arms `faults`.
+void use_script(CallScript script, FaultSet faults, Plan& plan) {
+  plan.workload = {};
+  plan.strategy = {};
+  plan.clock_offsets_ms.clear();
+  plan.clients = plan.topics = plan.pipeline = 1;
+  // The log checker's tables would grow with the square of the keys.
+  if (!is_of_api(script)) plan.topics_apart = true;
+  plan.faults = names_of(faults);
+  plan.events = static_cast<std::uint32_t>(script.size());
+  plan.script = std::move(script);
+  fit_to_script(plan);
+}
+
+template <class Fits>
+std::size_t end_of_last(const CallScript& script, Fits fits) {
+  return static_cast<std::size_t>(script.rend() -
+                                  std::ranges::find_if(script.rbegin(), script.rend(), fits));
+}
+
+/// A plain script with a final read of every key in place of its last reads. A second client makes
+/// one read before them.
+CallScript with_final_reads(CallScript script) {
+  const std::size_t end = end_of_last(script, &ScriptEntry::writes);
+  const auto reads = [](const ScriptEntry& entry) { return !entry.steps.empty(); };
+  const auto tail = [&] { return script.begin() + static_cast<std::ptrdiff_t>(end); };
+  script.erase(std::remove_if(tail(), script.end(), reads), script.end());
+  if (end > 0)
+    script.insert(
+        tail(),
+        {.client = "B", .steps = {{.key = script[end - 1].steps[0].key}}, .reconnects = true});
+  for (std::string& key : keys_of(script)) {
+    script.push_back({.kind = ScriptEntry::Kind::kFinalRead, .steps = {{.key = std::move(key)}}});
+  }
+  return script;
 }
 
 struct FlawedCase {
@@ -80,8 +118,7 @@ bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
   if (rounds_end_ > now) time_left_ = std::exchange(rounds_end_, now) - now;
   const KindOfRun kind = kind_of(options, plan.seed);
   if (kind == KindOfRun::kCascade || kind == KindOfRun::kScript) return false;
-  ShapeDraws draws(split_mix(plan.seed) + 12);
-  verbs_ = {has_deletes_ && options.deletes, disk_.disk_traits().maintains};
+  choose_menu(options, plan);
   kinds_ = faults_of(options.faults) & kWithImages;
   if (kind == KindOfRun::kCrashImages) {
     // Images get half of the time, or a quarter if other faults are injected too.
@@ -91,22 +128,46 @@ bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
         now + (rounds_ == Rounds::kAll ? 2 * kRoundsTimeMax : std::min(share, kRoundsTimeMax));
     if (rounds_ == Rounds::kOne || !options.variety.value_or(Variety{}).events) rounds_end_ = now;
     round_ = 0;
-    options_ = options;
-    // Images are read in stretches.
-    const bool is_table =
-        table_.api != nullptr && TableOffer(table_.api->api_offer()).takes_stretches;
-    menu_ = is_table ? &table_.planner->draw_menu(options, plan) : nullptr;
     return begin_round(plan);
   }
-  if (kind == KindOfRun::kIoErrors) {
-    const CallScript calls = draw_short_script(draws, verbs_, std::clamp(options.events, 4U, 200U));
-    use_script(with_io_errors(calls, kinds_ & kCrashes, draws), {}, plan);
-    return true;
-  }
-  const FaultSet faults = faults_of(plan.faults) & kFaultsOfFolder;
-  use_script(draw_aging_script(draws, verbs_, faults), faults, plan);
-  stage_ = Stage::kAges;
+  const FaultSet of_errors = (kinds_ & kCrashes) | FaultSet{FaultKind::kIoError};
+  draw_run(kind, kind == KindOfRun::kAging ? faults_of(plan.faults) & kFaultsOfFolder : of_errors,
+           plan);
+  // A table that is no map has got an ordinary script, from which no call can be left out.
+  const auto is_simple = [](const ScriptEntry& entry) {
+    return entry.invocation.handle == 0 && entry.start == 0;
+  };
+  if (kind == KindOfRun::kAging && std::ranges::all_of(plan.script, is_simple))
+    stage_ = Stage::kAges;
+  writes_end_ = end_of_last(plan.script, &ScriptEntry::writes);
   return true;
+}
+
+void FolderPlanner::choose_menu(const PlanOptions& options, Plan& plan) {
+  options_ = options;
+  // The images of a table are read in stretches.
+  if (table_.api != nullptr && TableOffer(table_.api->api_offer()).takes_stretches) {
+    menu_ = &table_.planner->draw_menu(options, plan);
+    return;
+  }
+  plain_menu_ = plain_menu(has_deletes_ && options.deletes, disk_.disk_traits().maintains);
+  menu_ = &plain_menu_;
+  if (options_.variety) options_.variety->values = false;  // plain checks need unique values
+}
+
+void FolderPlanner::draw_run(KindOfRun kind, FaultSet faults, Plan& plan) {
+  ShapeDraws draws(split_mix(plan.seed) + 12);
+  plan.faults = names_of(faults);
+  draw_api_script(options_, *menu_, plan, kind);
+  lengthen_values(menu_->pools, draws, plan.script);
+  if (!is_plain()) {
+    if (table_.causes != nullptr) table_.causes->avoid(plan);
+    return;
+  }
+  const auto values =
+      kind == KindOfRun::kAging ? LoweredValues::kBySize : LoweredValues::kSpelledOut;
+  plan.store = StoreNeed::kUnstated;
+  use_script(with_final_reads(lowered(plan.script, values)), {}, plan);
 }
 
 FaultSet FolderPlanner::kinds_of_round() const {
@@ -114,7 +175,7 @@ FaultSet FolderPlanner::kinds_of_round() const {
 }
 
 // A run of watches, for instance, may have too few writes.
-bool FolderPlanner::draw_from_table(const Plan& plan, std::uint32_t length, ShapeDraws& draws) {
+bool FolderPlanner::draw_image_script(const Plan& plan, std::uint32_t length, ShapeDraws& draws) {
   constexpr int kScriptsTried = 8;
   for (int i = 0; i < kScriptsTried; ++i) {
     Plan calm{.seed = draws.below(UINT32_MAX), .clients = 1};
@@ -133,10 +194,10 @@ bool FolderPlanner::begin_round(Plan& plan) {
   const std::uint32_t length =
       std::clamp(options_.events * draws.one_of<3>({1, 2, 4}) / 5, 2U, 200U);
   FaultSet armed = kinds_;
-  if (menu_ == nullptr) {
-    script_ = image_script_of(draw_short_script(draws, verbs_, length));
+  if (!draw_image_script(plan, length, draws)) return false;
+  if (is_plain()) {
+    script_ = lowered(script_);
   } else {
-    if (!draw_from_table(plan, length, draws)) return false;
     plan.store = menu_->contract.is_owned ? StoreNeed::kDisposable : StoreNeed::kAny;
     // The images are judged by the claims of the run, and corruption would waive most of those.
     if (!(armed & kCrashes).empty()) armed = armed & kCrashes;
@@ -153,7 +214,7 @@ void FolderPlanner::begin_run(const Plan& plan) {
 }
 
 bool FolderPlanner::skips_call(std::size_t place, bool is_late) {
-  if (stage_ != Stage::kAges) return false;
+  if (stage_ != Stage::kAges || place >= writes_end_) return false;
   // Early in a campaign, a long run would delay what short ones find at once.
   const Time limit = rounds_ == Rounds::kShareOfTime
                          ? std::clamp<Time>(began_ - campaign_began_, kEarlyAgingTime, kAgingTime)
@@ -168,12 +229,13 @@ void FolderPlanner::end_run(Plan& plan) {
     stage_ = Stage::kDone;
     aged_for_ += std::chrono::steady_clock::now() - began_;
   }
-  const std::size_t first = std::exchange(skipped_from_, std::nullopt).value_or(plan.script.size());
-  const auto is_call = [](const ScriptEntry& one) { return one.kind == ScriptEntry::Kind::kCall; };
-  CallScript& script = plan.script;
-  script.erase(
-      std::remove_if(script.begin() + static_cast<std::ptrdiff_t>(first), script.end(), is_call),
-      script.end());
+  const std::optional<std::size_t> first = std::exchange(skipped_from_, std::nullopt);
+  if (!first) return;
+  const auto at = [&](std::size_t place) {
+    return plan.script.begin() + static_cast<std::ptrdiff_t>(place);
+  };
+  const auto skipped = std::ranges::remove_if(at(*first), at(writes_end_), &ScriptEntry::is_call);
+  plan.script.erase(skipped.begin(), skipped.end());
 }
 
 Attempt<bool> FolderPlanner::go_on(Plan& plan, const History& history,
@@ -224,6 +286,7 @@ Result<std::optional<std::size_t>> FolderPlanner::find_suspect(
   ImageFlaw worst = ImageFlaw::kNone;
   const auto began = std::chrono::steady_clock::now();
   std::size_t images_read = 0;
+  bool may_be_closed = false;
   for (const auto& cases : cases_by_image(cases_, script_.calls.size(), plan.seed)) {
     const bool is_owed = rounds_ != Rounds::kShareOfTime && images_read++ < kImagesLeast;
     const auto until = began + (is_owed ? 10 : 1) * kImagesTime;
@@ -234,11 +297,14 @@ Result<std::optional<std::size_t>> FolderPlanner::find_suspect(
     for (const bool in_new_process : {false, true}) {
       const Result<ImageReading> reading = disk_.read_image(image, judge.reads(), in_new_process);
       if (reading.has_error()) return reading.error();
+      may_be_closed = may_be_closed || in_new_process || reading->has_error;
       if (!in_new_process) refusal = reading->refusal;
       std::erase_if(refusal, [](char c) { return c >= '0' && c <= '9'; });
       if (known_refusals_.contains(refusal)) break;
       const Result<FlawedCase> flawed = worst_case(cases_, cases, *reading, judge);
       // The user's model needs an open store, which an earlier image may have taken away.
+      if (flawed.has_error() && !may_be_closed)
+        return Error(flawed.error().code, "the model failed: " + flawed.error().text);
       if (flawed.has_error()) return suspect;
       if (flawed->flaw <= worst) break;
       if (!in_new_process) continue;

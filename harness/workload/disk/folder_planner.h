@@ -12,7 +12,6 @@
 #include "harness/faults/disk_faults.h"
 #include "harness/faults/fault_tally.h"
 #include "harness/support/refusal.h"
-#include "harness/workload/disk/folder_scripts.h"
 #include "harness/workload/disk/image_judge.h"
 #include "harness/workload/plan/plan.h"
 #include "harness/workload/survey/api_survey.h"
@@ -59,7 +58,7 @@ class FolderPlanner {
   /// After each run: takes the calls that were skipped out of `plan`.
   void end_run(Plan& plan);
   /// After a run that did not break: whether `plan` has become another one to run.
-  /// Errors: an image could not be written.
+  /// Errors: an image could not be written, or the user's model failed.
   [[nodiscard]] Attempt<bool> go_on(Plan& plan, const History& history,
                                     const std::function<bool()>& is_stopped);
   /// Adds the images that were read since the last call.
@@ -71,8 +70,11 @@ class FolderPlanner {
   [[nodiscard]] Result<std::optional<std::size_t>> find_suspect(
       const Plan& plan, const History& history, const std::function<bool()>& is_stopped);
   [[nodiscard]] KindOfRun kind_of(const PlanOptions& options, std::uint64_t seed) const;
+  [[nodiscard]] bool is_plain() const { return menu_ == &plain_menu_; }
+  void choose_menu(const PlanOptions& options, Plan& plan);
+  void draw_run(KindOfRun kind, FaultSet faults, Plan& plan);
   [[nodiscard]] bool begin_round(Plan& plan);
-  [[nodiscard]] bool draw_from_table(const Plan& plan, std::uint32_t length, ShapeDraws& draws);
+  [[nodiscard]] bool draw_image_script(const Plan& plan, std::uint32_t length, ShapeDraws& draws);
   [[nodiscard]] FaultSet kinds_of_round() const;
   [[nodiscard]] bool take_next_run(Plan& plan);
 
@@ -80,9 +82,9 @@ class FolderPlanner {
   const bool has_deletes_;
   const Rounds rounds_;
   const Table table_;
-  FolderVerbs verbs_{};
+  ApiMenu plain_menu_{};
   PlanOptions options_{};
-  const ApiMenu* menu_ = nullptr;  // of this seed; null if its calls are plain
+  const ApiMenu* menu_ = nullptr;  // of this seed
   ImageScript script_{};
   std::uint64_t round_ = 0;  // of this seed, from 0
   /// Until then this seed has more rounds. The time since then was that of other seeds.
@@ -93,7 +95,8 @@ class FolderPlanner {
   Stage stage_ = Stage::kDone;
   std::chrono::steady_clock::time_point began_{};  // of the run
   std::optional<std::size_t> skipped_from_{};
-  FaultSet kinds_{};  // of the images
+  std::size_t writes_end_ = 0;  // the place after the last write of an aging run
+  FaultSet kinds_{};            // of the images
   std::vector<ImageCase> cases_{};
   std::vector<CallScript> continuations_{};
   std::size_t suspect_ = 0;

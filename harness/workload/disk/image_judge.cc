@@ -7,21 +7,10 @@
 #include "checker/judge/model_report.h"
 #include "checker/model/model.h"
 #include "harness/run/api_run.h"
+#include "harness/workload/table/plain_calls.h"
 
 namespace causalcheck {
 namespace {
-
-/// A plain put, delete or final read as the call of a table. Other calls change nothing.
-Invocation raised(const ScriptEntry& entry) {
-  if (entry.kind == ScriptEntry::Kind::kFinalRead) {
-    return {ApiVerb::kGet, {}, Datum::of_list({entry.steps[0].key})};
-  }
-  if (entry.is(Verb::kInvoke)) return entry.invocation;
-  if (!entry.writes()) return {ApiVerb::kMaintain};
-  const ScriptStep& step = entry.steps[0];
-  if (!step.value) return {ApiVerb::kDelete, {}, Datum::of_list({step.key})};
-  return {ApiVerb::kPut, {}, Datum::of_list({step.key, *step.value})};
-}
 
 /// Whether a result is wrong even for a store that may lose any write.
 bool shows_foreign_value(History history) {
@@ -52,7 +41,9 @@ ImageJudge::ImageJudge(const ImageScript& script, const History& recorded, Offer
   calls_.push_back({{ApiVerb::kOpen},
                     {ApiReply::Status::kOk, Datum::of_object({{"folder", yes}, {"owned", yes}})}});
   for (const ScriptEntry& entry : script.calls) {
-    calls_.push_back({raised(entry), {ApiReply::Status::kOk}});
+    // The recorded run has checked its reads.
+    calls_.push_back(
+        {raised(entry), {entry.writes() ? ApiReply::Status::kOk : ApiReply::Status::kSkipped}});
   }
 }
 

@@ -9,11 +9,13 @@
 
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/arguments.h"
+#include "harness/workload/table/plain_calls.h"
 
 namespace causalcheck {
 namespace {
 
 constexpr std::size_t kKeysOfAnImageMax = 96;
+constexpr std::size_t kValueBytesOfARunMax = 8'000'000;
 constexpr std::size_t kOperationsOfAnImage = 6;
 constexpr std::size_t kValueOfLaterWrite = 999'999;
 
@@ -41,28 +43,6 @@ std::size_t longest_value(const Pools& pools) {
     longest = std::max({longest, one.text().size(), one["$bytes"].text().size() / 2});
   }
   return longest;
-}
-
-// Equal values stay equal, for conditional writes.
-void lengthen_values(const Pools& pools, ShapeDraws& draws, CallScript& script) {
-  const std::size_t drawn = draws.one_of<8>({1, 100, 700, 4900, 1, 100, 300, 700});
-  const std::size_t bytes_max = std::clamp<std::size_t>(longest_value(pools), 1, drawn);
-  std::map<Datum, Datum> longer;
-  const auto lengthened = [&](const Datum& value) {
-    if (value.is_number() || !is_plain(value)) return value;
-    const auto [place, is_new] = longer.try_emplace(value);
-    if (!is_new) return place->second;
-    std::string text = value.is_text() ? value.text() : value["$bytes"].text();
-    for (std::uint32_t left = draws.below(bytes_max) * (value.is_text() ? 1 : 2); left > 0;
-         --left) {
-      text += static_cast<char>('a' + draws.below(value.is_text() ? 26 : 6));
-    }
-    return place->second = value.is_text() ? Datum(text) : Datum::of_object({{"$bytes", text}});
-  };
-  for (ScriptEntry& entry : script) {
-    if (entry.invocation.verb > ApiVerb::kTransact) continue;
-    entry.invocation = with_values(entry.invocation, lengthened);
-  }
 }
 
 /// A get of each key, and one way to list or count them: an index may recover differently.
@@ -156,11 +136,37 @@ CallScript ImageScript::continued_after(const ImageCase& fault) const {
 
 bool ImageScript::only_reads() const { return !is_of_api(reads) || settle_in(reads) == 0; }
 
-ImageScript image_script_of(CallScript plain) {
-  const auto reads = std::ranges::find(plain, ScriptEntry::Kind::kFinalRead, &ScriptEntry::kind);
-  ScriptEntry write = plain.front();
-  write.steps[0].value = "after";
-  return {{plain.begin(), reads}, {reads, plain.end()}, std::move(write)};
+// Equal values stay equal, for conditional writes.
+void lengthen_values(const Pools& pools, ShapeDraws& draws, CallScript& script) {
+  const std::size_t drawn = draws.one_of<8>({1, 100, 700, 4900, 1, 100, 300, 700});
+  const std::size_t bytes_max = std::clamp<std::size_t>(
+      longest_value(pools), 1, std::min(drawn, kValueBytesOfARunMax / (script.size() + 1)));
+  std::map<Datum, Datum> longer;
+  const auto lengthened = [&](const Datum& value) {
+    if (value.is_number() || !is_plain(value)) return value;
+    const auto [place, is_new] = longer.try_emplace(value);
+    if (!is_new) return place->second;
+    std::string text = value.is_text() ? value.text() : value["$bytes"].text();
+    for (std::uint32_t left = draws.below(bytes_max) * (value.is_text() ? 1 : 2); left > 0;
+         --left) {
+      text += static_cast<char>('a' + draws.below(value.is_text() ? 26 : 6));
+    }
+    return place->second = value.is_text() ? Datum(text) : Datum::of_object({{"$bytes", text}});
+  };
+  for (ScriptEntry& entry : script) {
+    if (!entry.is(Verb::kInvoke) || entry.invocation.verb > ApiVerb::kTransact) continue;
+    entry.invocation = with_values(entry.invocation, lengthened);
+  }
+}
+
+ImageScript lowered(const ImageScript& script) {
+  constexpr LoweredValues kWhole = LoweredValues::kSpelledOut;
+  ImageScript plain{lowered(script.calls, kWhole), lowered(script.reads, kWhole)};
+  if (script.later_write)
+    plain.later_write = lowered(CallScript{*script.later_write}, kWhole).front();
+  // A run in which no client sees a write of another one exercises no order.
+  plain.calls.push_back({.client = "B", .steps = plain.reads.front().steps});
+  return plain;
 }
 
 ImageScript image_script_of(const CallScript& drawn, const ApiMenu& menu, std::size_t length,

@@ -27,8 +27,11 @@ struct ImageScript {
   [[nodiscard]] bool only_reads() const;
 };
 
-/// Splits a script of plain calls that begins with a put and ends with final reads.
-[[nodiscard]] ImageScript image_script_of(CallScript plain);
+/// A script of `plain_menu` that has reads, as plain calls.
+[[nodiscard]] ImageScript lowered(const ImageScript& script);
+
+/// Mostly makes the plain values of `script` long enough to span sectors.
+void lengthen_values(const Pools& pools, ShapeDraws& draws, CallScript& script);
 
 /// Takes up to `length` calls that may change files from a table's script, which has one client and
 /// no faults. Some values are made long enough to span sectors.

@@ -14,8 +14,7 @@
 #include "harness/workload/table/arguments.h"
 #include "harness/workload/table/chain_draws.h"
 #include "harness/workload/table/fault_draws.h"
-#include "harness/workload/table/offer.h"
-#include "harness/workload/table/run_kinds.h"
+#include "harness/workload/table/method_draws.h"
 #include "harness/workload/table/transaction_draws.h"
 #include "harness/workload/table/watch_draws.h"
 
@@ -37,7 +36,7 @@ bool menu_has(const ApiMenu& menu, ApiVerb verb) {
   return std::ranges::count(menu.methods, verb, &Invocation::verb) > 0;
 }
 
-/// Writes the script of one run. Each run has a random part of the methods (swarm testing).
+/// Writes the script of one run.
 class ApiScriptMaker {
  public:
   ApiScriptMaker(const PlanOptions& options, const ApiMenu& menu, Plan& plan)
@@ -49,9 +48,11 @@ class ApiScriptMaker {
         arguments_(draws_, menu.offer, menu.pools),
         faults_(draws_, menu, plan) {}
 
-  void make() {
+  void make(KindOfRun wanted) {
+    if (wanted == KindOfRun::kIoErrors) faults_.inject_io_errors_often();
     length_ = std::clamp<std::size_t>(options_.events * draws_.one_of<4>({1, 2, 4, 12}) / 4, 4,
                                       kScriptEntriesMax / 16);
+    if (faults_.has_frequent_io_errors()) length_ = std::clamp(options_.events, 4U, 200U);
     if (faults_.has_long_faults()) length_ = kCallsOfALongFault * (1 + plan_.later_faults.size());
     overlaps_ = can_overlap() && draws_.one_in(is_synchronous(menu_.offer) ? 10 : 3);
     has_several_clients_ = !menu_.contract.is_one_session && draws_.one_in(2);
@@ -70,7 +71,11 @@ class ApiScriptMaker {
     std::vector<const RunKind*> lots;
     for (const RunKind& kind : kinds)
       lots.insert(lots.end(), kind.applies ? kind.weight : 0, &kind);
-    if (!lots.empty()) (this->*draws_.pick(lots)->make)();
+    if (wanted == KindOfRun::kAging && is_map) {
+      make_aging_run();
+    } else if (!lots.empty()) {
+      (this->*draws_.pick(lots)->make)();
+    }
     faults_.finish();
   }
 
@@ -93,36 +98,13 @@ class ApiScriptMaker {
   [[nodiscard]] bool has_text_keys() const { return !menu_.contract.has_number_keys; }
   [[nodiscard]] ChainDraws chains() { return {draws_, arguments_, faults_, menu_, plan_, spaces_}; }
 
-  template <class Fits>
-  void choose_methods(const Fits& fits) {
-    const std::uint32_t of_four = draws_.between(1, 4);
-    for (const Invocation& method : menu_.methods) {
-      const bool is_basic = method.verb == ApiVerb::kPut || method.verb == ApiVerb::kGet ||
-                            method.verb == ApiVerb::kEnqueue || method.verb == ApiVerb::kDequeue;
-      const bool is_needed = is_basic && !uses(method.verb);
-      if (opens_watch(method.verb)) continue;
-      // A reopening heals all faults first.
-      if (method.verb == ApiVerb::kReopen && faults_.has_long_faults()) continue;
-      if (fits(method.verb) && (draws_.between(1, 4) <= of_four || is_needed)) use(method);
-    }
+  void choose_methods(const std::function<bool(ApiVerb)>& fits) {
+    // A reopening heals all faults first.
+    const bool may_reopen = !faults_.has_long_faults();
+    methods_.choose(
+        [&](ApiVerb verb) { return (may_reopen || verb != ApiVerb::kReopen) && fits(verb); });
   }
-  void use(const Invocation& method) { used_.push_back(&method); }
-  [[nodiscard]] bool uses(ApiVerb verb) const {
-    return std::ranges::any_of(used_, [verb](const Invocation* one) { return one->verb == verb; });
-  }
-  void weigh_methods() {
-    for (const Invocation* const method : used_) {
-      const bool is_rare_among_many =
-          arguments_.keys().size() > kFewKeysMax && row_of(method->verb).reach == ApiReach::kStore;
-      const std::uint32_t weight = row_of(method->verb).weight * draws_.one_of<4>({1, 2, 2, 6});
-      total_ += is_rare_among_many ? 1 + weight / 4 : weight;
-      up_to_.push_back(total_);
-    }
-  }
-  const Invocation& draw_method() {
-    const auto place = std::ranges::upper_bound(up_to_, draws_.below(total_)) - up_to_.begin();
-    return *used_[static_cast<std::size_t>(place)];
-  }
+  void weigh_methods() { methods_.weigh(arguments_.keys().size() > kFewKeysMax); }
   [[nodiscard]] const Invocation& first_way_of(ApiVerb verb) const {
     return *std::ranges::find(menu_.methods, verb, &Invocation::verb);
   }
@@ -185,7 +167,9 @@ class ApiScriptMaker {
     const bool may_lose_writes = faults_.restarts_process() || faults_.has_long_faults();
     const bool is_tree = menu_.contract.is_sorted || menu_has(menu_, ApiVerb::kScan);
     const std::uint32_t rarity = may_lose_writes ? 3 : overlaps_ ? 12 : is_tree ? 3 : 6;
-    if (variety_.keys && spaces_.size() == 1 && draws_.one_in(rarity)) {
+    if (faults_.has_frequent_io_errors()) {
+      arguments_.choose_keys(menu_.pools.families.front(), draws_.one_of<4>({1, 2, 4, 8}));
+    } else if (variety_.keys && spaces_.size() == 1 && draws_.one_in(rarity)) {
       choose_many_keys(draws_.one_of<6>({20, 20, 40, 40, 80, 160}));
     } else {
       choose_keys(overlaps_);
@@ -206,17 +190,34 @@ class ApiScriptMaker {
              (appends || verb != ApiVerb::kAppend);
     });
     for (const Invocation& method : menu_.methods) {
-      if (counts && method.verb == ApiVerb::kIncrement) use(method);
-      if (expires && method.verb == ApiVerb::kWait && !uses(method.verb)) use(method);
+      if (counts && method.verb == ApiVerb::kIncrement) methods_.use(method);
+      if (expires && method.verb == ApiVerb::kWait && !methods_.uses(method.verb))
+        methods_.use(method);
     }
     weigh_methods();
-    if (arguments_.keys().size() > kFewKeysMax && uses(ApiVerb::kPut) &&
+    if (arguments_.keys().size() > kFewKeysMax && methods_.uses(ApiVerb::kPut) &&
         !faults_.has_long_faults()) {
       fill_and_thin_out();
     }
     make_calls();
     read_all_keys();
     read_whole_store();
+    add_final_reads();
+  }
+
+  // Enough keys to fill several files, which go on changing through some faults.
+  void make_aging_run() {
+    overlaps_ = false;
+    choose_many_keys(draws_.one_of<8>({200, 200, 200, 200, 200, 600, 600, 2500}));
+    length_ = 4 + arguments_.keys().size() / 2;
+    choose_methods([](ApiVerb verb) { return verb <= ApiVerb::kHas || verb == ApiVerb::kSync; });
+    weigh_methods();
+    fill_and_thin_out();
+    for (int part = 0; part < 2; ++part) {
+      if (menu_has(menu_, ApiVerb::kMaintain)) add_call(first_way_of(ApiVerb::kMaintain), "A");
+      make_calls();
+    }
+    read_all_keys(kManyKeysMax);
     add_final_reads();
   }
 
@@ -243,7 +244,7 @@ class ApiScriptMaker {
 
   // Unlike a get, these also show a wrong count or a key that is listed twice.
   void read_whole_store() {
-    for (const Invocation* const method : used_) {
+    for (const Invocation* const method : methods_.used()) {
       if (method->verb >= ApiVerb::kSize && method->verb <= ApiVerb::kEntries)
         add_drawn_call(*method, "A");
     }
@@ -261,8 +262,8 @@ class ApiScriptMaker {
       return row_of(verb).writes ? model::has_known_changes(verb)
                                  : verb == ApiVerb::kMaintain || verb == ApiVerb::kReopen;
     });
-    if (menu_has(menu_, ApiVerb::kDelete) && !uses(ApiVerb::kDelete)) {
-      use(first_way_of(ApiVerb::kDelete));
+    if (menu_has(menu_, ApiVerb::kDelete) && !methods_.uses(ApiVerb::kDelete)) {
+      methods_.use(first_way_of(ApiVerb::kDelete));
     }
     weigh_methods();
     watches_.emplace(draws_, arguments_, menu_, plan_);
@@ -272,9 +273,9 @@ class ApiScriptMaker {
     read_all_keys();
   }
 
-  void read_all_keys() {
+  void read_all_keys(std::size_t most = kFinalReadsMax) {
     const std::vector<Datum>& keys = arguments_.keys();
-    const std::size_t stride = 1 + keys.size() / kFinalReadsMax;
+    const std::size_t stride = 1 + keys.size() / most;
     for (const Datum& space : spaces_) {
       const bool is_beside_namespaces = space.is_null() && spaces_.size() > 1;
       const std::vector<Datum>& all = is_beside_namespaces ? keys_beside_namespaces() : keys;
@@ -334,7 +335,7 @@ class ApiScriptMaker {
       return verb == ApiVerb::kOperation ||
              (row_of(verb).reach == ApiReach::kNothing && verb != ApiVerb::kWait);
     });
-    if (!uses(ApiVerb::kOperation)) use(first_way_of(ApiVerb::kOperation));
+    if (!methods_.uses(ApiVerb::kOperation)) methods_.use(first_way_of(ApiVerb::kOperation));
     weigh_methods();
     make_calls();
     add_drawn_call(first_way_of(ApiVerb::kOperation), "A");
@@ -345,7 +346,7 @@ class ApiScriptMaker {
     arguments_.choose_keys(menu_.pools.families.front(), draws_.between(2, 5));
     arguments_.use_texts();
     for (const Invocation& method : menu_.methods) {
-      if (method.verb == ApiVerb::kTransact) use(method);
+      if (method.verb == ApiVerb::kTransact) methods_.use(method);
     }
     weigh_methods();
     plan_.clients = std::min(2 * plan_.clients, kPlanClientsMax);
@@ -354,7 +355,8 @@ class ApiScriptMaker {
     for (const Datum& key : arguments_.keys()) {
       steps.push_back(Datum::of_object({{"key", key}, {"op", "get"}}));
     }
-    add_call(*used_.front(), "A").arguments = Datum::of_list({Datum::of_list(std::move(steps))});
+    add_call(*methods_.used().front(), "A").arguments =
+        Datum::of_list({Datum::of_list(std::move(steps))});
   }
 
   /// Each client starts its next transaction when the last one should have returned, by the number
@@ -365,7 +367,7 @@ class ApiScriptMaker {
     const auto start = [&](const std::string& client, std::size_t time) {
       const std::size_t steps = draws_.one_of<6>({1, 2, 2, 3, 6, 9});
       open.emplace(time + steps + 2, plan_.script.size());
-      add_call(draw_method(), client).arguments = Datum::of_list({arguments_.transaction(steps)});
+      add_call(methods_.draw(), client).arguments = Datum::of_list({arguments_.transaction(steps)});
       plan_.script.back().start = ++position_;
     };
     const std::uint32_t clients = draws_.between(2, std::min(plan_.clients, kClientsMax));
@@ -403,7 +405,7 @@ class ApiScriptMaker {
     if (watches_ && draws_.one_in(2)) return watches_->add_some();
     const auto is_of_store = [](const Handle& one) { return one.verb != ApiVerb::kDequeue; };
     if (std::ranges::any_of(handles_, is_of_store) && draws_.one_in(3)) return use_handle();
-    const Invocation& method = draw_method();
+    const Invocation& method = methods_.draw();
     if (method.verb == ApiVerb::kAck || method.verb == ApiVerb::kNack) {
       if (!handles_.empty()) end_handle(draws_.below(handles_.size()), method);
     } else if (method.verb == ApiVerb::kBegin) {
@@ -456,7 +458,7 @@ class ApiScriptMaker {
   void add_wait() {
     constexpr std::array<std::uint32_t, 8> kWaits{4000,   7000,   13'000,    13'000,
                                                   30'000, 63'000, 3'603'000, kLongTtlMs + 3000};
-    if (uses(ApiVerb::kEnqueue)) {
+    if (methods_.uses(ApiVerb::kEnqueue)) {
       add_call({ApiVerb::kWait}, "A").arguments = redelivery_wait();
       return;
     }
@@ -497,7 +499,7 @@ class ApiScriptMaker {
     constexpr std::uint32_t kRacersMax = 8;
     const std::uint32_t clients = draws_.between(2, std::min(plan_.clients, kRacersMax));
     const bool is_focused = !arguments_.keys().empty() && draws_.one_in(2);
-    const Invocation* const same = draws_.one_in(2) ? draw_racing_method() : nullptr;
+    const Invocation* const same = draws_.one_in(2) ? methods_.draw_racing() : nullptr;
     if (is_focused) arguments_.focus_on(arguments_.key());
     const bool creates = same != nullptr &&
                          (same->verb == ApiVerb::kPutIfAbsent || same->verb == ApiVerb::kGetOrPut);
@@ -506,7 +508,7 @@ class ApiScriptMaker {
     }
     std::vector<std::size_t> open;
     const auto start = [&](const std::string& client) {
-      const Invocation* const method = same != nullptr ? same : draw_racing_method();
+      const Invocation* const method = same != nullptr ? same : methods_.draw_racing();
       if (method == nullptr) return;
       open.push_back(plan_.script.size());
       add_drawn_call(*method, client);
@@ -525,19 +527,6 @@ class ApiScriptMaker {
     arguments_.focus_on({});
   }
 
-  /// Null if a few tries bring none that may overlap others.
-  const Invocation* draw_racing_method() {
-    for (int tries = 0; tries < 8; ++tries) {
-      const Invocation& method = draw_method();
-      const ApiVerbRow& row = row_of(method.verb);
-      const bool is_alone = row.returns == 'h' || method.verb == ApiVerb::kAck ||
-                            method.verb == ApiVerb::kNack ||
-                            (row.reach == ApiReach::kNothing && method.verb != ApiVerb::kMaintain);
-      if (!is_alone) return &method;
-    }
-    return nullptr;
-  }
-
   const PlanOptions& options_;
   const Variety variety_;
   const ApiMenu& menu_;
@@ -549,9 +538,7 @@ class ApiScriptMaker {
   bool overlaps_ = false;
   bool has_several_clients_ = false;  // also where no calls overlap
   bool has_waited_ = false;
-  std::vector<const Invocation*> used_{};
-  std::vector<std::uint32_t> up_to_{};  // the sums of their weights
-  std::uint32_t total_ = 0;
+  MethodDraws methods_{draws_, menu_};
   std::vector<Datum> spaces_{Datum()};
   std::vector<Handle> handles_{};  // that are open
   std::optional<WatchDraws> watches_{};
@@ -571,7 +558,7 @@ void draw_options(const TableOffer& offer, Plan& plan) {
   }
 }
 
-void draw_api_script(const PlanOptions& options, const ApiMenu& menu, Plan& plan) {
+void draw_api_script(const PlanOptions& options, const ApiMenu& menu, Plan& plan, KindOfRun kind) {
   // A new process has the real clock again, so expiry needs some runs without restarts.
   const bool expires = menu_has(menu, ApiVerb::kPutExpiring) || menu_has(menu, ApiVerb::kExpire) ||
                        menu.contract.ttl_ms > 0 || menu.contract.redelivery_ms > 0;
@@ -579,12 +566,13 @@ void draw_api_script(const PlanOptions& options, const ApiMenu& menu, Plan& plan
   const bool needs_calm = (expires && menu.pools.moves_clock) ||
                           menu_has(menu, ApiVerb::kEnqueue) ||
                           (plan.long_fault && menu_has(menu, ApiVerb::kBegin));
-  if (needs_calm && ShapeDraws(plan.seed).one_in(4)) plan.faults.clear();
+  if (needs_calm && kind == KindOfRun::kScript && ShapeDraws(plan.seed).one_in(4))
+    plan.faults.clear();
   plan.workload = {};
   plan.strategy = {};
   plan.clock_offsets_ms.clear();
   plan.topics = plan.pipeline = 1;
-  ApiScriptMaker(options, menu, plan).make();
+  ApiScriptMaker(options, menu, plan).make(kind);
   if (plan.script.empty()) {
     plan.script.push_back({.verb = Verb::kInvoke, .invocation = {ApiVerb::kClose}});
   }

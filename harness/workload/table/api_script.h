@@ -3,12 +3,14 @@
 #include "checker/model/table_offer.h"
 #include "harness/workload/plan/plan.h"
 #include "harness/workload/table/api_menu.h"
+#include "harness/workload/table/run_kinds.h"
 
 namespace causalcheck {
 
 /// Draws the store's own options into `plan`.
 void draw_options(const TableOffer& offer, Plan& plan);
 /// Gives `plan` a script of calls from `menu`, with faults of the kinds that it has armed.
-void draw_api_script(const PlanOptions& options, const ApiMenu& menu, Plan& plan);
+void draw_api_script(const PlanOptions& options, const ApiMenu& menu, Plan& plan,
+                     KindOfRun kind = KindOfRun::kScript);
 
 }  // namespace causalcheck

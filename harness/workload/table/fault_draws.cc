@@ -46,12 +46,13 @@ void FaultDraws::spread_over(std::size_t calls) {
 }
 
 void FaultDraws::after_call() {
-  if (short_.empty() || !draws_.one_in(calls_per_fault_)) return;
+  if (short_.empty()) return;
   const ScriptEntry& last = plan_.script.back();
-  if (!last.faults.empty()) return;
   const ApiVerb verb = last.invocation.verb;
-  const FaultKind kind = short_.nth(draws_.below(short_.size()));
   const bool is_upkeep = verb == ApiVerb::kMaintain || verb == ApiVerb::kSync;
+  const bool fails = has_frequent_io_errors_ && (last.writes() || is_upkeep) && draws_.one_in(3);
+  if ((!fails && !draws_.one_in(calls_per_fault_)) || !last.faults.empty()) return;
+  const FaultKind kind = fails ? FaultKind::kIoError : short_.nth(draws_.below(short_.size()));
   const bool reaches_store = row_of(verb).reach != ApiReach::kNothing || is_upkeep;
   if (!reaches_store && !kFaultsOfFolder.contains(kind)) return;
   if (kOnlyOfWrites.contains(kind) && !last.writes()) return;
@@ -134,7 +135,8 @@ void FaultDraws::read_back() {
     plan_.script.push_back(
         {.verb = Verb::kInvoke, .invocation = {get->verb, get->way, Datum::of_list({key}), space}});
   }
-  read_back_ = plan_.script.size();
+  // Such a run has few keys, and a failed write may damage any of them.
+  if (!has_frequent_io_errors_) read_back_ = plan_.script.size();
 }
 
 void FaultDraws::finish() {

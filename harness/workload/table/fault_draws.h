@@ -20,6 +20,10 @@ class FaultDraws {
   /// Whether the store's process may be replaced, and with it a clock that the test has moved.
   [[nodiscard]] bool restarts_process() const;
 
+  /// Every third write gets one, beside the other faults.
+  void inject_io_errors_often() { has_frequent_io_errors_ = true; }
+  [[nodiscard]] bool has_frequent_io_errors() const { return has_frequent_io_errors_; }
+
   /// The next `calls` get a few faults.
   void spread_over(std::size_t calls);
   /// Sometimes gives the last call a fault, and reads the store back after a recovery.
@@ -47,6 +51,7 @@ class FaultDraws {
   Plan& plan_;
   FaultSet short_{};  // those of single calls
   bool corrupts_ = false;
+  bool has_frequent_io_errors_ = false;
   bool has_late_request_ = false;
   std::uint32_t calls_per_fault_ = UINT32_MAX;
   std::size_t read_back_ = 0;  // the entries whose keys have been read after a recovery

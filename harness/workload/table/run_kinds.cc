@@ -32,11 +32,10 @@ KindOfRun kind_of_run(const PlanOptions& options, const Plan& plan, const StoreT
   const FaultSet faults = faults_of(options.faults);
   const bool on_disk =
       store.is_in_folder && variety.keys && !options.workload && options.clients > 1;
-  const bool is_plain_on_disk = on_disk && store.takes_strings;
   const std::array<Share, 4> shares{{
       {KindOfRun::kCrashImages, 4, 4, on_disk && !(faults & kWithImages).empty()},
-      {KindOfRun::kIoErrors, 4, 3, is_plain_on_disk && faults.contains(FaultKind::kIoError)},
-      {KindOfRun::kAging, 16, 6, is_plain_on_disk && variety.events},
+      {KindOfRun::kIoErrors, 4, 3, on_disk && faults.contains(FaultKind::kIoError)},
+      {KindOfRun::kAging, 16, 6, on_disk && variety.events},
       {KindOfRun::kCascade, store.table == nullptr ? 1 : seeds_per_cascade(plan, *store.table), 2,
        store.takes_strings},
   }};
