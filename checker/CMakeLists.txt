@@ -38,6 +38,7 @@ causalcheck_add_library(
     explain/chain_story.cc explain/chain_story.h
     explain/counterexample.cc explain/counterexample.h
     explain/explain_calls.cc explain/explain_calls.h
+    explain/call_text.cc explain/call_text.h
     explain/model_counterexample.cc explain/model_counterexample.h
     explain/wrong_read.cc explain/wrong_read.h
     explain/explain_faults.cc

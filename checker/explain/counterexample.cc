@@ -20,22 +20,25 @@ namespace causalcheck {
 namespace {
 
 constexpr std::string_view kIdMark = "causalcheck ";  // in each value that the harness draws
+constexpr std::string_view kWriterMark = " w ";
 constexpr std::size_t kValueBytesShown = 32;
 constexpr std::size_t kDamagedValueBytesShown = 256;
-constexpr std::size_t kKeysShown = 6;  // of one listing
+constexpr std::size_t kKeysShown = 6;  // of one call
 constexpr std::size_t kLinesOfAScript = 30;
 constexpr std::size_t kLinesOfARun = 12;
 constexpr std::size_t kFaultsOfARun = 3;
 
-std::string in_quotes(std::string_view text) {
-  static const std::map<char, std::string_view> kEscapes{
-      {'"', "\\\""}, {'\\', "\\\\"}, {'\n', "\\n"}, {'\r', "\\r"}, {'\t', "\\t"}};
-  std::string escaped;
-  for (const char c : text) {
-    const auto escape = kEscapes.find(c);
-    escaped += escape == kEscapes.end() ? std::string_view(&c, 1) : escape->second;
-  }
-  return '"' + visible(escaped) + '"';
+std::string in_quotes(std::string_view text) { return visible(Datum(std::string(text)).json()); }
+
+/// An argument or result that is printed as `text`.
+Datum shown_as(std::string text) { return Datum::of_object({{"$", std::move(text)}}); }
+
+/// The part of a drawn value that names its writer and its number, or else its start.
+std::string drawn_literal(std::string_view text) {
+  const std::size_t mark = text.find(kWriterMark);
+  if (mark == text.npos) return in_quotes(utf8_start(text, kValueBytesShown)) + "...";
+  text.remove_prefix(mark + kWriterMark.size());
+  return in_quotes(".." + std::string(text.substr(0, text.find(' ', text.find(' ') + 1))) + "..");
 }
 
 std::string value_literal(const RecordedValue& value, std::size_t bytes_max) {
@@ -70,6 +73,8 @@ class CounterexampleMaker {
     add_faults();
     std::ranges::stable_sort(calls_, {}, &ShownCall::start);
     made.calls = those_that_matter();
+    if (has_drawn_values_)
+      made.advice.emplace_back("values are cut at the dots; history.jsonl has them whole");
     if (violation_ == nullptr) {
       const RecordedCall& failed = *first_unexplained_error(history_);
       made.heading = "error";
@@ -83,7 +88,8 @@ class CounterexampleMaker {
     if (!chain_.empty()) add_chain_story(chain_calls(), made);
     made.fingerprint = fingerprint(*violation_);
     if (wrong_ && made.calls.size() < calls_.size()) {
-      made.advice.push_back(describe(at(*wrong_), history_) + " is that read in the history");
+      made.advice.push_back("that read starts at position " + std::to_string(at(*wrong_).start) +
+                            " of the history");
     }
     if (const std::string client = reconnected_client(); !client.empty()) {
       made.advice.push_back(client +
@@ -133,7 +139,6 @@ class CounterexampleMaker {
     }
   }
 
-  // A value of a drawn run is a long id, so its name stands for it.
   void name_values() {
     for (OperationIndex i = 0; i < history_.operations.size(); ++i) {
       const Operation& o = at(i);
@@ -142,8 +147,9 @@ class CounterexampleMaker {
       const std::optional<RecordedValue>& value = steps_[i]->value;
       if (!value) name = "delete(" + key_of(o) + ')';
       if (!value || o.is_delete) continue;
-      const bool is_id = value->text.find(kIdMark) != std::string::npos;
-      if (!is_id || is_damaged(o)) name = literal_for(o, *value);
+      const bool is_drawn = value->text.find(kIdMark) != std::string::npos && !is_damaged(o);
+      name = is_drawn ? drawn_literal(value->text) : literal_for(o, *value);
+      has_drawn_values_ = has_drawn_values_ || is_drawn;
     }
   }
 
@@ -174,23 +180,77 @@ class CounterexampleMaker {
     return o.end != kNever && o.outcome == Outcome::kOk;
   }
 
-  [[nodiscard]] std::string step_text(OperationIndex i, const RecordedCall* call) const {
+  /// One operation as the call of a table. `call` is null for a step of a transaction.
+  [[nodiscard]] Invocation raised(OperationIndex i, const RecordedCall* call) const {
+    using enum ApiVerb;
     const Operation& o = at(i);
-    if (!o.is_write()) {
-      const bool is_shown = has_result(o) || (steps_[i] != nullptr && steps_[i]->value);
-      const std::string method = call != nullptr && call->method == "notified" ? "notified" : "get";
-      return method + '(' + key_of(o) + ')' + (is_shown ? " -> " + value_at(i) : "");
-    }
+    const auto with = [&](ApiVerb verb, std::vector<Datum> arguments) {
+      arguments.emplace(arguments.begin(), history_.topics[o.topic]);
+      return Invocation{verb, verb == kOperation ? "notified" : "",
+                        Datum::of_list(std::move(arguments))};
+    };
+    if (!o.is_write())
+      return with(call != nullptr && call->method == "notified" ? kOperation : kGet, {});
+    const Datum value = shown_as(value_at(i));
     if (call != nullptr && call->ttl_ms > 0) {
-      return "putExpiring(" + key_of(o) + ", " + value_at(i) + ", " + std::to_string(call->ttl_ms) +
-             ')';
+      return with(kPutExpiring, {value, Datum::of_number(static_cast<double>(call->ttl_ms))});
     }
-    if (o.is_conditional()) {
-      return "putIf(" + key_of(o) + ", " + value_at(i) + ", " + told::name(o.expected, named_) +
-             ')';
+    if (o.is_conditional()) return with(kPutIf, {value, shown_as(told::name(o.expected, named_))});
+    return o.is_delete ? with(kDelete, {}) : with(kPut, {value});
+  }
+
+  /// A listing or a getMany. Of many keys, those that the violation names come first.
+  [[nodiscard]] ApiCall raised(std::vector<OperationIndex> group, const RecordedCall* call) const {
+    const bool lists = call != nullptr && call->method == "list";
+    const auto is_absent = [this](OperationIndex i) { return value_at(i) == "nothing"; };
+    std::erase_if(group, [&](OperationIndex i) {
+      return lists && is_absent(i) &&
+             !(call->listed && steps_[i] != nullptr &&
+               std::ranges::count(*call->listed, steps_[i]->key) > 0);
+    });
+    if (group.size() > kKeysShown) {
+      std::ranges::stable_partition(group,
+                                    [this](OperationIndex i) { return is_named_by_violation(i); });
     }
-    return o.is_delete ? "delete(" + key_of(o) + ')'
-                       : "put(" + key_of(o) + ", " + value_at(i) + ')';
+    std::vector<Datum> keys;
+    std::vector<Datum> rows;
+    for (const OperationIndex i : group) {
+      const Datum& key = keys.emplace_back(history_.topics[at(i).topic]);
+      const Datum value = shown_as(value_at(i));
+      rows.push_back(!lists ? value : is_absent(i) ? key : Datum::of_list({key, value}));
+    }
+    return {{lists ? ApiVerb::kList : ApiVerb::kGetMany,
+             {},
+             Datum::of_list({lists ? Datum("") : Datum::of_list(keys)})},
+            {ApiReply::Status::kOk, Datum::of_list(rows)}};
+  }
+
+  /// Only the outcome of the call that `o` belongs to.
+  [[nodiscard]] ApiCall raised_outcome(const Operation& o, const RecordedCall* call) const {
+    using enum ApiReply::Status;
+    const std::string error = call == nullptr ? "" : without_prefix(call->error);
+    if (error.empty() && o.end == kNever) return {};
+    const bool is_ok = error.empty() && (o.outcome == Outcome::kOk || o.undecodable);
+    return {.reply = {o.outcome == Outcome::kFail ? kRejected
+                      : is_ok                     ? kOk
+                                                  : kFailed,
+                      error},
+            .end = kNever};
+  }
+
+  [[nodiscard]] std::string step_text(OperationIndex i, const RecordedCall* call) const {
+    const bool has_value = has_result(at(i)) || (steps_[i] != nullptr && steps_[i]->value);
+    if (at(i).is_write() || !has_value) return invocation_text(raised(i, call));
+    return call_text({raised(i, call), {ApiReply::Status::kOk, shown_as(value_at(i))}});
+  }
+
+  [[nodiscard]] std::string several_text(const std::vector<OperationIndex>& group,
+                                         const RecordedCall* call) const {
+    const bool has_results =
+        std::ranges::any_of(group, [this](OperationIndex i) { return has_result(at(i)); }) ||
+        at(group.front()).undecodable;
+    const ApiCall made = raised(group, call);
+    return has_results ? call_text(made) : invocation_text(made.invocation);
   }
 
   [[nodiscard]] std::vector<ChainCall> chain_calls() const {
@@ -199,48 +259,13 @@ class CounterexampleMaker {
       const auto shown = std::ranges::find_if(
           calls_, [i](const ShownCall& one) { return std::ranges::count(one.operations, i) > 0; });
       const RecordedCall* const call = call_with(at(i), history_);
-      const std::string method = call == nullptr || at(i).transaction != 0 ? "get" : call->method;
-      const std::string read =
-          visible(method) + '(' + (method == "list" ? "" : key_of(at(i))) + ')';
-      chain.push_back({shown->client, at(i).is_write() ? step_text(i, call) : read, shown->start});
+      const bool is_several =
+          call != nullptr && (call->method == "list" || call->method == "getMany");
+      const Invocation made =
+          is_several ? raised(shown->operations, call).invocation : raised(i, call);
+      chain.push_back({shown->client, invocation_text(made), shown->start});
     }
     return chain;
-  }
-
-  /// list() -> {"k1": "v1"}
-  [[nodiscard]] std::string several_text(const std::vector<OperationIndex>& group,
-                                         const RecordedCall* call) const {
-    const bool is_listing = call != nullptr && call->method == "list";
-    std::vector<std::string> found;
-    std::size_t left_out = 0;
-    for (const OperationIndex i : group) {
-      const std::string value = value_at(i);
-      const bool is_listed = is_listing && call->listed && steps_[i] != nullptr &&
-                             std::ranges::count(*call->listed, steps_[i]->key) > 0;
-      if (is_listing && value == "nothing" && !is_listed) continue;
-      if (found.size() >= kKeysShown && !is_named_by_violation(i)) {
-        ++left_out;
-      } else {
-        found.push_back(key_of(at(i)) + (is_listed && value == "nothing" ? "" : ": " + value));
-      }
-    }
-    if (left_out > 0) found.push_back("and " + std::to_string(left_out) + " more");
-    const bool has_results =
-        std::ranges::any_of(group, [this](OperationIndex i) { return has_result(at(i)); }) ||
-        at(group.front()).undecodable;
-    return (is_listing ? "list()" : "getMany(...)") +
-           (has_results ? " -> {" + joined_by(found, ", ") + '}' : "");
-  }
-
-  [[nodiscard]] std::string outcome_text(const Operation& o, const RecordedCall* call) const {
-    if (call != nullptr && !call->error.empty()) {
-      const char* const how = o.outcome == Outcome::kFail ? " is refused: " : " fails: ";
-      return how + without_prefix(visible(call->error));
-    }
-    if (o.end == kNever) return " never returns";
-    if (o.outcome == Outcome::kFail) return " is refused";
-    if (o.outcome == Outcome::kInfo && !o.undecodable) return " has no known outcome";
-    return o.slot == kNoSlot || o.transaction != 0 ? "" : " at revision " + std::to_string(o.slot);
   }
 
   [[nodiscard]] std::string expected_text(bool names_key) const {
@@ -293,7 +318,9 @@ class CounterexampleMaker {
     } else {
       shown.text = is_several ? several_text(group, call) : step_text(group.front(), call);
     }
-    shown.text += outcome_text(first, call);
+    const std::string outcome = outcome_text(raised_outcome(first, call));
+    const bool has_revision = outcome.empty() && first.slot != kNoSlot && first.transaction == 0;
+    shown.text += has_revision ? " at revision " + std::to_string(first.slot) : outcome;
     const std::string node = call != nullptr && !call->node.empty() ? call->node
                              : first.node != 0                      ? history_.nodes[first.node - 1]
                                                                     : "";
@@ -316,15 +343,17 @@ class CounterexampleMaker {
   void add_other_calls() {
     for (const RecordedCall& call : history_.calls) {
       if (has_operations(call)) continue;
-      std::vector<std::string> keys;
+      std::vector<Datum> keys;
       for (const RecordedStep& step : call.steps) {
-        if (keys.size() < kKeysShown) keys.push_back(in_quotes(without_prefix(step.key)));
+        if (keys.size() < kKeysShown) keys.emplace_back(without_prefix(step.key));
       }
-      if (call.steps.size() > kKeysShown) keys.emplace_back("...");
+      if (call.steps.size() > kKeysShown) keys.push_back(shown_as("..."));
+      const ApiCall made{.invocation = {ApiVerb::kOperation, call.method, Datum::of_list(keys)},
+                         .reply = {.result = without_prefix(call.error)},
+                         .end = kNever};
       calls_.push_back({
           .client = visible(call.client),
-          .text = visible(call.method) + '(' + joined_by(keys, ", ") + ')' +
-                  (call.error.empty() ? "" : " fails: " + without_prefix(visible(call.error))),
+          .text = call.error.empty() ? invocation_text(made.invocation) : call_text(made),
           .start = call.start,
           .end = call.end == 0 ? kNever : call.end,
           .is_involved = violation_ == nullptr && &call == first_unexplained_error(history_),
@@ -384,15 +413,7 @@ class CounterexampleMaker {
     for (std::size_t i = calls_.size(); i-- > 0 && kept.size() < kLinesOfARun * 2 / 3;) {
       if (is_near(calls_[i], kept, keys, from, to)) kept.insert(i);
     }
-    std::vector<ShownCall> shown;
-    std::size_t next = 0;
-    for (const std::size_t i : kept) {
-      if (i > std::exchange(next, i + 1)) {
-        shown.push_back({.kind = ShownCall::Kind::kGap, .text = "...", .start = calls_[i].start});
-      }
-      shown.push_back(calls_[i]);
-    }
-    return shown;
+    return excerpt_of(calls_, kept);
   }
 
   [[nodiscard]] std::string sentence_of_violation() const {
@@ -429,6 +450,7 @@ class CounterexampleMaker {
   std::string prefix_{};                      // of the run's keys, which is not shown
   std::map<ClientId, std::uint32_t> sessions_{};
   std::vector<ShownCall> calls_{};
+  bool has_drawn_values_ = false;
 };
 
 /// A power loss of several nodes lists dozens of files.

@@ -18,78 +18,6 @@ constexpr std::size_t kModelLinesWhole = 20;
 constexpr std::size_t kModelLinesKept = 12;
 constexpr std::size_t kFillCallsMin = 12;
 
-std::string handle_name(double handle) { return '#' + Datum::of_number(handle).json(); }
-
-/// [put("a", "v1"), get("b")]
-std::string steps_text(const Datum& steps) {
-  constexpr std::size_t kStepsShown = 8;
-  std::string text;
-  for (std::size_t i = 0; i < std::min(steps.items().size(), kStepsShown); ++i) {
-    const Datum& step = steps.at(i);
-    const bool has_value = step["op"] == "put" || step["op"] == "append";
-    text += (i == 0 ? "" : ", ") + visible(step["op"].text()) + '(' +
-            brief_text(step[step["op"] == "scan" ? "range" : "key"]) +
-            (has_value ? ", " + brief_text(step["value"]) : "") + ')';
-  }
-  if (steps.items().size() > kStepsShown) {
-    text += ", and " + std::to_string(steps.items().size() - kStepsShown) + " more";
-  }
-  return '[' + text + ']';
-}
-
-/// ["a" = "v1" + "b" deleted, "a" = "v2"], where a plus joins the events of one notification.
-std::string notifications_text(const Datum& result, bool stores_null) {
-  constexpr std::size_t kEventsShown = 8;
-  const std::vector<Datum>& events = result["events"].items();
-  std::string text;
-  for (std::size_t i = 0; i < std::min(events.size(), kEventsShown); ++i) {
-    const Datum& value = events[i]["value"];
-    const bool is_delete = stores_null ? value["$"] == "undefined" : value.is_null();
-    if (i > 0) text += events[i]["joined"].is_true() ? " + " : ", ";
-    text += brief_text(events[i]["key"]) + (is_delete ? " deleted" : " = " + brief_text(value));
-  }
-  if (events.size() > kEventsShown) {
-    text += ", and " + std::to_string(events.size() - kEventsShown) + " more";
-  }
-  text = '[' + text + ']';
-  if (result["ended"].is_text()) text += ", then it ends: " + visible(result["ended"].text());
-  return result["timed_out"].is_true() ? text + ", then silence" : text;
-}
-
-std::string result_text(const ApiCall& call) {
-  const Datum& result = call.reply.result;
-  const bool is_move =
-      call.invocation.verb >= ApiVerb::kNext && call.invocation.verb <= ApiVerb::kSeek;
-  if (result.is_null() || result["$"] == "undefined") return is_move ? "the end" : "nothing";
-  return brief_text(result);
-}
-
-std::string call_text(const ApiCall& call, const ContractTerms& contract) {
-  const Invocation& made = call.invocation;
-  const char returns = row_of(made.verb).returns;
-  std::string text = invocation_text(made);
-  if (made.handle != 0) text = handle_name(made.handle) + " = " + text;
-  const std::string error = visible(call.reply.result.text());
-  switch (call.reply.status) {
-    case ApiReply::Status::kOk: {
-      if (returns_notifications(made.verb)) {
-        return text + " -> " + notifications_text(call.reply.result, contract.stores_null);
-      }
-      const bool is_shown = returns == 'f' || made.verb == ApiVerb::kReconnect
-                                ? call.reply.result.is_false()
-                                : returns != '-' && returns != 'h';
-      return is_shown ? text + " -> " + result_text(call) : text;
-    }
-    case ApiReply::Status::kRejected:
-      return text + " is refused: " + error;
-    case ApiReply::Status::kThrew:
-      return text + " throws " + error;
-    default:
-      return text +
-             (call.end == 0 || model::has_hung(call) ? " never returns" : " fails: " + error);
-  }
-}
-
 std::string sentence_of_failure(const model::Failure& failure, const History& history) {
   const ApiCall& call = history.api_calls[failure.call];
   const std::string made = invocation_text(call.invocation);
@@ -167,17 +95,7 @@ std::vector<ShownCall> shortened_calls(std::vector<ShownCall> calls) {
       if (!only_faults || calls[i].kind == ShownCall::Kind::kFault) kept.insert(i);
     }
   }
-  std::vector<ShownCall> shown;
-  std::size_t next = 0;
-  for (const std::size_t i : kept) {
-    if (const std::size_t skipped = i - std::exchange(next, i + 1); skipped > 0) {
-      shown.push_back({.kind = ShownCall::Kind::kGap,
-                       .text = "... " + std::to_string(skipped) + " more",
-                       .start = calls[i].start});
-    }
-    shown.push_back(std::move(calls[i]));
-  }
-  return shown;
+  return excerpt_of(calls, kept);
 }
 
 /// The last call of the row of like puts or deletes that begins at `first` and ends before `until`.
@@ -205,7 +123,7 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
   // Without real time, a later transaction may be what rules an order out.
   if (failure && !failure->race.empty() && all[failure->call].invocation.verb == ApiVerb::kTransact)
     last = kNever;
-  const ContractTerms contract = offer_in(history).contract;
+  const bool stores_null = offer_in(history).contract.stores_null;
   std::vector<ShownCall> calls;
   if (const Datum& options = all.front().invocation.arguments.at(0); !options.members().empty()) {
     calls.push_back({.kind = ShownCall::Kind::kGap, .text = "options: " + brief_text(options)});
@@ -222,7 +140,7 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
         {.kind = call.invocation.verb == ApiVerb::kSettle ? ShownCall::Kind::kGap
                                                           : ShownCall::Kind::kCall,
          .client = client_label(call.client),
-         .text = call_text(call, contract),
+         .text = call_text(call, stores_null),
          .expected = is_wrong && failure->race.empty() ? failure->mismatch.expected : "",
          .start = call.start,
          .end = call.end == 0 ? kNever : call.end,
@@ -252,30 +170,6 @@ std::optional<model::Failure> model_failure_of(const Violation& violation, const
 }
 
 }  // namespace
-
-std::string invocation_text(const Invocation& call) {
-  if (call.verb == ApiVerb::kWait) {
-    return "wait(" + call.arguments.at(0).json() +
-           (call.arguments.at(1).is_true() ? " ms, before timers fire)" : " ms)");
-  }
-  if (call.verb == ApiVerb::kSettle) return "at the end:";
-  if (call.verb == ApiVerb::kReconnect) {
-    return "connect(token of " + visible(call.arguments.at(0).text()) + ')';
-  }
-  const bool names_message = row_of(call.verb).reach == ApiReach::kQueue && call.on.is_number();
-  std::string text = call.on.is_text() ? "namespace(" + brief_text(call.on) + ")."
-                     : call.on.is_number() && !names_message ? handle_name(call.on.number()) + '.'
-                                                             : "";
-  text += visible(call.verb == ApiVerb::kOperation ? call.way : call.method()) + '(';
-  if (names_message) text += handle_name(call.on.number());
-  if (call.verb == ApiVerb::kBatch || call.verb == ApiVerb::kTransact) {
-    return text + steps_text(call.arguments.at(0)) + ')';
-  }
-  for (const Datum& argument : call.arguments.items()) {
-    text += (&argument == call.arguments.items().data() ? "" : ", ") + brief_text(argument);
-  }
-  return text + ')';
-}
 
 std::vector<ShownCall> calls_of_table(const Violation* violation, const History& history) {
   return calls_up_to(violation == nullptr ? std::nullopt : model_failure_of(*violation, history),

@@ -3,12 +3,9 @@
 #include <string>
 #include <vector>
 
-#include "checker/explain/counterexample.h"
+#include "checker/explain/call_text.h"
 
 namespace causalcheck {
-
-/// `scan({gte: "a"})`, `cursor1.next()`, `namespace("a").clear()`
-[[nodiscard]] std::string invocation_text(const Invocation& call);
 
 /// Every call and fault of a run of the whole API, up to its `violation` if that is not null.
 [[nodiscard]] std::vector<ShownCall> calls_of_table(const Violation* violation,
