@@ -265,6 +265,7 @@ causalcheck_add_library(
     shrink/scripts/script_shrinker.cc shrink/scripts/script_shrinker.h
     shrink/scripts/script_trials.cc shrink/scripts/script_trials.h
     shrink/scripts/simpler_invocations.cc shrink/scripts/simpler_invocations.h
+    shrink/scripts/simpler_names.cc shrink/scripts/simpler_names.h
     shrink/scripts/simpler_scripts.cc shrink/scripts/simpler_scripts.h
     shrink/scripts/symptom.cc shrink/scripts/symptom.h
 

@@ -11,6 +11,7 @@
 #include "checker/visible.h"
 #include "harness/shrink/scripts/drop_elements.h"
 #include "harness/shrink/scripts/simpler_invocations.h"
+#include "harness/shrink/scripts/simpler_names.h"
 #include "harness/shrink/scripts/simpler_scripts.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/arguments.h"
@@ -194,8 +195,8 @@ rc::Seq<SharedDraft> drafts_with_plainer_data(const SharedDraft& draft) {
   const auto add = [&all](const std::vector<CallScript>& more) {
     all.insert(all.end(), more.begin(), more.end());
   };
-  if (!generators.keys) add(with_plain_api_keys(script));
-  if (!generators.values && !has_counters(script)) add(with_plain_api_values(script));
+  if (!generators.keys) add(with_plain_keys(script));
+  if (!generators.values && !has_counters(script)) add(with_plain_values(script));
   return drafts_with(draft, std::move(all));
 }
 

@@ -13,6 +13,7 @@
 #include "harness/shrink/scripts/long_scripts.h"
 #include "harness/shrink/scripts/script_edits.h"
 #include "harness/shrink/scripts/simpler_invocations.h"
+#include "harness/shrink/scripts/simpler_names.h"
 #include "harness/shrink/scripts/simpler_scripts.h"
 #include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/script_rules.h"
@@ -189,12 +190,8 @@ class ScriptShrinker {
     simplify_plan();
     shorten_values();
     if (script().size() != size_before) reduce();
-    if (is_of_api(script())) {
-      first_of(with_plain_api_keys(script()));
-      first_of(with_plain_api_values(script()));
-      trials_.attempt(with_first_handles(script()));
-    }
-    trials_.attempt(with_short_keys(script()));
+    first_of(with_plain_keys(script()));
+    if (is_of_api(script())) trials_.attempt(with_first_handles(script()));
     if (!trials_.attempt(with_first_clients(script(), false))) {
       trials_.attempt(with_first_clients(script(), true));
     }
@@ -204,8 +201,8 @@ class ScriptShrinker {
     const auto fails = [this](const CallScript& one) {
       return one == script() || trials_.attempt(one);
     };
-    const std::vector<CallScript> shorter = with_short_values(script());
-    if (fails(shorter.front())) return;
+    const std::vector<CallScript> shorter = with_plain_values(script());
+    if (shorter.empty() || fails(shorter.front())) return;
     if (script().size() <= kReadableScript && first_of(with_graded_values(script()))) {
       // A generated value names its client and call, so some of those stayed only for its length.
       reduce();

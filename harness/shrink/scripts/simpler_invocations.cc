@@ -1,24 +1,15 @@
 #include "harness/shrink/scripts/simpler_invocations.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cmath>
 #include <map>
-#include <set>
 #include <string>
 #include <utility>
-
-#include "harness/workload/table/arguments.h"
-#include "harness/workload/table/pools.h"
 
 namespace causalcheck {
 namespace {
 
 constexpr std::size_t kItemsTriedSingly = 8;
-constexpr std::size_t kLetters = 26;
-
-using Renaming = Invocation (*)(Invocation, const DatumEdit&);
 
 Invocation with_argument(Invocation call, std::size_t place, Datum argument) {
   std::vector<Datum> arguments = call.arguments.items();
@@ -41,44 +32,6 @@ void add_shorter_lists(const Invocation& call, std::vector<Invocation>& all) {
       all.push_back(with_argument(call, 0, Datum::of_list(std::move(rest))));
     }
   }
-}
-
-std::vector<Datum> distinct_in(const CallScript& script, Renaming each) {
-  std::vector<Datum> all;
-  std::set<Datum> seen;
-  for (const ScriptEntry& entry : script) {
-    static_cast<void>(each(entry.invocation, [&](const Datum& one) {
-      if (seen.insert(one).second) all.push_back(one);
-      return one;
-    }));
-  }
-  return all;
-}
-
-CallScript renamed(CallScript script, Renaming each, const std::map<Datum, Datum>& names) {
-  for (ScriptEntry& entry : script) {
-    entry.invocation = each(std::move(entry.invocation), [&names](const Datum& one) {
-      const auto name = names.find(one);
-      return name == names.end() ? one : name->second;
-    });
-  }
-  return script;
-}
-
-/// All of `names` at once, then all but one unusual one, then each unusual one alone.
-std::vector<CallScript> renamings(const CallScript& script, Renaming each,
-                                  const std::map<Datum, Datum>& names) {
-  std::vector<CallScript> all{renamed(script, each, names)};
-  if (names.size() > kItemsTriedSingly) return all;
-  for (const bool is_alone : {false, true}) {
-    for (const auto& [old, plain] : names) {
-      std::map<Datum, Datum> some = is_alone ? std::map<Datum, Datum>{{old, plain}} : names;
-      if (!is_alone) some.erase(old);
-      if (!is_plain(old)) all.push_back(renamed(script, each, some));
-    }
-  }
-  std::erase(all, script);
-  return all;
 }
 
 }  // namespace
@@ -123,27 +76,6 @@ std::vector<Invocation> plainer_invocations(const Invocation& call) {
     }
   }
   return all;
-}
-
-std::vector<CallScript> with_plain_api_keys(const CallScript& script) {
-  std::vector<Datum> keys = distinct_in(script, &with_keys);
-  std::sort(keys.begin(), keys.end());
-  std::map<Datum, Datum> names;
-  const std::size_t digits = std::to_string(keys.size()).size();
-  for (std::size_t i = 0; i < keys.size(); ++i) {
-    names[keys[i]] = keys[i].is_number()      ? Datum::of_number(static_cast<double>(i + 1))
-                     : keys.size() > kLetters ? Datum(fmt::format("k{:0{}}", i + 1, digits))
-                                              : Datum(std::string(1, static_cast<char>('a' + i)));
-  }
-  return renamings(script, &with_keys, names);
-}
-
-std::vector<CallScript> with_plain_api_values(const CallScript& script) {
-  std::map<Datum, Datum> names;
-  for (const Datum& value : distinct_in(script, &with_values)) {
-    names[value] = plain_value(type_of(value), names.size() + 1);
-  }
-  return renamings(script, &with_values, names);
 }
 
 std::vector<CallScript> with_smaller_numbers(const CallScript& script, const TableOffer& offer) {

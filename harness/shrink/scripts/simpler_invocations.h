@@ -14,10 +14,6 @@ namespace causalcheck {
 /// `call` as a plainer verb, outside its namespace, or with smaller numbers.
 [[nodiscard]] std::vector<Invocation> plainer_invocations(const Invocation& call);
 
-/// `script` with the keys a, b, ... in the order of the old ones; then with only one key renamed.
-[[nodiscard]] std::vector<CallScript> with_plain_api_keys(const CallScript& script);
-/// The same for values, in the order of their first use.
-[[nodiscard]] std::vector<CallScript> with_plain_api_values(const CallScript& script);
 /// `script` with the steps of all committed transactions, then of each, as calls of the store.
 [[nodiscard]] std::vector<CallScript> without_transactions(const CallScript& script);
 /// `script` with the handles 1, 2, ...

@@ -6,9 +6,9 @@
 #include <string>
 #include <utility>
 
-#include "harness/run/record/shaped_value.h"
 #include "harness/shrink/scripts/script_edits.h"
 #include "harness/shrink/scripts/simpler_invocations.h"
+#include "harness/shrink/scripts/simpler_names.h"
 #include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
@@ -74,14 +74,6 @@ void add_plainer_values(const ScriptEntry& entry, Variants& variants) {
   if (shape.bytes == 0) return;
   variants.add().steps[0].shape.kind = ValueKind::kPlain;
   variants.add().steps[0].shape.bytes = shape.bytes / 2;
-}
-
-void rename_keys(const std::map<std::string, std::string>& names, CallScript& script) {
-  for (ScriptEntry& entry : script) {
-    for (ScriptStep& step : entry.steps) {
-      if (const auto name = names.find(step.key); name != names.end()) step.key = name->second;
-    }
-  }
 }
 
 std::vector<std::string> clients_of(const CallScript& script) {
@@ -167,13 +159,7 @@ std::vector<CallScript> plainer_at(const CallScript& script, std::size_t place) 
 
 std::vector<CallScript> with_merged_names(const CallScript& script) {
   constexpr std::size_t kNamesTriedInPairs = 4;
-  std::vector<CallScript> merged;
-  const std::vector<std::string> keys = keys_of(script);
-  for (std::size_t gone = keys.size(); gone-- > 1;) {
-    for (std::size_t heir = 0; heir < (keys.size() > kNamesTriedInPairs ? 1 : gone); ++heir) {
-      rename_keys({{keys[gone], keys[heir]}}, merged.emplace_back(script));
-    }
-  }
+  std::vector<CallScript> merged = with_merged_keys(script);
   const std::vector<std::string> clients = clients_of(script);
   for (std::size_t gone = clients.size(); gone-- > 1;) {
     for (std::size_t heir = 0; heir < std::min(gone, kNamesTriedInPairs); ++heir) {
@@ -184,53 +170,6 @@ std::vector<CallScript> with_merged_names(const CallScript& script) {
     }
   }
   return merged;
-}
-
-std::vector<CallScript> with_short_values(const CallScript& script) {
-  enum class Unusual : std::uint8_t { kPlain, kShort, kKept };
-  std::vector<CallScript> scripts;
-  for (const Unusual unusual : {Unusual::kPlain, Unusual::kShort, Unusual::kKept}) {
-    std::size_t count = 0;
-    for (ScriptEntry& entry : scripts.emplace_back(script)) {
-      for (ScriptStep& step : entry.steps) {
-        const bool is_kept = unusual == Unusual::kKept
-                                 ? !step.shape.is_ordinary()
-                                 : unusual == Unusual::kShort && is_literal(step.shape.kind);
-        if (step.action != StepAction::kPut || is_kept) continue;
-        const ValueKind kind = unusual == Unusual::kShort ? step.shape.kind : ValueKind::kPlain;
-        step.value = short_shaped_value('v' + std::to_string(++count), kind);
-        step.shape = {};
-      }
-    }
-  }
-  return scripts;
-}
-
-std::vector<CallScript> with_graded_values(const CallScript& script) {
-  std::vector<CallScript> scripts;
-  for (const bool is_falling : {true, false}) {
-    std::vector<ScriptStep*> puts;
-    for (ScriptEntry& entry : scripts.emplace_back(script)) {
-      for (ScriptStep& step : entry.steps) {
-        if (step.action == StepAction::kPut) puts.push_back(&step);
-      }
-    }
-    if (puts.size() < 2) return {};
-    for (std::size_t i = 0; i < puts.size(); ++i) {
-      const std::size_t grade = is_falling ? puts.size() - 1 - i : i;
-      puts[i]->value = 'v' + std::to_string(i + 1) + std::string(2 * grade, 'x');
-      puts[i]->shape = {};
-    }
-  }
-  return scripts;
-}
-
-CallScript with_short_keys(CallScript script) {
-  std::map<std::string, std::string> names;
-  for (const std::string& key : keys_of(script))
-    names.emplace(key, 'k' + std::to_string(names.size() + 1));
-  rename_keys(names, script);
-  return script;
 }
 
 CallScript with_first_clients(CallScript script, bool keeps_restarts) {

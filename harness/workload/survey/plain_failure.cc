@@ -10,6 +10,7 @@
 #include "harness/shrink/scripts/drop_elements.h"
 #include "harness/shrink/scripts/script_edits.h"
 #include "harness/shrink/scripts/simpler_invocations.h"
+#include "harness/shrink/scripts/simpler_names.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/arguments.h"
 
@@ -107,8 +108,8 @@ Plan plainest_failure(Plan plan, const std::function<bool(const Plan&)>& fails) 
   }
   trials = std::min(trials, kTrialsMax / 2);
   drop_calls();
-  try_first(with_plain_api_keys(plan.script));
-  try_first(with_plain_api_values(plan.script));
+  try_first(with_plain_keys(plan.script));
+  try_first(with_plain_values(plan.script));
   return plan;
 }
 
