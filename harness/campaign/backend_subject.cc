@@ -234,7 +234,7 @@ class BackendWorker final : public Worker {
       if (!options_.stopped()) seen_in_survey_ = result.failure->text;
       return nullptr;
     }
-    if (result.report.why.starts_with(kWentDown)) seen_in_survey_ = result.report.why;
+    if (result.went_down) seen_in_survey_ = result.report.why;
     if (const FaultWindow* const crash = failure_in(runner().bare_history()))
       seen_in_survey_ = crash->detail;
     return &runner().bare_history();

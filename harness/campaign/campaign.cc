@@ -15,7 +15,6 @@
 #include "harness/campaign/intermission.h"
 #include "harness/campaign/subject.h"
 #include "harness/report/summary/step_text.h"
-#include "harness/run/api_run.h"
 #include "harness/run/inconclusive.h"
 #include "harness/support/text/words.h"
 #include "harness/workload/plan/script_rules.h"
@@ -303,8 +302,7 @@ std::optional<Verdict> Campaign::run_one(Job& job, Worker& worker, std::uint64_t
   if (!result.errors.empty() && result.report.verdict != Verdict::kBreaks) {
     note_error(job, worker, index, result);
     // Each further hang would take a whole timeout, and nothing bounds their sum.
-    const bool has_hung = is_hang(result.errors.front().fingerprint);
-    if (has_hung && !options_.time && options_.on_violation == OnViolation::kStop)
+    if (result.has_hung && !options_.time && options_.on_violation == OnViolation::kStop)
       lower_limit(index);
   }
   const std::uint64_t number = guided_ ? job.summary.runs - 1 : index;
@@ -388,7 +386,11 @@ void Campaign::note_error(Job& job, Worker& worker, std::uint64_t index, const R
       !result.report.cut_off && row != kVerbs.end() && is_optional_method(row->type) &&
       job.summary.calls[static_cast<std::size_t>(row->type)].succeeded == 0;
   if (has_never_worked || has_error_.exchange(true)) return;
-  job.error = {.fingerprint = error.fingerprint, .runs = 1, .is_error = true};
+  job.error = {.fingerprint = error.fingerprint,
+               .runs = 1,
+               .is_error = true,
+               .went_down = result.went_down,
+               .has_hung = result.has_hung};
   Report report = result.report;
   report.verdict = Verdict::kUnknown;
   report.why = kUnexplainedError;

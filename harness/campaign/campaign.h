@@ -201,6 +201,10 @@ struct FoundViolation {
   std::string cause{};  // Violation::cause
   std::string kind{};   // its kind_fingerprint
 
+  // Of an error, as in RunResult.
+  bool went_down = false;
+  bool has_hung = false;
+
   /// The fingerprint that a replay has to show. One run alone may not reveal the cause.
   [[nodiscard]] const std::string& replays_as() const { return kind.empty() ? fingerprint : kind; }
   /// The shrunk run is the one to look at first. A script says itself how many tries it needs.

@@ -18,9 +18,6 @@ namespace causalcheck {
 /// The environment variable with the command of the version that `upgrade` starts from.
 inline constexpr const char* kOldVersionVariable = "CAUSALCHECK_UPGRADE_FROM";
 
-/// The description of an I/O error of a node that had no effect has these words.
-inline constexpr std::string_view kNoFailedCall = "no file call failed";
-
 /// A fault at one point of a recorded run, and the folder that it leaves.
 struct ImageCase {
   std::size_t calls = 0;    // how many calls had begun; 0 during the first open

@@ -49,6 +49,8 @@ class FailsOver {
   [[nodiscard]] virtual std::string last_losses() const { return {}; }
   /// As `leader`, during an outage. Errors: also kDeadline, if asking takes longer than `wait`.
   [[nodiscard]] virtual Result<std::string> leader_within(Time /*wait*/) { return leader(); }
+  /// False if the last I/O error is known to have failed no file call.
+  [[nodiscard]] virtual bool has_failed_file_calls() const { return true; }
 };
 
 /// Calls `action` for each node of `outage`, and returns the first error.

@@ -4,13 +4,11 @@
 #include <optional>
 
 #include "checker/judge/fault_overlap.h"
-#include "harness/faults/disk_faults.h"
 
 namespace causalcheck {
 namespace {
 
 bool hits(const FaultWindow& window, const History& history) {
-  if (window.detail.find(kNoFailedCall) != std::string::npos) return false;
   if (!window.detail.empty()) return true;  // what it did to the files, later reads meet
   if (!history.api_calls.empty()) return history.api_calls.back().end > window.start;
   const std::optional<ClientId> client = client_concerned(window, history);

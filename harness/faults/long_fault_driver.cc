@@ -203,6 +203,7 @@ void LongFaultDriver::end_fault() {
   open_.pop_back();
   healed_at_ = timeline_.faults[open.fault].end = scheduler_.now();
   const FaultKind kind = open.outage.kind;
+  if (kind == FaultKind::kIoError && !power_.has_failed_file_calls()) ++idle_io_errors_;
   const bool damages = kind == FaultKind::kPowerLoss || kind == FaultKind::kIoError;
   const std::string losses = damages ? power_.last_losses() : "";
   recorder_.describe_fault(

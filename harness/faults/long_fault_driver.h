@@ -77,6 +77,8 @@ class LongFaultDriver {
   [[nodiscard]] Time catch_up() const { return traits_.catch_up; }
   [[nodiscard]] const std::optional<std::string>& problem() const { return problem_; }
   [[nodiscard]] const LongFaultTally& tally() const { return tally_; }
+  /// The I/O errors during which no file call failed.
+  [[nodiscard]] std::uint32_t idle_io_errors() const { return idle_io_errors_; }
   [[nodiscard]] const FaultTimeline& timeline() const { return timeline_; }
   /// Gives the calls of `plan` the times at which they were made, and drops the faults that did not
   /// happen.
@@ -135,6 +137,7 @@ class LongFaultDriver {
   std::vector<std::string> last_nodes_{};
   std::map<Position, std::pair<std::uint32_t, std::uint32_t>> call_times_{};  // fault, time
   LongFaultTally tally_{};
+  std::uint32_t idle_io_errors_ = 0;
   FaultTimeline timeline_{};
   std::optional<std::string> problem_{};
 };

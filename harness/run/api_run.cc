@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "checker/explain/explain_calls.h"
 #include "checker/model/model.h"
 #include "harness/run/inconclusive.h"
 #include "harness/workload/plan/script_rules.h"
@@ -160,14 +159,12 @@ Result<ApiCall> model_steps(OffersApi& api, const History& history) {
       {ApiVerb::kModel}, {ApiReply::Status::kOk, Datum::of_list(std::move(steps))}, 0, 1, 2};
 }
 
-void note_api_error(const Report& report, Recorder& recorder) {
+FatalEnd note_api_error(const Report& report, Recorder& recorder) {
   const ApiCall* const call =
       report.cut_off ? model::first_unexplained(recorder.history()) : nullptr;
-  if (call != nullptr) recorder.note_unexplained(*call);
-}
-
-bool is_hang(std::string_view fingerprint) {
-  return fingerprint == error_fingerprint({.error = model::kNoReturn});
+  if (call == nullptr) return FatalEnd::kNone;
+  recorder.note_unexplained(*call);
+  return call->reply.fatal;
 }
 
 }  // namespace causalcheck

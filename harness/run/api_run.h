@@ -32,9 +32,7 @@ void note_withheld_calls(const Plan& plan, const History& history, Report& repor
 
 /// Notes an error, a hang or an exit that neither a fault nor the model accounts for, so
 /// that the run is shrunk. `report` is of the run.
-void note_api_error(const Report& report, Recorder& recorder);
-
-/// Whether an UnexplainedError with this fingerprint is a call that did not return.
-[[nodiscard]] bool is_hang(std::string_view fingerprint);
+/// Returns whether that call was the end of its store.
+[[nodiscard]] FatalEnd note_api_error(const Report& report, Recorder& recorder);
 
 }  // namespace causalcheck

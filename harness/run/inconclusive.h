@@ -28,8 +28,6 @@ void doubt_unused_folder(const History& history, Report& report);
 [[nodiscard]] std::string final_read_failure(const History& history, const std::string& error);
 
 inline constexpr const char* kUnexplainedError = "a call failed, and no fault explains it";
-/// How Report::why begins for a run in which the backend exited or was killed for hanging.
-inline constexpr const char* kWentDown = "the backend went down without an injected fault: ";
 
 /// Fills in RunResult::errors from the calls of `history`. One run has no error rate, so a script
 /// that has such an error does not hold.

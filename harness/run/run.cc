@@ -59,6 +59,11 @@ bool has_crashed(const ReportsCrashes& store) {
   return failure && failure->kind == StoreFailure::Kind::kCrash;
 }
 
+void note_went_down(const std::string& how, RunResult& result) {
+  result.went_down = true;
+  cut_off_by("the backend went down without an injected fault: " + how, result.report);
+}
+
 void waive_all_but_integrity(Declaration& declared) {
   for (const Guarantee id : all_guarantees()) {
     const bool stays = id == Guarantee::kIntegrity || id == Guarantee::kAvailability;
@@ -98,7 +103,7 @@ RunResult Runner::Parts::run_undisturbed(const Plan& plan, const History* record
     result = run_once(plan, recorded, guide);
     // A stretch may only have been slow. An exit counts even if it does not recur.
     if (has_exited && !result.failure && !result.report.cut_off) {
-      cut_off_by(kWentDown + *down, result.report);
+      note_went_down(*down, result);
     }
   }
   // What an earlier store left running in the process can make it fail, but cannot reach the files.
@@ -171,7 +176,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
     }
   }
   if (info_.api_options) {
-    note_api_error(result.report, recorder_);
+    result.has_hung = note_api_error(result.report, recorder_) == FatalEnd::kHang;
     note_withheld_calls(plan, bare_history(), result.report);
     if (std::string why = missing_call(plan, bare_history());
         !why.empty() && !result.report.cut_off) {
@@ -186,7 +191,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   if (can_shrink && plan.records_calls && recorder_.has_unexplained_errors()) {
     add_unexplained_errors(history(), result);
   }
-  if (down) cut_off_by(kWentDown + *down + advice_on_values(recorder_), result.report);
+  if (down) note_went_down(*down + advice_on_values(recorder_), result);
   if (const FaultWindow* failure = failure_in(recorder_.history())) {
     cut_off_by(failure->detail, result.report);  // matters where availability is waived
   }
@@ -228,6 +233,8 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   count_decided(bare_history(), offer_, result);
   if (had_faults_ && faults_->long_fault() != nullptr) {
     result.long_faults = faults_->long_fault()->tally();
+    result.faults[static_cast<std::size_t>(FaultKind::kIoError)].hit -=
+        faults_->long_fault()->idle_io_errors();
   }
   return result;
 }

@@ -88,6 +88,8 @@ struct RunResult {
   Coverage coverage{};  // not of a replay
   /// The first of each kind, if the plan has `records_calls` and the store stayed up.
   std::vector<UnexplainedError> errors{};
+  bool went_down = false;  // the backend exited or was killed for hanging, without a fault
+  bool has_hung = false;   // the first of `errors` is a call of a table that did not return
 };
 
 /// The limits that a user may set. Each has a default.

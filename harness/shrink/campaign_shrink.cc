@@ -24,7 +24,6 @@
 #include "harness/report/summary/step_text.h"
 #include "harness/report/summary/workload_notes.h"
 #include "harness/report/timeline_svg.h"
-#include "harness/run/api_run.h"
 #include "harness/run/inconclusive.h"
 #include "harness/shrink/replay/classes.h"
 #include "harness/shrink/replay/delays.h"
@@ -96,7 +95,7 @@ Attempt<void> show_both(const CampaignOptions& options, const FoundViolation& fo
 /// Whether a call did not return: of an adapter, which is an error, or of a store in a folder.
 bool is_any_hang(const FoundViolation& found) {
   const FaultWindow* const failure = found.plan_run ? failure_in(found.plan_run->history) : nullptr;
-  return is_hang(found.fingerprint) || (failure != nullptr && failure->kind == "store-hang");
+  return found.has_hung || (failure != nullptr && failure->kind == "store-hang");
 }
 
 /// The search for a smaller run of one failure.

@@ -108,6 +108,7 @@ class ClusterBackend final : public Backend,
   [[nodiscard]] Result<void> begin_outage(const Outage& outage) override;
   [[nodiscard]] Result<void> end_outage(const Outage& outage) override;
   [[nodiscard]] std::string last_losses() const override;
+  [[nodiscard]] bool has_failed_file_calls() const override { return has_failed_file_calls_; }
 
  private:
   [[nodiscard]] Result<void> start_program();
@@ -155,7 +156,8 @@ class ClusterBackend final : public Backend,
   std::atomic<bool> disturbed_{false};       // by a fault, since the last reset
   mutable std::mutex mutex_{};
   std::optional<StoreFailure> failure_{};  // guarded by `mutex_`
-  std::string losses_{};                   // guarded by `mutex_`
+  std::atomic<bool> has_failed_file_calls_{false};
+  std::string losses_{};  // guarded by `mutex_`
 };
 
 }  // namespace causalcheck

@@ -141,13 +141,15 @@ Result<void> ClusterBackend::fail_file_calls(const Outage& outage) {
 // A server may exit, or refuse work until it is started again.
 Result<void> ClusterBackend::heal_disks(const Outage& outage) {
   std::string failed;
+  has_failed_file_calls_ = false;
   const Result<void> kept = for_each_node(outage, [&](const std::string& node) {
     WatchedFolder& data = nodes_->data(index_of(node));
     data.end_errors();
     nodes_->server(index_of(node)).take_down();
     const std::string calls = data.take_failed_calls();
+    if (!calls.empty()) has_failed_file_calls_ = true;
     failed += fmt::format("{}{}: {}, and it was restarted", failed.empty() ? "" : "; ", node,
-                          calls.empty() ? std::string(kNoFailedCall) : calls);
+                          calls.empty() ? "no file call failed" : calls);
     return data.keep_everything();
   });
   {

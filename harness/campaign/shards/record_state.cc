@@ -84,7 +84,7 @@ CAUSALCHECK_STORED(FoundViolation, 28, seed, plan_events, run, strategy, guarant
                    shrunk_sentence, shrunk_explanation, shrunk_broken, shrunk_folder, shrink_runs,
                    shrink_finished, shrunk_replays, sync_plan, sync_findings, notes, calls,
                    shrunk_calls, shrunk_faults, shrunk_fingerprint, is_error, counterexample,
-                   test_file, cause, kind);
+                   test_file, cause, kind, went_down, has_hung);
 CAUSALCHECK_STORED(CampaignResult, 13, summary, verdict, found, examples, known, failure,
                    failed_seed, problems, interrupted, overdue, elapsed, declared, seeds_done,
                    position, unknown_folders, errors);

@@ -485,7 +485,7 @@ std::string campaign_to_text(const CampaignOptions& options, const CampaignResul
   const bool has_counterexample =
       !verbose && result.known.empty() && !result.errors.empty() &&
       result.errors.front().shrunk_comes_first() &&
-      (s.first_problem.starts_with(kWentDown) || is_of_api(result.errors.front().plan.script));
+      (result.errors.front().went_down || is_of_api(result.errors.front().plan.script));
   if (is_brief) {
     text += brief_lines(s);
   } else if (!has_counterexample) {
