@@ -209,7 +209,7 @@ class CounterexampleMaker {
                std::ranges::count(*call->listed, steps_[i]->key) > 0);
     });
     if (group.size() > kKeysShown) {
-      std::ranges::stable_partition(group,
+      std::stable_partition(group.begin(), group.end(),
                                     [this](OperationIndex i) { return is_named_by_violation(i); });
     }
     std::vector<Datum> keys;

@@ -234,8 +234,8 @@ void FolderPlanner::end_run(Plan& plan) {
   const auto at = [&](std::size_t place) {
     return plan.script.begin() + static_cast<std::ptrdiff_t>(place);
   };
-  const auto skipped = std::ranges::remove_if(at(*first), at(writes_end_), &ScriptEntry::is_call);
-  plan.script.erase(skipped.begin(), skipped.end());
+  const auto end = at(writes_end_);
+  plan.script.erase(std::remove_if(at(*first), end, std::mem_fn(&ScriptEntry::is_call)), end);
 }
 
 Attempt<bool> FolderPlanner::go_on(Plan& plan, const History& history,
