@@ -32,6 +32,7 @@
 #include "harness/support/files/files.h"
 #include "harness/workload/disk/folder_planner.h"
 #include "harness/workload/plan/plan_file.h"
+#include "harness/workload/plan/script_rules.h"
 #include "harness/workload/survey/api_survey.h"
 #include "harness/workload/survey/known_causes.h"
 #include "harness/workload/survey/plain_failure.h"
@@ -169,6 +170,7 @@ class BackendWorker final : public Worker {
       cut_off_by("in the trial calls before the run: " + seen, result.report);
     }
     has_learned_ = false;
+    calls_before_ = 0;
     if (causes_ != nullptr && !result.failure && runs_ == nullptr) name_cause(result);
     return result;
   }
@@ -253,6 +255,7 @@ class BackendWorker final : public Worker {
   std::unique_ptr<Backend> backend_;
   const std::shared_ptr<KnownCauses> causes_;  // null unless failures are told apart
   bool has_learned_ = false;                   // the cause of the last run
+  std::uint64_t calls_before_ = 0;             // of the last run, if it has been reduced
   mutable std::optional<Coverage> offered_;    // until it is counted
   mutable std::optional<ApiPlanner> planner_{};
   std::string seen_in_survey_{};  // what went wrong there; the next run cannot hold
@@ -282,7 +285,7 @@ void BackendWorker::name_cause(RunResult& result) {
   if (!has_new_wrong_result(result.report, options_.known)) return;
   const std::optional<std::string> cause = plan_.long_fault ? std::nullopt : reduce_failure(result);
   if (std::optional<Violation>& wrong = result.report[Guarantee::kModel].violation) {
-    wrong->cause = cause.value_or(wrong->anomaly + ", not reduced");
+    wrong->cause = cause.value_or(unreduced_cause(*wrong));
   }
 }
 
@@ -293,33 +296,32 @@ std::optional<std::string> BackendWorker::reduce_failure(RunResult& result) {
   const Plan original = plan_;
   const ContractBounds bounds(runner().bare_history());
   auto spare = std::make_unique<Watched>(*backend_, session_->options, *watches_);
-  std::string kind = result.report[Guarantee::kModel].violation.value_or(Violation{}).anomaly;
-  const auto fails = [&](const Plan& plan) {
-    if (has_stuck_call_ || !bounds.allow(plan.script)) return false;
+  auto* const program = dynamic_cast<SpeaksExec*>(backend_.get());
+  const auto fails = [&](const Plan& plan, const std::string& anomaly) -> std::optional<WrongRun> {
+    if (has_stuck_call_ || !bounds.allow(plan.script)) return std::nullopt;
     std::swap(session_, spare);
     const RunResult tried = trial(plan);
     has_stuck_call_ = abandoned();
-    const std::optional<Violation>& wrong = tried.report[Guarantee::kModel].violation;
-    if (!wrong || !(kind.empty() || wrong->anomaly == kind) ||
+    // More candidates will hang, and each would take a whole timeout.
+    if (tried.has_hung && program != nullptr) program->expect(SpeaksExec::Expected::kHang);
+    if (!has_wrong_result(tried.report, anomaly) ||
         !has_new_wrong_result(tried.report, options_.known) ||
         !bounds.contain(runner().bare_history())) {
       std::swap(session_, spare);
-      return false;
+      return std::nullopt;
     }
     result.report = tried.report;
     plan_ = plan;
-    return true;
+    return WrongRun(runner().bare_history(), *powers_of(*backend_).api);
   };
-  std::optional<std::string> cause;
-  if (fails(in_sequence_up_to_failure(plan_, runner().bare_history()))) {
-    kind.clear();
-    has_learned_ = true;
-    const std::optional<std::string> features =
-        causes_->learn(plainest_failure(plan_, fails), fails);
-    if (features) cause = cause_of_wrong_result(runner().bare_history(), *features);
-  }
+  const History recorded = runner().bare_history();
+  std::optional<std::string> cause = cause_of_wrong_result(original, recorded, fails, *causes_);
+  if (program != nullptr) program->expect(SpeaksExec::Expected::kNoFailure);
+  has_learned_ = plan_ != original;
+  calls_before_ = size_of(original.script).calls;
   // The backend has the logs and folders of its last run. A plan of the corpus stays as it is.
-  fails(Plan(recorded_.entry ? original : plan_));
+  const Violation wrong = result.report[Guarantee::kModel].violation.value_or(Violation{});
+  fails(Plan(recorded_.entry ? original : plan_), has_learned_ ? "" : wrong.anomaly);
   if (recorded_.entry) plan_ = original;
   return cause;
 }
@@ -354,21 +356,23 @@ void BackendWorker::learn_cause(Verdict verdict) {
       verdict != Verdict::kBreaks && failure_in(runner().bare_history()) != nullptr;
   const bool goes_on =
       verdict != Verdict::kHolds && options_.on_violation == OnViolation::kKeepGoing;
-  if (!is_known_crash && !goes_on) return;
+  if ((!is_known_crash && !goes_on) || is_over()) return;
   auto* const program = dynamic_cast<SpeaksExec*>(backend_.get());
   if (verdict == Verdict::kBreaks || is_known_crash) {
     const bool hangs = program != nullptr &&
                        std::ranges::any_of(runner().bare_history().api_calls, model::has_hung);
     if (hangs) program->expect(kHang);
-    causes_->learn(
-        plan_, [this](const Plan& plan) { return trial(plan).report.verdict == Verdict::kBreaks; });
+    causes_->learn(plan_, [this](const Plan& plan) {
+      return !is_over() && trial(plan).report.verdict == Verdict::kBreaks;
+    });
     if (hangs) program->expect(kNoFailure);
     return;
   }
   const ApiCall* const failed = model::first_unexplained(runner().bare_history());
   if (program == nullptr || failed == nullptr || !model::is_fatal(*failed)) return;
   program->expect(model::has_hung(*failed) ? kHang : kError);
-  causes_->learn(plan_, [this](const Plan& plan) { return !trial(plan).errors.empty(); });
+  causes_->learn(plan_,
+                 [this](const Plan& plan) { return !is_over() && !trial(plan).errors.empty(); });
   program->expect(kNoFailure);
 }
 
@@ -428,6 +432,7 @@ std::vector<SimulatedStep> BackendWorker::confirm(FoundViolation& found) {
 
 Attempt<SavedRun> BackendWorker::save(const Report& report, FoundViolation& found) {
   const bool deterministic = declared().execution == Execution::kDeterministic;
+  found.calls = calls_before_;
   found.strategy = plan_.strategy.kind;
   found.explanation = explain_violations(report, runner().history());
   found.counterexample = failure_text(report, runner().history());

@@ -39,6 +39,7 @@
 #include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/plan_file.h"
 #include "harness/workload/plan/script_rules.h"
+#include "harness/workload/survey/plain_failure.h"
 
 namespace causalcheck {
 namespace {
@@ -132,6 +133,8 @@ class ShrinkSearch {
     if (!options_.served.language.empty()) served_ = options_.served;
     failed_ = as_script(store != nullptr);
     if (failed_ && store != nullptr) failed_->interrupting_cuts = store->interrupting_cuts();
+    if (failed_) calls_before_ = std::max(found_.calls, size_of(failed_->plan.script).calls);
+    if (failed_ && found_.guarantee == Guarantee::kModel && cause_.empty()) name_cause(*failed_);
     std::optional<ShrinkResult> shrunk;
     if (failed_)
       shrunk = shrink_script([this] { return usable_runner(); }, *failed_, symptom(), how_);
@@ -167,18 +170,13 @@ class ShrinkSearch {
 
   [[nodiscard]] const ServedStore& served() const { return served_; }
 
-  /// `shrunk`, or the same failure as a script if `shrunk` has only choices.
-  [[nodiscard]] const ShrinkResult& for_a_test(const ShrinkResult& shrunk) const {
-    return listed_ ? *listed_ : shrunk;
-  }
-
   /// The fingerprint of what `shrunk` shows.
   [[nodiscard]] std::string fingerprint_of(const ShrinkResult& shrunk) const {
     return shrunk.plan.script.empty() ? wanted_ : symptom().fingerprint_in(shrunk.report);
   }
-  [[nodiscard]] std::uint64_t calls_before() const {
-    return failed_ ? size_of(failed_->plan.script).calls : 0;
-  }
+  [[nodiscard]] std::uint64_t calls_before() const { return calls_before_; }
+  /// Violation::cause of the failure, if it is known.
+  [[nodiscard]] const std::string& cause() const { return cause_; }
 
  private:
   Attempt<void> start() {
@@ -218,6 +216,27 @@ class ShrinkSearch {
     return FailedScript{runner.script_plan(found_.plan), runner.history(), run.report};
   }
 
+  /// In the same way as a campaign with known failures, so that its fingerprint accepts this seed.
+  void name_cause(const FailedScript& failed) {
+    const auto until = std::chrono::steady_clock::now() + how_.time;
+    const ContractBounds bounds(failed.history);
+    bool is_cut_short = false;
+    const auto trial = [&](const Plan& plan,
+                           const std::string& anomaly) -> std::optional<WrongRun> {
+      is_cut_short = is_cut_short || usable_runner() == nullptr || options_.stopped() ||
+                     std::chrono::steady_clock::now() > until;
+      if (is_cut_short || !bounds.allow(plan.script)) return std::nullopt;
+      const RunResult run = runner_->again(plan, nullptr);
+      const History& history = runner_->runner().bare_history();
+      if (!has_wrong_result(run.report, anomaly) || !bounds.contain(history)) return std::nullopt;
+      return WrongRun(history, *powers_of(*backend_).api);
+    };
+    KnownCauses causes;
+    const auto cause = cause_of_wrong_result(failed.plan, failed.history, trial, causes);
+    const std::optional<Violation>& wrong = failed.report[Guarantee::kModel].violation;
+    if (wrong && !is_cut_short) cause_ = cause.value_or(unreduced_cause(*wrong));
+  }
+
   std::optional<ShrinkResult> by_choices() {
     ShrinkOptions how = how_;
     how.watch = &runner_->watch();
@@ -231,15 +250,24 @@ class ShrinkSearch {
     return is_same ? std::optional(std::move(shrunk)) : std::nullopt;
   }
 
-  void list_calls_of(const ShrinkResult& shrunk) {
+  /// Turns a run that has only choices into a script, which has short keys and values.
+  void list_calls_of(ShrinkResult& shrunk) {
+    if (runner_->again(found_.plan, nullptr).failure) return;
+    calls_before_ = size_of(runner_->runner().script_plan(found_.plan).script).calls;
     const RunResult run = runner_->again(shrunk.plan, nullptr);
     if (run.failure) return;
     const Runner& runner = runner_->runner();
     const FailedScript failed{runner.script_plan(shrunk.plan), runner.history(), run.report};
     ShrinkOptions how = how_;
     how.progress = nullptr;
-    listed_ = shrink_script([this] { return usable_runner(); }, failed,
-                            {wanted_, failed.report, failed.history, is_exact_}, how);
+    std::optional<ShrinkResult> listed =
+        shrink_script([this] { return usable_runner(); }, failed,
+                      {wanted_, failed.report, failed.history, is_exact_}, how);
+    if (!listed) return;
+    failed_ = failed;
+    listed->events_before = shrunk.events_before;
+    listed->runs += shrunk.runs;
+    shrunk = *std::move(listed);
   }
 
   /// Runs `shrunk` until it fails, and takes that run for it, so that the backend still has what
@@ -271,10 +299,22 @@ class ShrinkSearch {
   Backend* backend_ = nullptr;
   std::optional<WatchedRunner> runner_{};
   std::optional<FailedScript> failed_{};
-  std::optional<ShrinkResult> listed_{};
+  std::uint64_t calls_before_ = 0;
+  std::string cause_ = found_.cause;
   bool may_have_past_ = false;
   ServedStore served_{};
 };
+
+/// Replaces the fingerprint of the kind, which would accept other causes too.
+void give_cause(const std::string& cause, FoundViolation& found) {
+  found.cause = cause;
+  found.kind = std::exchange(found.fingerprint,
+                             fingerprint(Violation{.guarantee = found.guarantee, .cause = cause}));
+  for (std::string* const text : {&found.counterexample, &found.explanation}) {
+    if (const std::size_t at = text->rfind(found.kind); at != std::string::npos)
+      text->replace(at, found.kind.size(), found.fingerprint);
+  }
+}
 
 /// Notes in `found` what it was shrunk to.
 void note_shrunk(FoundViolation& found, const ShrinkSearch& search, const ShrinkResult& shrunk,
@@ -347,7 +387,7 @@ Attempt<Confirmed> confirm(const CampaignOptions& options, const FoundViolation&
                            const std::string& commands) {
   std::vector<KnownFailure> known = options.known;
   std::optional<Violation>& wrong = shrunk.report[Guarantee::kModel].violation;
-  if (wrong && found.guarantee == Guarantee::kModel) wrong->cause = found.cause;
+  if (wrong && found.guarantee == Guarantee::kModel) wrong->cause = search.cause();
   accept_known(known, shrunk.report);
   if (found.is_error) {
     shrunk.report.verdict = Verdict::kUnknown;
@@ -407,6 +447,7 @@ Attempt<void> shrink_one(const CampaignOptions& options, Backend* backend,
   const bool is_exact = !options.known.empty() || options.on_violation == OnViolation::kKeepGoing;
   ShrinkSearch search(options, backend, found, is_exact, folder);
   Attempt<Confirmed> confirmed = shrink_and_confirm(options, found, search, commands);
+  if (found.cause != search.cause()) give_cause(search.cause(), found);
   if (!confirmed) return not_shrunk(confirmed.error().text);
   ShrinkResult& shrunk = confirmed->shrunk;
   std::vector<SimulatedStep> steps;
@@ -430,8 +471,8 @@ Attempt<void> shrink_one(const CampaignOptions& options, Backend* backend,
   const Attempt<void> described = describe_shrunk(options, found, shrunk, commands);
   if (!described) return described;
   if (found.shrunk_comes_first()) {
-    const Attempt<std::string> test = write_regression_test(
-        options, found, search.for_a_test(shrunk), search.served(), !on_threads);
+    const Attempt<std::string> test =
+        write_regression_test(options, found, shrunk, search.served(), !on_threads);
     if (!test) return test.error();
     found.test_file = *test;
   }

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <span>
+#include <string>
 
 #include "checker/invocation.h"
 #include "harness/store/runtime.h"
@@ -28,6 +29,10 @@ class OffersApi {
   /// Takes the user's model from `state` through `calls`, and returns a list of [next state,
   /// expected result]. Errors: those of the model.
   [[nodiscard]] virtual Result<Datum> step_model(double state, std::span<const ApiCall> calls) = 0;
+
+  /// The function and statement of the run's first exception, if the language has raised it and the
+  /// adapter tells. Otherwise empty. Histories do not have it, since it changes with the source.
+  [[nodiscard]] virtual std::string first_thrown_at() const { return {}; }
 };
 
 }  // namespace causalcheck

@@ -1,5 +1,7 @@
 // The store of one run of the whole API: its connections, its handles, and the calls on them.
 'use strict';
+const fs = require('node:fs');
+const {fileURLToPath} = require('node:url');
 const {inspect} = require('node:util');
 const {Rejected} = require('./causalcheck.js');
 const clock = require('./api-clock.js');
@@ -8,11 +10,14 @@ const {Watch} = require('./api-watch.js');
 
 /** @typedef {Record<string, any>} Table */
 /** @typedef {[client: string, method: string, returns: string, args: any[], on?: string | number | null, handle?: number]} Call */
+/** @typedef {[status: string, text: string, place?: string]} Problem */
 /** @typedef {{target: any, isMessage?: boolean, isTransaction?: boolean, canMove?: boolean}} Handle */
 
 const SKIPPED = Symbol('skipped');
 const STRETCH_MS = 1000;
 const DRAINED_MAX = 10000;
+const STATEMENT_MAX = 160;
+const OF_THE_LIBRARY = /\/api-(store|values|watch)\.js$/;
 // Errors of the machine or the network, which say nothing about the store.
 const OF_THE_SYSTEM = /\b(ECONN\w+|EPIPE|ETIMEDOUT|E(HOST|NET)\w+|EAI_\w+|ENOTFOUND|ENOSPC|EDQUOT|EIO|E[MN]FILE|ENOMEM)\b|time(d )?out|connection|socket/i;
 
@@ -33,12 +38,34 @@ function functionOf(table, method) {
   return way.length > 0 ? ways[way.join('.')] : Object.values(ways)[0];
 }
 
-/** @param {any} error @returns {[status: string, text: string]} */
+/** @type {Map<string, string>} by the line of a stack trace */
+const statements = new Map();
+
+/** "Node.split: this.keys.pop();", unless that is a throw, which several causes may share. @param {string} frame */
+function statementOf(frame) {
+  const [, name, place, line, column] = /^ +at (?:(.*?) \()?(.*):(\d+):(\d+)\)?$/.exec(frame) ?? [];
+  const file = place?.startsWith('file:') ? fileURLToPath(place) : place;
+  if (!file || OF_THE_LIBRARY.test(file) || !fs.existsSync(file)) return '';
+  const text = fs.readFileSync(file, 'utf8').split('\n')[Number(line) - 1] ?? '', start = Number(column) - 1;
+  if (/^(throw|new)\b/.test(text.slice(start)) || /\bthrow\b/.test(text)) return '';
+  const statement = (text.length > STATEMENT_MAX ? text.slice(start, start + STATEMENT_MAX) : text).trim();
+  return statement && `${name?.replace(/ \[as .*/, '') ?? 'a function'}: ${statement}`;
+}
+
+/** Where the language has raised `error` in the store's own code, or else ''. @param {unknown} error */
+function placeOf(error) {
+  if (!(error instanceof TypeError || error instanceof ReferenceError)) return '';
+  const frame = /^ +at .*/m.exec(String(error.stack))?.[0] ?? '';
+  if (!statements.has(frame)) statements.set(frame, statementOf(frame));
+  return statements.get(frame);
+}
+
+/** @param {any} error @returns {Problem} */
 function problemOf(error) {
   if (error instanceof Rejected) return ['rejected', error.message];
   const text = error instanceof Error ? String(error) : inspect(error, {breakLength: Infinity});
   const isOfSystem = OF_THE_SYSTEM.test(`${error?.code} ${error?.cause?.code} ${error instanceof TypeError ? '' : text}`);
-  return [error instanceof AdapterError || isOfSystem ? 'failed' : 'threw', text];
+  return [error instanceof AdapterError || isOfSystem ? 'failed' : 'threw', text, placeOf(error)];
 }
 
 /** A cursor that only goes on. @param {any} iterable */
@@ -226,7 +253,7 @@ class OpenStore {
     const open = new Map();
     const {results, times} = told;
     let lastNews = clock.real.now(), isOver = false;
-    /** @param {number} i @param {unknown} result @param {[string, string]} [problem] */
+    /** @param {number} i @param {unknown} result @param {Problem} [problem] */
     const finish = (i, result, problem = result === SKIPPED ? ['skipped', ''] : undefined) => {
       if (isOver) return;
       if (problem) told.problems.push([i, ...problem]);

@@ -36,6 +36,35 @@ require('api').serve(({draw}) => {
 }, {disposable: true});
 """
 # `maintain` prints the file `words`, and exits if EXIT is set.
+# Two verbs lead to the bug in `drop`. The one in `has` has the same message.
+THROWS_IN_NODE = """
+require(process.env.API).serve(() => {
+  const rows = new Map();
+  function drop(key) {
+    if (process.env.BUGS && rows.size === 3) rows.none.size;
+    return rows.delete(key);
+  }
+  const has = (key) => (process.env.BUGS && rows.size === 4 ? rows.none.size : rows.has(key));
+  return {put: (key, value) => rows.set(key, value), get: (key) => rows.get(key), has, delete: drop,
+          clear: () => [...rows.keys()].forEach(drop), contract: {stores_null: true, keys: ['plain'], evicts: false}};
+}, {disposable: true});
+"""
+
+THROWS_IN_PYTHON = """
+import os
+from causalcheck.api import serve
+def make(env):
+    rows = {}
+    def drop(key):
+        if os.environ["BUGS"] and len(rows) == 3: rows.none
+        rows.pop(key, None)
+    def has(key):
+        return rows.none if os.environ["BUGS"] and len(rows) == 4 else key in rows
+    return {"put": rows.__setitem__, "get": rows.get, "has": has, "delete": drop, "clear": lambda: [*map(drop, [*rows])],
+            "contract": {"values": "number", "keys": ["plain"], "evicts": False}}
+serve(make, disposable=True)
+"""
+
 PRINTS = """
 import os, pathlib
 from causalcheck.api import serve
@@ -100,6 +129,27 @@ class WrongResults(CausesTest):
         self.write("known", f"{found['fingerprint']} 2999-01-01 reserved keys\n")
         self.assertIn("fails still", self.sh(f"causalcheck {fuzz} --known known --corpus corpus"))
         self.assertIn('put("a", "a:b")', self.sh(f"causalcheck {fuzz} --known known", 1, BUGS="key value"))
+
+    def test_the_fingerprint_of_a_default_campaign_accepts_only_its_cause(self) -> None:
+        fuzz = f"{self.node(SIX_BUGS)} --runs 200 {UNTIMED} --confirm-time 0"
+        self.env["BUGS"] = "key"
+        (found,) = self.result(fuzz, 1)["violations"]
+        self.assertIn(f"fingerprint {found['fingerprint']}", found["counterexample"])
+        self.write("known", f"{found['fingerprint']} 2999-01-01 reserved keys\n")
+        self.sh(f"causalcheck {fuzz} --known known")
+        said = self.sh(f"causalcheck {fuzz} --known known", 1, BUGS="key value")
+        self.assertIn('put("a", "a:b")', said)
+        self.assertNotIn("shrunk from 2 calls", said)
+
+    def test_an_exception_has_one_report_for_its_statement(self) -> None:
+        self.write("store.py", THROWS_IN_PYTHON)
+        for fuzz in (self.node(THROWS_IN_NODE), "fuzz 'exec:python3 -S store.py' --seed 1 --jobs 1"):
+            with self.subTest(fuzz):
+                command = f"causalcheck {fuzz} --runs 100 --keep-going {FIND_ONLY}"
+                said = self.sh(command, 1, BUGS="1")
+                self.assertIn("\n2 causes:\n", said)
+                self.assertRegex(said, r"thrown in \S*drop: if .*rows.none")
+                self.sh(command, BUGS="")
 
     def test_a_shrunk_failure_stays_inside_the_contract(self) -> None:
         for field in ("values", "stores_null", "keys"):

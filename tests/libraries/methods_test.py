@@ -233,7 +233,7 @@ class Methods(ProgramTest):
         self.expect_found("get-many")
 
     def test_list(self) -> None:
-        self.expect_found("list", note="list() -> {")
+        self.expect_found("list", note='list("") -> [')
         self.expect_found("list-keys")
 
     def test_transact(self) -> None:

@@ -169,6 +169,7 @@ Result<void> ExecApi::reset(const RunInfo& run, std::chrono::nanoseconds wait) {
       [this](std::span<ApiCall> calls) { return send_between_runs(calls); });
   if (opened.has_error()) return with_options(opened.error(), offer_, *run.api_options);
   if (expects_hang_) call_timeout_ = std::min(kExpectedHang, run.call_timeout);
+  has_thrown_ = false;
   is_open_ = true;
   return {};
 }
@@ -257,6 +258,10 @@ Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> call
                       times.at(2 * i + 1).number()};
   }
   take_problems(answer->api["problems"], calls);
+  for (const Datum& problem : answer->api["problems"].items()) {
+    if (problem.at(1) == "threw" && !has_thrown_.exchange(true))
+      thrown_at_ = error_text(problem.at(3).text()).text();
+  }
   take_order(answer->api["order"], calls);
   for (ApiCall& call : calls) {
     if (has_revisions) take_revisions(call);

@@ -27,6 +27,9 @@ class ExecApi final : public OffersApi {
   [[nodiscard]] const Datum& api_offer_of_run() const override;
   [[nodiscard]] Result<std::size_t> make_calls(std::span<ApiCall> calls) override;
   [[nodiscard]] Result<Datum> step_model(double state, std::span<const ApiCall> calls) override;
+  [[nodiscard]] std::string first_thrown_at() const override {
+    return has_thrown_ ? thrown_at_ : "";
+  }
 
   /// Sends `reset`, and notes the offer in its response. Errors: those of the request.
   [[nodiscard]] Result<void> reset(const RunInfo& run, std::chrono::nanoseconds wait);
@@ -79,6 +82,8 @@ class ExecApi final : public OffersApi {
   bool has_lost_stretch_ = false;
   bool repeats_lost_stretch_ = false;  // call by call, to see which one it was
   std::atomic<bool> has_hung_{false};
+  std::atomic<bool> has_thrown_{false};
+  std::string thrown_at_{};  // written by whoever sets that, and read after the run
 };
 
 }  // namespace causalcheck

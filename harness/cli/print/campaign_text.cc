@@ -16,6 +16,7 @@
 #include "harness/run/inconclusive.h"
 #include "harness/support/text/words.h"
 #include "harness/sync/explain.h"
+#include "harness/workload/survey/plain_failure.h"
 
 namespace causalcheck::cli {
 namespace {
@@ -341,6 +342,9 @@ std::string violation_text(const FoundViolation& found, const PlanOptions& plan,
                          : counted(found.runs, "run") + " of this kind";
   if (shrunk) text += ", " + shrinking_text(found);
   text += '\n';
+  if (const std::size_t at = found.cause.find(kThrownMark); at != std::string::npos) {
+    text += "  thrown in " + visible(found.cause.substr(at + kThrownMark.size())) + '\n';
+  }
   const std::string doubt = found.shrunk_replays.doubt();
   if (shrunk && !doubt.empty()) text += "  the shrunk run " + doubt + '\n';
   if (!shrunk && !found.shrunk_explanation.empty()) {

@@ -7,7 +7,7 @@
 
 #include "harness/run/record/shaped_value.h"
 #include "harness/shrink/scripts/script_edits.h"
-#include "harness/shrink/scripts/simpler_scripts.h"
+#include "harness/shrink/scripts/simpler_names.h"
 #include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {

@@ -7,7 +7,7 @@
 
 #include "harness/shrink/scripts/guesses.h"
 #include "harness/shrink/scripts/script_edits.h"
-#include "harness/shrink/scripts/simpler_invocations.h"
+#include "harness/shrink/scripts/simpler_names.h"
 #include "harness/workload/table/pools.h"
 
 namespace causalcheck {
@@ -126,7 +126,7 @@ void shrink(const CallScript& best, const Try& attempt) {
   bisect_keys(put_keys(best), best, attempt);
   const std::vector<Datum> keys = put_keys(best);
   bisect_keys({keys.rbegin(), keys.rend()}, best, attempt);
-  if (const auto plain = with_plain_api_keys(best); !plain.empty()) attempt(plain.front());
+  if (const auto plain = with_plain_keys(best); !plain.empty()) attempt(plain.front());
   // A counter needs its digits.
   const auto counts = [](const auto& entry) {
     return entry.invocation.verb == ApiVerb::kIncrement;

@@ -41,7 +41,7 @@ CallScript with_each_value(CallScript script, const DatumEdit& edit) {
       if (step.action != StepAction::kPut) continue;
       const std::string number = std::to_string(++puts);
       Datum old = 'p' + number;
-      if (!step.shape.is_ordinary() || !is_plain(step.value.value_or("v"))) {
+      if (!step.shape.is_ordinary() || !is_plain(Datum(step.value.value_or("v")))) {
         const ValueKind kind = step.shape.kind;
         old = Datum::of_object(
             {{"put", old},

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <set>
+#include <span>
 #include <utility>
 
 #include "checker/judge/failure_cause.h"
@@ -59,10 +60,9 @@ std::vector<CallScript> with_gets_after_writes(const CallScript& script) {
   return {std::move(reading)};
 }
 
-}  // namespace
-
-Plan in_sequence_up_to_failure(Plan plan, const History& history) {
-  const std::size_t last = model::check_calls(history).failure.value_or(model::Failure{}).call;
+/// The calls of `history` up to the one at `last`, one after another and without faults, as a plan
+/// with the options of `plan`.
+Plan in_sequence_up_to(std::size_t last, Plan plan, const History& history) {
   plan.script.clear();
   plan.faults.clear();
   for (std::size_t i = 1; i <= last; ++i) {
@@ -76,6 +76,8 @@ Plan in_sequence_up_to_failure(Plan plan, const History& history) {
   return plan;
 }
 
+/// Such a plan with fewer calls, with gets in place of its last read, and with plain keys and
+/// values, as far as it still `fails`.
 Plan plainest_failure(Plan plan, const std::function<bool(const Plan&)>& fails) {
   // The campaign waits meanwhile, so a failure that needs many calls is left to the shrinker.
   constexpr int kTrialsMax = 200;
@@ -113,6 +115,28 @@ Plan plainest_failure(Plan plan, const std::function<bool(const Plan&)>& fails) 
   return plan;
 }
 
+/// `features` are those of KnownCauses that the failure needs.
+std::string cause_text(const WrongRun& run, const std::string& features) {
+  const model::Failure failure = model::check_calls(run.history).failure.value_or(model::Failure{});
+  const ApiReply& reply = run.history.api_calls[failure.call].reply;
+  std::string kind = model::kind_of(failure, run.history);
+  if (!reply.is_ok()) {
+    const auto threw = [](const ApiCall& call) {
+      return call.reply.status == ApiReply::Status::kThrew;
+    };
+    const bool is_first =
+        std::ranges::none_of(std::span(run.history.api_calls).first(failure.call), threw);
+    const std::string gist = gist_of_error(reply.result.text());
+    // As with a crash, the place says more than the calls that lead there.
+    if (is_first && !run.thrown_at.empty()) return gist + std::string(kThrownMark) + run.thrown_at;
+    return kind + ": " + gist + "; " + features;
+  }
+  if (features.empty()) return kind;
+  return failure.of_watch.empty() ? features : kind + "; " + features;
+}
+
+}  // namespace
+
 std::vector<Invocation> as_plain_calls(const Invocation& call) {
   const ApiVerbRow& row = row_of(call.verb);
   std::vector<Invocation> calls;
@@ -135,13 +159,22 @@ std::vector<Invocation> as_plain_calls(const Invocation& call) {
   return calls;
 }
 
-std::string cause_of_wrong_result(const History& history, const std::string& features) {
-  const model::Failure failure = model::check_calls(history).failure.value_or(model::Failure{});
-  const ApiReply& reply = history.api_calls[failure.call].reply;
-  std::string kind = model::kind_of(failure, history);
-  if (!reply.is_ok()) return kind + ": " + gist_of_error(reply.result.text()) + "; " + features;
-  if (features.empty()) return kind;
-  return failure.of_watch.empty() ? features : kind + "; " + features;
+std::optional<std::string> cause_of_wrong_result(const Plan& plan, const History& history,
+                                                 const WrongTrial& trial, KnownCauses& causes) {
+  const std::optional<model::Failure> failure = model::check_calls(history).failure;
+  if (plan.long_fault || !failure) return std::nullopt;
+  const Plan in_sequence = in_sequence_up_to(failure->call, plan, history);
+  std::optional<WrongRun> last = trial(in_sequence, model::kind_of(*failure, history));
+  if (!last) return std::nullopt;
+  const auto fails = [&](const Plan& candidate) {
+    std::optional<WrongRun> run = trial(candidate, {});
+    if (!run) return false;
+    last = std::move(run);
+    return true;
+  };
+  const std::optional<std::string> features =
+      causes.learn(plainest_failure(in_sequence, fails), fails);
+  return features ? std::optional(cause_text(*last, *features)) : std::nullopt;
 }
 
 }  // namespace causalcheck

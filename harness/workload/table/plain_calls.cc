@@ -19,7 +19,8 @@ void lower_call(LoweredValues values, ScriptEntry& entry) {
       entry.steps = {{StepAction::kPut, key, value}};
       if (values == LoweredValues::kSpelledOut) return;
       entry.steps[0].value.reset();
-      if (!is_plain(value)) entry.steps[0].shape.bytes = static_cast<std::uint32_t>(value.size());
+      if (!is_plain(call.arguments.at(1)))
+        entry.steps[0].shape.bytes = static_cast<std::uint32_t>(value.size());
       return;
     case ApiVerb::kDelete:
       entry.verb = Verb::kDelete;

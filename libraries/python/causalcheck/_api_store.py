@@ -164,12 +164,24 @@ class Encoder:
                 for i in range(len(arguments[0]))]
 
 
-def _problem_of(error: Exception) -> tuple[str, str]:
+def _place_of(error: Exception) -> str:
+    """The function and statement of the store in which the language has raised `error`. Several causes may share a `raise`."""
+    import traceback  # late, for it slows the start of every adapter
+
+    if not isinstance(error, (TypeError, AttributeError, IndexError, NameError, ArithmeticError)):
+        return ""
+    frame = traceback.extract_tb(error.__traceback__, -1)[0]
+    if not frame.line or frame.filename == __file__ or re.search(r"\braise\b", frame.line):
+        return ""
+    return f"{frame.name}: {frame.line}"
+
+
+def _problem_of(error: Exception) -> tuple[str, ...]:
     if isinstance(error, Rejected):
         return "rejected", str(error)
     is_of_system = isinstance(error, (AdapterError, MemoryError)) or (
         not isinstance(error, (TypeError, AttributeError, LookupError)) and _OF_THE_SYSTEM.search(f"{error!r} {error}"))
-    return "failed" if is_of_system else "threw", repr(error)
+    return "failed" if is_of_system else "threw", repr(error), _place_of(error)
 
 
 def connect_arguments(table: Table, client: str, token: object) -> tuple[object, ...]:
