@@ -41,7 +41,7 @@ function functionOf(table, method) {
 /** @type {Map<string, string>} by the line of a stack trace */
 const statements = new Map();
 
-/** "Node.split: this.keys.pop();", unless that is a throw, which several causes may share. @param {string} frame */
+/** "split: this.keys.pop();", unless that is a throw, which several causes may share. @param {string} frame */
 function statementOf(frame) {
   const [, name, place, line, column] = /^ +at (?:(.*?) \()?(.*):(\d+):(\d+)\)?$/.exec(frame) ?? [];
   const file = place?.startsWith('file:') ? fileURLToPath(place) : place;
@@ -49,7 +49,7 @@ function statementOf(frame) {
   const text = fs.readFileSync(file, 'utf8').split('\n')[Number(line) - 1] ?? '', start = Number(column) - 1;
   if (/^(throw|new)\b/.test(text.slice(start)) || /\bthrow\b/.test(text)) return '';
   const statement = (text.length > STATEMENT_MAX ? text.slice(start, start + STATEMENT_MAX) : text).trim();
-  return statement && `${name?.replace(/ \[as .*/, '') ?? 'a function'}: ${statement}`;
+  return statement && `${name?.replace(/^\S*\.| \[as .*/g, '') ?? 'a function'}: ${statement}`;
 }
 
 /** Where the language has raised `error` in the store's own code, or else ''. @param {unknown} error */

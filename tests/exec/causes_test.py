@@ -38,7 +38,7 @@ require('api').serve(({draw}) => {
 # `maintain` prints the file `words`, and exits if EXIT is set.
 # Two verbs lead to the bug in `drop`. The one in `has` has the same message.
 THROWS_IN_NODE = """
-require(process.env.API).serve(() => {
+require('api').serve(() => {
   const rows = new Map();
   function drop(key) {
     if (process.env.BUGS && rows.size === 3) rows.none.size;

@@ -31,6 +31,26 @@ def make(env):
 serve(make, folder=True)
 """
 
+# A log of numbers. Only with the option `lax` does it ignore a failed write, or forget what it reads after 190 keys.
+OPTIONAL = """
+import json, os, sys
+from causalcheck.api import serve
+def make(env):
+    bug, rows = env.draw("lax", [False, True]) and sys.argv[1], {}
+    log = os.open(env.folder + "/log", os.O_RDWR | os.O_CREAT | os.O_APPEND)
+    for line in b"".join(iter(lambda: os.read(log, 65536), b"")).split(b"\\n"):
+        if line.endswith(b"}") and not (bug == "full" and len(rows) > 190): rows |= json.loads(line)
+    def put(key, value):
+        line = b"\\n" + json.dumps({key: value}).encode()
+        try:
+            while line: line = line[os.write(log, line):]
+        except OSError:
+            if bug != "ignored": raise
+        rows[key] = value
+    return {"put": put, "get": rows.get, "close": lambda: os.close(log), "contract": {"values": "number", "keys": ["plain"]}}
+serve(make, folder=True)
+"""
+
 # A queue on two nodes. With "async", the node that takes over lacks the last message.
 QUEUE = """
 import sys
@@ -104,6 +124,13 @@ class Combinations(ProgramTest):
                 images = "--faults crash --seed 8 --events 60"  # every fourth seed reads images
                 self.assertRegex(self.fuzz(source, "none", f"{images} --runs 3", 0), "folders opened +[1-9]")
                 self.assertIn(call, self.fuzz(source, "torn", f"{images} --runs 1", 1))
+
+    def test_long_runs_and_frequent_io_errors_have_the_options_of_a_table(self):
+        # The shards have only seeds of these two kinds of run.
+        for bug, flags in ("full", "--faults crash --seed 6 --shard 1/16"), ("ignored", "--faults io-error,crash --seed 3 --shard 1/4"):
+            with self.subTest(bug):
+                self.assertIn("lax: true", self.fuzz(OPTIONAL, bug, f"{flags} --runs 400", 1))
+                self.fuzz(OPTIONAL, "none", f"{flags} --runs 17", 0)
 
     def test_a_bulk_write_is_torn_only_by_a_failover(self):
         self.fuzz(FAILOVER, "torn", "--runs 10", 0)
