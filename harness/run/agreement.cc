@@ -27,7 +27,8 @@ class Agreement {
     for (TopicId topic = 0; topic < listings_.size(); ++topic) list(topic);
     if (const std::set<TopicId> topics = disputed(); !topics.empty()) {
       // After a long fault the nodes are awaited anyway: a rollback may still be under way.
-      if (end_.recorder.has_violation() && end_.calls.catch_up() == Time::zero()) {
+      if ((end_.recorder.has_violation() || is_damaged()) &&
+          end_.calls.catch_up() == Time::zero()) {
         end_.recorder.withdraw_claim(Guarantee::kConvergence);
       } else {
         wait(topics);
@@ -45,6 +46,12 @@ class Agreement {
 
  private:
   [[nodiscard]] const History& history() const { return end_.recorder.history(); }
+
+  /// The next call of a client would restore the file, and so hide what the store has shown.
+  [[nodiscard]] bool is_damaged() const {
+    return end_.lag_max == Time::zero() && !history().faults.empty() &&
+           history().faults.back().kind == to_string(FaultKind::kCorruption);
+  }
 
   void list(TopicId topic) {
     listings_[topic].clear();
