@@ -25,6 +25,7 @@ namespace {
 // calls have returned or timed out.
 constexpr Time kStretchGrace = std::chrono::seconds(3);
 constexpr Time kExpectedHang = std::chrono::milliseconds(200);
+constexpr Time kLocatedHangLeast = std::chrono::seconds(2);
 constexpr std::size_t kApiErrorBytesMax = 500;
 constexpr std::uint64_t kSessionBetweenRuns = 2'000'000'000;
 
@@ -168,6 +169,10 @@ Result<void> ExecApi::reset(const RunInfo& run, std::chrono::nanoseconds wait) {
       run, [&](const std::string& prefix) { return open_store(run, prefix, wait); },
       [this](std::span<ApiCall> calls) { return send_between_runs(calls); });
   if (opened.has_error()) return with_options(opened.error(), offer_, *run.api_options);
+  // A call has had its whole timeout already. This run only shows which one it was.
+  if (repeats_lost_stretch_ && has_silent_stretch_) {
+    call_timeout_ = std::min(std::max(kLocatedHangLeast, 3 * longest_stretch_), run.call_timeout);
+  }
   if (expects_hang_) call_timeout_ = std::min(kExpectedHang, run.call_timeout);
   has_thrown_ = false;
   is_open_ = true;
@@ -275,10 +280,16 @@ Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> call
 }
 
 Result<std::size_t> ExecApi::make_calls(std::span<ApiCall> calls) {
+  const auto began = std::chrono::steady_clock::now();
   Result<std::size_t> made =
       send_guarded(0, calls, call_timeout_ + std::min(call_timeout_, kStretchGrace));
   has_lost_stretch_ = made.has_error();
-  if (made.has_error()) channel_.end_if_silent();
+  if (made.has_value()) {
+    longest_stretch_ = std::max<Time>(longest_stretch_, std::chrono::steady_clock::now() - began);
+    return made;
+  }
+  channel_.end_if_silent();
+  has_silent_stretch_ = channel_.hung();
   return made;
 }
 

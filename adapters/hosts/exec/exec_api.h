@@ -77,6 +77,8 @@ class ExecApi final : public OffersApi {
   bool has_given_up_removal_ = false;
   Time full_call_timeout_{};
   Time call_timeout_{};
+  Time longest_stretch_{};  // of those that were answered
+  bool has_silent_stretch_ = false;
   bool has_warned_ = false;
   bool expects_hang_ = false;
   bool has_lost_stretch_ = false;
