@@ -1,10 +1,11 @@
 """What is printed after a find, and the regression tests that are written."""
 
 import json
+import re
 import sys
 from typing import Any
 
-from tests.program import SOURCE, UNTIMED, ProgramTest
+from tests.program import FIND_ONLY, SOURCE, UNTIMED, ProgramTest
 
 # The file `bug` names the bug. Without it the store is correct.
 # In the race, a put and a get wait for each other, so it does not matter which of them arrives first.
@@ -148,7 +149,7 @@ class Counterexamples(ProgramTest):
         screen = said[said.index("exec:node store.js: breaks"):].splitlines()
         self.assertLessEqual(len(screen), 25)
         self.assertEqual([line for line in screen if "Again:" in line], screen[-2:-1])
-        self.assertNotRegex(said, "P1|breaks, too|monotonic-writes")
+        self.assertNotRegex(said, r"P1|breaks, too|monotonic-writes|\b(t|[A-C] ?)\d+\b")
         # The first words come before the failure is confirmed and shrunk.
         self.assertRegex(said, r"^Again: .*\n(.*\n)*?causalcheck: seed \d+: .* breaks: .*\n  saved in causalcheck-out/")
         replayed = self.sh(screen[-2].removeprefix("Again: "), 1)
@@ -157,6 +158,14 @@ class Counterexamples(ProgramTest):
         self.assertIn("P1", self.sh(screen[-2].removeprefix("Again: ") + " --verbose", 1))
         self.assertIn("expected nothing", self.read("junit.xml"))
         self.assertIn("expected nothing", self.read("causalcheck-out/*/report.html"))
+
+    def test_a_run_that_is_not_shrunk_shows_parts_of_its_real_values(self) -> None:
+        self.write("bug", "undeletes")
+        said = self.sh(f"causalcheck fuzz 'exec:node store.js' --seed 1 --runs 200 --jobs 1 --vary keys {FIND_ONLY}", 1)
+        parts = re.findall(r'"\.\.(.*?)\.\."', said)
+        self.assertTrue(parts, said)
+        for part in parts:
+            self.assertIn(f" {part} ", self.read("causalcheck-out/*/history.jsonl"))
 
     def test_a_changed_value_is_shown_and_stays_text(self) -> None:
         found = self.find("trims")

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "checker/explain/whole_run.h"
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/commands/fuzz/fuzz_arguments.h"
 #include "harness/cli/commands/fuzz/fuzz_faults.h"
@@ -113,7 +114,8 @@ Result<Tested> choose_subject(const FuzzArguments& a, CampaignOptions& options) 
 /// Tells of each kind of failure when it is saved, before it is confirmed and shrunk.
 class FirstWords {
  public:
-  FirstWords(ProgressLine& progress, std::uint32_t events) : progress_(progress), events_(events) {}
+  FirstWords(ProgressLine& progress, const CampaignOptions& options)
+      : progress_(progress), events_(options.plan.events), shrinks_(options.shrink.has_value()) {}
 
   /// From any thread.
   void tell(const FoundViolation& found) {
@@ -121,12 +123,24 @@ class FirstWords {
     if (!told_.insert(found.fingerprint).second) return;
     std::string text = found.counterexample.substr(0, found.counterexample.find('\n'));
     if (text.empty()) text = std::string(to_string(found.guarantee)) + " breaks: " + found.sentence;
+    if (shrinks_ && gets_other_names(found)) {
+      text =
+          std::string(to_string(found.guarantee)) + " breaks: its calls follow when it is shrunk.";
+    }
     text = origin_of(found) + ": " + text;
     if (!found.folder.empty()) text += "\n  saved in " + found.folder;
     progress_.complain_now(text);
   }
 
  private:
+  /// Whether its sentence is about the drawn keys and values of a cascade, which shrinking
+  /// replaces.
+  [[nodiscard]] static bool gets_other_names(const FoundViolation& found) {
+    return found.plan_run && is_of_key_value_store(found.plan_run->history) &&
+           !is_of_api(found.plan.script) && !found.is_error &&
+           found.guarantee != Guarantee::kAvailability;
+  }
+
   /// The small programs and plans that come first are not what their seed alone would draw.
   [[nodiscard]] std::string origin_of(const FoundViolation& found) const {
     if (!found.plan.program.empty()) return "program " + program_text(found.plan.program);
@@ -137,6 +151,7 @@ class FirstWords {
 
   ProgressLine& progress_;
   std::uint32_t events_;
+  bool shrinks_;
   std::mutex mutex_{};
   std::set<std::string> told_{};
 };
@@ -164,7 +179,7 @@ void run_with_progress(CampaignOptions options, const Tested& tested, Logbook& l
     outcome.problems_told.insert(problem);
   };
   options.on_search = options.on_problem;
-  FirstWords first_words(progress, options.plan.events);
+  FirstWords first_words(progress, options);
   options.on_found = [&](const FoundViolation& found) { first_words.tell(found); };
   options.keeps_unknown_runs = true;
   if (tested.small_first) {
