@@ -47,7 +47,7 @@ class Agreement {
  private:
   [[nodiscard]] const History& history() const { return end_.recorder.history(); }
 
-  /// The next call of a client would restore the file, and so hide what the store has shown.
+  /// The next call of a client would restore the file, and hide what the store has shown.
   [[nodiscard]] bool is_damaged() const {
     return end_.lag_max == Time::zero() && !history().faults.empty() &&
            history().faults.back().kind == to_string(FaultKind::kCorruption);

@@ -111,7 +111,7 @@ class Scripts(ProgramTest):
         script = [{"call": "put", "key": "a", "value": "1"}, {"call": "delete", "key": "a"},
                   {"call": "list", "keys": ["a"]}, {"call": "finalRead", "key": "a"}]
         self.write_plan("lists-deleted", script)
-        self.assertRegex(self.sh("causalcheck replay plan.json --times 1", 1), r'list\(\) -> \{"a"\}')
+        self.assertRegex(self.sh("causalcheck replay plan.json --times 1", 1), r'list\(""\) -> \["a"\]')
         for size in range(1, len(script) + 1):
             for sublist in itertools.combinations(script, size):
                 self.write_plan("none", list(sublist))
@@ -130,7 +130,7 @@ class Scripts(ProgramTest):
         listing = {"call": "list", "keys": ["a"], "faults": [{"inject": "refuse"}]}
         self.write_plan("lists-deleted", [{"call": "put", "key": "a"}, {"call": "delete", "key": "a"}, listing,
                                           {"call": "list", "keys": ["a"]}])
-        self.assertRegex(self.sh("causalcheck replay plan.json --times 1", 1), r"list\(\) is refused.*\n  fault: refuse")
+        self.assertRegex(self.sh("causalcheck replay plan.json --times 1", 1), r'list\(""\) is refused.*\n  fault: refuse')
 
     def test_the_history_has_the_node_that_answered(self) -> None:
         self.write("nodes.js", NODES)

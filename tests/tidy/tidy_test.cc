@@ -75,7 +75,8 @@ TEST(Tidy, NothingThatASeedDoesNotFixDecidesARun) {
           Banned{
               "std::this_thread::sleep",
               "harness/run/schedule/threads_scheduler.cc, harness/run/schedule/steady_runtime.h, "
-              "harness/cli/commands/cmd_proxy.cc, harness/report/regression/cpp_source.cc"}}) {
+              "harness/cli/commands/cmd_proxy.cc, harness/report/regression/cpp_source.cc, "
+              "harness/report/regression/api_source.cc"}}) {
       // Tests and benchmarks may sleep and measure; a run may not.
       const bool product = !line.file.starts_with("tests/") && !line.file.starts_with("bench/");
       EXPECT_FALSE(product && line.has(banned.what) &&

@@ -162,8 +162,8 @@ void lengthen_values(const Pools& pools, ShapeDraws& draws, CallScript& script) 
 ImageScript lowered(const ImageScript& script) {
   constexpr LoweredValues kWhole = LoweredValues::kSpelledOut;
   ImageScript plain{lowered(script.calls, kWhole), lowered(script.reads, kWhole)};
-  if (script.later_write)
-    plain.later_write = lowered(CallScript{*script.later_write}, kWhole).front();
+  plain.later_write = {.verb = Verb::kPut,
+                       .steps = {{StepAction::kPut, plain.reads.back().steps[0].key, "after"}}};
   // A run in which no client sees a write of another one exercises no order.
   plain.calls.push_back({.client = "B", .steps = plain.reads.front().steps});
   return plain;
