@@ -88,8 +88,7 @@ class CounterexampleMaker {
     if (!chain_.empty()) add_chain_story(chain_calls(), made);
     made.fingerprint = fingerprint(*violation_);
     if (wrong_ && made.calls.size() < calls_.size()) {
-      made.advice.push_back("that read starts at position " + std::to_string(at(*wrong_).start) +
-                            " of the history");
+      made.advice.push_back(describe(at(*wrong_), named_) + " is that read in the history");
     }
     if (const std::string client = reconnected_client(); !client.empty()) {
       made.advice.push_back(client +
@@ -210,7 +209,7 @@ class CounterexampleMaker {
     });
     if (group.size() > kKeysShown) {
       std::stable_partition(group.begin(), group.end(),
-                                    [this](OperationIndex i) { return is_named_by_violation(i); });
+                            [this](OperationIndex i) { return is_named_by_violation(i); });
     }
     std::vector<Datum> keys;
     std::vector<Datum> rows;

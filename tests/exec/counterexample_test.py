@@ -167,6 +167,16 @@ class Counterexamples(ProgramTest):
         for part in parts:
             self.assertIn(f" {part} ", self.read("causalcheck-out/*/history.jsonl"))
 
+    def test_a_wrong_read_of_several_keys_is_not_shown_as_a_get(self) -> None:
+        self.write("store.js", f"""
+            const hasBug = require('fs').existsSync('bug'), rows = new Map();
+            require('{SOURCE}/libraries/node/causalcheck.js').serve({{
+              put: (key, value) => rows.set(key, value), get: (key) => rows.get(key),
+              getMany: (keys) => keys.map((key) => (hasBug ? null : rows.get(key)))}});""")
+        found = self.find("many")
+        self.assertRegex(found["counterexample"], r'getMany\(\["k.", "k."\]\) -> \[nothing, nothing\]')
+        self.expect_regression_test(found)
+
     def test_a_changed_value_is_shown_and_stays_text(self) -> None:
         found = self.find("trims")
         self.assertIn('get("k1") -> "v1"   <- expected " v1 \\n"', found["counterexample"])

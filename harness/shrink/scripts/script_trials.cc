@@ -58,7 +58,11 @@ ScriptTrials::ScriptTrials(RunnerSource runners, const Plan& failing, bool on_th
 
 Plan ScriptTrials::plan_of(Plan base, const CallScript& script) const {
   base.script = with_least_spans(script);
-  for (ScriptEntry& entry : base.script) entry.is_involved = false;
+  for (ScriptEntry& entry : base.script) {
+    entry.is_involved = false;
+    // A history shows it as a get. So a failure that needs getMany has to keep two keys.
+    if (entry.is(Verb::kGetMany) && entry.steps.size() == 1) entry.verb = Verb::kGet;
+  }
   base.events = static_cast<std::uint32_t>(script.size());
   base.topics = 1;
   // On threads the choices are dealt out by the number of clients.
