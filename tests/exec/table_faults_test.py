@@ -24,7 +24,7 @@ def make(env):
         with open(path + "~", "wb") as file: file.write(hashlib.md5(data).digest() + data)
         os.rename(path + "~", path)
     def put_many(pairs):
-        for part in [[pair] for pair in pairs] if sys.argv[1] == "torn" else [pairs]: save(part)
+        for part in [[pair] for pair in pairs] if len(pairs) > {"torn": 0, "spills": 12}.get(sys.argv[1], 1e9) else [pairs]: save(part)
     return {"put": lambda key, value: save([(key, value)]), "get": lambda key: load().get(key), "put_many": put_many,
             "entries": lambda: load(sys.argv[1] != "unverified").items(),
             "contract": {"values": "number", "keys": ["plain"], "atomic": True}}
@@ -117,6 +117,9 @@ class Combinations(ProgramTest):
         self.fuzz(FILE, "torn", "--runs 10", 0)
         self.fuzz(FILE, "none", "--faults crash --runs 8", 0)
         self.assertIn("putMany(", self.fuzz(FILE, "torn", "--faults crash --events 20 --runs 300", 1))
+
+    def test_crash_images_have_bulk_writes_that_spill(self):
+        self.assertIn("putMany(", self.fuzz(FILE, "spills", "--faults crash --seed 4 --shard 1/4 --events 60 --runs 40", 1))
 
     def test_crash_images_show_a_torn_verb_or_operation(self):
         for source, call in (FILE, "putMany("), (TRANSFER, "transfer("):

@@ -176,6 +176,8 @@ class ApiScriptMaker {
     }
     if (variety_.keys && spaces_.size() == 1 && !may_lose_writes) arguments_.try_near_capacity();
     if (variety_.values) arguments_.vary_values();
+    // Runs with disk faults are few, and a write that spills has to meet one.
+    if (variety_.keys && menu_.contract.is_in_folder) arguments_.spill_writes();
     if (counts) arguments_.use_counters();
     if (appends) arguments_.use_texts();
     choose_methods([&](ApiVerb verb) {

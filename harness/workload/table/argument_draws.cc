@@ -210,11 +210,15 @@ Datum ArgumentDraws::range(bool has_direction, bool has_limit) {
   return Datum::of_object(std::move(members));
 }
 
-std::vector<Datum> ArgumentDraws::key_list() {
+std::vector<Datum> ArgumentDraws::key_list(bool is_written) {
+  constexpr std::size_t kSpillingListMax = 64;
   constexpr std::size_t kLongListMax = 1200;
   if (pools_.has_empty_lists && draws_.one_in(20)) return {};
   const bool is_long = pools_.has_long_lists && keys_.size() > kFewKeysMax && draws_.one_in(8);
-  const std::size_t most = is_long ? std::min(keys_.size(), kLongListMax) : 6;
+  const bool spills = is_written && spills_ && keys_.size() > 2 && sizes_.one_in(6);
+  const std::size_t most = is_long  ? std::min(keys_.size(), kLongListMax)
+                           : spills ? kSpillingListMax
+                                    : 6;
   std::vector<Datum> list(1 + draws_.below(most));
   for (Datum& one : list) one = key();
   if (pools_.has_repeats) return list;
@@ -263,7 +267,7 @@ Datum ArgumentDraws::argument(char letter, const std::vector<Datum>& before) {
     default:
       break;
   }
-  std::vector<Datum> list = key_list();
+  std::vector<Datum> list = key_list(letter != 'K');
   for (Datum& item : list) {
     if (letter == 'P') item = Datum::of_list({item, written_value(item)});
     if (letter == 'B' || letter == 'T') item = step(item, letter == 'B');

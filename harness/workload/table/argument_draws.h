@@ -31,6 +31,8 @@ class ArgumentDraws {
   /// Values that can be incremented, or appended to.
   void use_counters() { counts_ = true; }
   void use_texts() { appends_ = true; }
+  /// Makes some bulk writes long, even on few keys.
+  void spill_writes() { spills_ = pools_.has_long_lists; }
   /// While it is set, every call is on this key.
   void focus_on(Datum key) { focus_ = std::move(key); }
 
@@ -57,7 +59,7 @@ class ArgumentDraws {
   [[nodiscard]] Datum bound();
   [[nodiscard]] Datum prefix();
   [[nodiscard]] Datum range(bool has_direction, bool has_limit);
-  [[nodiscard]] std::vector<Datum> key_list();
+  [[nodiscard]] std::vector<Datum> key_list(bool is_written);
   [[nodiscard]] Datum step(const Datum& on, bool is_of_batch);
 
   ShapeDraws& draws_;
@@ -70,6 +72,7 @@ class ArgumentDraws {
   bool repeats_values_ = false;
   bool counts_ = false;
   bool appends_ = false;
+  bool spills_ = false;
   Datum focus_{};
   std::array<std::size_t, 6> last_keys_{};  // their places, the latest first
   std::size_t values_ = 0;
