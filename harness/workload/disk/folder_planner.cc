@@ -23,6 +23,7 @@ constexpr Time kRoundsTimeMax = std::chrono::seconds(4);
 constexpr std::chrono::seconds kEarlyAgingTime{3};
 constexpr std::chrono::seconds kAgingTime{15};
 constexpr std::size_t kContinuationsMax = 2;
+constexpr std::size_t kKeysOfAPlainImage = 8;  // each takes a request in each image
 
 /// The numbers of the cases of each image, in a random order of the images.
 std::vector<std::vector<std::size_t>> cases_by_image(const std::vector<ImageCase>& cases,
@@ -128,6 +129,7 @@ bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
         now + (rounds_ == Rounds::kAll ? 2 * kRoundsTimeMax : std::min(share, kRoundsTimeMax));
     if (rounds_ == Rounds::kOne || !options.variety.value_or(Variety{}).events) rounds_end_ = now;
     round_ = 0;
+    plain_menu_.pools.keys_max = kKeysOfAPlainImage;
     return begin_round(plan);
   }
   const FaultSet of_errors = (kinds_ & kCrashes) | FaultSet{FaultKind::kIoError};
