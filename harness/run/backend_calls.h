@@ -93,6 +93,10 @@ class BackendCalls {
   void ask_before_retries(const ReportsCrashes* reporter) { reporter_ = reporter; }
   /// Grows with each call that the backend answers properly. From any thread.
   [[nodiscard]] std::uint64_t progress() const { return progress_.load(std::memory_order_relaxed); }
+  void note_progress() {
+    progress_.store(progress() + 1, std::memory_order_relaxed);
+    if (threads_ != nullptr) threads_->note_progress();
+  }
 
   /// Makes a call that has operations, which the recorder has begun. `powers` are those of
   /// `session`. They are copied: the call uses them outside the scheduler's lock, while another
@@ -310,11 +314,6 @@ class BackendCalls {
   void count_write(const ClientCall& made, const Result<Reply>& reply, std::uint64_t called);
   bool count_value(const ClientCall& made, const Result<Reply>& reply);
   void note_unexplained(Position call, const Error& error);
-
-  void note_progress() {
-    progress_.store(progress() + 1, std::memory_order_relaxed);
-    if (threads_ != nullptr) threads_->note_progress();
-  }
 
   [[nodiscard]] bool has_failed() const {
     return (reporter_ != nullptr && reporter_->failure()) ||

@@ -312,6 +312,8 @@ void Replayer::make_other_call(Client& client, const Act& act) {
     if (entry.verb == Verb::kInvoke) hold_back(client, act);
     if (entry.verb == Verb::kMaintain || entry.verb == Verb::kInvoke) plan_call(entry);
     const Result<Reply> reply = calls_.methods().perform(made, client.powers, times_.call_deadline);
+    if (reply.has_value() && reply->invoked != nullptr && !reply->invoked->is_unknown())
+      calls_.note_progress();
     if (reply.has_error() && faults_ != nullptr &&
         outcome_of(reply.error().code) == Outcome::kInfo) {
       client.must_reconnect = true;

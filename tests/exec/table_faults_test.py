@@ -135,6 +135,16 @@ class Combinations(ProgramTest):
                 self.assertIn("lax: true", self.fuzz(OPTIONAL, bug, f"{flags} --runs 400", 1))
                 self.fuzz(OPTIONAL, "none", f"{flags} --runs 17", 0)
 
+    def test_slow_calls_that_succeed_are_no_stall(self):
+        self.write("store.py", """
+import time
+from causalcheck.api import serve
+serve(lambda env: {"put": (rows := {}).__setitem__, "get": rows.get, "maintain": lambda: time.sleep(0.1)}, disposable=True)""")
+        script = [{"invoke": "put", "args": ["a", "v1"], "reconnects": True}, *[{"invoke": "maintain", "args": []}] * 120,
+                  {"invoke": "get", "args": ["a"]}]
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": "exec:python3 store.py", "script": script}))
+        self.sh("causalcheck replay plan.json --times 1 --stall-timeout 10s", PYTHONPATH=f"{SOURCE}/libraries/python")
+
     def test_a_bulk_write_is_torn_only_by_a_failover(self):
         self.fuzz(FAILOVER, "torn", "--runs 10", 0)
         self.fuzz(FAILOVER, "none", "--faults crash --long-faults all --runs 6", 0)
