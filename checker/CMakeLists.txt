@@ -12,6 +12,7 @@ causalcheck_add_library(
     explain/explain.cc explain.h
     explain_transactions.cc explain_transactions.h
     history.cc history.h
+    error_facts.cc error_facts.h
     invocation.cc invocation.h
     recorded_call.h
     timeline.cc timeline.h

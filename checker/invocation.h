@@ -3,6 +3,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -211,6 +212,8 @@ enum class FatalEnd : std::uint8_t {
   kExit,  // the adapter program exited or died of a signal
 };
 
+struct ErrorFacts;
+
 /// What became of an Invocation.
 struct ApiReply {
   enum class Status : std::uint8_t {
@@ -225,12 +228,13 @@ struct ApiReply {
   /// The store's clock at the call and at its return, in milliseconds; 0 in runs without expiry.
   double called_ms = 0;
   double returned_ms = 0;
-  std::optional<double> revision{};  // that the store gave to a put
-  FatalEnd fatal = FatalEnd::kNone;  // only with kFailed
+  std::optional<double> revision{};           // that the store gave to a put
+  FatalEnd fatal = FatalEnd::kNone;           // only with kFailed
+  std::shared_ptr<const ErrorFacts> facts{};  // of an error, if they are known
 
   [[nodiscard]] bool is_ok() const { return status == Status::kOk; }
   [[nodiscard]] bool is_unknown() const { return status >= Status::kThrew; }
-  bool operator==(const ApiReply&) const = default;
+  bool operator==(const ApiReply& other) const;
 };
 
 /// By ApiReply::Status, as files and the exec protocol have them.

@@ -308,6 +308,7 @@ causalcheck_add_library(
     store/table/api_backend.cc store/table/api_backend.h
     store/table/api_watch.cc store/table/api_watch.h
     store/table/open_store.cc store/table/open_store.h
+    store/table/store_error.h
     store/table/plain_store.cc store/table/plain_store.h
     store/table/quiet_mutex.h
     store/table/watched_store.cc store/table/watched_store.h

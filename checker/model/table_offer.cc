@@ -74,6 +74,7 @@ TableOffer::TableOffer(Datum offer)
       stretches_overlap(json["stretches"].text() == "overlapping"),
       is_in_folder(json["folder"].is_true()),
       is_in_memory(json["in_memory"].is_true()),
+      takes_drain(!json["drains"].is_false()),
       takes_probe(json["probes"].is_true()),
       probe_failure(json["probe_failure"].text()),
       is_disposable(json["disposable"].is_true()),

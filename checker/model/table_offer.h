@@ -85,6 +85,7 @@ struct TableOffer {
   bool stretches_overlap = false;
   bool is_in_folder = false;
   bool is_in_memory = false;
+  bool takes_drain = true;  // otherwise the harness sends dequeue, ack and wait
 
   // See StoreAccess.
   bool takes_probe = false;

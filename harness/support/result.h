@@ -1,6 +1,7 @@
 #pragma once
 
 #include <boost/system/result.hpp>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -28,6 +29,7 @@ struct Error {
   ErrorCode code = ErrorCode::kConnectionLost;
   FatalEnd fatal = FatalEnd::kNone;
   std::string text{};
+  std::shared_ptr<const ErrorFacts> facts{};  // if the user's code has raised it
 };
 
 /// kFail when the operation certainly left no trace in the backend, kInfo when it may have.

@@ -258,6 +258,7 @@ class ExecChannel {
   std::optional<std::string> earlier_report_{};  // of a child that is gone
   /// How much of this child's standard error has no report. None once its report is forgotten.
   mutable std::optional<std::int64_t> clean_bytes_{};
+  std::optional<Error> defect_{};  // the first assertion or panic that a response has reported
 };
 
 }  // namespace causalcheck

@@ -150,6 +150,7 @@ struct ExecFrame {
   std::string node{};                                // that answered a call
   std::optional<std::vector<std::string>> listed{};  // as Reply::topics
   Datum api{};                                       // what concerns the whole API
+  std::shared_ptr<const ErrorFacts> facts{};         // of an error in the user's code
 };
 
 /// Takes a line apart. Unknown fields are ignored, except for a misspelt one in a hello.
