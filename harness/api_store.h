@@ -66,6 +66,13 @@ struct ApiTable {
 
   /// "put" returns the revision of its write. Of two puts of a key, the lower one is the older.
   bool has_revisions = false;
+
+  /// Names of `verbs` and `opens` in their declared order, which decides the first way of a verb.
+  /// Those that are not listed follow in alphabetical order.
+  std::vector<std::string> order{};
+  /// Whether the store takes its time from ApiEnvironment::now_ms, so that a test can move that
+  /// clock instead of waiting. Not set: whether the store is seen to read it.
+  std::optional<bool> clock{};
 };
 
 /// What a store is made from. It outlives the store.
