@@ -18,6 +18,7 @@ namespace causalcheck {
 namespace {
 
 constexpr std::size_t kLongList = 1200;
+constexpr std::size_t kShortValueMax = 100;  // bytes
 constexpr const char* kMomentOfExpiry = "the moment of expiry";
 
 std::string failed_call_text(const ApiCall& call) {
@@ -213,8 +214,7 @@ class Survey {
     if (refused.empty()) return;
     for (const ApiCall* const call : refused)
       std::erase(family.keys, call->invocation.arguments.at(0));
-    leave_out(fmt::format("{} of the keys of the family {}", refused.size(), family.name),
-              *refused.front());
+    leave_out("some keys of the family " + family.name, *refused.front());
   }
 
   // One result that no folding explains keeps the family, and the checker then rejects it.
@@ -258,18 +258,17 @@ class Survey {
       add(ApiVerb::kPut, {plain_key(0), next_value()});
     }
     judges_.emplace_back([this, first, end = plan_.script.size()](const ApiCall* calls) {
-      std::vector<const ApiCall*> refused;
       for (std::size_t put = first; put < end; put += 3) {
         const ApiCall& get = calls[put + 1];
         const bool is_unchanged = get.reply.result == calls[put - 1].invocation.arguments.at(1) ||
                                   is_evicted(get) || !menu_.contract.reads_own_writes;
         const bool is_harmless = is_unchanged && calls[put + 2].reply.is_ok();
         if (!is_refused(calls[put]) || !(is_harmless || is_untried(calls[put + 2]))) continue;
-        refused.push_back(&calls[put]);
-        std::erase(pools_.unusual_values, calls[put].invocation.arguments.at(1));
+        const Datum& value = calls[put].invocation.arguments.at(1);
+        leave_out(value.json().size() > kShortValueMax ? "long values" : "unusual values",
+                  calls[put]);
+        std::erase(pools_.unusual_values, value);
       }
-      if (refused.empty()) return;
-      leave_out(fmt::format("{} of the unusual values", refused.size()), *refused.front());
     });
   }
 
@@ -412,10 +411,10 @@ class Survey {
     has_refused_ = true;
     pools_.keys_max = first.kept / 4;
     pools_.has_long_lists = false;
-    pools_.left_out[fmt::format("more than {} keys", pools_.keys_max)] = fmt::format(
-        "the store kept {} of {}; if it is a cache, declare its capacity, and otherwise declare "
-        "evicts: false",
-        first.kept, kManyKeysMax);
+    pools_.left_out["many keys"] = fmt::format(
+        "no run had more than {} keys, because the store kept {} of {}; if it is a cache, declare "
+        "its capacity, and otherwise declare evicts: false",
+        pools_.keys_max, first.kept, kManyKeysMax);
     return std::nullopt;
   }
 
