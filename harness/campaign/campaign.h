@@ -140,6 +140,10 @@ struct CampaignOptions {
   std::chrono::nanoseconds confirm_time = std::chrono::minutes(1);
   /// How a regression test gets at the store, if the backend cannot say.
   ServedStore served{};
+  /// Whether the campaign adds runs that aim at the methods and faults that it has not tested yet.
+  bool plans_evidence = false;
+  /// With `plans_evidence`: the campaign may exceed `time` up to this while something is untested.
+  std::optional<std::chrono::nanoseconds> max_time{};
 };
 
 /// A kind of violation that a campaign met, and the lowest seed that showed it.

@@ -143,6 +143,8 @@ void CampaignSummary::merge(const CampaignSummary& other) {
     if (into.why_not.empty() || into.why_not == kOnlyModel) into.why_not = from.why_not;
   }
   for (const auto& [name, tally] : other.engine_faults) engine_faults[name].merge(tally);
+  for (const auto& [aim, count] : other.aimed_runs) aimed_runs[aim] += count;
+  ran_out_of_time = ran_out_of_time || other.ran_out_of_time;
   doubled_by_moves += other.doubled_by_moves;
   holds.runs += other.holds.runs;
   holds.metrics.merge(other.holds.metrics);

@@ -93,6 +93,10 @@ struct CampaignSummary {
   AllValueOutcomes values{};
   LongFaultTally long_faults{};
   Coverage coverage{};
+  /// The number of aimed runs, by the name of their aim.
+  std::map<std::string, std::uint64_t> aimed_runs{};
+  /// The time limit ended a campaign that plans its evidence.
+  bool ran_out_of_time = false;
 
   /// These were asked for, as PlanOptions::faults names them.
   void ask_faults(const std::vector<std::string>& names);

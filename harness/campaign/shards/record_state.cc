@@ -57,7 +57,7 @@ CAUSALCHECK_STORED(CampaignSummary, 19, runs, held, broke, vacuous, contaminated
                    first_problem, events, switches_inside, runs_with_switches, steps, virtual_time,
                    compared, counts, guarantees, strategies, holds, faults, latencies, calls,
                    clients, interleaves, overlaps_inside, reach, max_error_ppm, engine_faults,
-                   doubled_by_moves, values, long_faults, coverage);
+                   doubled_by_moves, values, long_faults, coverage, aimed_runs, ran_out_of_time);
 CAUSALCHECK_STORED(CampaignVerdict, 2, verdict, why);
 CAUSALCHECK_STORED(HoldMetrics, 9, delivered, held, dropped, refused, given_up, duplicates,
                    retransmitted, depth_max, age_max);
