@@ -248,6 +248,8 @@ struct CampaignResult {
   /// The first run in which a call failed without a fault, if nothing broke. It is saved and shrunk
   /// like a violation. The verdict goes by the rate of such errors.
   std::vector<FoundViolation> errors{};
+  /// If the verdict is unknown because the time ended: an estimate of how much more is needed.
+  std::optional<std::chrono::nanoseconds> time_needed{};
 };
 
 inline constexpr std::size_t kUnknownRunsKept = 5;

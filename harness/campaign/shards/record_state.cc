@@ -87,7 +87,7 @@ CAUSALCHECK_STORED(FoundViolation, 28, seed, plan_events, run, strategy, guarant
                    test_file, cause, kind, went_down, has_hung);
 CAUSALCHECK_STORED(CampaignResult, 13, summary, verdict, found, examples, known, failure,
                    failed_seed, problems, interrupted, overdue, elapsed, declared, seeds_done,
-                   position, unknown_folders, errors);
+                   position, unknown_folders, errors, time_needed);
 CAUSALCHECK_STORED(CampaignProgress, 7, runs, events, broke, faults, elapsed, left, stage);
 CAUSALCHECK_STORED(CorpusReplay, 5, path, outcome, fingerprint, text, is_known, backend);
 CAUSALCHECK_STORED(SkippedEntry, 0, path, backend);
