@@ -12,6 +12,8 @@ struct StoreFailure {
   enum class Kind : std::uint8_t { kRecovery, kCrash, kHang };
   Kind kind = Kind::kCrash;
   std::string text{};  // one line: "the store did not open again: torn record"
+  /// The program may have given up because of an injected fault, which the backend cannot see.
+  bool may_follow_fault = false;
 };
 
 /// As histories name it.

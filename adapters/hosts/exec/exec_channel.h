@@ -35,9 +35,10 @@ struct ChildEnd {
   bool hung = false;
   int signal = 0;  // where it ended by itself, like `code`
   std::optional<int> code{};
-  std::string cause{};  // its assertion, panic or sanitizer report, if known
+  std::string cause{};        // its assertion, panic or sanitizer report, if known
+  bool lacked_space = false;  // the disk of temporary folders was full
 
-  /// Whether a user or the kernel's out-of-memory killer ended the process.
+  /// Whether a user, a full disk or the kernel's out-of-memory killer ended the process.
   [[nodiscard]] bool is_from_outside() const;
   /// `how`, and `cause` or the last lines of `words`, on one line.
   [[nodiscard]] std::string in_one_line() const;
@@ -258,7 +259,7 @@ class ExecChannel {
   std::optional<std::string> earlier_report_{};  // of a child that is gone
   /// How much of this child's standard error has no report. None once its report is forgotten.
   mutable std::optional<std::int64_t> clean_bytes_{};
-  std::optional<Error> defect_{};  // the first assertion or panic that a response has reported
+  bool lacked_space_ = false;  // the disk was full when the last child exited
 };
 
 }  // namespace causalcheck

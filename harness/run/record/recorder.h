@@ -181,6 +181,8 @@ class Recorder {
   /// The same for a call of the whole API, which History::calls then has too.
   void note_unexplained(const ApiCall& call);
   [[nodiscard]] bool has_unexplained_errors() const { return has_unexplained_errors_; }
+  /// The first error of a plain call whose facts show a bug in a table's code. Null if none does.
+  [[nodiscard]] const Error* first_bug() const;
   /// Fills History::calls, which a run does not pay for as it goes. Each key gets `key_prefix`.
   void describe_calls(const std::string& key_prefix,
                       const std::function<void(std::string&)>& edit_error);
