@@ -248,6 +248,9 @@ struct ApiCall {
   std::uint32_t client = 0;  // 0 for A, and so on
   std::uint64_t start = 0;
   std::uint64_t end = 0;  // 0: it never returned
+  /// How often this read was made before, unrecorded, while it waited for a write to show.
+  std::uint32_t repeats = 0;
+  bool outlasted_lag = false;  // that wait took as long as replicas may take to converge
   bool operator==(const ApiCall&) const = default;
 };
 

@@ -49,7 +49,8 @@ ContractTerms::ContractTerms(const Datum& contract)
       watch(contract["watch"]),
       untested(contract["untested"]),
       atomic(contract["atomic"]),
-      exact_expiry(contract["exact_expiry"]) {
+      exact_expiry(contract["exact_expiry"]),
+      has_siblings(contract["siblings"].is_true()) {
   if (contract["capacity"].is_number()) capacity = contract["capacity"].number();
 }
 

@@ -49,6 +49,8 @@ struct ContractTerms {
   Datum atomic{};
   Datum exact_expiry{};
 
+  bool has_siblings = false;  // it keeps concurrent values of a key, and a read shows one of them
+
   [[nodiscard]] bool takes_texts() const { return values <= ValueType::kJson; }
   [[nodiscard]] bool has_default_keys() const { return !has_number_keys && key_families.is_null(); }
   [[nodiscard]] bool has_keys_of(const ContractTerms& other) const {

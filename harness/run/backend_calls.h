@@ -29,6 +29,7 @@ namespace causalcheck {
 struct ConvergenceTimes {
   Time longest{};  // of the waits that ended in agreement
   bool timed_out = false;
+  bool link_timed_out = false;  // a link of a causal chain never showed its write
 };
 
 /// The calls that the clients of a run make, each told to the scheduler and to the faults: what a

@@ -5,6 +5,7 @@ package causalcheck
 type Contract struct {
 	Consistency string   `json:"consistency,omitempty"` // eventual, session, causal or linearizable
 	Scope       string   `json:"scope,omitempty"`       // key, namespace or all
+	Siblings    bool     `json:"siblings,omitempty"`    // concurrent values of a key are all kept
 	Keys        []string `json:"keys"`
 	Binary      bool     `json:"-"` // values are arbitrary bytes instead of text
 	Sorted      bool     `json:"sorted,omitempty"`

@@ -45,6 +45,8 @@ export interface Contract {
   consistency?: 'eventual' | 'session' | 'causal' | 'linearizable';
   /** Where causal order holds. */
   scope?: 'key' | 'namespace' | 'all';
+  /** Concurrent values of a key are all kept, so one may show again when another is replaced. */
+  siblings?: boolean;
   keys?: 'number' | ('plain' | 'prefixes' | 'numeric' | 'reserved' | 'case' | 'separators' | 'symbols' | 'unicode' | 'long' | 'empty' | 'binary')[];
   values?: 'text' | 'json' | 'bytes' | 'number';
   stores_null?: boolean;

@@ -175,6 +175,11 @@ class Recorder {
   /// Records calls of the whole API that have been made, and moves from them. Their starts and ends
   /// count from 1.
   void add_api_calls(std::span<ApiCall> calls);
+  /// Takes back the last call of a table, which is a read that will be repeated. False if anything
+  /// else was recorded since it began.
+  [[nodiscard]] bool retract_api_call();
+  /// Sets these members of the last call of a table.
+  void note_repeats(std::uint32_t repeats, bool outlasted_lag);
   /// Of the call with this start: which node it went to; that no fault explains its error.
   void note_node(Position call, std::string node);
   void note_unexplained(Position call);

@@ -171,6 +171,22 @@ void Recorder::add_api_calls(std::span<ApiCall> calls) {
   }
 }
 
+bool Recorder::retract_api_call() {
+  const auto lock = guard();
+  const ApiCall& last = history_.api_calls.back();
+  if (last.end != last.start + 1 || next_ != last.end + 1) return false;
+  next_ = last.start;
+  --events_;
+  history_.api_calls.pop_back();
+  return true;
+}
+
+void Recorder::note_repeats(std::uint32_t repeats, bool outlasted_lag) {
+  const auto lock = guard();
+  history_.api_calls.back().repeats = repeats;
+  history_.api_calls.back().outlasted_lag = outlasted_lag;
+}
+
 // A listing returned `names`, and no value for the key of `read`.
 Observed Recorder::answered_by_name(OperationIndex read, const std::vector<std::string>& names) {
   const Operation listing = history_.operations[read];

@@ -38,6 +38,13 @@ struct ScriptEntry {
     kLeave,      // the client leaves for good
     kFinalRead,  // of one key at every node, after all other entries
   };
+  /// For how long a read of a table is repeated until it shows the latest write.
+  enum class Await : std::uint8_t {
+    kNo,
+    kBriefly,  // a few times as long as the store has needed so far
+    kLink,     // like kLag until such a wait has failed, and then like kBriefly
+    kLag,      // as long as replicas may take to converge
+  };
   Kind kind = Kind::kCall;
   Verb verb = Verb::kGet;
   std::string client = "A";
@@ -61,6 +68,7 @@ struct ScriptEntry {
   Invocation invocation{};      // of Verb::kInvoke
   bool is_involved = false;     // in the failure; for the shrinker, and not saved
   std::uint32_t due_fault = 0;  // as in PlannedCall
+  Await awaits = Await::kNo;
 
   [[nodiscard]] bool is_call() const { return kind == Kind::kCall || kind == Kind::kFinalRead; }
   [[nodiscard]] bool is(Verb which) const { return kind == Kind::kCall && verb == which; }

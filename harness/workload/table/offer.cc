@@ -52,6 +52,7 @@ std::vector<ContractField> contract_fields() {
       {"persistent", true},
       {"durability", false, false, {"write", "sync"}},
       {"isolated", true},
+      {"siblings", true},
       {"evicts", true},
       {"capacity", false, true},
       {"eviction", false, false, {"lru", "fifo"}},

@@ -69,6 +69,7 @@ impl Contract {
     fields! {
         consistency "consistency": Consistency,
         scope "scope": Scope,
+        siblings "siblings": bool,
         keys "keys": &[&str],
         values "values": Values,
         sorted "sorted": bool,
