@@ -248,8 +248,8 @@ struct ApiCall {
   std::uint32_t client = 0;  // 0 for A, and so on
   std::uint64_t start = 0;
   std::uint64_t end = 0;  // 0: it never returned
-  /// How often this read was made before, unrecorded, while it waited for a write to show.
-  std::uint32_t repeats = 0;
+  /// This read was made before, unrecorded, while it waited for a write to show.
+  bool was_repeated = false;
   bool outlasted_lag = false;  // that wait took as long as replicas may take to converge
   bool operator==(const ApiCall&) const = default;
 };

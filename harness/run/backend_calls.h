@@ -240,6 +240,7 @@ class BackendCalls {
     return answer;
   }
   [[nodiscard]] MethodCalls& methods() { return methods_; }
+  [[nodiscard]] Backend& backend() const { return backend_; }
   [[nodiscard]] ConvergenceTimes& convergence_times() { return convergence_times_; }
 
   /// The write of an unusual value that ended in an error which no fault explains.

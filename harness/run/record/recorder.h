@@ -178,8 +178,8 @@ class Recorder {
   /// Takes back the last call of a table, which is a read that will be repeated. False if anything
   /// else was recorded since it began.
   [[nodiscard]] bool retract_api_call();
-  /// Sets these members of the last call of a table.
-  void note_repeats(std::uint32_t repeats, bool outlasted_lag);
+  /// Sets ApiCall::was_repeated and `outlasted_lag` of the last call of a table.
+  void note_repeated(bool outlasted_lag);
   /// Of the call with this start: which node it went to; that no fault explains its error.
   void note_node(Position call, std::string node);
   void note_unexplained(Position call);

@@ -181,9 +181,9 @@ bool Recorder::retract_api_call() {
   return true;
 }
 
-void Recorder::note_repeats(std::uint32_t repeats, bool outlasted_lag) {
+void Recorder::note_repeated(bool outlasted_lag) {
   const auto lock = guard();
-  history_.api_calls.back().repeats = repeats;
+  history_.api_calls.back().was_repeated = true;
   history_.api_calls.back().outlasted_lag = outlasted_lag;
 }
 
