@@ -16,6 +16,12 @@ causalcheck_add_library(NAME reference_checker FOR_TESTS
     reference_rows.cc reference_rows.h
     reference_views.cc reference_views.h
   DEPS causalcheck::checker)
+causalcheck_add_library(NAME reference_tables FOR_TESTS
+  SOURCES
+    random_table.cc random_table.h
+    table_case.cc table_case.h
+    table_judge.h table_judge_map.cc table_judge_queue.cc table_judge_replicas.cc table_judge_watch.cc
+  DEPS causalcheck::checker rapidcheck)
 
 causalcheck_add_tests(NAME reference_tests
   SOURCES agreement_test.cc reference_test.cc
