@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(causalcheck VERSION 0.1.0 LANGUAGES CXX)
+project(causalcheck VERSION 0.2.0 LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -180,7 +180,7 @@ if(CAUSALCHECK_INSTALL)
   set(package_folder ${CMAKE_INSTALL_LIBDIR}/cmake/causalcheck)
   configure_package_config_file(cmake/causalcheck-config.cmake.in causalcheck-config.cmake
     INSTALL_DESTINATION ${package_folder})
-  write_basic_package_version_file(causalcheck-config-version.cmake COMPATIBILITY SameMinorVersion)
+  write_basic_package_version_file(causalcheck-config-version.cmake COMPATIBILITY SameMajorVersion)
   # Of version 0.1.0 and before: it would be found first.
   install(CODE "file(REMOVE \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/${package_folder}/causalcheckConfig.cmake\")")
   install(EXPORT causalcheckTargets NAMESPACE causalcheck:: DESTINATION ${package_folder})

@@ -61,6 +61,7 @@ causalcheck_add_library(
     campaign/intermission.h
     campaign/named_test.cc campaign/named_test.h
     campaign/named_test_replay.cc
+    campaign/runner_report.h
     campaign/offered.cc campaign/offered.h
     campaign/run_again.h
     campaign/run_facts.cc campaign/run_facts.h

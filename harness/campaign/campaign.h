@@ -144,6 +144,9 @@ struct CampaignOptions {
   bool plans_evidence = false;
   /// With `plans_evidence`: the campaign may exceed `time` up to this while something is untested.
   std::optional<std::chrono::nanoseconds> max_time{};
+  /// Of the user's test, for lines to paste into it: "node", "python", "go", "rust" or "cpp". Empty
+  /// on the command line.
+  std::string language{};
 };
 
 /// A kind of violation that a campaign met, and the lowest seed that showed it.

@@ -30,6 +30,9 @@ struct CorpusEntry {
   /// Of a sync engine: the whole file, which is its plan with "class" and "sentence". `plan` then
   /// has only the seed, the engine and the environment.
   std::string sync_plan{};
+  /// Of a table: the choices of each option, to which the indices of `plan.options` refer. Null in
+  /// entries of earlier releases.
+  Datum choices{};
 };
 /// How such a file starts.
 inline constexpr std::string_view kSyncEntryHead = R"({"sync_plan":1,"class":)";

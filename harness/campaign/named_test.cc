@@ -159,6 +159,18 @@ TestOutcome conclude_test(const NamedTest& test, const CampaignOptions& campaign
   return outcome;
 }
 
+/// Fails a test that has passed if its runner has failed it in another process.
+TestOutcome with_runner_verdict(const NamedTest& test, const CampaignOptions& campaign,
+                                TestOutcome outcome) {
+  const std::optional<std::string> failure = test.runner ? test.runner->failure() : std::nullopt;
+  if (!failure || outcome.verdict != Verdict::kHolds) return outcome;
+  outcome.verdict = Verdict::kBreaks;
+  outcome.message = fmt::format(
+      "the test breaks: it failed outside the store's calls. The store's process {}\nAgain: {}\n",
+      *failure, campaign_command(test, campaign));
+  return outcome;
+}
+
 /// The runner's command with the faults that the environment has chosen.
 std::string command_with_faults(const NamedTest& test) {
   const std::string& faults = test.variables.faults;
@@ -223,7 +235,10 @@ std::string campaign_command(const NamedTest& test, const CampaignOptions& campa
 
 TestOutcome run_named_test(const NamedTest& test, const CampaignOptions& campaign,
                            const std::function<CampaignResult()>& explore) {
-  if (!test.variables.replay.empty()) return replay_for_test(test, campaign, test.variables.replay);
+  if (!test.variables.replay.empty()) {
+    return with_runner_verdict(test, campaign,
+                               replay_for_test(test, campaign, test.variables.replay));
+  }
   TestOutcome earlier = replay_earlier_failures(test, campaign);
   if (earlier.verdict != Verdict::kHolds) return earlier;
   TestOutcome outcome = conclude_test(test, campaign, explore());
@@ -233,7 +248,7 @@ TestOutcome run_named_test(const NamedTest& test, const CampaignOptions& campaig
     const Attempt<void> ignored = make_out_folder(campaign.out);
     if (!ignored) outcome.message += "problem: " + ignored.error().text + '\n';
   }
-  return outcome;
+  return with_runner_verdict(test, campaign, std::move(outcome));
 }
 
 }  // namespace causalcheck

@@ -7,10 +7,13 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "harness/campaign/campaign.h"
+#include "harness/campaign/runner_report.h"
 #include "harness/support/refusal.h"
 
 namespace causalcheck {
@@ -34,6 +37,12 @@ struct NamedTest {
   std::string command{};  // the runner's, for this test alone
   TestVariables variables{};
   std::string corpus{};  // where failures are saved; empty: in the output folder
+  /// The directory of the test's package, which has its kept failures. Empty: the current one.
+  std::string root{};
+  std::string former_name{};  // that an earlier library gave it
+  /// The flags, features and sanitizers that select the code under test.
+  std::vector<std::string> build{};
+  std::shared_ptr<RunnerReport> runner{};  // null if no other process runs the test
 };
 
 /// Applies the variables to the budget and output folder of `campaign`, and makes its `Again:`
@@ -50,6 +59,7 @@ struct TestOutcome {
   std::optional<RunFailure> failure{};  // why a run could not be made
   bool repeats = true;                  // of a replay: all tries gave one history
   bool fails_again = false;  // of a replay: with a violation, or an error that no fault explains
+  std::string warning{};     // lines that the runner shows although the test passes
 };
 
 /// Runs the artifact or corpus entry at `path` on the store of `campaign`, against the claims that

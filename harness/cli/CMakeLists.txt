@@ -98,6 +98,7 @@ causalcheck_add_program(
     documents/results.cc documents/results.h
     documents/selftest.cc
     documents/sync_subject.cc documents/sync_subject.h
+    parent_watch.h
     options/backend_of.cc options/backend_of.h
     options/environment.cc options/environment.h
     options/checked_file.cc options/checked_file.h

@@ -12,6 +12,7 @@ enum class ExitCode : int {
   kBadArguments = 3,  // also: a file that does not fit its format
   kBackend = 4,       // could not be started, or the adapter misused the interface
   kInternal = 5,
+  kSkipped = 77,  // only of the command `test`
   // And 128 with the number of the signal that cut the work off (harness/cli/interrupt.h).
 };
 

@@ -12,11 +12,13 @@ constexpr std::array<int, 3> kSignals{SIGINT, SIGTERM, SIGHUP};
 
 // A signal handler can reach nothing else.
 std::atomic<int> first_signal{0};
+std::atomic<bool> is_run_by_test{false};
 static_assert(std::atomic<bool>::is_always_lock_free && std::atomic<int>::is_always_lock_free);
 
 void on_signal(int number) {
   first_signal.store(number);
   process_is_interrupted.store(true);
+  if (is_run_by_test) return;
   for (const int one : kSignals) std::signal(one, SIG_DFL);
 }
 
@@ -30,6 +32,8 @@ InterruptGuard::InterruptGuard() {
     if (one == SIGHUP && before == SIG_IGN) std::signal(one, SIG_IGN);
   }
 }
+
+void ignore_repeated_interrupts() { is_run_by_test = true; }
 
 InterruptGuard::~InterruptGuard() {
   for (const int one : kSignals) {

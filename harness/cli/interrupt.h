@@ -30,4 +30,8 @@ class InterruptGuard {
 /// "interrupted by SIGTERM". REQUIRES: a signal came.
 [[nodiscard]] std::string_view interrupted_by();
 
+/// Lets no second signal end the process before it has cleaned up. Under a test runner Ctrl-C may
+/// arrive twice: from the terminal, and from the runner.
+void ignore_repeated_interrupts();
+
 }  // namespace causalcheck::cli

@@ -16,7 +16,7 @@ import (
 )
 
 // Version has to match that of the program in its first two numbers.
-const Version = "0.1.0"
+const Version = "0.2.0"
 
 var checked sync.Map // the tests that have called Check
 

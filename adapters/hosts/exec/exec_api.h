@@ -43,6 +43,7 @@ class ExecApi final : public OffersApi {
   void expect_hang(bool is_expected) { expects_hang_ = is_expected; }
   /// Whether a call hung in a store that nothing else uses, or one outside a run got no answer.
   [[nodiscard]] bool needs_new_process() const;
+  [[nodiscard]] bool has_hung() const { return has_hung_; }
 
   /// For the store of a cluster that the harness has started.
   void declare_disposable();

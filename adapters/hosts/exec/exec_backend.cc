@@ -12,6 +12,7 @@
 #include "adapters/hosts/exec/store_probe.h"
 #include "adapters/hosts/exec/turns_backend.h"
 #include "checker/judge/failure_cause.h"
+#include "harness/campaign/runner_report.h"
 #include "harness/support/secrets.h"
 #include "harness/workload/plan/script_rules.h"
 
@@ -41,6 +42,10 @@ Result<ExecHello> hello_of(ExecChannel& channel, seconds wait) {
   Result<ExecFrame> answer = channel.ask(0, channel.stretched(wait), &hello_line);
   if (answer.has_error()) {
     return Error(ErrorCode::kUnavailable, "no hello from the adapter: " + answer.error().text);
+  }
+  if (answer->skip) {
+    if (channel.setup().runner) channel.setup().runner->add_skip(*answer->skip);
+    return Error(ErrorCode::kUnavailable, "the test is skipped: " + *answer->skip);
   }
   if (!answer->hello) {
     throw AdapterMisuse(
@@ -87,7 +92,10 @@ Result<std::unique_ptr<ExecBackend>> ExecBackend::start(const std::string& spec,
   return std::make_unique<ExecBackend>(std::move(channel), *std::move(hello));
 }
 
-ExecBackend::~ExecBackend() { remove_last_keys(); }
+ExecBackend::~ExecBackend() {
+  remove_last_keys();
+  if (api_.has_hung()) channel_->expect_exits(true);  // its teardown would wait for that call
+}
 
 void ExecBackend::remove_last_keys() noexcept {
   if (serves_one_client_ || hello_.in_folder || !api_.has_left_keys()) return;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "adapters/hosts/exec/lock_step/step_protocol.h"
+#include "harness/campaign/runner_report.h"
 #include "harness/formats/json/json_text.h"
 #include "harness/run/schedule/loop/event_loop.h"
 #include "harness/store/simulated.h"
@@ -16,6 +17,8 @@ namespace causalcheck {
 namespace {
 
 constexpr std::chrono::seconds kTimeToEnd{1};
+// A test also runs its teardown, and writes its coverage.
+constexpr std::chrono::seconds kTimeToEndTest{30};
 // From the end of its output to its exit code.
 constexpr std::chrono::milliseconds kTimeToExit{200};
 // What a line may cost to be written to a child that is slow to read.
@@ -59,6 +62,18 @@ std::string indented(std::string_view words) {
 // Without its end.
 std::string request_shown(std::string_view line) {
   return shown(line.substr(0, line.size() - 1), kLineShownMax);
+}
+
+/// How the process of a test has failed, with enough of its output to show the assertion.
+std::string runner_failure_text(const Child& child, const std::string& how) {
+  constexpr int kLinesShown = 40;
+  std::string output = child.log();
+  output.erase(output.find_last_not_of('\n') + 1);
+  std::size_t from = output.size();
+  for (int lines = 0; from > 0; --from) {
+    if (output[from - 1] == '\n' && ++lines == kLinesShown) break;
+  }
+  return how + (output.empty() ? "" : ":" + indented(std::string_view(output).substr(from)));
 }
 
 }  // namespace
@@ -115,10 +130,17 @@ void ExecChannel::stop() {
   const std::lock_guard lock(mutex_);
   if (child_ == nullptr) return;
   if (alive_) {
-    const ExecCall call{++ids_, 0, milliseconds_of(kTimeToEnd)};
-    const auto deadline = Clock::now() + kTimeToEnd;
+    const bool has_verdict = setup_.runner && lines_ > 0 && !overdue_ && !expects_exits_;
+    const std::chrono::nanoseconds wait = has_verdict ? stretched(kTimeToEndTest) : kTimeToEnd;
+    const ExecCall call{++ids_, 0, milliseconds_of(wait)};
+    const auto deadline = Clock::now() + wait;
     static_cast<void>(child_->write(plain_line(call, "shutdown"), deadline));
-    child_->end(deadline);
+    const std::string how = child_->end(deadline);
+    if (has_verdict && child_->exit_code() != 0) {
+      const bool has_ended = child_->exit_code() || child_->signal() != 0;
+      setup_.runner->add_failure(
+          runner_failure_text(*child_, has_ended ? how : "did not finish its teardown in time"));
+    }
   }
   earlier_report_ = find_report();
   alive_ = false;

@@ -20,11 +20,15 @@
 
 namespace causalcheck {
 
+class RunnerReport;
+
 /// What a child gets beside its command.
 struct ChildSetup {
   std::map<std::string, std::string> variables{};
   std::shared_ptr<const TemporaryFolder> home{};  // outlives the child
   std::set<std::string> earlier_ipc_objects{};    // of the machine, before the first child
+  /// If set, the child is a test, and its exit status after `stop` is its runner's verdict.
+  std::shared_ptr<RunnerReport> runner{};
 };
 
 /// How a child ended.

@@ -271,6 +271,7 @@ ExecFrame frame_of(const JsonNode& line) {
   frame.id = line["id"].number(0, UINT64_MAX);
   frame.outcome = kOutcomes.at(line["outcome"].index_in({"ok", "fail", "info"}));
   line.given("text").read(frame.text);
+  if (const JsonNode skip = line.given("skip")) frame.skip = skip.text();
   frame.undecodable = line.given("undecodable").flag();
   line.given("slot").read(frame.slot);
   if (const JsonNode entry = line.given("entry")) frame.entry = entry_of(entry);

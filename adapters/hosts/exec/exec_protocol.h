@@ -151,6 +151,7 @@ struct ExecFrame {
   std::optional<std::vector<std::string>> listed{};  // as Reply::topics
   Datum api{};                                       // what concerns the whole API
   std::shared_ptr<const ErrorFacts> facts{};         // of an error in the user's code
+  std::optional<std::string> skip{};                 // why the user's test is skipped
 };
 
 /// Takes a line apart. Unknown fields are ignored, except for a misspelt one in a hello.

@@ -78,11 +78,22 @@ Result<void> FolderBackend::reset(const RunInfo& run) {
   api().remove_keys();
   has_reused_process_ = may_reuse_process_ && reuse_process(run);
   may_reuse_process_ = false;
-  if (!has_reused_process_) take_down();
+  if (!has_reused_process_) {
+    finish_test();
+    take_down();
+  }
   begin_disk_faults(run);
   if (has_reused_process_) return {};
   mounts_ = 0;
   return begin_run(run);
+}
+
+void FolderBackend::finish_test() {
+  if (!channel().setup().runner || channel().end() || is_suspect() || api().needs_new_process()) {
+    return;
+  }
+  static_cast<void>(watched_folder().disarm());
+  channel().stop();
 }
 
 bool FolderBackend::can_remount() const {
@@ -150,10 +161,11 @@ Result<std::vector<Entry>> FolderBackend::drain(std::string_view topic, std::str
 
 TakesTurns::Maker FolderBackend::maker_with_threads(std::string_view mode) const {
   if (!can_take_turns_) return nullptr;
-  return [spec = channel().spec(), command = channel().command(),
+  return [spec = channel().spec(), command = channel().command(), runner = channel().setup().runner,
           value = std::string(mode)]() -> Result<std::unique_ptr<Backend>> {
     ChildSetup setup = setup_with_folder();
     setup.variables[kThreadsVariable] = value;
+    setup.runner = runner;
     try {
       auto backend = ExecBackend::start(spec, command, std::move(setup));
       if (backend.has_error()) return backend.error();

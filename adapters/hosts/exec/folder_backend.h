@@ -27,7 +27,10 @@ class FolderBackend final : public ExecBackend, public FolderDamage, public Take
   [[nodiscard]] static Result<std::unique_ptr<ExecBackend>> adopt(
       std::unique_ptr<ExecChannel> channel, ExecHello hello);
 
-  ~FolderBackend() override { watched_folder().observe(nullptr); }
+  ~FolderBackend() override {
+    watched_folder().observe(nullptr);
+    finish_test();
+  }
 
   [[nodiscard]] bool shares_one_thread() const override { return false; }
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
@@ -50,6 +53,8 @@ class FolderBackend final : public ExecBackend, public FolderDamage, public Take
   [[nodiscard]] Maker maker_with_threads(std::string_view mode) const override;
 
  private:
+  /// Lets the process of a test run its teardown, unless a fault has damaged its store.
+  void finish_test();
   [[nodiscard]] std::string run_id() const override { return kRunId; }
   FolderBackend(std::unique_ptr<ExecChannel> own_channel, const ExecHello& own_hello,
                 std::unique_ptr<WatchedFolder> folder, bool is_self_contained);

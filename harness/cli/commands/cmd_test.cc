@@ -17,6 +17,7 @@
 #include "harness/cli/interrupt.h"
 #include "harness/cli/options/backend_of.h"
 #include "harness/cli/output.h"
+#include "harness/cli/parent_watch.h"
 #include "harness/search/search_text.h"
 #include "harness/search/small_first.h"
 #include "harness/support/text/shell_word.h"
@@ -29,6 +30,11 @@ struct TestArguments {
   std::string name{};
   std::string again{};
   std::string library_version{};
+  std::string language{};
+  std::string root{};
+  std::string former_name{};
+  std::vector<std::string> build{};
+  bool reports_verdict = false;
   std::vector<std::string> program{};
   FuzzArguments fuzz{};
 };
@@ -38,7 +44,8 @@ std::string_view major_and_minor(std::string_view version) {
 }
 
 Attempt<void> check_library_version(const std::string& version) {
-  if (version.empty() || major_and_minor(version) == major_and_minor(program_version())) return {};
+  const std::string_view given = major_and_minor(version);
+  if (given.empty() || given == "0.1" || given == major_and_minor(program_version())) return {};
   return Refusal::because(fmt::format(
       "the test's library has version {}, but this program has version {}. Install both from one "
       "release, or set CAUSALCHECK to the path of a program of version {}",
@@ -54,9 +61,12 @@ std::string serving_command(const TestArguments& a, const std::string& debug) {
   return command + " 3<&0 4>&1 >&2 <" + (debug.empty() ? "/dev/null" : DebugTerminal::input_path());
 }
 
-Result<std::unique_ptr<Backend>> start_test(const std::string& spec, const std::string& command) {
+Result<std::unique_ptr<Backend>> start_test(const std::string& spec, const std::string& command,
+                                            std::shared_ptr<RunnerReport> runner) {
+  ChildSetup setup = setup_with_folder();
+  setup.runner = std::move(runner);
   try {
-    auto backend = ExecBackend::start(spec, command, setup_with_folder());
+    auto backend = ExecBackend::start(spec, command, std::move(setup));
     if (!backend) return backend.error();
     return std::unique_ptr<Backend>(*std::move(backend));
   } catch (const AdapterMisuse& misuse) {
@@ -84,6 +94,13 @@ ExitCode exit_code_of_test(const TestOutcome& outcome, bool is_interrupted) {
   return outcome.failure ? exit_code_of(*outcome.failure) : exit_code_of(outcome.verdict);
 }
 
+/// Whether the test has skipped itself in its second process. Prints the reason.
+bool prints_skip(const NamedTest& test) {
+  const std::optional<std::string> reason = test.runner ? test.runner->skip() : std::nullopt;
+  if (reason) print(*reason + '\n');
+  return reason.has_value();
+}
+
 ExitCode run_test(const TestArguments& a) {
   if (const auto fits = check_library_version(a.library_version); !fits) {
     return refuse(fits.error().text);
@@ -92,22 +109,31 @@ ExitCode run_test(const TestArguments& a) {
   if (a.fuzz.corpus.starts_with("s3://")) return refuse("--corpus: a test needs a directory");
   const Attempt<TestVariables> variables = read_test_variables();
   if (!variables) return refuse(variables.error().text);
-  const NamedTest test{a.name, a.again, *variables, a.fuzz.corpus};
+  const NamedTest test{a.name,     a.again,
+                       *variables, a.fuzz.corpus,
+                       a.root,     a.former_name,
+                       a.build,    a.reports_verdict ? std::make_shared<RunnerReport>() : nullptr};
   const FuzzArguments flags = flags_of_test(a, *variables);
   Attempt<CampaignOptions> asked = campaign_of(flags);
   if (!asked) return refuse(asked.error().text);
   CampaignOptions& options = *asked;
+  options.language = a.language;
   configure_campaign(test, options);
   if (flags.every_interleaving) options.first_seed = 1;
   if (const Attempt<void> valid = validate(options); !valid) return refuse(valid.error().text);
   const InterruptGuard interrupt;
+  ignore_repeated_interrupts();
+  const ParentWatch parent;
   options.stop = &interrupt.requested();
   options.keeps_unknown_runs = true;
 
-  const auto make = [&] { return start_test(flags.backend, serving_command(a, variables->debug)); };
+  const auto make = [&] {
+    return start_test(flags.backend, serving_command(a, variables->debug), test.runner);
+  };
   options.make_backend = make;
   const Result<Tested> tested =
       variables->replay.empty() ? use_backend(flags, make, options) : Result<Tested>(Tested{});
+  if (prints_skip(test)) return ExitCode::kSkipped;
   if (!tested) return refuse(tested.error().text, exit_code_of(tested.error()));
   if (variables->time) options.time = variables->time;
   std::string searched;
@@ -118,7 +144,9 @@ ExitCode run_test(const TestArguments& a) {
     if (tested->search) searched = search_to_text(tested->search->tally(), result);
     return result;
   });
+  if (prints_skip(test)) return ExitCode::kSkipped;
   print(outcome.message + searched);
+  fmt::print(stderr, "{}", outcome.warning);
   return exit_code_of_test(outcome, interrupt.requested());
 }
 
@@ -139,8 +167,21 @@ void add_test(CLI::App& program, Action& action) {
       ->type_name("COMMAND");
   command
       ->add_option("--library-version", a->library_version,
-                   "Version of the library. Its first two numbers have to be the program's")
+                   "Version of the library. It must not be newer than the program")
       ->type_name("VERSION");
+  command->add_option("--language", a->language, "Language of the test, for lines to paste into it")
+      ->type_name("node|python|go|rust|cpp");
+  command->add_option("--root", a->root, "Directory of the test's package, with its kept failures")
+      ->type_name("DIR");
+  command->add_option("--former-name", a->former_name, "Name that an earlier library gave the test")
+      ->type_name("NAME");
+  command
+      ->add_option("--build", a->build,
+                   "A flag or feature that selects the code under test; repeatable")
+      ->allow_extra_args(false)
+      ->type_name("WORD");
+  command->add_flag("--reports-verdict", a->reports_verdict,
+                    "The adapter's exit status is the verdict of its test runner");
   const std::size_t own = command->get_options().size();
   add_fuzz_flags(command, &a->fuzz);
   const std::vector<CLI::Option*> flags = command->get_options();
