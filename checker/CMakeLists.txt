@@ -117,6 +117,7 @@ causalcheck_add_library(
     model/weak_operations.cc
     model/contract.cc model/contract.h
     model/linearize.h
+    claims.cc claims.h
     model/map_ranges.cc model/map_ranges.h
     model/map_state.cc model/map_state.h
     model/map_step.cc

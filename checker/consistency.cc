@@ -20,6 +20,20 @@ constexpr std::array<std::pair<Guarantee, Consistency>, 10> kOfLevels{{
     {Guarantee::kRealTime, Consistency::kLinearizable},
 }};
 
+/// Whether a store has chosen to claim `id`. The session guarantees are claimed by default, in
+/// pairs: those of reads always, and those of writes if the store has revisions.
+bool is_claimed_by_choice(const Declaration& declared, Guarantee id) {
+  using enum Guarantee;
+  const GuaranteeSet& claims = declared.claims;
+  if (!claims.contains(id)) return false;
+  if (!claims.contains(kReadYourWrites) || !claims.contains(kMonotonicReads)) return true;
+  if (id != kMonotonicWrites && id != kWritesFollowReads) {
+    return id != kReadYourWrites && id != kMonotonicReads;
+  }
+  const bool is_plain_map = declared.slots == Slots::kNone && declared.keeps == Keeps::kLatest;
+  return is_plain_map || !claims.contains(kMonotonicWrites) || !claims.contains(kWritesFollowReads);
+}
+
 }  // namespace
 
 std::optional<Consistency> parse_consistency(std::string_view text) {
@@ -48,7 +62,12 @@ Declaration with_contract(Declaration declared, const Datum& contract) {
     const Declaration own = std::exchange(declared, at_level(declared, *level));
     if (own.scope == Scope::kTopic) declared.scope = own.scope;
     for (const Guarantee id : all_guarantees()) {
-      if (own.waived.contains(id)) declared.waived.insert(id);
+      if (own.waived.contains(id)) {
+        declared.waived.insert(id);
+      } else if (is_claimed_by_choice(own, id) && !is_claimed(declared, id)) {
+        declared.waived.erase(id);
+        declared.claims.insert(id);
+      }
     }
   }
   if (const Datum& scope = contract["scope"]; scope.is_text()) {

@@ -218,7 +218,7 @@ class MapCheck {
 // Most serializable stores also respect real time, which is much faster to check.
 Result check_serializable(const History& history, Contract contract) {
   const bool is_strict = contract.is_strictly_serializable;
-  contract.is_strictly_serializable = true;
+  contract.is_linearizable = true;
   Result result = MapCheck(history, contract).in_real_time();
   if (!result.failure || is_strict) return result;
   const Linearized::Answer answer = MapCheck(history, contract).in_any_order().answer;

@@ -35,11 +35,12 @@ Contract contract_of(const TableOffer& offer, const Declaration& declared) {
   contract.is_alone = offer.is_alone;
   contract.is_in_folder = offer.is_in_folder;
   contract.is_one_session = !offer.connects;
-  // `--claim serializable` replaces the claims, and is not meant to weaken the model.
-  contract.reads_own_writes = is_claimed(declared, Guarantee::kReadYourWrites) ||
+  contract.is_linearizable = is_claimed(declared, Guarantee::kRealTime);
+  // Histories of version 0.1 only offer read-your-writes if `--claim` named anything else.
+  contract.reads_own_writes = contract.is_linearizable ||
+                              is_claimed(declared, Guarantee::kReadYourWrites) ||
                               (declared.offers.contains(Guarantee::kReadYourWrites) &&
                                !declared.waived.contains(Guarantee::kReadYourWrites));
-  contract.is_linearizable = is_claimed(declared, Guarantee::kRealTime);
   contract.is_strictly_serializable = is_claimed(declared, Guarantee::kStrictSerializable);
   contract.is_serializable = contract.is_strictly_serializable ||
                              is_claimed(declared, Guarantee::kSerializable) ||

@@ -23,7 +23,7 @@ struct Contract : ContractTerms {
 
   /// Whether a read sees every write that has returned, so that a key has one current value.
   [[nodiscard]] bool sees_latest() const {
-    return is_linearizable || is_strictly_serializable || (is_one_session && reads_own_writes);
+    return is_linearizable || (is_one_session && reads_own_writes);
   }
   /// Whether `verb` takes effect at one moment, whatever overlaps it, and whole or not at all.
   [[nodiscard]] bool is_atomic(ApiVerb verb) const;

@@ -17,11 +17,7 @@ namespace causalcheck {
   const bool follows_contract = plan.topics <= kPlanTopicsMax;
   if (plan.topics_apart && !(declares_scope && follows_contract)) promises.scope = Scope::kTopic;
   Declaration checked = apply(settings, promises);
-  const bool claims_replaced = (settings.claims && !settings.claim_all) || settings.claim_offered;
-  // Causal consistency alone would allow a table never to replicate anything.
-  const bool is_causal_table =
-      is_of_api(plan.script) && settings.named.contains(Guarantee::kCausal);
-  if (plan.converges && (!claims_replaced || is_causal_table))
+  if (plan.converges && !replaces_claims(settings, promises))
     checked.claims.insert(Guarantee::kConvergence);
   return checked;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "checker/claims.h"
 #include "harness/store/guarantee_ids.h"
 
 namespace causalcheck {
@@ -68,7 +69,22 @@ Declaration without_the_needless(Declaration declared) {
   return reads_alike(silent, declared) ? silent : declared;
 }
 
+/// What the user has listed. `--level` names a guarantee too, but lists none.
+GuaranteeSet listed_by(const SettingsOverride& settings) {
+  GuaranteeSet listed;
+  for (const Guarantee id : all_guarantees()) {
+    const bool is_given = level_of(id) ? level_of(id) == settings.level_at_least
+                                       : settings.claims && settings.claims->contains(id);
+    if (is_given && (settings.claim_all || settings.named.contains(id))) listed.insert(id);
+  }
+  return listed;
+}
+
 }  // namespace
+
+bool replaces_claims(const SettingsOverride& settings, const Declaration& declared) {
+  return settings.claim_offered || (settings.claims && !adds_claims(declared, listed_by(settings)));
+}
 
 Declaration apply(const SettingsOverride& settings, Declaration declared) {
   const Declaration before = declared;
@@ -79,7 +95,7 @@ Declaration apply(const SettingsOverride& settings, Declaration declared) {
   if (settings.keeps) declared.keeps = *settings.keeps;
   if (settings.deletes) declared.deletes = *settings.deletes;
   if (settings.revisions) declared.revisions = *settings.revisions;
-  if (settings.claims || settings.claim_offered) {
+  if (replaces_claims(settings, declared)) {
     declared.claims = settings.claims.value_or(GuaranteeSet{});
     if (settings.claim_offered) {
       for (const Guarantee id : all_guarantees()) {
@@ -89,10 +105,17 @@ Declaration apply(const SettingsOverride& settings, Declaration declared) {
       const Level otherwise = declared.offers.empty() ? declared.level : Level::kFifo;
       declared.level = highest_level(declared.offers).value_or(otherwise);
     }
+  } else if (settings.claims) {
+    declared.claims = with_listed(declared, listed_by(settings)).claims;
+    for (const Guarantee id : all_guarantees()) {
+      if (level_of(id)) declared.claims.erase(id);
+    }
   }
   if (settings.waived) declared.waived = *settings.waived;
   for (const Guarantee id : all_guarantees()) {
-    if (settings.named.contains(id)) declared.waived.erase(id);
+    if (!settings.named.contains(id)) continue;
+    declared.waived.erase(id);
+    if (!level_of(id) && !is_claimed(declared, id)) declared.claims.insert(id);
   }
   if (settings.level) declared.level = *settings.level;
   if (settings.level_at_least) declared.level = std::max(declared.level, *settings.level_at_least);

@@ -17,7 +17,7 @@ struct SettingsOverride {
   std::optional<Level> level{};
   std::optional<Scope> scope{};
   std::optional<Retries> retries{};
-  /// `--claim`: replaces the claims.
+  /// `--claim`. They replace the claims, unless `named` has a stronger guarantee among them.
   std::optional<GuaranteeSet> claims{};
   /// `--claim offered`: what is offered replaces the claims, beside those of `claims`; the level
   /// becomes the highest one offered, and what every backend owes is waived where it is not
@@ -40,6 +40,9 @@ struct SettingsOverride {
 
 /// `declared` as `settings` would have it. In this order: claims, level, level_at_least.
 [[nodiscard]] Declaration apply(const SettingsOverride& settings, Declaration declared);
+
+/// Whether `settings` replace the claims of `declared`, and do not add to them.
+[[nodiscard]] bool replaces_claims(const SettingsOverride& settings, const Declaration& declared);
 
 /// What judges a backend as `declared` says, whatever it declares itself.
 [[nodiscard]] SettingsOverride settings_of(const Declaration& declared);

@@ -11,6 +11,7 @@
 #include "adapters/hosts/exec/adapter_line.h"
 #include "adapters/hosts/exec/lock_step/step_protocol.h"
 #include "adapters/hosts/exec/request_writer.h"
+#include "checker/claims.h"
 #include "checker/consistency.h"
 #include "checker/visible.h"
 #include "harness/formats/json/json_datum.h"
@@ -121,13 +122,21 @@ Declaration promises_in(const JsonNode& line, Declaration d) {
   line.given("replicas").read(d.partial_replicas, &parse_partial_replicas, "full or partial");
   // Of a write that was replaced nothing shows any more, and not its place either.
   const bool is_register = d.slots == Slots::kNone && d.reads == Reads::kLatest;
-  if (is_register) d.claims = {Guarantee::kReadYourWrites, Guarantee::kMonotonicReads};
+  // Our libraries default to the same two for a map with revisions, unless the user lists others.
+  const bool is_served_map =
+      line.given("served_by") && line.given("claims") && keeps_only_latest(d);
+  if (is_register || is_served_map)
+    d.claims = {Guarantee::kReadYourWrites, Guarantee::kMonotonicReads};
   if (const JsonNode level = line.given("consistency")) {
     d = at_level(d, static_cast<Consistency>(
                         level.index_in({kConsistencyNames.begin(), kConsistencyNames.end()})));
   }
   line.given("scope").read(d.scope, &parse_scope, "topic or all");
-  line.given("claims").read_set(d.claims, &parse_guarantee, "the id of a guarantee");
+  if (const JsonNode claims = line.given("claims")) {
+    GuaranteeSet listed;
+    claims.read_set(listed, &parse_guarantee, "the id of a guarantee");
+    d = with_listed(d, listed);
+  }
   line.given("waived").read_set(d.waived, &parse_guarantee, "the id of a guarantee");
   d.offers = all_judged(d);
   line.given("offers").read_set(d.offers, &parse_guarantee, "the id of a guarantee");
@@ -151,7 +160,8 @@ ExecHello hello_in_line(const JsonNode& line) {
   hello.nodes = {std::string()};
   line.given("nodes").read(hello.nodes);
   if (hello.nodes.empty()) line["nodes"].refuse("a list of one name or more");
-  hello.declares_scope = line.given("scope") || line.given("consistency");
+  hello.declares_scope = line.given("scope") || line.given("consistency") ||
+                         hello.declared.promises.claims.contains(Guarantee::kCausal);
   hello.process_per_client = line.given("process_per_client").flag();
   if (const JsonNode failover = line.given("failover_ms")) {
     hello.failover = std::chrono::milliseconds(failover.number(1, 60'000));

@@ -70,7 +70,7 @@ void tell_interruption(CampaignResult& result) {
 
 /// In what the plans on `backend` vary. By default those on an adapter program vary in all that no
 /// flag fixes; a log that does not declare `keeps` has one topic, since it may have no other.
-Attempt<std::optional<Variety>> choose_variety(const FuzzArguments& a, const Backend& backend,
+Attempt<std::optional<Variety>> choose_variety(const FuzzArguments& a, Backend& backend,
                                                const Declaration& checked, GuaranteeSet named) {
   const auto* const program = dynamic_cast<const SpeaksExec*>(&backend);
   if (a.vary.empty() && (program == nullptr || a.every_interleaving))
@@ -79,7 +79,9 @@ Attempt<std::optional<Variety>> choose_variety(const FuzzArguments& a, const Bac
   Attempt<Variety> variety = parse_variety(a.vary.empty() ? "all" : a.vary);
   if (!variety) return variety.error();
   const bool is_list = !a.vary.empty() && a.vary != "all";
-  const bool keys_fixed = a.topics_given || claims_isolation(checked);
+  // A table has runs of their own for transactions, so its other runs keep all their keys.
+  const bool is_table = powers_of(backend).api != nullptr;
+  const bool keys_fixed = a.topics_given || (claims_isolation(checked) && !is_table);
   if (is_list && variety->keys && keys_fixed) {
     return Refusal::because("keys cannot vary with --topics or an isolation level; leave one out");
   }

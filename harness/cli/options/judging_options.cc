@@ -24,7 +24,8 @@ void add_claim_options(CLI::App& command, JudgingWords& words) {
   add_word(command, "--level", words.level, "Ordering level to check: fifo, causal or total",
            "LEVEL");
   add_word(command, "--claim", words.claim,
-           "Guarantees to check instead of the declared ones: comma-separated ids, "
+           "Guarantees to check. Stronger ones add to the declared ones, and a list of "
+           "weak ones replaces them: comma-separated ids, "
            "'offered' for those documented for the settings, or 'all' for all except "
            "the opt-in ones (causal-memory, convergence, version-order, isolation levels)",
            "LIST")
