@@ -323,6 +323,7 @@ causalcheck_add_library(
     support/files/files.cc support/files/files.h
     support/files/folders.h
     support/files/out_folder.h
+    support/files/store_lock.cc support/files/store_lock.h
     support/files/temporary_folder.cc support/files/temporary_folder.h
     support/files/text_input.cc support/files/text_input.h
     support/files/unpacker.cc support/files/unpacker.h
@@ -377,6 +378,7 @@ causalcheck_add_library(
     workload/table/chain_draws.cc workload/table/chain_draws.h
     workload/table/fault_draws.cc workload/table/fault_draws.h
     workload/table/foreign_data.cc workload/table/foreign_data.h
+    workload/table/leftovers.cc workload/table/leftovers.h
     workload/table/method_draws.cc workload/table/method_draws.h
     workload/table/offer.cc workload/table/offer.h
     workload/table/plain_calls.cc workload/table/plain_calls.h

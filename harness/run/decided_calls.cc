@@ -153,7 +153,8 @@ std::string missing_call(const Plan& plan, const History& history) {
     const TableOffer offer = offer_in(history);
     const bool is_lacking = !call.on.is_number() && !offers_method(offer, call);
     // Reads of a shared store are also skipped when foreign rows turn up during a run.
-    const bool is_needed = offer.is_owned || row_of(call.verb).writes || plan.choices;
+    const bool is_needed =
+        (offer.is_owned && !offer.is_crowded) || row_of(call.verb).writes || plan.choices;
     const bool is_of_store = call.on.is_null() && !offer.connects && is_needed;
     if (!is_lacking && !is_of_store && !(plan.choices && i + 1 == calls.size())) continue;
     return fmt::format("call {} of the script, {}, was not made: {}", i, invocation_text(call),

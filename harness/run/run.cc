@@ -13,11 +13,13 @@
 #include "harness/run/checked_in.h"
 #include "harness/run/decided_calls.h"
 #include "harness/run/inconclusive.h"
+#include "harness/run/interrupted.h"
 #include "harness/run/retries.h"
 #include "harness/run/run_parts.h"
 #include "harness/run/schedule/loop/event_loop.h"
 #include "harness/run/schedule/steady_runtime.h"
 #include "harness/run/schedule/watchdog.h"
+#include "harness/support/files/store_lock.h"
 #include "harness/workload/plan/guide.h"
 #include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/plan_file.h"
@@ -76,11 +78,11 @@ void waive_all_but_integrity(Declaration& declared) {
 // `recorded` is the run to make again, or null.
 RunResult Runner::Parts::run(const Plan& plan, const History* recorded, Guide* guide) {
   if (!plan.script.empty()) recorded = nullptr;
-  if (!suspensions_) return run_undisturbed(plan, recorded, guide);
+  if (!suspensions_) return run_in_turn(plan, recorded, guide);
   for (std::uint32_t tries = 1;; ++tries) {
     const std::uint64_t suspended = suspensions_->count();
     const std::size_t misuse = misuse_seen_;
-    RunResult result = run_undisturbed(plan, recorded, guide);
+    RunResult result = run_in_turn(plan, recorded, guide);
     if (abandoned_ || suspensions_->count() == suspended || !may_be_spoilt(result)) return result;
     backend_.keep_misuse(misuse_seen_ = misuse);
     if (tries < kTriesWhenSuspended) continue;
@@ -88,6 +90,24 @@ RunResult Runner::Parts::run(const Plan& plan, const History* recorded, Guide* g
                 RunFailure::Kind::kOverdue,
                 fmt::format("this process was suspended or starved in each of {} tries", tries)}};
   }
+}
+
+RunResult Runner::Parts::run_in_turn(const Plan& plan, const History* recorded, Guide* guide) {
+  if (api_ == nullptr || !api_->needs_exclusive_runs())
+    return run_undisturbed(plan, recorded, guide);
+  const StoreLock turn(StoreLock::Mode::kRun, std::chrono::minutes(2), [this] {
+    ++resets_;  // the watchdog takes that for progress
+    return !process_is_interrupted;
+  });
+  RunResult result = run_undisturbed(plan, recorded, guide);
+  if (abandoned_ || result.failure) return result;
+  static_cast<void>(history());  // it needs the keys of the open store
+  try {
+    api_->finish_run();
+  } catch (const std::exception& error) {
+    result.failure = RunFailure{RunFailure::Kind::kMisuse, error.what()};
+  }
+  return result;
 }
 
 // A store in a folder that suffers from being watched is watched only for cuts from then on.

@@ -102,6 +102,7 @@ class Runner::Parts {
   }
 
  private:
+  RunResult run_in_turn(const Plan& plan, const History* recorded, Guide* guide);
   RunResult run_undisturbed(const Plan& plan, const History* recorded, Guide* guide);
   RunResult run_once(const Plan& plan, const History* recorded, Guide* guide);
   [[nodiscard]] bool may_be_spoilt(const RunResult& result) const;

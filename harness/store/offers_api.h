@@ -33,6 +33,12 @@ class OffersApi {
   /// The function and statement of the run's first exception, if the language has raised it and the
   /// adapter tells. Otherwise empty. Histories do not have it, since it changes with the source.
   [[nodiscard]] virtual std::string first_thrown_at() const { return {}; }
+
+  /// Whether the user has declared a store disposable that other jobs or tests may reach too. Its
+  /// runs then take turns with theirs.
+  [[nodiscard]] virtual bool needs_exclusive_runs() const { return false; }
+  /// Called after each run, when nothing more is recorded. It empties such a store.
+  virtual void finish_run() {}
 };
 
 }  // namespace causalcheck

@@ -189,6 +189,7 @@ Result<void> ClusterBackend::reset(const RunInfo& run) {
     is_spent_ = is_spent_ || failure_ || (nodes_ != nullptr && nodes_->sanitizer_report());
     failure_.reset();
   }
+  is_spent_ = is_spent_ || (program_ != nullptr && program_->api().needs_new_store());
   has_lost_power_ = false;
   const bool was_disturbed = disturbed_.exchange(false);
   file_system_ = run.power_loss.value_or(file_system_);

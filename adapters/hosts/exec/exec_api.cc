@@ -145,6 +145,23 @@ bool ExecApi::needs_new_process() const {
   return has_failed_between_runs_ || (has_hung_ && !is_shared());
 }
 
+bool ExecApi::needs_new_store() const { return guard_ && guard_->needs_new_store(); }
+bool ExecApi::needs_exclusive_runs() const { return guard_ && guard_->needs_exclusive_runs(); }
+
+void ExecApi::finish_run() {
+  if (!needs_exclusive_runs() || channel_.end() || needs_new_process()) return;
+  Result<void> emptied;
+  if (std::optional<RunInfo> run = std::exchange(cascade_, std::nullopt)) {
+    // The library removes the keys of a cascade at the next reset.
+    run->api_options.emplace();
+    emptied = reset(*run, run->call_timeout);
+  } else if (std::exchange(is_open_, false)) {
+    emptied =
+        guard_->empty_store([this](std::span<ApiCall> calls) { return send_between_runs(calls); });
+  }
+  if (!emptied) warn_once("the store could not be emptied after a run: " + emptied.error().text);
+}
+
 void ExecApi::declare_disposable() {
   is_in_cluster_ = true;
   if (guard_) guard_->declare_disposable();
@@ -160,6 +177,11 @@ Result<void> ExecApi::reset(const RunInfo& run, std::chrono::nanoseconds wait) {
   call_timeout_ = full_call_timeout_ = run.call_timeout;
   repeats_lost_stretch_ = std::exchange(has_lost_stretch_, false);
   has_hung_ = has_failed_between_runs_ = is_open_ = false;
+  cascade_.reset();
+  if (!run.api_options && guard_) {
+    cascade_ = run;
+    guard_->note_cascade();
+  }
   if (!run.api_options || !guard_) {
     const Result<ExecFrame> answer =
         channel_.ask(0, wait, [&](const ExecCall& call) { return reset_line(call, run); });

@@ -31,6 +31,11 @@ class ExecApi final : public OffersApi {
     return has_thrown_ ? thrown_at_ : "";
   }
 
+  [[nodiscard]] bool needs_exclusive_runs() const override;
+  void finish_run() override;
+  /// Whether a shared disposable store may still hold something of an earlier run.
+  [[nodiscard]] bool needs_new_store() const;
+
   /// Sends `reset`, and notes the offer in its response. Errors: those of the request.
   [[nodiscard]] Result<void> reset(const RunInfo& run, std::chrono::nanoseconds wait);
   /// `hook` is called before each request that opens a store. A `reset` that probes has two.
@@ -74,6 +79,7 @@ class ExecApi final : public OffersApi {
   std::function<void()> before_open_{};
   bool is_open_ = false;  // for calls of the whole API
   bool is_in_cluster_ = false;
+  std::optional<RunInfo> cascade_{};  // the current run, if it is no script
   bool has_failed_between_runs_ = false;
   bool has_given_up_removal_ = false;
   Time full_call_timeout_{};

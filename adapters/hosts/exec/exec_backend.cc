@@ -102,7 +102,9 @@ void ExecBackend::remove_last_keys() noexcept {
   try {
     of_clients_.clear();
     killed_ = true;  // so that a restart is not announced
-    if (channel_->end() && !(api_.is_shared() && ExecBackend::reset(RunInfo(run_)))) return;
+    if (channel_->end() &&
+        !((api_.is_shared() || api_.needs_exclusive_runs()) && ExecBackend::reset(RunInfo(run_))))
+      return;
     api_.remove_keys();
   } catch (const std::exception& error) {
     static_cast<void>(
@@ -212,6 +214,10 @@ Result<void> ExecBackend::reset(const RunInfo& run) {
   }
   if (api_.needs_new_process()) {
     channel_->kill();
+    killed_ = true;
+  }
+  if (api_.needs_exclusive_runs() && api_.needs_new_store()) {
+    channel_->stop();  // a new process has a new fixture
     killed_ = true;
   }
   if (hangs_in_a_row_ >= kHangsInARowMax) {

@@ -2,9 +2,11 @@
 
 #include <map>
 #include <mutex>
+#include <optional>
 #include <string>
 
 #include "checker/model/table_offer.h"
+#include "harness/support/files/store_lock.h"
 #include "harness/workload/table/store_access.h"
 
 namespace causalcheck {
@@ -33,10 +35,14 @@ void probe_store(ExecChannel& channel, std::chrono::nanoseconds start_time, Exec
   Datum& offer = hello.api;
   const TableOffer said(offer);
   if (!said.takes_probe) return;
+  const bool is_declared = said.is_disposable || is_disposable_by_flag();
+  std::optional<StoreLock> turn;
+  if (is_declared && !hello.in_folder)
+    turn.emplace(StoreLock::Mode::kProbe, std::chrono::seconds(10));
   // It opens two stores, and hello has opened one.
   const Result<ExecFrame> answer =
       ask_for_probe(channel, channel.stretched(RunInfo{}.call_timeout + 4 * start_time));
-  bool is_apart = said.is_disposable || hello.in_folder || is_disposable_by_flag();
+  bool is_apart = is_declared || hello.in_folder;
   if (answer.has_value()) {
     is_apart = answer->api["apart"].is_true();
     offer = offer.with("synchronous", answer->api["synchronous"]);

@@ -13,6 +13,7 @@
 #include "harness/store/offers_api.h"
 #include "harness/store/table/open_store.h"
 #include "harness/store/table/plain_store.h"
+#include "harness/support/files/store_lock.h"
 #include "harness/workload/table/offer.h"
 #include "harness/workload/table/pools.h"
 #include "harness/workload/table/revisions.h"
@@ -51,6 +52,8 @@ Attempt<Datum> offer_of_tables(const MakeApiTable& make, bool is_in_folder) {
   const Datum yes = Datum::of_boolean(true);
   if (is_in_folder) return offer.with("probes", yes).with("apart", yes).with("owned", yes);
   const bool is_declared = TableOffer(offer).is_disposable || is_disposable_by_flag();
+  std::optional<StoreLock> turn;
+  if (is_declared) turn.emplace(StoreLock::Mode::kProbe, std::chrono::seconds(10));
   const bool are_apart = are_stores_apart(make, TableOffer(offer), is_declared);
   return offer.with("apart", Datum::of_boolean(are_apart))
       .with("owned", Datum::of_boolean(are_apart && is_declared));
@@ -100,6 +103,13 @@ class ApiBackend final : public Backend,
     return plain_ ? plain_->key_prefix() : "";
   }
 
+  [[nodiscard]] bool needs_exclusive_runs() const override {
+    return guard_ && guard_->needs_exclusive_runs();
+  }
+  void finish_run() override {
+    if (needs_exclusive_runs()) end_run();
+  }
+
   [[nodiscard]] Result<void> reset(const RunInfo& run) override {
     end_run();
     states_.assign(1, {});
@@ -117,6 +127,7 @@ class ApiBackend final : public Backend,
     if (!takes_cascade(store_->table())) {
       return Error(ErrorCode::kRejected, "it runs only scripts of its API");
     }
+    if (guard_) guard_->note_cascade();
     plain_ = std::make_unique<KeyValueBackend>(plain_store_of(*store_, guard_.has_value()),
                                                KeyValueOptions{Execution::kThreads});
     return plain_->reset(run);

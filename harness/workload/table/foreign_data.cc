@@ -21,6 +21,13 @@ double rows_shown(const ApiCall& call) {
   return result.is_list() ? static_cast<double>(result.items().size()) : result.number();
 }
 
+bool may_show_probe_key(const ApiCall& call) {
+  const ApiVerb verb = call.invocation.verb;
+  if (rows_shown(call) != 1 || verb == ApiVerb::kGet || verb == ApiVerb::kLength) return false;
+  const Datum& row = call.reply.result.at(0);
+  return !lists_rows(verb) || (row.is_list() ? row.at(0) : row).text().starts_with("causalcheck");
+}
+
 std::vector<Invocation> counting_calls(const StoreAccess& store) {
   std::vector<Invocation> calls;
   for (const auto& call : {store.call_of(ApiVerb::kSize), store.call_of(ApiVerb::kLength),
@@ -58,7 +65,11 @@ Result<void> look_into(const Datum& space, const StoreAccess& store, const std::
     for (const ApiCall& call : *made) {
       const ApiVerbRow& row = row_of(call.invocation.verb);
       if (row.returns == 'l' && call.reply.is_ok()) has_keys = false;
+      if (call.reply.is_ok() && row.reach != ApiReach::kKey) {
+        (row.reach == ApiReach::kQueue ? found.covers_queue : found.covers_keys) = true;
+      }
       if (rows_shown(call) <= 0) continue;
+      found.exceeds_probe_key = found.exceeds_probe_key || !may_show_probe_key(call);
       has_keys = has_keys || row.reach != ApiReach::kQueue;
       found.is_large = found.is_large || rows_shown(call) > kForeignRowsListedMax;
       found.sign = std::string(row.name) + " shows data in a new store";
@@ -134,7 +145,7 @@ Result<ForeignData> look_for_data(const StoreAccess& store, const std::vector<Da
     const Result<void> looked = look_into(space, store, keys, send, found);
     if (looked.has_value()) continue;
     if (found.sign.empty()) return looked.error();
-    found.is_certain = found.is_large = true;
+    found.is_certain = found.is_large = found.exceeds_probe_key = true;
   }
   return found;
 }

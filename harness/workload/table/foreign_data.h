@@ -26,6 +26,10 @@ struct ForeignData {
   std::string sign{};       // that it is not empty, without quoting its data; empty if none
   bool is_certain = false;  // false if only a count shows it, and a listing contradicts that
   bool is_large = false;
+  bool covers_keys = false;   // a count or a listing of all keys has returned
+  bool covers_queue = false;  // its length has
+  /// It shows more than the one key that a library's probe leaves in a store without a delete.
+  bool exceeds_probe_key = false;
 };
 
 /// Reads the counts and listings of a new store, in each of `spaces`. Where it has no listing, it

@@ -71,7 +71,8 @@ Datum StoreAccess::recorded() const {
   Datum told = offer.json.with("disposable", {})
                    .with("apart", {})
                    .with("owned", Datum::of_boolean(is_owned));
-  if (is_owned) return told;
+  if (is_owned && is_alone) return told;
+  if (is_owned) return told.with("crowded", Datum::of_boolean(true));  // its counts are skipped
   return told.with("alone", Datum::of_boolean(is_alone))
       .with("crowded", Datum::of_boolean(is_crowded))
       .with("veto", veto.empty() ? Datum() : Datum(veto));

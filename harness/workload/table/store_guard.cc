@@ -1,8 +1,11 @@
 #include "harness/workload/table/store_guard.h"
 
 #include <algorithm>
+#include <chrono>
+#include <thread>
 
 #include "harness/workload/table/arguments.h"
+#include "harness/workload/table/offer.h"
 #include "harness/workload/table/pools.h"
 
 namespace causalcheck {
@@ -10,6 +13,7 @@ namespace {
 
 // A store that keeps the keys of earlier runs shows them only after the first runs that write.
 constexpr std::uint32_t kProbesOfOwnedStore = 4;
+constexpr const char* kShareData = "the stores that the adapter makes share their data";
 
 /// Whether the result of `verb` does not say which keys it covers.
 bool is_keyless(ApiVerb verb) {
@@ -21,19 +25,21 @@ bool is_keyless(ApiVerb verb) {
 StoreGuard::StoreGuard(const TableOffer& offer)
     : is_declared_(offer.is_disposable || offer.is_in_folder || is_disposable_by_flag()),
       is_in_folder_(offer.is_in_folder),
-      is_apart_(offer.is_apart.value_or(offer.is_disposable || is_disposable_by_flag())) {}
+      is_apart_(offer.is_apart.value_or(offer.is_disposable || is_disposable_by_flag())),
+      is_reused_(is_declared_ && !is_in_folder_ && !is_apart_) {}
 
 Result<void> StoreGuard::open_store(const RunInfo& run, const Open& open, const SendCalls& send) {
   auto* const known =
       &by_options_[run.api_options.value_or(std::map<std::string, std::uint32_t>())];
   // All runs of a folder store or a simulation have one id.
   if (known == known_ && run.id == run_id_) {
-    const Result<Datum> opened = open(prefix_);
+    const Result<Datum> opened = open(access_.is_owned ? "" : prefix_);
     return opened.has_error() ? Result<void>(opened.error()) : Result<void>();
   }
   known_ = known;
   run_id_.clear();
   strayed_.clear();
+  is_spent_ = false;
   decide(run);
   bool is_open = false;
   if (needs_probe(run)) {
@@ -44,7 +50,10 @@ Result<void> StoreGuard::open_store(const RunInfo& run, const Open& open, const 
     // A second store in the same folder would not be a new one.
     is_open = is_in_folder_ && prefix_ == first && !access_.offer.connects;
   }
-  if (const auto opened = is_open ? Result<void>() : open_with(open, prefix_); !opened) {
+  // A library moves its clock only if it is given no prefix.
+  if (const auto opened =
+          is_open ? Result<void>() : open_with(open, access_.is_owned ? "" : prefix_);
+      !opened) {
     return opened;
   }
   StoreAccess told = access_;
@@ -64,14 +73,58 @@ Result<void> StoreGuard::open_with(const Open& open, const std::string& prefix) 
   return {};
 }
 
-bool StoreGuard::needs_probe(const RunInfo& run) const {
+bool StoreGuard::needs_probe(const RunInfo& run) {
   if (known_->probes == 0) return true;
+  if (is_ours_ && !is_in_folder_)
+    return reaches_other_runs(access_.offer) && !std::exchange(known_->has_probe_failed, false);
   if (!access_.is_owned || is_in_folder_ || known_->has_probe_failed) return false;
   const bool has_defaults = !run.api_options || run.api_options->empty();
-  return !is_declared_ || (has_defaults && known_->probes < kProbesOfOwnedStore);
+  return !is_declared_ || is_reused_ || (has_defaults && known_->probes < kProbesOfOwnedStore);
+}
+
+// Until its first probes are over, a store that seemed new may turn out to keep its data.
+bool StoreGuard::may_be_reused() const {
+  return is_reused_ || (is_declared_ && !is_in_folder_ && known_ == &by_options_.begin()->second &&
+                        known_->probes < kProbesOfOwnedStore);
 }
 
 Result<void> StoreGuard::probe(const RunInfo& run, const SendCalls& send) {
+  const bool is_first = known_->probes == 0;
+  const bool may_remove = may_be_reused();
+  const ForeignData& found = known_->foreign;
+  ++known_->probes;
+  Result<void> looked = is_reused_ ? look_after_removal(run, send) : look(run, send);
+  if (looked.has_value() && may_remove && !found.sign.empty()) {
+    if (is_ours_ || (is_first && is_reused_ && !found.exceeds_probe_key))
+      known_->left.note_unknown_keys();
+    if (!known_->left.is_empty() && (found.covers_keys || found.covers_queue)) {
+      is_reused_ = true;
+      looked = look_after_removal(run, send);
+    }
+  }
+  known_->has_probe_failed = looked.has_error();
+  is_spent_ = is_ours_ && known_->was_empty && !found.sign.empty();
+  known_->was_empty = known_->was_empty || (looked.has_value() && found.sign.empty());
+  // The runs make the same calls, and report their errors.
+  return looked.has_error() && looked.error().code != ErrorCode::kRejected ? looked
+                                                                           : Result<void>();
+}
+
+Result<void> StoreGuard::look_after_removal(const RunInfo& run, const SendCalls& send) {
+  using Milliseconds = std::chrono::duration<double, std::milli>;
+  constexpr double kLagMsLeast = 1000;
+  constexpr int kLooksMax = 20;
+  const bool may_lag = may_show_writes_late(access_.offer) && (is_ours_ || known_->was_empty);
+  if (Result<void> removed = known_->left.remove(access_, send); !removed) return removed;
+  for (int looks = 1;; ++looks) {
+    Result<void> looked = look(run, send);
+    if (!looked || known_->foreign.sign.empty() || !may_lag || looks == kLooksMax) return looked;
+    std::this_thread::sleep_for(Milliseconds(std::max(kLagMsLeast, access_.offer.contract.lag_ms)) /
+                                kLooksMax);
+  }
+}
+
+Result<void> StoreGuard::look(const RunInfo& run, const SendCalls& send) {
   std::set<Datum> spaces{Datum()};
   if (access_.offer.has_namespaces && !is_in_folder_) spaces.insert({"a", "ab", "b"});
   std::set<Datum> keys;
@@ -85,26 +138,40 @@ Result<void> StoreGuard::probe(const RunInfo& run, const SendCalls& send) {
     static_cast<void>(with_all_keys(call, access_.offer,
                                     [&keys](const Datum& key) { return *keys.insert(key).first; }));
   }
-  ++known_->probes;
   const Result<ForeignData> found =
       look_for_data(access_, {spaces.begin(), spaces.end()}, {keys.begin(), keys.end()}, send);
-  known_->has_probe_failed = found.has_error();
-  if (found.has_value()) known_->foreign = *found;
-  // The runs make the same calls, and report their errors.
-  if (found.has_value() || found.error().code == ErrorCode::kRejected) return {};
-  return found.error();
+  if (found.has_error()) return found.error();
+  known_->foreign = *found;
+  return {};
+}
+
+std::string StoreGuard::objection() const {
+  const ForeignData& foreign = known_->foreign;
+  if (is_ours_) return "";
+  if (!is_reused_) return is_apart_ ? foreign.sign : kShareData;
+  if (known_->probes == 0 || !foreign.sign.empty()) return foreign.sign;
+  const auto is_covered = [&](const Invocation& method) {
+    const ApiVerbRow& row = row_of(method.verb);
+    if (method.verb == ApiVerb::kOperation) return false;
+    return !row.writes ||
+           (row.reach == ApiReach::kQueue ? foreign.covers_queue : foreign.covers_keys);
+  };
+  return !known_->has_probe_failed && std::ranges::all_of(methods_in(access_.offer), is_covered)
+             ? ""
+             : kShareData + std::string(", and no verb shows that they are empty");
 }
 
 void StoreGuard::decide(const RunInfo& run) {
   const ForeignData& foreign = known_->foreign;
   const bool is_presumed = !run.calls_of_older_plan.empty() && !known_->has_probe_failed;
-  const std::string objection =
-      is_apart_ ? foreign.sign : "the stores that the adapter makes share their data";
-  access_.is_owned = (is_declared_ || is_presumed) && objection.empty();
-  access_.is_alone = is_apart_ && !foreign.is_certain;
+  const std::string why_not = objection();
+  access_.is_owned = (is_declared_ || is_presumed) && why_not.empty();
+  access_.is_alone = (is_apart_ || access_.is_owned) && !foreign.is_certain;
   access_.is_crowded = foreign.is_large || (!is_apart_ && known_->has_probe_failed);
-  access_.veto = is_declared_ ? objection : "";
-  prefix_ = access_.is_owned ? "" : run.id + 'm';
+  access_.veto = is_declared_ ? why_not : "";
+  const bool meets_late_writes = is_reused_ && !access_.offer.contract.has_number_keys &&
+                                 (is_ours_ || may_show_writes_late(access_.offer));
+  prefix_ = access_.is_owned && !meets_late_writes ? "" : run.id + 'm';
 }
 
 std::vector<ApiCall> StoreGuard::as_sent(std::span<const ApiCall> calls) const {
@@ -112,7 +179,7 @@ std::vector<ApiCall> StoreGuard::as_sent(std::span<const ApiCall> calls) const {
   for (ApiCall& one : sent) {
     Invocation& call = one.invocation;
     call = secrets_.revealed(std::move(call));
-    if (access_.is_owned) continue;
+    if (prefix_.empty()) continue;
     if (access_.obstacle_to(call) != nullptr) {
       call = {ApiVerb::kClose};  // of no handle, which every adapter skips
       continue;
@@ -120,7 +187,7 @@ std::vector<ApiCall> StoreGuard::as_sent(std::span<const ApiCall> calls) const {
     call = with_all_keys(call, access_.offer,
                          [this](const Datum& key) { return Datum(prefix_ + key.text()); });
     // Open ranges stay open while they show no foreign rows. A transaction could not be skipped.
-    if (!access_.is_alone || call.verb == ApiVerb::kTransact) {
+    if (!access_.is_alone || is_reused_ || call.verb == ApiVerb::kTransact) {
       call = with_closed_ranges(call, prefix_, access_.offer.contract.ranges);
     }
   }
@@ -135,31 +202,34 @@ Result<std::size_t> StoreGuard::make_calls(std::span<ApiCall> calls, const SendC
   std::vector<ApiCall> sent = as_sent(calls);
   std::unique_lock lock(mutex_);
   for (const ApiCall& call : calls) secrets_.note_arguments(call.invocation);
-  for (const ApiCall& call : sent) note_keys(call.invocation);
+  if (known_ != nullptr && (!access_.is_owned || may_be_reused())) {
+    for (const ApiCall& call : sent)
+      known_->left.note_call(call.invocation, access_.offer, prefix_);
+  }
   lock.unlock();
   Result<std::size_t> made = send(sent);
+  lock.lock();
+  const auto is_open_write = [](const ApiCall& call) {
+    return row_of(call.invocation.verb).writes && call.reply.is_unknown();
+  };
+  if (is_reused_ &&
+      std::ranges::any_of(std::span(sent).first(made ? *made : sent.size()), is_open_write)) {
+    known_->left.note_unanswered_write();
+  }
   if (made.has_error()) return made;
   calls = calls.first(*made);
-  lock.lock();
   for (std::size_t i = 0; i < calls.size(); ++i) {
     sent[i].invocation = std::move(calls[i].invocation);
     calls[i] = std::move(sent[i]);
-    if (!access_.is_owned) keep_own_part(calls[i]);
+    if (!prefix_.empty()) keep_own_part(calls[i]);
     secrets_.scrub_reply(calls[i]);
   }
   lock.unlock();
-  if (access_.is_owned || !access_.is_alone) return made;
+  // A cluster that could not be emptied is owned, but its counts include other keys.
+  const bool are_counts_in_doubt = access_.is_owned ? !access_.is_alone : access_.is_alone;
+  if (!are_counts_in_doubt) return made;
   if (const Result<void> verified = verify_counts(calls, send); !verified) return verified.error();
   return made;
-}
-
-void StoreGuard::note_keys(const Invocation& sent) {
-  if (access_.is_owned || !row_of(sent.verb).writes) return;
-  const Datum space = sent.on.is_text() ? sent.on : Datum();
-  static_cast<void>(with_all_keys(sent, access_.offer, [&](const Datum& key) {
-    if (key.text().starts_with(prefix_)) known_->keys.emplace(space, key);
-    return key;
-  }));
 }
 
 void StoreGuard::keep_own_part(ApiCall& call) {
@@ -168,14 +238,16 @@ void StoreGuard::keep_own_part(ApiCall& call) {
   if (ends_transaction(made.verb)) transaction_ = {};
   if (made.verb == ApiVerb::kSeek) strayed_.erase(made.on);
   if (drop_foreign_rows(call, prefix_)) {
-    known_->foreign.sign = "it has shown keys of others";
-    known_->foreign.is_certain = true;
+    if (!access_.is_owned) {  // there they are late writes of earlier runs
+      known_->foreign.sign = "it has shown keys of others";
+      known_->foreign.is_certain = true;
+    }
     if (moves_cursor(made.verb)) strayed_.insert(made.on);
   }
   // Such an error may come from a foreign row that the adapter cannot decode, and may quote it.
   const bool may_be_of_others = call.reply.status == ApiReply::Status::kThrew &&
                                 row_of(made.verb).reach == ApiReach::kStore &&
-                                (!is_apart_ || known_->foreign.is_certain);
+                                (!access_.is_alone || known_->foreign.is_certain);
   if (may_be_of_others && moves_cursor(made.verb)) strayed_.insert(made.on);
   if (access_.obstacle_to(made) != nullptr || may_be_of_others ||
       (moves_cursor(made.verb) && strayed_.contains(made.on))) {
@@ -218,18 +290,26 @@ Result<void> StoreGuard::verify_counts(std::span<ApiCall> calls, const SendCalls
 
 Result<void> StoreGuard::remove_keys(const SendCalls& send) {
   if (!has_keys()) return {};
-  std::vector<Invocation> removals;
-  if (!transaction_.is_null()) {
-    removals.push_back({.verb = ApiVerb::kRollback, .on = std::exchange(transaction_, {})});
-  }
-  for (const auto& [space, key] : std::exchange(known_->keys, {})) {
-    std::optional<Invocation> removal = access_.removal_of(key);
-    if (!removal) break;
-    removal->on = space;
-    removals.push_back(*std::move(removal));
-  }
-  const Result<std::vector<ApiCall>> made = send_all(removals, send);
-  return made.has_error() ? Result<void>(made.error()) : Result<void>();
+  is_spent_ = needs_new_store();
+  return known_->left.remove(access_, send);
+}
+
+Result<void> StoreGuard::empty_store(const SendCalls& send) {
+  is_spent_ = needs_new_store();
+  const ForeignData before = known_->foreign;
+  Result<void> emptied = look_after_removal({}, send);
+  // Only what a new store still shows is a reason for a veto.
+  is_spent_ = !std::exchange(known_->foreign, before).sign.empty() || !emptied || is_spent_;
+  return emptied;
+}
+
+void StoreGuard::note_cascade() {
+  Known& known = by_options_[{}];
+  if (known.was_empty && known.foreign.sign.empty()) known.left.note_unknown_keys();
+}
+
+bool StoreGuard::needs_new_store() const {
+  return is_reused_ && access_.is_owned && (is_spent_ || known_->left.may_outlast_removal(access_));
 }
 
 }  // namespace causalcheck

@@ -13,6 +13,7 @@
 #include "harness/backend.h"
 #include "harness/workload/table/call_secrets.h"
 #include "harness/workload/table/foreign_data.h"
+#include "harness/workload/table/leftovers.h"
 
 namespace causalcheck {
 
@@ -23,6 +24,10 @@ namespace causalcheck {
 /// keeps foreign rows out of results, and removes its keys afterwards. Scripts and histories never
 /// have the prefix.
 ///
+/// An owned store that outlives its run, such as a cluster or a fixture, is *reused*: the guard
+/// empties it after each run, and looks into it before the next. If writes can arrive late, its
+/// keys get a prefix too. Where that is not enough, the guard asks its host for a new store.
+///
 /// The probe reads a store of its own, so that it hides no bug from the run. `make_calls` is
 /// thread-safe; the other methods are called between runs.
 class StoreGuard {
@@ -32,8 +37,8 @@ class StoreGuard {
 
   /// `offer` is the adapter's, with default options.
   explicit StoreGuard(const TableOffer& offer);
-  /// For a store that the harness has made.
-  void declare_disposable() { is_declared_ = true; }
+  /// For a store that the harness has started. Nothing vetoes it.
+  void declare_disposable() { is_declared_ = is_ours_ = is_reused_ = true; }
 
   /// Opens the store of `run`, or opens it again. Errors: those of `open`, and of a probe during
   /// which the store hung or exited. Such a probe is not repeated.
@@ -52,9 +57,24 @@ class StoreGuard {
   [[nodiscard]] Datum as_recorded(const Datum& result) const;
 
   /// Whether runs with the last options have left keys.
-  [[nodiscard]] bool has_keys() const { return known_ != nullptr && !known_->keys.empty(); }
+  [[nodiscard]] bool has_keys() const {
+    return known_ != nullptr && !known_->left.is_empty() && (is_reused_ || !access_.is_owned);
+  }
   /// Removes them from the open store. Errors: as of `send_all`.
   [[nodiscard]] Result<void> remove_keys(const SendCalls& send);
+
+  /// As OffersApi::needs_exclusive_runs.
+  [[nodiscard]] bool needs_exclusive_runs() const {
+    return is_reused_ && !is_ours_ && (known_ == nullptr || access_.is_owned);
+  }
+  /// Removes the last run's data from the open, reused store, and looks at what remains.
+  /// Errors: as of `send_all`.
+  [[nodiscard]] Result<void> empty_store(const SendCalls& send);
+  /// A run has written keys without this guard, with the default options.
+  void note_cascade();
+  /// Whether a reused store may keep something of the last run, so that its process or its cluster
+  /// has to be replaced before the next.
+  [[nodiscard]] bool needs_new_store() const;
 
  private:
   /// What is known of the stores with one choice of options.
@@ -62,31 +82,38 @@ class StoreGuard {
     std::uint32_t probes = 0;
     bool has_probe_failed = false;
     ForeignData foreign{};
-    std::set<std::pair<Datum, Datum>> keys{};  // to remove, each behind its namespace
+    Leftovers left{};
+    bool was_empty = false;  // at some probe
   };
 
-  [[nodiscard]] bool needs_probe(const RunInfo& run) const;
+  [[nodiscard]] bool needs_probe(const RunInfo& run);
   [[nodiscard]] Result<void> probe(const RunInfo& run, const SendCalls& send);
+  [[nodiscard]] Result<void> look(const RunInfo& run, const SendCalls& send);
+  [[nodiscard]] Result<void> look_after_removal(const RunInfo& run, const SendCalls& send);
+  [[nodiscard]] std::string objection() const;
+  [[nodiscard]] bool may_be_reused() const;
   void decide(const RunInfo& run);
   [[nodiscard]] Result<void> open_with(const Open& open, const std::string& prefix);
-  void note_keys(const Invocation& sent);
   void keep_own_part(ApiCall& call);
   [[nodiscard]] Result<void> verify_counts(std::span<ApiCall> calls, const SendCalls& send);
 
   bool is_declared_;
   const bool is_in_folder_;
   const bool is_apart_;  // a store does not see the keys of another, as far as the adapter knows
+  bool is_ours_ = false;
+  bool is_reused_;
+  bool is_spent_ = false;  // see needs_new_store
   std::map<std::map<std::string, std::uint32_t>, Known> by_options_{};
   Known* known_ = nullptr;
   std::string run_id_{};
-  std::string prefix_{};  // empty if the store is owned
+  std::string prefix_{};  // empty in most owned stores
   StoreAccess access_{};
   Datum scrubbed_offer_{};
   Datum offer_of_run_{};
   std::mutex mutex_{};  // during a run it guards `*known_` and the rest
   CallSecrets secrets_{};
   std::set<Datum> strayed_{};  // the cursors that have moved to a foreign row
-  Datum transaction_{};        // the handle of the open one, in a store that is not owned
+  Datum transaction_{};        // the handle of the open one, where keys have a prefix
 };
 
 }  // namespace causalcheck
