@@ -109,6 +109,7 @@ causalcheck_add_library(
     keys/registers/register_uses.cc keys/registers/register_uses.h
     keys/registers/tried_states.cc keys/registers/tried_states.h
     keys/registers/value_order.cc keys/registers/value_order.h
+    model/call_errors.cc model/call_errors.h model/error_class.cc model/error_class.h
     model/check_eviction.cc model/check_map.cc model/check_queue.cc model/models.h
     model/check_watches.cc model/watch_changes.cc model/watch_changes.h
     model/accesses.cc model/accesses.h

@@ -9,8 +9,8 @@ namespace causalcheck {
 namespace {
 
 /// By ErrorFacts::Kind.
-constexpr std::array<std::string_view, 5> kErrorKindNames{"error", "panic", "assertion",
-                                                          "unhandled", "crash"};
+constexpr std::array<std::string_view, 4> kErrorKindNames{"error", "panic", "assertion",
+                                                          "unhandled"};
 
 }  // namespace
 
@@ -36,9 +36,8 @@ std::shared_ptr<const ErrorFacts> error_facts_in(const Datum& json) {
 }
 
 bool is_defect(const ApiReply& reply) {
-  const bool is_of_store =
-      reply.status == ApiReply::Status::kThrew || reply.fatal == FatalEnd::kExit;
-  return is_of_store && reply.facts && reply.facts->kind != ErrorFacts::Kind::kError;
+  return reply.status == ApiReply::Status::kThrew && reply.facts &&
+         reply.facts->kind != ErrorFacts::Kind::kError;
 }
 
 bool ApiReply::operator==(const ApiReply& other) const {

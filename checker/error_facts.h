@@ -17,7 +17,6 @@ struct ErrorFacts {
     kPanic,
     kAssertion,
     kUnhandled,  // a rejection, or an exception in the background
-    kCrash,      // the process died by itself, or a sanitizer reported an error
   };
   static constexpr std::size_t kFramesMax = 8;
 
@@ -33,8 +32,7 @@ struct ErrorFacts {
 /// The reverse of ErrorFacts::json. Null unless `json` is an object.
 [[nodiscard]] std::shared_ptr<const ErrorFacts> error_facts_in(const Datum& json);
 
-/// Whether the call ended in an assertion, a panic, an unhandled error or a crash. A store never
-/// refuses a call in one of these ways.
+/// Whether the call ended in an assertion, a panic or an unhandled error. None is a refusal.
 [[nodiscard]] bool is_defect(const ApiReply& reply);
 
 }  // namespace causalcheck

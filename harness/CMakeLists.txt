@@ -309,7 +309,7 @@ causalcheck_add_library(
     store/table/api_backend.cc store/table/api_backend.h
     store/table/api_watch.cc store/table/api_watch.h
     store/table/open_store.cc store/table/open_store.h
-    store/table/store_error.h
+    store/table/store_error.cc store/table/store_error.h
     store/table/plain_store.cc store/table/plain_store.h
     store/table/quiet_mutex.h
     store/table/watched_store.cc store/table/watched_store.h
@@ -386,6 +386,7 @@ causalcheck_add_library(
     workload/table/revisions.cc workload/table/revisions.h
     workload/table/run_kinds.cc workload/table/run_kinds.h
     workload/table/store_access.cc workload/table/store_access.h
+    workload/table/queue_drain.cc workload/table/queue_drain.h
     workload/table/store_guard.cc workload/table/store_guard.h
     workload/table/transaction_draws.cc workload/table/transaction_draws.h
     workload/table/watch_draws.cc workload/table/watch_draws.h

@@ -82,7 +82,7 @@ class CounterexampleMaker {
       made.fingerprint = error_fingerprint(failed);
       return made;
     }
-    made.heading = std::string(to_string(violation_->guarantee)) + " breaks";
+    made.heading = heading_of_violation(*violation_);
     made.sentence = sentence_of_violation();
     made.cycle = cycle_lines(*violation_, named_);
     if (!chain_.empty()) add_chain_story(chain_calls(), made);
@@ -462,6 +462,12 @@ std::string shortened(const std::string& detail) {
 }
 
 }  // namespace
+
+std::string heading_of_violation(const Violation& violation) {
+  const bool is_crash =
+      violation.reason == Reason::kStoreFailed && violation.anomaly == "store-crash";
+  return std::string(is_crash ? "the run" : to_string(violation.guarantee)) + " breaks";
+}
 
 ShownCall shown_fault(const FaultWindow& fault) {
   std::string text = fault.is_failure ? "the store fails: " : "fault: ";

@@ -43,6 +43,9 @@ struct Counterexample {
   std::vector<ShownLink> links{};  // from a write to the read that misses it
 };
 
+/// "model breaks". A crash or a sanitizer's report is no matter of a guarantee: "the run breaks".
+[[nodiscard]] std::string heading_of_violation(const Violation& violation);
+
 [[nodiscard]] ShownCall shown_fault(const FaultWindow& fault);
 
 /// None for a log or a feed, whose explanation is its proof. A null `violation` stands for the

@@ -5,8 +5,10 @@
 #include <set>
 #include <utility>
 
+#include "checker/error_facts.h"
 #include "checker/explain/chain_story.h"
 #include "checker/explain/explain_calls.h"
+#include "checker/judge/failure_cause.h"
 #include "checker/model/model.h"
 #include "checker/model/table_offer.h"
 #include "checker/visible.h"
@@ -18,10 +20,23 @@ constexpr std::size_t kModelLinesWhole = 20;
 constexpr std::size_t kModelLinesKept = 12;
 constexpr std::size_t kFillCallsMin = 12;
 
+const char* how_it_failed(const ApiReply& reply) {
+  const ErrorFacts::Kind kind = reply.facts ? reply.facts->kind : ErrorFacts::Kind::kError;
+  if (kind == ErrorFacts::Kind::kAssertion) return " failed an assertion: ";
+  if (kind == ErrorFacts::Kind::kUnhandled) return " left an unhandled error: ";
+  return kind == ErrorFacts::Kind::kPanic ? " panicked: " : " threw ";
+}
+
+std::vector<std::string> frame_lines(std::vector<std::string> frames) {
+  for (std::string& frame : frames) frame = "at " + visible(frame);
+  return frames;
+}
+
 std::string sentence_of_failure(const model::Failure& failure, const History& history) {
   const ApiCall& call = history.api_calls[failure.call];
   const std::string made = invocation_text(call.invocation);
-  if (!call.reply.is_ok()) return made + " threw " + visible(call.reply.result.text());
+  if (!call.reply.is_ok())
+    return made + how_it_failed(call.reply) + visible(call.reply.result.text());
   if (!failure.of_watch.empty()) return failure.mismatch.detail;
   const std::string returned = made + " returned " + result_text(call);
   const model::Mismatch& why = failure.mismatch;
@@ -62,7 +77,9 @@ std::vector<std::string> advice_on(const model::Failure& failure, const History&
     advice.emplace_back("if this store is a cache, declare its capacity, or evicts: true");
   }
   if (!call.reply.is_ok()) {
-    advice.emplace_back("if the store may refuse this call, let the adapter throw Rejected");
+    if (call.reply.facts) advice = frame_lines(call.reply.facts->stack);
+    if (!is_defect(call.reply))
+      advice.emplace_back("if the store may refuse this call, let the adapter throw Rejected");
   } else if (row.reach == ApiReach::kKey && has_unusual_text(call.invocation.arguments.at(0))) {
     advice.emplace_back("if the store does not support such keys, declare keys: [\"plain\"]");
   }
@@ -164,6 +181,26 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
   return calls;
 }
 
+/// Says once why the store failed, below that its calls up to the fatal one, and then its frames.
+void show_store_failure(const FaultWindow& failure, const History& history, Counterexample& made) {
+  std::string detail = failure.detail.empty() ? failure.kind : failure.detail;
+  made.advice = frame_lines(take_frames(detail));
+  made.sentence = visible(detail);
+  std::vector<ShownCall> calls = calls_up_to(std::nullopt, history);
+  Position died = kNever;
+  for (const ApiCall& call : history.api_calls) {
+    if (call.reply.is_ok() && call.start > died) died = kNever;  // it was started again
+    if (call.reply.fatal != FatalEnd::kExit || failure.kind != "store-crash") continue;
+    died = std::min(died, call.end);
+    const auto line = std::ranges::find(calls, call.start, &ShownCall::start);
+    if (line == calls.end()) continue;
+    line->text = invocation_text(call.invocation) + " crashes";
+    line->is_involved = true;
+  }
+  std::erase_if(calls, [died](const ShownCall& call) { return call.start > died; });
+  made.calls = shortened_calls(std::move(calls));
+}
+
 std::optional<model::Failure> model_failure_of(const Violation& violation, const History& history) {
   if (violation.reason != Reason::kAgainstModel) return std::nullopt;
   return model::failure_of(violation.guarantee, history);
@@ -178,7 +215,7 @@ std::vector<ShownCall> calls_of_table(const Violation* violation, const History&
 
 Counterexample model_counterexample(const Violation& violation, const History& history) {
   const std::optional<model::Failure> failure = model_failure_of(violation, history);
-  Counterexample made{.heading = std::string(to_string(violation.guarantee)) + " breaks",
+  Counterexample made{.heading = heading_of_violation(violation),
                       .calls = shortened_calls(calls_up_to(failure, history)),
                       .fingerprint = fingerprint(violation)};
   if (failure) {
@@ -188,7 +225,7 @@ Counterexample model_counterexample(const Violation& violation, const History& h
                       : std::vector{advice_on_level(violation.guarantee)};
     if (!failure->chain.empty()) add_chain_story(chain_of(*failure, history), made);
   } else if (const FaultWindow* const failed = failure_in(history)) {
-    made.sentence = visible(failed->detail.empty() ? failed->kind : failed->detail);
+    show_store_failure(*failed, history, made);
   }
   return made;
 }
@@ -205,6 +242,8 @@ Counterexample model_counterexample(const RecordedCall& error, const History& hi
     made.advice.emplace_back("if the call is only slow, --call-timeout gives it longer");
   } else if (call != nullptr && model::is_fatal(*call)) {
     made.sentence = "during " + invocation_text(call->invocation) + ", " + visible(error.error);
+  } else if (call != nullptr && call->reply.facts) {
+    made.advice = frame_lines(call->reply.facts->stack);
   }
   return made;
 }

@@ -70,6 +70,27 @@ std::string unanswered_method(const History& history) {
 }  // namespace
 }  // namespace failure_cause
 
+std::string frames_text(std::string_view mark, const std::vector<std::string>& frames) {
+  std::string text;
+  for (const std::string& frame : frames)
+    text.append(text.empty() ? mark : kCallerMark).append(frame);
+  return text;
+}
+
+std::vector<std::string> take_frames(std::string& line) {
+  const std::size_t mark = std::min({line.find(kStackMark), line.find(kRaisedMark), line.size()});
+  std::vector<std::string> frames;
+  for (std::string_view rest = failure_cause::after(std::string_view(line).substr(mark), ": ");
+       !rest.empty(); rest = failure_cause::after(rest, kCallerMark)) {
+    const std::string_view frame = failure_cause::before(rest, kCallerMark);
+    const bool is_ours = frame.starts_with("causalcheck.") || frame.starts_with("causalcheck::") ||
+                         frame.find("/libraries/go.") != std::string_view::npos;
+    if (!is_ours) frames.emplace_back(frame);
+  }
+  line.resize(mark);
+  return frames;
+}
+
 std::string gist_of_error(std::string_view error) {
   constexpr std::array<std::string_view, 7> kBeforeCodes{"signal", "code",   "errno", "[Errno",
                                                          "error",  "status", "rc"};
@@ -91,8 +112,8 @@ std::string cause_of_failure(const FaultWindow& failure, const History& history)
   using failure_cause::after;
   using failure_cause::before;
   if (failure.kind == "store-hang") return {};
-  std::string_view message =
-      after(before(before(failure.detail, kStackMark), "; with the options "), ": ");
+  std::string_view message = after(
+      before(before(before(failure.detail, kRaisedMark), kStackMark), "; with the options "), ": ");
   if (std::string place = failure_cause::named_place(message); !place.empty()) return place;
   std::string where = failure_cause::top_functions(after(failure.detail, kStackMark));
   const std::string_view report = after(message, "Sanitizer: ");

@@ -2,6 +2,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "checker/history.h"
 
@@ -11,6 +12,14 @@ namespace causalcheck {
 inline constexpr const char* kSanitizerMark = "a sanitizer reported an error: ";
 inline constexpr std::string_view kStackMark = "; stack: ";
 inline constexpr std::string_view kCallerMark = " < ";
+/// Like kStackMark, before frames that are no part of the failure's cause.
+inline constexpr std::string_view kRaisedMark = "; raised at: ";
+
+/// `frames` behind `mark`. Empty if there are none.
+[[nodiscard]] std::string frames_text(std::string_view mark,
+                                      const std::vector<std::string>& frames);
+/// Removes the frames from the line of a failure, and returns those of the user's code.
+[[nodiscard]] std::vector<std::string> take_frames(std::string& line);
 
 /// Violation::cause for `failure`: its assertion, or its signal or error with the top frames. Empty
 /// for a hang. Users store its fingerprint, so the result for a given history must not change.

@@ -5,72 +5,15 @@
 #include <set>
 #include <utility>
 
+#include "checker/model/call_errors.h"
 #include "checker/model/linearize.h"
 #include "checker/model/models.h"
-#include "checker/model/open_transactions.h"
 #include "checker/model/replicas.h"
 #include "checker/model/table_offer.h"
 #include "checker/model/unsynced.h"
 
 namespace causalcheck::model {
 namespace {
-
-bool is_cut(const FaultWindow& fault) {
-  return fault.kind == "crash" || fault.kind == "power-loss";
-}
-
-/// Whether an injected fault may account for an error of `call`. A store in a folder answers from a
-/// process that no cut has touched.
-bool has_excuse(const ApiCall& call, const History& history, const Contract& contract) {
-  const bool is_own_error = contract.is_in_folder && call.reply.status == ApiReply::Status::kThrew;
-  return std::ranges::any_of(history.faults, [&](const FaultWindow& fault) {
-    return fault.start < end_of(call) && !(is_own_error && is_cut(fault));
-  });
-}
-
-/// A store may refuse to increment a text or to append to a number.
-bool may_meet_other_type(std::size_t index, const History& history) {
-  const Invocation& call = history.api_calls[index].invocation;
-  if (call.verb != ApiVerb::kIncrement && call.verb != ApiVerb::kAppend) return false;
-  const auto first = history.api_calls.begin();
-  return std::any_of(first, first + static_cast<std::ptrdiff_t>(index), [&](const ApiCall& other) {
-    const Invocation& write = other.invocation;
-    if (!row_of(write.verb).writes || write.verb == call.verb) return false;
-    const Datum& value = write.arguments.at(1);
-    const bool is_number =
-        value.is_number() || (value.is_text() && !value.text().empty() &&
-                              value.text().find_first_not_of("0123456789") == std::string::npos);
-    return row_of(write.verb).arguments.starts_with("kv") &&
-           write.arguments.at(0) == call.arguments.at(0) &&
-           !(call.verb == ApiVerb::kIncrement ? is_number : value.is_text());
-  });
-}
-
-/// Whether earlier calls entitle the store to raise an error.
-bool may_refuse(std::size_t index, const History& history) {
-  return may_meet_other_type(index, history) ||
-         (history.api_calls[index].reply.status == ApiReply::Status::kThrew &&
-          follows_failed_step(index, history));
-}
-
-/// The first call that is wrong whatever the state: an error in a store that nothing disturbed, or
-/// an invariant that does not hold.
-std::optional<Failure> first_broken_call(const History& history, const Contract& contract) {
-  std::vector<bool> overlapped;
-  for (std::size_t i = 0; i < history.api_calls.size(); ++i) {
-    const ApiCall& call = history.api_calls[i];
-    const Datum& result = call.reply.result;
-    const bool is_invariant = call.invocation.verb == ApiVerb::kInvariant;
-    const bool is_denied =
-        call.reply.is_ok() && is_invariant && (result.is_false() || result.is_text());
-    if (!is_denied && call.reply.status != ApiReply::Status::kThrew) continue;
-    if (overlapped.empty()) overlapped = overlapped_calls(history);
-    if (overlapped[i]) continue;
-    if (is_denied) return Failure{i, {"true"}};
-    if (!has_excuse(call, history, contract) && !may_refuse(i, history)) return Failure{i};
-  }
-  return std::nullopt;
-}
 
 OwnModel recorded_model(const History& history) {
   std::map<std::pair<double, Position>, OwnStep> steps;
@@ -256,15 +199,6 @@ Result check_calls(const History& history, const OwnModel& own) {
 bool has_hung(const ApiCall& call) { return call.reply.fatal == FatalEnd::kHang; }
 
 bool is_fatal(const ApiCall& call) { return call.reply.fatal != FatalEnd::kNone; }
-
-const ApiCall* first_unexplained(const History& history) {
-  for (std::size_t i = 0; i < history.api_calls.size(); ++i) {
-    const ApiCall& call = history.api_calls[i];
-    if (!call.reply.is_unknown() || may_refuse(i, history)) continue;
-    if (!has_excuse(call, history, {})) return &call;
-  }
-  return nullptr;
-}
 
 std::optional<Failure> failure_of(Guarantee id, const History& history) {
   return id == Guarantee::kModel ? check_calls(history).failure

@@ -120,9 +120,17 @@ RunResult Runner::Parts::run_undisturbed(const Plan& plan, const History* record
     const std::optional<std::string> down =
         reporter_ == nullptr ? std::nullopt : reporter_->went_down();
     const bool has_exited = down && (reporter_->adapter_has_exited() || has_crashed(*reporter_));
+    // In a folder, what an earlier store left running may have ended the process.
+    const std::optional<StoreFailure> crash =
+        has_exited && folder_ == nullptr && plan.faults.empty() ? reporter_->failure()
+                                                                : std::nullopt;
     result = run_once(plan, recorded, guide);
     // A stretch may only have been slow. An exit counts even if it does not recur.
     if (has_exited && !result.failure && !result.report.cut_off) {
+      if (crash) {
+        recorder_.record_failure(std::string(to_string(crash->kind)), crash->text);
+        result.report = checker_.check_whole(recorder_.history());
+      }
       note_went_down(*down, result);
     }
   }
@@ -350,7 +358,9 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     recorder_.begin(recorded_, &checker_, holds_, views_);
     begin(plan);
     if (ready.has_error() && !died_at_start()) {
-      return RunFailure{Kind::kBackend, "the backend could not be reset: " + ready.error().text};
+      const char* const what =
+          api_ == nullptr ? "the backend could not be reset: " : "the store could not be made: ";
+      return RunFailure{Kind::kBackend, what + ready.error().text};
     }
     if (ready.has_error()) return std::nullopt;  // a run in which nothing happened
     std::optional<std::string> failed;

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "checker/error_facts.h"
+#include "checker/judge/failure_cause.h"
+#include "checker/model/call_errors.h"
 #include "checker/model/model.h"
 #include "harness/run/api_run.h"
 #include "harness/run/interrupted.h"
@@ -10,6 +13,17 @@
 #include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
+namespace {
+
+/// The failure of a table whose code has raised `bug` in a cascade.
+StoreFailure failure_by(const Error& bug) {
+  return {StoreFailure::Kind::kCrash,
+          "the store failed: " + bug.text.substr(0, bug.text.find('\n')) +
+              frames_text(kStackMark, bug.facts->stack),
+          true};
+}
+
+}  // namespace
 
 std::optional<std::string> Runner::Parts::drive_script(const Plan& plan) {
   // One client that fills a store would take seconds in lock step, and race with nobody.
@@ -109,6 +123,12 @@ std::optional<std::string> Runner::Parts::run_clients(const Plan& plan, const Hi
 
 bool Runner::Parts::record_store_failure(const Plan& plan) {
   std::optional<StoreFailure> failure = reporter_ == nullptr ? std::nullopt : reporter_->failure();
+  if (const Error* const bug = failure || api_ == nullptr ? nullptr : recorder_.first_bug())
+    failure = failure_by(*bug);
+  if (failure && failure->may_follow_fault &&
+      model::may_fault_explain_end(bare_history(), folder_ != nullptr)) {
+    failure.reset();
+  }
   if (!failure && !plan.faults.empty()) failure = faults_->failure();
   // An interrupt ends the wait for a node that may only be slow.
   if (cluster_ != nullptr && process_is_interrupted) return false;

@@ -243,13 +243,21 @@ class SecretFinder {
                  end + std::min(after.find_first_of(kSeparators), after.size()));
   }
 
+  /// Whether the name from `begin` to `at_` is in SQLite's `unrecognized token: "x"`, or the like.
+  [[nodiscard]] bool is_token_of_parser(std::size_t begin) const {
+    constexpr std::size_t kWordBytes = 13;
+    if (source_ != SecretSource::kOutput || char_at(at_) != ':') return false;
+    const std::string words = lower_case(slice(begin - std::min(begin, kWordBytes), at_));
+    return words.ends_with("unrecognized token") || words.ends_with("unexpected token");
+  }
+
   /// NAME=secret, --name secret or "name": "secret", with the name from `begin` to `at_`.
   std::optional<Span> value_of_name(std::size_t begin) {
     const std::string_view name = slice(begin, at_);
     const char before = begin == 0 ? '\0' : text_[begin - 1];
     const bool is_secret = names_secret(name) || (name == "PWD" && before == ';') ||
                            (name == "-p" && is_password_flag(begin));
-    if (!is_secret) return std::nullopt;
+    if (!is_secret || is_token_of_parser(begin)) return std::nullopt;
     std::size_t value = at_ + 1;
     if (name.starts_with('-') && char_at(at_) == ' ') {
       value = skip_spaces(at_);

@@ -13,6 +13,7 @@
 #include "checker/model/model.h"
 #include "checker/model/table_offer.h"
 #include "checker/visible.h"
+#include "harness/store/table/store_error.h"
 #include "harness/support/secrets.h"
 #include "harness/workload/table/offer.h"
 #include "harness/workload/table/revisions.h"
@@ -85,14 +86,22 @@ void take_problems(const Datum& problems, std::span<ApiCall> calls) {
     ApiReply& reply = calls[static_cast<std::size_t>(place)].reply;
     reply.status = static_cast<ApiReply::Status>(status - kApiStatusNames.begin());
     reply.result = error_text(problem.at(2).text());
+    const auto facts = error_facts_in(problem.at(4));
+    if (!facts || !reply.is_unknown()) continue;
+    const ApiReply classified = error_reply(reply.result.text(), *facts);
+    if (reply.status == ApiReply::Status::kThrew) reply.status = classified.status;
+    reply.facts = classified.facts;
   }
 }
 
 /// Names the options that differ from their defaults.
 Error with_options(Error error, const Datum& offer,
                    const std::map<std::string, std::uint32_t>& options) {
-  if (!options.empty())
-    error.text += "; with the options " + brief_text(chosen_options(TableOffer(offer), options));
+  if (options.empty()) return error;
+  // The frames of an error follow its first line.
+  error.text.insert(
+      error.facts ? std::min(error.text.find('\n'), error.text.size()) : error.text.size(),
+      "; with the options " + brief_text(chosen_options(TableOffer(offer), options)));
   return error;
 }
 
@@ -286,7 +295,8 @@ Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> call
   }
   take_problems(answer->api["problems"], calls);
   for (const Datum& problem : answer->api["problems"].items()) {
-    if (problem.at(1) == "threw" && !has_thrown_.exchange(true))
+    const ApiReply& reply = calls[static_cast<std::size_t>(problem.at(0).number())].reply;
+    if (reply.status == ApiReply::Status::kThrew && !has_thrown_.exchange(true))
       thrown_at_ = error_text(problem.at(3).text()).text();
   }
   take_order(answer->api["order"], calls);
@@ -330,7 +340,9 @@ Result<ApiReply> ExecApi::make_call(std::uint64_t session, ClientId client, cons
                : sent.error();
   }
   if (made.reply.status != ApiReply::Status::kFailed) return std::move(made.reply);
-  return Error(ErrorCode::kConnectionLost, made.reply.result.text(), made.reply.fatal);
+  Error error(ErrorCode::kConnectionLost, made.reply.result.text(), made.reply.fatal);
+  error.facts = made.reply.facts;
+  return error;
 }
 
 Result<Datum> ExecApi::step_model(double state, std::span<const ApiCall> calls) {

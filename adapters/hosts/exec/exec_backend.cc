@@ -13,6 +13,7 @@
 #include "adapters/hosts/exec/turns_backend.h"
 #include "checker/judge/failure_cause.h"
 #include "harness/campaign/runner_report.h"
+#include "harness/store/table/store_error.h"
 #include "harness/support/secrets.h"
 #include "harness/workload/plan/script_rules.h"
 
@@ -41,7 +42,9 @@ constexpr const char* kInTurn =
 Result<ExecHello> hello_of(ExecChannel& channel, seconds wait) {
   Result<ExecFrame> answer = channel.ask(0, channel.stretched(wait), &hello_line);
   if (answer.has_error()) {
-    return Error(ErrorCode::kUnavailable, "no hello from the adapter: " + answer.error().text);
+    const char* const what =
+        answer.error().facts ? "the store could not be made: " : "no hello from the adapter: ";
+    return Error(ErrorCode::kUnavailable, what + answer.error().text);
   }
   if (answer->skip) {
     if (channel.setup().runner) channel.setup().runner->add_skip(*answer->skip);
@@ -56,6 +59,16 @@ Result<ExecHello> hello_of(ExecChannel& channel, seconds wait) {
     limit.append(limit.empty() ? "" : "; ").append(kInTurn);
   }
   return *std::move(answer->hello);
+}
+
+/// The failure of a table whose process has died. None if its own code is not to blame.
+std::optional<StoreFailure> crash_of_table(const ExecChannel& channel) {
+  const std::optional<ChildEnd> end = channel.has_exited() ? channel.end() : std::nullopt;
+  if (!end || end->hung || end->is_from_outside() || quotes_code_of_environment(end->cause)) {
+    return std::nullopt;
+  }
+  return StoreFailure{StoreFailure::Kind::kCrash, "the store crashed: it " + end->in_one_line(),
+                      true};
 }
 
 /// The program's own name for one of ExecBackend::nodes.
@@ -82,6 +95,7 @@ Result<std::unique_ptr<ExecBackend>> ExecBackend::start(const std::string& spec,
   const auto began = std::chrono::steady_clock::now();
   Result<ExecHello> hello = hello_of(*channel, kHelloWait);
   if (hello.has_error()) return hello.error();
+  channel->expect_exits(!hello->api.is_null());  // a run reports the exit of a table
   probe_store(*channel, std::chrono::steady_clock::now() - began, *hello);
   if (ExecChannel& link = *channel; hello->lock_step != nullptr) {
     if (hello->in_folder) return TurnsBackend::adopt(std::move(channel), *hello);
@@ -126,7 +140,11 @@ Result<void> ExecBackend::crash_and_restart(std::string_view node, Runtime&) {
   return ask_of_node("restart", node);
 }
 
-bool ExecBackend::adapter_has_exited() const { return channel_->has_exited() && !failure(); }
+bool ExecBackend::adapter_has_exited() const {
+  if (!channel_->has_exited()) return false;
+  const std::optional<StoreFailure> failed = failure();
+  return !failed || failed->may_follow_fault;
+}
 
 std::optional<std::string> ExecBackend::went_down() const {
   const std::lock_guard lock(starting_);
@@ -146,8 +164,13 @@ std::optional<StoreFailure> ExecBackend::failure() const {
     process->has_told_report_ = of_client.has_value();
     if (!report) report = std::move(of_client);
   }
-  if (failure_ || !report) return failure_;
-  return StoreFailure{StoreFailure::Kind::kCrash, kSanitizerMark + *report};
+  if (failure_) return failure_;
+  if (report) return StoreFailure{StoreFailure::Kind::kCrash, kSanitizerMark + *report};
+  if (hello_.api.is_null() || hello_.in_folder) return std::nullopt;
+  for (const auto& [client, process] : of_clients_) {
+    if (std::optional<StoreFailure> crash = crash_of_table(*process->channel_)) return crash;
+  }
+  return crash_of_table(*channel_);
 }
 
 std::vector<ServerLog> ExecBackend::server_logs() const {
@@ -191,7 +214,7 @@ Result<ExecBackend*> ExecBackend::process_of(const ClientInfo& client) {
 }
 
 void ExecBackend::expect(Expected expected) {
-  channel_->expect_exits(expected != Expected::kNoFailure);
+  channel_->expect_exits(expected != Expected::kNoFailure || !hello_.api.is_null());
   api_.expect_hang(expected == Expected::kHang);
 }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <filesystem>
 #include <utility>
 
 #include "adapters/hosts/exec/lock_step/step_protocol.h"
@@ -11,6 +12,7 @@
 #include "harness/formats/json/json_text.h"
 #include "harness/run/schedule/loop/event_loop.h"
 #include "harness/store/simulated.h"
+#include "harness/store/table/store_error.h"
 #include "harness/support/secrets.h"
 
 namespace causalcheck {
@@ -76,6 +78,36 @@ std::string runner_failure_text(const Child& child, const std::string& how) {
   return how + (output.empty() ? "" : ":" + indented(std::string_view(output).substr(from)));
 }
 
+// The message on one line, and below it the frames, which the library may have appended already.
+Error error_with_frames(ErrorCode code, std::string_view text, const ErrorFacts& facts) {
+  if (const std::size_t top =
+          facts.stack.empty() ? std::string_view::npos : text.find(facts.stack.front());
+      top != std::string_view::npos) {
+    text = text.substr(0, text.rfind('\n', top));
+  }
+  Error error(code, excerpt_of(text, kWordsLineMax));
+  error.facts = scrubbed_facts(facts);
+  for (const std::string& frame : error.facts->stack)
+    error.text += "\n  at " + shown(frame, kWordsLineMax);
+  return error;
+}
+
+// Stores keep their files there. A program that exits may have removed a few of them.
+bool is_temporary_disk_full() {
+  constexpr std::uintmax_t kBytesLeast = 256U << 10U;
+  std::error_code error;
+  const std::filesystem::space_info space =
+      std::filesystem::space(std::filesystem::temp_directory_path(error), error);
+  return !error && space.capacity > 0 && space.available < kBytesLeast;
+}
+
+constexpr const char* kFullDisk = "the disk of temporary files (TMPDIR) is full";
+
+Error exited_error(bool lacked_space) {
+  return Error(ErrorCode::kUnavailable,
+               lacked_space || is_temporary_disk_full() ? kFullDisk : "the adapter has exited");
+}
+
 }  // namespace
 
 ExecChannel::~ExecChannel() {
@@ -120,7 +152,7 @@ Result<bool> ExecChannel::start() {
   ++children_;
   lines_ = 0;
   overdue_.reset();
-  hung_ = was_killed_ = false;
+  hung_ = was_killed_ = lacked_space_ = false;
   given_up_.clear();
   if (gate_ == nullptr) delivered_.clear();  // the sessions of a store outlive its processes
   return true;
@@ -269,7 +301,7 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
   const Clock::duration allowed = std::max(deadline - Clock::now(), Clock::duration::zero());
   std::unique_lock lock(mutex_);
   throw_if_broken();
-  if (!alive_) return Error(ErrorCode::kUnavailable, "the adapter has exited");
+  if (!alive_) return exited_error(lacked_space_);
   const auto mine =
       waiting_.emplace(call.id, Waiting{.brings = brings, .line = &line, .asked = Clock::now()})
           .first;
@@ -337,6 +369,7 @@ Result<ExecFrame> ExecChannel::result_of(ExecFrame answer) {
   const ErrorCode code = answer.outcome == Outcome::kFail ? ErrorCode::kRejected
                          : answer.undecodable             ? ErrorCode::kUndecodable
                                                           : ErrorCode::kConnectionLost;
+  if (answer.facts) return error_with_frames(code, answer.text, *answer.facts);
   return Error(code, answer.text.empty() ? "the adapter closed its output"
                                          : excerpt_of(answer.text, kWordsLineMax));
 }
@@ -345,7 +378,7 @@ Result<void> ExecChannel::converse(const std::string& line,
                                    const std::function<Attempt<bool>(const std::string&)>& take) {
   std::unique_lock lock(mutex_);
   throw_if_broken();
-  if (!alive_) return Error(ErrorCode::kUnavailable, "the adapter has exited");
+  if (!alive_) return exited_error(lacked_space_);
   const Clock::time_point asked = Clock::now();
   // In halves, so that a process that was suspended for a while gets a second chance.
   const Clock::duration half = stretched(patience_);
@@ -385,7 +418,7 @@ Result<std::vector<Delivered>> ExecChannel::take_delivered(std::uint64_t session
   throw_if_broken();
   const auto mine = delivered_.find(session);
   if (mine == delivered_.end() || !alive_) {
-    return Error(ErrorCode::kUnavailable, "the adapter has exited");
+    return exited_error(lacked_space_);
   }
   read_until(lock, Clock::now() + wait, [&] { return !mine->second.empty(); });
   throw_if_broken();
@@ -526,6 +559,8 @@ void ExecChannel::note_end(std::string how) {
   lose_waiting();
   how_ = std::move(how);
   has_exited_ = child_->signal() != 0 || child_->exit_code().has_value();
+  lacked_space_ = has_exited_ && is_temporary_disk_full();
+  if (lacked_space_) how_ += fmt::format(", and {}", kFullDisk);
   // Of one that says nothing at all the caller tells, and of a store too.
   if (lines_ == 0 || gate_ != nullptr) return;
   if (expects_exits_ || exits_printed_ == kExitsPrintedMax) return;

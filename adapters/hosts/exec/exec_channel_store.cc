@@ -12,7 +12,8 @@ namespace causalcheck {
 bool ChildEnd::is_from_outside() const {
   constexpr int kShellSignalBase = 128;
   const int by = signal != 0 ? signal : code.value_or(0) - kShellSignalBase;
-  return by == SIGKILL || by == SIGTERM || by == SIGINT || by == SIGHUP;
+  return lacked_space || by == SIGXCPU || by == SIGXFSZ || by == SIGKILL || by == SIGTERM ||
+         by == SIGINT || by == SIGHUP;
 }
 
 std::string ChildEnd::in_one_line() const {
@@ -56,6 +57,7 @@ ChildEnd ExecChannel::end_of_child() const {
   ChildEnd made{how_,  child_->last_words(), was_killed_,
                 hung_, child_->signal(),     child_->exit_code()};
   if (!was_killed_ && !hung_) made.cause = crash_text_in(child_->errors_file());
+  made.lacked_space = lacked_space_;
   return made;
 }
 

@@ -13,6 +13,7 @@
 #include "adapters/hosts/exec/request_writer.h"
 #include "checker/claims.h"
 #include "checker/consistency.h"
+#include "checker/error_facts.h"
 #include "checker/visible.h"
 #include "harness/formats/json/json_datum.h"
 #include "harness/formats/json/json_node.h"
@@ -281,6 +282,7 @@ ExecFrame frame_of(const JsonNode& line) {
   frame.id = line["id"].number(0, UINT64_MAX);
   frame.outcome = kOutcomes.at(line["outcome"].index_in({"ok", "fail", "info"}));
   line.given("text").read(frame.text);
+  if (frame.outcome != Outcome::kOk) frame.facts = error_facts_in(datum_of(line["facts"].parsed()));
   if (const JsonNode skip = line.given("skip")) frame.skip = skip.text();
   frame.undecodable = line.given("undecodable").flag();
   line.given("slot").read(frame.slot);

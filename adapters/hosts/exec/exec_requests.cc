@@ -9,6 +9,7 @@
 
 #include "adapters/hosts/exec/exec_payload.h"
 #include "adapters/hosts/exec/request_writer.h"
+#include "checker/error_facts.h"
 #include "checker/visible.h"
 #include "harness/formats/json/json_codec.h"
 #include "harness/formats/json/json_datum.h"
@@ -240,6 +241,7 @@ std::string error_answer(std::uint64_t id, const Error& error) {
   const bool fails = outcome_of(error.code) == Outcome::kFail;
   std::string line = fmt::format(R"({{"id":{},"outcome":"{}")", id, fails ? "fail" : "info");
   append_member(line, "text", error.text);
+  if (error.facts) line += ",\"facts\":" + error.facts->json().json();
   if (error.code == ErrorCode::kUndecodable) line += ",\"undecodable\":true";
   return line + "}\n";
 }
@@ -267,7 +269,7 @@ std::string calls_answer(std::uint64_t id, std::span<const ApiCall> calls) {
       problems.push_back(
           Datum::of_list({Datum::of_number(static_cast<double>(results.size())),
                           std::string(kApiStatusNames[static_cast<std::size_t>(reply.status)]),
-                          reply.result.text()}));
+                          reply.result.text(), "", reply.facts ? reply.facts->json() : Datum()}));
     }
     results.push_back(reply.is_ok() ? reply.result : Datum());
     times.insert(times.end(),

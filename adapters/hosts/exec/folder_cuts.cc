@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "adapters/hosts/disk/boot_state.h"
+#include "checker/error_facts.h"
 #include "checker/judge/failure_cause.h"
 #include "harness/run/record/session_powers.h"
 #include "harness/run/schedule/backoff.h"
@@ -213,8 +214,8 @@ Error FolderCuts::fail_recovery(std::string_view after, const Error& error) {
   const std::optional<ChildEnd> end = process_.end();
   if ((end && end->is_from_outside()) || has_lost_control()) return error;
   take_down();
-  const std::string what =
-      end ? "it " + end->in_one_line() : error.text.substr(0, error.text.find('\n'));
+  std::string what = end ? "it " + end->in_one_line() : error.text.substr(0, error.text.find('\n'));
+  if (!end && error.facts) what += frames_text(kRaisedMark, error.facts->stack);
   const std::lock_guard lock(failing_);
   store_failure_ = {StoreFailure::Kind::kRecovery,
                     fmt::format("the store did not open again after {}: {}", after, what)};

@@ -7,6 +7,7 @@
 #include <cctype>
 #include <nlohmann/json.hpp>
 
+#include "checker/error_facts.h"
 #include "harness/formats/json/json_datum.h"
 #include "harness/formats/json/json_node.h"
 #include "harness/formats/json/json_text.h"
@@ -151,6 +152,7 @@ std::string api_call_line(const ApiCall& call) {
   if (call.reply.fatal != FatalEnd::kNone || implied_fatal_end(call.reply) != FatalEnd::kNone) {
     json.key("fatal").text(kFatalEndNames[static_cast<std::size_t>(call.reply.fatal)]);
   }
+  if (call.reply.facts) json.key("facts").raw(call.reply.facts->json().json());
   if (call.reply.revision) json.key("revision").raw(Datum::of_number(*call.reply.revision).json());
   if (call.reply.returned_ms != 0) {
     const Datum called = Datum::of_number(call.reply.called_ms);
@@ -182,6 +184,8 @@ Attempt<ApiCall> parse_api_call_line(std::string_view line) {
                   clock.at(0).number(), clock.at(1).number()};
     const Datum revision = datum_of(json["revision"].parsed());
     if (revision.is_number()) call.reply.revision = revision.number();
+    if (call.reply.is_unknown())
+      call.reply.facts = error_facts_in(datum_of(json["facts"].parsed()));
     call.reply.fatal = implied_fatal_end(call.reply);
     if (const JsonNode fatal = json["fatal"];
         fatal && call.reply.status == ApiReply::Status::kFailed) {

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "checker/model/error_class.h"
 #include "checker/visible.h"
 #include "harness/run/record/call_groups.h"
 #include "harness/run/record/call_session.h"
@@ -155,6 +156,19 @@ void Recorder::complete_api_call(const ClientCall& made, Result<Reply>& reply) {
   call.reply = {was_sent ? ApiReply::Status::kFailed : ApiReply::Status::kRejected,
                 first_line_of(error.text)};
   call.reply.fatal = error.fatal;
+  call.reply.facts = error.facts;
+}
+
+const Error* Recorder::first_bug() const {
+  for (const auto& [start, detail] : details_) {
+    if (!detail.error || !detail.error->facts) continue;
+    const model::ErrorClass found = model::class_of_error(*detail.error->facts);
+    if (found == model::ErrorClass::kEnvironment) break;
+    const bool counts =
+        detail.is_unexplained || detail.error->facts->kind != ErrorFacts::Kind::kError;
+    if (found == model::ErrorClass::kMistake && counts) return &*detail.error;
+  }
+  return nullptr;
 }
 
 void Recorder::add_api_calls(std::span<ApiCall> calls) {

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <exception>
+#include <memory>
 #include <string>
+#include <string_view>
 
 #include "checker/error_facts.h"
 
@@ -20,5 +22,12 @@ namespace causalcheck {
 /// Whether the store declined a call on purpose: with Rejected, or with an error that neither its
 /// type nor its code marks as a programming mistake.
 [[nodiscard]] bool is_deliberate_refusal(const ApiReply& reply);
+
+/// `facts` without secrets, for a history or a message.
+[[nodiscard]] std::shared_ptr<const ErrorFacts> scrubbed_facts(ErrorFacts facts);
+
+/// Whether `text` has a code such as ECONNRESET. A process that dies and a panic of Rust's `unwrap`
+/// report their cause in no other way.
+[[nodiscard]] bool quotes_code_of_environment(std::string_view text);
 
 }  // namespace causalcheck

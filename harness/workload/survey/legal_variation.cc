@@ -1,37 +1,16 @@
 #include "harness/workload/survey/legal_variation.h"
 
-#include <algorithm>
 #include <array>
 #include <cctype>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "harness/store/table/store_error.h"
+#include "harness/workload/table/arguments.h"
+
 namespace causalcheck {
 namespace {
-
-// The libraries begin the text of an error with its type, and so do their released copies.
-constexpr auto kTypesOfMistakes = std::to_array<std::string_view>({"TypeError",
-                                                                   "RangeError",
-                                                                   "ReferenceError",
-                                                                   "SyntaxError",
-                                                                   "URIError",
-                                                                   "AssertionError",
-                                                                   "AttributeError",
-                                                                   "IndexError",
-                                                                   "KeyError",
-                                                                   "NameError",
-                                                                   "UnboundLocalError",
-                                                                   "OverflowError",
-                                                                   "ZeroDivisionError",
-                                                                   "RecursionError",
-                                                                   "StopIteration",
-                                                                   "UnicodeEncodeError",
-                                                                   "UnicodeDecodeError",
-                                                                   "JSONDecodeError",
-                                                                   "std::out_of_range",
-                                                                   "std::bad_optional_access",
-                                                                   "std::bad_variant_access"});
 
 /// `key` in lower case, without punctuation and without the accents that key_families() has.
 std::string bare_letters_of(std::string key) {
@@ -51,13 +30,14 @@ std::string bare_letters_of(std::string key) {
 
 }  // namespace
 
-bool is_clean_refusal(const ApiCall& call) {
-  if (call.reply.status == ApiReply::Status::kRejected) return true;
-  const auto is_its_type = [&call](std::string_view type) {
-    return call.reply.result.text().starts_with(type);
-  };
-  return call.reply.status == ApiReply::Status::kThrew &&
-         std::ranges::none_of(kTypesOfMistakes, is_its_type);
+bool is_clean_refusal(const ApiCall& call) { return is_deliberate_refusal(call.reply); }
+
+Datum with_doubled_quotes(const Datum& arguments) {
+  return with_texts(arguments, [](const std::string& text) {
+    std::string doubled;
+    for (const char c : text) doubled.append(c == '\'' || c == '"' ? 2 : 1, c);
+    return doubled;
+  });
 }
 
 bool finds_nothing(const ApiCall& get) {

@@ -12,6 +12,9 @@ namespace causalcheck {
 /// type is not that of a programming mistake, such as TypeError.
 [[nodiscard]] bool is_clean_refusal(const ApiCall& call);
 
+/// `arguments` with their quotation marks escaped as in SQL.
+[[nodiscard]] Datum with_doubled_quotes(const Datum& arguments);
+
 /// Whether a get returned no value.
 [[nodiscard]] bool finds_nothing(const ApiCall& get);
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "checker/checker.h"
+#include "checker/error_facts.h"
 #include "checker/explain/model_counterexample.h"
 #include "checker/model/map_state.h"
 #include "checker/visible.h"
@@ -59,9 +60,11 @@ class Survey {
     const std::size_t known_limits = pools_.left_out.size();
     const std::optional<TrialFinding> first = finding_in(*history);
     std::vector<ApiCall> calls(history->api_calls.begin() + 1, history->api_calls.end());
-    const bool has_ended = note_fatal_call(*history, calls);
+    const std::optional<TrialFinding> defect = first_defect(*history, calls);
+    report(defect);
+    const bool has_ended = note_fatal_call(*history, calls) || defect;
     if (calls.size() < plan_.script.size()) {
-      report(first);
+      if (!defect) report(first);
       return pools_;
     }
     for (const auto& judge : std::exchange(judges_, {})) judge(calls.data());
@@ -117,12 +120,9 @@ class Survey {
     return TrialFinding{std::move(sentence), std::move(plan)};
   }
 
-  /// Reports a hang or an exit, with the calls before it that show nothing in which stores may
-  /// differ. The probes from there on count as refused, so that later runs go without them.
-  bool note_fatal_call(const History& history, std::vector<ApiCall>& calls) {
-    const auto last =
-        static_cast<std::size_t>(std::ranges::find_if(calls, model::is_fatal) - calls.begin());
-    if (last >= std::min(calls.size(), plan_.script.size())) return false;
+  /// The call at `last`, with the calls before it that show nothing in which stores may differ.
+  [[nodiscard]] TrialFinding finding_at(std::size_t last, const History& history,
+                                        const std::vector<ApiCall>& calls) const {
     const std::optional<model::Failure> differs = model::check_calls(history).failure;
     Plan plan = plan_;
     plan.script.clear();
@@ -138,7 +138,25 @@ class Survey {
     const auto error = std::find_if(calls.rend() - static_cast<std::ptrdiff_t>(last), calls.rend(),
                                     [](const ApiCall& call) { return call.reply.is_unknown(); });
     if (error != calls.rend()) sentence += "; before that, " + failed_call_text(*error);
-    findings_.push_back({std::move(sentence), std::move(plan)});
+    return {std::move(sentence), std::move(plan)};
+  }
+
+  /// An assertion or a panic counts even on a key or value that the store otherwise refuses.
+  [[nodiscard]] std::optional<TrialFinding> first_defect(const History& history,
+                                                         const std::vector<ApiCall>& calls) const {
+    for (std::size_t i = 0; i < std::min(calls.size(), plan_.script.size()); ++i) {
+      if (is_defect(calls[i].reply)) return finding_at(i, history, calls);
+    }
+    return std::nullopt;
+  }
+
+  /// Reports a hang or an exit. The probes from there on count as refused, so that later runs go
+  /// without them.
+  bool note_fatal_call(const History& history, std::vector<ApiCall>& calls) {
+    const auto last =
+        static_cast<std::size_t>(std::ranges::find_if(calls, model::is_fatal) - calls.begin());
+    if (last >= std::min(calls.size(), plan_.script.size())) return false;
+    findings_.push_back(finding_at(last, history, calls));
     calls.resize(last + 1);
     while (calls.size() < plan_.script.size()) {
       calls.push_back(
@@ -179,6 +197,20 @@ class Survey {
         what, refused.start == 0 ? refused.reply.result.text() : failed_call_text(refused));
   }
 
+  // A store that fails on it's but takes it''s has no limit: it pastes text into SQL. This shows
+  // even where the error has no telling type or code.
+  bool is_refused_put(const ApiCall& put) {
+    if (!is_refused(put)) return false;
+    const Datum escaped = with_doubled_quotes(put.invocation.arguments);
+    if (put.reply.status != ApiReply::Status::kThrew || escaped == put.invocation.arguments)
+      return true;
+    begin_script();
+    add(ApiVerb::kPut, escaped.items());
+    const History* const history = run_script();
+    return history == nullptr || history->api_calls.size() < 2 ||
+           !history->api_calls[1].reply.is_ok();
+  }
+
   void try_family(KeyFamily& family) {
     const std::size_t first = plan_.script.size();
     const std::size_t count = family.keys.size();
@@ -205,7 +237,7 @@ class Survey {
     std::vector<const ApiCall*> refused;
     for (std::size_t i = 0; i < puts.size(); ++i) {
       const bool is_stored = gets[i].reply.result == puts[i].invocation.arguments.at(1);
-      if (is_refused(puts[i]) && !is_stored) {
+      if (!is_stored && is_refused_put(puts[i])) {
         refused.push_back(&puts[i]);
       } else if (gets[i].reply.status == ApiReply::Status::kRejected || is_untried(gets[i])) {
         refused.push_back(&gets[i]);
@@ -221,18 +253,45 @@ class Survey {
   void drop_if_it_varies(KeyFamily& family, std::span<const ApiCall> puts,
                          std::span<const ApiCall> gets, const Datum& rows) {
     std::string differs = is_in_order(rows) ? "" : "they sort otherwise";
+    bool has_lagged = false;
     for (std::size_t i = 0; i < puts.size(); ++i) {
       const Datum& written = puts[i].invocation.arguments;
       if (std::ranges::count(family.keys, written.at(0)) == 0) continue;
       if (gets[i].reply.result == written.at(1) || is_evicted(gets[i])) continue;
       const bool may_lag = !menu_.contract.reads_own_writes && gets[i].reply.is_ok();
-      if (!may_lag && !shows_folded_key(puts, gets, i)) return;
+      if (!shows_folded_key(puts, gets, i)) {
+        if (!may_lag) return;
+        has_lagged = true;
+        continue;
+      }
       differs = invocation_text(gets[i].invocation) + " did not return what was put there";
     }
+    if (differs.empty() && has_lagged && folds_after_lag(family))
+      differs = "some of them are one key";
     if (differs.empty()) return;
     family.keys.clear();
     pools_.left_out["keys of the family " + family.name] =
         differs + "; if that is not by design, list the family in the contract's keys";
+  }
+
+  // A stale read says nothing about keys. Only the value of another key shows that they are folded.
+  bool folds_after_lag(const KeyFamily& family) {
+    constexpr std::size_t kRounds = 3;
+    const double pause_ms = std::clamp(contract_.lag_ms, 30.0, 300.0) / kRounds;
+    const std::size_t count = family.keys.size();
+    begin_script();
+    for (const Datum& key : family.keys) add(ApiVerb::kPut, {key, next_value()});
+    for (std::size_t round = 1; round <= kRounds; ++round) {
+      for (const Datum& key : family.keys) add(ApiVerb::kGet, {key});
+      plan_.script[round * count].delays.pause_us = static_cast<std::uint32_t>(1000 * pause_ms);
+    }
+    const History* const history = run_script();
+    if (history == nullptr || history->api_calls.size() <= plan_.script.size()) return false;
+    const std::span calls = std::span(history->api_calls).subspan(1, plan_.script.size());
+    for (std::size_t i = 0; i < count; ++i) {
+      if (shows_folded_key(calls.first(count), calls.last(count), i)) return true;
+    }
+    return false;
   }
 
   [[nodiscard]] bool is_evicted(const ApiCall& get) const {
@@ -263,7 +322,7 @@ class Survey {
         const bool is_unchanged = get.reply.result == calls[put - 1].invocation.arguments.at(1) ||
                                   is_evicted(get) || !menu_.contract.reads_own_writes;
         const bool is_harmless = is_unchanged && calls[put + 2].reply.is_ok();
-        if (!is_refused(calls[put]) || !(is_harmless || is_untried(calls[put + 2]))) continue;
+        if (!is_refused_put(calls[put]) || !(is_harmless || is_untried(calls[put + 2]))) continue;
         const Datum& value = calls[put].invocation.arguments.at(1);
         leave_out(value.json().size() > kShortValueMax ? "long values" : "unusual values",
                   calls[put]);
@@ -332,6 +391,7 @@ class Survey {
     const std::size_t place = add(ApiVerb::kIncrement, {plain_key(3), Datum::of_number(1)});
     judges_.emplace_back([this, place, is_text](const ApiCall* calls) {
       const ApiCall& sum = calls[place];
+      if (is_defect(sum.reply)) return;
       if (!is_refused(sum) && !(is_text && sum.reply.status == ApiReply::Status::kThrew)) return;
       pools_.puts_counters = false;
       leave_out("increments of a value that was put", sum);

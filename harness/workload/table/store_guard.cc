@@ -7,6 +7,7 @@
 #include "harness/workload/table/arguments.h"
 #include "harness/workload/table/offer.h"
 #include "harness/workload/table/pools.h"
+#include "harness/workload/table/queue_drain.h"
 
 namespace causalcheck {
 namespace {
@@ -207,7 +208,7 @@ Result<std::size_t> StoreGuard::make_calls(std::span<ApiCall> calls, const SendC
       known_->left.note_call(call.invocation, access_.offer, prefix_);
   }
   lock.unlock();
-  Result<std::size_t> made = send(sent);
+  Result<std::size_t> made = send_or_drain(sent, access_.offer, send);
   lock.lock();
   const auto is_open_write = [](const ApiCall& call) {
     return row_of(call.invocation.verb).writes && call.reply.is_unknown();

@@ -189,7 +189,12 @@ std::optional<std::string> LockStepBackend::went_down() const {
 }
 
 std::optional<StoreFailure> LockStepBackend::failure() const {
-  if (program_.crash().empty()) return deadlock_;
+  if (program_.crash().empty()) {
+    if (deadlock_ || why_lost() || !link_.has_exited() || link_.sanitizer_report())
+      return deadlock_;
+    const std::optional<StoreFailure> crash = ExecBackend::failure();
+    return crash && crash->may_follow_fault ? crash : std::nullopt;
+  }
   return StoreFailure{StoreFailure::Kind::kCrash, "the store failed: " + program_.crash()};
 }
 

@@ -1,0 +1,144 @@
+#include "checker/model/call_errors.h"
+
+#include <algorithm>
+#include <array>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "checker/model/error_class.h"
+#include "checker/model/models.h"
+#include "checker/model/open_transactions.h"
+
+namespace causalcheck::model {
+namespace {
+
+/// Whether an injected fault may account for an error of `call`. A store in a folder answers from a
+/// process that no cut has touched.
+bool has_excuse(const ApiCall& call, const History& history, const Contract& contract) {
+  const bool is_own_error = contract.is_in_folder && call.reply.status == ApiReply::Status::kThrew;
+  return std::ranges::any_of(history.faults, [&](const FaultWindow& fault) {
+    return fault.start < end_of(call) && !(is_own_error && is_cut(fault));
+  });
+}
+
+/// A store may refuse to increment a text or to append to a number.
+bool may_meet_other_type(std::size_t index, const History& history) {
+  const Invocation& call = history.api_calls[index].invocation;
+  if (call.verb != ApiVerb::kIncrement && call.verb != ApiVerb::kAppend) return false;
+  const auto first = history.api_calls.begin();
+  return std::any_of(first, first + static_cast<std::ptrdiff_t>(index), [&](const ApiCall& other) {
+    const Invocation& write = other.invocation;
+    if (!row_of(write.verb).writes || write.verb == call.verb) return false;
+    const Datum& value = write.arguments.at(1);
+    const bool is_number =
+        value.is_number() || (value.is_text() && !value.text().empty() &&
+                              value.text().find_first_not_of("0123456789") == std::string::npos);
+    return row_of(write.verb).arguments.starts_with("kv") &&
+           write.arguments.at(0) == call.arguments.at(0) &&
+           !(call.verb == ApiVerb::kIncrement ? is_number : value.is_text());
+  });
+}
+
+/// Whether earlier calls entitle the store to raise an error.
+bool may_refuse(std::size_t index, const History& history) {
+  const ApiReply& reply = history.api_calls[index].reply;
+  return may_meet_other_type(index, history) ||
+         (reply.status == ApiReply::Status::kThrew && !is_defect(reply) &&
+          follows_failed_step(index, history));
+}
+
+bool harms_disk(const FaultWindow& fault) {
+  return fault.kind == "io-error" || fault.kind == "corruption";
+}
+
+/// Whether a fault may have given the store's code a reason to stop between `from` and `to`. The
+/// fault of a disk or a node leaves damage behind, but that of a request or a client does not.
+bool may_give_up(Position from, Position to, const History& history, bool is_in_folder) {
+  constexpr auto kOfRequests = std::to_array<std::string_view>(
+      {"delay", "drop-request", "drop-answer", "late-request", "refuse", "reset", "truncate",
+       "duplicate", "throttle", "conflict", "stale-list"});
+  constexpr auto kWithoutErrors =
+      std::to_array<std::string_view>({"skew", "offline", "restart-client"});
+  return std::ranges::any_of(history.faults, [&](const FaultWindow& fault) {
+    if (fault.is_failure || fault.start >= to) return false;
+    if (harms_disk(fault)) return true;
+    if (is_in_folder || std::ranges::count(kWithoutErrors, fault.kind) > 0) return false;
+    return fault.end > from || (std::ranges::count(kOfRequests, fault.kind) == 0 &&
+                                std::ranges::count(history.clients, fault.target) == 0);
+  });
+}
+
+/// Whether the error of a call in a race may only say that it lost against another one.
+bool may_be_conflict(const ApiCall& call) {
+  if (!call.reply.facts) return true;
+  const ErrorClass found = class_of_error(*call.reply.facts);
+  const ApiVerb verb = call.invocation.verb;
+  return found == ErrorClass::kContention ||
+         (found == ErrorClass::kOwn && (verb == ApiVerb::kTransact || verb == ApiVerb::kCommit));
+}
+
+/// After a failure of the network or the machine, a client may raise any error of its own.
+bool follows_outage(const ApiCall& call, const History& history) {
+  if (!call.reply.facts || class_of_error(*call.reply.facts) == ErrorClass::kMistake) return false;
+  return std::ranges::any_of(history.api_calls, [&call](const ApiCall& other) {
+    return other.start < end_of(call) && other.reply.status == ApiReply::Status::kFailed &&
+           other.reply.facts;
+  });
+}
+
+/// A store may stop when its disk fails. Other faults can make a panic inconclusive, but no more.
+bool is_doubtful_panic(const ApiCall& call, const History& history) {
+  return is_defect(call.reply) && call.reply.facts->kind != ErrorFacts::Kind::kAssertion &&
+         std::ranges::none_of(history.faults, &harms_disk);
+}
+
+}  // namespace
+
+std::optional<Failure> first_broken_call(const History& history, const Contract& contract) {
+  std::vector<bool> overlapped;
+  bool has_given_up = false;  // for a good reason; its locks may be poisoned since
+  for (std::size_t i = 0; i < history.api_calls.size(); ++i) {
+    const ApiCall& call = history.api_calls[i];
+    const ApiReply& reply = call.reply;
+    if (reply.facts && reply.facts->kind != ErrorFacts::Kind::kError) {
+      has_given_up = has_given_up || !is_defect(reply) || may_refuse(i, history) ||
+                     may_give_up(call.start, end_of(call), history, contract.is_in_folder);
+      if (!has_given_up) return Failure{i};
+      continue;
+    }
+    const bool is_denied = reply.is_ok() && call.invocation.verb == ApiVerb::kInvariant &&
+                           (reply.result.is_false() || reply.result.is_text());
+    if (!is_denied && reply.status != ApiReply::Status::kThrew) continue;
+    if (overlapped.empty()) overlapped = overlapped_calls(history);
+    if (overlapped[i] && (is_denied || may_be_conflict(call))) continue;
+    if (is_denied) return Failure{i, {"true"}};
+    if (!has_excuse(call, history, contract) && !may_refuse(i, history) &&
+        !follows_outage(call, history)) {
+      return Failure{i};
+    }
+  }
+  return std::nullopt;
+}
+
+const ApiCall* first_unexplained(const History& history) {
+  for (std::size_t i = 0; i < history.api_calls.size(); ++i) {
+    const ApiCall& call = history.api_calls[i];
+    if (!call.reply.is_unknown()) continue;
+    if (is_doubtful_panic(call, history)) return &call;
+    if (!may_refuse(i, history) && !has_excuse(call, history, {})) return &call;
+  }
+  return nullptr;
+}
+
+bool may_fault_explain_end(const History& history, bool is_in_folder) {
+  // A cascade does not record which of its errors was the last, so all its faults count.
+  Position from = 0;
+  for (const ApiCall& call : history.api_calls) {
+    if (call.reply.is_ok() || is_fatal(call)) from = call.start;
+    if (is_fatal(call)) break;
+  }
+  return may_give_up(from, kNever, history, is_in_folder);
+}
+
+}  // namespace causalcheck::model

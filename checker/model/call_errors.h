@@ -1,0 +1,24 @@
+#pragma once
+
+#include <optional>
+
+#include "checker/model/contract.h"
+#include "checker/model/model.h"
+
+// Decides which errors of a table's calls count against its store.
+
+namespace causalcheck::model {
+
+[[nodiscard]] inline bool is_cut(const FaultWindow& fault) {
+  return fault.kind == "crash" || fault.kind == "power-loss";
+}
+
+/// The first call that is wrong whatever the state: one with an error that nothing explains, or an
+/// invariant that does not hold.
+[[nodiscard]] std::optional<Failure> first_broken_call(const History& history,
+                                                       const Contract& contract);
+
+/// Whether an injected fault may have made a correct program give up after its last answer.
+[[nodiscard]] bool may_fault_explain_end(const History& history, bool is_in_folder);
+
+}  // namespace causalcheck::model
