@@ -96,6 +96,8 @@ class ApiAdapter {
   /** @type {Record<string, unknown[]>} the choices of each option */
   #options = {};
   #isDescribed = false;
+  /** How far the date of a simulation is before that which its histories have. */
+  behindMs = 0;
   #mounted = process.env.CAUSALCHECK_FOLDER;
 
   /** @param {(environment: import('./api').Environment) => any} make @param {Options} options */
@@ -231,8 +233,10 @@ class ApiAdapter {
     const store = this.#store;
     if (!store) throw new Error('the store is not open');
     switch (request.op) {
-      case 'calls':
-        return {api: await store.stretch(request.calls, request.order, this.isSimulated ? Infinity : request.call_timeout_ms)};
+      case 'calls': {
+        const api = await store.stretch(request.calls, request.order, this.isSimulated ? Infinity : request.call_timeout_ms);
+        return {api: {...api, times: api.times?.map((ms) => ms + this.behindMs)}};
+      }
       case 'model':
         this.#model ??= new OwnModel(store.table, store.encoder);
         return {api: {steps: await this.#model.steps(request.state, request.calls)}};
@@ -265,6 +269,7 @@ class ApiAdapter {
 /** Loading the simulation replaces the clocks of this process. @param {ApiAdapter} adapter */
 function serveSimulated(adapter) {
   const {serveInLockStep} = require('./simulation-steps.js');
+  adapter.behindMs = require('./simulation-world.js').chooseDate(adapter.isDisposable);
   Object.assign(clock.real, {now: () => Date.now(), setTimeout, clearTimeout});
   const answer = (/** @type {unknown} */ request) => adapter.answer(request);
   serveInLockStep(async () => ({isTable: true, answer, store: {close: () => answer({op: 'shutdown'})}}), false);

@@ -81,7 +81,7 @@ class Clocks(Checked):
             EARLY.read() == {time.monotonic(), time.clock_gettime(time.CLOCK_MONOTONIC)}
             and {stamp.made, next(LATE), *in_thread} == {now}
             and LOADED <= time.monotonic() < LOADED + 100
-            and {stamp.date.year, datetime.date.today().year, time.gmtime().tm_year, int(time.strftime("%Y"))} <= {2029, 2030}
+            and {stamp.date.year, datetime.date.today().year, time.gmtime().tm_year, int(time.strftime("%Y"))} <= {2025, 2026}
             and pickle.loads(pickle.dumps(stamp)) == stamp
             and pickle.loads(pickle.dumps(time.time)) is time.time
             and not multiprocessing.connection.wait([], 0.001)

@@ -10,6 +10,7 @@ from collections.abc import Generator
 from typing import TYPE_CHECKING
 
 from . import _api_store, _api_watch, _Json
+from ._clocks import Date
 from ._steps import Runs, _TurnCaller, faults
 
 if TYPE_CHECKING:
@@ -18,6 +19,9 @@ if TYPE_CHECKING:
 
 class TableRuns(Runs):
     def __init__(self, table: _ApiAdapter) -> None:
+        if table.is_disposable:
+            Date.behind_s = 0
+        _api_store.Clock.behind_s = Date.behind_s
         super().__init__(lambda: None, False, {})
         self.table = table
         self.channel = table.answers  # the adapter has taken standard output

@@ -52,6 +52,7 @@ class _Moved:
 class Clock:
     """The clock that a test of expiry moves, in whole seconds. Real time goes on beside it."""
 
+    behind_s = 0  # how far the date of a simulation is before that which its histories have
     offset_ms = 0
     is_installed = False
 
@@ -65,6 +66,11 @@ class Clock:
     @classmethod
     def now(cls) -> float:
         return real_time() + cls.offset_ms / 1000
+
+    @classmethod
+    def stamp_ms(cls) -> int:
+        """The time as a history has it."""
+        return int((cls.now() + cls.behind_s) * 1000)
 
     @classmethod
     def wait(cls, ms: float, may_move: bool) -> None:
@@ -381,7 +387,7 @@ class OpenStore:
         until = real_time() + min(_STRETCH_S, timeout_ms / 1000)
         for i, call in enumerate(calls):
             if self.is_timed:
-                times.append(int(Clock.now() * 1000))
+                times.append(Clock.stamp_ms())
             try:
                 result = self.call(*call)
             except Exception as error:  # noqa: BLE001 - it is the result of the call
@@ -392,7 +398,7 @@ class OpenStore:
                 problems.append([i, "skipped", ""])
             results.append(result)
             if self.is_timed:
-                times.append(int(Clock.now() * 1000) + 1)
+                times.append(Clock.stamp_ms() + 1)
             if real_time() > until:
                 break
         return {"results": results, "problems": problems, "times": times}
