@@ -69,6 +69,11 @@ class EvictionCheck {
       return unless_held(cache, key, !is_absent);
     }
     if (verb == kHas || verb == kRemove) return unless_held(cache, key, result.is_true());
+    // A stored null may count as no value, and a getOrPut may find the value that it would write.
+    if (verb == kPutIfAbsent && !contract_.stores_null)
+      return unless_held(cache, key, !result.is_true());
+    if (verb == kGetOrPut && result != call.invocation.arguments.at(1))
+      return unless_held(cache, key, true);
     if (!is_among(verb, {kSize, kKeys, kValues, kEntries})) return std::nullopt;
     for (const Datum& row : result.items()) {
       if (verb == kValues) break;

@@ -47,7 +47,7 @@ class QueueCheck {
         check_delivery({i, place}, values[place]);
       }
       if (overlapped[i] || result_.failure) continue;
-      if (verb == ApiVerb::kLength && !lags_) check_length(i);
+      if (verb == ApiVerb::kLength) check_length(i);
       if (verb == ApiVerb::kDrain || (verb == ApiVerb::kDequeue && values.empty() && !lags_)) {
         check_nothing_is_left(i);
       }
@@ -154,7 +154,8 @@ class QueueCheck {
       }
       return fail(own.call, {{}, brief_text(value) + " was delivered twice", other->call});
     }
-    if (!is_fifo_ || self != message.deliveries.begin() || unseen_before(call) > 0) return;
+    if (!is_fifo_ || self != message.deliveries.begin()) return;
+    std::size_t unseen = unseen_before(call);
     for (const auto& [older, other] : messages_) {
       const ApiCall& enqueue = calls_[other.enqueue];
       if (!enqueue.reply.is_ok() || enqueue.end > calls_[message.enqueue].start) continue;
@@ -163,6 +164,10 @@ class QueueCheck {
                                    [&](const Delivery& mine) { return precedes(mine, one); });
       };
       if (!std::ranges::all_of(other.deliveries, is_later)) continue;
+      if (unseen > 0) {
+        --unseen;
+        continue;
+      }
       const bool is_single = call.invocation.verb == ApiVerb::kDequeue;
       return fail(own.call,
                   {is_single ? "an older message" : "",
@@ -237,15 +242,16 @@ class QueueCheck {
   void check_length(std::size_t index) {
     const ApiCall& call = calls_[index];
     if (has_fault_before(call.end) || unseen_before(call) > 0) return;
-    result_.decide(index);
-    const std::size_t least = waiting_at(call).size();
+    if (!lags_) result_.decide(index);
+    const std::size_t least = lags_ ? 0 : waiting_at(call).size();
     std::size_t most = 0;
     for (const auto& [value, message] : messages_) {
       const bool is_done = std::ranges::any_of(message.deliveries, [&](const Delivery& one) {
         return calls_[one.call].end < call.start && !may_have_returned(one, {index}) &&
                (!acks_ || (one.ack != nullptr && one.ack->end < call.start));
       });
-      if (calls_[message.enqueue].start < call.end && !(is_done && delivers_once_)) ++most;
+      if (calls_[message.enqueue].start < call.end && !(is_done && delivers_once_ && !lags_))
+        ++most;
     }
     const double length = call.reply.result.is_number() ? call.reply.result.number() : -1;
     if (length >= static_cast<double>(least) && length <= static_cast<double>(most)) return;

@@ -42,8 +42,9 @@ class WatchCheck {
   /// What the watch has shown of one key.
   struct Shown {
     std::vector<Datum> events{};
-    Position floor = 0;      // the latest start of a write that it has announced
-    std::size_t latest = 0;  // that write
+    Position floor = 0;                // the latest start of a write that it has announced
+    std::size_t latest = 0;            // that write
+    const KeyChange* spent = nullptr;  // no further event can stand for it
   };
 
   [[nodiscard]] bool promises(std::string_view word) const { return contract_.watch.lists(word); }
@@ -120,6 +121,7 @@ class WatchCheck {
     const KeyChange* const source = is_ordered() ? place(event, sources, shown) : sources.front();
     shown.events.push_back(event);
     if (source == nullptr) return;
+    if (is_ordered() && comes_once(*source, sources)) shown.spent = source;
     if (promises("atomic") && sources.size() == 1) check_whole(event, *source, together);
     if (promises("complete") && is_ordered() && has_seen_all_) check_gaps(event, shown);
     if (promises("readable") && event["read"].is_list()) check_read(event, *source);
@@ -154,6 +156,16 @@ class WatchCheck {
     if (copies >= std::ssize(sources)) fail("unique", got(event) + " twice", sources.back()->call);
   }
 
+  /// Whether the next event with the value of `source` has to stand for a later write.
+  [[nodiscard]] bool comes_once(const KeyChange& source,
+                                const std::vector<const KeyChange*>& sources) const {
+    const auto overlaps = [&](const KeyChange* other) {
+      return other != &source && other->start < source.end && source.start < other->end;
+    };
+    return promises("unique") && history_.faults.empty() && source.start > opening_.end &&
+           source.end < current().start && std::ranges::none_of(sources, overlaps);
+  }
+
   /// The earliest of `sources` that keeps the order. What was written before the watch began may
   /// come as a listing, in which keys have no order.
   const KeyChange* place(const Datum& event, const std::vector<const KeyChange*>& sources,
@@ -162,8 +174,13 @@ class WatchCheck {
       return promises("ordered") && one->start > opening_.end;
     };
     const auto found = std::ranges::find_if(sources, [&](const KeyChange* one) {
-      return one->end >= shown.floor && (!is_across_keys(one) || one->end >= all_.floor);
+      return one != shown.spent && one->end >= shown.floor &&
+             (!is_across_keys(one) || one->end >= all_.floor);
     });
+    if (found == sources.end() && sources.back() == shown.spent) {
+      fail("unique", got(event) + " twice", shown.spent->call);
+      return nullptr;
+    }
     if (found == sources.end()) {
       const Shown& ahead = sources.back()->end < shown.floor ? shown : all_;
       const Datum& later = ahead.events[ahead.latest];
