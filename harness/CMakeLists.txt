@@ -61,7 +61,9 @@ causalcheck_add_library(
     campaign/intermission.h
     campaign/named_test.cc campaign/named_test.h
     campaign/named_test_replay.cc
+    campaign/orphaned_failures.cc
     campaign/runner_report.h
+    campaign/test_places.cc campaign/test_places.h
     campaign/offered.cc campaign/offered.h
     campaign/run_again.h
     campaign/run_facts.cc campaign/run_facts.h
@@ -249,6 +251,7 @@ causalcheck_add_library(
     shrink/replay/delays.cc shrink/replay/delays.h
     shrink/replay/from_files.h
     shrink/replay/look_again.cc shrink/replay/look_again.h
+    shrink/replay/saved_options.cc shrink/replay/saved_options.h
     shrink/replay/recorded.cc shrink/replay/recorded.h
     shrink/replay/replay_pass.cc shrink/replay/replay_pass.h
     shrink/replay/script.cc shrink/replay/script.h

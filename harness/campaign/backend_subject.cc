@@ -22,6 +22,7 @@
 #include "harness/shrink/replay/from_files.h"
 #include "harness/shrink/replay/look_again.h"
 #include "harness/shrink/replay/recorded.h"
+#include "harness/shrink/replay/saved_options.h"
 #include "harness/shrink/scripts/contract_bounds.h"
 #include "harness/store/backend_powers.h"
 #include "harness/store/offers_api.h"
@@ -148,6 +149,7 @@ class BackendWorker final : public Worker {
     if (!entry.sync_plan.empty()) return Refusal::because("it is the plan of a sync engine");
     runs_.reset();
     recorded_ = recorded_in(entry);
+    if (const auto fitted = fit_saved_options(recorded_, *backend_); !fitted) return fitted.error();
     session_ = std::make_unique<Watched>(
         *backend_, recorded_.checked_alike(judged_as(options_, name_)), *watches_);
     plan_ = recorded_.plan;

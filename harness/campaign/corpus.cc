@@ -11,6 +11,7 @@
 #include <system_error>
 #include <utility>
 
+#include "checker/model/table_offer.h"
 #include "checker/visible.h"
 #include "harness/campaign/artifacts.h"
 #include "harness/campaign/same_backend.h"
@@ -27,6 +28,7 @@
 #include "harness/support/secrets.h"
 #include "harness/support/text/hex_hash.h"
 #include "harness/workload/plan/plan_file.h"
+#include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
 namespace {
@@ -87,6 +89,7 @@ void read_entry_head(JsonMembers<> json, CorpusEntry& entry) {
   entry.fingerprint = json["class"].text();
   entry.sentence = json["sentence"].text();
   read_judged(JsonMembers(json["judged_by"]), entry);
+  if (const JsonNode choices = json["choices"]) entry.choices = datum_of(choices.parsed());
   if (!json["plan"]) json["plan"].refuse("an object");
   if (json["run"] && !json["run"].parsed().is_array()) json["run"].refuse("a list");
   json.expect_no_more();
@@ -261,6 +264,14 @@ void read_sync_entry(const JsonNode& json, CorpusEntry& entry) {
   json["environment"].read(entry.plan.environment);
 }
 
+/// Null if the failure has no history, in memory or in its artifact.
+Datum choices_in_run_of(const FoundViolation& found) {
+  if (found.plan_run) return offer_in(found.plan_run->history).options;
+  if (found.folder.empty()) return {};
+  const Attempt<HistoryFile> file = read_history(found.folder + '/' + kHistoryFile);
+  return file ? offer_in(file->history).options : Datum();
+}
+
 }  // namespace
 
 std::string corpus_entry_to_json(const CorpusEntry& entry) {
@@ -275,6 +286,7 @@ std::string corpus_entry_to_json(const CorpusEntry& entry) {
   for (const auto& [name, value] : head.items()) {
     text += fmt::format("\n\"{}\": {},", name, dump_json(value));
   }
+  if (!entry.choices.members().empty()) text += "\n\"choices\": " + entry.choices.json() + ',';
   std::string plan = plan_to_json(entry.plan);
   while (!plan.empty() && plan.back() == '\n') plan.pop_back();
   text += "\n\"plan\": " + plan;
@@ -443,6 +455,7 @@ std::vector<CorpusEntry> corpus_entries(const CampaignOptions& options,
                       options.grounding,
                       found.plan,
                       found.plan_run};
+    if (is_of_api(entry.plan.script)) entry.choices = choices_in_run_of(found);
     if (!entry.plan.script.empty()) entry.run.reset();
     if (entry.run) entry.run->header.config.clear();  // the plan again
     if (!found.sync_plan.empty()) {

@@ -1,58 +1,51 @@
 #include "harness/campaign/named_test.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cctype>
 #include <cstdlib>
 #include <filesystem>
+#include <set>
 #include <system_error>
 #include <utility>
 #include <vector>
 
+#include "checker/visible.h"
 #include "harness/campaign/corpus.h"
+#include "harness/campaign/test_places.h"
 #include "harness/report/summary/summary_text.h"
 #include "harness/report/summary/workload_notes.h"
 #include "harness/run/fresh_name.h"
 #include "harness/support/files/out_folder.h"
-#include "harness/support/text/hex_hash.h"
+#include "harness/support/secrets.h"
 #include "harness/support/text/shell_word.h"
 #include "harness/support/text/words.h"
 
 namespace causalcheck {
 namespace {
 
-constexpr const char* kKeptFailures = "causalcheck-corpus";
-
 std::string test_variable(const char* name) {
   const char* const value = std::getenv(name);
   return value == nullptr ? "" : value;
 }
 
-/// The folder of `test` below `parent`. A name that had to be changed ends with its hash.
-std::string folder_of_test(const std::string& parent, const NamedTest& test) {
-  constexpr std::size_t kNameBytesMax = 80;
-  constexpr std::size_t kHashDigits = 6;
-  std::string name = test.name.substr(0, kNameBytesMax);
-  const auto is_special = [](unsigned char c) {
-    return std::isalnum(c) == 0 && c != '.' && c != '-';
-  };
-  std::ranges::replace_if(name, is_special, '_');
-  if (name.empty() || name.front() == '.') name.insert(0, "_");
-  if (name != test.name) name += '-' + hex_hash(test.name).substr(0, kHashDigits);
-  return parent + '/' + name;
-}
-
 /// Where new failures are saved. Empty if nowhere.
 std::string saved_failures_of(const NamedTest& test, const CampaignOptions& campaign) {
-  if (!test.corpus.empty()) return folder_of_test(test.corpus, test);
-  return campaign.out.empty() ? "" : folder_of_test(campaign.out + "/saved", test);
+  if (!test.corpus.empty())
+    return TestPlaces(test).resolved(test.corpus) + '/' + test_folder_name(test.name);
+  return campaign.out.empty() ? "" : campaign.out + "/saved/" + test_folder_name(test.name);
 }
 
-std::string keep_line(const NamedTest& test, const std::string& path) {
-  if (!test.corpus.empty()) return "Saved: " + path + '\n';
-  return fmt::format("Keep: mkdir -p {0} && cp {1} {0}\n", folder_of_test(kKeptFailures, test),
-                     shell_word(path));
+std::string keep_line(const NamedTest& test, const CampaignOptions& campaign,
+                      const std::string& path) {
+  const TestPlaces places(test);
+  const auto word = [&](const std::string& place) {
+    return shell_word(places.for_shell(place, campaign.language));
+  };
+  if (!test.corpus.empty()) return "Saved: " + word(path) + '\n';
+  return fmt::format("Keep: mkdir -p {0} && cp -r {1} {0}\n", word(places.corpus()),
+                     word(std::filesystem::path(path).parent_path()));
 }
 
 /// Replays the entries of `folder` until one fails. What the user has kept has to pass. An entry
@@ -62,30 +55,43 @@ TestOutcome replay_failures_in(const std::string& folder, bool are_kept, const N
   const Attempt<std::vector<std::string>> paths = corpus_files(folder);
   if (!paths) return {.message = paths.error().text + '\n'};
   TestOutcome all{.verdict = Verdict::kHolds};
-  const std::filesystem::path kept = folder_of_test(kKeptFailures, test);
+  const std::filesystem::path kept = TestPlaces(test).kept_folders().front();
   for (const std::string& path : *paths) {
     std::error_code error;
     if (!are_kept && exists(kept / std::filesystem::path(path).filename(), error)) continue;
     TestOutcome one = replay_for_test(test, campaign, path);
     if (one.fails_again || (are_kept && one.verdict != Verdict::kHolds)) {
-      if (!are_kept) one.message += keep_line(test, path);
+      if (!are_kept) one.message += keep_line(test, campaign, path);
       one.message += "Saved failures run first, so no new seed ran. To drop this one, delete it.\n";
       return one;
     }
     all.message += one.message;
+    if (are_kept) all.warning += one.warning;
   }
   return all;
 }
 
 TestOutcome replay_earlier_failures(const NamedTest& test, const CampaignOptions& campaign) {
-  if (test.variables.seed) return {.verdict = Verdict::kHolds};
-  const std::string kept = folder_of_test(kKeptFailures, test);
-  const std::string saved = saved_failures_of(test, campaign);
-  TestOutcome first = replay_failures_in(kept, true, test, campaign);
-  if (first.verdict != Verdict::kHolds || saved.empty() || saved == kept) return first;
-  TestOutcome second = replay_failures_in(saved, !test.corpus.empty(), test, campaign);
-  if (second.verdict == Verdict::kHolds) second.message.insert(0, first.message);
-  return second;
+  const TestVariables& variables = test.variables;
+  TestOutcome all{.verdict = Verdict::kHolds};
+  if (variables.seed && !variables.runs && !variables.time) return all;  // one seed is repeated
+  std::vector<std::string> folders = TestPlaces(test).kept_folders();
+  if (!test.corpus.empty() && !test.former_name.empty())
+    folders.push_back(test.corpus + '/' + test_folder_name(test.former_name));
+  const std::size_t kept = folders.size();
+  // With a pinned seed, the result must not depend on what this machine has saved.
+  if (!variables.seed || !test.corpus.empty()) folders.push_back(saved_failures_of(test, campaign));
+  std::set<std::string> done{""};
+  for (std::size_t i = 0; i < folders.size(); ++i) {
+    if (!done.insert(folders[i]).second) continue;
+    TestOutcome some =
+        replay_failures_in(folders[i], i < kept || !test.corpus.empty(), test, campaign);
+    if (some.verdict != Verdict::kHolds) return some;
+    all.message += some.message;
+    all.warning += some.warning;
+  }
+  all.warning += orphaned_failures_text(test, campaign.language);
+  return all;
 }
 
 /// Saves `found` under the test's name. Returns the line that says where, or why not.
@@ -96,7 +102,7 @@ std::string save_for_test(const NamedTest& test, const CampaignOptions& campaign
   const auto paths =
       save_to_corpus(folder, campaign, {.found = {found}, .declared = result.declared}, {});
   if (!paths) return "problem: the failure was not saved: " + paths.error().text + '\n';
-  return paths->empty() ? "" : keep_line(test, paths->front());
+  return paths->empty() ? "" : keep_line(test, campaign, paths->front());
 }
 
 std::string finding_message(const NamedTest& test, const CampaignOptions& campaign,
@@ -113,7 +119,9 @@ std::string finding_message(const NamedTest& test, const CampaignOptions& campai
   if (!found.to_accept.empty()) {
     text += fmt::format("To accept it, add to {}:\n{}", campaign.known_file, found.to_accept);
   }
-  if (!found.folder.empty()) text += "Report: " + found.folder + '/' + kPageFile + '\n';
+  if (!found.folder.empty())
+    text += "Report: " + TestPlaces(test).for_shell(found.folder, campaign.language) + '/' +
+            kPageFile + '\n';
   if (!found.test_file.empty())
     text += "Test: " + found.shrunk_folder + '/' + found.test_file + '\n';
   WayBack way = ways_back(campaign, found).front();
@@ -208,6 +216,13 @@ Attempt<TestVariables> read_test_variables() {
 
 void configure_campaign(const NamedTest& test, CampaignOptions& campaign) {
   const TestVariables& variables = test.variables;
+  const TestPlaces places(test);
+  if (campaign.out == kDefaultTestOut) campaign.out = places.out();
+  if (!test.build.empty() || !test.root.empty()) {
+    const std::set<std::string> words(test.build.begin(), test.build.end());
+    campaign.plan.environment[kBuildVariable] =
+        visible(scrub_secrets(fmt::format("{}", fmt::join(words, " "))));
+  }
   if (!variables.out.empty()) campaign.out = variables.out;
   if (variables.seed || variables.runs || variables.time) {
     campaign.runs = variables.time ? variables.runs : variables.runs.value_or(1);
@@ -217,8 +232,8 @@ void configure_campaign(const NamedTest& test, CampaignOptions& campaign) {
   campaign.again.seed = [command = command_with_faults(test)](std::uint64_t seed) {
     return fmt::format("CAUSALCHECK_SEED={} {}", seed, command);
   };
-  campaign.again.folder = [command = test.command](const std::string& folder) {
-    return fmt::format("CAUSALCHECK_REPLAY={} {}", shell_word(folder), command);
+  campaign.again.folder = [places, command = test.command](const std::string& folder) {
+    return fmt::format("CAUSALCHECK_REPLAY={} {}", shell_word(places.portable(folder)), command);
   };
 }
 
@@ -236,16 +251,20 @@ std::string campaign_command(const NamedTest& test, const CampaignOptions& campa
 TestOutcome run_named_test(const NamedTest& test, const CampaignOptions& campaign,
                            const std::function<CampaignResult()>& explore) {
   if (!test.variables.replay.empty()) {
-    return with_runner_verdict(test, campaign,
-                               replay_for_test(test, campaign, test.variables.replay));
+    return with_runner_verdict(
+        test, campaign,
+        replay_for_test(test, campaign, TestPlaces(test).resolved(test.variables.replay)));
   }
   TestOutcome earlier = replay_earlier_failures(test, campaign);
   if (earlier.verdict != Verdict::kHolds) return earlier;
   TestOutcome outcome = conclude_test(test, campaign, explore());
   outcome.message += earlier.message;
+  outcome.warning += earlier.warning;
   // Runs without a verdict are saved in a subfolder, which gives the output folder no .gitignore.
   if (std::error_code error; std::filesystem::exists(campaign.out, error)) {
-    const Attempt<void> ignored = make_out_folder(campaign.out);
+    const TestPlaces places(test);
+    const Attempt<void> ignored =
+        make_out_folder(campaign.out == places.out() ? places.top_out() : campaign.out);
     if (!ignored) outcome.message += "problem: " + ignored.error().text + '\n';
   }
   return with_runner_verdict(test, campaign, std::move(outcome));

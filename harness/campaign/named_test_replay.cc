@@ -10,9 +10,11 @@
 #include "checker/explain/counterexample.h"
 #include "harness/campaign/named_test.h"
 #include "harness/campaign/subject.h"
+#include "harness/campaign/test_places.h"
 #include "harness/shrink/replay/debugging.h"
 #include "harness/shrink/replay/recorded.h"
 #include "harness/shrink/replay/replay_pass.h"
+#include "harness/shrink/replay/saved_options.h"
 #include "harness/shrink/replay/watched_runner.h"
 #include "harness/store/simulated.h"
 #include "harness/store/takes_turns.h"
@@ -124,6 +126,21 @@ void apply_known_causes(CampaignOptions options, const CorpusEntry& entry, TestO
   worker.detach();
 }
 
+/// How the build in which `plan` failed differs from the test's, as a clause. Empty if it does not,
+/// or if the plan is of a release that recorded none.
+std::string build_difference(const Plan& plan, const CampaignOptions& campaign) {
+  const auto then = plan.environment.find(kBuildVariable);
+  const auto now = campaign.plan.environment.find(kBuildVariable);
+  if (then == plan.environment.end() || now == campaign.plan.environment.end() ||
+      then->second == now->second)
+    return "";
+  const auto in_words = [](const std::string& build) {
+    return build.empty() ? "the default build" : '`' + build + '`';
+  };
+  return fmt::format("it failed with {}, and this test runs with {}", in_words(then->second),
+                     in_words(now->second));
+}
+
 std::string passes_now_text(const std::string& path, std::uint64_t runs,
                             const std::optional<Replays>& then) {
   std::string text =
@@ -147,10 +164,11 @@ bool has_tracer() {
 TestOutcome replay_for_test(const NamedTest& test, const CampaignOptions& campaign,
                             const std::string& path) {
   const std::string no_verdict = "no verdict on " + path + ": ";
-  const Attempt<Recorded> recorded = recorded_at(path);
+  Attempt<Recorded> recorded = recorded_at(path);
   if (!recorded) return {.message = no_verdict + recorded.error().text + '\n'};
   // The folder of a renamed test may be renamed, too.
-  if (!recorded->entry && recorded->plan.backend != campaign.plan.backend) {
+  if (!recorded->entry && recorded->plan.backend != campaign.plan.backend &&
+      recorded->plan.backend != "test:" + test.former_name) {
     return {.message = fmt::format("{} holds a run of {}, not of {}; run only that test\n", path,
                                    recorded->plan.backend, campaign.plan.backend)};
   }
@@ -161,6 +179,10 @@ TestOutcome replay_for_test(const NamedTest& test, const CampaignOptions& campai
     return {.message = no_verdict + backend.error().text + '\n',
             .failure = RunFailure{RunFailure::Kind::kBackend, backend.error().text}};
   }
+  const Attempt<std::string> lost_options = fit_saved_options(*recorded, **backend);
+  if (!lost_options) return {.message = no_verdict + lost_options.error().text + '\n'};
+  const std::string difference =
+      lost_options->empty() ? build_difference(recorded->plan, campaign) : *lost_options;
   CampaignOptions options = campaign;
   if (is_debugged) {
     options.limits = without_timeouts(options.limits, (*backend)->declare().execution);
@@ -188,6 +210,13 @@ TestOutcome replay_for_test(const NamedTest& test, const CampaignOptions& campai
     outcome.verdict = Verdict::kUnknown;
     outcome.message = fmt::format("{}it did not fail, but when it was saved it only {}\n",
                                   no_verdict, then->doubt());
+  } else if (!difference.empty() && test.variables.replay.empty()) {
+    // Another job may run the test as it failed, so this one stays green.
+    outcome.warning =
+        fmt::format("warning: {}it did not fail here, but {}\n", no_verdict, difference);
+  } else if (!difference.empty()) {
+    outcome.verdict = Verdict::kUnknown;
+    outcome.message = fmt::format("{}it did not fail here, but {}\n", no_verdict, difference);
   } else {
     outcome.message = passes_now_text(path, outcome.runs, then);
   }

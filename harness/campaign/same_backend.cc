@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
 #include <optional>
 #include <string>
+#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -95,10 +97,22 @@ std::vector<std::string> identity_of(std::string_view backend) {
   return parts;
 }
 
+/// Whether `saved` is the path that `word` had in a checkout that has moved since.
+bool is_moved_path(const std::string& saved, const std::string& word) {
+  std::error_code error;
+  if (!saved.starts_with('/') || !std::filesystem::is_regular_file(word, error)) return false;
+  const std::string relative = std::filesystem::absolute(word, error)
+                                   .lexically_relative(std::filesystem::current_path(error));
+  return !error && saved.ends_with('/' + relative);
+}
+
 }  // namespace
 
 bool is_same_backend(std::string_view one, std::string_view other) {
-  return identity_of(one) == identity_of(other);
+  return std::ranges::equal(identity_of(one), identity_of(other),
+                            [](const std::string& saved, const std::string& word) {
+                              return saved == word || is_moved_path(saved, word);
+                            });
 }
 
 }  // namespace causalcheck

@@ -242,6 +242,12 @@ ExitCode run_fuzz(const FuzzArguments& a) {
     }
   }
   if (!logbook.is_finished()) run_with_progress(options, *tested, logbook, outcome);
+  if (CorpusResult& corpus = outcome.corpus;
+      outcome.campaign.summary.coverage.is_strict && corpus.replays.empty()) {
+    for (const SkippedEntry& entry : corpus.skipped)
+      corpus.replays.push_back(
+          {.path = entry.path, .text = "strict, and no saved plan ran: " + entry.text()});
+  }
   logbook.close();
   write_files(a, options, outcome);
   print_outcome(a, options, outcome);

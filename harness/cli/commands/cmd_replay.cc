@@ -33,10 +33,12 @@
 #include "harness/shrink/replay/delays.h"
 #include "harness/shrink/replay/recorded.h"
 #include "harness/shrink/replay/replay_pass.h"
+#include "harness/shrink/replay/saved_options.h"
 #include "harness/store/backend_powers.h"
 #include "harness/store/server_logs.h"
 #include "harness/store/speaks_exec.h"
 #include "harness/support/secrets.h"
+#include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck::cli {
 namespace {
@@ -122,13 +124,21 @@ void add_steps(Simulated& simulation, Shown& shown) {
   for (const std::string& warning : simulation.take_warnings()) complain(warning);
 }
 
+/// Whether the saved calls of a table come one by one, and failed in every replay.
+bool always_failed(const Recorded& recorded, const std::string& path) {
+  const Plan& plan = recorded.plan;
+  const std::optional<Replays> then = read_replays(path);
+  return is_of_api(plan.script) && std::ranges::none_of(plan.script, &ScriptEntry::start) &&
+         plan.faults.empty() && then && then->tries > 0 && then->fails == then->tries;
+}
+
 ExitCode run_replay(const ReplayArguments& a) {
   const Attempt<Judging> judging = understand(a.words);
   if (!judging) return refuse(judging.error().text);
   const Attempt<RunLimits> limits = parse_limits(a.limits);
   if (!limits) return refuse(limits.error().text);
   const InterruptGuard interrupt;
-  const Attempt<Recorded> recorded = recorded_at(a.path);
+  Attempt<Recorded> recorded = recorded_at(a.path);
   if (!recorded) return refuse(recorded.error().text);
   if (!recorded->warning.empty()) complain(recorded->warning);
   const Attempt<Environment> environment =
@@ -140,6 +150,10 @@ ExitCode run_replay(const ReplayArguments& a) {
   if (!backend) {
     return refuse_recorded_backend(a, spec, backend.error().text, exit_code_of(backend.error()));
   }
+  const Attempt<std::string> lost_options = fit_saved_options(*recorded, **backend);
+  if (!lost_options)
+    return refuse_recorded_backend(a, spec, lost_options.error().text, ExitCode::kUnknown);
+  if (!lost_options->empty()) complain(*lost_options);
   const auto* owner = powers_of(**backend).servers;
   Simulated* const simulation = powers_of(**backend).simulation;
   if (simulation != nullptr) {
@@ -202,7 +216,8 @@ ExitCode run_replay(const ReplayArguments& a) {
     }
     if (tally.is_missed() && !made.report.contaminated && !made.report.cut_off) {
       made.report.verdict = Verdict::kUnknown;
-      made.report.why = why_missed(times, spec, times_again(runner) > 1);
+      made.report.why =
+          why_missed(times, spec, times_again(runner) > 1 && !always_failed(*recorded, a.path));
     }
     shown = shown_run(made.report, runner.history(),
                       a.verbose || worth < Worth::kBreaks || tally.is_missed());

@@ -138,7 +138,7 @@ Attempt<std::string> write_regression_test(const CampaignOptions& options,
                       .store = store,
                       .options = shrunk.plan.options};
   for (const auto& [name, value] : options.plan.environment) {
-    outline.backend += " and " + name + '=' + value;
+    if (!value.empty()) outline.backend += " and " + name + '=' + value;
   }
   if (is_disposable_by_flag()) outline.backend += " and CAUSALCHECK_DISPOSABLE=1";
   std::error_code error;
