@@ -41,9 +41,8 @@ struct ScriptEntry {
   /// For how long a read of a table is repeated until it shows the latest write.
   enum class Await : std::uint8_t {
     kNo,
-    kBriefly,  // a few times as long as the store has needed so far
-    kLink,     // like kLag until such a wait has failed, and then like kBriefly
-    kLag,      // as long as replicas may take to converge
+    kLink,  // for a short time, which adapts to the store
+    kLag,   // as long as replicas may take to converge
   };
   Kind kind = Kind::kCall;
   Verb verb = Verb::kGet;
