@@ -7,12 +7,12 @@ import (
 	"os"
 	"strings"
 	"sync"
-	"time"
 )
 
 type adapter struct {
 	options Options
 	open    opener
+	test    supervisor
 	mounted string // where a store with Options.Folder lives
 	drawn   object // the options of the first store; nil in a process that got no hello
 	warning string
@@ -41,11 +41,11 @@ func (a *adapter) newStore(env *Env) (*store, error) {
 	}
 	described, err := a.open(env)
 	if err != nil {
-		return nil, err
+		return nil, a.test.charge(err)
 	}
-	s := &store{description: described, open: a.open, env: env}
+	s := &store{description: described, open: a.open, env: env, test: a.test}
 	s.root.start(described.methods)
-	if err := a.validate(s); err != nil {
+	if err := a.test.charge(a.validate(s)); err != nil {
 		return nil, firstError(err, s.close())
 	}
 	return s, nil
@@ -76,7 +76,7 @@ func (s *store) offer() object {
 	offer := object{
 		"verbs": s.methods.verbs(), "contract": s.contract.declared(), "operations": s.operations,
 		"namespaces": s.methods["namespace"] != nil, "acks": s.methods.anyWay("ack") != "", "connects": s.connects(),
-		"reference": true, "model_has_map": s.isMap() && s.reference()["put"] != nil,
+		"drains": false, "reference": true, "model_has_map": s.isMap() && s.reference()["put"] != nil,
 	}
 	if s.connects() {
 		offer["tokens"] = s.hasTokens
@@ -84,8 +84,22 @@ func (s *store) offer() object {
 	return offer
 }
 
-func (a *adapter) hello() (_ object, err error) {
-	defer a.endRun()
+func (a *adapter) hello() (fields object, err error) {
+	err = a.test.try(func() (err error) {
+		fields, err = a.describe()
+		a.endRun()
+		return err
+	})
+	if d, ok := err.(*defect); ok {
+		a.store = nil // its Close may be what did not return
+		if a.endRun(); d.kind == "skip" {
+			return object{"skip": d.text}, nil
+		}
+	}
+	return fields, err
+}
+
+func (a *adapter) describe() (_ object, err error) {
 	if a.store, err = a.newStore(&Env{}); err != nil {
 		return nil, err
 	}
@@ -101,7 +115,7 @@ func (a *adapter) hello() (_ object, err error) {
 	hello := object{
 		"protocol": 2, "api": api, "in_turn": !a.overlaps(), "key_separator": "-", "keeps": "latest", "deletes": "nothing",
 		"folder": inFolder, "closes": inFolder, "remounts": inFolder, "detects_corruption": a.options.DetectsCorruption,
-		"lag_ms": a.options.Lag.Milliseconds(),
+		"lag_ms": a.options.Lag.Milliseconds(), "strict": a.options.Strict, "untested": append([]string{}, a.options.Untested...),
 	}
 	if contract.Capacity > 0 || (contract.Evicts != nil && *contract.Evicts) {
 		hello["keeps"] = "cache"
@@ -115,12 +129,12 @@ func (a *adapter) hello() (_ object, err error) {
 	return hello, nil
 }
 
-func (a *adapter) probe() (_ object, err error) {
-	defer a.endRun()
-	if a.store, err = a.newStore(&Env{}); err != nil {
-		return nil, err
+func (a *adapter) probe() (fields object, err error) {
+	if a.store, err = a.newStore(&Env{}); err == nil {
+		fields = object{"api": object{"apart": !a.store.isMap() || a.isApart(a.store)}}
 	}
-	return object{"api": object{"apart": !a.store.isMap() || a.isApart(a.store)}}, nil
+	a.endRun()
+	return fields, err
 }
 
 // isApart reports whether a second store does not see a key of the first. That can veto Disposable, and never grants it.
@@ -149,29 +163,12 @@ func (a *adapter) isApart(first *store) bool {
 
 // secondStore fails if two stores share a file or a port. Tests often panic or call t.Fatal on that error.
 func (a *adapter) secondStore() (second *store, err error) {
-	err = ErrUnavailable
-	onOwnGoroutine(func() {
-		defer func() { _ = recover() }()
+	a.test.keepForExit()
+	err = a.test.try(func() (err error) {
 		second, err = a.newStore(&Env{})
+		return err
 	})
 	return second, err
-}
-
-// onOwnGoroutine waits for action, and returns even if that calls runtime.Goexit.
-func onOwnGoroutine(action func()) {
-	done := make(chan struct{})
-	go func() {
-		hasReturned := false
-		defer func() {
-			if !hasReturned {
-				time.AfterFunc(time.Second, func() { close(done) }) // a panic has to end the process first
-			}
-		}()
-		action()
-		hasReturned = true
-		close(done)
-	}()
-	<-done
 }
 
 func (a *adapter) reset(r *request) (_ object, err error) {
@@ -203,6 +200,7 @@ func (a *adapter) endRun() {
 		a.warn("removing the folder", os.RemoveAll(folder))
 	}
 	a.store, a.model, a.folders = nil, nil, nil
+	a.test.keepForExit()
 }
 
 func (a *adapter) warn(action string, err error) {

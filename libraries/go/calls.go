@@ -4,43 +4,10 @@ package causalcheck
 
 import (
 	"encoding/json"
-	"errors"
 	"runtime"
 	"sync/atomic"
-	"syscall"
 	"time"
 )
-
-var errSkipped = errors.New("the table has no such method")
-
-// misuse is a mistake in a table, for which the store is not blamed.
-type misuse string
-
-func (m misuse) Error() string { return string(m) }
-func (m misuse) Unwrap() error { return ErrUnavailable }
-
-var systemErrors = []error{
-	ErrUnavailable, syscall.EIO, syscall.ENOSPC, syscall.EMFILE, syscall.EPIPE,
-	syscall.ECONNREFUSED, syscall.ECONNRESET, syscall.ECONNABORTED, syscall.EHOSTUNREACH, syscall.ENETUNREACH,
-}
-
-func statusOf(err error) string {
-	var timed interface{ Timeout() bool }
-	switch {
-	case err == errSkipped:
-		return "skipped"
-	case errors.Is(err, ErrRejected):
-		return "rejected"
-	case errors.As(err, &timed) && timed.Timeout():
-		return "failed"
-	}
-	for _, known := range systemErrors {
-		if errors.Is(err, known) {
-			return "failed"
-		}
-	}
-	return "threw"
-}
 
 type call struct {
 	client, method, returns string
@@ -62,7 +29,7 @@ type reply struct {
 func (s *store) timedCall(c call) reply {
 	called := s.env.Now().UnixMilli()
 	result, err := s.call(c)
-	if err != nil {
+	if err = s.test.charge(err); err != nil {
 		result = nil
 	}
 	return reply{encode(result, s.contract.Binary), err, called, s.env.Now().UnixMilli() + 1}
@@ -77,7 +44,7 @@ func (s *store) answerCalls(r *request) object {
 	until := time.Now().Add(limit)
 	if r.Order != nil {
 		replies, order := s.overlap(r.Calls, r.Order, until)
-		answer := s.report(replies)
+		answer := s.report(r.Calls, replies)
 		answer["order"] = order
 		return answer
 	}
@@ -87,7 +54,7 @@ func (s *store) answerCalls(r *request) object {
 			break
 		}
 	}
-	return s.report(replies)
+	return s.report(r.Calls, replies)
 }
 
 // overlap follows order, in which 2 starts the second call and -2 waits for it. It returns the part that it has done.
@@ -109,30 +76,42 @@ func (s *store) overlap(calls []call, order []int, until time.Time) ([]reply, []
 			last++
 		}
 		started, done[step-1] = step, make(chan struct{})
-		go func(i int) {
+		i := step - 1
+		s.test.spawn(func() {
 			for ready.Add(1); ready.Load() < int64(order[last]); {
 				runtime.Gosched()
 			}
 			replies[i] = s.timedCall(calls[i])
 			close(done[i])
-		}(step - 1)
+		})
 	}
 	return replies, order
 }
 
-func (s *store) report(replies []reply) object {
+func (s *store) report(calls []call, replies []reply) object {
 	isTimed := s.contract.TTLMillis > 0 || s.methods.anyWay("putExpiring") != "" || s.methods.anyWay("expire") != ""
 	results, problems, times := []any{}, []any{}, []int64{}
 	for i, r := range replies {
 		results = append(results, r.result)
 		if r.err != nil {
-			problems = append(problems, []any{i, statusOf(r.err), r.err.Error()})
+			problems = append(problems, s.problem(i, calls[i], r.err))
 		}
 		if isTimed {
 			times = append(times, r.called, r.returned)
 		}
 	}
 	return object{"results": results, "problems": problems, "times": times}
+}
+
+func (s *store) problem(index int, c call, err error) []any {
+	if status := statusOf(err); status != "threw" {
+		return []any{index, status, err.Error()}
+	}
+	var origin []frame
+	if c.on == nil && !s.connects() {
+		origin = s.originOf(c.method)
+	}
+	return []any{index, "threw", err.Error(), "", factsOf(err, origin)}
 }
 
 // modelState is a state of the reference: the number of the state before it, and the call that leads from there.

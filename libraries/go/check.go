@@ -6,64 +6,94 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path"
 	"path/filepath"
-	"regexp"
+	"runtime"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 )
 
-// Version has to match that of the program in its first two numbers.
+// Version is that of this library. The program has to be of the same release, or a later one.
 const Version = "0.2.0"
+
+const (
+	exitSkipped    = 77
+	maxCleanupTime = 5 * time.Second
+)
 
 var checked sync.Map // the tests that have called Check
 
 // Check tests the stores that open returns, one for each run, and fails t with a shrunk counterexample.
 //
-// The stores live in child processes, which run the same test up to this call. So a test calls Check once;
+// The stores live in child processes, which run the same test with the same flags. So a test calls Check once;
 // use subtests for several stores. The program is $CAUSALCHECK, or causalcheck in PATH.
 func Check[K, V Data](t *testing.T, options Options, open func(*Env) (Table[K, V], error)) {
 	t.Helper()
-	if served := os.Getenv("CAUSALCHECK_SERVE"); served == t.Name() {
-		onOwnGoroutine(func() { // so that the stack of a panic begins in the store, and not in package testing
-			if err := serve(options, erased(open), privatePipe(3), privatePipe(4)); err != nil {
-				t.Error(err)
-			}
-		})
-		t.SkipNow() // runs the test's cleanups, but not the rest of it
-	} else if served != "" {
+	_, isRepeated := checked.LoadOrStore(t, nil)
+	if served := os.Getenv("CAUSALCHECK_SERVE"); served != "" {
+		if served == t.Name() && !isRepeated {
+			serveTest(t, options, erased(open))
+		}
 		return
 	}
-	if _, isRepeated := checked.LoadOrStore(t, nil); isRepeated {
+	if isRepeated {
 		t.Fatal("causalcheck: a test can call Check only once; give each store a subtest with t.Run")
 	}
-	message, err := runProgram(t.Name(), options)
-	if err != nil {
-		t.Fatalf("%v\n%s", err, message)
+	if only := os.Getenv("CAUSALCHECK_ONLY"); only != "" && only != t.Name() {
+		t.Log("not checked, because CAUSALCHECK_ONLY names another test")
+		return
 	}
-	t.Log("\n" + message)
+	summary, warning, err := runProgram(t, options)
+	var exit *exec.ExitError
+	if errors.As(err, &exit) && exit.ExitCode() == exitSkipped {
+		t.Skip(summary + warning)
+	} else if err != nil {
+		t.Fatalf("%v\n%s%s", err, summary, warning)
+	}
+	t.Log("\n" + summary)
+	if warning != "" { // t.Log shows only with -v
+		fmt.Fprintf(os.Stderr, "%s: %s", t.Name(), warning)
+	}
 	if err := preventCaching(); err != nil {
 		t.Log("go test may cache this result, unless it gets -count=1:", err)
 	}
 }
 
-func runProgram(name string, options Options) (string, error) {
-	self, err := os.Executable()
+// responses is global so that no finalizer closes it: the program takes its end for the end of the process.
+var responses *os.File
+
+// serveTest is Check in the second process. The test goes on afterwards, so that its cleanups run and its verdict counts.
+func serveTest(t *testing.T, options Options, open opener) {
+	test := observe(t)
+	responses = privatePipe(4)
+	err := serve(options, open, test, privatePipe(3), responses)
+	test.finish()
+	if err = firstError(err, saveCoverage()); err != nil {
+		t.Fatal(err)
+	}
+	if t.Skipped() {
+		t.SkipNow()
+	}
+}
+
+func runProgram(t *testing.T, options Options) (summary, warning string, err error) {
+	test, err := invocationOf(t.Name())
 	if err != nil {
-		return "", err
+		return "", "", err
 	}
 	program := os.Getenv("CAUSALCHECK")
 	if program == "" {
 		program = "causalcheck"
 	}
-	pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(name), "/", "$/^") + "$"
-	again := fmt.Sprintf("go test -v -run '%s' %s", strings.ReplaceAll(pattern, "'", `'\''`), importPath())
-	arguments := append([]string{"test", "--name=" + name, "--again=" + again, "--library-version=" + Version}, options.flags()...)
-	command := exec.Command(program, append(arguments, "--", self, "-test.run="+pattern, "-test.timeout=0")...)
+	command := exec.Command(program, joined(
+		[]string{"test", "--language=go", "--library-version=" + Version, "--reports-verdict"},
+		[]string{"--name=" + t.Name(), "--root=" + startFolder, "--again=" + test.again()},
+		mapped(test.buildWords(), func(word string) string { return "--build=" + word }),
+		options.flags(), []string{"--"}, test.secondProcess())...)
 	var stdout, stderr bytes.Buffer
-	command.Stdout, command.Stderr = &stdout, &stderr
+	command.Dir, command.Stdout, command.Stderr = startFolder, &stdout, &stderr
 	if os.Getenv("CAUSALCHECK_DEBUG") != "" {
 		command.Stdin, command.Stderr = os.Stdin, os.Stderr
 		// go test gives a test no standard input, and may hold back its output.
@@ -72,34 +102,52 @@ func runProgram(name string, options Options) (string, error) {
 			command.Stdin, command.Stderr = terminal, terminal
 		}
 	}
-	if err := command.Start(); err != nil {
-		return "Install a release file with `pip install causalcheck-*.whl`, or set CAUSALCHECK to the program's path.",
-			fmt.Errorf("cannot start the program causalcheck: %w", err)
-	}
-	err = command.Wait()
-	if strings.Contains(stderr.String(), "unknown command 'test'") {
+	collectCoverage(t, command)
+	err = runBeforeTimeout(t, command)
+	// A program of version 0.1 refuses the first flag.
+	refusal := stderr.String()
+	if err != nil && (strings.Contains(refusal, "unknown command 'test'") || strings.Contains(refusal, "--language")) {
 		err = errors.New("the program " + program + " is older than the library, which needs version " + Version)
 	}
-	return stdout.String() + stderr.String(), err
+	return stdout.String(), stderr.String(), err
 }
 
-// importPath names the package under test in a way that works from any folder of its module.
-func importPath() string {
-	folder, err := os.Getwd()
-	for below := ""; err == nil && folder != filepath.Dir(folder); folder = filepath.Dir(folder) {
-		text, _ := os.ReadFile(filepath.Join(folder, "go.mod"))
-		if found := regexp.MustCompile(`(?m)^module\s+"?([^\s"]+)`).FindSubmatch(text); found != nil {
-			return path.Join(string(found[1]), below)
-		}
-		below = path.Join(filepath.Base(folder), below)
+// runBeforeTimeout interrupts the program shortly before -timeout ends this process, so that both can still clean up.
+func runBeforeTimeout(t *testing.T, command *exec.Cmd) error {
+	runtime.LockOSThread() // Linux reports the end of the starting thread as the death of the parent
+	defer runtime.UnlockOSThread()
+	if err := command.Start(); err != nil {
+		return fmt.Errorf("cannot start the program causalcheck: %w\n"+
+			"Unpack a release archive and add its bin folder to PATH, or set CAUSALCHECK to the program's path", err)
 	}
-	return "."
+	deadline, hasDeadline := deadlineOf(t)
+	if !hasDeadline {
+		return command.Wait()
+	}
+	margin := time.Until(deadline) / 10
+	if margin > maxCleanupTime {
+		margin = maxCleanupTime
+	}
+	timer := time.AfterFunc(time.Until(deadline)-margin, func() {
+		_ = command.Process.Signal(syscall.SIGTERM) // fails only if the program has ended
+	})
+	err := command.Wait()
+	if hasFired := !timer.Stop(); hasFired && err != nil {
+		return errors.New("the test timed out; raise go test's -timeout, or lower Options.Time")
+	}
+	return err
+}
+
+func deadlineOf(t *testing.T) (deadline time.Time, ok bool) {
+	defer func() { _ = recover() }() // Deadline panics inside synctest.Test, whose clock is not the real one
+	return t.Deadline()
 }
 
 // preventCaching makes the next `go test` draw new seeds. Go caches no result of a test that has opened a file of its module
 // which is newer than the end of the test.
 func preventCaching() error {
-	const file = "causalcheck-out/go/.gitignore"
+	root, _ := findModule()
+	file := filepath.Join(root, "causalcheck-out/go/.gitignore")
 	if err := os.MkdirAll(filepath.Dir(file), 0o777); err != nil {
 		return err
 	}

@@ -31,7 +31,7 @@ func (m methods) release() (err error) {
 	return err
 }
 
-// verbs returns the names that the protocol lists as verbs.
+// verbs returns the names that the protocol lists as verbs. Sorting puts the table's own function before its Ways.
 func (m methods) verbs() []string {
 	names := []string{}
 	for name := range m {
@@ -228,6 +228,7 @@ type description struct {
 	contract   Contract
 	operations object // the kinds of the arguments of each
 	hasTokens  bool
+	originOf   func(method string) []frame
 }
 
 type opener func(*Env) (description, error)
@@ -239,6 +240,6 @@ func erased[K, V Data](open func(*Env) (Table[K, V], error)) opener {
 		for name, operation := range table.Operations {
 			operations[name] = mapped(operation.Params, func(param Param) any { return param.kind })
 		}
-		return description{table.methods(), table.Contract, operations, table.ConnectWithToken != nil}, err
+		return description{table.methods(), table.Contract, operations, table.ConnectWithToken != nil, table.originOf}, err
 	}
 }

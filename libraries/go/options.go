@@ -22,14 +22,24 @@ type Options struct {
 	// Lag is how long replicas may take to converge.
 	Lag time.Duration
 
-	// The rest is for Check, and means the same as the flags of `causalcheck fuzz`.
+	// The rest is for Check, and means the same as the flags of `causalcheck fuzz`. Serve takes only Strict and Untested.
 	Time   time.Duration
 	Runs   int
 	Seed   uint64 // 0 draws a new one
 	Faults []Fault
 	Claims []Claim
 	Strict bool
-	Flags  []string // any others, such as "--clients=2"
+	Flags  []string // any others, such as "--keep-going"
+
+	Untested    []string // the gaps that Strict accepts
+	Known       string   // a file of failures that are accepted for now
+	Corpus      string   // a directory for saved failures
+	Out         string
+	Clients     int
+	Jobs        int
+	FileSystem  string        // journal or posix
+	ShrinkTime  time.Duration // a negative one turns shrinking off
+	CallTimeout time.Duration
 }
 
 // Fault is a fault or a profile of docs/reference/faults.md.
@@ -64,7 +74,14 @@ const (
 	StrictSerializable Claim = "strict-serializable"
 )
 
-func (o Options) flags() (flags []string) {
+func (o Options) flags() []string {
+	if o.Strict { // hello declares it too, but saved failures run before that is read
+		return append(o.campaignFlags(), "--strict")
+	}
+	return o.campaignFlags()
+}
+
+func (o Options) campaignFlags() (flags []string) {
 	add := func(isGiven bool, format string, values ...any) {
 		if isGiven {
 			flags = append(flags, fmt.Sprintf(format, values...))
@@ -75,7 +92,15 @@ func (o Options) flags() (flags []string) {
 	add(o.Seed != 0, "--seed=%d", o.Seed)
 	add(len(o.Faults) > 0, "--faults=%s", commaList(o.Faults))
 	add(len(o.Claims) > 0, "--claim=%s", commaList(o.Claims))
-	add(o.Strict, "--strict")
+	add(o.Known != "", "--known=%s", o.Known)
+	add(o.Corpus != "", "--corpus=%s", o.Corpus)
+	add(o.Out != "", "--out=%s", o.Out)
+	add(o.Clients != 0, "--clients=%d", o.Clients)
+	add(o.Jobs != 0, "--jobs=%d", o.Jobs)
+	add(o.FileSystem != "", "--file-system=%s", o.FileSystem)
+	add(o.ShrinkTime > 0, "--shrink-time=%dms", o.ShrinkTime.Milliseconds())
+	add(o.ShrinkTime < 0, "--shrink-time=0")
+	add(o.CallTimeout != 0, "--call-timeout=%dms", o.CallTimeout.Milliseconds())
 	return append(flags, o.Flags...)
 }
 

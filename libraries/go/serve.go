@@ -4,7 +4,6 @@ package causalcheck
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -15,14 +14,14 @@ import (
 // Serve makes this program an adapter for `causalcheck fuzz exec:PROGRAM` or a cluster file. A test uses Check instead.
 // What the program prints from now on goes to standard error.
 func Serve[K, V Data](options Options, open func(*Env) (Table[K, V], error)) error {
-	if flags := options.flags(); len(flags) > 0 {
+	if flags := options.campaignFlags(); len(flags) > 0 {
 		return fmt.Errorf("causalcheck: Serve runs no campaign; pass %s to causalcheck fuzz", strings.Join(flags, " "))
 	}
 	responses, err := takeStdout()
 	if err != nil {
 		return err
 	}
-	return serve(options, erased(open), os.Stdin, responses)
+	return serve(options, erased(open), &observer{}, os.Stdin, responses)
 }
 
 type request struct {
@@ -55,8 +54,13 @@ type server struct {
 	responses *json.Encoder
 }
 
-func serve(options Options, open opener, in io.Reader, out io.Writer) error {
+func serve(options Options, open opener, test *observer, in io.Reader, out io.Writer) error {
 	s := &server{adapter: adapter{options: options, open: open, mounted: os.Getenv("CAUSALCHECK_FOLDER")}, responses: json.NewEncoder(out)}
+	s.test = supervisor{test, make(chan *defect, 1), options.Folder}
+	return s.test.run(func() error { return s.answerAll(in) })
+}
+
+func (s *server) answerAll(in io.Reader) error {
 	s.endSessions()
 	for requests := json.NewDecoder(in); ; {
 		r := &request{}
@@ -132,6 +136,7 @@ func (s *server) dispatch(r *request) {
 		fields, err := s.perform(own.client, r)
 		if r.Op == "close" && ownsConnection {
 			err = s.store.disconnect(own.client)
+			s.test.keepForExit()
 		}
 		s.respond(r, fields, err)
 		close(done)
@@ -153,15 +158,15 @@ func (s *server) after(earlier []chan struct{}, job func()) {
 		return
 	}
 	s.busy.Add(1)
-	go func() {
-		defer s.busy.Done()
+	s.test.spawn(func() {
 		for _, done := range earlier {
 			if done != nil {
 				<-done
 			}
 		}
 		job()
-	}()
+		s.busy.Done()
+	})
 }
 
 func (s *server) perform(client string, r *request) (object, error) {
@@ -188,12 +193,29 @@ func (s *server) perform(client string, r *request) (object, error) {
 	return nil, fmt.Errorf("%w: there is no request %q", ErrRejected, r.Op)
 }
 
+func errorFields(err error) object {
+	text := err.Error()
+	switch statusOf(err) {
+	case "rejected", "skipped":
+		return object{"outcome": "fail", "text": text}
+	case "failed":
+		return object{"outcome": "info", "text": text}
+	}
+	if d, ok := err.(*defect); ok {
+		for _, f := range d.stack {
+			text += "\n  at " + f.String()
+		}
+	}
+	return object{"outcome": "info", "text": text, "facts": factsOf(err, nil)}
+}
+
 func (s *server) respond(r *request, fields object, err error) {
 	response := object{"id": r.ID, "outcome": "ok"}
-	if errors.Is(err, ErrRejected) || err == errSkipped {
-		fields = object{"outcome": "fail", "text": err.Error()}
-	} else if err != nil {
-		fields = object{"outcome": "info", "text": err.Error()}
+	if r.Op == "commit" || r.Op == "poll" || r.Op == "drain" {
+		err = s.test.charge(err)
+	}
+	if err != nil {
+		fields = errorFields(err)
 	}
 	for name, value := range fields {
 		response[name] = value

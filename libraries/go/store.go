@@ -1,17 +1,13 @@
 package causalcheck
 
-import (
-	"sync"
-	"time"
-)
-
-const maxDrained = 10_000
+import "sync"
 
 // store is the open store of one run, with its connections and handles. Its methods may be called concurrently.
 type store struct {
 	description // as it was first opened
 	open        opener
 	env         *Env
+	test        supervisor
 
 	reopening sync.RWMutex // every other call holds it for reading
 	root      connection
@@ -61,10 +57,7 @@ func (s *store) call(c call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	switch verbOf(c.method) {
-	case "drain":
-		return s.drain(table)
-	case "watch", "watchPrefix":
+	if verb := verbOf(c.method); verb == "watch" || verb == "watchPrefix" {
 		return nil, s.addWatch(c, table)
 	}
 	return s.callTable(c, table)
@@ -247,29 +240,6 @@ func (s *store) reopen() error {
 		s.root.start(again.methods)
 	}
 	return err
-}
-
-// drain takes and acknowledges messages until none has come for the contract's lag.
-func (s *store) drain(table methods) (any, error) {
-	values := []any{}
-	for last := time.Now(); len(values) < maxDrained; {
-		result, err := table.call(table.anyWay("dequeue"))
-		message, ok := result.(Message[stored])
-		if ack := table.anyWay("ack"); ok && ack != "" {
-			_, err = table.call(ack, message.Receipt)
-		}
-		switch {
-		case err != nil:
-			return nil, err
-		case ok:
-			values, last = append(values, message.Value), time.Now()
-		case time.Since(last).Milliseconds() >= int64(s.contract.LagMillis):
-			return values, nil
-		default:
-			time.Sleep(pollInterval)
-		}
-	}
-	return values, nil
 }
 
 // do makes a call that the package itself needs, by any way of the verb.

@@ -84,7 +84,8 @@ type Table[K, V Data] struct {
 	Nack    func(receipt any) error
 	Length  func() (int, error)
 
-	// Ways has further implementations of verbs, by a name of your choice.
+	// Ways has further implementations of verbs, by a name of your choice. A map has no order, so put the first way,
+	// such as the Get that refreshes a key of an LRU cache, into the table itself.
 	Ways map[string]Table[K, V]
 	// Operations are calls of your own. Their results are compared with those of Reference.
 	Operations map[string]Operation

@@ -25,8 +25,8 @@ ChildSetup setup_with_folder() {
                    .home = std::make_shared<TemporaryFolder>(*std::move(home)),
                    .earlier_ipc_objects = ipc_objects()};
   // Reports are looked for on standard error.
-  for (const char* const name :
-       {"ASAN_OPTIONS", "LSAN_OPTIONS", "MSAN_OPTIONS", "TSAN_OPTIONS", "UBSAN_OPTIONS"}) {
+  for (const char* const name : {"ASAN_OPTIONS", "LSAN_OPTIONS", "MSAN_OPTIONS", "TSAN_OPTIONS",
+                                 "UBSAN_OPTIONS", "GORACE"}) {
     const char* const options = std::getenv(name);
     if (options == nullptr || std::string_view(options).find("log_path") == std::string_view::npos)
       continue;

@@ -1,0 +1,5 @@
+//go:build race
+
+package causalcheck
+
+func init() { hasRaceDetector = true }
