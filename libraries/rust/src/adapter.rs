@@ -4,6 +4,7 @@ use crate::calls::Model;
 use crate::env::fresh_name;
 use crate::error::{misuse, Result};
 use crate::json::{object, Value};
+use crate::panics::error_on_panic;
 use crate::store::{Opener, Store};
 use crate::{lock, Env, Test};
 use std::collections::BTreeSet;
@@ -73,6 +74,7 @@ impl<'a> Adapter<'a> {
             "deletes": if table.has("delete") { "nothing" } else { "none" },
             "folder": test.has_folder, "closes": test.has_folder, "remounts": test.has_folder,
             "detects_corruption": test.detects_corruption, "lag_ms": test.lag,
+            "strict": test.is_strict, "untested": test.untested.clone(),
         };
         let nodes = env::var("CAUSALCHECK_NODES").ok().filter(|nodes| nodes.contains(','));
         Ok(hello.merged(nodes.map(|nodes| object! {"nodes": Value::from_iter(nodes.split(',')), "reads_nodes": false}).into()))
@@ -92,7 +94,7 @@ impl<'a> Adapter<'a> {
         drop(first.ask("A", "put", &[key.as_str().into(), "v".into()]));
         let after = read(first);
         // Two stores that cannot be open at once share a file or a port. Tests often unwrap that error.
-        let second = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| Store::new(self.open, env).ok())).unwrap_or(None);
+        let second = error_on_panic(|| Store::new(self.open, env)).ok();
         let may_lag = first.connects || first.contract["consistency"].text() == "eventual";
         let is_apart = second.as_ref().map(read) == Some(before) && (may_lag || read(first) == after);
         self.warn("removing a key", first.remove_key(&key));
@@ -163,6 +165,6 @@ fn offer(store: &Store) -> Result<Value> {
         "verbs": table.verbs(), "contract": store.contract.clone(), "operations": Value::Object(table.operations.clone()),
         "namespaces": table.has("namespace"), "acks": table.has("ack"),
         "connects": store.connects, "tokens": store.connects.then(|| table.has("connectWithToken")),
-        "reference": true, "model_has_map": table.is_map() && reference.has("put"),
+        "drains": false, "reference": true, "model_has_map": table.is_map() && reference.has("put"),
     })
 }

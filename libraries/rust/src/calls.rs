@@ -1,9 +1,10 @@
 //! Answers the requests `calls` and `model`.
 
 use crate::arguments::Decode;
-use crate::error::{exit_on_panic, status_of, Result};
+use crate::error::{facts_of, status_of, Result};
 use crate::json::{object, Value};
 use crate::methods::{verb_of, Methods};
+use crate::panics::{charge, join, unwind_on_panic};
 use crate::store::{Call, Store};
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicI64, Ordering::SeqCst};
@@ -11,8 +12,8 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 struct Outcome {
-    /// An error has its status and its text.
-    result: std::result::Result<Value, (&'static str, String)>,
+    /// An error has its status, its text and its facts.
+    result: std::result::Result<Value, (&'static str, String, Value)>,
     times: [u64; 2],
 }
 
@@ -25,7 +26,8 @@ fn encoded(store: &Store, result: Value) -> Value {
 
 fn timed_call(store: &Store, call: &Call) -> Outcome {
     let called = store.env.now_ms();
-    let result = exit_on_panic(|| store.call(call)).map_err(|error| (status_of(&error), error.to_string()));
+    let result =
+        charge(unwind_on_panic(|| store.call(call))).map_err(|error| (status_of(&error), error.to_string(), facts_of(&error)));
     Outcome { result, times: [called, store.env.now_ms() + 1] }
 }
 
@@ -61,7 +63,7 @@ fn overlap(store: &Store, calls: &[Call], order: &[i64], until: Instant) -> Vec<
             } else if step > 0 {
                 open.insert(step, scope.spawn(move || call_at(at)));
             } else if let Some(thread) = open.remove(&-step) {
-                outcomes.insert(-step, thread.join().expect("a panic ends the process"));
+                outcomes.insert(-step, join(thread));
             }
             if open.is_empty() && Instant::now() > until {
                 break;
@@ -75,8 +77,8 @@ fn report(store: &Store, outcomes: Vec<Outcome>) -> Value {
     let times: Value = outcomes.iter().filter(|_| store.is_timed).flat_map(|outcome| outcome.times).collect();
     let (mut results, mut problems) = (Vec::new(), Vec::new());
     for (i, outcome) in outcomes.into_iter().enumerate() {
-        results.push(outcome.result.unwrap_or_else(|(status, text)| {
-            problems.push(Value::List(vec![i.into(), status.into(), text.into()]));
+        results.push(outcome.result.unwrap_or_else(|(status, text, facts)| {
+            problems.push(Value::List(vec![i.into(), status.into(), text.into(), "".into(), facts]));
             Value::Null
         }));
     }

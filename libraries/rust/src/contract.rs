@@ -30,6 +30,8 @@ words! {
         ReadYourWrites "read-your-writes", MonotonicReads "monotonic-reads", Causal "causal", NoLostUpdates "no-lost-updates",
         Linearizable "linearizable", Serializable "serializable", StrictSerializable "strict-serializable"
     }
+    /// What a power loss may do; see docs/reference/disks.md.
+    FileSystem { Journal "journal", Posix "posix" }
     /// How stale a read may be.
     Consistency { Eventual "eventual", Session "session", Causal "causal", Linearizable "linearizable" }
     /// Where causal order holds.
@@ -86,6 +88,7 @@ impl Contract {
         eviction "eviction": Eviction,
         ttl "ttl_ms": Duration,
         exact_expiry "exact_expiry": &[&str],
+        all_exact_expiry "exact_expiry": bool,
         updates_keep_ttl "updates_keep_ttl": bool,
         queue "queue": QueueOrder,
         duplicates "duplicates": bool,

@@ -1,6 +1,6 @@
-use std::io::ErrorKind::{BrokenPipe, ConnectionAborted, ConnectionRefused, ConnectionReset, NotConnected, TimedOut};
-use std::panic::{catch_unwind, AssertUnwindSafe};
-use std::{fmt, io, iter, process};
+use crate::json::{object, Value};
+use crate::panics::Panic;
+use std::{fmt, io, iter};
 
 /// Any error but [`Rejected`] and [`Unavailable`] counts against the store, unless a fault explains it.
 pub type Error = Box<dyn std::error::Error>;
@@ -39,27 +39,71 @@ pub fn misuse<T>(text: impl Into<String>) -> Result<T> {
     Err(Unavailable(text.into()).into())
 }
 
-fn is_of_system(error: &io::Error) -> bool {
-    const EIO_EMFILE_ENOSPC: [i32; 3] = [5, 24, 28];
-    matches!(error.kind(), BrokenPipe | ConnectionAborted | ConnectionRefused | ConnectionReset | NotConnected | TimedOut)
-        || matches!(error.raw_os_error(), Some(code) if EIO_EMFILE_ENOSPC.contains(&code))
+/// An error of a verb, with the place where the verb was added to its table. A returned error has no stack of its own.
+#[derive(Debug)]
+pub struct Located {
+    pub error: Error,
+    pub frame: String,
+}
+
+impl fmt::Display for Located {
+    fn fmt(&self, out: &mut fmt::Formatter) -> fmt::Result {
+        self.error.fmt(out)
+    }
+}
+
+impl std::error::Error for Located {
+    fn source(&self) -> Option<Cause<'_>> {
+        Some(&*self.error)
+    }
+}
+
+type Cause<'a> = &'a (dyn std::error::Error + 'static);
+
+fn causes(error: &Error) -> impl Iterator<Item = Cause<'_>> {
+    iter::successors(Some(&**error), |&cause| cause.source())
 }
 
 /// The status of a call in the protocol.
 pub fn status_of(error: &Error) -> &'static str {
-    for cause in iter::successors(Some(&**error), |&cause| cause.source()) {
+    for cause in causes(error) {
         if cause.is::<Skipped>() {
             return "skipped";
         } else if cause.is::<Rejected>() {
             return "rejected";
-        } else if cause.is::<Unavailable>() || matches!(cause.downcast_ref(), Some(error) if is_of_system(error)) {
+        } else if cause.is::<Unavailable>() {
             return "failed";
         }
     }
     "threw"
 }
 
-/// A panic ends the process, whichever thread made the call. The program reports it as a crash.
-pub fn exit_on_panic<T>(action: impl FnOnce() -> T) -> T {
-    catch_unwind(AssertUnwindSafe(action)).unwrap_or_else(|_| process::exit(101))
+/// Describes an error to the program, which decides whether the store is to blame. Null unless its status is `threw`.
+pub fn facts_of(error: &Error) -> Value {
+    if let Some(panic) = error.downcast_ref::<Panic>() {
+        return object! {"kind": panic.kind, "stack": Value::from_iter([panic.frame.as_str()])};
+    } else if status_of(error) != "threw" {
+        return Value::Null;
+    }
+    let (mut types, mut codes, mut stack) = (Vec::<Value>::new(), Vec::<Value>::new(), Vec::<Value>::new());
+    for cause in causes(error) {
+        if let Some(located) = cause.downcast_ref::<Located>() {
+            stack.push(located.frame.as_str().into());
+        } else if let Some(error) = cause.downcast_ref::<io::Error>() {
+            types.push("std::io::Error".into());
+            codes.extend(error.raw_os_error().map(Value::from));
+            codes.push(format!("ErrorKind::{:?}", error.kind()).into());
+        } else {
+            // A boxed error has lost the name of its type, but a derived Debug begins with it, or with the variant.
+            let shown = format!("{cause:?}");
+            types.extend(first_word(&shown).map(Value::from));
+            let of_sqlite = shown.split_once("extended_code: ").and_then(|(_, rest)| first_word(rest));
+            codes.extend(of_sqlite.map(|code| format!("SQLITE_{code}").into()));
+        }
+    }
+    object! {"kind": "error", "types": types, "codes": codes, "stack": stack}
+}
+
+fn first_word(text: &str) -> Option<&str> {
+    text.split(|c: char| !c.is_alphanumeric()).next().filter(|word| !word.is_empty())
 }

@@ -20,12 +20,15 @@
 mod adapter;
 mod arguments;
 mod calls;
+mod cargo;
 mod cascade;
 mod contract;
 mod env;
 mod error;
 mod json;
 mod methods;
+mod panics;
+mod runner;
 mod serve;
 mod store;
 mod table;
@@ -33,7 +36,7 @@ mod test;
 mod watch;
 
 pub use arguments::{Data, Param, Range, Step, StepResult, Write};
-pub use contract::{Claim, Consistency, Contract, Cursors, Durability, Eviction, Fault, QueueOrder, Scope, Values};
+pub use contract::{Claim, Consistency, Contract, Cursors, Durability, Eviction, Fault, FileSystem, QueueOrder, Scope, Values};
 pub use env::Env;
 pub use error::{Error, Rejected, Result, Unavailable};
 pub use json::Value;
@@ -42,6 +45,10 @@ pub use test::Test;
 pub use watch::{Change, Watcher};
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
+
+fn variable(name: &str) -> Option<String> {
+    std::env::var(name).ok().filter(|value| !value.is_empty())
+}
 
 /// Ignores poison: the panic that causes it ends the process, and a second one would hide its message.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

@@ -1,7 +1,7 @@
 //! A table without its types, whose verbs are called by their names in the protocol: "get", "get.peek", "operation.lock".
 
 use crate::arguments::Input;
-use crate::error::{exit_on_panic, skipped, Result};
+use crate::error::{skipped, Result};
 use crate::{Value, Watcher};
 use std::collections::BTreeMap;
 
@@ -24,6 +24,8 @@ impl<T: Into<Value>> From<T> for Reply {
 #[derive(Default)]
 pub struct Methods {
     pub functions: BTreeMap<String, Method>,
+    /// Their names, by verb. A bare verb comes first, and then its ways in the order of their declaration.
+    pub names: Vec<String>,
     pub contract: Value,
     /// The kinds of the arguments of each operation.
     pub operations: BTreeMap<String, Value>,
@@ -35,9 +37,18 @@ pub fn verb_of(name: &str) -> &str {
 }
 
 impl Methods {
+    pub fn add(&mut self, name: String, method: Method) {
+        fn rank(name: &str) -> (&str, bool) {
+            (verb_of(name), name.contains('.'))
+        }
+        if self.functions.insert(name.clone(), method).is_none() {
+            self.names.insert(self.names.partition_point(|other| rank(other) <= rank(&name)), name);
+        }
+    }
+
     /// A bare verb also stands for its first way.
     fn find(&self, name: &str) -> Option<&Method> {
-        self.functions.get(name).or_else(|| self.functions.iter().find(|(way, _)| verb_of(way) == name).map(|found| found.1))
+        self.functions.get(name).or_else(|| self.functions.get(self.names.iter().find(|way| verb_of(way) == name)?))
     }
 
     pub fn has(&self, name: &str) -> bool {
@@ -51,12 +62,12 @@ impl Methods {
     /// The names that the protocol lists as verbs.
     pub fn verbs(&self) -> Value {
         const OTHERS: [&str; 7] = ["close", "connect", "connectWithToken", "token", "namespace", "operation", "reference"];
-        self.functions.keys().filter(|name| !OTHERS.contains(&verb_of(name))).cloned().collect()
+        self.names.iter().filter(|name| !OTHERS.contains(&verb_of(name))).cloned().collect()
     }
 
     pub fn call(&self, name: &str, arguments: &[Value], watcher: Option<Watcher>) -> Result<Reply> {
         let method = self.find(name).ok_or_else(skipped)?;
-        exit_on_panic(|| method(&mut Input { values: arguments.iter(), watcher }))
+        method(&mut Input { values: arguments.iter(), watcher })
     }
 
     pub fn value(&self, name: &str, arguments: &[Value]) -> Result<Value> {

@@ -2,8 +2,9 @@
 
 use crate::adapter::Adapter;
 use crate::calls::answer_calls;
-use crate::error::{exit_on_panic, status_of, Rejected, Result};
+use crate::error::{facts_of, status_of, Rejected, Result};
 use crate::json::{object, Value};
+use crate::panics::{self, charge, error_on_panic, exit_on_panic, join, unwind_on_panic, Panic};
 use crate::store::{Opener, Store};
 use crate::{cascade, lock, Test};
 use std::collections::HashMap;
@@ -32,19 +33,20 @@ struct Server<'s, 'e> {
 
 pub fn serve(test: &Test, open: Opener, requests: impl Read, responses: File) -> io::Result<()> {
     let responses = &Mutex::new(responses);
+    panics::install_hook();
     thread::scope(|scope| {
         let adapter = Adapter::new(test, open);
         let mut server = Server { adapter, scope, responses, sessions: HashMap::new(), closing: HashMap::new() };
         for line in BufReader::new(requests).lines() {
             let request = Value::parse(&line?).ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "malformed request"))?;
             let is_last = request["op"].text() == "shutdown";
-            exit_on_panic(|| server.take(request));
+            unwind_on_panic(|| server.take(request));
             if is_last {
                 break;
             }
         }
         server.end_run();
-        Ok(())
+        charge(Ok(())).map_err(|panic| io::Error::new(io::ErrorKind::Other, text_of(&panic)))
     })
 }
 
@@ -65,8 +67,16 @@ impl<'s, 'e> Server<'s, 'e> {
     /// Answers a request without a session.
     fn control(&mut self, request: &Value) -> Result<Value> {
         match request["op"].text() {
-            op @ ("hello" | "probe") => {
-                let fields = if op == "hello" { self.adapter.hello() } else { self.adapter.probe() };
+            "hello" => {
+                let fields = error_on_panic(|| self.adapter.hello());
+                let closed = error_on_panic(|| {
+                    self.end_run();
+                    Ok(())
+                });
+                fields.and_then(|fields| closed.and(Ok(fields)))
+            }
+            "probe" => {
+                let fields = self.adapter.probe();
                 self.end_run();
                 fields
             }
@@ -147,26 +157,26 @@ impl<'s, 'e> Server<'s, 'e> {
     }
 }
 
-fn join(thread: ScopedJoinHandle<()>) {
-    thread.join().expect("a panic ends the process");
-}
-
 fn perform(store: &Store, client: &str, key: &str, request: &Value) -> Result<Value> {
     match request["op"].text() {
         "open" => Ok(Value::Null),
         "close" => Ok(object! {"resume": ""}),
         "calls" => Ok(object! {"api": answer_calls(store, request)}),
-        "commit" => cascade::commit(store, client, key, request),
-        "poll" => cascade::poll(store, client, key),
-        "drain" => cascade::final_read(store, key),
+        "commit" => charge(cascade::commit(store, client, key, request)),
+        "poll" => charge(cascade::poll(store, client, key)),
+        "drain" => charge(cascade::final_read(store, key)),
         op => Err(Rejected(format!("there is no request {op:?}")).into()),
     }
+}
+
+fn text_of(error: &crate::Error) -> String {
+    error.downcast_ref::<Panic>().map_or_else(|| error.to_string(), |panic| format!("{panic}\n  at {}", panic.frame))
 }
 
 fn respond(responses: &Mutex<File>, id: i64, fields: Result<Value>) {
     let fields = fields.unwrap_or_else(|error| {
         let outcome = if matches!(status_of(&error), "rejected" | "skipped") { "fail" } else { "info" };
-        object! {"outcome": outcome, "text": error.to_string()}
+        object! {"outcome": outcome, "text": text_of(&error), "facts": facts_of(&error)}
     });
     let line = format!("{}\n", object! {"id": id, "outcome": "ok"}.merged(fields));
     if let Err(error) = lock(responses).write_all(line.as_bytes()) {

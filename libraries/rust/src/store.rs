@@ -8,9 +8,7 @@ use crate::watch::Watch;
 use crate::{lock, Env};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, RwLock};
-use std::time::{Duration, Instant};
-
-const MAX_DRAINED: usize = 10_000;
+use std::time::Duration;
 
 pub type Opener<'a> = &'a (dyn Fn(&Env) -> Result<Methods> + Sync);
 type Registry<K, V> = Mutex<BTreeMap<K, Arc<V>>>;
@@ -143,7 +141,6 @@ impl<'a> Store<'a> {
             }
             "reconnect" => self.reconnect(call.client, call.arguments[0].text()).map(Value::from),
             "close" => Err(skipped()),
-            "drain" => self.drain(&*self.table_for(call.client, call.on)?),
             "watch" | "watchPrefix" => self.add_watch(call).map(Value::from),
             _ => self.call_table(call),
         }
@@ -261,26 +258,6 @@ impl<'a> Store<'a> {
         }
         lock(&self.receipts).clear();
         result.and(lock(&self.root).close())
-    }
-
-    /// Takes and acknowledges messages until none has come for the contract's lag.
-    fn drain(&self, table: &Methods) -> Result<Value> {
-        let (mut values, mut last) = (Vec::new(), Instant::now());
-        while values.len() < MAX_DRAINED {
-            match table.call("dequeue", &[], None)? {
-                Reply::Message { value, receipt } if table.has("ack") => {
-                    values.push(table.value("ack", &[receipt]).and(Ok(value))?)
-                }
-                Reply::Message { value, .. } | Reply::Value(value @ Value::Bytes(_)) => values.push(value),
-                _ if last.elapsed() >= Duration::decode(&self.contract["lag_ms"]) => break,
-                _ => {
-                    std::thread::sleep(Duration::from_millis(1));
-                    continue;
-                }
-            }
-            last = Instant::now();
-        }
-        Ok(values.into())
     }
 
     /// Makes a call that the crate itself needs.

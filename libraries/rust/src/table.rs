@@ -1,8 +1,10 @@
 use crate::arguments::{Argument, Input};
-use crate::error::skipped;
+use crate::error::{skipped, Located};
 use crate::methods::{bytes, key, Methods, Reply};
+use crate::panics::frame_at;
 use crate::{lock, Contract, Data, Param, Range, Result, Step, StepResult, Value, Watcher, Write};
 use std::marker::PhantomData;
+use std::panic::Location;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -55,9 +57,12 @@ impl<A: Send + Sync + 'static, D: ?Sized> Table<A, D> {
         Self { target: Arc::new(target), methods, way: String::new(), data: PhantomData }
     }
 
+    #[track_caller]
     fn method(mut self, name: &str, f: impl Fn(&A, &mut Input) -> Result<Reply> + Send + Sync + 'static) -> Self {
-        let target = Arc::clone(&self.target);
-        self.methods.functions.insert(format!("{name}{}", self.way), Box::new(move |input| f(&target, input)));
+        let (target, name, place) = (Arc::clone(&self.target), format!("{name}{}", self.way), Location::caller());
+        let function = name.clone();
+        let locate = move |error| Located { error, frame: frame_at(&function, place) }.into();
+        self.methods.add(name, Box::new(move |input| f(&target, input).map_err(&locate)));
         self
     }
 
@@ -72,6 +77,7 @@ impl<A: Send + Sync + 'static, D: ?Sized> Table<A, D> {
     }
 
     /// Adds further implementations of verbs: `.way("peek", |table| table.get(...))`.
+    /// The first way of a verb is the one without a name, or else the first that is added.
     pub fn way(self, name: &str, verbs: impl FnOnce(Self) -> Self) -> Self {
         Self { way: String::new(), ..verbs(Self { way: format!(".{name}"), ..self }) }
     }
@@ -83,26 +89,31 @@ impl<A: Send + Sync + 'static, D: ?Sized> Table<A, D> {
 }
 
 impl<S: Send + Sync + 'static, D: ?Sized> Table<Shared<S>, D> {
+    #[track_caller]
     fn verb(self, name: &str, f: impl Fn(&S, &mut Input) -> Result<Reply> + Send + Sync + 'static) -> Self {
         self.method(name, move |target, input| f(&target.0, input))
     }
 }
 
 impl<S: Send + 'static, D: ?Sized> Table<Exclusive<S>, D> {
+    #[track_caller]
     fn verb(self, name: &str, f: impl Fn(&mut S, &mut Input) -> Result<Reply> + Send + Sync + 'static) -> Self {
         self.method(name, move |target, input| f(lock(&target.0).as_mut().ok_or_else(skipped)?, input))
     }
 
+    #[track_caller]
     fn last_verb(self, name: &str, f: impl Fn(S) -> Result + Send + Sync + 'static) -> Self {
         self.method(name, move |target, _| f(lock(&target.0).take().ok_or_else(skipped)?).map(Reply::from))
     }
 
     /// Ends the transaction that `begin` returned.
+    #[track_caller]
     pub fn commit(self, f: impl Fn(S) -> Result + Send + Sync + 'static) -> Self {
         self.last_verb("commit", f)
     }
 
     /// Without it, a transaction is rolled back by dropping it.
+    #[track_caller]
     pub fn rollback(self, f: impl Fn(S) -> Result + Send + Sync + 'static) -> Self {
         self.last_verb("rollback", f)
     }
@@ -114,12 +125,14 @@ macro_rules! verbs {
     (@for $target:ty; $($(#[$doc:meta])* $method:ident $name:literal [$($generics:tt)*] ($($kind:ty),*) -> $result:ty, $convert:expr;)*) => {
         $(
             $(#[$doc])*
+            #[track_caller]
             pub fn $method<$($generics)*>(self, f: impl Fn($target, $($kind),*) -> Result<$result> + Send + Sync + 'static) -> Self {
                 self.verb($name, move |target, _input| f(target, $(<$kind>::take_from(_input)),*).map($convert).map(Into::into))
             }
         )*
 
         /// A call of your own. Its results are compared with those of the `reference`.
+        #[track_caller]
         pub fn operation<R: Into<Value>>(
             mut self,
             name: &str,

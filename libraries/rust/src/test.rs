@@ -1,19 +1,9 @@
 use crate::serve::serve;
-use crate::{AnyTable, Claim, Env, Fault, Result, Value};
-use std::cell::RefCell;
-use std::collections::HashSet;
-use std::fs::File;
-use std::os::unix::io::{AsFd, FromRawFd};
-use std::process::{self, Command, Stdio};
+use crate::{runner, AnyTable, Claim, Env, Fault, FileSystem, Result, Value};
+use std::io;
+use std::os::unix::io::AsFd;
+use std::path::Path;
 use std::time::Duration;
-use std::{env, io, thread};
-
-const VERSION: &str = env!("CARGO_PKG_VERSION");
-
-thread_local! {
-    /// The names under which the running test has checked a store.
-    static CHECKED: RefCell<HashSet<String>> = RefCell::default();
-}
 
 extern "C" {
     fn dup2(from: i32, to: i32) -> i32;
@@ -28,8 +18,10 @@ pub struct Test {
     pub(crate) has_clock: bool,
     pub(crate) detects_corruption: bool,
     pub(crate) lag: Duration,
-    case: String,
-    flags: Vec<String>,
+    pub(crate) is_strict: bool,
+    pub(crate) untested: Vec<Value>,
+    pub(crate) case: String,
+    pub(crate) flags: Vec<String>,
 }
 
 impl Test {
@@ -67,7 +59,7 @@ impl Test {
         Self { case: format!("/{name}"), ..self }
     }
 
-    /// Any flag of `causalcheck fuzz`, such as `"--clients=2"`. The next methods set the usual ones.
+    /// Any flag of `causalcheck fuzz`, such as `"--keep-going"`. The next methods set the usual ones.
     pub fn flag(mut self, flag: impl Into<String>) -> Self {
         self.flags.push(flag.into());
         self
@@ -93,8 +85,49 @@ impl Test {
         self.list_flag("claim", claims.iter().copied().collect())
     }
 
+    /// Fails the test if something that the table offers was not tested.
     pub fn strict(self) -> Self {
-        self.flag("--strict")
+        Self { is_strict: true, ..self }
+    }
+
+    /// The gaps that `strict` accepts.
+    pub fn untested(mut self, gaps: &[&str]) -> Self {
+        self.untested.extend(gaps.iter().copied().map(Value::from));
+        self
+    }
+
+    /// A file of failures that are accepted for now.
+    pub fn known(self, file: impl AsRef<Path>) -> Self {
+        self.flag(format!("--known={}", file.as_ref().display()))
+    }
+
+    /// A directory for saved failures.
+    pub fn corpus(self, folder: impl AsRef<Path>) -> Self {
+        self.flag(format!("--corpus={}", folder.as_ref().display()))
+    }
+
+    pub fn out(self, folder: impl AsRef<Path>) -> Self {
+        self.flag(format!("--out={}", folder.as_ref().display()))
+    }
+
+    pub fn clients(self, count: usize) -> Self {
+        self.flag(format!("--clients={count}"))
+    }
+
+    pub fn jobs(self, count: usize) -> Self {
+        self.flag(format!("--jobs={count}"))
+    }
+
+    pub fn file_system(self, model: FileSystem) -> Self {
+        self.flag(format!("--file-system={}", Value::from(model).text()))
+    }
+
+    pub fn shrink_time(self, time: Duration) -> Self {
+        self.flag(format!("--shrink-time={}ms", time.as_millis()))
+    }
+
+    pub fn call_timeout(self, time: Duration) -> Self {
+        self.flag(format!("--call-timeout={}ms", time.as_millis()))
     }
 
     fn list_flag(self, name: &str, words: Value) -> Self {
@@ -106,7 +139,7 @@ impl Test {
 
     /// Tests the stores that `open` returns, one for each run. Call it on the thread of a `#[test]`.
     ///
-    /// The stores live in child processes, which run the same test up to this call.
+    /// The stores live in child processes, which run the same test.
     /// The program is `$CAUSALCHECK`, or `causalcheck` in `PATH`.
     ///
     /// # Panics
@@ -114,7 +147,7 @@ impl Test {
     /// With a shrunk counterexample, or if the store could not be tested.
     #[track_caller]
     pub fn check<T: AnyTable>(self, open: impl Fn(&Env) -> Result<T> + Sync) {
-        if let Err(message) = self.try_check(&|env| open(env).map(T::into_methods)) {
+        if let Err(message) = runner::check(&self, &|env| open(env).map(T::into_methods)) {
             panic!("{message}");
         }
     }
@@ -132,66 +165,4 @@ impl Test {
         }
         Ok(serve(&self, &|env| open(env).map(T::into_methods), io::stdin(), responses.into())?)
     }
-
-    fn try_check(&self, open: crate::store::Opener) -> Result {
-        let thread = thread::current();
-        let function = thread
-            .name()
-            .filter(|name| *name != "main")
-            .ok_or("check has to run on the thread of a #[test]; before Rust 1.67 that needs --test-threads=2 or more")?;
-        let name = format!("{}::{function}{}", target_name()?, self.case);
-        if !CHECKED.with(|checked| checked.borrow_mut().insert(name.clone())) {
-            return Err("a test can call check only once, unless each call has its own Test::case".into());
-        }
-        match env::var("CAUSALCHECK_SERVE") {
-            Ok(served) if served == name => {
-                // SAFETY: the program opened these descriptors for this test, and the process exits before it gets here again.
-                // Their clones are closed on exec, and so are kept from the processes that the store starts.
-                let [requests, responses] = [3, 4].map(|descriptor| unsafe { File::from_raw_fd(descriptor) }.try_clone());
-                serve(self, open, requests?, responses?)?;
-                process::exit(0)
-            }
-            Ok(_) => Ok(()),
-            Err(_) => self.run_program(&name, function),
-        }
-    }
-
-    fn run_program(&self, name: &str, function: &str) -> Result {
-        let program = variable("CAUSALCHECK").unwrap_or_else(|| "causalcheck".into());
-        let package = variable("CARGO_PKG_NAME").map(|package| format!(" -p {package}")).unwrap_or_default();
-        let filter = ["--exact", function, "--include-ignored", "--nocapture"];
-        let again = format!("--again=cargo test{package} --tests -- {}", filter.join(" "));
-        let mut command = Command::new(&program);
-        command.args(["test", &format!("--name={name}"), &again, &format!("--library-version={VERSION}")]).args(&self.flags);
-        command.arg("--").arg(env::current_exe()?).args(filter).arg("--test-threads=2");
-        if variable("CAUSALCHECK_DEBUG").is_some() {
-            command.stdin(Stdio::inherit()).stderr(Stdio::inherit());
-        }
-        let output = command.output().map_err(|error| {
-            format!(
-                "cannot start the program {program}: {error}\n\
-                 Install a release file with `pip install causalcheck-*.whl`, or set CAUSALCHECK to the program's path."
-            )
-        })?;
-        let message = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
-        if output.status.success() {
-            println!("{message}");
-            Ok(())
-        } else if message.contains("unknown command 'test'") {
-            Err(format!("the program {program} is older than the library, which needs version {VERSION}").into())
-        } else {
-            Err(format!("{message}({})", output.status).into())
-        }
-    }
-}
-
-fn variable(name: &str) -> Option<String> {
-    env::var(name).ok().filter(|value| !value.is_empty())
-}
-
-/// The name of the test binary without Cargo's hash. Two files in tests/ may have functions of the same name.
-fn target_name() -> io::Result<String> {
-    let program = env::current_exe()?;
-    let file = program.file_name().unwrap_or_default().to_string_lossy();
-    Ok(file.rsplit_once('-').map_or(&*file, |(target, _)| target).into())
 }
