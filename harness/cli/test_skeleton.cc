@@ -27,6 +27,16 @@ bool file_mentions(const fs::path& file, std::string_view word) {
   return text && text->find(word) != std::string::npos;
 }
 
+/// The nearest go.mod in `project` or above it, or an empty path.
+fs::path go_module_file(const fs::path& project) {
+  std::error_code error;
+  for (fs::path folder = fs::weakly_canonical(fs::absolute(project, error), error);
+       folder.has_relative_path(); folder = folder.parent_path()) {
+    if (project_has(folder, "go.mod")) return folder / "go.mod";
+  }
+  return {};
+}
+
 /// Empty unless the manifests of `project` are those of one language.
 std::string language_of_project(const fs::path& project) {
   const char* const script = project_has(project, "tsconfig.json") ? "typescript" : "node";
@@ -37,6 +47,7 @@ std::string language_of_project(const fs::path& project) {
         std::pair("CMakeLists.txt", "cpp")}) {
     if (project_has(project, manifest)) languages.insert(language);
   }
+  if (languages.empty() && !go_module_file(project).empty()) return "go";
   return languages.size() == 1 ? *languages.begin() : "";
 }
 
@@ -104,19 +115,24 @@ Skeleton go_test_skeleton(const fs::path& project, const OwnPlace& place) {
   std::string text(kGoTableTest);
   boost::replace_all(text, "@package@", go_package_of(project));
   const std::string install =
-      file_mentions(project / "go.mod", "causalcheck =>")
+      file_mentions(go_module_file(project), "causalcheck =>")
           ? ""
           : "go mod edit -replace causalcheck=" + library_path(place, "go") + '\n';
   return {{{"@name@_causalcheck_test.go", text}}, install + "go mod tidy\ngo test\n"};
 }
 
-Skeleton rust_test_skeleton(const fs::path& project, const OwnPlace& place) {
+Attempt<Skeleton> rust_test_skeleton(const fs::path& project, const OwnPlace& place) {
+  const fs::path manifest = project / "Cargo.toml";
+  if (file_mentions(manifest, "[workspace") && !file_mentions(manifest, "[package]")) {
+    return Refusal::because(
+        "Cargo runs no test in the root of this workspace; name one of its packages with --dir");
+  }
   const std::string install =
-      file_mentions(project / "Cargo.toml", "causalcheck")
+      file_mentions(manifest, "causalcheck")
           ? ""
           : "cargo add --dev causalcheck --path " + library_path(place, "rust") + '\n';
-  return {{{"tests/@name@_causalcheck.rs", std::string(kRustTableTest)}},
-          install + "cargo test --test @name@_causalcheck\n"};
+  return Skeleton{{{"tests/@name@_causalcheck.rs", std::string(kRustTableTest)}},
+                  install + "cargo test --test @name@_causalcheck\n"};
 }
 
 Skeleton cpp_test_skeleton(const fs::path& project, const OwnPlace& place) {

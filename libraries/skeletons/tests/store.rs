@@ -5,7 +5,7 @@ use std::collections::HashMap;
 // `disposable` lets the test destroy all data of the store. Remove it if the store has any that you want to keep.
 #[test]
 fn @name@_holds() {
-    Test::new().disposable().check(|_env| {
+    Test::new().disposable().strict().check(|_env| {
         let store = HashMap::new(); // replace with your store
         Ok(Table::exclusive(store) // or Table::shared, whose calls overlap
             .put(|store, key, value| {

@@ -9,7 +9,7 @@ import (
 // For crashes and power loss, open the store in env.Folder, and set Folder and Faults.
 // Disposable lets the test destroy all data of the store. Remove it if the store has any that you want to keep.
 func Test@Name@Holds(t *testing.T) {
-	causalcheck.Check(t, causalcheck.Options{Disposable: true}, func(env *causalcheck.Env) (causalcheck.Strings, error) {
+	causalcheck.Check(t, causalcheck.Options{Disposable: true, Strict: true}, func(env *causalcheck.Env) (causalcheck.Strings, error) {
 		store := map[string]string{} // replace with your store
 		return causalcheck.Strings{
 			Put:    func(key, value string) error { store[key] = value; return nil },
