@@ -1,0 +1,105 @@
+"""The rows of the conformance suite: a store, the options of its test, and what every runner has to report."""
+
+import dataclasses
+from collections.abc import Mapping
+
+MODES: dict[str, dict[str, object]] = {
+    "memory": {"disposable": True},
+    "folder": {"folder": True},
+    "simulation": {"disposable": True, "simulate": True},
+}
+MEMORY, FOLDER, SIMULATION = ("memory",), ("folder",), ("simulation",)
+MESSAGE = "planted failure"
+FRAME = r"@store@:\d+"  # the driver fills in the runner's source file
+REFUSAL = "unusual-values"  # the gap of a store that refuses quotes
+
+
+@dataclasses.dataclass(frozen=True)
+class Row:
+    name: str
+    verdict: str  # holds, breaks, unknown or skipped; "fails" for a test that is red outside a run
+    store: Mapping[str, object] = dataclasses.field(default_factory=dict)
+    options: Mapping[str, object] = dataclasses.field(default_factory=dict)  # None removes one of the driver's
+    contract: Mapping[str, object] = dataclasses.field(default_factory=dict)  # the history of a failure has to record it
+    modes: tuple[str, ...] = tuple(MODES)
+    says: tuple[str, ...] = ()  # patterns that the output has to match
+    omits: tuple[str, ...] = ()
+    files: Mapping[str, str] = dataclasses.field(default_factory=dict)  # a pattern for the content of each glob
+    replays: bool = False  # the failure has to be shrunk, fail again in a replay, and pass without the bug
+
+
+def planted(failure: str, at: str = "put") -> dict[str, object]:
+    return {"failure": failure, "at": at}
+
+
+LOST = planted("lost")
+LRU = {"capacity": 3, "eviction": "lru"}
+FIFO_ONCE = {"queue": "fifo", "duplicates": False}
+PLAN = "causalcheck-out/**/plan.json"
+
+FAILURES = [
+    Row("control", "holds", options={"strict": True}, omits=("(?i)warning: .*not tested",)),
+    Row("lost", "breaks", LOST, replays=True),
+    *(Row(kind, "breaks", planted(kind), says=(MESSAGE, FRAME), replays=True) for kind in ("error", "panic", "assertion", "soft-assertion")),
+    Row("background", "breaks", planted("background"), says=(MESSAGE,)),
+    Row("abort", "breaks", planted("abort"), replays=True),
+    Row("hang", "unknown", planted("hang"), {"call_timeout": "1000ms"}, says=(r"put\(",)),
+    Row("timeout-text", "breaks", planted("timeout-text")),
+    *(Row(errno, "unknown", planted(errno)) for errno in ("ECONNRESET", "EHOSTUNREACH")),
+    *(Row(f"{kind}-is-no-refusal", "breaks", planted(kind, "quote"), says=(MESSAGE,)) for kind in ("panic", "assertion", "soft-assertion")),
+    Row("error-in-open", "fails", planted("error", "open"), says=(MESSAGE,)),
+    *(Row(f"{kind}-in-open", "fails", planted(kind, "open"), says=(MESSAGE, FRAME)) for kind in ("panic", "assertion", "soft-assertion")),
+    *(Row(f"{kind}-in-{at}", "fails", planted(kind, at), says=(MESSAGE,))
+      for kind in ("assertion", "soft-assertion") for at in ("close", "teardown")),
+    Row("error-in-close", "holds", planted("error", "close"), modes=MEMORY),
+    Row("skip", "skipped", planted("skip", "open")),
+]
+
+OPTIONS = [
+    Row("refusal", "holds", planted("rejected", "quote"), says=(REFUSAL,)),
+    Row("strict", "unknown", planted("rejected", "quote"), {"strict": True}, says=(f"(?i)untested.*{REFUSAL}",)),
+    Row("untested", "holds", planted("rejected", "quote"), {"strict": True, "untested": [REFUSAL]}),
+    Row("not-disposable", "holds", options={"disposable": None}, modes=MEMORY),
+    Row("budget", "holds", options={"seed": 7, "runs": 11, "time": "600000ms"}, says=("SEED=7 ", "RUNS=11 ", "TIME=600000ms")),
+    Row("claims", "holds", options={"claims": ["linearizable"]}, says=("real-time|linearizable",)),
+    Row("claims-keep-the-model", "breaks", LOST, {"claims": ["linearizable"]}),
+    Row("request-faults", "holds", options={"faults": ["drop-answer"]}, modes=MEMORY, says=("faults .*drop-answer",)),
+    Row("crash", "holds", options={"faults": ["crash"], "runs": 4}, modes=FOLDER, says=("faults .*crash",)),
+    Row("power-loss", "breaks", options={"faults": ["power-loss"], "file_system": "posix"}, modes=FOLDER,
+        files={PLAN: '"file_system": "posix"'}),
+    Row("clients", "breaks", LOST, {"clients": 7}, files={PLAN: '"clients": 7'}),
+    Row("flags", "holds", options={"flags": ["--claim=linearizable"]}, says=("real-time|linearizable",)),
+    Row("paths", "breaks", LOST, {"out": "elsewhere", "corpus": "kept"}, files={"elsewhere/**/plan.json": "put", "kept/**/*.json": "put"}),
+    Row("known", "breaks", planted("error"), {"known": "known.txt"}),  # the driver then accepts the failure
+    Row("no-shrinking", "breaks", LOST, {"shrink_time": "0ms"}, omits=("shrunk from",)),
+    Row("every-interleaving", "holds", options={"every_interleaving": True, "seed": None, "runs": None}, modes=SIMULATION,
+        says=("interleaving",)),
+    # This store cannot show what these do, only that they exist and do no harm.
+    Row("harmless", "holds", options={"jobs": 2, "lag_ms": 5, "detects_corruption": True}, modes=FOLDER),
+]
+
+CONTRACTS = [
+    Row("first-way", "holds", {"capacity": 3}, {"runs": 60}, LRU, MEMORY + SIMULATION),
+    Row("wrong-eviction", "breaks", {"capacity": 3}, {}, LRU | {"eviction": "fifo"}, MEMORY + SIMULATION),
+    Row("wrong-capacity", "breaks", {"capacity": 2}, {}, LRU, MEMORY + SIMULATION),
+    Row("evicts", "holds", {"capacity": 3}, {}, {"evicts": True}, MEMORY + SIMULATION),
+    Row("never-evicts", "breaks", {"capacity": 3}, {}, {"evicts": False}, MEMORY + SIMULATION),
+    Row("ttl", "holds", {"ttl_ms": 600_000}, {"clock": True}, {"ttl_ms": 600_000, "exact_expiry": ["get"]}, MEMORY),
+    Row("short-ttl", "breaks", {"ttl_ms": 60_000}, {"clock": True}, {"ttl_ms": 600_000, "exact_expiry": ["get"]}, MEMORY),
+    Row("persistent", "holds", contract={"persistent": True}, modes=FOLDER),
+    Row("not-persistent", "breaks", contract={"persistent": True}, modes=MEMORY),
+    Row("queue", "holds", {"queue": True}, {}, FIFO_ONCE, MEMORY + SIMULATION),
+    Row("late-queue", "holds", {"queue": True, "delay_ms": 5}, {}, FIFO_ONCE | {"lag_ms": 50}, MEMORY),
+    Row("too-late-queue", "breaks", {"queue": True, "delay_ms": 3_600_000}, {}, FIFO_ONCE | {"lag_ms": 5}, MEMORY),
+    Row("redelivery", "holds", {"queue": True, "redelivery_ms": 30}, {}, {"redelivery_ms": 30}, MEMORY),
+    Row("no-redelivery", "breaks", {"queue": True}, {}, {"redelivery_ms": 30}, MEMORY),
+    Row("untested-in-contract", "holds", planted("rejected", "quote"), {"strict": True}, {"untested": [REFUSAL]}),
+    # The store lacks the verbs that these are about. Only the harness reads them, so they have to reach it unchanged.
+    Row("other-fields", "breaks", LOST, contract={
+        "keys": ["prefixes", "case"], "values": "text", "sorted": True, "ranges": ["gte", "lt"], "steps": ["get", "put"],
+        "cursors": "snapshot", "atomic": ["put"], "durability": "write", "isolated": True, "updates_keep_ttl": False,
+        "consistency": "linearizable", "scope": "all", "watch": ["ordered"]}),
+    Row("stores_null", "breaks", LOST, contract={"stores_null": False}),
+]
+
+ROWS = FAILURES + OPTIONS + CONTRACTS
