@@ -42,8 +42,8 @@ class Shared:
         def test_a_panic_is_no_limit_of_the_store(self) -> None:
             self.sh(self.command("panic"))
             said = self.sh(self.command("panic"), self.failure_code, BUG="1")
-            self.assertRegex(said, r'during put\("\w+", ""\), .*an empty value')
-            self.assertNotIn("stack: testing.", said)
+            self.assertRegex(said, r"(?s) breaks: .*an empty value.*cases(_test.go|.rs):\d+")
+            self.assertNotIn("testing.tRunner", said)
 
         def test_values_may_be_any_bytes(self) -> None:
             self.expect("binary")
@@ -69,7 +69,7 @@ class Shared:
 
         def test_a_missing_or_older_program_is_named(self) -> None:
             self.use_program("echo \"causalcheck: unknown command 'test'\" >&2; exit 3")
-            for program, advice in ("./missing", "pip install"), ("./program", "older than the library"):
+            for program, advice in ("./missing", "release archive"), ("./program", "older than the library"):
                 self.assertIn(advice, self.sh(self.command("binary"), self.failure_code, CAUSALCHECK=program))
 
 
