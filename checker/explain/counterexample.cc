@@ -13,6 +13,7 @@
 #include "checker/explain/model_counterexample.h"
 #include "checker/explain/whole_run.h"
 #include "checker/explain/wrong_read.h"
+#include "checker/judge/failure_cause.h"
 #include "checker/told.h"
 #include "checker/visible.h"
 
@@ -496,8 +497,11 @@ std::optional<Counterexample> counterexample_of(const Violation* violation,
 
 std::string to_string(const Counterexample& counterexample) {
   const char* const end = counterexample.heading == "error" ? "\n\n" : ".\n\n";
-  std::string text = counterexample.heading + ": " + counterexample.sentence + end +
-                     calls_text(counterexample.calls) + '\n' + counterexample.cycle;
+  std::string headline = counterexample.heading + ": " + counterexample.sentence;
+  const std::vector<std::string> frames = take_frames(headline);
+  std::string text =
+      headline + end + calls_text(counterexample.calls) + '\n' + counterexample.cycle;
+  for (const std::string& frame : frames) text += "  at " + frame + '\n';
   for (const std::string& advice : counterexample.advice) text += "  " + advice + '\n';
   return text + "  fingerprint " + counterexample.fingerprint + '\n';
 }

@@ -8,7 +8,6 @@
 #include "checker/error_facts.h"
 #include "checker/explain/chain_story.h"
 #include "checker/explain/explain_calls.h"
-#include "checker/judge/failure_cause.h"
 #include "checker/model/model.h"
 #include "checker/model/table_offer.h"
 #include "checker/visible.h"
@@ -181,11 +180,9 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
   return calls;
 }
 
-/// Says once why the store failed, below that its calls up to the fatal one, and then its frames.
+/// Says once why the store failed, and shows its calls up to the fatal one.
 void show_store_failure(const FaultWindow& failure, const History& history, Counterexample& made) {
-  std::string detail = failure.detail.empty() ? failure.kind : failure.detail;
-  made.advice = frame_lines(take_frames(detail));
-  made.sentence = visible(detail);
+  made.sentence = visible(failure.detail.empty() ? failure.kind : failure.detail);
   std::vector<ShownCall> calls = calls_up_to(std::nullopt, history);
   Position died = kNever;
   for (const ApiCall& call : history.api_calls) {

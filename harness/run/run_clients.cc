@@ -126,7 +126,8 @@ bool Runner::Parts::record_store_failure(const Plan& plan) {
   if (const Error* const bug = failure || api_ == nullptr ? nullptr : recorder_.first_bug())
     failure = failure_by(*bug);
   if (failure && failure->may_follow_fault &&
-      model::may_fault_explain_end(bare_history(), folder_ != nullptr)) {
+      (process_is_interrupted ||
+       model::may_fault_explain_end(bare_history(), folder_ != nullptr))) {
     failure.reset();
   }
   if (!failure && !plan.faults.empty()) failure = faults_->failure();

@@ -109,6 +109,8 @@ TEST(Secrets, OtherScriptsAndProseStay) {
   for (const char* said : {"password authentication failed", "unexpected token: brace"}) {
     EXPECT_EQ(scrub_secrets(said), said);
   }
+  EXPECT_EQ(scrub_secrets(R"(unrecognized token: "{", token: "a1")"),
+            R"(unrecognized token: "{", token: "***")");
   EXPECT_EQ(scrub_secrets("password: a1\nrequirepass b2\n"), "password: ***\nrequirepass ***\n");
 }
 
