@@ -5,6 +5,7 @@ causalcheck_add_library(
     explain/annotate.cc annotate.h
     judge/checker.cc checker.h
     client_steps.h
+    claims.cc claims.h
     consistency.cc consistency.h
     datum.cc datum.h
     declaration.cc declaration.h
@@ -118,7 +119,9 @@ causalcheck_add_library(
     model/weak_operations.cc
     model/contract.cc model/contract.h
     model/linearize.h
-    claims.cc claims.h
+    model/call_clusters.cc model/call_clusters.h
+    model/possible_maps.cc model/possible_maps.h
+    model/version_pruner.cc model/version_pruner.h
     model/map_ranges.cc model/map_ranges.h
     model/map_state.cc model/map_state.h
     model/map_step.cc

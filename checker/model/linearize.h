@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <utility>
 #include <vector>
@@ -28,10 +29,11 @@ struct Linearized {
 /// Searches the orders of `spans` that respect real time, and puts each call off until it returns
 /// (Lowe 2017). `states` has the possible states before the calls, and afterwards those after them.
 /// `step(state, call)` applies a call, and is false if its result is impossible there.
-template <class State, class Step>
+/// `merge(into, other)` is true if `into` stands for `other` too, and may change it to that end.
+template <class State, class Step, class Merge>
 class Linearizer {
  public:
-  Linearizer(std::vector<State>& states, const Step& step) : states_(states), step_(step) {
+  Linearizer(std::vector<State>& states, const Step& step, const Merge& merge) : states_(states), step_(step), merge_(merge) {
     frontier_[0] = std::move(states);
   }
 
@@ -53,6 +55,7 @@ class Linearizer {
       finish(static_cast<std::size_t>(slot - open_.begin()));
       if (steps_ > kStepsMax) return {Linearized::Answer::kTooLarge};
       if (frontier_.empty()) return {Linearized::Answer::kNoOrder, span->call};
+      steps_ -= std::min(steps_, kStepsOfACall);
     }
     states_.clear();
     for (auto& [done, states] : frontier_) {
@@ -64,11 +67,13 @@ class Linearizer {
  private:
   static constexpr std::size_t kOpenMax = 32;
   static constexpr std::uint64_t kStepsMax = 20'000;
+  static constexpr std::uint64_t kStepsOfACall = 200;  // that each return gives back
   /// The states, by the open calls that have taken effect in them: a bit for each slot.
   using Frontier = std::map<std::uint32_t, std::vector<State>>;
 
-  static void add(std::vector<State>& states, State state) {
-    if (std::ranges::find(states, state) == states.end()) states.push_back(std::move(state));
+  void add(std::vector<State>& states, State state) const {
+    const auto takes_it = [&](State& other) { return merge_(other, state); };
+    if (std::ranges::none_of(states, takes_it)) states.push_back(std::move(state));
   }
 
   // A step only sets bits, so the loop meets each new entry later.
@@ -93,15 +98,16 @@ class Linearizer {
 
   std::vector<State>& states_;
   const Step& step_;
+  const Merge& merge_;
   Frontier frontier_{};
   std::vector<const CallSpan*> open_{};  // by slot; null: free
   std::uint64_t steps_ = 0;
 };
 
-template <class State, class Step>
+template <class State, class Step, class Merge = std::equal_to<>>
 [[nodiscard]] Linearized linearize(std::vector<State>& states, const std::vector<CallSpan>& spans,
-                                   const Step& step) {
-  return Linearizer<State, Step>(states, step).run(spans);
+                                   const Step& step, const Merge& merge = {}) {
+  return Linearizer<State, Step, Merge>(states, step, merge).run(spans);
 }
 
 }  // namespace causalcheck::model

@@ -1,6 +1,8 @@
 #include "checker/model/map_ranges.h"
 
 #include <algorithm>
+#include <bit>
+#include <map>
 #include <set>
 #include <vector>
 
@@ -89,6 +91,73 @@ std::optional<Mismatch> check_rows(KeyAccess& keys, const KeyRange& range,
 
 Mismatch not_a_list() { return {"a list", "that is not a list"}; }
 
+struct CountedKeys {
+  std::size_t certain = 0;
+  std::vector<const Datum*> in_doubt{};  // they may have a value or not
+  std::size_t last_write = 0;
+};
+
+CountedKeys count_keys_in(const KeyAccess& keys, const KeyRange& range) {
+  CountedKeys counted;
+  const auto [first, last] = range.within(keys.space());
+  for (auto entry = first; entry != last; ++entry) {
+    const auto& [key, cell] = *entry;
+    if (!range.contains(key)) continue;
+    if (!keys.may_be_absent(cell)) {
+      ++counted.certain;
+    } else if (keys.may_be_present(cell)) {
+      counted.in_doubt.push_back(&key);
+    }
+    counted.last_write = std::max<std::size_t>(counted.last_write, cell.versions.back().call);
+  }
+  return counted;
+}
+
+/// Resolves the doubt about a key, which cannot fail.
+void assume_presence(KeyAccess& keys, const Datum& key, bool is_present) {
+  static_cast<void>(is_present ? keys.sees_present(key) : keys.sees_absent(key));
+}
+
+/// Whether each of the values `shown` has enough keys that may hold it.
+std::optional<Mismatch> check_holders(KeyAccess& keys, const std::multiset<Datum>& shown, bool races) {
+  std::map<Datum, std::set<Datum>> holders;
+  std::size_t wild = 0;  // keys with a counter, which has two forms, or with an unknown value
+  for (const auto& [key, cell] : keys.space()) {
+    bool is_wild = false;
+    for (const Version& version : cell.versions) {
+      if (!keys.is_visible(version) || !keys.may_be_there(version)) continue;
+      is_wild = is_wild || version.holds != Version::Holds::kValue;
+      if (shown.contains(version.value)) holders[version.value].insert(key);
+    }
+    wild += is_wild ? 1 : 0;
+  }
+  for (auto value = shown.begin(); value != shown.end(); value = shown.upper_bound(*value)) {
+    const std::set<Datum>& possible = holders[*value];
+    const std::size_t times = races ? 1 : shown.count(*value);
+    if (possible.size() + wild < times) {
+      return Mismatch{{}, (possible.empty() ? "no key holds " : "fewer keys hold ") + brief_text(*value)};
+    }
+    if (wild > 0 || possible.size() > times) continue;
+    for (const Datum& key : possible) {
+      if (auto wrong = check_row(keys, Datum::of_list({key, *value}))) return wrong;
+    }
+  }
+  return std::nullopt;
+}
+
+/// For a result of `values`, where some keys have several possible values.
+std::optional<Mismatch> check_uncertain_values(KeyAccess& keys, const Datum& result, bool races) {
+  const std::multiset<Datum> shown(result.items().begin(), result.items().end());
+  const auto fits = [&](const Version& v) {
+    return keys.may_be_gone(v) || v.holds != Version::Holds::kValue || shown.contains(v.value);
+  };
+  for (const auto& [key, cell] : keys.space()) {
+    if (keys.sees_such(key, fits)) continue;
+    return about_key(keys, key, "holds " + keys.expectation(key).expected + ", which is missing");
+  }
+  return check_holders(keys, shown, races);
+}
+
 }  // namespace
 
 bool KeyRange::contains(const Datum& key) const {
@@ -138,24 +207,47 @@ std::optional<Mismatch> check_listing(KeyAccess& keys, const KeyRange& range, co
 }
 
 std::optional<Mismatch> check_count(KeyAccess& keys, const KeyRange& range, const Datum& result) {
-  std::size_t least = 0;
-  std::size_t most = 0;
-  std::size_t last_write = 0;
-  const auto [first, last] = range.within(keys.space());
-  for (auto entry = first; entry != last; ++entry) {
-    if (!range.contains(entry->first)) continue;
-    least += keys.may_be_absent(entry->second) ? 0U : 1U;
-    most += keys.may_be_present(entry->second) ? 1U : 0U;
-    last_write = std::max<std::size_t>(last_write, entry->second.versions.back().call);
-  }
+  const auto [least, in_doubt, last_write] = count_keys_in(keys, range);
+  const std::size_t most = least + in_doubt.size();
   if (least > 0 || most == 0) keys.decide();
   const double count = result.is_number() ? result.number() : -1;
+  if (count == static_cast<double>(least) || count == static_cast<double>(most)) {
+    const bool are_present = count == static_cast<double>(most);
+    for (const Datum* const key : in_doubt) assume_presence(keys, *key, are_present);
+  }
   if (count >= static_cast<double>(least) && count <= static_cast<double>(most))
     return std::nullopt;
   Mismatch wrong{std::to_string(least) + (least == most ? "" : " to " + std::to_string(most))};
   if (last_write != 0) wrong.cause = last_write;
   if (least == most) wrong.right = {Datum::of_number(static_cast<double>(least))};
   return wrong;
+}
+
+void split_by_count(std::vector<MapState>& states, const Contract& contract, const ApiCall& call,
+                    const StepMode& mode) {
+  constexpr std::size_t kKeysInDoubtMax = 6;
+  const auto access = [&](MapState& state) {
+    KeyAccess keys(state, contract, call, 0, mode);
+    keys.set_listing(true);
+    return keys;
+  };
+  for (MapState& state : std::exchange(states, {})) {
+    const CountedKeys counted = count_keys_in(access(state), range_of(call.invocation, contract));
+    const std::size_t doubts = counted.in_doubt.size();
+    const double present = call.reply.result.number() - static_cast<double>(counted.certain);
+    const bool may_reach_namespaces =
+        call.invocation.on.is_null() && state.spaces.rbegin()->first.is_text();
+    const bool splits = doubts > 1 && doubts <= kKeysInDoubtMax && !may_reach_namespaces;
+    const std::size_t before = states.size();
+    for (unsigned choice = 0; splits && choice < 1U << doubts; ++choice) {
+      if (std::popcount(choice) != present) continue;
+      KeyAccess keys = access(states.emplace_back(state));
+      for (std::size_t i = 0; i < doubts; ++i) {
+        assume_presence(keys, *counted.in_doubt[i], (choice >> i & 1U) != 0);
+      }
+    }
+    if (states.size() == before) states.push_back(std::move(state));
+  }
 }
 
 std::optional<Mismatch> check_values(KeyAccess& keys, const Datum& result) {
@@ -178,7 +270,7 @@ std::optional<Mismatch> check_values(KeyAccess& keys, const Datum& result) {
     }
     shown.erase(found);
   }
-  return std::nullopt;
+  return shown.empty() && !races ? std::nullopt : check_uncertain_values(keys, result, races);
 }
 
 std::optional<Mismatch> check_keys_with(KeyAccess& keys, const Datum& value, const Datum& result) {
@@ -188,13 +280,10 @@ std::optional<Mismatch> check_keys_with(KeyAccess& keys, const Datum& value, con
   for (const Datum* const key : listed) {
     if (auto wrong = check_row(keys, Datum::of_list({*key, value}))) return wrong;
   }
-  for (const auto& entry : keys.space()) {
-    const Version* const version = keys.certain(entry.second);
-    if (version == nullptr || version->holds != Version::Holds::kValue) continue;
-    const auto is_same = [&entry](const Datum* key) { return *key == entry.first; };
-    if (version->value == value && std::ranges::none_of(listed, is_same)) {
-      return about_key(keys, entry.first, "is missing");
-    }
+  for (const auto& [key, cell] : keys.space()) {
+    const bool is_listed = std::binary_search(listed.begin(), listed.end(), &key,
+                                              [](const Datum* a, const Datum* b) { return *a < *b; });
+    if (!is_listed && !keys.sees_other_than(key, value)) return about_key(keys, key, "is missing");
   }
   return std::nullopt;
 }

@@ -36,6 +36,10 @@ struct KeyRange {
                                                     const Datum& result);
 [[nodiscard]] std::optional<Mismatch> check_count(KeyAccess& keys, const KeyRange& range,
                                                   const Datum& result);
+/// Replaces each of `states`, in which the count `call` is possible, by one for each choice of the
+/// keys that it has counted. It leaves a state alone if too many keys are in doubt.
+void split_by_count(std::vector<MapState>& states, const Contract& contract, const ApiCall& call,
+                    const StepMode& mode);
 [[nodiscard]] std::optional<Mismatch> check_values(KeyAccess& keys, const Datum& result);
 [[nodiscard]] std::optional<Mismatch> check_keys_with(KeyAccess& keys, const Datum& value,
                                                       const Datum& result);

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <charconv>
+#include <iterator>
 #include <string>
 
 #include "checker/model/unsynced.h"
+#include "checker/model/version_pruner.h"
 
 namespace causalcheck::model {
 namespace {
@@ -129,12 +131,64 @@ bool KeyAccess::observe(const Datum& key, const Fits& fits, bool shows_value) {
     // A value that has expired is missing whether or not it was ever stored.
     decide(version.holds == Holds::kNothing || may_be_there(version) ? &version : nullptr);
   }
-  if (narrows_ && versions.size() > 1 && !found->second.is_unsettled) {
-    const auto before = contract_.needs_sync ? versions : std::vector<Version>();
-    std::erase_if(versions, [&](const Version& version) { return !fits(version); });
-    if (versions.size() < before.size()) narrow_atomic_calls(before, versions, *space_);
-  }
+  narrow(key, found->second, fits);
   return true;
+}
+
+// A pending version stays, since its write may land later, or again.
+template <class Fits>
+void KeyAccess::narrow(const Datum& key, Cell& cell, const Fits& fits) {
+  std::vector<Version>& versions = cell.versions;
+  if (versions.size() < 2 || !contract_.sees_latest()) return;
+  const bool has_pending = cell.has_pending();
+  if (has_pending && !mode_.fixes) return;
+  if (has_pending && mode_.is_alone) {
+    std::vector<Version> shown;
+    std::ranges::copy_if(versions, std::back_inserter(shown), fits);
+    if (std::ranges::all_of(shown, &Version::may_land_late)) note_landing(key, shown);
+  }
+  if (!narrows_ || (cell.is_unsettled && !contract_.is_linearizable)) return;
+  const auto before = contract_.needs_sync && !has_pending ? versions : std::vector<Version>();
+  std::erase_if(versions, [&](const Version& v) { return !v.may_land_late && !fits(v); });
+  if (versions.size() < before.size() && !cell.is_unsettled) {
+    narrow_atomic_calls(before, versions, *space_);
+  }
+}
+
+// One of the pending versions `shown` has landed. That holds for the store even if a snapshot or
+// cursor has shown it, and for all keys of an atomic call.
+void KeyAccess::note_landing(const Datum& key, const std::vector<Version>& shown) {
+  const Version& first = *std::ranges::min_element(shown, {}, &Version::started);
+  const auto is_of_call = [&](const Version& v) { return v.call == first.call; };
+  const auto lands_with_it = [&](const Version& v) { return is_of_call(v) && v.is_of_atomic_call; };
+  const auto replace = [&](Cell& cell, const auto& is_landed) {
+    if (std::ranges::none_of(cell.versions, is_landed)) return;
+    std::erase_if(cell.versions,
+                  [&](const Version& v) { return !v.may_land_late && v.ended < first.started; });
+  };
+  for (auto& [name, space] : state_.spaces) {
+    const auto found = space.find(key);
+    if (name.is_number() || found == space.end()) continue;
+    replace(found->second, is_of_call);
+    if (!std::ranges::all_of(shown, lands_with_it)) continue;
+    for (auto& entry : space) replace(entry.second, lands_with_it);
+  }
+}
+
+bool KeyAccess::sees_such(const Datum& key, const std::function<bool(const Version&)>& fits) {
+  if (!mode_.checks) return true;
+  const auto found = space_->find(key);
+  if (found == space_->end()) return fits(Version{});
+  const auto may_be_shown = [&](const Version& v) { return is_visible(v) && fits(v); };
+  if (std::ranges::none_of(found->second.versions, may_be_shown)) return false;
+  narrow(key, found->second, fits);
+  return true;
+}
+
+bool KeyAccess::sees_other_than(const Datum& key, const Datum& value) {
+  return sees_such(key, [&](const Version& v) {
+    return may_be_gone(v) || v.holds != Holds::kValue || v.value != value;
+  });
 }
 
 bool KeyAccess::sees_absent(const Datum& key) {
@@ -181,25 +235,32 @@ Version KeyAccess::version_of(Datum value, double ttl_ms) const {
   return version;
 }
 
-void KeyAccess::write(const Datum& key, std::span<const Version> versions) {
-  if (mode_.effect == Effect::kNone || versions.empty()) return;
-  Cell& cell = (*space_)[key];
-  note_unsynced(key, cell, versions);
+void KeyAccess::replace_older(Cell& cell) const {
   const auto is_replaced = [this](const Version& old) {
-    return !old.may_land_late && (mode_.effect == Effect::kCertain || old.call < mode_.race_begins);
+    return !old.may_land_late &&
+           (mode_.effect == Effect::kCertain || old.ended < call_.start || old.call == index_);
   };
-  const bool replaces = mode_.effect == Effect::kCertain || mode_.effect == Effect::kSettle;
-  if (replaces && contract_.sees_latest()) {
+  if (contract_.sees_latest()) {
     std::erase_if(cell.versions, is_replaced);
-    cell.is_unsettled = !cell.versions.empty();
-  } else if (replaces && contract_.reads_own_writes) {
+    cell.is_unsettled = !std::ranges::all_of(cell.versions, &Version::may_land_late);
+  } else if (contract_.reads_own_writes) {
     // Another client's write may arrive at any time, so a client replaces only its own.
     for (Version& old : cell.versions) {
       if (is_replaced(old) && (old.call == 0 || old.writer == session_))
         old.hidden_from |= session_;
     }
   }
-  if (mode_.effect == Effect::kRacing || mode_.effect == Effect::kLate) cell.is_unsettled = true;
+  if (mode_.pruner != nullptr && cell.versions.size() > cell.prune_above) {
+    mode_.pruner->prune(cell, call_.start);
+  }
+}
+
+void KeyAccess::write(const Datum& key, std::span<const Version> versions) {
+  if (mode_.effect == Effect::kNone || versions.empty()) return;
+  Cell& cell = (*space_)[key];
+  note_unsynced(key, cell, versions);
+  if (mode_.effect == Effect::kCertain || mode_.effect == Effect::kSettle) replace_older(cell);
+  if (mode_.effect == Effect::kRacing) cell.is_unsettled = true;
   // A store may skip a write that changes nothing.
   const auto is_change = [&](const Version& version) {
     return std::ranges::none_of(state_.unsynced[{call_.invocation.on, key}], [&](const Version& v) {
@@ -213,7 +274,9 @@ void KeyAccess::write(const Datum& key, std::span<const Version> versions) {
       added.writer = session_;
       added.hidden_from = 0;
       added.may_land_late = mode_.effect == Effect::kLate;
-      added.is_of_atomic_call = mode_.is_atomic && mode_.may_be_undone && is_change(version);
+      added.is_of_atomic_call = mode_.is_atomic && (added.may_land_late || (mode_.may_be_undone && is_change(version)));
+      added.started = call_.start;
+      added.ended = call_.end;
     }
   };
   add(cell);
@@ -222,7 +285,10 @@ void KeyAccess::write(const Datum& key, std::span<const Version> versions) {
     const bool is_weak = contract_.cursors == Contract::Cursors::kWeak;
     if (is_weak && cursor.space == call_.invocation.on) add(cursor.view[key]);
   }
-  if (contract_.capacity) note_size();
+  const std::optional<double>& capacity = contract_.capacity;
+  if (capacity && static_cast<double>(keys_held_in(state_, *capacity)) > *capacity) {
+    state_.evictable_upto = std::max(state_.evictable_upto, index_);
+  }
 }
 
 // A durable write makes the earlier ones irrelevant, unless the store may skip it as a repeat.
@@ -242,18 +308,18 @@ void KeyAccess::note_unsynced(const Datum& key, const Cell& cell, std::span<cons
   if (!may_repeat) state_.unsynced.erase(found);
 }
 
-// Keys that have expired count, since they may not have been removed yet.
-void KeyAccess::note_size() {
-  double held = 0;
-  for (const auto& [name, space] : state_.spaces) {
+bool Cell::has_pending() const { return std::ranges::any_of(versions, &Version::may_land_late); }
+
+std::size_t keys_held_in(const MapState& state, double enough) {
+  std::size_t held = 0;
+  for (const auto& [name, space] : state.spaces) {
     for (auto entry = space.begin(); !name.is_number() && entry != space.end(); ++entry) {
       const auto is_value = [](const Version& v) { return v.holds != Holds::kNothing; };
       if (std::ranges::none_of(entry->second.versions, is_value)) continue;
-      if (++held <= *contract_.capacity) continue;
-      state_.evictable_upto = std::max(state_.evictable_upto, index_);
-      return;
+      if (static_cast<double>(++held) > enough) return held;
     }
   }
+  return held;
 }
 
 }  // namespace causalcheck::model

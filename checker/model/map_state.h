@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <map>
 #include <optional>
@@ -31,7 +32,9 @@ struct Version {
   std::uint32_t writer = 0;        // the bit of its session
   std::uint32_t hidden_from = 0;   // the bits of the sessions that have replaced it
   bool may_land_late = false;      // its write had no answer, so no later one replaces it
-  bool is_of_atomic_call = false;  // a crash undoes it only with the other versions of its call
+  bool is_of_atomic_call = false;  // it lands, or is undone, with the other versions of its call
+  Position started = 0;            // its call
+  Position ended = 0;
   bool operator==(const Version&) const = default;
 };
 
@@ -39,11 +42,20 @@ struct Cell {
   std::vector<Version> versions{Version{}};
   /// Overlapping writes left several versions, and a read of one does not rule out the others.
   bool is_unsettled = false;
-  bool operator==(const Cell&) const = default;
+  std::size_t prune_above = 32;  // versions: see VersionPruner
+
+  /// Whether a write without an answer may still land on it.
+  [[nodiscard]] bool has_pending() const;
+  bool operator==(const Cell& other) const {
+    return versions == other.versions && is_unsettled == other.is_unsettled;
+  }
 };
 
 /// A key without a cell was never written.
 using Space = std::map<Datum, Cell>;
+
+/// A space, as Invocation::on names it, and a key.
+using KeyPlace = std::pair<Datum, Datum>;
 
 struct OpenCursor {
   Datum space{};
@@ -59,10 +71,16 @@ struct MapState {
   double timers_ran_ms = 0;          // every timer that was due by then has fired
   std::uint32_t evictable_upto = 0;  // versions of calls up to this one may have been evicted
   /// By namespace and key: the versions that a crash may bring back.
-  std::map<std::pair<Datum, Datum>, std::vector<Version>> unsynced{};
+  std::map<KeyPlace, std::vector<Version>> unsynced{};
   Datum transaction{};  // the handle of the latest one; while it is open, it has a space
   bool operator==(const MapState&) const = default;
 };
+
+/// How many keys may have a value. Those that have expired count, since they may still be stored.
+/// The count stops above `enough`.
+[[nodiscard]] std::size_t keys_held_in(const MapState& state, double enough = std::numeric_limits<double>::max());
+
+class VersionPruner;
 
 /// How one call is applied. Calls that race without being atomic are applied in three passes.
 struct StepMode {
@@ -72,14 +90,17 @@ struct StepMode {
     kMaybe,    // they join the others
     kRacing,   // the same, and reads do not tell which one won
     kLate,     // the same, for ever
-    kSettle,   // the versions from before `race_begins` go
+    kSettle,   // its versions replace those of the calls that ended before it
   };
   Effect effect = Effect::kCertain;
   bool checks = true;
-  std::uint32_t race_begins = 0;
   Result* evidence = nullptr;  // gets the calls that this step decides
   bool may_be_undone = false;  // by a crash before the next sync
   bool is_atomic = false;      // it writes several keys at once, and no other call conflicts
+  bool fixes = false;  // a read that shows an unanswered write rules out the older versions
+  bool is_alone = false;  // no call overlaps it, even on another key
+  bool is_searched = false;
+  VersionPruner* pruner = nullptr;
 };
 
 /// The keys of a MapState as one call sees and changes them.
@@ -99,7 +120,7 @@ class KeyAccess {
   /// Whether the call races with writes of `cell`. A listing in the order of insertion may then
   /// meet its key again.
   [[nodiscard]] bool races_on(const Cell& cell) const {
-    return mode_.effect == StepMode::Effect::kNone && cell.is_unsettled;
+    return mode_.effect == StepMode::Effect::kNone && (cell.is_unsettled || cell.has_pending());
   }
 
   [[nodiscard]] bool is_absent(const Datum& result) const;
@@ -118,7 +139,10 @@ class KeyAccess {
   [[nodiscard]] bool sees_absent(const Datum& key);
   [[nodiscard]] bool sees_present(const Datum& key);
   [[nodiscard]] bool sees_value(const Datum& key, const Datum& value);
-  /// One of the above, for the result of a get.
+  /// The same for results that are too weak to count as evidence.
+  [[nodiscard]] bool sees_other_than(const Datum& key, const Datum& value);
+  [[nodiscard]] bool sees_such(const Datum& key, const std::function<bool(const Version&)>& fits);
+  /// One of the first three, for the result of a get.
   [[nodiscard]] bool sees(const Datum& key, const Datum& result) {
     return is_absent(result) ? sees_absent(key) : sees_value(key, result);
   }
@@ -136,8 +160,11 @@ class KeyAccess {
  private:
   template <class Fits>
   bool observe(const Datum& key, const Fits& fits, bool shows_value = false);
+  template <class Fits>
+  void narrow(const Datum& key, Cell& cell, const Fits& fits);
+  void note_landing(const Datum& key, const std::vector<Version>& shown);
+  void replace_older(Cell& cell) const;
   void note_unsynced(const Datum& key, const Cell& cell, std::span<const Version> next);
-  void note_size();
 
   MapState& state_;
   const Contract& contract_;

@@ -14,6 +14,16 @@ using Wrong = std::optional<Mismatch>;
 
 // A key with more possible values than this may hold anything.
 constexpr std::size_t kDerivedVersionsMax = 16;
+// The same where they come from the orders of atomic calls.
+constexpr std::size_t kOrderedVersionsMax = 256;
+
+/// Whether a result of timeToLive says that the key will expire. For "never", stores return
+/// nothing, zero, a negative number, infinity, or the largest number of some type.
+bool announces_expiry(const Datum& result) {
+  constexpr double kTenYearsMs = 3.15e11;
+  const double ms = result.number();
+  return ms > 0 && ms < kTenYearsMs && ms != INT32_MAX && ms != UINT32_MAX;
+}
 
 class MapStep {
  public:
@@ -23,6 +33,7 @@ class MapStep {
         contract_(contract),
         call_(call.invocation),
         reply_(call.reply),
+        end_(call.end),
         mode_(mode),
         keys_(state, contract, call, static_cast<std::uint32_t>(index), mode) {}
 
@@ -136,9 +147,9 @@ class MapStep {
     if (!has_written()) {
       const Cell& cell = keys_.cell_of(key);
       if (expected.is_null()) return presence(key, true, result());
-      const Version* const held = keys_.certain(cell);
-      if (!mode_.checks || held == nullptr || !(held->value == expected)) return std::nullopt;
-      return Mismatch{"true", brief_text(key) + " holds " + brief_text(expected), held->call};
+      // A store that compares revisions fails if a racing write has stored the same value.
+      if (keys_.races_on(cell) || keys_.sees_other_than(key, expected)) return std::nullopt;
+      return Mismatch{"true", brief_text(key) + " holds " + brief_text(expected), keys_.expectation(key).cause};
     }
     if (!(expected.is_null() ? keys_.sees_absent(key) : keys_.sees_value(key, expected))) {
       Mismatch wrong = keys_.expectation(key);
@@ -159,9 +170,17 @@ class MapStep {
     for (const Version& old : cell.versions) {
       if (!keys_.is_visible(old) || !keys_.may_be_there(old)) continue;
       Version changed = old;
-      if (change(changed)) next.push_back(std::move(changed));
+      const auto is_same = [&changed](const Version& v) {
+        return v.holds == changed.holds && v.value == changed.value &&
+               v.expires_from == changed.expires_from && v.expires_by == changed.expires_by;
+      };
+      if (change(changed) && std::ranges::none_of(next, is_same)) next.push_back(std::move(changed));
     }
-    if (next.size() > kDerivedVersionsMax) next = {{.holds = Version::Holds::kAnything}};
+    const bool is_ordered = contract_.sees_latest() && !cell.has_pending();
+    if (next.size() > (is_ordered ? kOrderedVersionsMax : kDerivedVersionsMax)) {
+      next = {{.holds = Version::Holds::kAnything}};
+      if (is_ordered && mode_.is_searched) mode_.evidence->is_undecided = true;
+    }
     keys_.write(key, next);
     return !next.empty();
   }
@@ -261,7 +280,7 @@ class MapStep {
     // A value that has expired may still be counted and listed.
     Version gone;
     for (const Version& old : keys_.cell_of(key).versions) {
-      if (old.holds != Version::Holds::kNothing && keys_.may_be_gone(old)) gone = old;
+      if (old.holds == Version::Holds::kAnything || keys_.may_have_expired(old)) gone = old;
     }
     if (gone.holds != Version::Holds::kNothing) gone.expires_from = 0;
     update(key, gone, [&](Version& old) {
@@ -271,18 +290,35 @@ class MapStep {
     });
   }
 
-  // Stores differ in what they say of a key that has no expiry or no value.
+  [[nodiscard]] bool fits_time_left(const Version& version) const {
+    if (version.holds == Version::Holds::kAnything) return true;
+    if (version.expires_from == kNoExpiry) return !announces_expiry(result());
+    if (keys_.may_be_gone(version) && !announces_expiry(result())) return true;
+    const double least = version.expires_from - reply_.returned_ms;
+    const double most = std::max(version.expires_by - reply_.called_ms, 0.0);
+    return result().is_number() && result().number() >= least - kExpirySlackMs &&
+           result().number() <= most + kExpirySlackMs;
+  }
+
   Wrong time_to_live(const Datum& key) {
+    // A racing write may set the value and the expiry in two steps.
+    if (may_be_merged(key) || keys_.races_on(keys_.cell_of(key))) return std::nullopt;
     const Version* const held = keys_.certain(keys_.cell_of(key));
-    if (!mode_.checks || held == nullptr || held->expires_by == kNoExpiry) return std::nullopt;
-    keys_.decide(held);
-    const double least = held->expires_from - reply_.returned_ms;
-    const double most = held->expires_by - reply_.called_ms;
-    if (result().is_number() && result().number() >= least - kExpirySlackMs &&
-        result().number() <= most + kExpirySlackMs) {
+    if (held != nullptr && held->expires_by != kNoExpiry) keys_.decide(held);
+    if (keys_.sees_such(key, [this](const Version& v) { return fits_time_left(v); })) {
       return std::nullopt;
     }
-    return Mismatch{"about " + std::to_string(static_cast<std::int64_t>(most)), {}, held->call};
+    const Version& last = held != nullptr ? *held : keys_.cell_of(key).versions.back();
+    Mismatch wrong{"no time to live", {}, keys_.expectation(key).cause};
+    if (last.holds == Version::Holds::kNothing) {
+      wrong.detail = brief_text(key) + " has no value";
+    } else if (last.expires_by == kNoExpiry) {
+      wrong.detail = brief_text(key) + " does not expire, as the contract has no ttl_ms";
+    } else {
+      const double left = std::max(last.expires_by - reply_.called_ms, 0.0);
+      wrong.expected = "about " + std::to_string(static_cast<std::int64_t>(left));
+    }
+    return wrong;
   }
 
   Wrong on_named_keys() {
@@ -342,7 +378,8 @@ class MapStep {
     if (!may_reach_namespaces()) return;
     for (auto& [name, space] : state_.spaces) {
       for (auto entry = space.begin(); name.is_text() && entry != space.end(); ++entry) {
-        entry->second.versions.emplace_back();
+        entry->second.versions.push_back(
+            {.may_land_late = mode_.effect == StepMode::Effect::kLate, .ended = end_});
       }
     }
   }
@@ -383,6 +420,7 @@ class MapStep {
   const Contract& contract_;
   const Invocation& call_;
   const ApiReply& reply_;
+  const Position end_;
   const StepMode mode_;
   KeyAccess keys_;
 };
@@ -418,7 +456,7 @@ std::optional<Mismatch> step_map(MapState& state, const Contract& contract, cons
     }
     // A rollback need not bring back what a step has evicted.
     if (verb == ApiVerb::kPut && contract.capacity) {
-      state.evictable_upto = static_cast<std::uint32_t>(index);
+      state.evictable_upto = std::max(state.evictable_upto, static_cast<std::uint32_t>(index));
     }
     if (!is_open || ends || (row_of(verb).writes && on != state.transaction)) return std::nullopt;
   }

@@ -54,7 +54,7 @@ void narrow_to_outcome(std::uint32_t call, bool has_survived, Space& space) {
     return has_survived ? v.call < call : v.call == call;
   };
   for (auto& [key, cell] : space) {
-    if (cell.versions.size() < 2 || cell.is_unsettled) continue;
+    if (cell.versions.size() < 2 || cell.is_unsettled || cell.has_pending()) continue;
     if (is_changed_by(call, cell.versions) && !std::ranges::all_of(cell.versions, is_ruled_out)) {
       std::erase_if(cell.versions, is_ruled_out);
     }
