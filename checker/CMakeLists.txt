@@ -119,6 +119,7 @@ causalcheck_add_library(
     model/weak_operations.cc
     model/contract.cc model/contract.h
     model/linearize.h
+    model/busy_register.cc model/busy_register.h
     model/call_clusters.cc model/call_clusters.h
     model/possible_maps.cc model/possible_maps.h
     model/version_pruner.cc model/version_pruner.h

@@ -51,7 +51,7 @@ void record_failure(Guarantee id, const model::Failure& failure, const History& 
                           .anomaly = model::kind_of(failure, history)};
 }
 
-// Where each read must show the latest write, the model is stricter than all of these.
+// Where each read must show the latest write, the model is the evidence for all of these.
 void credit_exact_reads(const History& history, const model::Contract& contract, Report& report) {
   using enum Guarantee;
   std::uint64_t writes = 0;  // that a read has shown
@@ -71,10 +71,12 @@ void credit_exact_reads(const History& history, const model::Contract& contract,
 
 void judge_replicas_of_table(const History& history, Report& report) {
   const model::Contract contract = model::contract_of(offer_in(history), history.declared);
-  if (contract.sees_latest()) return credit_exact_reads(history, contract, report);
+  if (contract.sees_latest()) credit_exact_reads(history, contract, report);
   for (const auto& [id, found] : model::check_replicas(history)) {
-    if (found.checked == 0 && !found.failure) continue;
-    report[id] = {.answer = Answer::kHolds, .judged = found.checked, .claimed = true};
+    if (contract.sees_latest() && !found.failure) continue;
+    if (found.checked > 0 || found.failure) {
+      report[id] = {.answer = Answer::kHolds, .judged = found.checked, .claimed = true};
+    }
     if (found.failure) record_failure(id, *found.failure, history, report);
     for (std::size_t i = 0; i < found.decided.size(); ++i) {
       if (found.decided[i]) report.decided_calls[i] = true;
@@ -122,6 +124,7 @@ Report judge_against_model(const History& history) {
                    .claimed = true,
                    .undecided = true};
       report.why = judgement.why;
+      judge_replicas_of_table(history, report);
     } else if (model::has_own_model(history)) {
       credit_own_operations(history, report);
     } else {

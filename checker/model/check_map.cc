@@ -6,10 +6,12 @@
 // still finds violations, and leaves the run undecided.
 #include <algorithm>
 #include <array>
+#include <map>
 #include <optional>
 #include <tuple>
 #include <vector>
 
+#include "checker/model/busy_register.h"
 #include "checker/model/call_clusters.h"
 #include "checker/model/linearize.h"
 #include "checker/model/map_ranges.h"
@@ -31,6 +33,10 @@ bool is_of_map(const ApiCall& call) {
   const bool was_made = call.reply.is_ok() || call.reply.is_unknown();
   return was_made && row_of(verb).reach != ApiReach::kQueue && verb < ApiVerb::kReconnect &&
          verb != ApiVerb::kInvariant && !opens_watch(verb) && !returns_notifications(verb);
+}
+
+bool sets_expiry(const ApiCall& call) {
+  return call.invocation.verb == ApiVerb::kPutExpiring || call.invocation.verb == ApiVerb::kExpire;
 }
 
 /// The position from which a read that shows an unanswered write rules out the older versions.
@@ -86,7 +92,7 @@ class MapCheck {
       until = std::max(until, end_of(calls_[i]));
       if (calls_[i].reply.is_ok() && row_at(i).returns != '-') ++result_.checked;
     }
-    if (!group.empty()) take(group);
+    if ((group.empty() || take(group)) && !busy_keys_.empty()) decide_busy_keys();
     return std::move(result_);
   }
 
@@ -256,7 +262,8 @@ class MapCheck {
   }
 
   [[nodiscard]] StepMode late_mode(std::size_t call) const {
-    return {.effect = Effect::kLate, .checks = false, .is_atomic = is_atomic_on_several(call)};
+    return {.effect = Effect::kLate, .checks = false, .is_atomic = is_atomic_on_several(call),
+            .fixes = may_fix(call) && is_atomic(call) && !has_expiry_};
   }
 
   [[nodiscard]] StepMode mode_of(std::size_t call) const {
@@ -390,7 +397,7 @@ class MapCheck {
           return may_merge ? merge_states(into, other) : into == other;
         });
     if (found.answer == Linearized::Answer::kTooLarge) {
-      result_.is_undecided = true;
+      note_busy_keys(cluster);
       return race(states, cluster);
     }
     if (found.answer == Linearized::Answer::kFits) {
@@ -400,6 +407,31 @@ class MapCheck {
     result_.failure = {found.call, first[found.call]};
     for (const CallSpan& span : spans) result_.failure->race.push_back(span.call);
     return false;
+  }
+
+  void note_busy_keys(const CallCluster& cluster) {
+    for (const Footprint* const one : cluster) {
+      for (const std::uint32_t key : one->keys) busy_keys_[key];
+    }
+  }
+
+  void decide_busy_keys() {
+    // A register loses no write, not even one without an answer that a read has shown.
+    bool may_lose = !unsynced_.undoable.empty();
+    for (std::size_t i = 0; i < calls_.size(); ++i) {
+      if (!is_of_map(calls_[i])) continue;
+      may_lose = may_lose || (!calls_[i].reply.is_ok() && !may_fix(i));
+      // The rule of races has checked the reads that are not atomic.
+      if (!row_at(i).writes && !is_atomic(i)) continue;
+      for (const std::uint32_t key : keys().footprint_of(i).keys) {
+        const auto busy = busy_keys_.find(key);
+        if (busy != busy_keys_.end()) busy->second.push_back(i);
+      }
+    }
+    for (const auto& [key, calls] : busy_keys_) {
+      const auto found = may_lose ? std::nullopt : check_busy_register(history_, contract_, calls);
+      result_.add(found.value_or(Result{.is_undecided = true}));
+    }
   }
 
   Linearized::Answer search_without_time(const CallCluster& cluster) {
@@ -419,12 +451,14 @@ class MapCheck {
   const std::vector<ApiCall>& calls_;
   Contract contract_;
   const Position fixes_from_ = reads_fix_writes_from(history_, contract_);
+  const bool has_expiry_ = contract_.ttl_ms > 0 || std::ranges::any_of(calls_, sets_expiry);
   UnsyncedCalls unsynced_ = unsynced_calls(history_, contract_);
   VersionPruner pruner_{history_, contract_};
   std::optional<NamedKeys> keys_{};  // most runs never need them
   std::vector<Footprint> footprints_{};
   std::vector<bool> only_{};  // the calls to check; empty for all
   PossibleMaps maps_{};
+  std::map<std::uint32_t, Group> busy_keys_{};  // their search was too large
   bool is_alone_ = false;      // the current call overlaps no other
   bool is_uncertain_ = false;  // some call has overlapped another, or has had no answer
   Result result_{};

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <cmath>
 #include <map>
 #include <set>
 #include <vector>
@@ -118,16 +119,26 @@ void assume_presence(KeyAccess& keys, const Datum& key, bool is_present) {
   static_cast<void>(is_present ? keys.sees_present(key) : keys.sees_absent(key));
 }
 
+/// Those of `shown` that `version` holds. A counter is a number or its digits.
+std::vector<Datum> forms_among(const std::multiset<Datum>& shown, const Version& version) {
+  std::vector<Datum> forms{version.value};
+  if (version.holds == Version::Holds::kCounter) {
+    forms.emplace_back(std::to_string(std::llround(version.value.number())));
+  }
+  std::erase_if(forms, [&shown](const Datum& form) { return !shown.contains(form); });
+  return forms;
+}
+
 /// Whether each of the values `shown` has enough keys that may hold it.
 std::optional<Mismatch> check_holders(KeyAccess& keys, const std::multiset<Datum>& shown, bool races) {
   std::map<Datum, std::set<Datum>> holders;
-  std::size_t wild = 0;  // keys with a counter, which has two forms, or with an unknown value
+  std::size_t wild = 0;  // keys with an unknown value
   for (const auto& [key, cell] : keys.space()) {
     bool is_wild = false;
     for (const Version& version : cell.versions) {
       if (!keys.is_visible(version) || !keys.may_be_there(version)) continue;
-      is_wild = is_wild || version.holds != Version::Holds::kValue;
-      if (shown.contains(version.value)) holders[version.value].insert(key);
+      is_wild = is_wild || version.holds == Version::Holds::kAnything;
+      for (const Datum& form : forms_among(shown, version)) holders[form].insert(key);
     }
     wild += is_wild ? 1 : 0;
   }
@@ -149,7 +160,7 @@ std::optional<Mismatch> check_holders(KeyAccess& keys, const std::multiset<Datum
 std::optional<Mismatch> check_uncertain_values(KeyAccess& keys, const Datum& result, bool races) {
   const std::multiset<Datum> shown(result.items().begin(), result.items().end());
   const auto fits = [&](const Version& v) {
-    return keys.may_be_gone(v) || v.holds != Version::Holds::kValue || shown.contains(v.value);
+    return keys.may_be_gone(v) || v.holds == Version::Holds::kAnything || !forms_among(shown, v).empty();
   };
   for (const auto& [key, cell] : keys.space()) {
     if (keys.sees_such(key, fits)) continue;

@@ -22,6 +22,8 @@ std::uint32_t session_bit(const Contract& contract, std::uint32_t client) {
   return client < kSessionsTold ? 1U << client : 0;
 }
 
+bool is_pending_update(const Version& v) { return v.is_update && v.may_land_late; }
+
 bool have_same_value(const Version& one, const Version& other) {
   if (one.holds == Holds::kAnything || other.holds == Holds::kAnything) return true;
   return one.holds == other.holds && one.value == other.value;
@@ -53,7 +55,8 @@ KeyAccess::KeyAccess(MapState& state, const Contract& contract, const ApiCall& c
 bool KeyAccess::is_absent(const Datum& result) const { return contract_.is_absent(result); }
 
 bool KeyAccess::may_be_gone(const Version& version) const {
-  if (version.holds == Holds::kNothing || version.holds == Holds::kAnything) return true;
+  if (version.holds == Holds::kNothing) return true;
+  if (version.holds == Holds::kAnything && !version.is_update) return true;
   return contract_.evicts || version.call <= state_.evictable_upto || may_have_expired(version);
 }
 
@@ -145,11 +148,20 @@ void KeyAccess::narrow(const Datum& key, Cell& cell, const Fits& fits) {
   if (has_pending && mode_.is_alone) {
     std::vector<Version> shown;
     std::ranges::copy_if(versions, std::back_inserter(shown), fits);
-    if (std::ranges::all_of(shown, &Version::may_land_late)) note_landing(key, shown);
+    const auto is_late_put = [](const Version& v) { return v.may_land_late && !v.is_update; };
+    if (std::ranges::all_of(shown, is_late_put)) note_landing(key, shown);
   }
   if (!narrows_ || (cell.is_unsettled && !contract_.is_linearizable)) return;
   const auto before = contract_.needs_sync && !has_pending ? versions : std::vector<Version>();
-  std::erase_if(versions, [&](const Version& v) { return !v.may_land_late && !fits(v); });
+  const auto is_ruled_out = [&](const Version& v) { return !v.may_land_late && !fits(v); };
+  if (std::erase_if(versions, is_ruled_out) == 0) return;
+  // An update may have landed on one of those versions.
+  const auto update = std::ranges::find_if(versions, is_pending_update);
+  if (update != versions.end() && fits(*update)) {
+    Version landed = *update;
+    landed.may_land_late = false;
+    versions.push_back(std::move(landed));
+  }
   if (versions.size() < before.size() && !cell.is_unsettled) {
     narrow_atomic_calls(before, versions, *space_);
   }
@@ -199,9 +211,45 @@ bool KeyAccess::sees_present(const Datum& key) {
   return observe(key, [this](const Version& version) { return may_be_there(version); });
 }
 
+// Updates may land any number of times, but they only raise a counter or extend a text.
+bool KeyAccess::updates_may_give(const Cell& cell, const Datum& value) const {
+  const auto any_update = [&cell](const auto& test) {
+    return std::ranges::any_of(
+        cell.versions, [&](const Version& v) { return is_pending_update(v) && test(v.value); });
+  };
+  const bool counts = any_update([](const Datum& by) { return by.is_number(); });
+  if (counts && any_update([](const Datum& by) { return by.is_text(); })) return true;
+  const auto grows_from = [&](const Datum& old) {
+    const std::optional<double> count = counter_in(old);
+    if (counts ? !count : !old.is_text()) return true;  // stores differ for a value of another type
+    return any_update([&](const Datum& by) {
+      if (counts) return counter_in(value) >= count.value_or(0) + by.number();
+      const std::string_view text = value.text();
+      return text.starts_with(old.text()) && text.substr(old.text().size()).ends_with(by.text());
+    });
+  };
+  return std::ranges::any_of(cell.versions, [&](const Version& v) {
+    if (may_be_gone(v) && grows_from(counts ? "0" : "")) return true;
+    return !is_pending_update(v) && may_be_there(v) && (may_show(v, value) || grows_from(v.value));
+  });
+}
+
 bool KeyAccess::sees_value(const Datum& key, const Datum& value) {
-  return observe(
-      key, [&](const Version& version) { return may_show(version, value); }, true);
+  const auto fits = [&](const Version& version) { return may_show(version, value); };
+  if (!mode_.checks || !cell_of(key).has_pending_update()) {
+    return observe(key, fits, true);
+  }
+  Cell& cell = (*space_)[key];
+  if (!updates_may_give(cell, value)) return false;
+  if (!narrows_ || !mode_.fixes || cell.is_unsettled) return true;
+  std::erase_if(cell.versions, [](const Version& v) { return !v.may_land_late; });
+  const Version update = *std::ranges::find_if(cell.versions, is_pending_update);
+  const std::optional<double> count = counter_in(value);
+  cell.versions.push_back({.holds = count ? Holds::kCounter : Holds::kValue,
+                           .value = count ? Datum::of_number(*count) : value,
+                           .call = update.call,
+                           .ended = call_.end});
+  return true;
 }
 
 Mismatch KeyAccess::expectation(const Datum& key) const {
@@ -216,6 +264,7 @@ Mismatch KeyAccess::expectation(const Datum& key) const {
     }
     if (!may_be_there(*version) || values.size() >= kValuesExpected) continue;
     const std::string value =
+        is_pending_update(*version) ? "an update by " + brief_text(version->value) :
         version->holds == Holds::kAnything ? "any value" : brief_text(version->value);
     if (std::ranges::count(values, value) == 0) values.push_back(value);
   }
@@ -309,6 +358,8 @@ void KeyAccess::note_unsynced(const Datum& key, const Cell& cell, std::span<cons
 }
 
 bool Cell::has_pending() const { return std::ranges::any_of(versions, &Version::may_land_late); }
+
+bool Cell::has_pending_update() const { return std::ranges::any_of(versions, is_pending_update); }
 
 std::size_t keys_held_in(const MapState& state, double enough) {
   std::size_t held = 0;

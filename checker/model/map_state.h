@@ -33,6 +33,9 @@ struct Version {
   std::uint32_t hidden_from = 0;   // the bits of the sessions that have replaced it
   bool may_land_late = false;      // its write had no answer, so no later one replaces it
   bool is_of_atomic_call = false;  // it lands, or is undone, with the other versions of its call
+  /// With kAnything: there is a value. While it may land late, it is what an unanswered increment
+  /// or append of `value` makes of the other versions.
+  bool is_update = false;
   Position started = 0;            // its call
   Position ended = 0;
   bool operator==(const Version&) const = default;
@@ -46,6 +49,7 @@ struct Cell {
 
   /// Whether a write without an answer may still land on it.
   [[nodiscard]] bool has_pending() const;
+  [[nodiscard]] bool has_pending_update() const;
   bool operator==(const Cell& other) const {
     return versions == other.versions && is_unsettled == other.is_unsettled;
   }
@@ -162,6 +166,7 @@ class KeyAccess {
   bool observe(const Datum& key, const Fits& fits, bool shows_value = false);
   template <class Fits>
   void narrow(const Datum& key, Cell& cell, const Fits& fits);
+  [[nodiscard]] bool updates_may_give(const Cell& cell, const Datum& value) const;
   void note_landing(const Datum& key, const std::vector<Version>& shown);
   void replace_older(Cell& cell) const;
   void note_unsynced(const Datum& key, const Cell& cell, std::span<const Version> next);

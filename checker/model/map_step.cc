@@ -172,7 +172,7 @@ class MapStep {
       Version changed = old;
       const auto is_same = [&changed](const Version& v) {
         return v.holds == changed.holds && v.value == changed.value &&
-               v.expires_from == changed.expires_from && v.expires_by == changed.expires_by;
+               v.is_update == changed.is_update && v.expires_from == changed.expires_from && v.expires_by == changed.expires_by;
       };
       if (change(changed) && std::ranges::none_of(next, is_same)) next.push_back(std::move(changed));
     }
@@ -222,6 +222,31 @@ class MapStep {
     return wrong;
   }
 
+  /// What an increment or append leaves, if the value before it is not known.
+  [[nodiscard]] Version unknown_update(const Datum& by) const {
+    const bool is_followed = mode_.effect == StepMode::Effect::kLate && mode_.fixes &&
+                             row_of(call_.verb).reach == ApiReach::kKey;
+    return {.holds = Version::Holds::kAnything, .value = is_followed ? by : Datum(), .is_update = is_followed};
+  }
+
+  Wrong increment_after_updates(const Datum& key, double before, double sum) {
+    const Cell& cell = keys_.cell_of(key);
+    const auto is_base = [&](const Version& v) {
+      return v.holds == Version::Holds::kValue && counter_in(v.value).value_or(before) == before;
+    };
+    const auto appends = [](const Version& v) { return v.is_update && v.value.is_text(); };
+    const bool fits = (before == 0 && keys_.may_be_absent(cell)) ||
+                      std::ranges::any_of(cell.versions, is_base) ||
+                      std::ranges::any_of(cell.versions, appends) ||
+                      keys_.sees_value(key, Datum::of_number(before));
+    if (!fits) {
+      const Mismatch held = keys_.expectation(key);
+      return Mismatch{{}, brief_text(key) + " held " + held.expected, held.cause};
+    }
+    keys_.write(key, {Version::Holds::kCounter, Datum::of_number(sum)});
+    return std::nullopt;
+  }
+
   Wrong increment(const Datum& key, double amount) {
     if (reply_.is_ok() && keys_.is_absent(result())) return presence(key, false, result());
     const std::optional<double> sum = reply_.is_ok() ? counter_in(result()) : std::nullopt;
@@ -229,9 +254,12 @@ class MapStep {
       return v.holds == Version::Holds::kAnything ||
              (v.holds == Version::Holds::kValue && !counter_in(v.value));
     };
+    if (sum && mode_.fixes && keys_.cell_of(key).has_pending_update()) {
+      return increment_after_updates(key, *sum - amount, *sum);
+    }
     if (!reply_.is_ok() || may_be_merged(key) ||
         std::ranges::any_of(keys_.cell_of(key).versions, is_other)) {
-      keys_.write(key, {.holds = Version::Holds::kAnything});
+      keys_.write(key, amount > 0 ? unknown_update(argument(1)) : Version{Version::Holds::kAnything});
       return std::nullopt;
     }
     Version counter = keys_.version_of(Datum::of_number(sum.value_or(0)));
@@ -260,9 +288,7 @@ class MapStep {
   }
 
   void append(const Datum& key, const std::string& text) {
-    if (is_blind() || may_be_merged(key)) {
-      return keys_.write(key, {.holds = Version::Holds::kAnything});
-    }
+    if (is_blind() || may_be_merged(key)) return keys_.write(key, unknown_update(text));
     update(key, keys_.version_of(text), [&](Version& old) {
       if (old.holds != Version::Holds::kValue || !old.value.is_text()) {
         old.holds = Version::Holds::kAnything;

@@ -6,6 +6,22 @@
 #include "checker/model/table_offer.h"
 
 namespace causalcheck::model {
+namespace {
+
+/// Whether the model of a store that shows the latest write may pass what a weaker level forbids.
+/// It is exact unless calls race or have no answer.
+bool leaves_doubt(const History& history, const Contract& contract) {
+  // Only the model knows what one object may lose to a fault of its disk or process.
+  const auto may_lose_data = [](const FaultWindow& fault) {
+    return restarts_store(fault) || fault.kind == "io-error";
+  };
+  if (contract.is_one_session && std::ranges::any_of(history.faults, may_lose_data)) return false;
+  const std::vector<bool> overlapped = overlapped_calls(history);
+  return std::find(overlapped.begin(), overlapped.end(), true) != overlapped.end() ||
+         std::ranges::any_of(history.api_calls, &ApiReply::is_unknown, &ApiCall::reply);
+}
+
+}  // namespace
 
 std::size_t settle_in(const History& history) {
   const auto found = std::ranges::find_if(history.api_calls, [](const ApiCall& call) {
@@ -49,23 +65,23 @@ std::map<Guarantee, Result> check_replicas(const History& history) {
   std::map<Guarantee, Result> results;
   if (history.api_calls.empty() || has_own_model(history)) return results;
   const Contract contract = contract_of(offer_in(history), history.declared);
-  // A serializable transaction may read an old snapshot.
-  if (contract.sees_latest() || (contract.is_serializable && has_only_transactions(history))) {
-    return results;
-  }
+  if (contract.sees_latest() && !leaves_doubt(history, contract)) return results;
   const Accesses accesses = project(history, contract);
   const auto claims = [&](Guarantee id) { return is_claimed(history.declared, id); };
   for (const Guarantee id :
        {kReadYourWrites, kMonotonicReads, kMonotonicWrites, kWritesFollowReads, kCausal}) {
     // The order of writes shows only to a reader that never goes back.
     const bool has_reader = id == kReadYourWrites || claims(kMonotonicReads) || claims(kCausal);
-    if (claims(id) && has_reader)
+    if (contract.is_linearizable || (claims(id) && has_reader))
       results[id] = check_session_order(id, history, contract, accesses);
   }
   if (claims(kNoLostUpdates)) {
     results[kNoLostUpdates] = check_lost_updates(history, contract, accesses);
   }
-  if (!claims(kConvergence)) return results;
+  // Without replicas the final reads are not repeated, and a write may land between two of them.
+  const bool may_change = contract.sees_latest() &&
+      std::ranges::any_of(history.api_calls, &ApiReply::is_unknown, &ApiCall::reply);
+  if (!claims(kConvergence) || may_change) return results;
   results[kConvergence] = check_convergence(history, accesses);
   if (claims(kNoLostWrites)) results[kNoLostWrites] = check_lost_writes(history, accesses);
   return results;
