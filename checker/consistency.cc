@@ -69,6 +69,7 @@ Declaration with_contract(Declaration declared, const Datum& contract) {
         declared.claims.insert(id);
       }
     }
+    if (own.claims.contains(Guarantee::kTotal)) declared.level = own.level;
   }
   if (const Datum& scope = contract["scope"]; scope.is_text()) {
     declared.scope = scope == "key" ? Scope::kTopic : Scope::kAll;

@@ -50,12 +50,16 @@ std::optional<Result> check_busy_register(const History& history, const Contract
   }
   const keys::KeyedHistory keyed = std::move(builder).build();
   const keys::Judgement found = keys::judge_real_time(keyed, kRegisterStepsMax);
-  const auto writes = [&](std::size_t i) { return row_of(history.api_calls[i].invocation.verb).writes; };
+  const auto writes = [&](std::size_t i) {
+    return row_of(history.api_calls[i].invocation.verb).writes;
+  };
   if (!found.finding) {
-    return Result{.is_undecided = found.answer != keys::Answer::kHolds && !std::ranges::all_of(calls, writes)};
+    return Result{.is_undecided =
+                      found.answer != keys::Answer::kHolds && !std::ranges::all_of(calls, writes)};
   }
   Failure failure{keyed.lines[found.finding->operations.front()]};
-  for (const auto operation : found.finding->operations) failure.race.push_back(keyed.lines[operation]);
+  for (const auto operation : found.finding->operations)
+    failure.race.push_back(keyed.lines[operation]);
   std::ranges::sort(failure.race);
   return Result{std::move(failure)};
 }

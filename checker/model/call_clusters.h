@@ -15,7 +15,7 @@ namespace causalcheck::model {
 struct Footprint {
   std::size_t call = 0;
   std::vector<std::uint32_t> keys{};  // ascending numbers of a NamedKeys
-  bool is_wide = false;  // the call also needs handles, the clock or other namespaces
+  bool is_wide = false;               // the call also needs handles, the clock or other namespaces
 };
 
 /// Calls in the order of their starts.

@@ -229,10 +229,12 @@ class MapCheck {
     for (std::size_t i = 0; i < cluster.size(); ++i) {
       const bool races = conflicts[i] && !is_atomic(cluster[i]->call);
       are_atomic = are_atomic && !races;
-      if (!races || !only_reads(cluster[i]->call) || cluster[i]->is_wide) rest.push_back(cluster[i]);
+      if (!races || !only_reads(cluster[i]->call) || cluster[i]->is_wide)
+        rest.push_back(cluster[i]);
     }
     if (are_atomic) return take_atomic(cluster);
-    if (rest.size() < cluster.size() && contract_.sees_latest()) return take_reads_first(cluster, rest);
+    if (rest.size() < cluster.size() && contract_.sees_latest())
+      return take_reads_first(cluster, rest);
     return update(cluster, false, [&](MapStates& all) { return race(all, cluster); });
   }
 
@@ -262,7 +264,9 @@ class MapCheck {
   }
 
   [[nodiscard]] StepMode late_mode(std::size_t call) const {
-    return {.effect = Effect::kLate, .checks = false, .is_atomic = is_atomic_on_several(call),
+    return {.effect = Effect::kLate,
+            .checks = false,
+            .is_atomic = is_atomic_on_several(call),
             .fixes = may_fix(call) && is_atomic(call) && !has_expiry_};
   }
 
@@ -362,7 +366,8 @@ class MapCheck {
       const auto later = std::ranges::partition_point(cluster, [&](const Footprint* other) {
         return meets_loss || calls_[other->call].start <= std::max(call.start, call.end);
       });
-      events.emplace_back(*(open_until.begin() + (later - cluster.begin() - 1)), kReplaces, call.end, one->call);
+      events.emplace_back(*(open_until.begin() + (later - cluster.begin() - 1)), kReplaces,
+                          call.end, one->call);
     }
     std::ranges::sort(events);
     for (const auto& [position, phase, end, call] : events) {
@@ -384,7 +389,8 @@ class MapCheck {
     }
     std::map<std::size_t, Mismatch> first;
     const auto try_step = [&](MapState& state, std::size_t call) {
-      StepMode mode = calls_[call].reply.is_ok() ? StepMode{.fixes = mode_of(call).fixes} : late_mode(call);
+      StepMode mode =
+          calls_[call].reply.is_ok() ? StepMode{.fixes = mode_of(call).fixes} : late_mode(call);
       mode.is_searched = true;
       std::optional<Mismatch> wrong = step(state, call, mode);
       if (!wrong) return true;
@@ -459,7 +465,7 @@ class MapCheck {
   std::vector<bool> only_{};  // the calls to check; empty for all
   PossibleMaps maps_{};
   std::map<std::uint32_t, Group> busy_keys_{};  // their search was too large
-  bool is_alone_ = false;      // the current call overlaps no other
+  bool is_alone_ = false;                       // the current call overlaps no other
   bool is_uncertain_ = false;  // some call has overlapped another, or has had no answer
   Result result_{};
 };

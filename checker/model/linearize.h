@@ -33,7 +33,8 @@ struct Linearized {
 template <class State, class Step, class Merge>
 class Linearizer {
  public:
-  Linearizer(std::vector<State>& states, const Step& step, const Merge& merge) : states_(states), step_(step), merge_(merge) {
+  Linearizer(std::vector<State>& states, const Step& step, const Merge& merge)
+      : states_(states), step_(step), merge_(merge) {
     frontier_[0] = std::move(states);
   }
 

@@ -130,7 +130,8 @@ std::vector<Datum> forms_among(const std::multiset<Datum>& shown, const Version&
 }
 
 /// Whether each of the values `shown` has enough keys that may hold it.
-std::optional<Mismatch> check_holders(KeyAccess& keys, const std::multiset<Datum>& shown, bool races) {
+std::optional<Mismatch> check_holders(KeyAccess& keys, const std::multiset<Datum>& shown,
+                                      bool races) {
   std::map<Datum, std::set<Datum>> holders;
   std::size_t wild = 0;  // keys with an unknown value
   for (const auto& [key, cell] : keys.space()) {
@@ -146,7 +147,8 @@ std::optional<Mismatch> check_holders(KeyAccess& keys, const std::multiset<Datum
     const std::set<Datum>& possible = holders[*value];
     const std::size_t times = races ? 1 : shown.count(*value);
     if (possible.size() + wild < times) {
-      return Mismatch{{}, (possible.empty() ? "no key holds " : "fewer keys hold ") + brief_text(*value)};
+      return Mismatch{
+          {}, (possible.empty() ? "no key holds " : "fewer keys hold ") + brief_text(*value)};
     }
     if (wild > 0 || possible.size() > times) continue;
     for (const Datum& key : possible) {
@@ -160,7 +162,8 @@ std::optional<Mismatch> check_holders(KeyAccess& keys, const std::multiset<Datum
 std::optional<Mismatch> check_uncertain_values(KeyAccess& keys, const Datum& result, bool races) {
   const std::multiset<Datum> shown(result.items().begin(), result.items().end());
   const auto fits = [&](const Version& v) {
-    return keys.may_be_gone(v) || v.holds == Version::Holds::kAnything || !forms_among(shown, v).empty();
+    return keys.may_be_gone(v) || v.holds == Version::Holds::kAnything ||
+           !forms_among(shown, v).empty();
   };
   for (const auto& [key, cell] : keys.space()) {
     if (keys.sees_such(key, fits)) continue;
@@ -292,8 +295,8 @@ std::optional<Mismatch> check_keys_with(KeyAccess& keys, const Datum& value, con
     if (auto wrong = check_row(keys, Datum::of_list({*key, value}))) return wrong;
   }
   for (const auto& [key, cell] : keys.space()) {
-    const bool is_listed = std::binary_search(listed.begin(), listed.end(), &key,
-                                              [](const Datum* a, const Datum* b) { return *a < *b; });
+    const bool is_listed = std::binary_search(
+        listed.begin(), listed.end(), &key, [](const Datum* a, const Datum* b) { return *a < *b; });
     if (!is_listed && !keys.sees_other_than(key, value)) return about_key(keys, key, "is missing");
   }
   return std::nullopt;

@@ -263,9 +263,10 @@ Mismatch KeyAccess::expectation(const Datum& key) const {
       mismatch.detail = "the value of " + brief_text(key) + " has expired";
     }
     if (!may_be_there(*version) || values.size() >= kValuesExpected) continue;
-    const std::string value =
-        is_pending_update(*version) ? "an update by " + brief_text(version->value) :
-        version->holds == Holds::kAnything ? "any value" : brief_text(version->value);
+    const std::string value = is_pending_update(*version)
+                                  ? "an update by " + brief_text(version->value)
+                              : version->holds == Holds::kAnything ? "any value"
+                                                                   : brief_text(version->value);
     if (std::ranges::count(values, value) == 0) values.push_back(value);
   }
   if (may_be_absent(cell)) values.emplace_back("nothing");
@@ -323,7 +324,8 @@ void KeyAccess::write(const Datum& key, std::span<const Version> versions) {
       added.writer = session_;
       added.hidden_from = 0;
       added.may_land_late = mode_.effect == Effect::kLate;
-      added.is_of_atomic_call = mode_.is_atomic && (added.may_land_late || (mode_.may_be_undone && is_change(version)));
+      added.is_of_atomic_call =
+          mode_.is_atomic && (added.may_land_late || (mode_.may_be_undone && is_change(version)));
       added.started = call_.start;
       added.ended = call_.end;
     }

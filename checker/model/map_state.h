@@ -36,7 +36,7 @@ struct Version {
   /// With kAnything: there is a value. While it may land late, it is what an unanswered increment
   /// or append of `value` makes of the other versions.
   bool is_update = false;
-  Position started = 0;            // its call
+  Position started = 0;  // its call
   Position ended = 0;
   bool operator==(const Version&) const = default;
 };
@@ -82,7 +82,8 @@ struct MapState {
 
 /// How many keys may have a value. Those that have expired count, since they may still be stored.
 /// The count stops above `enough`.
-[[nodiscard]] std::size_t keys_held_in(const MapState& state, double enough = std::numeric_limits<double>::max());
+[[nodiscard]] std::size_t keys_held_in(const MapState& state,
+                                       double enough = std::numeric_limits<double>::max());
 
 class VersionPruner;
 
@@ -101,8 +102,8 @@ struct StepMode {
   Result* evidence = nullptr;  // gets the calls that this step decides
   bool may_be_undone = false;  // by a crash before the next sync
   bool is_atomic = false;      // it writes several keys at once, and no other call conflicts
-  bool fixes = false;  // a read that shows an unanswered write rules out the older versions
-  bool is_alone = false;  // no call overlaps it, even on another key
+  bool fixes = false;          // a read that shows an unanswered write rules out the older versions
+  bool is_alone = false;       // no call overlaps it, even on another key
   bool is_searched = false;
   VersionPruner* pruner = nullptr;
 };

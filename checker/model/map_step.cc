@@ -149,7 +149,8 @@ class MapStep {
       if (expected.is_null()) return presence(key, true, result());
       // A store that compares revisions fails if a racing write has stored the same value.
       if (keys_.races_on(cell) || keys_.sees_other_than(key, expected)) return std::nullopt;
-      return Mismatch{"true", brief_text(key) + " holds " + brief_text(expected), keys_.expectation(key).cause};
+      return Mismatch{"true", brief_text(key) + " holds " + brief_text(expected),
+                      keys_.expectation(key).cause};
     }
     if (!(expected.is_null() ? keys_.sees_absent(key) : keys_.sees_value(key, expected))) {
       Mismatch wrong = keys_.expectation(key);
@@ -172,9 +173,11 @@ class MapStep {
       Version changed = old;
       const auto is_same = [&changed](const Version& v) {
         return v.holds == changed.holds && v.value == changed.value &&
-               v.is_update == changed.is_update && v.expires_from == changed.expires_from && v.expires_by == changed.expires_by;
+               v.is_update == changed.is_update && v.expires_from == changed.expires_from &&
+               v.expires_by == changed.expires_by;
       };
-      if (change(changed) && std::ranges::none_of(next, is_same)) next.push_back(std::move(changed));
+      if (change(changed) && std::ranges::none_of(next, is_same))
+        next.push_back(std::move(changed));
     }
     const bool is_ordered = contract_.sees_latest() && !cell.has_pending();
     if (next.size() > (is_ordered ? kOrderedVersionsMax : kDerivedVersionsMax)) {
@@ -226,7 +229,9 @@ class MapStep {
   [[nodiscard]] Version unknown_update(const Datum& by) const {
     const bool is_followed = mode_.effect == StepMode::Effect::kLate && mode_.fixes &&
                              row_of(call_.verb).reach == ApiReach::kKey;
-    return {.holds = Version::Holds::kAnything, .value = is_followed ? by : Datum(), .is_update = is_followed};
+    return {.holds = Version::Holds::kAnything,
+            .value = is_followed ? by : Datum(),
+            .is_update = is_followed};
   }
 
   Wrong increment_after_updates(const Datum& key, double before, double sum) {
@@ -259,7 +264,8 @@ class MapStep {
     }
     if (!reply_.is_ok() || may_be_merged(key) ||
         std::ranges::any_of(keys_.cell_of(key).versions, is_other)) {
-      keys_.write(key, amount > 0 ? unknown_update(argument(1)) : Version{Version::Holds::kAnything});
+      keys_.write(key,
+                  amount > 0 ? unknown_update(argument(1)) : Version{Version::Holds::kAnything});
       return std::nullopt;
     }
     Version counter = keys_.version_of(Datum::of_number(sum.value_or(0)));

@@ -106,7 +106,8 @@ bool merge_states(MapState& into, const MapState& other) {
   if (own == nullptr) return true;
   if (own->is_unsettled || added->is_unsettled) return false;
   const auto in_force = [](const Cell& cell) {
-    return static_cast<std::size_t>(std::ranges::count(cell.versions, false, &Version::may_land_late));
+    return static_cast<std::size_t>(
+        std::ranges::count(cell.versions, false, &Version::may_land_late));
   };
   if (in_force(*own) + in_force(*added) > kMergedVersionsMax) return false;
   unite_cells(*added, *own);

@@ -27,7 +27,7 @@ class PossibleMaps {
   /// What a change needs of the map.
   struct Needs {
     std::vector<KeyPlace> places{};
-    bool is_wide = false;     // all keys, and the handles
+    bool is_wide = false;    // all keys, and the handles
     bool ties_keys = false;  // it may add states, so it has to see the product of its knots
   };
   /// Replaces states by their successors. It returns false if none is left.
@@ -59,7 +59,7 @@ class PossibleMaps {
   void store(MapStates states, bool is_whole);
 
   MapStates merged_{MapState{}};
-  std::map<KeyPlace, Knot> knots_{};           // by their first place
+  std::map<KeyPlace, Knot> knots_{};            // by their first place
   std::map<KeyPlace, KeyPlace> first_place_{};  // of the knot that has a place
   bool has_cut_knots_ = false;
 };

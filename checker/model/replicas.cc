@@ -79,7 +79,8 @@ std::map<Guarantee, Result> check_replicas(const History& history) {
     results[kNoLostUpdates] = check_lost_updates(history, contract, accesses);
   }
   // Without replicas the final reads are not repeated, and a write may land between two of them.
-  const bool may_change = contract.sees_latest() &&
+  const bool may_change =
+      contract.sees_latest() &&
       std::ranges::any_of(history.api_calls, &ApiReply::is_unknown, &ApiCall::reply);
   if (!claims(kConvergence) || may_change) return results;
   results[kConvergence] = check_convergence(history, accesses);

@@ -34,8 +34,8 @@ void VersionPruner::prune(Cell& cell, Position now) {
     const bool matters = v.holds == Version::Holds::kCounter ||
                          (contract_.sees_latest() && derives_values_) ||
                          (shown != shown_until_.end() && shown->second >= now);
-    return std::tuple(v.holds, v.writer, v.hidden_from, v.may_land_late, v.expires_from == kNoExpiry,
-                      matters, matters ? v.value : Datum());
+    return std::tuple(v.holds, v.writer, v.hidden_from, v.may_land_late,
+                      v.expires_from == kNoExpiry, matters, matters ? v.value : Datum());
   };
   std::map<decltype(kind_of_version({})), std::vector<std::size_t>> kinds;
   std::vector<Version>& versions = cell.versions;

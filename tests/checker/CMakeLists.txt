@@ -10,6 +10,7 @@ causalcheck_add_tests(NAME checker_tests SANITIZED
     key_guarantees_test.cc
     key_store_test.cc
     lost_updates_test.cc
+    map_model_test.cc
     number_rows_test.cc
     races_test.cc
     session_order_test.cc

@@ -5,6 +5,8 @@
 
 #include <string>
 
+#include "checker/claims.h"
+#include "checker/consistency.h"
 #include "harness/backend.h"
 
 namespace causalcheck {
@@ -47,15 +49,40 @@ TEST(Settings, ReplaceWhatTheySay) {
   EXPECT_EQ(declared.offers, fifo_log().offers);
 }
 
-TEST(Claims, ReplaceTheDeclaredOnes) {
-  EXPECT_EQ(apply(claiming("monotonic-writes, delivery"), fifo_log()).claims,
-            (GuaranteeSet{Guarantee::kMonotonicWrites, Guarantee::kDelivery}));
+TEST(Claims, ThatAreStrongerOnlyAdd) {
+  for (const std::string_view level : kConsistencyNames) {
+    const Datum contract = Datum::of_object({{"consistency", std::string(level)}});
+    const Declaration plain = with_contract({}, contract);
+    for (const char* const name : {"causal", "total", "linearizable", "no-lost-updates",
+                                   "snapshot-isolation", "serializable", "strict-serializable"}) {
+      const SettingsOverride flag = claiming(name);
+      const Declaration by_option = with_contract(with_listed({}, flag.named), contract);
+      for (const Guarantee id : all_guarantees()) {
+        if (!is_claimed(plain, id) && !flag.named.contains(id)) continue;
+        EXPECT_TRUE(is_claimed(apply(flag, plain), id)) << level << ", " << name;
+        EXPECT_TRUE(is_claimed(by_option, id)) << level << ", " << name;
+      }
+    }
+  }
+}
+
+TEST(Claims, OfAnAdapterMayLeaveOutDefaultOnes) {
+  using enum Guarantee;
+  for (const GuaranteeSet listed : {GuaranteeSet{}, GuaranteeSet{kMonotonicReads},
+                                    GuaranteeSet{kMonotonicReads, kSerializable}}) {
+    EXPECT_EQ(with_listed({}, listed).claims, listed);
+  }
+}
+
+TEST(Claims, ThatAreWeakReplaceTheDeclaredOnes) {
+  EXPECT_EQ(apply(claiming("read-your-writes, delivery"), fifo_log()).claims,
+            (GuaranteeSet{Guarantee::kReadYourWrites, Guarantee::kDelivery}));
 }
 
 TEST(Claims, RaiseTheLevelByItsIdAndNeverLowerIt) {
   Declaration declared = apply(claiming("causal"), fifo_log());
   EXPECT_EQ(declared.level, Level::kCausal);
-  EXPECT_TRUE(declared.claims.empty());
+  EXPECT_EQ(declared.claims, fifo_log().claims);
   declared.level = Level::kTotal;
   EXPECT_EQ(apply(claiming("causal,fifo"), declared).level, Level::kTotal);
 }
