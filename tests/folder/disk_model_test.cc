@@ -1,4 +1,6 @@
 // What a simulated power loss leaves of single file calls, and what watching does to a process.
+#include "adapters/hosts/disk/disk_model.h"
+
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -157,6 +159,28 @@ TEST_F(Disk, TearsNoWriteThatHasReturnedOrNotBegun) {
               MatchesRegex("before unlink(at)? of f: f=n\\*4096"));
   begin_with("old");
   EXPECT_EQ(cut_at({}, calls, PowerCut::Data::kKept), "before write of f: f=old");
+}
+
+TEST_F(Disk, AnImageDoesNotForgetASynchronousWriteThatIsUnderWay) {
+  const auto losses_of = [this](SyncKind sync, FileWrite::Place place) {
+    begin_with("");
+    const std::string path = folder().path() + "/f";
+    DiskModel disk(folder().path());
+    struct stat status {};
+    EXPECT_EQ(::stat(path.c_str(), &status), 0);
+    disk.expect_write(1, disk.find(status), {sync, place, 0, 3, "new"});
+    disk.catch_up(2);
+    static_cast<void>(disk.current());
+    std::ofstream(path, std::ios::app) << "new";
+    std::vector<std::string> losses;
+    static_cast<void>(disk.after({}, losses));
+    return losses.size();
+  };
+  for (const auto place : {FileWrite::Place::kGiven, FileWrite::Place::kEnd}) {
+    EXPECT_EQ(losses_of(SyncKind::kData, place), 0U);
+    EXPECT_EQ(losses_of(SyncKind::kAll, place), 0U);
+    EXPECT_EQ(losses_of(SyncKind::kNone, place), 1U);
+  }
 }
 
 TEST_F(Disk, HoldsTheNextSynchronousWriteOfARunningServer) {

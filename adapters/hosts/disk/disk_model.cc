@@ -405,9 +405,12 @@ void DiskModel::catch_up(pid_t thread) {
   settle_writes(thread);
 }
 
-// The writes of `thread`, or without one all writes, have ended. One whose bytes are not where they
-// were expected was short, was moved or has been overwritten. Then its whole possible range is
-// synced as it is now, which is a state that writeback could have produced too.
+// The writes of `thread` have ended. One whose bytes are not where they were expected was short,
+// was moved or has been overwritten. Then its whole possible range is synced as it is now, which is
+// a state that writeback could have produced too.
+//
+// Without a thread an image is taken, and any write may have ended or may still be about to land.
+// So each is synced as it is now, and stays pending unless its bytes are there.
 void DiskModel::settle_writes(std::optional<pid_t> thread) {
   std::erase_if(synced_writes_, [&](const SyncedWrite& pending) {
     const FileWrite& write = pending.write;
@@ -416,7 +419,7 @@ void DiskModel::settle_writes(std::optional<pid_t> thread) {
     const bool is_exact = is_there || write.place == FileWrite::Place::kGiven;
     sync_range(*pending.file, write.offset, is_exact ? write.length : FileImage::kToTheEnd,
                write.sync);
-    return true;
+    return is_there || thread.has_value();
   });
 }
 
