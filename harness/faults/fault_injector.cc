@@ -196,6 +196,8 @@ void FaultInjector::mask_sites() {
     reads.erase(FaultKind::kCrash);
     reads.erase(FaultKind::kPowerLoss);
     commits = commits | FaultSet{FaultKind::kIoError, FaultKind::kUpgrade};
+    // A script says where they fall, and its later calls rely on that: a cut ends a transaction.
+    if (is_scripted_) reads = reads | (commits & kFaultsOfFolder);
   }
   set(FaultSite::kCommit, commits);
   set(FaultSite::kRead, reads);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "checker/model/model.h"
+#include "checker/model/open_transactions.h"
 #include "harness/run/inconclusive.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/offer.h"
@@ -107,14 +108,20 @@ Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& record
   std::vector<ApiCall> all = has_spans(plan.script) ? api_calls_of(with_all_spans(plan.script))
                                                     : api_calls_of(plan.script);
   const auto until = std::chrono::steady_clock::now() + kDrawnScriptTime;
+  model::TransactionRule transaction(true);
   for (std::span<ApiCall> rest(all); !rest.empty();) {
     const Result<std::size_t> made = api.make_calls(rest.first(stretch_length(rest)));
     if (made.has_error()) return made.error();
     const bool has_hung =
         std::ranges::any_of(rest.first(*made), [](const ApiCall& call) { return call.end == 0; });
+    for (const ApiCall& call : rest.first(*made)) {
+      static_cast<void>(transaction.admits(call.invocation));
+    }
     recorder.add_api_calls(rest.first(*made));
     rest = rest.subspan(*made);
-    if (has_hung || (!plan.choices && std::chrono::steady_clock::now() > until)) break;
+    // The final reads must not meet an open transaction.
+    const bool may_stop = !plan.choices && !transaction.is_open();
+    if (has_hung || (may_stop && std::chrono::steady_clock::now() > until)) break;
   }
   return {};
 }
