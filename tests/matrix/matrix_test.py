@@ -1,8 +1,9 @@
 """Every verb, under every fault, scheduler and host, in every language: a wrong answer never passes in silence.
 
 A row is a verb of the program's own table, a second way, a drawn option or a namespace. The stores beside this file make it wrong by
-sending its calls to an empty store. A column is HOST/FAULT or HOST/SCHEDULER. A cell has to break, unless not_breaking.txt says that it
-is refused or named as not tested. The control of a column has all rows, none of them wrong, and must not break.
+sending its calls to an empty store. A column is HOST/FAULT, HOST/SCHEDULER, or HOST/LEVEL+CLAIM with either part optional. A cell has to
+break, unless not_breaking.txt says that it is refused or named as not tested. The control of a column has all rows, none of them wrong,
+and must not break.
 
 By default a sample runs that has every row and column. MATRIX_SEED draws another one. MATRIX_CELLS runs all cells that match a pattern
 like those of not_breaking.txt: '* * *', or 'has,scan folder/* node'.
@@ -29,7 +30,15 @@ VERBS, *FAULTS = subprocess.check_output(PROGRAMS["c++"], text=True).splitlines(
 ROWS = [*VERBS.split(), "option", "way", "namespace"]
 HOSTS = ("table", "concurrent", "connect", "shared", "folder", "cluster", "lock-step", "plain", "simulate")
 SCHEDULERS = {"every-interleaving": "--every-interleaving --program=wr,r", "turns": "--env CAUSALCHECK_THREADS=turns"}
-COLUMNS = [*(f"{host}/none" for host in HOSTS), *FAULTS, "table/heavy", "connect/light", "cluster/crash", "folder/turns",
+LEVELS = ("eventual", "session", "causal", "linearizable")
+# No stronger claim may lose a bug. Where reads may be stale, at least a write that does nothing has to be found.
+STRONG = ("table/+causal", "table/+linearizable", "table/+snapshot-isolation", "table/+serializable", "concurrent/+strict-serializable",
+          "connect/linearizable", "connect/eventual+linearizable")
+WEAK = ("table/eventual", "connect/eventual", "connect/session", "connect/causal", "connect/session+strict-serializable")
+WRITES = ("put", "delete", "remove", "take", "putIf", "putIfAbsent", "getOrPut", "increment", "append", "putExpiring", "expire", "putMany",
+          "deleteMany", "batch", "transact", "clear", "deleteRange", "deletePrefix", "commit", "enqueue")
+COLUMNS = [*(f"{host}/none" for host in HOSTS), *FAULTS, *STRONG, *WEAK,
+           "table/heavy", "connect/light", "cluster/crash", "folder/turns",
            "lock-step/light", "folder/every-interleaving", "simulate/every-interleaving"]
 NOT_IN_CPP = ("connect", "cluster", "lock-step", "plain", "simulate")
 
@@ -57,6 +66,8 @@ class Cell(NamedTuple):
 
     def exists(self) -> bool:
         host, fault = self.column.split("/")
+        if (self.column in WEAK and self.row not in WRITES) or (self.language == "rust" and fault.startswith(LEVELS)):
+            return False
         if self.language in TOOLS:
             return host in ("table", "concurrent", "connect", "shared", "folder", "cluster") and fault not in SCHEDULERS
         return self.language != "c++" or not self.column.startswith(NOT_IN_CPP)
@@ -103,6 +114,11 @@ class Matrix(ProgramTest):
         host, fault = cell.column.split("/")
         offered = dict.fromkeys(["put", "get", "delete", *(one for row in rows for one in OFFERS.get(row, [row]))])
         program = shlex.join([*self.program(cell.language), host, cell.row, *offered])
+        level = claim = ""
+        if cell.column in STRONG + WEAK:
+            (level, _, claim), fault = fault.partition("+"), "none"
+        for name, word in ("MATRIX_LEVEL", level), ("MATRIX_CLAIM", claim):
+            program = f"{name}={word} {program}" if word else program
         if cell.language == "c++" and host != "folder":
             return f"CAUSALCHECK_RUNS={runs} CAUSALCHECK_FAULTS={fault} {program}"
         if cell.language == "c++" and fault != "turns":
@@ -114,6 +130,8 @@ class Matrix(ProgramTest):
             self.write("node.py", NODE)
             self.write("cluster.json", json.dumps({**CLUSTER, "adapter": program}))
             backend = "cluster:cluster.json"
+        if claim and cell.language in TOOLS:  # their libraries pass the flag
+            flags += f" --claim {claim}"
         if fault == "upgrade":
             flags += f" --upgrade-from {shlex.quote(program)}"
         if fault != "every-interleaving":
@@ -152,7 +170,7 @@ class GoAndRust(Matrix):
     """Their sample has every row in each language, and the columns in which a library has work of its own."""
 
     def cells(self) -> list[Cell]:
-        columns = "concurrent/none", "table/restart-client", "connect/light", "shared/none", "folder/power-loss"
+        columns = "concurrent/none", "table/restart-client", "connect/light", "shared/none", "folder/power-loss", "table/+serializable"
         return [cell for language in TOOLS for cell in chosen_cells((language,), columns)]
 
     def program(self, language: str) -> list[str]:

@@ -226,6 +226,8 @@ class MatrixStore : public std::enable_shared_from_this<MatrixStore> {
     table.disposable = cell_.host != "shared";
     table.contract = parse_datum(R"({"duplicates": false, "watch": ["complete"]})")
                          .with("persistent", Datum::of_boolean(!folder_.empty()));
+    if (const char* const level = std::getenv("MATRIX_LEVEL"))
+      table.contract = table.contract.with("consistency", level);
     if (!cell_.rows.contains("enqueue"))
       table.contract = table.contract.with("lag_ms", Datum::of_number(20));
     for (const std::string& row : cell_.rows) add(row, table);
@@ -382,9 +384,12 @@ void print_tables() {
 /// Runs and faults come from the environment. Returns the exit code that `fuzz` would have.
 int test_in_process(const MakeApiTable& make) {
   const BackendTestOptions options{.topics = 4, .events = 30, .out = "", .shrink_time = {}};
-  const BackendTestResult result =
-      test_backend([&make] { return make_api_backend(make); }, options, {"Matrix", "matrix_store"},
-                   [](const std::string& text) { std::cout << text << '\n'; });
+  GuaranteeSet claims;
+  const char* const claim = std::getenv("MATRIX_CLAIM");
+  if (const auto id = parse_guarantee(claim == nullptr ? "" : claim)) claims.insert(*id);
+  const BackendTestResult result = test_backend(
+      [&] { return make_api_backend(make, claims); }, options, {"Matrix", "matrix_store"},
+      [](const std::string& text) { std::cout << text << '\n'; });
   if (result.failures.empty()) return 0;
   std::cout << result.failures.front() << '\n';
   if (result.runs == 0) return 3;

@@ -3,6 +3,7 @@
 const fs = require('node:fs');
 
 const [host, wrong, ...rows] = process.argv.slice(2);
+const {MATRIX_LEVEL: consistency, MATRIX_CLAIM: claim} = process.env;
 
 const newState = () => ({spaces: new Map(), queue: [], acks: 0, taken: new Set(), watches: new Set()});
 
@@ -140,10 +141,11 @@ function make(environment) {
   };
   const verbs = Object.assign({}, ...rows.map((row) => (special[row] ? special[row]() : {[row]: method(row)})));
   return {...verbs, ...(host === 'connect' && {connect: () => verbs}),
-          contract: {persistent, duplicates: false, watch: ['complete'], ...(!verbs.enqueue && {lag_ms: 20})}};
+          contract: {...(consistency && {consistency}), persistent, duplicates: false, watch: ['complete'], ...(!verbs.enqueue && {lag_ms: 20})}};
 }
 
 if (host === 'plain') require('../../libraries/node').serve(() => make());
 else if (host === 'simulate') require('../../libraries/node/simulation').simulate(() => make());
-else require('../../libraries/node/api').serve(make, {clock: host !== 'lock-step', simulate: host === 'lock-step',
+else require('../../libraries/node/api').serve(make, {...(claim && {claims: [claim]}),
+                                                     clock: host !== 'lock-step', simulate: host === 'lock-step',
                                                      folder: host === 'folder', disposable: host !== 'shared'});

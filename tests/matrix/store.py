@@ -11,6 +11,7 @@ import time
 import types
 
 HOST, WRONG, *ROWS = (re.sub("[A-Z]", lambda found: "_" + found[0].lower(), word) for word in sys.argv[1:])
+LEVEL, CLAIM = os.environ.get("MATRIX_LEVEL"), os.environ.get("MATRIX_CLAIM")
 BOUNDS = {"gt": operator.gt, "gte": operator.ge, "lt": operator.lt, "lte": operator.le}
 NEVER = 1e18
 
@@ -198,6 +199,8 @@ def make(env=None):
     for row in ROWS:
         verbs.update(special[row] if row in special else {row: method(row)})
     contract = {"persistent": persistent, "duplicates": False, "watch": ["complete"], **({} if "enqueue" in ROWS else {"lag_ms": 20})}
+    if LEVEL:
+        contract["consistency"] = LEVEL
     return {**verbs, "contract": contract, **({"connect": lambda client: verbs} if HOST == "connect" else {})}
 
 
@@ -210,4 +213,5 @@ elif HOST == "simulate":
 else:
     from causalcheck import api
     api.serve(make, clock=HOST != "lock-step", simulate=HOST == "lock-step", threads=HOST == "concurrent",
+              **({"claims": [CLAIM]} if CLAIM else {}),
               folder=HOST == "folder", disposable=HOST != "shared")

@@ -170,6 +170,7 @@ func open(env *cc.Env) (cc.Strings, error) {
 	s := &store{env: env, state: newState(), isPersistent: host == "folder" || offers("reopen")}
 	s.isDrawn = !offers("option") || cc.Draw(env, "mode", "usual", "other") == "other"
 	table := cc.Strings{Contract: cc.Contract{Persistent: s.isPersistent, Duplicates: cc.Bool(false), Watch: []string{"complete"}}}
+	table.Contract.Consistency = os.Getenv("MATRIX_LEVEL")
 	if !offers("enqueue") {
 		table.Contract.LagMillis = 20
 	}
