@@ -72,6 +72,7 @@ Attempt<void> FaultInjector::begin(const Plan& plan, std::function<void()> on_se
     armed_.insert(*kind);
   }
   if (const auto begun = begin_long_fault(plan); !begun) return begun;
+  is_scripted_ = !plan.script.empty();
   mask_sites();
   Choices& choices = scheduler_.choices_of(plan.clients, ChoiceUse::kFaults);
   on_settled_ = std::move(on_settled);
@@ -92,7 +93,6 @@ Attempt<void> FaultInjector::begin(const Plan& plan, std::function<void()> on_se
   calls_.clear();
   noted_.clear();
   reaches_all_ = plan.records_calls;
-  is_scripted_ = !plan.script.empty();
   open_windows_.clear();
   node_windows_.clear();
   healed_at_.reset();

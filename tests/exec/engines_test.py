@@ -77,6 +77,14 @@ class Transactions(JournalTest):
         self.write("plan.json", json.dumps(plan).replace("dirty-read", "one-connection"))
         self.assertIn("while a transaction was open", self.sh("causalcheck replay plan.json", 2))
 
+    def test_a_cut_at_any_call_ends_the_transaction(self):
+        put, get = {"invoke": "put", "args": ["a", "v"]}, {"invoke": "get", "args": ["a"]}
+        script = [{"invoke": "begin", "handle": 1, "faults": [{"inject": "power-loss"}]}, put,
+                  {"invoke": "begin", "handle": 2}, {**get, "on": 2, "faults": [{"inject": "crash"}]}, put, get]
+        plan = {"format": "causalcheck-plan", "version": 1, "backend": "exec:python3 -S journal.py", "store": "disposable"}
+        self.write("plan.json", json.dumps({**plan, "script": script}))
+        self.sh("causalcheck replay plan.json --times 1")
+
     def test_a_shared_store_keeps_no_key_of_a_transaction(self):
         self.needs(shutil.which("node"), "node")
         self.write("store.js", SHARED)
