@@ -4,6 +4,7 @@ package causalcheck
 
 import (
 	"encoding/json"
+	"reflect"
 	"runtime"
 	"sync/atomic"
 	"time"
@@ -109,7 +110,7 @@ func (s *store) problem(index int, c call, err error) []any {
 	}
 	var origin []frame
 	if c.on == nil && !s.connects() {
-		origin = s.originOf(c.method)
+		origin = originOf(reflect.ValueOf(s.table), c.method)
 	}
 	return []any{index, "threw", err.Error(), "", factsOf(err, origin)}
 }

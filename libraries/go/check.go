@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"sync"
 	"syscall"
@@ -114,8 +113,6 @@ func runProgram(t *testing.T, options Options) (summary, warning string, err err
 
 // runBeforeTimeout interrupts the program shortly before -timeout ends this process, so that both can still clean up.
 func runBeforeTimeout(t *testing.T, command *exec.Cmd) error {
-	runtime.LockOSThread() // Linux reports the end of the starting thread as the death of the parent
-	defer runtime.UnlockOSThread()
 	if err := command.Start(); err != nil {
 		return fmt.Errorf("cannot start the program causalcheck: %w\n"+
 			"Unpack a release archive and add its bin folder to PATH, or set CAUSALCHECK to the program's path", err)

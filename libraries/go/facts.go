@@ -83,15 +83,18 @@ func sqliteCodeOf(err error) (int64, bool) {
 	return 0, false
 }
 
-// originOf returns where the function for a method of the table is defined, if Go knows that.
-func (t Table[K, V]) originOf(method string) []frame {
+// originOf returns where the function for a method of a Table is defined, if Go knows that.
+func originOf(table reflect.Value, method string) []frame {
+	if !table.IsValid() {
+		return nil
+	}
 	verb, way, hasWay := strings.Cut(method, ".")
 	if verb == "operation" {
-		return definitionOf(reflect.ValueOf(t.Operations[way].Run))
+		return originOf(table.FieldByName("Operations").MapIndex(reflect.ValueOf(way)), "run")
 	} else if hasWay {
-		return t.Ways[way].originOf(verb)
+		return originOf(table.FieldByName("Ways").MapIndex(reflect.ValueOf(way)), verb)
 	}
-	return definitionOf(reflect.ValueOf(t).FieldByNameFunc(func(field string) bool { return strings.EqualFold(field, verb) }))
+	return definitionOf(table.FieldByNameFunc(func(field string) bool { return strings.EqualFold(field, verb) }))
 }
 
 func definitionOf(value reflect.Value) []frame {

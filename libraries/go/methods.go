@@ -228,7 +228,7 @@ type description struct {
 	contract   Contract
 	operations object // the kinds of the arguments of each
 	hasTokens  bool
-	originOf   func(method string) []frame
+	table      any
 }
 
 type opener func(*Env) (description, error)
@@ -240,6 +240,6 @@ func erased[K, V Data](open func(*Env) (Table[K, V], error)) opener {
 		for name, operation := range table.Operations {
 			operations[name] = mapped(operation.Params, func(param Param) any { return param.kind })
 		}
-		return description{table.methods(), table.Contract, operations, table.ConnectWithToken != nil, table.originOf}, err
+		return description{table.methods(), table.Contract, operations, table.ConnectWithToken != nil, table}, err
 	}
 }

@@ -209,7 +209,7 @@ class Rust(Project):
         self.expect_no_temporary_files()
 
     def test_a_warning_shows_without_nocapture(self) -> None:
-        self.assertIn("unusual-values", self.sh(f"{self.test} refuses"))
+        self.assertRegex(self.sh(f"{self.test} refuses"), "unusual.values")
 
     def test_a_store_may_block_in_an_async_test(self) -> None:
         self.sh(f"{self.test} blocks")

@@ -11,7 +11,7 @@ MODES: dict[str, dict[str, object]] = {
 MEMORY, FOLDER, SIMULATION = ("memory",), ("folder",), ("simulation",)
 MESSAGE = "planted failure"
 FRAME = r"@store@:\d+"  # the driver fills in the runner's source file
-REFUSAL = "unusual-values"  # the gap of a store that refuses quotes
+GAPS = ["quotes-values", "unusual-values"]  # of a store that refuses quotes
 
 
 @dataclasses.dataclass(frozen=True)
@@ -44,7 +44,7 @@ FAILURES = [
     Row("background", "breaks", planted("background"), says=(MESSAGE,)),
     Row("abort", "breaks", planted("abort"), replays=True),
     Row("hang", "unknown", planted("hang"), {"call_timeout": "1000ms"}, says=(r"put\(",)),
-    Row("timeout-text", "breaks", planted("timeout-text")),
+    Row("timeout-text", "breaks", planted("timeout-text"), says=(MESSAGE,)),
     *(Row(errno, "unknown", planted(errno)) for errno in ("ECONNRESET", "EHOSTUNREACH")),
     *(Row(f"{kind}-is-no-refusal", "breaks", planted(kind, "quote"), says=(MESSAGE,)) for kind in ("panic", "assertion", "soft-assertion")),
     Row("error-in-open", "fails", planted("error", "open"), says=(MESSAGE,)),
@@ -56,9 +56,9 @@ FAILURES = [
 ]
 
 OPTIONS = [
-    Row("refusal", "holds", planted("rejected", "quote"), says=(REFUSAL,)),
-    Row("strict", "unknown", planted("rejected", "quote"), {"strict": True}, says=(f"(?i)untested.*{REFUSAL}",)),
-    Row("untested", "holds", planted("rejected", "quote"), {"strict": True, "untested": [REFUSAL]}),
+    Row("refusal", "holds", planted("rejected", "quote"), says=("(?i)warning", "unusual.values")),
+    Row("strict", "unknown", planted("rejected", "quote"), {"strict": True}, says=("(?i)untested.*unusual-values",)),
+    Row("untested", "holds", planted("rejected", "quote"), {"strict": True, "untested": GAPS}),
     Row("not-disposable", "holds", options={"disposable": None}, modes=MEMORY),
     Row("budget", "holds", options={"seed": 7, "runs": 11, "time": "600000ms"}, says=("SEED=7 ", "RUNS=11 ", "TIME=600000ms")),
     Row("claims", "holds", options={"claims": ["linearizable"]}, says=("real-time|linearizable",)),
@@ -67,7 +67,7 @@ OPTIONS = [
     Row("crash", "holds", options={"faults": ["crash"], "runs": 4}, modes=FOLDER, says=("faults .*crash",)),
     Row("power-loss", "breaks", options={"faults": ["power-loss"], "file_system": "posix"}, modes=FOLDER,
         files={PLAN: '"file_system": "posix"'}),
-    Row("clients", "breaks", LOST, {"clients": 7}, files={PLAN: '"clients": 7'}),
+    Row("clients", "breaks", options={"faults": ["power-loss"], "clients": 1}, modes=FOLDER, files={PLAN: '"clients": 1,'}),
     Row("flags", "holds", options={"flags": ["--claim=linearizable"]}, says=("real-time|linearizable",)),
     Row("paths", "breaks", LOST, {"out": "elsewhere", "corpus": "kept"}, files={"elsewhere/**/plan.json": "put", "kept/**/*.json": "put"}),
     Row("known", "breaks", planted("error"), {"known": "known.txt"}),  # the driver then accepts the failure
@@ -92,8 +92,9 @@ CONTRACTS = [
     Row("late-queue", "holds", {"queue": True, "delay_ms": 5}, {}, FIFO_ONCE | {"lag_ms": 50}, MEMORY),
     Row("too-late-queue", "breaks", {"queue": True, "delay_ms": 3_600_000}, {}, FIFO_ONCE | {"lag_ms": 5}, MEMORY),
     Row("redelivery", "holds", {"queue": True, "redelivery_ms": 30}, {}, {"redelivery_ms": 30}, MEMORY),
-    Row("no-redelivery", "breaks", {"queue": True}, {}, {"redelivery_ms": 30}, MEMORY),
-    Row("untested-in-contract", "holds", planted("rejected", "quote"), {"strict": True}, {"untested": [REFUSAL]}),
+    Row("moved-redelivery", "holds", {"queue": True, "redelivery_ms": 60_000}, {"clock": True}, {"redelivery_ms": 60_000}, MEMORY),
+    Row("no-redelivery", "breaks", {"queue": True}, {"clock": True}, {"redelivery_ms": 60_000}, MEMORY),
+    Row("untested-in-contract", "holds", planted("rejected", "quote"), {"strict": True}, {"untested": GAPS}),
     # The store lacks the verbs that these are about. Only the harness reads them, so they have to reach it unchanged.
     Row("other-fields", "breaks", LOST, contract={
         "keys": ["prefixes", "case"], "values": "text", "sorted": True, "ranges": ["gte", "lt"], "steps": ["get", "put"],
