@@ -84,6 +84,22 @@ std::string go_package_of(const fs::path& project) {
   return "@name@_test";
 }
 
+/// Jest runs CommonJS without any setup, and TypeScript through the project's transform.
+Skeleton jest_test_skeleton(bool is_typed, const fs::path& project, const std::string& install) {
+  const fs::path manifest = project / "package.json";
+  const bool has_modules = file_mentions(manifest, "experimental-vm-modules");
+  SkeletonFile test{
+      folder_of_tests(project) + "@name@.causalcheck.test." + (is_typed ? "ts" : "js"),
+      std::string(kNodeTableTest)};
+  const bool imports = is_typed || (has_modules && file_mentions(manifest, "\"module\""));
+  boost::replace_all(test.content, "import {test} from 'causalcheck/node-test'",
+                     imports ? "import {test} from 'causalcheck/jest'"
+                             : "const {test} = require('causalcheck/jest')");
+  return {{test},
+          install + (has_modules ? "NODE_OPTIONS=--experimental-vm-modules " : "") + "npx jest " +
+              test.path + '\n'};
+}
+
 Skeleton node_test_skeleton(bool is_typed, const fs::path& project, const OwnPlace& place) {
   const fs::path manifest = project / "package.json";
   const bool has_vitest = file_mentions(manifest, "\"vitest\"");
@@ -99,6 +115,7 @@ Skeleton node_test_skeleton(bool is_typed, const fs::path& project, const OwnPla
     boost::replace_all(test.content, "causalcheck/node-test", "causalcheck/vitest");
     return {{test}, steps + "npx vitest run " + test.path + '\n'};
   }
+  if (file_mentions(manifest, "\"jest\"")) return jest_test_skeleton(is_typed, project, steps);
   if (is_typed && !file_mentions(manifest, "\"tsx\"")) steps += "npm install --save-dev tsx\n";
   return {{test},
           steps + (is_typed ? "node --import tsx" : "node") + " --test " + test.path + '\n'};

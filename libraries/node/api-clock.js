@@ -3,7 +3,9 @@
 
 /** @typedef {{due: number, delay: number, repeats: boolean, fire: () => void}} Pending */
 
-const real = {now: Date.now, setTimeout, clearTimeout, setImmediate};
+// Jest may have replaced or removed the globals.
+const nodeTimers = require('node:timers');
+const real = {now: Date.now, setTimeout: nodeTimers.setTimeout, clearTimeout: nodeTimers.clearTimeout, setImmediate: nodeTimers.setImmediate};
 const DELAY_MAX = 2 ** 31 - 1;  // Node.js takes a longer one as 1 ms
 const FIRINGS_MAX = 200;  // in one wait; then the clock jumps to its end
 const TIMERS_TO_SWEEP = 4096;

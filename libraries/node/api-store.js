@@ -1,25 +1,17 @@
 // The store of one run of the whole API: its connections, its handles, and the calls on them.
 'use strict';
-const fs = require('node:fs');
-const {fileURLToPath} = require('node:url');
-const {inspect} = require('node:util');
-const {Rejected} = require('./causalcheck.js');
 const clock = require('./api-clock.js');
+const {problemOf, strays} = require('./api-errors.js');
 const {AdapterError, Encoder, withBytes} = require('./api-values.js');
 const {Watch} = require('./api-watch.js');
 
 /** @typedef {Record<string, any>} Table */
 /** @typedef {[client: string, method: string, returns: string, args: any[], on?: string | number | null, handle?: number]} Call */
-/** @typedef {[status: string, text: string, place?: string]} Problem */
+/** @typedef {import('./api-errors.js').Problem} Problem */
 /** @typedef {{target: any, isMessage?: boolean, isTransaction?: boolean, canMove?: boolean}} Handle */
 
 const SKIPPED = Symbol('skipped');
 const STRETCH_MS = 1000;
-const DRAINED_MAX = 10000;
-const STATEMENT_MAX = 160;
-const OF_THE_LIBRARY = /\/api-(store|values|watch)\.js$/;
-// Errors of the machine or the network, which say nothing about the store.
-const OF_THE_SYSTEM = /\b(ECONN\w+|EPIPE|ETIMEDOUT|E(HOST|NET)\w+|EAI_\w+|ENOTFOUND|ENOSPC|EDQUOT|EIO|E[MN]FILE|ENOMEM)\b|time(d )?out|connection|socket/i;
 
 /** @param {any} value @returns {value is Promise<any>} */
 const isPromise = (value) => typeof value?.then === 'function';
@@ -38,36 +30,6 @@ function functionOf(table, method) {
   return way.length > 0 ? ways[way.join('.')] : Object.values(ways)[0];
 }
 
-/** @type {Map<string, string>} by the line of a stack trace */
-const statements = new Map();
-
-/** "split: this.keys.pop();", unless that is a throw, which several causes may share. @param {string} frame */
-function statementOf(frame) {
-  const [, name, place, line, column] = /^ +at (?:(.*?) \()?(.*):(\d+):(\d+)\)?$/.exec(frame) ?? [];
-  const file = place?.startsWith('file:') ? fileURLToPath(place) : place;
-  if (!file || OF_THE_LIBRARY.test(file) || !fs.existsSync(file)) return '';
-  const text = fs.readFileSync(file, 'utf8').split('\n')[Number(line) - 1] ?? '', start = Number(column) - 1;
-  if (/^(throw|new)\b/.test(text.slice(start)) || /\bthrow\b/.test(text)) return '';
-  const statement = (text.length > STATEMENT_MAX ? text.slice(start, start + STATEMENT_MAX) : text).trim();
-  return statement && `${name?.replace(/^\S*\.| \[as .*/g, '') ?? 'a function'}: ${statement}`;
-}
-
-/** Where the language has raised `error` in the store's own code, or else ''. @param {unknown} error */
-function placeOf(error) {
-  if (!(error instanceof TypeError || error instanceof ReferenceError)) return '';
-  const frame = /^ +at .*/m.exec(String(error.stack))?.[0] ?? '';
-  if (!statements.has(frame)) statements.set(frame, statementOf(frame));
-  return statements.get(frame);
-}
-
-/** @param {any} error @returns {Problem} */
-function problemOf(error) {
-  if (error instanceof Rejected) return ['rejected', error.message];
-  const text = error instanceof Error ? String(error) : inspect(error, {breakLength: Infinity});
-  const isOfSystem = OF_THE_SYSTEM.test(`${error?.code} ${error?.cause?.code} ${error instanceof TypeError ? '' : text}`);
-  return [error instanceof AdapterError || isOfSystem ? 'failed' : 'threw', text, placeOf(error)];
-}
-
 /** A cursor that only goes on. @param {any} iterable */
 function cursorOver(iterable) {
   const iterator = iterable?.[Symbol.asyncIterator]?.() ?? iterable?.[Symbol.iterator]?.();
@@ -77,6 +39,20 @@ function cursorOver(iterable) {
 
 /** Closes a snapshot or cursor, or rolls a transaction back. @param {Handle} handle */
 const release = ({target, isTransaction}) => (isTransaction ? functionOf(target, 'rollback').call(target) : target?.close?.());
+
+/**
+ * Charges a failure that came after the calls to the last one that succeeded.
+ * @param {{results: unknown[], problems: unknown[][]}} told @param {Map<number, unknown>} open
+ */
+function chargeStray({results, problems}, open) {
+  const failed = new Set(problems.map(([i]) => i));
+  let last = results.length - 1;
+  while (failed.has(last) || open.has(last)) --last;
+  const stray = last >= 0 && strays.take();
+  if (!stray) return;
+  results[last] = null;
+  problems.push([last, ...problemOf(stray.error, stray.kind)]);
+}
 
 class OpenStore {
   /** @type {Map<string, any>} by client: a table, or the promise of one */
@@ -159,7 +135,6 @@ class OpenStore {
 
   /** @param {Table} table @param {string} method @param {string} returns @param {any[]} args @param {number} [handle] */
   #callTable(table, method, returns, args, handle) {
-    if (method === 'drain') return this.#drain(table);
     const called = functionOf(table, method);
     if (!called || method === 'close') return SKIPPED;
     const result = called.apply(table, args);
@@ -225,29 +200,12 @@ class OpenStore {
     return watch.catchUp(key, await functionOf(table, 'get').call(table, key));
   }
 
-  /** Takes and acknowledges messages until none has come for `lag_ms`. @param {Table} table */
-  async #drain(table) {
-    const values = [];
-    for (let last = clock.real.now(); values.length < DRAINED_MAX;) {
-      const message = await functionOf(table, 'dequeue').call(table);
-      if (message === undefined || message === null) {
-        if (clock.real.now() - last >= (this.contract.lag_ms ?? 0)) break;
-        await new Promise((resolve) => clock.real.setTimeout(resolve, 2));
-        continue;
-      }
-      values.push(table.ack ? this.#valueOf(message) : this.encoder.value(message));
-      await functionOf(table, 'ack')?.call(table, message);
-      last = clock.real.now();
-    }
-    return values;
-  }
-
   /**
    * Makes the calls of one request. `order` has 3 to start the third one, and -3 to wait for it.
    * @param {Call[]} calls @param {number[] | undefined} order @param {number} timeoutMs
    */
   async stretch(calls, order, timeoutMs) {
-    /** @type {{results: unknown[], problems: unknown[], times?: number[], order?: number[]}} */
+    /** @type {{results: unknown[], problems: unknown[][], times?: number[], order?: number[]}} */
     const told = {results: [], problems: [], times: this.isTimed ? [] : undefined, order: order && []};
     /** @type {Map<number, Promise<void>>} */
     const open = new Map();
@@ -256,19 +214,30 @@ class OpenStore {
     /** @param {number} i @param {unknown} result @param {Problem} [problem] */
     const finish = (i, result, problem = result === SKIPPED ? ['skipped', ''] : undefined) => {
       if (isOver) return;
-      if (problem) told.problems.push([i, ...problem]);
+      const stray = result === SKIPPED ? undefined : strays.take();
+      if (stray) told.problems.push([i, ...problemOf(stray.error, stray.kind)]);
+      else if (problem) told.problems.push([i, ...problem]);
       else results[i] = result;
       if (times) times[2 * i + 1] = clock.now() + 1;
       told.order?.push(-i - 1);
       if (open.delete(i)) lastNews = clock.real.now();
     };
+    /** @param {number} i @param {Promise<unknown>} result @returns {Promise<void>} */
+    const awaitEnd = (i, result) => new Promise((resolve) => {
+      /** @param {unknown} [value] @param {Problem} [problem] */
+      const end = (value, problem) => {
+        if (strays.listeners.delete(end)) resolve(finish(i, value, problem));
+      };
+      strays.listeners.add(end);
+      result.then(end, (error) => end(null, problemOf(error)));
+    });
     const start = (/** @type {number} */ i) => {
       results.push(null);
       times?.push(clock.now(), 0);
       told.order?.push(i + 1);
       try {
         const result = this.call(calls[i]);
-        if (isPromise(result)) open.set(i, result.then((value) => finish(i, value), (error) => finish(i, null, problemOf(error))));
+        if (isPromise(result)) open.set(i, awaitEnd(i, result));
         else finish(i, result);
       } catch (error) {
         finish(i, null, problemOf(error));
@@ -283,11 +252,14 @@ class OpenStore {
         if (open.size === 0 && (at % 16 === 0 || lastNews > until) && clock.real.now() > until) break;
       }
     };
+    ++strays.stretches;
     const running = run();
     if (timeoutMs === Infinity) await running;
     else if (open.size > 0) await Promise.race([running, this.#silence(() => lastNews + timeoutMs, running)]);
     isOver = true;
-    await clock.turn();  // an error that a call has deferred ends the process now, and not in a later request
+    await clock.turn();  // an error that a call has deferred shows now, and not in a later request
+    --strays.stretches;
+    chargeStray(told, open);
     if (open.size > 0) told.order ??= results.flatMap((_, i) => (open.has(i) ? [i + 1] : [i + 1, -i - 1]));
     for (const i of open.keys()) told.problems.push([i, 'failed', `no answer within ${timeoutMs} ms`]);
     return told;

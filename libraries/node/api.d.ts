@@ -88,32 +88,32 @@ export interface Operation {
 }
 
 /** What a store offers. It needs put and get, enqueue and dequeue, or operations. Any function may be async. */
-export interface Verbs {
-  put?: Ways<(key: Key, value: Value) => unknown>;
-  get?: Ways<(key: Key) => unknown>;
-  delete?: Ways<(key: Key) => unknown>;
-  has?: Ways<(key: Key) => Soon<boolean | number>>;
+export interface Verbs<K = Key, V = Value> {
+  put?: Ways<(key: K, value: V) => unknown>;
+  get?: Ways<(key: K) => unknown>;
+  delete?: Ways<(key: K) => unknown>;
+  has?: Ways<(key: K) => Soon<boolean | number>>;
   /** A delete that says whether the key had a value. */
-  remove?: Ways<(key: Key) => Soon<boolean | number>>;
+  remove?: Ways<(key: K) => Soon<boolean | number>>;
   /** A delete that returns the value. */
-  take?: Ways<(key: Key) => unknown>;
+  take?: Ways<(key: K) => unknown>;
   /** Compare-and-set. null stands for no value, on either side. */
-  putIf?: Ways<(key: Key, value: Value, expected: Value) => Soon<boolean | number>>;
-  putIfAbsent?: Ways<(key: Key, value: Value) => Soon<boolean | number>>;
+  putIf?: Ways<(key: K, value: V, expected: V) => Soon<boolean | number>>;
+  putIfAbsent?: Ways<(key: K, value: V) => Soon<boolean | number>>;
   /** Returns the value that the key has afterwards. */
-  getOrPut?: Ways<(key: Key, value: Value) => unknown>;
+  getOrPut?: Ways<(key: K, value: V) => unknown>;
   /** Returns the sum. A key without a value counts as 0, or the call returns nothing. */
-  increment?: Ways<(key: Key, amount: number) => unknown>;
+  increment?: Ways<(key: K, amount: number) => unknown>;
   /** Returns false if it leaves a key without a value alone. */
-  append?: Ways<(key: Key, text: string) => unknown>;
-  putExpiring?: Ways<(key: Key, value: Value, ms: number) => unknown>;
+  append?: Ways<(key: K, text: string) => unknown>;
+  putExpiring?: Ways<(key: K, value: V, ms: number) => unknown>;
   /** Gives the key's value a new time to live. */
-  expire?: Ways<(key: Key, ms: number) => unknown>;
-  timeToLive?: Ways<(key: Key) => unknown>;
-  getMany?: Ways<(keys: Key[]) => Rows>;
-  hasMany?: Ways<(keys: Key[]) => Rows>;
-  putMany?: Ways<(pairs: [Key, Value][]) => unknown>;
-  deleteMany?: Ways<(keys: Key[]) => unknown>;
+  expire?: Ways<(key: K, ms: number) => unknown>;
+  timeToLive?: Ways<(key: K) => unknown>;
+  getMany?: Ways<(keys: K[]) => Rows>;
+  hasMany?: Ways<(keys: K[]) => Rows>;
+  putMany?: Ways<(pairs: [K, V][]) => unknown>;
+  deleteMany?: Ways<(keys: K[]) => unknown>;
   batch?: Ways<(steps: Write[]) => unknown>;
   /** Returns a result for each step. Throw `Rejected` for a conflict. */
   transact?: Ways<(steps: Step[]) => unknown>;
@@ -126,16 +126,16 @@ export interface Verbs {
   values?: Ways<() => Rows>;
   entries?: Ways<() => Rows>;
   /** The keys that hold `value`, as an index finds them. */
-  keysWith?: Ways<(value: Value) => Rows>;
+  keysWith?: Ways<(value: V) => Rows>;
   clear?: Ways<() => unknown>;
   deleteRange?: Ways<(range: Range) => unknown>;
   deletePrefix?: Ways<(prefix: string) => unknown>;
   /** Returns reads that show the store as it is now, and `close`. */
-  snapshot?: Ways<() => Soon<Verbs>>;
+  snapshot?: Ways<() => Soon<Verbs<K, V>>>;
   /** Returns an iterator, or an object with `next` as a Cursor has it. It stays open across writes. */
   iterate?: Ways<(range: Range) => unknown>;
   cursor?: Ways<() => Soon<Cursor>>;
-  watch?: Ways<Watcher<Key>>;
+  watch?: Ways<Watcher<K>>;
   watchPrefix?: Ways<Watcher<string>>;
   /** Opens a write transaction. Until it ends, nothing else writes. */
   begin?: Ways<() => Soon<Transaction>>;
@@ -146,7 +146,7 @@ export interface Verbs {
   /** Fails by throwing, or by returning false or a string. No other call is open. */
   invariant?: Ways<() => unknown>;
 
-  enqueue?: Ways<(value: Value) => unknown>;
+  enqueue?: Ways<(value: V) => unknown>;
   /** Does not wait. With `ack` it returns an object with a `value`, which `ack` and `nack` then get. */
   dequeue?: Ways<() => unknown>;
   ack?: Ways<(message: any) => unknown>;
@@ -161,9 +161,9 @@ export interface Verbs {
   reference?(): unknown;
 
   /** The same verbs for a part of the store with keys of its own. */
-  namespace?(name: string): Soon<Verbs>;
+  namespace?(name: string): Soon<Verbs<K, V>>;
   /** The same verbs for one client alone. Without it all clients call this object. `token` is what the `close` of a connection returned. */
-  connect?(client: string, token?: any): Soon<Verbs>;
+  connect?(client: string, token?: any): Soon<Verbs<K, V>>;
   close?(): unknown;
   crash?(node: string): unknown;
   restart?(node: string): unknown;
@@ -174,9 +174,23 @@ export interface Verbs {
   /** The node that takes writes now. Long faults aim at it. */
   findLeader?(): Soon<string | null | undefined>;
   /** Reads the data of one node alone, by which replicas are compared. */
-  getAt?(node: string, key: Key): unknown;
+  getAt?(node: string, key: K): unknown;
   contract?: Contract;
 }
+
+type FieldOf<T, Name extends string> = T extends {contract?: infer C} ? Name extends keyof C ? C[Name] : undefined : undefined;
+type KeyFor<Keys> = [Keys] extends ['number'] ? number : 'number' extends Keys ? Key : string;
+type ValueFor<Values> = [Values] extends ['number'] ? number : [Values] extends ['text' | undefined] ? string : Value;
+
+/** The table `T`, if it has only known verbs and contract fields, and takes the keys and values that its contract asks for. */
+export type Checked<T> = T extends unknown
+  ? Verbs<KeyFor<FieldOf<T, 'keys'>>, ValueFor<FieldOf<T, 'values'>>> & {[Name in Exclude<keyof T, keyof Verbs>]: 'is not a verb'} &
+    (T extends {contract: infer C} ? {contract: {[Name in Exclude<keyof C, keyof Contract>]: 'is not a field of the contract'}} : unknown)
+  : never;
+
+/** A function that makes the table `T`. The second part only checks it, and takes no part in inferring it. */
+export type Maker<T, Arguments extends unknown[] = []> = ((environment: Environment, ...more: Arguments) => Soon<T>) &
+  ([T] extends [Checked<T>] ? unknown : (...given: any[]) => Soon<Checked<T>>);
 
 /** What a store is made from. A store that is reopened gets the same again. */
 export interface Environment {
@@ -207,7 +221,7 @@ export interface Options extends Declaration {
 }
 
 /** Makes this process the adapter of the stores that `make` returns, one for each run. Only the listed verbs are called. */
-export function serve(make: (environment: Environment) => Soon<Verbs>, options?: Options): void;
+export function serve<T extends Verbs = Verbs>(make: Maker<T>, options?: Options): void;
 
 /** The verbs of an object with the interface of Map. */
 export function fromMap(

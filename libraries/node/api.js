@@ -8,11 +8,13 @@ const {inspect} = require('node:util');
 /** @type {any} Its private members have no declarations. */
 const base = require('./causalcheck.js');
 const clock = require('./api-clock.js');
+const {Skip, errorFields, factsOf, failsTest, strays} = require('./api-errors.js');
 const {OwnModel, hasMap} = require('./api-model.js');
 const {OpenStore, functionOf, isPromise} = require('./api-store.js');
 
 /** @typedef {import('./api-store.js').Table} Table */
 /** @typedef {import('./api').Options} Options */
+/** @typedef {{input: number, output: number, end: () => void}} TestLink */
 
 const OF_NODES = ['crash', 'restart', 'pause', 'resume', 'cut', 'heal'];
 const NOT_VERBS = ['contract', 'operations', 'model', 'reference', 'namespace', 'connect', 'close', 'findLeader', 'getAt', ...OF_NODES];
@@ -84,6 +86,13 @@ async function answersAtOnce(store) {
   }
 }
 
+/** @param {Options} options */
+function checkTableOptions({clock: movesClock, folder, disposable = false, simulate}) {
+  if (simulate && folder) throw new TypeError('simulate cannot be combined with folder; test disk faults in a second test without simulate');
+  if (simulate && movesClock) throw new TypeError('simulate cannot be combined with clock; test expiry in a second test without simulate');
+  if (typeof disposable !== 'boolean') throw new TypeError('disposable has to be true or false');
+}
+
 class ApiAdapter {
   /** @type {OpenStore | undefined} */
   #store;
@@ -98,14 +107,14 @@ class ApiAdapter {
   #isDescribed = false;
   /** How far the date of a simulation is before that which its histories have. */
   behindMs = 0;
+  /** @type {{error: unknown} | undefined} the first assertion or unhandled error at the end of a run, which fails a test */
+  lateFailure;
   #mounted = process.env.CAUSALCHECK_FOLDER;
 
   /** @param {(environment: import('./api').Environment) => any} make @param {Options} options */
   constructor(make, {clock: movesClock = false, folder = false, disposable = false, simulate = false, ...declaration}) {
-    if (simulate && folder) throw new TypeError('simulate cannot be combined with folder; test disk faults in a second test without simulate');
-    if (simulate && movesClock) throw new TypeError('simulate cannot be combined with clock; test expiry in a second test without simulate');
+    checkTableOptions({clock: movesClock, folder, disposable, simulate});
     this.isSimulated = simulate;
-    if (typeof disposable !== 'boolean') throw new TypeError('disposable has to be true or false');
     this.isDisposable = disposable || folder;
     this.make = make;
     this.isInFolder = folder;
@@ -139,8 +148,26 @@ class ApiAdapter {
     };
     const open = async () => this.make(environment);
     const table = await open();
-    const offer = offerOf(table);
-    return Object.assign(new OpenStore(table, open, prefix), {offer});
+    const offer = offerOf(table), store = Object.assign(new OpenStore(table, open, prefix), {offer}), failed = strays.takeSoft();
+    if (!failed) return store;
+    await this.#close(store);
+    throw failed;
+  }
+
+  /** Returns the fields of a warning if that fails: the next run has another store. @param {OpenStore} [store] */
+  async #close(store) {
+    try {
+      await store?.close();
+      return undefined;
+    } catch (error) {
+      console.error(error);
+      if (failsTest(error)) this.lateFailure ??= {error};
+      const {text, facts} = errorFields(error);
+      return {text: `closing the store of a run failed: ${text}`, facts};
+    } finally {
+      const stray = strays.take();
+      this.lateFailure ??= stray;
+    }
   }
 
   /** Whether a second store does not see a key of the first. That can veto `disposable`, and never grants it. @param {OpenStore} first */
@@ -150,18 +177,20 @@ class ApiAdapter {
     if (!table.put || !table.get || (contract.keys === 'number' && !isDeclared)) return true;
     const key = contract.keys === 'number' ? 914237061 : `causalcheck${crypto.randomUUID().replaceAll('-', '')}`;
     const value = {bytes: {$bytes: '76'}, number: 1}[String(contract.values)] ?? 'v';
-    // The runs make the same calls, and report their errors.
+    // The runs make the same calls, and report their errors and soft assertions.
     const attempt = (/** @type {() => unknown} */ call) => Promise.resolve().then(call).catch(() => null);
     const read = async (/** @type {OpenStore} */ store) => JSON.stringify(await attempt(() => store.call(['A', 'get', 'v', [key]])));
     const before = await read(first);
     await attempt(() => first.call(['A', 'put', '-', [key, value]]));
     const after = await read(first), mayLag = Boolean(table.connect || contract.consistency === 'eventual');
+    strays.takeSoft();
     // Two stores that cannot be open at once share a file or a port.
     const second = await this.#open({}, '').catch(() => undefined);
     const areApart = second !== undefined && await read(second) === before && (mayLag || await read(first) === after);
     await attempt(async () => removeKey(await first.tableFor('A', null), key));
     if (second && !areApart) await attempt(async () => removeKey(await second.tableFor('A', null), key));
-    await second?.close();
+    strays.takeSoft();
+    await this.#close(second);
     return areApart;
   }
 
@@ -170,7 +199,8 @@ class ApiAdapter {
     const store = await this.#open({}, ''), {table} = store;
     const apart = await this.#areStoresApart(store);
     const synchronous = Boolean(table.get) && await answersAtOnce(store) && !table.operations && !table.enqueue;
-    await store.close();
+    strays.takeSoft();
+    await this.#close(store);
     this.#removeFolders();
     return {api: {apart, synchronous}};
   }
@@ -183,13 +213,13 @@ class ApiAdapter {
     const forgets = contract.evicts || contract.capacity !== undefined;
     const {hello} = new base._Adapter(plainStoreOf(table), {...(forgets && {keeps: 'cache'}), ...this.declaration});
     const cascade = takesCascade(table);
-    await store.close();
+    await this.#close(store);
     this.#removeFolders();
     const helpers = Object.fromEntries([...usedHelpers].map(([name, functions]) => [name, sourceOf(functions)]));
     return {...hello, near_misses: undefined, ...(this.isInFolder && {folder: true, closes: true, remounts: true}),
             served_by: {...base._servedBy('api', table), helpers},
             api: {...offer, options: this.#options, disposable, owned: disposable, probes: true, overlaps: true, cascade,
-                  clock: clock.isInstalled(), stretches: 'overlapping'}};
+                  clock: clock.isInstalled(), stretches: 'overlapping', drains: false}};
   }
 
   #removeFolders() {
@@ -200,25 +230,26 @@ class ApiAdapter {
     const store = this.#store, plain = this.#plain;
     this.#store = this.#model = this.#plain = undefined;
     await plain?.answer({id: 0, op: 'shutdown'});
+    strays.listeners.clear();
+    const warning = await this.#close(store);
+    clock.rewind();
     try {
-      await store?.close();
-    } finally {
       this.#removeFolders();
-      clock.rewind();
+    } catch (error) {  // the store may still be writing
+      return warning ?? {text: `closing the store of a run failed: ${error}`};
     }
+    return warning;
   }
 
   /** @param {any} request */
   async #reset(request) {
-    const text = await this.#endRun().catch((error) => {
-      console.error(error);
-      return `closing the store of a run failed: ${error}`;  // the next run has another one
-    });
+    const warning = await this.#endRun();
     const place = this.isInFolder ? this.#mounted : undefined;
     const store = (this.#store = await this.#open(request.api?.options ?? {}, request.api?.prefix ?? '', place));
-    if (request.api) return {api: store.offer, text};
+    if (request.api) return {api: store.offer, ...warning};
     this.#plain = new base._Adapter(plainStoreOf(store.table), {...this.declaration, ...(this.isInFolder && {folder: true})});
     this.#plain.removeKey = (/** @type {string} */ key) => removeKey(store.table, key);
+    this.#plain.factsOf = factsOf;
     await this.#plain.answer(request);
     return {};
   }
@@ -228,7 +259,7 @@ class ApiAdapter {
     if (request.op === 'hello') return this.#hello();
     if (request.op === 'probe') return this.#probe();
     if (request.op === 'reset') return this.#reset(request);
-    if (request.op === 'shutdown' || request.op === 'unmount') return this.#endRun();
+    if (request.op === 'shutdown' || request.op === 'unmount') return this.#endRun().then((failure) => failure && {outcome: 'info', ...failure});
     if (request.op === 'mount') return void (this.#mounted = request.folder);
     const store = this.#store;
     if (!store) throw new Error('the store is not open');
@@ -252,36 +283,49 @@ class ApiAdapter {
     }
   }
 
+  /** @param {any} request of a cascade */
+  async #answerPlainly(request) {
+    const line = await this.#plain.answer(request), stray = strays.take();
+    return stray ? JSON.stringify({id: request.id, outcome: 'info', ...errorFields(stray.error, stray.kind)}) : line;
+  }
+
   /** The line that answers `request`. @param {any} request */
   async answer(request) {
-    if (this.#plain && !['hello', 'reset', 'shutdown', 'unmount', 'mount'].includes(request.op)) return this.#plain.answer(request);
+    if (this.#plain && !['hello', 'reset', 'shutdown', 'unmount', 'mount'].includes(request.op)) return this.#answerPlainly(request);
     try {
       const line = JSON.stringify({id: request.id, outcome: 'ok', ...await this.#perform(request)});
       // Only half a surrogate pair is escaped like this, and JSON may not have it.
       return line.includes('\\ud') ? line.replace(/\\\\|\\ud[89a-f][0-9a-f]{2}/g, (found) => (found.length > 2 ? '\ufffd' : found)) : line;
     } catch (error) {
+      if (error instanceof Skip && request.op === 'hello') return JSON.stringify({id: request.id, outcome: 'ok', skip: error.message});
       console.error(error);
-      return JSON.stringify({id: request.id, outcome: 'info', text: String(error)});
+      return JSON.stringify({id: request.id, outcome: 'info', ...errorFields(error)});
     }
   }
 }
 
-/** Loading the simulation replaces the clocks of this process. @param {ApiAdapter} adapter */
-function serveSimulated(adapter) {
+/** Loading the simulation replaces the clocks of this process. @param {ApiAdapter} adapter @param {TestLink} [link] */
+function serveSimulated(adapter, link) {
   const {serveInLockStep} = require('./simulation-steps.js');
   adapter.behindMs = require('./simulation-world.js').chooseDate(adapter.isDisposable);
   Object.assign(clock.real, {now: () => Date.now(), setTimeout, clearTimeout});
   const answer = (/** @type {unknown} */ request) => adapter.answer(request);
-  serveInLockStep(async () => ({isTable: true, answer, store: {close: () => answer({op: 'shutdown'})}}), false);
+  serveInLockStep(async () => ({isTable: true, answer, store: {close: () => answer({op: 'shutdown'})}}), false, link);
+}
+
+/** @param {(environment: import('./api').Environment) => any} make @param {Options} options @param {TestLink} [link] */
+function startAdapter(make, options, link) {
+  const adapter = new ApiAdapter(make, options);
+  if (options.simulate) serveSimulated(adapter, link);
+  else base._serveLines((/** @type {unknown} */ request) => adapter.answer(request), process.stdout.write.bind(process.stdout), link);
+  return adapter;
 }
 
 /** @type {typeof import('./api').serve} */
 function serve(make, options = {}) {
   if (typeof make !== 'function') throw new TypeError('serve needs a function that makes a new store, such as () => fromMap(new Map())');
   base._checkOptions('serve', options, [...base._FIELDS, 'clock', 'disposable', 'simulate']);
-  const adapter = new ApiAdapter(make, options);
-  if (options.simulate) serveSimulated(adapter);
-  else base._serveLines((/** @type {unknown} */ request) => adapter.answer(request), process.stdout.write.bind(process.stdout));
+  startAdapter(make, options);
 }
 
 /** @type {typeof import('./api').fromMap} */
@@ -356,4 +400,4 @@ async function fromLevel(db, contract) {
   };
 }
 
-module.exports = {serve, fromMap, fromLevel, Rejected: base.Rejected};
+module.exports = {serve, fromMap, fromLevel, Rejected: base.Rejected, _startAdapter: startAdapter, _checkTableOptions: checkTableOptions};

@@ -212,6 +212,8 @@ class Adapter {
   /** @type {((folder: string) => Store | Promise<Store>) | undefined} of a store in a folder */
   mount;
   #isMounted = true;
+  /** @type {((error: unknown) => object) | undefined} of a table */
+  factsOf;
 
   /** @param {Store} store @param {Declaration} declaration @param {() => Promise<Store>} [make] for every run but the first */
   constructor(store, declaration, make) {
@@ -235,7 +237,7 @@ class Adapter {
       console.error(error);
       const undecodable = error instanceof Undecodable;
       if (undecodable && request.op === 'drain') return JSON.stringify({id, outcome: 'ok', entries: [{unreadable: true}]});
-      return JSON.stringify({id, outcome: 'info', text: String(error), undecodable, node: this.#nodeOf(request)});
+      return JSON.stringify({id, outcome: 'info', text: String(error), facts: this.factsOf?.(error), undecodable, node: this.#nodeOf(request)});
     }
   }
 
@@ -587,22 +589,29 @@ function servedBy(given, {connect}) {
   return {language: 'node', ...(file && {file, arguments: rest, given, connects: Boolean(connect), module: require.main === undefined})};
 }
 
-/** Where the protocol is spoken. A test leaves the standard streams to its runner. */
-const descriptors = {input: 0, output: 1};
+/**
+ * A test leaves the standard streams to its runner, and speaks the protocol on other descriptors. `end` lets the test return.
+ * @typedef {{input: number, output: number, end: () => void}} TestLink
+ */
 
 /** @param {number} fd @param {boolean} readable */
 const pipeOf = (fd, readable) => new (require('node:net').Socket)({fd, readable, writable: !readable});
 
-/** @param {(request: Request) => Promise<string>} answer @param {(text: string, done?: () => void) => unknown} send */
-function serveLines(answer, send) {
+/** @param {(request: Request) => Promise<string>} answer @param {(text: string, done?: () => void) => unknown} send @param {TestLink} [link] */
+function serveLines(answer, send, link) {
   process.stdout.write = process.stderr.write.bind(process.stderr);
-  const input = descriptors.input === 0 ? process.stdin : pipeOf(descriptors.input, true);
-  if (descriptors.output !== 1) {
-    const output = pipeOf(descriptors.output, false);
+  const input = link ? pipeOf(link.input, true) : process.stdin;
+  const leave = () => {
+    if (!link) process.exit();
+    input.destroy();
+    link.end();
+  };
+  if (link) {
+    const output = pipeOf(link.output, false).on('error', leave);
     send = output.write.bind(output);
   }
   let last = Promise.resolve(), unfinished = '';
-  const end = () => last.then(() => send('', () => process.exit()));
+  const end = () => last.then(() => send('', leave));
   // Not readline: from Node.js 24 on, it also ends a line at U+2028, which a value may contain.
   input.setEncoding('utf8').on('end', end).on('data', (/** @type {string} */ text) => {
     const lines = text.split('\n');
@@ -706,4 +715,4 @@ async function assertConforms(adapter, ...flags) {
 
 module.exports = {Rejected, Undecodable, nodes, serve, serveFolder, assertHolds, assertConforms, _Adapter: Adapter,
                   _checkOptions: checkOptions, _FIELDS: FIELDS, _serveLines: serveLines, _servedBy: servedBy,
-                  _descriptors: descriptors, _program: program, _missingProgram: missingProgram, _shellWord: shellWord};
+                  _program: program, _missingProgram: missingProgram, _shellWord: shellWord};

@@ -1,4 +1,4 @@
-import type {Environment, Options, Verbs} from './api';
+import type {Environment, Maker, Options, Verbs} from './api';
 import type {Soon} from './causalcheck';
 export {fromLevel, fromMap, Rejected} from './api';
 export type {Contract, Environment, Verbs} from './api';
@@ -36,5 +36,11 @@ export interface TestOptions extends Options {
   flags?: readonly string[];
 }
 
+/** The second argument of the function that makes a table. It is the runner's own context. */
+export interface StoreContext {
+  /** Skips the test, and does not return. Call it before the first store is made. */
+  skip(reason?: string): never;
+}
+
 /** Declares a test of node:test that fuzzes the stores that `make` returns, one for each run. */
-export function test(name: string, make: MakeTable, options?: TestOptions): Promise<void>;
+export function test<T extends Verbs = Verbs>(name: string, make: Maker<T, [context: StoreContext]>, options?: TestOptions): Promise<void>;

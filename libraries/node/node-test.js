@@ -1,45 +1,106 @@
 // A store's test under node:test. node-test.d.ts has the options.
 'use strict';
+const {AsyncResource, executionAsyncResource} = require('node:async_hooks');
+const fs = require('node:fs');
 const path = require('node:path');
 const runner = require('node:test');
-const {pathToFileURL} = require('node:url');
 const {fromMap, fromLevel, Rejected} = require('./api.js');
-const {served, escapePattern, checkArguments, runCampaign, serveTable} = require('./testing.js');
+const {served, callerPlace, checkArguments, duplicateName, runCampaign, serveTable, withSkip} = require('./testing.js');
+const {commandOfProcess, escapePattern, folderOfProcess, nodeFlags, packageRoot} = require('./testing-commands.js');
 
-const OF_THE_RUNNER = /^--(test|watch|inspect(?!-port)|experimental-test-(coverage|isolation))/;
+/**
+ * The runner's own object for a test or suite. It is the async resource of its function, and the only way to its ancestors.
+ * @typedef {{name: string, parent?: TestNode, subtests?: TestNode[], fn?: Function, skip?: () => void, loc?: object}} TestNode
+ */
+
 const OF_LOADERS = /^(-r|-C|--(import|require|loader|conditions|env-file|experimental-))/;
+const EXIT_DELAY_MS = 100;
+
+const launcher = process.env.NODE_TEST_CONTEXT ? commandOfProcess(process.ppid) : process.execArgv;
+const start = process.env.NODE_TEST_CONTEXT && launcher.includes('--test') ? folderOfProcess(process.ppid) : process.cwd();
+const hasOwnProcess = !process.execArgv.includes('--test');  // false under --test-isolation=none
+const realSetTimeout = setTimeout;
 
 /** @type {Set<string>} */
 const names = new Set();
 
-/** The flags of this process but for the runner's, each with its value. */
-function nodeFlags() {
-  /** @type {string[][]} */
-  const flags = [];
-  for (const word of process.execArgv) {
-    if (word.startsWith('-')) flags.push([]);
-    flags.at(-1)?.push(word);
+const currentNode = () => /** @type {TestNode} */ (executionAsyncResource());
+
+/** @param {TestNode} node */
+const isSuite = (node) => node.constructor.name === 'Suite';
+
+/** `node` and its ancestors below the root, outermost first. @param {TestNode} node @returns {TestNode[]} */
+const lineOf = (node) => (node.parent ? [...lineOf(node.parent), node] : []);
+
+/** A name pattern also selects everything in a suite of that name. This skips all but `body`. @param {TestNode} node @param {Function} body */
+function skipOthers(node, body) {
+  if (isSuite(node)) {
+    for (const child of node.subtests ?? []) skipOthers(child, body);
+  } else if (node.fn !== body) {
+    node.fn = () => {};
+    node.skip?.();
   }
-  return flags.filter(([flag]) => !OF_THE_RUNNER.test(flag));
 }
 
-/** tsx names its loaders by absolute paths, which another checkout does not have. @param {string} word */
-const portable = (word) => word.replace(`${pathToFileURL('.')}/`, './').replace(`${process.cwd()}/`, './');
+/** Ends the process after the file's last hook, even if a store has left a handle open. It is bound to the root of the tests. */
+const exitAfterHooks = AsyncResource.bind(() => runner.after(() => void realSetTimeout(() => process.exit(), EXIT_DELAY_MS).unref()));
+
+/** @param {string} title @param {string} entry the test file */
+function identify(title, entry) {
+  const file = fs.existsSync(entry) ? fs.realpathSync(entry) : entry, root = packageRoot(file, start);
+  return {root, name: `${path.relative(root, file)} > ${title}`, formerName: `${path.relative(start, entry)} > ${title}`};
+}
+
+/** @param {string} selected the name of the outermost test, since the runner does not enter one that it filters out @param {string} entry */
+function commandsFor(selected, entry) {
+  const file = path.relative(start, entry), rest = hasOwnProcess ? process.argv.slice(2) : [];
+  const only = [`--test-name-pattern=^${escapePattern(selected)}$`, file, ...rest];
+  const flags = nodeFlags(process.execArgv);
+  // Node.js 24 passes the defaults of all its options to a test's process.
+  const typed = flags.filter(([flag]) => launcher.includes(flag) || (!launcher.includes('--test') && OF_LOADERS.test(flag))).flat();
+  // With --test, all arguments are globs of test files.
+  const mode = rest.length > 0 || /[*?[\]{}()!\\]/.test(file) ? [] : ['--test'];
+  return {again: ['node', ...typed, ...mode, ...only], build: [...typed, ...rest],
+          command: [process.execPath, ...flags.flat(), ...reporterFlags(), ...only]};
+}
+
+/** The end of the output has to show a failed hook, which the default of older versions does not. */
+function reporterFlags() {
+  return process.allowedNodeEnvironmentFlags.has('--test-reporter') && !process.env.NODE_OPTIONS?.includes('--test-reporter')
+    ? ['--test-reporter=spec'] : [];
+}
 
 /** @type {typeof import('./node-test').test} */
 function test(title, make, options = {}) {
   checkArguments(title, make, options);
-  const file = path.relative('.', process.argv[1]), name = `${file} > ${title}`;
-  if (names.has(name)) throw new Error(`${file} has two tests named '${title}'. Rename one: failures are saved by name`);
+  const place = callerPlace();
+  const body = async (/** @type {any} */ context) => {
+    const node = currentNode(), entry = hasOwnProcess ? process.argv[1] : context.filePath ?? place?.file;
+    if (node.loc) Object.assign(node.loc, place);
+    const identity = identify(title, entry);
+    if (!hasOwnProcess) claimName(identity.name, place);
+    if (served === identity.name) {
+      withSkip(context);
+      await serveTable((environment) => make(environment, context), options).finally(exitAfterHooks);
+    }
+    if (served) return;
+    const commands = commandsFor(lineOf(node).find((one) => !isSuite(one))?.name ?? title, entry);
+    const {isSkipped, summary, warning} = await runCampaign({...identity, ...commands, start, place, signal: context.signal}, options);
+    if (isSkipped) context.skip(summary);
+    else for (const line of `${summary}\n${warning}`.trim().split('\n')) context.diagnostic(line);
+  };
+  if (hasOwnProcess) {
+    const {name} = identify(title, process.argv[1]), suites = lineOf(currentNode());
+    claimName(name, place);
+    if (served === name && suites.length > 0 && suites.every(isSuite)) queueMicrotask(() => skipOthers(suites[0], body));
+  }
+  return runner.test(title, {timeout: Infinity}, body);
+}
+
+/** @param {string} name @param {import('./testing.js').Place} [place] */
+function claimName(name, place) {
+  if (names.has(name)) throw duplicateName(name, place);
   names.add(name);
-  const only = [`--test-name-pattern=^${escapePattern(title)}$`, file];
-  return runner.test(title, {timeout: Infinity}, async (context) => {
-    if (served) return served === name ? serveTable(make, options, {input: 3, output: 4}) : undefined;
-    const loaders = nodeFlags().filter(([flag]) => OF_LOADERS.test(flag)).flat().map(portable);
-    const again = ['node', ...loaders, '--test', ...only], command = [process.execPath, ...nodeFlags().flat(), ...only];
-    const checked = await runCampaign({name, again, command, signal: context.signal}, options);
-    for (const line of checked.split('\n')) context.diagnostic(line);
-  });
 }
 
 module.exports = {test, fromMap, fromLevel, Rejected};

@@ -8,10 +8,11 @@ const path = require('node:path');
 const {fileURLToPath} = require('node:url');
 const {inspect} = require('node:util');
 const {Worker} = require('node:worker_threads');
-const descriptors = Reflect.get(require('./causalcheck.js'), '_descriptors');
-const {owner, real, skews, jobs, fileTimes, keepRealClocks, nextTimer, fireTimer, setTime, resetWorld} = require('./simulation-world.js');
+const {stackOf} = require('./api-errors.js');
+const {owner, real, skews, jobs, fileTimes, keepRealClocks, nextTimer, fireTimer, setTime, resetWorld, leaveWorld} = require('./simulation-world.js');
 
 /** @typedef {{fault?: string, through?: boolean}} Opening */
+/** @typedef {{input: number, output: number, end: () => void}} Link the descriptors of the protocol, and what follows the last request */
 /**
  * One call of what lies below the code under test.
  * @typedef {object} StorageCall
@@ -141,11 +142,17 @@ async function throughGates(call) {
 
 /** Blocking input and output, which keeps nothing open in the event loop. */
 class Pipe {
-  // Node.js makes its own descriptors non-blocking.
-  #input = Pipe.#reopened('r', descriptors.input);
-  #output = Pipe.#reopened('a', descriptors.output);
+  #input;
+  #output;
   #buffer = Buffer.allocUnsafe(1 << 16);
   #size = 0;
+
+  /** @param {Link} link */
+  constructor({input, output}) {
+    // Node.js makes its own descriptors non-blocking.
+    this.#input = Pipe.#reopened('r', input);
+    this.#output = Pipe.#reopened('a', output);
+  }
 
   /** @param {string} flags @param {number} descriptor */
   static #reopened(flags, descriptor) {
@@ -231,17 +238,22 @@ const activeResources = () => Reflect.get(process, 'getActiveResourcesInfo')();
 /**
  * Resumes `control` whenever the process is idle. That is when the event loop is empty, which Node.js tells by
  * `beforeExit`. With an open socket it never is, and idleness has to be estimated.
- * @param {Iterator<void>} control
+ * @param {Iterator<void>} control @param {() => void} end called when `control` has returned
  */
-function whenIdle(control) {
+function whenIdle(control, end) {
   let ticks = 0;
   const nothing = () => {};
   const goOn = () => {
     ticks = 0;
     if (jobs.waiting.length > 0) jobs.waiting.shift()?.();
-    else control.next();
-    if (state.outside) estimate(real.now(), 0);
-    else setImmediate(nothing);
+    else if (control.next().done) return stop();
+    return void (state.outside ? estimate(real.now(), 0) : setImmediate(nothing));
+  };
+  const stop = () => {
+    ticker.close();
+    process.removeAllListeners('beforeExit');
+    setImmediate(nothing);
+    end();
   };
   const estimate = (/** @type {number} */ since, /** @type {number} */ quiet) => setImmediate(() => {
     const waited = real.now() - since;
@@ -259,7 +271,7 @@ function whenIdle(control) {
     if (process.listenerCount('beforeExit') > 1) process.removeAllListeners('beforeExit').on('beforeExit', idle);
     goOn();
   });
-  real.setInterval(() => {
+  const ticker = real.setInterval(() => {
     if (state.outside || ++ticks < TICKS_TO_BLAME_A_HANDLE || jobs.running > 0) return;
     const outside = openHandles() || (ticks < TICKS_TO_GIVE_UP_ON_IDLE ? '' : 'a loop or a native module');
     if (!outside) return;
@@ -276,7 +288,9 @@ function noteError(what, error, isFatal) {
   if (isFatal && !state.hasBegun) state.crashAtStart ||= text;
   if (state.freePasses > 0) return;
   (state.report.notes ??= []).push(text);
-  if (isFatal) state.report.crash ??= text;
+  if (!isFatal || state.report.crash) return;
+  state.report.crash = text;
+  state.report.notes.push(...stackOf(error).map((frame) => `  at ${frame}`));
 }
 
 /** Whether the program has a listener of its own. @param {string} event */
@@ -321,10 +335,11 @@ class Runs {
   #sessions = new Set();
   /** @type {unknown} */
   #closed;
-  #pipe = new Pipe();
+  #pipe;
 
-  /** @param {() => Promise<any>} makeAdapter @param {boolean} isolated */
-  constructor(makeAdapter, isolated) {
+  /** @param {() => Promise<any>} makeAdapter @param {boolean} isolated @param {Link} link */
+  constructor(makeAdapter, isolated, link) {
+    this.#pipe = new Pipe(link);
     this.makeAdapter = makeAdapter;
     this.isolated = isolated;
   }
@@ -332,6 +347,7 @@ class Runs {
   *serve() {
     for (;;) {
       const line = this.#pipe.read();
+      if (line.op === 'shutdown') return yield* this.#endRun();
       if (line.op) {
         yield* this.#answerPlainly(line);
         continue;
@@ -345,10 +361,6 @@ class Runs {
 
   /** @param {{id: number, op: string}} request */
   *#answerPlainly({id, op}) {
-    if (op === 'shutdown') {
-      yield* this.#endRun();
-      process.exit();
-    }
     /** @type {object} */
     let answer = {outcome: 'fail', text: 'this adapter calls simulate, which needs a newer causalcheck'};
     if (op === 'hello') {
@@ -459,9 +471,9 @@ function fireTimerAtStart() {
 }
 process.on('beforeExit', fireTimerAtStart);
 
-/** @param {() => Promise<any>} makeAdapter @param {boolean} isolated */
-function serveInLockStep(makeAdapter, isolated) {
-  const runs = new Runs(makeAdapter, isolated);
+/** @param {() => Promise<any>} makeAdapter @param {boolean} isolated @param {Link} link */
+function serveInLockStep(makeAdapter, isolated, link = {input: 0, output: 1, end: () => process.exit()}) {
+  const runs = new Runs(makeAdapter, isolated, link);
   process.stdout.write = process.stderr.write.bind(process.stderr);
   process.on('unhandledRejection', noteRejection).on('uncaughtException', noteUncaught);
   for (const file of keepRealClocks) {
@@ -474,7 +486,12 @@ function serveInLockStep(makeAdapter, isolated) {
       console.error(error);
       process.exit(1);
     }
-  }());
+  }(), () => {
+    process.off('unhandledRejection', noteRejection).off('uncaughtException', noteUncaught);
+    state.freePasses = Infinity;
+    leaveWorld();
+    link.end();
+  });
 }
 
 module.exports = {serveInLockStep, throughGates, callSite, shown, warn, drawn, faults: state.faults};

@@ -234,7 +234,18 @@ function resetWorld(newSeed) {
   seed = newSeed;
 }
 
+/** Gives the real clocks back, for the teardown of a test. */
+function leaveWorld() {
+  resetWorld(`${process.pid} ${real.now()}`);
+  clock.uninstall();
+  real.Date.now = real.now;
+  Reflect.deleteProperty(real.performance, 'now');
+  owner.disable();
+  syncBuiltinESMExports();
+}
+
 /** Moves the clock to the next timer, and calls it. */
 const fireTimer = () => void clock.next();
 
-module.exports = {owner, real, skews, jobs, fileTimes, keepRealClocks, nextTimer, fireTimer, setTime, trueTime, chooseDate, resetWorld};
+module.exports = {owner, real, skews, jobs, fileTimes, keepRealClocks, nextTimer, fireTimer, setTime, trueTime, chooseDate, resetWorld,
+                  leaveWorld};

@@ -1,18 +1,36 @@
-// What the tests of node:test and Vitest share. A test runs `causalcheck test`, which starts that test again to serve the table.
+// What the tests of node:test, Vitest and Jest share. A test runs `causalcheck test`, which starts that test again to serve the table.
 'use strict';
-const {spawn} = require('node:child_process');
+const {spawn, spawnSync} = require('node:child_process');
 const {once} = require('node:events');
+const fs = require('node:fs');
+const os = require('node:os');
+const path = require('node:path');
 /** @type {any} Its private members have no declarations. */
 const base = require('./causalcheck.js');
-const {serve} = require('./api.js');
+/** @type {any} */
+const api = require('./api.js');
+const {buildWords, shellCommand} = require('./testing-commands.js');
+const {Skip, strays, userFrames} = require('./api-errors.js');
 
 /** @typedef {import('./node-test').TestOptions} TestOptions */
-/** @typedef {import('./node-test').MakeTable} MakeTable */
+/** @typedef {{file: string, line: number, column: number}} Place */
 /**
- * `again` is the command that the user types to run this test alone, and `command` the one that starts it as an adapter.
- * @typedef {{name: string, again: string[], command: string[], signal?: AbortSignal}} Test
+ * @typedef {object} Test
+ * @property {string} name
+ * @property {string} [formerName] as version 0.1 named it
+ * @property {string} root the folder of its package
+ * @property {string} start the folder in which the runner was started
+ * @property {Place} [place] where the user has declared it
+ * @property {string[]} again the command that the user types to run it alone
+ * @property {string[]} command the one that starts it as an adapter
+ * @property {string[]} build the user's flags that select the code under test
+ * @property {Record<string, string>} [env] more variables for the adapter
+ * @property {(coverage: any) => unknown} [addCoverage] gets what each adapter has given to `saveCoverage`
+ * @property {AbortSignal} [signal]
  */
 
+const EXIT_SKIPPED = 77;
+const ERROR_EVENTS = ['uncaughtException', 'unhandledRejection'];
 const OF_CAMPAIGN = ['time', 'runs', 'seed', 'faults', 'clients', 'jobs', 'fileSystem', 'everyInterleaving', 'known', 'corpus', 'out',
                      'shrinkTime', 'callTimeout'];
 const OF_TABLE = [...base._FIELDS, 'clock', 'disposable', 'simulate'];
@@ -20,8 +38,17 @@ const OF_TABLE = [...base._FIELDS, 'clock', 'disposable', 'simulate'];
 /** The name of the test that this process is to serve, if it is an adapter. */
 const served = process.env.CAUSALCHECK_SERVE;
 
-/** @param {string} text */
-const escapePattern = (text) => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+/** Where the user's code has called the library. @returns {Place | undefined} */
+const callerPlace = () => userFrames(new Error()).map(({file, line, column}) => ({file, line, column}))[0];
+
+/** An error that the runner locates at the user's test. @param {string} text @param {Place} [place] */
+function errorAt(text, place) {
+  const frame = place ? `${place.file}:${place.line}:${place.column}` : '<anonymous>';
+  return Object.assign(new Error(text), {stack: `Error: ${text}\n    at ${frame}`});
+}
+
+/** @param {string} name @param {Place} [place] */
+const duplicateName = (name, place) => errorAt(`two tests are named '${name}'. Rename one: failures are saved by name`, place);
 
 /** @param {unknown} name @param {unknown} make @param {TestOptions} options */
 function checkArguments(name, make, options) {
@@ -44,26 +71,65 @@ function flagsOf(options) {
   return [...flags, ...options.flags ?? []];
 }
 
-/** Runs the campaign. Returns what was checked, or throws the counterexample. @param {Test} test @param {TestOptions} options */
-async function runCampaign({name, again, command, signal}, options) {
+/** @param {Test} test @param {TestOptions} options */
+async function runProgram({name, formerName = name, root, start, place, again, command, build, env, signal}, options) {
+  signal?.throwIfAborted();
   const program = base._program();
-  const {version} = JSON.parse(require('node:fs').readFileSync(`${__dirname}/package.json`, 'utf8'));
-  const words = ['test', `--name=${name}`, `--again=${again.map(base._shellWord).join(' ')}`, `--library-version=${version}`];
+  const {version} = JSON.parse(fs.readFileSync(`${__dirname}/package.json`, 'utf8'));
+  const words = ['test', `--name=${name}`, `--again=${shellCommand(again, start)}`, `--library-version=${version}`, '--language=node',
+                 `--root=${root}`, '--reports-verdict', ...(formerName === name ? [] : [`--former-name=${formerName}`]),
+                 ...buildWords(build, start, root).map((word) => `--build=${word}`)];
   const child = spawn(program, [...words, ...flagsOf(options), '--', ...command], {
     stdio: process.env.CAUSALCHECK_DEBUG ? ['inherit', 'pipe', 'inherit'] : ['ignore', 'pipe', 'pipe'],
-    env: {...process.env, NODE_TEST_CONTEXT: undefined}, signal,
+    cwd: start, env: {...process.env, NODE_TEST_CONTEXT: undefined, FORCE_COLOR: undefined, ...env},
   });
+  signal?.addEventListener('abort', () => child.kill('SIGTERM'), {once: true});  // it removes its keys before it ends
   let message = '', errors = '';
   child.stdout?.setEncoding('utf8').on('data', (text) => (message += text));
   child.stderr?.setEncoding('utf8').on('data', (text) => (errors += text));
   const [code, killedBy] = await once(child, 'close').catch((cause) => {
-    throw signal?.aborted ? cause : base._missingProgram(cause);
+    throw base._missingProgram(cause);
   });
-  if (errors.includes("unknown command 'test'")) errors = `${program} is older than this library, ${version}. Install both from one release`;
+  if (code === 0 || code === EXIT_SKIPPED) return {isSkipped: code !== 0, summary: message.trimEnd(), warning: errors.trimEnd()};
   if (killedBy) errors += `${program} was ended by ${killedBy}`;
-  const text = (message + errors).trimEnd();
-  if (code === 0) return text;
-  throw Object.assign(new Error(text), {stack: `Error: ${text}`});  // the frames would all be the library's
+  else if (!message && isOlder(program, version)) errors = `${program} is older than this library, ${version}. Install both from one release`;
+  throw errorAt((message + errors).trimEnd(), place);
+}
+
+/** @param {string} program @param {string} version */
+function isOlder(program, version) {
+  const [own] = /^\d+\.\d+/.exec(spawnSync(program, ['--version'], {encoding: 'utf8'}).stdout) ?? [];
+  return own !== undefined && own.localeCompare(version.split('.', 2).join('.'), 'en', {numeric: true}) < 0;
+}
+
+/** Runs the campaign. Returns what was checked, or throws the counterexample. @param {Test} test @param {TestOptions} options */
+async function runCampaign(test, options) {
+  try {
+    api._checkTableOptions(options);
+  } catch (error) {
+    throw errorAt(Object(error).message, test.place);
+  }
+  if (!test.addCoverage) return runProgram(test, options);
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'causalcheck-coverage-'));
+  try {
+    const outcome = await runProgram({...test, env: {...test.env, CAUSALCHECK_COVERAGE: folder}}, options);
+    for (const file of fs.readdirSync(folder).filter((name) => name.endsWith('.json'))) {
+      await test.addCoverage(JSON.parse(fs.readFileSync(path.join(folder, file), 'utf8')));
+    }
+    return outcome;
+  } finally {
+    fs.rmSync(folder, {recursive: true, force: true});
+  }
+}
+
+let coverageFiles = 0;
+
+/** Hands the coverage of an adapter to the first process, if that collects it. @param {unknown} coverage */
+function saveCoverage(coverage) {
+  if (!coverage || !process.env.CAUSALCHECK_COVERAGE) return;
+  const file = path.join(process.env.CAUSALCHECK_COVERAGE, `${process.pid}-${++coverageFiles}`);
+  fs.writeFileSync(file, JSON.stringify(coverage));
+  fs.renameSync(file, `${file}.json`);
 }
 
 function waitForInspector() {
@@ -74,16 +140,54 @@ function waitForInspector() {
 }
 
 /**
- * Serves the table on these descriptors until the process exits.
- * @param {MakeTable} make @param {TestOptions} options @param {{input: number, output: number}} descriptors @returns {Promise<never>}
+ * Removes the runner's listeners, which would hide errors of the store. Returns a function that puts them back.
+ * An unhandled error during the calls of a script is charged to one, which saves a restart. At any other time, and under `folder`, it
+ * ends the process as in production. A simulation reports it by itself.
+ * @param {TestOptions} options
  */
-function serveTable(make, options, descriptors) {
-  Object.assign(base._descriptors, descriptors);
-  // The runner would catch what ends the store's process in production.
-  for (const event of ['uncaughtException', 'unhandledRejection', 'beforeExit']) process.removeAllListeners(event);
-  if (process.env.CAUSALCHECK_DEBUG === '1') waitForInspector();
-  serve(make, Object.fromEntries(Object.entries(options).filter(([name]) => OF_TABLE.includes(name))));
-  return new Promise(() => {});
+function takeOverErrors({folder, simulate}) {
+  /** @type {import('node:events').EventEmitter} */
+  const events = process;
+  const taken = [...ERROR_EVENTS, 'beforeExit'].map((event) => ({event, listeners: events.rawListeners(event)}));
+  for (const {event} of taken) events.removeAllListeners(event);
+  // Node.js raises an unhandled rejection as an uncaught exception, unless a flag or a listener of the store says otherwise.
+  const note = (/** @type {unknown} */ error) => {
+    if (events.listenerCount('uncaughtException') > 1) return;
+    if (strays.stretches > 0) return strays.addUnhandled(error);
+    events.off('uncaughtException', note);
+    process.nextTick(() => { throw error; });
+  };
+  if (!folder && !simulate) events.on('uncaughtException', note);
+  return () => {
+    events.off('uncaughtException', note);
+    for (const {event, listeners} of taken) for (const listener of listeners) events.on(event, /** @type {any} */ (listener));
+  };
 }
 
-module.exports = {served, escapePattern, checkArguments, runCampaign, serveTable};
+/** The runner's `context`, with a `skip` that the first process learns of. @param {any} context */
+function withSkip(context) {
+  return Object.assign(context, {skip(/** @type {unknown[]} */ ...given) {
+    if (given[0] !== false) throw new Skip(String(given.find((one) => typeof one === 'string') ?? 'skipped'));
+  }});
+}
+
+/**
+ * Serves the table on these descriptors. Returns after the last request, so that the runner's hooks run.
+ * @param {(environment: import('./api').Environment) => unknown} make @param {TestOptions} options
+ */
+async function serveTable(make, options, descriptors = {input: 3, output: 4}) {
+  const giveBack = takeOverErrors(options);
+  if (process.env.CAUSALCHECK_DEBUG === '1') waitForInspector();
+  const ofTable = Object.fromEntries(Object.entries(options).filter(([name]) => OF_TABLE.includes(name)));
+  /** @type {any} */
+  let adapter;
+  try {
+    await new Promise((end) => (adapter = api._startAdapter(make, ofTable, {...descriptors, end})));
+    await adapter.answer({id: 0, op: 'shutdown'});  // the input may have ended without one
+  } finally {
+    giveBack();
+  }
+  if (adapter.lateFailure) throw adapter.lateFailure.error;
+}
+
+module.exports = {served, callerPlace, checkArguments, duplicateName, runCampaign, saveCoverage, serveTable, withSkip};

@@ -13,4 +13,9 @@ function endWith(child) {
   }});
 }
 
+// Vitest empties this folder, so each adapter needs its own.
+if (process.env.CAUSALCHECK_COVERAGE) {
+  process.argv.splice(3, 0, `--coverage.reportsDirectory=${process.env.CAUSALCHECK_COVERAGE}/${process.pid}`);
+}
+
 require('node:diagnostics_channel').subscribe('child_process', (message) => endWith(Object(message).process));

@@ -97,7 +97,29 @@ class Vitest(Shared.Journey):
             // @ts-expect-error
             test('fault', () => ({}), {faults: ['powerloss']});
             // @ts-expect-error
-            nodeTest('time', () => ({}), {time: 5});""")
+            nodeTest('time', () => ({}), {time: 5});
+            import {test as jestTest, type MakeTable, type Verbs} from 'causalcheck/jest';
+            const texts = new Map<string, string>(), numbers = new Map<number, number>();
+            const put = (key: string, value: string) => texts.set(key, value), get = (key: string) => texts.get(key);
+            const counters = {put: numbers.set.bind(numbers), get: numbers.get.bind(numbers)};
+            jestTest('texts', async ({name}) => ({put, get: {get, peek: (key) => get(name + key)}, contract: {keys: ['case']}}));
+            test('numbers', (env) => ({...counters, has: (key) => numbers.has(key), contract: {keys: 'number', values: 'number'}}));
+            test('spread', (env, {skip}) => env.name ? {...fromMap(texts), scan: ({gt}) => [gt]} : skip('why'));
+            test('either', ({draw}) => draw('has', [true, false]) ? {put, get} : {put, get, has: (key) => texts.has(key)});
+            test('declared', (() => counters) as MakeTable);
+            test('untyped', () => JSON.parse(''));
+            // @ts-expect-error
+            test('verb', () => ({put, get, delet: get}));
+            // @ts-expect-error
+            nodeTest('verb', async (env) => ({...fromMap(texts), has: (key) => texts.has(key), sise: () => 0}));
+            // @ts-expect-error
+            jestTest('field', () => ({put, get, contract: {sorted: true, sortd: true}}));
+            // @ts-expect-error
+            test('keys', () => counters);
+            // @ts-expect-error
+            test('values', (env) => ({put: (key, value: Date) => value.getTime(), get}));
+            // @ts-expect-error
+            test('named', (): Verbs<string, string> => ({put, get: (key) => numbers.get(key)}));""")
         self.sh("""causalcheck new-adapter kv --language typescript
             npx tsc --strict --noEmit --module nodenext --types node *.*ts""")
 

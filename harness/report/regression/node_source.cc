@@ -11,8 +11,11 @@ constexpr TestLanguage kNode = TestLanguage::kNode;
 
 constexpr std::string_view kImports = R"('use strict';
 const assert = require('node:assert/strict');
-// Vitest and Jest skip this file, which is for `node --test`.
-const test = (globalThis.__vitest_index__ ?? globalThis).test?.skip ?? require('node:test').test;
+// Vitest and Jest skip this file. In causalcheck-out, so does a `node --test` that does not name it.
+const isLeftOver = require('node:path').relative('.', __dirname).includes('causalcheck-out/') &&
+  /^(?!.*(causalcheck-out|regression)).*\0--test\0/s.test(
+    require('node:fs').readFileSync('/proc/' + (process.env.NODE_TEST_CONTEXT ? process.ppid : 'self') + '/cmdline', 'utf8'));
+const test = (globalThis.__vitest_index__ ?? globalThis).test?.skip ?? require('node:test')[isLeftOver ? 'skip' : 'test'];
 )";
 
 constexpr std::string_view kReplay = R"(const {{spawnSync}} = require('node:child_process');

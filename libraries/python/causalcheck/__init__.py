@@ -119,6 +119,7 @@ class _Caller:
         self.all_in_loop = all_in_loop  # plain methods too: they may use tasks and queues of the loop
         self.is_driven = loop is not None and loop.is_running()
         self.lock = threading.Lock()
+        self.on_loop_error: Callable[[Any, _Json], None] | None = None
 
     def __call__(self, store: object, method: str, *arguments: object) -> Any:
         function = getattr(store, method)
@@ -137,6 +138,7 @@ class _Caller:
         with self.lock:
             loop = self.loop = self.loop or asyncio.new_event_loop()
             if not self.is_driven:
+                loop.set_exception_handler(self.on_loop_error or loop.get_exception_handler())
                 threading.Thread(target=loop.run_forever, daemon=True).start()
                 self.is_driven = True
         return asyncio.run_coroutine_threadsafe(call(), loop).result()

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import asyncio
 import functools
 import gc
 import json
+import random
 import time
 from collections.abc import Generator
 from typing import TYPE_CHECKING
 
 from . import _api_store, _api_watch, _Json
 from ._clocks import Date
+from ._replace import Replacement
 from ._steps import Runs, _TurnCaller, faults
 
 if TYPE_CHECKING:
@@ -30,6 +33,13 @@ class TableRuns(Runs):
         # The table's own waits and timestamps follow the virtual clock too.
         _api_store.real_time, _api_store.real_sleep = time.time, time.sleep
         _api_watch._real_monotonic, _api_watch._real_sleep = time.monotonic, time.sleep
+
+    def run(self) -> None:
+        """Afterwards clocks, threads and event loops are real again, for the teardown of a test."""
+        super().run()
+        Replacement.is_on, self.loop.has_ended = False, True
+        asyncio.set_event_loop(None)
+        random.seed()
 
     def answer_plainly(self, request: _Json) -> Generator[None, None, None]:
         made = yield from self.freely(self.loop.in_worker(functools.partial(self.table.perform, request, "")))

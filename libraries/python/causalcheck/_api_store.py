@@ -11,7 +11,8 @@ from functools import lru_cache
 from types import SimpleNamespace
 from typing import Any
 
-from . import Rejected, _Caller, _connect_arguments, _gathered, _is_awaitable, _Json
+from . import _Caller, _connect_arguments, _gathered, _is_awaitable, _Json
+from ._api_errors import AdapterError, Outcomes, problem_of, take_unhandled, unhandled
 from ._api_watch import Watch
 
 Table = Mapping[str, Any]
@@ -19,11 +20,8 @@ Table = Mapping[str, Any]
 _SKIPPED = object()
 _UNDEFINED = {"$": "undefined"}
 _STRETCH_S = 1.0
-_DRAINED_MAX = 10_000
 _ITEMS_MAX = 1_000_000
 _DEPTH_MAX = 32
-# Errors of the machine or the network, which say nothing about the store.
-_OF_THE_SYSTEM = re.compile(r"time(d )?out|connection|socket|no space left|too many open files|input/output error", re.IGNORECASE)
 real_time, real_sleep = time.time, time.sleep
 
 
@@ -33,10 +31,6 @@ class _Missing:
 
 
 MISSING = _Missing()
-
-
-class AdapterError(TypeError):
-    """An adapter's mistake, for which the store is not blamed."""
 
 
 class _Moved:
@@ -170,26 +164,6 @@ class Encoder:
                 for i in range(len(arguments[0]))]
 
 
-def _place_of(error: Exception) -> str:
-    """The function and statement of the store in which the language has raised `error`. Several causes may share a `raise`."""
-    import traceback  # late, for it slows the start of every adapter
-
-    if not isinstance(error, (TypeError, AttributeError, IndexError, NameError, ArithmeticError)):
-        return ""
-    frame = traceback.extract_tb(error.__traceback__, -1)[0]
-    if not frame.line or frame.filename == __file__ or re.search(r"\braise\b", frame.line):
-        return ""
-    return f"{frame.name}: {frame.line}"
-
-
-def _problem_of(error: Exception) -> tuple[str, ...]:
-    if isinstance(error, Rejected):
-        return "rejected", str(error)
-    is_of_system = isinstance(error, (AdapterError, MemoryError)) or (
-        not isinstance(error, (TypeError, AttributeError, LookupError)) and _OF_THE_SYSTEM.search(f"{error!r} {error}"))
-    return "failed" if is_of_system else "threw", repr(error), _place_of(error)
-
-
 def connect_arguments(table: Table, client: str, token: object) -> tuple[object, ...]:
     return _connect_arguments(SimpleNamespace(connect=table["connect"]), client, token)
 
@@ -274,8 +248,6 @@ class OpenStore:
             self.table = self.awaited(self.open_table())
             return None
         table = self.table_for(client, on)
-        if method == "drain":
-            return self.drain(table)
         return _SKIPPED if method == "close" else self.call_table(table, method, returns, arguments, handle)
 
     def call_table(self, table: Any, method: str, returns: str, arguments: list[Any], handle: int = 0) -> Any:
@@ -362,23 +334,6 @@ class OpenStore:
             return None
         return self.subscribe(watch) if method == "resume" and watch.revision is not None else _SKIPPED
 
-    def drain(self, table: Table) -> list[Any]:
-        """Takes and acknowledges messages until none has come for `lag_ms`."""
-        values: list[Any] = []
-        last = real_time()
-        while len(values) < _DRAINED_MAX:
-            message = self.awaited(function_of(table, "dequeue")())
-            if message is None and (real_time() - last) * 1000 >= self.contract.get("lag_ms", 0):
-                break
-            if message is None:
-                real_sleep(0.002)
-                continue
-            values.append(self.encoder.value(self.value_of(message) if table.get("ack") else message))
-            if table.get("ack"):
-                self.awaited(function_of(table, "ack")(message[1]))
-            last = real_time()
-        return values
-
     def stretch(self, calls: list[list[Any]], timeout_ms: float = math.inf) -> _Json:
         """Makes the calls of one request, one after another."""
         results: list[Any] = []
@@ -390,13 +345,14 @@ class OpenStore:
                 times.append(Clock.stamp_ms())
             try:
                 result = self.call(*call)
-            except Exception as error:  # noqa: BLE001 - it is the result of the call
-                result = None
-                problems.append([i, *_problem_of(error)])
-            if result is _SKIPPED:
-                result = None
-                problems.append([i, "skipped", ""])
-            results.append(result)
+                problem: tuple[object, ...] = ("skipped", "") if result is _SKIPPED else ()
+            except Outcomes.caught as error:
+                result, problem = None, problem_of(error)
+            if unhandled and result is not _SKIPPED and (stray := take_unhandled()):
+                problem = problem_of(stray, "unhandled")
+            if problem:
+                problems.append([i, *problem])
+            results.append(None if problem else result)
             if self.is_timed:
                 times.append(Clock.stamp_ms() + 1)
             if real_time() > until:

@@ -1,7 +1,8 @@
-"""Runs pytest for one test, which then serves its table. The arguments are that test and the user's own command line."""
+"""Runs pytest for one test, which then serves its table. CAUSALCHECK_PYTEST has the user's command line."""
 
 from __future__ import annotations
 
+import atexit
 import json
 import os
 import sys
@@ -11,13 +12,17 @@ from typing import Any
 # These would start more processes, stop at a prompt, end the test early or overwrite the user's reports.
 _OVERRIDES = {"numprocesses": 0, "dist": "no", "tx": [], "forked": False, "looponfail": False, "usepdb": False, "trace": False,
               "lf": False, "stepwise": False, "cacheclear": False, "timeout": 0, "reruns": 0, "xmlpath": None, "htmlpath": None,
-              "log_file": os.devnull, "pyargs": False, "verbose": -1, "tbstyle": "short"}
+              "log_file": os.devnull, "pyargs": False, "verbose": -1, "tbstyle": "short", "color": "no", "runxfail": True,
+              "json_report": False, "report_log": None, "allure_report_dir": None, "pastebin": None, "durations": None,
+              "disable_warnings": True, "showcapture": "no"}
 
 
-def main(test: str, *arguments: str) -> int:
+def main(test: str) -> int:
     parent = json.loads(os.environ.pop("CAUSALCHECK_PYTEST"))
     sys.path[:] = parent["path"]
+    sys.argv[1:] = parent["arguments"]
     pytest = __import__("pytest")
+    from causalcheck._pytest_coverage import measuring
 
     def select(config: Any) -> Iterator[None]:
         config.args = [test]
@@ -26,16 +31,21 @@ def main(test: str, *arguments: str) -> int:
         options["basetemp"] = os.path.join(parent["folder"], str(os.getpid()))  # pytest empties it
         yield
 
-    def leave(exitstatus: int) -> None:
-        if exitstatus == 0:
-            os._exit(0)  # fixtures are torn down, and no plugin is to write a report
+    def spare_cache(session: Any) -> None:
+        plugins = session.config.pluginmanager
+        for name in filter(plugins.has_plugin, ("lfplugin", "nfplugin")):
+            plugins.unregister(name=name)
 
     class Plugin:
         pytest_cmdline_main = staticmethod(pytest.hookimpl(hookwrapper=True)(select))
-        pytest_sessionfinish = staticmethod(pytest.hookimpl(tryfirst=True)(leave))
+        pytest_sessionstart = staticmethod(spare_cache)
 
-    return int(pytest.main([*(word for word in arguments if word != "--"), "--capture=no"], [Plugin()]))
+    with measuring(parent["coverage"], parent["folder"]):
+        return int(pytest.main([*parent["arguments"], "--capture=no"], [Plugin()]))
 
 
 if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]))
+    status = main(sys.argv[1])
+    atexit._run_exitfuncs()
+    sys.stdout.flush()
+    os._exit(status)  # threads of the store would keep the process alive

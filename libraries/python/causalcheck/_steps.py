@@ -18,6 +18,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from . import _Adapter, _Caller, _has, _is_async, _take_requests
+from ._api_errors import stack_of
 from ._clocks import seed_run, simulate_clocks
 from ._files import FileTimes
 from ._replace import rebind
@@ -115,7 +116,7 @@ class Runs:
         self.variation = ""  # the seed of a run in which simulated services vary
         self.warned_of = ""
         self.has_faults = False  # in this run so far
-        self.unhandled: list[str] = []  # the exceptions of this step that nobody can catch any more
+        self.unhandled: list[tuple[str, list[str]]] = []  # the exceptions of this step that nobody can catch any more, with their frames
 
     def warn(self, text: str) -> None:
         self.report.setdefault("warnings", []).append(text)
@@ -146,7 +147,7 @@ class Runs:
         traceback.print_exception(None, error, error.__traceback__)
         is_of_run = task.made_in is self.loop.tasks if isinstance(task, Task) else "handle" in context
         if is_of_run and not self.has_faults and not isinstance(error, (TimeoutError, asyncio.TimeoutError)):
-            self.unhandled.append(f"unhandled exception in the background: {error!r}")
+            self.unhandled.append((f"unhandled exception in the background: {error!r}", stack_of(error)))
         else:
             self.warn(f"unhandled exception in the background: {error!r}")
 
@@ -309,7 +310,9 @@ class Runs:
             gc.collect()  # asyncio reports such a task when it is collected: in a replay, in the same step
         report, self.report = self.report, {"gates": []}
         if self.unhandled:
-            report["notes"], report["crash"], self.unhandled = sorted(self.unhandled), min(self.unhandled), []
+            report["crash"] = min(self.unhandled)[0]
+            report["notes"] = [line for text, stack in sorted(self.unhandled) for line in (text, *(f"  at {frame}" for frame in stack))]
+            self.unhandled = []
         if self.loop.timer_us is not None:
             report["timer_us"] = self.loop.timer_us
         self.write(self.responses.getvalue() + json.dumps(report, separators=(",", ":")))

@@ -260,7 +260,7 @@ class Loop(OrderedLoop):
         self.shared_pool = Pool(self)  # of the adapter, and the default executor unless the store sets one
         self.pools: dict[object, Pool] = {}  # by executor
         self.busy: list[Worker] = []
-        self.is_debugged = self.is_forked = False
+        self.is_debugged = self.is_forked = self.has_ended = False
         self.is_blocked = False  # a coroutine waits for a job without `await`
         self.on_idle: Callable[[], None] = lambda: None
         self.on_lost = on_lost
@@ -336,7 +336,7 @@ class Loop(OrderedLoop):
             self.pools.popitem()[1].end_idle_threads()
 
     def is_ours(self) -> bool:
-        return not self.is_forked and (threading.current_thread() is self.thread or current_worker() is not None)
+        return not (self.is_forked or self.has_ended) and (threading.current_thread() is self.thread or current_worker() is not None)
 
     def monotonic_ns(self) -> int:
         return UPTIME_S * 10**9 + (self.now_us + self.slept_us) * 1000

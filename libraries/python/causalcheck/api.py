@@ -8,11 +8,13 @@ import re
 import shutil
 import sys
 import tempfile
+import threading
 import types
 from collections.abc import Callable, MutableMapping, Sequence
 from typing import Any, TypeVar, cast
 
-from . import Rejected, _Adapter, _Caller, _check_options, _is_async_function, _Json, _print_error, _served_as, _Session
+from . import Rejected, Undecodable, _Adapter, _Caller, _check_options, _is_async_function, _Json, _print_error, _served_as, _Session
+from ._api_errors import LANGUAGE_ERRORS, Outcomes, error_fields, facts_of, note_loop_error, note_thread_error, take_unhandled
 from ._api_model import OwnModel, has_map
 from ._api_store import MISSING, Clock, OpenStore, Table, connect_arguments, function_of
 
@@ -144,7 +146,9 @@ class _ApiAdapter(_Adapter):
         self.is_of_api = False
         self.owners: dict[str, _Session] = {}  # by client: the session whose end closes its connection
         self.folders: list[str] = []
-        self.warning = ""
+        self.warning: _Json = {}  # for the response to the next reset
+        self.late_failure: BaseException | None = None  # the first assertion or unhandled error at the end of a run, which fails a test
+        self.call.on_loop_error = note_loop_error
         self.mounted = os.environ.get("CAUSALCHECK_FOLDER")
         self.options: dict[str, list[object]] = {}  # the choices of each
         self.is_described = False
@@ -178,15 +182,16 @@ class _ApiAdapter(_Adapter):
         before = read(first)
         first.stretch([["A", "put", "-", [key, value]]])
         after, stores = read(first), [first]
-        with contextlib.suppress(Exception):  # two stores that cannot be open at once share a file or a port
+        with contextlib.suppress(*Outcomes.caught):  # two stores that cannot be open at once share a file or a port
             stores.append(self.new_store({}))
         may_lag = bool(table.get("connect")) or contract.get("consistency") == "eventual"
         are_apart = len(stores) == 2 and read(stores[1]) == before and (may_lag or read(first) == after)
         for store in stores[:1] if are_apart else stores:
-            with contextlib.suppress(Exception):
+            with contextlib.suppress(*Outcomes.caught):
                 _remove_key(store, store.table_for("A", None), key)
+        take_unhandled()
         for store in stores[1:]:
-            store.close()
+            self.close_store(store)
         return are_apart
 
     def remove_key(self, key: str) -> None:
@@ -207,12 +212,25 @@ class _ApiAdapter(_Adapter):
         self.take_store(store)
         overlaps = self.is_simulated or not self.hello["in_turn"] or bool(self.hello.get("process_per_client"))
         offer.update(options=self.options, disposable=self.is_disposable, owned=self.is_disposable, probes=True,
-                     overlaps=overlaps, cascade=_takes_cascade(store), clock=Clock.is_installed, stretches="sequential")
+                     overlaps=overlaps, cascade=_takes_cascade(store), clock=Clock.is_installed, stretches="sequential", drains=False)
         served_by = _served_as("api", offer["connects"], self.call.is_driven or any(map(_is_async_function, store.table.values())))
         served_by["helpers"] = {helper.__name__: _source_of(helper) for helper in _used_helpers}
         self.open_store = store
         self.end_run()
         return {**self.hello, "near_misses": None, "served_by": served_by, "api": offer}
+
+    def close_store(self, store: OpenStore | None) -> None:
+        try:
+            if store:
+                store.close()
+        except Outcomes.caught as error:  # the next run has another store
+            self.warning = error_fields(error)
+            self.warning["text"] = "closing the store of a run failed: " + self.warning["text"]
+            _print_error()
+            if isinstance(error, (*Outcomes.assertions, *LANGUAGE_ERRORS)):
+                self.late_failure = self.late_failure or error
+        stray = take_unhandled()
+        self.late_failure = self.late_failure or stray
 
     def end_run(self) -> None:
         store, threads = self.open_store, list(self.threads.values())
@@ -221,12 +239,7 @@ class _ApiAdapter(_Adapter):
             thread.shutdown()
         self.open_store = self.model = None
         self.owners = {}
-        try:
-            if store:
-                store.close()
-        except Exception as error:  # noqa: BLE001 - the next run has another store
-            self.warning = f"closing the store of a run failed: {error!r}"
-            _print_error()
+        self.close_store(store)
         while self.folders:
             shutil.rmtree(self.folders.pop(), ignore_errors=True)
         Clock.offset_ms = 0
@@ -243,6 +256,21 @@ class _ApiAdapter(_Adapter):
         super().disconnect(session)
 
     def perform(self, request: _Json, key: str) -> _Json:
+        """The fields of the response, also for an error of the user's code."""
+        is_setup = request["op"] in ("hello", "probe", "reset", "close", "model")
+        try:
+            fields = self.dispatch(request, key)
+        except (Rejected, Undecodable):
+            raise
+        except Outcomes.caught as error:
+            if request["op"] == "hello" and isinstance(error, Outcomes.skips):
+                return {"skip": str(error) or "skipped"}
+            _print_error()
+            return {"outcome": "info", **(error_fields(error) if is_setup else {"text": repr(error), "facts": facts_of(error)})}
+        stray = None if is_setup or self.is_of_api else take_unhandled()
+        return {"outcome": "info", **error_fields(stray, "unhandled")} if stray else fields
+
+    def dispatch(self, request: _Json, key: str) -> _Json:
         op, store = request["op"], self.open_store
         if op in ("hello", "probe"):
             return self.greeting() if op == "hello" else self.probe()
@@ -272,10 +300,21 @@ class _ApiAdapter(_Adapter):
         self.is_of_api = bool(api)
         if not api or not self.is_described or any(map(store.table.get, _OF_NODES)):
             self.take_store(store)
-        return {"api": _offer_of(store.table), "text": self.warning} if api else {}
+        if not api:
+            return {}
+        warning, self.warning = self.warning, {}
+        return {"api": _offer_of(store.table), **warning}
 
 
-def _serve_simulated(make: Callable[[Environment], object], disposable: bool, declaration: _Json) -> None:
+def _check_table_options(*, clock: bool = False, folder: bool = False, disposable: bool = False, simulate: bool = False, **_: object) -> None:
+    if not isinstance(disposable, bool):
+        raise TypeError("disposable has to be True or False")
+    if simulate and (folder or clock):
+        other, tested = ("folder", "disk faults") if folder else ("clock", "expiry")
+        raise TypeError(f"simulate cannot be combined with {other}; test {tested} in a second test without simulate")
+
+
+def _serve_simulated(make: Callable[[Environment], object], disposable: bool, declaration: _Json) -> _ApiAdapter:
     from ._api_steps import TableRuns  # late, for it replaces the clocks
     from .simulation import _fix_hash_seed
 
@@ -283,6 +322,24 @@ def _serve_simulated(make: Callable[[Environment], object], disposable: bool, de
     adapter = _ApiAdapter(make, False, False, disposable, declaration)
     adapter.is_simulated = True
     TableRuns(adapter).run()
+    return adapter
+
+
+def _serve(make: Callable[[Environment], object], *, threads: bool = False, clock: bool = False, folder: bool = False,
+           disposable: bool = False, simulate: bool = False, **declaration: object) -> _ApiAdapter:
+    """Returns after the last request."""
+    hook, threading.excepthook = threading.excepthook, note_thread_error
+    try:
+        if simulate:
+            return _serve_simulated(make, disposable, declaration)
+        if clock:
+            Clock.install()
+        adapter = _ApiAdapter(make, threads, folder, disposable, declaration)
+        adapter.serve()
+        adapter.end_run()  # the input may have ended without a shutdown
+        return adapter
+    finally:
+        threading.excepthook = hook
 
 
 def serve(make: Callable[[Environment], object], *, threads: bool = False, clock: bool = False, folder: bool = False,
@@ -302,19 +359,10 @@ def serve(make: Callable[[Environment], object], *, threads: bool = False, clock
     """
     if not callable(make):
         raise TypeError("serve needs a function that makes a new store, such as lambda env: from_mapping({})")
-    if not isinstance(disposable, bool):
-        raise TypeError("disposable has to be True or False")
     for warning in _check_options("serve", declaration, "threads", "clock", "disposable", "simulate"):
         print(warning, file=sys.stderr)
-    if simulate and (folder or clock):
-        other, tested = ("folder", "disk faults") if folder else ("clock", "expiry")
-        raise TypeError(f"simulate cannot be combined with {other}; test {tested} in a second test without simulate")
-    if simulate:
-        _serve_simulated(make, disposable, declaration)
-        return
-    if clock:
-        Clock.install()
-    _ApiAdapter(make, threads, folder, disposable, declaration).serve()
+    _check_table_options(clock=clock, folder=folder, disposable=disposable, simulate=simulate)
+    _serve(make, threads=threads, clock=clock, folder=folder, disposable=disposable, simulate=simulate, **declaration)
 
 
 def from_mapping(mapping: MutableMapping[Any, Any], **contract: object) -> dict[str, Any]:

@@ -6,15 +6,19 @@ import functools
 import inspect
 import json
 import os
-import shlex
+import re
 import subprocess
 import sys
 import tempfile
+import warnings
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Literal
 
 from . import _FIELDS, __version__, _check_options, _installed_program
-from .api import MISSING, Environment, Rejected, from_mapping, serve
+from ._api_errors import Outcomes
+from ._pytest_command import Invocation
+from ._pytest_coverage import add_coverage, coverage_settings
+from .api import MISSING, Environment, Rejected, _check_table_options, _serve, from_mapping
 
 __all__ = ["MISSING", "Environment", "Fault", "Rejected", "from_mapping", "store_test"]
 
@@ -23,6 +27,7 @@ Fault = Literal[
     "offline", "pause", "crash", "power-loss", "skew", "restart-client", "throttle", "conflict", "stale-list", "io-error",
     "corruption", "upgrade", "disk-loss", "membership"
 ]
+_EXIT_SKIPPED = 77
 
 
 def _flags_of(options: Mapping[str, object]) -> list[str]:
@@ -35,67 +40,109 @@ def _flags_of(options: Mapping[str, object]) -> list[str]:
     return flags
 
 
-def _again(config: Any, test: str) -> str:
-    """The command that the user types to run `test` alone."""
-    words = ["python3", "-m", "pytest"] if sys.argv[0].endswith("__main__.py") else ["pytest"]
-    if config.option.inifilename:
-        words += ["-c", os.path.relpath(config.inipath, config.invocation_params.dir)]
-    for setting in config.option.override_ini or ():
-        words += ["-o", setting]
-    if config.option.importmode != "prepend":
-        words.append(f"--import-mode={config.option.importmode}")
-    return shlex.join([*words, test])
-
-
-def _run_campaign(node: Any, flags: Sequence[str]) -> tuple[bool, str]:
-    """Whether the test passes, and its message."""
-    config, program = node.config, _installed_program()
-    directory = config.invocation_params.dir  # a fixture may have left it
-    test = f"{os.path.relpath(node.path, directory)}::{node.nodeid.partition('::')[2]}"
-    adapter = [sys.executable, os.path.join(os.path.dirname(__file__), "_pytest_adapter.py"), test, *config.invocation_params.args]
-    if hasattr(config.option, "no_cov"):
-        adapter.append("--no-cov")
-    words = ["test", f"--name={node.nodeid}", f"--again={_again(config, test)}", f"--library-version={__version__}"]
+def _run_program(command: Sequence[str], directory: os.PathLike[str], parent: Mapping[str, object]) -> tuple[int, str, str]:
+    """Its exit code, standard output and standard error."""
     is_debugged = bool(os.environ.get("CAUSALCHECK_DEBUG"))
+    with subprocess.Popen(
+        command, cwd=directory, encoding="utf-8", errors="replace", env={**os.environ, "CAUSALCHECK_PYTEST": json.dumps(parent)},
+        stdin=None if is_debugged else subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=None if is_debugged else subprocess.PIPE,
+    ) as program:
+        try:
+            message, errors = program.communicate()
+        except BaseException:  # Ctrl-C, or the runner's timeout. The program removes its keys before it ends
+            program.terminate()
+            program.communicate()
+            raise
+    return program.returncode, message, errors or ""
+
+
+def _is_older(program: str) -> bool:
+    said = subprocess.run([program, "--version"], capture_output=True, text=True, check=False).stdout
+    found = re.match(r"(\d+)\.(\d+)", said)
+    return found is not None and [*map(int, found.groups())] < [*map(int, __version__.split(".")[:2])]
+
+
+def _run_campaign(node: Any, flags: Sequence[str]) -> tuple[int, str, str]:
+    invocation, program = Invocation(node), _installed_program()
+    words = ["test", *invocation.test_flags(), f"--library-version={__version__}", "--language=python", "--reports-verdict"]
     with tempfile.TemporaryDirectory(prefix="causalcheck-pytest-") as folder:
-        done = subprocess.run(
-            [program, *words, *flags, "--", *adapter], cwd=directory, encoding="utf-8", errors="replace", check=False,
-            stdin=None if is_debugged else subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=None if is_debugged else subprocess.PIPE,
-            env={**os.environ, "CAUSALCHECK_PYTEST": json.dumps({"path": [*map(str, sys.path)], "folder": folder})})
-    errors = done.stderr or ""
-    if "unknown command 'test'" in errors:
+        parent = {"path": [*map(str, sys.path)], "arguments": invocation.arguments(), "folder": folder, "coverage": coverage_settings()}
+        code, message, errors = _run_program([program, *words, *flags, "--", *invocation.adapter()], invocation.start, parent)
+        add_coverage(folder)
+    if code < 0:
+        errors += f"{program} was ended by signal {-code}"
+    elif code and not message and _is_older(program):
         errors = f"{program} is older than this library, {__version__}. Install both from one release"
-    if done.returncode < 0:
-        errors += f"{program} was ended by signal {-done.returncode}"
-    return done.returncode == 0, (done.stdout + errors).rstrip()
+    return code, message, errors
 
 
-def _assert_passes(node: Any, flags: Sequence[str]) -> None:
-    passes, message = _run_campaign(node, flags)
-    if not passes:
-        sys.modules["pytest"].fail(message, pytrace=False)
+def _show_warning(node: Any, text: str) -> None:
+    """Under `-W error` it is only shown: the option `strict` decides whether a gap fails the test."""
+    file, line = str(node.path), (node.location[1] or 0) + 1
+    try:
+        warnings.warn_explicit(text, UserWarning, file, line)
+    except UserWarning as warning:
+        warnings.showwarning(warning, UserWarning, file, line)
+
+
+def _assert_passes(node: Any, flags: Sequence[str], options: Mapping[str, Any]) -> None:
+    pytest = sys.modules["pytest"]
+    try:
+        _check_table_options(**options)
+    except TypeError as mistake:
+        raise pytest.fail.Exception(str(mistake), pytrace=False) from None
+    code, message, errors = _run_campaign(node, flags)
+    if code == _EXIT_SKIPPED:
+        raise pytest.skip.Exception(message.strip(), _use_item_location=True)
+    if code != 0:
+        pytest.fail((message + errors).rstrip(), pytrace=False)
+    if errors.strip():
+        _show_warning(node, errors.rstrip())
     capture = node.config.pluginmanager.getplugin("capturemanager")
     if capture and os.environ.get("CAUSALCHECK_REPLAY"):  # pytest hides the output of a test that passes
         with capture.global_and_fixture_disabled():
-            print("\n" + message)
+            print("\n" + message.rstrip())
     else:
-        print(message)
+        print(message.rstrip())
 
 
 def _serve_table(make: Callable[[Environment], object], options: Mapping[str, Any]) -> None:
-    """`serve` takes the protocol from the standard streams, and then gives them back to the store and its debugger."""
+    """`_serve` takes the protocol from the standard streams, and then gives them back to the store and its debugger."""
+    from unittest import SkipTest
+
+    pytest = sys.modules["pytest"]
+    Outcomes.caught = (Exception, pytest.fail.Exception, pytest.skip.Exception)
+    Outcomes.assertions = (AssertionError, pytest.fail.Exception)
+    Outcomes.skips = (pytest.skip.Exception, SkipTest)
     sys.stdout.flush()
     for given, standard in ((3, 0), (4, 1)):
         os.dup2(given, standard)
         os.close(given)
-    serve(make, **options)
+    try:
+        failure = _serve(make, **options).late_failure
+    finally:
+        os.dup2(2, 1)  # pytest's report is no response
+    if failure:
+        raise failure
+
+
+def _request_of_caller() -> Any:
+    """pytest passes no fixtures to a method of unittest.TestCase."""
+    frame, pytest = inspect.currentframe(), sys.modules.get("pytest")
+    while frame and pytest:
+        if isinstance(item := frame.f_locals.get("self"), pytest.Function):
+            return item._request
+        frame = frame.f_back
+    raise RuntimeError("store_test needs pytest, which also runs unittest's tests: python3 -m pytest")
 
 
 def _as_test(make: Callable[..., object], flags: Sequence[str], options: Mapping[str, Any]) -> Callable[..., None]:
     parameters = inspect.signature(make).parameters
 
     @functools.wraps(make)
-    def test(*instance: object, request: Any, **fixtures: object) -> None:
+    def test(*instance: object, request: Any = None, **fixtures: object) -> None:
+        request = request or _request_of_caller()
+
         def make_table(env: Environment) -> object:
             own = {"env": env, "request": request}
             return make(*instance, **fixtures, **{name: value for name, value in own.items() if name in parameters})
@@ -103,7 +150,7 @@ def _as_test(make: Callable[..., object], flags: Sequence[str], options: Mapping
         if os.environ.get("CAUSALCHECK_SERVE"):
             _serve_table(make_table, options)
         else:
-            _assert_passes(request.node, flags)
+            _assert_passes(request.node, flags, options)
 
     fixtures = [one for name, one in parameters.items() if name not in ("env", "request")]
     vars(test)["__signature__"] = inspect.Signature([*fixtures, inspect.Parameter("request", inspect.Parameter.KEYWORD_ONLY)])
