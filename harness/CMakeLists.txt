@@ -57,7 +57,10 @@ causalcheck_add_library(
     campaign/campaign_summary.cc campaign/campaign_summary.h
     campaign/campaign_verdict.cc
     campaign/corpus.cc campaign/corpus.h
+    campaign/evidence.cc campaign/evidence.h
+    campaign/evidence_planner.cc campaign/evidence_planner.h
     campaign/gaps.cc campaign/gaps.h
+    campaign/unknown_reason.h
     campaign/intermission.h
     campaign/named_test.cc campaign/named_test.h
     campaign/named_test_replay.cc
@@ -357,6 +360,7 @@ causalcheck_add_library(
     workload/plan/choices.cc workload/plan/choices.h
     workload/plan/fault_kind.cc workload/plan/fault_kind.h
     workload/plan/guide.h
+    workload/plan/aim.cc workload/plan/aim.h
     workload/plan/long_fault.cc workload/plan/long_fault.h
     workload/plan/method_knobs.h
     workload/plan/plan.cc workload/plan/plan.h
@@ -391,6 +395,7 @@ causalcheck_add_library(
     workload/table/store_access.cc workload/table/store_access.h
     workload/table/queue_drain.cc workload/table/queue_drain.h
     workload/table/store_guard.cc workload/table/store_guard.h
+    workload/table/tour_draws.cc workload/table/tour_draws.h
     workload/table/transaction_draws.cc workload/table/transaction_draws.h
     workload/table/watch_draws.cc workload/table/watch_draws.h
   DEPS

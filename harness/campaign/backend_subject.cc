@@ -93,6 +93,9 @@ class BackendWorker final : public Worker {
     return dynamic_cast<OwnsCluster*>(backend_.get()) == nullptr ? nullptr : std::move(backend_);
   }
   [[nodiscard]] BackendDeclaration declared() const override { return session_->runner.declared(); }
+  [[nodiscard]] AimSupport aim_support() const override {
+    return planner_ ? AimSupport::kScripts : AimSupport::kCascades;
+  }
   [[nodiscard]] bool abandoned() const override {
     return has_stuck_call_ || session_->runner.abandoned();
   }

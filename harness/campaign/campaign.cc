@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "harness/campaign/artifacts.h"
+#include "harness/campaign/evidence_planner.h"
 #include "harness/campaign/intermission.h"
 #include "harness/campaign/subject.h"
 #include "harness/report/summary/step_text.h"
@@ -43,7 +44,8 @@ class Campaign {
     BackendDeclaration declared{};
     std::uint32_t overdue = 0;  // runs in a row that did not end in their time
     bool has_leaked = false;
-    std::optional<std::uint64_t> last_index{};  // of its last run
+    std::uint64_t seed = 0;                    // that it has selected
+    std::optional<std::uint64_t> last_seed{};  // of its last run
     // For the progress; written by the job alone.
     alignas(64) std::atomic<std::uint64_t> runs{0};
     std::atomic<std::uint64_t> events{0};
@@ -54,6 +56,8 @@ class Campaign {
   bool make_workers();
   void go_on_from(const CampaignResult& earlier);
   void work(std::uint32_t number, WatchList& watches);
+  std::optional<std::uint64_t> take_seed(std::uint32_t number);
+  void estimate_time_needed(CampaignResult& result) const;
   bool run_seed(Job& job, Worker& worker, std::uint64_t index);
   std::optional<Verdict> run_one(Job& job, Worker& worker, std::uint64_t index);
   void count(Job& job, const Worker& worker, RunResult& result);
@@ -61,11 +65,11 @@ class Campaign {
   void note_error(Job& job, Worker& worker, std::uint64_t index, const RunResult& result);
   void save(Job& job, Worker& worker, std::uint64_t index, const Report& report,
             FoundViolation& found);
-  void keep_unknown(Job& job, Worker& worker, std::uint64_t index, const std::string& why);
+  void keep_unknown(Job& job, Worker& worker, const std::string& why);
   void keep_last_run(Job& job, Worker& worker);
   void note_problem(Job& job, std::string problem);
   void note_leak(Job& job, const Worker& worker, std::string text, RunResult& repeated);
-  void fail(std::uint64_t index, RunFailure failure);
+  void fail(std::uint64_t index, std::uint64_t seed, RunFailure failure);
   void wait();
   void report_progress() const;
   CampaignResult collect();
@@ -76,11 +80,15 @@ class Campaign {
   [[nodiscard]] bool stopped() const {
     return options_.stop != nullptr && options_.stop->load(std::memory_order_relaxed);
   }
+  [[nodiscard]] Clock::duration elapsed() const { return Clock::now() - began_; }
+  // The trial calls on a slow table may take at most half of the time from its runs.
   [[nodiscard]] bool late() const {
-    return options_.time && Clock::now() - began_ >= *options_.time;
+    return options_.time &&
+           elapsed() >= std::max(*options_.time, trials_end_.load() + *options_.time / 2);
   }
   // No index from `index` on is to begin any more.
   void lower_limit(std::uint64_t index) {
+    has_ended_ = true;
     std::uint64_t limit = limit_.load();
     while (index < limit && !limit_.compare_exchange_weak(limit, index)) {
     }
@@ -93,6 +101,10 @@ class Campaign {
   std::uint64_t count_ = 0;  // of indices
   std::atomic<std::uint64_t> next_{0};
   std::atomic<std::uint64_t> limit_{0};
+  std::atomic<bool> has_ended_{false};  // before its budget was used up
+  std::atomic<std::uint64_t> aimed_runs_{0};
+  std::atomic<Clock::duration> trials_end_{};  // since `began_`
+  EvidencePlanner evidence_{options_};
   std::atomic<bool> interrupted_{false};
   std::atomic<std::uint32_t> finished_{0};    // jobs that make no more runs
   std::atomic<bool> has_error_{false};        // one job keeps one
@@ -108,6 +120,7 @@ class Campaign {
   std::vector<std::string> unknown_folders_{};
   std::optional<RunFailure> failure_{};
   std::uint64_t failed_index_ = std::numeric_limits<std::uint64_t>::max();
+  std::uint64_t failed_seed_ = 0;
 };
 
 Campaign::Campaign(const CampaignOptions& options) : options_(options) {
@@ -122,7 +135,7 @@ bool Campaign::make_workers() {
   for (std::uint32_t i = 0; i < options_.jobs; ++i) {
     auto made = subject_->make_worker(options_);
     if (made.has_error()) {
-      fail(0, {RunFailure::Kind::kBackend, std::move(made).error().text});
+      fail(0, seed_of(0), {RunFailure::Kind::kBackend, std::move(made).error().text});
       return false;
     }
     jobs_.push_back(std::make_unique<Job>());
@@ -136,6 +149,7 @@ bool Campaign::make_workers() {
 void Campaign::go_on_from(const CampaignResult& earlier) {
   Job& job = *jobs_.front();
   job.summary = earlier.summary;
+  job.summary.ran_out_of_time = false;
   job.examples = earlier.examples;
   job.problems = earlier.problems;
   unknown_folders_ = earlier.unknown_folders;
@@ -234,14 +248,8 @@ void Campaign::work(std::uint32_t number, WatchList& watches) {
   job.summary.ask_faults(options_.plan.faults);
   while (true) {
     if (options_.so_far) intermission_.attend();
-    if (next_.load() >= limit_.load()) break;
-    if (late() && next_.load() > 0) break;
-    if (stopped()) {
-      interrupted_ = true;
-      break;
-    }
-    const std::uint64_t index = next_.fetch_add(1);
-    if (index >= limit_.load() || !run_seed(job, worker, index)) break;
+    const std::optional<std::uint64_t> index = take_seed(number);
+    if (!index || !run_seed(job, worker, *index)) break;
   }
   if (++finished_ == options_.jobs) keep_last_run(job, worker);
   worker.detach();
@@ -251,10 +259,47 @@ void Campaign::work(std::uint32_t number, WatchList& watches) {
   done_.notify_all();
 }
 
+// Gives a job its next seed, and returns the index. None if the job is done. An aimed seed has no
+// index of its own, and gets that of the next ordinary one.
+std::optional<std::uint64_t> Campaign::take_seed(std::uint32_t number) {
+  using enum EvidencePlanner::Phase;
+  Job& job = *jobs_[number];
+  if (has_ended_) return std::nullopt;
+  const bool has_seeds = next_.load() < limit_.load();
+  const bool is_late = late() && next_.load() + aimed_runs_.load() > 0;
+  const bool is_out_of_time = is_late && !(options_.max_time && elapsed() < *options_.max_time);
+  EvidencePlanner::Step step;
+  if (!guided_ && !is_out_of_time) {
+    const bool is_early = !options_.time || elapsed() < *options_.time / 4;
+    const auto phase = !has_seeds ? kAfterSeeds : is_late ? kOvertime : is_early ? kEarly : kUnderWay;
+    step = evidence_.next(number, workers_[number]->aim_support(), phase, job.summary);
+  }
+  const bool wants_seed = has_seeds && (!is_late || next_.load() == 0 || step.needs_more_seeds);
+  if (!step.aimed_seed && !wants_seed) {
+    job.summary.ran_out_of_time =
+        is_out_of_time && options_.plans_evidence && !guided_ && options_.runs != 1;
+    return std::nullopt;
+  }
+  if (stopped()) {
+    interrupted_ = true;
+    return std::nullopt;
+  }
+  if (step.aimed_seed) {
+    ++aimed_runs_;
+    job.seed = *step.aimed_seed;
+    return std::min(next_.load(), count_);
+  }
+  const std::uint64_t index = next_.fetch_add(1);
+  if (index >= limit_.load()) return take_seed(number);  // another job took the last one
+  job.seed = seed_of(index);
+  return index;
+}
+
 // False when the campaign cannot go on.
 bool Campaign::run_seed(Job& job, Worker& worker, std::uint64_t index) {
-  if (options_.before_run) options_.before_run(seed_of(index));
-  if (!worker.select(seed_of(index))) return true;
+  if (options_.before_run) options_.before_run(job.seed);
+  if (!worker.select(job.seed)) return true;
+  if (job.summary.runs == 0 && aim_of(job.seed)) trials_end_ = elapsed();
   while (true) {
     const std::optional<Verdict> verdict = run_one(job, worker, index);
     for (std::string& problem : worker.take_problems()) note_problem(job, std::move(problem));
@@ -262,7 +307,7 @@ bool Campaign::run_seed(Job& job, Worker& worker, std::uint64_t index) {
     const Attempt<bool> more = worker.has_more(*verdict);
     worker.count_between_runs(job.summary);
     if (!more) {
-      fail(index, {RunFailure::Kind::kMisuse, more.error().text});
+      fail(index, job.seed, {RunFailure::Kind::kMisuse, more.error().text});
       return false;
     }
     if (!*more || (guided_ && late()) || index >= limit_.load()) return true;
@@ -283,21 +328,21 @@ std::optional<Verdict> Campaign::run_one(Job& job, Worker& worker, std::uint64_t
   if (overdue && !worker.abandoned() && job.overdue < kOverdueInARowMax) {
     // All its clients came back in the end: it has no verdict, and the next one may fare better.
     result.report.cut_off = true;
-    result.report.why = fmt::format("seed {}: {}", seed_of(index), result.failure->text);
+    result.report.why = fmt::format("seed {}: {}", job.seed, result.failure->text);
     result.failure.reset();
   }
-  job.last_index = index;
+  job.last_seed = job.seed;
   if (result.failure) {
     if (overdue || result.failure->kind == RunFailure::Kind::kBackend) {
-      keep_unknown(job, worker, index, result.failure->text);
+      keep_unknown(job, worker, result.failure->text);
     }
-    fail(index, std::move(*result.failure));
+    fail(index, job.seed, std::move(*result.failure));
     return std::nullopt;
   }
   count(job, worker, result);
   if (const Report& report = result.report;
       report.verdict != Verdict::kBreaks && (report.cut_off || report.contaminated)) {
-    keep_unknown(job, worker, index, report.why);
+    keep_unknown(job, worker, report.why);
   }
   if (!result.errors.empty() && result.report.verdict != Verdict::kBreaks) {
     note_error(job, worker, index, result);
@@ -305,7 +350,7 @@ std::optional<Verdict> Campaign::run_one(Job& job, Worker& worker, std::uint64_t
     if (result.has_hung && !options_.time && options_.on_violation == OnViolation::kStop)
       lower_limit(index);
   }
-  const std::uint64_t number = guided_ ? job.summary.runs - 1 : index;
+  const std::uint64_t number = guided_ || aim_of(job.seed) ? job.summary.runs - 1 : index;
   const bool compares =
       number % kCompareOneIn == 0 && worker.declared().execution == Execution::kDeterministic;
   // A run that breaks is saved before any other replaces its history; saving it repeats it.
@@ -320,7 +365,7 @@ std::optional<Verdict> Campaign::run_one(Job& job, Worker& worker, std::uint64_t
       }
       if (!second.failure && second.report.verdict == Verdict::kBreaks) count(job, worker, second);
       if (second.failure || second.report.verdict != Verdict::kBreaks) {
-        fail(index, {RunFailure::Kind::kInternal, std::move(text)});
+        fail(index, job.seed, {RunFailure::Kind::kInternal, std::move(text)});
         return std::nullopt;
       }
       note_problem(job, std::move(text));
@@ -356,7 +401,7 @@ void Campaign::count(Job& job, const Worker& worker, RunResult& result) {
 void Campaign::note_violation(Job& job, Worker& worker, std::uint64_t index, const Report& report) {
   const Violation* broken = first_broken(report);
   if (broken == nullptr) return;
-  const std::uint64_t seed = seed_of(index);
+  const std::uint64_t seed = job.seed;
   for (const Guarantee id : all_guarantees()) {
     const std::optional<Violation>& one = report[id].violation;
     if (report[id].answer != Answer::kBreaks || !one) continue;
@@ -399,11 +444,11 @@ void Campaign::note_error(Job& job, Worker& worker, std::uint64_t index, const R
 
 void Campaign::save(Job& job, Worker& worker, std::uint64_t index, const Report& report,
                     FoundViolation& found) {
-  const std::uint64_t seed = seed_of(index);
+  const std::uint64_t seed = job.seed;
   intermission_.call();
   found.seed = seed;
   found.plan_events = options_.plan.events;
-  found.run = guided_ ? job.summary.runs : index + 1;
+  found.run = guided_ ? job.summary.runs : index + (job.seed == seed_of(index) ? 1 : 0) + aimed_runs_;
   found.after = Clock::now() - began_;
   found.command = again_command(options_, seed);
   Attempt<SavedRun> saved = worker.save(report, found);
@@ -417,10 +462,10 @@ void Campaign::save(Job& job, Worker& worker, std::uint64_t index, const Report&
   locks_.push_back(std::move(saved->lock));
 }
 
-void Campaign::keep_unknown(Job& job, Worker& worker, std::uint64_t index, const std::string& why) {
+void Campaign::keep_unknown(Job& job, Worker& worker, const std::string& why) {
   if (!options_.keeps_unknown_runs || options_.out.empty() || stopped()) return;
   if (unknown_runs_++ >= kUnknownRunsKept) return;
-  const std::uint64_t seed = seed_of(index);
+  const std::uint64_t seed = job.seed;
   Attempt<SavedRun> saved = worker.save_unknown(
       std::filesystem::path(options_.out) / kUnknownRunsFolder, why, again_command(options_, seed));
   if (!saved) {
@@ -433,12 +478,13 @@ void Campaign::keep_unknown(Job& job, Worker& worker, std::uint64_t index, const
 
 // A campaign can be unknown although each run has a verdict. No other job runs any more.
 void Campaign::keep_last_run(Job& job, Worker& worker) {
-  if (!options_.keeps_unknown_runs || !job.last_index || unknown_runs_ > 0 || failure_) return;
+  if (!options_.keeps_unknown_runs || !job.last_seed || unknown_runs_ > 0 || failure_) return;
   if (guided_) return;  // a search has a verdict of its own
   CampaignSummary summary;
   for (const auto& one : jobs_) summary.merge(one->summary);
   if (const CampaignVerdict all = judge_campaign(summary); all.verdict == Verdict::kUnknown) {
-    keep_unknown(job, worker, *job.last_index,
+    job.seed = *job.last_seed;
+    keep_unknown(job, worker,
                  "the last run of a campaign without a verdict: " + all.why);
   }
 }
@@ -457,7 +503,7 @@ void Campaign::note_problem(Job& job, std::string problem) {
   job.problems.push_back(std::move(problem));
 }
 
-void Campaign::fail(std::uint64_t index, RunFailure failure) {
+void Campaign::fail(std::uint64_t index, std::uint64_t seed, RunFailure failure) {
   const std::lock_guard lock(mutex_);
   lower_limit(index);
   if (stopped()) {  // the signal may have ended the store, too
@@ -467,6 +513,17 @@ void Campaign::fail(std::uint64_t index, RunFailure failure) {
   if (failure_ && failed_index_ <= index) return;
   failure_ = std::move(failure);
   failed_index_ = index;
+  failed_seed_ = seed;
+}
+
+void Campaign::estimate_time_needed(CampaignResult& result) const {
+  const auto more = time_for_evidence(result.summary, result.elapsed - trials_end_.load());
+  if (!more || result.verdict.verdict != Verdict::kUnknown) return;
+  result.time_needed = *more;
+  result.verdict.why = fmt::format(
+      "the time ended before these were tested: {}; that needs about {} s more, so use --time {}s",
+      listed(untested_for_lack_of_time(result.summary)), more->count(),
+      std::chrono::ceil<std::chrono::seconds>(result.elapsed + *more).count());
 }
 
 CampaignResult Campaign::collect() {
@@ -502,10 +559,11 @@ CampaignResult Campaign::collect() {
   result.unknown_folders = unknown_folders_;
   result.interrupted = interrupted_;
   result.seeds_done = std::min(next_.load(), limit_.load());
-  result.elapsed = Clock::now() - began_;
+  result.elapsed = elapsed();
+  if (!failure_) estimate_time_needed(result);
   if (failure_ && failure_->kind == RunFailure::Kind::kOverdue) {
     // Bounded, reported, and no verdict: what broke before stands all the same.
-    std::string why = fmt::format("seed {}: {}", seed_of(failed_index_), failure_->text);
+    std::string why = fmt::format("seed {}: {}", failed_seed_, failure_->text);
     if (result.verdict.verdict == Verdict::kBreaks) {
       result.problems.push_back(std::move(why));
     } else {
@@ -514,7 +572,7 @@ CampaignResult Campaign::collect() {
     result.overdue = true;
   } else if (failure_) {
     result.failure = failure_;
-    result.failed_seed = seed_of(failed_index_);
+    result.failed_seed = failed_seed_;
     if (result.verdict.verdict != Verdict::kBreaks) {
       result.verdict = {Verdict::kUnknown,
                         fmt::format("the campaign ended at seed {}, which has no "

@@ -89,6 +89,9 @@ Attempt<void> validate(const CampaignOptions& options) {
     return refuse("the seeds end beyond the largest one");
   }
   if (options.time && options.time->count() <= 0) return refuse("the time must not be zero");
+  if (options.max_time && (!options.time || *options.max_time < *options.time)) {
+    return refuse("--max-time needs a time limit that is no longer than itself");
+  }
   return {};
 }
 

@@ -6,7 +6,9 @@
 #include <cmath>
 
 #include "harness/campaign/campaign_summary.h"
+#include "harness/campaign/evidence.h"
 #include "harness/campaign/gaps.h"
+#include "harness/campaign/unknown_reason.h"
 #include "harness/report/summary/coverage_text.h"
 #include "harness/report/summary/summary_text.h"
 #include "harness/run/coverage.h"
@@ -122,7 +124,80 @@ std::string advice_on_retries(const CampaignSummary& summary, const std::vector<
          "if it applies each acknowledged write once";
 }
 
+std::optional<UnknownReason> first_unknown_reason(const CampaignSummary& summary, bool interleaves,
+                                                  std::uint32_t clients) {
+  using enum UnknownReason::Cause;
+  const auto unknown = [](UnknownReason::Cause cause, std::string why) {
+    return UnknownReason{cause, std::move(why)};
+  };
+  if (summary.runs == 0) return unknown(kTooFewRuns, "nothing ran");
+  if (summary.contaminated + summary.cut_off > 0) {
+    return unknown(kUncheckedRuns, fmt::format("{} of {} runs could not be checked: {}",
+                               summary.contaminated + summary.cut_off, summary.runs,
+                               summary.first_problem));
+  }
+  if (std::string why = errors_against(summary); !why.empty()) return unknown(kErrors, std::move(why));
+  if (const std::vector<std::string> methods = methods_out_of_time(summary); !methods.empty()) {
+    return unknown(kTooFewRuns, "the time ended before these were tested: " + listed(methods));
+  }
+  // Before what is vacuous: a run is that too when its faults hit nothing, and this says which.
+  std::vector<std::string> idle;
+  std::vector<std::string> unarmed;
+  for (const auto& [name, tally] : summary.asked_faults()) {
+    if (tally.hit == 0) (tally.runs_armed > 0 ? idle : unarmed).push_back(name);
+  }
+  if (!idle.empty()) {
+    return unknown(kFaults, "asked for, and never hit an operation in any run: " + listed(idle));
+  }
+  if (!unarmed.empty()) {
+    return unknown(
+        kFaults, fmt::format("never armed in {}: {}; each run enables only some faults, so increase --runs",
+                    counted(summary.runs, "run"), listed(unarmed)));
+  }
+  const bool nothing_contended = summary.vacuous == summary.runs;
+  const bool never_inside = interleaves && summary.switches_inside == 0;
+  if (clients == 1 && (nothing_contended || never_inside)) {
+    return unknown(kOneClient, "one client cannot contend; use --clients 2 or more");
+  }
+  if (nothing_contended) {
+    return unknown(
+        kTooFewRuns, "nothing contended in any run: no message was observed by a client other than "
+        "its sender, or no fault that was asked for hit an operation");
+  }
+  if (const std::vector<std::string> unchecked = named_and_unchecked(summary); !unchecked.empty()) {
+    return unknown(kClaims, fmt::format("claimed and never checked: {}", fmt::join(unchecked, ", ")));
+  }
+  std::vector<Guarantee> never;
+  for (const Guarantee id : all_guarantees()) {
+    if (is_unexercised(summary, id)) never.push_back(id);
+  }
+  if (!never.empty()) {
+    return unknown(kTooFewRuns, "never exercised in any run: " + listed(never) +
+                   advice_on_retries(summary, never));
+  }
+  if (never_inside) {
+    return unknown(kNoRaces, "the backend yields inside its operations, and no other client ever ran there");
+  }
+  if (std::string why = why_not_strict(summary); !why.empty()) return unknown(kGaps, std::move(why));
+  return std::nullopt;
+}
+
 }  // namespace
+
+std::optional<UnknownReason> unknown_reason(const CampaignSummary& summary) {
+  return first_unknown_reason(summary, summary.interleaves, summary.clients);
+}
+
+bool can_still_hold(const CampaignSummary& summary) {
+  return summary.broke + summary.contaminated + summary.cut_off == 0 &&
+         errors_against(summary).empty();
+}
+
+bool is_unexercised(const CampaignSummary& summary, Guarantee id) {
+  const GuaranteeTally& tally = summary[id];
+  if (tally.runs_could_fail > 0 || tally.runs_known > 0) return false;
+  return tally.named || (tally.answer() != Answer::kNotApplicable && id != Guarantee::kOutcome);
+}
 
 CampaignVerdict judge_campaign(const CampaignSummary& summary) {
   return judge_campaign(summary, summary.interleaves, summary.clients);
@@ -131,59 +206,9 @@ CampaignVerdict judge_campaign(const CampaignSummary& summary) {
 CampaignVerdict judge_campaign(const CampaignSummary& summary, bool interleaves,
                                std::uint32_t clients) {
   if (summary.broke > 0) return {Verdict::kBreaks, {}};
-  const auto unknown = [](std::string why) {
-    return CampaignVerdict{Verdict::kUnknown, std::move(why)};
-  };
-  if (summary.runs == 0) return unknown("nothing ran");
-  if (summary.contaminated + summary.cut_off > 0) {
-    return unknown(fmt::format("{} of {} runs could not be checked: {}",
-                               summary.contaminated + summary.cut_off, summary.runs,
-                               summary.first_problem));
-  }
-  if (std::string why = errors_against(summary); !why.empty()) return unknown(std::move(why));
-  // Before what is vacuous: a run is that too when its faults hit nothing, and this says which.
-  std::vector<std::string> idle;
-  std::vector<std::string> unarmed;
-  for (const auto& [name, tally] : summary.asked_faults()) {
-    if (tally.hit == 0) (tally.runs_armed > 0 ? idle : unarmed).push_back(name);
-  }
-  if (!idle.empty()) {
-    return unknown("asked for, and never hit an operation in any run: " + listed(idle));
-  }
-  if (!unarmed.empty()) {
-    return unknown(
-        fmt::format("never armed in {}: {}; each run enables only some faults, so increase --runs",
-                    counted(summary.runs, "run"), listed(unarmed)));
-  }
-  const bool nothing_contended = summary.vacuous == summary.runs;
-  const bool never_inside = interleaves && summary.switches_inside == 0;
-  if (clients == 1 && (nothing_contended || never_inside)) {
-    return unknown("one client cannot contend; use --clients 2 or more");
-  }
-  if (nothing_contended) {
-    return unknown(
-        "nothing contended in any run: no message was observed by a client other than "
-        "its sender, or no fault that was asked for hit an operation");
-  }
-  if (const std::vector<std::string> unchecked = named_and_unchecked(summary); !unchecked.empty()) {
-    return unknown(fmt::format("claimed and never checked: {}", fmt::join(unchecked, ", ")));
-  }
-  std::vector<Guarantee> never;
-  for (const Guarantee id : all_guarantees()) {
-    const GuaranteeTally& tally = summary[id];
-    if (tally.answer() == Answer::kNotApplicable || tally.runs_could_fail > 0) continue;
-    if (id == Guarantee::kOutcome || tally.runs_known > 0) continue;
-    never.push_back(id);
-  }
-  if (!never.empty()) {
-    return unknown("never exercised in any run: " + listed(never) +
-                   advice_on_retries(summary, never));
-  }
-  if (never_inside) {
-    return unknown("the backend yields inside its operations, and no other client ever ran there");
-  }
-  if (std::string why = why_not_strict(summary); !why.empty()) return unknown(std::move(why));
-  return {Verdict::kHolds, {}};
+  std::optional<UnknownReason> reason = first_unknown_reason(summary, interleaves, clients);
+  if (!reason) return {Verdict::kHolds, {}};
+  return {Verdict::kUnknown, std::move(reason->why)};
 }
 
 }  // namespace causalcheck

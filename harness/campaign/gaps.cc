@@ -33,10 +33,6 @@ std::uint64_t count_of_method(const std::map<std::string, std::uint64_t>& counts
   return found == counts.end() ? 0 : found->second;
 }
 
-ApiVerb verb_of_method(const std::string& method) {
-  return invocation_of(method).value_or(Invocation{ApiVerb::kOperation}).verb;
-}
-
 /// Whether the library makes the call itself, so that no adapter offers it.
 bool is_of_library(ApiVerb verb) {
   return verb >= ApiVerb::kClose && verb != ApiVerb::kReopen && verb != ApiVerb::kOperation;
@@ -66,7 +62,29 @@ void add_by_reason(const char* id, const std::map<std::string, std::string>& rea
   }
 }
 
+/// Version 0.1 had a count in some names: "2-of-the-unusual-values". Any count is accepted.
+bool is_former_gap_name(std::string name, const std::string& id) {
+  if (std::erase_if(name, [](char c) { return c >= '0' && c <= '9'; }) == 0) return false;
+  if (name == "-of-the-unusual-values") return id == "unusual-values" || id == "long-values";
+  if (name == "more-than--keys") return id == "many-keys";
+  constexpr std::string_view kCount = "-of-the";
+  return name.starts_with(kCount) && id == "some" + name.substr(kCount.size());
+}
+
 }  // namespace
+
+ApiVerb verb_of_method(const std::string& method) {
+  return invocation_of(method).value_or(Invocation{ApiVerb::kOperation}).verb;
+}
+
+std::vector<std::string> undecided_methods(const Coverage& coverage) {
+  std::vector<std::string> methods;
+  for (const auto& [method, results] : results_by_method(coverage)) {
+    if (results > 0 || coverage.left_out.contains(method)) continue;
+    if (!is_of_library(verb_of_method(method))) methods.push_back(method);
+  }
+  return methods;
+}
 
 std::vector<std::string> decided_methods(const Coverage& coverage) {
   std::vector<std::string> methods;
@@ -79,9 +97,7 @@ std::vector<std::string> decided_methods(const Coverage& coverage) {
 void add_undecided(const Coverage& coverage, std::vector<Untested>& all) {
   std::map<std::string, std::string> uncalled;
   std::map<std::string, std::string> undecided;
-  for (const auto& [method, results] : results_by_method(coverage)) {
-    if (results > 0 || coverage.left_out.contains(method)) continue;
-    if (is_of_library(verb_of_method(method))) continue;
+  for (const std::string& method : undecided_methods(coverage)) {
     (count_of_method(coverage.api_calls, method) == 0 ? uncalled : undecided)[method] =
         why_undecided(coverage, method);
   }
@@ -129,17 +145,41 @@ std::string gap_name(const std::string& what) {
   return name;
 }
 
+bool declares_gap(const Coverage& coverage, const std::string& what) {
+  return std::ranges::any_of(coverage.untested, [id = gap_name(what)](const std::string& name) {
+    return name == id || is_former_gap_name(name, id);
+  });
+}
+
+std::vector<Untested> undeclared_gaps(const CampaignSummary& summary) {
+  std::vector<Untested> lines = not_tested(summary);
+  std::set<std::string> seen;
+  for (Untested& line : lines) {
+    std::erase_if(line.gaps, [&](const std::string& what) {
+      return declares_gap(summary.coverage, what) || !seen.insert(what).second;
+    });
+  }
+  std::erase_if(lines, [](const Untested& line) { return line.gaps.empty(); });
+  return lines;
+}
+
+std::vector<std::string> gaps_to_declare(const CampaignSummary& summary) {
+  std::set<std::string> all(summary.coverage.untested.begin(), summary.coverage.untested.end());
+  for (const Untested& line : undeclared_gaps(summary)) {
+    for (const std::string& what : line.gaps) all.insert(gap_name(what));
+  }
+  return {all.begin(), all.end()};
+}
+
 std::string why_not_strict(const CampaignSummary& summary) {
   const Coverage& coverage = summary.coverage;
   if (!coverage.is_strict) return {};
-  std::set<std::string> all(coverage.untested.begin(), coverage.untested.end());
   std::vector<std::string> undeclared;
-  for (const Untested& line : not_tested(summary)) {
-    for (const std::string& what : line.gaps) {
-      if (all.insert(gap_name(what)).second) undeclared.push_back(what);
-    }
+  for (const Untested& line : undeclared_gaps(summary)) {
+    undeclared.insert(undeclared.end(), line.gaps.begin(), line.gaps.end());
   }
   if (undeclared.empty()) return {};
+  const std::vector<std::string> all = gaps_to_declare(summary);
   return fmt::format(
       R"(strict, and not tested: {}; to accept that, add untested: ["{}"] to {}, or pass --untested {})",
       listed(undeclared), fmt::join(all, R"(", ")"),

@@ -12,14 +12,29 @@ namespace causalcheck {
 /// The methods of a table that have a decided result.
 [[nodiscard]] std::vector<std::string> decided_methods(const Coverage& coverage);
 
+/// Those that have none, although runs may call them.
+[[nodiscard]] std::vector<std::string> undecided_methods(const Coverage& coverage);
+
+[[nodiscard]] ApiVerb verb_of_method(const std::string& method);
+
 /// Adds the methods and options of a table that have none, and all that runs left out.
 void add_undecided(const Coverage& coverage, std::vector<Untested>& all);
 
 /// Why a method of a table rules out `holds`: it never worked. Empty if none does.
 [[nodiscard]] std::string why_never_worked(const CampaignSummary& summary);
 
-/// `what` as one word, by which a user declares the gap: "long-lists".
+/// The id by which a user declares the gap `what`: "long-lists". Tests contain these ids, so `what`
+/// never has a count and is never reworded; docs/reference/unknown.md lists them.
 [[nodiscard]] std::string gap_name(const std::string& what);
+
+/// Whether the user has declared `what`, by its id or by the name that version 0.1 gave it.
+[[nodiscard]] bool declares_gap(const Coverage& coverage, const std::string& what);
+
+/// The lines of not_tested that have undeclared gaps, each with only those gaps.
+[[nodiscard]] std::vector<Untested> undeclared_gaps(const CampaignSummary& summary);
+
+/// The sorted value of `untested` that accepts all gaps, and keeps what is declared already.
+[[nodiscard]] std::vector<std::string> gaps_to_declare(const CampaignSummary& summary);
 
 /// Why a strict campaign is unknown, with the declaration that would accept its gaps. Empty if it
 /// is not strict, or all gaps are declared.

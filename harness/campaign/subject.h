@@ -18,6 +18,9 @@ class KnownCauses;
 inline constexpr std::string_view kNondeterminismAdvice =
     "A store with threads, clocks or randomness of its own has to declare Execution::kThreads.";
 
+/// What a worker makes of an aimed seed (harness/workload/plan/aim.h).
+enum class AimSupport : std::uint8_t { kNone, kCascades, kScripts };
+
 /// Makes the runs of one job, on an instance of the subject that no other job uses.
 ///
 /// It is made and destroyed on the campaign's thread. All calls from `attach` to `detach` come from
@@ -27,6 +30,7 @@ class Worker {
   virtual ~Worker() = default;
 
   [[nodiscard]] virtual BackendDeclaration declared() const = 0;
+  [[nodiscard]] virtual AimSupport aim_support() const { return AimSupport::kNone; }
   /// `name` starts every name that the runs create in the store.
   virtual void attach(const std::string& /*name*/, WatchList& /*watches*/) {}
   virtual void detach() {}

@@ -9,6 +9,7 @@
 #include "checker/model/model.h"
 #include "checker/model/open_transactions.h"
 #include "harness/run/inconclusive.h"
+#include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/offer.h"
 #include "harness/workload/table/store_access.h"
@@ -120,7 +121,7 @@ Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& record
     recorder.add_api_calls(rest.first(*made));
     rest = rest.subspan(*made);
     // The final reads must not meet an open transaction.
-    const bool may_stop = !plan.choices && !transaction.is_open();
+    const bool may_stop = !plan.choices && !aim_of(plan.seed) && !transaction.is_open();
     if (has_hung || (may_stop && std::chrono::steady_clock::now() > until)) break;
   }
   return {};

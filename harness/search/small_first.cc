@@ -30,6 +30,7 @@ CampaignOptions first_moments(const CampaignOptions& options, bool simulated) {
   first.so_far = nullptr;
   first.earlier = nullptr;
   first.keeps_unknown_runs = false;
+  first.plans_evidence = false;
   first.runs = options.runs
                    ? std::clamp<std::uint64_t>(*options.runs / kRunsOneIn, 1, kSmallRunsMax)
                    : kSmallRunsMax;

@@ -15,6 +15,7 @@
 
 #include "harness/store/takes_turns.h"
 #include "harness/support/text/words.h"
+#include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/fault_kind.h"
 #include "harness/workload/table/run_kinds.h"
 
@@ -69,6 +70,7 @@ class ThreadShares {
 
   /// Such seeds need plain threads, and come on top of their share.
   [[nodiscard]] bool has_script(std::uint64_t seed) const {
+    if (aim_of(seed)) return true;
     return kind_of_run(plain.plan, {.seed = seed}, {.is_in_folder = true}) != KindOfRun::kCascade;
   }
 
@@ -132,6 +134,7 @@ class SharingWorker final : public Worker {
       : shares_(shares), make_(std::move(make)), plain_(make_(shares.plain, std::move(backend))) {}
 
   [[nodiscard]] BackendDeclaration declared() const override { return current_->declared(); }
+  [[nodiscard]] AimSupport aim_support() const override { return plain_->aim_support(); }
   void attach(const std::string& name, WatchList& watches) override {
     name_ = name;
     watches_ = &watches;

@@ -319,6 +319,11 @@ void add_fuzz_flags(CLI::App* command, FuzzArguments* a) {
                    "Time limit, such as 60s or 10m. It is 10s if no budget is given")
       ->type_name("TIME");
   command
+      ->add_option("--max-time", a->max_time,
+                   "Exceed --time up to this while a method, fault or claim is untested. It is 2m "
+                   "if no budget is given")
+      ->type_name("TIME");
+  command
       ->add_option("--jobs", a->jobs,
                    "Number of parallel runs, each on its own backend. A store in a folder gets one "
                    "for each idle processor, unless the runs are counted")

@@ -20,6 +20,7 @@
 #include "harness/shrink/replay/series.h"
 #include "harness/shrink/replay/steady.h"
 #include "harness/support/files/files.h"
+#include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/long_fault.h"
 
 namespace causalcheck {
@@ -139,6 +140,7 @@ Attempt<void> look_at(const CampaignOptions& options, FoundViolation& found) {
   const bool alone = replayed->at_once || replayed->by_chance || found.command_replays.fails > 0;
   if (alone || replayed->has_no_past || found.seed == options.first_seed || options.stopped())
     return {};
+  if (aim_of(found.seed)) return {};  // no range of seeds leads up to it
   if (found.plan_run && replayed->can_lag) {
     const Attempt<bool> lagged = comes_back_with_lag(options, found);
     if (!lagged) return lagged.error();

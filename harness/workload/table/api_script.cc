@@ -9,12 +9,14 @@
 
 #include "checker/model/models.h"
 #include "checker/model/watch_changes.h"
+#include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/argument_draws.h"
 #include "harness/workload/table/arguments.h"
 #include "harness/workload/table/chain_draws.h"
 #include "harness/workload/table/fault_draws.h"
 #include "harness/workload/table/method_draws.h"
+#include "harness/workload/table/tour_draws.h"
 #include "harness/workload/table/transaction_draws.h"
 #include "harness/workload/table/watch_draws.h"
 
@@ -29,6 +31,8 @@ constexpr std::size_t kSearchedCallsMax = 14;
 constexpr std::size_t kCallsOfALongFault = 60;
 // Under faults each call is a request of its own, and may wait for a disk.
 constexpr std::size_t kKeysUnderFaultsMax = 600;
+constexpr std::size_t kAimedCalls = 40;
+constexpr std::uint32_t kAimedKeys = 8;
 constexpr std::size_t kWatchedCallsMin = 12;
 constexpr std::size_t kWatchedCallsMax = 60;
 
@@ -71,6 +75,8 @@ class ApiScriptMaker {
     std::vector<const RunKind*> lots;
     for (const RunKind& kind : kinds)
       lots.insert(lots.end(), kind.applies ? kind.weight : 0, &kind);
+    if (aim_) make_aimed_run(*aim_, is_map, transacts);
+    if (!plan_.script.empty()) return faults_.finish();
     if (wanted == KindOfRun::kAging && is_map) {
       make_aging_run();
     } else if (!lots.empty()) {
@@ -112,7 +118,7 @@ class ApiScriptMaker {
   void choose_keys(bool are_few) {
     const std::vector<KeyFamily>& families = menu_.pools.families;
     if (!variety_.keys) return arguments_.choose_keys(families.front(), options_.topics);
-    if (!are_few && !faults_.has_long_faults() && draws_.one_in(40)) {
+    if (!are_few && !aim_ && !faults_.has_long_faults() && draws_.one_in(40)) {
       const std::size_t count = draws_.one_of<8>({40, 40, 40, 150, 150, 150, 600, kManyKeysMax});
       return choose_many_keys(faults_.is_calm() ? count : std::min(count, kKeysUnderFaultsMax));
     }
@@ -128,6 +134,61 @@ class ApiScriptMaker {
   void choose_spaces() {
     if (menu_.offer.has_namespaces && has_text_keys() && draws_.one_in(3)) {
       spaces_ = {Datum(), "a", "ab", "b"};
+    }
+  }
+
+  [[nodiscard]] bool draws_races() { return aim_ ? aim_->goal == Aim::Goal::kRaces : draws_.one_in(2); }
+
+  /// Leaves the script empty where a short run of any kind serves the aim.
+  void make_aimed_run(const Aim& aim, bool is_map, bool transacts) {
+    using enum Aim::Goal;
+    overlaps_ = can_overlap() && aim.goal == kRaces;
+    length_ = aim.is_at_faults() ? 4 + 2 * faults_.inject_each_kind() : kAimedCalls;
+    if (aim.goal == kChains) {
+      if (is_map && has_replicas()) make_chain_run();
+      return;
+    }
+    if (aim.goal == kTransactions) {
+      if (transacts && can_overlap()) make_transaction_run();
+      return;
+    }
+    if (aim.goal == kRaces) return;
+    methods_.take_turns();
+    arguments_.choose_keys(menu_.pools.families.front(),
+                           variety_.keys ? kAimedKeys : options_.topics);
+    if (aim.is_at_methods()) return make_tour(aim, is_map);
+    if (!is_map) {
+      length_ *= 3;  // not every call is a write
+      return;
+    }
+    choose_methods([](ApiVerb verb) { return verb == ApiVerb::kPut; });
+    make_calls();
+    read_all_keys();
+    add_final_reads();
+  }
+
+  void make_tour(const Aim& aim, bool is_map) {
+    using enum Aim::Goal;
+    TourDraws tour(draws_, arguments_, menu_, plan_.script);
+    if (is_map && aim.goal != kQueue && aim.goal != kOperations) {
+      if (aim.goal == kWatches) return tour.add_watches();
+      if (aim.goal == kNamespaces) return tour.add_namespaces();
+      if (aim.goal == kCounters) {
+        tour.add_counters();
+      } else {
+        tour.add_map();
+      }
+      // Only the final reads may decide the writes of a replicated store, but they take long.
+      if (aim.attempt > 0 && !menu_.contract.sees_latest() && menu_.offer.takes_stretches) {
+        chains().add_final_reads(plan_.clients);
+      }
+    } else if (menu_has(menu_, ApiVerb::kEnqueue) && aim.goal != kOperations) {
+      tour.add_queue();
+      add_drain();
+    } else if (menu_has(menu_, ApiVerb::kOperation)) {
+      // An operation may have a precondition that only some orders meet.
+      length_ = 4 * (aim.attempt + 1) * menu_.methods.size();
+      make_own_run();
     }
   }
 
@@ -169,7 +230,7 @@ class ApiScriptMaker {
     const std::uint32_t rarity = may_lose_writes ? 3 : overlaps_ ? 12 : is_tree ? 3 : 6;
     if (faults_.has_frequent_io_errors()) {
       arguments_.choose_keys(menu_.pools.families.front(), draws_.one_of<4>({1, 2, 4, 8}));
-    } else if (variety_.keys && spaces_.size() == 1 && draws_.one_in(rarity)) {
+    } else if (variety_.keys && !aim_ && spaces_.size() == 1 && draws_.one_in(rarity)) {
       choose_many_keys(draws_.one_of<6>({20, 20, 40, 40, 80, 160}));
     } else {
       choose_keys(overlaps_);
@@ -296,19 +357,25 @@ class ApiScriptMaker {
   }
 
   void make_queue_run() {
-    overlaps_ = can_overlap() && draws_.one_in(2);
+    overlaps_ = can_overlap() && draws_races();
     has_several_clients_ = true;
     length_ = std::min<std::size_t>(length_, 1000);
-    const bool waits =
-        menu_.pools.moves_clock && faults_.is_calm() && menu_.contract.redelivery_ms > 0;
     choose_methods([&](ApiVerb verb) {
-      return verb == ApiVerb::kWait ? waits
+      return verb == ApiVerb::kWait ? awaits_redelivery()
                                     : row_of(verb).reach == ApiReach::kQueue ||
                                           row_of(verb).reach == ApiReach::kNothing;
     });
     weigh_methods();
     make_calls();
-    if (waits) add_call({ApiVerb::kWait}, "A").arguments = redelivery_wait();
+    add_drain();
+  }
+
+  [[nodiscard]] bool awaits_redelivery() const {
+    return menu_.pools.moves_clock && faults_.is_calm() && menu_.contract.redelivery_ms > 0;
+  }
+
+  void add_drain() {
+    if (awaits_redelivery()) add_call({ApiVerb::kWait}, "A").arguments = redelivery_wait();
     add_call({ApiVerb::kDrain}, "A");
   }
 
@@ -319,7 +386,7 @@ class ApiScriptMaker {
 
   void make_own_run() {
     const bool is_weak = menu_.contract.has_weak_operations();
-    overlaps_ = can_overlap() && !is_weak && !menu_.contract.atomic.is_false() && draws_.one_in(2);
+    overlaps_ = can_overlap() && !is_weak && !menu_.contract.atomic.is_false() && draws_races();
     has_several_clients_ = !is_weak || !menu_.contract.reads_own_writes || !draws_.one_in(4);
     const bool has_views = is_weak && has_several_clients_;
     const bool is_searched = overlaps_ || !faults_.is_calm() || has_views;
@@ -533,6 +600,7 @@ class ApiScriptMaker {
   const Variety variety_;
   const ApiMenu& menu_;
   Plan& plan_;
+  const std::optional<Aim> aim_ = aim_of(plan_.seed);
   ShapeDraws draws_;
   ArgumentDraws arguments_;
   FaultDraws faults_;
@@ -554,9 +622,13 @@ class ApiScriptMaker {
 void draw_options(const TableOffer& offer, Plan& plan) {
   ShapeDraws draws(split_mix(plan.seed) + 10);
   const std::uint32_t of_four = draws.one_of<8>({0, 2, 4, 4, 4, 4, 4, 4});
+  const std::optional<Aim> aim = aim_of(plan.seed);
+  const bool takes_turns = aim && aim->goal == Aim::Goal::kOptions;
+  if (aim && aim->attempt == 0 && !takes_turns) return;
   for (const auto& [name, choices] : offer.options.members()) {
-    const std::uint32_t choice = draws.below(choices.items().size());
-    if (draws.between(1, 4) <= of_four && choice != 0) plan.options[name] = choice;
+    const auto count = static_cast<std::uint32_t>(choices.items().size());
+    const std::uint32_t choice = takes_turns ? (aim->attempt + 1) % count : draws.below(count);
+    if ((takes_turns || draws.between(1, 4) <= of_four) && choice != 0) plan.options[name] = choice;
   }
 }
 
@@ -568,7 +640,7 @@ void draw_api_script(const PlanOptions& options, const ApiMenu& menu, Plan& plan
   const bool needs_calm = (expires && menu.pools.moves_clock) ||
                           menu_has(menu, ApiVerb::kEnqueue) ||
                           (plan.long_fault && menu_has(menu, ApiVerb::kBegin));
-  if (needs_calm && kind == KindOfRun::kScript && ShapeDraws(plan.seed).one_in(4))
+  if (needs_calm && kind == KindOfRun::kScript && !aim_of(plan.seed) && ShapeDraws(plan.seed).one_in(4))
     plan.faults.clear();
   plan.workload = {};
   plan.strategy = {};

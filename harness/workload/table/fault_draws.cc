@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/arguments.h"
@@ -24,8 +25,7 @@ FaultDraws::FaultDraws(ShapeDraws& draws, const ApiMenu& menu, Plan& plan)
   if (!has_long_fault(plan)) set_long_faults({}, plan);
   const FaultSet armed = faults_of(plan.faults);
   corrupts_ = armed.contains(FaultKind::kCorruption) && menu.offer.takes_stretches;
-  // The first two are behaviours of a cascade's clients.
-  FaultSet others{FaultKind::kOffline, FaultKind::kRestartClient, FaultKind::kCorruption};
+  FaultSet others = kFaultsOfClients | FaultSet{FaultKind::kCorruption};
   if (!menu.contract.is_in_folder) others = others | kOnlyLongFaults;
   if (has_long_faults()) others = others | kCuts | kinds_of_long_faults(plan);
   for (std::uint32_t i = 0; i < armed.size(); ++i) {
@@ -45,7 +45,31 @@ void FaultDraws::spread_over(std::size_t calls) {
   }
 }
 
+std::size_t FaultDraws::inject_each_kind() {
+  injects_each_kind_ = true;
+  for (std::uint32_t i = 0; i < short_.size(); ++i) {
+    // A restart always hits. Another fault may meet a link that is down, or no file call.
+    const bool restarts = (kCuts | FaultSet{FaultKind::kUpgrade}).contains(short_.nth(i));
+    owed_.insert(owed_.end(), restarts ? 1 : 2, short_.nth(i));
+  }
+  return owed_.size();
+}
+
+void FaultDraws::add_owed() {
+  const ScriptEntry& last = plan_.script.back();
+  // A call on a handle may be skipped.
+  const bool is_sure_write = last.writes() && !last.invocation.on.is_number();
+  if (owed_.empty() || !is_sure_write || draws_.one_in(4)) return;
+  const auto place = owed_.begin() + draws_.below(owed_.size());
+  const FaultKind kind = *place;
+  owed_.erase(place);
+  has_late_request_ = has_late_request_ || kOnlyOfWrites.contains(kind);
+  add(kind, false);
+  if (kFaultsOfFolder.contains(kind)) read_back();
+}
+
 void FaultDraws::after_call() {
+  if (injects_each_kind_) return add_owed();
   if (short_.empty()) return;
   const ScriptEntry& last = plan_.script.back();
   const ApiVerb verb = last.invocation.verb;
@@ -95,7 +119,7 @@ void FaultDraws::add_sync() {
 
 void FaultDraws::add_last_cut() {
   const FaultSet cuts = short_ & kCuts;
-  if (cuts.empty()) return;
+  if (cuts.empty() || injects_each_kind_) return;
   if (menu_.contract.needs_sync && draws_.one_in(2)) add_sync();
   add(cuts.nth(cuts.size() - 1), true);
   read_back();

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <vector>
 
 #include "harness/workload/plan/plan.h"
 #include "harness/workload/plan/shape_draws.h"
@@ -24,6 +25,10 @@ class FaultDraws {
   void inject_io_errors_often() { has_frequent_io_errors_ = true; }
   [[nodiscard]] bool has_frequent_io_errors() const { return has_frequent_io_errors_; }
 
+  /// Replaces the random faults: each armed kind goes to one of the next writes. Returns the number
+  /// of faults to come.
+  std::size_t inject_each_kind();
+
   /// The next `calls` get a few faults.
   void spread_over(std::size_t calls);
   /// Sometimes gives the last call a fault, and reads the store back after a recovery.
@@ -42,6 +47,7 @@ class FaultDraws {
  private:
   void add(FaultKind kind, bool is_alone);
   void add_to(ScriptEntry& entry, FaultKind kind);
+  void add_owed();
   void add_sync();
   void read_back();
   void pace();
@@ -55,6 +61,8 @@ class FaultDraws {
   bool has_late_request_ = false;
   std::uint32_t calls_per_fault_ = UINT32_MAX;
   std::size_t read_back_ = 0;  // the entries whose keys have been read after a recovery
+  bool injects_each_kind_ = false;
+  std::vector<FaultKind> owed_{};
 };
 
 }  // namespace causalcheck

@@ -5,7 +5,7 @@
 namespace causalcheck {
 
 void MethodDraws::choose(const std::function<bool(ApiVerb)>& fits) {
-  const std::uint32_t of_four = draws_.between(1, 4);
+  const std::uint32_t of_four = takes_turns_ ? 4 : draws_.between(1, 4);
   for (const Invocation& method : menu_.methods) {
     const bool is_basic = method.verb == ApiVerb::kPut || method.verb == ApiVerb::kGet ||
                           method.verb == ApiVerb::kEnqueue || method.verb == ApiVerb::kDequeue;
@@ -29,6 +29,12 @@ void MethodDraws::weigh(bool has_many_keys) {
 }
 
 const Invocation& MethodDraws::draw() {
+  if (takes_turns_) {
+    if (round_.empty()) round_ = used_;
+    const Invocation* const method = draws_.pick(round_);
+    std::erase(round_, method);
+    return *method;
+  }
   const auto place = std::ranges::upper_bound(up_to_, draws_.below(up_to_.back())) - up_to_.begin();
   return *used_[static_cast<std::size_t>(place)];
 }

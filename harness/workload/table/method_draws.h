@@ -15,6 +15,8 @@ class MethodDraws {
   /// Both outlive this object.
   MethodDraws(ShapeDraws& draws, const ApiMenu& menu) : draws_(draws), menu_(menu) {}
 
+  /// Makes `choose` use all methods that fit, and `draw` return them in shuffled rounds.
+  void take_turns() { takes_turns_ = true; }
   /// Uses some of the methods whose verb `fits`, and always a way to write and one to read.
   void choose(const std::function<bool(ApiVerb)>& fits);
   /// `method` is one of the menu.
@@ -33,6 +35,8 @@ class MethodDraws {
   const ApiMenu& menu_;
   std::vector<const Invocation*> used_{};
   std::vector<std::uint32_t> up_to_{};  // the sums of their weights
+  bool takes_turns_ = false;
+  std::vector<const Invocation*> round_{};  // those whose turn has not come yet
 };
 
 }  // namespace causalcheck

@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include "harness/workload/plan/aim.h"
+
 namespace causalcheck {
 namespace {
 
@@ -9,7 +11,7 @@ namespace {
 std::uint64_t seeds_per_cascade(const Plan& plan, const ApiMenu& menu) {
   const FaultSet armed = faults_of(plan.faults);
   // Only cascades have these two, and compare the nodes after a long fault.
-  const FaultSet of_clients = armed & FaultSet{FaultKind::kOffline, FaultKind::kRestartClient};
+  const FaultSet of_clients = armed & kFaultsOfClients;
   if (plan.long_fault || !of_clients.empty()) return 2;
   // A cascade takes as long as many scripts. It pays where calls race or go to replicas.
   if (!armed.empty()) return 4;
@@ -21,6 +23,9 @@ std::uint64_t seeds_per_cascade(const Plan& plan, const ApiMenu& menu) {
 }  // namespace
 
 KindOfRun kind_of_run(const PlanOptions& options, const Plan& plan, const StoreTraits& store) {
+  if (const std::optional<Aim> aim = aim_of(plan.seed)) {
+    return aim->needs_cascade() && store.takes_strings ? KindOfRun::kCascade : KindOfRun::kScript;
+  }
   // Seeds are dealt out in turn and not drawn, so that a short campaign has every kind.
   struct Share {
     KindOfRun kind{};

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "harness/campaign/artifacts.h"
+#include "harness/campaign/evidence_planner.h"
 #include "harness/cli/documents/commands.h"
 #include "harness/cli/options/environment.h"
 #include "harness/cli/output.h"
@@ -15,8 +16,6 @@
 
 namespace causalcheck::cli {
 namespace {
-
-constexpr std::string_view kDefaultTime = "10s";
 
 bool names_race(const FuzzArguments& a) { return a.program.find(':') != std::string::npos; }
 
@@ -45,12 +44,22 @@ std::optional<Refusal> take_extent(const FuzzArguments& a, CampaignOptions& opti
     if (!runs) return runs.error();
     options.runs = *runs;
   }
-  if (!a.time.empty() || (!options.runs && !a.every_interleaving)) {
-    const Attempt<std::chrono::nanoseconds> time =
-        parse_duration(a.time.empty() ? kDefaultTime : std::string_view(a.time));
+  if (!a.time.empty()) {
+    const Attempt<std::chrono::nanoseconds> time = parse_duration(a.time);
     if (!time) return Refusal::because("--time: " + time.error().text);
     options.time = *time;
+  } else if (!options.runs && !a.every_interleaving) {
+    use_default_budget(options);
   }
+  if (!a.max_time.empty()) {
+    if (a.every_interleaving) {
+      return Refusal::because("--max-time does not apply to --every-interleaving");
+    }
+    const Attempt<std::chrono::nanoseconds> time = parse_duration(a.max_time);
+    if (!time) return Refusal::because("--max-time: " + time.error().text);
+    options.max_time = *time;
+  }
+  options.plans_evidence = true;
   if (!a.shard.empty()) {
     const Attempt<Shard> shard = parse_shard(a.shard);
     if (!shard) return shard.error();
@@ -203,6 +212,10 @@ std::string command_of(const FuzzArguments& a, const CampaignOptions& options) {
   if (options.time) {
     const auto seconds = std::chrono::ceil<std::chrono::seconds>(*options.time).count();
     command += " --time " + shell_word(a.time.empty() ? std::to_string(seconds) + "s" : a.time);
+  }
+  if (options.max_time) {
+    const auto seconds = std::chrono::ceil<std::chrono::seconds>(*options.max_time).count();
+    command += " --max-time " + std::to_string(seconds) + "s";
   }
   if (options.subject_kind == SubjectKind::kBackend && options.shard == 0) {
     // The command names its seed, so its own default may be another.

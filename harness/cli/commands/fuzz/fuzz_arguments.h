@@ -19,6 +19,7 @@ struct FuzzArguments {
   std::string seeds{};
   std::string runs{};
   std::string time{};
+  std::string max_time{};
   std::uint32_t clients = 3;
   std::uint32_t events = 100;
   std::uint32_t topics = 1;

@@ -88,7 +88,10 @@ Attempt<void> use_faults(const FuzzArguments& a, Backend& backend, CampaignOptio
   if (a.events_given && a.events <= kEventsOfOneFault) options.plan.long_faults.in_sequence = false;
   if (long_faults->one_in != 1) return {};
   // The usual times would be one or two runs.
-  if (a.time.empty() && options.time) options.time = std::chrono::minutes(1);
+  if (a.time.empty() && options.time && options.max_time) {
+    if (a.max_time.empty()) options.max_time = std::chrono::minutes(5);
+    options.time = std::min<std::chrono::nanoseconds>(std::chrono::minutes(1), *options.max_time);
+  }
   if (!options.plan.long_faults.in_sequence) return {};
   if (a.shrink_time.empty() && options.shrink) {
     options.shrink->time = std::chrono::minutes(1);

@@ -1,0 +1,123 @@
+#include "harness/campaign/evidence.h"
+
+#include <algorithm>
+
+#include "checker/visible.h"
+#include "harness/campaign/gaps.h"
+#include "harness/campaign/unknown_reason.h"
+#include "harness/report/summary/coverage_text.h"
+#include "harness/run/decided_calls.h"
+
+namespace causalcheck {
+namespace {
+
+Aim aim_at_method(const std::string& method) {
+  using enum Aim::Goal;
+  if (method == kNamespaceMethod) return {kNamespaces};
+  const ApiVerb verb = verb_of_method(method);
+  if (verb == ApiVerb::kIncrement) return {kCounters};
+  if (verb == ApiVerb::kOperation) return {kOperations};
+  if (opens_watch(verb)) return {kWatches};
+  return {row_of(verb).reach == ApiReach::kQueue ? kQueue : kMap};
+}
+
+void add_missing_results(const CampaignSummary& summary, std::vector<MissingEvidence>& all) {
+  const Coverage& coverage = summary.coverage;
+  const auto add = [&](const std::string& gap, const Aim& aim) {
+    const bool is_declared = declares_gap(coverage, visible(gap));
+    if (is_declared && attempts_at(aim, summary) > 0) return;
+    all.push_back({visible(gap), {aim}, coverage.is_strict && !is_declared});
+  };
+  for (const std::string& method : undecided_methods(coverage)) add(method, aim_at_method(method));
+  for (const auto& [choice, results] : coverage.decided_by_option) {
+    if (results == 0) add(choice, {Aim::Goal::kOptions});
+  }
+  if (!coverage.decided.empty() || !coverage.is_strict) return;
+  // The optional methods of a plain adapter.
+  for (const Untested& line : undeclared_gaps(summary)) {
+    if (line.id != "never-called" && line.id != "call-type") continue;
+    for (const std::string& gap : line.gaps) add(gap, {Aim::Goal::kCascade});
+  }
+}
+
+void add_missing_faults(const CampaignSummary& summary, std::vector<MissingEvidence>& all) {
+  for (const auto& [name, tally] : summary.asked_faults()) {
+    if (tally.hit > 0) continue;
+    all.push_back({"the fault " + name});
+    if (const auto kind = parse_fault_kind(name)) all.back().aims = {{Aim::Goal::kOneFault, *kind}};
+  }
+}
+
+std::vector<Aim> aims_at_guarantee(Guarantee id) {
+  using enum Aim::Goal;
+  if (is_isolation_level(id)) return {{kTransactions}, {kCascade}};
+  return {{kRaces}, {kChains}, {kCascade}};
+}
+
+void add_missing_checks(const CampaignSummary& summary, std::vector<MissingEvidence>& all) {
+  for (const Guarantee id : all_guarantees()) {
+    if (is_unexercised(summary, id) || !why_partly_checked(summary, id).empty()) {
+      all.push_back({"the guarantee " + std::string(to_string(id)), aims_at_guarantee(id)});
+    }
+  }
+  if (summary.runs == 0 || (summary.clients == 1 && summary.vacuous == summary.runs)) return;
+  if (summary.vacuous == summary.runs) {
+    all.push_back({"reads of another client's writes", {{Aim::Goal::kCascade}}});
+  }
+  if (summary.interleaves && summary.switches_inside == 0 && summary.clients > 1) {
+    all.push_back({"races inside a call", {{Aim::Goal::kRaces}}});
+  }
+}
+
+}  // namespace
+
+std::vector<MissingEvidence> missing_evidence(const CampaignSummary& summary) {
+  std::vector<MissingEvidence> all;
+  add_missing_results(summary, all);
+  add_missing_faults(summary, all);
+  add_missing_checks(summary, all);
+  return all;
+}
+
+std::uint64_t attempts_at(const Aim& aim, const CampaignSummary& summary) {
+  const auto found = summary.aimed_runs.find(aim.name());
+  return found == summary.aimed_runs.end() ? 0 : found->second;
+}
+
+std::vector<std::string> methods_out_of_time(const CampaignSummary& summary) {
+  std::vector<std::string> methods;
+  if (!summary.ran_out_of_time) return methods;
+  for (const std::string& method : undecided_methods(summary.coverage)) {
+    const bool has_had_its_chance = summary.coverage.api_calls.contains(method) ||
+                                    attempts_at(aim_at_method(method), summary) >= kPromptAttempts;
+    if (has_had_its_chance || declares_gap(summary.coverage, visible(method))) continue;
+    methods.push_back(visible(method));
+  }
+  return methods;
+}
+
+std::vector<std::string> untested_for_lack_of_time(const CampaignSummary& summary) {
+  if (!summary.ran_out_of_time || !can_still_hold(summary)) return {};
+  std::vector<std::string> untested = methods_out_of_time(summary);
+  if (summary.runs >= kRunsToGiveUp) return untested;
+  for (const MissingEvidence& one : missing_evidence(summary)) {
+    const bool is_gap = std::ranges::any_of(one.aims, [&](const Aim& aim) {
+      return aim.goal < Aim::Goal::kFaults && attempts_at(aim, summary) >= kPromptAttempts;
+    });
+    if (one.is_required && !is_gap && std::ranges::count(untested, one.what) == 0) {
+      untested.push_back(one.what);
+    }
+  }
+  return untested;
+}
+
+std::optional<std::chrono::seconds> time_for_evidence(const CampaignSummary& summary,
+                                                      std::chrono::nanoseconds spent) {
+  constexpr std::int64_t kRunsOfAnItem = 2;
+  const auto items = std::ssize(untested_for_lack_of_time(summary));
+  if (items == 0 || summary.runs == 0) return std::nullopt;
+  const auto of_one_run = spent / static_cast<std::int64_t>(summary.runs);
+  return std::chrono::ceil<std::chrono::seconds>(of_one_run * kRunsOfAnItem * (items + 1));
+}
+
+}  // namespace causalcheck

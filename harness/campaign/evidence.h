@@ -1,0 +1,43 @@
+#pragma once
+
+// A campaign holds only with evidence: each method has a decided result, each requested fault has
+// hit, and each claim could have failed. This file says what is missing; evidence_planner.h gets it.
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "harness/campaign/campaign_summary.h"
+#include "harness/workload/plan/aim.h"
+
+namespace causalcheck {
+
+/// An aim gets so many runs in a row. A method that they do not decide counts as a gap.
+inline constexpr std::uint64_t kPromptAttempts = 4;
+/// What so many runs have not exercised is unlikely to be a matter of time.
+inline constexpr std::uint64_t kRunsToGiveUp = 200;
+
+/// Something that more runs may still test.
+struct MissingEvidence {
+  std::string what{};       // for people: "has", "the fault crash"
+  std::vector<Aim> aims{};  // the runs that are likely to test it
+  bool is_required = true;  // the verdict is unknown without it
+};
+
+[[nodiscard]] std::vector<MissingEvidence> missing_evidence(const CampaignSummary& summary);
+
+[[nodiscard]] std::uint64_t attempts_at(const Aim& aim, const CampaignSummary& summary);
+
+/// The methods that have no successful call because the time ended.
+[[nodiscard]] std::vector<std::string> methods_out_of_time(const CampaignSummary& summary);
+
+/// What keeps the campaign from holding because its time ended. Empty if time would not help.
+[[nodiscard]] std::vector<std::string> untested_for_lack_of_time(const CampaignSummary& summary);
+
+/// Estimates how much longer that takes, from the time that the runs of `summary` took.
+[[nodiscard]] std::optional<std::chrono::seconds> time_for_evidence(const CampaignSummary& summary,
+                                                                    std::chrono::nanoseconds spent);
+
+}  // namespace causalcheck

@@ -1,0 +1,91 @@
+#include "harness/campaign/evidence_planner.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "harness/campaign/unknown_reason.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr std::uint64_t kAttemptsAtRequired = 40;
+constexpr std::uint64_t kAttemptsAfterSeeds = 12;
+// Looking costs as much as a fast run, so after so many runs the intervals grow.
+constexpr std::uint64_t kRunsBetweenLooks = 16;
+
+}  // namespace
+
+void use_default_budget(CampaignOptions& options) {
+  options.time = std::chrono::seconds(10);
+  options.max_time = std::chrono::minutes(2);
+}
+
+std::vector<EvidencePlanner::Candidate> EvidencePlanner::candidates(const CampaignSummary& all,
+                                                                    AimSupport support,
+                                                                    Phase phase) const {
+  using enum Aim::Goal;
+  std::vector<Candidate> found;
+  if (support == AimSupport::kNone) return found;
+  const bool is_table = support == AimSupport::kScripts;
+  const bool is_counted = phase == Phase::kAfterSeeds;
+  // A summary lists the methods only after the first run.
+  if (is_table && all.runs == 0) found.push_back({{kMap}, 1});
+  for (const MissingEvidence& one : missing_evidence(all)) {
+    for (Aim aim : one.aims) {
+      if (aim.goal == kOneFault) {
+        if (is_left_to_long_faults(options_.plan, aim.fault)) continue;
+        const bool can_join = faults_of_one_run(options_.plan).contains(aim.fault);
+        if (can_join && attempts_at({kFaults}, all) == 0) aim = {kFaults};
+      } else if (!is_table) {
+        if (is_counted) continue;
+        aim = {kCascade};
+      }
+      // Where no single aim is sure to help, ordinary runs are as good.
+      const bool persists = one.is_required && one.aims.size() == 1;
+      found.push_back({aim, !persists    ? kPromptAttempts
+                            : is_counted ? kAttemptsAfterSeeds
+                                         : kAttemptsAtRequired});
+    }
+  }
+  if (is_table && !is_counted && all.overlaps_inside == 0) found.push_back({{kRaces}, 1});
+  for (Candidate& one : found) {
+    one.aim.attempt = static_cast<std::uint32_t>(attempts_at(one.aim, all));
+  }
+  std::erase_if(found, [](const Candidate& one) { return one.aim.attempt >= one.attempts_max; });
+  return found;
+}
+
+EvidencePlanner::Step EvidencePlanner::next(std::uint32_t number, AimSupport support, Phase phase,
+                                            CampaignSummary& summary) {
+  if (!options_.plans_evidence) return {};
+  if (phase == Phase::kEarly && (support != AimSupport::kScripts || options_.runs)) return {};
+  // One seed alone repeats a run, and counted shards get their evidence together.
+  if (options_.runs && (options_.runs == 1 || options_.shards > 1)) return {};
+  Job& job = jobs_[number];
+  const bool is_extra = phase == Phase::kOvertime || phase == Phase::kAfterSeeds;
+  const bool follows_aim = std::exchange(job.has_just_aimed, false);
+  if (!is_extra && !follows_aim && summary.runs < job.next_look) return {};
+  job.next_look = summary.runs + summary.runs / kRunsBetweenLooks;
+
+  const std::lock_guard lock(mutex_);
+  job.summary = summary;
+  CampaignSummary all;
+  for (const Job& one : jobs_) all.merge(one.summary);
+  if (is_extra && !can_still_hold(all)) return {};
+  const std::vector<Candidate> open = candidates(all, support, phase);
+  if (open.empty()) {
+    return {.needs_more_seeds =
+                all.runs < kRunsToGiveUp &&
+                std::ranges::any_of(missing_evidence(all), &MissingEvidence::is_required)};
+  }
+  const Aim aim =
+      std::ranges::min_element(open, {}, [](const Candidate& one) { return one.aim.attempt; })->aim;
+  // An aim that may be hopeless takes turns with the ordinary seeds.
+  if (!is_extra && follows_aim && aim.attempt >= kPromptAttempts) return {};
+  ++summary.aimed_runs[aim.name()];
+  job.summary.aimed_runs = summary.aimed_runs;
+  job.has_just_aimed = true;
+  return {aimed_seed(aim, options_.first_seed + options_.shard)};
+}
+
+}  // namespace causalcheck

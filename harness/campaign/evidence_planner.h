@@ -1,0 +1,62 @@
+#pragma once
+
+#include <cstdint>
+#include <mutex>
+#include <optional>
+#include <vector>
+
+#include "harness/campaign/evidence.h"
+#include "harness/campaign/subject.h"
+
+namespace causalcheck {
+
+/// Gives `options` the budget of a campaign that names none: ten seconds, and up to two minutes
+/// while evidence is missing.
+void use_default_budget(CampaignOptions& options);
+
+/// Decides when a job makes an aimed run, and whether it goes on after its budget. Thread-safe.
+///
+/// Aimed runs come on top of the ordinary seeds, and never replace one. A timed campaign of a table
+/// begins with them. Other timed campaigns make them after a quarter of the time, and a campaign
+/// with counted runs after its last seed. The aim with the fewest attempts goes first.
+class EvidencePlanner {
+ public:
+  enum class Phase : std::uint8_t {
+    kEarly,  // less than a quarter of the time is over, or there is no time limit
+    kUnderWay,
+    kOvertime,  // between CampaignOptions::time and max_time
+    kAfterSeeds,
+  };
+  struct Step {
+    std::optional<std::uint64_t> aimed_seed{};
+    bool needs_more_seeds = false;  // only ordinary runs can still bring required evidence
+  };
+
+  /// `options` outlives this object.
+  explicit EvidencePlanner(const CampaignOptions& options)
+      : options_(options), jobs_(options.jobs) {}
+
+  /// What the job `number` does next. An aimed run is counted in its `summary`.
+  [[nodiscard]] Step next(std::uint32_t number, AimSupport support, Phase phase,
+                          CampaignSummary& summary);
+
+ private:
+  struct Job {
+    CampaignSummary summary{};    // as last seen; needs `mutex_`
+    std::uint64_t next_look = 0;  // the number of its runs at which it looks at the evidence again
+    bool has_just_aimed = false;
+  };
+  struct Candidate {
+    Aim aim{};
+    std::uint64_t attempts_max = 0;
+  };
+
+  [[nodiscard]] std::vector<Candidate> candidates(const CampaignSummary& all, AimSupport support,
+                                                  Phase phase) const;
+
+  const CampaignOptions& options_;
+  std::mutex mutex_{};
+  std::vector<Job> jobs_;
+};
+
+}  // namespace causalcheck

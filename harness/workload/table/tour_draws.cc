@@ -1,0 +1,203 @@
+#include "harness/workload/table/tour_draws.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "harness/workload/table/arguments.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr double kTourTtlMs = 60'000;
+
+}  // namespace
+
+bool TourDraws::can_call(ApiVerb verb) const {
+  if (row_of(verb).arguments == "p") return !menu_.contract.has_number_keys;
+  if (verb == ApiVerb::kPutIf) return !menu_.contract.stores_null;
+  return verb != ApiVerb::kAppend || menu_.contract.takes_texts();
+}
+
+const Invocation* TourDraws::first_way(ApiVerb verb) const {
+  const auto found = std::ranges::find(menu_.methods, verb, &Invocation::verb);
+  return found == menu_.methods.end() ? nullptr : &*found;
+}
+
+void TourDraws::add(Invocation call, std::vector<Datum> arguments, Datum on) {
+  call.arguments = Datum::of_list(std::move(arguments));
+  call.on = std::move(on);
+  if (row_of(call.verb).returns == 'h' || (call.verb == ApiVerb::kDequeue && menu_.offer.has_acks)) {
+    call.handle = ++handles_;
+  }
+  script_.push_back({.verb = Verb::kInvoke, .invocation = std::move(call)});
+}
+
+void TourDraws::add_if_offered(ApiVerb verb, std::vector<Datum> arguments, Datum on) {
+  if (const Invocation* const way = first_way(verb)) add(*way, std::move(arguments), std::move(on));
+}
+
+std::vector<Datum> TourDraws::arguments_on(ApiVerb verb, const Datum& key, const Datum& held) {
+  using enum ApiVerb;
+  const Datum value = arguments_.value();
+  const Datum put = Datum::of_object({{"key", key}, {"op", "put"}, {"value", value}});
+  switch (verb) {
+    case kPutIf:
+      return {key, value, held};
+    case kPutExpiring:
+      return {key, value, Datum::of_number(kTourTtlMs)};
+    case kExpire:
+      return {key, Datum::of_number(kTourTtlMs)};
+    case kKeysWith:
+      return {held.is_null() ? value : held};
+    case kList:
+    case kDeletePrefix:
+      return {key};
+    case kScan:
+    case kCount:
+    case kDeleteRange:
+    case kIterate:
+      return {Datum::of_object({})};
+    case kGetMany:
+    case kHasMany:
+    case kDeleteMany:
+      return {Datum::of_list({key})};
+    case kPutMany:
+      return {Datum::of_list({Datum::of_list({key, value})})};
+    case kBatch:
+      return {Datum::of_list({put})};
+    case kTransact: {
+      const Datum step = held.is_null() ? put : Datum::of_object({{"key", key}, {"op", "get"}});
+      const Datum& steps = menu_.contract.steps;
+      if (steps.is_null() || steps.lists(step["op"].text())) return {Datum::of_list({step})};
+      break;
+    }
+    default:
+      break;
+  }
+  arguments_.focus_on(key);
+  const Datum drawn = arguments_.arguments_of(verb);
+  arguments_.focus_on({});
+  return drawn.items();
+}
+
+// A handle may lack any read, which is then skipped.
+void TourDraws::use_handle(ApiVerb opened_by, const Datum& key, bool commits) {
+  using enum ApiVerb;
+  const Datum handle = last_handle();
+  if (opened_by == kBegin) add({kPut}, {key, arguments_.value()}, handle);
+  if (opened_by == kBegin || opened_by == kSnapshot) {
+    for (const ApiVerb read : {kGet, kHas, kScan, kSize, kEntries}) {
+      add({read}, arguments_on(read, key, {}), handle);
+    }
+  } else if (opened_by == kCursor) {
+    for (const ApiVerb move : {kNext, kPrev}) {
+      add({kSeek}, {key}, handle);
+      add({move}, {}, handle);
+    }
+  } else {
+    add({kNext}, {}, handle);
+  }
+  add({opened_by != kBegin ? kClose : commits ? kCommit : kRollback}, {}, handle);
+}
+
+void TourDraws::visit(const Invocation& method, const Datum& key, const Datum& held) {
+  using enum ApiVerb;
+  const ApiVerbRow& row = row_of(method.verb);
+  if (method.verb == kTimeToLive && !held.is_null()) {
+    const ApiVerb limit = first_way(kPutExpiring) != nullptr ? kPutExpiring : kExpire;
+    add_if_offered(limit, arguments_on(limit, key, held));
+  }
+  add(method, arguments_on(method.verb, key, held));
+  if (row.returns == 'h') use_handle(method.verb, key, !held.is_null());
+  if (row.writes || row.reach == ApiReach::kNothing || method.verb == kBegin) {
+    add_if_offered(kGet, {key});
+  }
+  if (row.writes && needs_clock(method.verb) && menu_.pools.moves_clock) {
+    add({kWait}, {Datum::of_number(2 * kTourTtlMs), Datum::of_boolean(false)});
+    add_if_offered(kGet, {key});
+  }
+}
+
+void TourDraws::add_map() {
+  using enum ApiVerb;
+  std::vector<Invocation> methods = menu_.methods;
+  std::erase_if(methods, [this](const Invocation& one) {
+    return !can_call(one.verb) || row_of(one.verb).reach == ApiReach::kQueue ||
+           opens_watch(one.verb) || one.verb == kIncrement || one.verb == kOperation ||
+           one.verb == kWait;
+  });
+  // On a replicated store, the last writes are the most likely to be decided.
+  std::rotate(methods.begin(), methods.begin() + draws_.below(methods.size()), methods.end());
+  const std::vector<Datum>& keys = arguments_.keys();
+  for (std::size_t i = 0; i < methods.size(); ++i) {
+    const Datum& key = keys[i % keys.size()];
+    if (row_of(methods[i].verb).reach != ApiReach::kNothing) {
+      if (i >= keys.size()) add_if_offered(first_way(kDelete) != nullptr ? kDelete : kRemove, {key});
+      visit(methods[i], key, {});
+    }
+    const Datum value = arguments_.value();
+    add_if_offered(kPut, {key, value});
+    visit(methods[i], key, value);
+  }
+}
+
+void TourDraws::add_counters() {
+  arguments_.use_counters();
+  const Datum& key = arguments_.keys().front();
+  for (const Invocation& method : menu_.methods) {
+    if (method.verb != ApiVerb::kIncrement) continue;
+    visit(method, key, {});
+    // Some stores leave a missing key alone.
+    if (menu_.pools.puts_counters) add_if_offered(ApiVerb::kPut, {key, arguments_.value()});
+    visit(method, key, {});
+  }
+}
+
+void TourDraws::add_namespaces() {
+  if (!menu_.offer.has_namespaces || menu_.contract.has_number_keys) return;
+  const Datum& key = arguments_.keys().front();
+  for (const char* const space : {"a", "b"}) {
+    add_if_offered(ApiVerb::kPut, {key, arguments_.value()}, space);
+    add_if_offered(ApiVerb::kGet, {key}, "a");
+    add_if_offered(ApiVerb::kGet, {key}, "b");
+  }
+}
+
+void TourDraws::add_watches() {
+  for (const Invocation& method : menu_.methods) {
+    if (!opens_watch(method.verb) || !can_call(method.verb)) continue;
+    const Datum& key = arguments_.key();
+    add(method, {key});
+    add_if_offered(ApiVerb::kPut, {key, arguments_.value()});
+    add({ApiVerb::kCatchUp}, {key}, last_handle());
+    add({ApiVerb::kClose}, {}, last_handle());
+  }
+}
+
+void TourDraws::add_queue() {
+  using enum ApiVerb;
+  const auto is_of_queue = [](const Invocation& one) {
+    return row_of(one.verb).reach == ApiReach::kQueue;
+  };
+  // All messages come first, since they may take a while to show.
+  for (const Invocation& method : menu_.methods) {
+    if (!is_of_queue(method)) continue;
+    add(method.verb == kEnqueue ? method : *first_way(kEnqueue), {arguments_.value()});
+  }
+  // After a nack, a reopening would hide whether the nack gave the message back.
+  for (const Invocation& method : menu_.methods) {
+    const bool is_upkeep = row_of(method.verb).reach == ApiReach::kNothing && method.verb != kWait;
+    if (is_upkeep || method.verb == kLength) add(method, {});
+  }
+  for (const Invocation& method : menu_.methods) {
+    if (method.verb == kDequeue) {
+      add(method, {});
+      add_if_offered(kAck, {}, last_handle());
+    } else if (method.verb == kAck || method.verb == kNack) {
+      add_if_offered(kDequeue, {});
+      add(method, {}, last_handle());
+    }
+  }
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,49 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "harness/workload/plan/call_script.h"
+#include "harness/workload/table/api_menu.h"
+#include "harness/workload/table/argument_draws.h"
+
+namespace causalcheck {
+
+/// Writes a tour: a script in which one client calls every method of a family. The calls around
+/// each one make its result or effect decidable, which random scripts achieve only by chance.
+class TourDraws {
+ public:
+  /// All four outlive this object. `arguments` has plain keys.
+  TourDraws(ShapeDraws& draws, ArgumentDraws& arguments, const ApiMenu& menu, CallScript& script)
+      : draws_(draws), arguments_(arguments), menu_(menu), script_(script) {}
+
+  // These four need put and get.
+
+  /// Calls each method on a key without a value and on one with a value, and reads the key back.
+  void add_map();
+  void add_counters();
+  void add_namespaces();
+  void add_watches();
+
+  /// The caller drains the queue afterwards.
+  void add_queue();
+
+ private:
+  [[nodiscard]] bool can_call(ApiVerb verb) const;
+  [[nodiscard]] const Invocation* first_way(ApiVerb verb) const;
+  /// `held` is the value of `key`, or null.
+  [[nodiscard]] std::vector<Datum> arguments_on(ApiVerb verb, const Datum& key, const Datum& held);
+  void visit(const Invocation& method, const Datum& key, const Datum& held);
+  void use_handle(ApiVerb opened_by, const Datum& key, bool commits);
+  void add(Invocation call, std::vector<Datum> arguments, Datum on = {});
+  void add_if_offered(ApiVerb verb, std::vector<Datum> arguments, Datum on = {});
+  [[nodiscard]] Datum last_handle() const { return Datum::of_number(handles_); }
+
+  ShapeDraws& draws_;
+  ArgumentDraws& arguments_;
+  const ApiMenu& menu_;
+  CallScript& script_;
+  std::uint32_t handles_ = 0;
+};
+
+}  // namespace causalcheck
