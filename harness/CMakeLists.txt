@@ -179,8 +179,10 @@ causalcheck_add_library(
     report/regression/test_source.cc report/regression/test_source.h
     report/summary/broken_text.cc report/summary/broken_text.h
     report/summary/coverage_text.cc report/summary/coverage_text.h
+    report/summary/option_spelling.cc report/summary/option_spelling.h
     report/summary/step_text.cc report/summary/step_text.h
     report/summary/summary_text.cc report/summary/summary_text.h
+    report/summary/test_advice.cc report/summary/test_advice.h
     report/summary/workload_notes.cc report/summary/workload_notes.h
 
     run/agreement.cc run/agreement.h

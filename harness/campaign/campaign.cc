@@ -15,6 +15,7 @@
 #include "harness/campaign/evidence_planner.h"
 #include "harness/campaign/intermission.h"
 #include "harness/campaign/subject.h"
+#include "harness/campaign/unknown_reason.h"
 #include "harness/report/summary/step_text.h"
 #include "harness/run/inconclusive.h"
 #include "harness/support/text/words.h"
@@ -271,7 +272,10 @@ std::optional<std::uint64_t> Campaign::take_seed(std::uint32_t number) {
   EvidencePlanner::Step step;
   if (!guided_ && !is_out_of_time) {
     const bool is_early = !options_.time || elapsed() < *options_.time / 4;
-    const auto phase = !has_seeds ? kAfterSeeds : is_late ? kOvertime : is_early ? kEarly : kUnderWay;
+    const auto phase = !has_seeds ? kAfterSeeds
+                       : is_late  ? kOvertime
+                       : is_early ? kEarly
+                                  : kUnderWay;
     step = evidence_.next(number, workers_[number]->aim_support(), phase, job.summary);
   }
   const bool wants_seed = has_seeds && (!is_late || next_.load() == 0 || step.needs_more_seeds);
@@ -448,7 +452,8 @@ void Campaign::save(Job& job, Worker& worker, std::uint64_t index, const Report&
   intermission_.call();
   found.seed = seed;
   found.plan_events = options_.plan.events;
-  found.run = guided_ ? job.summary.runs : index + (job.seed == seed_of(index) ? 1 : 0) + aimed_runs_;
+  found.run =
+      guided_ ? job.summary.runs : index + (job.seed == seed_of(index) ? 1 : 0) + aimed_runs_;
   found.after = Clock::now() - began_;
   found.command = again_command(options_, seed);
   Attempt<SavedRun> saved = worker.save(report, found);
@@ -484,8 +489,7 @@ void Campaign::keep_last_run(Job& job, Worker& worker) {
   for (const auto& one : jobs_) summary.merge(one->summary);
   if (const CampaignVerdict all = judge_campaign(summary); all.verdict == Verdict::kUnknown) {
     job.seed = *job.last_seed;
-    keep_unknown(job, worker,
-                 "the last run of a campaign without a verdict: " + all.why);
+    keep_unknown(job, worker, "the last run of a campaign without a verdict: " + all.why);
   }
 }
 
@@ -520,10 +524,15 @@ void Campaign::estimate_time_needed(CampaignResult& result) const {
   const auto more = time_for_evidence(result.summary, result.elapsed - trials_end_.load());
   if (!more || result.verdict.verdict != Verdict::kUnknown) return;
   result.time_needed = *more;
-  result.verdict.why = fmt::format(
-      "the time ended before these were tested: {}; that needs about {} s more, so use --time {}s",
-      listed(untested_for_lack_of_time(result.summary)), more->count(),
-      std::chrono::ceil<std::chrono::seconds>(result.elapsed + *more).count());
+  std::string& why = result.verdict.why;
+  // A gap that more time closes should not be declared.
+  if (const auto reason = unknown_reason(result.summary);
+      reason && reason->cause == UnknownReason::Cause::kGaps) {
+    why = "the time ended before these were tested: " +
+          listed(untested_for_lack_of_time(result.summary));
+  }
+  why += fmt::format("; it needs about {} s more, so use --time {}s", more->count(),
+                     std::chrono::ceil<std::chrono::seconds>(result.elapsed + *more).count());
 }
 
 CampaignResult Campaign::collect() {

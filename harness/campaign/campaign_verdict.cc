@@ -133,10 +133,11 @@ std::optional<UnknownReason> first_unknown_reason(const CampaignSummary& summary
   if (summary.runs == 0) return unknown(kTooFewRuns, "nothing ran");
   if (summary.contaminated + summary.cut_off > 0) {
     return unknown(kUncheckedRuns, fmt::format("{} of {} runs could not be checked: {}",
-                               summary.contaminated + summary.cut_off, summary.runs,
-                               summary.first_problem));
+                                               summary.contaminated + summary.cut_off, summary.runs,
+                                               summary.first_problem));
   }
-  if (std::string why = errors_against(summary); !why.empty()) return unknown(kErrors, std::move(why));
+  if (std::string why = errors_against(summary); !why.empty())
+    return unknown(kErrors, std::move(why));
   if (const std::vector<std::string> methods = methods_out_of_time(summary); !methods.empty()) {
     return unknown(kTooFewRuns, "the time ended before these were tested: " + listed(methods));
   }
@@ -150,9 +151,10 @@ std::optional<UnknownReason> first_unknown_reason(const CampaignSummary& summary
     return unknown(kFaults, "asked for, and never hit an operation in any run: " + listed(idle));
   }
   if (!unarmed.empty()) {
-    return unknown(
-        kFaults, fmt::format("never armed in {}: {}; each run enables only some faults, so increase --runs",
-                    counted(summary.runs, "run"), listed(unarmed)));
+    const char* const advice =
+        summary.ran_out_of_time ? "" : "; each run enables only some faults, so increase --runs";
+    return unknown(kFaults, fmt::format("never armed in {}: {}{}", counted(summary.runs, "run"),
+                                        listed(unarmed), advice));
   }
   const bool nothing_contended = summary.vacuous == summary.runs;
   const bool never_inside = interleaves && summary.switches_inside == 0;
@@ -160,12 +162,13 @@ std::optional<UnknownReason> first_unknown_reason(const CampaignSummary& summary
     return unknown(kOneClient, "one client cannot contend; use --clients 2 or more");
   }
   if (nothing_contended) {
-    return unknown(
-        kTooFewRuns, "nothing contended in any run: no message was observed by a client other than "
-        "its sender, or no fault that was asked for hit an operation");
+    return unknown(kTooFewRuns,
+                   "nothing contended in any run: no message was observed by a client other than "
+                   "its sender, or no fault that was asked for hit an operation");
   }
   if (const std::vector<std::string> unchecked = named_and_unchecked(summary); !unchecked.empty()) {
-    return unknown(kClaims, fmt::format("claimed and never checked: {}", fmt::join(unchecked, ", ")));
+    return unknown(kClaims,
+                   fmt::format("claimed and never checked: {}", fmt::join(unchecked, ", ")));
   }
   std::vector<Guarantee> never;
   for (const Guarantee id : all_guarantees()) {
@@ -173,12 +176,14 @@ std::optional<UnknownReason> first_unknown_reason(const CampaignSummary& summary
   }
   if (!never.empty()) {
     return unknown(kTooFewRuns, "never exercised in any run: " + listed(never) +
-                   advice_on_retries(summary, never));
+                                    advice_on_retries(summary, never));
   }
   if (never_inside) {
-    return unknown(kNoRaces, "the backend yields inside its operations, and no other client ever ran there");
+    return unknown(kNoRaces,
+                   "the backend yields inside its operations, and no other client ever ran there");
   }
-  if (std::string why = why_not_strict(summary); !why.empty()) return unknown(kGaps, std::move(why));
+  if (std::string why = why_not_strict(summary); !why.empty())
+    return unknown(kGaps, std::move(why));
   return std::nullopt;
 }
 

@@ -1,7 +1,8 @@
 #pragma once
 
 // A campaign holds only with evidence: each method has a decided result, each requested fault has
-// hit, and each claim could have failed. This file says what is missing; evidence_planner.h gets it.
+// hit, and each claim could have failed. This file says what is missing; evidence_planner.h gets
+// it.
 
 #include <chrono>
 #include <cstdint>

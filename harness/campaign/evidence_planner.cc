@@ -16,8 +16,8 @@ constexpr std::uint64_t kRunsBetweenLooks = 16;
 }  // namespace
 
 void use_default_budget(CampaignOptions& options) {
-  options.time = std::chrono::seconds(10);
-  options.max_time = std::chrono::minutes(2);
+  options.time = kDefaultTime;
+  options.max_time = kDefaultMaxTime;
 }
 
 std::vector<EvidencePlanner::Candidate> EvidencePlanner::candidates(const CampaignSummary& all,

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <mutex>
 #include <optional>
@@ -10,8 +11,10 @@
 
 namespace causalcheck {
 
-/// Gives `options` the budget of a campaign that names none: ten seconds, and up to two minutes
-/// while evidence is missing.
+inline constexpr std::chrono::seconds kDefaultTime{10};
+inline constexpr std::chrono::minutes kDefaultMaxTime{2};
+
+/// Gives `options` the budget of a campaign that names none.
 void use_default_budget(CampaignOptions& options);
 
 /// Decides when a job makes an aimed run, and whether it goes on after its budget. Thread-safe.

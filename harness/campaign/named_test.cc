@@ -13,8 +13,11 @@
 
 #include "checker/visible.h"
 #include "harness/campaign/corpus.h"
+#include "harness/campaign/evidence_planner.h"
 #include "harness/campaign/test_places.h"
+#include "harness/report/summary/option_spelling.h"
 #include "harness/report/summary/summary_text.h"
+#include "harness/report/summary/test_advice.h"
 #include "harness/report/summary/workload_notes.h"
 #include "harness/run/fresh_name.h"
 #include "harness/support/files/out_folder.h"
@@ -110,6 +113,7 @@ std::string finding_message(const NamedTest& test, const CampaignOptions& campai
   std::string text = found.counterexample;
   if (text.empty())
     text = found.shrunk_comes_first() ? found.shrunk_explanation : found.explanation;
+  if (found.has_hung) text = with_test_options(campaign.language, text);
   text += note_lines(found.notes);
   if (found.shrunk_comes_first()) text += "  shrunk from " + shrunk_sizes(found) + '\n';
   if (found.runs_before > 0) {
@@ -150,9 +154,10 @@ TestOutcome conclude_test(const NamedTest& test, const CampaignOptions& campaign
     outcome.verdict = result.found.empty() ? Verdict::kUnknown : Verdict::kBreaks;
     text = result.failure ? "no verdict: " + result.failure->text + '\n' : "interrupted\n";
   } else if (outcome.verdict == Verdict::kHolds) {
-    text = passing_message(result);
+    text = with_test_options(campaign.language, passing_message(result));
+    outcome.warning = gap_warning(campaign, result.summary);
   } else if (result.found.empty()) {
-    text = fmt::format("{}, {}\n", to_string(outcome.verdict), result.verdict.why);
+    text = unknown_message(campaign, result);
   }
   const auto& findings = outcome.verdict == Verdict::kUnknown ? result.errors : result.found;
   for (const FoundViolation& found : findings) {
@@ -160,7 +165,7 @@ TestOutcome conclude_test(const NamedTest& test, const CampaignOptions& campaign
     text += save_for_test(test, campaign, result, found);
   }
   if (findings.empty()) {
-    for (const std::string& folder : result.unknown_folders) text += "Logs: " + folder + '\n';
+    if (!result.unknown_folders.empty()) text += "Logs: " + result.unknown_folders.front() + '\n';
     text += "Again: " + campaign_command(test, campaign) + '\n';
   }
   for (const std::string& problem : result.problems) text += "problem: " + problem + '\n';
@@ -202,7 +207,10 @@ Attempt<TestVariables> read_test_variables() {
     if (!runs) return runs.error();
     variables.runs = *runs;
   }
-  if (const std::string text = test_variable("CAUSALCHECK_TIME"); !text.empty()) {
+  if (const std::string text = test_variable("CAUSALCHECK_TIME"); text == "default") {
+    variables.time = kDefaultTime;
+    variables.has_default_budget = true;
+  } else if (!text.empty()) {
     const Attempt<std::chrono::nanoseconds> time = parse_duration(text);
     if (!time) return Refusal::because("CAUSALCHECK_TIME: " + time.error().text);
     variables.time = *time;
@@ -227,7 +235,10 @@ void configure_campaign(const NamedTest& test, CampaignOptions& campaign) {
   if (variables.seed || variables.runs || variables.time) {
     campaign.runs = variables.time ? variables.runs : variables.runs.value_or(1);
     campaign.time = variables.time;
+    campaign.max_time.reset();
+    if (variables.has_default_budget) use_default_budget(campaign);
   }
+  campaign.plans_evidence = true;
   if (variables.seed || variables.time) campaign.first_seed = variables.seed.value_or(fresh_seed());
   campaign.again.seed = [command = command_with_faults(test)](std::uint64_t seed) {
     return fmt::format("CAUSALCHECK_SEED={} {}", seed, command);
@@ -241,7 +252,9 @@ std::string campaign_command(const NamedTest& test, const CampaignOptions& campa
   if (campaign.subject_kind == SubjectKind::kSearch) return command_with_faults(test);
   std::string command = fmt::format("CAUSALCHECK_SEED={} ", campaign.first_seed);
   if (campaign.runs) command += fmt::format("CAUSALCHECK_RUNS={} ", *campaign.runs);
-  if (campaign.time) {
+  if (campaign.time == kDefaultTime && campaign.max_time) {
+    command += "CAUSALCHECK_TIME=default ";
+  } else if (campaign.time) {
     const auto ms = std::chrono::ceil<std::chrono::milliseconds>(*campaign.time);
     command += fmt::format("CAUSALCHECK_TIME={}ms ", ms.count());
   }

@@ -26,7 +26,8 @@ struct TestVariables {
   std::string faults{};  // the caller applies these, since that takes a backend
   std::string out{};
   std::string replay{};
-  std::string debug{};  // "1", or the command of a debugger
+  std::string debug{};              // "1", or the command of a debugger
+  bool has_default_budget = false;  // CAUSALCHECK_TIME=default
 };
 
 /// Errors: a value that does not parse, with the variable's name.

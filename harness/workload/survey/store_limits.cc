@@ -500,8 +500,7 @@ class Survey {
     if (!can_choose_ttl() && ttl_ms == 0) return;
     if (!pools_.moves_clock) {
       pools_.left_out.try_emplace(
-          kMomentOfExpiry,
-          "if the store reads the time in the adapter's process, pass serve the option clock");
+          kMomentOfExpiry, "if the store reads the time in this process, set the option clock");
       return;
     }
     add_expiring_put(kMinute);

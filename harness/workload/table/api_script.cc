@@ -137,7 +137,9 @@ class ApiScriptMaker {
     }
   }
 
-  [[nodiscard]] bool draws_races() { return aim_ ? aim_->goal == Aim::Goal::kRaces : draws_.one_in(2); }
+  [[nodiscard]] bool draws_races() {
+    return aim_ ? aim_->goal == Aim::Goal::kRaces : draws_.one_in(2);
+  }
 
   /// Leaves the script empty where a short run of any kind serves the aim.
   void make_aimed_run(const Aim& aim, bool is_map, bool transacts) {
@@ -640,7 +642,8 @@ void draw_api_script(const PlanOptions& options, const ApiMenu& menu, Plan& plan
   const bool needs_calm = (expires && menu.pools.moves_clock) ||
                           menu_has(menu, ApiVerb::kEnqueue) ||
                           (plan.long_fault && menu_has(menu, ApiVerb::kBegin));
-  if (needs_calm && kind == KindOfRun::kScript && !aim_of(plan.seed) && ShapeDraws(plan.seed).one_in(4))
+  if (needs_calm && kind == KindOfRun::kScript && !aim_of(plan.seed) &&
+      ShapeDraws(plan.seed).one_in(4))
     plan.faults.clear();
   plan.workload = {};
   plan.strategy = {};

@@ -26,7 +26,8 @@ const Invocation* TourDraws::first_way(ApiVerb verb) const {
 void TourDraws::add(Invocation call, std::vector<Datum> arguments, Datum on) {
   call.arguments = Datum::of_list(std::move(arguments));
   call.on = std::move(on);
-  if (row_of(call.verb).returns == 'h' || (call.verb == ApiVerb::kDequeue && menu_.offer.has_acks)) {
+  if (row_of(call.verb).returns == 'h' ||
+      (call.verb == ApiVerb::kDequeue && menu_.offer.has_acks)) {
     call.handle = ++handles_;
   }
   script_.push_back({.verb = Verb::kInvoke, .invocation = std::move(call)});
@@ -132,7 +133,8 @@ void TourDraws::add_map() {
   for (std::size_t i = 0; i < methods.size(); ++i) {
     const Datum& key = keys[i % keys.size()];
     if (row_of(methods[i].verb).reach != ApiReach::kNothing) {
-      if (i >= keys.size()) add_if_offered(first_way(kDelete) != nullptr ? kDelete : kRemove, {key});
+      if (i >= keys.size())
+        add_if_offered(first_way(kDelete) != nullptr ? kDelete : kRemove, {key});
       visit(methods[i], key, {});
     }
     const Datum value = arguments_.value();
