@@ -56,12 +56,12 @@ class Trials(EvidenceTest):
 
     def test_a_clean_refusal_or_a_consistent_variation_is_a_gap(self) -> None:
         for verbs, gap in (
-                ("put: (k, v) => (v ? map.set(k, v) : fail(new Error('empty')))", "1-of-the-unusual-values"),
-                ("...keyed((k) => (k.length > 250 ? fail(new Rejected('long')) : k))", "2-of-the-keys-of-the-family-long"),
+                ("put: (k, v) => (v ? map.set(k, v) : fail(new Error('empty')))", "unusual-values"),
+                ("...keyed((k) => (k.length > 250 ? fail(new Rejected('long')) : k))", "some-keys-of-the-family-long"),
                 ("...keyed((k) => k.normalize())", "keys-of-the-family-unicode"),
                 ("...keyed((k) => k.replace('/', ':'))", "keys-of-the-family-separators"),
                 ("...expiring(() => 1000 * process.uptime())", "the-moment-of-expiry"),
-                ("contract: {}, put: (k, v) => map.set(k, v).size > 2000 && map.delete(map.keys().next().value)", "more-than-500-keys")):
+                ("contract: {}, put: (k, v) => map.set(k, v).size > 2000 && map.delete(map.keys().next().value)", "many-keys")):
             with self.subTest(verbs):
                 self.assertIn(gap, self.gaps(self.table(verbs, 0)))
 

@@ -1,0 +1,117 @@
+"""Evidence is planned: aimed runs, a budget that runs on, and what a test says if something stays untested."""
+
+import re
+import shutil
+
+from tests.program import FIND_ONLY, SOURCE, ProgramTest
+
+TABLE = """
+const {serve, Rejected} = require('%s/libraries/node/api');
+const refuse = () => { throw new Rejected('too long'); };
+serve(({draw}) => {
+  const map = new Map();
+  return {put: (k, v) => map.set(k, v), get: (k) => map.get(k), contract: {evicts: false}, %s};
+}, {disposable: true});
+"""
+LIMITED = "put: (k, v) => (Buffer.byteLength(v) > %d ? refuse() : map.set(k, v))"
+OF_MAP = ("delete has remove take putIf putIfAbsent getOrPut append putExpiring expire timeToLive getMany hasMany putMany deleteMany batch "
+          "transact list scan count size keys values entries keysWith clear deleteRange deletePrefix snapshot iterate cursor maintain "
+          "invariant sync begin reopen way")
+OTHERS = "increment enqueue dequeue ack nack length watch watchPrefix operation namespace option"
+NO_TIME = "--time 1ms"  # it is over before the store has answered its trial calls
+
+
+class AimedRunsTest(ProgramTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.needs(shutil.which("node"), "node")
+
+    def fuzz(self, program: str, flags: str, code: int = 0, seed: int = 1) -> dict:
+        return self.result(f"fuzz 'exec:node {program}' --seed {seed} --jobs 1 --out out {FIND_ONLY} {flags}", code)
+
+    def table(self, verbs: str = "") -> str:
+        self.write("table.js", TABLE % (SOURCE, verbs))
+        return "table.js"
+
+    def matrix(self, wrong: str, rows: str) -> str:
+        return f"{SOURCE}/tests/matrix/store.js table {wrong} put get {rows}"
+
+
+class Aims(AimedRunsTest):
+    def test_the_first_run_finds_a_wrong_verb_and_its_seed_repeats_it(self) -> None:
+        for verb in ("way", "expire", "deleteRange", "commit"):
+            with self.subTest(verb):
+                store = self.matrix(verb, f"delete has {'begin' if verb == 'commit' else verb}")
+                result = self.fuzz(store, NO_TIME, 1)
+                self.assertEqual(result["counts"]["runs"], 1)
+        found = result["violations"][0]
+        self.assertEqual(self.fuzz(store, "", 1, found["seed"])["violations"][0]["counterexample"], found["counterexample"])
+
+    def test_a_budget_runs_on_until_each_method_and_option_is_decided(self) -> None:
+        result = self.fuzz(self.matrix("none", f"{OTHERS} {OF_MAP}"), f"{NO_TIME} --max-time 1h --strict --topics 4")
+        self.assertLess(result["counts"]["runs"], 15)
+        self.assertIn("--max-time 3600s", result["command"])
+
+    def test_each_fault_hits_and_each_choice_is_taken(self) -> None:
+        store = self.table("...draw('page', [1, 2, 3, 4, 5, 6, 7])")
+        for seed, budget in enumerate((f"{NO_TIME} --max-time 1h", "--runs 2")):
+            self.fuzz(store, f"{budget} --faults heavy --strict", seed=seed)
+
+    def test_a_time_that_ends_too_early_says_what_it_needs(self) -> None:
+        for store, flags in ((self.matrix("none", OTHERS), "--topics 4"), (self.table(), "--faults heavy")):
+            self.assertRegex(self.fuzz(store, f"{NO_TIME} {flags}", 2)["why"], r"needs about \d+ s more, so use --time \d+s")
+
+    def test_a_method_that_cannot_be_decided_does_not_use_up_the_cap(self) -> None:
+        result = self.fuzz(self.table("timeToLive: () => 7"), f"{NO_TIME} --max-time 1h")
+        self.assertIn(["timeToLive"], [line.get("gaps") for line in result["not_tested"]])
+
+    def test_one_seed_and_counted_shards_get_no_more_runs(self) -> None:
+        self.assertEqual(self.fuzz(self.table("timeToLive: () => 7"), "")["counts"]["runs"], 1)
+        self.assertEqual(self.fuzz("table.js", "--runs 4 --shard 1/2")["counts"]["runs"], 2)
+
+
+class Gaps(AimedRunsTest):
+    def test_an_id_does_not_depend_on_the_limit(self) -> None:
+        for limit, declared, code in ((300, "long-values", 0), (5000, "long-values", 0), (5000, "unusual-values", 2)):
+            self.fuzz(self.table(LIMITED % limit), f"--runs 2 --strict --untested {declared}", code)
+
+    def test_the_names_of_version_0_1_stay_valid(self) -> None:
+        store = self.table("contract: {}, put: (k, v) => (!v || k.length > 250 || v.length > 5000 ? refuse() : "
+                           "map.set(k, v).size > 2000 && map.delete(map.keys().next().value))")
+        self.fuzz(store, "--runs 2 --strict --untested 2-of-the-unusual-values,2-of-the-keys-of-the-family-long,more-than-500-keys")
+
+
+class Advice(AimedRunsTest):
+    def said(self, language: str, flags: str, code: int, variables: str = "", streams: str = "") -> str:
+        return self.sh(f"{variables} causalcheck test --name t --again run --language {language} --seed 1 {FIND_ONLY} {flags} "
+                       f"-- sh -c 'unset CAUSALCHECK_SERVE; exec node table.js <&3 >&4' {streams}", code)
+
+    def test_a_strict_failure_has_the_line_to_paste(self) -> None:
+        self.table(LIMITED % 5000)
+        for language, line in (("node", "untested: ['has', 'long-values']"), ("python", 'untested=["has", "long-values"]'),
+                               ("go", 'Untested: []string{"has", "long-values"}'), ("rust", '.untested(&["has", "long-values"])')):
+            self.assertIn(f"\n  {line}\n", self.said(language, "--runs 2 --strict --untested has", 2))
+
+    def test_an_undeclared_gap_is_a_warning(self) -> None:
+        self.table(LIMITED % 5000)
+        self.assertIn("untested: ['long-values']", self.said("node", "--runs 2", 0, streams="2>&1 >/dev/null"))
+        self.assertEqual("", self.said("node", "--runs 2 --untested long-values", 0, streams="2>&1 >/dev/null"))
+
+    def test_unknown_is_short_and_names_an_option(self) -> None:
+        self.table()
+        for language, flags, advice in (("go", f"{NO_TIME} --faults heavy", r"Set Time: \d+ \* time.Second"),
+                                        ("rust", "--runs 1 --faults heavy", r"set \.runs\(100\)"),
+                                        ("python", "--runs 2 --claim serializable", "the option claims")):
+            said = self.said(language, flags, 2)
+            self.assertRegex(said, advice)
+            self.assertEqual(re.findall(r" --\w+", said), [])
+            self.assertLessEqual(len(said.splitlines()), 6, said)
+
+    def test_a_passing_test_names_options_too(self) -> None:
+        self.table()
+        self.assertIn("use clients=2 or more", self.said("python", "--runs 2 --clients 1", 0))
+
+    def test_the_default_budget_can_be_named(self) -> None:
+        self.table("has: () => false")
+        self.assertIn("CAUSALCHECK_SEED=7 CAUSALCHECK_TIME=default run",
+                      self.said("node", "--out ''", 1, "CAUSALCHECK_SEED=7 CAUSALCHECK_TIME=default"))
