@@ -32,10 +32,11 @@ void add_missing_results(const CampaignSummary& summary, std::vector<MissingEvid
   for (const auto& [choice, results] : coverage.decided_by_option) {
     if (results == 0) add(choice, {Aim::Goal::kOptions});
   }
-  if (!coverage.decided.empty() || !coverage.is_strict) return;
-  // The optional methods of a plain adapter.
+  if (!coverage.is_strict) return;
+  // The optional calls of cascades.
   for (const Untested& line : undeclared_gaps(summary)) {
-    if (line.id != "never-called" && line.id != "call-type") continue;
+    const bool is_uncalled = line.id == "never-called" && coverage.decided.empty();
+    if (!is_uncalled && line.id != "call-type") continue;
     for (const std::string& gap : line.gaps) add(gap, {Aim::Goal::kCascade});
   }
 }

@@ -156,6 +156,9 @@ std::vector<Untested> undeclared_gaps(const CampaignSummary& summary) {
   std::set<std::string> seen;
   for (Untested& line : lines) {
     std::erase_if(line.gaps, [&](const std::string& what) {
+      // Only some campaigns of a table have a cascade, which names each kind of refused value.
+      const bool is_unusual = line.id == "refused-values" && what != "long values";
+      if (is_unusual && declares_gap(summary.coverage, "unusual values")) return true;
       return declares_gap(summary.coverage, what) || !seen.insert(what).second;
     });
   }
