@@ -49,16 +49,19 @@ void add_missing_faults(const CampaignSummary& summary, std::vector<MissingEvide
   }
 }
 
-std::vector<Aim> aims_at_guarantee(Guarantee id) {
+std::vector<Aim> aims_at_guarantee(const CampaignSummary& summary, Guarantee id) {
   using enum Aim::Goal;
   if (is_isolation_level(id)) return {{kTransactions}, {kCascade}};
+  // A link may not show in time, so a replicated table can need many runs to complete a chain.
+  if (id == Guarantee::kCausal && summary[id].named) return {{kChains}};
   return {{kRaces}, {kChains}, {kCascade}};
 }
 
 void add_missing_checks(const CampaignSummary& summary, std::vector<MissingEvidence>& all) {
   for (const Guarantee id : all_guarantees()) {
     if (is_unexercised(summary, id) || !why_partly_checked(summary, id).empty()) {
-      all.push_back({"the guarantee " + std::string(to_string(id)), aims_at_guarantee(id)});
+      all.push_back(
+          {"the guarantee " + std::string(to_string(id)), aims_at_guarantee(summary, id)});
     }
   }
   if (summary.runs == 0 || (summary.clients == 1 && summary.vacuous == summary.runs)) return;

@@ -72,7 +72,7 @@ class Aims(AimedRunsTest):
 
 class Gaps(AimedRunsTest):
     def test_an_id_does_not_depend_on_the_limit(self) -> None:
-        for limit, declared, code in ((300, "long-values", 0), (5000, "long-values", 0), (5000, "unusual-values", 2)):
+        for limit, declared, code in ((32, "long-values", 0), (300, "long-values", 0), (5000, "long-values", 0), (5000, "unusual-values", 2)):
             self.fuzz(self.table(LIMITED % limit), f"--runs 2 --strict --untested {declared}", code)
 
     def test_the_names_of_version_0_1_stay_valid(self) -> None:

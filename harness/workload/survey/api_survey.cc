@@ -11,6 +11,7 @@
 #include "checker/model/model.h"
 #include "checker/visible.h"
 #include "harness/campaign/offered.h"
+#include "harness/workload/plan/aim.h"
 #include "harness/workload/table/run_kinds.h"
 
 namespace causalcheck {
@@ -23,6 +24,15 @@ Plan trial_plan(const Plan& like, const std::map<std::string, std::uint32_t>& op
   plan.records_calls = true;
   plan.options = options;
   return plan;
+}
+
+/// Whether the store has accepted a text as long as a cascade's value with this much filler.
+bool fits_cascade_values(const Pools& pools, std::size_t filler_bytes) {
+  constexpr std::size_t kCascadeValueBytes = 80;
+  return !pools.left_out.contains("long values") ||
+         std::ranges::any_of(pools.unusual_values, [filler_bytes](const Datum& value) {
+           return value.text().size() >= kCascadeValueBytes + filler_bytes;
+         });
 }
 
 /// A stricter contract that a store may turn out to keep.
@@ -113,7 +123,11 @@ const ApiMenu& ApiPlanner::draw_menu(const PlanOptions& options, Plan& plan) {
 std::string ApiPlanner::complete(const PlanOptions& options, Plan& plan) {
   variety_ = options.variety.value_or(Variety{});
   const ApiMenu& usual = menu(plan);
-  const StoreTraits store{.takes_strings = usual.offer.takes_cascade, .table = &usual};
+  if (!fits_cascade_values(usual.pools, plan.workload.filler_bytes)) plan.workload.filler_bytes = 0;
+  // A store for short values gets a cascade only for what no script can test.
+  const bool may_cascade = fits_cascade_values(usual.pools, 0) || aim_of(plan.seed);
+  const StoreTraits store{.takes_strings = usual.offer.takes_cascade && may_cascade,
+                          .table = &usual};
   if (kind_of_run(options, plan, store) == KindOfRun::kScript) {
     draw_api_script(options, draw_menu(options, plan), plan);
   }
