@@ -197,7 +197,8 @@ class Rust(Project):
         self.test = "cargo test --profile quick --test store"
 
     def test_again_replays_a_second_case_in_the_same_build(self) -> None:
-        again = line_after("Again", self.sh(f"{self.test} --no-default-features -F kv/cache -- cases engine=bad", 101))
+        said = self.sh(f"{self.test} --no-default-features -F kv/cache -- cases engine=bad", 101)
+        again = line_after("Again", said.partition(" breaks: ")[2])
         self.assertIn("-p kv --test=store --no-default-features --features=cache --profile=quick", again)
         self.assertEqual(self.sh("find . -name causalcheck-out"), "./causalcheck-out\n")
         self.assertIn(" breaks: ", self.sh(again, 101))

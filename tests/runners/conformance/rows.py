@@ -10,7 +10,7 @@ MODES: dict[str, dict[str, object]] = {
 }
 MEMORY, FOLDER, SIMULATION = ("memory",), ("folder",), ("simulation",)
 MESSAGE = "planted failure"
-FRAME = r"@store@:\d+"  # the driver fills in the runner's source file
+FRAME = r"\([^()\n]*@store@:\d+"  # the driver fills in the runner's source file
 GAPS = ["quotes-values", "unusual-values"]  # of a store that refuses quotes
 
 

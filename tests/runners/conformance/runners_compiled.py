@@ -12,6 +12,7 @@ RUNNERS = [
     Runner("go", "store_test.go", lambda: shutil.which("go"),
            lambda _: shlex.join([built("tests/runners/conformance/go", tests=True), "-test.v"]), LACKS, skipped="--- SKIP"),
     Runner("cargo", "store.rs", lambda: shutil.which("cargo"),
-           lambda _: shlex.join([built("tests/runners/conformance/rust", tests=True), "--nocapture", "--test-threads=2"]),
+           lambda _: shlex.join(["env", "-u", "RUST_BACKTRACE", built("tests/runners/conformance/rust", tests=True),
+                                 "--nocapture", "--test-threads=2", "--exact", "store"]),
            LACKS | {"soft-assertion": "every assertion panics", "skip": "a running test cannot be skipped"}),
 ]

@@ -98,7 +98,7 @@ std::optional<Refusal> take_search(const FuzzArguments& a, CampaignOptions& opti
 /// Understands how far violations are shrunk.
 std::optional<Refusal> take_shrinking(const FuzzArguments& a, CampaignOptions& options) {
   ShrinkOptions shrink;
-  if (a.shrink_time == "0" || a.shrink_time == "0s") return std::nullopt;
+  if (a.shrink_time == "0" || a.shrink_time == "0s" || a.shrink_time == "0ms") return std::nullopt;
   if (!a.shrink_time.empty()) {
     const Attempt<std::chrono::nanoseconds> time = parse_duration(a.shrink_time);
     if (!time) return Refusal::because("--shrink-time: " + time.error().text);
