@@ -65,7 +65,8 @@ std::vector<Json> json_lines_of(const std::string& text) {
 
 TEST(Released, HistoriesAreReadWhole) {
   for (const std::string& path : stored_in(
-           {"histories", "runs", "e0d7f7b/runs", "023a68c/runs", "89bfd5b0/runs"}, ".jsonl")) {
+           {"histories", "runs", "e0d7f7b/runs", "023a68c/runs", "89bfd5b0/runs", "ff7145bf/runs"},
+           ".jsonl")) {
     SCOPED_TRACE(path);
     const Attempt<HistoryFile> file = read_history(path);
     ASSERT_TRUE(file) << file.error().text;
@@ -92,7 +93,9 @@ TEST(Released, PlansAreReadWhole) {
 
 TEST(Released, EntriesOfACorpusAreReadWhole) {
   for (const std::string& path :
-       stored_in({"corpus", "e0d7f7b/corpus", "023a68c/corpus", "89bfd5b0/corpus"}, ".json")) {
+       stored_in({"corpus", "e0d7f7b/corpus", "023a68c/corpus", "89bfd5b0/corpus",
+                  "ff7145bf/corpus", "ff7145bf/project/causalcheck-corpus"},
+                 ".json")) {
     SCOPED_TRACE(path);
     const std::string text = read_file(path).value();
     const Attempt<CorpusEntry> entry = parse_corpus_entry(text);
@@ -123,7 +126,7 @@ TEST(Released, ADamagedRunInAnEntryOfACorpusIsRefused) {
 
 TEST(Released, PlansKeepTheirBytes) {
   for (const std::string& path :
-       stored_in({"e0d7f7b/runs", "023a68c/runs", "89bfd5b0/runs"}, "plan.json")) {
+       stored_in({"e0d7f7b/runs", "023a68c/runs", "89bfd5b0/runs", "ff7145bf/runs"}, "plan.json")) {
     const Attempt<LoadedPlan> plan = read_plan(path);
     ASSERT_TRUE(plan) << plan.error().text;
     EXPECT_TRUE(plan->as_saved()) << path;

@@ -1,0 +1,50 @@
+"""The tests and kept failures of fixtures/release/ff7145bf, in each runner, on the released and on the current library."""
+
+import os
+import shutil
+
+from tests.compiled import ENV
+from tests.program import SOURCE, ProgramTest
+from tests.runners.journey import RUNNER_MODULES
+
+RELEASE = SOURCE / "fixtures/release/ff7145bf"
+
+
+class Runners(ProgramTest):
+    def expect_guarded(self, command: str, failure_code: int = 1, libraries: tuple = (RELEASE / "library", SOURCE / "libraries")) -> None:
+        home = self.folder
+        self.env |= ENV | {"NO_COLOR": "1", "PYTHONPATH": "../library/python", "CAUSALCHECK_SEED": "1", "CAUSALCHECK_RUNS": "30"}
+        for library in libraries:
+            with self.subTest(library.name):
+                self.folder = shutil.copytree(RELEASE / "project", home / library.name / "project", copy_function=shutil.copy)
+                shutil.copytree(library, self.folder.parent / "library", copy_function=shutil.copy)
+                self.sh(f"mkdir node_modules; cp -r ../library/node node_modules/causalcheck; ln -s '{RUNNER_MODULES}'/{{.bin,vitest}} node_modules")
+                said = self.sh(command, failure_code, BUG="1")
+                self.assertIn("size() returned 0", said)
+                self.assertIn("CAUSALCHECK_REPLAY=causalcheck-corpus/", said)
+                said = self.sh(command)
+                self.assertIn("passes now: causalcheck-corpus/", said)
+                self.assertNotIn("belong to no test", said)
+
+    def test_googletest(self) -> None:
+        self.expect_guarded(os.environ["NAMED_STORE"], libraries=(SOURCE / "libraries",))
+
+    def test_node(self) -> None:
+        self.needs(shutil.which("node"), "node")
+        self.expect_guarded("node --test store.node.mjs")
+
+    def test_vitest(self) -> None:
+        self.needs(RUNNER_MODULES.exists(), "Vitest")
+        self.expect_guarded("node_modules/.bin/vitest run")
+
+    def test_pytest(self) -> None:
+        self.needs(not self.sh("python3 -c 'import pytest' || true"), "pytest")
+        self.expect_guarded("python3 -m pytest -s")
+
+    def test_go(self) -> None:
+        self.needs(shutil.which("go"), "go")
+        self.expect_guarded("go test -v")
+
+    def test_cargo(self) -> None:
+        self.needs(shutil.which("cargo"), "cargo")
+        self.expect_guarded("cargo test --offline -- --nocapture", 101)
