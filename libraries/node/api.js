@@ -16,6 +16,8 @@ const {OpenStore, functionOf, isPromise} = require('./api-store.js');
 /** @typedef {import('./api').Options} Options */
 /** @typedef {{input: number, output: number, end: () => void}} TestLink */
 
+// The times in the history of a simulation count from 2030, as in saved ones.
+const HISTORY_AHEAD_MS = Date.UTC(2030, 0, 1) - Date.UTC(2026, 0, 1);
 const OF_NODES = ['crash', 'restart', 'pause', 'resume', 'cut', 'heal'];
 const NOT_VERBS = ['contract', 'operations', 'model', 'reference', 'namespace', 'connect', 'close', 'findLeader', 'getAt', ...OF_NODES];
 const OF_THE_CASCADE = ['put', 'get', 'delete', 'putIf', 'getMany', 'list', 'transact', 'putExpiring', 'maintain', 'findLeader', 'getAt', ...OF_NODES];
@@ -105,8 +107,6 @@ class ApiAdapter {
   /** @type {Record<string, unknown[]>} the choices of each option */
   #options = {};
   #isDescribed = false;
-  /** How far the date of a simulation is before that which its histories have. */
-  behindMs = 0;
   /** @type {{error: unknown} | undefined} the first assertion or unhandled error at the end of a run, which fails a test */
   lateFailure;
   #mounted = process.env.CAUSALCHECK_FOLDER;
@@ -266,7 +266,7 @@ class ApiAdapter {
     switch (request.op) {
       case 'calls': {
         const api = await store.stretch(request.calls, request.order, this.isSimulated ? Infinity : request.call_timeout_ms);
-        return {api: {...api, times: api.times?.map((ms) => ms + this.behindMs)}};
+        return {api: this.isSimulated ? {...api, times: api.times?.map((ms) => ms + HISTORY_AHEAD_MS)} : api};
       }
       case 'model':
         this.#model ??= new OwnModel(store.table, store.encoder);
@@ -307,7 +307,6 @@ class ApiAdapter {
 /** Loading the simulation replaces the clocks of this process. @param {ApiAdapter} adapter @param {TestLink} [link] */
 function serveSimulated(adapter, link) {
   const {serveInLockStep} = require('./simulation-steps.js');
-  adapter.behindMs = require('./simulation-world.js').chooseDate(adapter.isDisposable);
   Object.assign(clock.real, {now: () => Date.now(), setTimeout, clearTimeout});
   const answer = (/** @type {unknown} */ request) => adapter.answer(request);
   serveInLockStep(async () => ({isTable: true, answer, store: {close: () => answer({op: 'shutdown'})}}), false, link);

@@ -17,8 +17,7 @@ const {FileTimes} = require('./simulation-files.js');
 const owner = new AsyncLocalStorage();
 const real = {setInterval, setTimeout, now: Date.now, Date, performance};
 
-const EPOCH_MS = Date.UTC(2030, 0, 1);
-const PAST_MS = Date.UTC(2026, 0, 1);
+const EPOCH_MS = Date.UTC(2026, 0, 1);  // a date in the future would expire the user's data
 const DELAY_MAX = 2 ** 31 - 1;  // a timer with a longer one fires at once
 const UPTIME_MS = 1000;  // when a run begins. Some caches take a performance.now() of 0 for "never"
 
@@ -55,45 +54,31 @@ const clock = loadFakeTimers().install({
 });
 clock.now = EPOCH_MS;
 
-// A date in the future would expire the user's data. So the wall clock is this far behind, unless the store is disposable.
-let behindMs = 0;
-
-/** Chooses the date on which runs begin. Returns how far that is before 2030, in milliseconds. @param {boolean} isDisposable */
-function chooseDate(isDisposable) {
-  behindMs = isDisposable || process.env.CAUSALCHECK_DISPOSABLE === '1' ? 0 : EPOCH_MS - PAST_MS;
-  return behindMs;
-}
-chooseDate(false);
-
-/** The time without any client's skew, in milliseconds since 1970. @returns {number} */
-const trueTime = () => clock.now - behindMs;
-
 /** @type {Map<string, number>} by client, in milliseconds */
 const skews = new Map();
 clock.Date.clock = {
   get now() {
-    return trueTime() + (skews.size === 0 ? 0 : skews.get(owner.getStore()?.client ?? '') ?? 0);
+    return clock.now + (skews.size === 0 ? 0 : skews.get(owner.getStore()?.client ?? '') ?? 0);
   },
 };
 
 // A module that was loaded earlier may have kept these objects.
 real.Date.now = () => Date.now();
 for (const one of [performance, real.performance]) {
-  Object.defineProperty(one, 'timeOrigin', {get: () => EPOCH_MS - behindMs - UPTIME_MS, configurable: true});
+  Object.defineProperty(one, 'timeOrigin', {value: EPOCH_MS - UPTIME_MS, configurable: true});
 }
 real.performance.now = () => clock.now - EPOCH_MS + UPTIME_MS;
 process.uptime = os.uptime = () => real.performance.now() / 1000;
 
-const fileTimes = new FileTimes(trueTime);
+const fileTimes = new FileTimes(() => clock.now);
 
 // A fake timer would lose its async context, and could fire with no time passing.
 for (const name of ['setTimeout', 'setInterval']) {
   const set = clock[name];
   clock[name] = (/** @type {Method} */ callback, /** @type {unknown} */ ms, /** @type {unknown[]} */ ...args) => {
     const scope = new AsyncResource('Timeout');
-    const delay = Math.max(1, Math.trunc(Number(ms)) || 0);
     // Seen from the past, the expiry of a user's entry is far enough away to overflow.
-    return set(() => scope.runInAsyncScope(callback, undefined, ...args), behindMs > 0 ? Math.min(delay, DELAY_MAX) : delay);
+    return set(() => scope.runInAsyncScope(callback, undefined, ...args), Math.min(DELAY_MAX, Math.max(1, Math.trunc(Number(ms)) || 0)));
   };
 }
 Object.assign(setTimeout, {
@@ -247,5 +232,7 @@ function leaveWorld() {
 /** Moves the clock to the next timer, and calls it. */
 const fireTimer = () => void clock.next();
 
-module.exports = {owner, real, skews, jobs, fileTimes, keepRealClocks, nextTimer, fireTimer, setTime, trueTime, chooseDate, resetWorld,
-                  leaveWorld};
+/** The time without any client's skew, in milliseconds since 1970. @returns {number} */
+const trueTime = () => clock.now;
+
+module.exports = {owner, real, skews, jobs, fileTimes, keepRealClocks, nextTimer, fireTimer, setTime, trueTime, resetWorld, leaveWorld};

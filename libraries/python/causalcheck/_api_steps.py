@@ -12,7 +12,6 @@ from collections.abc import Generator
 from typing import TYPE_CHECKING
 
 from . import _api_store, _api_watch, _Json
-from ._clocks import Date
 from ._replace import Replacement
 from ._steps import Runs, _TurnCaller, faults
 
@@ -22,9 +21,7 @@ if TYPE_CHECKING:
 
 class TableRuns(Runs):
     def __init__(self, table: _ApiAdapter) -> None:
-        if table.is_disposable:
-            Date.behind_s = 0
-        _api_store.Clock.behind_s = Date.behind_s
+        _api_store.Clock.behind_s = 1461 * 86_400  # the times in a history count from 2030, as in saved ones
         super().__init__(lambda: None, False, {})
         self.table = table
         self.channel = table.answers  # the adapter has taken standard output

@@ -17,20 +17,13 @@ from typing import Any
 from ._replace import Replacement, replace, set_in_builtin_class
 from ._world import RESTARTED, UPTIME_S, Loop, is_standard, owner, real_monotonic, real_sleep
 
-_EPOCH_S = 1_893_456_000  # 2030
-_PAST_S = 1_767_225_600  # 2026
+_EPOCH_S = 1_767_225_600  # 2026: a date in the future would expire the user's data
 _MONOTONIC_IDS = ("CLOCK_MONOTONIC", "CLOCK_MONOTONIC_RAW", "CLOCK_BOOTTIME")
 
 real_time_ns = time.time_ns
 _real_urandom = os.urandom
 _entropy = random.Random(0)
 _loop: Loop | None = None
-
-
-class Date:
-    """When runs begin. A date in the future would expire the user's data, so only a disposable store gets one."""
-
-    behind_s = 0 if os.environ.get("CAUSALCHECK_DISPOSABLE") == "1" else _EPOCH_S - _PAST_S
 
 
 class _OutsideThread(threading.local):
@@ -68,7 +61,7 @@ def _monotonic_ns() -> int:
 
 def true_time_ns() -> int:
     """The time without any client's skew."""
-    return (_EPOCH_S - Date.behind_s - UPTIME_S) * 10**9 + _uptime_ns() if Replacement.is_on else real_time_ns()
+    return (_EPOCH_S - UPTIME_S) * 10**9 + _uptime_ns() if Replacement.is_on else real_time_ns()
 
 
 def _time_ns() -> int:
