@@ -6,6 +6,7 @@ causalcheck_add_tests(NAME exec_tests SANITIZED
   DEFINES CAUSALCHECK_EXAMPLE="$<TARGET_FILE:example_store>"
   PROGRAMS causalcheck example_store)
 causalcheck_add_python_test(exec/saved_failures_test.py)
+causalcheck_add_python_test(exec/shared_stores_test.py)
 causalcheck_add_python_test(exec/unhappy_test.py)
 causalcheck_add_python_test(exec/workload_test.py)
 causalcheck_add_python_test(exec/consistency_test.py)

@@ -50,8 +50,8 @@ NAMES = {**dict.fromkeys(("next", "prev", "seek"), "cursor"), "way": "has", "opt
          "expire": "expire|expiry", "putExpiring": "putExpiring|expiry", "putIf": "putIf|compare-and-set",
          "getMany": "getMany|multi-key-read", "transact": "transact(ion)?", "commit": "begin", "rollback": "begin"}
 
-# The data stay in the adapter. The nodes are there to be hit.
-NODE = "import socket, sys\nserver = socket.create_server((sys.argv[1], 7411))\nwhile True: server.accept()[0].close()"
+# The store in Python keeps its data in these nodes. For those of other languages they are only there to be hit.
+NODE = (HERE / "node.py").read_text()
 CLUSTER = {"start": "python3 -S node.py {ip} {data}", "port": 7411, "failover": "100ms", "leave": "true", "join": "true",
            "survives_disk_loss": True}
 
@@ -88,7 +88,8 @@ def chosen_cells(languages: tuple[str, ...] = (*PROGRAMS, *TOOLS), sampled: tupl
     sample: list[Cell] = []
     for column in sampled:
         rows = {cell.row for cell in sample}
-        sample.append(min((cell for cell in cells if cell.column == column), key=lambda cell: cell.row in rows))
+        sample.append(min((cell for cell in cells if cell.column == column),
+                          key=lambda cell: (column.startswith("cluster") and cell.language != "python", cell.row in rows)))
     # Each row also has to break somewhere. These cells share the controls of the others.
     controlled = {cell[1:] for cell in sample if not cell.column.startswith("cluster")}
     for row in ROWS:

@@ -1,10 +1,12 @@
 """store.py HOST WRONG ROW...: a correct store with these rows of the matrix, of which WRONG answers wrongly. See matrix_test.py."""
 
 import bisect
+import contextlib
 import json
 import operator
 import os
 import re
+import socket
 import sys
 import threading
 import time
@@ -160,6 +162,37 @@ def keep_in(folder, state):
     return save
 
 
+def keep_in_nodes(state):
+    """The same on the nodes of node.py, so that all stores of a cluster share their data. A majority has each saved state."""
+    from causalcheck import nodes
+    hosts = [node.split(":")[0] for node in nodes()]
+
+    def ask(line, needed):
+        answers = []
+        for host in [*hosts]:
+            with contextlib.suppress(OSError, ValueError), socket.create_connection((host, 7411), 2) as link:
+                link.sendall(f"{line}\n".encode())
+                version, text = link.makefile().readline().split(" ", 1)
+                answers.append((int(version), json.loads(text)))
+                hosts.sort(key=host.__ne__)  # those that answer are asked first
+            if len(answers) == needed:
+                return max(answers, key=operator.itemgetter(0))[1]
+        raise ConnectionRefusedError("too few nodes answer")
+
+    if WRONG != "reopen":
+        state.queue, state.spaces = ask("0", len(hosts))
+    saved = None
+
+    def save():
+        nonlocal saved
+        if (text := json.dumps([state.queue, state.spaces])) != saved:
+            saved = None
+            ask(f"{time.clock_gettime_ns(time.CLOCK_BOOTTIME)} {text}", len(hosts) // 2 + 1)
+            saved = text
+
+    return save
+
+
 def transaction_on(get, put_many):
     own = {}
     return {"put": own.__setitem__, "delete": lambda key: own.update({key: None}),
@@ -170,7 +203,7 @@ def transaction_on(get, put_many):
 def make(env=None):
     state, lock, known = new_state(), threading.RLock(), verbs_of(new_state())
     persistent = HOST == "folder" or "reopen" in ROWS
-    save = keep_in(env.folder, state) if env and persistent else lambda: None
+    save = keep_in_nodes(state) if HOST == "cluster" else keep_in(env.folder, state) if env and persistent else lambda: None
     is_drawn = "option" not in ROWS or not env or env.draw("mode", ["usual", "other"]) == "other"
 
     def method(name, space=""):
@@ -201,6 +234,8 @@ def make(env=None):
     contract = {"persistent": persistent, "duplicates": False, "watch": ["complete"], **({} if "enqueue" in ROWS else {"lag_ms": 20})}
     if LEVEL:
         contract["consistency"] = LEVEL
+    if HOST == "cluster":
+        contract["evicts"] = False  # to look for a capacity would take 6,000 writes
     return {**verbs, "contract": contract, **({"connect": lambda client: verbs} if HOST == "connect" else {})}
 
 

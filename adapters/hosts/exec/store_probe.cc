@@ -40,14 +40,21 @@ void probe_store(ExecChannel& channel, std::chrono::nanoseconds start_time, Exec
   if (is_declared && !hello.in_folder)
     turn.emplace(StoreLock::Mode::kProbe, std::chrono::seconds(10));
   // It opens two stores, and hello has opened one.
-  const Result<ExecFrame> answer =
-      ask_for_probe(channel, channel.stretched(RunInfo{}.call_timeout + 4 * start_time));
+  const std::chrono::nanoseconds wait = channel.stretched(RunInfo{}.call_timeout + 4 * start_time);
+  const Result<ExecFrame> answer = ask_for_probe(channel, wait);
   bool is_apart = is_declared || hello.in_folder;
   if (answer.has_value()) {
     is_apart = answer->api["apart"].is_true();
     offer = offer.with("synchronous", answer->api["synchronous"]);
   } else {
     offer = offer.with("probe_failure", answer.error().text);
+  }
+  if (is_declared && !is_apart && !hello.in_folder &&
+      !StoreAccess::recorded_in(said).removal_of("")) {
+    // The probe could not delete its key, and a new process has a new fixture. If that does not
+    // start, the first run says so.
+    channel.stop();
+    if (!channel.start() || !channel.ask(0, wait, &hello_line)) channel.kill();
   }
   offer = offer.with("probes", {})
               .with("apart", Datum::of_boolean(is_apart))

@@ -20,6 +20,7 @@
 #include "harness/cli/parent_watch.h"
 #include "harness/search/search_text.h"
 #include "harness/search/small_first.h"
+#include "harness/support/secrets.h"
 #include "harness/support/text/shell_word.h"
 #include "harness/support/version.h"
 
@@ -109,7 +110,7 @@ ExitCode run_test(const TestArguments& a) {
   if (a.fuzz.corpus.starts_with("s3://")) return refuse("--corpus: a test needs a directory");
   const Attempt<TestVariables> variables = read_test_variables();
   if (!variables) return refuse(variables.error().text);
-  const NamedTest test{a.name,     a.again,
+  const NamedTest test{a.name,     mask_secrets(a.again),
                        *variables, a.fuzz.corpus,
                        a.root,     a.former_name,
                        a.build,    a.reports_verdict ? std::make_shared<RunnerReport>() : nullptr};

@@ -94,14 +94,20 @@ Result<void> StoreGuard::probe(const RunInfo& run, const SendCalls& send) {
   const bool may_remove = may_be_reused();
   const ForeignData& found = known_->foreign;
   ++known_->probes;
+  bool has_removed = is_reused_ && !known_->left.is_empty();
   Result<void> looked = is_reused_ ? look_after_removal(run, send) : look(run, send);
   if (looked.has_value() && may_remove && !found.sign.empty()) {
     if (is_ours_ || (is_first && is_reused_ && !found.exceeds_probe_key))
       known_->left.note_unknown_keys();
     if (!known_->left.is_empty() && (found.covers_keys || found.covers_queue)) {
-      is_reused_ = true;
+      is_reused_ = has_removed = true;
       looked = look_after_removal(run, send);
     }
+  }
+  if (looked.has_value() && has_removed && found.is_certain && !is_ours_ &&
+      !access_.removal_of("") && access_.call_of(ApiVerb::kClear)) {
+    // A veto would stop calling the verb that is broken.
+    throw AdapterMisuse("clear() did not empty the store that the runs share: " + found.sign);
   }
   known_->has_probe_failed = looked.has_error();
   is_spent_ = is_ours_ && known_->was_empty && !found.sign.empty();

@@ -1,0 +1,74 @@
+"""A kept failure keeps guarding while the project around it changes."""
+
+import shutil
+
+from tests.program import FIND_ONLY, SOURCE
+from tests.runners.journey import ProjectTest, line_after
+
+TABLE = """({draw}) => {
+  const map = new Map(), isWrong = draw('page', [4096, 64]) === 64 && !process.env.FIXED;
+  return {put: (k, v) => map.set(k, v), get: (k) => map.get(k), has: (k) => map.has(k) && !isWrong, contract: {evicts: false}};
+}, {disposable: true}"""
+FILE = "packages/kv/test/kv.test.mjs"
+RUN = f"node --test {FILE}"
+
+
+class NodeProject(ProjectTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.needs(shutil.which("node"), "node")
+        shutil.copytree(SOURCE / "libraries/node", self.folder / "node_modules/causalcheck")
+
+
+class InAWorkspace(NodeProject):
+    def setUp(self) -> None:
+        super().setUp()
+        self.write("package.json", '{"workspaces": ["packages/*"]}')
+        self.write("packages/kv/package.json", "{}")
+        self.write(FILE, f"import {{test}} from 'causalcheck/node-test';\ntest('rows', {TABLE});")
+        self.env |= {"CAUSALCHECK_SEED": "1", "CAUSALCHECK_RUNS": "30"}
+        said = self.sh("cd packages/kv/test; node --test kv.test.mjs", 1)
+        self.sh(f"cd packages/kv/test; {line_after('Keep', said)}")
+        self.sh("rm -r causalcheck-out; ls packages/kv/causalcheck-corpus")
+
+    def edit(self, old: str, new: str) -> None:
+        self.write(FILE, self.read(FILE).replace(old, new))
+
+    def test_it_runs_from_any_directory_and_with_edited_choices(self) -> None:
+        self.assertIn("no new seed ran", self.sh("cd packages/kv; node --test test/kv.test.mjs", 1))
+        self.assertIn("passes now", self.sh(RUN, FIXED="1"))
+        for old, new in ("'page'", "'size'"), ("'size', [4096,", "'page', [4096, 512,"), ("4096, 512, 64", "64, 4096"):
+            self.edit(old, new)
+            self.assertIn("no new seed ran", self.sh(RUN, 1))
+        self.edit("[64,", "[32,")
+        self.assertIn("page = 64, which the store no longer draws", self.sh(RUN, 1))
+
+    def test_it_passes_only_in_its_own_build(self) -> None:
+        self.edit("disposable: true", "disposable: true, flags: ['--build=fast']")
+        said = self.sh(RUN, FIXED="1")
+        self.assertIn("this test runs with `fast`", said)
+        self.assertNotIn("passes now", said)
+        self.assertIn("no verdict", self.sh(f"CAUSALCHECK_REPLAY=$(ls packages/kv/*-corpus/*/*) {RUN}", 1, FIXED="1"))
+
+    def test_it_is_named_once_its_test_is_gone(self) -> None:
+        self.write(FILE, f"{self.read(FILE)}\ntest('other', {TABLE});")
+        self.assertNotIn("belong to no test", self.sh(RUN, FIXED="1"))
+        self.edit("'rows'", "'renamed'")
+        self.assertRegex(self.sh(RUN, FIXED="1"), r"packages/kv/causalcheck-corpus/\S*rows\S* belong to no test")
+
+
+class OnTheCommandLine(NodeProject):
+    def test_a_corpus_follows_its_checkout_and_is_not_skipped_in_silence(self) -> None:
+        self.write("a.js", f"require('causalcheck/api').serve({TABLE});")
+        flags = f"--seed 1 --runs 30 --jobs 1 --corpus corpus {FIND_ONLY}"
+        self.sh(f'causalcheck fuzz "exec:node $PWD/a.js" {flags}', 1)
+        self.folder = self.folder.rename(self.home / "moved")
+        self.sh("sed -i 's/4096, 64/4096, 512, 64/' a.js")
+        self.assertIn("fails still", self.sh(f'causalcheck fuzz "exec:node $PWD/a.js" {flags}', 1))
+        self.sh(f"causalcheck fuzz 'exec:node a.js' {flags} --strict", FIXED="1")
+        self.sh(f"causalcheck fuzz 'exec:node --no-warnings a.js' {flags} --strict", 2, FIXED="1")
+
+    def test_a_deeply_nested_file_is_refused(self) -> None:
+        nested = "[" * 200_000 + "]" * 200_000
+        self.write("deep.json", f'{{"format": "causalcheck-corpus", "plan": {nested}, "a": 1, "b": 2, "c": 3}}')
+        self.assertIn("deep.json", self.sh("causalcheck replay deep.json", 3))
