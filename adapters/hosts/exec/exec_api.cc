@@ -163,7 +163,11 @@ void ExecApi::finish_run() {
   if (std::optional<RunInfo> run = std::exchange(cascade_, std::nullopt)) {
     // The library removes the keys of a cascade at the next reset.
     run->api_options.emplace();
-    emptied = reset(*run, run->call_timeout);
+    try {
+      emptied = reset(*run, run->call_timeout);
+    } catch (const AdapterMisuse&) {
+      has_failed_between_runs_ = true;  // the next reset reports it, unless a new process helps
+    }
   } else if (std::exchange(is_open_, false)) {
     emptied =
         guard_->empty_store([this](std::span<ApiCall> calls) { return send_between_runs(calls); });

@@ -107,7 +107,9 @@ Result<void> StoreGuard::probe(const RunInfo& run, const SendCalls& send) {
   if (looked.has_value() && has_removed && found.is_certain && !is_ours_ &&
       !access_.removal_of("") && access_.call_of(ApiVerb::kClear)) {
     // A veto would stop calling the verb that is broken.
-    throw AdapterMisuse("clear() did not empty the store that the runs share: " + found.sign);
+    known_->left.note_unknown_keys();
+    throw AdapterMisuse("clear() did not empty the store that the runs share: " +
+                        std::exchange(known_->foreign.sign, {}));
   }
   known_->has_probe_failed = looked.has_error();
   is_spent_ = is_ours_ && known_->was_empty && !found.sign.empty();
