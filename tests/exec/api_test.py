@@ -244,7 +244,7 @@ class Adapters(ApiTest):
             self.assertEqual((self.folder / "shared").exists(), is_shared)
 
     def test_an_error_of_the_system_is_shrunk_but_breaks_nothing(self) -> None:
-        command = self.adapter("() => ({...fromMap(new Map()), clear() { throw new Error('lock timeout'); }})")
+        command = self.adapter("() => ({...fromMap(new Map()), clear() { throw Object.assign(new Error('lock timeout'), {code: 'ETIMEDOUT'}); }})")
         result = self.result(f"fuzz 'exec:{command}' {FIXED} --runs 20", 2)
         self.assertIn("lock timeout", result["why"])
         self.assertIn("\n\n  clear() fails: Error: lock timeout\n\n", result["errors"][0]["counterexample"])

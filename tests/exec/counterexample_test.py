@@ -239,10 +239,10 @@ class Counterexamples(ProgramTest):
                              async get(key) { if (isFaulty && puts > 0) throw new Error('no such key'); return map.get(key); }};
                    }, {disposable: true});""")
         self.write("bug", "busy")
-        (found,) = self.result("fuzz 'exec:node busy.js' --seed 1 --runs 60", 2)["errors"]
+        (found,) = self.result("fuzz 'exec:node busy.js' --seed 1 --runs 60", 1)["violations"]
         self.assertEqual(found["shrunk"]["calls"], 2)
         self.assertRegex(found["counterexample"], r'put\(.* get\(".*"\) throws Error: no such key')
-        self.assertIn("throws Error: no such key", self.sh(found["again"][0]["command"], 2))
+        self.assertIn("throws Error: no such key", self.sh(found["again"][0]["command"], 1))
         self.expect_regression_test(found)
 
     def test_tests_that_reopen_a_folder(self) -> None:

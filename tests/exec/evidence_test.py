@@ -68,11 +68,11 @@ class Trials(EvidenceTest):
     def test_an_exit_that_needs_a_refusal_before_it(self) -> None:
         for error in ("Rejected", "Error"):
             verbs = f"put: (k, v) => (state.held ? process.exit(9) : (state.held = !v) ? fail(new {error}('empty')) : map.set(k, v))"
-            self.assertIn("exit code 9", self.table(verbs, 2)["why"])
+            self.assertIn("exit code 9", json.dumps(self.table(verbs, 1)["violations"]))
 
     def test_a_store_that_fails_in_its_very_first_call(self) -> None:
         self.assertIn("put(", self.table("put: () => map.missing()", 1, "--runs 1")["violations"][0]["counterexample"])
-        self.assertIn("exit code 9", self.table("put: () => process.exit(9)", 2, "--runs 1")["errors"][0]["counterexample"])
+        self.assertIn("exit code 9", self.table("put: () => process.exit(9)", 1, "--runs 1")["violations"][0]["counterexample"])
         hung = self.table("put: () => new Promise(() => {})", 2, "--runs 1 --call-timeout 1s")
         self.assertIn("never returns", hung["errors"][0]["counterexample"])
 

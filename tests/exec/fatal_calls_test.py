@@ -61,7 +61,7 @@ class FatalCalls(ProgramTest):
         return self.result(f"fuzz 'exec:{command}' --seed 1 --out out --confirm-time 1s {UNTIMED} {flags}", code)
 
     def calls_of(self, result: dict) -> list[str]:
-        return [line.strip() for line in result["errors"][0]["counterexample"].split("\n\n")[1].splitlines()]
+        return [line.strip() for line in (result["violations"] or result["errors"])[0]["counterexample"].split("\n\n")[1].splitlines()]
 
     def test_the_controls_hold(self) -> None:
         self.fuzz("node store.js none", "--runs 30", 0)
@@ -80,22 +80,24 @@ class FatalCalls(ProgramTest):
     def test_an_exit_is_shrunk(self) -> None:
         for how, error in (("signal", "was ended by signal 12"), ("deferred", "ended with exit code 1: Error: boom")):
             with self.subTest(how):
-                result = self.fuzz(f"node store.js {how}", "--runs 10")
-                self.assertEqual(self.calls_of(result), ["clear()", f'has("a") fails: the adapter {error}'])
+                result = self.fuzz(f"node store.js {how}", "--runs 100", 1)
+                self.assertEqual(self.calls_of(result), ["clear()", 'has("a") crashes'])
+                self.assertIn(error, result["violations"][0]["sentence"])
+        self.assertRegex(result["violations"][0]["counterexample"], r"\n  at .* \(store.js:8:")
 
     def test_an_exit_of_a_plain_adapter_is_shrunk(self) -> None:
         calls = self.calls_of(self.fuzz("node plain.js", "--runs 8"))
         self.assertEqual(calls, ['delete("k1")', 'put("k1", "v1") fails: the adapter ended with exit code 7'])
 
     def test_an_exit_on_an_unusual_value_is_no_refusal(self) -> None:
-        calls = self.calls_of(self.fuzz("python3 store.py empty", "--runs 3"))
-        self.assertEqual(calls, ['put("a", "") fails: the adapter ended with exit code 7'])
+        calls = self.calls_of(self.fuzz("python3 store.py empty", "--runs 3", 1))
+        self.assertEqual(calls, ['put("a", "") crashes'])
 
     def test_an_exit_that_does_not_recur_still_counts(self) -> None:
-        self.assertIn("exit code 7", self.fuzz("python3 store.py once", "--runs 30")["why"])
+        self.assertIn("exit code 7", self.fuzz("python3 store.py once", "--runs 30", 1)["violations"][0]["sentence"])
 
     def test_keep_going_avoids_an_exit_and_reports_both_bugs(self) -> None:
         result = self.fuzz("node store.js deferred size", "--runs 200 --keep-going", 1)
-        self.assertIn("size()", result["violations"][0]["counterexample"])
-        self.assertIn("boom", self.calls_of(result)[-1])
+        for bug in ("size()", "boom"):
+            self.assertIn(bug, "".join(found["counterexample"] for found in result["violations"]))
         self.assertLess(result["counts"]["cut_off"], 20)

@@ -30,6 +30,7 @@ causalcheck_add_adapter(
     image_reader.cc image_reader.h
     image_recorder.cc image_recorder.h
     request_writer.h
+    script_frames.cc script_frames.h
     session_gate.cc session_gate.h
     store_folder.cc store_folder.h store_probe.cc store_probe.h
     turns_backend.cc turns_backend.h

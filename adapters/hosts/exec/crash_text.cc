@@ -255,6 +255,12 @@ std::optional<std::string> sanitizer_report_in(int file, std::int64_t& from) {
   }
 }
 
+std::string raw_end_of(int file) {
+  constexpr std::int64_t kEndBytes = 16 << 10;
+  return crash_text::chunk_at(file,
+                              std::max<std::int64_t>(crash_text::file_size(file) - kEndBytes, 0));
+}
+
 std::string crash_text_in(int file) {
   const std::int64_t begin =
       std::max<std::int64_t>(crash_text::file_size(file) - crash_text::kChunkBytes, 0);

@@ -17,6 +17,9 @@ namespace causalcheck {
 /// last lines. Empty if it printed nothing.
 [[nodiscard]] std::string crash_text_in(int file);
 
+/// The end of the output as it is, with its secrets.
+[[nodiscard]] std::string raw_end_of(int file);
+
 /// The last lines of the last paragraph of `words`.
 [[nodiscard]] std::string last_lines_of(std::string words);
 

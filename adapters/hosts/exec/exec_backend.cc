@@ -42,8 +42,10 @@ constexpr const char* kInTurn =
 Result<ExecHello> hello_of(ExecChannel& channel, seconds wait) {
   Result<ExecFrame> answer = channel.ask(0, channel.stretched(wait), &hello_line);
   if (answer.has_error()) {
+    const bool has_answered =
+        answer.error().facts || (!channel.end() && answer.error().code != ErrorCode::kDeadline);
     const char* const what =
-        answer.error().facts ? "the store could not be made: " : "no hello from the adapter: ";
+        has_answered ? "the store could not be made: " : "no hello from the adapter: ";
     return Error(ErrorCode::kUnavailable, what + answer.error().text);
   }
   if (answer->skip) {
@@ -67,8 +69,7 @@ std::optional<StoreFailure> crash_of_table(const ExecChannel& channel) {
   if (!end || end->hung || end->is_from_outside() || quotes_code_of_environment(end->cause)) {
     return std::nullopt;
   }
-  return StoreFailure{StoreFailure::Kind::kCrash, "the store crashed: it " + end->in_one_line(),
-                      true};
+  return StoreFailure{StoreFailure::Kind::kCrash, channel.crash_line(*end), true};
 }
 
 /// The program's own name for one of ExecBackend::nodes.

@@ -101,6 +101,8 @@ class ExecChannel {
   [[nodiscard]] std::vector<std::uint64_t> sessions() const;
   /// None while it runs.
   [[nodiscard]] std::optional<ChildEnd> end() const;
+  /// `end`, of a store that has crashed, on one line with the frames of its own code.
+  [[nodiscard]] std::string crash_line(const ChildEnd& end) const;
   /// Whether the child has exited, or died of a signal that we did not send.
   [[nodiscard]] bool has_exited() const;
   /// Asks the child to shut down, and waits for its exit. No request is open. Errors: as of `ask`.

@@ -5,6 +5,7 @@
 
 #include "adapters/hosts/exec/crash_text.h"
 #include "adapters/hosts/exec/exec_channel.h"
+#include "adapters/hosts/exec/script_frames.h"
 #include "checker/judge/failure_cause.h"
 
 namespace causalcheck {
@@ -51,6 +52,14 @@ std::optional<ChildEnd> ExecChannel::end() const {
   const std::lock_guard lock(mutex_);
   if (child_ == nullptr || alive_) return std::nullopt;
   return end_of_child();
+}
+
+std::string ExecChannel::crash_line(const ChildEnd& end) const {
+  const std::lock_guard lock(mutex_);
+  const bool has_frames = end.cause.find(kStackMark) != std::string::npos;
+  return "the store crashed: it " + end.in_one_line() +
+         (has_frames || child_ == nullptr ? ""
+                                          : script_frames_in(raw_end_of(child_->errors_file())));
 }
 
 ChildEnd ExecChannel::end_of_child() const {

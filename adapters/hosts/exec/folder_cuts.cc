@@ -44,11 +44,11 @@ constexpr std::uint64_t kKeptBytesMax = 64U << 20U;
 constexpr std::size_t kEarlierLogBytesMax = 1U << 20U;
 
 /// The failure of a store whose process ended so. None if the store is not to blame.
-std::optional<StoreFailure> failure_at(const ChildEnd& end) {
+std::optional<StoreFailure> failure_at(const ChildEnd& end, const ExecChannel& process) {
   if (end.was_killed || end.is_from_outside()) return std::nullopt;
   if (end.hung) return StoreFailure{StoreFailure::Kind::kHang, "the store " + end.how};
   if (end.signal == 0 && !end.code) return std::nullopt;
-  return StoreFailure{StoreFailure::Kind::kCrash, "the store crashed: it " + end.in_one_line()};
+  return StoreFailure{StoreFailure::Kind::kCrash, process.crash_line(end)};
 }
 
 /// The signal that ended the process, also if a shell reports it. 0 if there was none.
@@ -353,7 +353,7 @@ Result<void> FolderCuts::resume_after(std::string_view fault, Result<void> opene
 Result<void> FolderCuts::blame_crash(bool excuses_abort) {
   const std::optional<ChildEnd> end = process_.end();
   if (!end || has_given_up(*end, excuses_abort)) return {};
-  std::optional<StoreFailure> failure = failure_at(*end);
+  std::optional<StoreFailure> failure = failure_at(*end, process_);
   if (!failure) return {};
   const Error error(ErrorCode::kConnectionLost, failure->text);
   const std::lock_guard lock(failing_);
@@ -446,7 +446,7 @@ std::optional<StoreFailure> FolderCuts::store_failure() const {
   }
   const std::optional<ChildEnd> end = process_.end();
   if (is_restarting_ || !end || has_lost_control()) return std::nullopt;
-  return may_exit() && has_given_up(*end, true) ? std::nullopt : failure_at(*end);
+  return may_exit() && has_given_up(*end, true) ? std::nullopt : failure_at(*end, process_);
 }
 
 std::optional<std::string> FolderCuts::why_down() const {

@@ -151,12 +151,22 @@ class Survey {
   }
 
   /// Reports a hang or an exit. The probes from there on count as refused, so that later runs go
-  /// without them.
+  /// without them. `history` is no longer valid afterwards.
   bool note_fatal_call(const History& history, std::vector<ApiCall>& calls) {
     const auto last =
         static_cast<std::size_t>(std::ranges::find_if(calls, model::is_fatal) - calls.begin());
     if (last >= std::min(calls.size(), plan_.script.size())) return false;
-    findings_.push_back(finding_at(last, history, calls));
+    TrialFinding finding = finding_at(last, history, calls);
+    // A crash may need a call that was left out, such as a refused one.
+    if (finding.plan && failure_in(history) != nullptr && !model::has_hung(calls[last]) &&
+        finding.plan->script.size() <= last) {
+      if (const History* const again = trial_(*finding.plan);
+          again != nullptr && failure_in(*again) == nullptr) {
+        finding.plan->script = plan_.script;
+        finding.plan->script.resize(last + 1);
+      }
+    }
+    findings_.push_back(std::move(finding));
     calls.resize(last + 1);
     while (calls.size() < plan_.script.size()) {
       calls.push_back(
