@@ -158,6 +158,9 @@ TestOutcome conclude_test(const NamedTest& test, const CampaignOptions& campaign
     outcome.warning = gap_warning(campaign, result.summary);
   } else if (result.found.empty()) {
     text = unknown_message(campaign, result);
+    if (result.time_needed && test.variables.time) {
+      text += "CAUSALCHECK_TIME overrides that option, so raise or unset it.\n";
+    }
   }
   const auto& findings = outcome.verdict == Verdict::kUnknown ? result.errors : result.found;
   for (const FoundViolation& found : findings) {

@@ -77,8 +77,11 @@ std::string advice_on_cause(UnknownReason::Cause cause, const CampaignOptions& c
     case kUncheckedRuns:
       return advice_on_unchecked_runs(campaign, result);
     case kErrors:
-      return "Fix that method or retry it in the table. If the store does not support it, remove "
-             "it.";
+      if (!why_never_worked(result.summary).empty())
+        return "Fix that method, or remove it from the table.";
+      return fmt::format("Fix that method, or retry it in the table. To allow more errors, {}.",
+                         language == "cpp" ? "set limits.max_error_ppm"
+                                           : "add --max-error-rate=5% to the option flags");
     case kFaults:
       return fmt::format("List only the other faults in {}, or set {}.",
                          spell_option(language, "faults"), advice_on_budget(campaign, result));

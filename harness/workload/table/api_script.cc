@@ -145,7 +145,7 @@ class ApiScriptMaker {
   void make_aimed_run(const Aim& aim, bool is_map, bool transacts) {
     using enum Aim::Goal;
     overlaps_ = can_overlap() && aim.goal == kRaces;
-    length_ = aim.is_at_faults() ? 4 + 2 * faults_.inject_each_kind() : kAimedCalls;
+    length_ = aim.is_at_faults() ? 4 + 2 * faults_.inject_each_kind(is_map ? 2 : 1) : kAimedCalls;
     if (aim.goal == kChains) {
       if (is_map && has_replicas()) make_chain_run();
       return;

@@ -45,12 +45,12 @@ void FaultDraws::spread_over(std::size_t calls) {
   }
 }
 
-std::size_t FaultDraws::inject_each_kind() {
+std::size_t FaultDraws::inject_each_kind(std::size_t times) {
   injects_each_kind_ = true;
   for (std::uint32_t i = 0; i < short_.size(); ++i) {
     // A restart always hits. Another fault may meet a link that is down, or no file call.
     const bool restarts = (kCuts | FaultSet{FaultKind::kUpgrade}).contains(short_.nth(i));
-    owed_.insert(owed_.end(), restarts ? 1 : 2, short_.nth(i));
+    owed_.insert(owed_.end(), restarts ? 1 : times, short_.nth(i));
   }
   return owed_.size();
 }

@@ -25,9 +25,9 @@ class FaultDraws {
   void inject_io_errors_often() { has_frequent_io_errors_ = true; }
   [[nodiscard]] bool has_frequent_io_errors() const { return has_frequent_io_errors_; }
 
-  /// Replaces the random faults: each armed kind goes to one of the next writes. Returns the number
-  /// of faults to come.
-  std::size_t inject_each_kind();
+  /// Replaces the random faults: each armed kind goes to up to `times` of the next writes. Returns
+  /// the number of faults to come.
+  std::size_t inject_each_kind(std::size_t times);
 
   /// The next `calls` get a few faults.
   void spread_over(std::size_t calls);
