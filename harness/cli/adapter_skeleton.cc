@@ -75,6 +75,7 @@ Skeleton python_skeleton(const Names& names, StoreKind kind, const OwnPlace& pla
       {"test_" + names.snake + ".py", filled(kPythonTest, names), true},
       {"causalcheck/__init__.py", std::string(kPythonLibrary)},
       {"causalcheck/api.py", std::string(kPythonApi)},
+      {"causalcheck/_api_errors.py", std::string(kPythonApiErrors)},
       {"causalcheck/_api_store.py", std::string(kPythonApiStore)},
       {"causalcheck/_api_model.py", std::string(kPythonApiModel)},
       {"causalcheck/_api_watch.py", std::string(kPythonApiWatch)}};
@@ -95,6 +96,7 @@ Skeleton node_skeleton(const Names& names, StoreKind kind, const OwnPlace& place
                     {"api.js", std::string(kNodeApi)},
                     {"api.d.ts", std::string(kNodeApiTypes)},
                     {"api-clock.js", std::string(kNodeApiClock)},
+                    {"api-errors.js", std::string(kNodeApiErrors)},
                     {"api-model.js", std::string(kNodeApiModel)},
                     {"api-store.js", std::string(kNodeApiStore)},
                     {"api-values.js", std::string(kNodeApiValues)},
