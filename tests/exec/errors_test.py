@@ -68,6 +68,10 @@ class Errors(ProgramTest):
                     self.assertIn(shown, text)
                     self.assertRegex(text, r"\n  at split \(tree\...:7\)\n")
 
+    def test_a_fatal_signal_has_the_frames_that_python_prints(self) -> None:
+        said = self.put(THIRD_KEY, "__import__('faulthandler').enable(); os.abort()", 1)
+        self.assertRegex(said, r"(?s)signal 6: Fatal Python error: Aborted.\n.*\n  at put \(store.py:")
+
     def test_a_death_for_an_outside_reason_is_unknown(self) -> None:
         self.put(THIRD_KEY, "os.kill(os.getpid(), 9)", 2)
         self.put(THIRD_KEY, "sys.exit('Error: read ECONNRESET')", 2)

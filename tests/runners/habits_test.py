@@ -184,7 +184,7 @@ class Options(LibraryTest):
 
     def test_vitest_does_not_hide_the_cause_of_a_crash(self) -> None:
         self.write("crash.test.mjs", VITEST_CRASH)
-        self.assertRegex(self.sh("npx vitest run", 1), r"during has\(.*out of pages")
+        self.assertRegex(self.sh("npx vitest run", 1), " breaks: .*out of pages")
 
     def test_vitest_skips_the_regression_test_of_fuzz(self) -> None:
         self.write("adapter.js", "require('causalcheck/api').serve(() => ({put() {}, get() {}}));")

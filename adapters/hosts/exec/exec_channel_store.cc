@@ -7,6 +7,7 @@
 #include "adapters/hosts/exec/exec_channel.h"
 #include "adapters/hosts/exec/script_frames.h"
 #include "checker/judge/failure_cause.h"
+#include "harness/support/secrets.h"
 
 namespace causalcheck {
 
@@ -57,9 +58,17 @@ std::optional<ChildEnd> ExecChannel::end() const {
 std::string ExecChannel::crash_line(const ChildEnd& end) const {
   const std::lock_guard lock(mutex_);
   const bool has_frames = end.cause.find(kStackMark) != std::string::npos;
-  return "the store crashed: it " + end.in_one_line() +
-         (has_frames || child_ == nullptr ? ""
-                                          : script_frames_in(raw_end_of(child_->errors_file())));
+  const std::string output =
+      has_frames || child_ == nullptr ? "" : raw_end_of(child_->errors_file());
+  ChildEnd told = end;
+  // The last lines of Python's fault handler say nothing. But saved fingerprints of a store in a
+  // folder are made from them.
+  const std::size_t dump = output.rfind("Fatal Python error: ");
+  if (dump != std::string::npos && gate_ == nullptr) {
+    told.cause.clear();
+    told.words = scrub_secrets(output.substr(0, output.find('\n', dump)));
+  }
+  return "the store crashed: it " + told.in_one_line() + script_frames_in(output);
 }
 
 ChildEnd ExecChannel::end_of_child() const {
