@@ -116,6 +116,7 @@ causalcheck_add_library(
     model/accesses.cc model/accesses.h
     model/table_offer.cc model/table_offer.h
     model/final_reads.cc model/lost_updates.cc model/session_order.cc model/replicas.cc model/replicas.h
+    model/replaced_versions.cc model/replaced_versions.h model/version_index.cc model/version_index.h
     model/weak_operations.cc
     model/contract.cc model/contract.h
     model/linearize.h

@@ -102,7 +102,9 @@ std::string call_text(const ApiCall& call, bool stores_null) {
   const bool is_shown = returns == 'f' || made.verb == ApiVerb::kReconnect
                             ? call.reply.result.is_false()
                             : returns != '-' && returns != 'h';
-  return is_shown ? text + " -> " + result_text(call) : text;
+  if (is_shown) text += " -> " + result_text(call);
+  if (call.outlasted_lag) return text + ", for as long as replicas may lag";
+  return call.was_repeated ? text + ", after polling" : text;
 }
 
 std::vector<ShownCall> excerpt_of(const std::vector<ShownCall>& calls,

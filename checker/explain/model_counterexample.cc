@@ -1,6 +1,7 @@
 #include "checker/explain/model_counterexample.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -98,6 +99,70 @@ std::string advice_on_level(Guarantee broken) {
   }
 }
 
+/// The calls before which their client got a new connection, as it does after a fault has left a
+/// call without an answer.
+std::set<std::size_t> calls_on_new_connections(const History& history) {
+  std::set<std::size_t> calls;
+  if (history.faults.empty() || !offer_in(history).connects) return calls;
+  std::map<ClientId, Position> failed_at;
+  for (std::size_t i = 0; i < history.api_calls.size(); ++i) {
+    const ApiCall& call = history.api_calls[i];
+    const ApiVerb verb = call.invocation.verb;
+    if (call.reply.status == ApiReply::Status::kSkipped || verb == ApiVerb::kSettle) continue;
+    if (const auto last = failed_at.find(call.client);
+        last != failed_at.end() && last->second < call.start) {
+      failed_at.erase(last);
+      calls.insert(i);
+    }
+    if (call.reply.status == ApiReply::Status::kFailed) failed_at[call.client] = call.end;
+  }
+  return calls;
+}
+
+/// Those of them that lie between two calls of one client which `failure` involves.
+std::set<std::size_t> reconnects_inside(const model::Failure& failure, const History& history) {
+  std::set<std::size_t> calls = calls_on_new_connections(history);
+  std::map<ClientId, std::pair<std::size_t, std::size_t>> spans;
+  for (std::size_t i = 1; i < history.api_calls.size() && !calls.empty(); ++i) {
+    if (!failure.involves(i) || history.api_calls[i].invocation.verb == ApiVerb::kSettle) continue;
+    spans.try_emplace(history.api_calls[i].client, i, i).first->second.second = i;
+  }
+  // The model blames the latest write, which may be another client's or the one that failed.
+  if (failure.chain.empty() && failure.related.empty()) {
+    spans[history.api_calls[failure.call].client].first = 0;
+  }
+  std::erase_if(calls, [&](std::size_t i) {
+    const auto [first, last] = spans[history.api_calls[i].client];
+    return i <= first || i > last;
+  });
+  return calls;
+}
+
+bool is_legal_with_siblings(const model::Failure& failure, History history) {
+  Datum& offer = history.api_calls.front().reply.result;
+  offer = offer.with("contract", offer["contract"].with("siblings", Datum::of_boolean(true)));
+  const std::optional<model::Failure> left = model::failure_or_error(history);
+  return !left || left->call > failure.call;
+}
+
+/// What may be missing from the adapter of a replicated store.
+std::vector<std::string> advice_on_sessions(Guarantee broken, const model::Failure& failure,
+                                            const History& history) {
+  std::vector<std::string> advice;
+  if (broken == Guarantee::kMonotonicReads && is_legal_with_siblings(failure, history)) {
+    advice.emplace_back(
+        "if the store keeps concurrent values, and shows one again when another is replaced, "
+        "declare siblings: true");
+  }
+  if (const std::set<std::size_t> calls = reconnects_inside(failure, history); !calls.empty()) {
+    advice.push_back(client_label(history.api_calls[*calls.rbegin()].client) +
+                     " reconnected in between: if the store needs a session token, close has to "
+                     "return it and connect has to use it "
+                     "(docs/reference/guarantees.md#session-tokens-and-revisions)");
+  }
+  return advice;
+}
+
 /// Of a long run: the involved calls, the faults, and the last calls before the failure.
 std::vector<ShownCall> shortened_calls(std::vector<ShownCall> calls) {
   if (calls.size() <= kModelLinesWhole) return calls;
@@ -140,6 +205,8 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
   if (failure && !failure->race.empty() && all[failure->call].invocation.verb == ApiVerb::kTransact)
     last = kNever;
   const bool stores_null = offer_in(history).contract.stores_null;
+  const std::set<std::size_t> reconnects =
+      failure ? reconnects_inside(*failure, history) : std::set<std::size_t>();
   std::vector<ShownCall> calls;
   if (const Datum& options = all.front().invocation.arguments.at(0); !options.members().empty()) {
     calls.push_back({.kind = ShownCall::Kind::kGap, .text = "options: " + brief_text(options)});
@@ -148,6 +215,12 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
     const ApiCall& call = all[i];
     if (call.reply.status == ApiReply::Status::kSkipped || call.invocation.verb >= ApiVerb::kOpen) {
       continue;
+    }
+    if (reconnects.contains(i)) {
+      calls.push_back({.kind = ShownCall::Kind::kGap,
+                       .text = client_label(call.client) + " gets a new connection",
+                       .start = call.start,
+                       .is_involved = true});
     }
     const bool is_wrong = failure && failure->call == i;
     const bool is_its_handle =
@@ -220,6 +293,8 @@ Counterexample model_counterexample(const Violation& violation, const History& h
     made.advice = violation.guarantee == Guarantee::kModel
                       ? advice_on(*failure, history)
                       : std::vector{advice_on_level(violation.guarantee)};
+    const auto first = advice_on_sessions(violation.guarantee, *failure, history);
+    made.advice.insert(made.advice.begin(), first.begin(), first.end());
     if (!failure->chain.empty()) add_chain_story(chain_of(*failure, history), made);
   } else if (const FaultWindow* const failed = failure_in(history)) {
     show_store_failure(*failed, history, made);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "checker/model/map_ranges.h"
@@ -44,6 +45,36 @@ class Projection {
     OpenCursor cursor{};
     std::vector<Datum> written{};  // by the steps of a transaction
   };
+
+  /// What all writes of one key leave.
+  struct Written {
+    std::map<Datum, std::size_t> puts{};  // how many there are of each value
+    bool has_updates = false;
+    bool only_grows = true;
+  };
+
+  [[nodiscard]] const Written& written_to(std::size_t key) {
+    const auto [found, is_new] = written_.try_emplace(key);
+    Written& all = found->second;
+    if (!is_new) return all;
+    for (const std::size_t i : made_.keys[key].writes) {
+      const KeyWrite& one = made_.writes[i];
+      if (one.leaves == Leaves::kValue) ++all.puts[one.value];
+      all.has_updates = all.has_updates || one.leaves == Leaves::kSomeValue;
+      all.only_grows = all.only_grows && (one.leaves == Leaves::kNothing || one.adds > 0);
+    }
+    return all;
+  }
+
+  /// The keys to which some call puts `value`.
+  [[nodiscard]] const std::set<std::size_t>& holders_of(const Datum& value) {
+    if (holders_.empty()) {
+      for (const KeyWrite& one : made_.writes) {
+        if (one.leaves == Leaves::kValue) holders_[one.value].insert(one.key);
+      }
+    }
+    return holders_[value];
+  }
 
   [[nodiscard]] const ApiCall& call() const { return calls_[now_]; }
   [[nodiscard]] ApiVerb verb() const { return call().invocation.verb; }
@@ -158,10 +189,21 @@ class Projection {
     }
   }
 
-  [[nodiscard]] std::vector<std::size_t> keys_in(const KeyRange& range) {
+  /// If `rows` reach the limit of `range`, only the keys up to the last row.
+  [[nodiscard]] std::vector<std::size_t> keys_in(const KeyRange& range,
+                                                 const std::vector<Datum>& rows = {}) {
+    const Datum& bounds = range.bounds;
+    Datum low = range.prefix ? Datum(*range.prefix) : bounds[bounds["gt"].is_null() ? "gte" : "gt"];
+    Datum high = bounds[bounds["lt"].is_null() ? "lte" : "lt"];
+    if (!rows.empty() && bounds["limit"].number() == static_cast<double>(rows.size())) {
+      (bounds["reverse"].is_true() ? low : high) = key_of_row(rows.back());
+    }
+    const std::map<Datum, std::size_t>& ids = ids_[space_];
     std::vector<std::size_t> keys;
-    for (const auto& [name, key] : ids_[space_]) {
-      if (range.contains(name)) keys.push_back(key);
+    for (auto id = ids.lower_bound(low); id != ids.end(); ++id) {
+      const bool is_inside = range.contains(id->first);
+      if (range.prefix ? !is_inside : !high.is_null() && high < id->first) break;
+      if (is_inside) keys.push_back(id->second);
     }
     return keys;
   }
@@ -170,8 +212,9 @@ class Projection {
     const std::map<Datum, std::size_t>& ids = ids_[space_];
     const auto found = ids.find(name);
     if (found == ids.end() || made_.keys[found->second].may_expire) return;
-    if (made_.may_evict && (shows == Shows::kNothing || shows == Shows::kOtherThanValue)) return;
     if (std::ranges::count(written_here_, name) > 0) return;
+    if (made_.may_evict && shows == Shows::kNothing) accesses().misses.push_back(found->second);
+    if (made_.may_evict && (shows == Shows::kNothing || shows == Shows::kOtherThanValue)) return;
     accesses().reads.push_back({found->second, shows, std::move(value)});
   }
   void read_value(const Datum& name, const Datum& value) {
@@ -258,20 +301,14 @@ class Projection {
   // A getOrPut that returns its argument may have found that value, if another call writes it too.
   void add_read_before_own_value(const Datum& name) {
     KeyWrite& own = made_.writes[accesses().writes.front()];
-    const KeyRead found{own.key, Shows::kValue, own.value};
-    own.is_certain = std::ranges::count_if(made_.keys[own.key].writes, [&](std::size_t i) {
-                       return found.may_show(made_.writes[i]);
-                     }) == 1;
+    const Written& all = written_to(own.key);
+    own.is_certain = !all.has_updates && all.puts.at(own.value) == 1;
     if (own.is_certain) read_presence(name, false);
   }
 
   // If nothing puts a value and all amounts are positive, only an empty key gives the amount back.
   void add_read_of_increment(const Datum& name) {
-    if (has_declined()) return;
-    const auto only_grows = [this](std::size_t i) {
-      return made_.writes[i].leaves == Leaves::kNothing || made_.writes[i].adds > 0;
-    };
-    if (!std::ranges::all_of(made_.keys[key_named(name)].writes, only_grows)) return;
+    if (has_declined() || !written_to(key_named(name)).only_grows) return;
     read_presence(name, counter_in(result()) != argument(1).number());
   }
 
@@ -312,23 +349,23 @@ class Projection {
 
   // A key is empty if none of its values is listed, and shows a value that only it has had.
   void add_values(const std::vector<std::size_t>& keys) {
-    std::map<Datum, std::vector<std::size_t>> holders;
-    for (const Datum& value : result().items()) holders[value];
-    std::vector<std::size_t> empty;
-    for (const std::size_t key : keys) {
-      bool is_listed = false;
-      for (const std::size_t i : made_.keys[key].writes) {
-        const KeyWrite& one = made_.writes[i];
-        if (one.leaves == Leaves::kSomeValue) return;
-        const auto found = one.leaves == Leaves::kValue ? holders.find(one.value) : holders.end();
-        if (found != holders.end()) found->second.push_back(key);
-        is_listed = is_listed || found != holders.end();
-      }
-      if (!is_listed) empty.push_back(key);
+    if (std::ranges::any_of(keys, [this](std::size_t i) { return written_to(i).has_updates; })) {
+      return;
     }
-    for (const std::size_t key : empty) read_presence(made_.keys[key].name, false);
+    std::map<Datum, std::vector<std::size_t>> holders;
+    std::set<std::size_t> listed;
+    for (const Datum& value : result().items()) holders[value];
+    for (auto& [value, of] : holders) {
+      for (const std::size_t key : holders_of(value)) {
+        if (made_.keys[key].space == space_) of.push_back(key);
+      }
+      listed.insert(of.begin(), of.end());
+    }
+    for (const std::size_t key : keys) {
+      if (!listed.contains(key)) read_presence(made_.keys[key].name, false);
+    }
     for (const auto& [value, of] : holders) {
-      if (!of.empty() && of.front() == of.back()) read_value(made_.keys[of.front()].name, value);
+      if (of.size() == 1) read_value(made_.keys[of.front()].name, value);
     }
   }
 
@@ -340,8 +377,8 @@ class Projection {
       listed.push_back(key_of_row(row));
     }
     std::sort(listed.begin(), listed.end());
-    for (const auto& [name, key] : ids_[space_]) {
-      if (!range.contains(name) || range.is_behind_page(name, rows)) continue;
+    for (const std::size_t key : keys_in(range, rows)) {
+      const Datum& name = made_.keys[key].name;
       if (!std::binary_search(listed.begin(), listed.end(), name)) read_presence(name, false);
     }
   }
@@ -353,6 +390,9 @@ class Projection {
   Accesses made_{};
   std::map<Datum, std::map<Datum, std::size_t>> ids_{};  // of the keys, by namespace and name
   std::map<double, Handle> handles_{};
+  // These two are filled on demand, once all writes are known.
+  std::map<std::size_t, Written> written_{};
+  std::map<Datum, std::set<std::size_t>> holders_{};
   // Of the call that is being projected.
   std::size_t now_ = 0;
   Datum space_{};

@@ -50,7 +50,8 @@ struct CallAccesses {
   std::size_t as_of = 0;
   /// Whether the client depends on what it read. A condition that failed shows it no version.
   bool observes = true;
-  bool is_exchange = false;  // its one write replaced the version that its one read shows
+  bool is_exchange = false;           // its one write replaced the version that its one read shows
+  std::vector<std::size_t> misses{};  // the keys that it did not find in a cache
 };
 
 struct AccessedKey {

@@ -36,23 +36,17 @@ std::string key_text(const AccessedKey& key) {
 }
 
 std::optional<std::size_t> write_behind_count(
-    const KeyCount& counted, const Accesses& accesses, Position until, const History& history,
-    const std::function<bool(std::size_t write)>& is_possible) {
+    const KeyCount& counted, const Accesses& accesses,
+    const std::function<ReadFit(const KeyRead&)>& fit_of) {
   for (const bool is_empty : {true, false}) {
     double keys = 0;  // that may be empty, or may have a value
     std::optional<std::size_t> blamed;
     for (const std::size_t key : counted.keys) {
-      bool may_be = accesses.keys[key].may_expire || (is_empty && accesses.may_evict);
-      std::optional<std::size_t> last;
-      for (const std::size_t i : accesses.keys[key].writes) {
-        const KeyWrite& write = accesses.writes[i];
-        if (history.api_calls[write.call].start > until) break;
-        if ((write.leaves == KeyWrite::Leaves::kNothing) != is_empty) continue;
-        may_be = may_be || is_possible(i);
-        last = i;
-      }
-      keys += may_be ? 1 : 0;
-      if (!may_be && last) blamed = last;
+      const bool is_free = accesses.keys[key].may_expire || (is_empty && accesses.may_evict);
+      const KeyRead read{key, is_empty ? KeyRead::Shows::kNothing : KeyRead::Shows::kSomeValue};
+      const ReadFit fit = is_free ? ReadFit{true} : fit_of(read);
+      keys += fit.is_possible ? 1 : 0;
+      if (!fit.is_possible && fit.ruled_out) blamed = fit.ruled_out;
     }
     const auto all = static_cast<double>(counted.keys.size());
     if (keys < (is_empty ? all - counted.count : counted.count)) return blamed;

@@ -32,10 +32,16 @@ namespace causalcheck::model {
 /// `"a"`, or `"a" of namespace "b"`.
 [[nodiscard]] std::string key_text(const AccessedKey& key);
 
-/// Why `counted` is impossible if each key shows one of the writes that are `possible`: a write
-/// that is not, and that would have moved the bound. None if the count is within the bounds.
+/// Whether a read is possible, and if not the last write that it would have fitted.
+struct ReadFit {
+  bool is_possible = false;
+  std::optional<std::size_t> ruled_out{};
+};
+
+/// Why `counted` is impossible: a write that `fit_of` rules out, and that would have moved the
+/// bound. None if the count is within the bounds.
 [[nodiscard]] std::optional<std::size_t> write_behind_count(
-    const KeyCount& counted, const Accesses& accesses, Position until, const History& history,
-    const std::function<bool(std::size_t write)>& is_possible);
+    const KeyCount& counted, const Accesses& accesses,
+    const std::function<ReadFit(const KeyRead&)>& fit_of);
 
 }  // namespace causalcheck::model

@@ -14,6 +14,7 @@ causalcheck_add_tests(NAME checker_tests SANITIZED
     number_rows_test.cc
     races_test.cc
     session_order_test.cc
+    replica_rules_test.cc
     shorthand_test.cc
     snapshot_group.h
     error_class_test.cc

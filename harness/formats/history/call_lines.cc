@@ -154,6 +154,8 @@ std::string api_call_line(const ApiCall& call) {
   }
   if (call.reply.facts) json.key("facts").raw(call.reply.facts->json().json());
   if (call.reply.revision) json.key("revision").raw(Datum::of_number(*call.reply.revision).json());
+  if (call.was_repeated) json.key("repeated").raw("true");
+  if (call.outlasted_lag) json.key("outlasted_lag").raw("true");
   if (call.reply.returned_ms != 0) {
     const Datum called = Datum::of_number(call.reply.called_ms);
     json.key("clock_ms")
@@ -186,6 +188,8 @@ Attempt<ApiCall> parse_api_call_line(std::string_view line) {
     if (revision.is_number()) call.reply.revision = revision.number();
     if (call.reply.is_unknown())
       call.reply.facts = error_facts_in(datum_of(json["facts"].parsed()));
+    call.was_repeated = json["repeated"].flag();
+    call.outlasted_lag = json["outlasted_lag"].flag();
     call.reply.fatal = implied_fatal_end(call.reply);
     if (const JsonNode fatal = json["fatal"];
         fatal && call.reply.status == ApiReply::Status::kFailed) {
