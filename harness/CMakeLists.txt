@@ -75,6 +75,7 @@ causalcheck_add_library(
     campaign/subject.h
     campaign/known/known_failures.cc campaign/known/known_failures.h
     campaign/levels/level_ladder.cc campaign/levels/level_ladder.h
+    campaign/levels/completed_chains.cc campaign/levels/completed_chains.h
     campaign/threads/thread_shares.cc campaign/threads/thread_shares.h
 
     faults/disk_faults.h
@@ -209,6 +210,7 @@ causalcheck_add_library(
     run/run_record.cc run/run_record.h
     run/run_setup.cc run/run_setup.h
     run/settled_reads.cc run/settled_reads.h
+    run/awaited_read.cc run/awaited_read.h
     run/steering.cc run/steering.h
     run/store_limit.h
     run/subscriptions.cc run/subscriptions.h
@@ -385,6 +387,7 @@ causalcheck_add_library(
     workload/table/arguments.cc workload/table/arguments.h
     workload/table/call_secrets.cc workload/table/call_secrets.h
     workload/table/chain_draws.cc workload/table/chain_draws.h
+    workload/table/effect_draws.cc workload/table/effect_draws.h
     workload/table/fault_draws.cc workload/table/fault_draws.h
     workload/table/foreign_data.cc workload/table/foreign_data.h
     workload/table/leftovers.cc workload/table/leftovers.h

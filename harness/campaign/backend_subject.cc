@@ -8,6 +8,7 @@
 #include "checker/explain/explain_calls.h"
 #include "checker/model/model.h"
 #include "checker/model/table_offer.h"
+#include "harness/campaign/levels/completed_chains.h"
 #include "harness/campaign/levels/level_ladder.h"
 #include "harness/campaign/offered.h"
 #include "harness/campaign/run_again.h"
@@ -332,6 +333,7 @@ std::optional<std::string> BackendWorker::reduce_failure(RunResult& result) {
 }
 
 void BackendWorker::find_level(RunResult& result) {
+  if (!result.failure) require_completed_chains(*backend_, runner().bare_history(), result);
   if (result.failure || result.report.cut_off || plan_.topics > kPlanTopicsMax ||
       faults_of(plan_.faults).contains(FaultKind::kCorruption)) {
     return;

@@ -11,13 +11,25 @@
 #include "checker/judge/key_guarantees.h"
 #include "checker/judge/replica_logs.h"
 #include "harness/run/subscriptions.h"
+#include "harness/store/offers_api.h"
+#include "harness/store/served_store.h"
 
 namespace causalcheck {
 namespace {
 
-constexpr Time kUndeclaredLag = std::chrono::seconds(5);
 constexpr Time kFirstAgreementPause = std::chrono::milliseconds(1);
 constexpr Time kLongestAgreementPause = std::chrono::milliseconds(100);
+
+/// Whether the adapter says that each client has a connection of its own.
+bool has_own_connections(Backend& backend) {
+  if (const OffersApi* const api = powers_of(backend).api) {
+    return api->api_offer()["connects"].is_true();
+  }
+  auto* const checked = dynamic_cast<CheckedBackend*>(&backend);
+  const auto* const served =
+      dynamic_cast<const ServesStore*>(checked == nullptr ? &backend : &checked->inner());
+  return served != nullptr && served->served_store().connects;
+}
 
 class Agreement {
  public:
@@ -30,6 +42,7 @@ class Agreement {
       if ((end_.recorder.has_violation() || is_damaged()) &&
           end_.calls.catch_up() == Time::zero()) {
         end_.recorder.withdraw_claim(Guarantee::kConvergence);
+        await_writes_in_flight();
       } else {
         wait(topics);
       }
@@ -37,6 +50,20 @@ class Agreement {
     if (!end_.calls.methods().subscriptions().empty() && disputed().empty()) {
       await_subscriptions(end_);
     }
+    record();
+  }
+
+  /// The same for a run whose final reads are not compared.
+  void drain() {
+    for (TopicId topic = 0; topic < listings_.size(); ++topic) list(topic);
+    await_writes_in_flight();
+    record();
+  }
+
+ private:
+  [[nodiscard]] const History& history() const { return end_.recorder.history(); }
+
+  void record() {
     for (TopicId topic = 0; topic < listings_.size(); ++topic) {
       for (std::uint32_t node = 0; node < listings_[topic].size(); ++node) {
         end_.recorder.record_drain(topic, node, listings_[topic][node]);
@@ -44,8 +71,22 @@ class Agreement {
     }
   }
 
- private:
-  [[nodiscard]] const History& history() const { return end_.recorder.history(); }
+  // A listing has waited for a declared lag already.
+  void await_writes_in_flight() {
+    if (is_damaged() || end_.lag_max > Time::zero() || behind_everywhere().empty()) return;
+    static_cast<void>(wait_for_agreement(end_, [&] {
+      for (TopicId topic = 0; topic < listings_.size(); ++topic) list(topic);
+      return behind_everywhere().empty();
+    }));
+  }
+
+  /// Whether a write that no listing shows may still be on its way.
+  [[nodiscard]] bool may_lag() const {
+    const Declaration& declared = history().declared;
+    if (!is_claimed(declared, Guarantee::kNoLostUpdates)) return true;
+    return end_.lag_max == Time::zero() && !is_claimed(declared, Guarantee::kRealTime) &&
+           has_own_connections(end_.calls.backend());
+  }
 
   /// The next call of a client would restore the file, and hide what the store has shown.
   [[nodiscard]] bool is_damaged() const {
@@ -111,10 +152,9 @@ class Agreement {
     return topics.empty() ? behind_everywhere() : topics;
   }
 
-  /// At a weak consistency level all replicas that were asked may agree, and still lack a write.
+  /// All replicas that were asked may agree, and still lack a write.
   [[nodiscard]] std::set<TopicId> behind_everywhere() const {
-    const Declaration& declared = history().declared;
-    if (is_claimed(declared, Guarantee::kNoLostUpdates) || !keeps_only_latest(declared)) return {};
+    if (!keeps_only_latest(history().declared) || !may_lag()) return {};
     History drained = history();
     Position last = 0;
     for (const Operation& o : drained.operations)
@@ -209,17 +249,21 @@ bool wait_for_agreement(const RunEnd& end, const std::function<bool()>& agree) {
       end.runtime, {end.calls.convergence_times(), end.lag_max, end.calls.catch_up()}, agree);
 }
 
-bool wait_for_agreement(Runtime& runtime, const AgreementLimits& limits,
-                        const std::function<bool()>& agree) {
-  ConvergenceTimes& seen = limits.seen;
+Time time_to_agree(const AgreementLimits& limits) {
+  const ConvergenceTimes& seen = limits.seen;
   // Once the store has failed to converge it stands accused. The runs that then shrink and replay
   // the failure wait only several times as long as it has ever needed.
   const Time undeclared = seen.timed_out
                               ? std::min(kUndeclaredLag, kLongestAgreementPause + 4 * seen.longest)
                               : kUndeclaredLag;
+  return std::max(limits.lag_max > Time::zero() ? limits.lag_max : undeclared, limits.catch_up);
+}
+
+bool wait_for_agreement(Runtime& runtime, const AgreementLimits& limits,
+                        const std::function<bool()>& agree) {
+  ConvergenceTimes& seen = limits.seen;
   const Time began = runtime.now();
-  const Time lag = limits.lag_max > Time::zero() ? limits.lag_max : undeclared;
-  const Time until = began + std::max(lag, limits.catch_up);
+  const Time until = began + time_to_agree(limits);
   for (Time pause = kFirstAgreementPause;; pause = std::min(2 * pause, kLongestAgreementPause)) {
     runtime.sleep_until(std::min(runtime.now() + pause, until));
     const bool is_last = runtime.now() >= until;
@@ -241,6 +285,8 @@ void end_run(const Plan& plan, OptionalMethods* reopener, const RunEnd& end) {
   end.calls.begin_drain();
   if (compares_final_reads(plan, end.recorder.history())) {
     Agreement(end).reach();
+  } else if (plan.converges && has_own_connections(end.calls.backend())) {
+    Agreement(end).drain();
   } else {
     for (TopicId topic = 0; topic < end.topics.size(); ++topic) {
       for (std::uint32_t node = 0; node < end.nodes.size() && end.lists(topic); ++node) {

@@ -45,7 +45,12 @@ struct AgreementLimits {
   Time catch_up{};  // after a long fault
 };
 
-/// Asks `agree` after longer and longer pauses, for the declared lag or else for five seconds.
+inline constexpr Time kUndeclaredLag = std::chrono::seconds(5);
+
+/// The declared lag, or else kUndeclaredLag.
+[[nodiscard]] Time time_to_agree(const AgreementLimits& limits);
+
+/// Asks `agree` after longer and longer pauses, for that time.
 [[nodiscard]] bool wait_for_agreement(Runtime& runtime, const AgreementLimits& limits,
                                       const std::function<bool()>& agree);
 [[nodiscard]] bool wait_for_agreement(const RunEnd& end, const std::function<bool()>& agree);
@@ -60,8 +65,8 @@ struct AgreementLimits {
 /// Nodes that keep whole logs have to list the same messages. After a long fault they get
 /// BackendCalls::catch_up, if that is longer.
 ///
-/// Any other run in which something else has broken does not wait, and is not checked for
-/// convergence.
+/// Any other run in which something else has broken is not checked for convergence. It waits only
+/// for writes that would otherwise count as lost.
 void end_run(const Plan& plan, OptionalMethods* reopener, const RunEnd& end);
 
 }  // namespace causalcheck

@@ -8,7 +8,10 @@
 
 #include "checker/model/model.h"
 #include "checker/model/open_transactions.h"
+#include "harness/run/awaited_read.h"
 #include "harness/run/inconclusive.h"
+#include "harness/run/schedule/steady_runtime.h"
+#include "harness/run/settled_reads.h"
 #include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/offer.h"
@@ -38,11 +41,33 @@ std::vector<ApiCall> api_calls_of(const CallScript& script) {
   return calls;
 }
 
+bool waits_for_write(const ScriptEntry& entry) {
+  return entry.awaits != ScriptEntry::Await::kNo && entry.start == 0;
+}
+
+/// Repeats the read of `entry`, which is the last recorded call. Errors: of make_calls.
+Result<void> await_between_stretches(const ScriptEntry& entry, const AgreementLimits& limits,
+                                     OffersApi& api, Recorder& recorder) {
+  SteadyRuntime clock;
+  Result<void> outcome;
+  await_latest_write(entry.awaits, limits, clock, recorder, [&] {
+    Result<std::vector<ApiCall>> made = make_in_sequence(api_calls_of({entry}), api);
+    if (made.has_error()) {
+      outcome = made.error();
+    } else {
+      recorder.add_api_calls(*made);
+    }
+    return made.has_value();
+  });
+  return outcome;
+}
+
 /// How many of `calls` go into the next request. It ends where no call is open.
-std::size_t stretch_length(std::span<const ApiCall> calls) {
+std::size_t stretch_length(std::span<const ApiCall> calls, std::span<const ScriptEntry> entries) {
   Position open_until = 0;
   for (std::size_t i = 0; i < calls.size(); ++i) {
     if (i >= kCallsOfAStretch && calls[i].start > open_until) return i;
+    if (waits_for_write(entries[i])) return i + 1;
     open_until = std::max(open_until, calls[i].end);
   }
   return calls.size();
@@ -105,21 +130,31 @@ bool can_go_in_stretches(const Plan& plan, const TableOffer& offer) {
   });
 }
 
-Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& recorder) {
+Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& recorder,
+                              const AgreementLimits& limits) {
   std::vector<ApiCall> all = has_spans(plan.script) ? api_calls_of(with_all_spans(plan.script))
                                                     : api_calls_of(plan.script);
   const auto until = std::chrono::steady_clock::now() + kDrawnScriptTime;
   model::TransactionRule transaction(true);
   for (std::span<ApiCall> rest(all); !rest.empty();) {
-    const Result<std::size_t> made = api.make_calls(rest.first(stretch_length(rest)));
+    const auto entries = std::span(plan.script).last(rest.size());
+    const Result<std::size_t> made = api.make_calls(rest.first(stretch_length(rest, entries)));
     if (made.has_error()) return made.error();
-    const bool has_hung =
+    bool has_hung =
         std::ranges::any_of(rest.first(*made), [](const ApiCall& call) { return call.end == 0; });
     for (const ApiCall& call : rest.first(*made)) {
       static_cast<void>(transaction.admits(call.invocation));
     }
     recorder.add_api_calls(rest.first(*made));
     rest = rest.subspan(*made);
+    if (*made > 0 && waits_for_write(entries[*made - 1])) {
+      Result<void> waited = await_between_stretches(entries[*made - 1], limits, api, recorder);
+      if (waited.has_error()) return waited;
+      const ApiCall& read = recorder.history().api_calls.back();
+      has_hung = has_hung || read.end == 0;
+      // Such a wait only prepares the write that follows it.
+      if (read.outlasted_lag) continue;
+    }
     // The final reads must not meet an open transaction.
     const bool may_stop = !plan.choices && !aim_of(plan.seed) && !transaction.is_open();
     if (has_hung || (may_stop && std::chrono::steady_clock::now() > until)) break;

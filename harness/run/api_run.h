@@ -13,6 +13,8 @@
 
 namespace causalcheck {
 
+struct AgreementLimits;
+
 /// Records ApiVerb::kOpen, after the backend was reset with the options of `plan`.
 void record_opening(const Plan& plan, const OffersApi& api, Recorder& recorder);
 
@@ -24,7 +26,8 @@ void note_withheld_calls(const Plan& plan, const History& history, Report& repor
 /// Whether the script of `plan` needs nothing but its order, so that the adapter can run it.
 [[nodiscard]] bool can_go_in_stretches(const Plan& plan, const TableOffer& offer);
 /// Runs it in a few requests. A drawn script on a slow store ends early. Errors: of make_calls.
-[[nodiscard]] Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& recorder);
+[[nodiscard]] Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& recorder,
+                                            const AgreementLimits& limits);
 
 /// Asks the user's model for the steps that the check of `history` needs, and returns them as its
 /// ApiVerb::kModel call. Errors: the model's.

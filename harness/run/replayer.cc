@@ -7,6 +7,7 @@
 #include "harness/faults/long_fault_driver.h"
 #include "harness/formats/json/json_text.h"
 #include "harness/run/agreement.h"
+#include "harness/run/awaited_read.h"
 #include "harness/run/recorded_script.h"
 #include "harness/run/subscriptions.h"
 #include "harness/store/simulated.h"
@@ -311,7 +312,7 @@ void Replayer::make_other_call(Client& client, const Act& act) {
   if (is_possible && is_sound) {
     if (entry.verb == Verb::kInvoke) hold_back(client, act);
     if (entry.verb == Verb::kMaintain || entry.verb == Verb::kInvoke) plan_call(entry);
-    const Result<Reply> reply = calls_.methods().perform(made, client.powers, times_.call_deadline);
+    const Result<Reply> reply = perform_other(client, act, made);
     if (reply.has_value() && reply->invoked != nullptr && !reply->invoked->is_unknown())
       calls_.note_progress();
     if (reply.has_error() && faults_ != nullptr &&
@@ -325,6 +326,28 @@ void Replayer::make_other_call(Client& client, const Act& act) {
   }
   --(takes_commit_place(entry) ? client.commits_open : client.reads_open);
   finish(act);
+}
+
+// Only a read that overlaps nothing can wait for a write.
+Result<Reply> Replayer::perform_other(Client& client, const Act& act, ClientCall& made) {
+  Result<Reply> reply = calls_.methods().perform(made, client.powers, times_.call_deadline);
+  const ScriptEntry& entry = *act.entry;
+  if (entry.awaits == ScriptEntry::Await::kNo || !entry.is(Verb::kInvoke) ||
+      !places_[act.begins].is_firm) {
+    return reply;
+  }
+  // Virtual time costs nothing, so a link gets all of it.
+  const bool is_free = simulation_ != nullptr && declared_.lag_max == Time::zero();
+  const AgreementLimits limits{calls_.convergence_times(),
+                               is_free ? kUndeclaredLag : declared_.lag_max};
+  await_latest_write(entry.awaits, limits, *client.runtime, recorder_, [&] {
+    calls_.note_progress();
+    plan_call({});
+    made = call_of(act);
+    reply = calls_.methods().perform(made, client.powers, times_.call_deadline);
+    return true;
+  });
+  return reply;
 }
 
 void Replayer::inject(Client& client, const Act& act) {

@@ -110,6 +110,7 @@ class Replayer {
   void act(const Act& act);
   void make_call(Client& client, const Act& act);
   void make_other_call(Client& client, const Act& act);
+  [[nodiscard]] Result<Reply> perform_other(Client& client, const Act& act, ClientCall& made);
   void inject(Client& client, const Act& act);
   [[nodiscard]] ClientCall call_of(const Act& act);
   void hold_back(Client& client, const Act& act);

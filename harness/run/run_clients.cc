@@ -33,7 +33,8 @@ std::optional<std::string> Runner::Parts::drive_script(const Plan& plan) {
       !can_go_in_stretches(plan, offer_)) {
     return drive_clients(plan, nullptr);
   }
-  has_lost_stretch_ = run_in_stretches(plan, *api_, recorder_).has_error();
+  has_lost_stretch_ =
+      run_in_stretches(plan, *api_, recorder_, {convergence_, declared_.lag_max}).has_error();
   ++resets_;
   return std::nullopt;
 }

@@ -173,3 +173,44 @@ class Chains(ProgramTest):
             with self.subTest(bug):
                 self.sh(f"causalcheck fuzz 'exec:python3 log.py {bug}' {FIXED} --runs 100 {FIND_ONLY}", code,
                         PYTHONPATH=f"{SOURCE}/libraries/python")
+
+
+class Lag(ProgramTest):
+    def fuzz(self, store, flags, code, options=None, **contract):
+        return self.sh(f"causalcheck fuzz 'exec:node {SOURCE}/fixtures/api/lagging.js {store}' {FIXED} {flags}", code,
+                       CONTRACT=json.dumps(contract), OPTIONS=json.dumps(options or {}))
+
+    def test_a_link_waits_until_its_write_shows(self):
+        causal = {"consistency": "causal", "values": "number"}
+        self.assertIn("after polling", self.fuzz("slow untracked", f"--runs 300 {UNTIMED}", 1, **causal))
+        self.assertIn('"awaits"', self.read("out/exec*/plan.json"))
+        self.assertRegex(self.fuzz("slow", "--runs 30", 0, **causal), "gives +causal across keys")
+
+    def test_a_campaign_without_a_completed_chain_is_not_causal(self):
+        said = self.fuzz("slow never", "--runs 40", 2, {"lag_ms": 5, "waived": ["convergence", "no-lost-writes"]}, consistency="causal")
+        self.assertIn("complete a causal chain", said)
+        self.assertNotRegex(said, "gives +causal")
+
+    def test_a_write_that_does_nothing_is_found_under_eventual_consistency(self):
+        for verb in ("clear", "take", "deleteRange", "batch", "append", "commit"):
+            with self.subTest(verb):
+                self.fuzz(f"idle {verb}", f"--runs 300 {FIND_ONLY}", 1, {"lag_ms": 20}, consistency="eventual")
+        self.fuzz("idle clear", f"--runs 300 {FIND_ONLY}", 1, {"lag_ms": 20}, consistency="eventual", evicts=True)
+        self.fuzz("idle", "--runs 60", 0, consistency="eventual")
+
+    def test_a_cache_may_miss_but_not_keep_a_cleared_value(self):
+        cache = {"consistency": "eventual", "evicts": True}
+        self.assertIn("convergence breaks", self.fuzz("cached local", f"--runs 600 {FIND_ONLY}", 1, {"lag_ms": 20}, **cache))
+        self.fuzz("cached", "--runs 40", 0, {"lag_ms": 20}, **cache)
+
+    def test_a_write_in_flight_is_not_lost(self):
+        for contract in ({}, {"consistency": "session"}):
+            with self.subTest(contract):
+                said = self.fuzz("late", f"--runs 12 --keep-going {FIND_ONLY}", 1, **contract)
+                self.assertNotIn("no-lost-writes breaks", said)
+
+    def test_a_reconnect_that_matters_is_shown(self):
+        causal = {"consistency": "causal", "values": "number"}
+        said = self.fuzz("follower tokenless", f"--runs 300 --faults drop-answer {UNTIMED}", 1, **causal)
+        self.assertRegex(said, r"(?s)gets a new connection.*session token")
+        self.fuzz("follower", "--runs 30 --faults drop-answer", 0, **causal)

@@ -10,6 +10,7 @@
 #include "checker/explain/wrong_read.h"
 #include "checker/model/model.h"
 #include "checker/model/table_offer.h"
+#include "harness/campaign/levels/completed_chains.h"
 #include "harness/faults/fault_powers.h"
 #include "harness/store/offers_api.h"
 #include "harness/store/served_store.h"
@@ -50,6 +51,23 @@ Declaration declaration_at(const Rung& rung, const Declaration& own) {
   return declared;
 }
 
+/// Counts a run that holds at the rung `checked` for the strongest level that it could have broken,
+/// and for the weaker ones. Only a completed chain counts for causal order.
+void credit_rungs(std::size_t checked, const Report& report, const History& history,
+                  Coverage& coverage) {
+  bool is_decided = false;
+  for (std::size_t i = checked; i < kRungs.size(); ++i) {
+    const Rung& rung = kRungs[i];
+    if (rung.level == Consistency::kCausal) {
+      if (kRungs[checked].level == Consistency::kLinearizable) continue;
+      if (rung.scope == Scope::kAll && is_cascade_without_chain(history)) continue;
+    }
+    const Judgement& judgement = report[rung.decided_by];
+    is_decided = is_decided || (judgement.answer == Answer::kHolds && judgement.judged > 0);
+    if (is_decided) ++coverage.levels[rung.name];
+  }
+}
+
 }  // namespace
 
 LevelLadder::LevelLadder(Backend& backend) {
@@ -77,12 +95,7 @@ void LevelLadder::add_run(const Runner& runner, const Save& save, Coverage& cove
     const Rung& rung = kRungs[broken_];
     again.declared = declaration_at(rung, history.declared);
     const Report report = check(again);
-    if (report.verdict != Verdict::kBreaks) {
-      if (report[rung.decided_by].answer != Answer::kHolds) return;
-      if (report[rung.decided_by].judged == 0) return;
-      for (std::size_t i = broken_; i < kRungs.size(); ++i) ++coverage.levels[kRungs[i].name];
-      return;
-    }
+    if (report.verdict != Verdict::kBreaks) return credit_rungs(broken_, report, history, coverage);
     std::string& text = coverage.broken_levels[rung.name] = save(rung.name, again.declared, report);
     again.calls = runner.history().calls;
     if (const auto shown = counterexample_of(main_violation(report, again), again)) {

@@ -23,6 +23,7 @@ std::string_view obstacle_in(const ApiCall& call, const TableOffer& offer) {
   const ApiVerb verb = call.invocation.verb;
   if (verb == ApiVerb::kWait) return "the clock that CausalCheck moves";
   if (verb == ApiVerb::kReconnect) return "session tokens";
+  if (call.was_repeated) return "a read that waits for a write";
   if (opens_watch(verb)) return "a check of notifications";
   if (verb == ApiVerb::kDrain || (verb == ApiVerb::kDequeue && offer.has_acks)) {
     return "an account of every message";

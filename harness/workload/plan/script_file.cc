@@ -26,6 +26,9 @@ constexpr std::array<std::pair<const char*, std::uint32_t CallDelays::*>, 4> kDe
 
 std::vector<std::string> action_names() { return {"get", "put", "delete"}; }
 
+/// By ScriptEntry::Await.
+std::vector<std::string> await_names() { return {"no", "link", "lag"}; }
+
 void write_step(json& out, const ScriptStep& step) {
   out["key"] = step.key;
   if (step.value) out["value"] = *step.value;
@@ -142,6 +145,9 @@ void read_scripted_call(JsonMembers<>& in, ScriptEntry& entry) {
   if (entry.kind == EntryKind::kFinalRead) return;
   entry.reconnects = in["reconnects"].flag();
   entry.is_unanswered = in["unanswered"].flag();
+  if (entry.verb == Verb::kInvoke && in["awaits"]) {
+    entry.awaits = static_cast<ScriptEntry::Await>(in["awaits"].index_in(await_names()));
+  }
   if (!in["faults"]) return;
   for (const JsonNode& node : in["faults"].list()) {
     JsonMembers fault(node);
@@ -200,6 +206,9 @@ json script_entry_to_json(const ScriptEntry& entry) {
   }
   if (entry.reconnects) out["reconnects"] = true;
   if (entry.is_unanswered) out["unanswered"] = true;
+  if (entry.awaits != ScriptEntry::Await::kNo) {
+    out["awaits"] = await_names()[static_cast<std::size_t>(entry.awaits)];
+  }
   if (entry.start != 0) out["span"] = {entry.start, entry.end};
   if (entry.sent != 0) out["sent"] = entry.sent;
   if (!entry.draws.empty()) out["draws"] = entry.draws;

@@ -14,6 +14,7 @@
 #include "harness/workload/table/argument_draws.h"
 #include "harness/workload/table/arguments.h"
 #include "harness/workload/table/chain_draws.h"
+#include "harness/workload/table/effect_draws.h"
 #include "harness/workload/table/fault_draws.h"
 #include "harness/workload/table/method_draws.h"
 #include "harness/workload/table/tour_draws.h"
@@ -62,7 +63,7 @@ class ApiScriptMaker {
     has_several_clients_ = !menu_.contract.is_one_session && draws_.one_in(2);
     const bool is_map = menu_has(menu_, ApiVerb::kPut) && menu_has(menu_, ApiVerb::kGet);
     const bool transacts = menu_has(menu_, ApiVerb::kTransact) && menu_.contract.is_serializable;
-    const std::array<RunKind, 6> kinds{{
+    const std::array<RunKind, 7> kinds{{
         {&ApiScriptMaker::make_map_run, is_map, 3},
         {&ApiScriptMaker::make_queue_run, menu_has(menu_, ApiVerb::kEnqueue), 2},
         {&ApiScriptMaker::make_own_run, menu_has(menu_, ApiVerb::kOperation), 2},
@@ -71,6 +72,10 @@ class ApiScriptMaker {
         {&ApiScriptMaker::make_watch_run, is_map && WatchDraws::is_offered(menu_), 3},
         {&ApiScriptMaker::make_chain_run, is_map && has_replicas(),
          menu_.contract.sees_latest() ? 1U : 6U},
+        {&ApiScriptMaker::make_effect_run,
+         is_map && !menu_.contract.sees_latest() && menu_.offer.takes_stretches &&
+             !faults_.has_long_faults(),
+         menu_.contract.reads_own_writes || !faults_.is_calm() ? 1U : 3U},
     }};
     std::vector<const RunKind*> lots;
     for (const RunKind& kind : kinds)
@@ -203,9 +208,19 @@ class ApiScriptMaker {
     arguments_.choose_keys(family,
                            variety_.keys ? draws_.one_of<6>({1, 2, 2, 3, 4, 8}) : options_.topics);
     if (variety_.values && draws_.one_in(6)) arguments_.vary_values();
-    chains().add_chains(faults_.is_calm() && draws_.one_in(3) ? 1 + length_ / 8 : length_);
+    if (!menu_.contract.sees_latest() && !faults_.has_long_faults() && (aim_ || draws_.one_in(3))) {
+      chains().add_awaited_chains();
+    } else {
+      chains().add_chains(faults_.is_calm() && draws_.one_in(3) ? 1 + length_ / 8 : length_);
+    }
     faults_.add_last_cut();
     add_final_reads();
+  }
+
+  void make_effect_run() {
+    arguments_.choose_keys(menu_.pools.families.front(), variety_.keys ? 6 : options_.topics);
+    add_effect_probes(menu_, draws_, arguments_, plan_.script);
+    chains().add_final_reads(plan_.clients);
   }
 
   // Each wait for replicas takes as long as many runs.

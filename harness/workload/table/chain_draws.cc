@@ -9,6 +9,7 @@ namespace {
 constexpr std::uint32_t kChainClientsMax = 6;
 constexpr std::uint32_t kPausesOfARunMs = 60;
 constexpr std::size_t kFinalKeysMax = 24;
+constexpr std::size_t kAwaitedCalls = 24;
 
 }  // namespace
 
@@ -77,11 +78,26 @@ void ChainDraws::choose_methods() {
   if (only_updates || spaces_.size() > 1 || draws_.one_in(2)) watches_.clear();
 }
 
-void ChainDraws::add_chains(std::size_t length) {
-  choose_methods();
+void ChainDraws::choose_clients() {
   clients_ = std::min(plan_.clients, kChainClientsMax);
   reconnects_ = menu_.contract.has_tokens && draws_.one_in(3);
   if (menu_.contract.has_tokens && clients_ > 1 && draws_.one_in(3)) heir_ = --clients_;
+}
+
+void ChainDraws::add_awaited_chains() {
+  awaits_ = true;
+  choose_methods();
+  choose_clients();
+  watches_.clear();
+  if (draws_.one_in(2)) writes_.resize(1);
+  faults_.spread_over(kAwaitedCalls);
+  for (const std::size_t end = plan_.script.size() + kAwaitedCalls; plan_.script.size() < end;)
+    add_chain();
+}
+
+void ChainDraws::add_chains(std::size_t length) {
+  choose_methods();
+  choose_clients();
   // Replicas that sync on a timer need real time to pass.
   if (draws_.one_in(4)) {
     pause_ms_ = draws_.one_of<6>({1, 1, 2, 2, 5, 15});
@@ -94,16 +110,18 @@ void ChainDraws::add_chains(std::size_t length) {
 
 ChainDraws::Target ChainDraws::draw_target() {
   const Datum& space = spaces_.size() == 1 ? spaces_[0] : spaces_[1 + draws_.below(2)];
-  return {space, draws_.pick(arguments_.keys())};
+  const std::vector<Datum>& keys = arguments_.keys();
+  return {space, awaits_ ? keys[targets_++ % keys.size()] : draws_.pick(keys)};
 }
 
 void ChainDraws::add_chain() {
-  ClientId client = draws_.below(clients_);
+  // Awaited chains continue each other, because a concurrent write may lose and never show.
+  ClientId client = awaits_ ? last_reader_ : draws_.below(clients_);
   const std::uint32_t stride = draws_.one_in(2) ? 1 : clients_ - 1;
   std::vector<Target> targets{draw_target()};
   for (std::uint32_t left = draws_.one_of<4>({1, 1, 2, 3}); left > 0; --left) {
     // The writer goes on by itself, or another client reads what it wrote.
-    const ClientId next = draws_.one_in(3) ? client : (client + stride) % clients_;
+    const ClientId next = draws_.one_in(awaits_ ? 2 : 3) ? client : (client + stride) % clients_;
     if (next != client && !watches_.empty() && draws_.one_in(2)) {
       add(next, call_on(draws_.pick(watches_), targets.back()));
       const Datum watch = Datum::of_number(handles_);
@@ -127,11 +145,13 @@ void ChainDraws::add_chain() {
   }
   if (draws_.one_in(2)) std::ranges::reverse(targets);
   for (const Target& target : targets) add_read(draws_.pick(reads_), client, target);
+  last_reader_ = client;
 }
 
 void ChainDraws::add_link(ClientId reader, const Target& target) {
   add_pause();
-  for (std::uint32_t left = draws_.one_of<4>({1, 1, 2, 3}); left > 0; --left) {
+  if (awaits_) add(reader, call_on(reads_.front(), target), ScriptEntry::Await::kLink);
+  for (std::uint32_t left = awaits_ ? 0 : draws_.one_of<4>({1, 1, 2, 3}); left > 0; --left) {
     add_read(draws_.pick(reads_), reader, target);
   }
   if (reconnects_ && draws_.one_in(3)) {
@@ -238,9 +258,11 @@ void ChainDraws::add_final_reads(std::uint32_t clients) {
   }
 }
 
-void ChainDraws::add(ClientId client, Invocation call) {
-  plan_.script.push_back(
-      {.verb = Verb::kInvoke, .client = client_label(client), .invocation = std::move(call)});
+void ChainDraws::add(ClientId client, Invocation call, ScriptEntry::Await awaits) {
+  plan_.script.push_back({.verb = Verb::kInvoke,
+                          .client = client_label(client),
+                          .invocation = std::move(call),
+                          .awaits = awaits});
   if (!is_final_) faults_.after_call();
 }
 

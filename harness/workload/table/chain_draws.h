@@ -24,6 +24,8 @@ class ChainDraws {
 
   /// Chains of about `length` calls in all.
   void add_chains(std::size_t length);
+  /// A few chains whose links wait until their write shows, so that they complete on slow replicas.
+  void add_awaited_chains();
   /// ApiVerb::kSettle, after which `clients` read the keys in every way.
   void add_final_reads(std::uint32_t clients);
 
@@ -34,13 +36,14 @@ class ChainDraws {
   };
 
   void choose_methods();
+  void choose_clients();
   void add_chain();
   void add_link(ClientId reader, const Target& target);
   void add_write(ClientId client, const Target& target);
   void add_read(const Invocation& method, ClientId client, const Target& target);
   void add_reads_of_handle(ClientId client, const Target& target, ApiVerb opened_by);
   void add_pause();
-  void add(ClientId client, Invocation call);
+  void add(ClientId client, Invocation call, ScriptEntry::Await awaits = ScriptEntry::Await::kNo);
   [[nodiscard]] Invocation call_on(const Invocation& method, const Target& target);
   [[nodiscard]] Datum list_with(const Invocation& method, const Datum& key, bool writes);
   [[nodiscard]] Target draw_target();
@@ -60,6 +63,9 @@ class ChainDraws {
   std::uint32_t clients_ = 0;       // that take part so far
   std::optional<ClientId> heir_{};  // it joins later, with the token of another client
   bool reconnects_ = false;
+  bool awaits_ = false;
+  ClientId last_reader_ = 0;
+  std::size_t targets_ = 0;  // that awaited chains have taken
   bool is_final_ = false;
   std::uint32_t pause_ms_ = 0;
   std::uint32_t pauses_left_ = 0;

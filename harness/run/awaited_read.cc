@@ -1,0 +1,79 @@
+#include "harness/run/awaited_read.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+
+#include "checker/model/replaced_versions.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr Time kUnmeasuredLinkWait = std::chrono::seconds(1);
+constexpr Time kShortestLinkWait = std::chrono::milliseconds(30);
+constexpr Time kShortestLinkPause = std::chrono::microseconds(200);
+// Some replicas catch up by being called, and need no time.
+constexpr std::uint32_t kPollsWithoutPause = 16;
+
+/// Whether the last call read a key of the latest write, and did not show that write.
+bool lacks_latest_write(const History& history, const model::Contract& contract, bool is_link) {
+  const model::Accesses accesses = model::project(history, contract);
+  const model::CallAccesses& last = accesses.calls.back();
+  const auto writer = std::find_if(accesses.calls.rbegin(), accesses.calls.rend(),
+                                   [](const auto& call) { return !call.writes.empty(); });
+  if (writer == accesses.calls.rend() || !last.writes.empty()) return false;
+  const auto lacks = [&](const model::KeyRead& read) {
+    const auto found =
+        std::find_if(writer->writes.rbegin(), writer->writes.rend(),
+                     [&](std::size_t i) { return accesses.writes[i].key == read.key; });
+    if (found == writer->writes.rend()) return false;
+    const model::KeyWrite& write = accesses.writes[*found];
+    const bool is_due = is_link ? write.is_certain : history.api_calls[write.call].reply.is_ok();
+    return is_due && !model::may_result_from(read, write, accesses);
+  };
+  // A cache may miss for ever, which is not worth the whole lag.
+  return std::ranges::any_of(last.reads, lacks) ||
+         (is_link && std::ranges::any_of(last.misses, [&](std::size_t i) { return lacks({i}); }));
+}
+
+// A write that has lost to a concurrent one never shows. Once that has happened, the limit follows
+// the lag that was measured.
+Time time_for_link(const AgreementLimits& limits) {
+  const Time measured = kShortestLinkWait + 2 * limits.seen.longest;
+  if (limits.seen.link_timed_out) return measured;
+  const bool is_declared = limits.lag_max > Time::zero();
+  return std::max(measured,
+                  is_declared ? std::min(limits.lag_max, kUndeclaredLag) : kUnmeasuredLinkWait);
+}
+
+}  // namespace
+
+void await_latest_write(ScriptEntry::Await how, const AgreementLimits& limits, Runtime& runtime,
+                        Recorder& recorder, const std::function<bool()>& read_again) {
+  const History& history = recorder.history();
+  const model::Contract contract = model::contract_of(offer_in(history), history.declared);
+  if (contract.sees_latest()) return;
+  // Under faults, or without a claim of convergence, no time says that the replicas agree.
+  const bool is_link = how == ScriptEntry::Await::kLink || !history.faults.empty() ||
+                       !is_claimed(history.declared, Guarantee::kConvergence);
+  const Time limit = is_link ? time_for_link(limits) : time_to_agree(limits);
+  const Time began = runtime.now();
+  Time waited{};  // before the last try
+  for (std::uint32_t polls = 0; lacks_latest_write(history, contract, is_link); ++polls) {
+    if (waited >= limit) {
+      limits.seen.link_timed_out = true;
+      return recorder.note_repeated(!is_link);
+    }
+    if (!recorder.retract_api_call()) return;
+    // Short pauses let the reader go on before a cause that lags behind has arrived.
+    if (polls >= kPollsWithoutPause) {
+      runtime.sleep_until(runtime.now() + kShortestLinkPause + waited / 8);
+      waited = runtime.now() - began;
+    }
+    if (!read_again()) return;
+    recorder.note_repeated(false);
+  }
+  limits.seen.longest = std::max(limits.seen.longest, waited);
+}
+
+}  // namespace causalcheck

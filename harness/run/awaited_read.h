@@ -1,0 +1,17 @@
+#pragma once
+
+#include <functional>
+
+#include "harness/run/agreement.h"
+#include "harness/run/record/recorder.h"
+#include "harness/workload/plan/call_script.h"
+
+namespace causalcheck {
+
+/// Repeats the last recorded call of a table, if it is a read, until it shows the latest write or
+/// the time of `how` is over. `read_again` makes and records the call, and returns false if it
+/// could not. Only the last try stays in the history; leaving reads out never makes a violation.
+void await_latest_write(ScriptEntry::Await how, const AgreementLimits& limits, Runtime& runtime,
+                        Recorder& recorder, const std::function<bool()>& read_again);
+
+}  // namespace causalcheck
