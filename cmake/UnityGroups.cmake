@@ -60,8 +60,8 @@ function(_causalcheck_group_sources target)
   foreach(file IN LISTS ARGN)
     cmake_path(ABSOLUTE_PATH file BASE_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} NORMALIZE OUTPUT_VARIABLE path)
     cmake_path(RELATIVE_PATH path BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
-    # version.cc changes with every commit. Generated files are compiled alone, too.
-    if(NOT path MATCHES "\\.cc$" OR path STREQUAL harness/support/version.cc OR path MATCHES "page_assets.cc$")
+    # version.cc changes with every commit. Generated files are compiled alone, too, and throw_site.cc says why it is.
+    if(NOT path MATCHES "\\.cc$" OR path STREQUAL harness/support/version.cc OR path MATCHES "(page_assets|throw_site).cc$")
       continue()
     endif()
     _causalcheck_unit_of(${path})

@@ -211,6 +211,7 @@ causalcheck_add_library(
     run/run_setup.cc run/run_setup.h
     run/settled_reads.cc run/settled_reads.h
     run/awaited_read.cc run/awaited_read.h
+    run/store_closing.cc run/store_closing.h
     run/steering.cc run/steering.h
     run/store_limit.h
     run/subscriptions.cc run/subscriptions.h
@@ -241,6 +242,7 @@ causalcheck_add_library(
     run/schedule/threads_lock.h
     run/schedule/threads_scheduler.cc run/schedule/threads_scheduler.h
     run/schedule/threads_scheduler_impl.h
+    run/schedule/stuck_run.h
     run/schedule/turn_queue.cc run/schedule/turn_queue.h
     run/schedule/watchdog.cc run/schedule/watchdog.h
     run/schedule/loop/event_loop.cc run/schedule/loop/event_loop.h
@@ -318,10 +320,14 @@ causalcheck_add_library(
     store/object_log/slot_key.h
     store/table/api_backend.cc store/table/api_backend.h
     store/table/api_watch.cc store/table/api_watch.h
+    store/table/call_stack.cc store/table/call_stack.h
     store/table/open_store.cc store/table/open_store.h
     store/table/store_error.cc store/table/store_error.h
     store/table/plain_store.cc store/table/plain_store.h
     store/table/quiet_mutex.h
+    store/table/store_clock.cc store/table/store_clock.h
+    store/table/throw_site.cc
+    store/table/user_code.cc store/table/user_code.h
     store/table/watched_store.cc store/table/watched_store.h
 
     support/refusal.h
@@ -409,6 +415,7 @@ causalcheck_add_library(
     Threads::Threads
     fmt::fmt
   PRIVATE_DEPS
+    ${CMAKE_DL_LIBS}
     Boost::context
     nlohmann_json::nlohmann_json
     simdjson::simdjson

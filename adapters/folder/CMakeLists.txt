@@ -12,12 +12,13 @@ causalcheck_add_library(
   PRIVATE_DEPS causalcheck::adapter_exec fmt::fmt ${CMAKE_DL_LIBS})
 
 # What a user's test links: CAUSALCHECK_STORE, and RapidCheck's scripts of a table.
-set(of_test hosted_store.h store_test.cc store_test.h)
+set(of_test gtest_hooks.cc gtest_hooks.h hosted_store.cc hosted_store.h source_lines.cc source_lines.h
+            spare_process.cc spare_process.h store_test.cc store_test.h)
 set(of_scripts script_draft.cc script_draft.h store_scripts.cc store_scripts.h)
 _causalcheck_name_files(${of_test} ${of_scripts})
 if(TARGET causalcheck::gtest)
   causalcheck_add_library(NAME store_test SOURCES ${of_test}
-                          DEPS causalcheck::folder causalcheck::gtest PRIVATE_DEPS fmt::fmt)
+                          DEPS causalcheck::folder causalcheck::gtest PRIVATE_DEPS causalcheck::adapter_exec fmt::fmt)
 endif()
 if(TARGET causalcheck::rapidcheck)
   causalcheck_add_library(NAME store_scripts SOURCES ${of_scripts}

@@ -1,29 +1,25 @@
 #include "adapters/folder/diagnostics.h"
 
-#include <dlfcn.h>
 #include <execinfo.h>
-#include <fcntl.h>
-#include <link.h>
-#include <sys/mman.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <array>
 #include <atomic>
+#include <charconv>
 #include <csignal>
-#include <cstdint>
 #include <initializer_list>
-#include <span>
 #include <string_view>
 
 #include "adapters/hosts/exec/crash_text.h"
-#include "harness/support/files/file_descriptor.h"
+#include "harness/store/table/call_stack.h"
 #include "harness/support/files/files.h"
 
 extern "C" {
 [[gnu::weak]] int causalcheck_leak_check() __asm__("__lsan_do_recoverable_leak_check");
 [[gnu::weak]] void causalcheck_gcov_dump() __asm__("__gcov_dump");
 [[gnu::weak]] void causalcheck_gcov_reset() __asm__("__gcov_reset");
+[[gnu::weak]] void causalcheck_gcov_exit() __asm__("__gcov_exit");
+[[gnu::weak]] int causalcheck_profile_write() __asm__("__llvm_profile_write_file");
 }
 
 namespace causalcheck {
@@ -35,64 +31,25 @@ void print_parts(std::initializer_list<std::string_view> parts) {
   for (const std::string_view part : parts) static_cast<void>(write_all(STDERR_FILENO, part));
 }
 
-/// It stays mapped. Empty if it cannot be read.
-std::string_view mapped_file(const char* path) {
-  const FileDescriptor file(::open(path, O_RDONLY | O_CLOEXEC));
-  struct stat status {};
-  if (!file.is_open() || ::fstat(file.get(), &status) != 0) return {};
-  const auto size = static_cast<std::size_t>(status.st_size);
-  const void* const bytes = ::mmap(nullptr, size, PROT_READ, MAP_PRIVATE, file.get(), 0);
-  return bytes == MAP_FAILED ? std::string_view()
-                             : std::string_view(static_cast<const char*>(bytes), size);
-}
-
-template <class Row>
-std::span<const Row> elf_table(std::string_view elf, std::size_t offset, std::size_t rows) {
-  if (offset > elf.size() || rows > (elf.size() - offset) / sizeof(Row)) return {};
-  return {reinterpret_cast<const Row*>(elf.data() + offset), rows};
-}
-
-/// The mangled name of the function at `address`, or null. dladdr knows only exported ones.
-const char* function_in(std::string_view elf, std::uintptr_t address) {
-  const auto header = elf_table<ElfW(Ehdr)>(elf, 0, 1);
-  if (header.empty()) return nullptr;
-  const auto sections = elf_table<ElfW(Shdr)>(elf, header[0].e_shoff, header[0].e_shnum);
-  for (const auto& section : sections) {
-    if (section.sh_type != SHT_SYMTAB || section.sh_link >= sections.size()) continue;
-    for (const auto& symbol :
-         elf_table<ElfW(Sym)>(elf, section.sh_offset, section.sh_size / sizeof(ElfW(Sym)))) {
-      const std::size_t name = sections[section.sh_link].sh_offset + symbol.st_name;
-      if (ELF64_ST_TYPE(symbol.st_info) == STT_FUNC && address - symbol.st_value < symbol.st_size &&
-          name < elf.size()) {
-        return elf.data() + name;
-      }
-    }
-  }
-  return nullptr;
-}
-
 /// As the thread sanitizer does: "#1 FUNCTION MODULE".
 void print_frame(int number, const char* code) {
-  Dl_info found{};
-  void* extra = nullptr;
-  if (::dladdr1(code, &found, &extra, RTLD_DL_LINKMAP) == 0) return;
-  const auto* const library = static_cast<const link_map*>(extra);
-  const char* name = found.dli_sname;
-  if (name == nullptr) {
-    name = function_in(mapped_file(library->l_name[0] == '\0' ? "/proc/self/exe" : library->l_name),
-                       reinterpret_cast<std::uintptr_t>(code) - library->l_addr);
-  }
-  if (name == nullptr) return;
-  const std::string_view path = found.dli_fname;
+  const CodePlace place = place_of_code(code);
+  if (place.function == nullptr) return;
+  const bool has_address = frames_have_addresses && place.is_in_program;
   const std::array digits{static_cast<char>('0' + number / 10),
                           static_cast<char>('0' + number % 10)};
   print_parts({"    #",
                {digits.data(), digits.size()},
                " ",
-               name,
+               place.function,
                " .../",
-               path.substr(path.rfind('/') + 1),
-               "\n"});
+               has_address ? kProgramInFrames : place.file});
+  if (has_address) {
+    std::array<char, 2 * sizeof(place.address)> hex{};
+    print_parts(
+        {":0x", {hex.data(), std::to_chars(hex.begin(), hex.end(), place.address, 16).ptr}});
+  }
+  print_parts({"\n"});
 }
 
 void print_stack_and_die(int signal) {
@@ -120,16 +77,23 @@ void print_stack_and_die(int signal) {
 void print_stack_at_fatal_signals() {
   void* frame = nullptr;
   ::backtrace(&frame, 1);  // its first call loads a library
-  for (const int signal : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGTRAP}) {
+  for (const int signal : kFatalSignals) {
     struct sigaction action {};
     if (::sigaction(signal, nullptr, &action) != 0 || action.sa_handler != SIG_DFL) continue;
     action.sa_handler = &print_stack_and_die;
+    action.sa_flags = SA_ONSTACK;
     ::sigaction(signal, &action, nullptr);
   }
 }
 
 void report_leaks() {
   if (&causalcheck_leak_check != nullptr) causalcheck_leak_check();
+}
+
+void write_last_coverage() {
+  write_coverage();
+  if (&causalcheck_gcov_exit != nullptr) causalcheck_gcov_exit();
+  if (&causalcheck_profile_write != nullptr) causalcheck_profile_write();
 }
 
 void write_coverage() {

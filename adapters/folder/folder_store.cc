@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdio>
@@ -20,8 +21,10 @@
 #include "adapters/folder/table_process.h"
 #include "adapters/folder/thread_library.h"
 #include "adapters/hosts/exec/exec_backend.h"
+#include "adapters/hosts/exec/exec_requests.h"
 #include "adapters/hosts/exec/exec_server.h"
 #include "adapters/hosts/exec/folder_cuts.h"
+#include "adapters/hosts/exec/skip_answer.h"
 #include "harness/store/key_value/key_value_backend.h"
 #include "harness/store/table/api_backend.h"
 #include "harness/store/takes_turns.h"
@@ -101,12 +104,12 @@ std::string threads_mode() {
 
 bool offers_turns() { return threads_mode().empty() && thread_library() != nullptr; }
 
-/// Returns only if the threads are to be plain.
-void serve_in_turns_if_asked(const ThreadLibrary::Open& open, const ThreadLibrary::Close& close,
+/// False if the threads are to be plain.
+bool serve_in_turns_if_asked(const ThreadLibrary::Open& open, const ThreadLibrary::Close& close,
                              const ThreadLibrary::Declared& declared, std::istream& in,
                              std::ostream& out) {
   const std::string mode = threads_mode();
-  if (mode.empty() || mode == kPlainThreads) return;
+  if (mode.empty() || mode == kPlainThreads) return false;
   if (mode != kThreadsInTurns && mode != kThreadsInSearch) {
     end_child(EXIT_FAILURE, fmt::format("{} is '{}'; expected {}, {} or {}", kThreadsVariable, mode,
                                         kPlainThreads, kThreadsInTurns, kThreadsInSearch));
@@ -120,13 +123,13 @@ void serve_in_turns_if_asked(const ThreadLibrary::Open& open, const ThreadLibrar
   const Attempt<void> served =
       thread_library()->serve(open, close, declared, mode == kThreadsInSearch, in, out);
   if (!served) end_child(EXIT_FAILURE, served.error().text);
-  end_child(EXIT_SUCCESS);
+  return true;
 }
 
-/// Gives `serve` the folder and the streams of this process, and ends that afterwards.
-[[noreturn]] void serve_process(
-    int answers,
-    const std::function<Attempt<void>(const char*, std::istream&, std::ostream&)>& serve) {
+using ServeStreams = std::function<Attempt<void>(const char* folder, std::istream&, std::ostream&)>;
+
+/// Gives `serve` the folder and the streams of this process.
+void serve_streams(int answers, const ServeStreams& serve) {
   const char* const folder = std::getenv("CAUSALCHECK_FOLDER");
   if (folder == nullptr) {
     end_child(EXIT_FAILURE,
@@ -153,6 +156,11 @@ void serve_in_turns_if_asked(const ThreadLibrary::Open& open, const ThreadLibrar
   std::ostream out(&answer_buffer);
   const Attempt<void> served = serve(folder, in, out);
   if (!served) end_child(EXIT_FAILURE, served.error().text);
+}
+
+[[noreturn]] void serve_process(int answers, const ServeStreams& serve) {
+  serve_streams(answers, serve);
+  write_last_coverage();
   end_child(EXIT_SUCCESS);
 }
 
@@ -167,9 +175,11 @@ Attempt<void> serve_store(const OpenStore& open, FolderStoreOptions options, con
     backend = std::make_unique<KeyValueBackend>(std::move(opened), KeyValueOptions{});
     return *backend;
   };
-  serve_in_turns_if_asked(
-      open_in_turns, [&] { std::default_delete<KeyValueStore>()(in_turns); },
-      {by, options.detects_corruption}, in, out);
+  if (serve_in_turns_if_asked(
+          open_in_turns, [&] { std::default_delete<KeyValueStore>()(in_turns); },
+          {by, options.detects_corruption}, in, out)) {
+    end_child(EXIT_SUCCESS);
+  }
 
   print_stack_at_fatal_signals();
   const auto serve = [&backend](std::unique_ptr<KeyValueStore> store) {
@@ -205,26 +215,36 @@ MakeApiTable with_leak_checks(const MakeApiTable& make) {
 
 Attempt<void> serve_tables(const MakeApiTable& make, const TableProcess& process,
                            const char* folder, std::istream& in, std::ostream& out) {
-  std::unique_ptr<Backend> backend;
+  ServedTable table{
+      .claims = process.claims, .is_in_folder = process.is_in_folder, .lag_max = process.lag_max};
+  // Only a request closes it, since its threads may stand anywhere when the last one is over.
+  static Backend* in_turns = nullptr;
   const auto open_in_turns = [&](bool is_first_process) -> Backend& {
-    backend = api_backend_in(folder, make,
-                             {.claims = process.claims,
-                              .is_in_folder = process.is_in_folder,
-
-                              .is_offer_known = !is_first_process});
-    return *backend;
+    table.is_offer_known = !is_first_process;
+    in_turns = api_backend_in(folder, make, table).release();
+    return *in_turns;
   };
-  serve_in_turns_if_asked(
-      open_in_turns, [&backend] { backend.reset(); },
-      {process.served_by, process.detects_corruption}, in, out);
+  if (serve_in_turns_if_asked(
+          open_in_turns,
+          [] {
+            std::default_delete<Backend>()(in_turns);
+            in_turns = nullptr;
+          },
+          {process.served_by, process.detects_corruption, process.runner != nullptr}, in, out)) {
+    if (in_turns == nullptr) return {};
+    write_last_coverage();
+    end_child(EXIT_SUCCESS);
+  }
 
   print_stack_at_fatal_signals();
+  if (!process.is_in_folder) return serve_exec(*api_backend_in({}, make, table), in, out);
+  std::unique_ptr<Backend> backend;
   const auto close = [&backend] {
     backend.reset();
     write_coverage();
   };
   const auto mount = [&](const std::string& place) {
-    backend = api_backend_in(place, with_leak_checks(make), {process.claims});
+    backend = api_backend_in(place, with_leak_checks(make), table);
     return backend.get();
   };
   return serve_mounted(
@@ -232,17 +252,14 @@ Attempt<void> serve_tables(const MakeApiTable& make, const TableProcess& process
       in, out);
 }
 
-std::string child_script(const std::string& command) {
+std::string child_script(const std::string& command, int store) {
   const std::string debugger = debugger_of_child();
   // Until the child serves, what it prints is a test framework's, and of no interest.
   const std::string streams = debugger.empty() ? "</dev/null >/dev/null"
                                                : R"(<"${CAUSALCHECK_DEBUG_INPUT:-/dev/null}" >&2)";
-  // In a sharded run the child would leave its one test to another shard.
-  return fmt::format(
-      "unset GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX GTEST_SHARD_STATUS_FILE "
-      "TEST_PREMATURE_EXIT_FILE; "
-      "export {}=1; exec {} {} {}>&1 {}<&0 {}",
-      kChildVariable, debugger, command, kChildAnswers, kChildRequests, streams);
+  return fmt::format("{}export {}={}; exec {} {} {}>&1 {}<&0 {}", kUnsetGoogleTestVariables,
+                     kChildVariable, store, debugger, command, kChildAnswers, kChildRequests,
+                     streams);
 }
 
 /// What `make` makes, with the promises of a store in a folder.
@@ -256,12 +273,14 @@ MakeApiTable as_folder_store(const MakeApiTable& make) {
 }
 
 std::function<Result<std::unique_ptr<Backend>>()> child_maker(const std::string& command,
-                                                              const std::string& threads = {}) {
-  return [command, threads]() -> Result<std::unique_ptr<Backend>> {
+                                                              const TableProcess& process = {}) {
+  return [command, process]() -> Result<std::unique_ptr<Backend>> {
     ChildSetup setup = setup_with_folder();
-    if (!threads.empty()) setup.variables[kThreadsVariable] = threads;
+    if (!process.threads.empty()) setup.variables[kThreadsVariable] = process.threads;
+    setup.runner = process.runner;
     try {
-      auto backend = ExecBackend::start("the store", child_script(command), std::move(setup));
+      auto backend =
+          ExecBackend::start("the store", child_script(command, process.number), std::move(setup));
       if (backend.has_error()) return backend.error();
       return std::unique_ptr<Backend>(*std::move(backend));
     } catch (const AdapterMisuse& misuse) {
@@ -271,6 +290,36 @@ std::function<Result<std::unique_ptr<Backend>>()> child_maker(const std::string&
 }
 
 }  // namespace
+
+bool is_store_child() { return store_of_child() != 0; }
+
+int store_of_child() {
+  const char* const number = std::getenv(kChildVariable);
+  return number == nullptr ? 0 : std::max(1, static_cast<int>(std::strtol(number, nullptr, 10)));
+}
+
+void serve_as_child(const MakeApiTable& make, const TableProcess& process) {
+  const int output = ::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
+  serve_streams(kChildAnswers, std::bind_front(&serve_tables, make, process));
+  std::cout.flush();
+  std::fflush(stdout);
+  ::dup2(output, STDOUT_FILENO);
+  ::close(output);
+}
+
+void skip_as_child(const std::string& reason) {
+  serve_streams(kChildAnswers,
+                [&reason](const char*, std::istream& in, std::ostream& out) -> Attempt<void> {
+                  std::string line;
+                  std::getline(in, line);
+                  const Attempt<ExecRequest> request = parse_request(line);
+                  if (!request) return request.error();
+                  if (request->op != "hello")
+                    return Refusal::because("the test skipped itself: " + reason);
+                  out << skip_answer(request->call.id, reason) << std::flush;
+                  return {};
+                });
+}
 
 void serve_folder_store(const OpenStore& open) { serve_folder_store(open, {}); }
 
@@ -288,7 +337,7 @@ void serve_folder_api(const MakeApiTable& make, FolderStoreOptions options) {
 
 std::function<Result<std::unique_ptr<Backend>>()> folder_store_maker(const OpenStore& open,
                                                                      const std::string& command) {
-  if (std::getenv(kChildVariable) == nullptr) return child_maker(command);
+  if (!is_store_child()) return child_maker(command);
   serve_process(kChildAnswers, std::bind_front(&serve_store, open, FolderStoreOptions{}));
 }
 
@@ -300,11 +349,10 @@ std::function<Result<std::unique_ptr<Backend>>()> folder_api_maker(const MakeApi
 std::function<Result<std::unique_ptr<Backend>>()> table_process_maker(const MakeApiTable& make,
                                                                       const TableProcess& process,
                                                                       const std::string& command) {
-  if (std::getenv(kChildVariable) != nullptr) {
+  if (is_store_child()) {
     serve_process(kChildAnswers, std::bind_front(&serve_tables, make, process));
   }
-  if (!replays_in_debugged_process() || !process.is_in_folder)
-    return child_maker(command, process.threads);
+  if (!replays_in_debugged_process() || !process.is_in_folder) return child_maker(command, process);
   return
       [make, claims = process.claims] { return make_api_backend(as_folder_store(make), claims); };
 }

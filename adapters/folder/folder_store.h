@@ -41,5 +41,7 @@ struct FolderStoreOptions {
     const OpenStore& open, const std::string& command);
 [[nodiscard]] std::function<Result<std::unique_ptr<Backend>>()> folder_api_maker(
     const MakeApiTable& make, const std::string& command);
+/// Whether this process is such a child.
+[[nodiscard]] bool is_store_child();
 
 }  // namespace causalcheck

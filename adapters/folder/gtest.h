@@ -1,5 +1,8 @@
 #pragma once
 
+#include <algorithm>
+#include <cstdio>
+#include <cstdlib>
 #include <string>
 
 #include "adapters/folder/folder_store.h"
@@ -18,8 +21,21 @@ namespace causalcheck {
 namespace testing_detail {
 
 inline std::string child_command() {
-  return current_test().command + " --gtest_also_run_disabled_tests";
+  return child_test_command(current_test().name, start_directory());
 }
+
+/// Makes a failed assertion a crash of the store, which is shrunk like any other.
+class AbortAtFailure final : public ::testing::EmptyTestEventListener {
+  void OnTestPartResult(const ::testing::TestPartResult& part) override {
+    if (!part.failed()) return;
+    std::string text = part.summary();
+    std::replace(text.begin(), text.end(), '\n', ' ');
+    std::fprintf(stderr, "%s:%d: Assertion failed: %s\n",
+                 part.file_name() == nullptr ? "" : part.file_name(), part.line_number(),
+                 text.c_str());
+    std::abort();
+  }
+};
 
 }  // namespace testing_detail
 
@@ -27,6 +43,9 @@ template <class Make>
 struct FolderStoreTest {
   static BackendMaker maker(Make make) {
     const std::string command = testing_detail::child_command();
+    if (is_store_child()) {
+      ::testing::UnitTest::GetInstance()->listeners().Append(new testing_detail::AbortAtFailure());
+    }
     if constexpr (std::is_invocable_v<Make&, const std::string&>) {
       return folder_store_maker(make, command);
     } else {

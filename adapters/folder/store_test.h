@@ -47,10 +47,21 @@ struct StoreOptions {
   std::optional<SearchScope> every_interleaving{};  // needs `simulate`
   std::chrono::nanoseconds shrink_time = std::chrono::seconds(10);
   RunLimits limits{};
+  std::uint32_t jobs = 1;
+  std::string known{};   // the file of known failures
+  std::string corpus{};  // where failures are saved, in place of the output folder
+  std::string out = "causalcheck-out";
+  /// Whether the store reads `env.now_ms()`, which the test then moves. Not set: as it is seen to.
+  std::optional<bool> clock{};
+  /// How long replicas may take to converge. The lag of a queue or a watch is in the contract.
+  std::uint32_t lag_ms = 0;
+  /// The test fails if it has left anything out, other than the gaps in `untested`.
+  bool strict = false;
+  std::vector<std::string> untested{};
 };
 
 /// Fails the running test unless the stores of `make` hold. For fixtures and parameterised tests.
-/// With `folder` or `simulate`, the test runs again up to this call in each child process.
+/// With `folder` or `simulate`, and after a crash, the whole test runs again in child processes.
 void expect_store_holds(const MakeApiTable& make, const StoreOptions& options = {},
                         const char* file = __builtin_FILE(), int line = __builtin_LINE());
 

@@ -18,6 +18,7 @@ struct ThreadLibrary {
   struct Declared {
     ServedStore by{};
     bool detects_corruption = false;
+    bool closes_at_end = false;  // of the requests, if no call is open
   };
   /// Serves one run in lock step, with one thread running at a time. With `is_search` threads
   /// switch before every lock, and nowhere else. Errors: a line that does not fit.

@@ -10,6 +10,7 @@
 #include "harness/run/interrupted.h"
 #include "harness/run/run_parts.h"
 #include "harness/run/settled_reads.h"
+#include "harness/run/store_closing.h"
 #include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
@@ -69,10 +70,21 @@ std::optional<std::string> Runner::Parts::drive_api(const Plan& plan) {
   const bool settles = settle_in(plan.script) < plan.script.size();
   if (auto failed = settles ? drive_until_settled(plan) : drive_script(plan)) return failed;
   if (reporter_ != nullptr && reporter_->went_down()) return std::nullopt;
-  if (!model::has_own_model(bare_history())) return std::nullopt;
-  Result<ApiCall> steps = model_steps(*api_, bare_history());
-  if (steps.has_error()) throw AdapterMisuse("the model failed: " + steps.error().text);
-  recorder_.add_api_calls({&*steps, 1});
+  if (model::has_own_model(bare_history())) {
+    Result<ApiCall> steps = model_steps(*api_, bare_history());
+    if (steps.has_error()) throw AdapterMisuse("the model failed: " + steps.error().text);
+    recorder_.add_api_calls({&*steps, 1});
+  }
+  // A call that the run has given up may still be in the store.
+  const auto may_be_open = [](const ApiCall& call) { return call.reply.fatal != FatalEnd::kNone; };
+  if (!offer_.is_in_memory || has_lost_stretch_ ||
+      std::ranges::any_of(bare_history().api_calls, may_be_open)) {
+    return std::nullopt;
+  }
+  if (std::optional<std::string> failure = close_store_of_run(*api_)) {
+    recorder_.record_failure(std::string(to_string(StoreFailure::Kind::kCrash)),
+                             *std::move(failure));
+  }
   return std::nullopt;
 }
 

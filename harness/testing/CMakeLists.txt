@@ -7,8 +7,11 @@ causalcheck_add_library(
     gtest.h
     named_backend_test.h
     plan_run.cc plan_run.h
+    property_seeds.cc property_seeds.h
     rapidcheck.h
+    stop_signals.cc stop_signals.h
     table_plans.cc table_plans.h
+    test_program.cc test_program.h
     typed_data.cc typed_data.h
     verbs.h
   DEPS causalcheck::doctor causalcheck::harness causalcheck::search

@@ -7,12 +7,14 @@
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <mutex>
 #include <set>
 #include <system_error>
 
 #include "checker/explain.h"
 #include "harness/campaign/artifacts.h"
 #include "harness/campaign/campaign.h"
+#include "harness/campaign/evidence_planner.h"
 #include "harness/campaign/named_test.h"
 #include "harness/campaign/run_again.h"
 #include "harness/campaign/subject.h"
@@ -21,6 +23,7 @@
 #include "harness/formats/history/history_file.h"
 #include "harness/report/summary/broken_text.h"
 #include "harness/report/summary/summary_text.h"
+#include "harness/run/interrupted.h"
 #include "harness/search/search_text.h"
 #include "harness/search/small_first.h"
 #include "harness/shrink/replay/debugging.h"
@@ -30,6 +33,7 @@
 #include "harness/support/files/files.h"
 #include "harness/support/text/words.h"
 #include "harness/testing/named_backend_test.h"
+#include "harness/testing/stop_signals.h"
 #include "harness/workload/plan/plan_file.h"
 #include "harness/workload/plan/variety.h"
 
@@ -104,6 +108,7 @@ CampaignOptions campaign_of(const BackendMaker& make, const BackendTestOptions& 
   campaign.limits = options.limits;
   campaign.out = options.out;
   campaign.served = name.served;
+  campaign.stop = &process_is_interrupted;
   if (options.shrink_time.count() > 0) {
     campaign.shrink = ShrinkOptions{};
     campaign.shrink->time = options.shrink_time;
@@ -313,7 +318,10 @@ CampaignResult explore_for_test(CampaignOptions campaign, const BackendTestOptio
     say("The last process of this test died in: " + running.left_behind());
   }
   bool noted = true;
-  campaign.before_run = [&](std::uint64_t seed) {
+  std::mutex mutex;
+  campaign.before_run = [&, also = campaign.before_run](std::uint64_t seed) {
+    if (also) also(seed);
+    const std::lock_guard lock(mutex);
     noted = running.write(campaign.again.seed(seed) + '\n') && noted;
   };
   CampaignResult found = options.every_interleaving
@@ -326,33 +334,46 @@ CampaignResult explore_for_test(CampaignOptions campaign, const BackendTestOptio
 
 }  // namespace
 
-BackendTestResult test_named_backend(const BackendMaker& make, const BackendTestOptions& options,
-                                     const Environment& environment, const BackendTestName& name,
-                                     const std::function<void(const std::string&)>& say) {
-  const Attempt<TestVariables> variables = read_test_variables();
-  if (!variables) return no_verdict(variables.error().text);
-  const NamedTest test{name.name, name.command, *variables};
-  CampaignOptions campaign = campaign_of(make, options, name);
-  campaign.plan.environment = environment;
+NamedBackendResult test_named_backend(const NamedBackendTest& test, const Explore& explore,
+                                      const std::function<void(const std::string&)>& say) {
+  const NamedTest& named = test.named;
+  const BackendTestOptions& options = test.options;
+  CampaignOptions campaign = campaign_of(test.make, options, {named.name, named.command});
+  campaign.plan.environment = test.environment;
   campaign.tries_again = !options.every_interleaving;
   campaign.keeps_unknown_runs = true;
-  configure_campaign(test, campaign);
+  campaign.language = "cpp";
+  campaign.jobs = test.jobs;
+  campaign.before_run = test.before_run;
+  if (!test.known_file.empty()) {
+    Attempt<std::vector<KnownFailure>> known = read_known_failures(test.known_file);
+    if (!known) return {{.message = ".known: " + known.error().text}};
+    campaign.known = *std::move(known);
+    campaign.known_file = test.known_file;
+  }
   if (options.every_interleaving) campaign.subject_kind = SubjectKind::kSearch;
-  if (variables->replay.empty()) {
-    const Attempt<void> fitted = fit_to_backend(options, *variables, campaign);
-    if (!fitted) return no_verdict(fitted.error().text);
+  if (!campaign.runs && !campaign.time) use_default_budget(campaign);
+  configure_campaign(named, campaign);
+  // The seed of a property stands for all its cases, and not for one run.
+  if (explore && !named.variables.runs && !named.variables.time) {
+    campaign.runs = options.runs == 0 ? std::nullopt : std::optional(options.runs);
+    campaign.time = options.time;
   }
-  const bool begins_small = environment.contains(kThreadsVariable) && !campaign.runs;
-  const TestOutcome outcome = run_named_test(
-      test, campaign, [&] { return explore_for_test(campaign, options, begins_small, say); });
-  BackendTestResult result{.runs = outcome.runs, .command = campaign_command(test, campaign)};
-  const std::string message = outcome.message.substr(0, outcome.message.find_last_not_of('\n') + 1);
-  if (outcome.verdict == Verdict::kHolds) {
-    say(message);
-  } else {
-    result.failures.push_back(message);
+  campaign.first_seed = test.first_seed.value_or(campaign.first_seed);
+  if (named.variables.replay.empty() && !explore) {
+    const Attempt<void> fitted = fit_to_backend(options, named.variables, campaign);
+    if (!fitted) return {{.message = fitted.error().text}};
   }
-  return result;
+  if (named.runner && named.runner->skip()) return {};
+  const bool begins_small = test.environment.contains(kThreadsVariable) && !campaign.runs;
+  bool has_met_known = false;
+  TestOutcome outcome = run_named_test(named, campaign, [&] {
+    CampaignResult result =
+        explore ? explore(campaign) : explore_for_test(campaign, options, begins_small, say);
+    has_met_known = std::ranges::any_of(result.known, [](const auto& one) { return one.runs > 0; });
+    return result;
+  });
+  return {std::move(outcome), campaign_command(named, campaign), has_met_known};
 }
 
 BackendTestResult test_backend(const BackendMaker& make, const BackendTestOptions& options,
@@ -364,6 +385,7 @@ BackendTestResult test_backend(const BackendMaker& make, const BackendTestOption
     if (!variables->debug.empty() || has_tracer()) adapter_is_debugged = true;
     return replay(variables->replay, make, options, name, say, true);
   }
+  const StopSignals signals;
   const NamedTest test{name.name, name.command, *variables};
   CampaignOptions campaign = campaign_of(make, options, name);
   configure_campaign(test, campaign);

@@ -132,5 +132,9 @@ template <class Make>
 
 /// The path of the running program, as a word of a POSIX shell.
 [[nodiscard]] std::string program_word();
+/// The shell command that runs one test of this program, with the user's own arguments.
+[[nodiscard]] std::string test_command(const std::string& test);
+/// The same for a second process, which begins in the directory `start`.
+[[nodiscard]] std::string child_test_command(const std::string& test, const std::string& start);
 
 }  // namespace causalcheck

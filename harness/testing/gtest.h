@@ -22,8 +22,13 @@ inline BackendTestName current_test() {
   const ::testing::TestInfo* info = ::testing::UnitTest::GetInstance()->current_test_info();
   BackendTestName name;
   name.name = std::string(info->test_suite_name()) + "." + info->name();
-  name.command = program_word() + " --gtest_filter=" + name.name;
+  name.command = test_command(name.name);
   return name;
+}
+
+/// The working directory at the start of the program.
+inline std::string start_directory() {
+  return ::testing::UnitTest::GetInstance()->original_working_dir();
 }
 
 inline void say(const std::string& text) {

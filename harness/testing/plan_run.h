@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -44,5 +45,13 @@ struct PropertyExtent {
   std::string problem{};  // a value that is none
 };
 [[nodiscard]] PropertyExtent property_extent();
+
+/// Checks so many cases from a seed. Returns the text of the failure, or an empty one.
+using CheckProperty = std::function<std::string(std::uint64_t seed, int runs)>;
+/// Checks the saved failure of `test`, and then `runs` cases from `seed`, or what the environment
+/// asks for. Saves a failure below the directory `start`, and returns its text.
+[[nodiscard]] std::string test_property(const std::string& test, const std::string& start,
+                                        std::uint64_t seed, std::uint64_t runs,
+                                        const CheckProperty& check);
 
 }  // namespace causalcheck

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <ostream>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -54,30 +55,33 @@ struct Arbitrary<causalcheck::Plan> {
 
 namespace causalcheck::testing_detail {
 
-/// As RC_GTEST_PROP, with seed and runs from CAUSALCHECK_SEED and CAUSALCHECK_RUNS.
+/// `property` outlives the result.
+template <class Property>
+CheckProperty checker_of(const Property& property) {
+  return [&property](std::uint64_t seed, int runs) {
+    rc::detail::TestMetadata metadata;
+    metadata.id = metadata.description = current_test().name;
+    rc::detail::TestParams params = rc::detail::configuration().testParams;
+    params.seed = seed;
+    params.maxSuccess = runs;
+    const rc::detail::TestResult result = rc::detail::checkTestable(property, metadata, params);
+    std::ostringstream text;
+    if (!result.template is<rc::detail::SuccessResult>())
+      rc::detail::printResultMessage(result, text);
+    return text.str();
+  };
+}
+
+/// As RC_GTEST_PROP, with the environment variables and the saved seed of `test_property`.
 template <class Property>
 void check_property(const Property& property, const PropertyExtent& defaults = {}) {
-  const BackendTestName name = current_test();
-  rc::detail::TestMetadata metadata;
-  metadata.id = name.name;
-  metadata.description = name.name;
-  rc::detail::TestParams params = rc::detail::configuration().testParams;
   const PropertyExtent extent = property_extent();
   ASSERT_TRUE(extent.problem.empty()) << extent.problem;
-  for (const PropertyExtent& given : {defaults, extent}) {
-    if (given.seed) params.seed = *given.seed;
-    if (given.runs) params.maxSuccess = static_cast<int>(*given.runs);
-  }
-  std::printf("Again: CAUSALCHECK_SEED=%llu CAUSALCHECK_RUNS=%d %s\n",
-              static_cast<unsigned long long>(params.seed), params.maxSuccess,
-              name.command.c_str());
-  std::fflush(stdout);
-  const rc::detail::TestResult result = rc::detail::checkTestable(property, metadata, params);
-  if (result.template is<rc::detail::SuccessResult>()) return;
-  std::ostringstream text;
-  rc::detail::printResultMessage(result, text);
-  FAIL() << text.str() << "\nAgain: CAUSALCHECK_SEED=" << params.seed
-         << " CAUSALCHECK_RUNS=" << params.maxSuccess << " " << name.command;
+  const rc::detail::TestParams& params = rc::detail::configuration().testParams;
+  const std::string failure =
+      test_property(current_test().name, start_directory(), defaults.seed.value_or(params.seed),
+                    defaults.runs.value_or(params.maxSuccess), checker_of(property));
+  if (!failure.empty()) FAIL() << failure;
 }
 
 }  // namespace causalcheck::testing_detail

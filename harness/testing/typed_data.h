@@ -101,6 +101,9 @@ void throw_if_error(const T& result) {
     if constexpr (std::same_as<std::remove_cvref_t<decltype(result.error())>, Error>) {
       if (result.error().code == ErrorCode::kRejected) throw ApiRejected(result.error().text);
       throw std::runtime_error(result.error().text);
+    } else if constexpr (std::same_as<std::remove_cvref_t<decltype(result.error())>,
+                                      std::error_code>) {
+      throw std::system_error(result.error());
     } else {
       throw std::runtime_error(typed_data::text_of(result.error()));
     }

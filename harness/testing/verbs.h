@@ -54,7 +54,7 @@ Kind<std::conditional_t<std::is_pointer_v<T>, std::string, T>> one_of(
 template <class Store, class Key = std::string, class Value = std::string>
 class Verbs {
   /// What becomes of the result of a function. An error in it is always thrown.
-  enum class Gives : std::uint8_t { kVoid, kData, kTruth, kTable };
+  enum class Gives : std::uint8_t { kVoid, kData, kDataOrVoid, kTruth, kTable };
   using Arguments = ApiTable::Arguments;
   using Keys = std::vector<Key>;
   using Steps = std::vector<BatchStep<Key, Value>>;
@@ -83,8 +83,8 @@ class Verbs {
   CAUSALCHECK_VERB(put_if, "putIf", kTruth, Key, std::optional<Value>, std::optional<Value>)
   CAUSALCHECK_VERB(put_if_absent, "putIfAbsent", kTruth, Key, Value)
   CAUSALCHECK_VERB(get_or_put, "getOrPut", kData, Key, Value)
-  CAUSALCHECK_VERB(increment, "increment", kData, Key, int)
-  CAUSALCHECK_VERB(append, "append", kData, Key, std::string)
+  CAUSALCHECK_VERB(increment, "increment", kDataOrVoid, Key, int)
+  CAUSALCHECK_VERB(append, "append", kDataOrVoid, Key, std::string)
   CAUSALCHECK_VERB(put_expiring, "putExpiring", kVoid, Key, Value, Milliseconds)
   CAUSALCHECK_VERB(expire, "expire", kVoid, Key, Milliseconds)
   CAUSALCHECK_VERB(time_to_live, "timeToLive", kData, Key)
@@ -93,7 +93,7 @@ class Verbs {
   CAUSALCHECK_VERB(put_many, "putMany", kVoid, std::vector<std::pair<Key, Value>>)
   CAUSALCHECK_VERB(delete_many, "deleteMany", kVoid, Keys)
   CAUSALCHECK_VERB(batch, "batch", kVoid, Steps)
-  CAUSALCHECK_VERB(transact, "transact", kData, Steps)
+  CAUSALCHECK_VERB(transact, "transact", kDataOrVoid, Steps)
   CAUSALCHECK_VERB(list, "list", kData, std::string)
   CAUSALCHECK_VERB(scan, "scan", kData, ScanRange<Key>)
   CAUSALCHECK_VERB(count, "count", kData, ScanRange<Key>)
@@ -107,7 +107,7 @@ class Verbs {
   CAUSALCHECK_VERB(delete_prefix, "deletePrefix", kVoid, std::string)
   CAUSALCHECK_VERB(sync, "sync", kVoid)
   CAUSALCHECK_VERB(maintain, "maintain", kVoid)
-  CAUSALCHECK_VERB(invariant, "invariant", kData)
+  CAUSALCHECK_VERB(invariant, "invariant", kDataOrVoid)
   CAUSALCHECK_VERB(enqueue, "enqueue", kVoid, Value)
   CAUSALCHECK_VERB(dequeue, "dequeue", kData)
   CAUSALCHECK_VERB(ack, "ack", kVoid, Value)
@@ -124,7 +124,7 @@ class Verbs {
   CAUSALCHECK_VERB(prev, "prev", kData)
   CAUSALCHECK_VERB(commit, "commit", kVoid)
   CAUSALCHECK_VERB(rollback, "rollback", kVoid)
-  CAUSALCHECK_VERB(session_token, "close", kData)
+  CAUSALCHECK_VERB(session_token, "close", kDataOrVoid)
 #undef CAUSALCHECK_VERB
 
   /// Also takes `bool get(key, Value* found)`.
@@ -179,7 +179,7 @@ class Verbs {
   template <class Function, class... Types>
   Verbs& operation(const std::string& name, Function function, const args::Kind<Types>&... kinds) {
     table_.operations[name] = Datum::of_list({kinds.kind...});
-    return add<Gives::kData, Types...>("operation", name, function);
+    return add<Gives::kDataOrVoid, Types...>("operation", name, function);
   }
   /// `make` returns the same operations on a new, simple implementation.
   Verbs& reference(std::function<ApiTable()> make) {
@@ -232,6 +232,8 @@ class Verbs {
   template <Gives kGives, class Function, class... Given>
   static auto result_of(Function& function, Store& store, Given... given) {
     if constexpr (std::is_void_v<decltype(call(function, store, std::move(given)...))>) {
+      static_assert(kGives == Gives::kVoid || kGives == Gives::kDataOrVoid,
+                    "this verb has a result, but its function returns void. Is `return` missing?");
       call(function, store, std::move(given)...);
       return Datum();
     } else {
@@ -253,6 +255,7 @@ class Verbs {
     if (table_.verbs.contains(name) || table_.opens.contains(name)) {
       throw AdapterMisuse("the table has " + name + " twice; name each way by a second argument");
     }
+    table_.order.push_back(name);
     const auto made = untyped<kGives, Types...>(function, std::index_sequence_for<Types...>());
     if constexpr (kGives == Gives::kTable) {
       table_.opens[name] = made;

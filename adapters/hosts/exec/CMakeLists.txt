@@ -32,6 +32,7 @@ causalcheck_add_adapter(
     request_writer.h
     script_frames.cc script_frames.h
     session_gate.cc session_gate.h
+    skip_answer.h
     store_folder.cc store_folder.h store_probe.cc store_probe.h
     turns_backend.cc turns_backend.h
   DEPS    causalcheck::disk causalcheck::servers fmt::fmt nlohmann_json::nlohmann_json

@@ -19,11 +19,13 @@
 #include <utility>
 
 #include "adapters/hosts/exec/exec_requests.h"
+#include "adapters/hosts/exec/skip_answer.h"
 #include "harness/run/record/session_powers.h"
 #include "harness/run/schedule/manual_runtime.h"
 #include "harness/run/schedule/steady_runtime.h"
 #include "harness/store/offers_api.h"
 #include "harness/store/table/api_backend.h"
+#include "harness/store/table/user_code.h"
 
 namespace causalcheck {
 namespace {
@@ -127,7 +129,11 @@ class Server {
       if (dynamic_cast<PrefixesKeys*>(&backend_) != nullptr) hello_.key_separator = "/";
       hello_.in_turn = !on_threads_ && callers_ == nullptr;
       guarded(id, [&] {
-        if (api_ != nullptr) hello_.api = api_->api_offer();
+        try {
+          if (api_ != nullptr) hello_.api = api_->api_offer();
+        } catch (const TestSkipped& skip) {
+          return answers_.give(skip_answer(id, skip.what()));
+        }
         hello_.declared = backend_.declare();  // which may follow from the offer
         answers_.give(hello_answer(id, hello_));
       });

@@ -51,8 +51,17 @@ BackendDeclaration TurnsBackend::declare() const {
   return declared;
 }
 
+TurnsBackend::~TurnsBackend() { finish_test(); }
+
+void TurnsBackend::finish_test() {
+  if (!channel().setup().runner || channel().end() || is_suspect() || has_lost_control()) return;
+  static_cast<void>(watched_folder().disarm());
+  channel().stop();
+}
+
 Result<void> TurnsBackend::reset(const RunInfo& run) {
   static_cast<void>(take_listed());
+  finish_test();
   take_down();
   begin_damage(faults_of_run_);
   // With other options than last time, the guard may look for foreign data. A replay might not make
@@ -69,6 +78,7 @@ Result<void> TurnsBackend::reset(const RunInfo& run) {
           "threads take turns only in a store that is new in each run; " + access.remedy());
     }
     last_options_ = run.api_options;
+    finish_test();
   }
   forget_run();
   return begin_run(run);

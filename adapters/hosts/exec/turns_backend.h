@@ -44,7 +44,13 @@ class TurnsBackend final : public LockStepBackend, public FolderDamage {
     return make_cut(FaultKind::kCrash, runtime);
   }
 
+  ~TurnsBackend() override;
+  TurnsBackend(const TurnsBackend&) = delete;
+  TurnsBackend& operator=(const TurnsBackend&) = delete;
+
  private:
+  /// Lets the process of a test run its teardown, unless a fault has damaged its store.
+  void finish_test();
   [[nodiscard]] std::string run_id() const override { return kRunId; }
   /// `link` is what `own_channel` points to.
   TurnsBackend(ExecChannel& link, std::unique_ptr<ExecChannel> own_channel, const ExecHello& hello,

@@ -135,7 +135,12 @@ class TurnServer {
       if (run_alone(request, [this, request] { serve_(request); }))
         out_ << take_answers() << std::flush;
     } else {
-      // The store is not closed: its threads may stand anywhere, and its folder is thrown away.
+      // Only a test's teardown needs the store closed, since its folder is thrown away.
+      const auto is_idle = [](const auto& caller) { return caller.second.jobs.empty(); };
+      if (declared_.closes_at_end && std::ranges::all_of(callers_, is_idle) &&
+          !run_alone(request, [this, id = request.call.id] { close_store(id); })) {
+        return false;
+      }
       out_ << plain_answer(request.call.id) << std::flush;
       return false;
     }

@@ -7,6 +7,8 @@
 #include <cstdlib>
 #include <utility>
 
+#include "harness/run/schedule/stuck_run.h"
+
 namespace causalcheck {
 
 namespace {
@@ -79,6 +81,7 @@ void Watchdog::guard() {
     if (!stuck) continue;
     fmt::print(stderr, "causalcheck: {}\n", *stuck);
     std::fflush(stderr);
+    if (void (*const hook)() = before_exit_of_stuck_run) hook();
     std::_Exit(kExitCode);
   }
 }

@@ -13,6 +13,7 @@
 #include "harness/store/offers_api.h"
 #include "harness/store/table/open_store.h"
 #include "harness/store/table/plain_store.h"
+#include "harness/store/table/user_code.h"
 #include "harness/support/files/store_lock.h"
 #include "harness/workload/table/offer.h"
 #include "harness/workload/table/pools.h"
@@ -32,7 +33,7 @@ bool are_stores_apart(const MakeApiTable& make, const TableOffer& offer, bool is
   const Datum value = plain_value(offer.contract.values, 1);
   const Invocation get{ApiVerb::kGet, {}, Datum::of_list({key})};
   OpenApiStore one(make, {});
-  static_cast<void>(one.call({ApiVerb::kPut, {}, Datum::of_list({key, value})}));
+  note_unreported(one.call({ApiVerb::kPut, {}, Datum::of_list({key, value})}));
   bool are_apart = false;
   try {
     are_apart = OpenApiStore(make, {}).call(get).result != value;
@@ -78,7 +79,8 @@ class ApiBackend final : public Backend,
     declared_.promises.offers = all_judged(declared_.promises);
     declared_.execution = Execution::kThreads;
     declared_.starts_afresh = TableOffer(offer_).is_apart != false;
-    if (folder_.empty()) guard_.emplace(TableOffer(offer_));
+    if (served.lag_max > Time::zero()) declared_.lag_max = served.lag_max;
+    if (!offer_.is_null()) guard_.emplace(TableOffer(offer_));
   }
   ~ApiBackend() override { end_run(); }
   ApiBackend(const ApiBackend&) = delete;
@@ -91,13 +93,21 @@ class ApiBackend final : public Backend,
   }
   [[nodiscard]] const Datum& api_offer() const override {
     if (!offer_.is_null() || served_.is_offer_known) return offer_;
-    const Attempt<Datum> offer = offer_of_tables(make_, true);
-    if (!offer) throw AdapterMisuse(offer.error().text);
-    return offer_ = as_served(*offer);
+    try {
+      const Attempt<Datum> offer = offer_of_tables(make_, true);
+      if (!offer) throw AdapterMisuse(offer.error().text);
+      return offer_ = as_served(*offer);
+    } catch (const TestSkipped&) {
+      throw;
+    } catch (...) {
+      throw AdapterMisuse(describe_setup_exception());
+    }
   }
   [[nodiscard]] const Datum& api_offer_of_run() const override { return offer_of_run_; }
   [[nodiscard]] bool makes_separate_stores() const override {
-    return are_stores_apart(make_, TableOffer(api_offer()), true);
+    const TableOffer offer(api_offer());
+    return are_stores_apart(make_, offer,
+                            !folder_.empty() || offer.is_disposable || is_disposable_by_flag());
   }
   [[nodiscard]] std::string key_prefix() const override {
     return plain_ ? plain_->key_prefix() : "";
@@ -128,7 +138,7 @@ class ApiBackend final : public Backend,
       return Error(ErrorCode::kRejected, "it runs only scripts of its API");
     }
     if (guard_) guard_->note_cascade();
-    plain_ = std::make_unique<KeyValueBackend>(plain_store_of(*store_, guard_.has_value()),
+    plain_ = std::make_unique<KeyValueBackend>(plain_store_of(*store_, folder_.empty()),
                                                KeyValueOptions{Execution::kThreads});
     return plain_->reset(run);
   }
@@ -246,10 +256,14 @@ class ApiBackend final : public Backend,
 }  // namespace
 
 Result<std::unique_ptr<Backend>> make_api_backend(MakeApiTable make, GuaranteeSet claims) {
+  return api_backend_here(std::move(make), {claims});
+}
+
+Result<std::unique_ptr<Backend>> api_backend_here(MakeApiTable make, const ServedTable& served) {
   const Attempt<Datum> offer = offer_of_tables(make, false);
   if (!offer) return Error(ErrorCode::kRejected, offer.error().text);
-  return std::unique_ptr<Backend>(
-      std::make_unique<ApiBackend>(std::move(make), *offer, ServedTable{claims}));
+  return std::unique_ptr<Backend>(std::make_unique<ApiBackend>(
+      std::move(make), offer->with("in_memory", Datum::of_boolean(true)), served));
 }
 
 std::unique_ptr<Backend> api_backend_in(std::string folder, MakeApiTable make,

@@ -20,10 +20,16 @@ struct ServedTable {
   bool is_in_folder = true;
   /// The harness has the offer from an earlier process, so hello opens no store to find it out.
   bool is_offer_known = false;
+  Time lag_max{};  // as in BackendDeclaration
 };
 
-/// The backend of a process whose store is in `folder`. It makes no store before it is reset or
-/// asked for its offer, which throws AdapterMisuse for a table that is not valid.
+/// As `make_api_backend`.
+[[nodiscard]] Result<std::unique_ptr<Backend>> api_backend_here(MakeApiTable make,
+                                                                const ServedTable& served);
+
+/// The backend of a process whose store is in `folder`, or if that is empty in memory. It makes no
+/// store before it is reset or asked for its offer, which throws AdapterMisuse for a table that is
+/// not valid.
 [[nodiscard]] std::unique_ptr<Backend> api_backend_in(std::string folder, MakeApiTable make,
                                                       const ServedTable& served);
 

@@ -1,25 +1,30 @@
 #include "harness/store/table/open_store.h"
 
+#include <cmath>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "checker/model/table_offer.h"
 #include "harness/run/schedule/steady_runtime.h"
+#include "harness/run/store_closing.h"
 #include "harness/store/table/plain_store.h"
+#include "harness/store/table/user_code.h"
 
 namespace causalcheck {
 namespace {
 
-/// Names the type if it is that of a programming mistake, which never counts as a refusal.
-std::string text_of_exception(const std::exception& error) {
-  std::string type;
-  if (dynamic_cast<const std::out_of_range*>(&error) != nullptr) type = "std::out_of_range: ";
-  if (dynamic_cast<const std::bad_optional_access*>(&error) != nullptr)
-    type = "std::bad_optional_access: ";
-  if (dynamic_cast<const std::bad_variant_access*>(&error) != nullptr)
-    type = "std::bad_variant_access: ";
-  return type + error.what();
+/// The names of `all`, which stay sorted by verb. The ways of each come in the order of `declared`.
+template <class Function>
+std::vector<std::string> names_in_order(const std::map<std::string, Function>& all,
+                                        const std::vector<std::string>& declared) {
+  std::vector<std::string> names;
+  names.reserve(all.size());
+  for (const auto& [name, function] : all) names.push_back(name);
+  std::ranges::stable_sort(names, {}, [&declared](std::string_view name) {
+    return std::pair(name.substr(0, name.find('.')),
+                     std::ranges::find(declared, name) - declared.begin());
+  });
+  return names;
 }
 
 }  // namespace
@@ -27,7 +32,10 @@ std::string text_of_exception(const std::exception& error) {
 OpenApiStore::OpenApiStore(const MakeApiTable& make, std::map<std::string, std::uint32_t> options,
                            std::string place)
     : make_(make), options_(std::move(options)), place_(std::move(place)) {
-  table_ = std::make_shared<ApiTable>(make_(*this));
+  setup_failure_ = run_user_setup([this] { table_ = std::make_shared<ApiTable>(make_(*this)); });
+  if (setup_failure_)
+    setup_failure_->result = "while the store was made: " + setup_failure_->result.text();
+  clock_.adopt(*table_);
   is_thread_safe_ = table_->is_thread_safe;
   has_revisions_ = table_->has_revisions && table_->connect != nullptr;
   const ContractTerms contract(table_->contract);
@@ -39,7 +47,12 @@ OpenApiStore::OpenApiStore(const MakeApiTable& make, std::map<std::string, std::
 
 // The run has its verdict, and the next one another store.
 OpenApiStore::~OpenApiStore() {
-  for (const Invocation& closing : closings()) static_cast<void>(call(closing));
+  for (const Invocation& closing : closings()) note_unreported(call(closing));
+  const std::optional<ApiReply> failure = run_user_code([this] {
+    watches_.clear();
+    drop_table();
+  });
+  if (failure) note_unreported(*failure);
 }
 
 Datum OpenApiStore::draw(const std::string& name, const std::vector<Datum>& choices) {
@@ -58,24 +71,21 @@ const std::string& OpenApiStore::folder() {
   return folder_->path();
 }
 
-double OpenApiStore::now_ms() const {
-  constexpr double kStartMs = 1'700'000'000'000;
-  return kStartMs + moved_ms_.load();
-}
+double OpenApiStore::now_ms() const { return clock_.read(); }
 
 Datum OpenApiStore::offer() const {
   std::vector<Datum> verbs;
-  for (const auto& [name, function] : table_->verbs) {
+  for (const std::string& name : names_in_order(table_->verbs, table_->order)) {
     if (!name.starts_with("operation.") && !(name == "close" && table_->connect))
       verbs.emplace_back(name);
   }
-  for (const auto& [name, function] : table_->opens) {
+  for (const std::string& name : names_in_order(table_->opens, table_->order)) {
     if (name != "namespace") verbs.emplace_back(name);
   }
   for (const auto& [name, function] : table_->watches) verbs.emplace_back(name);
   const bool connects = table_->connect != nullptr;
   const ApiTable model = table_->reference ? table_->reference() : ApiTable{};
-  return Datum::of_object({
+  const Datum offer = Datum::of_object({
       {"verbs", Datum::of_list(std::move(verbs))},
       {"contract", table_->contract},
       {"operations", Datum::of_object({table_->operations.begin(), table_->operations.end()})},
@@ -90,36 +100,47 @@ Datum OpenApiStore::offer() const {
       {"tokens", connects ? Datum::of_boolean(true) : Datum()},
       {"revisions", has_revisions_ ? Datum::of_boolean(true) : Datum()},
       {"disposable", Datum::of_boolean(table_->disposable)},
-      {"clock", Datum::of_boolean(true)},
+      {"clock", Datum::of_boolean(table_->clock.value_or(true))},
       {"stretches", "sequential"},
   });
+  const bool is_queue = function_for(table_->verbs, {ApiVerb::kDequeue}) != nullptr;
+  return is_queue ? offer.with("drains", Datum::of_boolean(false)) : offer;
 }
 
 ApiReply OpenApiStore::call(const Invocation& call, ClientId client) {
+  const bool closes = call.verb == ApiVerb::kClose && call.way == kWayToCloseStore;
+  if (closes && (open_calls_ > 0 || setup_failure_)) return {ApiReply::Status::kSkipped};
+  if (setup_failure_) return *setup_failure_;
+  ++open_calls_;
   const auto one = is_thread_safe_ ? std::unique_lock<QuietMutex>() : std::unique_lock(in_turn_);
-  ApiReply reply{.called_ms = now_ms()};
-  try {
-    std::optional<Datum> result = perform(call, client);
-    reply.status = result ? ApiReply::Status::kOk : ApiReply::Status::kSkipped;
-    const bool returns =
-        row_of(call.verb).returns != '-' || (has_revisions_ && call.verb == ApiVerb::kPut);
-    if (result && returns) reply.result = *std::move(result);
-  } catch (const ApiRejected& refusal) {
-    reply = {ApiReply::Status::kRejected, refusal.what(), reply.called_ms};
-  } catch (const std::exception& error) {
-    reply = {ApiReply::Status::kThrew, text_of_exception(error), reply.called_ms};
+  const double called_ms = clock_.now_ms();
+  const double before = clock_.before_call();
+  std::optional<Datum> result;
+  const auto work = [&] {
+    if (closes) close(client);
+    result = closes ? Datum() : perform(call, client);
+  };
+  ApiReply reply{ApiReply::Status::kSkipped};
+  if (std::optional<ApiReply> failure = run_user_code(std::cref(work))) {
+    reply = *std::move(failure);
+  } else if (result) {
+    reply.status = ApiReply::Status::kOk;
+    clock_.after_call(call.verb, *result, before);
+    if (row_of(call.verb).returns != '-' || (has_revisions_ && call.verb == ApiVerb::kPut)) {
+      reply.result = *std::move(result);
+    }
   }
-  reply.returned_ms = now_ms();
+  reply.called_ms = std::floor(called_ms);
+  reply.returned_ms = std::ceil(clock_.now_ms());
+  --open_calls_;
   return reply;
 }
 
 std::optional<Datum> OpenApiStore::perform(const Invocation& call, ClientId client) {
   if (call.on.is_number()) return on_handle(call, client);
   if (call.verb == ApiVerb::kWait) {
-    moved_ms_ = moved_ms_ + call.arguments.at(0).number();
-    return Datum();
+    return clock_.wait(call.arguments.at(0).number()) ? std::optional(Datum()) : std::nullopt;
   }
-  if (call.verb == ApiVerb::kDrain) return drain(client);
   if (call.verb == ApiVerb::kReconnect)
     return reconnect(client_label(client), call.arguments.at(0).text());
   if (opens_watch(call.verb)) {
@@ -139,9 +160,23 @@ std::optional<Datum> OpenApiStore::perform(const Invocation& call, ClientId clie
   handles_.clear();
   namespaces_.clear();
   while (!connections_.empty()) disconnect(std::string(connections_.begin()->first));
-  table_ = std::make_shared<ApiTable>();
+  drop_table();
   table_ = std::make_shared<ApiTable>(make_(*this));
   return Datum();
+}
+
+void OpenApiStore::close(ClientId client) {
+  for (const Invocation& closing : closings()) static_cast<void>(on_handle(closing, client));
+  const std::lock_guard lock(mutex_);
+  watches_.clear();
+  drop_table();
+}
+
+void OpenApiStore::drop_table() {
+  handles_.clear();
+  namespaces_.clear();
+  connections_.clear();
+  table_ = std::make_shared<ApiTable>();
 }
 
 std::shared_ptr<ApiTable> OpenApiStore::table_of(const Datum& space, ClientId client) {
@@ -186,7 +221,7 @@ std::optional<Datum> OpenApiStore::reconnect(const std::string& client, const st
 
 std::optional<Datum> OpenApiStore::on_table(const ApiTable& table, const Invocation& call) {
   Handle made;
-  if (const auto* const open = function_for(table.opens, call)) {
+  if (const auto* const open = function_for(table.opens, call, table.order)) {
     made = {std::make_shared<ApiTable>((*open)(call.arguments.items())),
             {},
             call.verb != ApiVerb::kCursor,
@@ -196,7 +231,7 @@ std::optional<Datum> OpenApiStore::on_table(const ApiTable& table, const Invocat
         throw AdapterMisuse("begin has to return a table with put, commit and rollback");
       }
     }
-  } else if (const auto* const function = function_for(table.verbs, call)) {
+  } else if (const auto* const function = function_for(table.verbs, call, table.order)) {
     made.message = (*function)(call.arguments.items());
   } else {
     return std::nullopt;
@@ -275,19 +310,6 @@ std::vector<Invocation> OpenApiStore::closings() {
       all.push_back({.verb = ApiVerb::kClose, .on = Datum::of_number(number)});
   }
   return all;
-}
-
-Datum OpenApiStore::drain(ClientId client) {
-  constexpr std::size_t kDrainedMax = 10'000;
-  const std::shared_ptr<ApiTable> table = table_of({}, client);
-  std::vector<Datum> messages;
-  while (messages.size() < kDrainedMax) {
-    const Datum message = on_table(*table, {ApiVerb::kDequeue}).value_or(Datum());
-    if (message.is_null()) break;
-    messages.push_back(message);
-    static_cast<void>(on_table(*table, {ApiVerb::kAck, {}, Datum::of_list({message})}));
-  }
-  return Datum::of_list(std::move(messages));
 }
 
 }  // namespace causalcheck

@@ -1,16 +1,19 @@
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <span>
 #include <string>
 
 #include "checker/invocation.h"
 #include "harness/store/table/api_watch.h"
 #include "harness/store/table/quiet_mutex.h"
+#include "harness/store/table/store_clock.h"
 #include "harness/support/files/temporary_folder.h"
 
 namespace causalcheck {
@@ -50,7 +53,9 @@ class OpenApiStore final : private ApiEnvironment {
   [[nodiscard]] std::optional<Datum> reconnect(const std::string& client, const std::string& giver);
   /// With `mutex_` held.
   void disconnect(const std::string& client);
-  [[nodiscard]] Datum drain(ClientId client);
+  /// Destroys the store and all that it has opened.
+  void close(ClientId client);
+  void drop_table();
   [[nodiscard]] std::optional<Datum> on_watch(ApiWatch& watch, const Invocation& call,
                                               ClientId client);
   /// The calls that end the open watches and transactions.
@@ -61,7 +66,9 @@ class OpenApiStore final : private ApiEnvironment {
   const std::string place_;
   std::map<std::string, Datum> drawn_{};  // the choices of each option
   std::optional<TemporaryFolder> folder_{};
-  std::atomic<double> moved_ms_{0};
+  mutable StoreClock clock_{};
+  std::optional<ApiReply> setup_failure_{};  // an assertion, which is the reply to every call
+  std::atomic<int> open_calls_{0};
   std::shared_ptr<ApiTable> table_{};
   bool is_thread_safe_ = false;
   bool has_revisions_ = false;
@@ -74,12 +81,20 @@ class OpenApiStore final : private ApiEnvironment {
   std::map<double, std::shared_ptr<ApiWatch>> watches_{};  // they outlast a reopening
 };
 
-/// The function for `call` among `all`: its way, or the first one. Null if there is none.
+/// The function for `call` among `all`: its way, or the first one in `order` or else by name. Null
+/// if there is none.
 template <class Function>
 [[nodiscard]] const Function* function_for(const std::map<std::string, Function>& all,
-                                           const Invocation& call) {
+                                           const Invocation& call,
+                                           std::span<const std::string> order = {}) {
   const std::string method = call.method();
-  const auto found = all.lower_bound(method);
+  auto found = all.lower_bound(method);
+  if (found != all.end() && found->first != method) {
+    const auto first = std::ranges::find_if(order, [&](const std::string& name) {
+      return name.starts_with(method + '.') && all.contains(name);
+    });
+    if (first != order.end()) found = all.find(*first);
+  }
   const bool fits =
       found != all.end() && (found->first == method || found->first.starts_with(method + '.'));
   return fits ? &found->second : nullptr;

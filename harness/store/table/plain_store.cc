@@ -47,8 +47,10 @@ class PlainTableStore : public KeyValueStore {
   Result<Datum> call(ApiVerb verb, std::vector<Datum> arguments) {
     ApiReply reply = store_.call({verb, {}, Datum::of_list(std::move(arguments))});
     if (reply.is_ok()) return std::move(reply.result);
-    return Error(reply.is_unknown() ? ErrorCode::kConnectionLost : ErrorCode::kRejected,
-                 scrub_secrets(reply.result.text()));
+    Error error(reply.is_unknown() ? ErrorCode::kConnectionLost : ErrorCode::kRejected,
+                scrub_secrets(reply.result.text()));
+    error.facts = reply.facts;
+    return error;
   }
 
  private:

@@ -519,6 +519,11 @@ class Survey {
     add(ApiVerb::kWait, {Datum::of_number(ms), Datum::of_boolean(false)});
     const std::size_t place = add(ApiVerb::kGet, {plain_key(4)});
     judges_.emplace_back([this, place](const ApiCall* calls) {
+      if (calls[place - 1].reply.status == ApiReply::Status::kSkipped) {
+        pools_.moves_clock = false;
+        pools_.left_out[kMomentOfExpiry] = "the store does not read the clock of its environment";
+        return;
+      }
       const bool was_made = calls[place - 2].reply.is_ok() && calls[place].reply.is_ok();
       if (was_made && !finds_nothing(calls[place])) judge_unexpired_value();
     });

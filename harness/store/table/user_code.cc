@@ -1,0 +1,199 @@
+#include "harness/store/table/user_code.h"
+
+#include <cxxabi.h>
+#include <fmt/format.h>
+
+#include <atomic>
+#include <csignal>
+#include <filesystem>
+#include <memory>
+#include <mutex>
+#include <sstream>
+#include <system_error>
+#include <utility>
+#include <variant>
+
+#include "harness/api_store.h"
+#include "harness/run/store_closing.h"
+#include "harness/store/table/call_stack.h"
+#include "harness/store/table/quiet_mutex.h"
+#include "harness/store/table/store_error.h"
+
+namespace causalcheck {
+namespace {
+
+struct SharedAssertions {
+  QuietMutex mutex{};
+  AssertionLog log{};
+  std::optional<ApiReply> of_background{};
+  std::atomic<bool> has_background{false};  // spares each call the lock
+};
+
+SharedAssertions& shared_assertions() {
+  static SharedAssertions all;
+  return all;
+}
+
+/// Collects the first assertion that fails on this thread.
+class AssertionScope {
+ public:
+  AssertionScope() : outer_(std::exchange(innermost, this)) { reserve_signal_stack(); }
+  ~AssertionScope() {
+    innermost = outer_;
+    if (failed_) note_unreported(*failed_);
+  }
+  AssertionScope(const AssertionScope&) = delete;
+  AssertionScope& operator=(const AssertionScope&) = delete;
+
+  static void add(ApiReply failure) {
+    SharedAssertions& all = shared_assertions();
+    const std::lock_guard lock(all.mutex);
+    if (!all.log.failed) all.log.failed = error_in_one_line(failure);
+    std::optional<ApiReply>& first = innermost != nullptr ? innermost->failed_ : all.of_background;
+    if (!first) first = std::move(failure);
+    all.has_background = all.of_background.has_value();
+  }
+
+  std::optional<ApiReply> take() {
+    SharedAssertions& all = shared_assertions();
+    if (failed_ || !all.has_background) return std::exchange(failed_, std::nullopt);
+    const std::lock_guard lock(all.mutex);
+    all.has_background = false;
+    return std::exchange(all.of_background, std::nullopt);
+  }
+
+ private:
+  static inline thread_local AssertionScope* innermost = nullptr;
+  AssertionScope* const outer_;
+  std::optional<ApiReply> failed_{};
+};
+
+class SignalStack {
+ public:
+  SignalStack() {
+    constexpr std::size_t kBytes = 64U << 10U;
+    stack_t stack{};
+    if (::sigaltstack(nullptr, &stack) != 0 || stack.ss_flags != SS_DISABLE) return;
+    bytes_ = std::make_unique_for_overwrite<char[]>(kBytes);
+    stack = {.ss_sp = bytes_.get(), .ss_flags = 0, .ss_size = kBytes};
+    ::sigaltstack(&stack, nullptr);
+  }
+  ~SignalStack() {
+    const stack_t none{.ss_sp = nullptr, .ss_flags = SS_DISABLE, .ss_size = 0};
+    if (bytes_ != nullptr) ::sigaltstack(&none, nullptr);
+  }
+  SignalStack(const SignalStack&) = delete;
+  SignalStack& operator=(const SignalStack&) = delete;
+
+ private:
+  std::unique_ptr<char[]> bytes_{};
+};
+
+/// Known failures match on this text, so it names only these types.
+std::string text_of_current_exception() {
+  try {
+    throw;
+  } catch (const std::out_of_range& error) {
+    return std::string("std::out_of_range: ") + error.what();
+  } catch (const std::bad_optional_access& error) {
+    return std::string("std::bad_optional_access: ") + error.what();
+  } catch (const std::bad_variant_access& error) {
+    return std::string("std::bad_variant_access: ") + error.what();
+  } catch (const std::exception& error) {
+    return error.what();
+  } catch (const char* const text) {
+    return text == nullptr ? "a null pointer" : text;
+  } catch (const std::string& text) {
+    return text;
+#ifdef __GLIBCXX__
+  } catch (const abi::__forced_unwind&) {
+    throw;  // the thread is being cancelled
+#endif
+  } catch (...) {
+    return "an exception that is not a std::exception";
+  }
+}
+
+ApiReply reply_of_current_exception() {
+  std::string text = text_of_current_exception();
+  ErrorFacts facts = facts_of_exception(std::current_exception());
+  facts.stack = std::exchange(stack_of_last_throw(), {}).user_frames();
+  return error_reply(std::move(text), std::move(facts));
+}
+
+}  // namespace
+
+void reserve_signal_stack() { thread_local const SignalStack stack; }
+
+std::optional<ApiReply> run_user_code(const std::function<void()>& work) {
+  AssertionScope scope;
+  std::optional<ApiReply> thrown;
+  try {
+    work();
+  } catch (const ApiRejected& refusal) {
+    thrown = ApiReply{ApiReply::Status::kRejected, refusal.what()};
+  } catch (const ThrowSite&) {
+    throw;
+  } catch (...) {
+    thrown = reply_of_current_exception();
+  }
+  std::optional<ApiReply> failed = scope.take();
+  return failed ? failed : thrown;
+}
+
+std::optional<ApiReply> run_user_setup(const std::function<void()>& work) {
+  AssertionScope scope;
+  try {
+    work();
+  } catch (const ThrowSite&) {
+    throw;
+  }
+  std::optional<ApiReply> failed = scope.take();
+  SharedAssertions& all = shared_assertions();
+  const std::lock_guard lock(all.mutex);
+  if (all.log.skip && !failed) throw TestSkipped(*all.log.skip);
+  return failed;
+}
+
+std::string describe_setup_exception() { return error_in_one_line(reply_of_current_exception()); }
+
+void note_failed_assertion(const std::string& file, int line, const std::string& message) {
+  std::string text;
+  std::istringstream lines(message);
+  for (std::string one; std::getline(lines >> std::ws, one);) {
+    if (!text.empty()) text += text.ends_with(':') ? " " : "; ";
+    text += one;
+  }
+  CallStack stack;
+  stack.capture();
+  ErrorFacts facts{.kind = ErrorFacts::Kind::kAssertion, .stack = stack.user_frames()};
+  if (facts.stack.empty()) facts.stack.emplace_back("the test");
+  std::error_code ignored;
+  const std::string here = std::filesystem::current_path(ignored).string() + '/';
+  std::string& top = facts.stack.front();
+  top = fmt::format("{} ({}:{})", top.substr(0, top.find(" (")),
+                    file.substr(file.starts_with(here) ? here.size() : 0), line);
+  AssertionScope::add(error_reply(std::move(text), std::move(facts)));
+}
+
+void note_skip(const std::string& reason) {
+  SharedAssertions& all = shared_assertions();
+  const std::lock_guard lock(all.mutex);
+  if (!all.log.skip) all.log.skip = reason;
+}
+
+void note_unreported(const ApiReply& failure) {
+  if (!failure.facts || failure.facts->kind != ErrorFacts::Kind::kAssertion) return;
+  SharedAssertions& all = shared_assertions();
+  const std::lock_guard lock(all.mutex);
+  if (!all.log.unreported) all.log.unreported = error_in_one_line(failure);
+}
+
+AssertionLog take_assertion_log() {
+  if (const std::optional<ApiReply> left = AssertionScope().take()) note_unreported(*left);
+  SharedAssertions& all = shared_assertions();
+  const std::lock_guard lock(all.mutex);
+  return std::exchange(all.log, {});
+}
+
+}  // namespace causalcheck
