@@ -9,13 +9,15 @@ causalcheck_add_tests(NAME testing_tests
   DEFINES CAUSALCHECK_SAMPLE="$<TARGET_FILE:sample_suite>"
   PROGRAMS sample_suite)
 
-_causalcheck_name_files(store_suite.cc)
+set(suite_files failing_stores.cc store_suite.cc ../runners/conformance/cpp/store_test.cc)
+_causalcheck_name_files(${suite_files})
 if(TARGET causalcheck::threads)
-  add_executable(store_suite store_suite.cc)
+  add_executable(store_suite ${suite_files})
   target_link_libraries(store_suite PRIVATE causalcheck::store_scripts causalcheck::threads GTest::gtest_main)
   _causalcheck_test_options(store_suite)
-  target_precompile_headers(store_suite REUSE_FROM test_headers)
+  target_compile_options(store_suite PRIVATE -g1)  # for the lines of frames
+  causalcheck_add_python_test(testing/store_failure_test.py)
   causalcheck_add_python_test(testing/store_macro_test.py)
-  causalcheck_tests_need(store_macro_test TARGETS store_suite)
-  set_property(TEST store_macro_test PROPERTY ENVIRONMENT "STORE_SUITE=$<TARGET_FILE:store_suite>")
+  causalcheck_tests_need(store_failure_test store_macro_test TARGETS store_suite)
+  set_property(TEST store_failure_test store_macro_test PROPERTY ENVIRONMENT "STORE_SUITE=$<TARGET_FILE:store_suite>")
 endif()
