@@ -62,11 +62,14 @@ class Aims(AimedRunsTest):
             self.assertRegex(self.fuzz(store, f"{NO_TIME} {flags}", 2)["why"], r"needs about \d+ s more, so use --time \d+s")
 
     def test_a_method_that_cannot_be_decided_does_not_use_up_the_cap(self) -> None:
-        result = self.fuzz(self.table("timeToLive: () => 7"), f"{NO_TIME} --max-time 1h")
-        self.assertIn(["timeToLive"], [line.get("gaps") for line in result["not_tested"]])
+        result = self.fuzz(self.table("snapshot: () => ({})"), f"{NO_TIME} --max-time 1h")
+        self.assertIn(["snapshot"], [line.get("gaps") for line in result["not_tested"]])
+
+    def test_a_sync_engine_takes_the_flags_of_a_default_budget(self) -> None:
+        self.result(f"fuzz sync --seed 1 {NO_TIME} --max-time 1h")
 
     def test_one_seed_and_counted_shards_get_no_more_runs(self) -> None:
-        self.assertEqual(self.fuzz(self.table("timeToLive: () => 7"), "")["counts"]["runs"], 1)
+        self.assertEqual(self.fuzz(self.table("snapshot: () => ({})"), "")["counts"]["runs"], 1)
         self.assertEqual(self.fuzz("table.js", "--runs 4 --shard 1/2")["counts"]["runs"], 2)
 
 

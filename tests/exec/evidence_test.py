@@ -99,7 +99,7 @@ class Counts(EvidenceTest):
         self.assertGreater(self.table(verbs, 0, "--runs 6 --faults refuse")["faults"]["refuse"]["decided"], 0)
 
     def test_what_has_no_decided_result_is_named(self) -> None:
-        verbs = "entries: () => map.keys(), snapshot: () => ({}), timeToLive: () => 7, namespace: () => ({})"
+        verbs = "entries: () => map.keys(), snapshot: () => ({}), timeToLive: () => -1, namespace: () => ({})"
         self.assertCountEqual(self.gaps(self.table(verbs, 0, "--runs 40")), ["the-values-of-entries", "snapshot", "timeToLive", "namespace"])
         self.assertEqual(sum("page=" in gap for gap in self.gaps(self.table("...draw('page', [1, 2, 3])", 0, "--runs 1"))), 2)
 
