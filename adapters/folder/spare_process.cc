@@ -23,6 +23,7 @@
 #include <system_error>
 
 #include "adapters/folder/diagnostics.h"
+#include "harness/run/schedule/stack_guard.h"
 #include "harness/run/schedule/stuck_run.h"
 #include "harness/shrink/replay/debugging.h"
 #include "harness/testing/test_program.h"
@@ -89,7 +90,7 @@ void catch_crashes() {
   for (std::size_t i = 0; i < kFatalSignals.size(); ++i) {
     ::sigaction(kFatalSignals[i], nullptr, &spare_link.earlier[i]);
     // A sanitizer or a runtime may handle faults, but no handler recovers from `abort`.
-    if (spare_link.earlier[i].sa_handler != SIG_DFL && kFatalSignals[i] != SIGABRT) continue;
+    if (!has_default_action(kFatalSignals[i]) && kFatalSignals[i] != SIGABRT) continue;
     struct sigaction action {};
     action.sa_handler = &yield_at_signal;
     action.sa_flags = SA_ONSTACK;

@@ -88,6 +88,13 @@ void forget_stack_guard(const void* guard) {
   replace_stack_guard(reinterpret_cast<std::uintptr_t>(guard), 0);
 }
 
+bool has_default_action(int signal) {
+  struct sigaction action {};
+  ::sigaction(signal, nullptr, &action);
+  return (action.sa_sigaction == &on_memory_fault ? earlier_fault_action : action).sa_handler ==
+         SIG_DFL;
+}
+
 void prepare_thread_for_overflow() { static thread_local const SignalStack stack; }
 
 }  // namespace causalcheck

@@ -13,5 +13,7 @@ void watch_stack_guard(const void* guard, std::size_t stack_bytes);
 void forget_stack_guard(const void* guard);
 /// Gives the calling thread a stack for that report, unless it has one for signals.
 void prepare_thread_for_overflow();
+/// Whether `signal` has no handler, or only the one that makes that report.
+[[nodiscard]] bool has_default_action(int signal);
 
 }  // namespace causalcheck

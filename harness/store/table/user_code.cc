@@ -4,9 +4,7 @@
 #include <fmt/format.h>
 
 #include <atomic>
-#include <csignal>
 #include <filesystem>
-#include <memory>
 #include <mutex>
 #include <sstream>
 #include <system_error>
@@ -14,6 +12,7 @@
 #include <variant>
 
 #include "harness/api_store.h"
+#include "harness/run/schedule/stack_guard.h"
 #include "harness/run/store_closing.h"
 #include "harness/store/table/call_stack.h"
 #include "harness/store/table/quiet_mutex.h"
@@ -37,7 +36,7 @@ SharedAssertions& shared_assertions() {
 /// Collects the first assertion that fails on this thread.
 class AssertionScope {
  public:
-  AssertionScope() : outer_(std::exchange(innermost, this)) { reserve_signal_stack(); }
+  AssertionScope() : outer_(std::exchange(innermost, this)) { prepare_thread_for_overflow(); }
   ~AssertionScope() {
     innermost = outer_;
     if (failed_) note_unreported(*failed_);
@@ -66,27 +65,6 @@ class AssertionScope {
   static inline thread_local AssertionScope* innermost = nullptr;
   AssertionScope* const outer_;
   std::optional<ApiReply> failed_{};
-};
-
-class SignalStack {
- public:
-  SignalStack() {
-    constexpr std::size_t kBytes = 64U << 10U;
-    stack_t stack{};
-    if (::sigaltstack(nullptr, &stack) != 0 || stack.ss_flags != SS_DISABLE) return;
-    bytes_ = std::make_unique_for_overwrite<char[]>(kBytes);
-    stack = {.ss_sp = bytes_.get(), .ss_flags = 0, .ss_size = kBytes};
-    ::sigaltstack(&stack, nullptr);
-  }
-  ~SignalStack() {
-    const stack_t none{.ss_sp = nullptr, .ss_flags = SS_DISABLE, .ss_size = 0};
-    if (bytes_ != nullptr) ::sigaltstack(&none, nullptr);
-  }
-  SignalStack(const SignalStack&) = delete;
-  SignalStack& operator=(const SignalStack&) = delete;
-
- private:
-  std::unique_ptr<char[]> bytes_{};
 };
 
 /// Known failures match on this text, so it names only these types.
@@ -122,8 +100,6 @@ ApiReply reply_of_current_exception() {
 }
 
 }  // namespace
-
-void reserve_signal_stack() { thread_local const SignalStack stack; }
 
 std::optional<ApiReply> run_user_code(const std::function<void()>& work) {
   AssertionScope scope;

@@ -45,7 +45,4 @@ struct AssertionLog {
 /// Returns the log, and clears it.
 [[nodiscard]] AssertionLog take_assertion_log();
 
-/// Lets the handler of a signal run on this thread after its stack has overflowed.
-void reserve_signal_stack();
-
 }  // namespace causalcheck
