@@ -183,7 +183,7 @@ if CURRENT := os.environ.get("CURRENT_RUNNERS"):
         modules = f"{CURRENT}/node_modules"
 
         def test_node_without_isolation(self) -> None:
-            for name, is_broken in ("a", "false"), ("b", "true"):
+            for name, is_broken in ("a", "true"), ("b", "false"):
                 self.write(f"tests/{name}.test.js", NODE_HEAD + f"test('map', () => table({is_broken}), options);")
             self.assertIn("pass 1", self.breaks_again("node --test --test-isolation=none"))
 
