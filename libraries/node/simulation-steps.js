@@ -288,9 +288,7 @@ function noteError(what, error, isFatal) {
   if (isFatal && !state.hasBegun) state.crashAtStart ||= text;
   if (state.freePasses > 0) return;
   (state.report.notes ??= []).push(text);
-  if (!isFatal || state.report.crash) return;
-  state.report.crash = text;
-  state.report.notes.push(...stackOf(error).map((frame) => `  at ${frame}`));
+  if (isFatal && !state.report.crash) Object.assign(state.report, {crash: text, stack: stackOf(error)});
 }
 
 /** Whether the program has a listener of its own. @param {string} event */

@@ -92,7 +92,9 @@ async function runProgram({name, formerName = name, root, start, place, again, c
   });
   if (code === 0 || code === EXIT_SKIPPED) return {isSkipped: code !== 0, summary: message.trimEnd(), warning: errors.trimEnd()};
   if (killedBy) errors += `${program} was ended by ${killedBy}`;
-  else if (!message && isOlder(program, version)) errors = `${program} is older than this library, ${version}. Install both from one release`;
+  else if (!message && isOlder(program, version)) {
+    errors = `the test's library has version ${version}, but ${program} is older. Install both from one release`;
+  }
   throw errorAt((message + errors).trimEnd(), place);
 }
 

@@ -47,7 +47,9 @@ function settings({config, environment, providedContext, moduleCache, evaluatedM
   const values = {root, define: defines, setupFiles, environment: environment.name, provide: Object.keys(providedContext ?? {})};
   // Vite copies these from the environment, so the second one also has those that a setup file of the first has set.
   const inherited = Object.entries(isFirst ? process.env : {}).filter(([name]) => name.startsWith('VITE_'));
-  const modules = [...(evaluatedModules?.idToModuleMap ?? moduleCache ?? new Map()).keys()].filter((id) => !/node_modules\/@?vite/.test(id));
+  // The cache also has empty entries for the files of stack traces.
+  const modules = [...evaluatedModules?.idToModuleMap ?? moduleCache ?? []]
+    .filter(([id, module]) => (module.promise || module.evaluated) && !/node_modules\/@?vite/.test(id)).map(([id]) => id);
   return {...Object.fromEntries(Object.entries(values).map(([name, value]) => [name, [digest(value)]])), imports: modules.map(digest),
           env: [...Object.entries(env), ...inherited].map(digest)};
 }

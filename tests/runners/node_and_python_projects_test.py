@@ -97,6 +97,12 @@ class NodeTest(StoreProject):
         notes = self.read("notes")
         self.assertEqual((notes.count("s"), notes.count("<")), (1, notes.count(">")), notes)
 
+    def test_a_rejection_in_a_simulation_has_its_frames(self) -> None:
+        self.needs(RUNNER_MODULES.exists(), "@sinonjs/fake-timers")
+        self.write("tests/a.test.js", NODE_HEAD + """const maintain = () => void Promise.reject(new Error('late'));
+            test('map', () => ({...table(), maintain}), {...options, runs: 500, simulate: true});""")
+        self.assertIn("at maintain (tests/a.test.js:4)", self.sh("node --test", 1))
+
     def test_what_fuzz_has_left_runs_only_if_it_is_named(self) -> None:
         self.write("adapter.js", "require('causalcheck/api').serve(() => ({put() {}, get() {}}));")
         self.sh("causalcheck fuzz 'exec:node adapter.js' --seed 1 --runs 100", 1)
@@ -115,6 +121,7 @@ class VitestAndJest(StoreProject):
         self.write("tests/a.test.mjs", VITEST_HEAD + "test('map', () => table(globalThis.BAD && import.meta.env.MODE === 'x'), options);")
         self.assertRegex(self.sh("npx vitest run --mode x -c bad.mjs", 1), "(?s) breaks: .*Again: .* --mode=x --config=bad.mjs")
         self.assertIn("vitestFlags", self.sh("node_modules/.bin/vitest run --mode x -c bad.mjs", 1))
+        self.sh("rm -r causalcheck-out; node_modules/.bin/vitest run --mode x --pool=threads")
 
     def test_jest_keeps_its_configuration(self) -> None:
         self.write("tests/a.test.js", JEST_HEAD + "describe('a (b)', () => test('map', () => table(globalThis.BAD), options));")

@@ -20,7 +20,7 @@ class Connection:
         self.stream.flush()
         while not (line := self.stream.readline()).startswith(b"MSG "):
             if not line or line.startswith(b"-ERR"):
-                raise OSError(line.decode() or "the connection was closed")
+                raise ConnectionError(line.decode() or "the connection was closed")
             if line.startswith(b"PING"):
                 self.stream.write(b"PONG\r\n")
         return json.loads(self.stream.read(int(line.split()[-1]) + 2))

@@ -20,7 +20,7 @@ class Connection:
         line = self.stream.readline()
         kind, rest = line[:1], line[1:-2].decode()
         if kind in (b"", b"-"):
-            raise OSError(rest or "the connection was closed")
+            raise OSError(rest) if rest else ConnectionError("the connection was closed")
         if kind == b"*":
             return [self.reply() for _ in range(int(rest))]
         if kind == b"$":

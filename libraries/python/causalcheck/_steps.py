@@ -310,9 +310,8 @@ class Runs:
             gc.collect()  # asyncio reports such a task when it is collected: in a replay, in the same step
         report, self.report = self.report, {"gates": []}
         if self.unhandled:
-            report["crash"] = min(self.unhandled)[0]
-            report["notes"] = [line for text, stack in sorted(self.unhandled) for line in (text, *(f"  at {frame}" for frame in stack))]
-            self.unhandled = []
+            report["crash"], report["stack"] = min(self.unhandled)
+            report["notes"], self.unhandled = sorted(text for text, _ in self.unhandled), []
         if self.loop.timer_us is not None:
             report["timer_us"] = self.loop.timer_us
         self.write(self.responses.getvalue() + json.dumps(report, separators=(",", ":")))

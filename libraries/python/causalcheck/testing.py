@@ -72,7 +72,7 @@ def _run_campaign(node: Any, flags: Sequence[str]) -> tuple[int, str, str]:
     if code < 0:
         errors += f"{program} was ended by signal {-code}"
     elif code and not message and _is_older(program):
-        errors = f"{program} is older than this library, {__version__}. Install both from one release"
+        errors = f"the test's library has version {__version__}, but {program} is older. Install both from one release"
     return code, message, errors
 
 

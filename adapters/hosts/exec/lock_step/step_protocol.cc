@@ -8,6 +8,7 @@
 #include "adapters/hosts/exec/adapter_line.h"
 #include "adapters/hosts/exec/exec_protocol.h"
 #include "adapters/hosts/exec/request_writer.h"
+#include "checker/judge/failure_cause.h"
 #include "harness/formats/json/json_node.h"
 
 namespace causalcheck {
@@ -56,6 +57,9 @@ StepReport step_report_of(const JsonNode& line) {
   line.given("warnings").read(report.warnings);
   line.given("lost").read(report.lost);
   line.given("crash").read(report.crash);
+  std::vector<std::string> crash_frames;
+  line.given("stack").read(crash_frames);
+  if (!report.crash.empty()) report.crash += frames_text(kRaisedMark, crash_frames);
   if (const JsonNode results = line.given("results")) {
     for (const JsonNode& one : results.list()) {
       const std::uint64_t id = one["id"].number(1, UINT64_MAX);
