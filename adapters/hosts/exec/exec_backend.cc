@@ -109,7 +109,8 @@ Result<std::unique_ptr<ExecBackend>> ExecBackend::start(const std::string& spec,
 
 ExecBackend::~ExecBackend() {
   remove_last_keys();
-  if (api_.has_hung()) channel_->expect_exits(true);  // its teardown would wait for that call
+  // The teardown of a test would wait for that call.
+  if (api_.has_hung() && channel_->setup().runner) channel_->kill();
 }
 
 void ExecBackend::remove_last_keys() noexcept {

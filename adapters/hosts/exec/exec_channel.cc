@@ -162,7 +162,7 @@ void ExecChannel::stop() {
   const std::lock_guard lock(mutex_);
   if (child_ == nullptr) return;
   if (alive_) {
-    const bool has_verdict = setup_.runner && lines_ > 0 && !overdue_ && !expects_exits_;
+    const bool has_verdict = setup_.runner && lines_ > 0 && !overdue_ && !adapter_is_debugged;
     const std::chrono::nanoseconds wait = has_verdict ? stretched(kTimeToEndTest) : kTimeToEnd;
     const ExecCall call{++ids_, 0, milliseconds_of(wait)};
     const auto deadline = Clock::now() + wait;
