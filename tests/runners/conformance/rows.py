@@ -100,6 +100,7 @@ CONTRACTS = [
         "keys": ["prefixes", "case"], "values": "text", "sorted": True, "ranges": ["gte", "lt"], "steps": ["get", "put"],
         "cursors": "snapshot", "atomic": ["put"], "durability": "write", "isolated": True, "updates_keep_ttl": False,
         "consistency": "linearizable", "scope": "all", "watch": ["ordered"]}),
+    Row("siblings", "breaks", LOST, contract={"siblings": True}),
     Row("stores_null", "breaks", LOST, contract={"stores_null": False}),
 ]
 

@@ -180,6 +180,7 @@ fn with_field(contract: Contract, name: &str, value: &Value) -> Contract {
         "scope" => contract.scope(word(value, &[Scope::Key, Scope::All])),
         "keys" => contract.keys(&texts(value)),
         "values" => contract.values(word(value, &[Values::Text, Values::Bytes])),
+        "siblings" => contract.siblings(value.is_true()),
         "sorted" => contract.sorted(value.is_true()),
         "ranges" => contract.ranges(&texts(value)),
         "steps" => contract.steps(&texts(value)),
