@@ -11,6 +11,7 @@ MODES: dict[str, dict[str, object]] = {
 MEMORY, FOLDER, SIMULATION = ("memory",), ("folder",), ("simulation",)
 MESSAGE = "planted failure"
 FRAME = r"\([^()\n]*@store@:\d+"  # the driver fills in the runner's source file
+WARNING = "the test passes, but"
 GAPS = ["quotes-values", "unusual-values"]  # of a store that refuses quotes
 
 
@@ -38,7 +39,7 @@ FIFO_ONCE = {"queue": "fifo", "duplicates": False}
 PLAN = "causalcheck-out/**/plan.json"
 
 FAILURES = [
-    Row("control", "holds", options={"strict": True}, omits=("(?i)warning: .*not tested",)),
+    Row("control", "holds", options={"strict": True}, omits=(WARNING,)),
     Row("lost", "breaks", LOST, replays=True),
     *(Row(kind, "breaks", planted(kind), says=(MESSAGE, FRAME), replays=True) for kind in ("error", "panic", "assertion", "soft-assertion")),
     Row("background", "breaks", planted("background"), says=(MESSAGE,)),
@@ -56,7 +57,7 @@ FAILURES = [
 ]
 
 OPTIONS = [
-    Row("refusal", "holds", planted("rejected", "quote"), says=("(?i)warning", "unusual.values")),
+    Row("refusal", "holds", planted("rejected", "quote"), says=(WARNING, "(?i)untested.*unusual-values")),
     Row("strict", "unknown", planted("rejected", "quote"), {"strict": True}, says=("(?i)untested.*unusual-values",)),
     Row("untested", "holds", planted("rejected", "quote"), {"strict": True, "untested": GAPS}),
     Row("not-disposable", "holds", options={"disposable": None}, modes=MEMORY),
