@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "checker/model/map_state.h"
@@ -23,6 +24,10 @@ struct QueuedMessage {
   std::vector<Delivery> deliveries{};
 };
 
+std::size_t count_below(const std::vector<Position>& sorted, Position bound) {
+  return static_cast<std::size_t>(std::ranges::lower_bound(sorted, bound) - sorted.begin());
+}
+
 class QueueCheck {
  public:
   QueueCheck(const History& history, const Contract& contract)
@@ -36,11 +41,14 @@ class QueueCheck {
 
   Result run() && {
     if (!collect()) return std::move(result_);
+    index_calls();
+    index_messages();
     const std::vector<bool> overlapped = overlapped_calls(history_);
     for (std::size_t i = 0; i < calls_.size() && !result_.failure; ++i) {
       const ApiCall& call = calls_[i];
       const ApiVerb verb = call.invocation.verb;
       if (!call.reply.is_ok() || row_of(verb).reach != ApiReach::kQueue) continue;
+      if (verb == ApiVerb::kEnqueue) --enqueues_left_;
       if (row_of(verb).returns != '-') ++result_.checked;
       const std::vector<Datum> values = delivered_by(call);
       for (std::size_t place = 0; place < values.size(); ++place) {
@@ -89,6 +97,51 @@ class QueueCheck {
     return true;
   }
 
+  void index_calls() {
+    for (const FaultWindow& fault : history_.faults) {
+      first_fault_ = std::min(first_fault_, fault.start);
+      if (fault.kind == "crash" || fault.kind == "power-loss")
+        last_restart_ = std::max(last_restart_, fault.end);
+    }
+    for (const ApiCall& call : calls_) {
+      const ApiVerb verb = call.invocation.verb;
+      if (call.reply.is_unknown() && verb == ApiVerb::kDequeue)
+        lost_dequeues_.push_back(call.start);
+      if (call.reply.is_unknown() && verb == ApiVerb::kDrain)
+        first_lost_drain_ = std::min(first_lost_drain_, call.start);
+      if (verb != ApiVerb::kReopen && verb != ApiVerb::kWait) continue;
+      release_starts_.push_back(call.start);
+      release_ends_.push_back(end_of(call));
+      if (call.reply.is_ok() && redelivers(call.invocation)) redeliveries_.push_back(call.start);
+    }
+    std::ranges::sort(release_ends_);
+  }
+
+  void index_messages() {
+    for (const auto& entry : messages_) {
+      const QueuedMessage& message = entry.second;
+      enqueues_.push_back(calls_[message.enqueue].start);
+      if (calls_[message.enqueue].reply.is_ok()) undelivered_[message.enqueue] = &entry;
+      Position& done = done_.emplace_back(kNever);
+      for (const Delivery& one : message.deliveries) {
+        const ApiCall* const last = acks_ ? one.ack : &calls_[one.call];
+        if (last != nullptr && last->reply.is_ok() &&
+            !has_release(calls_[one.call].start, last->end))
+          done = std::min(done, last->end);
+      }
+    }
+    enqueues_left_ = undelivered_.size();
+    std::ranges::sort(enqueues_);
+    std::ranges::sort(done_);
+  }
+
+  /// Whether `call` certainly gives back the messages without an ack.
+  [[nodiscard]] bool redelivers(const Invocation& call) const {
+    if (redelivery_ms_ == 0) return call.verb == ApiVerb::kReopen;
+    return call.verb == ApiVerb::kWait && call.arguments.at(1).is_false() &&
+           call.arguments.at(0).number() > redelivery_ms_ + kExpirySlackMs;
+  }
+
   void fail(std::size_t call, Mismatch mismatch) {
     if (!result_.failure) result_.failure = {call, std::move(mismatch)};
   }
@@ -97,27 +150,16 @@ class QueueCheck {
     return a.call == b.call ? a.place < b.place : calls_[a.call].end < calls_[b.call].start;
   }
 
-  template <class Test>
-  [[nodiscard]] std::size_t count_between(Position from, Position to, const Test& test) const {
-    return static_cast<std::size_t>(std::ranges::count_if(calls_, [&](const ApiCall& call) {
-      return end_of(call) > from && call.start < to && test(call);
-    }));
+  /// Whether a call in this interval may have given back the messages without an ack.
+  [[nodiscard]] bool has_release(Position from, Position to) const {
+    return count_below(release_starts_, to) > count_below(release_ends_, from);
   }
 
-  [[nodiscard]] bool has_fault_before(Position position) const {
-    return std::ranges::any_of(history_.faults,
-                               [&](const FaultWindow& fault) { return fault.start < position; });
-  }
+  [[nodiscard]] bool has_fault_before(Position position) const { return first_fault_ < position; }
 
   /// How many messages may have gone to a consumer that never learned of it.
   [[nodiscard]] std::size_t unseen_before(const ApiCall& call) const {
-    const auto has_no_answer = [](ApiVerb verb) {
-      return [verb](const ApiCall& one) {
-        return one.invocation.verb == verb && one.reply.is_unknown();
-      };
-    };
-    if (count_between(0, call.end, has_no_answer(ApiVerb::kDrain)) > 0) return messages_.size();
-    return count_between(0, call.end, has_no_answer(ApiVerb::kDequeue));
+    return first_lost_drain_ < call.end ? messages_.size() : count_below(lost_dequeues_, call.end);
   }
 
   /// Whether `first` gave its message back before `again` returned, or may have.
@@ -128,10 +170,7 @@ class QueueCheck {
     if (!acks_) return false;
     const bool is_acked = first.ack != nullptr && first.ack->reply.is_ok() &&
                           (first.ack->end < calls_[again.call].start || first.call == again.call);
-    const auto releases = [](const ApiCall& call) {
-      return call.invocation.verb == ApiVerb::kReopen || call.invocation.verb == ApiVerb::kWait;
-    };
-    if (count_between(from, is_acked ? first.ack->end : to, releases) > 0) return true;
+    if (has_release(from, is_acked ? first.ack->end : to)) return true;
     return !is_acked && (redelivery_ms_ > 0 || (first.nack != nullptr && first.nack->start < to));
   }
 
@@ -147,6 +186,7 @@ class QueueCheck {
     });
     result_.decide(own.call);
     result_.decide(message.enqueue);
+    undelivered_.erase(message.enqueue);
     for (auto other = message.deliveries.begin(); other != self && delivers_once_; ++other) {
       if (may_have_returned(*other, *self) ||
           (!precedes(*other, *self) && may_have_returned(*self, *other))) {
@@ -156,9 +196,10 @@ class QueueCheck {
     }
     if (!is_fifo_ || self != message.deliveries.begin()) return;
     std::size_t unseen = unseen_before(call);
-    for (const auto& [older, other] : messages_) {
-      const ApiCall& enqueue = calls_[other.enqueue];
-      if (!enqueue.reply.is_ok() || enqueue.end > calls_[message.enqueue].start) continue;
+    for (const auto& [enqueue, entry] : undelivered_) {
+      if (enqueue > message.enqueue) break;
+      if (calls_[enqueue].end > calls_[message.enqueue].start) continue;
+      const auto& [older, other] = *entry;
       const auto is_later = [&](const Delivery& one) {
         return std::ranges::any_of(message.deliveries,
                                    [&](const Delivery& mine) { return precedes(mine, one); });
@@ -181,13 +222,13 @@ class QueueCheck {
     if (delivery.nack != nullptr) {
       return delivery.nack->reply.is_ok() && delivery.nack->end < call.start;
     }
-    return 0 < count_between(calls_[delivery.call].end, call.start, [&](const ApiCall& one) {
-             if (!one.reply.is_ok() || one.start < calls_[delivery.call].end) return false;
-             if (redelivery_ms_ == 0) return one.invocation.verb == ApiVerb::kReopen;
-             return one.invocation.verb == ApiVerb::kWait &&
-                    one.invocation.arguments.at(1).is_false() &&
-                    one.invocation.arguments.at(0).number() > redelivery_ms_ + kExpirySlackMs;
-           });
+    return count_below(redeliveries_, call.start) >
+           count_below(redeliveries_, calls_[delivery.call].end);
+  }
+
+  /// Of the messages that were enqueued before the current call, which overlaps no other.
+  [[nodiscard]] std::size_t count_undelivered() const {
+    return undelivered_.size() - enqueues_left_;
   }
 
   /// The messages that certainly wait in the queue when `call` returns. One that was given back
@@ -212,13 +253,10 @@ class QueueCheck {
   void decide_answers_before(std::size_t empty) {
     const bool shows_acks = delivers_once_ && !has_fault_before(calls_[empty].end);
     bool shows_nacks = calls_[empty].invocation.verb == ApiVerb::kDrain;
-    for (std::size_t i = empty; i-- > 0;) {
+    const std::size_t previous = std::exchange(last_empty_, empty);
+    for (std::size_t i = empty; i-- > (shows_nacks ? 0 : previous);) {
       const ApiVerb verb = calls_[i].invocation.verb;
-      const auto restarts_later = [&](const FaultWindow& fault) {
-        return (fault.kind == "crash" || fault.kind == "power-loss") && fault.end > calls_[i].start;
-      };
-      shows_nacks = shows_nacks && verb != ApiVerb::kReopen &&
-                    std::ranges::none_of(history_.faults, restarts_later);
+      shows_nacks = shows_nacks && verb != ApiVerb::kReopen && last_restart_ <= calls_[i].start;
       if ((verb == ApiVerb::kNack && shows_nacks) || (verb == ApiVerb::kAck && shows_acks))
         result_.decide(i);
     }
@@ -227,10 +265,12 @@ class QueueCheck {
   void check_nothing_is_left(std::size_t index) {
     if (unseen_before(calls_[index]) == 0) result_.decide(index);
     decide_answers_before(index);
+    const bool drains = calls_[index].invocation.verb == ApiVerb::kDrain;
+    if (!drains && count_undelivered() <= unseen_before(calls_[index])) return;
     const auto waiting = waiting_at(calls_[index]);
     if (waiting.size() <= unseen_before(calls_[index])) return;
     const auto& [value, message] = *waiting.front();
-    const bool drains = calls_[index].invocation.verb == ApiVerb::kDrain;
+
     fail(index, {drains ? brief_text(value) + " among them" : "a message",
                  brief_text(value) + (message.deliveries.empty() ? " was never delivered"
                                       : drains ? " was not acknowledged, and never came again"
@@ -243,16 +283,9 @@ class QueueCheck {
     const ApiCall& call = calls_[index];
     if (has_fault_before(call.end) || unseen_before(call) > 0) return;
     if (!lags_) result_.decide(index);
-    const std::size_t least = lags_ ? 0 : waiting_at(call).size();
-    std::size_t most = 0;
-    for (const auto& [value, message] : messages_) {
-      const bool is_done = std::ranges::any_of(message.deliveries, [&](const Delivery& one) {
-        return calls_[one.call].end < call.start && !may_have_returned(one, {index}) &&
-               (!acks_ || (one.ack != nullptr && one.ack->end < call.start));
-      });
-      if (calls_[message.enqueue].start < call.end && !(is_done && delivers_once_ && !lags_))
-        ++most;
-    }
+    const std::size_t least = lags_ ? 0 : count_undelivered();
+    const std::size_t gone = delivers_once_ && !lags_ ? count_below(done_, call.start) : 0;
+    const std::size_t most = count_below(enqueues_, call.end) - gone;
     const double length = call.reply.result.is_number() ? call.reply.result.number() : -1;
     if (length >= static_cast<double>(least) && length <= static_cast<double>(most)) return;
     fail(index, {std::to_string(least) + (least == most ? "" : " to " + std::to_string(most))});
@@ -266,6 +299,20 @@ class QueueCheck {
   const double redelivery_ms_;
   const bool acks_;
   std::map<Datum, QueuedMessage> messages_{};
+  /// By their enqueues, which have succeeded: the messages that no checked call has returned.
+  std::map<std::size_t, const std::pair<const Datum, QueuedMessage>*> undelivered_{};
+  std::size_t enqueues_left_ = 0;
+  std::size_t last_empty_ = 0;  // the last call that found the queue empty
+  Position first_fault_ = kNever;
+  Position last_restart_ = 0;
+  Position first_lost_drain_ = kNever;
+  // Sorted positions.
+  std::vector<Position> enqueues_{};
+  std::vector<Position> done_{};  // from which a message is gone for good
+  std::vector<Position> lost_dequeues_{};
+  std::vector<Position> release_starts_{};
+  std::vector<Position> release_ends_{};
+  std::vector<Position> redeliveries_{};
   Result result_{};
 };
 
