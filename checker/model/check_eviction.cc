@@ -2,6 +2,7 @@
 // values.
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -74,6 +75,9 @@ class EvictionCheck {
       return unless_held(cache, key, !result.is_true());
     if (verb == kGetOrPut && result != call.invocation.arguments.at(1))
       return unless_held(cache, key, true);
+    if (verb == kGetOrPut && !contract_.stores_null &&
+        !written_.contains(call.invocation.arguments))
+      return unless_held(cache, key, false);
     if (!is_among(verb, {kSize, kKeys, kValues, kEntries})) return std::nullopt;
     for (const Datum& row : result.items()) {
       if (verb == kValues) break;
@@ -104,6 +108,7 @@ class EvictionCheck {
     const bool adds = is_among(call.verb, {kPut, kPutIfAbsent, kGetOrPut});
     const bool uses = adds || call.verb == kGet || call.verb == kHas;
     const bool removes = is_among(call.verb, {kDelete, kRemove, kTake});
+    if (adds) written_.insert(call.arguments);
     if (uses) decide_refreshing(call);
     for (Cache& cache : caches_) {
       if (call.verb == kClear) cache.used.clear();
@@ -134,6 +139,7 @@ class EvictionCheck {
   const double capacity_;
   const bool is_lru_;
   std::string first_get_{};
+  std::set<Datum> written_{};  // pairs of a key and a value
   std::vector<Cache> caches_{Cache{}};
 };
 

@@ -233,6 +233,11 @@ class MapCheck {
         rest.push_back(cluster[i]);
     }
     if (are_atomic) return take_atomic(cluster);
+    // Beside a write that is not atomic, an atomic read races too.
+    if (rest.size() == cluster.size()) {
+      std::erase_if(
+          rest, [this](const Footprint* one) { return only_reads(one->call) && !one->is_wide; });
+    }
     if (rest.size() < cluster.size() && contract_.sees_latest())
       return take_reads_first(cluster, rest);
     return update(cluster, false, [&](MapStates& all) { return race(all, cluster); });
