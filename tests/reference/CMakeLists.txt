@@ -20,9 +20,13 @@ causalcheck_add_library(NAME reference_tables FOR_TESTS
   SOURCES
     random_table.cc random_table.h
     table_case.cc table_case.h
+    table_shorthand.cc table_shorthand.h
     table_judge.h table_judge_map.cc table_judge_queue.cc table_judge_replicas.cc table_judge_watch.cc
   DEPS causalcheck::checker rapidcheck)
 
 causalcheck_add_tests(NAME reference_tests
   SOURCES agreement_test.cc reference_test.cc
   DEPS causalcheck::random_histories causalcheck::reference_checker)
+causalcheck_add_tests(NAME model_tests
+  SOURCES table_agreement_test.cc table_laws_test.cc table_rules_test.cc
+  DEPS causalcheck::reference_tables)

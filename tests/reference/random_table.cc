@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <functional>
 #include <utility>
 
@@ -87,10 +88,13 @@ class SimulatedTable {
       const bool widens = shape_.overlaps && !alone_.contains(i);
       std::size_t last = i;
       while (widens && last + 1 < calls.size() && !alone_.contains(last + 1) &&
-             calls[last + 1].client != calls[i].client && chance_.percent(30))
+             calls[last + 1].client != calls[i].client &&
+             calls[last + 1].invocation.on != number(calls[i].invocation.handle) &&
+             chance_.percent(30))
         ++last;
       calls[i].start = 100 * (i + 1) + i;
-      while (widens && calls[i].start > std::max(busy_until, ends[calls[i].client]) + 150 &&
+      while (widens && calls[i].invocation.on.is_null() &&
+             calls[i].start > std::max(busy_until, ends[calls[i].client]) + 150 &&
              chance_.percent(30))
         calls[i].start -= 100;
       ends[calls[i].client] = calls[i].end = 100 * (last + 1) + 50 + i;
@@ -304,12 +308,14 @@ class SimulatedReplicas : SimulatedTable {
     if (shape_.level != nullptr) declare("consistency", {shape_.level});
     if (table_.contract["consistency"] == "causal") declare("scope", {{}, {}, "key"});
     if (chance_.percent(15)) declare("evicts", {yes_});
+    if (chance_.percent(25)) declare("siblings", {yes_});
     const std::vector<ApiVerb> verbs =
         menu({kPut, kPut, kGet, kGet, kGet},
              {kDelete, kDelete, kHas, kRemove, kTake, kPutIf, kPutIf, kPutIfAbsent, kGetOrPut,
               kGetMany, kHasMany, kPutMany, kDeleteMany, kBatch});
     for (std::size_t left = 6 + chance_.below(8); left > 0; --left) {
       make(draw(chance_.pick(verbs)), [this](const Invocation& call) { return perform(call); });
+      if (chance_.percent(4)) outlast_lag();
     }
     if (chance_.percent(table_.contract["consistency"] == "eventual" ? 90 : 30)) settle(verbs);
     return finish();
@@ -322,7 +328,8 @@ class SimulatedReplicas : SimulatedTable {
     const bool catches_up = row_of(call.verb).writes || chance_.percent(50);
     for (std::size_t i = 0, end = catches_up ? log_.size() : chance_.below(log_.size()); i < end;
          ++i) {
-      if (std::ranges::count(applied, i) == 0 && !misbehaves(45)) applied.push_back(i);
+      const bool is_missed = has_slow_key_ ? log_[i].first == "a" : misbehaves(45);
+      if (std::ranges::count(applied, i) == 0 && !is_missed) applied.push_back(i);
     }
     if (!reorders_) std::ranges::sort(applied);
     for (auto& [key, value] : map_) value = {};
@@ -333,6 +340,11 @@ class SimulatedReplicas : SimulatedTable {
       log_.emplace_back(write);
     }
     return effect.result;
+  }
+
+  void outlast_lag() {
+    const Invocation read = draw(kGet);
+    add_alone(read, perform(read)).outlasted_lag = true;
   }
 
   void settle(const std::vector<ApiVerb>& verbs) {
@@ -350,7 +362,8 @@ class SimulatedReplicas : SimulatedTable {
     }
   }
 
-  const bool forgets_ = misbehaves(60);
+  const bool has_slow_key_ = keys_.size() > 1 && misbehaves(50);
+  const bool forgets_ = !has_slow_key_ && misbehaves(70);
   const bool reorders_ = misbehaves(50);
   std::vector<std::pair<Datum, Datum>> log_{};
   std::array<std::vector<std::size_t>, 3> applied_{};
@@ -515,6 +528,16 @@ class SimulatedWatch : SimulatedTable {
 };
 
 }  // namespace
+
+std::uint64_t table_runs() {
+  const char* const given = std::getenv("CAUSALCHECK_TABLE_RUNS");
+  return given == nullptr ? 1000 : std::stoull(given);
+}
+
+std::uint64_t first_table_seed() {
+  const char* const given = std::getenv("CAUSALCHECK_TABLE_SEED");
+  return given == nullptr ? 0 : std::stoull(given);
+}
 
 TableCase random_table(const TableShape& shape, Chance& chance) {
   switch (shape.kind) {

@@ -30,4 +30,9 @@ struct TableShape {
 /// A run of a simulated store with a random contract: about ten calls of up to three clients.
 [[nodiscard]] TableCase random_table(const TableShape& shape, Chance& chance);
 
+/// How many histories a test draws: CAUSALCHECK_TABLE_RUNS, by default 1,000.
+[[nodiscard]] std::uint64_t table_runs();
+/// CAUSALCHECK_TABLE_SEED, by default 0.
+[[nodiscard]] std::uint64_t first_table_seed();
+
 }  // namespace causalcheck::reference

@@ -44,7 +44,7 @@ PlainEffect effect_on_key(const Invocation& call, const Datum& old) {
       return {{}, {{key, {}}}};
     case kRemove:
     case kTake:
-      return {call.verb == kTake ? old : had, old.is_null() ? PlainMap() : PlainMap{{key, {}}}};
+      return {call.verb == kTake ? old : had, {{key, {}}}};
     case kPutIf:
     case kPutIfAbsent:
       if (old != call.arguments.at(2)) return {Datum::of_boolean(false)};
@@ -150,6 +150,15 @@ bool TableCase::lists(const char* field, ApiVerb verb) const {
   return contract[field].is_true() || contract[field].lists(row_of(verb).name);
 }
 
+bool TableCase::is_atomic(ApiVerb verb) const {
+  using enum ApiVerb;
+  if (!contract["atomic"].is_null())
+    return lists("atomic", verb) ||
+           (is_linearizable() && is_among(verb, {kPut, kGet, kDelete, kHas}));
+  return is_linearizable() ? row_of(verb).reach == ApiReach::kKey
+                           : is_among(verb, {kPutIf, kPutIfAbsent, kIncrement, kAppend});
+}
+
 bool TableCase::has(ApiVerb verb) const {
   return std::ranges::any_of(calls,
                              [&](const ApiCall& call) { return call.invocation.verb == verb; });
@@ -160,10 +169,13 @@ bool TableCase::has_unanswered() const {
 }
 
 bool TableCase::has_overlaps() const {
-  for (std::size_t i = 1; i < calls.size(); ++i) {
-    if (calls[i].start < calls[i - 1].end) return true;
-  }
-  return false;
+  return std::ranges::any_of(calls, [this](const ApiCall& call) { return overlaps_any(call); });
+}
+
+bool TableCase::overlaps_any(const ApiCall& call) const {
+  return std::ranges::any_of(calls, [&](const ApiCall& other) {
+    return &other != &call && other.start < call.end && call.start < other.end;
+  });
 }
 
 std::set<Datum> TableCase::keys() const {
@@ -180,10 +192,13 @@ TableCase TableCase::with(const char* field, Datum value) const {
 
 History TableCase::history() const {
   History made;
-  made.clients = {"A", "B", "C", "D", "E", "F"};
+
   made.is_scripted = true;
-  made.declared.scope = Scope::kTopic;
-  made.declared.claims.insert(Guarantee::kNoLostUpdates);
+  if (contract["consistency"].is_null()) {
+    made.declared.scope = Scope::kTopic;
+    made.declared.claims.insert(Guarantee::kNoLostUpdates);
+    made.declared.claims.insert(Guarantee::kConvergence);
+  }
   made.declared = with_contract(made.declared, contract);
   for (const Guarantee id : all_guarantees()) {
     if (!claims.contains(id)) continue;
@@ -199,6 +214,8 @@ History TableCase::history() const {
   made.api_calls.push_back({{ApiVerb::kOpen}, {ApiReply::Status::kOk, offer}, 0, 1, 2});
   for (const ApiCall& call : calls) {
     made.api_calls.push_back(call);
+    while (made.clients.size() <= call.client)
+      made.clients.push_back(client_label(static_cast<ClientId>(made.clients.size())));
     if (call.reply.status != ApiReply::Status::kFailed) continue;
     made.faults_asked = true;
     made.faults.push_back(
@@ -225,6 +242,7 @@ std::string TableCase::text() const {
     } else if (row_of(made.verb).returns != '-') {
       out += " -> " + call.reply.result.json();
     }
+    if (call.outlasted_lag) out += " after the lag";
     if (call.reply.called_ms != 0) out += " at " + Datum::of_number(call.reply.called_ms).json();
   }
   return out + "\n";

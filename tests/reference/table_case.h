@@ -21,12 +21,14 @@ struct TableCase {
   std::vector<ApiCall> calls{};  // by start, without ApiVerb::kOpen
 
   [[nodiscard]] bool is_linearizable() const { return contract["consistency"] == "linearizable"; }
-  [[nodiscard]] bool has_stale_reads() const { return connects && !is_linearizable(); }
+
   /// Whether the contract's `field` is true, or lists `verb`.
   [[nodiscard]] bool lists(const char* field, ApiVerb verb) const;
+  [[nodiscard]] bool is_atomic(ApiVerb verb) const;
   [[nodiscard]] bool has(ApiVerb verb) const;
   [[nodiscard]] bool has_unanswered() const;
   [[nodiscard]] bool has_overlaps() const;
+  [[nodiscard]] bool overlaps_any(const ApiCall& call) const;
   /// Every key that a call names.
   [[nodiscard]] std::set<Datum> keys() const;
   [[nodiscard]] TableCase with(const char* field, Datum value) const;

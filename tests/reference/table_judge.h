@@ -19,6 +19,8 @@ namespace causalcheck::reference {
 [[nodiscard]] bool is_legal_queue(const TableCase& table);
 [[nodiscard]] bool is_legal_watch(const TableCase& table);
 [[nodiscard]] bool is_legal_on_replicas(const TableCase& table);
+/// The same, but a client depends only on the writes whose values it has read.
+[[nodiscard]] bool is_legal_without_ambiguous_links(const TableCase& table);
 
 /// A part of a call that takes effect at one moment.
 template <typename State>
@@ -26,6 +28,7 @@ struct AtomicStep {
   const ApiCall* call = nullptr;
   /// Every state that it can lead to; none if its result is impossible.
   std::function<std::vector<State>(State)> take{};
+  bool repeats = false;
 };
 
 /// Whether some order of up to 64 steps respects real time, and ends in a state that `accepts`
@@ -48,7 +51,8 @@ bool has_order(const std::vector<AtomicStep<State>>& steps, State first,
     if (next_end == UINT64_MAX && (!accepts || accepts(state))) return true;
     for (std::size_t i = 0; i < steps.size(); ++i) {
       if ((done >> i & 1) != 0 || steps[i].call->start > next_end) continue;
-      for (State& next : steps[i].take(state)) open.emplace_back(done | 1ULL << i, std::move(next));
+      for (State& next : steps[i].take(state))
+        open.emplace_back(steps[i].repeats ? done : done | 1ULL << i, std::move(next));
     }
   }
   return false;

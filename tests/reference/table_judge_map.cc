@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cmath>
 #include <compare>
+#include <tuple>
 
 #include "tests/reference/table_judge.h"
 
@@ -19,8 +20,10 @@ struct StoredValue {
 struct MapWorld {
   std::map<Datum, StoredValue> stored{};
   std::map<Position, PlainMap> seen{};  // what each unfinished call has read, by its start
-  Position race = 0;
-  std::set<std::pair<Datum, StoredValue>> replaced{};  // during that race
+  std::int64_t now = 0;
+
+  /// Keys and their old values, with the first end of a call that replaced them.
+  std::set<std::tuple<Datum, StoredValue, Position>> replaced{};
   std::weak_ordering operator<=>(const MapWorld&) const = default;
 };
 
@@ -32,47 +35,43 @@ class MapJudge {
   bool is_legal() {
     MapWorld first;
     for (const Datum& key : keys_) first.stored[key] = {};
-    Position race = 0;
-    Position busy_until = 0;
+
     for (const ApiCall& call : table_.calls) {
-      if (call.start > busy_until) race = call.start;
-      busy_until = std::max(busy_until, call.end);
       if (call.reply.is_ok() || (was_made(call) && row_of(call.invocation.verb).writes))
-        add_steps(call, race);
+        add_steps(call);
     }
     return has_order(steps_, first);
   }
 
  private:
-  [[nodiscard]] bool is_atomic(ApiVerb verb) const {
-    using enum ApiVerb;
-    return table_.lists("atomic", verb) ||
-           (table_.contract["atomic"].is_null() &&
-            is_among(verb, {kPutIf, kPutIfAbsent, kIncrement, kAppend}));
-  }
-
-  // A verb that is not atomic visits its keys one by one, in any order.
-  void add_steps(const ApiCall& call, Position race) {
+  // A verb that is not atomic visits its keys one by one. Only steps have an order.
+  void add_steps(const ApiCall& call) {
     const std::set<Datum> covered = keys_covered(call.invocation, keys_);
     const auto add = [&](const std::set<Datum>& keys) {
-      steps_.push_back({&call, [this, &call, race, keys, all = covered.size()](MapWorld world) {
-                          if (world.race < race) {
-                            world.race = race;
-                            world.replaced.clear();
-                          }
+      steps_.push_back({&call, [this, &call, keys, all = covered.size()](MapWorld world) {
+                          world.now = std::max(world.now,
+                                               static_cast<std::int64_t>(call.reply.returned_ms));
                           return take(call, keys, all, std::move(world));
                         }});
+      if (call.reply.is_ok()) return;
+      // An unanswered write may be sent again. Updates are bounded, to keep the search finite.
+      steps_.back().repeats =
+          !is_among(call.invocation.verb, {ApiVerb::kIncrement, ApiVerb::kAppend});
+      if (!steps_.back().repeats) steps_.push_back(steps_.back());
     };
-    if (covered.empty() || is_atomic(call.invocation.verb)) return add(covered);
+    if (covered.empty() || table_.is_atomic(call.invocation.verb)) return add(covered);
     for (const Datum& key : covered) add({key});
   }
 
   [[nodiscard]] std::vector<MapWorld> take(const ApiCall& call, const std::set<Datum>& keys,
                                            std::size_t covered, MapWorld from) const {
     if (call.invocation.verb == ApiVerb::kWait && !call.invocation.arguments.at(1).is_true()) {
-      for (auto& [key, one] : from.stored)
-        one.is_only_listed |= has_expired(one, call.reply.returned_ms);
+      for (auto& [key, one] : from.stored) one.is_only_listed |= has_expired(one, from.now);
     }
+    const Datum& next_step = call.invocation.arguments.at(0).at(from.seen[call.start].size());
+    if (call.reply.is_ok() && keys.size() < covered && next_step.is_object() &&
+        !keys.contains(next_step["key"]))
+      return {};
     std::vector<MapWorld> worlds;
     worlds.push_back(std::move(from));
     for (const Datum& key : keys) {
@@ -83,7 +82,8 @@ class MapJudge {
       }
     }
     for (MapWorld& world : std::exchange(worlds, {})) {
-      if (const PlainMap& seen = world.seen[call.start]; seen.size() == covered) {
+      if (const PlainMap& seen = world.seen[call.start];
+          seen.size() == covered || !call.reply.is_ok()) {
         if (call.reply.is_ok() && call.invocation.verb != ApiVerb::kTimeToLive &&
             !has_result(call, effect_of(call.invocation, seen).result, table_.contract))
           continue;
@@ -94,12 +94,13 @@ class MapJudge {
     return worlds;
   }
 
-  static bool has_expired(const StoredValue& one, double now) {
-    return one.expires != 0 && static_cast<double>(one.expires) < now;
+  static bool has_expired(const StoredValue& one, std::int64_t now) {
+    return one.expires != 0 && one.expires < now;
   }
 
   static bool tells_time_to_live(const ApiCall& call, const StoredValue& found) {
-    if (call.invocation.verb != ApiVerb::kTimeToLive || found.expires == 0) return true;
+    if (call.invocation.verb != ApiVerb::kTimeToLive) return true;
+    if (found.expires == 0) return call.reply.result.number() <= 0;
     const double left = static_cast<double>(found.expires) - call.reply.called_ms;
     return std::abs(call.reply.result.number() - left) <= 1000;
   }
@@ -107,15 +108,17 @@ class MapJudge {
   [[nodiscard]] std::set<StoredValue> findable(const ApiCall& call, const Datum& key,
                                                const MapWorld& world) const {
     const ApiVerb verb = call.invocation.verb;
-    const StoredValue& current = world.stored.at(key);
-    const bool is_expired = has_expired(current, call.reply.called_ms);
-    const bool lingers =
-        !table_.lists("exact_expiry", verb) && (is_listing(verb) || !current.is_only_listed);
     std::set<StoredValue> all;
-    if (!is_expired || lingers) all.insert(current);
-    if (is_expired || current.may_be_evicted) all.emplace();
-    for (const auto& [of, earlier] : world.replaced) {
-      if (of == key && !is_atomic(verb)) all.insert(earlier);
+    const auto add = [&](const StoredValue& one) {
+      const bool is_expired = has_expired(one, world.now);
+      const bool lingers =
+          !table_.lists("exact_expiry", verb) && (is_listing(verb) || !one.is_only_listed);
+      if (!is_expired || lingers) all.insert(one);
+      if (is_expired || one.may_be_evicted) all.emplace();
+    };
+    add(world.stored.at(key));
+    for (const auto& [of, earlier, until] : world.replaced) {
+      if (of == key && call.start < until && !table_.is_atomic(verb)) add(earlier);
     }
     return all;
   }
@@ -123,32 +126,37 @@ class MapJudge {
   void visit(const ApiCall& call, const Datum& key, const StoredValue& found,
              MapWorld& world) const {
     StoredValue& current = world.stored.at(key);
-    if (current.may_be_evicted && found.value.is_null()) current = {};
+
     world.seen[call.start][key] = found.value;
     if (!row_of(call.invocation.verb).writes) return;
     PlainMap view{{key, found.value}};
     for (const Datum& other : keys_) view.try_emplace(other);
     const PlainMap writes = effect_of(call.invocation, view).writes;
     if (!writes.contains(key)) return;
-    if (!table_.is_linearizable()) world.replaced.emplace(key, current);
+    for (const auto& [of, earlier, until] : std::exchange(world.replaced, {})) {
+      world.replaced.emplace(of, earlier, of == key ? std::min(until, call.end) : until);
+    }
+    if (call.reply.is_ok() && table_.overlaps_any(call))
+      world.replaced.emplace(key, current, call.end);
     if (!writes.at(key).is_null()) {
-      current = {writes.at(key), expiry_after(call, found)};
+      current = {writes.at(key), expiry_after(call, found, world.now)};
       mark_evictable(world);
-    } else if (has_expired(current, call.reply.called_ms)) {
+    } else if (has_expired(current, world.now)) {
       current.is_only_listed = true;
     } else {
       current = {};
     }
   }
 
-  [[nodiscard]] std::int64_t expiry_after(const ApiCall& call, const StoredValue& found) const {
+  [[nodiscard]] std::int64_t expiry_after(const ApiCall& call, const StoredValue& found,
+                                          std::int64_t now) const {
     using enum ApiVerb;
     const Invocation& made = call.invocation;
     if (is_among(made.verb, {kIncrement, kAppend}) && updates_keep_ttl_ && !found.value.is_null())
       return found.expires;
     const Datum& ttl = is_among(made.verb, {kPutExpiring, kExpire}) ? made.arguments.items().back()
                                                                     : table_.contract["ttl_ms"];
-    return ttl.is_null() ? 0 : static_cast<std::int64_t>(call.reply.called_ms + ttl.number());
+    return ttl.is_null() ? 0 : now + static_cast<std::int64_t>(ttl.number());
   }
 
   void mark_evictable(MapWorld& world) const {

@@ -6,8 +6,8 @@
 namespace causalcheck::reference {
 namespace {
 
-enum class MessageStage : std::uint8_t { kNew, kDelivered, kGivenBack };
-/// In the order of their arrival. An ack removes a message.
+enum class MessageStage : std::uint8_t { kNew, kDelivered, kGivenBack, kDone };
+/// In the order of their arrival.
 using QueueWorld = std::vector<std::pair<Datum, MessageStage>>;
 
 class QueueJudge {
@@ -44,7 +44,7 @@ class QueueJudge {
         queue.emplace_back(argument, kNew);
         return true;
       case ApiVerb::kDequeue:
-        return result.is_null() ? lags_ || waiting(queue) == 0 : deliver(result, queue);
+        return result.is_null() ? lags_ || count(kNew, queue) == 0 : deliver(result, queue);
       case ApiVerb::kAck:
         remove(message_of(call), queue);
         return true;
@@ -52,15 +52,15 @@ class QueueJudge {
         give_back(message_of(call), queue);
         return true;
       case ApiVerb::kLength:
-        return (lags_ || result.number() >= waiting(queue)) &&
-               result.number() <=
-                   (table_.has_acks ? static_cast<double>(queue.size()) : waiting(queue));
+        return (lags_ || result.number() >= count(kNew, queue)) &&
+               result.number() <= static_cast<double>(queue.size()) -
+                                      (lags_ || repeats_ ? 0 : count(kDone, queue));
       case ApiVerb::kDrain:
         for (const Datum& value : result.items()) {
           if (!deliver(value, queue)) return false;
-          if (table_.has_acks) remove(value, queue);
+          remove(value, queue);
         }
-        return waiting(queue) == 0;
+        return count(kNew, queue) + count(kGivenBack, queue) == 0;
       default:
         if (table_.has_acks && (timeout_ == 0 ? call.invocation.verb == ApiVerb::kReopen
                                               : argument.number() > timeout_)) {
@@ -78,18 +78,20 @@ class QueueJudge {
         continue;
       }
       if (stage == kNew && overtakes && table_.contract["queue"] == "fifo") return false;
-      return std::exchange(stage, kDelivered) != kDelivered ||
-             !table_.contract["duplicates"].is_false();
+      const bool is_waiting = stage == kNew || stage == kGivenBack;
+      if (is_waiting) stage = table_.has_acks ? kDelivered : kDone;
+      return is_waiting || repeats_;
     }
     return false;
   }
 
-  static double waiting(const QueueWorld& queue) {
-    return static_cast<double>(
-        std::ranges::count_if(queue, [](const auto& one) { return one.second != kDelivered; }));
+  static double count(MessageStage stage, const QueueWorld& queue) {
+    return static_cast<double>(std::ranges::count(queue, stage, &QueueWorld::value_type::second));
   }
-  static void remove(const Datum& value, QueueWorld& queue) {
-    std::erase_if(queue, [&](const auto& one) { return one.first == value; });
+  static void remove(const Datum& done, QueueWorld& queue) {
+    for (auto& [value, stage] : queue) {
+      if (value == done) stage = kDone;
+    }
   }
   static void give_back(const Datum& given, QueueWorld& queue) {
     for (auto& [value, stage] : queue) {
@@ -105,6 +107,7 @@ class QueueJudge {
 
   const TableCase& table_;
   const bool lags_ = table_.contract["lag_ms"].number() > 0;
+  const bool repeats_ = !table_.contract["duplicates"].is_false();
   const double timeout_ = table_.contract["redelivery_ms"].number();
 };
 

@@ -78,21 +78,28 @@ class WatchJudge {
     if (event.told["key"] != change.key || event.told["value"] != change.value ||
         !watched_.contains(change.key) || !has_begun(change))
       return false;
-    if (promises("stops") && event.told["late"].is_true()) return false;
+    for (std::size_t i = 0; i < index && change.call == nullptr; ++i) {
+      const Datum& earlier = events_[i].told;
+      if (earlier["key"] == change.key && !earlier["value"].is_null()) return false;
+    }
+    if (event.told["late"].is_true()) return !promises("stops");
     for (std::size_t i = 0; i < index; ++i) {
       const LoggedChange& earlier = *events_[i].change;
       if (must_precede(change, earlier)) return false;
-      if (change.call == nullptr && earlier.key == change.key) return false;
+
       if (promises("unique") && &earlier == &change && !table_.has_unanswered()) return false;
-      if (promises("atomic") && change.call != nullptr && earlier.call == change.call &&
-          &earlier != &change && change.call->invocation.verb == ApiVerb::kBatch &&
-          events_[i].message != event.message)
-        return false;
     }
     return !promises("readable") || std::ranges::any_of(log_, [&](const LoggedChange& read) {
       return read.key == change.key && read.value == event.told["read"].at(0) &&
              read.moment >= change.moment && has_begun(read);
     });
+  }
+
+  [[nodiscard]] bool is_torn_from(const LoggedChange& change, const Event& event) const {
+    return change.call == event.change->call && change.call->invocation.verb == ApiVerb::kBatch &&
+           std::ranges::none_of(events_, [&](const Event& other) {
+             return other.change == &change && other.message == event.message;
+           });
   }
 
   [[nodiscard]] bool misses_nothing() const {
@@ -102,14 +109,19 @@ class WatchJudge {
         continue;
       const bool has_come = std::ranges::count(events_, &change, &Event::change) != 0;
       for (const Event& event : events_) {
+        if (event.told["late"].is_true()) continue;
         if (promises("complete") && !has_come && must_precede(change, *event.change)) return false;
+        if (promises("atomic") && is_torn_from(change, event)) return false;
       }
       for (const ApiCall& call : table_.calls) {
         if (!call.reply.result["timed_out"].is_true() || !precedes(*change.call, call) ||
             table_.has_unanswered())
           continue;
         if (promises("complete") && !has_come) return false;
-        if (promises("latest") && call.invocation.arguments.at(0) == change.key) return false;
+        const bool ends_with_latest =
+            promises("latest") ||
+            (promises("complete") && (promises("ordered") || promises("ordered-by-key")));
+        if (ends_with_latest && call.invocation.arguments.at(0) == change.key) return false;
       }
     }
     return true;
