@@ -8,6 +8,7 @@
 
 #include "checker/explain/explain_calls.h"
 #include "checker/model/model.h"
+#include "checker/model/table_offer.h"
 #include "harness/run/coverage.h"
 #include "harness/run/record/shaped_value.h"
 
@@ -41,12 +42,27 @@ bool has_taken_data(const History& history, Position cut) {
   });
 }
 
+/// A store that is durable only after `sync` may keep its writes in memory until then. Returns the
+/// start of its last sync before any fault, or 0.
+Position last_calm_sync(const History& history) {
+  const Position first_fault = history.faults.empty() ? 0 : history.faults.front().start;
+  Position start = 0;
+  for (const ApiCall& call : history.api_calls) {
+    const bool has_synced = call.invocation.verb == ApiVerb::kSync && call.reply.is_ok();
+    if (has_synced && call.end < first_fault) start = call.start;
+  }
+  return start;
+}
+
 }  // namespace
 
 void doubt_unused_folder(const History& history, Report& report) {
   Position cut = 0;
   for (const FaultWindow& fault : history.faults) {
     if (fault.kind == "power-loss") cut = std::max(cut, fault.start);
+  }
+  if (!history.api_calls.empty() && offer_in(history).contract.needs_sync) {
+    cut = std::min(cut, last_calm_sync(history));
   }
   if (has_taken_data(history, cut)) {
     cut_off_by(

@@ -75,6 +75,8 @@ STORES = [
     Store("node-map-5ms", "heavy light", node_test("map-5ms")),
     Store("node-map-20ms", "none light", node_test("map-20ms")),
     Store("node-log-replicas", "heavy none", node_test("replicas")),
+    Store("node-follower", "none light", node_test("follower")),
+    Store("node-siblings", "none", node_test("siblings")),
     Store("node-shelf", "crash,power-loss none", node_test("shelf")),
     Store("node-eventual", "none heavy", fixture("fixtures/api/replicas.js eventual")),
     Store("node-causal", "heavy none", fixture("fixtures/api/replicas.js causal")),

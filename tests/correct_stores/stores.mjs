@@ -23,6 +23,43 @@ function replicas() {
   return {...connect(), connect: (client, token) => connect(client, token), contract: {consistency: 'causal'}};
 }
 
+/** Writes go to a primary, and reads to a follower that is 15 ms behind. */
+function follower() {
+  const primary = new Map(), copy = new Map();
+  const write = (change) => (setTimeout(15).then(() => change(copy)), change(primary));
+  const verbs = {put: (key, value) => void write((map) => map.set(key, value)), delete: (key) => write((map) => map.delete(key)),
+                 putMany: (pairs) => write((map) => pairs.forEach((pair) => map.set(...pair))), clear: () => write((map) => map.clear()),
+                 get: (key) => copy.get(key), has: (key) => copy.has(key), size: () => copy.size, entries: () => [...copy]};
+  return {...verbs, connect: () => verbs, contract: {consistency: 'eventual'}};
+}
+
+/** A write replaces only the values that its replica has seen, so concurrent ones stay as siblings. */
+function siblings() {
+  const log = [];
+  const connect = () => {
+    const values = new Map(), own = new Set();
+    let applied = 0;
+    const apply = (update) => {
+      const left = (values.get(update.key) ?? []).filter((old) => !update.replaces.includes(old));
+      values.set(update.key, update.value === undefined ? left : [...left, update].sort((a, b) => a.id - b.id));
+    };
+    const write = (key, value) => {
+      const update = {id: log.length, key, value, replaces: values.get(key) ?? []};
+      log.push(update);
+      own.add(update);
+      apply(update);
+    };
+    const get = (key) => {
+      for (const end = (applied + log.length) / 2; applied < end; ++applied) if (!own.has(log[applied])) apply(log[applied]);
+      return values.get(key)?.at(-1)?.value;
+    };
+    return {put: write, delete: (key) => write(key), get};
+  };
+  const clients = new Map();
+  return {...connect(), connect: (client) => clients.get(client) ?? clients.set(client, connect()).get(client),
+          contract: {consistency: 'causal', siblings: true}};
+}
+
 function shelf({folder}) {
   const file = `${folder}/data`, data = new Map(fs.existsSync(file) ? JSON.parse(fs.readFileSync(file)) : []);
   const sync = (path) => {
@@ -41,4 +78,5 @@ function shelf({folder}) {
 }
 
 const name = process.env.CORRECT_STORE;
-test(name, {'map-5ms': slowMap(5), 'map-20ms': slowMap(20), replicas, shelf}[name], {disposable: true, strict: true, folder: name === 'shelf'});
+const stores = {'map-5ms': slowMap(5), 'map-20ms': slowMap(20), replicas, follower, siblings, shelf};
+test(name, stores[name], {disposable: true, strict: true, folder: name === 'shelf'});

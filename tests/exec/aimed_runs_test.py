@@ -1,5 +1,6 @@
 """Evidence is planned: aimed runs, a budget that runs on, and what a test says if something stays untested."""
 
+import json
 import re
 import shutil
 
@@ -71,6 +72,24 @@ class Aims(AimedRunsTest):
     def test_one_seed_and_counted_shards_get_no_more_runs(self) -> None:
         self.assertEqual(self.fuzz(self.table("snapshot: () => ({})"), "")["counts"]["runs"], 1)
         self.assertEqual(self.fuzz("table.js", "--runs 4 --shard 1/2")["counts"]["runs"], 2)
+
+
+class Folders(AimedRunsTest):
+    JOURNAL = f"exec:python3 -B {SOURCE}/fixtures/api/journal.py"
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.env["PYTHONPATH"] = str(SOURCE / "libraries/python")
+
+    def test_an_aimed_power_loss_has_a_synced_write_to_lose(self) -> None:
+        first = 9_000_600_000_000_001
+        for bug, runs, code in (("", 2, 0), (" no-fsync", 30, 1)):
+            self.result(f"fuzz '{self.JOURNAL}{bug}' --faults power-loss --seed {first} --runs {runs} {FIND_ONLY}", code)
+
+    def test_an_unsynced_write_need_not_change_a_file(self) -> None:
+        script = [{"invoke": "put", "args": ["a", "1"]}, {"faults": [{"kind": "power-loss"}]}, {"invoke": "get", "args": ["a"]}]
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": self.JOURNAL, "script": script}))
+        self.sh("causalcheck replay plan.json --times 1")
 
 
 class Gaps(AimedRunsTest):

@@ -180,15 +180,16 @@ class ApiScriptMaker {
     if (is_map && aim.goal != kQueue && aim.goal != kOperations) {
       if (aim.goal == kWatches) return tour.add_watches();
       if (aim.goal == kNamespaces) return tour.add_namespaces();
+      // Only waits and final reads may decide the writes of a replicated store, but they take long.
+      const bool waits =
+          aim.attempt > 0 && !menu_.contract.sees_latest() && menu_.offer.takes_stretches;
+      if (waits && aim.attempt % 3 != 0) return make_effect_run();
       if (aim.goal == kCounters) {
         tour.add_counters();
       } else {
         tour.add_map();
       }
-      // Only the final reads may decide the writes of a replicated store, but they take long.
-      if (aim.attempt > 0 && !menu_.contract.sees_latest() && menu_.offer.takes_stretches) {
-        chains().add_final_reads(plan_.clients);
-      }
+      if (waits) chains().add_final_reads(plan_.clients);
     } else if (menu_has(menu_, ApiVerb::kEnqueue) && aim.goal != kOperations) {
       tour.add_queue();
       add_drain();

@@ -64,7 +64,9 @@ void FaultDraws::add_owed() {
   const FaultKind kind = *place;
   owed_.erase(place);
   has_late_request_ = has_late_request_ || kOnlyOfWrites.contains(kind);
-  add(kind, false);
+  // A cut follows its write, so that there is a durable write to lose.
+  if (kFaultsOfFolder.contains(kind) && menu_.contract.needs_sync) add_sync();
+  add(kind, kCuts.contains(kind));
   if (kFaultsOfFolder.contains(kind)) read_back();
 }
 
