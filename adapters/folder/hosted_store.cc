@@ -192,7 +192,7 @@ void HostedStore::expect_holds(const Explore& explore) {
   }
   testing_detail::report({.runs = outcome.runs, .command = result.command}, {}, file_, line_);
   if (outcome.warning.empty()) return;
-  fmt::print(stderr, "{}", outcome.warning);
+  fmt::print(stderr, "{}:{}: warning: {}", file_, line_, outcome.warning);
   ::testing::Test::RecordProperty("causalcheck_warning", outcome.warning);
   if (in_github_actions()) {
     fmt::print("{}", annotation(AnnotationLevel::kWarning, test_->named.name, outcome.warning,

@@ -352,7 +352,7 @@ NamedBackendResult test_named_backend(const NamedBackendTest& test, const Explor
     campaign.known_file = test.known_file;
   }
   if (options.every_interleaving) campaign.subject_kind = SubjectKind::kSearch;
-  if (!campaign.runs && !campaign.time) use_default_budget(campaign);
+  if (!campaign.runs && !campaign.time && !options.every_interleaving) use_default_budget(campaign);
   configure_campaign(named, campaign);
   // The seed of a property stands for all its cases, and not for one run.
   if (explore && !named.variables.runs && !named.variables.time) {
