@@ -36,6 +36,15 @@ bool lacks_latest_write(const History& history, const model::Contract& contract,
          (is_link && std::ranges::any_of(last.misses, [&](std::size_t i) { return lacks({i}); }));
 }
 
+/// Whether the last read returned the same when it was last made, and had waited then too.
+bool has_waited_in_vain(const std::vector<ApiCall>& calls) {
+  const auto before = std::find_if(calls.rbegin() + 1, calls.rend(), [&](const ApiCall& call) {
+    return call.invocation == calls.back().invocation;
+  });
+  return before != calls.rend() && before->was_repeated &&
+         before->reply.result == calls.back().reply.result;
+}
+
 // A write that has lost to a concurrent one never shows. Once that has happened, the limit follows
 // the lag that was measured.
 Time time_for_link(const AgreementLimits& limits) {
@@ -53,9 +62,11 @@ void await_latest_write(ScriptEntry::Await how, const AgreementLimits& limits, R
   const History& history = recorder.history();
   const model::Contract contract = model::contract_of(offer_in(history), history.declared);
   if (contract.sees_latest()) return;
-  // Under faults, or without a claim of convergence, no time says that the replicas agree.
+  // Under faults, or without a claim of convergence, no time says that the replicas agree. And a
+  // write that has had no effect only once may have lost a race, which is not worth the whole lag.
   const bool is_link = how == ScriptEntry::Await::kLink || !history.faults.empty() ||
-                       !is_claimed(history.declared, Guarantee::kConvergence);
+                       !is_claimed(history.declared, Guarantee::kConvergence) ||
+                       !has_waited_in_vain(history.api_calls);
   const Time limit = is_link ? time_for_link(limits) : time_to_agree(limits);
   const Time began = runtime.now();
   Time waited{};  // before the last try

@@ -11,7 +11,7 @@
 
 namespace causalcheck {
 
-bool is_cascade_without_chain(const History& history) {
+bool is_cascade_without_chain(const History& history, Scope scope) {
   struct Cause {
     ClientId author = 0;
     TopicId topic = 0;
@@ -25,7 +25,11 @@ bool is_cascade_without_chain(const History& history) {
     if (o.is_write()) {
       if (is_complete) return false;
       const TopicId before = last_topic.try_emplace(o.client, o.topic).first->second;
-      if (before != o.topic) causes[o.message] = {o.client, before};
+      if (scope == Scope::kTopic) {
+        causes[o.message] = {o.client, o.topic};
+      } else if (before != o.topic) {
+        causes[o.message] = {o.client, before};
+      }
     } else {
       is_complete = is_complete || due[o.client].contains(o.topic);
       const auto cause = causes.find(o.message);
@@ -53,8 +57,7 @@ void require_completed_chains(Backend& backend, const History& history, RunResul
   if (offer.contract.declares_scope) result.named.insert(Guarantee::kCausal);
   Judgement& causal = result.report[Guarantee::kCausal];
   if (!result.named.contains(Guarantee::kCausal) || causal.answer == Answer::kBreaks) return;
-  const bool spans_keys = offer.contract.scope != ContractTerms::OrderScope::kKey;
-  if (causal.judged > 0 && !(spans_keys && is_cascade_without_chain(history))) return;
+  if (causal.judged > 0 && !is_cascade_without_chain(history, declared.scope)) return;
   causal.answer = Answer::kNotApplicable;
   causal.judged = 0;
   causal.claimed = true;

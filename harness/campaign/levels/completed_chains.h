@@ -9,7 +9,7 @@
 namespace causalcheck {
 
 /// Whether `history` is that of a cascade in which no chain completed before the last write.
-[[nodiscard]] bool is_cascade_without_chain(const History& history);
+[[nodiscard]] bool is_cascade_without_chain(const History& history, Scope scope);
 
 /// If the table of `backend` declares the level `causal`, makes the campaign's verdict wait for a
 /// run with a completed chain. `result` is of the run with `history`.

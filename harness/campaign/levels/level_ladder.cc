@@ -60,7 +60,7 @@ void credit_rungs(std::size_t checked, const Report& report, const History& hist
     const Rung& rung = kRungs[i];
     if (rung.level == Consistency::kCausal) {
       if (kRungs[checked].level == Consistency::kLinearizable) continue;
-      if (rung.scope == Scope::kAll && is_cascade_without_chain(history)) continue;
+      if (is_cascade_without_chain(history, rung.scope)) continue;
     }
     const Judgement& judgement = report[rung.decided_by];
     is_decided = is_decided || (judgement.answer == Answer::kHolds && judgement.judged > 0);
