@@ -21,6 +21,10 @@ void add_gaps_of_replicas(ApiMenu& menu) {
       menu.pools.left_out["causal order of " + name] =
           "a result does not show which writes it reflects";
     }
+    if (!contract.reads_own_writes && verb == ApiVerb::kExpire) {
+      menu.pools.left_out["effect of expire"] =
+          "without read-your-writes, a read may show the value from before it";
+    }
     if (!contract.is_atomic(verb) || !(updates || has_condition)) continue;
     if (contract.may_lose_updates) {
       menu.pools.left_out["atomicity of " + name] =
