@@ -87,7 +87,7 @@ class Folders(AimedRunsTest):
             self.result(f"fuzz '{self.JOURNAL}{bug}' --faults power-loss --seed {first} --runs {runs} {FIND_ONLY}", code)
 
     def test_an_unsynced_write_need_not_change_a_file(self) -> None:
-        script = [{"invoke": "put", "args": ["a", "1"]}, {"faults": [{"kind": "power-loss"}]}, {"invoke": "get", "args": ["a"]}]
+        script = [{"invoke": "put", "args": ["a", "1"]}, {"inject": "power-loss"}, {"invoke": "get", "args": ["a"]}]
         self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": self.JOURNAL, "script": script}))
         self.sh("causalcheck replay plan.json --times 1")
 
