@@ -44,7 +44,9 @@ FAILURES = [
     *(Row(kind, "breaks", planted(kind), says=(MESSAGE, FRAME), replays=True) for kind in ("error", "panic", "assertion", "soft-assertion")),
     Row("background", "breaks", planted("background"), says=(MESSAGE,)),
     Row("abort", "breaks", planted("abort"), replays=True),
-    Row("hang", "unknown", planted("hang"), {"call_timeout": "1000ms"}, says=(r"put\(",)),
+    Row("hang", "unknown", planted("hang"), {"call_timeout": "1000ms"}, modes=MEMORY + SIMULATION, says=(r"put\(",)),
+    # Only a store in a folder claims the guarantee `availability`.
+    Row("hang-in-folder", "breaks", planted("hang"), {"call_timeout": "1000ms"}, modes=FOLDER, says=("never returns",)),
     Row("timeout-text", "breaks", planted("timeout-text"), says=(MESSAGE,)),
     *(Row(errno, "unknown", planted(errno)) for errno in ("ECONNRESET", "EHOSTUNREACH")),
     *(Row(f"{kind}-is-no-refusal", "breaks", planted(kind, "quote"), says=(MESSAGE,)) for kind in ("panic", "assertion", "soft-assertion")),
@@ -71,10 +73,11 @@ OPTIONS = [
     Row("clients", "breaks", options={"faults": ["power-loss"], "clients": 1}, modes=FOLDER, files={PLAN: '"clients": 1,'}),
     Row("flags", "holds", options={"flags": ["--claim=linearizable"]}, says=("real-time|linearizable",)),
     Row("paths", "breaks", LOST, {"out": "elsewhere", "corpus": "kept"}, files={"elsewhere/**/plan.json": "put", "kept/**/*.json": "put"}),
-    Row("known", "breaks", planted("error"), {"known": "known.txt"}),  # the driver then accepts the failure
+    # The driver then accepts the failure. A simulation would be `unknown`, because the failure ends its runs before any race.
+    Row("known", "breaks", planted("error"), {"known": "known.txt"}, modes=MEMORY + FOLDER),
     Row("no-shrinking", "breaks", LOST, {"shrink_time": "0ms"}, omits=("shrunk from",)),
-    Row("every-interleaving", "holds", options={"every_interleaving": True, "seed": None, "runs": None}, modes=SIMULATION,
-        says=("interleaving",)),
+    Row("every-interleaving", "holds", options={"every_interleaving": True, "seed": None, "runs": None, "clients": 2, "time": "600000ms"},
+        modes=SIMULATION, says=("interleaving",)),
     # This store cannot show what these do, only that they exist and do no harm.
     Row("harmless", "holds", options={"jobs": 2, "lag_ms": 5, "detects_corruption": True}, modes=FOLDER),
 ]
@@ -97,12 +100,12 @@ CONTRACTS = [
     Row("no-redelivery", "breaks", {"queue": True}, {"clock": True}, {"redelivery_ms": 60_000}, MEMORY),
     Row("untested-in-contract", "holds", planted("rejected", "quote"), {"strict": True}, {"untested": GAPS}),
     # The store lacks the verbs that these are about. Only the harness reads them, so they have to reach it unchanged.
-    Row("other-fields", "breaks", LOST, contract={
+    Row("other-fields", "breaks", LOST, modes=MEMORY, contract={
         "keys": ["prefixes", "case"], "values": "text", "sorted": True, "ranges": ["gte", "lt"], "steps": ["get", "put"],
         "cursors": "snapshot", "atomic": ["put"], "durability": "write", "isolated": True, "updates_keep_ttl": False,
         "consistency": "linearizable", "scope": "all", "watch": ["ordered"]}),
-    Row("siblings", "breaks", LOST, contract={"siblings": True}),
-    Row("stores_null", "breaks", LOST, contract={"stores_null": False}),
+    Row("siblings", "breaks", LOST, modes=MEMORY, contract={"siblings": True}),
+    Row("stores_null", "breaks", LOST, modes=MEMORY, contract={"stores_null": False}),
 ]
 
 ROWS = FAILURES + OPTIONS + CONTRACTS

@@ -38,7 +38,7 @@ class Cell(NamedTuple):
     def options(self) -> dict[str, object]:
         # A campaign that is to break ends early.
         usual = {"seed": 1, "runs": 2000 if self.row.verdict == "breaks" else 12, "jobs": 1,
-                 "shrink_time": "600000ms" if self.row.replays else "0ms"}
+                 "shrink_time": "600000ms" if self.row.replays else "0ms", "flags": ["--confirm-time=0"]}
         options = {**usual, **MODES[self.mode], **self.row.options}
         return {name: value for name, value in options.items() if value is not None and name not in self.runner.lacks}
 
@@ -47,14 +47,18 @@ CELLS = [cell for row in ROWS for runner in RUNNERS for mode in row.modes if (ce
 
 
 def sample() -> list[Cell]:
-    """Every row, and a failure and its control in every mode of every runner. Each row goes to the column that has cost the least."""
-    chosen = [cell for cell in CELLS if cell.row.name in ("control", "assertion-is-no-refusal")]
+    """Every row, and every mode of every runner. Each runner has a failure and its control; other rows go where they cost the least."""
+    first = {"memory": "assertion-is-no-refusal", "folder": "control", "simulation": "control"}
+    chosen = [cell for cell in CELLS if cell.row.name == first[cell.mode]]
     spent: collections.Counter[tuple[str, str]] = collections.Counter()
+
+    def total(cell: Cell) -> int:
+        return spent[cell.runner.name, cell.mode] + cell.runner.cost * (1 if cell.mode == "memory" else 3)
+
     for row in ROWS:
-        cells = [cell for cell in CELLS if cell.row is row]
-        if cells and cells[0] not in chosen:
-            chosen.append(cell := min(cells, key=lambda one: spent[one.runner.name, one.mode] + one.runner.cost))
-            spent[cell.runner.name, cell.mode] += cell.runner.cost
+        if row.name not in first.values():
+            chosen.append(cell := min((cell for cell in CELLS if cell.row is row), key=total))
+            spent[cell.runner.name, cell.mode] = total(cell)
     return chosen
 
 
