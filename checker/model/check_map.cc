@@ -225,19 +225,18 @@ class MapCheck {
       return update(cluster, false, [&](MapStates& all) { return side_by_side(all, cluster); });
     }
     CallCluster rest;  // without the reads that race
+    CallCluster core;  // without the atomic reads that have a conflict, either
     bool are_atomic = contract_.sees_latest();
     for (std::size_t i = 0; i < cluster.size(); ++i) {
       const bool races = conflicts[i] && !is_atomic(cluster[i]->call);
       are_atomic = are_atomic && !races;
-      if (!races || !only_reads(cluster[i]->call) || cluster[i]->is_wide)
-        rest.push_back(cluster[i]);
+      const bool stays = !only_reads(cluster[i]->call) || cluster[i]->is_wide;
+      if (stays || !races) rest.push_back(cluster[i]);
+      if (stays || !conflicts[i]) core.push_back(cluster[i]);
     }
     if (are_atomic) return take_atomic(cluster);
     // Beside a write that is not atomic, an atomic read races too.
-    if (rest.size() == cluster.size()) {
-      std::erase_if(
-          rest, [this](const Footprint* one) { return only_reads(one->call) && !one->is_wide; });
-    }
+    if (rest.size() == cluster.size()) rest = std::move(core);
     if (rest.size() < cluster.size() && contract_.sees_latest())
       return take_reads_first(cluster, rest);
     return update(cluster, false, [&](MapStates& all) { return race(all, cluster); });

@@ -110,9 +110,19 @@ std::vector<Replacement> replaced_at_the_end(const History& history, const Acces
   for (const auto& [key, reads] : last_reads(settle_in(history), accesses)) {
     std::set<ClientId> readers;
     for (const LastRead& one : reads) readers.insert(history.api_calls[one.call].client);
+    // Neither does if an empty key fits several deletes, and different clients have replaced them.
+    const auto deletes = [&](std::size_t i) {
+      return accesses.writes[i].leaves == KeyWrite::Leaves::kNothing;
+    };
+    std::set<ClientId> refillers;
+    for (const std::size_t i : accesses.keys[key].writes) {
+      if (deletes(i) && knowingly[i].by != 0)
+        refillers.insert(history.api_calls[knowingly[i].by].client);
+    }
     for (const std::size_t i : accesses.keys[key].writes) {
       const ClientId writer = history.api_calls[knowingly[i].by].client;
-      if (replaced[i].by == 0 && !readers.contains(writer)) replaced[i] = knowingly[i];
+      const bool is_reported = readers.contains(writer) && !(deletes(i) && refillers.size() > 1);
+      if (replaced[i].by == 0 && !is_reported) replaced[i] = knowingly[i];
     }
   }
   return replaced;
