@@ -1,5 +1,5 @@
 # Some ways to get the checker wrong, by hand. Each is the checker with one place changed, judged by
-# the agreement test against the slow reference of logs, of keys or of documents.
+# the agreement test against the slow reference of logs, keys, documents or tables.
 # ctest passes when the mutant is killed.
 
 # The checker's objects must stand apart, also where everything else builds in unity.
@@ -29,19 +29,26 @@ function(causalcheck_add_mutant name)
   endif()
   string(REPLACE "${ARG_FROM}" "${ARG_TO}" text "${text}")
   file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/${name}/${ARG_FILE} CONTENT "${text}" @ONLY)
+  set(filter Agreement.FastAndSlow*:KeysAgreement.*:DocumentAgreement.*:DocumentJudge.*)
   if(ARG_FILE MATCHES "^(keys|documents)/")
     set(tests ${CMAKE_MATCH_1}_tests)
+  elseif(ARG_FILE MATCHES "^model/")
+    set(tests model_tests checker_tests)
+    set(filter Table*:MapModel.*:ReplicaRules.*:UnsyncedWrites.*:SessionOrderOfTables.*)
   else()
     set(tests reference_tests)
   endif()
   # The mutated object comes before the library, whose own copy is then not looked at.
-  add_executable(mutant_${name} ${CMAKE_CURRENT_BINARY_DIR}/${name}/${ARG_FILE} $<TARGET_OBJECTS:${tests}>)
-  get_target_property(libraries ${tests} LINK_LIBRARIES)
-  target_link_libraries(mutant_${name} PRIVATE ${libraries})
+  add_executable(mutant_${name} ${CMAKE_CURRENT_BINARY_DIR}/${name}/${ARG_FILE})
+  foreach(program IN LISTS tests)
+    target_sources(mutant_${name} PRIVATE $<TARGET_OBJECTS:${program}>)
+    get_target_property(libraries ${program} LINK_LIBRARIES)
+    target_link_libraries(mutant_${name} PRIVATE ${libraries})
+  endforeach()
   _causalcheck_common(mutant_${name})
   target_compile_options(mutant_${name} PRIVATE -Wno-error)
   add_dependencies(mutants mutant_${name})
-  add_test(NAME mutant_${name} COMMAND mutant_${name} --gtest_filter=Agreement.FastAndSlow*:KeysAgreement.*:DocumentAgreement.*:DocumentJudge.*)
+  add_test(NAME mutant_${name} COMMAND mutant_${name} --gtest_fail_fast --gtest_filter=${filter})
   set_tests_properties(mutant_${name} PROPERTIES WILL_FAIL TRUE LABELS mutants TIMEOUT 300
                                                  ENVIRONMENT CAUSALCHECK_AGREEMENT_RUNS=${ARG_RUNS})
 endfunction()
@@ -167,3 +174,5 @@ causalcheck_add_mutant(documents_transitivity_dropped FILE documents/judge.cc
 causalcheck_add_mutant(documents_order_off_by_one FILE documents/judge.cc
   FROM "(index < event_at(write).at)"
   TO "(index <= event_at(write).at)")
+
+include(${CMAKE_CURRENT_SOURCE_DIR}/model.cmake)

@@ -24,6 +24,8 @@ struct MapWorld {
 
   /// Keys and their old values, with the first end of a call that replaced them.
   std::set<std::tuple<Datum, StoredValue, Position>> replaced{};
+  std::set<std::tuple<ClientId, Datum, StoredValue, Position>>
+      passed{};  // the client has seen a later one
   std::weak_ordering operator<=>(const MapWorld&) const = default;
 };
 
@@ -118,7 +120,9 @@ class MapJudge {
     };
     add(world.stored.at(key));
     for (const auto& [of, earlier, until] : world.replaced) {
-      if (of == key && call.start < until && !table_.is_atomic(verb)) add(earlier);
+      if (of == key && call.start < until && !table_.is_atomic(verb) &&
+          !world.passed.contains({call.client, key, earlier, until}))
+        add(earlier);
     }
     return all;
   }
@@ -128,6 +132,11 @@ class MapJudge {
     StoredValue& current = world.stored.at(key);
 
     world.seen[call.start][key] = found.value;
+    for (const auto& [of, earlier, until] : world.replaced) {
+      if (of == key && found == current && call.reply.is_ok())
+        world.passed.emplace(call.client, key, earlier, until);
+    }
+    const bool removes_expired = call.invocation.verb == ApiVerb::kClear || !found.value.is_null();
     if (!row_of(call.invocation.verb).writes) return;
     PlainMap view{{key, found.value}};
     for (const Datum& other : keys_) view.try_emplace(other);
@@ -141,7 +150,7 @@ class MapJudge {
     if (!writes.at(key).is_null()) {
       current = {writes.at(key), expiry_after(call, found, world.now)};
       mark_evictable(world);
-    } else if (has_expired(current, world.now)) {
+    } else if (has_expired(current, world.now) && !removes_expired) {
       current.is_only_listed = true;
     } else {
       current = {};

@@ -233,6 +233,7 @@ class ReplicaJudge {
       is_missed |= call.start > settled_ && table_.contract["evicts"].is_true() &&
                    finds_nothing(call, old.key);
     }
+
     return (level_ != "eventual" || is_missed) && known_to_author(write).contains(&old);
   }
 

@@ -239,7 +239,7 @@ TEST(TableLaws, NamesOfKeysAndClientsChangeNoVerdict) {
     rename_keys(
         shape.has_ranges ? keys_behind("ü/") : PlainMap{{"a", "z"}, {"ab", "7"}, {"b", "a"}},
         table);
-    const auto last = chance.pick<ClientId>({2, 3, 40});
+    const auto last = chance.pick<ClientId>({2, 3, 31});
     for (ApiCall& call : table.calls) call.client = last - call.client;
     require_verdict(table, breaks);
   });

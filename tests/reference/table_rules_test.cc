@@ -47,6 +47,7 @@ TEST(TableRules, Listings) {
                    "keys[]=[a,b<|,a>]",
                    "keys[]=[a,b<|,c>]",
                    "{sorted:<false|true>} keys[]=[b,a]",
+                   "size[]=<2|3>",
                    "list[a]=[a<|,b>]",
                    "scan[{limit:1}]=[a<|,b>]",
                    "scan[{limit:1,reverse:true}]=[<b|a>]",
@@ -79,8 +80,11 @@ TEST(TableRules, Races) {
           "putIfAbsent[a,v1]=true &B:putIfAbsent[a,v2]=<false|true>",
           "{atomic:<false|null>} increment[a,1]=1 &B:increment[a,1]=1",
           "{atomic:<null|true>} putMany[[[a,v1],[b,v2]]] &B:getMany[[a,b]]=[v1,null]",
-          "put[a,v1] put[a,v2] &B:put[a,v3] get[a]=<v2|v1>",
-          "+linearizable {atomic:false} put[a,v1] putIf[a,null,null]=<false|true> &B:get[a]=v1",
+          "put[a,v1] put[a,v2] &B:put[a,v3] C:get[a]=<v2|v1>",
+          "+linearizable {atomic:false} put[a,v1] C:putIf[a,null,null]=<false|true> &B:get[a]=v1",
+          "put[a,v1] put[a,v2] putIf[a,v3,<v2|v1>]=true",
+          "put[a,v1] put[a,v2] &B:get[a]=<v1|v3>",
+          "put[a,v1] put[a,v2] &B:put[a,v3] C:get[a]=v2 C:get[a]=v3 C:get[a]=<v3|v2>",
           "<|+linearizable> put[a,v1] take[a]=v1 &B:take[a]=v1",
           "connects +linearizable put[a,v1] put[a,v2]? B:get[a]=v2 C:get[a]=<v2|v1>",
           "connects +<|strict->serializable transact[[{op:put,key:a,value:v1}]]=[null] "
@@ -88,6 +92,21 @@ TEST(TableRules, Races) {
           ("connects +serializable transact[[{op:get,key:a},{op:put,key:b,value:v1}]]=[null,null] "
            "&B:transact[[{op:get,key:b},{op:put,key:a,value:v2}]]=[<v1|null>,null]"),
       });
+}
+
+TEST(TableRules, AKeyWithTooManyOrdersToSearch) {
+  std::string puts = "connects +linearizable put[a,v0]";
+  for (int i = 1; i < 36; ++i) puts += " &put[a,v" + std::to_string(i) + "]";
+  // All those puts are open while the reads run one after the other.
+  for (const bool goes_back : {false, true}) {
+    TableCase table = table_of(puts + " get[a]=v1 get[a]=v2 get[a]=" + (goes_back ? "v1" : "v3"));
+    ClientId client = 0;
+    for (ApiCall& call : table.calls) {
+      call.client = client++;
+      call.end += call.invocation.verb == ApiVerb::kPut ? 10'000 : 0;
+    }
+    EXPECT_EQ(breaks_any_rule(table.history()), goes_back);
+  }
 }
 
 TEST(TableRules, Expiry) {
@@ -111,6 +130,7 @@ TEST(TableRules, Eviction) {
                    "put[c,v3] putIfAbsent[b,v4]=<false|true>",
                    "put[c,v3] getOrPut[a,v4]=<v4|v1>",
                    "put[c,v3] getOrPut[b,v4]=<v2|v4>",
+                   "get[a]=v1 put[c,v3] has[a]=<true|false>",
                    "put[c,v3] size[]=<2|1>",
                    "put[c,v3] keys[]=[<b|a>,c]",
                });
@@ -152,16 +172,19 @@ TEST(TableRules, Watches) {
 }
 
 TEST(TableRules, Sessions) {
-  expect_rules("connects {consistency:session} put[a,v1]",
-               {
-                   "B:reconnect[A]=<false|true> B:get[a]=null",
-                   "B:get[a]=v1 <reopen[]|> B:get[a]=null",
-                   "B:get[a]=v1 B:size[]=<1|0>",
-                   "<B:snapshot[]#1 B:get[a]=v1|B:get[a]=v1 B:snapshot[]#1> B:1.get[a]=null",
-                   "B:put[a,v2] C:get[a]=v1 C:get[a]=v2 C:get[a]=<v2|v1>",
-                   "{siblings:<true|false>} B:put[a,v2] get[a]=v1 get[a]=v2 B:delete[a] get[a]=v1",
-                   "{ttl_ms:<10000|90000>} B:get[a]=v1 wait[13000,false] B:get[a]=null",
-               });
+  expect_rules(
+      "connects {consistency:session} put[a,v1]",
+      {
+          "B:reconnect[A]=<false|true> B:get[a]=null",
+          "B:get[a]=v1 <reopen[]|> B:get[a]=null",
+          "B:delete[a] settle[] C:get[a]=v1 E:get[a]=v1 D:size[]=<1|0>",
+          "delete[b] put[b,v2] B:delete[b] <|B:put[b,v3]> settle[] get[b]=null B:get[b]=null",
+          "B:get[a]=v1 B:size[]=<1|0>",
+          "<B:snapshot[]#1 B:get[a]=v1|B:get[a]=v1 B:snapshot[]#1> B:1.get[a]=null",
+          "B:put[a,v2] C:get[a]=v1 C:get[a]=v2 C:get[a]=<v2|v1>",
+          "{siblings:<true|false>} B:put[a,v2] get[a]=v1 get[a]=v2 B:delete[a] get[a]=v1",
+          "{ttl_ms:<10000|90000>} B:get[a]=v1 wait[13000,false] B:get[a]=null",
+      });
 }
 
 TEST(TableRules, CausalChains) {
