@@ -27,6 +27,20 @@ using Group = std::vector<std::size_t>;
 
 // Without real time, all calls that share keys are one search.
 constexpr std::size_t kUnorderedCallsMax = 24;
+// Each order of appends leaves another value, so a search is also limited in the versions that it
+// copies, the states that it compares, and the versions that it leaves.
+constexpr std::size_t kSearchWorkMax = 300'000;
+constexpr std::size_t kSearchWorkOfACall = 2000;
+constexpr std::size_t kOutcomesMax = 2000;
+
+/// The versions beyond one for each key.
+std::size_t spare_versions_in(const MapState& state) {
+  std::size_t spare = 0;
+  for (const auto& [name, space] : state.spaces) {
+    for (const auto& [key, cell] : space) spare += cell.versions.size() - 1;
+  }
+  return spare;
+}
 
 bool is_of_map(const ApiCall& call) {
   const ApiVerb verb = call.invocation.verb;
@@ -392,7 +406,11 @@ class MapCheck {
       may_merge = may_merge && !counts_keys(one->call);
     }
     std::map<std::size_t, Mismatch> first;
+    std::size_t work = 0;
+    const std::size_t work_max = kSearchWorkMax + kSearchWorkOfACall * cluster.size();
     const auto try_step = [&](MapState& state, std::size_t call) {
+      work += spare_versions_in(state);
+      if (work > work_max) return false;
       StepMode mode =
           calls_[call].reply.is_ok() ? StepMode{.fixes = mode_of(call).fixes} : late_mode(call);
       mode.is_searched = true;
@@ -403,10 +421,14 @@ class MapCheck {
     };
     MapStates after = states;
     const Linearized found =
-        linearize(after, spans, try_step, [may_merge](MapState& into, const MapState& other) {
+        linearize(after, spans, try_step, [&](MapState& into, const MapState& other) {
+          ++work;
           return may_merge ? merge_states(into, other) : into == other;
         });
-    if (found.answer == Linearized::Answer::kTooLarge) {
+    std::size_t outcomes = 0;
+    for (std::size_t i = 1; i < after.size(); ++i) outcomes += 1 + spare_versions_in(after[i]);
+    if (found.answer == Linearized::Answer::kTooLarge || work > work_max ||
+        outcomes > kOutcomesMax) {
       note_busy_keys(cluster);
       return race(states, cluster);
     }

@@ -176,7 +176,8 @@ class MapStep {
                v.is_update == changed.is_update && v.expires_from == changed.expires_from &&
                v.expires_by == changed.expires_by;
       };
-      if (change(changed) && std::ranges::none_of(next, is_same))
+      if (change(changed) &&
+          (next.size() > kDerivedVersionsMax || std::ranges::none_of(next, is_same)))
         next.push_back(std::move(changed));
     }
     const bool is_ordered = contract_.sees_latest() && !cell.has_pending();

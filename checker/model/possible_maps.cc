@@ -9,6 +9,7 @@ namespace {
 constexpr std::size_t kCombinationsMax = 256;
 // Uniting versions takes quadratic time.
 constexpr std::size_t kMergedVersionsMax = 32;
+constexpr std::size_t kViewedVersionsMax = 256;  // a cursor may show anything in a key with more
 
 const Cell& cell_at(const MapState& state, const KeyPlace& place) {
   static const Cell kUnwritten;
@@ -55,6 +56,30 @@ void add_differences(const MapState& one, const MapState& other, std::set<KeyPla
   }
 }
 
+/// Lets the cursors of `to` show what those of `from` may. If that `is_slice`, its views have only
+/// the versions that were written since it was made.
+void unite_views(const MapState& from, MapState& to, bool is_slice = false) {
+  for (const auto& [handle, cursor] : from.cursors) {
+    Space& view = to.cursors.try_emplace(handle, cursor).first->second.view;
+    for (auto entry = view.begin(); !is_slice && entry != view.end(); ++entry) {
+      if (!cursor.view.contains(entry->first)) unite_cells({}, entry->second);
+    }
+    for (auto [key, cell] : cursor.view) {
+      if (is_slice) std::erase(cell.versions, Version{});
+      Cell& united = view[key];
+      if (united == cell) continue;
+      unite_cells(cell, united);
+      if (united.versions.size() > kViewedVersionsMax) united = {{{Version::Holds::kAnything}}};
+    }
+  }
+}
+
+bool have_same_undoing(const MapState& one, const MapState& other) {
+  return std::ranges::equal(one.unsynced, other.unsynced, [](const auto& a, const auto& b) {
+    return a.first == b.first && std::ranges::is_permutation(a.second, b.second);
+  });
+}
+
 /// The keys of the two states differ only at `places`.
 void unite_states(const MapState& from, const std::set<KeyPlace>& places, MapState& to) {
   for (const KeyPlace& place : places) {
@@ -62,13 +87,7 @@ void unite_states(const MapState& from, const std::set<KeyPlace>& places, MapSta
     const auto unsynced = from.unsynced.find(place);
     if (unsynced != from.unsynced.end()) unite_versions(unsynced->second, to.unsynced[place]);
   }
-  for (const auto& [handle, cursor] : from.cursors) {
-    Space& view = to.cursors.try_emplace(handle, cursor).first->second.view;
-    for (auto& [key, cell] : view) {
-      if (!cursor.view.contains(key)) unite_cells({}, cell);
-    }
-    for (const auto& [key, cell] : cursor.view) unite_cells(cell, view[key]);
-  }
+  unite_views(from, to);
   to.evictable_upto = std::max(to.evictable_upto, from.evictable_upto);
 }
 
@@ -98,19 +117,21 @@ bool merge_states(MapState& into, const MapState& other) {
       differing = {&ours->second, &theirs->second};
     }
   }
-  if (into.evictable_upto != other.evictable_upto || into.unsynced != other.unsynced ||
-      into.cursors != other.cursors || into.timers_ran_ms != other.timers_ran_ms) {
+  if (into.evictable_upto != other.evictable_upto || !have_same_undoing(into, other) ||
+      into.timers_ran_ms != other.timers_ran_ms) {
     return false;
   }
   const auto [own, added] = differing;
-  if (own == nullptr) return true;
-  if (own->is_unsettled || added->is_unsettled) return false;
   const auto in_force = [](const Cell& cell) {
     return static_cast<std::size_t>(
         std::ranges::count(cell.versions, false, &Version::may_land_late));
   };
-  if (in_force(*own) + in_force(*added) > kMergedVersionsMax) return false;
-  unite_cells(*added, *own);
+  if (own != nullptr) {
+    if (own->is_unsettled || added->is_unsettled) return false;
+    if (in_force(*own) + in_force(*added) > kMergedVersionsMax) return false;
+    unite_cells(*added, *own);
+  }
+  unite_views(other, into);
   return true;
 }
 
@@ -153,10 +174,13 @@ bool PossibleMaps::update(const Needs& needs, const Change& change) {
   has_cut_knots_ = false;
   std::vector<Knot> knots = take_knots(needs);
   if (knots.empty() && !needs.ties_keys) return change(merged_);
-  // Open cursors see writes, and after a crash a read of one key may tell the fate of others.
-  const bool is_whole = needs.is_wide || !merged().cursors.empty() || !merged().unsynced.empty();
+  // After a crash a read of one key may tell the fate of others.
+  const bool is_whole = needs.is_wide || !merged().unsynced.empty();
   MapStates states;
   states.push_back(is_whole ? merged() : slice(needs.places));
+  for (const auto& [handle, cursor] : merged().cursors) {
+    states.front().cursors.try_emplace(handle, OpenCursor{cursor.space});
+  }
   std::size_t product = 1;
   for (const Knot& knot : knots) {
     product = std::min(product * knot.combinations.size(), kCombinationsMax + 1);
@@ -193,6 +217,7 @@ void PossibleMaps::store(MapStates states, bool is_whole) {
   if (is_whole) {
     merged() = std::move(united);
   } else {
+    unite_views(united, merged(), true);
     for (const auto& [name, space] : united.spaces) {
       merged().spaces[name];
       for (const auto& [key, cell] : space) copy_place({name, key}, united, merged());

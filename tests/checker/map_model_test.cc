@@ -173,6 +173,19 @@ TEST_F(MapModel, RacesOnManyKeysAreDecided) {
   expect_only(kGet, {"7b"}, "w", "v");
 }
 
+TEST_F(MapModel, AnOpenCursorDoesNotMultiplyTheOrders) {
+  open();
+  call(kPut, {"a", "v"});
+  call(kCursor, {}).invocation.handle = 1;
+  call(kPut, {"a", "w"});
+  for (int i = 0; i < 7; ++i) beside(kPut, {"a", std::to_string(i)});
+  call(kTake, {"a"}, "w");
+  call(kSeek, {"a"}, list({"a", "3"})).invocation.on = number(1);
+  EXPECT_EQ(verdict(), Verdict::kHolds);
+  history_.api_calls.back().reply.result = list({"a", "7"});
+  EXPECT_EQ(verdict(), Verdict::kBreaks);
+}
+
 TEST_F(MapModel, AnUndecidedKeyHidesNoOther) {
   open();
   call(kPut, {"z", "v"});
