@@ -167,7 +167,7 @@ fn with_option(test: Test, name: &str, value: &Value) -> Test {
         "out" => test.out(value.text()),
         "file_system" => test.file_system(word(value, &[FileSystem::Journal, FileSystem::Posix])),
         "faults" => test.faults(&words(value, &[Fault::DropAnswer, Fault::Crash, Fault::PowerLoss])),
-        "claims" => test.claims(&words(value, &[Claim::Linearizable])),
+        "claims" => test.claims(&words(value, &[Claim::Linearizable, Claim::NoLostUpdates])),
         "untested" => test.untested(&texts(value)),
         "flags" => texts(value).into_iter().fold(test, Test::flag),
         _ => panic!("unknown option {name}"),
