@@ -78,7 +78,11 @@ function factsOf(error, kind = error?.name === 'AssertionError' || 'matcherResul
 }
 
 /** @param {unknown} error */
-const textOf = (error) => (isError(error) ? String(error) : inspect(error, {breakLength: Infinity}));
+function textOf(error) {
+  if (!isError(error)) return inspect(error, {breakLength: Infinity});
+  // A counterexample shows only the first line, and Jest prints the compared values below it.
+  return 'matcherResult' in Object(error) ? String(error).replace(/\s*\n\s*/g, ' ') : String(error);
+}
 
 /** @type {Map<string, string>} by the line of a stack trace */
 const statements = new Map();
