@@ -7,6 +7,7 @@
 #include <fstream>
 #include <iomanip>
 #include <list>
+#include <mutex>
 #include <system_error>
 #include <thread>
 
@@ -55,7 +56,7 @@ void planted() {
 class Store {
  public:
   Store(causalcheck::ApiEnvironment& env, const causalcheck::StoreOptions& options)
-      : clock_(options.clock == true ? &env : nullptr) {
+      : clock_(options.clock == true ? &env : nullptr), is_shared_(!options.claims.empty()) {
     if (store()["at"] == "open") planted();
     if (!options.folder) return;
     std::ifstream in(env.folder() + "/log");
@@ -70,6 +71,7 @@ class Store {
   Store& operator=(const Store&) = delete;
 
   void put(const std::string& key, const std::string& value) {
+    const auto held = lock();
     if ((store()["at"] == "put" && rows_.size() == 2 && !places_.contains(key)) ||
         (store()["at"] == "quote" && value.find('\'') != std::string::npos)) {
       planted();
@@ -81,21 +83,28 @@ class Store {
     log_ << std::quoted(key) << std::quoted(value) << std::fixed << time << '\n' << std::flush;
   }
   Found peek(const std::string& key) {
+    const auto held = lock();
     if (!places_.contains(key)) return {};
     const Row& row = *places_[key];
     const double ttl_ms = store()["ttl_ms"].number();
     return ttl_ms > 0 && now() >= row.time + ttl_ms ? Found() : row.value;
   }
   Found get(const std::string& key) {
+    const auto held = lock();
     if (places_.contains(key)) rows_.splice(rows_.end(), rows_, places_[key]);
     return peek(key);
   }
-  [[nodiscard]] std::size_t size() const { return rows_.size(); }
+  [[nodiscard]] std::size_t size() const {
+    const auto held = lock();
+    return rows_.size();
+  }
 
   void enqueue(const std::string& value) {
+    const auto held = lock();
     rows_.push_back({{}, value, now() + store()["delay_ms"].number()});
   }
   Found dequeue() {
+    const auto held = lock();
     const double time = now();
     const auto row =
         std::ranges::find_if(rows_, [time](const Row& one) { return one.time <= time; });
@@ -105,6 +114,7 @@ class Store {
     return row->value;
   }
   void ack(const std::string& value) {
+    const auto held = lock();
     const auto row = std::ranges::find(rows_, value, &Row::value);
     if (row != rows_.end()) rows_.erase(row);
   }
@@ -116,6 +126,10 @@ class Store {
     double time = 0;  // of a put, or from when a message is visible
   };
 
+  // A search would switch threads at a lock that nothing needs.
+  [[nodiscard]] std::unique_lock<std::recursive_mutex> lock() const {
+    return is_shared_ ? std::unique_lock(mutex_) : std::unique_lock<std::recursive_mutex>();
+  }
   [[nodiscard]] double now() const {
     if (clock_ != nullptr) return clock_->now_ms();
     return std::chrono::duration<double, std::milli>(
@@ -132,6 +146,8 @@ class Store {
   }
 
   causalcheck::ApiEnvironment* clock_;
+  bool is_shared_;
+  mutable std::recursive_mutex mutex_{};
   std::list<Row> rows_{};  // the oldest first
   std::map<std::string, std::list<Row>::iterator> places_{};
   std::ofstream log_{};
@@ -199,6 +215,8 @@ TEST_F(Conformance, Store) {
     has_made_store_ = true;
     auto table = causalcheck::verbs(std::make_shared<Store>(env, options));
     for (const auto& [field, value] : contract.members()) table.contract(std::string(field), value);
+    // Only calls that overlap are evidence for a claim of linearizability.
+    if (!options.claims.empty()) table.thread_safe();
     if (store()["queue"].is_true())
       return table.enqueue(&Store::enqueue).dequeue(&Store::dequeue).ack(&Store::ack);
     return table.put(&Store::put)
