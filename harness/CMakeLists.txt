@@ -392,6 +392,7 @@ causalcheck_add_library(
     workload/table/argument_draws.cc workload/table/argument_draws.h
     workload/table/arguments.cc workload/table/arguments.h
     workload/table/call_secrets.cc workload/table/call_secrets.h
+    workload/table/call_draws.cc workload/table/call_draws.h
     workload/table/chain_draws.cc workload/table/chain_draws.h
     workload/table/effect_draws.cc workload/table/effect_draws.h
     workload/table/fault_draws.cc workload/table/fault_draws.h

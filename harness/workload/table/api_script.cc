@@ -2,10 +2,8 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
-#include <utility>
 
 #include "checker/model/models.h"
 #include "checker/model/watch_changes.h"
@@ -13,20 +11,18 @@
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/argument_draws.h"
 #include "harness/workload/table/arguments.h"
+#include "harness/workload/table/call_draws.h"
 #include "harness/workload/table/chain_draws.h"
 #include "harness/workload/table/effect_draws.h"
 #include "harness/workload/table/fault_draws.h"
 #include "harness/workload/table/method_draws.h"
 #include "harness/workload/table/tour_draws.h"
-#include "harness/workload/table/transaction_draws.h"
 #include "harness/workload/table/watch_draws.h"
 
 namespace causalcheck {
 namespace {
 
-constexpr std::size_t kOpenHandlesMax = 3;
 constexpr std::size_t kFinalReadsMax = 64;
-constexpr std::uint32_t kRealWaitMs = 25;
 // Without real time, or against a reference, the search grows too fast for longer runs.
 constexpr std::size_t kSearchedCallsMax = 14;
 constexpr std::size_t kCallsOfALongFault = 60;
@@ -36,10 +32,6 @@ constexpr std::size_t kAimedCalls = 40;
 constexpr std::uint32_t kAimedKeys = 8;
 constexpr std::size_t kWatchedCallsMin = 12;
 constexpr std::size_t kWatchedCallsMax = 60;
-
-bool menu_has(const ApiMenu& menu, ApiVerb verb) {
-  return std::ranges::count(menu.methods, verb, &Invocation::verb) > 0;
-}
 
 /// Writes the script of one run.
 class ApiScriptMaker {
@@ -55,12 +47,13 @@ class ApiScriptMaker {
 
   void make(KindOfRun wanted) {
     if (wanted == KindOfRun::kIoErrors) faults_.inject_io_errors_often();
-    length_ = std::clamp<std::size_t>(options_.events * draws_.one_of<4>({1, 2, 4, 12}) / 4, 4,
-                                      kScriptEntriesMax / 16);
-    if (faults_.has_frequent_io_errors()) length_ = std::clamp(options_.events, 4U, 200U);
-    if (faults_.has_long_faults()) length_ = kCallsOfALongFault * (1 + plan_.later_faults.size());
-    overlaps_ = can_overlap() && draws_.one_in(is_synchronous(menu_.offer) ? 10 : 3);
-    has_several_clients_ = !menu_.contract.is_one_session && draws_.one_in(2);
+    layout_.length = std::clamp<std::size_t>(options_.events * draws_.one_of<4>({1, 2, 4, 12}) / 4,
+                                             4, kScriptEntriesMax / 16);
+    if (faults_.has_frequent_io_errors()) layout_.length = std::clamp(options_.events, 4U, 200U);
+    if (faults_.has_long_faults())
+      layout_.length = kCallsOfALongFault * (1 + plan_.later_faults.size());
+    layout_.overlaps = can_overlap() && draws_.one_in(is_synchronous(menu_.offer) ? 10 : 3);
+    layout_.has_several_clients = !menu_.contract.is_one_session && draws_.one_in(2);
     const bool is_map = menu_has(menu_, ApiVerb::kPut) && menu_has(menu_, ApiVerb::kGet);
     const bool transacts = menu_has(menu_, ApiVerb::kTransact) && menu_.contract.is_serializable;
     const std::array<RunKind, 7> kinds{{
@@ -96,18 +89,15 @@ class ApiScriptMaker {
     bool applies = false;
     std::uint32_t weight = 0;
   };
-  struct Handle {
-    std::uint32_t number = 0;
-    ApiVerb verb = ApiVerb::kSnapshot;
-    std::string client{};
-  };
 
   [[nodiscard]] bool can_overlap() const { return menu_.offer.overlaps && plan_.clients > 1; }
   [[nodiscard]] bool has_replicas() const {
     return !menu_.contract.is_one_session || !menu_.contract.sees_latest();
   }
   [[nodiscard]] bool has_text_keys() const { return !menu_.contract.has_number_keys; }
-  [[nodiscard]] ChainDraws chains() { return {draws_, arguments_, faults_, menu_, plan_, spaces_}; }
+  [[nodiscard]] ChainDraws chains() {
+    return {draws_, arguments_, faults_, menu_, plan_, layout_.spaces};
+  }
 
   void choose_methods(const std::function<bool(ApiVerb)>& fits) {
     // A reopening heals all faults first.
@@ -116,9 +106,6 @@ class ApiScriptMaker {
         [&](ApiVerb verb) { return (may_reopen || verb != ApiVerb::kReopen) && fits(verb); });
   }
   void weigh_methods() { methods_.weigh(arguments_.keys().size() > kFewKeysMax); }
-  [[nodiscard]] const Invocation& first_way_of(ApiVerb verb) const {
-    return *std::ranges::find(menu_.methods, verb, &Invocation::verb);
-  }
 
   void choose_keys(bool are_few) {
     const std::vector<KeyFamily>& families = menu_.pools.families;
@@ -138,7 +125,7 @@ class ApiScriptMaker {
 
   void choose_spaces() {
     if (menu_.offer.has_namespaces && has_text_keys() && draws_.one_in(3)) {
-      spaces_ = {Datum(), "a", "ab", "b"};
+      layout_.spaces = {Datum(), "a", "ab", "b"};
     }
   }
 
@@ -149,8 +136,9 @@ class ApiScriptMaker {
   /// Leaves the script empty where a short run of any kind serves the aim.
   void make_aimed_run(const Aim& aim, bool is_map, bool transacts) {
     using enum Aim::Goal;
-    overlaps_ = can_overlap() && aim.goal == kRaces;
-    length_ = aim.is_at_faults() ? 4 + 2 * faults_.inject_each_kind(is_map ? 2 : 1) : kAimedCalls;
+    layout_.overlaps = can_overlap() && aim.goal == kRaces;
+    layout_.length =
+        aim.is_at_faults() ? 4 + 2 * faults_.inject_each_kind(is_map ? 2 : 1) : kAimedCalls;
     if (aim.goal == kChains) {
       if (is_map && has_replicas()) make_chain_run();
       return;
@@ -165,11 +153,11 @@ class ApiScriptMaker {
                            variety_.keys ? kAimedKeys : options_.topics);
     if (aim.is_at_methods()) return make_tour(aim, is_map);
     if (!is_map) {
-      length_ *= 3;  // not every call is a write
+      layout_.length *= 3;  // not every call is a write
       return;
     }
     choose_methods([](ApiVerb verb) { return verb == ApiVerb::kPut; });
-    make_calls();
+    calls_.add_calls();
     read_all_keys();
     add_final_reads();
   }
@@ -195,7 +183,7 @@ class ApiScriptMaker {
       add_drain();
     } else if (menu_has(menu_, ApiVerb::kOperation)) {
       // An operation may have a precondition that only some orders meet.
-      length_ = 4 * (aim.attempt + 1) * menu_.methods.size();
+      layout_.length = 4 * (aim.attempt + 1) * menu_.methods.size();
       make_own_run();
     }
   }
@@ -212,7 +200,8 @@ class ApiScriptMaker {
     if (!menu_.contract.sees_latest() && !faults_.has_long_faults() && (aim_ || draws_.one_in(3))) {
       chains().add_awaited_chains();
     } else {
-      chains().add_chains(faults_.is_calm() && draws_.one_in(3) ? 1 + length_ / 8 : length_);
+      chains().add_chains(faults_.is_calm() && draws_.one_in(3) ? 1 + layout_.length / 8
+                                                                : layout_.length);
     }
     faults_.add_last_cut();
     add_final_reads();
@@ -245,15 +234,16 @@ class ApiScriptMaker {
     // A write that a fault loses shows only if no later one replaces it.
     const bool may_lose_writes = faults_.restarts_process() || faults_.has_long_faults();
     const bool is_tree = menu_.contract.is_sorted || menu_has(menu_, ApiVerb::kScan);
-    const std::uint32_t rarity = may_lose_writes ? 3 : overlaps_ ? 12 : is_tree ? 3 : 6;
+    const std::uint32_t rarity = may_lose_writes ? 3 : layout_.overlaps ? 12 : is_tree ? 3 : 6;
     if (faults_.has_frequent_io_errors()) {
       arguments_.choose_keys(menu_.pools.families.front(), draws_.one_of<4>({1, 2, 4, 8}));
-    } else if (variety_.keys && !aim_ && spaces_.size() == 1 && draws_.one_in(rarity)) {
+    } else if (variety_.keys && !aim_ && layout_.spaces.size() == 1 && draws_.one_in(rarity)) {
       choose_many_keys(draws_.one_of<6>({20, 20, 40, 40, 80, 160}));
     } else {
-      choose_keys(overlaps_);
+      choose_keys(layout_.overlaps);
     }
-    if (variety_.keys && spaces_.size() == 1 && !may_lose_writes) arguments_.try_near_capacity();
+    if (variety_.keys && layout_.spaces.size() == 1 && !may_lose_writes)
+      arguments_.try_near_capacity();
     if (variety_.values) arguments_.vary_values();
     // Runs with disk faults are few, and a write that spills has to meet one.
     if (variety_.keys && menu_.contract.is_in_folder) arguments_.spill_writes();
@@ -261,7 +251,7 @@ class ApiScriptMaker {
     if (appends) arguments_.use_texts();
     choose_methods([&](ApiVerb verb) {
       if (verb == ApiVerb::kIncrement || verb == ApiVerb::kOperation) return false;
-      if (verb == ApiVerb::kBegin && (counts || spaces_.size() > 1)) return false;
+      if (verb == ApiVerb::kBegin && (counts || layout_.spaces.size() > 1)) return false;
       if (counts && puts_values(verb) && !menu_.pools.puts_counters) return false;
       // A store may keep a counter as a number or as its digits.
       if (counts && (verb == ApiVerb::kPutIf || verb == ApiVerb::kKeysWith)) return false;
@@ -280,7 +270,7 @@ class ApiScriptMaker {
         !faults_.has_long_faults()) {
       fill_and_thin_out();
     }
-    make_calls();
+    calls_.add_calls();
     read_all_keys();
     read_whole_store();
     add_final_reads();
@@ -288,15 +278,16 @@ class ApiScriptMaker {
 
   // Enough keys to fill several files, which go on changing through some faults.
   void make_aging_run() {
-    overlaps_ = false;
+    layout_.overlaps = false;
     choose_many_keys(draws_.one_of<8>({200, 200, 200, 200, 200, 600, 600, 2500}));
-    length_ = 4 + arguments_.keys().size() / 2;
+    layout_.length = 4 + arguments_.keys().size() / 2;
     choose_methods([](ApiVerb verb) { return verb <= ApiVerb::kHas || verb == ApiVerb::kSync; });
     weigh_methods();
     fill_and_thin_out();
     for (int part = 0; part < 2; ++part) {
-      if (menu_has(menu_, ApiVerb::kMaintain)) add_call(first_way_of(ApiVerb::kMaintain), "A");
-      make_calls();
+      if (menu_has(menu_, ApiVerb::kMaintain))
+        calls_.add_call(first_way_of(menu_, ApiVerb::kMaintain), "A");
+      calls_.add_calls();
     }
     read_all_keys(kManyKeysMax);
     add_final_reads();
@@ -306,20 +297,20 @@ class ApiScriptMaker {
   // changes.
   void fill_and_thin_out() {
     for (const std::size_t place : arguments_.sweep()) {
-      add_call(first_way_of(ApiVerb::kPut), "A").arguments =
+      calls_.add_call(first_way_of(menu_, ApiVerb::kPut), "A").arguments =
           Datum::of_list({arguments_.key_at(place), arguments_.value()});
     }
     if (!menu_has(menu_, ApiVerb::kDelete) || draws_.one_in(3)) return;
-    length_ /= 2;
-    if (draws_.one_in(2)) make_calls();
+    layout_.length /= 2;
+    if (draws_.one_in(2)) calls_.add_calls();
     const std::vector<std::size_t> places = arguments_.sweep();
     const std::size_t count = places.size() * draws_.between(3, 8) / 8;
     const std::size_t first = draws_.one_in(2) ? 0 : draws_.below(places.size() - count + 1);
-    const auto deletes_per_call = static_cast<std::uint32_t>(2 + count / length_);
+    const auto deletes_per_call = static_cast<std::uint32_t>(2 + count / layout_.length);
     for (std::size_t i = first; i < first + count; ++i) {
-      add_call(first_way_of(ApiVerb::kDelete), "A").arguments =
+      calls_.add_call(first_way_of(menu_, ApiVerb::kDelete), "A").arguments =
           Datum::of_list({arguments_.key_at(places[i])});
-      if (draws_.one_in(deletes_per_call)) add_next_call("A");
+      if (draws_.one_in(deletes_per_call)) calls_.add_next_call("A");
     }
   }
 
@@ -327,14 +318,14 @@ class ApiScriptMaker {
   void read_whole_store() {
     for (const Invocation* const method : methods_.used()) {
       if (method->verb >= ApiVerb::kSize && method->verb <= ApiVerb::kEntries)
-        add_drawn_call(*method, "A");
+        calls_.add_drawn_call(*method, "A");
     }
   }
 
   // Without real time, only the writes of one client have a known order.
   void make_watch_run() {
-    length_ = std::clamp(length_, kWatchedCallsMin, kWatchedCallsMax);
-    if (!menu_.contract.sees_latest()) overlaps_ = has_several_clients_ = false;
+    layout_.length = std::clamp(layout_.length, kWatchedCallsMin, kWatchedCallsMax);
+    if (!menu_.contract.sees_latest()) layout_.overlaps = layout_.has_several_clients = false;
     choose_keys(true);
     if (variety_.values && draws_.one_in(3)) arguments_.vary_values();
     choose_methods([this](ApiVerb verb) {
@@ -344,47 +335,41 @@ class ApiScriptMaker {
                                  : verb == ApiVerb::kMaintain || verb == ApiVerb::kReopen;
     });
     if (menu_has(menu_, ApiVerb::kDelete) && !methods_.uses(ApiVerb::kDelete)) {
-      methods_.use(first_way_of(ApiVerb::kDelete));
+      methods_.use(first_way_of(menu_, ApiVerb::kDelete));
     }
     weigh_methods();
-    watches_.emplace(draws_, arguments_, menu_, plan_);
-    if (!draws_.one_in(3)) watches_->add_some();
-    make_calls();
-    watches_->add_last();
+    WatchDraws watches(draws_, arguments_, menu_, plan_);
+    if (!draws_.one_in(3)) watches.add_some();
+    calls_.add_calls(&watches);
+    watches.add_last();
     read_all_keys();
   }
 
   void read_all_keys(std::size_t most = kFinalReadsMax) {
     const std::vector<Datum>& keys = arguments_.keys();
     const std::size_t stride = 1 + keys.size() / most;
-    for (const Datum& space : spaces_) {
-      const bool is_beside_namespaces = space.is_null() && spaces_.size() > 1;
+    for (const Datum& space : layout_.spaces) {
+      const bool is_beside_namespaces = space.is_null() && layout_.spaces.size() > 1;
       const std::vector<Datum>& all = is_beside_namespaces ? keys_beside_namespaces() : keys;
       for (std::size_t i = 0; i < all.size(); i += stride) {
-        Invocation& read = add_call(first_way_of(ApiVerb::kGet), "A");
+        Invocation& read = calls_.add_call(first_way_of(menu_, ApiVerb::kGet), "A");
         read.arguments = Datum::of_list({all[i]});
         read.on = space;
       }
     }
   }
 
-  /// They begin like a namespace, and have no separator that could put them inside one.
-  static const std::vector<Datum>& keys_beside_namespaces() {
-    static const std::vector<Datum> kKeys{"a", "ab", "abc", "b"};
-    return kKeys;
-  }
-
   void make_queue_run() {
-    overlaps_ = can_overlap() && draws_races();
-    has_several_clients_ = true;
-    length_ = std::min<std::size_t>(length_, 1000);
+    layout_.overlaps = can_overlap() && draws_races();
+    layout_.has_several_clients = true;
+    layout_.length = std::min<std::size_t>(layout_.length, 1000);
     choose_methods([&](ApiVerb verb) {
       return verb == ApiVerb::kWait ? awaits_redelivery()
                                     : row_of(verb).reach == ApiReach::kQueue ||
                                           row_of(verb).reach == ApiReach::kNothing;
     });
     weigh_methods();
-    make_calls();
+    calls_.add_calls();
     add_drain();
   }
 
@@ -393,27 +378,23 @@ class ApiScriptMaker {
   }
 
   void add_drain() {
-    if (awaits_redelivery()) add_call({ApiVerb::kWait}, "A").arguments = redelivery_wait();
-    add_call({ApiVerb::kDrain}, "A");
-  }
-
-  [[nodiscard]] Datum redelivery_wait() const {
-    const double ms = menu_.contract.redelivery_ms + 3000;
-    return Datum::of_list({Datum::of_number(ms), Datum::of_boolean(false)});
+    if (awaits_redelivery()) calls_.add_redelivery_wait();
+    calls_.add_call({ApiVerb::kDrain}, "A");
   }
 
   void make_own_run() {
     const bool is_weak = menu_.contract.has_weak_operations();
-    overlaps_ = can_overlap() && !is_weak && !menu_.contract.atomic.is_false() && draws_races();
-    has_several_clients_ = !is_weak || !menu_.contract.reads_own_writes || !draws_.one_in(4);
-    const bool has_views = is_weak && has_several_clients_;
-    const bool is_searched = overlaps_ || !faults_.is_calm() || has_views;
-    length_ = std::min<std::size_t>(length_, is_searched ? 40 : 200);
+    layout_.overlaps =
+        can_overlap() && !is_weak && !menu_.contract.atomic.is_false() && draws_races();
+    layout_.has_several_clients = !is_weak || !menu_.contract.reads_own_writes || !draws_.one_in(4);
+    const bool has_views = is_weak && layout_.has_several_clients;
+    const bool is_searched = layout_.overlaps || !faults_.is_calm() || has_views;
+    layout_.length = std::min<std::size_t>(layout_.length, is_searched ? 40 : 200);
     if (is_searched && menu_.offer.has_reference) {
-      length_ = std::min(length_, kSearchedCallsMax);
+      layout_.length = std::min(layout_.length, kSearchedCallsMax);
     }
     // Equal states of a reference cannot be recognised, so each order of the calls is a new one.
-    if (has_views) length_ = model::kWeakOwnCallsMax - (menu_.offer.has_reference ? 3 : 1);
+    if (has_views) layout_.length = model::kWeakOwnCallsMax - (menu_.offer.has_reference ? 3 : 1);
     choose_keys(is_searched);
     if (variety_.values) arguments_.vary_values();
     const bool has_map = menu_.offer.model_has_map;
@@ -422,10 +403,10 @@ class ApiScriptMaker {
       return verb == ApiVerb::kOperation ||
              (row_of(verb).reach == ApiReach::kNothing && verb != ApiVerb::kWait);
     });
-    if (!methods_.uses(ApiVerb::kOperation)) methods_.use(first_way_of(ApiVerb::kOperation));
+    if (!methods_.uses(ApiVerb::kOperation)) methods_.use(first_way_of(menu_, ApiVerb::kOperation));
     weigh_methods();
-    make_calls();
-    add_drawn_call(first_way_of(ApiVerb::kOperation), "A");
+    calls_.add_calls();
+    calls_.add_drawn_call(first_way_of(menu_, ApiVerb::kOperation), "A");
   }
 
   // Few keys that nobody has written, and twice as many clients.
@@ -437,181 +418,13 @@ class ApiScriptMaker {
     }
     weigh_methods();
     plan_.clients = std::min(2 * plan_.clients, kPlanClientsMax);
-    add_busy_clients();
+    calls_.add_busy_clients(kSearchedCallsMax);
     std::vector<Datum> steps;
     for (const Datum& key : arguments_.keys()) {
       steps.push_back(Datum::of_object({{"key", key}, {"op", "get"}}));
     }
-    add_call(*methods_.used().front(), "A").arguments =
+    calls_.add_call(*methods_.used().front(), "A").arguments =
         Datum::of_list({Datum::of_list(std::move(steps))});
-  }
-
-  /// Each client starts its next transaction when the last one should have returned, by the number
-  /// of its steps. So a long one spans several short ones that follow each other.
-  void add_busy_clients() {
-    constexpr std::uint32_t kClientsMax = 8;
-    std::multimap<std::size_t, std::size_t> open;  // the entries, by the time of their return
-    const auto start = [&](const std::string& client, std::size_t time) {
-      const std::size_t steps = draws_.one_of<6>({1, 2, 2, 3, 6, 9});
-      open.emplace(time + steps + 2, plan_.script.size());
-      add_call(methods_.draw(), client).arguments = Datum::of_list({arguments_.transaction(steps)});
-      plan_.script.back().start = ++position_;
-    };
-    const std::uint32_t clients = draws_.between(2, std::min(plan_.clients, kClientsMax));
-    for (ClientId client = 0; client < clients; ++client) start(client_label(client), 0);
-    while (!open.empty()) {
-      const auto [time, place] = *open.begin();
-      open.erase(open.begin());
-      plan_.script[place].end = ++position_;
-      const bool goes_on = !open.empty() && plan_.script.size() < kSearchedCallsMax;
-      if (goes_on) start(std::string(plan_.script[place].client), time);
-    }
-  }
-
-  void make_calls() {
-    const std::size_t end = plan_.script.size() + length_;
-    faults_.spread_over(length_);
-    plan_.script.reserve(end + kFinalReadsMax / 4);
-    for (std::size_t left = 2 * length_; plan_.script.size() < end && left > 0; --left) {
-      if (overlaps_ && draws_.one_in(3)) {
-        add_race();
-        continue;
-      }
-      const std::size_t before = plan_.script.size();
-      if (menu_.contract.is_one_session && !has_several_clients_) {
-        add_next_call("A");
-      } else {
-        add_next_call(client_label(has_several_clients_ ? draws_.below(plan_.clients) : 0));
-      }
-      if (plan_.script.size() > before) faults_.after_call();
-    }
-    faults_.add_last_cut();
-  }
-
-  void add_next_call(const std::string& client) {
-    if (watches_ && draws_.one_in(2)) return watches_->add_some();
-    const auto is_of_store = [](const Handle& one) { return one.verb != ApiVerb::kDequeue; };
-    if (std::ranges::any_of(handles_, is_of_store) && draws_.one_in(3)) return use_handle();
-    const Invocation& method = methods_.draw();
-    if (method.verb == ApiVerb::kAck || method.verb == ApiVerb::kNack) {
-      if (!handles_.empty()) end_handle(draws_.below(handles_.size()), method);
-    } else if (method.verb == ApiVerb::kBegin) {
-      if (!faults_.allows_transaction()) return;
-      const std::size_t first = plan_.script.size();
-      add_call(method, client).handle = ++handles_made_;
-      add_transaction_steps(menu_, draws_, arguments_, plan_.script);
-      faults_.after_transaction(first);
-    } else if (row_of(method.verb).returns != 'h' || handles_.size() < kOpenHandlesMax) {
-      add_drawn_call(method, client);
-    }
-  }
-
-  Invocation& add_call(const Invocation& method, const std::string& client) {
-    ScriptEntry& entry = plan_.script.emplace_back();
-    entry.verb = Verb::kInvoke;
-    entry.client = client;
-    entry.invocation = method;
-    return entry.invocation;
-  }
-
-  void add_drawn_call(const Invocation& method, const std::string& client) {
-    const ApiVerbRow& row = row_of(method.verb);
-    if (method.verb == ApiVerb::kWait) return add_wait();
-    Invocation& call = add_call(method, client);
-    if (method.verb == ApiVerb::kOperation) {
-      call.arguments = arguments_.arguments_of(menu_.offer.operations[method.way], client);
-    } else if (method.verb == ApiVerb::kEnqueue) {
-      call.arguments = Datum::of_list({plain_value(menu_.contract.values, ++messages_)});
-    } else {
-      call.arguments = arguments_.arguments_of(method.verb);
-    }
-    if (spaces_.size() > 1 && row.reach != ApiReach::kNothing) put_into_namespace(call);
-    if (method.verb == ApiVerb::kReopen) handles_.clear();
-    if (row.returns == 'h' || (method.verb == ApiVerb::kDequeue && menu_.offer.has_acks)) {
-      call.handle = ++handles_made_;
-      handles_.push_back({call.handle, method.verb, client});
-    }
-  }
-
-  void put_into_namespace(Invocation& call) {
-    call.on = spaces_[draws_.between(row_of(call.verb).reach == ApiReach::kKey ? 0 : 1, 3)];
-    if (!call.on.is_null()) return;
-    std::vector<Datum> arguments = call.arguments.items();
-    arguments[0] = draws_.pick(keys_beside_namespaces());
-    call.arguments = Datum::of_list(std::move(arguments));
-  }
-
-  // On the real clock, one short wait shows a time to live that was taken in a smaller unit.
-  void add_wait() {
-    constexpr std::array<std::uint32_t, 8> kWaits{4000,   7000,   13'000,    13'000,
-                                                  30'000, 63'000, 3'603'000, kLongTtlMs + 3000};
-    if (methods_.uses(ApiVerb::kEnqueue)) {
-      add_call({ApiVerb::kWait}, "A").arguments = redelivery_wait();
-      return;
-    }
-    const bool is_moved = menu_.pools.moves_clock;
-    if (is_moved && faults_.restarts_process()) return;
-    if (!is_moved && (std::exchange(has_waited_, true) || !draws_.one_in(4))) return;
-    const Datum ms = Datum::of_number(is_moved ? draws_.one_of(kWaits) : kRealWaitMs);
-    const Datum is_late = Datum::of_boolean(is_moved && draws_.one_in(3));
-    add_call({ApiVerb::kWait}, "A").arguments = Datum::of_list({ms, is_late});
-  }
-
-  void end_handle(std::size_t place, const Invocation& method) {
-    const Handle handle = handles_[place];
-    handles_.erase(handles_.begin() + static_cast<std::ptrdiff_t>(place));
-    add_call(method, handle.client).on = Datum::of_number(handle.number);
-  }
-
-  void use_handle() {
-    const std::size_t place = draws_.below(handles_.size());
-    const Handle handle = handles_[place];
-    if (draws_.one_in(14)) return end_handle(place, {ApiVerb::kClose});
-    static const std::vector kOfCursor{ApiVerb::kSeek, ApiVerb::kNext, ApiVerb::kNext,
-                                       ApiVerb::kPrev, ApiVerb::kPrev};
-    static const std::vector kOfSnapshot{ApiVerb::kGet,  ApiVerb::kGet,     ApiVerb::kGet,
-                                         ApiVerb::kHas,  ApiVerb::kGetMany, ApiVerb::kScan,
-                                         ApiVerb::kSize, ApiVerb::kEntries};
-    const ApiVerb verb =
-        handle.verb == ApiVerb::kIterate
-            ? ApiVerb::kNext
-            : draws_.pick(handle.verb == ApiVerb::kCursor ? kOfCursor : kOfSnapshot);
-    Invocation& call = add_call({verb}, handle.client);
-    call.arguments = arguments_.arguments_of(verb);
-    call.on = Datum::of_number(handle.number);
-  }
-
-  /// Calls of several clients that overlap. A client whose call returns early may make another.
-  void add_race() {
-    constexpr std::uint32_t kRacersMax = 8;
-    const std::uint32_t clients = draws_.between(2, std::min(plan_.clients, kRacersMax));
-    const bool is_focused = !arguments_.keys().empty() && draws_.one_in(2);
-    const Invocation* const same = draws_.one_in(2) ? methods_.draw_racing() : nullptr;
-    if (is_focused) arguments_.focus_on(arguments_.key());
-    const bool creates = same != nullptr &&
-                         (same->verb == ApiVerb::kPutIfAbsent || same->verb == ApiVerb::kGetOrPut);
-    if (is_focused && creates && menu_has(menu_, ApiVerb::kDelete)) {
-      add_drawn_call(first_way_of(ApiVerb::kDelete), "A");
-    }
-    std::vector<std::size_t> open;
-    const auto start = [&](const std::string& client) {
-      const Invocation* const method = same != nullptr ? same : methods_.draw_racing();
-      if (method == nullptr) return;
-      open.push_back(plan_.script.size());
-      add_drawn_call(*method, client);
-      plan_.script.back().start = ++position_;
-    };
-    for (ClientId client = 0; client < clients; ++client) start(client_label(client));
-    for (std::uint32_t more = draws_.between(0, 2); !open.empty();) {
-      const auto place = open.begin() + draws_.below(open.size());
-      plan_.script[*place].end = ++position_;
-      const std::string client = plan_.script[*place].client;
-      open.erase(place);
-      if (more == 0 || open.empty()) continue;
-      --more;
-      start(client);
-    }
-    arguments_.focus_on({});
   }
 
   const PlanOptions& options_;
@@ -622,17 +435,9 @@ class ApiScriptMaker {
   ShapeDraws draws_;
   ArgumentDraws arguments_;
   FaultDraws faults_;
-  std::size_t length_ = 0;
-  bool overlaps_ = false;
-  bool has_several_clients_ = false;  // also where no calls overlap
-  bool has_waited_ = false;
   MethodDraws methods_{draws_, menu_};
-  std::vector<Datum> spaces_{Datum()};
-  std::vector<Handle> handles_{};  // that are open
-  std::optional<WatchDraws> watches_{};
-  std::uint32_t handles_made_ = 0;
-  std::size_t messages_ = 0;
-  Position position_ = 0;
+  RunLayout layout_{};
+  CallDraws calls_{draws_, arguments_, faults_, methods_, menu_, layout_, plan_};
 };
 
 }  // namespace
