@@ -15,10 +15,8 @@
 #include "harness/campaign/evidence_planner.h"
 #include "harness/campaign/intermission.h"
 #include "harness/campaign/subject.h"
-#include "harness/campaign/unknown_reason.h"
 #include "harness/report/summary/step_text.h"
 #include "harness/run/inconclusive.h"
-#include "harness/support/text/words.h"
 #include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
@@ -58,7 +56,6 @@ class Campaign {
   void go_on_from(const CampaignResult& earlier);
   void work(std::uint32_t number, WatchList& watches);
   std::optional<std::uint64_t> take_seed(std::uint32_t number);
-  void estimate_time_needed(CampaignResult& result) const;
   bool run_seed(Job& job, Worker& worker, std::uint64_t index);
   std::optional<Verdict> run_one(Job& job, Worker& worker, std::uint64_t index);
   void count(Job& job, const Worker& worker, RunResult& result);
@@ -520,21 +517,6 @@ void Campaign::fail(std::uint64_t index, std::uint64_t seed, RunFailure failure)
   failed_seed_ = seed;
 }
 
-void Campaign::estimate_time_needed(CampaignResult& result) const {
-  const auto more = time_for_evidence(result.summary, result.elapsed - trials_end_.load());
-  if (!more || result.verdict.verdict != Verdict::kUnknown) return;
-  result.time_needed = *more;
-  std::string& why = result.verdict.why;
-  // A gap that more time closes should not be declared.
-  if (const auto reason = unknown_reason(result.summary);
-      reason && reason->cause == UnknownReason::Cause::kGaps) {
-    why = "the time ended before these were tested: " +
-          listed(untested_for_lack_of_time(result.summary));
-  }
-  why += fmt::format("; it needs about {} s more, so use --time {}s", more->count(),
-                     std::chrono::ceil<std::chrono::seconds>(result.elapsed + *more).count());
-}
-
 CampaignResult Campaign::collect() {
   CampaignResult result;
   result.known = options_.known;
@@ -569,7 +551,7 @@ CampaignResult Campaign::collect() {
   result.interrupted = interrupted_;
   result.seeds_done = std::min(next_.load(), limit_.load());
   result.elapsed = elapsed();
-  if (!failure_) estimate_time_needed(result);
+  if (!failure_) estimate_time_needed(result, result.elapsed - trials_end_.load());
   if (failure_ && failure_->kind == RunFailure::Kind::kOverdue) {
     // Bounded, reported, and no verdict: what broke before stands all the same.
     std::string why = fmt::format("seed {}: {}", failed_seed_, failure_->text);

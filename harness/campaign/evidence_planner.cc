@@ -1,9 +1,12 @@
 #include "harness/campaign/evidence_planner.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "harness/campaign/unknown_reason.h"
+#include "harness/support/text/words.h"
 
 namespace causalcheck {
 namespace {
@@ -86,6 +89,21 @@ EvidencePlanner::Step EvidencePlanner::next(std::uint32_t number, AimSupport sup
   job.summary.aimed_runs = summary.aimed_runs;
   job.has_just_aimed = true;
   return {aimed_seed(aim, options_.first_seed + options_.shard)};
+}
+
+void estimate_time_needed(CampaignResult& result, std::chrono::nanoseconds spent) {
+  const auto more = time_for_evidence(result.summary, spent);
+  if (!more || result.verdict.verdict != Verdict::kUnknown) return;
+  result.time_needed = *more;
+  std::string& why = result.verdict.why;
+  // A gap that more time closes should not be declared.
+  if (const auto reason = unknown_reason(result.summary);
+      reason && reason->cause == UnknownReason::Cause::kGaps) {
+    why = "the time ended before these were tested: " +
+          listed(untested_for_lack_of_time(result.summary));
+  }
+  why += fmt::format("; it needs about {} s more, so use --time {}s", more->count(),
+                     std::chrono::ceil<std::chrono::seconds>(result.elapsed + *more).count());
 }
 
 }  // namespace causalcheck

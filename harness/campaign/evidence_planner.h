@@ -17,6 +17,9 @@ inline constexpr std::chrono::minutes kDefaultMaxTime{2};
 /// Gives `options` the budget of a campaign that names none.
 void use_default_budget(CampaignOptions& options);
 
+/// If more time would give `result` a verdict, adds how much to its reason. Its runs took `spent`.
+void estimate_time_needed(CampaignResult& result, std::chrono::nanoseconds spent);
+
 /// Decides when a job makes an aimed run, and whether it goes on after its budget. Thread-safe.
 ///
 /// Aimed runs come on top of the ordinary seeds, and never replace one. A timed campaign of a table
