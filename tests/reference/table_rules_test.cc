@@ -87,8 +87,8 @@ TEST(TableRules, Races) {
           "put[a,v1] put[a,v2] &B:put[a,v3] C:get[a]=v2 C:get[a]=v3 C:get[a]=<v3|v2>",
           "<|+linearizable> put[a,v1] take[a]=v1 &B:take[a]=v1",
           "connects +linearizable put[a,v1] put[a,v2]? B:get[a]=v2 C:get[a]=<v2|v1>",
-          "connects +<|strict->serializable transact[[{op:put,key:a,value:v1}]]=[null] "
-          "B:transact[[{op:get,key:a}]]=[null]",
+          ("connects +<|strict->serializable transact[[{op:put,key:a,value:v1}]]=[null] "
+           "B:transact[[{op:get,key:a}]]=[null]"),
           ("connects +serializable transact[[{op:get,key:a},{op:put,key:b,value:v1}]]=[null,null] "
            "&B:transact[[{op:get,key:b},{op:put,key:a,value:v2}]]=[<v1|null>,null]"),
       });
@@ -146,8 +146,8 @@ TEST(TableRules, Queues) {
                    "enqueue[v2] dequeue[]? drain[]=[<v2|>]",
                    "{duplicates:false} dequeue[]=v1 &B:dequeue[]=<null|v1>",
                    "{duplicates:false} enqueue[v2]<?|> drain[]=[v1,v2,v2]",
-                   "acks {duplicates:false,redelivery_ms:30000} dequeue[]#1=v1 <|1.ack[]> "
-                   "wait[63000,false] drain[]=[v1]",
+                   ("acks {duplicates:false,redelivery_ms:30000} dequeue[]#1=v1 <|1.ack[]> "
+                    "wait[63000,false] drain[]=[v1]"),
                    "acks {redelivery_ms:30000} dequeue[]#1=v1 wait[<13000|63000>,false] drain[]=[]",
                });
 }
@@ -155,18 +155,18 @@ TEST(TableRules, Queues) {
 TEST(TableRules, Watches) {
   expect_rules("watch[a]#1 put[a,v1]",
                {
-                   "{watch:[ordered]} put[a,v2] "
-                   "1.notifications[]={events:[{key:a,value:v1,revision:5},{key:a,value:v2,"
-                   "revision:<6|4>}]}",
-                   "{watch:[unique]} put[b,v2]? "
-                   "1.notifications[]={events:[{key:a,value:v1,revision:5},{key:a,value:v1,"
-                   "revision:<6|5>}]}",
-                   "{watch:[ordered,unique,complete]} delete[a] <|put[a,v2]> delete[a] "
-                   "1.notifications[]={events:[{key:a,value:v1},{key:a},{key:a}]}",
-                   "{watch:[ordered,complete]} put[a,v2] "
-                   "1.notifications[]={first:<1|0>,events:[{key:a,value:v2}]}",
-                   "{watch:[complete,resumable]} 1.close[] put[a,<v1|v2>] 1.resume[] "
-                   "1.catchUp[a]={timed_out:true,events:[{key:a,value:v1}]}",
+                   ("{watch:[ordered]} put[a,v2] "
+                    "1.notifications[]={events:[{key:a,value:v1,revision:5},{key:a,value:v2,"
+                    "revision:<6|4>}]}"),
+                   ("{watch:[unique]} put[b,v2]? "
+                    "1.notifications[]={events:[{key:a,value:v1,revision:5},{key:a,value:v1,"
+                    "revision:<6|5>}]}"),
+                   ("{watch:[ordered,unique,complete]} delete[a] <|put[a,v2]> delete[a] "
+                    "1.notifications[]={events:[{key:a,value:v1},{key:a},{key:a}]}"),
+                   ("{watch:[ordered,complete]} put[a,v2] "
+                    "1.notifications[]={first:<1|0>,events:[{key:a,value:v2}]}"),
+                   ("{watch:[complete,resumable]} 1.close[] put[a,<v1|v2>] 1.resume[] "
+                    "1.catchUp[a]={timed_out:true,events:[{key:a,value:v1}]}"),
                    "{evicts:<true|false>} 1.notifications[]={events:[{key:a,value:v1},{key:a}]}",
                });
 }
@@ -190,11 +190,11 @@ TEST(TableRules, Sessions) {
 TEST(TableRules, CausalChains) {
   expect_rules("connects {consistency:causal} put[a,v1]",
                {
-                   "{scope:<key|all>} B:get[a]=v1 B:put[b,v2] C:get[b]=v2 C:put[c,v3] D:get[c]=v3 "
-                   "D:get[a]=null",
+                   ("{scope:<key|all>} B:get[a]=v1 B:put[b,v2] C:get[b]=v2 C:put[c,v3] D:get[c]=v3 "
+                    "D:get[a]=null"),
                    "{scope:<namespace|all>} n.put[b,v2] B:n.get[b]=v2 B:get[a]=null",
-                   "B:watch[b]#1 put[b,v2] B:1.notifications[]={events:[{key:b,value:v2}]} "
-                   "B:get[a]=<v1|null>",
+                   ("B:watch[b]#1 put[b,v2] B:1.notifications[]={events:[{key:b,value:v2}]} "
+                    "B:get[a]=<v1|null>"),
                    "{atomic:<null|[putMany]>} putMany[[[b,v2],[c,v3]]] B:get[b]=v2 B:get[c]=null",
                    "{atomic:<null|[getMany]>} put[b,v2] B:getMany[[a,b]]=[null,v2]",
                    "put[b,v2] B:<putIfAbsent[b,v3]=false|has[b]=true> B:get[a]=null",
@@ -240,10 +240,10 @@ TEST(TableRules, OwnOperations) {
                    "operation[1]<?|~> operation[2]=2 operation[0]=3",
                    "connects {consistency:eventual} operation[1]=1 B:operation[2]=<2|4>",
                    "connects {consistency:<eventual|session>} B:operation[1]=1 B:operation[0]=0",
-                   "connects {consistency:<eventual|session>} operation[1]=1 B:operation[0]=1 "
-                   "B:operation[0]=0",
-                   "connects {consistency:<session|causal>} operation[1]=1 B:operation[2]=3 "
-                   "C:operation[0]=2",
+                   ("connects {consistency:<eventual|session>} operation[1]=1 B:operation[0]=1 "
+                    "B:operation[0]=0"),
+                   ("connects {consistency:<session|causal>} operation[1]=1 B:operation[2]=3 "
+                    "C:operation[0]=2"),
                },
                breaks_own_model);
 }

@@ -65,18 +65,22 @@ TEST(Tidy, NothingThatASeedDoesNotFixDecidesARun) {
     for (const Banned& banned :
          {// A seed for who gave none, the date of a saved run, the last day of a failure that is
           // accepted, and names that no other run has. cpp_source.cc has the text of generated
-          // tests, and no such call.
+          // tests, and no such call. store_clock.cc gives the real time to a store that asks for
+          // it. It, queue_drain.cc and store_guard.cc wait for the lag of a real store, and
+          // store_lock.cc waits for another process between runs.
           Banned{"std::random_device",
                  "harness/run/fresh_name.cc, harness/report/regression/cpp_source.cc"},
           Banned{"_distribution<", ""}, Banned{"std::mt19937", ""}, Banned{"std::rand(", ""},
           Banned{"system_clock",
                  "harness/run/run.cc, harness/run/fresh_name.cc, harness/campaign/run_facts.cc, "
-                 "harness/campaign/known/known_failures.cc"},
+                 "harness/campaign/known/known_failures.cc, harness/store/table/store_clock.cc"},
           Banned{
               "std::this_thread::sleep",
               "harness/run/schedule/threads_scheduler.cc, harness/run/schedule/steady_runtime.h, "
               "harness/cli/commands/cmd_proxy.cc, harness/report/regression/cpp_source.cc, "
-              "harness/report/regression/api_source.cc"}}) {
+              "harness/report/regression/api_source.cc, harness/store/table/store_clock.cc, "
+              "harness/workload/table/queue_drain.cc, harness/workload/table/store_guard.cc, "
+              "harness/support/files/store_lock.cc"}}) {
       // Tests and benchmarks may sleep and measure; a run may not.
       const bool product = !line.file.starts_with("tests/") && !line.file.starts_with("bench/");
       EXPECT_FALSE(product && line.has(banned.what) &&
