@@ -7,7 +7,7 @@ namespace {
 
 bool is_api_key(const Datum& key) { return key.is_text() || key.is_number(); }
 
-bool is_range(const Datum& range) {
+bool is_range_object(const Datum& range) {
   return range.is_object() && std::ranges::all_of(range.members(), [](const auto& member) {
            const auto& [name, value] = member;
            if (name == "reverse") return value.is_boolean();
@@ -22,41 +22,41 @@ bool is_write_step(const Datum& step) {
 }
 
 bool is_any_step(const Datum& step) {
-  if (step["op"] == "scan") return is_range(step["range"]);
+  if (step["op"] == "scan") return is_range_object(step["range"]);
   const bool appends = step["op"] == "append" && step["value"].is_text();
   return is_write_step(step) || ((appends || step["op"] == "get") && is_api_key(step["key"]));
 }
 
-/// What an argument of this letter has to be; null if `given` is that.
-const char* unmet_by(char letter, const Datum& given) {
+/// What an argument of this kind has to be; null if `given` is that.
+const char* unmet_by(ApiArgument kind, const Datum& given) {
   const auto each = [&given](bool (*fits)(const Datum&)) {
     return given.is_list() && std::ranges::all_of(given.items(), fits);
   };
   const auto unless = [](bool fits, const char* what) { return fits ? nullptr : what; };
-  switch (letter) {
-    case 'k':
+  switch (kind) {
+    case ApiArgument::kKey:
       return unless(is_api_key(given), "a key");
-    case 'n':
-    case 't':
-      return unless(given.is_number() && (letter == 'n' || given.number() > 0), "a number");
-    case 'c':
-    case 's':
-    case 'p':
+    case ApiArgument::kAmount:
+    case ApiArgument::kMilliseconds:
+      return unless(given.is_number() && (kind == ApiArgument::kAmount || given.number() > 0), "a number");
+    case ApiArgument::kName:
+    case ApiArgument::kSuffix:
+    case ApiArgument::kPrefix:
       return unless(given.is_text(), "a string");
-    case 'f':
+    case ApiArgument::kFlag:
       return unless(given.is_boolean(), "true or false");
-    case 'b':
-    case 'd':
-    case 'r':
-      return unless(is_range(given), "an object with gt, gte, lt, lte, reverse or limit");
-    case 'K':
+    case ApiArgument::kBounds:
+    case ApiArgument::kDirectedBounds:
+    case ApiArgument::kLimitedBounds:
+      return unless(is_range_object(given), "an object with gt, gte, lt, lte, reverse or limit");
+    case ApiArgument::kKeys:
       return unless(each(is_api_key), "a list of keys");
-    case 'P':
+    case ApiArgument::kPairs:
       return unless(each([](const Datum& pair) { return is_api_key(pair.at(0)); }),
                     "a list of [key, value] pairs");
-    case 'B':
-    case 'T':
-      return unless(each(letter == 'B' ? is_write_step : is_any_step),
+    case ApiArgument::kWrites:
+    case ApiArgument::kSteps:
+      return unless(each(kind == ApiArgument::kWrites ? is_write_step : is_any_step),
                     "a list of steps with op and key");
     default:
       return nullptr;
@@ -83,13 +83,13 @@ std::string problem_with(const Invocation& call) {
     return R"(needs a namespace or the number of a handle as "on")";
   }
   if (!call.arguments.is_list()) return R"(needs a list as "args")";
-  if (call.verb >= ApiVerb::kOperation) return {};
-  const std::string_view letters = row_of(call.verb).arguments;
-  if (call.arguments.items().size() != letters.size()) {
-    return "needs " + std::to_string(letters.size()) + R"( in its "args")";
+  const ApiVerbRow& row = row_of(call.verb);
+  if (row.group == ApiGroup::kOwn || row.is_record()) return {};
+  if (call.arguments.items().size() != row.argument_count()) {
+    return "needs " + std::to_string(row.argument_count()) + R"( in its "args")";
   }
-  for (std::size_t i = 0; i < letters.size(); ++i) {
-    if (const char* const what = unmet_by(letters[i], call.arguments.at(i))) {
+  for (std::size_t i = 0; i < row.argument_count(); ++i) {
+    if (const char* const what = unmet_by(row.argument(i), call.arguments.at(i))) {
       return "needs " + std::string(what) + " as argument " + std::to_string(i + 1);
     }
   }

@@ -75,6 +75,7 @@ enum class ApiVerb : std::uint8_t {
   kResume,
   kReconnect,  // with the session token of the client that it names; false if there is none
   kSettle,     // faults end, and the reads after it are repeated until they agree
+  kGetAt,      // a read of one node's own data, after kSettle
   kOperation,  // one of the user's own
   // The harness records these two itself, as the first and the last call of a run.
   kOpen,
@@ -90,84 +91,190 @@ enum class ApiReach : std::uint8_t {
   kQueue,
 };
 
+/// The family of a verb.
+enum class ApiGroup : std::uint8_t {
+  kPlain,        // put, get, delete and has
+  kConditional,  // a write of one key whose effect or result depends on its value
+  kUpdate,       // increment and append
+  kExpiry,
+  kBulk,       // it takes a list of keys or steps
+  kRangeRead,  // it takes a prefix or a range
+  kStoreRead,  // it reads all keys, and takes nothing
+  kIndexRead,
+  kRangeDelete,
+  kView,  // it opens a snapshot or a cursor
+  kMove,  // of a cursor
+  kTransaction,
+  kUpkeep,
+  kQueue,
+  kWatch,
+  kLifetime,  // close, reopen and wait
+  kReplicas,  // the harness uses these to check replicas
+  kOwn,
+  kRecord,  // no call, but a line of the history
+};
+
+/// The kind of an argument. Its value is its letter in ApiVerbRow::arguments.
+enum class ApiArgument : char {
+  kNone = '\0',
+  kKey = 'k',
+  kValue = 'v',
+  kValueOrNull = 'e',
+  kAmount = 'n',
+  kSuffix = 's',  // text to append
+  kMilliseconds = 't',
+  kFlag = 'f',
+  kPrefix = 'p',
+  kBounds = 'b',
+  kDirectedBounds = 'd',
+  kLimitedBounds = 'r',  // with a direction and a limit
+  kKeys = 'K',
+  kPairs = 'P',
+  kWrites = 'B',  // puts and deletes
+  kSteps = 'T',   // of a transaction
+  kName = 'c',    // of a client or a node
+};
+
+constexpr bool is_range(ApiArgument kind) {
+  using enum ApiArgument;
+  return kind == kBounds || kind == kDirectedBounds || kind == kLimitedBounds;
+}
+constexpr bool has_steps(ApiArgument kind) {
+  return kind == ApiArgument::kWrites || kind == ApiArgument::kSteps;
+}
+
+/// What the adapter sends back. Its value is its letter in the exec protocol.
+enum class ApiResult : char {
+  kNothing = '-',
+  kValue = 'v',
+  kBoolean = 'b',
+  kUnlessFalse = 'f',  // whether the store's result is anything but false
+  kList = 'l',
+  kOfSteps = 't',  // the results of a transaction
+  kHandle = 'h',   // nothing, and the adapter keeps a handle
+};
+
 struct ApiVerbRow {
   std::string_view name{};
-  /// A letter for each argument. k: key. v: value. e: value or null. n: amount. s: text to append.
-  /// t: milliseconds. f: boolean. p: prefix. b: bounds. d: bounds and direction. r: those and a
-  /// limit. K: keys. P: pairs. B: puts and deletes. T: steps of a transaction. c: a client.
-  std::string_view arguments{};
-  /// What the adapter sends back. -: nothing. v: a value. b: a boolean. f: whether it is not false.
-  /// l: a list. t: the results of a transaction. h: nothing, and it keeps a handle.
-  char returns = '-';
+  std::string_view arguments{};  // read it through `argument`
+  char returns = '-';            // read it through `result`
   ApiReach reach = ApiReach::kNothing;
   bool writes = false;
   std::uint32_t weight = 0;  // among the verbs of a run; 0: it is not drawn by weight
+  ApiGroup group = ApiGroup::kPlain;
+  bool is_listed = false;  // a table names it among its verbs
+
+  [[nodiscard]] constexpr std::size_t argument_count() const { return arguments.size(); }
+  [[nodiscard]] constexpr ApiArgument argument(std::size_t place = 0) const {
+    return place < arguments.size() ? static_cast<ApiArgument>(arguments[place])
+                                    : ApiArgument::kNone;
+  }
+  [[nodiscard]] constexpr bool takes(ApiArgument kind) const {
+    return arguments.find(static_cast<char>(kind)) != std::string_view::npos;
+  }
+  [[nodiscard]] constexpr bool takes_only_key() const {
+    return argument() == ApiArgument::kKey && argument_count() == 1;
+  }
+  [[nodiscard]] constexpr bool takes_key_and_value() const {
+    return argument() == ApiArgument::kKey && argument(1) == ApiArgument::kValue;
+  }
+  /// Whether an argument may contain a whole value.
+  [[nodiscard]] constexpr bool takes_values() const {
+    return takes(ApiArgument::kValue) || takes(ApiArgument::kValueOrNull) ||
+           takes(ApiArgument::kPairs) || has_steps(argument());
+  }
+
+  [[nodiscard]] constexpr ApiResult result() const { return static_cast<ApiResult>(returns); }
+  [[nodiscard]] constexpr bool returns_nothing() const { return result() == ApiResult::kNothing; }
+  [[nodiscard]] constexpr bool opens_handle() const { return result() == ApiResult::kHandle; }
+
+  /// Whether it is a verb of a map that names each of its keys.
+  [[nodiscard]] constexpr bool names_keys() const {
+    using enum ApiGroup;
+    return group == kPlain || group == kConditional || group == kUpdate || group == kExpiry ||
+           group == kBulk;
+  }
+  /// Whether it reads keys that it does not name, in one call.
+  [[nodiscard]] constexpr bool lists() const {
+    using enum ApiGroup;
+    return group == kRangeRead || group == kStoreRead || group == kIndexRead;
+  }
+  /// Whether it reads or writes a map in one call, without a handle.
+  [[nodiscard]] constexpr bool is_on_map() const {
+    return names_keys() || lists() || group == ApiGroup::kRangeDelete;
+  }
+  [[nodiscard]] constexpr bool only_reads_map() const { return is_on_map() && !writes; }
+  [[nodiscard]] constexpr bool is_record() const { return group == ApiGroup::kRecord; }
+  [[nodiscard]] constexpr bool is_of_harness() const {
+    return group == ApiGroup::kReplicas || is_record();
+  }
 };
 
 /// By ApiVerb.
-inline constexpr std::array<ApiVerbRow, 62> kApiVerbs{{
-    {"put", "kv", '-', ApiReach::kKey, true, 40},
-    {"get", "k", 'v', ApiReach::kKey, false, 30},
-    {"delete", "k", '-', ApiReach::kKey, true, 15},
-    {"has", "k", 'b', ApiReach::kKey, false, 10},
-    {"remove", "k", 'b', ApiReach::kKey, true, 10},
-    {"take", "k", 'v', ApiReach::kKey, true, 10},
-    {"putIf", "kee", 'b', ApiReach::kKey, true, 15},
-    {"putIfAbsent", "kv", 'b', ApiReach::kKey, true, 15},
-    {"getOrPut", "kv", 'v', ApiReach::kKey, true, 15},
-    {"increment", "kn", 'v', ApiReach::kKey, true, 40},
-    {"append", "ks", 'f', ApiReach::kKey, true, 25},
-    {"putExpiring", "kvt", '-', ApiReach::kKey, true, 40},
-    {"expire", "kt", '-', ApiReach::kKey, true, 10},
-    {"timeToLive", "k", 'v', ApiReach::kKey, false, 10},
-    {"getMany", "K", 'l', ApiReach::kKeys, false, 10},
-    {"hasMany", "K", 'l', ApiReach::kKeys, false, 10},
-    {"putMany", "P", '-', ApiReach::kKeys, true, 10},
-    {"deleteMany", "K", '-', ApiReach::kKeys, true, 6},
-    {"batch", "B", '-', ApiReach::kKeys, true, 15},
-    {"transact", "T", 't', ApiReach::kKeys, true, 15},
-    {"list", "p", 'l', ApiReach::kKeys, false, 10},
-    {"scan", "r", 'l', ApiReach::kKeys, false, 20},
-    {"count", "b", 'v', ApiReach::kKeys, false, 8},
-    {"size", "", 'v', ApiReach::kStore, false, 8},
-    {"keys", "", 'l', ApiReach::kStore, false, 6},
-    {"values", "", 'l', ApiReach::kStore, false, 4},
-    {"entries", "", 'l', ApiReach::kStore, false, 6},
-    {"keysWith", "v", 'l', ApiReach::kStore, false, 10},
-    {"clear", "", '-', ApiReach::kStore, true, 3},
-    {"deleteRange", "b", '-', ApiReach::kStore, true, 5},
-    {"deletePrefix", "p", '-', ApiReach::kStore, true, 5},
-    {"snapshot", "", 'h', ApiReach::kKeys, false, 5},
-    {"iterate", "d", 'h', ApiReach::kStore, false, 6},
-    {"cursor", "", 'h', ApiReach::kStore, false, 6},
-    {"maintain", "", '-', ApiReach::kNothing, false, 6},
-    {"invariant", "", 'v', ApiReach::kNothing, false, 8},
-    {"enqueue", "v", '-', ApiReach::kQueue, true, 40},
-    {"dequeue", "", 'v', ApiReach::kQueue, true, 35},
-    {"ack", "", '-', ApiReach::kQueue, true, 25},
-    {"nack", "", '-', ApiReach::kQueue, true, 12},
-    {"length", "", 'v', ApiReach::kQueue, false, 8},
-    {"watch", "k", 'h', ApiReach::kKeys},
-    {"watchPrefix", "p", 'h', ApiReach::kKeys},
-    {"sync", "", '-', ApiReach::kNothing, false, 10},
-    {"begin", "", 'h', ApiReach::kKeys, false, 8},
-    {"next", "", 'v', ApiReach::kStore},
-    {"prev", "", 'v', ApiReach::kStore},
-    {"seek", "k", 'v', ApiReach::kStore},
-    {"commit", "", '-', ApiReach::kKeys, true},
-    {"rollback"},
-    {"close"},
-    {"reopen", "", '-', ApiReach::kNothing, false, 4},
-    {"wait", "tf", '-', ApiReach::kNothing, false, 15},
-    {"drain", "", 'l', ApiReach::kQueue, true},
-    {"notifications", "", 'v', ApiReach::kKeys},
-    {"catchUp", "k", 'v', ApiReach::kKeys},
-    {"resume", "", '-', ApiReach::kKeys},
-    {"reconnect", "c", 'b'},
-    {"settle"},
-    {"operation", "", 'v', ApiReach::kKeys, true, 30},
-    {"open"},
-    {"model"},
+inline constexpr std::array<ApiVerbRow, 63> kApiVerbs{{
+    {"put", "kv", '-', ApiReach::kKey, true, 40, ApiGroup::kPlain, true},
+    {"get", "k", 'v', ApiReach::kKey, false, 30, ApiGroup::kPlain, true},
+    {"delete", "k", '-', ApiReach::kKey, true, 15, ApiGroup::kPlain, true},
+    {"has", "k", 'b', ApiReach::kKey, false, 10, ApiGroup::kPlain, true},
+    {"remove", "k", 'b', ApiReach::kKey, true, 10, ApiGroup::kConditional, true},
+    {"take", "k", 'v', ApiReach::kKey, true, 10, ApiGroup::kConditional, true},
+    {"putIf", "kee", 'b', ApiReach::kKey, true, 15, ApiGroup::kConditional, true},
+    {"putIfAbsent", "kv", 'b', ApiReach::kKey, true, 15, ApiGroup::kConditional, true},
+    {"getOrPut", "kv", 'v', ApiReach::kKey, true, 15, ApiGroup::kConditional, true},
+    {"increment", "kn", 'v', ApiReach::kKey, true, 40, ApiGroup::kUpdate, true},
+    {"append", "ks", 'f', ApiReach::kKey, true, 25, ApiGroup::kUpdate, true},
+    {"putExpiring", "kvt", '-', ApiReach::kKey, true, 40, ApiGroup::kExpiry, true},
+    {"expire", "kt", '-', ApiReach::kKey, true, 10, ApiGroup::kExpiry, true},
+    {"timeToLive", "k", 'v', ApiReach::kKey, false, 10, ApiGroup::kExpiry, true},
+    {"getMany", "K", 'l', ApiReach::kKeys, false, 10, ApiGroup::kBulk, true},
+    {"hasMany", "K", 'l', ApiReach::kKeys, false, 10, ApiGroup::kBulk, true},
+    {"putMany", "P", '-', ApiReach::kKeys, true, 10, ApiGroup::kBulk, true},
+    {"deleteMany", "K", '-', ApiReach::kKeys, true, 6, ApiGroup::kBulk, true},
+    {"batch", "B", '-', ApiReach::kKeys, true, 15, ApiGroup::kBulk, true},
+    {"transact", "T", 't', ApiReach::kKeys, true, 15, ApiGroup::kBulk, true},
+    {"list", "p", 'l', ApiReach::kKeys, false, 10, ApiGroup::kRangeRead, true},
+    {"scan", "r", 'l', ApiReach::kKeys, false, 20, ApiGroup::kRangeRead, true},
+    {"count", "b", 'v', ApiReach::kKeys, false, 8, ApiGroup::kRangeRead, true},
+    {"size", "", 'v', ApiReach::kStore, false, 8, ApiGroup::kStoreRead, true},
+    {"keys", "", 'l', ApiReach::kStore, false, 6, ApiGroup::kStoreRead, true},
+    {"values", "", 'l', ApiReach::kStore, false, 4, ApiGroup::kStoreRead, true},
+    {"entries", "", 'l', ApiReach::kStore, false, 6, ApiGroup::kStoreRead, true},
+    {"keysWith", "v", 'l', ApiReach::kStore, false, 10, ApiGroup::kIndexRead, true},
+    {"clear", "", '-', ApiReach::kStore, true, 3, ApiGroup::kRangeDelete, true},
+    {"deleteRange", "b", '-', ApiReach::kStore, true, 5, ApiGroup::kRangeDelete, true},
+    {"deletePrefix", "p", '-', ApiReach::kStore, true, 5, ApiGroup::kRangeDelete, true},
+    {"snapshot", "", 'h', ApiReach::kKeys, false, 5, ApiGroup::kView, true},
+    {"iterate", "d", 'h', ApiReach::kStore, false, 6, ApiGroup::kView, true},
+    {"cursor", "", 'h', ApiReach::kStore, false, 6, ApiGroup::kView, true},
+    {"maintain", "", '-', ApiReach::kNothing, false, 6, ApiGroup::kUpkeep, true},
+    {"invariant", "", 'v', ApiReach::kNothing, false, 8, ApiGroup::kUpkeep, true},
+    {"enqueue", "v", '-', ApiReach::kQueue, true, 40, ApiGroup::kQueue, true},
+    {"dequeue", "", 'v', ApiReach::kQueue, true, 35, ApiGroup::kQueue, true},
+    {"ack", "", '-', ApiReach::kQueue, true, 25, ApiGroup::kQueue, true},
+    {"nack", "", '-', ApiReach::kQueue, true, 12, ApiGroup::kQueue, true},
+    {"length", "", 'v', ApiReach::kQueue, false, 8, ApiGroup::kQueue, true},
+    {"watch", "k", 'h', ApiReach::kKeys, false, 0, ApiGroup::kWatch, true},
+    {"watchPrefix", "p", 'h', ApiReach::kKeys, false, 0, ApiGroup::kWatch, true},
+    {"sync", "", '-', ApiReach::kNothing, false, 10, ApiGroup::kUpkeep, true},
+    {"begin", "", 'h', ApiReach::kKeys, false, 8, ApiGroup::kTransaction, true},
+    {"next", "", 'v', ApiReach::kStore, false, 0, ApiGroup::kMove, false},
+    {"prev", "", 'v', ApiReach::kStore, false, 0, ApiGroup::kMove, false},
+    {"seek", "k", 'v', ApiReach::kStore, false, 0, ApiGroup::kMove, false},
+    {"commit", "", '-', ApiReach::kKeys, true, 0, ApiGroup::kTransaction, false},
+    {"rollback", "", '-', ApiReach::kNothing, false, 0, ApiGroup::kTransaction, false},
+    {"close", "", '-', ApiReach::kNothing, false, 0, ApiGroup::kLifetime, false},
+    {"reopen", "", '-', ApiReach::kNothing, false, 4, ApiGroup::kLifetime, false},
+    {"wait", "tf", '-', ApiReach::kNothing, false, 15, ApiGroup::kLifetime, false},
+    {"drain", "", 'l', ApiReach::kQueue, true, 0, ApiGroup::kQueue, false},
+    {"notifications", "", 'v', ApiReach::kKeys, false, 0, ApiGroup::kWatch, false},
+    {"catchUp", "k", 'v', ApiReach::kKeys, false, 0, ApiGroup::kWatch, false},
+    {"resume", "", '-', ApiReach::kKeys, false, 0, ApiGroup::kWatch, false},
+    {"reconnect", "c", 'b', ApiReach::kNothing, false, 0, ApiGroup::kReplicas, false},
+    {"settle", "", '-', ApiReach::kNothing, false, 0, ApiGroup::kReplicas, false},
+    {"getAt", "kc", 'v', ApiReach::kKey, false, 0, ApiGroup::kReplicas, false},
+    {"operation", "", 'v', ApiReach::kKeys, true, 30, ApiGroup::kOwn, false},
+    {"open", "", '-', ApiReach::kNothing, false, 0, ApiGroup::kRecord, false},
+    {"model", "", '-', ApiReach::kNothing, false, 0, ApiGroup::kRecord, false},
 }};
 static_assert(kApiVerbs.size() == static_cast<std::size_t>(ApiVerb::kModel) + 1);
 
@@ -175,6 +282,9 @@ constexpr const ApiVerbRow& row_of(ApiVerb verb) {
   return kApiVerbs[static_cast<std::size_t>(verb)];
 }
 
+constexpr bool is_put_get_or_delete(ApiVerb verb) {
+  return verb == ApiVerb::kPut || verb == ApiVerb::kGet || verb == ApiVerb::kDelete;
+}
 constexpr bool opens_watch(ApiVerb verb) {
   return verb == ApiVerb::kWatch || verb == ApiVerb::kWatchPrefix;
 }
@@ -184,6 +294,10 @@ constexpr bool ends_transaction(ApiVerb verb) {
 constexpr bool returns_notifications(ApiVerb verb) {
   return verb == ApiVerb::kNotifications || verb == ApiVerb::kCatchUp;
 }
+
+/// The way of ApiVerb::kReopen that also replaces the process of a store in a folder. For any other
+/// store it is a plain reopening.
+inline constexpr const char* kInNewProcess = "inNewProcess";
 
 /// One call of a run of the whole API.
 struct Invocation {

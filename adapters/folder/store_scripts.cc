@@ -36,7 +36,7 @@ void require_argument(const ScriptGenerators::Argument& argument, const TableOff
   const auto has_it = [&](const Invocation& method) {
     const std::size_t count = method.verb == ApiVerb::kOperation
                                   ? offer.operations[method.way].items().size()
-                                  : row_of(method.verb).arguments.size();
+                                  : row_of(method.verb).argument_count();
     return belongs_to(argument, method) && argument.place < count;
   };
   if (std::ranges::any_of(methods_in(offer), has_it)) return;

@@ -67,6 +67,9 @@ std::string invocation_text(const Invocation& call) {
   if (call.verb == ApiVerb::kBatch || call.verb == ApiVerb::kTransact) {
     return text + steps_text(call.arguments.at(0)) + ')';
   }
+  if (call.verb == ApiVerb::kGetAt) {
+    return text + brief_text(call.arguments.at(1)) + ", " + brief_text(call.arguments.at(0)) + ')';
+  }
   for (const Datum& argument : call.arguments.items()) {
     text += (&argument == call.arguments.items().data() ? "" : ", ") + brief_text(argument);
   }
@@ -75,8 +78,7 @@ std::string invocation_text(const Invocation& call) {
 
 std::string result_text(const ApiCall& call) {
   const Datum& result = call.reply.result;
-  const bool is_move =
-      call.invocation.verb >= ApiVerb::kNext && call.invocation.verb <= ApiVerb::kSeek;
+  const bool is_move = row_of(call.invocation.verb).group == ApiGroup::kMove;
   if (result.is_null() || result["$"] == "undefined") return is_move ? "the end" : "nothing";
   return brief_text(result);
 }
@@ -98,10 +100,10 @@ std::string call_text(const ApiCall& call, bool stores_null) {
   if (!call.reply.is_ok()) return text + outcome_text(call);
   if (returns_notifications(made.verb))
     return text + " -> " + notifications_text(call.reply.result, stores_null);
-  const char returns = row_of(made.verb).returns;
-  const bool is_shown = returns == 'f' || made.verb == ApiVerb::kReconnect
+  const ApiResult returns = row_of(made.verb).result();
+  const bool is_shown = returns == ApiResult::kUnlessFalse || made.verb == ApiVerb::kReconnect
                             ? call.reply.result.is_false()
-                            : returns != '-' && returns != 'h';
+                            : returns != ApiResult::kNothing && returns != ApiResult::kHandle;
   if (is_shown) text += " -> " + result_text(call);
   if (call.outlasted_lag) return text + ", for as long as replicas may lag";
   return call.was_repeated ? text + ", after polling" : text;

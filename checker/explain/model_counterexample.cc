@@ -213,7 +213,7 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
   }
   for (std::size_t i = 0; i < all.size() && all[i].start < last; ++i) {
     const ApiCall& call = all[i];
-    if (call.reply.status == ApiReply::Status::kSkipped || call.invocation.verb >= ApiVerb::kOpen) {
+    if (call.reply.status == ApiReply::Status::kSkipped || row_of(call.invocation.verb).is_record()) {
       continue;
     }
     if (reconnects.contains(i)) {

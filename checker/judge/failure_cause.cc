@@ -55,7 +55,7 @@ std::string named_place(std::string_view message) {
 std::string unanswered_method(const History& history) {
   std::string method;
   for (const ApiCall& call : history.api_calls) {
-    if (call.invocation.verb >= ApiVerb::kOpen) continue;
+    if (row_of(call.invocation.verb).is_record()) continue;
     if (call.reply.is_ok()) method.clear();
     if (call.reply.is_unknown() && method.empty()) method = call.invocation.method();
   }

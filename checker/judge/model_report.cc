@@ -16,7 +16,7 @@ Counts counts_of_calls(const History& history) {
   Counts counts;
   Position until = 0;
   for (const ApiCall& call : history.api_calls) {
-    if (call.reply.status == ApiReply::Status::kSkipped || call.invocation.verb >= ApiVerb::kOpen) {
+    if (call.reply.status == ApiReply::Status::kSkipped || row_of(call.invocation.verb).is_record()) {
       continue;
     }
     ++counts.operations;
@@ -57,7 +57,7 @@ void credit_exact_reads(const History& history, const model::Contract& contract,
   std::uint64_t writes = 0;  // that a read has shown
   for (std::size_t i = 0; i < report.decided_calls.size(); ++i) {
     const ApiVerb verb = history.api_calls[i].invocation.verb;
-    if (report.decided_calls[i] && row_of(verb).writes && verb <= ApiVerb::kDeletePrefix) ++writes;
+    if (report.decided_calls[i] && row_of(verb).writes && row_of(verb).is_on_map()) ++writes;
   }
   for (const Guarantee id :
        {kNoLostWrites, kReadYourWrites, kMonotonicReads, kMonotonicWrites, kWritesFollowReads,

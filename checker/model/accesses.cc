@@ -91,7 +91,8 @@ class Projection {
   void for_each_call(void (Projection::*add)()) {
     for (now_ = 1; now_ < calls_.size(); ++now_) {
       if (!call().reply.is_ok() && !call().reply.is_unknown()) continue;
-      if (row_of(verb()).reach == ApiReach::kQueue || verb() >= ApiVerb::kOperation) continue;
+      const ApiVerbRow& row = row_of(verb());
+      if (row.reach == ApiReach::kQueue || row.group == ApiGroup::kOwn || row.is_record()) continue;
       space_ = call().invocation.on;
       (this->*add)();
     }
@@ -135,9 +136,9 @@ class Projection {
 
   /// Whether the result of a write of one key says that its condition did not hold.
   [[nodiscard]] bool has_declined() const {
-    if (!call().reply.is_ok() || row_of(verb()).returns == '-') return false;
+    if (!call().reply.is_ok() || row_of(verb()).returns_nothing()) return false;
     if (verb() == ApiVerb::kGetOrPut) return result() != argument(1);
-    return row_of(verb()).returns == 'v' ? contract_.is_absent(result()) : result().is_false();
+    return row_of(verb()).result() == ApiResult::kValue ? contract_.is_absent(result()) : result().is_false();
   }
 
   void add_named_writes() {
@@ -146,8 +147,8 @@ class Projection {
     if (!row.writes || row.reach == ApiReach::kStore) return;
     if (row.reach == ApiReach::kKey) return add_write_of(key_named(argument(0)));
     for (const Datum& item : argument(0).items()) {
-      if (row.arguments == "K") write(key_named(item), Leaves::kNothing);
-      if (row.arguments == "P") write(key_named(item.at(0)), Leaves::kValue, item.at(1));
+      if (row.takes(ApiArgument::kKeys)) write(key_named(item), Leaves::kNothing);
+      if (row.takes(ApiArgument::kPairs)) write(key_named(item.at(0)), Leaves::kValue, item.at(1));
       if (item["op"] == "put") write(key_named(item["key"]), Leaves::kValue, item["value"]);
       if (item["op"] == "delete") write(key_named(item["key"]), Leaves::kNothing);
       if (item["op"] == "append") write(key_named(item["key"]), Leaves::kSomeValue);
@@ -168,11 +169,11 @@ class Projection {
   void add_write_of(std::size_t key) {
     if (verb() == ApiVerb::kExpire) return note_expiry(key, argument(1).number());
     if (verb() == ApiVerb::kPutExpiring) note_expiry(key, argument(2).number());
-    if (row_of(verb()).arguments == "k") {
+    if (row_of(verb()).takes_only_key()) {
       // A store may or may not write a tombstone for a key that it finds empty.
       write(key, Leaves::kNothing).is_certain = call().reply.is_ok() && !has_declined();
     }
-    if (row_of(verb()).arguments == "k" || has_declined()) return;
+    if (row_of(verb()).takes_only_key() || has_declined()) return;
     if (verb() == ApiVerb::kIncrement || verb() == ApiVerb::kAppend)
       return update(key, argument(1));
     const bool deletes = verb() == ApiVerb::kPutIf && argument(1).is_null();
@@ -229,14 +230,14 @@ class Projection {
     written_here_.clear();
     if (space_.is_number()) return add_reads_of_handle();
     if (!call().reply.is_ok()) return;
-    if (row_of(verb()).returns != 'h') return add_reads_of_store();
+    if (!row_of(verb()).opens_handle()) return add_reads_of_store();
     handles_[call().invocation.handle] = {now_, {space_, argument(0)}};
   }
 
   void add_reads_of_store() {
     if (row_of(verb()).reach == ApiReach::kKey) return add_read_of(argument(0));
-    if (verb() <= ApiVerb::kTransact) return add_named_reads();
-    if (verb() <= ApiVerb::kKeysWith && !may_reach_namespaces()) add_range_reads();
+    if (row_of(verb()).names_keys()) return add_named_reads();
+    if (row_of(verb()).lists() && !may_reach_namespaces()) add_range_reads();
   }
 
   void add_reads_of_handle() {
@@ -250,7 +251,7 @@ class Projection {
     if (returns_notifications(verb())) {
       for (const Datum& event : result()["events"].items())
         read_value(event["key"], event["value"]);
-    } else if (verb() >= ApiVerb::kNext && verb() <= ApiVerb::kSeek) {
+    } else if (row_of(verb()).group == ApiGroup::kMove) {
       const bool is_end = result().is_null() || contract_.is_absent(result());
       add_listing(range_ahead(cursor, call().invocation),
                   is_end ? std::vector<Datum>() : std::vector{result()});
@@ -268,6 +269,9 @@ class Projection {
 
   void add_read_of(const Datum& name) {
     switch (verb()) {
+      case ApiVerb::kGetAt:
+        accesses().observes = false;  // it is part of no session
+        [[fallthrough]];
       case ApiVerb::kGet:
       case ApiVerb::kTake:
         read_value(name, result());

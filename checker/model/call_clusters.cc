@@ -90,7 +90,7 @@ Footprint NamedKeys::footprint_of(std::size_t call) const {
   if (made.on.is_number() && !row.writes && !moves_cursor) return {call, {handles}, true};
   if (!made.on.is_number() && !row.writes && !history_.api_calls[call].reply.is_ok()) return {call};
   Footprint footprint{
-      call, {}, made.on.is_number() || row.returns == 'h' || made.verb == ApiVerb::kWait};
+      call, {}, made.on.is_number() || row.opens_handle() || made.verb == ApiVerb::kWait};
   if (!footprint.is_wide && row.reach != ApiReach::kNothing) add_keys_of(made, footprint);
   if (footprint.is_wide) {
     footprint.keys.resize(handles + 1);

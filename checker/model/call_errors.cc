@@ -34,7 +34,7 @@ bool may_meet_other_type(std::size_t index, const History& history) {
     const bool is_number =
         value.is_number() || (value.is_text() && !value.text().empty() &&
                               value.text().find_first_not_of("0123456789") == std::string::npos);
-    return row_of(write.verb).arguments.starts_with("kv") &&
+    return row_of(write.verb).takes_key_and_value() &&
            write.arguments.at(0) == call.arguments.at(0) &&
            !(call.verb == ApiVerb::kIncrement ? is_number : value.is_text());
   });

@@ -45,7 +45,7 @@ std::size_t spare_versions_in(const MapState& state) {
 bool is_of_map(const ApiCall& call) {
   const ApiVerb verb = call.invocation.verb;
   const bool was_made = call.reply.is_ok() || call.reply.is_unknown();
-  return was_made && row_of(verb).reach != ApiReach::kQueue && verb < ApiVerb::kReconnect &&
+  return was_made && row_of(verb).reach != ApiReach::kQueue && !row_of(verb).is_of_harness() && verb != ApiVerb::kOperation &&
          verb != ApiVerb::kInvariant && !opens_watch(verb) && !returns_notifications(verb);
 }
 
@@ -104,7 +104,7 @@ class MapCheck {
       }
       group.push_back(i);
       until = std::max(until, end_of(calls_[i]));
-      if (calls_[i].reply.is_ok() && row_at(i).returns != '-') ++result_.checked;
+      if (calls_[i].reply.is_ok() && !row_at(i).returns_nothing()) ++result_.checked;
     }
     if ((group.empty() || take(group)) && !busy_keys_.empty()) decide_busy_keys();
     return std::move(result_);
@@ -151,7 +151,7 @@ class MapCheck {
   }
   /// Whether applying `call` twice does no harm.
   [[nodiscard]] bool only_reads(std::size_t call) const {
-    return calls_[call].reply.is_ok() && !row_at(call).writes && row_at(call).returns != 'h' &&
+    return calls_[call].reply.is_ok() && !row_at(call).writes && !row_at(call).opens_handle() &&
            !calls_[call].invocation.on.is_number();
   }
   [[nodiscard]] bool may_fix(std::size_t call) const { return calls_[call].start > fixes_from_; }

@@ -49,7 +49,7 @@ class QueueCheck {
       const ApiVerb verb = call.invocation.verb;
       if (!call.reply.is_ok() || row_of(verb).reach != ApiReach::kQueue) continue;
       if (verb == ApiVerb::kEnqueue) --enqueues_left_;
-      if (row_of(verb).returns != '-') ++result_.checked;
+      if (!row_of(verb).returns_nothing()) ++result_.checked;
       const std::vector<Datum> values = delivered_by(call);
       for (std::size_t place = 0; place < values.size(); ++place) {
         check_delivery({i, place}, values[place]);

@@ -10,9 +10,9 @@ bool Contract::is_atomic(ApiVerb verb) const {
   const ApiVerbRow& row = row_of(verb);
   if (verb == ApiVerb::kTransact && is_serializable) return true;
   if (verb == ApiVerb::kCommit) return !atomic.is_false();
-  if (row.returns == 'h' || verb >= ApiVerb::kNext) return false;
+  if (row.opens_handle() || !row.is_listed) return false;
   if (declares_atomic(verb)) return true;
-  if (!atomic.is_null() && verb > ApiVerb::kHas) return false;
+  if (!atomic.is_null() && row.group != ApiGroup::kPlain) return false;
   if (is_linearizable) return row.reach == ApiReach::kKey;
   // These exist only to be atomic.
   return atomic.is_null() && (verb == ApiVerb::kPutIf || verb == ApiVerb::kPutIfAbsent ||

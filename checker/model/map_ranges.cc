@@ -199,9 +199,9 @@ bool KeyRange::is_behind_page(const Datum& key, const std::vector<Datum>& rows) 
 }
 
 KeyRange range_of(const Invocation& call, const Contract& contract) {
-  const std::string_view letters = row_of(call.verb).arguments;
-  if (letters == "p") return {{}, call.arguments.at(0).text(), contract.is_sorted};
-  if (letters.empty()) return {{}, std::nullopt, contract.is_sorted};
+  const ApiArgument kind = row_of(call.verb).argument();
+  if (kind == ApiArgument::kPrefix) return {{}, call.arguments.at(0).text(), contract.is_sorted};
+  if (kind == ApiArgument::kNone) return {{}, std::nullopt, contract.is_sorted};
   return {call.arguments.at(0), std::nullopt, true};
 }
 

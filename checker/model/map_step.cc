@@ -40,14 +40,14 @@ class MapStep {
   Wrong run() {
     const ApiVerbRow& row = row_of(call_.verb);
     if (row.reach == ApiReach::kKey) return on_key(argument(0));
-    if (call_.verb <= ApiVerb::kTransact) return on_named_keys();
+    if (row.names_keys()) return on_named_keys();
     if (row.writes) {
       delete_range();
       return std::nullopt;
     }
     if (!mode_.checks) return std::nullopt;
     keys_.set_listing(true);
-    return call_.verb <= ApiVerb::kKeysWith ? read_range() : on_handle();
+    return row.lists() ? read_range() : on_handle();
   }
 
  private:
@@ -356,7 +356,7 @@ class MapStep {
 
   Wrong on_named_keys() {
     const std::vector<Datum>& items = argument(0).items();
-    const bool has_results = row_of(call_.verb).returns != '-' && mode_.checks;
+    const bool has_results = !row_of(call_.verb).returns_nothing() && mode_.checks;
     if (has_results && (!result().is_list() || result().items().size() != items.size())) {
       return Mismatch{std::to_string(items.size()) + " results", "each element needs one result"};
     }
@@ -427,7 +427,7 @@ class MapStep {
 
   Wrong on_handle() {
     const Datum made = Datum::of_number(call_.handle);
-    if (row_of(call_.verb).returns == 'h' && may_reach_namespaces()) return std::nullopt;
+    if (row_of(call_.verb).opens_handle() && may_reach_namespaces()) return std::nullopt;
     if (call_.verb == ApiVerb::kBegin) state_.transaction = made;
     if (call_.verb == ApiVerb::kSnapshot || call_.verb == ApiVerb::kBegin) {
       state_.spaces[made] = keys_.space();
@@ -438,7 +438,7 @@ class MapStep {
     if (call_.verb == ApiVerb::kWait && !argument(1).is_true()) {
       state_.timers_ran_ms = reply_.called_ms + argument(0).number();
     }
-    if (call_.verb < ApiVerb::kNext || call_.verb > ApiVerb::kSeek) return std::nullopt;
+    if (row_of(call_.verb).group != ApiGroup::kMove) return std::nullopt;
     const auto found = state_.cursors.find(call_.on);
     if (found == state_.cursors.end()) return std::nullopt;
     OpenCursor& cursor = found->second;

@@ -43,9 +43,9 @@ void complete_decided(const History& history, Result& result) {
   for (std::size_t i = result.decided.size(); i-- > 0;) {
     const Invocation& call = history.api_calls[i].invocation;
     const ApiVerbRow& row = row_of(call.verb);
-    if (!history.api_calls[i].reply.is_ok() || call.verb >= ApiVerb::kOpen) {
+    if (!history.api_calls[i].reply.is_ok() || row_of(call.verb).is_record()) {
       result.decided[i] = false;
-    } else if (row.returns == 'h') {
+    } else if (row.opens_handle()) {
       result.decided[i] = read_handles.contains(call.handle);
     } else if (row.reach == ApiReach::kNothing || call.verb == ApiVerb::kResume) {
       result.decided[i] = is_read_later || call.verb == ApiVerb::kInvariant;
@@ -142,7 +142,7 @@ Result check_own(const History& history, const Contract& contract, const OwnMode
     if (verb != ApiVerb::kOperation && row_of(verb).reach == ApiReach::kNothing) continue;
     if (call.reply.is_ok()) {
       spans.push_back({i, call.start, call.end});
-      result.checked += row_of(verb).returns == '-' ? 0U : 1U;
+      result.checked += row_of(verb).returns_nothing() ? 0U : 1U;
       result.decide(i);
       result.ordered += overlapped[i] ? 1U : 0U;
     } else if (call.reply.is_unknown() && row_of(verb).writes) {
@@ -159,7 +159,7 @@ Result check_own(const History& history, const Contract& contract, const OwnMode
     const ApiCall& call = calls[index];
     state = step->next;
     first.try_emplace(index, step->expected);
-    return !call.reply.is_ok() || row_of(call.invocation.verb).returns == '-' ||
+    return !call.reply.is_ok() || row_of(call.invocation.verb).returns_nothing() ||
            call.reply.result == step->expected;
   });
   result.is_undecided = result.is_undecided || found.answer == Linearized::Answer::kTooLarge;

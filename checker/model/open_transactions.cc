@@ -36,7 +36,7 @@ bool TransactionRule::admits(const Invocation& call) {
     if (call.verb == ApiVerb::kBegin) open_ = Datum::of_number(call.handle);
     return call.verb != ApiVerb::kBegin || call.on.is_null();
   }
-  const bool reads = !row_of(call.verb).writes && call.verb <= ApiVerb::kKeysWith;
+  const bool reads = row_of(call.verb).only_reads_map();
   if (call.on != open_) return is_isolated_ && reads;
   if (ends_transaction(call.verb) || call.verb == ApiVerb::kClose) open_ = {};
   return !is_open() || reads || is_put_or_delete(call.verb);
@@ -49,7 +49,7 @@ const ApiCall* call_beside_transaction(const History& history) {
   Position busy_until = 0;  // the end of the latest call
   bool was_inside = false;  // whether the previous call was made in a transaction
   for (const ApiCall& call : history.api_calls) {
-    if (call.invocation.verb >= ApiVerb::kOpen) continue;
+    if (row_of(call.invocation.verb).is_record()) continue;
     const auto ends_it = [&](const FaultWindow& fault) {
       return restarts_store(fault) && fault.end > began && fault.end < call.start;
     };

@@ -25,17 +25,17 @@ KeyWrites writes_of_call(const ApiCall& call, const std::set<Datum>& keys, const
   const Datum& first = call.invocation.arguments.at(0);
   KeyWrites writes;
   if (row.reach == ApiReach::kKey) {
-    const Datum& value = row.arguments == "k" ? absent : call.invocation.arguments.at(1);
+    const Datum& value = row.takes_only_key() ? absent : call.invocation.arguments.at(1);
     if (may_have_written(call)) writes.emplace_back(first, value);
   } else if (row.reach == ApiReach::kStore) {
-    const KeyRange range = row.arguments == "p" ? KeyRange{{}, first.text()} : KeyRange{first};
+    const KeyRange range = row.takes(ApiArgument::kPrefix) ? KeyRange{{}, first.text()} : KeyRange{first};
     for (const Datum& key : keys) {
       if (range.contains(key)) writes.emplace_back(key, absent);
     }
   } else {
     for (const Datum& item : first.items()) {
-      if (row.arguments == "K") writes.emplace_back(item, absent);
-      if (row.arguments == "P") writes.emplace_back(item.at(0), item.at(1));
+      if (row.takes(ApiArgument::kKeys)) writes.emplace_back(item, absent);
+      if (row.takes(ApiArgument::kPairs)) writes.emplace_back(item.at(0), item.at(1));
       if (item["op"] == "put") writes.emplace_back(item["key"], item["value"]);
       if (item["op"] == "delete") writes.emplace_back(item["key"], absent);
     }

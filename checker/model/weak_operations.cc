@@ -93,7 +93,7 @@ class ViewSearch {
 
   bool explains(View view, std::size_t i) {
     const ApiCall& call = call_at(i);
-    if (!call.reply.is_ok() || row_of(call.invocation.verb).returns == '-') return true;
+    if (!call.reply.is_ok() || row_of(call.invocation.verb).returns_nothing()) return true;
     return std::ranges::any_of(states_after(view), [&](double state) {
       const std::optional<OwnStep> made = step(state, i);
       return made && made->expected == call.reply.result;

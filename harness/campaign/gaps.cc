@@ -35,14 +35,16 @@ std::uint64_t count_of_method(const std::map<std::string, std::uint64_t>& counts
 
 /// Whether the library makes the call itself, so that no adapter offers it.
 bool is_of_library(ApiVerb verb) {
-  return verb >= ApiVerb::kClose && verb != ApiVerb::kReopen && verb != ApiVerb::kOperation;
+  const ApiVerbRow& row = row_of(verb);
+  if (row.is_listed || verb == ApiVerb::kReopen || verb == ApiVerb::kOperation) return false;
+  return row.group != ApiGroup::kMove && row.group != ApiGroup::kTransaction;
 }
 
 std::string why_undecided(const Coverage& coverage, const std::string& method) {
   if (count_of_method(coverage.api_calls, method) == 0) return "offered, but no call succeeded";
   const ApiVerb verb = verb_of_method(method);
   if (opens_watch(verb)) return "opened, but no notification came";
-  if (row_of(verb).returns == 'h') return "opened, but no read of it had a result to check";
+  if (row_of(verb).opens_handle()) return "opened, but no read of it had a result to check";
   if (verb == ApiVerb::kAck) return "only duplicates: false in the contract would show a lost ack";
   return "called, but any result would have passed";
 }

@@ -48,7 +48,7 @@ void count_by_fault(const History& history, RunResult& result) {
 /// The model takes a bare key wherever it takes a pair, and then checks no value.
 void note_bare_keys(const ApiCall& call, Coverage& coverage) {
   const ApiVerb verb = call.invocation.verb;
-  if (verb != ApiVerb::kEntries && (verb < ApiVerb::kNext || verb > ApiVerb::kSeek)) return;
+  if (verb != ApiVerb::kEntries && row_of(verb).group != ApiGroup::kMove) return;
   const Datum& row = verb == ApiVerb::kEntries ? call.reply.result.at(0) : call.reply.result;
   if (!row.is_text() && !row.is_number()) return;
   coverage.left_out.try_emplace("the values of " + call.invocation.method(),
@@ -66,15 +66,14 @@ void count_by_method(const History& history, const Report& report, Coverage& cov
     const ApiCall& call = history.api_calls[i];
     const Invocation& made = call.invocation;
     // The reads of a snapshot say nothing about the store's own methods of the same names.
-    const bool is_of_snapshot = made.on.is_number() && made.verb < ApiVerb::kSnapshot;
-    const bool is_of_harness = made.verb >= ApiVerb::kReconnect && made.verb != ApiVerb::kOperation;
-    if (is_of_snapshot || is_of_harness) continue;
+    const bool is_of_snapshot = made.on.is_number() && row_of(made.verb).is_on_map();
+    if (is_of_snapshot || row_of(made.verb).is_of_harness()) continue;
     if (call.reply.status >= ApiReply::Status::kRejected && call.end < first_fault) {
       coverage.api_errors[made.method()].merge({1, visible(call.reply.result.text())});
     }
     if (!call.reply.is_ok()) continue;
     note_bare_keys(call, coverage);
-    Tally& tally = tallies[{made.verb, made.way}];
+    Tally& tally = tallies[{made.verb, made.verb == ApiVerb::kReopen ? std::string_view() : made.way}];
     ++tally.succeeded;
     if (!is_decided_in(report, i)) continue;
     ++tally.decided;
@@ -147,7 +146,7 @@ std::string missing_call(const Plan& plan, const History& history) {
     if (calls[i].reply.status != ApiReply::Status::kSkipped) continue;
     // Whether these are made depends on earlier results.
     const bool is_conditional = call.verb == ApiVerb::kAck || call.verb == ApiVerb::kNack ||
-                                (call.verb >= ApiVerb::kNext && call.verb != ApiVerb::kSeek &&
+                                (!row_of(call.verb).is_listed && call.verb != ApiVerb::kSeek &&
                                  call.verb != ApiVerb::kOperation);
     if (is_conditional) continue;
     const TableOffer offer = offer_in(history);

@@ -28,13 +28,13 @@ ApiVerb first_write_for(const std::vector<Invocation>& methods) {
 bool can_race(ApiVerb verb, ApiVerb first_write, const ApiMenu& menu) {
   using enum ApiVerb;
   if (verb == kMaintain || verb == first_write) return true;
-  if (first_write == kOperation) return verb <= kDelete && menu.offer.model_has_map;
+  if (first_write == kOperation) return is_put_get_or_delete(verb) && menu.offer.model_has_map;
   if (first_write == kEnqueue) return verb == kDequeue || verb == kLength;
   const ContractTerms& contract = menu.contract;
-  const std::string_view letters = row_of(verb).arguments;
-  if (verb > kDeletePrefix || (letters == "p" && contract.has_number_keys)) return false;
+  const ApiVerbRow& row = row_of(verb);
+  if (!row.is_on_map() || (row.takes(ApiArgument::kPrefix) && contract.has_number_keys)) return false;
   // A store may keep a counter as a number or as its digits.
-  if (first_write == kIncrement) return letters.find_first_of("vesPBT") == std::string_view::npos;
+  if (first_write == kIncrement) return !row.takes_values() && verb != kAppend;
   if (verb == kAppend) return contract.takes_texts();
   return verb != kPutIf || !menu.contract.stores_null;
 }
@@ -120,7 +120,7 @@ class RaceWriter {
     if (first_write != kOperation) add({kSettle}, 0);
     for (const Invocation& method : menu_.methods) {
       if (!can_race(method.verb, first_write, menu_)) continue;
-      if (method.verb == kOperation || (method.verb >= kSize && method.verb <= kEntries)) {
+      if (method.verb == kOperation || row_of(method.verb).group == ApiGroup::kStoreRead) {
         add(method, 0);
       }
       if (method.verb != kGet) continue;

@@ -85,7 +85,7 @@ std::uint64_t behaviour_of(const History& history) {
       mix(line, static_cast<unsigned char>(c));
   }
   for (const ApiCall& call : history.api_calls) {
-    if (call.invocation.verb >= ApiVerb::kOpen) continue;
+    if (row_of(call.invocation.verb).is_record()) continue;
     for (const char c : call.reply.result.json()) {
       mix(lines[call.client], static_cast<unsigned char>(c));
     }

@@ -110,8 +110,7 @@ void write_api_call(JsonWriter& out, const ApiCall& call, bool has_revisions = f
   out.open('[');
   out.text(client_label(call.client));
   out.text(made.method());
-  const char returns =
-      has_revisions && made.verb == ApiVerb::kPut ? 'v' : row_of(made.verb).returns;
+  const auto returns = static_cast<char>(has_revisions && made.verb == ApiVerb::kPut ? ApiResult::kValue : row_of(made.verb).result());
   out.text({&returns, 1});
   out.raw(made.arguments.json());
   if (!made.on.is_null() || made.handle != 0) {

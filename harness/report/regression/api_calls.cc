@@ -90,8 +90,8 @@ Attempt<std::vector<TestStage>> stages_up_to(std::size_t failed, const History& 
 /// What the call at `place`, which threw, had to return. The model says so for a wrong result.
 std::optional<model::RightResult> right_for_error(History history, std::size_t place) {
   ApiCall& call = history.api_calls[place];
-  const char returns = row_of(call.invocation.verb).returns;
-  if (returns != 'v' && returns != 'b') return std::nullopt;
+  const ApiResult returns = row_of(call.invocation.verb).result();
+  if (returns != ApiResult::kValue && returns != ApiResult::kBoolean) return std::nullopt;
   for (const Datum& wrong :
        {Datum::of_number(-0.25), Datum::of_boolean(true), Datum::of_boolean(false)}) {
     call.reply.status = ApiReply::Status::kOk;
@@ -196,8 +196,8 @@ bool is_fatal_crash(const History& history) {
 }
 
 bool has_result(const Invocation& call) {
-  const char returns = row_of(call.verb).returns;
-  return returns != '-' && returns != 'h';
+  const ApiResult returns = row_of(call.verb).result();
+  return returns != ApiResult::kNothing && returns != ApiResult::kHandle;
 }
 
 Attempt<ApiTest> direct_test_of(const ShrinkResult& shrunk, const ServedStore& store) {

@@ -280,7 +280,7 @@ class Writer {
     const ApiVerbRow& row = row_of(made.verb);
     const std::string arguments = arguments_of(made);
     if (!made.on.is_number()) {
-      return invoked(table_of(call), row.name, made.way, arguments, row.returns == 'h');
+      return invoked(table_of(call), row.name, made.way, arguments, row.opens_handle());
     }
     const std::string& handle = handles_[made.on.number()];
     if (made.verb == ApiVerb::kClose) return as(kClose, handle);
@@ -293,10 +293,10 @@ class Writer {
 
   /// `expression`, with its result as the model has it.
   std::string result_of(const TestCall& call) {
-    const char returns = row_of(call.invocation.verb).returns;
+    const ApiResult returns = row_of(call.invocation.verb).result();
     if (!has_result(call.invocation) || test_.is_plain) return expression(call);
-    if (returns == 'l') return as(kRows, expression(call));
-    return as(returns == 'b' ? kBoolean : returns == 'f' ? kNotFalse : kData, expression(call));
+    if (returns == ApiResult::kList) return as(kRows, expression(call));
+    return as(returns == ApiResult::kBoolean ? kBoolean : returns == ApiResult::kUnlessFalse ? kNotFalse : kData, expression(call));
   }
 
   void add_call(const TestCall& call) {
@@ -309,13 +309,13 @@ class Writer {
         test_.is_plain && (language_ == TestLanguage::kCpp || !outline_.opens_store());
     if (made.verb == ApiVerb::kReopen && !has_reopen) return add_reopening();
     if (made.verb == ApiVerb::kBegin) return add_beginning(call);
-    if (row_of(made.verb).returns == 'h') {
+    if (row_of(made.verb).opens_handle()) {
       const std::string opened = expression(call);
       handles_[made.handle] = define(
           "handle", as(kKeep, made.verb == ApiVerb::kIterate ? as(kCursor, opened) : opened));
     } else {
       // A listing may do its work only when it is read.
-      add(row_of(made.verb).returns == 'l' ? result_of(call) : expression(call));
+      add(row_of(made.verb).result() == ApiResult::kList ? result_of(call) : expression(call));
     }
     if (ends_transaction(made.verb) && language_ == TestLanguage::kCpp) {
       add(as(kClose, handles_[made.on.number()]));

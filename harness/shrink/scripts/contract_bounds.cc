@@ -68,7 +68,7 @@ bool relies_on_difference(const Invocation& call, const TableOffer& was, const T
       return differs(&ContractTerms::is_persistent);
     default:
       return differs(&ContractTerms::ranges) &&
-             row_of(call.verb).arguments.find_first_of("bdr") != std::string_view::npos;
+             is_range(row_of(call.verb).argument());
   }
 }
 

@@ -61,7 +61,7 @@ CallScript without_calls(const CallScript& script, const Predicate& goes) {
 void drop_reads(const CallScript& best, const Try& attempt) {
   attempt(up_to_failure(best));
   attempt(without_calls(best, [](const ScriptEntry& entry) {
-    return !entry.is_involved && !entry.writes() && entry.invocation.verb <= ApiVerb::kKeysWith;
+    return !entry.is_involved && !entry.writes() && row_of(entry.invocation.verb).only_reads_map();
   }));
 }
 

@@ -37,9 +37,9 @@ void add_shorter_lists(const Invocation& call, std::vector<Invocation>& all) {
 }  // namespace
 
 std::vector<Invocation> smaller_invocations(const Invocation& call) {
-  const std::string_view letters = row_of(call.verb).arguments;
+  const ApiVerbRow& row = row_of(call.verb);
   std::vector<Invocation> all;
-  if (letters.size() != 1 || letters == "v") return all;
+  if (row.argument_count() != 1 || row.takes(ApiArgument::kValue)) return all;
   add_shorter_lists(call, all);
   const Datum& range = call.arguments.at(0);
   for (const auto& [name, value] : range.members()) {
@@ -50,26 +50,26 @@ std::vector<Invocation> smaller_invocations(const Invocation& call) {
 
 std::vector<Invocation> plainer_invocations(const Invocation& call) {
   std::vector<Invocation> all;
-  const std::string_view letters = row_of(call.verb).arguments;
+  const ApiVerbRow& row = row_of(call.verb);
   const Datum& item = call.arguments.at(0).at(0);
   // The bare verb is the store's first way of it.
-  if (letters.starts_with("kv") && call.verb != ApiVerb::kPut) {
+  if (row.takes_key_and_value() && call.verb != ApiVerb::kPut) {
     all.push_back(
         {ApiVerb::kPut, {}, Datum::of_list({call.arguments.at(0), call.arguments.at(1)}), call.on});
   }
-  if (call.arguments.at(0).items().size() == 1 && (letters == "P" || item["op"] == "put")) {
-    const Datum pair = letters == "P" ? item : Datum::of_list({item["key"], item["value"]});
+  if (call.arguments.at(0).items().size() == 1 && (row.takes(ApiArgument::kPairs) || item["op"] == "put")) {
+    const Datum pair = row.takes(ApiArgument::kPairs) ? item : Datum::of_list({item["key"], item["value"]});
     all.push_back({ApiVerb::kPut, {}, pair, call.on});
   }
   if (call.on.is_text()) all.emplace_back(call).on = {};
   for (std::size_t i = 0; i < call.arguments.items().size(); ++i) {
     const Datum& given = call.arguments.at(i);
-    const char letter = i < letters.size() ? letters[i] : ' ';
-    if (letter == 'f' && given.is_true())
+    const ApiArgument kind = row.argument(i);
+    if (kind == ApiArgument::kFlag && given.is_true())
       all.push_back(with_argument(call, i, Datum::of_boolean(false)));
-    if (letter == 'n' && given.number() > 1)
+    if (kind == ApiArgument::kAmount && given.number() > 1)
       all.push_back(with_argument(call, i, Datum::of_number(1)));
-    if (letter != 't') continue;
+    if (kind != ApiArgument::kMilliseconds) continue;
     for (const double ms : call.verb == ApiVerb::kWait ? std::vector<double>{13'000, 63'000}
                                                        : std::vector<double>{10'000, 60'000}) {
       if (ms < given.number()) all.push_back(with_argument(call, i, Datum::of_number(ms)));

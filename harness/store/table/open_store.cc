@@ -126,7 +126,7 @@ ApiReply OpenApiStore::call(const Invocation& call, ClientId client) {
   } else if (result) {
     reply.status = ApiReply::Status::kOk;
     clock_.after_call(call.verb, *result, before);
-    if (row_of(call.verb).returns != '-' || (has_revisions_ && call.verb == ApiVerb::kPut)) {
+    if (!row_of(call.verb).returns_nothing() || (has_revisions_ && call.verb == ApiVerb::kPut)) {
       reply.result = *std::move(result);
     }
   }

@@ -53,7 +53,7 @@ void add_reads_of_map(const ApiMenu& menu, ShapeDraws& draws, ImageScript& scrip
   std::set<std::pair<Datum, Datum>> keys;
   for (const ScriptEntry& entry : script.calls) {
     const Invocation& call = entry.invocation;
-    if (call.verb > ApiVerb::kTransact) continue;
+    if (!row_of(call.verb).names_keys()) continue;
     const Datum space = call.on.is_text() ? call.on : Datum();
     static_cast<void>(
         with_keys(call, [&](const Datum& key) { return keys.emplace(space, key).first->second; }));
@@ -62,8 +62,9 @@ void add_reads_of_map(const ApiMenu& menu, ShapeDraws& draws, ImageScript& scrip
   const auto& [last_space, last_key] = *keys.rbegin();
   std::vector<Invocation> listings;
   for (Invocation method : menu.methods) {
-    if (method.verb < ApiVerb::kScan || method.verb > ApiVerb::kEntries) continue;
-    if (method.verb <= ApiVerb::kCount) method.arguments = Datum::of_list({Datum::of_object({})});
+    const ApiVerbRow& row = row_of(method.verb);
+    if (!row.lists() || (row.argument_count() > 0 && !is_range(row.argument()))) continue;
+    if (is_range(row.argument())) method.arguments = Datum::of_list({Datum::of_object({})});
     method.on = last_space;
     listings.push_back(std::move(method));
   }
@@ -154,7 +155,7 @@ void lengthen_values(const Pools& pools, ShapeDraws& draws, CallScript& script) 
     return place->second = value.is_text() ? Datum(text) : Datum::of_object({{"$bytes", text}});
   };
   for (ScriptEntry& entry : script) {
-    if (!entry.is(Verb::kInvoke) || entry.invocation.verb > ApiVerb::kTransact) continue;
+    if (!entry.is(Verb::kInvoke) || !row_of(entry.invocation.verb).names_keys()) continue;
     entry.invocation = with_values(entry.invocation, lengthened);
   }
 }

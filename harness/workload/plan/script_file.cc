@@ -126,7 +126,7 @@ void write_invocation(json& out, const Invocation& call) {
 Verb read_verb(JsonMembers<>& in, ScriptEntry& entry) {
   if (in["invoke"]) {
     entry.invocation = read_invocation(in, "invoke");
-    if (entry.invocation.verb >= ApiVerb::kOpen) in["invoke"].refuse("a verb of the store");
+    if (row_of(entry.invocation.verb).is_record()) in["invoke"].refuse("a verb of the store");
     return Verb::kInvoke;
   }
   std::vector<std::string> names;

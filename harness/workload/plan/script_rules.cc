@@ -74,8 +74,9 @@ std::string problem_with_steps(const ScriptEntry& entry) {
 
 bool can_be_repeated(const ScriptEntry& entry) {
   const Invocation& call = entry.invocation;
-  if (!entry.is(Verb::kInvoke) || !entry.faults.empty() || call.verb > ApiVerb::kClose)
-    return false;
+  const ApiVerbRow& row = row_of(call.verb);
+  const bool may_follow_reads = row.is_listed || row.group == ApiGroup::kMove || row.group == ApiGroup::kTransaction || call.verb == ApiVerb::kClose || call.verb == ApiVerb::kGetAt;
+  if (!entry.is(Verb::kInvoke) || !entry.faults.empty() || !may_follow_reads) return false;
   const auto reads = [](const Datum& step) { return step["op"] == "get" || step["op"] == "scan"; };
   return call.verb == ApiVerb::kTransact ? std::ranges::all_of(call.arguments.at(0).items(), reads)
                                          : !entry.writes();

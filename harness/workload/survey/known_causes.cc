@@ -125,7 +125,7 @@ std::vector<std::string> without_reads(const std::vector<std::string>& cause) {
   std::erase_if(rest, [](const std::string& feature) {
     const auto call =
         feature.starts_with("call ") ? invocation_of(feature.substr(5)) : std::nullopt;
-    return call && row_of(call->verb).returns != '-' && !row_of(call->verb).writes;
+    return call && !row_of(call->verb).returns_nothing() && !row_of(call->verb).writes;
   });
   return rest.empty() ? cause : rest;
 }

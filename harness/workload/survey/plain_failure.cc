@@ -26,8 +26,8 @@ std::vector<CallScript> with_gets_for_last_call(const CallScript& script) {
   if (row.reach == ApiReach::kQueue || last.invocation.verb == ApiVerb::kOperation) return {};
   std::set<Datum> keys;
   for (const ScriptEntry& entry : row.reach == ApiReach::kKey ? CallScript{last} : script) {
-    if (row_of(entry.invocation.verb).arguments.find_first_of("kKPBT") == std::string_view::npos)
-      continue;
+    const ApiVerbRow& other = row_of(entry.invocation.verb);
+    if (!other.takes(ApiArgument::kKey) && other.group != ApiGroup::kBulk) continue;
     static_cast<void>(
         with_keys(entry.invocation, [&keys](const Datum& key) { return *keys.insert(key).first; }));
   }
@@ -51,7 +51,7 @@ std::vector<CallScript> with_gets_after_writes(const CallScript& script) {
     const Invocation& call = script[i].invocation;
     if (call.verb == ApiVerb::kOperation || call.on.is_text()) return {};
     reading.push_back(script[i]);
-    if (!script[i].writes() || call.verb > ApiVerb::kDeletePrefix || !call.on.is_null()) continue;
+    if (!script[i].writes() || !row_of(call.verb).is_on_map() || !call.on.is_null()) continue;
     if (row_of(call.verb).reach == ApiReach::kKey) keys.insert(call.arguments.at(0));
     for (const Datum& key : keys) {
       reading.emplace_back(script[i]).invocation = {ApiVerb::kGet, {}, Datum::of_list({key})};
@@ -144,14 +144,14 @@ std::vector<Invocation> as_plain_calls(const Invocation& call) {
     calls.push_back({verb, {}, Datum::of_list(std::move(arguments)), call.on});
   };
   const Datum& first = call.arguments.at(0);
-  if (row.arguments.starts_with("kv")) add(ApiVerb::kPut, {first, call.arguments.at(1)});
-  if (row.arguments == "k" && row.writes) add(ApiVerb::kDelete, {first});
-  const bool has_steps = row.arguments == "B" || row.arguments == "T";
+  if (row.takes_key_and_value()) add(ApiVerb::kPut, {first, call.arguments.at(1)});
+  if (row.takes_only_key() && row.writes) add(ApiVerb::kDelete, {first});
+  const bool takes_steps = has_steps(row.argument());
   for (const Datum& item : first.items()) {
-    if (row.arguments == "P") add(ApiVerb::kPut, item.items());
-    if (row.arguments == "K" && row.writes) add(ApiVerb::kDelete, {item});
-    if (has_steps && item["op"] == "put") add(ApiVerb::kPut, {item["key"], item["value"]});
-    if (has_steps && item["op"] == "delete") add(ApiVerb::kDelete, {item["key"]});
+    if (row.takes(ApiArgument::kPairs)) add(ApiVerb::kPut, item.items());
+    if (row.takes(ApiArgument::kKeys) && row.writes) add(ApiVerb::kDelete, {item});
+    if (takes_steps && item["op"] == "put") add(ApiVerb::kPut, {item["key"], item["value"]});
+    if (takes_steps && item["op"] == "delete") add(ApiVerb::kDelete, {item["key"]});
   }
   if (!calls.empty() || (first.is_list() && row.writes)) return calls;
   calls.push_back(call);

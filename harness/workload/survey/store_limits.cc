@@ -130,7 +130,7 @@ class Survey {
     for (std::size_t i = 0; i < last; ++i) {
       const Invocation& made = calls[i].invocation;
       const bool shows_nothing = !differs || i + 1 < differs->call ||
-                                 row_of(made.verb).returns == '-' ||
+                                 row_of(made.verb).returns_nothing() ||
                                  made.verb == ApiVerb::kTransact;
       if (shows_nothing && !calls[i].reply.is_unknown()) plan.script.push_back(plan_.script[i]);
     }
@@ -351,10 +351,10 @@ class Survey {
     });
   }
 
-  Datum list_for(char letter, std::vector<Datum> keys) const {
+  Datum list_for(ApiArgument kind, std::vector<Datum> keys) const {
     for (Datum& key : keys) {
-      if (letter == 'P') key = Datum::of_list({key, next_value()});
-      if (letter != 'B' && letter != 'T') continue;
+      if (kind == ApiArgument::kPairs) key = Datum::of_list({key, next_value()});
+      if (!has_steps(kind)) continue;
       key = Datum::of_object({{"key", key}, {"op", "put"}, {"value", next_value()}});
     }
     return Datum::of_list(std::move(keys));
@@ -364,18 +364,16 @@ class Survey {
     std::vector<Datum> many;
     for (std::size_t i = 1; i <= kLongList; ++i) many.push_back(numbered_key(i));
     for (const Invocation& method : menu_.methods) {
-      const std::string_view letters = row_of(method.verb).arguments;
-      if (letters.empty() || std::string_view("KPBT").find(letters[0]) == std::string_view::npos) {
+      if (row_of(method.verb).group != ApiGroup::kBulk) continue;
+      const ApiArgument kind = row_of(method.verb).argument();
+      if (kind == ApiArgument::kSteps && contract_.steps.is_list() && !contract_.steps.lists("put")) {
         continue;
       }
-      if (letters[0] == 'T' && contract_.steps.is_list() && !contract_.steps.lists("put")) {
-        continue;
-      }
-      try_edge(method, list_for(letters[0], {}), &Pools::has_empty_lists, "empty lists");
-      try_edge(method, list_for(letters[0], {plain_key(0), plain_key(0)}), &Pools::has_repeats,
+      try_edge(method, list_for(kind, {}), &Pools::has_empty_lists, "empty lists");
+      try_edge(method, list_for(kind, {plain_key(0), plain_key(0)}), &Pools::has_repeats,
                "a key twice in one call");
       if (!variety_.keys) continue;
-      try_edge(method, list_for(letters[0], many), &Pools::has_long_lists, "long lists");
+      try_edge(method, list_for(kind, many), &Pools::has_long_lists, "long lists");
     }
   }
 
@@ -385,8 +383,8 @@ class Survey {
     const char* const high = named.is_null() || named.lists("lt") ? "lt" : "lte";
     if (!named.is_null() && !(named.lists(low) && named.lists(high))) return;
     for (const Invocation& method : menu_.methods) {
-      const std::string_view letters = row_of(method.verb).arguments;
-      if (letters != "r" && letters != "b") continue;
+      const ApiVerbRow& row = row_of(method.verb);
+      if (!is_range(row.argument()) || row.opens_handle()) continue;
       try_edge(method, Datum::of_object({{low, plain_key(2)}, {high, plain_key(1)}}),
                &Pools::has_inverted_ranges, "ranges that end before they begin");
     }

@@ -15,8 +15,8 @@ void add_gaps_of_replicas(ApiMenu& menu) {
   for (const Invocation& method : menu.methods) {
     const ApiVerb verb = method.verb;
     const std::string name(row_of(verb).name);
-    const bool updates = verb == ApiVerb::kIncrement || verb == ApiVerb::kAppend;
-    const bool has_condition = verb >= ApiVerb::kRemove && verb <= ApiVerb::kGetOrPut;
+    const bool updates = row_of(verb).group == ApiGroup::kUpdate;
+    const bool has_condition = row_of(verb).group == ApiGroup::kConditional;
     if (contract.reads_own_writes && (updates || verb == ApiVerb::kDequeue)) {
       menu.pools.left_out["causal order of " + name] =
           "a result does not show which writes it reflects";

@@ -256,7 +256,7 @@ class ApiScriptMaker {
       // A store may keep a counter as a number or as its digits.
       if (counts && (verb == ApiVerb::kPutIf || verb == ApiVerb::kKeysWith)) return false;
       if (verb == ApiVerb::kPutIf && menu_.contract.stores_null) return false;
-      if (row_of(verb).arguments == "p" && !has_text_keys()) return false;
+      if (row_of(verb).takes(ApiArgument::kPrefix) && !has_text_keys()) return false;
       return row_of(verb).reach != ApiReach::kQueue && (expires || !needs_clock(verb)) &&
              (appends || verb != ApiVerb::kAppend);
     });
@@ -281,7 +281,7 @@ class ApiScriptMaker {
     layout_.overlaps = false;
     choose_many_keys(draws_.one_of<8>({200, 200, 200, 200, 200, 600, 600, 2500}));
     layout_.length = 4 + arguments_.keys().size() / 2;
-    choose_methods([](ApiVerb verb) { return verb <= ApiVerb::kHas || verb == ApiVerb::kSync; });
+    choose_methods([](ApiVerb verb) { return row_of(verb).group == ApiGroup::kPlain || verb == ApiVerb::kSync; });
     weigh_methods();
     fill_and_thin_out();
     for (int part = 0; part < 2; ++part) {
@@ -317,7 +317,7 @@ class ApiScriptMaker {
   // Unlike a get, these also show a wrong count or a key that is listed twice.
   void read_whole_store() {
     for (const Invocation* const method : methods_.used()) {
-      if (method->verb >= ApiVerb::kSize && method->verb <= ApiVerb::kEntries)
+      if (row_of(method->verb).group == ApiGroup::kStoreRead)
         calls_.add_drawn_call(*method, "A");
     }
   }
@@ -330,7 +330,7 @@ class ApiScriptMaker {
     if (variety_.values && draws_.one_in(3)) arguments_.vary_values();
     choose_methods([this](ApiVerb verb) {
       if (verb == ApiVerb::kPutIf && menu_.contract.stores_null) return false;
-      if (row_of(verb).arguments == "p" && menu_.contract.has_number_keys) return false;
+      if (row_of(verb).takes(ApiArgument::kPrefix) && menu_.contract.has_number_keys) return false;
       return row_of(verb).writes ? model::has_known_changes(verb)
                                  : verb == ApiVerb::kMaintain || verb == ApiVerb::kReopen;
     });
@@ -399,7 +399,7 @@ class ApiScriptMaker {
     if (variety_.values) arguments_.vary_values();
     const bool has_map = menu_.offer.model_has_map;
     choose_methods([has_map](ApiVerb verb) {
-      if (verb <= ApiVerb::kDelete) return has_map;
+      if (is_put_get_or_delete(verb)) return has_map;
       return verb == ApiVerb::kOperation ||
              (row_of(verb).reach == ApiReach::kNothing && verb != ApiVerb::kWait);
     });

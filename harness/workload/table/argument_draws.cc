@@ -240,37 +240,37 @@ Datum ArgumentDraws::step(const Datum& on, bool is_of_batch) {
   return Datum::of_object({{"key", on}, {"op", op}, {"value", std::move(given)}});
 }
 
-Datum ArgumentDraws::argument(char letter, const std::vector<Datum>& before) {
-  switch (letter) {
-    case 'k':
+Datum ArgumentDraws::argument(ApiArgument kind, const std::vector<Datum>& before) {
+  switch (kind) {
+    case ApiArgument::kKey:
       return key();
-    case 'v':
+    case ApiArgument::kValue:
       return before.empty() ? (written_.empty() ? value() : written_[key()])
                             : written_value(before[0]);
-    case 'e':
+    case ApiArgument::kValueOrNull:
       if (before.size() == 1) return has_delete_ && draws_.one_in(8) ? Datum() : value();
       if (draws_.one_in(4)) return draws_.one_in(2) ? Datum() : value();
       return std::exchange(written_[before[0]], before[1]);
-    case 'n':
+    case ApiArgument::kAmount:
       return Datum::of_number(draws_.one_of<4>({1, 1, 2, 5}));
-    case 's':
+    case ApiArgument::kSuffix:
       return fmt::format("+{}", ++values_);
-    case 't':
+    case ApiArgument::kMilliseconds:
       return Datum::of_number(
           pools_.has_long_ttls && draws_.one_in(8) ? kLongTtlMs : draws_.one_of(kTimesToLive));
-    case 'p':
+    case ApiArgument::kPrefix:
       return prefix();
-    case 'b':
-    case 'd':
-    case 'r':
-      return range(letter != 'b', letter == 'r');
+    case ApiArgument::kBounds:
+    case ApiArgument::kDirectedBounds:
+    case ApiArgument::kLimitedBounds:
+      return range(kind != ApiArgument::kBounds, kind == ApiArgument::kLimitedBounds);
     default:
       break;
   }
-  std::vector<Datum> list = key_list(letter != 'K');
+  std::vector<Datum> list = key_list(kind != ApiArgument::kKeys);
   for (Datum& item : list) {
-    if (letter == 'P') item = Datum::of_list({item, written_value(item)});
-    if (letter == 'B' || letter == 'T') item = step(item, letter == 'B');
+    if (kind == ApiArgument::kPairs) item = Datum::of_list({item, written_value(item)});
+    if (has_steps(kind)) item = step(item, kind == ApiArgument::kWrites);
   }
   return Datum::of_list(std::move(list));
 }
@@ -290,10 +290,12 @@ Datum ArgumentDraws::transaction(std::size_t steps) {
 }
 
 Datum ArgumentDraws::arguments_of(ApiVerb verb) {
-  const std::string_view letters = row_of(verb).arguments;
+  const ApiVerbRow& row = row_of(verb);
   std::vector<Datum> arguments;
-  arguments.reserve(letters.size());
-  for (const char letter : letters) arguments.push_back(argument(letter, arguments));
+  arguments.reserve(row.argument_count());
+  for (std::size_t i = 0; i < row.argument_count(); ++i) {
+    arguments.push_back(argument(row.argument(i), arguments));
+  }
   if (verb == ApiVerb::kSeek) arguments[0] = bound();
   if (verb == ApiVerb::kKeysWith && arguments[0].is_null())
     arguments[0] = plain_value(contract_.values, 1);

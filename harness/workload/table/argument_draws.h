@@ -44,7 +44,7 @@ class ArgumentDraws {
   /// The places of all keys: by ascending keys, by descending keys, or shuffled.
   [[nodiscard]] std::vector<std::size_t> sweep();
   [[nodiscard]] Datum value();
-  /// For a call of `verb`, by the letters of its row.
+  /// For a call of `verb`, as its row describes them.
   [[nodiscard]] Datum arguments_of(ApiVerb verb);
   /// For an operation of the user's, by the kinds that it lists.
   [[nodiscard]] Datum arguments_of(const Datum& kinds, const std::string& client);
@@ -53,7 +53,7 @@ class ArgumentDraws {
   [[nodiscard]] Datum transaction(std::size_t steps);
 
  private:
-  [[nodiscard]] Datum argument(char letter, const std::vector<Datum>& before);
+  [[nodiscard]] Datum argument(ApiArgument kind, const std::vector<Datum>& before);
   [[nodiscard]] Datum written_value(const Datum& to);
   [[nodiscard]] Datum large_value();
   [[nodiscard]] Datum bound();

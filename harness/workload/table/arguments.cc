@@ -29,26 +29,26 @@ struct ArgumentEdits {
                                   : Datum::of_object(std::move(members));
   }
 
-  [[nodiscard]] Datum of_argument(char letter, const Datum& given) const {
-    if (letter == 'k' || letter == 'p') return key(given);
-    if (letter == 'v' || (letter == 'e' && !given.is_null())) return value(given);
-    if (letter == 'b' || letter == 'd' || letter == 'r') return range(given);
-    if (letter == 'K') return each_of(given, key);
-    if (letter == 'B' || letter == 'T') {
+  [[nodiscard]] Datum of_argument(ApiArgument kind, const Datum& given) const {
+    if (kind == ApiArgument::kKey || kind == ApiArgument::kPrefix) return key(given);
+    if (kind == ApiArgument::kValue || (kind == ApiArgument::kValueOrNull && !given.is_null())) return value(given);
+    if (is_range(kind)) return range(given);
+    if (kind == ApiArgument::kKeys) return each_of(given, key);
+    if (has_steps(kind)) {
       return each_of(given, [this](const Datum& step) { return of_step(step); });
     }
-    if (letter != 'P') return given;
+    if (kind != ApiArgument::kPairs) return given;
     return each_of(given, [this](const Datum& pair) {
       return Datum::of_list({key(pair.at(0)), value(pair.at(1))});
     });
   }
 
   [[nodiscard]] Invocation applied_to(Invocation call) const {
-    const std::string_view letters = row_of(call.verb).arguments;
-    if (letters.empty()) return call;
+    const ApiVerbRow& row = row_of(call.verb);
+    if (row.argument_count() == 0) return call;
     std::vector<Datum> arguments;
-    for (std::size_t i = 0; i < letters.size(); ++i) {
-      arguments.push_back(of_argument(letters[i], call.arguments.at(i)));
+    for (std::size_t i = 0; i < row.argument_count(); ++i) {
+      arguments.push_back(of_argument(row.argument(i), call.arguments.at(i)));
     }
     call.arguments = Datum::of_list(std::move(arguments));
     return call;
@@ -120,17 +120,16 @@ bool lists_rows(ApiVerb verb) {
 }
 
 bool moves_cursor(ApiVerb verb) {
-  return verb == ApiVerb::kNext || verb == ApiVerb::kPrev || verb == ApiVerb::kSeek;
+  return row_of(verb).group == ApiGroup::kMove;
 }
 
 bool needs_clock(ApiVerb verb) {
-  return verb == ApiVerb::kPutExpiring || verb == ApiVerb::kExpire ||
-         verb == ApiVerb::kTimeToLive || verb == ApiVerb::kWait;
+  return row_of(verb).group == ApiGroup::kExpiry || verb == ApiVerb::kWait;
 }
 
 bool puts_values(ApiVerb verb) {
   const ApiVerbRow& row = row_of(verb);
-  return row.writes && row.arguments.find_first_of("vePBT") != std::string_view::npos;
+  return row.writes && row.takes_values();
 }
 
 Datum with_texts(const Datum& datum, const std::function<std::string(const std::string&)>& edit) {

@@ -84,7 +84,7 @@ void CallDraws::add_next_call(const std::string& client) {
     add_call(method, client).handle = ++handles_made_;
     add_transaction_steps(menu_, draws_, arguments_, plan_.script);
     faults_.after_transaction(first);
-  } else if (row_of(method.verb).returns != 'h' || handles_.size() < kOpenHandlesMax) {
+  } else if (!row_of(method.verb).opens_handle() || handles_.size() < kOpenHandlesMax) {
     add_drawn_call(method, client);
   }
 }
@@ -110,7 +110,7 @@ void CallDraws::add_drawn_call(const Invocation& method, const std::string& clie
   }
   if (layout_.spaces.size() > 1 && row.reach != ApiReach::kNothing) put_into_namespace(call);
   if (method.verb == ApiVerb::kReopen) handles_.clear();
-  if (row.returns == 'h' || (method.verb == ApiVerb::kDequeue && menu_.offer.has_acks)) {
+  if (row.opens_handle() || (method.verb == ApiVerb::kDequeue && menu_.offer.has_acks)) {
     call.handle = ++handles_made_;
     handles_.push_back({call.handle, method.verb, client});
   }

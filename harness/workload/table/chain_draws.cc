@@ -33,16 +33,16 @@ bool ChainDraws::has_step(const char* op) const {
 bool ChainDraws::can_read(ApiVerb verb) const {
   const ApiVerbRow& row = row_of(verb);
   if (verb == ApiVerb::kTransact) return has_step("get");
-  if (row.arguments == "p" && menu_.contract.has_number_keys) return false;
-  return !row.writes && verb <= ApiVerb::kCursor && verb != ApiVerb::kTimeToLive;
+  if (row.takes(ApiArgument::kPrefix) && menu_.contract.has_number_keys) return false;
+  return (row.only_reads_map() || row.group == ApiGroup::kView) && verb != ApiVerb::kTimeToLive;
 }
 
 bool ChainDraws::can_write(ApiVerb verb) const {
   const ApiVerbRow& row = row_of(verb);
   if (verb == ApiVerb::kTransact) return has_step("put");
-  if (row.arguments == "p" && menu_.contract.has_number_keys) return false;
+  if (row.takes(ApiArgument::kPrefix) && menu_.contract.has_number_keys) return false;
   if (verb == ApiVerb::kPutIf) return !menu_.contract.stores_null;
-  return row.writes && verb <= ApiVerb::kDeletePrefix && verb != ApiVerb::kExpire &&
+  return row.writes && row.is_on_map() && verb != ApiVerb::kExpire &&
          verb != ApiVerb::kIncrement && verb != ApiVerb::kAppend;
 }
 
@@ -170,12 +170,12 @@ void ChainDraws::add_pause() {
 Invocation ChainDraws::call_on(const Invocation& method, const Target& target) {
   Invocation call = method;
   call.on = target.space;
-  if (row_of(call.verb).returns == 'h') call.handle = ++handles_;
-  const std::string_view letters = row_of(call.verb).arguments;
+  if (row_of(call.verb).opens_handle()) call.handle = ++handles_;
+  const ApiArgument kind = row_of(call.verb).argument();
   const bool covers_all = !row_of(call.verb).writes && (is_final_ || !draws_.one_in(3));
-  if (letters == "p" && covers_all) {
+  if (kind == ApiArgument::kPrefix && covers_all) {
     call.arguments = Datum::of_list({""});
-  } else if ((letters == "b" || letters == "d" || letters == "r") && covers_all) {
+  } else if (is_range(kind) && covers_all) {
     call.arguments = Datum::of_list({Datum::of_object({})});
   } else {
     arguments_.focus_on(target.key);
@@ -210,11 +210,11 @@ void ChainDraws::add_write(ClientId client, const Target& target) {
 
 void ChainDraws::add_read(const Invocation& method, ClientId client, const Target& target) {
   Invocation call = call_on(method, target);
-  if (call.verb >= ApiVerb::kGetMany && call.verb <= ApiVerb::kTransact) {
+  if (row_of(call.verb).group == ApiGroup::kBulk) {
     call.arguments = list_with(method, target.key, false);
   }
   add(client, std::move(call));
-  if (row_of(method.verb).returns == 'h') add_reads_of_handle(client, target, method.verb);
+  if (row_of(method.verb).opens_handle()) add_reads_of_handle(client, target, method.verb);
 }
 
 void ChainDraws::add_reads_of_handle(ClientId client, const Target& target, ApiVerb opened_by) {
@@ -247,8 +247,7 @@ void ChainDraws::add_final_reads(std::uint32_t clients) {
   for (ClientId client = 0; client < std::min(clients, kChainClientsMax); ++client) {
     for (std::size_t space = spaces_.size() == 1 ? 0 : 1; space < spaces_.size(); ++space) {
       for (const Invocation& method : methods) {
-        const bool lists = method.verb >= ApiVerb::kList && method.verb != ApiVerb::kSnapshot &&
-                           method.verb != ApiVerb::kCursor && method.verb != ApiVerb::kKeysWith;
+        const bool lists = (row_of(method.verb).lists() && method.verb != ApiVerb::kKeysWith) || method.verb == ApiVerb::kIterate;
         const std::size_t stride = lists ? keys.size() : 1 + keys.size() / kFinalKeysMax;
         for (std::size_t i = 0; i < keys.size(); i += stride) {
           add_read(method, client, {spaces_[space], keys[i]});

@@ -64,7 +64,7 @@ Result<void> look_into(const Datum& space, const StoreAccess& store, const std::
     if (made.has_error()) return made.error();
     for (const ApiCall& call : *made) {
       const ApiVerbRow& row = row_of(call.invocation.verb);
-      if (row.returns == 'l' && call.reply.is_ok()) has_keys = false;
+      if (row.result() == ApiResult::kList && call.reply.is_ok()) has_keys = false;
       if (call.reply.is_ok() && row.reach != ApiReach::kKey) {
         (row.reach == ApiReach::kQueue ? found.covers_queue : found.covers_keys) = true;
       }

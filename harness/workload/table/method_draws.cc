@@ -43,7 +43,7 @@ const Invocation* MethodDraws::draw_racing() {
   for (int tries = 0; tries < 8; ++tries) {
     const Invocation& method = draw();
     const ApiVerbRow& row = row_of(method.verb);
-    const bool is_alone = row.returns == 'h' || method.verb == ApiVerb::kAck ||
+    const bool is_alone = row.opens_handle() || method.verb == ApiVerb::kAck ||
                           method.verb == ApiVerb::kNack ||
                           (row.reach == ApiReach::kNothing && method.verb != ApiVerb::kMaintain);
     if (!is_alone) return &method;

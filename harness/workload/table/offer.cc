@@ -29,8 +29,8 @@ struct ContractField {
 
 std::vector<std::string> verb_names() {
   std::vector<std::string> names;
-  for (std::size_t i = 0; i < static_cast<std::size_t>(ApiVerb::kNext); ++i) {
-    names.emplace_back(kApiVerbs[i].name);
+  for (const ApiVerbRow& row : kApiVerbs) {
+    if (row.is_listed) names.emplace_back(row.name);
   }
   return names;
 }
@@ -128,7 +128,7 @@ Attempt<void> validate_offer(const Datum& json) {
   if (!offer.verbs.is_list()) return Refusal::because(R"("api" needs a list of "verbs")");
   for (const Datum& method : offer.verbs.items()) {
     const std::optional<Invocation> known = invocation_of(method.text());
-    if (known && known->verb < ApiVerb::kNext) continue;
+    if (known && row_of(known->verb).is_listed) continue;
     const std::string name = method.text().substr(0, method.text().find('.'));
     return Refusal::because(fmt::format(
         "there is no verb {}; list a call of your own under operations. The verbs are {}{}",

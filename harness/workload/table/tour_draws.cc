@@ -13,7 +13,7 @@ constexpr double kTourTtlMs = 60'000;
 }  // namespace
 
 bool TourDraws::can_call(ApiVerb verb) const {
-  if (row_of(verb).arguments == "p") return !menu_.contract.has_number_keys;
+  if (row_of(verb).takes(ApiArgument::kPrefix)) return !menu_.contract.has_number_keys;
   if (verb == ApiVerb::kPutIf) return !menu_.contract.stores_null;
   return verb != ApiVerb::kAppend || menu_.contract.takes_texts();
 }
@@ -26,7 +26,7 @@ const Invocation* TourDraws::first_way(ApiVerb verb) const {
 void TourDraws::add(Invocation call, std::vector<Datum> arguments, Datum on) {
   call.arguments = Datum::of_list(std::move(arguments));
   call.on = std::move(on);
-  if (row_of(call.verb).returns == 'h' ||
+  if (row_of(call.verb).opens_handle() ||
       (call.verb == ApiVerb::kDequeue && menu_.offer.has_acks)) {
     call.handle = ++handles_;
   }
@@ -109,7 +109,7 @@ void TourDraws::visit(const Invocation& method, const Datum& key, const Datum& h
     add_if_offered(limit, arguments_on(limit, key, held));
   }
   add(method, arguments_on(method.verb, key, held));
-  if (row.returns == 'h') use_handle(method.verb, key, !held.is_null());
+  if (row.opens_handle()) use_handle(method.verb, key, !held.is_null());
   if (row.writes || row.reach == ApiReach::kNothing || method.verb == kBegin) {
     add_if_offered(kGet, {key});
   }
