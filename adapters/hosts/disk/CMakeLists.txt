@@ -5,6 +5,8 @@ causalcheck_add_library(
     block_map.cc block_map.h
     boot_state.cc boot_state.h
     disk_model.cc disk_model.h
+    disk_node.h
+    disk_scan.cc
     file_call.cc file_call.h
     file_call_listener.cc file_call_listener.h
     file_damage.cc file_damage.h

@@ -1,9 +1,6 @@
 #include "adapters/hosts/disk/disk_model.h"
 
-#include <dirent.h>
 #include <fcntl.h>
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
@@ -13,43 +10,12 @@
 #include <cerrno>
 #include <climits>
 #include <string_view>
-#include <system_error>
 
-#include "adapters/hosts/disk/block_map.h"
-#include "adapters/hosts/disk/unsynced_writes.h"
+#include "adapters/hosts/disk/disk_node.h"
 
 namespace causalcheck {
 
-struct DiskModel::Node {
-  FileDescriptor file{};  // keeps it, and its inode number, after its last name is gone
-  std::uint64_t number = 0;
-  dev_t device = 0;
-  ino_t inode = 0;
-  mode_t type = 0;
-  std::string name{};  // its last path, for messages
-  bool was_named = false;
-  // Of a regular file.
-  FileImage synced{};
-  BlockMap blocks{};
-  UnsyncedWrites unsynced{};
-  bool has_synced_ranges = false;
-  std::uint64_t shaped_in =
-      0;  // the last transaction that created it, or changed its size or blocks
-  std::uint64_t linked_in = 0;  // the last one that changed its names; fdatasync ignores it
-  std::uint64_t size = 0;       // at the last scan
-  std::uint64_t size_now = 0;
-  std::optional<std::uint64_t> expected_size{};
-  // Of one outside the folder. A temporary file is moved in before its thread syncs the next one.
-  pid_t synced_by = 0;
-  bool stays_outside = false;
-  // Of a directory.
-  Names names{};
-  Names durable_names{};  // before all of `changes_`
-};
-
 namespace {
-
-std::string errno_text() { return std::generic_category().message(errno); }
 
 bool has_user_attributes(int file) {
   std::array<char, 4096> names{};
@@ -203,9 +169,9 @@ DiskModel::DiskModel(const std::string& folder, std::string hidden_prefix)
   }
   root_->name = "the folder";
   root_->was_named = true;
-  changing_ = {0};
+  may_change_anything_ = true;
   scan();
-  changing_.clear();
+  may_change_anything_ = false;
   sync_everything();
   struct stat status {};
   if (::fstat(root_->file.get(), &status) == 0) began_ = status.st_ctim.tv_sec;
@@ -239,7 +205,7 @@ DiskModel::NodePointer DiskModel::open_node(int directory, const std::string& na
   if (!file.is_open() || ::fstat(file.get(), &status) != 0) {
     // These mean that the name has just changed, which the next listing shows.
     if (errno != ENOENT && errno != ELOOP)
-      note_blind_spot(name + " cannot be read: " + errno_text());
+      note_blind_spot(name + " cannot be read: " + last_error_text());
     return nullptr;
   }
   std::weak_ptr<Node>& known = nodes_[{status.st_dev, status.st_ino}];
@@ -274,134 +240,17 @@ DiskModel::NodePointer DiskModel::follow_outsider(pid_t thread, const std::strin
   return outsiders_.emplace_back(std::move(node));
 }
 
-void DiskModel::list(const NodePointer& directory, const std::string& prefix, Listing& listing) {
-  const auto [listed, is_new] = listing.try_emplace(directory);
-  if (!is_new) return;
-  const int own = ::openat(directory->file.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  DIR* const stream = own < 0 ? nullptr : ::fdopendir(own);
-  if (stream == nullptr) {
-    if (errno != ENOENT) note_blind_spot(directory->name + " cannot be listed: " + errno_text());
-    if (own >= 0) ::close(own);
-    return;
-  }
-  Names& names = listed->second;
-  while (const dirent* const entry = ::readdir(stream)) {
-    const std::string name = entry->d_name;
-    struct stat status {};
-    if (name == "." || name == "..") continue;
-    if (::fstatat(own, name.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0) continue;
-    // Sockets and pipes hold no data.
-    if (!S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode) && !S_ISLNK(status.st_mode)) continue;
-    NodePointer node = find(status);
-    if (node != nullptr) {
-      node->size_now = static_cast<std::uint64_t>(status.st_size);
-    } else {
-      node = open_node(own, name, O_NOFOLLOW | (S_ISLNK(status.st_mode) ? O_PATH : O_RDONLY));
-      if (node == nullptr) continue;
-    }
-    const std::string path = prefix + name;
-    node->name = path.starts_with(hidden_prefix_) ? path.substr(hidden_prefix_.size()) : path;
-    names[name] = std::move(node);
-  }
-  ::closedir(stream);
-  for (const auto& [name, node] : names) {
-    if (S_ISDIR(node->type)) list(node, prefix + name + '/', listing);
-  }
-}
-
-// A listing is not atomic, and a rename that runs meanwhile may show as a removal. Calls that have
-// not begun wait for this thread, so two listings soon agree, and then they show a real state.
-DiskModel::Listing DiskModel::stable_listing() {
-  constexpr int kTriesMax = 100;
-  Listing listing;
-  list(root_, "", listing);
-  const auto is_known = [](const auto& one) { return one.first->names == one.second; };
-  if (std::ranges::all_of(listing, is_known)) return listing;
-  for (int tries = 0; tries < kTriesMax; ++tries) {
-    Listing again;
-    list(root_, "", again);
-    if (again == listing) return listing;
-    listing = std::move(again);
-  }
-  note_blind_spot("the folder keeps changing by calls that are not watched");
-  return listing;
-}
-
-void DiskModel::scan() {
-  const Listing listing = stable_listing();
-  files_.clear();
-  for (const auto& [directory, names] : listing) {
-    for (const auto& [name, node] : names) {
-      if (S_ISREG(node->type)) files_.push_back(node);
-    }
-  }
-  std::ranges::sort(files_, {}, [](const NodePointer& file) { return file->number; });
-  for (const NodePointer& file : files_) {
-    const std::uint64_t before = std::exchange(file->size, file->size_now);
-    const bool has_shrunk = file->size < before;
-    if (!has_shrunk && (file->size == before || file->expected_size != file->size)) continue;
-    file->expected_size.reset();
-    file->shaped_in = transaction_;
-    file->blocks.release(file->size, FileImage::kToTheEnd);
-    if (has_shrunk) file->unsynced.expect_anything();
-    if (has_shrunk) file->unsynced.truncate(file->size);
-    record({.resized = file,
-            .new_size = file->size,
-            .text = (has_shrunk ? "truncation of " : "extension of ") + file->name});
-  }
-  record_names(listing);
-}
-
-void DiskModel::record_names(const Listing& listing) {
-  Change change;
-  std::vector<NodePointer> gone;
-  std::vector<NodePointer> added;
-  for (const auto& [directory, names] : listing) {
-    for (const auto& [name, node] : directory->names) {
-      if (names.contains(name)) continue;
-      change.edits.push_back({directory, name, nullptr});
-      gone.push_back(node);
-    }
-    for (const auto& [name, node] : names) {
-      const auto old = directory->names.find(name);
-      if (old != directory->names.end() && old->second == node) continue;
-      change.edits.push_back({directory, name, node});
-      added.push_back(node);
-    }
-    directory->names = names;
-  }
-  if (change.edits.empty()) return;
-  std::set<std::string> words;
-  for (const NodePointer& node : added) {
-    const bool is_moved = std::erase(gone, node) > 0;
-    change.is_rename = change.is_rename || is_moved;
-    words.insert((is_moved ? "rename to " : "creation of ") + node->name);
-    if (!std::exchange(node->was_named, true)) node->unsynced.expect_anything();
-    node->linked_in = transaction_;
-  }
-  for (const NodePointer& node : gone) {
-    words.insert("removal of " + node->name);
-    node->linked_in = transaction_;
-  }
-  change.text = fmt::format("{}", fmt::join(words, " and "));
-  if (changing_.empty()) note_blind_spot("no watched process made the " + change.text);
-  record(std::move(change));
-}
-
-void DiskModel::record(Change change) {
-  for (const NodePointer& file : files_) {
-    if (file->size != file->synced.size()) change.sizes[file->number] = file->size;
-  }
-  changes_.push_back(std::move(change));
-}
-
 void DiskModel::catch_up(pid_t thread) {
   const std::size_t known = changes_.size();
-  if (!changing_.empty()) scan();
+  if (!changing_.empty()) scan_touched();
   // A call changes names once. Its thread may then be idle for long, and each scan costs.
   const bool has_renamed = changes_.size() > known && !changes_.back().edits.empty();
   if (has_renamed && changing_.size() == 1) changing_.clear();
   changing_.erase(thread);
+  if (changing_.empty()) {
+    touched_.clear();
+    may_change_anything_ = false;
+  }
   settle_writes(thread);
 }
 
@@ -423,22 +272,44 @@ void DiskModel::settle_writes(std::optional<pid_t> thread) {
   });
 }
 
+// Each looks first, since a truncation shows only against the sizes before it.
+
 void DiskModel::expect_change(pid_t thread) {
-  scan();  // a truncation shows only against the sizes before it
+  scan();
+  may_change_anything_ = true;
   changing_.insert(thread);
 }
 
-void DiskModel::expect_size(pid_t thread, Node& file, std::uint64_t size) {
-  expect_change(thread);
-  file.expected_size = size;
+void DiskModel::expect_change(pid_t thread, const std::vector<Place>& places) {
+  const auto is_direct = [](const Place& place) {
+    const auto known = place.first->names.find(place.second);
+    return known == place.first->names.end() ? place.second != "." && place.second != ".."
+                                             : !S_ISLNK(known->second->type);
+  };
+  if (!std::ranges::all_of(places, is_direct)) return expect_change(thread);
+  const bool is_alone = changing_.empty();
+  const std::size_t known = changes_.size();
+  touched_.insert(places.begin(), places.end());
+  scan_touched();
+  if (is_alone && changes_.size() > known && !changes_.back().edits.empty()) {
+    note_blind_spot("no watched process made the " + changes_.back().text);
+  }
+  changing_.insert(thread);
 }
 
-void DiskModel::expect_allocation(pid_t thread, Node& file, std::uint64_t offset,
+void DiskModel::expect_size(pid_t thread, const NodePointer& file, std::uint64_t size) {
+  resizing_.insert(file);
+  expect_change(thread, {});
+  resizing_.insert(file);  // also if it has its synced size
+  file->expected_size = size;
+}
+
+void DiskModel::expect_allocation(pid_t thread, const NodePointer& file, std::uint64_t offset,
                                   std::uint64_t length, bool clears) {
   expect_size(thread, file, offset + length);
-  file.shaped_in = transaction_;
-  file.unsynced.expect_anything();
-  if (clears) file.blocks.release(offset, length);
+  file->shaped_in = transaction_;
+  file->unsynced.expect_anything();
+  if (clears) file->blocks.release(offset, length);
 }
 
 void DiskModel::expect_write(pid_t thread, const NodePointer& file, FileWrite write) {
@@ -464,7 +335,7 @@ void DiskModel::read_range(Node& file, std::uint64_t offset, std::uint64_t lengt
   const std::uint64_t gap = offset - std::min(offset, file.synced.size());
   const std::uint64_t whole = length > FileImage::kToTheEnd - gap ? length : length + gap;
   if (!file.synced.load(file.file.get(), offset - gap, whole)) {
-    note_blind_spot(file.name + " cannot be read: " + errno_text());
+    note_blind_spot(file.name + " cannot be read: " + last_error_text());
   }
 }
 
@@ -484,7 +355,7 @@ void DiskModel::sync(Node& node, SyncKind kind) {
   const std::uint64_t before = node.synced.size();
   const bool changes_unseen = !node.was_named || mapped_.contains({node.device, node.inode});
   if (S_ISREG(node.type) && !node.unsynced.sync(node.file.get(), changes_unseen, node.synced)) {
-    note_blind_spot(node.name + " cannot be read: " + errno_text());
+    note_blind_spot(node.name + " cannot be read: " + last_error_text());
   }
   const auto is_in_node = [&node](const NameEdit& edit) { return edit.directory.get() == &node; };
   for (Change& change : changes_) {

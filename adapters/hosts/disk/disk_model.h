@@ -24,9 +24,9 @@ namespace causalcheck {
 /// What is durable below one folder, under both models of FileSystem.
 ///
 /// It remembers states and not writes: a sync copies the real file, and changes of names are found
-/// by listing the real folder. So it also covers writes through a mapping. It is told of each call
-/// before the call runs. Where the order of concurrent calls is unknown, it takes more to be
-/// durable, and never less. Not thread-safe.
+/// by looking up the names that a call has used, or else by listing the real folder. So it also
+/// covers writes through a mapping. It is told of each call before the call runs. Where the order
+/// of concurrent calls is unknown, it takes more to be durable, and never less. Not thread-safe.
 ///
 /// The journal is that of ext4: all changes of metadata join one running transaction. A sync of a
 /// directory commits it, and so does a sync of a file whose own metadata are in it.
@@ -54,16 +54,23 @@ class DiskModel {
   [[nodiscard]] NodePointer follow_outsider(pid_t thread, const std::string& path,
                                             const std::string& name);
 
-  /// `thread` is about to create, rename, remove or truncate something.
+  /// A name in a directory of the folder.
+  using Place = std::pair<NodePointer, std::string>;
+
+  /// `thread` is about to create, rename, remove or truncate something at unknown places.
   void expect_change(pid_t thread);
+  /// The same at these `places` alone. That costs nothing for the other files of the folder.
+  void expect_change(pid_t thread, const std::vector<Place>& places);
   /// `thread` is about to set the size of `file`.
-  void expect_size(pid_t thread, Node& file, std::uint64_t size);
+  void expect_size(pid_t thread, const NodePointer& file, std::uint64_t size);
   /// `thread` is about to call fallocate on this range, which then holds only zeros if it `clears`.
-  void expect_allocation(pid_t thread, Node& file, std::uint64_t offset, std::uint64_t length,
-                         bool clears);
+  void expect_allocation(pid_t thread, const NodePointer& file, std::uint64_t offset,
+                         std::uint64_t length, bool clears);
   /// `thread` is about to make `write`. A synchronous one becomes durable as soon as any later call
   /// finds its bytes in the file, or else when `thread` makes its next call.
   void expect_write(pid_t thread, const NodePointer& file, FileWrite write);
+  /// A call of which nothing more is known may make `file` grow.
+  void expect_growth(const NodePointer& file) { resizing_.insert(file); }
   /// Whether a synchronous write to `file` may still be running.
   [[nodiscard]] bool is_being_written(const Node& file) const;
   /// The file with this status gets a shared mapping, through which it can change unseen.
@@ -96,6 +103,7 @@ class DiskModel {
     NodePointer directory{};
     std::string name{};
     NodePointer node{};  // null: the name is removed
+    bool operator==(const NameEdit&) const = default;
   };
   /// A change of metadata that reaches the disk as a whole or not at all.
   struct Change {
@@ -120,7 +128,11 @@ class DiskModel {
   void list(const NodePointer& directory, const std::string& prefix, Listing& listing);
   [[nodiscard]] Listing stable_listing();
   void scan();
-  void record_names(const Listing& listing);
+  [[nodiscard]] std::optional<std::vector<NameEdit>> look_up_touched();
+  void scan_touched();
+  void record_sizes(std::vector<NodePointer> files);
+  void record_names(std::vector<NameEdit> edits);
+  void set_name(Node& node, const std::string& path) const;
   void record(Change change);
   void settle_writes(std::optional<pid_t> thread);
   void commit_for(const Node& file, SyncKind kind, bool has_grown);
@@ -137,8 +149,12 @@ class DiskModel {
   std::time_t began_ = 0;             // by the clock of the file system
   std::vector<NodePointer> files_{};  // that have a name now
   std::vector<NodePointer> outsiders_{};
-  std::deque<Change> changes_{};  // in order; all before them are durable under both models
-  std::set<pid_t> changing_{};    // threads whose last call may change metadata
+  std::deque<Change> changes_{};      // in order; all before them are durable under both models
+  std::set<pid_t> changing_{};        // threads whose last call may change metadata
+  std::set<Place> touched_{};         // by those calls
+  bool may_change_anything_ = false;  // one of them has unknown places
+  std::set<NodePointer> resizing_{};  // files whose size may differ from the synced one
+  std::uint64_t scans_ = 0;
   std::vector<SyncedWrite> synced_writes_{};
   std::set<std::pair<dev_t, ino_t>> mapped_{};
   std::map<std::uint64_t, FolderImage::Item> inspected_{};  // by node, for `alternative`

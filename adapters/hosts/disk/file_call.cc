@@ -224,6 +224,9 @@ void launch_without_syncs(const std::function<void()>& start) {
       if (result == 0)
         result = seccomp_rule_add_array(filter.get(), SCMP_ACT_ERRNO(0), call, 0, nullptr);
     }
+    const scmp_arg_cmp waits{2, SCMP_CMP_MASKED_EQ, MS_SYNC, MS_SYNC};
+    if (result == 0)
+      result = seccomp_rule_add_array(filter.get(), SCMP_ACT_ERRNO(0), SCMP_SYS(msync), 1, &waits);
     if (result == 0) static_cast<void>(seccomp_load(filter.get()));  // or else it is only slower
     start();
   }).get();

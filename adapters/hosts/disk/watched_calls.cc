@@ -127,7 +127,7 @@ WatchedCalls::Reply WatchedCalls::on_call(const FileCall& call, bool watches_rea
 WatchedCalls::Reply WatchedCalls::on_path(const FileCall& call) {
   disk->catch_up(call.thread);
   const bool changes = call.kind != Kind::kOpen || (call.flags & (O_CREAT | O_TRUNC)) != 0;
-  std::optional<std::string> name;
+  std::vector<DiskModel::Place> places;
   for (const FileCall::Path& given : call.paths) {
     const std::optional<std::string> reached = TracedThread(call.thread).path_of(given);
     if (!reached) {  // it may be in the folder
@@ -137,15 +137,17 @@ WatchedCalls::Reply WatchedCalls::on_path(const FileCall& call) {
     std::filesystem::path whole(*reached);
     if (!whole.has_filename()) whole = whole.parent_path();
     struct stat parent {};
-    const bool is_inside =
-        ::stat(whole.parent_path().c_str(), &parent) == 0 && disk->find(parent) != nullptr;
-    if (is_inside && !name) name = whole.filename().string();
+    if (::stat(whole.parent_path().c_str(), &parent) != 0) continue;
+    if (DiskModel::NodePointer directory = disk->find(parent)) {
+      places.emplace_back(std::move(directory), whole.filename().string());
+    }
   }
-  if (!name) return Reply::run();
+  if (places.empty()) return Reply::run();
+  const std::string& name = places.front().second;
   processes.remember(call.thread);
-  if (changes && !admit(call, *name)) return Reply::hold();
-  if (const auto hit = errors.hit_of(call)) return fail(call, *name, *hit);
-  if (changes) disk->expect_change(call.thread);
+  if (changes && !admit(call, name)) return Reply::hold();
+  if (const auto hit = errors.hit_of(call)) return fail(call, name, *hit);
+  if (changes) disk->expect_change(call.thread, places);
   return Reply::run();
 }
 
@@ -183,13 +185,14 @@ WatchedCalls::Reply WatchedCalls::on_descriptor(const FileCall& call) {
       if (node != nullptr) processes.remember(call.thread);
       return Reply::run();
     default:
-      return node == nullptr ? Reply::run() : on_resize(call, *node);
+      return node == nullptr ? Reply::run() : on_resize(call, node);
   }
 }
 
-WatchedCalls::Reply WatchedCalls::on_resize(const FileCall& call, DiskModel::Node& file) {
-  if (!admit(call, DiskModel::name_of(file))) return Reply::hold();
-  if (const auto hit = errors.hit_of(call)) return fail(call, DiskModel::name_of(file), *hit);
+WatchedCalls::Reply WatchedCalls::on_resize(const FileCall& call,
+                                            const DiskModel::NodePointer& file) {
+  if (!admit(call, DiskModel::name_of(*file))) return Reply::hold();
+  if (const auto hit = errors.hit_of(call)) return fail(call, DiskModel::name_of(*file), *hit);
   if (call.kind == Kind::kAllocate) {
     const bool clears = (call.flags & (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE)) != 0;
     disk->expect_allocation(call.thread, file, call.offset.value_or(0), call.length, clears);
@@ -206,6 +209,7 @@ WatchedCalls::Reply WatchedCalls::on_write(const FileCall& call, DiskModel::Node
   std::optional<FileWrite> write = TracedThread(call.thread).write_of(call, size);
   if (node != nullptr) {
     ++writes;
+    disk->expect_growth(node);
     const bool can_tear = write && !write->bytes.empty() && !disk->is_being_written(*node);
     writes_synchronously = writes_synchronously || can_tear;
     if (!admit(call, DiskModel::name_of(*node), can_tear ? &*write : nullptr)) return Reply::hold();

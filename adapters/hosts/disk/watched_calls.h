@@ -77,7 +77,7 @@ class WatchedCalls {
   [[nodiscard]] Reply on_call(const FileCall& call, bool watches_reads);
   [[nodiscard]] Reply on_path(const FileCall& call);
   [[nodiscard]] Reply on_descriptor(const FileCall& call);
-  [[nodiscard]] Reply on_resize(const FileCall& call, DiskModel::Node& file);
+  [[nodiscard]] Reply on_resize(const FileCall& call, const DiskModel::NodePointer& file);
   [[nodiscard]] Reply on_write(const FileCall& call, DiskModel::NodePointer node,
                                std::uint64_t size);
   [[nodiscard]] Reply on_sync(const FileCall& call, const DiskModel::NodePointer& node,

@@ -53,9 +53,14 @@ const std::string& WatchedFolder::why_unwatched() const { return impl_->why_unwa
 
 void WatchedFolder::launch(const std::function<void()>& start) {
   if (watches_launches()) return impl_->listener->launch(start);
-  start();
+  launch_without_syncs(start);
   const std::lock_guard lock(impl_->mutex);
   impl_->has_unwatched = true;
+}
+
+bool WatchedFolder::may_interrupt_calls() const {
+  const std::lock_guard lock(impl_->mutex);
+  return impl_->processes.can_be_interrupted();
 }
 
 void WatchedFolder::watch_launches(bool watches) {

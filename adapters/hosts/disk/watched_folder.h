@@ -54,9 +54,11 @@ class WatchedFolder {
   /// Runs `start` so that the processes that it starts, and all their descendants, are watched.
   void launch(const std::function<void()>& start);
   /// Whether later launches are watched, as they are by default. Otherwise nothing can be aimed at
-  /// them and they cannot lose power.
+  /// them, they cannot lose power, and their syncs do nothing.
   void watch_launches(bool watches);
   [[nodiscard]] bool watches_launches() const;
+  /// Whether a watched process has a signal handler that could make a file call fail with EINTR.
+  [[nodiscard]] bool may_interrupt_calls() const;
   /// Whether the reads of later launches can fail too. That slows them down.
   void watch_reads(bool watches);
   /// Whether io_uring and kernel AIO fail with ENOSYS, as they do by default, so that programs fall
