@@ -1,4 +1,4 @@
-// fast-check's model-based test of a Map or of classic-level, for so many seconds. It prints the store calls a second.
+// fast-check's model-based test of a Map or of classic-level, for so many seconds. It prints the store calls a processor second.
 'use strict';
 const assert = require('node:assert');
 const fs = require('node:fs');
@@ -30,8 +30,8 @@ async function onLevel(list) {
   fs.rmSync(folder, {recursive: true});
 }
 
-const began = performance.now();
+const began = process.cpuUsage();
 const property = isLevel ? fc.asyncProperty(commands, onLevel)
   : fc.property(commands, (/** @type {unknown} */ list) => fc.modelRun(() => ({model: new Map(), real: new Map()}), list));
 Promise.resolve(fc.assert(property, {numRuns: 1e9, interruptAfterTimeLimit: 1000 * Number(seconds)}))
-  .then(() => console.log(Math.round(calls / (performance.now() - began) * 1000)));
+  .then(() => console.log(Math.round(calls / Object.values(process.cpuUsage(began)).reduce((user, system) => user + system) * 1e6)));

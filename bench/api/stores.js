@@ -53,14 +53,4 @@ const STORES = {
   },
 };
 
-// With only the calls that fast_check.js makes.
-STORES['Map-basic'] = () => {
-  const {put, get, delete: remove} = fromMap(new Map());
-  return {put, get, delete: remove};
-};
-STORES['classic-level-basic'] = async ({folder}) => {
-  const {put, get, delete: remove, close} = await fromLevel(new (load('classic-level').ClassicLevel)(folder));
-  return {put, get, delete: remove, close};
-};
-
 serve(STORES[process.argv[2]], {disposable: true, clock: ['lru-cache', 'quick-lru', 'node-cache', 'keyv'].includes(process.argv[2])});
