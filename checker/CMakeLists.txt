@@ -5,6 +5,7 @@ causalcheck_add_library(
     explain/annotate.cc annotate.h
     judge/checker.cc checker.h
     client_steps.h
+    call_failure.h
     claims.cc claims.h
     consistency.cc consistency.h
     datum.cc datum.h
@@ -69,6 +70,7 @@ causalcheck_add_library(
     judge/register_witness.cc judge/register_witness.h
     judge/report.cc
     judge/model_report.cc judge/model_report.h
+    judge/table_transactions.cc judge/table_transactions.h
     judge/total_order.cc
     judge/transactions.cc judge/transactions.h
     judge/witness.cc

@@ -187,4 +187,13 @@ std::string brief_text(const Datum& datum) {
   return text + (datum.is_list() ? ']' : '}');
 }
 
+bool has_long_text(const Datum& datum) {
+  if (datum.is_text()) return datum.text().size() > kBriefTextBytes;
+  if (datum["$"].is_text()) return false;
+  std::vector<Datum> parts = datum.items();
+  for (const auto& [name, value] : datum.members()) parts.push_back(value);
+  parts.resize(std::min(parts.size(), kBriefItems));
+  return std::ranges::any_of(parts, &has_long_text);
+}
+
 }  // namespace causalcheck

@@ -66,5 +66,7 @@ class Datum {
 
 /// `datum` for people: JSON with spaces, in which long texts and lists are cut short.
 [[nodiscard]] std::string brief_text(const Datum& datum);
+/// Whether that cuts a text short.
+[[nodiscard]] bool has_long_text(const Datum& datum);
 
 }  // namespace causalcheck

@@ -38,7 +38,8 @@ const char* unmet_by(ApiArgument kind, const Datum& given) {
       return unless(is_api_key(given), "a key");
     case ApiArgument::kAmount:
     case ApiArgument::kMilliseconds:
-      return unless(given.is_number() && (kind == ApiArgument::kAmount || given.number() > 0), "a number");
+      return unless(given.is_number() && (kind == ApiArgument::kAmount || given.number() > 0),
+                    "a number");
     case ApiArgument::kName:
     case ApiArgument::kSuffix:
     case ApiArgument::kPrefix:

@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "checker/call_failure.h"
+
 namespace causalcheck {
 
 std::string_view to_string(Principle why) {
@@ -184,6 +186,28 @@ const Violation* first_broken(const Report& report) {
     if (judgement.answer == Answer::kBreaks && judgement.violation) return &*judgement.violation;
   }
   return nullptr;
+}
+
+bool SharedFailure::operator==(const SharedFailure& other) const {
+  return get() == other.get() || (get() != nullptr && other.get() != nullptr && **this == *other);
+}
+
+void conclude(Report& report) {
+  if (std::ranges::count(report.guarantees, Answer::kBreaks, &Judgement::answer) > 0) {
+    report.verdict = Verdict::kBreaks;
+    report.why.clear();
+    return;
+  }
+  const bool is_whole = !report.contaminated && !report.cut_off && !report.vacuous &&
+                        std::ranges::none_of(report.guarantees, &Judgement::undecided);
+  if (!is_whole && report.why.empty()) report.why = "the run did not finish";
+  report.verdict = report.why.empty() ? Verdict::kHolds : Verdict::kUnknown;
+}
+
+void doubt(std::string why, Report& report) {
+  if (report.verdict == Verdict::kBreaks) return;
+  report.verdict = Verdict::kUnknown;
+  report.why = std::move(why);
 }
 
 }  // namespace causalcheck

@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdint>
 #include <initializer_list>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -98,6 +99,15 @@ struct TransactionEdge {
   bool operator==(const TransactionEdge&) const = default;
 };
 
+namespace model {
+struct Failure;
+}
+
+/// Holds what the checks of a table have found, and compares it by value. Null for other runs.
+struct SharedFailure : std::shared_ptr<const model::Failure> {
+  bool operator==(const SharedFailure& other) const;
+};
+
 /// One way in which a history breaks a guarantee. A value; every text and picture is a function of
 /// it.
 struct Violation {
@@ -124,6 +134,8 @@ struct Violation {
   /// What tells this bug from others of its kind, such as the top frames of a crash. Empty if only
   /// the kind is known.
   std::string cause{};
+  /// In the run of a table, this replaces `operations` and the clauses.
+  SharedFailure failure{};
   bool operator==(const Violation&) const = default;
 };
 
@@ -209,6 +221,12 @@ struct Report {
   }
   bool operator==(const Report&) const = default;
 };
+
+/// Derives the verdict from the rest of `report`. It breaks if a guarantee does. It holds only if
+/// it is whole, could have broken, and nothing gives a reason against it. No other code sets it.
+void conclude(Report& report);
+/// Makes the verdict unknown for the reason `why`, unless something broke.
+void doubt(std::string why, Report& report);
 
 /// The violation that a failing run is filed under: of the first broken guarantee, in the order of
 /// reports. Null when none is.

@@ -54,6 +54,7 @@ causalcheck_add_library(
     campaign/backend_subject.cc
     campaign/campaign.cc campaign/campaign.h
     campaign/campaign_options.cc
+    campaign/campaign_shrink.cc campaign/campaign_shrink.h
     campaign/campaign_summary.cc campaign/campaign_summary.h
     campaign/campaign_verdict.cc
     campaign/corpus.cc campaign/corpus.h
@@ -68,14 +69,24 @@ causalcheck_add_library(
     campaign/runner_report.h
     campaign/test_places.cc campaign/test_places.h
     campaign/offered.cc campaign/offered.h
-    campaign/run_again.h
     campaign/run_facts.cc campaign/run_facts.h
     campaign/same_backend.cc campaign/same_backend.h
     campaign/saved_run.cc campaign/saved_run.h
+    campaign/table_pace.cc campaign/table_pace.h
     campaign/subject.h
     campaign/known/known_failures.cc campaign/known/known_failures.h
     campaign/levels/level_ladder.cc campaign/levels/level_ladder.h
     campaign/levels/completed_chains.cc campaign/levels/completed_chains.h
+    campaign/replay/afresh.cc campaign/replay/afresh.h
+    campaign/replay/debugging.h
+    campaign/replay/from_files.h
+    campaign/replay/look_again.cc campaign/replay/look_again.h
+    campaign/replay/saved_options.cc campaign/replay/saved_options.h
+    campaign/replay/recorded.cc campaign/replay/recorded.h
+    campaign/replay/replay_pass.cc campaign/replay/replay_pass.h
+    campaign/replay/series.cc campaign/replay/series.h
+    campaign/replay/steady.cc campaign/replay/steady.h
+    campaign/replay/watched_runner.h
     campaign/threads/thread_shares.cc campaign/threads/thread_shares.h
 
     faults/disk_faults.h
@@ -205,6 +216,7 @@ causalcheck_add_library(
     run/replayer.cc run/replayer.h
     run/retries.h
     run/run.cc run/run.h
+    run/run_again.cc run/run_again.h
     run/run_clients.cc
     run/run_parts.h
     run/run_record.cc run/run_record.h
@@ -250,23 +262,14 @@ causalcheck_add_library(
     run/schedule/picking/picker.cc run/schedule/picking/picker.h
     run/schedule/picking/rare_paths.cc run/schedule/picking/rare_paths.h
 
-    shrink/campaign_shrink.cc shrink/campaign_shrink.h
     shrink/shrink.cc shrink/shrink.h
     shrink/shrink_shape.cc
     shrink/shrinker.cc shrink/shrinker.h
-    shrink/replay/afresh.cc shrink/replay/afresh.h
+    shrink/causes/known_causes.cc shrink/causes/known_causes.h
+    shrink/causes/cause_pass.cc shrink/causes/cause_pass.h
     shrink/replay/classes.h
-    shrink/replay/debugging.h
     shrink/replay/delays.cc shrink/replay/delays.h
-    shrink/replay/from_files.h
-    shrink/replay/look_again.cc shrink/replay/look_again.h
-    shrink/replay/saved_options.cc shrink/replay/saved_options.h
-    shrink/replay/recorded.cc shrink/replay/recorded.h
-    shrink/replay/replay_pass.cc shrink/replay/replay_pass.h
     shrink/replay/script.cc shrink/replay/script.h
-    shrink/replay/series.cc shrink/replay/series.h
-    shrink/replay/steady.cc shrink/replay/steady.h
-    shrink/replay/watched_runner.h
     shrink/scripts/contract_bounds.cc shrink/scripts/contract_bounds.h
     shrink/scripts/delayed_scripts.cc shrink/scripts/delayed_scripts.h
     shrink/scripts/drop_elements.h
@@ -383,17 +386,18 @@ causalcheck_add_library(
     workload/plan/split_mix.h
     workload/plan/variety.cc workload/plan/variety.h
     workload/survey/api_survey.cc workload/survey/api_survey.h
-    workload/survey/known_causes.cc workload/survey/known_causes.h
+    workload/survey/capacity.cc workload/survey/capacity.h
     workload/survey/legal_variation.cc workload/survey/legal_variation.h
-    workload/survey/plain_failure.cc workload/survey/plain_failure.h
     workload/survey/store_limits.cc workload/survey/store_limits.h
+    workload/survey/trials.cc workload/survey/trials.h
     workload/table/api_menu.cc workload/table/api_menu.h
     workload/table/api_script.cc workload/table/api_script.h
     workload/table/argument_draws.cc workload/table/argument_draws.h
     workload/table/arguments.cc workload/table/arguments.h
-    workload/table/call_secrets.cc workload/table/call_secrets.h
     workload/table/call_draws.cc workload/table/call_draws.h
+    workload/table/call_secrets.cc workload/table/call_secrets.h
     workload/table/chain_draws.cc workload/table/chain_draws.h
+    workload/table/client_restarts.cc workload/table/client_restarts.h
     workload/table/effect_draws.cc workload/table/effect_draws.h
     workload/table/fault_draws.cc workload/table/fault_draws.h
     workload/table/foreign_data.cc workload/table/foreign_data.h

@@ -6,8 +6,8 @@
 #include <cstdio>
 
 #include "harness/campaign/named_test.h"
-#include "harness/shrink/replay/debugging.h"
-#include "harness/shrink/replay/recorded.h"
+#include "harness/campaign/replay/debugging.h"
+#include "harness/campaign/replay/recorded.h"
 #include "harness/store/takes_turns.h"
 
 namespace causalcheck {

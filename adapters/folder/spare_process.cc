@@ -23,9 +23,9 @@
 #include <system_error>
 
 #include "adapters/folder/diagnostics.h"
+#include "harness/campaign/replay/debugging.h"
 #include "harness/run/schedule/stack_guard.h"
 #include "harness/run/schedule/stuck_run.h"
-#include "harness/shrink/replay/debugging.h"
 #include "harness/testing/test_program.h"
 
 // A sanitizer calls these functions while it holds its own locks.

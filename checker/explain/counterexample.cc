@@ -495,12 +495,20 @@ std::optional<Counterexample> counterexample_of(const Violation* violation,
   return CounterexampleMaker(violation, history).make();
 }
 
-std::string to_string(const Counterexample& counterexample) {
-  const char* const end = counterexample.heading == "error" ? "\n\n" : ".\n\n";
+namespace {
+
+std::string headline_of(const Counterexample& counterexample, std::vector<std::string>& frames) {
   std::string headline = counterexample.heading + ": " + counterexample.sentence;
-  const std::vector<std::string> frames = take_frames(headline);
-  std::string text =
-      headline + end + calls_text(counterexample.calls) + '\n' + counterexample.cycle;
+  frames = take_frames(headline);
+  return counterexample.heading == "error" ? headline : headline + '.';
+}
+
+}  // namespace
+
+std::string to_string(const Counterexample& counterexample) {
+  std::vector<std::string> frames;
+  std::string text = headline_of(counterexample, frames) + "\n\n" +
+                     calls_text(counterexample.calls) + '\n' + counterexample.cycle;
   for (const std::string& frame : frames) text += "  at " + frame + '\n';
   for (const std::string& advice : counterexample.advice) text += "  " + advice + '\n';
   return text + "  fingerprint " + counterexample.fingerprint + '\n';
@@ -510,6 +518,15 @@ std::string failure_text(const Report& report, const History& history) {
   const Violation* const violation = main_violation(report, history);
   if (const auto calls = counterexample_of(violation, history)) return to_string(*calls);
   return violation == nullptr ? std::string() : explain(*violation, history);
+}
+
+std::string failure_headline(const Report& report, const History& history) {
+  const Violation* const violation = main_violation(report, history);
+  std::vector<std::string> frames;
+  if (const auto calls = counterexample_of(violation, history)) return headline_of(*calls, frames);
+  if (violation == nullptr) return {};
+  return std::string(to_string(violation->guarantee)) +
+         " breaks: " + sentence(*violation, history) + '.';
 }
 
 }  // namespace causalcheck

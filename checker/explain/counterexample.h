@@ -61,4 +61,7 @@ struct Counterexample {
 /// The main failure of a run alone, as a counterexample or a proof. Empty if there is none.
 [[nodiscard]] std::string failure_text(const Report& report, const History& history);
 
+/// Its first line.
+[[nodiscard]] std::string failure_headline(const Report& report, const History& history);
+
 }  // namespace causalcheck

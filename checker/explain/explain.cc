@@ -341,6 +341,7 @@ std::string sentence_of_operations(const Violation& v, const History& history) {
 }  // namespace
 
 std::string sentence(const Violation& v, const History& history) {
+  if (v.failure) return model_counterexample(v, history).sentence;
   std::string text = sentence_of_operations(v, history);
   const FaultWindow* const crash =
       keeps_only_latest(history.declared) ? crash_within(v, history) : nullptr;

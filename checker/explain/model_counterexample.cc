@@ -9,6 +9,7 @@
 #include "checker/error_facts.h"
 #include "checker/explain/chain_story.h"
 #include "checker/explain/explain_calls.h"
+#include "checker/judge/model_report.h"
 #include "checker/model/model.h"
 #include "checker/model/table_offer.h"
 #include "checker/visible.h"
@@ -40,7 +41,8 @@ std::string sentence_of_failure(const model::Failure& failure, const History& hi
   if (!failure.of_watch.empty()) return failure.mismatch.detail;
   const std::string returned = made + " returned " + result_text(call);
   const model::Mismatch& why = failure.mismatch;
-  const std::string client = client_label(call.client) + "'s ";
+  const std::string client =
+      call.invocation.verb == ApiVerb::kGetAt ? "" : client_label(call.client) + "'s ";
   if (!failure.chain.empty())
     return client + returned + ", " + missed_cause_clause(chain_of(failure, history).front());
   if (!failure.related.empty()) return client + returned + ", but " + why.detail;
@@ -87,6 +89,8 @@ std::vector<std::string> advice_on(const model::Failure& failure, const History&
 }
 
 std::string advice_on_level(Guarantee broken) {
+  if (is_of_transactions(broken))
+    return "docs/spec/keys.md defines " + std::string(to_string(broken));
   switch (broken) {
     case Guarantee::kConvergence:
     case Guarantee::kNoLostWrites:
@@ -141,7 +145,8 @@ std::set<std::size_t> reconnects_inside(const model::Failure& failure, const His
 bool is_legal_with_siblings(const model::Failure& failure, History history) {
   Datum& offer = history.api_calls.front().reply.result;
   offer = offer.with("contract", offer["contract"].with("siblings", Datum::of_boolean(true)));
-  const std::optional<model::Failure> left = model::failure_or_error(history);
+  const std::optional<model::Failure> left =
+      model::failure_or_error(judge_against_model(history), history);
   return !left || left->call > failure.call;
 }
 
@@ -213,7 +218,8 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
   }
   for (std::size_t i = 0; i < all.size() && all[i].start < last; ++i) {
     const ApiCall& call = all[i];
-    if (call.reply.status == ApiReply::Status::kSkipped || row_of(call.invocation.verb).is_record()) {
+    if (call.reply.status == ApiReply::Status::kSkipped ||
+        row_of(call.invocation.verb).is_record()) {
       continue;
     }
     if (reconnects.contains(i)) {
@@ -271,20 +277,19 @@ void show_store_failure(const FaultWindow& failure, const History& history, Coun
   made.calls = shortened_calls(std::move(calls));
 }
 
-std::optional<model::Failure> model_failure_of(const Violation& violation, const History& history) {
-  if (violation.reason != Reason::kAgainstModel) return std::nullopt;
-  return model::failure_of(violation.guarantee, history);
+std::optional<model::Failure> failure_shown_by(const Violation* violation) {
+  if (violation == nullptr || !violation->failure) return std::nullopt;
+  return *violation->failure;
 }
 
 }  // namespace
 
 std::vector<ShownCall> calls_of_table(const Violation* violation, const History& history) {
-  return calls_up_to(violation == nullptr ? std::nullopt : model_failure_of(*violation, history),
-                     history);
+  return calls_up_to(failure_shown_by(violation), history);
 }
 
 Counterexample model_counterexample(const Violation& violation, const History& history) {
-  const std::optional<model::Failure> failure = model_failure_of(violation, history);
+  const std::optional<model::Failure> failure = failure_shown_by(&violation);
   Counterexample made{.heading = heading_of_violation(violation),
                       .calls = shortened_calls(calls_up_to(failure, history)),
                       .fingerprint = fingerprint(violation)};
@@ -306,7 +311,7 @@ Counterexample model_counterexample(const RecordedCall& error, const History& hi
   Counterexample made{
       .heading = "error",
       .sentence = error_sentence(error, history),
-      .calls = shortened_calls(calls_up_to(model::failure_or_error(history), history)),
+      .calls = shortened_calls(calls_up_to(model::unexplained_error(history), history)),
       .fingerprint = error_fingerprint(error)};
   const ApiCall* const call = model::first_unexplained(history);
   if (call != nullptr && model::has_hung(*call)) {

@@ -1,8 +1,10 @@
 #include "checker/judge/model_report.h"
 
 #include <algorithm>
+#include <memory>
 
 #include "checker/judge/availability.h"
+#include "checker/judge/table_transactions.h"
 #include "checker/model/model.h"
 #include "checker/model/open_transactions.h"
 #include "checker/model/replicas.h"
@@ -16,7 +18,8 @@ Counts counts_of_calls(const History& history) {
   Counts counts;
   Position until = 0;
   for (const ApiCall& call : history.api_calls) {
-    if (call.reply.status == ApiReply::Status::kSkipped || row_of(call.invocation.verb).is_record()) {
+    if (call.reply.status == ApiReply::Status::kSkipped ||
+        row_of(call.invocation.verb).is_record()) {
       continue;
     }
     ++counts.operations;
@@ -48,7 +51,8 @@ void record_failure(Guarantee id, const model::Failure& failure, const History& 
   report[id].broken = 1;
   report[id].violation = {.guarantee = id,
                           .reason = Reason::kAgainstModel,
-                          .anomaly = model::kind_of(failure, history)};
+                          .anomaly = model::kind_of(failure, history),
+                          .failure = {std::make_shared<const model::Failure>(failure)}};
 }
 
 // Where each read must show the latest write, the model is the evidence for all of these.
@@ -62,16 +66,47 @@ void credit_exact_reads(const History& history, const model::Contract& contract,
   for (const Guarantee id :
        {kNoLostWrites, kReadYourWrites, kMonotonicReads, kMonotonicWrites, kWritesFollowReads,
         kFifo, kCausal, kIntegrity, kRealTime, kConvergence}) {
-    const bool applies =
-        id == kRealTime ? !contract.is_one_session : id != kNoLostWrites || !contract.evicts;
+    const bool applies = id == kRealTime ? !contract.is_one_session || contract.is_serial
+                                         : id != kNoLostWrites || !contract.evicts;
     if (writes == 0 || !applies || !is_claimed(history.declared, id)) continue;
     report[id] = {.answer = Answer::kHolds, .judged = report[id].judged + writes, .claimed = true};
   }
 }
 
+// Calls that cannot overlap are serial, so there the model is the evidence for every isolation
+// level.
+void credit_serial_transactions(const History& history, Report& report) {
+  std::uint64_t decided = 0;
+  for (std::size_t i = 0; i < report.decided_calls.size(); ++i) {
+    if (report.decided_calls[i] && history.api_calls[i].invocation.verb == ApiVerb::kTransact)
+      ++decided;
+  }
+  for (const Guarantee id : all_guarantees()) {
+    const bool is_open = report[id].answer == Answer::kNotApplicable && !report[id].undecided;
+    if (decided == 0 || !is_open || !is_of_transactions(id) || !is_claimed(history.declared, id))
+      continue;
+    report[id] = {.answer = Answer::kHolds, .judged = decided, .claimed = true};
+  }
+}
+
+// At every level, the model rejects a value that nobody wrote.
+void credit_integrity(const History& history, Report& report) {
+  const Judgement& model = report[Guarantee::kModel];
+  if (model.answer == Answer::kHolds && model.judged > 0 &&
+      is_claimed(history.declared, Guarantee::kIntegrity)) {
+    report[Guarantee::kIntegrity] = model;
+  }
+}
+
 void judge_replicas_of_table(const History& history, Report& report) {
   const model::Contract contract = model::contract_of(offer_in(history), history.declared);
-  if (contract.sees_latest()) credit_exact_reads(history, contract, report);
+  judge_table_transactions(history, report);
+  if (contract.sees_latest()) {
+    credit_exact_reads(history, contract, report);
+    if (contract.is_serial) credit_serial_transactions(history, report);
+  } else {
+    credit_integrity(history, report);
+  }
   for (const auto& [id, found] : model::check_replicas(history)) {
     if (contract.sees_latest() && !found.failure) continue;
     if (found.checked > 0 || found.failure) {
@@ -131,18 +166,15 @@ Report judge_against_model(const History& history) {
       judge_replicas_of_table(history, report);
     }
   }
-  if (first_broken(report) != nullptr) {
-    report.verdict = Verdict::kBreaks;
-    report.why.clear();
-  } else if (const ApiCall* const failed = model::first_unexplained(history)) {
+  if (const ApiCall* const failed =
+          first_broken(report) ? nullptr : model::first_unexplained(history)) {
     report.cut_off = true;
     report.why = visible(failed->invocation.method()) +
                  " failed, and no fault explains it: " + visible(failed->reply.result.text());
   } else if (report.why.empty() && report.vacuous) {
     report.why = "no call had a result to check";
-  } else if (report.why.empty()) {
-    report.verdict = Verdict::kHolds;
   }
+  conclude(report);
   return report;
 }
 

@@ -45,11 +45,22 @@ void credit_order_of_writes(std::array<Judgement, kGuaranteeCount>& judgements) 
   }
 }
 
+/// Why a run of a log cannot hold; empty if it can.
+std::string reason_against(const History& history, const Report& report, bool has_fault_hit) {
+  const auto deciding = std::ranges::find_if(history.doubts, &Doubt::decides);
+  if (deciding != history.doubts.end()) return deciding->text;
+  if (report.cut_off) return "the run was cut off: it has a header but no final read";
+  if (!report.vacuous) return {};
+  if (history.is_scripted) return "no read of the script was answered";
+  return has_fault_hit
+             ? "nothing contended: no message was observed by a client other than its sender"
+             : "nothing contended: no operation overlapped a fault that was asked for";
+}
+
 }  // namespace
 
 Report Checker::Impl::contaminated_report(std::string why) const {
   Report report;
-  report.verdict = Verdict::kUnknown;
   report.contaminated = true;
   report.why = "contaminated run: " + std::move(why);
   report.counts = counts_;
@@ -184,8 +195,6 @@ void Checker::Impl::fill(Report& report) {
 
 /// The verdict of the run.
 void Checker::Impl::judge_exercise(Report& report) const {
-  const bool breaks = std::any_of(report.guarantees.begin(), report.guarantees.end(),
-                                  [](const Judgement& j) { return j.answer == Answer::kBreaks; });
   const bool drained =
       std::any_of(drained_.begin(), drained_.end(), [](const auto& d) { return !d.empty(); });
   if (history_->has_header && !drained && !history_->is_scripted) report.cut_off = true;
@@ -207,28 +216,8 @@ void Checker::Impl::judge_exercise(Report& report) const {
   report.vacuous = history_->is_scripted
                        ? std::ranges::none_of(history_->operations, is_answered_read)
                        : counts_.foreign_observes == 0 || !fault_hit;
-  const auto doubt = std::find_if(history_->doubts.begin(), history_->doubts.end(),
-                                  [](const Doubt& d) { return d.decides; });
-  if (breaks) {
-    report.verdict = Verdict::kBreaks;
-    report.why.clear();
-  } else if (!report.why.empty()) {
-    report.verdict = Verdict::kUnknown;
-  } else if (doubt != history_->doubts.end()) {
-    report.verdict = Verdict::kUnknown;
-    report.why = doubt->text;
-  } else if (report.cut_off) {
-    report.verdict = Verdict::kUnknown;
-    report.why = "the run was cut off: it has a header but no final read";
-  } else if (report.vacuous) {
-    report.verdict = Verdict::kUnknown;
-    report.why =
-        history_->is_scripted ? "no read of the script was answered"
-        : fault_hit ? "nothing contended: no message was observed by a client other than its sender"
-                    : "nothing contended: no operation overlapped a fault that was asked for";
-  } else {
-    report.verdict = Verdict::kHolds;
-  }
+  if (report.why.empty()) report.why = reason_against(*history_, report, fault_hit);
+  conclude(report);
 }
 
 }  // namespace causalcheck

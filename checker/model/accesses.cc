@@ -138,7 +138,8 @@ class Projection {
   [[nodiscard]] bool has_declined() const {
     if (!call().reply.is_ok() || row_of(verb()).returns_nothing()) return false;
     if (verb() == ApiVerb::kGetOrPut) return result() != argument(1);
-    return row_of(verb()).result() == ApiResult::kValue ? contract_.is_absent(result()) : result().is_false();
+    return row_of(verb()).result() == ApiResult::kValue ? contract_.is_absent(result())
+                                                        : result().is_false();
   }
 
   void add_named_writes() {

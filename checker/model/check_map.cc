@@ -45,8 +45,9 @@ std::size_t spare_versions_in(const MapState& state) {
 bool is_of_map(const ApiCall& call) {
   const ApiVerb verb = call.invocation.verb;
   const bool was_made = call.reply.is_ok() || call.reply.is_unknown();
-  return was_made && row_of(verb).reach != ApiReach::kQueue && !row_of(verb).is_of_harness() && verb != ApiVerb::kOperation &&
-         verb != ApiVerb::kInvariant && !opens_watch(verb) && !returns_notifications(verb);
+  return was_made && row_of(verb).reach != ApiReach::kQueue && !row_of(verb).is_of_harness() &&
+         verb != ApiVerb::kOperation && verb != ApiVerb::kInvariant && !opens_watch(verb) &&
+         !returns_notifications(verb);
 }
 
 bool sets_expiry(const ApiCall& call) {

@@ -1,5 +1,7 @@
 #include "checker/model/contract.h"
 
+#include <algorithm>
+
 namespace causalcheck::model {
 
 bool Contract::declares_atomic(ApiVerb verb) const {
@@ -48,6 +50,10 @@ Contract contract_of(const TableOffer& offer, const Declaration& declared) {
   // The declaration has the contract's scope already, unless a flag has replaced it.
   if (contract.scope == Contract::OrderScope::kKey) contract.scope = Contract::OrderScope::kAll;
   if (declared.scope == Scope::kTopic) contract.scope = Contract::OrderScope::kKey;
+  contract.is_serial = offer.is_synchronous || !offer.overlaps;
+  contract.claims_isolation = std::ranges::any_of(all_guarantees(), [&](Guarantee id) {
+    return is_isolation_level(id) && is_claimed(declared, id);
+  });
   contract.has_tokens = offer.takes_tokens == true;
   contract.has_revisions =
       slots_tell_order(declared) && declared.revisions != Revisions::kUntilDeleted;

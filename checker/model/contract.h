@@ -19,6 +19,8 @@ struct Contract : ContractTerms {
   bool has_tokens = false;     // `connect` takes what `close` returned
   bool has_revisions = false;  // they order the puts of a key
   bool notifications_are_reads = false;
+  bool is_serial = false;         // its adapter finishes each call before it takes the next
+  bool claims_isolation = false;  // snapshot isolation or more
   bool may_lose_updates = false;  // its level promises no atomicity between replicas
 
   /// Whether a read sees every write that has returned, so that a key has one current value.

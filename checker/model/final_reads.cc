@@ -49,8 +49,11 @@ Failure disagreement(const LastRead& first, const LastRead& second, const Histor
                             : shows == KeyRead::Shows::kSomeValue ? "a value"
                                                                   : "another value";
   Failure failure{.call = second.call, .related = {settle_in(history), first.call}};
-  failure.mismatch.detail = client_label(other.client) + " finds " + shown + " in " +
-                            key_text(key) + ", after the replicas had time to converge";
+  const std::string finds = other.invocation.verb == ApiVerb::kGetAt
+                                ? "node " + brief_text(other.invocation.arguments.at(1)) + " has "
+                                : client_label(other.client) + " finds ";
+  failure.mismatch.detail =
+      finds + shown + " in " + key_text(key) + ", after the replicas had time to converge";
   for (const LastRead* const one : {&first, &second}) {
     const auto source = std::find_if(key.writes.rbegin(), key.writes.rend(), [&](std::size_t i) {
       return one->read != nullptr && one->read->may_show(accesses.writes[i]);

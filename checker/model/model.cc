@@ -8,7 +8,6 @@
 #include "checker/model/call_errors.h"
 #include "checker/model/linearize.h"
 #include "checker/model/models.h"
-#include "checker/model/replicas.h"
 #include "checker/model/table_offer.h"
 #include "checker/model/unsynced.h"
 
@@ -81,11 +80,6 @@ Result check_damaged_map(const History& history, const Contract& contract) {
 }
 
 }  // namespace
-
-bool Failure::involves(std::size_t other) const {
-  return other == call || other == mismatch.cause || std::ranges::count(chain, other) > 0 ||
-         std::ranges::count(related, other) > 0;
-}
 
 void Result::add(Result other) {
   keep_earlier(std::move(other.failure), failure);
@@ -200,20 +194,21 @@ bool has_hung(const ApiCall& call) { return call.reply.fatal == FatalEnd::kHang;
 
 bool is_fatal(const ApiCall& call) { return call.reply.fatal != FatalEnd::kNone; }
 
-std::optional<Failure> failure_of(Guarantee id, const History& history) {
-  return id == Guarantee::kModel ? check_calls(history).failure
-                                 : check_replicas(history)[id].failure;
+std::optional<Failure> unexplained_error(const History& history) {
+  const ApiCall* const error = first_unexplained(history);
+  if (error == nullptr) return std::nullopt;
+  return Failure{static_cast<std::size_t>(error - history.api_calls.data())};
 }
 
-std::optional<Failure> failure_or_error(const History& history) {
-  std::optional<Failure> failure = check_calls(history).failure;
-  if (failure) return failure;
-  for (auto& [id, result] : check_replicas(history)) {
-    if (result.failure) return std::move(result.failure);
+std::optional<Failure> failure_or_error(const Report& report, const History& history) {
+  if (const std::optional<Violation>& wrong = report[Guarantee::kModel].violation;
+      wrong && wrong->failure) {
+    return *wrong->failure;
   }
-  const ApiCall* const error = first_unexplained(history);
-  if (error != nullptr) failure = {static_cast<std::size_t>(error - history.api_calls.data())};
-  return failure;
+  for (const Violation* const violation : all_violations(report)) {
+    if (violation->failure) return *violation->failure;
+  }
+  return unexplained_error(history);
 }
 
 std::string kind_of(const Failure& failure, const History& history) {

@@ -7,42 +7,13 @@
 #include <string>
 #include <vector>
 
+#include "checker/call_failure.h"
 #include "checker/history.h"
+#include "checker/verdict.h"
 
 // Checks a run of the whole API against a sequential model: a map, a queue, or the user's own.
 
 namespace causalcheck::model {
-
-/// The only result that a call may have.
-struct RightResult {
-  Datum value{};
-  std::optional<std::size_t> item{};  // it is this element of the call's result
-  bool has_only_keys = false;         // of a listing, whose rows may also be pairs
-  bool is_unordered = false;
-};
-
-/// Why the result of one call is impossible.
-struct Mismatch {
-  std::string expected{};  // for people; empty if no short text says it
-  std::string detail{};    // a clause, such as `"a" is missing`; may be empty
-  /// The call whose effect the result contradicts, as an index into History::api_calls.
-  std::optional<std::size_t> cause{};
-  std::optional<RightResult> right{};  // none if several are possible
-};
-
-struct Failure {
-  std::size_t call = 0;  // an index into History::api_calls
-  Mismatch mismatch{};
-  /// If not empty: these calls overlap, and no order of them explains their results.
-  std::vector<std::size_t> race{};
-  /// Of a watch: the guarantee that it breaks. `mismatch.detail` is then a whole sentence.
-  std::string of_watch{};
-  /// Of a stale read: calls from the write that it misses to `call`. Each happened before the next.
-  std::vector<std::size_t> chain{};
-  std::vector<std::size_t> related{};  // further calls that the proof needs
-
-  [[nodiscard]] bool involves(std::size_t other) const;
-};
 
 struct Result {
   std::optional<Failure> failure{};
@@ -87,11 +58,11 @@ inline constexpr const char* kNoReturn = "it did not return in time (--call-time
 /// The first call whose error neither a fault nor the model accounts for; null if there is none.
 [[nodiscard]] const ApiCall* first_unexplained(const History& history);
 
-/// What breaks `id`, which is `model` or a guarantee of replicas.
-[[nodiscard]] std::optional<Failure> failure_of(Guarantee id, const History& history);
+/// The same as a Failure.
+[[nodiscard]] std::optional<Failure> unexplained_error(const History& history);
 
-/// The failure of the model, of the first guarantee that breaks, or else that call.
-[[nodiscard]] std::optional<Failure> failure_or_error(const History& history);
+/// What `report` has of the model or else of the first broken guarantee, or else that error.
+[[nodiscard]] std::optional<Failure> failure_or_error(const Report& report, const History& history);
 
 /// The kind of `failure`, for its fingerprint: "get after clear", "error in scan".
 [[nodiscard]] std::string kind_of(const Failure& failure, const History& history);

@@ -59,9 +59,17 @@ std::map<Guarantee, Result> check_replicas(const History& history) {
   std::map<Guarantee, Result> results;
   if (history.api_calls.empty() || has_own_model(history)) return results;
   const Contract contract = contract_of(offer_in(history), history.declared);
-  if (contract.sees_latest() && !leaves_doubt(history, contract)) return results;
+  const bool reads_nodes = std::ranges::any_of(history.api_calls, [](const ApiCall& call) {
+    return call.invocation.verb == ApiVerb::kGetAt;
+  });
+  const bool is_exact = contract.sees_latest() && !leaves_doubt(history, contract);
+  if (is_exact && !reads_nodes) return results;
   const Accesses accesses = project(history, contract);
   const auto claims = [&](Guarantee id) { return is_claimed(history.declared, id); };
+  if (is_exact) {
+    if (claims(kConvergence)) results[kConvergence] = check_convergence(history, accesses);
+    return results;
+  }
   for (const Guarantee id :
        {kReadYourWrites, kMonotonicReads, kMonotonicWrites, kWritesFollowReads, kCausal}) {
     // The order of writes shows only to a reader that never goes back.
@@ -74,7 +82,7 @@ std::map<Guarantee, Result> check_replicas(const History& history) {
   }
   // Without replicas the final reads are not repeated, and a write may land between two of them.
   const bool may_change =
-      contract.sees_latest() &&
+      contract.sees_latest() && !reads_nodes &&
       std::ranges::any_of(history.api_calls, &ApiReply::is_unknown, &ApiCall::reply);
   if (!claims(kConvergence) || may_change) return results;
   results[kConvergence] = check_convergence(history, accesses);

@@ -21,6 +21,12 @@ Choice choice_named(const Datum& field, std::initializer_list<std::string_view> 
   return otherwise;
 }
 
+std::vector<std::string> texts_in(const Datum& list) {
+  std::vector<std::string> texts;
+  for (const Datum& item : list.items()) texts.push_back(item.text());
+  return texts;
+}
+
 }  // namespace
 
 ContractTerms::ContractTerms(const Datum& contract)
@@ -76,6 +82,9 @@ TableOffer::TableOffer(Datum offer)
       is_in_folder(json["folder"].is_true()),
       is_in_memory(json["in_memory"].is_true()),
       takes_drain(!json["drains"].is_false()),
+      nodes(texts_in(json["nodes"])),
+      settles(takes_stretches || json["settles"].is_true()),
+      needs_cascades(takes_cascade && (!settles || json["needs_cascades"].is_true())),
       takes_probe(json["probes"].is_true()),
       probe_failure(json["probe_failure"].text()),
       is_disposable(json["disposable"].is_true()),

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "checker/history.h"
 
@@ -52,6 +53,7 @@ struct ContractTerms {
   bool has_siblings = false;  // it keeps concurrent values of a key, and a read shows one of them
 
   [[nodiscard]] bool takes_texts() const { return values <= ValueType::kJson; }
+  [[nodiscard]] bool has_step(const char* op) const { return steps.is_null() || steps.lists(op); }
   [[nodiscard]] bool has_default_keys() const { return !has_number_keys && key_families.is_null(); }
   [[nodiscard]] bool has_keys_of(const ContractTerms& other) const {
     return has_number_keys == other.has_number_keys && key_families == other.key_families;
@@ -88,6 +90,11 @@ struct TableOffer {
   bool is_in_folder = false;
   bool is_in_memory = false;
   bool takes_drain = true;  // otherwise the harness sends dequeue, ack and wait
+
+  // Only OffersApi::api_offer has these three. Histories leave them out.
+  std::vector<std::string> nodes{};  // that ApiVerb::kGetAt can read
+  bool settles = false;              // the reads after ApiVerb::kSettle can be repeated
+  bool needs_cascades = false;       // its program is too old for scripts to test all that they do
 
   // See StoreAccess.
   bool takes_probe = false;

@@ -28,7 +28,8 @@ KeyWrites writes_of_call(const ApiCall& call, const std::set<Datum>& keys, const
     const Datum& value = row.takes_only_key() ? absent : call.invocation.arguments.at(1);
     if (may_have_written(call)) writes.emplace_back(first, value);
   } else if (row.reach == ApiReach::kStore) {
-    const KeyRange range = row.takes(ApiArgument::kPrefix) ? KeyRange{{}, first.text()} : KeyRange{first};
+    const KeyRange range =
+        row.takes(ApiArgument::kPrefix) ? KeyRange{{}, first.text()} : KeyRange{first};
     for (const Datum& key : keys) {
       if (range.contains(key)) writes.emplace_back(key, absent);
     }

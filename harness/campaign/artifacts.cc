@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cmath>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -186,17 +185,6 @@ Attempt<void> write_network_log(const std::string& folder, std::string_view log)
   if (!error) return {};
   return Refusal::because(
       fmt::format("the file {} could not be removed: {}", file.string(), error.message()));
-}
-
-std::uint32_t Replays::enough_tries() const {
-  if (fails == 0 || fails >= tries) return 1;
-  const double share = static_cast<double>(fails) / static_cast<double>(tries);
-  return static_cast<std::uint32_t>(std::ceil(std::log(0.01) / std::log(1 - share)));
-}
-
-std::string Replays::doubt() const {
-  if (fails >= tries) return {};
-  return fmt::format("failed again in {} of {} replays", fails, tries);
 }
 
 std::string shrunk_run_name(const Replays& replays) {

@@ -8,6 +8,7 @@
 
 #include "checker/verdict.h"
 #include "harness/formats/history/history_file.h"
+#include "harness/run/run_again.h"
 #include "harness/store/server_logs.h"
 #include "harness/store/settings.h"
 #include "harness/support/refusal.h"
@@ -79,24 +80,6 @@ inline constexpr std::size_t kServerLogBytesMax = std::size_t{1} << 20U;
 /// Writes what took effect on the connections of the run into the artifact's `folder`: network.txt.
 /// Without a `log` there is none afterwards. Errors: whatever the system says, with the path.
 [[nodiscard]] Attempt<void> write_network_log(const std::string& folder, std::string_view log);
-
-/// How a run fared that was made again several times, as on threads.
-struct Replays {
-  std::uint32_t fails = 0;  // in the same way, of `tries`
-  std::uint32_t tries = 0;
-  /// More often than not: then it is the run to look at first. On threads one that failed once by
-  /// chance need not fail again.
-  [[nodiscard]] bool reliable() const { return fails * 2 > tries; }
-  /// How many tries miss such a failure once in a hundred times. 1 where it always comes back, or
-  /// never did.
-  [[nodiscard]] std::uint32_t enough_tries() const;
-  /// "failed again in 3 of 10 replays"; empty when it failed in all of them.
-  [[nodiscard]] std::string doubt() const;
-};
-
-/// How often a run on threads is made again: what the machine does not make twice gets so many
-/// chances.
-inline constexpr std::uint32_t kReplaysOnThreads = 10;
 
 /// What the run that was recorded is called where the shrunk one stands beside it, and that one.
 inline constexpr const char* kRecordedRunName = "as recorded";

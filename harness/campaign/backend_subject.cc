@@ -8,22 +8,25 @@
 #include "checker/explain/explain_calls.h"
 #include "checker/model/model.h"
 #include "checker/model/table_offer.h"
+#include "harness/campaign/campaign_shrink.h"
 #include "harness/campaign/levels/completed_chains.h"
 #include "harness/campaign/levels/level_ladder.h"
 #include "harness/campaign/offered.h"
-#include "harness/campaign/run_again.h"
+#include "harness/campaign/replay/from_files.h"
+#include "harness/campaign/replay/look_again.h"
+#include "harness/campaign/replay/recorded.h"
+#include "harness/campaign/replay/saved_options.h"
 #include "harness/campaign/run_facts.h"
 #include "harness/campaign/subject.h"
+#include "harness/campaign/table_pace.h"
 #include "harness/campaign/threads/thread_shares.h"
 #include "harness/report/summary/step_text.h"
 #include "harness/report/summary/workload_notes.h"
 #include "harness/report/timeline_svg.h"
 #include "harness/run/inconclusive.h"
-#include "harness/shrink/campaign_shrink.h"
-#include "harness/shrink/replay/from_files.h"
-#include "harness/shrink/replay/look_again.h"
-#include "harness/shrink/replay/recorded.h"
-#include "harness/shrink/replay/saved_options.h"
+#include "harness/run/run_again.h"
+#include "harness/shrink/causes/cause_pass.h"
+#include "harness/shrink/causes/known_causes.h"
 #include "harness/shrink/scripts/contract_bounds.h"
 #include "harness/store/backend_powers.h"
 #include "harness/store/offers_api.h"
@@ -36,8 +39,6 @@
 #include "harness/workload/plan/plan_file.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/survey/api_survey.h"
-#include "harness/workload/survey/known_causes.h"
-#include "harness/workload/survey/plain_failure.h"
 
 namespace causalcheck {
 namespace {
@@ -70,8 +71,10 @@ class BackendWorker final : public Worker {
       const bool may_be_slow =
           dynamic_cast<OwnsCluster*>(backend_.get()) != nullptr ||
           options.limits.call_timeout.value_or(Time()) > RunInfo{}.call_timeout;
-      planner_.emplace(may_be_slow ? api->api_offer().with("probe_failure", {}) : api->api_offer(),
-                       [this](const Plan& plan) { return survey(plan); });
+      planner_.emplace(
+          may_be_slow ? api->api_offer().with("probe_failure", {}) : api->api_offer(),
+          [this](const Plan& plan) { return survey(plan); },
+          [this] { return pace_.are_trials_late(); });
     }
     const bool has_scripts = powers.api == nullptr ||
                              TableOffer(powers.api->api_offer()).takes_cascade ||
@@ -119,6 +122,7 @@ class BackendWorker final : public Worker {
         return folder_planner_->skips_call(place, is_over());
       };
     }
+    if (planner_) how.is_late = [this] { return planner_->is_trial_late(); };
     session_ = std::make_unique<Watched>(*backend_, how, watches);
   }
   void detach() override {
@@ -140,6 +144,7 @@ class BackendWorker final : public Worker {
         std::string seen = planner_->complete(options_.plan, plan_);
         if (!seen.empty()) seen_in_survey_ = std::move(seen);
         if (!seen_in_survey_.empty()) return true;
+        pace_.fit(std::chrono::steady_clock::now() - attached_, plan_);
       }
       if (causes_ != nullptr && is_of_api(plan_.script)) causes_->avoid(plan_);
       return true;
@@ -177,6 +182,7 @@ class BackendWorker final : public Worker {
     }
     has_learned_ = false;
     calls_before_ = 0;
+    thrown_at_.clear();
     if (causes_ != nullptr && !result.failure && runs_ == nullptr) name_cause(result);
     return result;
   }
@@ -225,9 +231,13 @@ class BackendWorker final : public Worker {
   Runner& runner() { return session_->runner; }
   template <class Run>
   RunResult watched(const Run& make_run) {
+    const auto began = std::chrono::steady_clock::now();
     session_->watch.arm();
     RunResult result = make_run();
     session_->watch.disarm();
+    if (planner_ && !result.failure)
+      pace_.note(runner().bare_history().api_calls.size(),
+                 std::chrono::steady_clock::now() - began);
     return result;
   }
   /// A run that the campaign does not count.
@@ -237,7 +247,9 @@ class BackendWorker final : public Worker {
   }
   /// The same for the planner, which sees only the history. An exit may have left no trace there.
   const History* survey(const Plan& plan) {
+    pace_.begin_trial();
     const RunResult result = trial(plan);
+    pace_.end_trial();
     if (result.failure) {
       if (!options_.stopped()) seen_in_survey_ = result.failure->text;
       return nullptr;
@@ -248,7 +260,7 @@ class BackendWorker final : public Worker {
     return &runner().bare_history();
   }
   void name_cause(RunResult& result);
-  std::optional<std::string> reduce_failure(RunResult& result);
+  Cause reduce_failure(RunResult& result);
   void find_level(RunResult& result);
   void learn_cause(Verdict verdict);
   std::optional<std::string> difference(const Plan& again, RunResult& second);
@@ -262,9 +274,11 @@ class BackendWorker final : public Worker {
   const std::shared_ptr<KnownCauses> causes_;  // null unless failures are told apart
   bool has_learned_ = false;                   // the cause of the last run
   std::uint64_t calls_before_ = 0;             // of the last run, if it has been reduced
+  std::string thrown_at_{};                    // of its cause
   mutable std::optional<Coverage> offered_;    // until it is counted
   mutable std::optional<ApiPlanner> planner_{};
   std::string seen_in_survey_{};  // what went wrong there; the next run cannot hold
+  TablePace pace_{options_};
   std::optional<FolderPlanner> folder_planner_{};
   LevelLadder ladder_{*backend_};
   std::string name_{};
@@ -289,16 +303,16 @@ bool has_new_wrong_result(const Report& report, const std::vector<KnownFailure>&
 // Gives a wrong result its cause, unless its whole kind is accepted.
 void BackendWorker::name_cause(RunResult& result) {
   if (!has_new_wrong_result(result.report, options_.known)) return;
-  const std::optional<std::string> cause = plan_.long_fault ? std::nullopt : reduce_failure(result);
+  Cause cause = reduce_failure(result);
+  thrown_at_ = std::move(cause.thrown_at);
   if (std::optional<Violation>& wrong = result.report[Guarantee::kModel].violation) {
-    wrong->cause = cause.value_or(unreduced_cause(*wrong));
+    wrong->cause = std::move(cause.text);
   }
 }
 
-// Returns the cause, unless the failure needs faults or a race. Candidates run on a second runner,
-// and each one that fails becomes the last run. So a failure is never lost, and the run that is
-// saved has no other cause.
-std::optional<std::string> BackendWorker::reduce_failure(RunResult& result) {
+// Candidates run on a second runner, and each one that fails becomes the last run. So a failure is
+// never lost, and the run that is saved has no other cause.
+Cause BackendWorker::reduce_failure(RunResult& result) {
   const Plan original = plan_;
   const ContractBounds bounds(runner().bare_history());
   auto spare = std::make_unique<Watched>(*backend_, session_->options, *watches_);
@@ -318,10 +332,13 @@ std::optional<std::string> BackendWorker::reduce_failure(RunResult& result) {
     }
     result.report = tried.report;
     plan_ = plan;
-    return WrongRun(runner().bare_history(), *powers_of(*backend_).api);
+    return WrongRun{runner().bare_history(), *tried.report[Guarantee::kModel].violation,
+                    powers_of(*backend_).api->first_thrown_at()};
   };
   const History recorded = runner().bare_history();
-  std::optional<std::string> cause = cause_of_wrong_result(original, recorded, fails, *causes_);
+  const Violation first = *result.report[Guarantee::kModel].violation;
+  Cause cause = find_cause(original, recorded, first, fails, *causes_);
+  if (original.long_fault) return cause;  // nothing has run
   if (program != nullptr) program->expect(SpeaksExec::Expected::kNoFailure);
   has_learned_ = plan_ != original;
   calls_before_ = size_of(original.script).calls;
@@ -443,6 +460,9 @@ Attempt<SavedRun> BackendWorker::save(const Report& report, FoundViolation& foun
   found.strategy = plan_.strategy.kind;
   found.explanation = explain_violations(report, runner().history());
   found.counterexample = failure_text(report, runner().history());
+  found.headline = failure_headline(report, runner().history());
+  found.thrown_at = thrown_at_;
+  found.report = std::make_shared<const Report>(report);
   if (const RecordedCall* error =
           found.is_error ? first_unexplained_error(runner().history()) : nullptr) {
     found.sentence = error_sentence(*error, runner().history());
@@ -472,10 +492,7 @@ Attempt<SavedRun> BackendWorker::save(const Report& report, FoundViolation& foun
 Attempt<SavedRun> BackendWorker::save_unknown(const std::string& out, const std::string& why,
                                               const std::string& command) {
   Report report = check(runner().history(), options_.grounding);
-  if (report.verdict != Verdict::kBreaks) {
-    report.verdict = Verdict::kUnknown;
-    report.why = why;
-  }
+  doubt(why, report);
   return write_run(out, runner().explicit_plan(plan_), report, command,
                    may_leak() ? runner().simulation()->steps() : std::vector<SimulatedStep>());
 }

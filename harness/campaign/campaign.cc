@@ -328,8 +328,7 @@ std::optional<Verdict> Campaign::run_one(Job& job, Worker& worker, std::uint64_t
   job.overdue = overdue ? job.overdue + 1 : 0;
   if (overdue && !worker.abandoned() && job.overdue < kOverdueInARowMax) {
     // All its clients came back in the end: it has no verdict, and the next one may fare better.
-    result.report.cut_off = true;
-    result.report.why = fmt::format("seed {}: {}", job.seed, result.failure->text);
+    cut_off_by(fmt::format("seed {}: {}", job.seed, result.failure->text), result.report);
     result.failure.reset();
   }
   job.last_seed = job.seed;
@@ -438,8 +437,7 @@ void Campaign::note_error(Job& job, Worker& worker, std::uint64_t index, const R
                .went_down = result.went_down,
                .has_hung = result.has_hung};
   Report report = result.report;
-  report.verdict = Verdict::kUnknown;
-  report.why = kUnexplainedError;
+  doubt(kUnexplainedError, report);
   save(job, worker, index, report, *job.error);
 }
 
@@ -492,9 +490,7 @@ void Campaign::keep_last_run(Job& job, Worker& worker) {
 
 // The campaign goes on, because it may still find a violation. But it can no longer hold.
 void Campaign::note_leak(Job& job, const Worker& worker, std::string text, RunResult& repeated) {
-  repeated.report.cut_off = true;
-  repeated.report.verdict = Verdict::kUnknown;
-  repeated.report.why = text;
+  cut_off_by(text, repeated.report);
   count(job, worker, repeated);
   if (!std::exchange(job.has_leaked, true)) note_problem(job, std::move(text));
 }
@@ -555,21 +551,14 @@ CampaignResult Campaign::collect() {
   if (failure_ && failure_->kind == RunFailure::Kind::kOverdue) {
     // Bounded, reported, and no verdict: what broke before stands all the same.
     std::string why = fmt::format("seed {}: {}", failed_seed_, failure_->text);
-    if (result.verdict.verdict == Verdict::kBreaks) {
-      result.problems.push_back(std::move(why));
-    } else {
-      result.verdict = {Verdict::kUnknown, std::move(why)};
-    }
+    if (result.verdict.verdict == Verdict::kBreaks) result.problems.push_back(why);
+    doubt(std::move(why), result.verdict);
     result.overdue = true;
   } else if (failure_) {
     result.failure = failure_;
     result.failed_seed = failed_seed_;
-    if (result.verdict.verdict != Verdict::kBreaks) {
-      result.verdict = {Verdict::kUnknown,
-                        fmt::format("the campaign ended at seed {}, which has no "
-                                    "verdict",
-                                    result.failed_seed)};
-    }
+    doubt(fmt::format("the campaign ended at seed {}, which has no verdict", result.failed_seed),
+          result.verdict);
   }
   subject_->conclude(result);
   return result;

@@ -212,6 +212,11 @@ struct FoundViolation {
   bool went_down = false;
   bool has_hung = false;
 
+  std::string headline{};   // of `counterexample`
+  std::string thrown_at{};  // the function and statement of an exception, if they are its cause
+  /// Of the recorded run. A checkpoint does not keep it.
+  std::shared_ptr<const Report> report{};
+
   /// The fingerprint that a replay has to show. One run alone may not reveal the cause.
   [[nodiscard]] const std::string& replays_as() const { return kind.empty() ? fingerprint : kind; }
   /// The shrunk run is the one to look at first. A script says itself how many tries it needs.

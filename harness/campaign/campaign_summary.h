@@ -125,6 +125,11 @@ struct CampaignVerdict {
   bool operator==(const CampaignVerdict&) const = default;
 };
 
+/// Makes `verdict` unknown for the reason `why`, unless something broke.
+inline void doubt(std::string why, CampaignVerdict& verdict) {
+  if (verdict.verdict != Verdict::kBreaks) verdict = {Verdict::kUnknown, std::move(why)};
+}
+
 /// Judges a campaign. This is the only way to `holds`; docs/reference/unknown.md lists the reasons
 /// against.
 ///

@@ -16,6 +16,13 @@ constexpr std::uint64_t kAttemptsAfterSeeds = 12;
 // Looking costs as much as a fast run, so after so many runs the intervals grow.
 constexpr std::uint64_t kRunsBetweenLooks = 16;
 
+/// A table gets a cascade only for a claim that its scripts cannot test, such as `causal-memory`.
+bool has_tried_scripts(const MissingEvidence& evidence, const CampaignSummary& summary) {
+  return std::ranges::all_of(evidence.aims, [&](const Aim& aim) {
+    return aim.goal == Aim::Goal::kCascade || attempts_at(aim, summary) >= kPromptAttempts;
+  });
+}
+
 }  // namespace
 
 void use_default_budget(CampaignOptions& options) {
@@ -42,6 +49,8 @@ std::vector<EvidencePlanner::Candidate> EvidencePlanner::candidates(const Campai
       } else if (!is_table) {
         if (is_counted) continue;
         aim = {kCascade};
+      } else if (aim.goal == kCascade && !has_tried_scripts(one, all)) {
+        continue;
       }
       // Where no single aim is sure to help, ordinary runs are as good.
       const bool persists = one.is_required && one.aims.size() == 1;

@@ -139,14 +139,6 @@ std::string why_never_worked(const CampaignSummary& summary) {
   return {};
 }
 
-std::string gap_name(const std::string& what) {
-  std::string name = what;
-  std::erase_if(
-      name, [](char c) { return std::string_view(R"(,"'\)").find(c) != std::string_view::npos; });
-  std::ranges::replace(name, ' ', '-');
-  return name;
-}
-
 bool declares_gap(const Coverage& coverage, const std::string& what) {
   return std::ranges::any_of(coverage.untested, [id = gap_name(what)](const std::string& name) {
     return name == id || is_former_gap_name(name, id);

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "harness/report/summary/summary_text.h"
+#include "harness/run/coverage.h"
 
 // A gap is something that the adapter offers, and for which a campaign has no decided result.
 
@@ -22,10 +23,6 @@ void add_undecided(const Coverage& coverage, std::vector<Untested>& all);
 
 /// Why a method of a table rules out `holds`: it never worked. Empty if none does.
 [[nodiscard]] std::string why_never_worked(const CampaignSummary& summary);
-
-/// The id by which a user declares the gap `what`: "long-lists". Tests contain these ids, so `what`
-/// never has a count and is never reworded; docs/reference/unknown.md lists them.
-[[nodiscard]] std::string gap_name(const std::string& what);
 
 /// Whether the user has declared `what`, by its id or by the name that version 0.1 gave it.
 [[nodiscard]] bool declares_gap(const Coverage& coverage, const std::string& what);

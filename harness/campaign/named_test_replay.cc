@@ -9,13 +9,13 @@
 
 #include "checker/explain/counterexample.h"
 #include "harness/campaign/named_test.h"
+#include "harness/campaign/replay/debugging.h"
+#include "harness/campaign/replay/recorded.h"
+#include "harness/campaign/replay/replay_pass.h"
+#include "harness/campaign/replay/saved_options.h"
+#include "harness/campaign/replay/watched_runner.h"
 #include "harness/campaign/subject.h"
 #include "harness/campaign/test_places.h"
-#include "harness/shrink/replay/debugging.h"
-#include "harness/shrink/replay/recorded.h"
-#include "harness/shrink/replay/replay_pass.h"
-#include "harness/shrink/replay/saved_options.h"
-#include "harness/shrink/replay/watched_runner.h"
 #include "harness/store/simulated.h"
 #include "harness/store/takes_turns.h"
 #include "harness/support/text/words.h"
@@ -55,9 +55,11 @@ TestReplayBudget replay_budget(const Runner& runner, const Recorded& recorded,
   return {least, is_measured ? least : kTriesMost};
 }
 
-/// Replays until a run fails. The message has the failure or the doubt, and nothing after a pass.
+/// Replays until a run fails, and leaves its report in `failed`. The message has the failure or the
+/// doubt, and nothing after a pass.
 TestOutcome replay_until_failure(WatchedRunner& watched, const CampaignOptions& campaign,
-                                 const Recorded& recorded, TestReplayBudget budget) {
+                                 const Recorded& recorded, TestReplayBudget budget,
+                                 Report& failed) {
   const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(10);
   const Runner& runner = watched.runner();
   TestOutcome outcome{.repeats = runner.declared().execution == Execution::kDeterministic};
@@ -82,6 +84,7 @@ TestOutcome replay_until_failure(WatchedRunner& watched, const CampaignOptions& 
     outcome.verdict = broke ? Verdict::kBreaks : Verdict::kUnknown;
     outcome.message = failure_text(run.report, runner.history());
     if (outcome.message.empty()) outcome.message = run.errors.front().method + " failed\n";
+    failed = std::move(run.report);
     return outcome;
   }
   const std::string problem = pass.problem();
@@ -90,9 +93,10 @@ TestOutcome replay_until_failure(WatchedRunner& watched, const CampaignOptions& 
   return outcome;
 }
 
-/// Applies the known failures to an `outcome` that breaks. They may name the cause of a wrong
-/// result, which only a worker finds, by reducing the script.
-void apply_known_causes(CampaignOptions options, const CorpusEntry& entry, TestOutcome& outcome) {
+/// Applies the known failures to an `outcome` that breaks, with the report `shown` of `history`.
+/// They may name the cause of a wrong result, which only a worker finds, by reducing the script.
+void apply_known_causes(CampaignOptions options, const CorpusEntry& entry, Report shown,
+                        const History& history, TestOutcome& outcome) {
   options.make_backend = [options, &entry] { return backend_for_plan(options, entry.plan); };
   BackendSubject subject(nullptr);
   Watchdog watchdog(run_limit(options));
@@ -111,12 +115,12 @@ void apply_known_causes(CampaignOptions options, const CorpusEntry& entry, TestO
   const bool broke = report.verdict == Verdict::kBreaks;
   accept_known(options.known, report);
   if (report.verdict == Verdict::kBreaks) {
-    // The replay has shown the fingerprint of the kind, which would accept other causes too.
+    // Without its cause, the fingerprint would stand for the whole kind.
     for (const Violation* const one : all_violations(report)) {
-      const std::string kind = kind_fingerprint(*one);
-      const std::size_t at = outcome.message.rfind(kind);
-      if (at != std::string::npos) outcome.message.replace(at, kind.size(), fingerprint(*one));
+      std::optional<Violation>& same = shown[one->guarantee].violation;
+      if (same && kind_fingerprint(*same) == kind_fingerprint(*one)) same->cause = one->cause;
     }
+    outcome.message = failure_text(shown, history);
     const auto say = [&worker](const Violation& one) { return worker.describe(one).sentence; };
     outcome.message += fmt::format("To accept it, add to {}:\n{}", options.known_file,
                                    lines_to_accept(report, say));
@@ -191,16 +195,17 @@ TestOutcome replay_for_test(const NamedTest& test, const CampaignOptions& campai
   auto runner = std::make_unique<WatchedRunner>(*std::move(backend), options, "replay");
   const std::optional<Replays> then = read_replays(path);
   const bool runs_once = !test.variables.debug.empty();
+  Report failed;
   TestOutcome outcome = replay_until_failure(
       *runner, options, *recorded,
-      runs_once ? TestReplayBudget{} : replay_budget(runner->runner(), *recorded, then));
+      runs_once ? TestReplayBudget{} : replay_budget(runner->runner(), *recorded, then), failed);
   if (outcome.verdict == Verdict::kBreaks && !campaign.known_file.empty() && !is_debugged) {
-    CorpusEntry entry{.judged_by = runner->runner().history().declared,
-                      .grounding = campaign.grounding,
-                      .plan = recorded->plan};
+    const History history = runner->runner().history();
+    CorpusEntry entry{
+        .judged_by = history.declared, .grounding = campaign.grounding, .plan = recorded->plan};
     if (entry.plan.script.empty()) entry.run = recorded->file;
     runner.reset();  // two backends of one kind may conflict
-    apply_known_causes(options, entry, outcome);
+    apply_known_causes(options, entry, std::move(failed), history, outcome);
   }
   if (outcome.fails_again) {
     outcome.message += "Again: " + again_command(campaign, path) + '\n';

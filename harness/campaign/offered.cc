@@ -56,20 +56,6 @@ bool asks_for_turns(const Environment& environment) {
 
 }  // namespace
 
-void add_offer(const TableOffer& offer, Coverage& coverage) {
-  for (const Invocation& method : methods_in(offer)) coverage.decided.try_emplace(method.method());
-  if (offer.has_namespaces) coverage.decided.try_emplace(kNamespaceMethod);
-  if (offer.contract.is_persistent) coverage.decided.try_emplace("reopen");
-  for (const auto& [name, choices] : offer.options.members()) {
-    for (const Datum& choice : choices.items()) {
-      coverage.decided_by_option.try_emplace(option_label(name, choice));
-    }
-  }
-  for (const Datum& gap : offer.contract.untested.items()) {
-    coverage.merge({.untested = {gap.text()}});
-  }
-}
-
 Coverage offered_by(Backend& backend, const CampaignOptions& options) {
   Coverage coverage;
   coverage.merge({.is_strict = options.limits.strict, .untested = options.limits.untested});

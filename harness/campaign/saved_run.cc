@@ -12,7 +12,7 @@
 #include <system_error>
 #include <utility>
 
-#include "harness/shrink/campaign_shrink.h"
+#include "harness/campaign/campaign_shrink.h"
 #include "harness/support/files/files.h"
 #include "harness/support/files/out_folder.h"
 

@@ -5,8 +5,8 @@
 #include <system_error>
 
 #include "harness/campaign/artifacts.h"
+#include "harness/campaign/campaign_shrink.h"
 #include "harness/cli/output.h"
-#include "harness/shrink/campaign_shrink.h"
 #include "harness/workload/plan/plan_file.h"
 
 namespace causalcheck::cli {

@@ -15,6 +15,7 @@
 #include "harness/store/owns_folder.h"
 #include "harness/workload/plan/guide.h"
 #include "harness/workload/plan/long_fault.h"
+#include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
 namespace {
@@ -73,6 +74,7 @@ Attempt<void> FaultInjector::begin(const Plan& plan, std::function<void()> on_se
   }
   if (const auto begun = begin_long_fault(plan); !begun) return begun;
   is_scripted_ = !plan.script.empty();
+  scripts_offline_ = faults_in(plan.script).contains(FaultKind::kOffline);
   mask_sites();
   Choices& choices = scheduler_.choices_of(plan.clients, ChoiceUse::kFaults);
   on_settled_ = std::move(on_settled);
@@ -199,6 +201,10 @@ void FaultInjector::mask_sites() {
     // A script says where they fall, and its later calls rely on that: a cut ends a transaction.
     if (is_scripted_) reads = reads | (commits & kFaultsOfFolder);
   }
+  if (scripts_offline_) {
+    reads.insert(FaultKind::kOffline);
+    commits.insert(FaultKind::kOffline);
+  }
   set(FaultSite::kCommit, commits);
   set(FaultSite::kRead, reads);
   set(FaultSite::kCreate, kOfANetwork | kOfWrites);
@@ -310,9 +316,15 @@ bool FaultInjector::unleash(FaultedClient& client, const DrawnFault& fault) {
     }
     case FaultKind::kPause:
       if (powers_.pause != nullptr && odd) break;
+      [[fallthrough]];
+    case FaultKind::kOffline:
       client.paused_until = client.raw->now() + fault_length(fault.parameter >> 1U);
-      open_client_window(client, FaultKind::kPause, fault_length(fault.parameter >> 1U));
+      open_client_window(client, *fault.kind, fault_length(fault.parameter >> 1U));
       sit_out_pause(client);
+      return true;
+    case FaultKind::kRestartClient:
+      // The script gives its later calls to a new client.
+      ended(began(FaultKind::kRestartClient, client.label));
       return true;
     case FaultKind::kSkew: {
       // From a second behind to a second ahead, whatever the plan's own offset is.

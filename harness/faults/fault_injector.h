@@ -266,6 +266,7 @@ class FaultInjector final : public LinkFaults {
   std::map<Position, PlannedCall> noted_{};
   bool reaches_all_ = false;
   bool is_scripted_ = false;
+  bool scripts_offline_ = false;  // otherwise only the clients of a cascade go offline
   std::vector<ClientWindow> open_windows_{};
   std::vector<NodeWindow> node_windows_{};
   // Something is being done to these at this moment, on threads without the scheduler's lock.

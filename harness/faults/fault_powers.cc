@@ -103,6 +103,12 @@ FaultPowers with_interfaces(Object& object, FaultPowers powers) {
   return powers;
 }
 
+bool is_map(const Datum& offer) {
+  const std::vector<Invocation> methods = methods_in(TableOffer(offer));
+  return std::ranges::count(methods, ApiVerb::kPut, &Invocation::verb) > 0 &&
+         std::ranges::count(methods, ApiVerb::kGet, &Invocation::verb) > 0;
+}
+
 }  // namespace
 
 FaultPowers with_powers_of(KeyValueStore& store, FaultPowers own) {
@@ -131,10 +137,9 @@ std::string_view lacks_for(FaultKind kind, const FaultPowers& powers) {
     if (kind == FaultKind::kDuplicate) return "a storage call is repeated only by its caller";
     if (kOfStorageCalls.contains(kind)) return "it has no storage call to inject this into";
   }
-  const bool is_of_cascade = kind == FaultKind::kOffline || kind == FaultKind::kRestartClient;
-  if (is_of_cascade && powers.api != nullptr &&
-      !TableOffer(powers.api->api_offer()).takes_cascade) {
-    return "it needs put and get of strings";
+  if (kind == FaultKind::kRestartClient && powers.api != nullptr &&
+      !is_map(powers.api->api_offer())) {
+    return "it needs put and get";
   }
   if (kFaultsOfS3.contains(kind)) return "it is not a simulation with a SimulatedS3";
   if ((kOnlyLongFaults | kOptInFaults).contains(kind)) return lacks_for_disk_fault(kind, powers);

@@ -131,7 +131,7 @@ bool can_go_in_stretches(const Plan& plan, const TableOffer& offer) {
 }
 
 Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& recorder,
-                              const AgreementLimits& limits) {
+                              const AgreementLimits& limits, const std::function<bool()>& is_late) {
   std::vector<ApiCall> all = has_spans(plan.script) ? api_calls_of(with_all_spans(plan.script))
                                                     : api_calls_of(plan.script);
   const auto until = std::chrono::steady_clock::now() + kDrawnScriptTime;
@@ -157,7 +157,9 @@ Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& record
     }
     // The final reads must not meet an open transaction.
     const bool may_stop = !plan.choices && !aim_of(plan.seed) && !transaction.is_open();
-    if (has_hung || (may_stop && std::chrono::steady_clock::now() > until)) break;
+    if (has_hung || (is_late && is_late()) ||
+        (may_stop && std::chrono::steady_clock::now() > until))
+      break;
   }
   return {};
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <string_view>
 
 #include "checker/model/table_offer.h"
@@ -25,9 +26,11 @@ void note_withheld_calls(const Plan& plan, const History& history, Report& repor
 
 /// Whether the script of `plan` needs nothing but its order, so that the adapter can run it.
 [[nodiscard]] bool can_go_in_stretches(const Plan& plan, const TableOffer& offer);
-/// Runs it in a few requests. A drawn script on a slow store ends early. Errors: of make_calls.
+/// Runs it in a few requests. A drawn script on a slow store ends early, and any script once it
+/// `is_late`, which may be null. Errors: of make_calls.
 [[nodiscard]] Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& recorder,
-                                            const AgreementLimits& limits);
+                                            const AgreementLimits& limits,
+                                            const std::function<bool()>& is_late);
 
 /// Asks the user's model for the steps that the check of `history` needs, and returns them as its
 /// ApiVerb::kModel call. Errors: the model's.

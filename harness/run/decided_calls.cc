@@ -73,7 +73,8 @@ void count_by_method(const History& history, const Report& report, Coverage& cov
     }
     if (!call.reply.is_ok()) continue;
     note_bare_keys(call, coverage);
-    Tally& tally = tallies[{made.verb, made.verb == ApiVerb::kReopen ? std::string_view() : made.way}];
+    Tally& tally =
+        tallies[{made.verb, made.verb == ApiVerb::kReopen ? std::string_view() : made.way}];
     ++tally.succeeded;
     if (!is_decided_in(report, i)) continue;
     ++tally.decided;
@@ -161,6 +162,20 @@ std::string missing_call(const Plan& plan, const History& history) {
                                                     : "it needs a store that is disposable");
   }
   return {};
+}
+
+void add_offer(const TableOffer& offer, Coverage& coverage) {
+  for (const Invocation& method : methods_in(offer)) coverage.decided.try_emplace(method.method());
+  if (offer.has_namespaces) coverage.decided.try_emplace(kNamespaceMethod);
+  if (offer.contract.is_persistent) coverage.decided.try_emplace("reopen");
+  for (const auto& [name, choices] : offer.options.members()) {
+    for (const Datum& choice : choices.items()) {
+      coverage.decided_by_option.try_emplace(option_label(name, choice));
+    }
+  }
+  for (const Datum& gap : offer.contract.untested.items()) {
+    coverage.merge({.untested = {gap.text()}});
+  }
 }
 
 }  // namespace causalcheck

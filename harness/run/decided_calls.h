@@ -24,4 +24,8 @@ void count_decided(const History& history, const TableOffer& offer, RunResult& r
 /// script. Empty if there is none.
 [[nodiscard]] std::string missing_call(const Plan& plan, const History& history);
 
+/// Lists the methods and options of `offer` with a count of 0, so that those which no run decides
+/// can be named.
+void add_offer(const TableOffer& offer, Coverage& coverage);
+
 }  // namespace causalcheck

@@ -17,11 +17,8 @@ namespace {
 
 /// Whether `violation` is an error or an exit of the store, and not a wrong result.
 bool is_store_error(const Violation& violation, const History& history) {
-  if (violation.reason != Reason::kAgainstModel) {
-    return violation.reason == Reason::kStoreFailed || violation.reason == Reason::kUndecodable;
-  }
-  const std::optional<model::Failure> failure = model::check_calls(history).failure;
-  return failure && !history.api_calls[failure->call].reply.is_ok();
+  if (violation.failure) return !history.api_calls[violation.failure->call].reply.is_ok();
+  return violation.reason == Reason::kStoreFailed || violation.reason == Reason::kUndecodable;
 }
 
 /// Whether the store had certainly taken data before `cut`. An operation of the user's own may only
@@ -74,9 +71,7 @@ void doubt_unused_folder(const History& history, Report& report) {
 void cut_off_by(std::string why, Report& report) {
   if (report.contaminated) return;
   report.cut_off = true;
-  if (report.verdict == Verdict::kBreaks) return;
-  report.verdict = Verdict::kUnknown;
-  report.why = std::move(why);
+  doubt(std::move(why), report);
 }
 
 bool has_unexplained_errors(const RunResult& result) {
@@ -90,10 +85,8 @@ void add_unexplained_errors(const History& history, RunResult& result) {
     std::string kind = error_fingerprint(call);
     if (std::ranges::count(result.errors, kind, &UnexplainedError::fingerprint) > 0) continue;
     // The check of a whole API has named the call already.
-    if (result.errors.empty() && history.is_scripted && history.api_calls.empty() &&
-        result.report.verdict != Verdict::kBreaks) {
-      result.report.verdict = Verdict::kUnknown;
-      result.report.why = kUnexplainedError;
+    if (result.errors.empty() && history.is_scripted && history.api_calls.empty()) {
+      doubt(kUnexplainedError, result.report);
     }
     result.errors.push_back({std::move(kind), call.method});
   }
@@ -115,8 +108,9 @@ void excuse_store(const std::string& why, const History& history, RunResult& res
   if (first_broken(report) != nullptr) return;
   // The run may lack a verdict for another reason too.
   const bool has_reason = report.verdict == Verdict::kUnknown && report.cut_off;
-  report.verdict = Verdict::kUnknown;
-  cut_off_by(has_reason ? report.why + "; also, " + why : why, report);
+  report.why = has_reason ? report.why + "; also, " + why : why;
+  report.cut_off = true;
+  conclude(report);
 }
 
 std::string advice_on_values(const Recorder& recorder) {

@@ -48,11 +48,12 @@ FaultSet faults_of_run(const Plan& plan) {
   return plan.script.empty() ? faults_of(plan.faults) : faults_in(plan.script);
 }
 
-bool reopens_store(const Plan& plan) {
+/// A table reopens its store inside its process, unless the script says otherwise.
+bool reopens_in_new_process(const Plan& plan) {
   if (plan.script.empty()) return power_use(plan).reopen_permille > 0;
   return std::ranges::any_of(plan.script, [](const ScriptEntry& entry) {
     return entry.is(Verb::kReopen) ||
-           (entry.is(Verb::kInvoke) && entry.invocation.verb == ApiVerb::kReopen);
+           (entry.invocation.verb == ApiVerb::kReopen && entry.invocation.way == kInNewProcess);
   });
 }
 
@@ -110,10 +111,10 @@ RunResult Runner::Parts::run_in_turn(const Plan& plan, const History* recorded, 
   return result;
 }
 
-// A store in a folder that suffers from being watched is watched only for cuts from then on.
+// A store in a folder is watched only for the faults of its disk.
 RunResult Runner::Parts::run_undisturbed(const Plan& plan, const History* recorded, Guide* guide) {
   const bool can_look_away = folder_ != nullptr && !cuts_store(plan);
-  if (folder_ != nullptr) folder_->watch_file_calls(!(can_look_away && has_interfered_));
+  if (folder_ != nullptr) folder_->watch_file_calls(!can_look_away);
   has_lost_stretch_ = false;
   RunResult result = run_once(plan, recorded, guide);
   if (has_lost_stretch_) {
@@ -149,12 +150,7 @@ RunResult Runner::Parts::run_undisturbed(const Plan& plan, const History* record
   }
   const auto why = abandoned_ || reporter_ == nullptr ? std::nullopt : reporter_->interference();
   if (!why) return result;
-  const bool is_first = !std::exchange(has_interfered_, true);
-  if (is_first && can_look_away && guide == nullptr) {
-    result = run_undisturbed(plan, recorded, guide);
-  } else {
-    excuse_store(*why, recorder_.history(), result);
-  }
+  excuse_store(*why, recorder_.history(), result);
   return result;  // one name on all paths, so that its kilobytes are not moved
 }
 
@@ -292,7 +288,8 @@ void Runner::Parts::prepare_faults(const Plan& plan, const History* recorded) {
   if (cluster_ != nullptr) cluster_->expect_faults(kinds_of_long_faults(plan), !is_drawn);
   if (disk_ == nullptr) return;
   // A replay gets a new process, as it does in a new campaign.
-  disk_->prepare(faults_of_run(plan), is_drawn && !cuts_store(plan) && !reopens_store(plan));
+  disk_->prepare(faults_of_run(plan),
+                 is_drawn && !cuts_store(plan) && !reopens_in_new_process(plan));
 }
 
 // What the run of `plan` is checked against, once the backend has been reset for it.

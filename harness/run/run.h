@@ -133,6 +133,8 @@ struct RunnerOptions {
   /// If set, it is asked before each call of a script that the harness makes by itself, with the
   /// call's place. True leaves the call out.
   std::function<bool(std::size_t)> skips_call{};
+  /// If set, a script makes no more calls once it returns true.
+  std::function<bool()> is_late{};
 };
 
 /// Makes runs on one backend, one after another, from a plan to a verdict.

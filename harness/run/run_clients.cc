@@ -35,7 +35,8 @@ std::optional<std::string> Runner::Parts::drive_script(const Plan& plan) {
     return drive_clients(plan, nullptr);
   }
   has_lost_stretch_ =
-      run_in_stretches(plan, *api_, recorder_, {convergence_, declared_.lag_max}).has_error();
+      run_in_stretches(plan, *api_, recorder_, {convergence_, declared_.lag_max}, options_.is_late)
+          .has_error();
   ++resets_;
   return std::nullopt;
 }
@@ -44,7 +45,7 @@ std::optional<std::string> Runner::Parts::drive_until_settled(const Plan& plan) 
   const std::size_t settle = settle_in(plan.script);
   Plan calls = plan;
   // If a stretch is lost, the reads are made once and one by one, to find the call that was fatal.
-  if (has_lost_stretch_ || !offer_.takes_stretches) {
+  if (has_lost_stretch_ || !offer_.settles) {
     calls.script.erase(calls.script.begin() + static_cast<std::ptrdiff_t>(settle));
     return calls.script.empty() ? std::nullopt : drive_script(calls);
   }

@@ -65,7 +65,10 @@ class Runner::Parts {
     cascade_.ask_before_retries(reporter_);
     cascade_.pace_by(simulation_);
     replayer_.pace_by(simulation_);
-    replayer_.skip_calls(options_.skips_call);
+    replayer_.skip_calls([this](std::size_t place) {
+      return (options_.is_late && options_.is_late()) ||
+             (options_.skips_call && options_.skips_call(place));
+    });
     replayer_.ask_before_retries(reporter_);
     if (!on_threads_) return;
     cascade_.measure_into(&latencies_);
@@ -174,7 +177,7 @@ class Runner::Parts {
   RecordedRun recorded_{};
   RunInfo info_{};
   bool abandoned_ = false;
-  bool has_interfered_ = false;     // with the store, in any run
+
   ConvergenceTimes convergence_{};  // of the scripts of a table
   RetryBudget reset_budget_{};
   Recovery recovery_{};                              // of the last run

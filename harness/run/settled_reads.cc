@@ -51,6 +51,8 @@ bool lacks_answer(const ApiCall& call) {
   return !call.reply.is_ok() && call.reply.status != ApiReply::Status::kSkipped;
 }
 
+bool reads_node(const ApiCall& call) { return call.invocation.verb == ApiVerb::kGetAt; }
+
 // A connection that has failed may stay broken.
 Result<void> renew_connections(const std::set<ClientId>& clients, OffersApi& api) {
   if (!TableOffer(api.api_offer_of_run()).takes_tokens.has_value()) return {};
@@ -78,7 +80,9 @@ class SettledReads {
         !model::contract_of(TableOffer(api_.api_offer_of_run()), history_.declared).sees_latest();
     const bool is_damaged = std::ranges::count(history_.faults, to_string(FaultKind::kCorruption),
                                                &FaultWindow::kind) > 0;
-    awaits_replicas_ = may_lag && !is_damaged;
+    const bool compares_nodes = is_claimed(history_.declared, Guarantee::kConvergence) &&
+                                std::ranges::any_of(reads_, reads_node);
+    awaits_replicas_ = (may_lag || compares_nodes) && !is_damaged;
     awaits_nodes_ = limits.catch_up > Time::zero();
     if (awaits_replicas_ && (!is_claimed(history_.declared, Guarantee::kConvergence) || breaks())) {
       return std::vector<ApiCall>();
@@ -100,7 +104,7 @@ class SettledReads {
     std::set<ClientId> failed;
     for (const ApiCall& call : round_.empty() ? history_.api_calls : round_) {
       if (round_.empty()) failed.erase(call.client);  // it has reconnected since
-      if (call.reply.is_unknown()) failed.insert(call.client);
+      if (call.reply.is_unknown() && !reads_node(call)) failed.insert(call.client);
     }
     if (outcome_.has_value()) outcome_ = renew_connections(failed, api_);
     if (outcome_.has_error()) return true;
@@ -111,7 +115,11 @@ class SettledReads {
     }
     round_ = *std::move(made);
     round_.insert(round_.begin(), {{ApiVerb::kSettle}, {ApiReply::Status::kOk}});
-    if (awaits_nodes_ && std::ranges::any_of(round_, lacks_answer)) return false;
+    const auto is_awaited = [this](const ApiCall& call) {
+      return lacks_answer(call) &&
+             (awaits_nodes_ || (reads_node(call) && !history_.faults.empty()));
+    };
+    if (std::ranges::any_of(round_, is_awaited)) return false;
     return !awaits_replicas_ || !breaks();
   }
 

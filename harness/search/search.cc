@@ -243,9 +243,9 @@ void ProgramSearch::conclude(CampaignResult& result) {
   result.verdict = judge_campaign(result.summary);
   if (now.left() == 0) return;
   if (result.verdict.verdict != Verdict::kBreaks) {
-    result.verdict = {Verdict::kUnknown,
-                      fmt::format("nothing broke, with {} of {} left", grouped(now.left()),
-                                  counted(now.all.programs, "program"))};
+    doubt(fmt::format("nothing broke, with {} of {} left", grouped(now.left()),
+                      counted(now.all.programs, "program")),
+          result.verdict);
   } else if (options_.on_violation == OnViolation::kStop) {
     return;
   }

@@ -32,7 +32,8 @@ bool can_race(ApiVerb verb, ApiVerb first_write, const ApiMenu& menu) {
   if (first_write == kEnqueue) return verb == kDequeue || verb == kLength;
   const ContractTerms& contract = menu.contract;
   const ApiVerbRow& row = row_of(verb);
-  if (!row.is_on_map() || (row.takes(ApiArgument::kPrefix) && contract.has_number_keys)) return false;
+  if (!row.is_on_map() || (row.takes(ApiArgument::kPrefix) && contract.has_number_keys))
+    return false;
   // A store may keep a counter as a number or as its digits.
   if (first_write == kIncrement) return !row.takes_values() && verb != kAppend;
   if (verb == kAppend) return contract.takes_texts();

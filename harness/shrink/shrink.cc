@@ -5,7 +5,7 @@
 #include <map>
 #include <utility>
 
-#include "harness/campaign/run_again.h"
+#include "harness/run/run_again.h"
 #include "harness/shrink/replay/classes.h"
 #include "harness/shrink/shrinker.h"
 

@@ -17,7 +17,7 @@ class DiskFaults;
 class OwnsFolder : public HasBlindSpots {
  public:
   /// Whether the store's file calls are watched from the next reset on, as they are by default.
-  /// Cuts need that, and it makes syncs cheap.
+  /// The faults of a disk need that. Syncs do not reach the real disk either way.
   virtual void watch_file_calls(bool watches) = 0;
   /// Announces a cut, before a call is sent. The store may then be killed at a file operation that
   /// `runtime` chooses. Crashable::crash_and_restart or PowerLosable::lose_power has to follow.

@@ -49,7 +49,7 @@ PlanRun run_plan(const BackendMaker& make, const Plan& plan) {
   Runner runner(*std::move(backend), RunnerOptions{});
   if (table == nullptr || !plan.script.empty() || plan.choices) return run_on(runner, plan);
   const Datum& offer = table->api_offer();
-  if (!TableOffer(offer).takes_cascade) return run_script_like(plan, offer, runner);
+  if (!TableOffer(offer).needs_cascades) return run_script_like(plan, offer, runner);
   PlanRun cascade = run_on(runner, plan);
   if (cascade.report.verdict == Verdict::kBreaks || runner.abandoned()) return cascade;
   PlanRun script = run_script_like(plan, offer, runner);

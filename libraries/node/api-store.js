@@ -126,6 +126,7 @@ class OpenStore {
     if (typeof on === 'number') return this.#callHandle(client, method, returns, args, on);
     if (method === 'wait') return (this.prefix ? clock.sleep(args[0]) : clock.wait(args[0], args[1])).then(() => null);
     if (method === 'reconnect') return this.#reconnect(client, args[0]);
+    if (method === 'getAt') return this.#callTable(this.table, method, returns, args);
     if (returns === 'h') this.#openers.set(Number(handle), client);
     if (method === 'reopen') return this.reopen().then(() => null);
     const table = this.tableFor(client, on);

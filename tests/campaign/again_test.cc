@@ -6,8 +6,8 @@
 #include <memory>
 
 #include "harness/campaign/campaign.h"
-#include "harness/shrink/replay/look_again.h"
-#include "harness/shrink/replay/series.h"
+#include "harness/campaign/replay/look_again.h"
+#include "harness/campaign/replay/series.h"
 #include "harness/support/files/files.h"
 #include "harness/support/files/temporary_folder.h"
 #include "tests/toy_backend.h"

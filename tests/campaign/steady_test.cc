@@ -1,5 +1,5 @@
 // Whether a failure on threads is made to come back.
-#include "harness/shrink/replay/steady.h"
+#include "harness/campaign/replay/steady.h"
 
 #include <gtest/gtest.h>
 

@@ -81,7 +81,7 @@ class Layers(unittest.TestCase):
     def test_a_planted_upward_include_is_found(self):
         for file, name in [
             ("harness/workload/plan/plan.cc", "harness/run/run.h"),
-            ("harness/workload/cascade/cascade.cc", "harness/shrink/replay/series.h"),
+            ("harness/workload/cascade/cascade.cc", "harness/campaign/replay/series.h"),
             ("harness/campaign/campaign.cc", "adapters/adapters.h"),
             ("checker/keys/judge.cc", "checker/judge/checker_impl.h"),
             ("adapters/stores/redis/redis_adapter.cc", "adapters/stores/etcd/etcd_adapter.h"),

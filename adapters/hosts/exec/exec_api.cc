@@ -110,7 +110,8 @@ void write_api_call(JsonWriter& out, const ApiCall& call, bool has_revisions = f
   out.open('[');
   out.text(client_label(call.client));
   out.text(made.method());
-  const auto returns = static_cast<char>(has_revisions && made.verb == ApiVerb::kPut ? ApiResult::kValue : row_of(made.verb).result());
+  const auto returns = static_cast<char>(
+      has_revisions && made.verb == ApiVerb::kPut ? ApiResult::kValue : row_of(made.verb).result());
   out.text({&returns, 1});
   out.raw(made.arguments.json());
   if (!made.on.is_null() || made.handle != 0) {
@@ -280,7 +281,14 @@ Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> call
     out.key("call_timeout_ms")
         .number(std::chrono::ceil<std::chrono::milliseconds>(call_timeout_).count());
     out.key("calls").open('[');
-    for (const ApiCall& call : calls) write_api_call(out, call, has_revisions);
+    for (const ApiCall& call : calls) {
+      const ApiVerb verb = call.invocation.verb;
+      if (verb == ApiVerb::kGetAt || verb == ApiVerb::kReopen) {
+        write_api_call(out, as_program_takes(call));
+      } else {
+        write_api_call(out, call, has_revisions);
+      }
+    }
     out.close(']');
     write_order(out, calls);
     return finish_line(out);
@@ -314,7 +322,37 @@ Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> call
   return calls.size();
 }
 
+ApiCall ExecApi::as_program_takes(ApiCall call) const {
+  Invocation& made = call.invocation;
+  made.way.clear();
+  if (made.verb != ApiVerb::kGetAt) return call;
+  const auto node = std::ranges::find(nodes_, made.arguments.at(1).text(), &mask_secrets);
+  made.arguments = Datum::of_list(
+      {node == nodes_.end() ? made.arguments.at(1) : Datum(*node), made.arguments.at(0)});
+  return call;
+}
+
+bool ExecApi::replaces_process(const Invocation& call) const {
+  return reopen_ && call.verb == ApiVerb::kReopen && call.way == kInNewProcess;
+}
+
 Result<std::size_t> ExecApi::make_calls(std::span<ApiCall> calls) {
+  if (route_) {
+    calls = calls.first(1);
+    if (calls.front().invocation.verb != ApiVerb::kGetAt) {
+      const Result<ExecApi*> own = route_(calls.front().client);
+      if (own.has_error()) return own.error();
+      if (*own != this) return (*own)->make_calls(calls);
+    }
+  }
+  const auto restart = std::ranges::find_if(
+      calls, [this](const ApiCall& call) { return replaces_process(call.invocation); });
+  if (restart == calls.begin()) {
+    if (const Result<void> reopened = reopen_(); !reopened) return reopened.error();
+    *restart = {restart->invocation, {ApiReply::Status::kOk}, restart->client, 1, 2};
+    return std::size_t{1};
+  }
+  calls = {calls.begin(), restart};
   const auto began = std::chrono::steady_clock::now();
   Result<std::size_t> made =
       send_guarded(0, calls, call_timeout_ + std::min(call_timeout_, kStretchGrace));
@@ -330,6 +368,10 @@ Result<std::size_t> ExecApi::make_calls(std::span<ApiCall> calls) {
 
 Result<ApiReply> ExecApi::make_call(std::uint64_t session, ClientId client, const Invocation& call,
                                     Time wait) {
+  if (replaces_process(call)) {
+    if (const Result<void> reopened = reopen_(); !reopened) return reopened.error();
+    return ApiReply{ApiReply::Status::kOk};
+  }
   ApiCall made{call, {}, client, 1, 2};
   const auto sent = send_guarded(session, {&made, 1}, std::min(wait, call_timeout_));
   if (sent.has_error() && sent.error().code == ErrorCode::kDeadline) {

@@ -8,6 +8,7 @@
 #include <span>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "adapters/hosts/exec/exec_channel.h"
 #include "harness/formats/json/json_writer.h"
@@ -40,6 +41,12 @@ class ExecApi final : public OffersApi {
   [[nodiscard]] Result<void> reset(const RunInfo& run, std::chrono::nanoseconds wait);
   /// `hook` is called before each request that opens a store. A `reset` that probes has two.
   void before_each_open(std::function<void()> hook) { before_open_ = std::move(hook); }
+  /// `hook` makes the reopening kInNewProcess. Without it, that is a plain reopening.
+  void reopen_by(std::function<Result<void>()> hook) { reopen_ = std::move(hook); }
+  /// `hook` returns the connection to the process of a client, which then gets its `make_calls`.
+  void route_by(std::function<Result<ExecApi*>(ClientId)> hook) { route_ = std::move(hook); }
+  /// The program's own names for TableOffer::nodes, which may contain passwords.
+  void name_nodes(std::vector<std::string> names) { nodes_ = std::move(names); }
   /// One call of a session. Errors: it has ApiReply::Status::kFailed, or no answer.
   [[nodiscard]] Result<ApiReply> make_call(std::uint64_t session, ClientId client,
                                            const Invocation& call, Time wait);
@@ -70,6 +77,8 @@ class ExecApi final : public OffersApi {
                                                  Time wait);
   [[nodiscard]] Result<std::size_t> send_between_runs(std::span<ApiCall> calls);
   void warn_once(const std::string& text);
+  [[nodiscard]] bool replaces_process(const Invocation& call) const;
+  [[nodiscard]] ApiCall as_program_takes(ApiCall call) const;
 
   ExecChannel& channel_;
   const Datum offer_;
@@ -77,6 +86,9 @@ class ExecApi final : public OffersApi {
   Datum as_sent_{};                    // what the last options changed in the offer
   Datum offer_of_options_{};
   std::function<void()> before_open_{};
+  std::function<Result<void>()> reopen_{};
+  std::function<Result<ExecApi*>(ClientId)> route_{};
+  std::vector<std::string> nodes_{};
   bool is_open_ = false;  // for calls of the whole API
   bool is_in_cluster_ = false;
   std::optional<RunInfo> cascade_{};  // the current run, if it is no script

@@ -107,6 +107,18 @@ Result<std::unique_ptr<ExecBackend>> ExecBackend::start(const std::string& spec,
   return std::make_unique<ExecBackend>(std::move(channel), *std::move(hello));
 }
 
+ExecBackend::ExecBackend(std::unique_ptr<ExecChannel> own_channel, ExecHello hello)
+    : channel_(std::move(own_channel)), hello_(std::move(hello)) {
+  api_.name_nodes(hello_.nodes);
+  if (!hello_.process_per_client) return;
+  api_.route_by([this](ClientId client) -> Result<ExecApi*> {
+    if (serves_one_client_) return &api_;
+    const Result<ExecBackend*> process = process_of({client, client_label(client)});
+    if (process.has_error()) return process.error();
+    return &(*process)->api_;
+  });
+}
+
 ExecBackend::~ExecBackend() {
   remove_last_keys();
   // The teardown of a test would wait for that call.

@@ -112,8 +112,7 @@ class ExecBackend : public Backend,
     channel_->kill();
   }
 
-  ExecBackend(std::unique_ptr<ExecChannel> own_channel, ExecHello hello)
-      : channel_(std::move(own_channel)), hello_(std::move(hello)) {}
+  ExecBackend(std::unique_ptr<ExecChannel> own_channel, ExecHello hello);
   /// Removes the last run's keys from a store that is the user's.
   ~ExecBackend() override;
   ExecBackend(const ExecBackend&) = delete;

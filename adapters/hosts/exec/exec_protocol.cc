@@ -19,6 +19,7 @@
 #include "harness/formats/json/json_node.h"
 #include "harness/formats/json/json_text.h"
 #include "harness/run/record/call_session.h"
+#include "harness/support/secrets.h"
 #include "harness/support/text/base64.h"
 #include "harness/support/text/slips.h"
 #include "harness/workload/table/offer.h"
@@ -144,6 +145,15 @@ Declaration promises_in(const JsonNode& line, Declaration d) {
   return d;
 }
 
+/// The offer of a table whose nodes can be read alone. An older program does that only in cascades.
+Datum with_node_reads(const Datum& offer, const std::vector<std::string>& nodes) {
+  if (!offer["reads_nodes"].is_true()) return offer.with("needs_cascades", Datum::of_boolean(true));
+  std::vector<Datum> names;
+  names.reserve(nodes.size());
+  for (const std::string& node : nodes) names.emplace_back(mask_secrets(node));
+  return offer.with("nodes", Datum::of_list(std::move(names)));
+}
+
 ExecHello hello_in_line(const JsonNode& line) {
   constexpr std::array kConcurrencies{Concurrency::kNone, Concurrency::kReadDuringCommit,
                                       Concurrency::kPipelined};
@@ -221,7 +231,14 @@ ExecHello hello_in_line(const JsonNode& line) {
     if (hello.declared.promises.slots != Slots::kNone) {
       hello.api = hello.api.with("revisions", Datum::of_boolean(true));
     }
-    if (hello.process_per_client) hello.api = hello.api.with("stretches", {});
+    if (hello.process_per_client) {
+      hello.api = hello.api.with("settles", Datum::of_boolean(hello.api["stretches"].is_text()))
+                      .with("stretches", {});
+    }
+    if (hello.nodes.size() > 1 && !hello.declared.promises.partial_replicas &&
+        line["reads_nodes"].parsed() != false) {
+      hello.api = with_node_reads(hello.api, hello.nodes);
+    }
   }
   return hello;
 }

@@ -65,7 +65,9 @@ FolderBackend::FolderBackend(std::unique_ptr<ExecChannel> own_channel, const Exe
       old_version_(old_version_command()),
       traits_{own_hello.sessions.methods.contains(Method::kMaintain), own_hello.detects_corruption,
               !old_version_.empty(), is_self_contained},
-      remounts_(own_hello.remounts) {}
+      remounts_(own_hello.remounts) {
+  if (own_hello.closes) api().reopen_by([this] { return reopen_cleanly(); });
+}
 
 void FolderBackend::opened(ExecSession& session, std::uint64_t number, const ClientInfo& client) {
   if (keep_session(session, number, client, declare().promises.reads)) {
@@ -114,7 +116,7 @@ Result<void> FolderBackend::remount(const FolderImage& image, const std::string&
 bool FolderBackend::reuse_process(const RunInfo& run) {
   constexpr std::size_t kKeysProbed = 64;
   const Datum& offer = api().api_offer();
-  if (has_given_up_reuse_ || !can_remount() || !watched_folder().watches_launches() ||
+  if (has_given_up_reuse_ || !can_remount() || watched_folder().may_interrupt_calls() ||
       (!offer.is_null() && !TableOffer(offer).is_owned)) {
     return false;
   }

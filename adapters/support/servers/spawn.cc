@@ -10,7 +10,7 @@
 #include <filesystem>
 #include <system_error>
 
-#include "harness/shrink/replay/debugging.h"
+#include "harness/campaign/replay/debugging.h"
 
 namespace causalcheck {
 namespace {

@@ -157,10 +157,7 @@ void accept_known(std::vector<KnownFailure>& known, Report& report) {
   if (!accepted || breaks || report.verdict != Verdict::kBreaks) return;
   // An accepted crash explains why its run did not finish.
   if (report[Guarantee::kAvailability].known) report.cut_off = false;
-  const bool has_verdict = !report.cut_off && !report.vacuous &&
-                           std::ranges::none_of(report.guarantees, &Judgement::undecided);
-  report.verdict = has_verdict ? Verdict::kHolds : Verdict::kUnknown;
-  if (!has_verdict && report.why.empty()) report.why = "the run did not finish";
+  conclude(report);
 }
 
 std::string lines_to_accept(const Report& report, const History& history) {

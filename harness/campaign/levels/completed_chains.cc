@@ -12,12 +12,12 @@
 namespace causalcheck {
 
 bool is_cascade_without_chain(const History& history, Scope scope) {
-  struct Cause {
+  struct CauseOfWrite {
     ClientId author = 0;
     TopicId topic = 0;
   };
   std::map<ClientId, TopicId> last_topic;  // in which the client wrote or found a value
-  std::map<MessageId, Cause> causes;
+  std::map<MessageId, CauseOfWrite> causes;
   std::map<ClientId, std::set<TopicId>> due;
   bool is_complete = false;
   for (const Operation& o : history.operations) {

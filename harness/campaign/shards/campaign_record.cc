@@ -10,10 +10,10 @@
 #include <sstream>
 
 #include "checker/visible.h"
+#include "harness/campaign/campaign_shrink.h"
 #include "harness/campaign/shards/record_state.h"
 #include "harness/formats/json/json_codec.h"
 #include "harness/formats/json/json_document.h"
-#include "harness/shrink/campaign_shrink.h"
 #include "harness/support/files/files.h"
 #include "harness/support/text/hex_hash.h"
 

@@ -84,7 +84,7 @@ CAUSALCHECK_STORED(FoundViolation, 28, seed, plan_events, run, strategy, guarant
                    shrunk_sentence, shrunk_explanation, shrunk_broken, shrunk_folder, shrink_runs,
                    shrink_finished, shrunk_replays, sync_plan, sync_findings, notes, calls,
                    shrunk_calls, shrunk_faults, shrunk_fingerprint, is_error, counterexample,
-                   test_file, cause, kind, went_down, has_hung);
+                   test_file, cause, kind, went_down, has_hung, headline, thrown_at, report);
 CAUSALCHECK_STORED(CampaignResult, 13, summary, verdict, found, examples, known, failure,
                    failed_seed, problems, interrupted, overdue, elapsed, declared, seeds_done,
                    position, unknown_folders, errors, time_needed);
@@ -157,6 +157,8 @@ json stored(const T& value) {
     out = value;
   } else if constexpr (std::is_integral_v<T> || std::is_enum_v<T>) {
     out = static_cast<std::uint64_t>(value);
+  } else if constexpr (std::is_same_v<T, std::shared_ptr<const Report>>) {
+    out = nullptr;  // it follows from the history
   } else if constexpr (IsDuration<T>) {
     out = static_cast<std::uint64_t>(value.count());
   } else if constexpr (IsOptional<T>) {
@@ -202,6 +204,8 @@ class StateReader {
       value = static_cast<T>(number(at, kGuaranteeCount - 1));
     } else if constexpr (std::is_integral_v<T> || std::is_enum_v<T>) {
       value = static_cast<T>(number(at));
+    } else if constexpr (std::is_same_v<T, std::shared_ptr<const Report>>) {
+      value = nullptr;
     } else if constexpr (IsDuration<T>) {
       value = T(static_cast<typename T::rep>(number(at)));
     } else if constexpr (IsOptional<T>) {

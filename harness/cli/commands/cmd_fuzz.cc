@@ -61,11 +61,11 @@ ExitCode refuse_backend(const FuzzArguments& a, const CampaignOptions& options,
 /// A campaign that was cut off has not shown that anything holds; what it found stands.
 void tell_interruption(CampaignResult& result) {
   CampaignVerdict& verdict = result.verdict;
-  if (!result.interrupted || verdict.verdict == Verdict::kBreaks) return;
+  if (!result.interrupted) return;
   const std::string until_then = verdict.verdict == Verdict::kHolds
                                      ? "nothing broke in " + counted(result.summary.runs, "run")
                                      : verdict.why;
-  verdict = {Verdict::kUnknown, std::string(interrupted_by()) + "; until then: " + until_then};
+  doubt(std::string(interrupted_by()) + "; until then: " + until_then, verdict);
 }
 
 /// In what the plans on `backend` vary. By default those on an adapter program vary in all that no
@@ -123,7 +123,7 @@ class FirstWords {
   void tell(const FoundViolation& found) {
     const std::lock_guard lock(mutex_);
     if (!told_.insert(found.fingerprint).second) return;
-    std::string text = found.counterexample.substr(0, found.counterexample.find('\n'));
+    std::string text = found.headline;
     if (text.empty()) text = std::string(to_string(found.guarantee)) + " breaks: " + found.sentence;
     if (shrinks_ && gets_other_names(found)) {
       text =

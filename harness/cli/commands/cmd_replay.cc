@@ -10,7 +10,10 @@
 #include "checker/explain.h"
 #include "checker/explain/counterexample.h"
 #include "checker/visible.h"
-#include "harness/campaign/run_again.h"
+#include "harness/campaign/replay/debugging.h"
+#include "harness/campaign/replay/recorded.h"
+#include "harness/campaign/replay/replay_pass.h"
+#include "harness/campaign/replay/saved_options.h"
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/documents/commands.h"
 #include "harness/cli/interrupt.h"
@@ -28,12 +31,9 @@
 #include "harness/report/summary/workload_notes.h"
 #include "harness/run/inconclusive.h"
 #include "harness/run/run.h"
+#include "harness/run/run_again.h"
 #include "harness/shrink/replay/classes.h"
-#include "harness/shrink/replay/debugging.h"
 #include "harness/shrink/replay/delays.h"
-#include "harness/shrink/replay/recorded.h"
-#include "harness/shrink/replay/replay_pass.h"
-#include "harness/shrink/replay/saved_options.h"
 #include "harness/store/backend_powers.h"
 #include "harness/store/server_logs.h"
 #include "harness/store/speaks_exec.h"
@@ -211,13 +211,11 @@ ExitCode run_replay(const ReplayArguments& a) {
     }
     if (worth == Worth::kAsRecorded && made.report.verdict != Verdict::kBreaks) {
       tally.is_of_error = true;
-      made.report.verdict = Verdict::kUnknown;
-      made.report.why = kUnexplainedError;
+      doubt(kUnexplainedError, made.report);
     }
     if (tally.is_missed() && !made.report.contaminated && !made.report.cut_off) {
-      made.report.verdict = Verdict::kUnknown;
-      made.report.why =
-          why_missed(times, spec, times_again(runner) > 1 && !always_failed(*recorded, a.path));
+      doubt(why_missed(times, spec, times_again(runner) > 1 && !always_failed(*recorded, a.path)),
+            made.report);
     }
     shown = shown_run(made.report, runner.history(),
                       a.verbose || worth < Worth::kBreaks || tally.is_missed());

@@ -4,8 +4,8 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "harness/campaign/campaign_shrink.h"
 #include "harness/campaign/run_facts.h"
-#include "harness/shrink/campaign_shrink.h"
 #include "harness/support/files/files.h"
 #include "harness/sync/explain.h"
 #include "harness/sync/files.h"

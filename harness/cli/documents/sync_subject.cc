@@ -9,11 +9,11 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "harness/campaign/campaign_shrink.h"
 #include "harness/campaign/subject.h"
 #include "harness/cli/documents/engine_of.h"
 #include "harness/cli/documents/results.h"
 #include "harness/formats/json/json_codec.h"
-#include "harness/shrink/campaign_shrink.h"
 #include "harness/shrink/scripts/script_trials.h"
 #include "harness/support/text/hex_hash.h"
 #include "harness/sync/explain.h"

@@ -55,9 +55,9 @@ Report check_own(History& history, const Judging& judging) {
     if (!judging.settings.named.contains(id) || report[id].answer != Answer::kNotApplicable) {
       continue;
     }
-    report.verdict = Verdict::kUnknown;
-    report.why =
-        fmt::format("{} was asked for and could not be checked: {}", to_string(id), report[id].why);
+    doubt(
+        fmt::format("{} was asked for and could not be checked: {}", to_string(id), report[id].why),
+        report);
   }
   return report;
 }

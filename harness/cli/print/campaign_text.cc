@@ -16,7 +16,6 @@
 #include "harness/run/inconclusive.h"
 #include "harness/support/text/words.h"
 #include "harness/sync/explain.h"
-#include "harness/workload/survey/plain_failure.h"
 
 namespace causalcheck::cli {
 namespace {
@@ -342,9 +341,7 @@ std::string violation_text(const FoundViolation& found, const PlanOptions& plan,
                          : counted(found.runs, "run") + " of this kind";
   if (shrunk) text += ", " + shrinking_text(found);
   text += '\n';
-  if (const std::size_t at = found.cause.find(kThrownMark); at != std::string::npos) {
-    text += "  thrown in " + visible(found.cause.substr(at + kThrownMark.size())) + '\n';
-  }
+  if (!found.thrown_at.empty()) text += "  thrown in " + visible(found.thrown_at) + '\n';
   const std::string doubt = found.shrunk_replays.doubt();
   if (shrunk && !doubt.empty()) text += "  the shrunk run " + doubt + '\n';
   if (!shrunk && !found.shrunk_explanation.empty()) {

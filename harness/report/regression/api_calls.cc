@@ -206,12 +206,17 @@ Attempt<ApiTest> direct_test_of(const ShrinkResult& shrunk, const ServedStore& s
   const std::vector<ApiCall>& calls = shrunk.history.history.api_calls;
   if (calls.empty()) return plain_test_of(shrunk, store);
   const TableOffer offer = offer_in(shrunk.history.history);
-  const std::optional<model::Failure> failure = model::failure_or_error(shrunk.history.history);
+  const std::optional<model::Failure> failure =
+      model::failure_or_error(shrunk.report, shrunk.history.history);
   if (!failure) return needs("calls that fail");
   const bool settles = model::settle_in(shrunk.history.history) < calls.size();
   if (!failure->chain.empty() || !failure->related.empty() || settles) {
     return needs("a check of what each client has seen");
   }
+  const auto replaces_process = [](const ApiCall& call) {
+    return call.invocation.verb == ApiVerb::kReopen && call.invocation.way == kInNewProcess;
+  };
+  if (std::ranges::any_of(calls, replaces_process)) return needs("a new process");
   if (offer.has_revisions) return needs("the revisions of its values");
   if (calls[failure->call].reply.status == ApiReply::Status::kFailed &&
       !is_fatal_crash(shrunk.history.history))

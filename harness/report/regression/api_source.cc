@@ -296,7 +296,10 @@ class Writer {
     const ApiResult returns = row_of(call.invocation.verb).result();
     if (!has_result(call.invocation) || test_.is_plain) return expression(call);
     if (returns == ApiResult::kList) return as(kRows, expression(call));
-    return as(returns == ApiResult::kBoolean ? kBoolean : returns == ApiResult::kUnlessFalse ? kNotFalse : kData, expression(call));
+    return as(returns == ApiResult::kBoolean       ? kBoolean
+              : returns == ApiResult::kUnlessFalse ? kNotFalse
+                                                   : kData,
+              expression(call));
   }
 
   void add_call(const TestCall& call) {

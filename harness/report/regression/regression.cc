@@ -9,7 +9,6 @@
 #include <system_error>
 
 #include "harness/report/regression/test_source.h"
-#include "harness/report/summary/summary_text.h"
 #include "harness/support/files/files.h"
 #include "harness/workload/table/store_access.h"
 
@@ -107,37 +106,22 @@ Attempt<void> add_direct_calls(const ShrinkResult& shrunk, const Replays& replay
   return {};
 }
 
-std::vector<std::string> replay_arguments(const CampaignOptions& options,
-                                          const FoundViolation& found) {
-  std::vector<std::string> arguments{"replay", found.shrunk_folder, "--json"};
-  RunLimits timeouts{.call_timeout = options.limits.call_timeout,
-                     .stall_timeout = options.limits.stall_timeout};
-  std::istringstream flags(limit_flags(timeouts));
-  for (std::string word; flags >> word;) arguments.push_back(word);
-  const std::uint32_t tries = found.shrunk_replays.enough_tries();
-  if (tries > std::max(kReplaysOnThreads, found.plan.tries)) {
-    arguments.insert(arguments.end(), {"--times", std::to_string(tries)});
-  }
-  return arguments;
-}
-
 }  // namespace
 
-Attempt<std::string> write_regression_test(const CampaignOptions& options,
-                                           const FoundViolation& found, const ShrinkResult& shrunk,
-                                           const ServedStore& store, bool is_scheduled) {
+Attempt<std::string> write_regression_test(const TestOrigin& origin, const ShrinkResult& shrunk,
+                                           const ServedStore& store) {
   // The test that found it replays it.
-  if (options.plan.backend.starts_with("test:")) return std::string();
+  if (origin.backend.starts_with("test:")) return std::string();
   const std::string language =
-      store.language.empty() ? language_of_command(options.plan.backend) : store.language;
+      store.language.empty() ? language_of_command(origin.backend) : store.language;
   const auto* const writer = std::ranges::find(kTestWriters, language, &TestWriter::language);
   if (writer == kTestWriters.end()) return std::string();
-  TestOutline outline{.name = "Seed" + std::to_string(found.seed),
-                      .failure = found.counterexample.substr(0, found.counterexample.find('\n')),
-                      .backend = options.plan.backend,
+  TestOutline outline{.name = "Seed" + std::to_string(origin.seed),
+                      .failure = origin.headline,
+                      .backend = origin.backend,
                       .store = store,
                       .options = shrunk.plan.options};
-  for (const auto& [name, value] : options.plan.environment) {
+  for (const auto& [name, value] : origin.environment) {
     if (!value.empty()) outline.backend += " and " + name + '=' + value;
   }
   if (is_disposable_by_flag()) outline.backend += " and CAUSALCHECK_DISPOSABLE=1";
@@ -145,18 +129,17 @@ Attempt<std::string> write_regression_test(const CampaignOptions& options,
   const auto near =
       std::filesystem::path(store.file).lexically_proximate(std::filesystem::current_path(error));
   if (!store.file.empty() && !error) outline.store.file = near.string();
-  if (const auto added = add_direct_calls(shrunk, found.shrunk_replays, is_scheduled, outline);
+  if (const auto added = add_direct_calls(shrunk, origin.replays, origin.is_scheduled, outline);
       !added) {
     outline.needs = added.error().text;
-    outline.replay = replay_arguments(options, found);
+    outline.replay = origin.replay_arguments;
   }
   const std::string name = writer->file;
   const Attempt<void> written =
-      write_file_atomically(found.shrunk_folder + '/' + name, writer->source_of(outline));
+      write_file_atomically(origin.folder + '/' + name, writer->source_of(outline));
   if (!written) return written.error();
   if (language != "python") return name;
-  const Attempt<void> hidden =
-      write_file_atomically(found.shrunk_folder + "/conftest.py", kConftest);
+  const Attempt<void> hidden = write_file_atomically(origin.folder + "/conftest.py", kConftest);
   if (!hidden) return hidden.error();
   return name;
 }

@@ -1,8 +1,11 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
+#include <vector>
 
-#include "harness/campaign/campaign.h"
+#include "harness/run/run_again.h"
+#include "harness/shrink/shrink.h"
 #include "harness/store/served_store.h"
 
 namespace causalcheck {
@@ -11,13 +14,22 @@ inline constexpr const char* kNodeTestFile = "regression.test.cjs";
 inline constexpr const char* kPythonTestFile = "test_regression.py";
 inline constexpr const char* kCppTestFile = "regression_test.cc";
 
-/// Writes a test for `shrunk` into `found.shrunk_folder`, if the adapter is in Node.js, Python or
-/// C++. `is_scheduled`: CausalCheck chose which client ran when. Returns the name of its file, or
-/// an empty text. Errors: as the system says.
-[[nodiscard]] Attempt<std::string> write_regression_test(const CampaignOptions& options,
-                                                         const FoundViolation& found,
+/// What a regression test needs to know beside the shrunk run.
+struct TestOrigin {
+  std::string backend{};  // as the user named it
+  Environment environment{};
+  std::uint64_t seed = 0;
+  std::string headline{};                       // of the failure
+  std::string folder{};                         // of the shrunk run
+  Replays replays{};                            // of it
+  std::vector<std::string> replay_arguments{};  // of the command that replays it
+  bool is_scheduled = false;                    // CausalCheck chose which client ran when
+};
+
+/// Writes a test for `shrunk` into its folder, if the adapter is in Node.js, Python or C++. Returns
+/// the name of its file, or an empty text. Errors: as the system says.
+[[nodiscard]] Attempt<std::string> write_regression_test(const TestOrigin& origin,
                                                          const ShrinkResult& shrunk,
-                                                         const ServedStore& store,
-                                                         bool is_scheduled);
+                                                         const ServedStore& store);
 
 }  // namespace causalcheck

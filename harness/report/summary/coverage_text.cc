@@ -21,6 +21,12 @@ bool claims_an_isolation_level(const CampaignSummary& summary) {
   });
 }
 
+bool transacts_in_scripts(const Coverage& coverage) {
+  return std::ranges::any_of(coverage.api_calls, [](const auto& method) {
+    return verb_of_method(method.first) == ApiVerb::kTransact;
+  });
+}
+
 std::string_view why_never_called(const CampaignSummary& summary, CallType type) {
   const bool takes_several_keys = type == CallType::kMultiRead || type == CallType::kTransaction ||
                                   type == CallType::kReadTransaction;
@@ -106,7 +112,8 @@ void add_untested_workload(const CampaignSummary& summary, std::vector<Untested>
     all.push_back({"one-client",
                    "anything across clients: each run had one client; use --clients 2 or more"});
   }
-  if (leaves_out_lost_updates(summary)) {
+  if (leaves_out_lost_updates(summary) ||
+      (transacts_in_scripts(coverage) && !claims_an_isolation_level(summary))) {
     const char* const why =
         coverage.lacks_read_then_write
             ? "the adapter's transactions cannot read a key and then write it"

@@ -178,7 +178,8 @@ void Recorder::add_api_calls(std::span<ApiCall> calls) {
     call.start += before;
     if (call.end != 0) call.end += before;
     next_ = std::max({next_, call.start + 1, call.end + 1});
-    if (!row_of(call.invocation.verb).is_record() && call.reply.status != ApiReply::Status::kSkipped) {
+    if (!row_of(call.invocation.verb).is_record() &&
+        call.reply.status != ApiReply::Status::kSkipped) {
       ++events_;
     }
     history_.api_calls.push_back(std::move(call));

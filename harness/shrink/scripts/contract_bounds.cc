@@ -67,8 +67,7 @@ bool relies_on_difference(const Invocation& call, const TableOffer& was, const T
     case ApiVerb::kReopen:
       return differs(&ContractTerms::is_persistent);
     default:
-      return differs(&ContractTerms::ranges) &&
-             is_range(row_of(call.verb).argument());
+      return differs(&ContractTerms::ranges) && is_range(row_of(call.verb).argument());
   }
 }
 

@@ -278,11 +278,12 @@ FailedScript failed_script(Plan plan, History history, Report report, bool in_fo
 }
 
 std::optional<ShrinkResult> shrink_script(const RunnerSource& runners, const FailedScript& failed,
-                                          const Symptom& symptom, const ShrinkOptions& options) {
-  WatchedRunner* const first = runners();
-  if (first == nullptr) return std::nullopt;
-  const bool on_threads = first->runner().declared().execution == Execution::kThreads;
-  std::vector<std::string> lagging = first->runner().nodes_that_can_lag();
+                                          const Symptom& symptom, const ShrinkOptions& options,
+                                          std::optional<Cause>* cause) {
+  const std::optional<TrialRunner> first = runners();
+  if (!first) return std::nullopt;
+  const bool on_threads = first->runner.declared().execution == Execution::kThreads;
+  std::vector<std::string> lagging = first->runner.nodes_that_can_lag();
   Plan plan = failed.plan;
   if (!on_threads) {
     // A random schedule injects only the kinds that had an effect.
@@ -297,6 +298,8 @@ std::optional<ShrinkResult> shrink_script(const RunnerSource& runners, const Fai
   trials.begin_with(std::move(script));
   const TableOffer offer = offer_in(failed.history);
   if (offer.connects) trials.expect_lag();
+  const std::optional<Violation>& wrong = failed.report[Guarantee::kModel].violation;
+  if (cause != nullptr && wrong) *cause = trials.name_cause(failed.plan, failed.history, *wrong);
   const bool is_finished =
       ScriptShrinker(trials, std::move(lagging), on_threads, options.time, offer)
           .run(failed, symptom);

@@ -24,9 +24,12 @@ struct FailedScript {
 /// It tries short guesses, first without overlaps and then with them, and deletes from the first
 /// that fails. Delays come only then: where nothing fails without them, and at the end to make a
 /// race more frequent. Calls are never repeated, so the result is never larger than `failed`.
+///
+/// If `cause` is given and `failed` has a wrong result, the first pass stores its cause there.
 [[nodiscard]] std::optional<ShrinkResult> shrink_script(const RunnerSource& runners,
                                                         const FailedScript& failed,
                                                         const Symptom& symptom,
-                                                        const ShrinkOptions& options);
+                                                        const ShrinkOptions& options,
+                                                        std::optional<Cause>* cause = nullptr);
 
 }  // namespace causalcheck

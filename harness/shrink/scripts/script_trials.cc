@@ -105,24 +105,59 @@ bool ScriptTrials::is_spent() const {
   return must_stop() || is_out_of_time(options_, elapsed(), candidates_);
 }
 
-bool ScriptTrials::fails(const Plan& plan, Guide* guide) {
-  WatchedRunner* const watched = must_stop() ? nullptr : runners_();
-  if (watched == nullptr) {
+std::optional<ScriptTrials::Trial> ScriptTrials::run_once(const Plan& plan, Guide* guide) {
+  const std::optional<TrialRunner> on = must_stop() ? std::nullopt : runners_();
+  if (!on) {
     has_no_runner_ = true;
-    return false;
+    return std::nullopt;
   }
-  Runner& runner = watched->runner();
-  watched->watch().arm();
-  const RunResult run = guide == nullptr ? runner.run(plan) : runner.run(plan, *guide);
-  watched->watch().disarm();
+  on->watch.arm();
+  Trial trial{*on, guide == nullptr ? on->runner.run(plan) : on->runner.run(plan, *guide)};
+  on->watch.disarm();
   ++runs_;
-  has_no_runner_ = runner.abandoned();
+  has_no_runner_ = on->runner.abandoned();
   if (options_.progress) {
     options_.progress({runs_, calls_before_, size_of(script_).calls, elapsed(),
                        best_ ? &best_->plan : nullptr, true});
   }
-  if (has_no_runner_ || !symptom_.is_shown_by(run) || !symptom_.is_legal(runner.bare_history()))
-    return false;
+  if (has_no_runner_) return std::nullopt;
+  return trial;
+}
+
+std::optional<Cause> ScriptTrials::name_cause(const Plan& plan, const History& history,
+                                              const Violation& wrong) {
+  const ContractBounds bounds(history);
+  bool is_cut_short = false;
+  const auto try_plan = [&](const Plan& one,
+                            const std::string& anomaly) -> std::optional<WrongRun> {
+    is_cut_short = is_cut_short || must_stop() || !is_before(1);
+    if (is_cut_short || !bounds.allow(one.script)) return std::nullopt;
+    const std::optional<Trial> trial = run_once(one, nullptr);
+    if (!trial || !has_wrong_result(trial->result.report, anomaly)) return std::nullopt;
+    const History& made = trial->on.runner.bare_history();
+    if (!bounds.contain(made)) return std::nullopt;
+    return WrongRun{made, *trial->result.report[Guarantee::kModel].violation,
+                    trial->on.api == nullptr ? "" : trial->on.api->first_thrown_at()};
+  };
+  KnownCauses causes;
+  Cause cause = find_cause(plan, history, wrong, try_plan, causes);
+  began_ = Clock::now();
+  if (is_cut_short) return std::nullopt;
+  if (cause.plan && cause.plan->script.size() <= script_.size()) {
+    Plan base = base_;
+    base.options = cause.plan->options;
+    base.faults.clear();
+    attempt(base, cause.plan->script);
+  }
+  return cause;
+}
+
+bool ScriptTrials::fails(const Plan& plan, Guide* guide) {
+  const std::optional<Trial> trial = run_once(plan, guide);
+  if (!trial) return false;
+  Runner& runner = trial->on.runner;
+  const RunResult& run = trial->result;
+  if (!symptom_.is_shown_by(run) || !symptom_.is_legal(runner.bare_history())) return false;
   last_.plan = runner.explicit_plan(plan);
   last_.history = runner.history_file(plan);
   last_.report = run.report;

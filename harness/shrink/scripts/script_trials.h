@@ -7,9 +7,11 @@
 #include <optional>
 #include <string>
 
-#include "harness/shrink/replay/watched_runner.h"
+#include "harness/run/run_again.h"
+#include "harness/shrink/causes/cause_pass.h"
 #include "harness/shrink/scripts/symptom.h"
 #include "harness/shrink/shrink.h"
+#include "harness/store/offers_api.h"
 
 namespace causalcheck {
 
@@ -17,9 +19,16 @@ namespace causalcheck {
 [[nodiscard]] bool is_out_of_time(const ShrinkOptions& options, std::chrono::nanoseconds elapsed,
                                   std::uint64_t candidates);
 
-/// The runner for the next run: always the same one, or one in a new process each time. Null if no
+/// What a candidate runs on.
+struct TrialRunner {
+  Runner& runner;
+  Watch& watch;
+  const OffersApi* api = nullptr;  // of the runner's backend
+};
+
+/// The runner for the next run: always the same one, or one in a new process each time. None if no
 /// run can be made any more.
-using RunnerSource = std::function<WatchedRunner*()>;
+using RunnerSource = std::function<std::optional<TrialRunner>()>;
 
 /// Runs the candidates of one shrinking within its budget, and keeps the best so far.
 ///
@@ -42,6 +51,9 @@ class ScriptTrials {
   bool attempt_steady(const CallScript& script, std::uint32_t times);
   /// Accepts `script` if it fails at all in many runs, before `share` of the time is used.
   bool attempt_rare(const CallScript& script, double share);
+  /// The cause of `wrong`, which `history` of `plan` has shown. Its runs have a budget of their
+  /// own. None if that runs out. A plainer script that shows the cause is accepted.
+  std::optional<Cause> name_cause(const Plan& plan, const History& history, const Violation& wrong);
   /// Runs the best script until its failure rate is roughly known.
   void measure();
 
@@ -67,6 +79,12 @@ class ScriptTrials {
   [[nodiscard]] Plan plan_of(Plan base, const CallScript& script) const;
   [[nodiscard]] std::uint32_t rounds_for(const Plan& plan, const CallScript& script) const;
   [[nodiscard]] bool must_stop() const;
+  struct Trial {
+    TrialRunner on;
+    RunResult result;
+  };
+  /// None if no run can be made any more.
+  std::optional<Trial> run_once(const Plan& plan, Guide* guide);
   /// Runs `plan` once. If it fails, its evidence is in `last_`.
   bool fails(const Plan& plan, Guide* guide = nullptr);
   std::optional<Replays> try_on_threads(const Plan& plan, std::uint32_t rounds);
@@ -77,7 +95,7 @@ class ScriptTrials {
   const bool on_threads_;
   const Symptom& symptom_;
   const ShrinkOptions& options_;
-  const Clock::time_point began_ = Clock::now();
+  Clock::time_point began_ = Clock::now();
   const std::uint64_t calls_before_;
   Plan base_;  // without a script
   CallScript script_{};

@@ -57,8 +57,10 @@ std::vector<Invocation> plainer_invocations(const Invocation& call) {
     all.push_back(
         {ApiVerb::kPut, {}, Datum::of_list({call.arguments.at(0), call.arguments.at(1)}), call.on});
   }
-  if (call.arguments.at(0).items().size() == 1 && (row.takes(ApiArgument::kPairs) || item["op"] == "put")) {
-    const Datum pair = row.takes(ApiArgument::kPairs) ? item : Datum::of_list({item["key"], item["value"]});
+  if (call.arguments.at(0).items().size() == 1 &&
+      (row.takes(ApiArgument::kPairs) || item["op"] == "put")) {
+    const Datum pair =
+        row.takes(ApiArgument::kPairs) ? item : Datum::of_list({item["key"], item["value"]});
     all.push_back({ApiVerb::kPut, {}, pair, call.on});
   }
   if (call.on.is_text()) all.emplace_back(call).on = {};

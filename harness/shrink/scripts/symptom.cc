@@ -32,8 +32,8 @@ void mark_operations(const std::set<OperationIndex>& involved, const History& hi
 }
 
 /// Likewise, the calls that a failure against the model names.
-void mark_api_calls(const History& history, CallScript& script) {
-  const std::optional<model::Failure> failure = model::failure_or_error(history);
+void mark_api_calls(const History& history, const Report& report, CallScript& script) {
+  const std::optional<model::Failure> failure = model::failure_or_error(report, history);
   std::map<ClientId, std::vector<ScriptEntry*>> entries;
   for (auto entry = script.rbegin(); entry != script.rend(); ++entry) {
     if (entry->is(Verb::kInvoke))
@@ -160,7 +160,7 @@ bool Symptom::is_possible_in(const CallScript& script) const {
 
 void Symptom::mark(const History& history, const Report& report, CallScript& script) const {
   for (ScriptEntry& entry : script) entry.is_involved = false;
-  if (!history.api_calls.empty()) return mark_api_calls(history, script);
+  if (!history.api_calls.empty()) return mark_api_calls(history, report, script);
   std::set<OperationIndex> involved;
   const Violation* const violation = violation_in(report);
   if (violation != nullptr) involved = involved_operations(history, *violation);

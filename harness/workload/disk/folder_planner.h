@@ -11,11 +11,11 @@
 
 #include "harness/faults/disk_faults.h"
 #include "harness/faults/fault_tally.h"
+#include "harness/shrink/causes/known_causes.h"
 #include "harness/support/refusal.h"
 #include "harness/workload/disk/image_judge.h"
 #include "harness/workload/plan/plan.h"
 #include "harness/workload/survey/api_survey.h"
-#include "harness/workload/survey/known_causes.h"
 #include "harness/workload/table/run_kinds.h"
 
 namespace causalcheck {

@@ -61,8 +61,8 @@ void aim_plan(const PlanOptions& options, const Aim& aim, Plan& plan) {
   FaultSet armed;
   if (aim.goal == Aim::Goal::kFaults) armed = faults_of_one_run(options);
   if (aim.goal == Aim::Goal::kOneFault) {
-    armed =
-        faults_of(options.faults) & (aim.needs_cascade() ? kFaultsOfClients : FaultSet{aim.fault});
+    armed = faults_of(options.faults) &
+            (aim.is_at_client_faults() ? kFaultsOfClients : FaultSet{aim.fault});
   }
   plan.faults = names_of(armed);
   plan.events = std::min(options.events, kAimedEventsMax);

@@ -12,7 +12,7 @@
 
 namespace causalcheck {
 
-/// These are behaviours of a cascade's clients, so no script has them.
+/// These are behaviours of the harness's own clients, and do not reach a request.
 inline constexpr FaultSet kFaultsOfClients{FaultKind::kOffline, FaultKind::kRestartClient};
 
 struct Aim {
@@ -45,8 +45,8 @@ struct Aim {
   [[nodiscard]] bool is_at_methods() const {
     return goal < Goal::kFaults || goal == Goal::kOptions;
   }
-  [[nodiscard]] bool needs_cascade() const {
-    return goal == Goal::kCascade || (goal == Goal::kOneFault && kFaultsOfClients.contains(fault));
+  [[nodiscard]] bool is_at_client_faults() const {
+    return goal == Goal::kOneFault && kFaultsOfClients.contains(fault);
   }
   bool operator==(const Aim&) const = default;
 };

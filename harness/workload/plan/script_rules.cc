@@ -75,7 +75,9 @@ std::string problem_with_steps(const ScriptEntry& entry) {
 bool can_be_repeated(const ScriptEntry& entry) {
   const Invocation& call = entry.invocation;
   const ApiVerbRow& row = row_of(call.verb);
-  const bool may_follow_reads = row.is_listed || row.group == ApiGroup::kMove || row.group == ApiGroup::kTransaction || call.verb == ApiVerb::kClose || call.verb == ApiVerb::kGetAt;
+  const bool may_follow_reads = row.is_listed || row.group == ApiGroup::kMove ||
+                                row.group == ApiGroup::kTransaction ||
+                                call.verb == ApiVerb::kClose || call.verb == ApiVerb::kGetAt;
   if (!entry.is(Verb::kInvoke) || !entry.faults.empty() || !may_follow_reads) return false;
   const auto reads = [](const Datum& step) { return step["op"] == "get" || step["op"] == "scan"; };
   return call.verb == ApiVerb::kTransact ? std::ranges::all_of(call.arguments.at(0).items(), reads)
@@ -185,8 +187,9 @@ std::optional<FaultKind> final_fault_of(FaultSet armed) {
 }
 
 bool stands_alone(FaultKind kind) {
-  constexpr FaultSet kAlone = kFaultsOfFolder | FaultSet{FaultKind::kPause, FaultKind::kPartition,
-                                                         FaultKind::kFlip, FaultKind::kSkew};
+  constexpr FaultSet kAlone =
+      kFaultsOfFolder | FaultSet{FaultKind::kPause, FaultKind::kPartition, FaultKind::kFlip,
+                                 FaultKind::kSkew, FaultKind::kRestartClient};
   return kAlone.contains(kind);
 }
 

@@ -10,7 +10,7 @@
 #include "checker/explain/model_counterexample.h"
 #include "checker/model/model.h"
 #include "checker/visible.h"
-#include "harness/campaign/offered.h"
+#include "harness/run/decided_calls.h"
 #include "harness/workload/plan/aim.h"
 #include "harness/workload/table/run_kinds.h"
 
@@ -18,6 +18,8 @@ namespace causalcheck {
 namespace {
 
 constexpr std::size_t kOptionsRemembered = 10'000;
+// From then on a hidden capacity is known, even if no script has needed many keys.
+constexpr std::uint64_t kScriptsBeforeFill = 16;
 
 Plan trial_plan(const Plan& like, const std::map<std::string, std::uint32_t>& options) {
   Plan plan{.backend = like.backend, .clients = 1, .environment = like.environment};
@@ -78,33 +80,66 @@ std::vector<Candidate> candidates_for(const ApiMenu& menu) {
 
 }  // namespace
 
-const ApiMenu& ApiPlanner::menu_for(const Plan& like, const Options& options) {
+ApiPlanner::Surveyed& ApiPlanner::surveyed(const Plan& like, const Options& options) {
   if (const auto known = by_options_.find(options); known != by_options_.end()) {
     return *known->second;
   }
-  const ApiMenu* const usual = options.empty() ? nullptr : &menu_for(like, {});
+  const ApiMenu* const usual = options.empty() ? nullptr : &surveyed(like, {}).menu;
   Plan opening = trial_plan(like, options);
   opening.script.push_back({.verb = Verb::kInvoke, .invocation = {ApiVerb::kClose}});
   // If the store cannot be made, the run will say so.
-  const History* const history = trial_(opening);
+  const History* const history = trials_.run(opening);
   const bool has_opened = history != nullptr && !history->api_calls.empty();
-  const TableOffer offer = has_opened ? offer_in(*history) : offer_;
+  TableOffer offer = has_opened ? offer_in(*history) : offer_;
+  offer.nodes = offer_.nodes;
+  offer.settles = offer_.settles;
+  offer.needs_cascades = offer_.needs_cascades;
   const Declaration declared = has_opened ? history->declared : Declaration{};
   const auto [place, is_new] = by_offer_.try_emplace(offer.json);
-  ApiMenu& menu = place->second;
+  Surveyed& store = place->second;
   if (is_new) {
     const bool is_known = usual != nullptr && usual->contract.has_types_of(offer.contract);
-    menu = menu_of(offer, declared, is_known ? usual->pools : pools_for(offer));
-    if (has_opened)
-      menu.pools = survey_limits(menu, variety_, trial_plan(like, options), trial_, findings_);
+    store.menu = menu_of(offer, declared, is_known ? usual->pools : pools_for(offer));
+    if (has_opened) {
+      store.menu.pools = survey_limits(store.menu, variety_, trial_plan(like, options), trials_);
+      store.capacity.emplace(store.menu, variety_, trial_plan(like, options), trials_);
+    }
     if (!offer_.probe_failure.empty() && options.empty()) {
-      findings_.push_back(
+      trials_.findings.push_back(
           {"a put, get or delete with two stores open failed: " + offer_.probe_failure});
     }
-    news_.push_back(&menu);
+    news_.push_back(&store.menu);
   }
-  if (by_options_.size() < kOptionsRemembered) by_options_[options] = &menu;
-  return menu;
+  if (by_options_.size() < kOptionsRemembered) by_options_[options] = &store;
+  return store;
+}
+
+const ApiMenu& ApiPlanner::whole_menu(Surveyed& store) {
+  if (!store.capacity) return store.menu;
+  store.capacity->finish();
+  note_bound(store);
+  const ApiMenu* const bounded = store.capacity->bounded_menu();
+  return bounded == nullptr ? store.menu : *bounded;
+}
+
+void ApiPlanner::note_bound(Surveyed& store) {
+  const ApiMenu* const bounded = store.capacity->bounded_menu();
+  if (bounded != nullptr && !std::exchange(store.is_bound_told, true)) news_.push_back(bounded);
+}
+
+// The script does not depend on how much is known of the capacity yet, so its seed repeats it.
+void ApiPlanner::draw_script(const PlanOptions& options, Plan& plan) {
+  draw_options(offer_, plan);
+  Surveyed& store = surveyed(plan, plan.options);
+  const Plan empty = plan;
+  const std::size_t keys = draw_api_script(options, store.menu, plan);
+  if (!store.capacity) return;
+  if (++scripts_ >= kScriptsBeforeFill) store.capacity->finish();
+  if (!store.capacity->has_room_for(keys)) {
+    plan = empty;
+    draw_api_script(options, *store.capacity->bounded_menu(), plan);
+  }
+  note_bound(store);
 }
 
 void ApiPlanner::add_news(Coverage& coverage) {
@@ -117,23 +152,22 @@ void ApiPlanner::add_news(Coverage& coverage) {
 const ApiMenu& ApiPlanner::draw_menu(const PlanOptions& options, Plan& plan) {
   variety_ = options.variety.value_or(Variety{});
   draw_options(offer_, plan);
-  return menu_for(plan, plan.options);
+  return whole_menu(surveyed(plan, plan.options));
 }
 
 std::string ApiPlanner::complete(const PlanOptions& options, Plan& plan) {
   variety_ = options.variety.value_or(Variety{});
-  const ApiMenu& usual = menu(plan);
+  const ApiMenu& usual = surveyed(plan, {}).menu;
   if (!fits_cascade_values(usual.pools, plan.workload.filler_bytes)) plan.workload.filler_bytes = 0;
   // A store for short values gets a cascade only for what no script can test.
   const bool may_cascade = fits_cascade_values(usual.pools, 0) || aim_of(plan.seed);
   const StoreTraits store{.takes_strings = usual.offer.takes_cascade && may_cascade,
                           .table = &usual};
-  if (kind_of_run(options, plan, store) == KindOfRun::kScript) {
-    draw_api_script(options, draw_menu(options, plan), plan);
-  }
-  if (findings_.empty()) return {};
-  TrialFinding finding = std::move(findings_.front());
-  findings_.erase(findings_.begin());
+  if (kind_of_run(options, plan, store) == KindOfRun::kScript) draw_script(options, plan);
+  std::vector<TrialFinding>& findings = trials_.findings;
+  if (findings.empty()) return {};
+  TrialFinding finding = std::move(findings.front());
+  findings.erase(findings.begin());
   if (finding.plan) {
     finding.plan->seed = plan.seed;
     plan = *std::move(finding.plan);

@@ -1,12 +1,15 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "checker/model/table_offer.h"
 #include "harness/run/call_outcomes.h"
+#include "harness/workload/survey/capacity.h"
 #include "harness/workload/survey/store_limits.h"
 #include "harness/workload/table/api_script.h"
 
@@ -17,7 +20,14 @@ namespace causalcheck {
 class ApiPlanner {
  public:
   /// `json` is the offer with the default options.
-  ApiPlanner(Datum json, ApiTrial trial) : offer_(std::move(json)), trial_(std::move(trial)) {}
+  /// Trials end early once `is_time_spent`, if that is given.
+  ApiPlanner(Datum json, ApiTrial trial, std::function<bool()> is_time_spent = {})
+      : offer_(std::move(json)), trials_{std::move(trial), std::move(is_time_spent)} {}
+  ApiPlanner(const ApiPlanner&) = delete;
+  ApiPlanner& operator=(const ApiPlanner&) = delete;
+
+  /// As RunnerOptions::is_late, for the runner of the trials.
+  [[nodiscard]] bool is_trial_late() const { return trials_.may_stop && trials_.is_late(); }
 
   /// Gives `plan`, which draw_plan made, options and a script, unless it stays a cascade. If a
   /// trial went wrong, `plan` gets its calls instead, and its sentence is returned.
@@ -27,21 +37,31 @@ class ApiPlanner {
   /// Adds the methods and limits that were met since the last call.
   void add_news(Coverage& coverage);
   /// Of the default options.
-  [[nodiscard]] const ApiMenu& menu(const Plan& like) { return menu_for(like, {}); }
+  [[nodiscard]] const ApiMenu& menu(const Plan& like) { return whole_menu(surveyed(like, {})); }
   /// Those that no plan has taken yet.
-  [[nodiscard]] const std::vector<TrialFinding>& findings() const { return findings_; }
+  [[nodiscard]] const std::vector<TrialFinding>& findings() const { return trials_.findings; }
 
  private:
   using Options = std::map<std::string, std::uint32_t>;
-  [[nodiscard]] const ApiMenu& menu_for(const Plan& like, const Options& options);
+  /// What is known of the stores with one offer.
+  struct Surveyed {
+    ApiMenu menu{};
+    std::optional<CapacitySurvey> capacity{};  // none if no such store could be made
+    bool is_bound_told = false;
+  };
+
+  [[nodiscard]] Surveyed& surveyed(const Plan& like, const Options& options);
+  [[nodiscard]] const ApiMenu& whole_menu(Surveyed& store);
+  void note_bound(Surveyed& store);
+  void draw_script(const PlanOptions& options, Plan& plan);
 
   const TableOffer offer_;
-  const ApiTrial trial_;
-  std::map<Options, const ApiMenu*> by_options_{};
-  std::map<Datum, ApiMenu> by_offer_{};
+  Trials trials_;
+  std::map<Options, Surveyed*> by_options_{};
+  std::map<Datum, Surveyed> by_offer_{};
   std::vector<const ApiMenu*> news_{};
+  std::uint64_t scripts_ = 0;  // that `complete` has drawn
   Variety variety_{.keys = true, .values = true};
-  std::vector<TrialFinding> findings_{};
 };
 
 /// What `doctor` learns of a store's API.

@@ -45,6 +45,8 @@ class ApiScriptMaker {
         arguments_(draws_, menu.offer, menu.pools),
         faults_(draws_, menu, plan) {}
 
+  [[nodiscard]] std::size_t key_count() const { return arguments_.keys().size(); }
+
   void make(KindOfRun wanted) {
     if (wanted == KindOfRun::kIoErrors) faults_.inject_io_errors_often();
     layout_.length = std::clamp<std::size_t>(options_.events * draws_.one_of<4>({1, 2, 4, 12}) / 4,
@@ -55,18 +57,23 @@ class ApiScriptMaker {
     layout_.overlaps = can_overlap() && draws_.one_in(is_synchronous(menu_.offer) ? 10 : 3);
     layout_.has_several_clients = !menu_.contract.is_one_session && draws_.one_in(2);
     const bool is_map = menu_has(menu_, ApiVerb::kPut) && menu_has(menu_, ApiVerb::kGet);
-    const bool transacts = menu_has(menu_, ApiVerb::kTransact) && menu_.contract.is_serializable;
+    const bool transacts = menu_has(menu_, ApiVerb::kTransact) &&
+                           (menu_.contract.is_serializable || has_plain_steps());
+    // Without a claim of isolation they check only that transactions are atomic.
+    const std::uint32_t transaction_weight = !menu_.contract.claims_isolation ? 1
+                                             : faults_.is_calm()              ? 45
+                                                                              : 3;
     const std::array<RunKind, 7> kinds{{
         {&ApiScriptMaker::make_map_run, is_map, 3},
         {&ApiScriptMaker::make_queue_run, menu_has(menu_, ApiVerb::kEnqueue), 2},
         {&ApiScriptMaker::make_own_run, menu_has(menu_, ApiVerb::kOperation), 2},
         {&ApiScriptMaker::make_transaction_run,
-         transacts && can_overlap() && !faults_.has_long_faults(), faults_.is_calm() ? 45U : 3U},
+         transacts && can_overlap() && !faults_.has_long_faults(), transaction_weight},
         {&ApiScriptMaker::make_watch_run, is_map && WatchDraws::is_offered(menu_), 3},
         {&ApiScriptMaker::make_chain_run, is_map && has_replicas(),
          menu_.contract.sees_latest() ? 1U : 6U},
         {&ApiScriptMaker::make_effect_run,
-         is_map && !menu_.contract.sees_latest() && menu_.offer.takes_stretches &&
+         is_map && !menu_.contract.sees_latest() && menu_.offer.settles &&
              !faults_.has_long_faults(),
          menu_.contract.reads_own_writes || !faults_.is_calm() ? 1U : 3U},
     }};
@@ -93,6 +100,14 @@ class ApiScriptMaker {
   [[nodiscard]] bool can_overlap() const { return menu_.offer.overlaps && plan_.clients > 1; }
   [[nodiscard]] bool has_replicas() const {
     return !menu_.contract.is_one_session || !menu_.contract.sees_latest();
+  }
+  [[nodiscard]] bool has_plain_steps() const {
+    return menu_.contract.has_step("get") && menu_.contract.has_step("put");
+  }
+  /// A crash replaces the process anyway, and no run that records crash images may do so.
+  [[nodiscard]] bool may_replace_process() const {
+    return menu_.contract.is_in_folder && menu_.contract.is_one_session && faults_.is_calm() &&
+           (faults_of(options_.faults) & kWithImages).empty();
   }
   [[nodiscard]] bool has_text_keys() const { return !menu_.contract.has_number_keys; }
   [[nodiscard]] ChainDraws chains() {
@@ -169,15 +184,17 @@ class ApiScriptMaker {
       if (aim.goal == kWatches) return tour.add_watches();
       if (aim.goal == kNamespaces) return tour.add_namespaces();
       // Only waits and final reads may decide the writes of a replicated store, but they take long.
-      const bool waits =
-          aim.attempt > 0 && !menu_.contract.sees_latest() && menu_.offer.takes_stretches;
+      const bool waits = aim.attempt > 0 && !menu_.contract.sees_latest() && menu_.offer.settles;
       if (waits && aim.attempt % 3 != 0) return make_effect_run();
       if (aim.goal == kCounters) {
         tour.add_counters();
       } else {
+        if (aim.goal == kMap && may_replace_process()) tour.add_new_process();
         tour.add_map();
       }
-      if (waits) chains().add_final_reads(plan_.clients);
+      const bool compares_nodes =
+          aim.goal == kMap && menu_.offer.settles && reads_nodes(menu_, plan_);
+      if (waits || compares_nodes) chains().add_final_reads(plan_.clients);
     } else if (menu_has(menu_, ApiVerb::kEnqueue) && aim.goal != kOperations) {
       tour.add_queue();
       add_drain();
@@ -215,8 +232,9 @@ class ApiScriptMaker {
 
   // Each wait for replicas takes as long as many runs.
   void add_final_reads() {
-    if (!menu_.offer.takes_stretches) return;
-    const bool compares = !menu_.contract.sees_latest() && draws_.one_in(4);
+    if (!menu_.offer.settles) return;
+    const bool may_differ = !menu_.contract.sees_latest() || reads_nodes(menu_, plan_);
+    const bool compares = may_differ && draws_.one_in(4);
     if (faults_.add_corruption() || faults_.has_long_faults() || compares) {
       chains().add_final_reads(has_replicas() ? plan_.clients : 1);
     }
@@ -271,9 +289,24 @@ class ApiScriptMaker {
       fill_and_thin_out();
     }
     calls_.add_calls();
+    if (!expires) add_rare_events();
     read_all_keys();
     read_whole_store();
     add_final_reads();
+  }
+
+  // Few runs get these, since each takes as long as many runs. A new process shows data that lived
+  // in a global variable, and a pause lets the store's own timers fire.
+  void add_rare_events() {
+    constexpr std::uint32_t kRunsOfANewProcess = 24;
+    if (may_replace_process() && draws_.one_in(kRunsOfANewProcess)) {
+      calls_.add_call({ApiVerb::kReopen, kInNewProcess}, "A");
+    } else if (!aim_ && faults_.is_calm() &&
+               draws_.one_in(is_synchronous(menu_.offer) ? 256 : 32)) {
+      calls_.add_pause();
+      layout_.length = std::min(layout_.length, kAimedCalls);
+      calls_.add_calls();
+    }
   }
 
   // Enough keys to fill several files, which go on changing through some faults.
@@ -281,7 +314,9 @@ class ApiScriptMaker {
     layout_.overlaps = false;
     choose_many_keys(draws_.one_of<8>({200, 200, 200, 200, 200, 600, 600, 2500}));
     layout_.length = 4 + arguments_.keys().size() / 2;
-    choose_methods([](ApiVerb verb) { return row_of(verb).group == ApiGroup::kPlain || verb == ApiVerb::kSync; });
+    choose_methods([](ApiVerb verb) {
+      return row_of(verb).group == ApiGroup::kPlain || verb == ApiVerb::kSync;
+    });
     weigh_methods();
     fill_and_thin_out();
     for (int part = 0; part < 2; ++part) {
@@ -317,8 +352,7 @@ class ApiScriptMaker {
   // Unlike a get, these also show a wrong count or a key that is listed twice.
   void read_whole_store() {
     for (const Invocation* const method : methods_.used()) {
-      if (row_of(method->verb).group == ApiGroup::kStoreRead)
-        calls_.add_drawn_call(*method, "A");
+      if (row_of(method->verb).group == ApiGroup::kStoreRead) calls_.add_drawn_call(*method, "A");
     }
   }
 
@@ -413,6 +447,10 @@ class ApiScriptMaker {
   void make_transaction_run() {
     arguments_.choose_keys(menu_.pools.families.front(), draws_.between(2, 5));
     arguments_.use_texts();
+    if (has_plain_steps() &&
+        (!menu_.contract.is_serializable || (aim_ ? aim_->attempt % 2 == 1 : draws_.one_in(4)))) {
+      arguments_.use_plain_steps();
+    }
     for (const Invocation& method : menu_.methods) {
       if (method.verb == ApiVerb::kTransact) methods_.use(method);
     }
@@ -455,7 +493,8 @@ void draw_options(const TableOffer& offer, Plan& plan) {
   }
 }
 
-void draw_api_script(const PlanOptions& options, const ApiMenu& menu, Plan& plan, KindOfRun kind) {
+std::size_t draw_api_script(const PlanOptions& options, const ApiMenu& menu, Plan& plan,
+                            KindOfRun kind) {
   // A new process has the real clock again, so expiry needs some runs without restarts.
   const bool expires = menu_has(menu, ApiVerb::kPutExpiring) || menu_has(menu, ApiVerb::kExpire) ||
                        menu.contract.ttl_ms > 0 || menu.contract.redelivery_ms > 0;
@@ -470,12 +509,14 @@ void draw_api_script(const PlanOptions& options, const ApiMenu& menu, Plan& plan
   plan.strategy = {};
   plan.clock_offsets_ms.clear();
   plan.topics = plan.pipeline = 1;
-  ApiScriptMaker(options, menu, plan).make(kind);
+  ApiScriptMaker maker(options, menu, plan);
+  maker.make(kind);
   if (plan.script.empty()) {
     plan.script.push_back({.verb = Verb::kInvoke, .invocation = {ApiVerb::kClose}});
   }
   plan.events = static_cast<std::uint32_t>(plan.script.size());
   plan.store = menu.contract.is_owned ? StoreNeed::kDisposable : StoreNeed::kAny;
+  return maker.key_count();
 }
 
 }  // namespace causalcheck

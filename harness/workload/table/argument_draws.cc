@@ -232,6 +232,7 @@ Datum ArgumentDraws::step(const Datum& on, bool is_of_batch) {
   static const std::vector<Datum> kOfTransaction{"get", "get", "put", "put", "delete"};
   const std::vector<Datum>& named = contract_.steps.items();
   Datum op = draws_.pick(is_of_batch ? kOfBatch : named.empty() ? kOfTransaction : named);
+  if (has_plain_steps_) op = draws_.one_in(2) ? "get" : "put";
   if (op == "delete" && !has_delete_ && named.empty()) op = "put";
   if (op == "append" && !appends_) op = "get";
   if (op == "scan") return Datum::of_object({{"op", op}, {"range", range(true, true)}});

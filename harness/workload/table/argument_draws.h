@@ -51,6 +51,8 @@ class ArgumentDraws {
 
   /// A list of so many steps. Where a key may not repeat it can be shorter.
   [[nodiscard]] Datum transaction(std::size_t steps);
+  /// Later transactions have only gets and puts, as the checks of isolation levels need.
+  void use_plain_steps() { has_plain_steps_ = true; }
 
  private:
   [[nodiscard]] Datum argument(ApiArgument kind, const std::vector<Datum>& before);
@@ -79,6 +81,7 @@ class ArgumentDraws {
   std::size_t large_bytes_ = 0;  // of each large value, at most
   std::size_t large_values_left_ = 0;
   std::map<Datum, Datum> written_{};  // the last value of each key, which a putIf may expect
+  bool has_plain_steps_ = false;
 };
 
 }  // namespace causalcheck

@@ -31,7 +31,8 @@ struct ArgumentEdits {
 
   [[nodiscard]] Datum of_argument(ApiArgument kind, const Datum& given) const {
     if (kind == ApiArgument::kKey || kind == ApiArgument::kPrefix) return key(given);
-    if (kind == ApiArgument::kValue || (kind == ApiArgument::kValueOrNull && !given.is_null())) return value(given);
+    if (kind == ApiArgument::kValue || (kind == ApiArgument::kValueOrNull && !given.is_null()))
+      return value(given);
     if (is_range(kind)) return range(given);
     if (kind == ApiArgument::kKeys) return each_of(given, key);
     if (has_steps(kind)) {
@@ -119,9 +120,7 @@ bool lists_rows(ApiVerb verb) {
          verb == ApiVerb::kEntries || verb == ApiVerb::kKeysWith;
 }
 
-bool moves_cursor(ApiVerb verb) {
-  return row_of(verb).group == ApiGroup::kMove;
-}
+bool moves_cursor(ApiVerb verb) { return row_of(verb).group == ApiGroup::kMove; }
 
 bool needs_clock(ApiVerb verb) {
   return row_of(verb).group == ApiGroup::kExpiry || verb == ApiVerb::kWait;

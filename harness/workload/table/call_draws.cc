@@ -198,4 +198,9 @@ void CallDraws::add_redelivery_wait() {
   add_call({ApiVerb::kWait}, "A").arguments = Datum::of_list({ms, Datum::of_boolean(false)});
 }
 
+void CallDraws::add_pause() {
+  const Datum ms = Datum::of_number(draws_.one_of<4>({2, 5, 12, kRealWaitMs}));
+  add_call({ApiVerb::kWait}, "A").arguments = Datum::of_list({ms, Datum::of_boolean(false)});
+}
+
 }  // namespace causalcheck

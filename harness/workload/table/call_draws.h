@@ -54,6 +54,8 @@ class CallDraws {
   void add_drawn_call(const Invocation& method, const std::string& client);
   /// Adds a call of `method` without arguments. The result is valid until the next call is added.
   Invocation& add_call(const Invocation& method, const std::string& client);
+  /// Waits for a few milliseconds of real time.
+  void add_pause();
   /// Waits until a queue has redelivered what was not acknowledged.
   void add_redelivery_wait();
 

@@ -25,25 +25,20 @@ ChainDraws::ChainDraws(ShapeDraws& draws, ArgumentDraws& arguments, FaultDraws& 
     handles_ = std::max(handles_, entry.invocation.handle);
 }
 
-bool ChainDraws::has_step(const char* op) const {
-  const Datum& steps = menu_.contract.steps;
-  return steps.is_null() || steps.lists(op);
-}
-
 bool ChainDraws::can_read(ApiVerb verb) const {
   const ApiVerbRow& row = row_of(verb);
-  if (verb == ApiVerb::kTransact) return has_step("get");
+  if (verb == ApiVerb::kTransact) return menu_.contract.has_step("get");
   if (row.takes(ApiArgument::kPrefix) && menu_.contract.has_number_keys) return false;
   return (row.only_reads_map() || row.group == ApiGroup::kView) && verb != ApiVerb::kTimeToLive;
 }
 
 bool ChainDraws::can_write(ApiVerb verb) const {
   const ApiVerbRow& row = row_of(verb);
-  if (verb == ApiVerb::kTransact) return has_step("put");
+  if (verb == ApiVerb::kTransact) return menu_.contract.has_step("put");
   if (row.takes(ApiArgument::kPrefix) && menu_.contract.has_number_keys) return false;
   if (verb == ApiVerb::kPutIf) return !menu_.contract.stores_null;
-  return row.writes && row.is_on_map() && verb != ApiVerb::kExpire &&
-         verb != ApiVerb::kIncrement && verb != ApiVerb::kAppend;
+  return row.writes && row.is_on_map() && verb != ApiVerb::kExpire && verb != ApiVerb::kIncrement &&
+         verb != ApiVerb::kAppend;
 }
 
 // Beside put and get, a run has a few verbs, so that each of them is a link of many chains.
@@ -247,12 +242,26 @@ void ChainDraws::add_final_reads(std::uint32_t clients) {
   for (ClientId client = 0; client < std::min(clients, kChainClientsMax); ++client) {
     for (std::size_t space = spaces_.size() == 1 ? 0 : 1; space < spaces_.size(); ++space) {
       for (const Invocation& method : methods) {
-        const bool lists = (row_of(method.verb).lists() && method.verb != ApiVerb::kKeysWith) || method.verb == ApiVerb::kIterate;
+        const bool lists = (row_of(method.verb).lists() && method.verb != ApiVerb::kKeysWith) ||
+                           method.verb == ApiVerb::kIterate;
         const std::size_t stride = lists ? keys.size() : 1 + keys.size() / kFinalKeysMax;
         for (std::size_t i = 0; i < keys.size(); i += stride) {
           add_read(method, client, {spaces_[space], keys[i]});
         }
       }
+    }
+  }
+  if (reads_nodes(menu_, plan_) && spaces_.size() == 1) add_node_reads();
+}
+
+// These reads belong to no session, so they get a client of their own.
+void ChainDraws::add_node_reads() {
+  if (plan_.clients == kPlanClientsMax) return;
+  const ClientId reader = plan_.clients++;
+  const std::vector<Datum>& keys = arguments_.keys();
+  for (const std::string& node : menu_.offer.nodes) {
+    for (std::size_t i = 0; i < keys.size(); i += 1 + keys.size() / kFinalKeysMax) {
+      add(reader, {ApiVerb::kGetAt, {}, Datum::of_list({keys[i], node})});
     }
   }
 }

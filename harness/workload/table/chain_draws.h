@@ -11,6 +11,11 @@
 
 namespace causalcheck {
 
+/// Whether the final reads of `plan` compare the store's nodes.
+[[nodiscard]] inline bool reads_nodes(const ApiMenu& menu, const Plan& plan) {
+  return !menu.offer.nodes.empty() && plan.converges;
+}
+
 /// Builds causal chains in a script: A writes x; B reads it and writes y; C reads y, and then x.
 ///
 /// Each link is any verb that can read or write its key. A script is drawn before it runs, so a
@@ -26,7 +31,7 @@ class ChainDraws {
   void add_chains(std::size_t length);
   /// A few chains whose links wait until their write shows, so that they complete on slow replicas.
   void add_awaited_chains();
-  /// ApiVerb::kSettle, after which `clients` read the keys in every way.
+  /// ApiVerb::kSettle, after which `clients` read the keys in every way, and each node is read.
   void add_final_reads(std::uint32_t clients);
 
  private:
@@ -43,13 +48,13 @@ class ChainDraws {
   void add_read(const Invocation& method, ClientId client, const Target& target);
   void add_reads_of_handle(ClientId client, const Target& target, ApiVerb opened_by);
   void add_pause();
+  void add_node_reads();
   void add(ClientId client, Invocation call, ScriptEntry::Await awaits = ScriptEntry::Await::kNo);
   [[nodiscard]] Invocation call_on(const Invocation& method, const Target& target);
   [[nodiscard]] Datum list_with(const Invocation& method, const Datum& key, bool writes);
   [[nodiscard]] Target draw_target();
   [[nodiscard]] bool can_read(ApiVerb verb) const;
   [[nodiscard]] bool can_write(ApiVerb verb) const;
-  [[nodiscard]] bool has_step(const char* op) const;
 
   ShapeDraws& draws_;
   ArgumentDraws& arguments_;

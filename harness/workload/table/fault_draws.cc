@@ -5,10 +5,10 @@
 #include <utility>
 #include <vector>
 
-#include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/arguments.h"
+#include "harness/workload/table/client_restarts.h"
 
 namespace causalcheck {
 namespace {
@@ -25,7 +25,7 @@ FaultDraws::FaultDraws(ShapeDraws& draws, const ApiMenu& menu, Plan& plan)
   if (!has_long_fault(plan)) set_long_faults({}, plan);
   const FaultSet armed = faults_of(plan.faults);
   corrupts_ = armed.contains(FaultKind::kCorruption) && menu.offer.takes_stretches;
-  FaultSet others = kFaultsOfClients | FaultSet{FaultKind::kCorruption};
+  FaultSet others{FaultKind::kCorruption};
   if (!menu.contract.is_in_folder) others = others | kOnlyLongFaults;
   if (has_long_faults()) others = others | kCuts | kinds_of_long_faults(plan);
   for (std::uint32_t i = 0; i < armed.size(); ++i) {
@@ -49,7 +49,8 @@ std::size_t FaultDraws::inject_each_kind(std::size_t times) {
   injects_each_kind_ = true;
   for (std::uint32_t i = 0; i < short_.size(); ++i) {
     // A restart always hits. Another fault may meet a link that is down, or no file call.
-    const bool restarts = (kCuts | FaultSet{FaultKind::kUpgrade}).contains(short_.nth(i));
+    const bool restarts =
+        (kCuts | FaultSet{FaultKind::kUpgrade, FaultKind::kRestartClient}).contains(short_.nth(i));
     owed_.insert(owed_.end(), restarts ? 1 : times, short_.nth(i));
   }
   return owed_.size();
@@ -134,7 +135,12 @@ bool FaultDraws::add_corruption() {
 }
 
 void FaultDraws::add(FaultKind kind, bool is_alone) {
-  if (is_alone) plan_.script.push_back({.kind = ScriptEntry::Kind::kFault});
+  if (kind == FaultKind::kRestartClient) {
+    plan_.script.push_back(
+        {.kind = ScriptEntry::Kind::kFault, .client = plan_.script.back().client});
+  } else if (is_alone) {
+    plan_.script.push_back({.kind = ScriptEntry::Kind::kFault});
+  }
   add_to(plan_.script.back(), kind);
 }
 
@@ -166,6 +172,7 @@ void FaultDraws::read_back() {
 }
 
 void FaultDraws::finish() {
+  if (short_.contains(FaultKind::kRestartClient)) restart_clients(menu_.contract, plan_);
   if (has_long_faults()) pace();
   plan_.faults = names_of(faults_in(plan_.script) | kinds_of_long_faults(plan_));
 }

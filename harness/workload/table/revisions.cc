@@ -19,7 +19,7 @@ void take_revisions(ApiCall& call) {
   if (!call.reply.is_ok()) return;
   if (verb == ApiVerb::kPut && result.is_number()) call.reply.revision = result.number();
   if (verb == ApiVerb::kPut) result = {};
-  if (verb == ApiVerb::kGet) result = without_revision(result);
+  if (verb == ApiVerb::kGet || verb == ApiVerb::kGetAt) result = without_revision(result);
   if (verb != ApiVerb::kGetMany && verb != ApiVerb::kTransact && verb != ApiVerb::kList) return;
   std::vector<Datum> items = result.items();
   for (Datum& item : items) {

@@ -7,12 +7,10 @@
 namespace causalcheck {
 namespace {
 
-/// One in so many seeds of a table stays a cascade.
+/// One in so many seeds of a table that needs cascades stays one.
 std::uint64_t seeds_per_cascade(const Plan& plan, const ApiMenu& menu) {
   const FaultSet armed = faults_of(plan.faults);
-  // Only cascades have these two, and compare the nodes after a long fault.
-  const FaultSet of_clients = armed & kFaultsOfClients;
-  if (plan.long_fault || !of_clients.empty()) return 2;
+  if (plan.long_fault) return 2;  // only they compare its replicas afterwards
   // A cascade takes as long as many scripts. It pays where calls race or go to replicas.
   if (!armed.empty()) return 4;
   const std::uint64_t seeds = menu.offer.connects ? 4 : is_synchronous(menu.offer) ? 256 : 16;
@@ -24,7 +22,9 @@ std::uint64_t seeds_per_cascade(const Plan& plan, const ApiMenu& menu) {
 
 KindOfRun kind_of_run(const PlanOptions& options, const Plan& plan, const StoreTraits& store) {
   if (const std::optional<Aim> aim = aim_of(plan.seed)) {
-    return aim->needs_cascade() && store.takes_strings ? KindOfRun::kCascade : KindOfRun::kScript;
+    const bool is_cascade =
+        aim->goal == Aim::Goal::kCascade || (aim->is_at_client_faults() && store.table == nullptr);
+    return is_cascade && store.takes_strings ? KindOfRun::kCascade : KindOfRun::kScript;
   }
   // Seeds are dealt out in turn and not drawn, so that a short campaign has every kind.
   struct Share {
@@ -37,12 +37,14 @@ KindOfRun kind_of_run(const PlanOptions& options, const Plan& plan, const StoreT
   const FaultSet faults = faults_of(options.faults);
   const bool on_disk =
       store.is_in_folder && variety.keys && !options.workload && options.clients > 1;
+  const bool has_cascades =
+      store.table == nullptr || store.table->offer.needs_cascades || options.workload;
   const std::array<Share, 4> shares{{
       {KindOfRun::kCrashImages, 4, 4, on_disk && !(faults & kWithImages).empty()},
       {KindOfRun::kIoErrors, 4, 3, on_disk && faults.contains(FaultKind::kIoError)},
       {KindOfRun::kAging, 16, 6, on_disk && variety.events},
       {KindOfRun::kCascade, store.table == nullptr ? 1 : seeds_per_cascade(plan, *store.table), 2,
-       store.takes_strings},
+       store.takes_strings && has_cascades},
   }};
   for (const Share& share : shares) {
     if (share.applies && plan.seed % share.one_in == share.first_seed % share.one_in) {

@@ -68,9 +68,12 @@ StoreAccess StoreAccess::recorded_in(const TableOffer& offer) {
 }
 
 Datum StoreAccess::recorded() const {
-  Datum told = offer.json.with("disposable", {})
-                   .with("apart", {})
-                   .with("owned", Datum::of_boolean(is_owned));
+  Datum told = offer.json.with("owned", Datum::of_boolean(is_owned));
+  // These change with the library or the protocol, and a saved run has to keep its bytes.
+  for (const char* const name :
+       {"disposable", "apart", "drains", "reads_nodes", "nodes", "needs_cascades"}) {
+    told = told.with(name, {});
+  }
   if (is_owned && is_alone) return told;
   if (is_owned) return told.with("crowded", Datum::of_boolean(true));  // its counts are skipped
   return told.with("alone", Datum::of_boolean(is_alone))

@@ -143,6 +143,14 @@ void TourDraws::add_map() {
   }
 }
 
+void TourDraws::add_new_process() {
+  const Datum key = menu_.pools.families.front().keys.back();
+  add_if_offered(ApiVerb::kPut, {key, arguments_.value()});
+  add({ApiVerb::kReopen, kInNewProcess}, {});
+  add_if_offered(ApiVerb::kGet, {key});
+  add_if_offered(ApiVerb::kDelete, {key});
+}
+
 void TourDraws::add_counters() {
   arguments_.use_counters();
   const Datum& key = arguments_.keys().front();

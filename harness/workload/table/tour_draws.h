@@ -17,10 +17,12 @@ class TourDraws {
   TourDraws(ShapeDraws& draws, ArgumentDraws& arguments, const ApiMenu& menu, CallScript& script)
       : draws_(draws), arguments_(arguments), menu_(menu), script_(script) {}
 
-  // These four need put and get.
+  // These five need put and get.
 
   /// Calls each method on a key without a value and on one with a value, and reads the key back.
   void add_map();
+  /// Writes a key, and reads it in a new process. It has to come before any move of the clock.
+  void add_new_process();
   void add_counters();
   void add_namespaces();
   void add_watches();

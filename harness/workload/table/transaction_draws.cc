@@ -44,7 +44,8 @@ void add_transaction_steps(const ApiMenu& menu, ShapeDraws& draws, ArgumentDraws
     if (!menu.contract.is_isolated || draws.below(most) > 1) continue;
     Invocation read = draws.pick(menu.methods);
     const ApiVerbRow& row = row_of(read.verb);
-    if (!row.only_reads_map() || row.group == ApiGroup::kIndexRead || row.takes(ApiArgument::kPrefix)) {
+    if (!row.only_reads_map() || row.group == ApiGroup::kIndexRead ||
+        row.takes(ApiArgument::kPrefix)) {
       read = *std::ranges::find(menu.methods, ApiVerb::kGet, &Invocation::verb);
     }
     read.arguments = arguments.arguments_of(read.verb);

@@ -241,6 +241,8 @@ class OpenStore:
             return None
         if method == "reconnect":
             return self.reconnect(client, arguments[0])
+        if method == "getAt":
+            return self.call_table(self.table, method, returns, arguments)
         if returns == "h":
             self.openers[handle] = client
         if method == "reopen":

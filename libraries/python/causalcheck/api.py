@@ -212,7 +212,8 @@ class _ApiAdapter(_Adapter):
         self.take_store(store)
         overlaps = self.is_simulated or not self.hello["in_turn"] or bool(self.hello.get("process_per_client"))
         offer.update(options=self.options, disposable=self.is_disposable, owned=self.is_disposable, probes=True,
-                     overlaps=overlaps, cascade=_takes_cascade(store), clock=Clock.is_installed, stretches="sequential", drains=False)
+                     overlaps=overlaps, cascade=_takes_cascade(store), clock=Clock.is_installed, stretches="sequential", drains=False,
+                     reads_nodes=True)
         served_by = _served_as("api", offer["connects"], self.call.is_driven or any(map(_is_async_function, store.table.values())))
         served_by["helpers"] = {helper.__name__: _source_of(helper) for helper in _used_helpers}
         self.open_store = store

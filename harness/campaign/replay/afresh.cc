@@ -1,4 +1,4 @@
-#include "harness/shrink/replay/afresh.h"
+#include "harness/campaign/replay/afresh.h"
 
 #include <algorithm>
 #include <memory>
@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "checker/checker.h"
+#include "harness/campaign/replay/from_files.h"
+#include "harness/campaign/replay/recorded.h"
+#include "harness/campaign/replay/watched_runner.h"
 #include "harness/shrink/replay/classes.h"
-#include "harness/shrink/replay/from_files.h"
-#include "harness/shrink/replay/recorded.h"
-#include "harness/shrink/replay/watched_runner.h"
 #include "harness/store/backend_powers.h"
 #include "harness/store/speaks_exec.h"
 #include "harness/workload/plan/plan_file.h"

@@ -1,4 +1,4 @@
-#include "harness/shrink/replay/saved_options.h"
+#include "harness/campaign/replay/saved_options.h"
 
 #include <fmt/format.h>
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "harness/shrink/replay/afresh.h"
+#include "harness/campaign/replay/afresh.h"
 
 namespace causalcheck {
 

@@ -1,4 +1,4 @@
-#include "harness/shrink/replay/look_again.h"
+#include "harness/campaign/replay/look_again.h"
 
 #include <fmt/format.h>
 
@@ -13,12 +13,12 @@
 #include <utility>
 
 #include "checker/checker.h"
+#include "harness/campaign/replay/afresh.h"
+#include "harness/campaign/replay/from_files.h"
+#include "harness/campaign/replay/series.h"
+#include "harness/campaign/replay/steady.h"
 #include "harness/campaign/run_facts.h"
 #include "harness/formats/history/history_file.h"
-#include "harness/shrink/replay/afresh.h"
-#include "harness/shrink/replay/from_files.h"
-#include "harness/shrink/replay/series.h"
-#include "harness/shrink/replay/steady.h"
 #include "harness/support/files/files.h"
 #include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/long_fault.h"

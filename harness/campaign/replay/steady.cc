@@ -1,4 +1,4 @@
-#include "harness/shrink/replay/steady.h"
+#include "harness/campaign/replay/steady.h"
 
 #include <utility>
 
@@ -10,7 +10,10 @@ SteadyRun make_steady(WatchedRunner& runner, const std::vector<SteadyRun>& runs,
                       const std::string& kind, const SteadyLimits& limits) {
   ShrinkOptions options{.runs_max = limits.runs, .time = limits.time, .stop = limits.stop};
   if (limits.progress) options.progress = [&](const ShrinkProgress& p) { limits.progress(p.runs); };
-  const auto source = [&runner] { return runner.runner().abandoned() ? nullptr : &runner; };
+  const auto source = [&runner]() -> std::optional<TrialRunner> {
+    if (runner.runner().abandoned()) return std::nullopt;
+    return TrialRunner{runner.runner(), runner.watch()};
+  };
   for (const SteadyRun& run : runs) {
     // Only a cut has a detail.
     const bool in_folder =

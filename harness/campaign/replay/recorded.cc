@@ -1,4 +1,4 @@
-#include "harness/shrink/replay/recorded.h"
+#include "harness/campaign/replay/recorded.h"
 
 #include <algorithm>
 #include <filesystem>

@@ -6,8 +6,8 @@
 
 #include "harness/backend.h"
 #include "harness/campaign/campaign.h"
-#include "harness/campaign/run_again.h"
 #include "harness/run/run.h"
+#include "harness/run/run_again.h"
 #include "harness/run/schedule/watchdog.h"
 
 namespace causalcheck {

@@ -2,11 +2,29 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <string>
 
-#include "harness/campaign/artifacts.h"
 #include "harness/run/run.h"
 
 namespace causalcheck {
+
+/// How a run fared that was made again several times, as on threads.
+struct Replays {
+  std::uint32_t fails = 0;  // in the same way, of `tries`
+  std::uint32_t tries = 0;
+  /// More often than not: then it is the run to look at first. On threads one that failed once by
+  /// chance need not fail again.
+  [[nodiscard]] bool reliable() const { return fails * 2 > tries; }
+  /// How many tries miss such a failure once in a hundred times. 1 where it always comes back, or
+  /// never did.
+  [[nodiscard]] std::uint32_t enough_tries() const;
+  /// "failed again in 3 of 10 replays"; empty when it failed in all of them.
+  [[nodiscard]] std::string doubt() const;
+};
+
+/// How often a run on threads is made again: what the machine does not make twice gets so many
+/// chances.
+inline constexpr std::uint32_t kReplaysOnThreads = 10;
 
 /// How often a recorded run is made again: once where it comes out the same each time.
 [[nodiscard]] inline std::uint32_t times_again(const Runner& runner) {

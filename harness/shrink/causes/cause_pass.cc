@@ -1,4 +1,4 @@
-#include "harness/workload/survey/plain_failure.h"
+#include "harness/shrink/causes/cause_pass.h"
 
 #include <algorithm>
 #include <chrono>
@@ -116,10 +116,10 @@ Plan plainest_failure(Plan plan, const std::function<bool(const Plan&)>& fails) 
 }
 
 /// `features` are those of KnownCauses that the failure needs.
-std::string cause_text(const WrongRun& run, const std::string& features) {
-  const model::Failure failure = model::check_calls(run.history).failure.value_or(model::Failure{});
+Cause cause_shown_by(const WrongRun& run, const std::string& features) {
+  const model::Failure& failure = *run.wrong.failure;
   const ApiReply& reply = run.history.api_calls[failure.call].reply;
-  std::string kind = model::kind_of(failure, run.history);
+  const std::string& kind = run.wrong.anomaly;
   if (!reply.is_ok()) {
     const auto threw = [](const ApiCall& call) {
       return call.reply.status == ApiReply::Status::kThrew;
@@ -128,53 +128,36 @@ std::string cause_text(const WrongRun& run, const std::string& features) {
         std::ranges::none_of(std::span(run.history.api_calls).first(failure.call), threw);
     const std::string gist = gist_of_error(reply.result.text());
     // As with a crash, the place says more than the calls that lead there.
-    if (is_first && !run.thrown_at.empty()) return gist + std::string(kThrownMark) + run.thrown_at;
-    return kind + ": " + gist + "; " + features;
+    if (is_first && !run.thrown_at.empty())
+      return {gist + "; thrown in " + run.thrown_at, run.thrown_at};
+    return {kind + ": " + gist + "; " + features};
   }
-  if (features.empty()) return kind;
-  return failure.of_watch.empty() ? features : kind + "; " + features;
+  if (features.empty()) return {kind};
+  return {failure.of_watch.empty() ? features : kind + "; " + features};
 }
 
 }  // namespace
 
-std::vector<Invocation> as_plain_calls(const Invocation& call) {
-  const ApiVerbRow& row = row_of(call.verb);
-  std::vector<Invocation> calls;
-  const auto add = [&](ApiVerb verb, std::vector<Datum> arguments) {
-    calls.push_back({verb, {}, Datum::of_list(std::move(arguments)), call.on});
-  };
-  const Datum& first = call.arguments.at(0);
-  if (row.takes_key_and_value()) add(ApiVerb::kPut, {first, call.arguments.at(1)});
-  if (row.takes_only_key() && row.writes) add(ApiVerb::kDelete, {first});
-  const bool takes_steps = has_steps(row.argument());
-  for (const Datum& item : first.items()) {
-    if (row.takes(ApiArgument::kPairs)) add(ApiVerb::kPut, item.items());
-    if (row.takes(ApiArgument::kKeys) && row.writes) add(ApiVerb::kDelete, {item});
-    if (takes_steps && item["op"] == "put") add(ApiVerb::kPut, {item["key"], item["value"]});
-    if (takes_steps && item["op"] == "delete") add(ApiVerb::kDelete, {item["key"]});
-  }
-  if (!calls.empty() || (first.is_list() && row.writes)) return calls;
-  calls.push_back(call);
-  if (call.verb != ApiVerb::kOperation) calls.back().way.clear();
-  return calls;
-}
-
-std::optional<std::string> cause_of_wrong_result(const Plan& plan, const History& history,
-                                                 const WrongTrial& trial, KnownCauses& causes) {
-  const std::optional<model::Failure> failure = model::check_calls(history).failure;
-  if (plan.long_fault || !failure) return std::nullopt;
-  const Plan in_sequence = in_sequence_up_to(failure->call, plan, history);
-  std::optional<WrongRun> last = trial(in_sequence, model::kind_of(*failure, history));
-  if (!last) return std::nullopt;
+Cause find_cause(const Plan& plan, const History& history, const Violation& wrong,
+                 const WrongTrial& trial, KnownCauses& causes) {
+  Cause unreduced{wrong.anomaly + ", not reduced"};
+  if (plan.long_fault || !wrong.failure) return unreduced;
+  Plan plainest = in_sequence_up_to(wrong.failure->call, plan, history);
+  std::optional<WrongRun> last = trial(plainest, wrong.anomaly);
+  if (!last) return unreduced;
   const auto fails = [&](const Plan& candidate) {
     std::optional<WrongRun> run = trial(candidate, {});
     if (!run) return false;
     last = std::move(run);
+    plainest = candidate;
     return true;
   };
   const std::optional<std::string> features =
-      causes.learn(plainest_failure(in_sequence, fails), fails);
-  return features ? std::optional(cause_text(*last, *features)) : std::nullopt;
+      causes.learn(plainest_failure(plainest, fails), fails);
+  if (!features) return unreduced;
+  Cause cause = cause_shown_by(*last, *features);
+  cause.plan = std::move(plainest);
+  return cause;
 }
 
 }  // namespace causalcheck

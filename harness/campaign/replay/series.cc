@@ -1,4 +1,4 @@
-#include "harness/shrink/replay/series.h"
+#include "harness/campaign/replay/series.h"
 
 #include <algorithm>
 #include <chrono>

@@ -1,4 +1,4 @@
-#include "harness/shrink/replay/replay_pass.h"
+#include "harness/campaign/replay/replay_pass.h"
 
 #include <algorithm>
 #include <cstddef>

@@ -3,7 +3,7 @@
 #include <string>
 #include <string_view>
 
-#include "harness/shrink/replay/afresh.h"
+#include "harness/campaign/replay/afresh.h"
 
 namespace causalcheck {
 

@@ -9,8 +9,8 @@
 
 #include "checker/verdict.h"
 #include "harness/campaign/artifacts.h"
+#include "harness/campaign/replay/watched_runner.h"
 #include "harness/formats/history/history_file.h"
-#include "harness/shrink/replay/watched_runner.h"
 #include "harness/shrink/shrink.h"
 #include "harness/workload/plan/plan.h"
 

@@ -1,4 +1,4 @@
-#include "harness/shrink/campaign_shrink.h"
+#include "harness/campaign/campaign_shrink.h"
 
 #include <fmt/format.h>
 
@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <memory>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -17,18 +18,19 @@
 #include "checker/explain/explain_calls.h"
 #include "checker/visible.h"
 #include "harness/campaign/artifacts.h"
+#include "harness/campaign/replay/from_files.h"
+#include "harness/campaign/replay/watched_runner.h"
 #include "harness/campaign/run_facts.h"
 #include "harness/formats/history/history_file.h"
 #include "harness/report/html_report.h"
 #include "harness/report/regression/regression.h"
 #include "harness/report/summary/step_text.h"
+#include "harness/report/summary/summary_text.h"
 #include "harness/report/summary/workload_notes.h"
 #include "harness/report/timeline_svg.h"
 #include "harness/run/inconclusive.h"
 #include "harness/shrink/replay/classes.h"
 #include "harness/shrink/replay/delays.h"
-#include "harness/shrink/replay/from_files.h"
-#include "harness/shrink/replay/watched_runner.h"
 #include "harness/shrink/scripts/script_shrinker.h"
 #include "harness/shrink/shrink.h"
 #include "harness/store/backend_powers.h"
@@ -39,7 +41,6 @@
 #include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/plan_file.h"
 #include "harness/workload/plan/script_rules.h"
-#include "harness/workload/survey/plain_failure.h"
 
 namespace causalcheck {
 namespace {
@@ -74,13 +75,19 @@ class Saver {
   Plan saved_{};
 };
 
+// A failure that comes from a checkpoint has only its history.
+Report recorded_report(const CampaignOptions& options, const FoundViolation& found,
+                       const History& history) {
+  return found.report ? *found.report : check(history, options.grounding);
+}
+
 // The recorded run's page once more, with what it was shrunk to: opening with that, if it fails
 // reliably. Errors: as reading and writing files have them.
 Attempt<void> show_both(const CampaignOptions& options, const FoundViolation& found,
                         const ShrinkResult& shrunk, std::string_view commands) {
   const Attempt<HistoryFile> recorded = read_history(found.folder + "/history.jsonl");
   if (!recorded) return recorded.error();
-  const Report report = check(recorded->history, options.grounding);
+  const Report report = recorded_report(options, found, recorded->history);
   HtmlReport page{artifact_name(options.plan.backend, found.seed),
                   lines_of(commands),
                   options.grounding,
@@ -134,10 +141,12 @@ class ShrinkSearch {
     failed_ = as_script(store != nullptr);
     if (failed_ && store != nullptr) failed_->interrupting_cuts = store->interrupting_cuts();
     if (failed_) calls_before_ = std::max(found_.calls, size_of(failed_->plan.script).calls);
-    if (failed_ && found_.guarantee == Guarantee::kModel && cause_.empty()) name_cause(*failed_);
+    const bool lacks_cause = found_.guarantee == Guarantee::kModel && found_.cause.empty();
     std::optional<ShrinkResult> shrunk;
-    if (failed_)
-      shrunk = shrink_script([this] { return usable_runner(); }, *failed_, symptom(), how_);
+    if (failed_) {
+      shrunk = shrink_script([this] { return usable_runner(); }, *failed_, symptom(), how_,
+                             lacks_cause ? &new_cause_ : nullptr);
+    }
     if (!shrunk && !found_.plan_run) shrunk = by_choices();
     if (shrunk && shrunk->plan.script.empty() && !served_.given.empty()) list_calls_of(*shrunk);
     Attempt<void> saved;
@@ -155,7 +164,7 @@ class ShrinkSearch {
 
   /// Starts a new process for each run. It begins with `from`, or with the recorded run.
   std::optional<ShrinkResult> in_new_processes(const ShrinkResult* from) {
-    const auto next = [this] { return start() ? usable_runner() : nullptr; };
+    const auto next = [this] { return start() ? usable_runner() : std::nullopt; };
     FailedScript failed =
         from == nullptr ? *failed_ : FailedScript{from->plan, from->history.history, from->report};
     failed.may_be_rare = false;  // the one process has tried that
@@ -176,7 +185,22 @@ class ShrinkSearch {
   }
   [[nodiscard]] std::uint64_t calls_before() const { return calls_before_; }
   /// Violation::cause of the failure, if it is known.
-  [[nodiscard]] const std::string& cause() const { return cause_; }
+  [[nodiscard]] const std::string& cause() const {
+    return new_cause_ ? new_cause_->text : found_.cause;
+  }
+
+  /// Gives `found` the cause that the shrinker has named, if any. Its fingerprint replaces that of
+  /// the kind, which would accept other causes too.
+  void give_cause(FoundViolation& found) const {
+    if (!new_cause_) return;
+    Report report = failed_->report;
+    Violation& wrong = *report[Guarantee::kModel].violation;
+    found.cause = wrong.cause = new_cause_->text;
+    found.thrown_at = new_cause_->thrown_at;
+    found.kind = std::exchange(found.fingerprint, fingerprint(wrong));
+    found.counterexample = failure_text(report, failed_->history);
+    found.explanation = explain_violations(report, failed_->history);
+  }
 
  private:
   Attempt<void> start() {
@@ -198,7 +222,10 @@ class ShrinkSearch {
     return {};
   }
 
-  WatchedRunner* usable_runner() { return runner_->runner().abandoned() ? nullptr : &*runner_; }
+  std::optional<TrialRunner> usable_runner() {
+    if (runner_->runner().abandoned()) return std::nullopt;
+    return TrialRunner{runner_->runner(), runner_->watch(), powers_of(*backend_).api};
+  }
   [[nodiscard]] Symptom symptom() const {
     return {wanted_, failed_->report, failed_->history, is_exact_};
   }
@@ -208,33 +235,13 @@ class ShrinkSearch {
     Runner& runner = runner_->runner();
     if (found_.plan_run) {
       const History& history = found_.plan_run->history;
-      return failed_script(found_.plan, history, check(history, options_.grounding), in_folder);
+      return failed_script(found_.plan, history, recorded_report(options_, found_, history),
+                           in_folder);
     }
     if (runner.simulation() == nullptr) return std::nullopt;
     const RunResult run = runner_->again(found_.plan, nullptr);
     if (run.failure || !classes_of(run).contains(wanted_)) return std::nullopt;
     return FailedScript{runner.script_plan(found_.plan), runner.history(), run.report};
-  }
-
-  /// In the same way as a campaign with known failures, so that its fingerprint accepts this seed.
-  void name_cause(const FailedScript& failed) {
-    const auto until = std::chrono::steady_clock::now() + how_.time;
-    const ContractBounds bounds(failed.history);
-    bool is_cut_short = false;
-    const auto trial = [&](const Plan& plan,
-                           const std::string& anomaly) -> std::optional<WrongRun> {
-      is_cut_short = is_cut_short || usable_runner() == nullptr || options_.stopped() ||
-                     std::chrono::steady_clock::now() > until;
-      if (is_cut_short || !bounds.allow(plan.script)) return std::nullopt;
-      const RunResult run = runner_->again(plan, nullptr);
-      const History& history = runner_->runner().bare_history();
-      if (!has_wrong_result(run.report, anomaly) || !bounds.contain(history)) return std::nullopt;
-      return WrongRun(history, *powers_of(*backend_).api);
-    };
-    KnownCauses causes;
-    const auto cause = cause_of_wrong_result(failed.plan, failed.history, trial, causes);
-    const std::optional<Violation>& wrong = failed.report[Guarantee::kModel].violation;
-    if (wrong && !is_cut_short) cause_ = cause.value_or(unreduced_cause(*wrong));
   }
 
   std::optional<ShrinkResult> by_choices() {
@@ -276,7 +283,7 @@ class ShrinkSearch {
     const Symptom same(fingerprint_of(shrunk), shrunk.report, shrunk.history.history, is_exact_);
     const auto until = std::chrono::steady_clock::now() + kShowAgainTime;
     for (std::uint32_t i = 0; i < times_again(runner_->runner(), shrunk.plan); ++i) {
-      if (usable_runner() == nullptr || std::chrono::steady_clock::now() > until) break;
+      if (!usable_runner() || std::chrono::steady_clock::now() > until) break;
       const RunResult run = runner_->again(shrunk.plan, nullptr);
       if (!same.is_shown_by(run)) continue;
       shrunk.history = runner_->runner().history_file(shrunk.plan);
@@ -300,21 +307,10 @@ class ShrinkSearch {
   std::optional<WatchedRunner> runner_{};
   std::optional<FailedScript> failed_{};
   std::uint64_t calls_before_ = 0;
-  std::string cause_ = found_.cause;
+  std::optional<Cause> new_cause_{};
   bool may_have_past_ = false;
   ServedStore served_{};
 };
-
-/// Replaces the fingerprint of the kind, which would accept other causes too.
-void give_cause(const std::string& cause, FoundViolation& found) {
-  found.cause = cause;
-  found.kind = std::exchange(found.fingerprint,
-                             fingerprint(Violation{.guarantee = found.guarantee, .cause = cause}));
-  for (std::string* const text : {&found.counterexample, &found.explanation}) {
-    if (const std::size_t at = text->rfind(found.kind); at != std::string::npos)
-      text->replace(at, found.kind.size(), found.fingerprint);
-  }
-}
 
 /// Notes in `found` what it was shrunk to.
 void note_shrunk(FoundViolation& found, const ShrinkSearch& search, const ShrinkResult& shrunk,
@@ -345,6 +341,7 @@ void note_shrunk(FoundViolation& found, const ShrinkSearch& search, const Shrink
   if (found.shrunk_comes_first()) {
     found.plan = shrunk.plan;
     found.counterexample = failure_text(shrunk.report, history);
+    found.headline = failure_headline(shrunk.report, history);
     found.notes = workload_notes(shrunk.plan, history, shrunk.report);
     if (!shrunk.plan.script.empty()) {
       for (const std::string& delay : delays_in_words(shrunk.plan, history)) {
@@ -389,10 +386,7 @@ Attempt<Confirmed> confirm(const CampaignOptions& options, const FoundViolation&
   std::optional<Violation>& wrong = shrunk.report[Guarantee::kModel].violation;
   if (wrong && found.guarantee == Guarantee::kModel) wrong->cause = search.cause();
   accept_known(known, shrunk.report);
-  if (found.is_error) {
-    shrunk.report.verdict = Verdict::kUnknown;
-    shrunk.report.why = kUnexplainedError;
-  }
+  if (found.is_error) doubt(kUnexplainedError, shrunk.report);
   Confirmed made{std::move(shrunk)};
   if (!found.folder.empty()) {
     made.folder = write_artifact(found.folder, kFolder,
@@ -433,6 +427,20 @@ Attempt<Confirmed> shrink_and_confirm(const CampaignOptions& options, const Foun
                  commands);
 }
 
+std::vector<std::string> replay_arguments(const CampaignOptions& options,
+                                          const FoundViolation& found) {
+  std::vector<std::string> arguments{"replay", found.shrunk_folder, "--json"};
+  RunLimits timeouts{.call_timeout = options.limits.call_timeout,
+                     .stall_timeout = options.limits.stall_timeout};
+  std::istringstream flags(limit_flags(timeouts));
+  for (std::string word; flags >> word;) arguments.push_back(word);
+  const std::uint32_t tries = found.shrunk_replays.enough_tries();
+  if (tries > std::max(kReplaysOnThreads, found.plan.tries)) {
+    arguments.insert(arguments.end(), {"--times", std::to_string(tries)});
+  }
+  return arguments;
+}
+
 /// Errors: why there is no shrunk run, or not all that tells of it.
 Attempt<void> shrink_one(const CampaignOptions& options, Backend* backend,
                          const CampaignResult& result, FoundViolation& found) {
@@ -447,7 +455,7 @@ Attempt<void> shrink_one(const CampaignOptions& options, Backend* backend,
   const bool is_exact = !options.known.empty() || options.on_violation == OnViolation::kKeepGoing;
   ShrinkSearch search(options, backend, found, is_exact, folder);
   Attempt<Confirmed> confirmed = shrink_and_confirm(options, found, search, commands);
-  if (found.cause != search.cause()) give_cause(search.cause(), found);
+  search.give_cause(found);
   if (!confirmed) return not_shrunk(confirmed.error().text);
   ShrinkResult& shrunk = confirmed->shrunk;
   std::vector<SimulatedStep> steps;
@@ -471,8 +479,10 @@ Attempt<void> shrink_one(const CampaignOptions& options, Backend* backend,
   const Attempt<void> described = describe_shrunk(options, found, shrunk, commands);
   if (!described) return described;
   if (found.shrunk_comes_first()) {
-    const Attempt<std::string> test =
-        write_regression_test(options, found, shrunk, search.served(), !on_threads);
+    const Attempt<std::string> test = write_regression_test(
+        {options.plan.backend, options.plan.environment, found.seed, found.headline,
+         found.shrunk_folder, found.shrunk_replays, replay_arguments(options, found), !on_threads},
+        shrunk, search.served());
     if (!test) return test.error();
     found.test_file = *test;
   }

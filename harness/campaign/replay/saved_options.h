@@ -3,7 +3,7 @@
 #include <string>
 
 #include "harness/backend.h"
-#include "harness/shrink/replay/recorded.h"
+#include "harness/campaign/replay/recorded.h"
 #include "harness/support/refusal.h"
 
 namespace causalcheck {

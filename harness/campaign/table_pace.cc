@@ -1,0 +1,61 @@
+#include "harness/campaign/table_pace.h"
+
+#include <algorithm>
+
+#include "checker/model/open_transactions.h"
+#include "harness/workload/plan/aim.h"
+#include "harness/workload/plan/script_rules.h"
+
+namespace causalcheck {
+namespace {
+
+// Fewer calls say more about the start of a store than about its pace, and test too little.
+constexpr std::size_t kPacedCallsLeast = 16;
+constexpr std::chrono::nanoseconds kTimeOfAnyRun = std::chrono::seconds(2);
+constexpr std::chrono::nanoseconds kTimeOfAnyTrials = std::chrono::seconds(3);
+
+}  // namespace
+
+std::chrono::nanoseconds TablePace::time_in_trials() const {
+  return trial_began_ ? in_past_trials_ + (Clock::now() - *trial_began_) : in_past_trials_;
+}
+
+void TablePace::end_trial() {
+  in_past_trials_ = time_in_trials();
+  trial_began_.reset();
+}
+
+bool TablePace::are_trials_late() const {
+  if (!options_.time) return false;
+  return time_in_trials() >
+         std::max(options_.max_time.value_or(*options_.time) / 2, kTimeOfAnyTrials);
+}
+
+void TablePace::note(std::size_t calls, std::chrono::nanoseconds took) {
+  if (calls < kPacedCallsLeast) return;
+  const auto each = std::max(took / static_cast<std::int64_t>(calls), std::chrono::nanoseconds(1));
+  of_a_call_ = std::min(each, of_a_call_.value_or(each));
+}
+
+void TablePace::fit(std::chrono::nanoseconds elapsed, Plan& plan) const {
+  if (!options_.time || !of_a_call_) return;
+  if (!is_of_api(plan.script) || plan.long_fault || aim_of(plan.seed)) return;
+  const std::chrono::nanoseconds time_left = *options_.time - elapsed;
+  const std::size_t room = std::max(
+      kPacedCallsLeast, static_cast<std::size_t>(std::max(time_left, kTimeOfAnyRun) / *of_a_call_));
+  if (plan.script.size() <= room) return;
+  const std::size_t settle = settle_in(plan.script);
+  model::TransactionRule transaction(true);
+  std::size_t end = 0;
+  for (; end < settle && (end < room || plan.script[end].start != 0 || transaction.is_open());
+       ++end) {
+    if (plan.script[end].is_call())
+      static_cast<void>(transaction.admits(plan.script[end].invocation));
+  }
+  plan.script.erase(plan.script.begin() + static_cast<std::ptrdiff_t>(end),
+                    plan.script.begin() + static_cast<std::ptrdiff_t>(settle));
+  plan.events = static_cast<std::uint32_t>(plan.script.size());
+  plan.faults = names_of(faults_in(plan.script));
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <optional>
+
+#include "harness/campaign/campaign.h"
+
+namespace causalcheck {
+
+/// Keeps one job of a slow table within the time of its campaign. The trials that find the store's
+/// limits get half of that time. A drawn script is shortened before it runs, and not while it does,
+/// so a saved plan is what ran.
+class TablePace {
+ public:
+  /// `options` outlives this object.
+  explicit TablePace(const CampaignOptions& options) : options_(options) {}
+
+  void begin_trial() { trial_began_ = Clock::now(); }
+  void end_trial();
+  [[nodiscard]] bool are_trials_late() const;
+
+  /// A run or a trial has made so many calls in this time.
+  void note(std::size_t calls, std::chrono::nanoseconds took);
+  /// Drops the calls of `plan` that would outlast the campaign even at the best pace so far. Its
+  /// final reads stay.
+  void fit(std::chrono::nanoseconds elapsed, Plan& plan) const;
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  [[nodiscard]] std::chrono::nanoseconds time_in_trials() const;
+
+  const CampaignOptions& options_;
+  std::chrono::nanoseconds in_past_trials_{};
+  std::optional<Clock::time_point> trial_began_{};
+  std::optional<std::chrono::nanoseconds> of_a_call_{};
+};
+
+}  // namespace causalcheck

@@ -1,0 +1,56 @@
+#include "harness/workload/table/client_restarts.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "harness/workload/plan/script_rules.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr std::uint32_t kClientRestartsMax = 4;
+
+bool restarts_client(const ScriptEntry& entry) {
+  return entry.kind == ScriptEntry::Kind::kFault &&
+         entry.faults.front().kind == FaultKind::kRestartClient;
+}
+
+/// Without real time, watches and the user's operations are checked only for the drawn clients.
+bool needs_its_clients(const model::Contract& contract, const CallScript& script) {
+  return !contract.sees_latest() && std::ranges::any_of(script, [](const ScriptEntry& entry) {
+    return opens_watch(entry.invocation.verb) || entry.invocation.verb == ApiVerb::kOperation;
+  });
+}
+
+}  // namespace
+
+void restart_clients(const model::Contract& contract, Plan& plan) {
+  std::uint32_t left = needs_its_clients(contract, plan.script)
+                           ? 0
+                           : std::min(kClientRestartsMax, kPlanClientsMax - plan.clients);
+  std::map<std::string, std::string> successors;
+  const auto current = [&successors](const std::string& client) {
+    return successors.try_emplace(client, client).first->second;
+  };
+  std::map<double, std::string> openers;  // a handle stays with its client
+  for (ScriptEntry& entry : std::exchange(plan.script, {})) {
+    if (restarts_client(entry) && left == 0) continue;
+    Invocation& call = entry.invocation;
+    const std::string drawn = entry.client;
+    const auto opener = call.on.is_number() ? openers.find(call.on.number()) : openers.end();
+    entry.client = opener == openers.end() ? current(drawn) : opener->second;
+    if (call.handle != 0) openers[call.handle] = entry.client;
+    if (call.verb == ApiVerb::kReconnect) {
+      call.arguments = Datum::of_list({current(call.arguments.at(0).text())});
+    }
+    if (restarts_client(entry)) {
+      --left;
+      successors[drawn] = client_label(plan.clients++);
+    }
+    plan.script.push_back(std::move(entry));
+  }
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,12 @@
+#pragma once
+
+#include "checker/model/contract.h"
+#include "harness/workload/plan/plan.h"
+
+namespace causalcheck {
+
+/// Gives the calls that follow each `restart-client` in the script of `plan` to a new client, which
+/// has no connection and no session token yet. It removes the restarts that the script cannot have.
+void restart_clients(const model::Contract& contract, Plan& plan);
+
+}  // namespace causalcheck
