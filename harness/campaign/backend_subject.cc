@@ -376,8 +376,8 @@ void BackendWorker::find_level(RunResult& result) {
 // Of the last run, if it broke a guarantee, hung or ended the program.
 void BackendWorker::learn_cause(Verdict verdict) {
   using enum SpeaksExec::Expected;
-  const bool is_known_crash =
-      verdict != Verdict::kBreaks && failure_in(runner().bare_history()) != nullptr;
+  const auto has_crashed = [this] { return failure_in(runner().bare_history()) != nullptr; };
+  const bool is_known_crash = verdict != Verdict::kBreaks && has_crashed();
   const bool goes_on =
       verdict != Verdict::kHolds && options_.on_violation == OnViolation::kKeepGoing;
   if ((!is_known_crash && !goes_on) || is_over()) return;
@@ -386,8 +386,10 @@ void BackendWorker::learn_cause(Verdict verdict) {
     const bool hangs = program != nullptr &&
                        std::ranges::any_of(runner().bare_history().api_calls, model::has_hung);
     if (hangs) program->expect(kHang);
-    causes_->learn(plan_, [this](const Plan& plan) {
-      return !is_over() && trial(plan).report.verdict == Verdict::kBreaks;
+    // A crash must not turn into another bug, which runs would then avoid without a report.
+    causes_->learn(plan_, [&, was_crash = has_crashed()](const Plan& plan) {
+      return !is_over() && trial(plan).report.verdict == Verdict::kBreaks &&
+             has_crashed() == was_crash;
     });
     if (hangs) program->expect(kNoFailure);
     return;

@@ -239,9 +239,10 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
                                                 : result.switches_inside;
   if (simulation_ != nullptr && api_ != nullptr) {
     // The scheduler does not count inside the calls of a table, and not every table lets them
-    // overlap.
+    // overlap. For a table of text that never waits, races are only a gap: released tests rely on
+    // it.
     if (is_of_api(plan.script)) result.switches_inside = result.overlaps_inside;
-    result.interleaves = result.interleaves && offer_.overlaps;
+    result.interleaves = result.interleaves && offer_.overlaps && !offer_.takes_cascade;
   }
   result.steps = scheduler_.steps();
   result.virtual_time = scheduler_.now();

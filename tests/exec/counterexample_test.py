@@ -226,9 +226,9 @@ class Counterexamples(ProgramTest):
         for command in ("node map.mjs", "python3 table.py", "python3 awaits.py"):
             with self.subTest(command):
                 self.expect_regression_test(self.find("any", command))
-        # This seed is a cascade.
+        # This seed is aimed at a cascade.
         self.write("bug", "any")
-        self.expect_regression_test(self.result("fuzz 'exec:node map.mjs' --seed 2 --runs 1 --events 600", 1)["violations"][0])
+        self.expect_regression_test(self.result("fuzz 'exec:node map.mjs' --seed 9001200000000002 --runs 1 --events 600", 1)["violations"][0])
 
     def test_an_error_in_a_race_of_the_whole_api_is_shrunk(self) -> None:
         self.write("busy.js", f"const {{serve, fromMap}} = require('{SOURCE}/libraries/node/api'), isFaulty = require('node:fs').existsSync('bug');"

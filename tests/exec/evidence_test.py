@@ -49,8 +49,7 @@ class Trials(EvidenceTest):
                 ("put: (k, v) => (v ? map.set(k, v) : (map.delete(k), fail(new Rejected('empty'))))", 'get("a")'),
                 ("...keyed((k) => k.toLowerCase()), getMany: (keys) => keys[0].length && keys.map((k) => map.get(k))", "getMany([])"),
                 ("increment: (k, n) => map.set(k, (map.get(k) ?? 0) + n).get(k)", '"51"'),
-                ("...expiring(() => 0)", "has expired"),
-                ("contract: {}, put: (k, v) => map.set(k, v).size === 2048 && map.delete('k1')", 'get("k1")')):
+                ("...expiring(() => 0)", "has expired")):
             with self.subTest(verbs):
                 self.assertIn(shown, self.table(verbs, 1, "--runs 1")["violations"][0]["counterexample"])
 
@@ -60,10 +59,15 @@ class Trials(EvidenceTest):
                 ("...keyed((k) => (k.length > 250 ? fail(new Rejected('long')) : k))", "some-keys-of-the-family-long"),
                 ("...keyed((k) => k.normalize())", "keys-of-the-family-unicode"),
                 ("...keyed((k) => k.replace('/', ':'))", "keys-of-the-family-separators"),
-                ("...expiring(() => 1000 * process.uptime())", "the-moment-of-expiry"),
-                ("contract: {}, put: (k, v) => map.set(k, v).size > 2000 && map.delete(map.keys().next().value)", "many-keys")):
+                ("...expiring(() => 1000 * process.uptime())", "the-moment-of-expiry")):
             with self.subTest(verbs):
                 self.assertIn(gap, self.gaps(self.table(verbs, 0)))
+
+    def test_the_search_for_a_capacity_comes_within_sixteen_runs(self) -> None:
+        loses_one = "contract: {}, put: (k, v) => map.set(k, v).size === 2048 && map.delete('k1')"
+        self.assertIn('get("k1")', self.table(loses_one, 1, "--runs 16")["violations"][0]["counterexample"])
+        is_full = "contract: {}, put: (k, v) => map.set(k, v).size > 2000 && map.delete(map.keys().next().value)"
+        self.assertIn("many-keys", self.gaps(self.table(is_full, 0, "--runs 16")))
 
     def test_an_exit_that_needs_a_refusal_before_it(self) -> None:
         for error in ("Rejected", "Error"):

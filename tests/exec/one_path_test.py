@@ -131,7 +131,7 @@ class Scripts(OnePathTest):
 class Costs(OnePathTest):
     def test_reopening_keeps_the_process(self) -> None:
         self.fuzz(FOLDER, "none", "--runs 100")
-        self.assertLess(len(self.read("starts")), 25)
+        self.assertLess(len(self.read("starts")), 15)
 
     def test_data_in_a_global_variable_are_missed_in_a_new_process(self) -> None:
         self.assertIn("inNewProcess", self.read(self.breaks(FOLDER, "global", "--runs 200")["artifact"] + "/plan.json"))

@@ -57,9 +57,11 @@ class Shared:
         def test_other_data_are_left_alone(self) -> None:
             self.sh("mkdir data; echo mine >data/a")
             for env, reason in ({}, "declare it disposable"), ({"BUG": "1"}, "not taken as disposable"):
-                # A client that restarts makes half of the runs cascades, whose keys the library removes.
                 self.assertIn(reason, self.sh(self.command("shared"), CAUSALCHECK_FAULTS="restart-client", **env))
                 self.assertEqual(self.sh("ls data; cat data/a"), "a\nmine\n")
+            # This seed is aimed at a cascade, whose keys the library removes.
+            self.sh(self.command("shared"), CAUSALCHECK_SEED="9001200000000002")
+            self.assertEqual(self.sh("ls data; cat data/a"), "a\nmine\n")
 
         def test_a_second_store_needs_its_own_name(self) -> None:
             said = self.sh(self.command("twice"))

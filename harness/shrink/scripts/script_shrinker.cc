@@ -201,6 +201,7 @@ class ScriptShrinker {
     const auto fails = [this](const CallScript& one) {
       return one == script() || trials_.attempt(one);
     };
+    if (offer_.contract.values == ValueType::kJson) first_of(with_text_values(script()));
     const std::vector<CallScript> shorter = with_plain_values(script());
     if (shorter.empty() || fails(shorter.front())) return;
     if (script().size() <= kReadableScript && first_of(with_graded_values(script()))) {

@@ -97,7 +97,7 @@ std::uint32_t ScriptTrials::rounds_for(const Plan& plan, const CallScript& scrip
 }
 
 bool ScriptTrials::must_stop() const {
-  return has_no_runner_ || runs_ >= options_.runs_max ||
+  return has_no_runner_ || runs_ - runs_of_cause_ >= options_.runs_max ||
          (options_.stop != nullptr && options_.stop->load());
 }
 
@@ -133,6 +133,7 @@ std::optional<Cause> ScriptTrials::name_cause(const Plan& plan, const History& h
     is_cut_short = is_cut_short || must_stop() || !is_before(1);
     if (is_cut_short || !bounds.allow(one.script)) return std::nullopt;
     const std::optional<Trial> trial = run_once(one, nullptr);
+    runs_of_cause_ = runs_;
     if (!trial || !has_wrong_result(trial->result.report, anomaly)) return std::nullopt;
     const History& made = trial->on.runner.bare_history();
     if (!bounds.contain(made)) return std::nullopt;

@@ -108,6 +108,7 @@ class ScriptTrials {
   std::map<std::string, std::uint32_t> rounds_given_{};  // by the hash of the plan
   std::uint64_t candidates_ = 0;
   std::uint64_t runs_ = 0;
+  std::uint64_t runs_of_cause_ = 0;  // of those; naming it has a budget of its own
   bool may_lag_ = false;
   bool has_no_runner_ = false;
 };

@@ -147,6 +147,19 @@ std::vector<CallScript> with_plain_values(const CallScript& script) {
   return renamings(script, &with_each_value, {all, of_same_kind, ordinary});
 }
 
+std::vector<CallScript> with_text_values(const CallScript& script) {
+  const auto counts = [](const ScriptEntry& entry) {
+    return entry.invocation.verb == ApiVerb::kIncrement;
+  };
+  const std::vector<Datum> values = distinct_in(script, &with_each_value);
+  if (std::ranges::any_of(script, counts) || std::ranges::none_of(values, &Datum::is_number))
+    return {};
+  NewNames names;
+  for (std::size_t i = 0; i < values.size(); ++i)
+    names[values[i]] = plain_value(ValueType::kText, i + 1);
+  return {renamed(script, &with_each_value, names)};
+}
+
 std::vector<CallScript> with_graded_values(const CallScript& script) {
   const std::vector<Datum> values = distinct_in(script, &with_each_value);
   const auto is_text = [](const Datum& value) { return type_of(value) == ValueType::kText; };

@@ -298,7 +298,7 @@ class ApiScriptMaker {
   // Few runs get these, since each takes as long as many runs. A new process shows data that lived
   // in a global variable, and a pause lets the store's own timers fire.
   void add_rare_events() {
-    constexpr std::uint32_t kRunsOfANewProcess = 24;
+    constexpr std::uint32_t kRunsOfANewProcess = 64;
     if (may_replace_process() && draws_.one_in(kRunsOfANewProcess)) {
       calls_.add_call({ApiVerb::kReopen, kInNewProcess}, "A");
     } else if (!aim_ && faults_.is_calm() &&

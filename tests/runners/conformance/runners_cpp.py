@@ -6,8 +6,7 @@ import shlex
 from tests.runners.conformance.runner import Runner
 
 SUITE = os.environ.get("STORE_SUITE", "")
-LACKS = {"linearizable": "a known difference: without overlaps only cascades count as evidence, and in C++ those need `erase`",
-         "flags": "the test runs no command line", "error-in-close": "an exception in a destructor ends the process"}
+LACKS = {"flags": "the test runs no command line", "error-in-close": "an exception in a destructor ends the process"}
 
 RUNNERS = [
     Runner("googletest", "store_test.cc", lambda: SUITE, lambda _: shlex.join([SUITE, "--gtest_filter=Conformance.Store"]), LACKS,

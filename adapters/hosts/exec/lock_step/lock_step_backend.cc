@@ -89,7 +89,9 @@ Result<void> LockStepBackend::reset_table(const RunInfo& run) {
   if (!is_apart && !std::exchange(needs_new_keys_, true)) program_.warn(kKeepsData);
   const std::string id = is_apart ? kSameRunId : run.id;
   api().before_each_open([this, id] { begin_run_as(id); });
-  return reset_as(run, id);
+  Result<void> opened = reset_as(run, id);
+  program_.hide_lists(opened.has_error() || !TableOffer(api().api_offer_of_run()).is_owned);
+  return opened;
 }
 
 Result<void> LockStepBackend::reset(const RunInfo& run) {

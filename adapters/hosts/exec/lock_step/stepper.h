@@ -68,6 +68,7 @@ class Stepper {
   /// The first error of this run that nothing in the store caught; empty if there was none.
   [[nodiscard]] const std::string& crash() const { return crash_; }
   [[nodiscard]] const Transcript& transcript() const { return transcript_; }
+  void hide_lists(bool hides) { transcript_.hide_lists(hides); }
   void warn(const std::string& warning);
   [[nodiscard]] std::vector<std::string> take_warnings();
 

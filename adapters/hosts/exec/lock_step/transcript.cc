@@ -79,12 +79,14 @@ std::string calls_in_words(const nlohmann::json& calls) {
   return text;
 }
 
-std::string results_in_words(const nlohmann::json& api) {
+std::string results_in_words(const nlohmann::json& api, bool hides_lists) {
   const nlohmann::json problems = api.value("problems", nlohmann::json::array());
   if (problems.is_array() && problems.size() == 1 && problems[0].is_array() &&
       problems[0].size() == 3) {
     return problems[0][1] == "skipped" ? "is skipped" : "fails: " + dump_json(problems[0][2]);
   }
+  if (hides_lists && std::ranges::any_of(api["results"], &nlohmann::json::is_array))
+    return "returns a list";
   const std::string results = items_in(api["results"]);
   return results == "null" ? "returns" : "returns " + results;
 }
@@ -105,14 +107,14 @@ std::string request_in_words(const nlohmann::json& request) {
   return words;
 }
 
-std::string response_in_words(const nlohmann::json& response) {
+std::string response_in_words(const nlohmann::json& response, bool hides_lists) {
   if (response["outcome"] != "ok") {
     const auto text = response.find("text");
     return (response["outcome"] == "fail" ? "is refused: " : "fails: ") +
            (text != response.end() && text->is_string() ? text->get<std::string>() : "");
   }
   if (response.contains("api") && response["api"].contains("results")) {
-    return results_in_words(response["api"]);
+    return results_in_words(response["api"], hides_lists);
   }
   if (response.contains("entry")) return "returns " + value_in(response["entry"]);
   if (!response.contains("entries") || !response["entries"].is_array()) return "returns";
@@ -160,7 +162,7 @@ const std::vector<SimulatedStep>& Transcript::steps() const {
     if (step.kind == SimulatedStep::Kind::kCall) {
       step.text = request_in_words(parse_json_or_throw(step.text));
     } else if (step.kind == SimulatedStep::Kind::kReturn) {
-      step.text = response_in_words(parse_adapter_line(step.text));
+      step.text = response_in_words(parse_adapter_line(step.text), hides_lists_);
     }
     for (std::string* text : {&step.text, &step.detail, &step.result}) *text = readable(*text);
     step.where = shown(step.where, 2 * kStepTextMax);

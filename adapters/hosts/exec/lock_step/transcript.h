@@ -16,12 +16,15 @@ class Transcript {
   /// The text of a call and of a return is its line of the exec protocol. Returns its index.
   std::size_t add(SimulatedStep step);
   void set_result(std::size_t index, std::string result);
+  /// The lists that a table returns are raw here. In a user's store they may have rows of others.
+  void hide_lists(bool hides) { hides_lists_ = hides; }
   [[nodiscard]] const std::vector<SimulatedStep>& steps() const;
 
  private:
   [[nodiscard]] std::string readable(std::string text) const;
 
   std::string run_{};
+  bool hides_lists_ = false;
   std::vector<SimulatedStep> raw_{};
   mutable std::vector<SimulatedStep> worded_{};
 };
