@@ -27,6 +27,7 @@ namespace causalcheck {
 class TcpLog final : public Backend, public Proxied {
  public:
   bool believes = false;
+  bool polls_locally = false;              // a poll sends nothing, and finds nothing
   std::atomic<std::uint64_t> routed{0};    // connections by routes
   std::atomic<std::uint64_t> straight{0};  // and without
 
@@ -94,6 +95,7 @@ class TcpLog final : public Backend, public Proxied {
     }
     [[nodiscard]] Result<std::optional<Entry>> poll(std::string_view topic,
                                                     Time deadline) override {
+      if (log_.polls_locally) return std::optional<Entry>();
       const Result<std::string> answer = ask("G " + log_.run_ + "/" + std::string(topic), deadline);
       if (answer.has_error()) return answer.error();
       if (*answer == "none") return std::optional<Entry>();

@@ -146,11 +146,18 @@ typename Request::Answer FaultInjector::over_the_wire(FaultedClient& client,
   typename Request::Answer answer =
       request.send(gives_up ? std::min(deadline, client.raw->now() + wire.patience) : deadline);
   if (strikes) {
-    // What was swallowed has left a hole in the stream.
-    if (gives_up) links_->reset_connections(client.label);
-    links_->lift(client.label);
     // A call that the shorter deadline ended was affected, even if no byte was touched.
-    if (gives_up && answer.has_error()) {
+    const auto has_hole = [&] {
+      return gives_up && (answer.has_error() ||
+                          took_effect(*fault.kind, before, links_->effects(client.label)));
+    };
+    // What was swallowed has left a hole in the stream. A fault that is taken back must not end a
+    // connection, because nothing would explain the next error.
+    const bool had_hole = has_hole();
+    if (had_hole) links_->reset_connections(client.label);
+    links_->lift(client.label);
+    if (has_hole()) {
+      if (!had_hole) links_->reset_connections(client.label);
       ended(*window);
     } else {
       conclude(*window, *fault.kind, client.label, before);

@@ -13,6 +13,7 @@
 #include "harness/faults/wire/client_links.h"
 #include "harness/faults/wire/wire_fault.h"
 #include "harness/run/run.h"
+#include "harness/workload/plan/plan_file.h"
 #include "tests/tcp_log.h"
 
 namespace causalcheck {
@@ -88,6 +89,23 @@ TEST(WireFaults, OfOneRequestAreRecordedWhereTheyTookEffect) {
     EXPECT_GT(seen.info, 0U) << to_string(kind);
     EXPECT_GT(seen.count.hit, 0U) << to_string(kind);
   }
+}
+
+TEST(WireFaults, ThatMeetNoByteLeaveTheConnectionsAlone) {
+  const Attempt<LoadedPlan> loaded = parse_plan(R"({
+    "format": "causalcheck-plan", "version": 1, "backend": "tcp", "script": [
+      {"call": "put", "key": "k1"},
+      {"call": "get", "key": "k2", "faults": [{"inject": "drop-answer"}]},
+      {"call": "put", "key": "k1"}]})");
+  ASSERT_TRUE(loaded.has_value()) << loaded.error().text;
+  TcpLog log;
+  log.polls_locally = true;
+  Runner runner(log);
+  ASSERT_FALSE(runner.run(loaded->plan).failure.has_value());
+  const History& history = runner.history();
+  EXPECT_GT(log.routed, 0U);
+  EXPECT_TRUE(history.faults.empty());
+  EXPECT_EQ(std::ranges::count(history.operations, Outcome::kOk, &Operation::outcome), 3);
 }
 
 TEST(WireFaults, AreToldOfEachConnection) {
