@@ -145,7 +145,8 @@ ExitCode run_test(const TestArguments& a) {
     if (tested->search) searched = search_to_text(tested->search->tally(), result);
     return result;
   });
-  if (prints_skip(test)) return ExitCode::kSkipped;
+  // The failure itself may be why a later process skips.
+  if (outcome.verdict != Verdict::kBreaks && prints_skip(test)) return ExitCode::kSkipped;
   print(outcome.message + searched);
   fmt::print(stderr, "{}", outcome.warning);
   return exit_code_of_test(outcome, interrupt.requested());
