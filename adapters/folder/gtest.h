@@ -44,6 +44,7 @@ struct FolderStoreTest {
   static BackendMaker maker(Make make) {
     const std::string command = testing_detail::child_command();
     if (is_store_child()) {
+      refuse_other_test(testing_detail::current_test().name);
       ::testing::UnitTest::GetInstance()->listeners().Append(new testing_detail::AbortAtFailure());
     }
     if constexpr (std::is_invocable_v<Make&, const std::string&>) {

@@ -13,6 +13,7 @@
 #include "harness/store/table/user_code.h"
 #include "harness/store/takes_turns.h"
 #include "harness/testing/backend_test.h"
+#include "harness/testing/test_program.h"
 
 namespace causalcheck {
 namespace {
@@ -71,6 +72,8 @@ bool has_served_store() { return store_test_listener->has_served; }
 void reach_store_in_child(const MakeApiTable& make, const TableProcess& process) {
   StoreTestListener& state = *store_test_listener;
   if (state.has_served) leave_test_body();
+  const ::testing::TestInfo& test = *::testing::UnitTest::GetInstance()->current_test_info();
+  refuse_other_test(fmt::format("{}.{}", test.test_suite_name(), test.name()));
   state.after_earlier_store.reset();
   if (process.number < store_of_child()) {
     state.after_earlier_store.emplace();
@@ -84,9 +87,7 @@ void reach_store_in_child(const MakeApiTable& make, const TableProcess& process)
     serve_as_child(make, process);
   }
   if (const AssertionLog log = take_assertion_log(); log.unreported) {
-    ADD_FAILURE_AT(::testing::UnitTest::GetInstance()->current_test_info()->file(),
-                   ::testing::UnitTest::GetInstance()->current_test_info()->line())
-        << *log.unreported;
+    ADD_FAILURE_AT(test.file(), test.line()) << *log.unreported;
   }
 }
 
@@ -104,14 +105,14 @@ void continue_in_new_process() {
     for (int k = 0; k < suite.total_test_count(); ++k) {
       const ::testing::TestInfo* const test = suite.GetTestInfo(k);
       if (is_later && test->should_run())
-        later += fmt::format("{}.{}:", suite.name(), test->name());
+        later += filter_for_test(fmt::format("{}.{}", suite.name(), test->name())) + ':';
       is_later = is_later || test == all.current_test_info();
     }
   }
-  const std::string rest = later.empty()
-                               ? ""
-                               : fmt::format("{}{}; ", kUnsetGoogleTestVariables,
-                                             child_test_command(later, all.original_working_dir()));
+  const std::string rest =
+      later.empty() ? ""
+                    : fmt::format("{}{}; ", kUnsetGoogleTestVariables,
+                                  filtered_tests_command(later, all.original_working_dir()));
   const std::string script = fmt::format(
       "{}echo '[  FAILED  ] {}.{}, whose crash ended the other threads of its process'; exit 1",
       rest, all.current_test_suite()->name(), all.current_test_info()->name());

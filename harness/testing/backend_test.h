@@ -136,5 +136,7 @@ template <class Make>
 [[nodiscard]] std::string test_command(const std::string& test);
 /// The same for a second process, which begins in the directory `start`.
 [[nodiscard]] std::string child_test_command(const std::string& test, const std::string& start);
+/// Ends a process that was started by that command for another test than `test`.
+void refuse_other_test(const std::string& test);
 
 }  // namespace causalcheck

@@ -1,9 +1,13 @@
 #include "harness/testing/test_program.h"
 
 #include <dlfcn.h>
+#include <fmt/format.h>
 
+#include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <string_view>
 #include <system_error>
 #include <utility>
 
@@ -14,16 +18,26 @@
 namespace causalcheck {
 namespace {
 
-/// Those that are not GoogleTest's. Its own copy lacks what `main` has removed before.
-std::vector<std::string> user_arguments() {
+constexpr std::string_view kFilterFlag = "--gtest_filter=";
+
+/// GoogleTest's own copy lacks what `main` has removed before.
+std::vector<std::string> all_arguments() {
   std::ifstream line("/proc/self/cmdline");
   std::vector<std::string> words;
   std::string word;
   std::getline(line, word, '\0');
-  while (std::getline(line, word, '\0')) {
-    if (!word.starts_with("--gtest_")) words.push_back(word);
-  }
+  while (std::getline(line, word, '\0')) words.push_back(word);
   return words;
+}
+
+std::vector<std::string> user_arguments() {
+  std::vector<std::string> words = all_arguments();
+  std::erase_if(words, [](const std::string& word) { return word.starts_with("--gtest_"); });
+  return words;
+}
+
+std::string filter_argument(const std::string& filter) {
+  return ' ' + std::string(kFilterFlag) + shell_word(filter);
 }
 
 /// `word` with "." for the directory `start`, where a path begins with that.
@@ -58,7 +72,7 @@ std::vector<std::string> build_of_program(const std::string& start) {
 std::string test_command(const std::string& test) {
   std::string command = program_word();
   for (const std::string& word : user_arguments()) command += ' ' + shell_word(scrub_secrets(word));
-  return command + " --gtest_filter=" + test;
+  return command + filter_argument(filter_for_test(test));
 }
 
 std::string movable_test_command(const std::string& test, const std::string& start) {
@@ -70,17 +84,39 @@ std::string movable_test_command(const std::string& test, const std::string& sta
     command += ' ' + shell_word(scrub_secrets(relative_argument(word, start)));
   }
   if (test.find("DISABLED_") != std::string::npos) command += " --gtest_also_run_disabled_tests";
-  return command + " --gtest_filter=" + test;
+  return command + filter_argument(filter_for_test(test));
+}
+
+std::string filter_for_test(std::string test) {
+  std::ranges::replace_if(
+      test, [](char c) { return c == '-' || c == ':' || c == '*'; }, '?');
+  return test;
+}
+
+void refuse_other_test(const std::string& test) {
+  for (const std::string& word : all_arguments()) {
+    if (!word.starts_with(kFilterFlag) || word.substr(kFilterFlag.size()) == filter_for_test(test))
+      continue;
+    fmt::print(stderr,
+               "the store's process got {}, but ran {}. Let main set GoogleTest's filter before "
+               "InitGoogleTest, so that the flag overrides it\n",
+               word, test);
+    std::_Exit(EXIT_FAILURE);
+  }
 }
 
 std::string child_test_command(const std::string& test, const std::string& start) {
+  return filtered_tests_command(filter_for_test(test), start);
+}
+
+std::string filtered_tests_command(const std::string& filter, const std::string& start) {
   std::string command = program_word();
   // A debugger may be put before the command, so that has to be a single one.
   if (std::error_code ignored; !std::filesystem::equivalent(start, ".", ignored)) {
     command.insert(0, R"(/bin/sh -c 'cd "$0" && exec "$@"' )" + shell_word(start) + ' ');
   }
   for (const std::string& word : user_arguments()) command += ' ' + shell_word(word);
-  return command + " --gtest_filter=" + test + " --gtest_also_run_disabled_tests";
+  return command + filter_argument(filter) + " --gtest_also_run_disabled_tests";
 }
 
 std::string root_of_test_program(const std::string& start, const std::string& file) {

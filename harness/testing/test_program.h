@@ -17,6 +17,12 @@ namespace causalcheck {
 /// moved.
 [[nodiscard]] std::string movable_test_command(const std::string& test, const std::string& start);
 
+/// The name of a typed test may have characters that mean something else in a filter.
+[[nodiscard]] std::string filter_for_test(std::string test);
+/// As child_test_command, for all tests that match `filter`.
+[[nodiscard]] std::string filtered_tests_command(const std::string& filter,
+                                                 const std::string& start);
+
 /// For NamedTest::root: the nearest directory with kept failures, from `start` or else from the
 /// test's source `file` up to the top of the repository. Otherwise `start`.
 [[nodiscard]] std::string root_of_test_program(const std::string& start, const std::string& file);

@@ -146,6 +146,19 @@ CAUSALCHECK_STORE(Interrupted, RemovesItsKeys, {}) {
       .erase([path](const std::string& key) { std::filesystem::remove(path(key)); });
 }
 
+struct TypeName {
+  template <class>
+  static std::string GetName(int) {
+    return "std::b-tree<int>";
+  }
+};
+template <class>
+class Typed : public ::testing::Test {};
+TYPED_TEST_SUITE(Typed, ::testing::Types<int>, TypeName);
+TYPED_TEST(Typed, HasAnyName) {
+  expect_store_holds(&rows_in_folder, {.folder = true, .events = 20});
+}
+
 TEST(Later, Runs) {}
 
 }  // namespace

@@ -39,6 +39,16 @@ class Assertions(FailingTest):
         self.assertIn("planted", self.breaks("Older.Folder", "expect"))
 
 
+class Names(FailingTest):
+    def test_a_typed_test_may_have_any(self) -> None:
+        self.assertIn("[  PASSED  ] 3 tests.", self.gtest("'Typed/*'", 0))
+
+    def test_a_child_does_not_serve_the_store_of_another_test(self) -> None:
+        for other in "Failing.Folder", "Older.Folder":
+            said = self.sh(f"{SUITE} --gtest_filter=Later.Runs --gtest_filter={other}", 1, CAUSALCHECK_STORE_CHILD="1")
+            self.assertIn(f"but ran {other}", said)
+
+
 class Crashes(FailingTest):
     def test_a_store_in_memory_is_shrunk_and_later_tests_run(self) -> None:
         for failure in "segfault", "overflow", "exit":
