@@ -46,17 +46,19 @@ func Check[K, V Data](t *testing.T, options Options, open func(*Env) (Table[K, V
 	}
 	summary, warning, err := runProgram(t, options)
 	var exit *exec.ExitError
-	if errors.As(err, &exit) && exit.ExitCode() == exitSkipped {
-		t.Skip(summary + warning)
-	} else if err != nil {
+	isSkipped := errors.As(err, &exit) && exit.ExitCode() == exitSkipped
+	if err != nil && !isSkipped {
 		t.Fatalf("%v\n%s%s", err, summary, warning)
+	}
+	if err := preventCaching(); err != nil { // a skip may depend on what only the second process has read
+		t.Log("go test may cache this result, unless it gets -count=1:", err)
+	}
+	if isSkipped {
+		t.Skip(summary + warning)
 	}
 	t.Log("\n" + summary)
 	if warning != "" { // t.Log shows only with -v
 		fmt.Fprintf(os.Stderr, "%s: %s", t.Name(), warning)
-	}
-	if err := preventCaching(); err != nil {
-		t.Log("go test may cache this result, unless it gets -count=1:", err)
 	}
 }
 

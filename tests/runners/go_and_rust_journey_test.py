@@ -81,6 +81,8 @@ class Go(Shared.Journey):
         self.sh("touch -d yesterday go.mod")
         self.write("other_test.go", 'package cache\nimport ("testing"; "time")\nfunc TestSlow(*testing.T) { time.Sleep(3 * time.Second) }')
         self.assertNotIn("(cached)", self.sh("go test ./... && go test ./...", CAUSALCHECK="true"))
+        self.sh("printf '#!/bin/sh\\nexit 77' >../skips; chmod +x ../skips")
+        self.assertNotIn("(cached)", self.sh("go test ./... && go test ./...", CAUSALCHECK=str(self.folder.parent / "skips")))
 
 
 class Rust(Shared.Journey):

@@ -23,7 +23,8 @@ impl Build {
         let selection = if package.is_empty() { vec![target] } else { vec!["-p".into(), package, target] };
         let mut flags = feature_flags(&given, &fingerprint);
         match profile_folder(program).and_then(Path::file_name).and_then(OsStr::to_str) {
-            None | Some("debug") => {}
+            None => flags.extend(profile_flags(&given)),
+            Some("debug") => {}
             Some("release") => flags.push("--release".into()),
             Some(profile) => flags.push(format!("--profile={profile}")),
         }
@@ -74,6 +75,12 @@ fn values_of<'a>(words: &'a [String], flag: &'a str) -> impl Iterator<Item = &'a
 /// `target/debug` for `target/debug/deps/store-1a2b`.
 fn profile_folder(program: &Path) -> Option<&Path> {
     program.parent().filter(|folder| folder.ends_with("deps") || folder.ends_with("examples"))?.parent()
+}
+
+/// For a program that lies elsewhere, as in the build layout of newer versions of Cargo.
+fn profile_flags(given: &[String]) -> impl Iterator<Item = String> + '_ {
+    let release = given.iter().any(|word| word == "--release" || word == "-r").then(|| "--release".into());
+    release.into_iter().chain(values_of(given, "--profile=").map(|profile| format!("--profile={profile}")))
 }
 
 /// Also returns the flag that selects the target.
@@ -132,6 +139,14 @@ mod tests {
     fn the_command_line_gives_the_features_without_a_fingerprint() {
         let line = "test --features b,a -Fc -F d --features=e --no-default-features";
         assert_eq!(flags(line, Value::Null), "--no-default-features --features=a,b,c,d,e");
+    }
+
+    #[test]
+    fn the_command_line_gives_the_profile_in_an_unknown_layout() {
+        for (line, expected) in [("test -r", "--release"), ("test --profile fast", "--profile=fast"), ("test", "")] {
+            let given = Vec::from_iter(line.split(' ').map(String::from));
+            assert_eq!(Vec::from_iter(profile_flags(&given)).join(" "), expected);
+        }
     }
 
     #[test]
