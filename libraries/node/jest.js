@@ -54,9 +54,11 @@ function commandsFor(file, fullTitle, given) {
   const only = ['--runTestsByPath', path.relative(start, file), '-t', `^${escapePattern(fullTitle)}$`, ...flags];
   const isMeasured = coverage.length > 0 || '__coverage__' in globalThis;
   const measured = isMeasured ? [...coverage, '--coverageReporters=none', '--coverageThreshold={}'] : ['--coverage=false'];
+  const hooks = ['Setup', 'Teardown'].map((hook) => `--global${hook}=${path.join(__dirname, 'jest-no-hook.js')}`);
+  const own = [...only.filter((word) => !/^--global(Setup|Teardown)=/.test(word)), ...hooks];
   const quiet = ['--runInBand', '--forceExit', '--no-watchman', '--reporters=default'];
   return {again: [...(node.length > 0 ? ['node', ...node, script] : ['npx', 'jest']), ...only], build: [...node, ...flags],
-          command: [process.execPath, ...node, '--require', path.join(__dirname, 'jest-timer.js'), script, ...only, ...quiet, ...measured],
+          command: [process.execPath, ...node, '--require', path.join(__dirname, 'jest-timer.js'), script, ...own, ...quiet, ...measured],
           addCoverage: isMeasured ? addCoverage : undefined};
 }
 
@@ -80,6 +82,7 @@ function test(title, make, {jestFlags, ...options} = {}) {
     const name = `${path.relative(root, testPath)} > ${currentTestName}`;
     if ((bodies.get(name) ?? body) !== body) throw duplicateName(name, place);
     bodies.set(name, body);
+    expect(name).toBeTruthy();  // a project may demand an assertion of each test
     if (served === name) await serveInSandbox(make, options);
     if (served) return;
     const {summary, warning} = await runCampaign({name, root, start, place, ...commandsFor(testPath, currentTestName, jestFlags)}, options);

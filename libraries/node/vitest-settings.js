@@ -12,6 +12,8 @@ const OF_CONFIGURATION = {
   values: /^(config|configLoader|root|dir|mode|workspace|environment|hookTimeout|sequence\.(hooks|setupFiles)|(.*\.)?execArgv|(env|environmentOptions|provide)\..*)$/,
   short: {c: 'config', r: 'root'},
 };
+const OF_FILES = {switches: /^exclude$/, values: /^exclude$/, short: {}};
+const OF_VM_POOLS = /^--(experimental-(vm-modules|import-meta-resolve)|require)$|suppress-warnings\.cjs$/;
 const SHELL_WORD = /(?:[\w@%+=:,./-]|'[^']*'|"[^"$`\\]*")+/g;
 
 /** The arguments of Vitest, if `words` start it. @param {string[]} words */
@@ -34,7 +36,8 @@ function userFlags(pid, config, given) {
   const end = words.includes('--') ? words.indexOf('--') : words.length;
   const repeated = selectFlags(given ?? [], OF_CONFIGURATION).map((flag) => flag.split('=')[0]);
   const flags = selectFlags(words.slice(0, end), OF_CONFIGURATION).filter((flag) => !repeated.includes(flag.split('=')[0]));
-  return {flags: [...flags, ...given ?? [], ...words.slice(end)], isComplete: Boolean(typed ?? given)};
+  return {flags: [...flags, ...given ?? [], ...words.slice(end)], isComplete: Boolean(typed ?? given),
+          excluded: selectFlags(words.slice(0, end), OF_FILES)};
 }
 
 /** @param {unknown} value */
@@ -61,4 +64,11 @@ function checkSettings(first, worker) {
                            "with npx, or repeat its flags in the test's options: vitestFlags: ['--config', FILE], or [] if it has none");
 }
 
-module.exports = {userFlags, settings, checkSettings};
+/** An error if this worker lacks flags of Node.js that the `first` one has from its own pool. @param {string[]} first */
+function checkNodeFlags(first) {
+  const missing = first.filter((flag) => !process.execArgv.includes(flag) && !OF_VM_POOLS.test(flag));
+  return missing.length === 0 ? undefined : new Error(
+    `the store runs in Vitest's pool 'forks', which lacks these flags of your pool: ${missing.join(' ')}. Add them to poolOptions.forks.execArgv`);
+}
+
+module.exports = {userFlags, settings, checkSettings, checkNodeFlags};

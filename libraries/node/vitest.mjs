@@ -12,7 +12,7 @@ const require = createRequire(import.meta.url);
 const {strays} = require('./api-errors.js');
 const {served, callerPlace, checkArguments, duplicateName, runCampaign, serveTable, withSkip} = require('./testing.js');
 const {escapePattern, folderOfProcess, packageRoot} = require('./testing-commands.js');
-const {userFlags, settings, checkSettings} = require('./vitest-settings.js');
+const {userFlags, settings, checkSettings, checkNodeFlags} = require('./vitest-settings.js');
 export const {fromMap, fromLevel, Rejected} = require('./api.js');
 
 /** @typedef {{name: string, suite?: Task, tasks?: Task[], file: Task & {filepath: string, projectName?: string}}} Task */
@@ -44,7 +44,7 @@ function addCoverage({content, ...suite}) {
 /** @param {Task} task @param {string} start @param {string[] | undefined} given the option vitestFlags */
 function commandsFor(task, start, given) {
   const {filepath, projectName} = task.file, {coverage} = worker().config;
-  const {flags, isComplete} = userFlags(mainProcess, worker().config, given);
+  const {flags, isComplete, excluded} = userFlags(mainProcess, worker().config, given);
   const only = ['-t', `^${titlesOf(task).map(escapePattern).join('[ >]+')}$`, ...(projectName ? ['--project', projectName] : []), ...flags];
   const vitest = path.join(createRequire(filepath).resolve('vitest/package.json'), '../vitest.mjs');
   const quiet = ['--pool=forks', '--reporter=dot', '--no-cache', '--no-color', '--disableConsoleIntercept'];
@@ -53,8 +53,10 @@ function commandsFor(task, start, given) {
     : ['--coverage.enabled=false'];
   const node = [process.execPath, '--require', require.resolve('./vitest-exit.js')];
   return {again: ['npx', 'vitest', 'run', path.relative(start, filepath), ...only], build: flags,
-          command: [...node, vitest, 'run', filepath, ...quiet, ...measured, ...only], addCoverage: coverage.enabled ? addCoverage : undefined,
-          env: {CAUSALCHECK_VITEST: isComplete ? '' : JSON.stringify(settings(worker()))}};
+          command: [...node, vitest, 'run', filepath, ...excluded, ...quiet, ...measured, ...only],
+          addCoverage: coverage.enabled ? addCoverage : undefined,
+          env: {CAUSALCHECK_VITEST: isComplete ? '' : JSON.stringify(settings(worker())),
+                CAUSALCHECK_VITEST_NODE: JSON.stringify(isMainThread && worker().config.pool === 'forks' ? [] : process.execArgv)}};
 }
 
 /** The protocol's pipes. Vitest's main process has them, and does not pass them on. */
@@ -73,7 +75,8 @@ function takeSoftFailure(result) {
 
 /** @param {Function} make @param {import('./node-test.js').TestOptions} options @param {any} context */
 async function serveInWorker(make, options, context) {
-  const mismatch = process.env.CAUSALCHECK_VITEST && checkSettings(JSON.parse(process.env.CAUSALCHECK_VITEST), worker());
+  const mismatch = checkNodeFlags(JSON.parse(process.env.CAUSALCHECK_VITEST_NODE ?? '[]')) ??
+                   (process.env.CAUSALCHECK_VITEST && checkSettings(JSON.parse(process.env.CAUSALCHECK_VITEST), worker()));
   process.exit = Reflect.get(process, 'reallyExit');  // Vitest has made it throw
   strays.takeSoft = () => takeSoftFailure(context.task.result);
   withSkip(context);
@@ -93,6 +96,7 @@ export function test(title, make, {vitestFlags, ...options} = {}) {
     const {task, signal} = context, start = folderOfProcess(mainProcess), root = packageRoot(task.file.filepath, start);
     const name = nameOf(task, path.relative(root, task.file.filepath)), formerName = nameOf(task);
     if (testsIn(task.file).filter((other) => nameOf(other) === formerName).length > 1) throw duplicateName(name, place);
+    context.expect(name).toBeTruthy();  // a project may demand an assertion of each test
     if (served) return served === name ? serveInWorker(make, options, context) : undefined;
     const {isSkipped, summary, warning} =
       await runCampaign({name, formerName, root, start, place, signal, ...commandsFor(task, start, vitestFlags)}, options);

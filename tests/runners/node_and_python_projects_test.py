@@ -123,6 +123,25 @@ class VitestAndJest(StoreProject):
         self.assertIn("vitestFlags", self.sh("node_modules/.bin/vitest run --mode x -c bad.mjs", 1))
         self.sh("rm -r causalcheck-out; node_modules/.bin/vitest run --mode x --pool=threads")
 
+    def test_vitest_refuses_flags_of_another_pool(self) -> None:
+        self.write("tests/a.test.mjs", VITEST_HEAD + "test('map', () => table(), options);")
+        for pools, code in (["threads"], 1), (["threads", "forks"], 0):
+            flags = ", ".join(f"{pool}: {{execArgv: ['--conditions=other']}}" for pool in pools)
+            self.write("vitest.config.mjs", f"export default {{test: {{pool: 'threads', poolOptions: {{{flags}}}}}}};")
+            self.assertIn("poolOptions.forks.execArgv" if code else "holds in", self.sh("npx vitest run", code))
+
+    def test_vitest_keeps_excluded_files_out_and_may_demand_assertions(self) -> None:
+        self.write("vitest.config.mjs", "export default {test: {expect: {requireAssertions: true}}};")
+        self.write("a.test.mjs", VITEST_HEAD.replace("../", "./") + "test('map', () => table(), options);")
+        self.write("tests/a.test.mjs", "throw new Error('excluded');")
+        self.sh("npx vitest run --exclude 'tests/**'")
+
+    def test_jest_runs_global_hooks_once_and_may_demand_assertions(self) -> None:
+        self.write("hook.js", "module.exports = () => require('node:fs').appendFileSync('notes', 'x');")
+        self.write("tests/a.test.js", JEST_HEAD + "beforeEach(() => { expect.hasAssertions(); }); test('map', () => table(), options);")
+        self.sh("node_modules/.bin/jest --globalSetup ./hook.js --globalTeardown ./hook.js")
+        self.assertEqual(self.read("notes"), "xx")
+
     def test_jest_keeps_its_configuration(self) -> None:
         self.write("tests/a.test.js", JEST_HEAD + "describe('a (b)', () => test('map', () => table(globalThis.BAD), options));")
         self.assertIn("tests/a.test.js:3", self.breaks_again("""node_modules/.bin/jest --globals '{"BAD": true}' tests"""))
@@ -148,6 +167,21 @@ class Pytest(StoreProject):
         self.assertRegex(line_after("Again", said), r" pytest tests/test_a.py::test_a --engine=bad --db-password=\S+$")
         self.sh(line_after("Keep", said) + "; ! grep -r hunter2 causalcheck-* || exit 1; rm -r causalcheck-out")
         self.assertIn("no new seed ran", self.sh("cd tests; pytest --engine=bad", 1))
+
+    def test_a_shard_runs_its_test_and_again_has_no_shard(self) -> None:
+        self.write("conftest.py", """def pytest_addoption(parser): parser.addoption('--splits', type=int); parser.addoption('--group', type=int)
+def pytest_collection_modifyitems(config, items):
+    if config.option.splits: items[:] = items[config.option.group - 1::config.option.splits]""")
+        self.write("tests/test_a.py", PYTHON_HEAD + "def test_first(): pass\n@store_test(**OPTIONS)\ndef test_a(): return table(True)")
+        self.breaks_again("pytest --splits 2 --group 2")
+
+    def test_a_skip_after_the_failure_does_not_hide_it(self) -> None:
+        self.write("tests/test_a.py", PYTHON_HEAD + """is_down = os.path.exists("down")
+@store_test(**{**OPTIONS, "shrink_time": "5s"})
+def test_a():
+    if is_down: pytest.skip("the server is down")
+    return {**table(), "size": lambda: pathlib.Path("down").touch() or -1}""")
+        self.assertIn(" breaks: ", self.sh("pytest", 1))
 
     def test_pytests_own_outcomes_in_a_unittest_case(self) -> None:
         self.write("tests/test_a.py", PYTHON_HEAD + """class Case(unittest.TestCase):

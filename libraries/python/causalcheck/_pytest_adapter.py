@@ -14,7 +14,7 @@ _OVERRIDES = {"numprocesses": 0, "dist": "no", "tx": [], "forked": False, "loopo
               "lf": False, "stepwise": False, "cacheclear": False, "timeout": 0, "reruns": 0, "xmlpath": None, "htmlpath": None,
               "log_file": os.devnull, "pyargs": False, "verbose": -1, "tbstyle": "short", "color": "no", "runxfail": True,
               "json_report": False, "report_log": None, "allure_report_dir": None, "pastebin": None, "durations": None,
-              "disable_warnings": True, "showcapture": "no"}
+              "disable_warnings": True, "showcapture": "no", "store_durations": False}
 
 
 def main(test: str) -> int:
@@ -31,6 +31,12 @@ def main(test: str) -> int:
         options["basetemp"] = os.path.join(parent["folder"], str(os.getpid()))  # pytest empties it
         yield
 
+    def keep_test(items: list[Any]) -> Iterator[None]:
+        """The first pytest has selected it. A plugin for shards would deal it to another one."""
+        collected = list(items)
+        yield
+        items[:] = items or collected
+
     def spare_cache(session: Any) -> None:
         plugins = session.config.pluginmanager
         for name in filter(plugins.has_plugin, ("lfplugin", "nfplugin")):
@@ -38,6 +44,7 @@ def main(test: str) -> int:
 
     class Plugin:
         pytest_cmdline_main = staticmethod(pytest.hookimpl(hookwrapper=True)(select))
+        pytest_collection_modifyitems = staticmethod(pytest.hookimpl(hookwrapper=True)(keep_test))
         pytest_sessionstart = staticmethod(spare_cache)
 
     with measuring(parent["coverage"], parent["folder"]):

@@ -16,6 +16,8 @@ _RUNNER_GROUPS = {"terminal reporting", "collect", "debugconfig", "logging", "xd
                   "jsonreport", "reporting", "randomly", "pytest-randomly"}
 _RUNNER_OPTIONS = {"keyword", "maxfail", "capture", "usepdb", "usepdb_cls", "trace", "lf", "failedfirst", "newfirst", "cacheclear",
                    "last_failed_no_failures", "stepwise", "stepwise_skip", "stepwise_reset", "continue_on_collection_errors"}
+# Those of pytest-split. Its `--group` is too common a name to count without the plugin.
+_SPLIT_OPTIONS = {"splits", "group", "store_durations", "durations_path", "splitting_algorithm", "clean_durations"}
 # These may be needed to find or run the test, but do not change the store.
 _NEEDED_OPTIONS = {"markexpr", "importmode", "plugins", "rootdir", "confcutdir", "noconftest", "pythonwarnings", "runxfail",
                    "disable_plugin_autoload"}
@@ -57,6 +59,8 @@ def _given_options(config: Any) -> Iterator[tuple[str, list[str]]]:
             while words and not words[0].startswith("-") and words[0] not in config.option.file_or_dir:
                 given.append(words.pop(0))
         if flag.startswith("--strict") and group == "general":  # pytest 9 stores these as overrides of the configuration
+            continue
+        if option.dest in _SPLIT_OPTIONS and hasattr(config.option, "splits"):
             continue
         if option.dest in _NEEDED_OPTIONS | _CONFIGURING_OPTIONS or not (group in _RUNNER_GROUPS or option.dest in _RUNNER_OPTIONS):
             yield option.dest, given
