@@ -177,7 +177,7 @@ def pytest_collection_modifyitems(config, items):
 
     def test_a_skip_after_the_failure_does_not_hide_it(self) -> None:
         self.write("tests/test_a.py", PYTHON_HEAD + """is_down = os.path.exists("down")
-@store_test(**{**OPTIONS, "shrink_time": "5s"})
+@store_test(**{**OPTIONS, "shrink_time": "5s", "flags": []})
 def test_a():
     if is_down: pytest.skip("the server is down")
     return {**table(), "size": lambda: pathlib.Path("down").touch() or -1}""")
