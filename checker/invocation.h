@@ -310,6 +310,9 @@ struct Invocation {
 
   /// "get", "get.peek", "operation.lock"
   [[nodiscard]] std::string method() const;
+  [[nodiscard]] bool reopens_in_new_process() const {
+    return verb == ApiVerb::kReopen && way == kInNewProcess;
+  }
   bool operator==(const Invocation&) const = default;
 };
 

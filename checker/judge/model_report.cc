@@ -100,7 +100,7 @@ void credit_integrity(const History& history, Report& report) {
 
 void judge_replicas_of_table(const History& history, Report& report) {
   const model::Contract contract = model::contract_of(offer_in(history), history.declared);
-  judge_table_transactions(history, report);
+  judge_table_transactions(history, contract, report);
   if (contract.sees_latest()) {
     credit_exact_reads(history, contract, report);
     if (contract.is_serial) credit_serial_transactions(history, report);

@@ -10,7 +10,6 @@
 
 #include "checker/call_failure.h"
 #include "checker/judge/transactions.h"
-#include "checker/model/contract.h"
 
 namespace causalcheck {
 namespace {
@@ -171,12 +170,12 @@ Violation in_calls(const Violation& violation, const KeyOperations& projected,
 
 }  // namespace
 
-void judge_table_transactions(const History& history, Report& report) {
+void judge_table_transactions(const History& history, const model::Contract& contract,
+                              Report& report) {
   const auto transacts = [](const ApiCall& call) {
     return call.invocation.verb == ApiVerb::kTransact;
   };
   if (std::ranges::none_of(history.api_calls, transacts)) return;
-  const model::Contract contract = model::contract_of(offer_in(history), history.declared);
   if (may_drop_values(history, contract)) return;
   const std::optional<KeyOperations> projected = TransactionProjection(history, contract).make();
   if (!projected) return;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "checker/model/contract.h"
 #include "checker/verdict.h"
 
 namespace causalcheck {
@@ -9,6 +10,7 @@ namespace causalcheck {
 ///
 /// The checker of keys does that. It needs each value to identify its write, so this applies only
 /// to a run whose writes are all transactions of gets and of puts with distinct values.
-void judge_table_transactions(const History& history, Report& report);
+void judge_table_transactions(const History& history, const model::Contract& contract,
+                              Report& report);
 
 }  // namespace causalcheck

@@ -52,8 +52,7 @@ FaultSet faults_of_run(const Plan& plan) {
 bool reopens_in_new_process(const Plan& plan) {
   if (plan.script.empty()) return power_use(plan).reopen_permille > 0;
   return std::ranges::any_of(plan.script, [](const ScriptEntry& entry) {
-    return entry.is(Verb::kReopen) ||
-           (entry.invocation.verb == ApiVerb::kReopen && entry.invocation.way == kInNewProcess);
+    return entry.is(Verb::kReopen) || entry.invocation.reopens_in_new_process();
   });
 }
 
@@ -113,8 +112,7 @@ RunResult Runner::Parts::run_in_turn(const Plan& plan, const History* recorded, 
 
 // A store in a folder is watched only for the faults of its disk.
 RunResult Runner::Parts::run_undisturbed(const Plan& plan, const History* recorded, Guide* guide) {
-  const bool can_look_away = folder_ != nullptr && !cuts_store(plan);
-  if (folder_ != nullptr) folder_->watch_file_calls(!can_look_away);
+  if (folder_ != nullptr) folder_->watch_file_calls(cuts_store(plan));
   has_lost_stretch_ = false;
   RunResult result = run_once(plan, recorded, guide);
   if (has_lost_stretch_) {

@@ -333,7 +333,7 @@ ApiCall ExecApi::as_program_takes(ApiCall call) const {
 }
 
 bool ExecApi::replaces_process(const Invocation& call) const {
-  return reopen_ && call.verb == ApiVerb::kReopen && call.way == kInNewProcess;
+  return reopen_ && call.reopens_in_new_process();
 }
 
 Result<std::size_t> ExecApi::make_calls(std::span<ApiCall> calls) {

@@ -213,10 +213,8 @@ Attempt<ApiTest> direct_test_of(const ShrinkResult& shrunk, const ServedStore& s
   if (!failure->chain.empty() || !failure->related.empty() || settles) {
     return needs("a check of what each client has seen");
   }
-  const auto replaces_process = [](const ApiCall& call) {
-    return call.invocation.verb == ApiVerb::kReopen && call.invocation.way == kInNewProcess;
-  };
-  if (std::ranges::any_of(calls, replaces_process)) return needs("a new process");
+  if (std::ranges::any_of(calls, &Invocation::reopens_in_new_process, &ApiCall::invocation))
+    return needs("a new process");
   if (offer.has_revisions) return needs("the revisions of its values");
   if (calls[failure->call].reply.status == ApiReply::Status::kFailed &&
       !is_fatal_crash(shrunk.history.history))

@@ -310,10 +310,7 @@ class Survey : TrialScript {
     for (const Invocation& method : menu_.methods) {
       if (row_of(method.verb).group != ApiGroup::kBulk) continue;
       const ApiArgument kind = row_of(method.verb).argument();
-      if (kind == ApiArgument::kSteps && contract_.steps.is_list() &&
-          !contract_.steps.lists("put")) {
-        continue;
-      }
+      if (kind == ApiArgument::kSteps && !contract_.has_step("put")) continue;
       try_edge(method, list_for(kind, {}), &Pools::has_empty_lists, "empty lists");
       try_edge(method, list_for(kind, {plain_key(0), plain_key(0)}), &Pools::has_repeats,
                "a key twice in one call");
