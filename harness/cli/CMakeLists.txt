@@ -24,6 +24,7 @@ foreach(example IN ITEMS PYTHON_LOG=skeletons/log.py PYTHON_KEYS=skeletons/keys.
                          NODE_API=node/api.js NODE_API_TYPES=node/api.d.ts
                          NODE_API_CLOCK=node/api-clock.js NODE_API_MODEL=node/api-model.js
                          NODE_API_STORE=node/api-store.js NODE_API_VALUES=node/api-values.js
+                         NODE_API_NETWORK=node/api-network.js NODE_API_NODE=node/api-node.js
                          NODE_API_WATCH=node/api-watch.js NODE_API_ERRORS=node/api-errors.js
                          PYTHON_API_ERRORS=python/causalcheck/_api_errors.py
                          NODE_LOG=skeletons/log.js NODE_KEYS=skeletons/keys.js NODE_TEST=skeletons/suite.js

@@ -98,6 +98,8 @@ Skeleton node_skeleton(const Names& names, StoreKind kind, const OwnPlace& place
                     {"api-clock.js", std::string(kNodeApiClock)},
                     {"api-errors.js", std::string(kNodeApiErrors)},
                     {"api-model.js", std::string(kNodeApiModel)},
+                    {"api-network.js", std::string(kNodeApiNetwork)},
+                    {"api-node.js", std::string(kNodeApiNode)},
                     {"api-store.js", std::string(kNodeApiStore)},
                     {"api-values.js", std::string(kNodeApiValues)},
                     {"api-watch.js", std::string(kNodeApiWatch)},

@@ -60,7 +60,7 @@ class OpenStore {
   /** @type {Map<string, any>} by client and name, likewise */
   #namespaces = new Map();
   /** @type {Map<string, unknown>} by client: what the `close` of its last connection returned, if it has had one */
-  #tokens = new Map();
+  #tokens;
   /** @type {Map<string, Promise<void>>} by client: a connection that is being closed */
   #closing = new Map();
   /** @type {Map<number, string>} the client of each session that owns a connection */
@@ -72,8 +72,12 @@ class OpenStore {
   /** @type {Map<number, Watch>} by handle; they outlast a reopening, to be resumed */
   #watches = new Map();
 
-  /** @param {Table} table @param {() => Promise<Table>} open makes it again @param {string} prefix of the keys, unless it is disposable */
-  constructor(table, open, prefix) {
+  /**
+   * @param {Table} table @param {() => Promise<Table>} open makes it again @param {string} prefix of the keys, unless it is disposable
+   * @param {Map<string, unknown>} tokens which the nodes of a network share
+   */
+  constructor(table, open, prefix, tokens = new Map()) {
+    this.#tokens = tokens;
     this.table = table;
     this.open = open;
     this.prefix = prefix;
@@ -332,4 +336,4 @@ class OpenStore {
   }
 }
 
-module.exports = {OpenStore, functionOf, isPromise};
+module.exports = {OpenStore, SKIPPED, functionOf, isPromise};

@@ -47,6 +47,16 @@ export interface Contract {
   scope?: 'key' | 'namespace' | 'all';
   /** Concurrent values of a key are all kept, so one may show again when another is replaced. */
   siblings?: boolean;
+  /** What the links between `nodes` promise. By default messages may be late, lost, reordered and duplicated. */
+  links?: 'datagram' | 'ordered' | 'at-least-once' | 'reliable' | 'fifo' | 'tcp';
+  /** False: `nodes` cannot recover from a crash. */
+  restarts?: boolean;
+  /** How far the wall clock of one of `nodes` may be off. By default 1000. */
+  skew_ms?: number;
+  /** How long `nodes` need to replace a leader. By default it is measured. */
+  failover_ms?: number;
+  /** `nodes` answer each other's messages for ever on purpose, as in a token ring. */
+  endless_messages?: boolean;
   keys?: 'number' | ('plain' | 'prefixes' | 'numeric' | 'reserved' | 'case' | 'separators' | 'symbols' | 'unicode' | 'long' | 'empty' | 'binary')[];
   values?: 'text' | 'json' | 'bytes' | 'number';
   stores_null?: boolean;
@@ -192,8 +202,35 @@ export type Checked<T> = T extends unknown
 export type Maker<T, Arguments extends unknown[] = []> = ((environment: Environment, ...more: Arguments) => Soon<T>) &
   ([T] extends [Checked<T>] ? unknown : (...given: any[]) => Soon<Checked<T>>);
 
+/** What one node of a simulated network gets at each start. While it runs, the global timers, clocks and Math.random are its own. */
+export interface Node<Message = any, Kept = any> {
+  /** Its number, from 0. */
+  readonly id: number;
+  /** The numbers of the other nodes. */
+  readonly peers: number[];
+  /** Plain data that survives a restart. It is an empty object at first. */
+  readonly kept: Kept;
+  /** Sends a copy of `message`. */
+  send(to: number, message: Message): void;
+  onMessage(handler: (from: number, message: Message) => unknown): void;
+  /** With `links: 'tcp'`: there is a new connection to `peer`. What was sent to it before may be lost. */
+  onConnect(handler: (peer: number) => unknown): void;
+  /** These two return a function that cancels the timer. */
+  after(ms: number, fire: () => unknown): () => void;
+  every(ms: number, fire: () => unknown): () => void;
+  sleep(ms: number): Promise<void>;
+  /** The wall clock in milliseconds. It can be off, and can jump. */
+  now(): number;
+  /** Milliseconds on a clock that never jumps. */
+  monotonic(): number;
+  /** A number from 0 to below 1. */
+  random(): number;
+}
+
 /** What a store is made from. A store that is reopened gets the same again. */
 export interface Environment {
+  /** Nodes on a simulated network, to be returned in place of a table. `start` is called again after each crash. */
+  nodes<Message = any, Kept = any>(count: number, start: (node: Node<Message, Kept>) => Soon<Verbs<any, any>>, contract?: Contract): Verbs;
   /** This run's choice for an option of the store. The first one is its default. */
   draw<T>(name: string, choices: readonly T[]): T;
   /** An empty directory for this run. */

@@ -10,6 +10,7 @@ const base = require('./causalcheck.js');
 const clock = require('./api-clock.js');
 const {Skip, errorFields, factsOf, failsTest, strays} = require('./api-errors.js');
 const {OwnModel, hasMap} = require('./api-model.js');
+const {Network} = require('./api-network.js');
 const {OpenStore, functionOf, isPromise} = require('./api-store.js');
 
 /** @typedef {import('./api-store.js').Table} Table */
@@ -122,13 +123,19 @@ class ApiAdapter {
     if (movesClock) clock.install();
   }
 
-  /** @param {Record<string, number>} chosen @param {string} prefix @param {string} [place] its folder, if not a new one */
-  async #open(chosen, prefix, place) {
+  /**
+   * @param {Record<string, number>} chosen @param {string} prefix @param {string} [place] its folder, if not a new one
+   * @param {{seed?: number, trace?: boolean}} [run] of a network
+   * @returns {Promise<any>} an OpenStore or a Network, with its offer
+   */
+  async #open(chosen, prefix, place, run = {}) {
     const adapter = this;
     let folder = place;
     const environment = {
       name: `causalcheck${place ? '' : crypto.randomUUID().replaceAll('-', '')}`,
       now: clock.now,
+      /** @type {(count: number, start: (node: any) => any, contract?: object) => Network} */
+      nodes: (count, start, contract) => new Network(count, start, contract),
       /** @type {(object: any, methods: any) => any} */
       gated: (object, methods) => (this.isSimulated ? require('./simulation.js').gated(object, methods) : object),
       get folder() {
@@ -148,10 +155,20 @@ class ApiAdapter {
     };
     const open = async () => this.make(environment);
     const table = await open();
-    const offer = offerOf(table), store = Object.assign(new OpenStore(table, open, prefix), {offer}), failed = strays.takeSoft();
+    const store = table instanceof Network ? await this.#startNodes(table, run) : Object.assign(new OpenStore(table, open, prefix), {offer: offerOf(table)});
+    const failed = strays.takeSoft();
     if (!failed) return store;
     await this.#close(store);
     throw failed;
+  }
+
+  /** @param {Network} network @param {{seed?: number, trace?: boolean}} run */
+  async #startNodes(network, run) {
+    if (this.isInFolder || this.isSimulated || clock.isInstalled()) {
+      throw new TypeError('nodes cannot be combined with folder, simulate or clock: the network has its own crashes and virtual time');
+    }
+    const {table} = await network.begin(run);
+    return Object.assign(network, {offer: {...offerOf(table), network: {nodes: network.nodes.length}}});
   }
 
   /** Returns the fields of a warning if that fails: the next run has another store. @param {OpenStore} [store] */
@@ -245,7 +262,7 @@ class ApiAdapter {
   async #reset(request) {
     const warning = await this.#endRun();
     const place = this.isInFolder ? this.#mounted : undefined;
-    const store = (this.#store = await this.#open(request.api?.options ?? {}, request.api?.prefix ?? '', place));
+    const store = (this.#store = await this.#open(request.api?.options ?? {}, request.api?.prefix ?? '', place, request.api));
     if (request.api) return {api: store.offer, ...warning};
     this.#plain = new base._Adapter(plainStoreOf(store.table), {...this.declaration, ...(this.isInFolder && {folder: true})});
     this.#plain.removeKey = (/** @type {string} */ key) => removeKey(store.table, key);
@@ -268,6 +285,8 @@ class ApiAdapter {
         const api = await store.stretch(request.calls, request.order, this.isSimulated ? Infinity : request.call_timeout_ms);
         return {api: this.isSimulated ? {...api, times: api.times?.map((ms) => ms + HISTORY_AHEAD_MS)} : api};
       }
+      case 'network':
+        return {api: await /** @type {any} */ (store).perform(request.steps)};
       case 'model':
         this.#model ??= new OwnModel(store.table, store.encoder);
         return {api: {steps: await this.#model.steps(request.state, request.calls)}};

@@ -1,0 +1,364 @@
+// The event loop of a set of nodes, as docs/spec/network-protocol.md defines it.
+'use strict';
+
+const {inspect} = require('node:util');
+const clock = require('./api-clock.js');
+const {problemOf, strays} = require('./api-errors.js');
+const {EventQueue, NodeState, deepCopy, replaceGlobals} = require('./api-node.js');
+const {OpenStore, SKIPPED, isPromise} = require('./api-store.js');
+
+/** @typedef {import('./api-node.js').Event} Event */
+/** @typedef {import('./api-errors.js').Problem} Problem */
+/** @typedef {{mode: string, ms: number, count: number, fault: number, hasHit: boolean}} Rule */
+/** @typedef {{rule?: Rule, floor: number, delayed: Event[], connection: number, known: number}} Link */
+/**
+ * @typedef {object} OpenCall
+ * @property {number} number
+ * @property {import('./api-store.js').Call} call
+ * @property {number} tries
+ * @property {number} node
+ * @property {number} moves of its client, when it was made
+ */
+/** @typedef {[OpenCall, unknown, Problem?]} Finished */
+
+const NODES_MAX = 16;
+const SENDS_TRACED = 20000;
+const STORM = {depth: 8, sends: 10000, events: 1000000};
+
+const {nextTick} = process;
+/** A tick that a promise's callback asks for comes after all other callbacks of promises. */
+const afterPromises = () => new Promise((resolve) => nextTick(resolve));
+
+/** What `env.nodes` returns. It takes the place of an OpenStore. */
+class Network {
+  clock = 0;
+  seed = 0;
+  queue = new EventQueue();
+  /** @type {NodeState} the one whose code is running, or ran last */
+  current;
+  /** @type {any} the first table of node 0 */
+  table;
+  #tick = 0;
+  #traces = false;
+  #sends = 0;
+  #depth = 0;
+  #deepest = 0;
+  #burst = {at: 0, sends: 0};
+  #timers = [0, 0];
+  #until = {what: '', node: 0, left: 0};
+  #callsMade = 0;
+  /** @type {Map<number, OpenCall>} */
+  #open = new Map();
+  /** @type {Finished[]} in the current event */
+  #finished = [];
+  /** @type {Map<string, {node: number, moves: number}>} */
+  #moved = new Map();
+  /** @type {Map<string, unknown>} */
+  #tokens = new Map();
+  /** @type {Record<string, any>} */
+  #told = Network.#nothingTold();
+
+  static #nothingTold() {
+    return {at: [], ended: [], hits: [], sends: [], receipts: []};
+  }
+
+  /** @param {number} count @param {(node: any) => any} start @param {object} [contract] */
+  constructor(count, start, contract) {
+    if (!Number.isInteger(count) || count < 2 || count > NODES_MAX || typeof start !== 'function') {
+      throw new TypeError(`nodes needs a number from 2 to ${NODES_MAX}, and a function that starts one node and returns its table`);
+    }
+    this.start = start;
+    this.declared = contract;
+    this.nodes = Array.from({length: count}, (_, id) => new NodeState(this, id, count));
+    this.current = this.nodes[0];
+    /** @type {Link[][]} */
+    this.links = this.nodes.map(() => this.nodes.map(() => ({floor: 0, delayed: [], connection: 0, known: 0})));
+  }
+
+  /** Starts the nodes. Throws what they throw. @param {{seed?: number, trace?: boolean}} run */
+  async begin({seed = 0, trace = false}) {
+    this.seed = seed;
+    this.#traces = trace;
+    await this.#withGlobals(async () => {
+      for (const node of this.nodes) await this.#start(node);
+    });
+    const {table, encoder, contract} = this.nodes[0].store;
+    return Object.assign(this, {table, encoder, contract});
+  }
+
+  /** Performs the steps of one request. @param {any[][]} steps */
+  async perform(steps) {
+    ++strays.stretches;
+    await this.#withGlobals(async () => {
+      for (const step of steps) {
+        if (this.#isOver()) break;
+        if (step[0] !== 'run') this.#told.at.push(++this.#tick, this.clock);
+        const done = this.#step(step);
+        if (done) await done;
+      }
+    });
+    await clock.turn();  // unhandled rejections are reported now
+    --strays.stretches;
+    const stray = strays.take();
+    if (stray) this.fail(stray.error, stray.kind);
+    const told = this.#told;
+    this.#told = Network.#nothingTold();
+    return {...told, now: [this.#tick, this.clock], timers: this.#timers, depth: this.#deepest};
+  }
+
+  async close() {
+    await this.#withGlobals(async () => {
+      for (const node of this.nodes) node.close();
+      await afterPromises();
+    });
+  }
+
+  /** @param {() => Promise<void>} work */
+  async #withGlobals(work) {
+    const restore = replaceGlobals(this);
+    try {
+      await undefined;  // `afterPromises` needs to be called from a promise's callback
+      await work();
+    } finally {
+      restore();
+    }
+  }
+
+  #isOver() {
+    return this.#told.failure !== undefined || this.#told.storm !== undefined;
+  }
+
+  /** Ends the run with an error of the current node. @param {unknown} error @param {string} [kind] */
+  fail(error, kind) {
+    this.#told.failure ??= [this.current.id, ...problemOf(error, kind ?? (error instanceof Error ? undefined : 'error'))];
+  }
+
+  /** @param {any[]} step @returns {Promise<void> | void} */
+  #step([what, a, b, ...rest]) {
+    const node = this.nodes[a];
+    switch (what) {
+      case 'run':
+        return this.#run(this.clock + a, b, rest[0], rest[1]);
+      case 'call':
+        return this.#call(a, b, rest[0]);
+      case 'link':
+        this.links[a][b].rule = {mode: rest[0], ms: rest[1], count: rest[2], fault: rest[3], hasHit: false};
+        return undefined;
+      case 'heal':
+        return this.#heal(this.links[a][b]);
+      case 'crash':
+        return this.#crash(node, b);
+      case 'start':
+        return this.#start(node).catch((error) => this.fail(error));
+      case 'pause':
+        node.isPaused = true;
+        return undefined;
+      case 'resume':
+        return this.#resume(node);
+      case 'skew':
+        node.skew = b;
+        return undefined;
+      case 'connect':
+        return this.#connect(a, b);
+      default:
+        throw new Error(`there is no step ${what}`);
+    }
+  }
+
+  /** @param {number} end @param {string} what @param {number} a @param {number} count */
+  async #run(end, what, a, count) {
+    const until = (this.#until = {what, node: a, left: count});
+    const isMet = () => this.#isOver() || (what === 'call' ? !this.#open.has(a) : what !== '' && until.left <= 0);
+    while (!isMet()) {
+      const event = this.queue.takeDue(end);
+      this.clock = Math.max(this.clock, event ? event.due : end);
+      if (!event) break;
+      if (this.#runEvent(event)) await afterPromises();
+      this.#depth = 0;
+      if (this.#finished.length > 0) this.#endFinished();
+    }
+    until.what = '';
+  }
+
+  /** Returns whether the node's code was called. @param {Event} event */
+  #runEvent(event) {
+    const {node, open} = event;
+    if (event.isCancelled || (event.life && !event.life.isAlive) || (open && !this.#open.has(open.number))) return false;
+    if (node.isPaused || (!node.life.isAlive && event.link && node.keepsMessages)) {
+      node.inbox.push(event);
+      return false;
+    }
+    if (!node.life.isAlive) {
+      if (open) this.#end(open, null, ['rejected', `n${node.id} is down`]);
+      return false;
+    }
+    this.current = node;
+    try {
+      const result = open ? this.#make(open) : event.link ? this.#receive(event) : event.fire?.();
+      if (isPromise(result)) result.then(undefined, (error) => this.fail(error));
+    } catch (error) {
+      this.fail(error);
+    }
+    return true;
+  }
+
+  /** @param {NodeState} from @param {number} to @param {unknown} message */
+  send(from, to, message) {
+    const link = this.links[from.id][to];
+    if (!link) throw new TypeError(`send needs the id of a node, from 0 to ${this.nodes.length - 1}, not ${inspect(to)}`);
+    const {rule} = link, sent = ++this.#tick, depth = this.#depth + 1, isTraced = this.#traces && ++this.#sends <= SENDS_TRACED;
+    if (isTraced) this.#told.sends.push([sent, this.clock, from.id, to, rule?.fault ?? 0, inspect(message, {breakLength: Infinity, depth: 6, compact: true})]);
+    const post = (/** @type {number} */ due) => this.#post({due, order: 0, node: this.nodes[to], link, from: from.id,
+                                                            message: deepCopy(message), connection: link.known, depth, sent: isTraced ? sent : 0});
+    const usual = Math.max(this.clock + 1, link.floor), late = this.clock + 1 + (rule?.ms ?? 0);
+    if (!rule || rule.mode === 'copy') post(usual);
+    if (rule) {
+      if (rule.mode === 'delay') post((link.floor = Math.max(usual, late)));
+      else if (rule.mode !== 'drop') post(late);
+      if (!rule.hasHit) this.#told.hits.push(rule.fault);
+      rule.hasHit = true;
+      if (--rule.count === 0) link.rule = undefined;
+    }
+    this.#watchForStorm(from, depth);
+    const until = this.#until;
+    if (until.node !== from.id || (until.what !== 'send' && until.what !== 'crash')) return;
+    if (--until.left === 0 && until.what === 'crash') from.die();
+  }
+
+  /** @param {Event} event of a message */
+  #post(event) {
+    this.queue.add(event);
+    if (event.due > this.clock + 1) event.link.delayed.push(event);
+  }
+
+  /** @param {NodeState} from @param {number} depth */
+  #watchForStorm(from, depth) {
+    if (this.#burst.at !== this.clock) this.#burst = {at: this.clock, sends: 0};
+    if ((depth >= STORM.depth && ++this.#burst.sends > STORM.sends) || this.queue.size >= STORM.events) this.#told.storm ??= from.id;
+  }
+
+  /** @param {Event} event */
+  #receive({node, link, connection, from, message, depth = 0, sent}) {
+    if (connection !== link.connection) return undefined;
+    ++this.#tick;
+    if (sent) this.#told.receipts.push([this.#tick, this.clock, sent]);
+    this.#deepest = Math.max(this.#deepest, (this.#depth = depth));
+    if (this.#until.what === 'receipt' && this.#until.node === node.id) --this.#until.left;
+    return node.life.onMessage?.(from, message);
+  }
+
+  /** Schedules a timer's event. @param {NodeState} node @param {number} ms a whole number @param {() => unknown} fire */
+  schedule(node, ms, fire) {
+    this.#timers = [Math.min(this.#timers[0] || ms, ms), Math.max(this.#timers[1], ms)];
+    /** @type {Event} */
+    const event = {due: this.clock + ms, order: 0, node, life: node.life, fire};
+    this.queue.add(event);
+    this.#watchForStorm(node, 0);
+    return event;
+  }
+
+  /** @param {Link} link */
+  #heal(link) {
+    for (const event of link.delayed.splice(0)) {
+      if (event.due <= this.clock + 1) continue;
+      this.queue.add({...event, due: this.clock + 1});
+      event.isCancelled = true;
+    }
+    link.rule = undefined;
+    link.floor = 0;
+  }
+
+  /** @param {number} a @param {number} b */
+  #connect(a, b) {
+    for (const [id, peer] of [[a, b], [b, a]]) {
+      const node = this.nodes[id], link = this.links[id][peer], connection = ++link.connection;
+      this.queue.add({due: this.clock, order: 0, node, life: node.life, fire() {
+        link.known = connection;
+        return node.life.onConnect?.(peer);
+      }});
+    }
+  }
+
+  /** @param {NodeState} node */
+  async #start(node) {
+    this.current = node;
+    const table = await this.start(node.revive());
+    if (Object(table) !== table) throw new TypeError('the function that starts a node has to return its table, such as {put, get}');
+    node.store = new OpenStore({...table, contract: {...table.contract, ...this.declared}}, async () => table, '', this.#tokens);
+    await afterPromises();
+    this.#resume(node);
+  }
+
+  /** @param {NodeState} node */
+  #resume(node) {
+    node.isPaused = false;
+    for (const event of node.inbox.splice(0)) this.queue.putBack(event.open ? Object.assign(event, {due: -1}) : event);
+  }
+
+  /** @param {NodeState} node @param {boolean} keepsMessages */
+  async #crash(node, keepsMessages) {
+    node.die();
+    node.isPaused = false;
+    node.keepsMessages = keepsMessages;
+    node.inbox = node.inbox.filter((event) => keepsMessages && event.link);
+    for (const open of this.#open.values()) if (open.node === node.id) this.#end(open, null, ['failed', `n${node.id} crashed`]);
+    (this.current = node).close();
+    await afterPromises();
+  }
+
+  /** @param {number} home @param {number} tries @param {import('./api-store.js').Call} call */
+  #call(home, tries, call) {
+    const [client, method, , args] = call, node = this.#moved.get(method === 'reconnect' ? args[0] : client)?.node ?? home;
+    const open = {number: this.#callsMade++, call, tries, node, moves: this.#moved.get(client)?.moves ?? 0};
+    this.#open.set(open.number, open);
+    if (method === 'reconnect') return this.#reconnect(open);
+    return this.queue.add({due: this.clock, order: 0, node: this.nodes[node], open});
+  }
+
+  /** @param {OpenCall} open */
+  async #reconnect(open) {
+    const node = (this.current = this.nodes[open.node]);
+    if (!node.life.isAlive) return this.#end(open, null, ['rejected', `n${node.id} is down`]);
+    this.#make(open);
+    await afterPromises();
+    if (this.#finished.some(([one, result]) => one === open && result === true)) {
+      this.#moved.set(open.call[0], {node: (open.node + 1) % this.nodes.length, moves: open.moves + 1});
+    }
+    return this.#endFinished();
+  }
+
+  /** @param {OpenCall} open */
+  #make(open) {
+    const {life, store} = this.nodes[open.node];
+    /** @param {unknown} result @param {Problem} [problem] */
+    const finish = (result, problem = result === SKIPPED ? ['skipped', ''] : undefined) => {
+      if (life.isAlive) this.#finished.push([open, problem ? null : result, problem]);
+    };
+    if (open.moves !== (this.#moved.get(open.call[0])?.moves ?? 0)) return finish(null, ['failed', 'its client has moved']);
+    try {
+      const result = store.call(open.call);
+      return isPromise(result) ? void result.then(finish, (error) => finish(null, problemOf(error))) : finish(result);
+    } catch (error) {
+      return finish(null, problemOf(error));
+    }
+  }
+
+  #endFinished() {
+    for (const [open, result, problem] of this.#finished.splice(0).sort(([a], [b]) => a.number - b.number)) {
+      if (this.nodes[open.node].life.isAlive) this.#end(open, result, problem);
+    }
+  }
+
+  /** @param {OpenCall} open @param {unknown} result @param {Problem} [problem] */
+  #end(open, result, problem) {
+    if (problem?.[0] === 'rejected' && --open.tries > 0) {
+      open.node = (open.node + 1) % this.nodes.length;
+      this.queue.add({due: this.clock, order: 0, node: this.nodes[open.node], open});
+    } else {
+      this.#open.delete(open.number);
+      this.#told.ended.push([open.number, ++this.#tick, this.clock, open.node, result, ...(problem ? [problem] : [])]);
+    }
+  }
+}
+
+module.exports = {Network};

@@ -1,0 +1,129 @@
+"""The same steps give the same trace in every language (docs/spec/network-protocol.md).
+
+The programs `gossip` beside this file are the same nodes. Node.js is the reference, and the first tests pin it to the specification.
+"""
+
+import json
+import os
+import random
+import shutil
+import subprocess
+from typing import Any
+
+from tests.program import SOURCE, ProgramTest
+
+HERE = SOURCE / "tests/network"
+NODES = range(3)
+Step = list[Any]
+
+
+def call(home: int, client: str, method: str, *args: str, tries: int = 1) -> Step:
+    return ["call", home, tries, [client, method, {"put": "-", "get": "v", "reconnect": "b"}[method], list(args)]]
+
+
+def run(ms: int, until: str = "", a: int = 0, b: int = 0) -> Step:
+    return ["run", ms, until, a, b]
+
+
+def drawn_steps(seed: int) -> list[Step]:
+    draws, steps, down, calls = random.Random(seed), [], set(), 0
+    for fault in range(1, 60):
+        a, b = draws.sample(NODES, 2)
+        client, kind = "ABC"[a], draws.choice(["put", "put", "get", "reconnect", "link", "link", "heal", "crash", "pause", "skew", "connect"])
+        if kind in ("put", "get", "reconnect"):
+            args = {"put": [f"n{b}" if draws.random() < 0.7 else f"n{a}", f"v{fault}"], "get": [draws.choice(["a", "token"])],
+                    "reconnect": [client]}[kind]
+            steps.append(call(a, client, kind, *args, tries=draws.choice([1, 3]) if kind != "reconnect" else 1))
+            calls += 1
+            steps += [run(20, "call", calls - 1)] * draws.randrange(2)
+        elif kind == "link":
+            steps.append(["link", a, b, draws.choice(["drop", "delay", "reorder", "copy"]), draws.choice([1, 7, 500]), draws.randrange(3), fault])
+        elif kind == "heal":
+            steps += [["heal", a, b], ["start" if a in down else "resume", a]]
+            down.discard(a)
+        elif kind == "crash" and a not in down:
+            steps += [run(draws.choice([0, 30]), draws.choice(["crash", "crash", "receipt"]), a, draws.randint(1, 2)), ["crash", a, draws.random() < 0.5]]
+            down.add(a)
+        elif kind == "pause" and a not in down:
+            steps.append(["pause", a])
+        elif kind in ("skew", "connect"):
+            steps.append([kind, a, b if kind == "connect" else draws.randint(-900, 900)])
+        if draws.random() < 0.6:
+            steps.append(run(draws.choice([0, 1, 3, 40]), draws.choice(["", "", "send", "receipt"]), b, draws.randint(1, 3)))
+    return [*steps, run(600)]
+
+
+def neutral(told: dict[str, Any]) -> dict[str, Any]:
+    """Without the texts of messages and errors, which each language prints in its own way."""
+    ended = [[*one[:5], *(problem[:2] if problem[0] != "threw" else problem[:1] for problem in one[5:])] for one in told.get("ended") or []]
+    same = {name: told.get(name) or [] for name in ("at", "hits", "now", "timers", "receipts")}
+    return same | {"ended": ended, "depth": told["depth"], "storm": told.get("storm"), "failure": (told.get("failure") or [])[:2],
+                   "sends": [one[:5] for one in told.get("sends") or []]}
+
+
+class Conformance(ProgramTest):
+    reference = ("node", str(HERE / "gossip.js"))
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.needs(shutil.which("node"), "node")
+
+    def responses(self, program: Any, runs: list[list[list[Step]]], trace: bool = True) -> list[dict[str, Any]]:
+        """Each run is a list of requests, and its seed is its place."""
+        requests: list[dict[str, Any]] = [{"op": "hello", "protocol": 2}]
+        for seed, parts in enumerate(runs):
+            api = {"options": {}, "prefix": "", "seed": seed * 0x9E3779B1 % 2**32, "trace": trace}
+            requests += [{"op": "reset", "run": f"r{seed}", "topics": ["t0"], "api": api}, *({"op": "network", "steps": one} for one in parts)]
+        requests.append({"op": "shutdown"})
+        env = self.env | {"PYTHONPATH": str(SOURCE / "libraries/python"), "PYTHONPYCACHEPREFIX": str(self.folder),
+                          "CAUSALCHECK_FOLDER": str(self.folder)}
+        told = []
+        with subprocess.Popen(program, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=env) as adapter:
+            for number, request in enumerate(requests, 1):
+                print(json.dumps({"id": number, "session": 0, "deadline_ms": 60000, **request}), file=adapter.stdin, flush=True)
+                response = json.loads(adapter.stdout.readline())
+                self.assertEqual(response["outcome"], "ok", response)
+                if request["op"] in ("hello", "reset"):
+                    self.assertEqual(response["api"]["network"], {"nodes": 3})
+                elif request["op"] == "network":
+                    told.append(response["api"])
+        return told
+
+    def of_reference(self, *steps: Step) -> dict[str, Any]:
+        return self.responses(self.reference, [[list(steps)]])[0]
+
+    def test_a_crash_at_a_send_loses_the_rest_of_the_handler(self):
+        put, get = call(0, "A", "put", "a", "v1"), call(1, "B", "get", "a")
+        logs = [self.of_reference(put, run(5, until, 1, 1), ["crash", 1, False], ["start", 1], get, run(0))["ended"][-1][4]
+                for until in ("crash", "send")]
+        self.assertEqual(logs, ["", "v1"])
+
+    def test_only_reorder_lets_a_message_overtake(self):
+        for mode, log in ("delay", "v1,v2"), ("reorder", "v2,v1"), ("drop", "v2"), ("copy", "v1,v2,v1"):
+            told = self.of_reference(["link", 0, 1, mode, 500, 1, 7], call(0, "A", "put", "a", "v1"), call(0, "C", "put", "a", "v2"), run(5),
+                                     ["heal", 0, 1], run(1), call(1, "B", "get", "a"), run(0))
+            self.assertEqual((told["ended"][-1][4], told["hits"]), (log, [7]), mode)
+
+    def test_a_rejected_call_tries_the_next_node(self):
+        told = self.of_reference(["crash", 1, False], call(0, "A", "put", "n0", "v1", tries=3), call(0, "B", "put", "n0", "v2", tries=2), run(5))
+        self.assertEqual([(one[0], *one[3:]) for one in told["ended"]], [(1, 1, None, ["rejected", "n1 is down"]), (0, 2, None)])
+
+    def agrees(self, program: list[str]) -> None:
+        drawn = [drawn_steps(seed) for seed in range(60)]
+        runs = [[steps[:40], steps[40:]] for steps in drawn]
+        runs += [[[call(0, "A", "put", key, "v1"), run(50), ["pause", 1]]] for key in ("storm", "fail")]
+        expected = self.responses(self.reference, runs)
+        self.assertEqual([(told.get("storm") is None, "failure" in told) for told in expected[-2:]], [(False, False), (True, True)])
+        got = self.responses(program, runs)
+        for number, (one, other) in enumerate(zip(expected, got, strict=True)):
+            for name, value in neutral(one).items():
+                self.assertEqual(value, neutral(other)[name], f"{name} of request {number}")
+        self.assertIn("v1", got[0]["sends"][0][5] + "".join(one[5] for told in got for one in told.get("sends") or []))
+        untraced = self.responses(program, runs[:3], trace=False)
+        self.assertEqual([neutral(one) for one in untraced], [neutral(one) | {"sends": [], "receipts": []} for one in expected[:6]])
+
+    def test_cpp(self):
+        self.agrees([os.environ["GOSSIP"]])
+
+    def test_python(self):
+        self.agrees(["python3", str(HERE / "gossip.py")])

@@ -1,0 +1,45 @@
+// The nodes of the conformance test. Each language has the same ones: they use all that a node gets, and promise nothing.
+'use strict';
+
+const {serve, Rejected} = require('../../libraries/node/api');
+
+serve((env) => env.nodes(3, (node) => {
+  const {kept} = node, waiting = new Map();
+  const sendToPeers = (kind, number, text) => node.peers.forEach((peer) => node.send(peer, {kind, number, text}));
+  kept.starts = (kept.starts ?? 0) + 1;
+  kept.log ??= [];
+  let cancel = node.after(30, () => sendToPeers('late', kept.starts, ''));
+  node.every(17, () => {
+    const top = Math.floor(node.random() * 16);  // the highest four bits
+    if (top < 6) node.send(top % 3, {kind: 'tick', number: (node.now() + node.monotonic()) % 1000, text: ''});
+  });
+  node.onConnect((peer) => node.send(peer, {kind: 'hello', number: kept.log.length, text: ''}));
+  node.onMessage((from, {kind, number, text}) => {
+    if (kind === 'write') {
+      node.send(from, {kind: 'ack', number, text: ''});
+      kept.log.push(text);
+    } else if (kind === 'ack') {
+      waiting.get(number)?.();
+      waiting.delete(number);
+    } else if (kind === 'tick' && number % 2 === 0) {
+      cancel();
+      cancel = node.after(5 + number % 20, () => sendToPeers('late', kept.starts, ''));
+    } else if (kind === 'storm') {
+      sendToPeers(kind, number, text);
+    } else if (kind === 'fail') {
+      throw new Error('told to fail');
+    }
+  });
+  const put = (key, value) => {
+    if (key === 'storm' || key === 'fail') return sendToPeers(key, 0, '');
+    if (key === `n${node.id}`) throw new Rejected('not here');
+    const number = 100 * kept.starts + kept.log.length;
+    sendToPeers('write', number, value);
+    kept.log.push(value);
+    return new Promise((resolve) => waiting.set(number, resolve));
+  };
+  const get = () => kept.log.join(',');
+  // A session token is the ids of the nodes that the client has been at.
+  const connect = (client, token = '') => ({put, get: (key) => (key === 'token' ? token : get()), close: () => token + node.id});
+  return {put, get, connect};
+}, {consistency: 'eventual'}), {disposable: true});
