@@ -26,7 +26,9 @@ foreach(example IN ITEMS PYTHON_LOG=skeletons/log.py PYTHON_KEYS=skeletons/keys.
                          NODE_API_STORE=node/api-store.js NODE_API_VALUES=node/api-values.js
                          NODE_API_NETWORK=node/api-network.js NODE_API_NODE=node/api-node.js
                          NODE_API_WATCH=node/api-watch.js NODE_API_ERRORS=node/api-errors.js
-                         PYTHON_API_ERRORS=python/causalcheck/_api_errors.py
+                         PYTHON_API_ERRORS=python/causalcheck/_api_errors.py PYTHON_API_NODE=python/causalcheck/_api_node.py
+                         PYTHON_API_NETWORK=python/causalcheck/_api_network.py PYTHON_API_HOST=python/causalcheck/_api_host.py
+                         PYTHON_API_LOOP=python/causalcheck/_api_loop.py PYTHON_API_COPY=python/causalcheck/_api_copy.py
                          NODE_LOG=skeletons/log.js NODE_KEYS=skeletons/keys.js NODE_TEST=skeletons/suite.js
                          NODE_LIBRARY=node/causalcheck.js NODE_TYPES=node/causalcheck.d.ts)
   string(REPLACE "=" ";" example ${example})

@@ -78,6 +78,11 @@ Skeleton python_skeleton(const Names& names, StoreKind kind, const OwnPlace& pla
       {"causalcheck/_api_errors.py", std::string(kPythonApiErrors)},
       {"causalcheck/_api_store.py", std::string(kPythonApiStore)},
       {"causalcheck/_api_model.py", std::string(kPythonApiModel)},
+      {"causalcheck/_api_node.py", std::string(kPythonApiNode)},
+      {"causalcheck/_api_network.py", std::string(kPythonApiNetwork)},
+      {"causalcheck/_api_host.py", std::string(kPythonApiHost)},
+      {"causalcheck/_api_loop.py", std::string(kPythonApiLoop)},
+      {"causalcheck/_api_copy.py", std::string(kPythonApiCopy)},
       {"causalcheck/_api_watch.py", std::string(kPythonApiWatch)}};
   skeleton.next_steps = put_into_path(place) + "causalcheck doctor 'exec:python3 " + program +
                         "'\n" + "causalcheck fuzz 'exec:python3 " + program + "' --time 10s\n" +

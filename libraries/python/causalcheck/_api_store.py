@@ -6,10 +6,10 @@ import itertools
 import math
 import re
 import time
-from collections.abc import AsyncIterable, Callable, Iterable, Iterator, Mapping
+from collections.abc import AsyncIterable, Callable, Coroutine, Iterable, Iterator, Mapping
 from functools import lru_cache
 from types import SimpleNamespace
-from typing import Any
+from typing import Any, TypeVar, cast
 
 from . import _Caller, _connect_arguments, _gathered, _is_awaitable, _Json
 from ._api_errors import AdapterError, Outcomes, problem_of, take_unhandled, unhandled
@@ -17,7 +17,8 @@ from ._api_watch import Watch
 
 Table = Mapping[str, Any]
 
-_SKIPPED = object()
+SKIPPED = object()
+_T = TypeVar("_T")
 _UNDEFINED = {"$": "undefined"}
 _STRETCH_S = 1.0
 _ITEMS_MAX = 1_000_000
@@ -168,6 +169,24 @@ def connect_arguments(table: Table, client: str, token: object) -> tuple[object,
     return _connect_arguments(SimpleNamespace(connect=table["connect"]), client, token)
 
 
+def advance(work: Coroutine[Any, Any, Any]) -> tuple[bool, Any]:
+    """Runs a coroutine of OpenStore as far as it goes. Returns True and its result, or False and what it waits for."""
+    try:
+        return False, work.send(None)
+    except StopIteration as end:
+        return True, end.value
+    except RuntimeError as error:  # Python wraps a StopIteration that a verb raises
+        cause = error.__cause__
+        if not (isinstance(cause, StopIteration) and cause.__traceback__ and cause.__traceback__.tb_frame.f_globals is globals()):
+            raise
+    raise cause
+
+
+def blocking(work: Coroutine[Any, Any, _T]) -> _T:
+    """The result of a coroutine of an OpenStore that is not a node's."""
+    return cast("_T", advance(work)[1])
+
+
 class _Handle:
     def __init__(self, target: Any, is_message: bool = False, can_move: bool = False, ending: str = "close") -> None:
         self.target, self.is_message, self.can_move = target, is_message, can_move
@@ -175,11 +194,15 @@ class _Handle:
 
 
 class OpenStore:
-    """`open_table` makes the store. `prefix` is that of the run's keys, and empty if the store is disposable."""
+    """`open_table` makes `table` again. `prefix` is that of the run's keys, and empty if the store is disposable.
 
-    def __init__(self, open_table: Callable[[], Any], caller: _Caller, prefix: str) -> None:
+    The methods are coroutines so that a call can stay open on a node of a network. They wait only in `settled`. Here that blocks the
+    thread and never suspends, so `blocking` runs them without an event loop.
+    """
+
+    def __init__(self, table: Any, open_table: Callable[[], Any], caller: _Caller, prefix: str) -> None:
         self.open_table, self.caller, self.prefix = open_table, caller, prefix
-        self.table: Table = self.awaited(open_table())
+        self.table: Table = table
         if type(self.table) is not dict:
             raise TypeError("the function has to return a dict of verbs, such as from_mapping(store) or {'put': ..., 'get': ...}")
         self.contract: Table = self.table.get("contract") or {}
@@ -199,66 +222,69 @@ class OpenStore:
             return self.caller.in_loop(lambda: result)
         return result
 
-    def connect(self, client: str, token: object) -> Any:
-        return self.awaited(self.table["connect"](*connect_arguments(self.table, client, token)))
+    async def settled(self, result: Any) -> Any:
+        return self.awaited(result)
 
-    def reconnect(self, client: str, giver: str) -> object:
+    async def connect(self, client: str, token: object) -> Any:
+        return await self.settled(self.table["connect"](*connect_arguments(self.table, client, token)))
+
+    async def reconnect(self, client: str, giver: str) -> object:
         """Gives `client` a new connection with the token of `giver`, and says whether there is one."""
         if client != giver and client in self.tokens:
-            return _SKIPPED  # it would lose its own session
-        self.disconnect(giver)
+            return SKIPPED  # it would lose its own session
+        await self.disconnect(giver)
         token = self.tokens.get(giver)
         if token is not None:
             self.tokens[client] = token
         return token is not None
 
-    def table_for(self, client: str, on: object) -> Table:
+    async def table_for(self, client: str, on: object) -> Table:
         table = self.table
         if table.get("connect"):
             if client not in self.connections:
-                self.connections[client] = self.connect(client, self.tokens.setdefault(client, None))
+                self.connections[client] = await self.connect(client, self.tokens.setdefault(client, None))
             table = self.connections[client]
         if not isinstance(on, str):
             return table
         name = (client if table is not self.table else "", on)
         if name not in self.namespaces:
-            self.namespaces[name] = self.awaited(table["namespace"](on)) if table.get("namespace") else {}
+            self.namespaces[name] = await self.settled(table["namespace"](on)) if table.get("namespace") else {}
         return self.namespaces[name]
 
-    def call(self, client: str, method: str, returns: str, arguments: list[Any], on: Any = None, handle: int = 0) -> Any:
+    async def call(self, client: str, method: str, returns: str, arguments: list[Any], on: Any = None, handle: int = 0) -> Any:
         if self.encoder.has_bytes:
             arguments = with_bytes(arguments)
         if on in self.watches:
-            return self.call_watch(self.watches[on], method, arguments)
+            return await self.call_watch(self.watches[on], method, arguments)
         if _parts(method)[0] in ("watch", "watch_prefix"):
-            return self.subscribe(Watch(self, client, method, arguments[0]), handle)
+            return await self.subscribe(Watch(self, client, method, arguments[0]), handle)
         if isinstance(on, int):
-            return self.call_handle(client, method, returns, arguments, on)
+            return await self.call_handle(client, method, returns, arguments, on)
         if method == "wait":
             Clock.wait(arguments[0], may_move=not self.prefix)
             if self.caller.is_driven and not arguments[1]:
                 self.caller.sleep_in_loop(0.001)
             return None
         if method == "reconnect":
-            return self.reconnect(client, arguments[0])
+            return await self.reconnect(client, arguments[0])
         if method == "getAt":
-            return self.call_table(self.table, method, returns, arguments)
+            return await self.call_table(self.table, method, returns, arguments)
         if returns == "h":
             self.openers[handle] = client
         if method == "reopen":
-            self.close()
-            self.table = self.awaited(self.open_table())
+            await self.close()
+            self.table = await self.settled(self.open_table())
             return None
-        table = self.table_for(client, on)
-        return _SKIPPED if method == "close" else self.call_table(table, method, returns, arguments, handle)
+        table = await self.table_for(client, on)
+        return SKIPPED if method == "close" else await self.call_table(table, method, returns, arguments, handle)
 
-    def call_table(self, table: Any, method: str, returns: str, arguments: list[Any], handle: int = 0) -> Any:
+    async def call_table(self, table: Any, method: str, returns: str, arguments: list[Any], handle: int = 0) -> Any:
         function = function_of(table, method)
         if function is None:
-            return _SKIPPED
+            return SKIPPED
         if method.startswith(("batch", "transact")):
             arguments = [_as_steps(arguments[0])]
-        result = self.awaited(function(*arguments))
+        result = await self.settled(function(*arguments))
         if returns == "-":
             return None
         if method.startswith("begin"):
@@ -269,7 +295,7 @@ class OpenStore:
             iterates = method.startswith("iterate")
             self.handles[handle] = _Handle(self.cursor_over(result) if iterates else result, can_move=iterates)
         elif returns == "l" and isinstance(result, AsyncIterable):
-            result = self.awaited(_gathered(result))
+            result = await self.settled(_gathered(result))
         elif result is not None and method.startswith("dequeue") and table.get("ack"):
             self.handles[handle] = _Handle(result, is_message=True)
             result = self.value_of(result)
@@ -298,26 +324,26 @@ class OpenStore:
         iterator: Iterator[object] = iter(rows)
         return {"next": lambda: next(iterator, None), "close": getattr(iterator, "close", None)}
 
-    def call_handle(self, client: str, method: str, returns: str, arguments: list[Any], number: int) -> Any:
+    async def call_handle(self, client: str, method: str, returns: str, arguments: list[Any], number: int) -> Any:
         handle = self.handles.get(number)
         if handle is None or (method in ("next", "prev") and not handle.can_move):
-            return _SKIPPED
+            return SKIPPED
         if handle.is_message or method in ("close", "commit", "rollback"):
             del self.handles[number]
         if handle.is_message:
-            return self.call_table(self.table_for(client, None), method, returns, [handle.target[1]])
+            return await self.call_table(await self.table_for(client, None), method, returns, [handle.target[1]])
         if method not in ("next", "prev", "seek") or function_of(handle.target, method) is None:
-            return self.call_table(handle.target, handle.ending if method == "close" else method, returns, arguments)
+            return await self.call_table(handle.target, handle.ending if method == "close" else method, returns, arguments)
         handle.can_move = False  # a cursor without a place must not be moved
-        row = self.call_table(handle.target, method, returns, arguments)
+        row = await self.call_table(handle.target, method, returns, arguments)
         handle.can_move = row is not None
         return row
 
-    def subscribe(self, watch: Watch, handle: int | None = None) -> Any:
+    async def subscribe(self, watch: Watch, handle: int | None = None) -> Any:
         """`handle` is for a new one."""
-        table = self.table_for(watch.client, None)
+        table = await self.table_for(watch.client, None)
         if function_of(table, watch.method) is None:
-            return _SKIPPED
+            return SKIPPED
         watch.subscribe(function_of(table, watch.method), function_of(table, "get"))
         if handle is not None:
             if handle in self.watches:
@@ -325,16 +351,16 @@ class OpenStore:
             self.watches[handle] = watch
         return None
 
-    def call_watch(self, watch: Watch, method: str, arguments: list[Any]) -> Any:
+    async def call_watch(self, watch: Watch, method: str, arguments: list[Any]) -> Any:
         if method == "notifications":
             return watch.notifications()
         if method == "catchUp":
-            get = function_of(self.table_for(watch.client, None), "get")
-            return watch.catch_up(arguments[0], self.awaited(get(arguments[0])))
+            get = function_of(await self.table_for(watch.client, None), "get")
+            return watch.catch_up(arguments[0], await self.settled(get(arguments[0])))
         if method == "close":
             watch.close()
             return None
-        return self.subscribe(watch) if method == "resume" and watch.revision is not None else _SKIPPED
+        return await self.subscribe(watch) if method == "resume" and watch.revision is not None else SKIPPED
 
     def stretch(self, calls: list[list[Any]], timeout_ms: float = math.inf) -> _Json:
         """Makes the calls of one request, one after another."""
@@ -346,11 +372,11 @@ class OpenStore:
             if self.is_timed:
                 times.append(Clock.stamp_ms())
             try:
-                result = self.call(*call)
-                problem: tuple[object, ...] = ("skipped", "") if result is _SKIPPED else ()
+                result = blocking(self.call(*call))
+                problem: tuple[object, ...] = ("skipped", "") if result is SKIPPED else ()
             except Outcomes.caught as error:
                 result, problem = None, problem_of(error)
-            if unhandled and result is not _SKIPPED and (stray := take_unhandled()):
+            if unhandled and result is not SKIPPED and (stray := take_unhandled()):
                 problem = problem_of(stray, "unhandled")
             if problem:
                 problems.append([i, *problem])
@@ -361,11 +387,11 @@ class OpenStore:
                 break
         return {"results": results, "problems": problems, "times": times}
 
-    def close_of(self, table: Any, verb: str = "close") -> object:
+    async def close_of(self, table: Any, verb: str = "close") -> object:
         close = function_of(table, verb)
-        return self.awaited(close()) if close else None
+        return await self.settled(close()) if close else None
 
-    def disconnect(self, client: str) -> None:
+    async def disconnect(self, client: str) -> None:
         for watch in self.watches.values():
             if watch.client == client and client in self.connections:
                 watch.close()
@@ -375,20 +401,20 @@ class OpenStore:
             for number in reversed(list(self.handles)):
                 if self.openers.get(number) == client:
                     handle = self.handles.pop(number)
-                    self.close_of(handle.target, handle.ending)
-            token = self.close_of(connection)
+                    await self.close_of(handle.target, handle.ending)
+            token = await self.close_of(connection)
             if token is not None:
                 self.tokens[client] = token
 
-    def close(self) -> None:
+    async def close(self) -> None:
         for watch in self.watches.values():
             watch.close()
         while self.handles:
             _, handle = self.handles.popitem()
             if not handle.is_message:
-                self.close_of(handle.target, handle.ending)
+                await self.close_of(handle.target, handle.ending)
         for client in list(self.connections):
-            self.disconnect(client)
+            await self.disconnect(client)
         self.namespaces = {}
         table, self.table = self.table, {}
-        self.close_of(table)
+        await self.close_of(table)

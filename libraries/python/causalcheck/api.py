@@ -11,14 +11,18 @@ import tempfile
 import threading
 import types
 from collections.abc import Callable, MutableMapping, Sequence
-from typing import Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from . import Rejected, Undecodable, _Adapter, _Caller, _check_options, _is_async_function, _Json, _print_error, _served_as, _Session
 from ._api_errors import LANGUAGE_ERRORS, Outcomes, error_fields, facts_of, note_loop_error, note_thread_error, take_unhandled
 from ._api_model import OwnModel, has_map
-from ._api_store import MISSING, Clock, OpenStore, Table, connect_arguments, function_of
+from ._api_node import Node, Nodes
+from ._api_store import MISSING, Clock, OpenStore, Table, blocking, connect_arguments, function_of
 
-__all__ = ["MISSING", "Environment", "Rejected", "from_mapping", "serve"]
+if TYPE_CHECKING:
+    from ._api_network import Network
+
+__all__ = ["MISSING", "Environment", "Node", "Rejected", "from_mapping", "serve"]
 
 _T = TypeVar("_T")
 _OF_NODES = ("crash", "restart", "pause", "resume", "cut", "heal", "find_leader", "get_at")
@@ -63,6 +67,14 @@ class Environment:
         from .simulation import gated
 
         return cast("_T", gated(inner, **methods))
+
+    @staticmethod
+    def nodes(count: int, start: Callable[[Node], object], /, **contract: object) -> Nodes:
+        """Nodes on a simulated network, to be returned in place of a table. They need `disposable`.
+
+        `start` returns the table of one node, and is called again after each crash. See docs/reference/networks.md.
+        """
+        return Nodes(count, start, contract)
 
     @staticmethod
     def now() -> float:
@@ -121,9 +133,9 @@ def _plain_store_of(store: OpenStore, table: Table) -> object:
     names = [name for name in _OF_THE_CASCADE if table.get(name) and not (name == "transact" and "steps" in store.contract)]
     plain = types.SimpleNamespace(**{"put": _refuse, "get": _refuse, **{name: function_of(table, name) for name in names}})
     if table is not store.table:
-        plain.close = lambda: store.close_of(table)
+        plain.close = lambda: blocking(store.close_of(table))
     elif table.get("connect"):
-        plain.connect = lambda client, token=None: _plain_store_of(store, {**store.connect(client, token)})
+        plain.connect = lambda client, token=None: _plain_store_of(store, {**blocking(store.connect(client, token))})
     return plain
 
 
@@ -142,6 +154,7 @@ class _ApiAdapter(_Adapter):
         self.is_disposable = disposable or bool(folder)
         self.declaration = {**declaration, "folder": True, "closes": True, "remounts": True} if folder else declaration
         self.open_store: OpenStore | None = None
+        self.network: Network | None = None  # with one, `open_store` only describes the table of node 0
         self.model: OwnModel | None = None
         self.is_of_api = False
         self.owners: dict[str, _Session] = {}  # by client: the session whose end closes its connection
@@ -154,9 +167,24 @@ class _ApiAdapter(_Adapter):
         self.is_described = False
         self.is_simulated = False
 
-    def new_store(self, chosen: dict[str, int], prefix: str = "", folder: str | None = None) -> OpenStore:
+    def new_store(self, chosen: dict[str, int], prefix: str = "", folder: str | None = None, run: _Json | None = None) -> OpenStore:
         environment = Environment(self, chosen, folder)
-        return OpenStore(lambda: self.make_table(environment), self.call, prefix)
+        table = self.call(self, "make_table", environment)
+        if isinstance(table, Nodes):
+            table = self.start_nodes(table, run or {})
+        return OpenStore(table, lambda: self.make_table(environment), self.call, prefix)
+
+    def start_nodes(self, nodes: Nodes, run: _Json) -> Table:
+        """Returns the table of node 0."""
+        if self.is_in_folder or self.is_simulated or Clock.is_installed:
+            raise TypeError("nodes cannot be combined with folder, simulate or clock: the network has its own crashes and virtual time")
+        from ._api_network import Network  # late, for asyncio slows the start of every adapter
+
+        self.network = Network(nodes, self.call, run.get("seed", 0), run.get("trace", False))
+        return self.network.begin()
+
+    def offer_of(self, store: OpenStore) -> _Json:
+        return {**_offer_of(store.table), **({"network": {"nodes": len(self.network.hosts)}} if self.network else {})}
 
     def take_store(self, store: OpenStore) -> None:
         table = store.table
@@ -188,7 +216,7 @@ class _ApiAdapter(_Adapter):
         are_apart = len(stores) == 2 and read(stores[1]) == before and (may_lag or read(first) == after)
         for store in stores[:1] if are_apart else stores:
             with contextlib.suppress(*Outcomes.caught):
-                _remove_key(store, store.table_for("A", None), key)
+                _remove_key(store, blocking(store.table_for("A", None)), key)
         take_unhandled()
         for store in stores[1:]:
             self.close_store(store)
@@ -208,12 +236,14 @@ class _ApiAdapter(_Adapter):
     def greeting(self) -> _Json:
         store = self.new_store({})
         self.is_described = True
-        offer = _offer_of(store.table)
+        offer = self.offer_of(store)
         self.take_store(store)
         overlaps = self.is_simulated or not self.hello["in_turn"] or bool(self.hello.get("process_per_client"))
         offer.update(options=self.options, disposable=self.is_disposable, owned=self.is_disposable, probes=True,
                      overlaps=overlaps, cascade=_takes_cascade(store), clock=Clock.is_installed, stretches="sequential", drains=False,
                      reads_nodes=True)
+        if self.network:
+            offer.update(overlaps=True, stretches="overlapping")
         served_by = _served_as("api", offer["connects"], self.call.is_driven or any(map(_is_async_function, store.table.values())))
         served_by["helpers"] = {helper.__name__: _source_of(helper) for helper in _used_helpers}
         self.open_store = store
@@ -221,9 +251,12 @@ class _ApiAdapter(_Adapter):
         return {**self.hello, "near_misses": None, "served_by": served_by, "api": offer}
 
     def close_store(self, store: OpenStore | None) -> None:
+        network, self.network = self.network, None
         try:
-            if store:
-                store.close()
+            if network:
+                network.close()
+            elif store:
+                blocking(store.close())
         except Outcomes.caught as error:  # the next run has another store
             self.warning = error_fields(error)
             self.warning["text"] = "closing the store of a run failed: " + self.warning["text"]
@@ -253,7 +286,7 @@ class _ApiAdapter(_Adapter):
         # A late request has a second session of its client, which shares the connection.
         if self.is_of_api and self.open_store and self.owners.get(session.client, session) is session:
             self.owners.pop(session.client, None)
-            self.open_store.disconnect(session.client.partition("~")[0])
+            blocking(self.open_store.disconnect(session.client.partition("~")[0]))
         super().disconnect(session)
 
     def perform(self, request: _Json, key: str) -> _Json:
@@ -281,6 +314,8 @@ class _ApiAdapter(_Adapter):
             self.end_run()
             self.mounted = request.get("folder")
             return {}
+        if op == "network" and self.network:
+            return {"api": self.network.perform(request["steps"])}
         if op not in ("calls", "model") or store is None:
             return super().perform(request, key)
         if op == "model":
@@ -297,14 +332,14 @@ class _ApiAdapter(_Adapter):
         super().perform(request, "")
         api = request.get("api", {})
         folder = self.mounted if self.is_in_folder else None
-        store = self.open_store = self.new_store(api.get("options", {}), api.get("prefix", ""), folder)
+        store = self.open_store = self.new_store(api.get("options", {}), api.get("prefix", ""), folder, api)
         self.is_of_api = bool(api)
         if not api or not self.is_described or any(map(store.table.get, _OF_NODES)):
             self.take_store(store)
         if not api:
             return {}
         warning, self.warning = self.warning, {}
-        return {"api": _offer_of(store.table), **warning}
+        return {"api": self.offer_of(store), **warning}
 
 
 def _check_table_options(*, clock: bool = False, folder: bool = False, disposable: bool = False, simulate: bool = False, **_: object) -> None:

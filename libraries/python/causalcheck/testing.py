@@ -18,9 +18,9 @@ from . import _FIELDS, __version__, _check_options, _installed_program
 from ._api_errors import Outcomes
 from ._pytest_command import Invocation
 from ._pytest_coverage import add_coverage, coverage_settings
-from .api import MISSING, Environment, Rejected, _check_table_options, _serve, from_mapping
+from .api import MISSING, Environment, Node, Rejected, _check_table_options, _serve, from_mapping
 
-__all__ = ["MISSING", "Environment", "Fault", "Rejected", "from_mapping", "store_test"]
+__all__ = ["MISSING", "Environment", "Fault", "Node", "Rejected", "from_mapping", "store_test"]
 
 Fault = Literal[
     "delay", "drop-request", "drop-answer", "late-request", "refuse", "reset", "truncate", "duplicate", "partition", "flip",
@@ -43,8 +43,10 @@ def _flags_of(options: Mapping[str, object]) -> list[str]:
 def _run_program(command: Sequence[str], directory: os.PathLike[str], parent: Mapping[str, object]) -> tuple[int, str, str]:
     """Its exit code, standard output and standard error."""
     is_debugged = bool(os.environ.get("CAUSALCHECK_DEBUG"))
+    # A replay is exact only if sets of strings keep their order.
+    environment = {"PYTHONHASHSEED": "0", **os.environ, "CAUSALCHECK_PYTEST": json.dumps(parent)}
     with subprocess.Popen(
-        command, cwd=directory, encoding="utf-8", errors="replace", env={**os.environ, "CAUSALCHECK_PYTEST": json.dumps(parent)},
+        command, cwd=directory, encoding="utf-8", errors="replace", env=environment,
         stdin=None if is_debugged else subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=None if is_debugged else subprocess.PIPE,
     ) as program:
         try:

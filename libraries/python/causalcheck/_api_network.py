@@ -1,0 +1,349 @@
+"""The event loop of a set of nodes, as docs/spec/network-protocol.md defines it."""
+
+from __future__ import annotations
+
+import asyncio
+import copy
+import functools
+from collections.abc import Callable
+from heapq import heappop, heappush
+from typing import Any
+
+from . import _Caller, _Json
+from ._api_copy import copy_of, text_of
+from ._api_errors import problem_of
+from ._api_host import Host, Life, drive, errors_of_nodes, globals_of
+from ._api_node import Nodes
+from ._api_store import SKIPPED, Table
+
+_SENDS_TRACED = 20_000
+_STORM_DEPTH, _STORM_SENDS, _STORM_EVENTS = 8, 10_000, 1_000_000
+_Problem = tuple[object, ...]
+
+
+class Event:
+    """Something for one node. The queue has it as (due, order of its scheduling, event)."""
+
+    host: Host
+    is_cancelled = False
+
+
+class _Message(Event):
+    def __init__(self, link: _Link, content: object, depth: int, sent: int) -> None:
+        self.host, self.link, self.connection, self.content, self.depth = link.to, link, link.known, content, depth
+        self.sent = sent  # the tick, if it is traced
+
+
+class _Timer(Event):
+    """Also the news of a connection. It ends with its life."""
+
+    def __init__(self, life: Life, fire: Callable[[], object]) -> None:
+        self.host, self.life, self.fire = life.host, life, fire
+
+
+class _Call(Event):
+    """It is cancelled when it has ended."""
+
+    def __init__(self, number: int, host: Host, call: list[Any], tries: int, moves: int) -> None:
+        self.number, self.host, self.call, self.tries = number, host, call, tries
+        self.moves = moves  # of its client, when it was made
+
+
+class _Rule:
+    def __init__(self, mode: str, ms: int, count: int, fault: int) -> None:
+        self.mode, self.ms, self.count, self.fault = mode, ms, count, fault
+        self.has_hit = False
+
+
+class _Link:
+    def __init__(self, sender: int, to: Host) -> None:
+        self.sender, self.to = sender, to
+        self.rule: _Rule | None = None
+        self.floor = self.connection = self.known = 0
+        self.delayed: list[tuple[int, _Message]] = []  # with their due times
+
+
+def _nothing_told() -> _Json:
+    return {"at": [], "ended": [], "hits": [], "sends": [], "receipts": []}
+
+
+class Network:
+    """The nodes of one run."""
+
+    def __init__(self, nodes: Nodes, caller: _Caller, seed: int, traces: bool) -> None:
+        self.nodes, self.caller, self.seed, self.traces = nodes, caller, seed, traces
+        self.clock: int = 0
+        self.tick = self.scheduled = self.traced = self.calls_made = 0
+        self.queue: list[tuple[int, int, Event]] = []
+        self.hosts = [Host(self, number) for number in range(nodes.count)]
+        self.links = [{to.id: _Link(sender.id, to) for to in self.hosts} for sender in self.hosts]
+        self.current = self.hosts[0].life  # the one whose code is running, or ran last
+        self.depth = self.deepest = 0
+        self.burst_at = self.burst = 0  # the deep messages of one millisecond
+        self.shortest = self.longest = 0  # of the timers
+        self.until, self.awaited, self.left = "", 0, 1  # of the current `run` step, which ends when `left` is 0 or less
+        self.open: dict[int, _Call] = {}
+        self.finished: list[tuple[int, _Call, object, _Problem]] = []  # in the current event
+        self.moved: dict[str, tuple[int, int]] = {}  # by client: its node, and how often it has moved
+        self.tokens: dict[str, object] = {}
+        self.told = _nothing_told()
+        self.verdict: _Json = {}  # a failure or a storm, which ends the run
+
+    def begin(self) -> Table:
+        """Starts the nodes, and returns the table of node 0. Raises what they raise."""
+        with globals_of(self):
+            return [host.start() for host in self.hosts][0]
+
+    def perform(self, steps: list[list[Any]]) -> _Json:
+        """The `api` of the response to these steps."""
+        with globals_of(self):
+            for name, *arguments in steps:
+                if self.verdict:
+                    break
+                if name != "run":
+                    self.tick += 1
+                    self.told["at"] += self.tick, self.clock
+                _STEPS[name](self, *arguments)
+        told, self.told = self.told, _nothing_told()
+        return {**told, **self.verdict, "now": [self.tick, self.clock], "timers": [self.shortest, self.longest], "depth": self.deepest}
+
+    def close(self) -> None:
+        with globals_of(self):
+            for host in self.hosts:
+                host.close()
+        self.queue.clear()
+
+    def enter(self, life: Life) -> None:
+        """Comes before any code of the user."""
+        self.current = life
+        asyncio._set_running_loop(life.loop)
+
+    def fail(self, host: Host, error: BaseException, kind: str = "") -> None:
+        if "failure" not in self.verdict:
+            self.verdict["failure"] = [host.id, *problem_of(error, kind)]
+
+    def _add(self, due: int, event: Event) -> None:
+        self.scheduled += 1
+        heappush(self.queue, (due, self.scheduled, event))
+
+    def schedule(self, life: Life, ms: int, fire: Callable[[], object]) -> Event:
+        if ms < self.shortest or not self.shortest:
+            self.shortest = ms
+        if ms > self.longest:
+            self.longest = ms
+        timer = _Timer(life, fire)
+        self._add(self.clock + ms, timer)
+        if len(self.queue) >= _STORM_EVENTS:
+            self.verdict.setdefault("storm", life.host.id)
+        return timer
+
+    def send(self, host: Host, to: int, content: object) -> None:
+        try:
+            link = self.links[host.id][to]
+        except (KeyError, TypeError):
+            raise TypeError(f"send needs the id of a node, from 0 to {len(self.hosts) - 1}, not {to!r}") from None
+        message = _Message(link, copy_of(content, "a message"), self.depth + 1, 0)
+        self.tick += 1
+        if self.traces and self.traced < _SENDS_TRACED:
+            self.traced += 1
+            message.sent = self.tick
+            self.told["sends"].append([self.tick, self.clock, host.id, link.to.id, link.rule.fault if link.rule else 0, text_of(content)])
+        if link.rule:
+            self._apply(link.rule, message)
+        elif link.floor > self.clock:
+            self._post(link.floor, message)
+        else:
+            self._add(self.clock + 1, message)
+        if message.depth >= _STORM_DEPTH:
+            self.burst_at, self.burst = self.clock, self.burst + 1 if self.burst_at == self.clock else 1
+        if self.burst > _STORM_SENDS or len(self.queue) >= _STORM_EVENTS:
+            self.verdict.setdefault("storm", host.id)
+        if self.until in ("send", "crash") and self.awaited == host.id:
+            self.left -= 1
+            if self.left == 0 and self.until == "crash":
+                host.die()
+
+    def _apply(self, rule: _Rule, message: _Message) -> None:
+        link = message.link
+        usual, late = max(self.clock + 1, link.floor), self.clock + 1 + rule.ms
+        if rule.mode == "copy":
+            self._post(usual, message)
+            self._post(late, _Message(link, copy_of(message.content, "a message"), message.depth, message.sent))
+        elif rule.mode == "delay":
+            link.floor = max(usual, late)
+            self._post(link.floor, message)
+        elif rule.mode == "reorder":
+            self._post(late, message)
+        if not rule.has_hit:
+            rule.has_hit = True
+            self.told["hits"].append(rule.fault)
+        rule.count -= 1
+        if rule.count == 0:
+            link.rule = None
+
+    def _post(self, due: int, message: _Message) -> None:
+        self._add(due, message)
+        if due > self.clock + 1:
+            message.link.delayed.append((due, message))
+
+    def _run(self, ms: int, until: str = "", awaited: int = 0, count: int = 0) -> None:
+        end, queue, verdict = self.clock + ms, self.queue, self.verdict
+        self.until, self.awaited = until, awaited
+        self.left = int(awaited in self.open) if until == "call" else count if until else 1
+        while self.left > 0 and not verdict:
+            if not queue or queue[0][0] > end:
+                self.clock = end
+                break
+            entry = heappop(queue)
+            due, _, event = entry
+            if due > self.clock:
+                self.clock = due
+            if event.is_cancelled or (type(event) is _Timer and not event.life.is_alive):
+                continue
+            host = event.host
+            if host.life.is_alive and not host.is_paused:
+                self._run_event(host.life, event)
+            elif host.is_paused or (host.keeps_messages and type(event) is _Message):
+                host.inbox.append(entry)
+            elif type(event) is _Call:
+                self._end(event, None, ("rejected", f"n{host.id} is down"))
+        self.until = ""
+
+    def _run_event(self, life: Life, event: Any) -> None:
+        if life is not self.current:
+            self.enter(life)
+        loop, kind = life.loop, type(event)
+        try:
+            if kind is _Call:
+                self._make(life, event)
+            elif (result := self._receive(life, event) if kind is _Message else event.fire()) is not None:
+                loop.watch(result)
+        except errors_of_nodes() as error:
+            self.fail(life.host, error)
+        if loop.ready or loop.raised:
+            loop.drain()
+        self.depth = 0
+        if self.finished:
+            self._end_finished()
+
+    def _receive(self, life: Life, message: _Message) -> object:
+        if message.connection != message.link.connection:
+            return None
+        self.tick += 1
+        if message.sent:
+            self.told["receipts"].append([self.tick, self.clock, message.sent])
+        self.depth = message.depth
+        if self.depth > self.deepest:
+            self.deepest = self.depth
+        if self.until == "receipt" and self.awaited == life.host.id:
+            self.left -= 1
+        return life.on_message(message.link.sender, message.content) if life.on_message else None
+
+    def _link(self, sender: int, to: int, mode: str, ms: int, count: int, fault: int) -> None:
+        self.links[sender][to].rule = _Rule(mode, ms, count, fault)
+
+    def _heal(self, sender: int, to: int) -> None:
+        link = self.links[sender][to]
+        for due, message in link.delayed:
+            if due > self.clock + 1:
+                self._add(self.clock + 1, copy.copy(message))
+                message.is_cancelled = True
+        link.rule, link.floor, link.delayed = None, 0, []
+
+    def _connect(self, a: int, b: int) -> None:
+        for link in self.links[a][b], self.links[b][a]:
+            link.connection += 1
+            life = self.hosts[link.sender].life
+            self._add(self.clock, _Timer(life, functools.partial(_learn_of, life, link, link.connection)))
+
+    def _skew(self, node: int, ms: int) -> None:
+        self.hosts[node].skew = ms
+
+    def _pause(self, node: int) -> None:
+        self.hosts[node].is_paused = True
+
+    def _resume(self, node: int) -> None:
+        host = self.hosts[node]
+        for due, order, event in host.inbox:
+            heappush(self.queue, (-1 if type(event) is _Call else due, order, event))
+        host.is_paused, host.inbox = False, []
+
+    def _start(self, node: int) -> None:
+        try:
+            self.hosts[node].start()
+        except errors_of_nodes() as error:
+            self.fail(self.hosts[node], error)
+        self._resume(node)
+
+    def _crash(self, node: int, keeps_messages: bool) -> None:
+        host = self.hosts[node]
+        host.die()
+        host.is_paused, host.keeps_messages = False, keeps_messages
+        host.inbox = [entry for entry in host.inbox if keeps_messages and type(entry[2]) is _Message]
+        for call in list(self.open.values()):
+            if call.host is host:
+                self._end(call, None, ("failed", f"n{node} crashed"))
+        host.close()
+
+    def _call(self, home: int, tries: int, asked: list[Any]) -> None:
+        client, reconnects = asked[0], asked[1] == "reconnect"
+        host = self.hosts[self.moved.get(asked[3][0] if reconnects else client, (home, 0))[0]]
+        call = self.open[self.calls_made] = _Call(self.calls_made, host, asked, tries, self._moves_of(client))
+        self.calls_made += 1
+        if not reconnects:
+            self._add(self.clock, call)
+        elif host.life.is_alive:
+            self._reconnect(host.life, call)
+        else:
+            self._end(call, None, ("rejected", f"n{host.id} is down"))
+
+    def _moves_of(self, client: str) -> int:
+        return self.moved.get(client, (0, 0))[1]
+
+    def _reconnect(self, life: Life, call: _Call) -> None:
+        self.enter(life)
+        self._make(life, call)
+        life.loop.drain()
+        if any(one is call and result is True for _, one, result, _ in self.finished):
+            self.moved[call.call[0]] = (call.host.id + 1) % len(self.hosts), call.moves + 1
+        self._end_finished()
+
+    def _make(self, life: Life, call: _Call) -> None:
+        def finish(result: object, error: BaseException | None) -> None:
+            if life.is_alive:
+                problem = problem_of(error) if error is not None else ("skipped", "") if result is SKIPPED else ()
+                self.finished.append((call.number, call, None if problem else result, problem))
+
+        if call.moves != self._moves_of(call.call[0]):
+            self.finished.append((call.number, call, None, ("failed", "its client has moved")))
+        elif life.store:
+            drive(life.store.call(*call.call), finish)
+
+    def _end_finished(self) -> None:
+        finished, self.finished = self.finished, []
+        for _, call, result, problem in sorted(finished):
+            if call.host.life.is_alive:
+                self._end(call, result, problem)
+
+    def _end(self, call: _Call, result: object, problem: _Problem) -> None:
+        if problem and problem[0] == "rejected" and call.tries > 1:
+            call.tries -= 1
+            call.host = self.hosts[(call.host.id + 1) % len(self.hosts)]
+            self._add(self.clock, call)
+            return
+        del self.open[call.number]
+        call.is_cancelled = True
+        self.tick += 1
+        self.told["ended"].append([call.number, self.tick, self.clock, call.host.id, result, *([problem] if problem else [])])
+        if self.until == "call" and self.awaited == call.number:
+            self.left = 0
+
+
+def _learn_of(life: Life, link: _Link, connection: int) -> object:
+    link.known = connection
+    return life.on_connect(link.to.id) if life.on_connect else None
+
+
+_STEPS: dict[str, Callable[..., None]] = {
+    "run": Network._run, "call": Network._call, "link": Network._link, "heal": Network._heal, "crash": Network._crash,
+    "start": Network._start, "pause": Network._pause, "resume": Network._resume, "skew": Network._skew, "connect": Network._connect}

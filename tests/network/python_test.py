@@ -1,0 +1,186 @@
+"""Nodes in Python: asyncio on the virtual clock, copies of messages, and the journey under pytest. conformance_test.py checks the trace."""
+
+import sys
+import textwrap
+
+from tests.network import conformance_test
+from tests.network.conformance_test import call, run
+from tests.program import ProgramTest
+
+HEAD = """import asyncio, collections, dataclasses, enum, random, threading, time
+from causalcheck.api import serve
+"""
+GET = call(0, "A", "get", "a")
+
+
+class Library(ProgramTest):
+    """Through the protocol, without the harness. Each test has the body of the function that starts a node."""
+
+    def responses(self, body, runs, tail=""):
+        start = f"def start(node):\n{textwrap.indent(textwrap.dedent(body), '    ')}\n"
+        self.write("nodes.py", f"{HEAD}{start}{tail or 'serve(lambda env: env.nodes(3, start), disposable=True)'}\n")
+        python = [sys.executable, "-B", "-X", "pycache_prefix="]  # it need not compile asyncio for each test
+        return conformance_test.Conformance.responses(self, [*python, str(self.folder / "nodes.py")], runs)
+
+    def told(self, body, *steps):
+        return self.responses(body, [[list(steps or (GET, run(9000)))]])[0]
+
+    def result(self, body, *steps):
+        told = self.told(body, *steps)
+        self.assertNotIn("failure", told)
+        self.assertEqual(told["ended"][-1][5:], [])
+        return told["ended"][-1][4]
+
+    def test_asyncio_runs_in_virtual_time(self):
+        self.assertEqual(self.result("""
+            lock, event, queue, log = asyncio.Lock(), asyncio.Event(), asyncio.Queue(), []
+            async def hold(seconds):
+                async with lock:
+                    await asyncio.sleep(seconds)
+                    queue.put_nowait(node.monotonic())
+            async def get(key):
+                await asyncio.gather(hold(1.1), hold(0.007))
+                log.extend([await queue.get(), await queue.get()])
+                try:
+                    await asyncio.wait_for(event.wait(), 2)
+                except asyncio.TimeoutError:
+                    log.append(node.monotonic())
+                node.after(3, event.set)
+                await asyncio.wait_for(event.wait(), 2)
+                return [*log, await asyncio.to_thread(node.monotonic)]
+            return {"get": get}
+        """), [1100, 1107, 3107, 3110])
+
+    def test_a_verb_may_return_a_future_that_an_async_handler_resolves(self):
+        self.assertEqual(self.result("""
+            answer = asyncio.get_running_loop().create_future()
+            @node.on_message
+            async def receive(sender, message):
+                await asyncio.sleep(0.01)
+                node.send(sender, "pong") if message == "ping" else answer.set_result([message, node.monotonic()])
+            return {"get": lambda key: node.send(1, "ping") or answer}
+        """), ["pong", 22])
+
+    def test_a_task_that_spins_lets_time_pass(self):
+        self.assertEqual(self.result("""
+            async def get(key):
+                while node.monotonic() < 3:
+                    await asyncio.sleep(0)
+                return node.monotonic()
+            return {"get": get}
+        """), 3)
+
+    def test_an_exception_that_nothing_will_retrieve_is_a_failure(self):
+        for use in ("node.kept['task'] = asyncio.create_task(broken())", "node.after(1, broken)", "asyncio.create_task(forget())",
+                    "asyncio.create_task(keep())", "asyncio.get_running_loop().call_later(1, lambda: broken().throw(KeyError))"):
+            failure = self.told(f"""
+                async def broken():
+                    await asyncio.sleep(1)
+                    raise KeyError
+                async def forget():
+                    asyncio.create_task(broken())
+                    await asyncio.Event().wait()
+                async def keep():
+                    node.kept["task"] = asyncio.create_task(broken())
+                    await asyncio.sleep(2)
+                if node.id == 1:
+                    {use}
+                return {{"get": str}}
+            """)["failure"]
+            self.assertEqual(failure[:3], [1, "threw", "KeyError()"], use)
+            self.assertRegex(failure[4]["stack"][0], r"^broken \(.*nodes.py")
+
+    def test_an_exception_that_is_awaited_later_is_no_failure(self):
+        self.assertEqual(self.result("""
+            async def get(key):
+                task = asyncio.create_task(asyncio.wait_for(asyncio.Event().wait(), 1))
+                await asyncio.sleep(2)
+                try:
+                    await task
+                except asyncio.TimeoutError:
+                    return "caught"
+            return {"get": get}
+        """), "caught")
+
+    def test_a_crash_ends_tasks_and_loses_what_they_write(self):
+        self.assertEqual(self.result("""
+            async def count():
+                try:
+                    while True:
+                        await asyncio.sleep(0.01)
+                        node.kept["count"] = node.kept.get("count", 0) + 1
+                finally:
+                    node.kept["count"] = -1
+                    raise KeyError
+            asyncio.create_task(count())
+            return {"get": lambda key: node.kept["count"]}
+        """, run(35), ["crash", 0, False], run(50), ["start", 0], GET, run(0)), 3)
+
+    def test_clocks_and_random_numbers_follow_the_node_and_are_restored(self):
+        body = """
+            async def get(key):
+                tasks = [asyncio.create_task(asyncio.sleep(0, n)) for n in range(9)]
+                order = [task.result() for task in (await asyncio.wait(tasks))[0]]
+                return [time.time(), time.monotonic(), random.random(), random.randrange(2**70), uniform(0, 1), bare(), order]
+            return {"get": get}
+        """
+        tail = textwrap.dedent("""
+            from random import random as bare, uniform
+            real = time.time, random.random, random.getstate()
+            def make(env):
+                assert real == (time.time, random.random, random.getstate()) and not asyncio._get_running_loop()
+                return env.nodes(3, start)
+            serve(make, disposable=True)
+        """)
+        runs = [[[["skew", 0, 500], run(2000), GET, run(0)]]] * 2
+        first, second = ([told["ended"][0][4] for told in self.responses(body, runs, tail)] for _ in range(2))
+        self.assertEqual(first, second)
+        self.assertEqual(first[0][:2], [1767225602.5, 2])
+        self.assertTrue(all(first[0][i] != first[1][i] for i in range(2, 6)), first)
+
+    def test_a_mutation_after_send_does_not_travel(self):
+        told = self.told("""
+            Kind, Pair = enum.Enum("Kind", "WRITE"), collections.namedtuple("Pair", "a b")
+            Frozen = dataclasses.make_dataclass("Frozen", ["items"], frozen=True)
+            Slotted = dataclasses.make_dataclass("Slotted", ["items"], namespace={"__slots__": ("items",)})
+            class Plain:
+                def __init__(self, items):
+                    self.items = items
+            items, got = [1], []
+            node.on_message(lambda sender, message: got.append(message))
+            async def get(key):
+                ring = [items]
+                ring.append(ring)
+                for one in Plain(items), Frozen(items), Slotted(items), Pair(Kind.WRITE, items), {"a": ({2}, items)}, ring:
+                    node.send(0, one)
+                items.append(2)
+                await asyncio.sleep(1)
+                assert got[3].a is Kind.WRITE and got[1] == Frozen([1])
+                return [got[0].items, got[1].items, got[2].items, got[3].b, got[4]["a"][1], got[5][1][0]]
+            return {"get": get}
+        """)
+        self.assertEqual(told["ended"][0][4:], [[[1]] * 6])
+        self.assertEqual([one[5] for one in told["sends"][:2]], ["Plain(items=[1])", "Frozen(items=[1])"])
+
+    def test_overlapping_calls_share_a_connection_that_opens_slowly(self):
+        self.assertEqual(self.result("""
+            opened = []
+            async def connect(client):
+                opened.append(client)
+                await asyncio.sleep(0.01)
+                return {"get": lambda key: opened}
+            return {"get": str, "connect": connect}
+        """, GET, GET, run(50)), ["A"])
+
+    def test_mistakes_are_named(self):
+        for mistake, text in (("node.send(3, 'm')", "send needs the id of a node, from 0 to 2, not 3"),
+                              ("node.send('m', 1)", "not 'm'"), ("node.send(1, [threading.Lock()])", "a message has to be data"),
+                              ("node.after(print, 5)", "a timer needs milliseconds"), ("next(iter(()))", "StopIteration()")):
+            self.assertIn(text, self.told(f'return {{"get": lambda key: {mistake}}}')["ended"][0][5][1])
+        failure = self.told("node.kept['lock'] = threading.Lock(); return {'get': str}", ["crash", 2, False])["failure"]
+        self.assertIn("node.kept has to be data", failure[2])
+        for body, arguments, text in (("pass", "3, start)", "has to return its table"), ("pass", "1, start)", "from 2 to 16"),
+                                      ("return asyncio.sleep(1, {})", "3, start)", "cannot wait for time"),
+                                      ("return {}", "3, start), clock=True", "cannot be combined")):
+            with self.assertRaisesRegex(AssertionError, text):
+                self.responses(body, [], f"import os; os.dup2(os.open(os.devnull, os.O_WRONLY), 2); serve(lambda env: env.nodes({arguments})")
