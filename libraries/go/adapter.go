@@ -5,6 +5,7 @@ package causalcheck
 import (
 	"fmt"
 	"os"
+	"reflect"
 	"strings"
 	"sync"
 )
@@ -43,12 +44,33 @@ func (a *adapter) newStore(env *Env) (*store, error) {
 	if err != nil {
 		return nil, a.test.charge(err)
 	}
-	s := &store{description: described, open: a.open, env: env, test: a.test}
+	s := &store{description: described, open: a.open, env: env, test: a.test, tokens: &registry[string, string]{}}
+	if env.nodes != nil {
+		if err := a.startNodes(s); err != nil {
+			return nil, err
+		}
+	} else if a.options.Synctest {
+		return nil, misuse("Options.Synctest is for a set of nodes; return the result of causalcheck.Nodes")
+	}
 	s.root.start(described.methods)
 	if err := a.test.charge(a.validate(s)); err != nil {
 		return nil, firstError(err, s.close())
 	}
 	return s, nil
+}
+
+// startNodes gives s a network, and the description of node 0.
+func (a *adapter) startNodes(s *store) (err error) {
+	if a.options.Folder || a.options.Clock {
+		return misuse("Nodes cannot be combined with Options.Folder or Options.Clock: the network has its own crashes and virtual time")
+	}
+	if len(s.methods) > 0 || !reflect.ValueOf(s.contract).IsZero() {
+		return misuse("return the result of Nodes unchanged; the verbs and the Contract belong in the table of each node")
+	}
+	if s.network, err = startNetwork(s.env, a.test, a.options.Synctest); err == nil {
+		s.description = s.network.described
+	}
+	return err
 }
 
 func (a *adapter) validate(s *store) error {
@@ -80,6 +102,9 @@ func (s *store) offer() object {
 	}
 	if s.connects() {
 		offer["tokens"] = s.hasTokens
+	}
+	if s.network != nil {
+		offer["network"] = object{"nodes": len(s.network.nodes)}
 	}
 	return offer
 }
@@ -176,6 +201,7 @@ func (a *adapter) reset(r *request) (_ object, err error) {
 	if r.API != nil {
 		// With a prefix the store has other data, which a moved clock could expire.
 		env.chosen, env.movesClock = r.API.Options, a.options.Clock && r.API.Prefix == ""
+		env.seed, env.traces = r.API.Seed, r.API.Trace
 	}
 	if a.options.Folder {
 		env.Folder = a.mounted

@@ -95,7 +95,7 @@ func (s *store) report(calls []call, replies []reply) object {
 	for i, r := range replies {
 		results = append(results, r.result)
 		if r.err != nil {
-			problems = append(problems, s.problem(i, calls[i], r.err))
+			problems = append(problems, append([]any{i}, s.problem(calls[i], r.err)...))
 		}
 		if isTimed {
 			times = append(times, r.called, r.returned)
@@ -104,15 +104,16 @@ func (s *store) report(calls []call, replies []reply) object {
 	return object{"results": results, "problems": problems, "times": times}
 }
 
-func (s *store) problem(index int, c call, err error) []any {
+// problem returns the status and text of a call's error, and its place and facts if the store may be to blame.
+func (s *store) problem(c call, err error) []any {
 	if status := statusOf(err); status != "threw" {
-		return []any{index, status, err.Error()}
+		return []any{status, err.Error()}
 	}
 	var origin []frame
 	if c.on == nil && !s.connects() {
 		origin = originOf(reflect.ValueOf(s.table), c.method)
 	}
-	return []any{index, "threw", err.Error(), "", factsOf(err, origin)}
+	return []any{"threw", err.Error(), "", factsOf(err, origin)}
 }
 
 // modelState is a state of the reference: the number of the state before it, and the call that leads from there.

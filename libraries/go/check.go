@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"syscall"
@@ -43,6 +44,9 @@ func Check[K, V Data](t *testing.T, options Options, open func(*Env) (Table[K, V
 	if only := os.Getenv("CAUSALCHECK_ONLY"); only != "" && only != t.Name() {
 		t.Log("not checked, because CAUSALCHECK_ONLY names another test")
 		return
+	}
+	if options.Synctest && newBubble == nil {
+		t.Fatalf("causalcheck: Options.Synctest needs Go 1.25 or later, and this test was built with %s", runtime.Version())
 	}
 	summary, warning, err := runProgram(t, options)
 	var exit *exec.ExitError

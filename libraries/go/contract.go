@@ -30,10 +30,20 @@ type Contract struct {
 	LagMillis        int      `json:"lag_ms,omitempty"`
 	Watch            []string `json:"watch"`
 	Untested         []string `json:"untested"`
+
+	// Of a set of nodes: see docs/reference/networks.md.
+	Links           string `json:"links,omitempty"` // datagram, ordered, at-least-once, reliable, fifo or tcp
+	Restarts        *bool  `json:"restarts,omitempty"`
+	SkewMillis      *int   `json:"skew_ms,omitempty"`
+	FailoverMillis  int    `json:"failover_ms,omitempty"`
+	EndlessMessages bool   `json:"endless_messages,omitempty"`
 }
 
 // Bool returns a pointer to b, for the fields whose default is not false.
 func Bool(b bool) *bool { return &b }
+
+// Int returns a pointer to i, for the fields whose default is not 0.
+func Int(i int) *int { return &i }
 
 func (c Contract) declared() any {
 	wire := struct {

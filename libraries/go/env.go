@@ -16,6 +16,10 @@ type Env struct {
 	drawn      object // the choices of each option
 	movesClock bool
 	offset     atomic.Int64 // of the clock, as a Duration
+
+	nodes  *nodeSet // set by Nodes
+	seed   uint32
+	traces bool
 }
 
 // Now returns the time on the clock that the test moves if Options.Clock is set.

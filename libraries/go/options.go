@@ -17,6 +17,9 @@ type Options struct {
 	Concurrent bool
 	// Clock says that the store reads the time from Env.Now, so that expiry is checked without waiting.
 	Clock bool
+	// Synctest runs Nodes in a bubble of testing/synctest, so they may use goroutines, channels and package time. It needs Go 1.25.
+	// Go still chooses among the ready cases of a select and the orders of a map, so a replay may differ.
+	Synctest bool
 	// DetectsCorruption promises that damage to the files never loses a write silently.
 	DetectsCorruption bool
 	// Lag is how long replicas may take to converge.

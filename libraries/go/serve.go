@@ -4,6 +4,7 @@ package causalcheck
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -16,6 +17,9 @@ import (
 func Serve[K, V Data](options Options, open func(*Env) (Table[K, V], error)) error {
 	if flags := options.campaignFlags(); len(flags) > 0 {
 		return fmt.Errorf("causalcheck: Serve runs no campaign; pass %s to causalcheck fuzz", strings.Join(flags, " "))
+	}
+	if options.Synctest {
+		return errors.New("causalcheck: Options.Synctest needs a *testing.T; use Check instead of Serve")
 	}
 	responses, err := takeStdout()
 	if err != nil {
@@ -31,11 +35,14 @@ type request struct {
 	Delete                         bool
 	Calls                          []call
 	Order                          []int
+	Steps                          []Args
 	CallTimeout                    int64 `json:"call_timeout_ms"`
 	State                          int
 	API                            *struct {
 		Options map[string]int
 		Prefix  string
+		Seed    uint32
+		Trace   bool
 	}
 }
 
@@ -180,6 +187,10 @@ func (s *server) perform(client string, r *request) (object, error) {
 		return object{"resume": ""}, nil
 	case "calls":
 		return object{"api": s.store.answerCalls(r)}, nil
+	case "network":
+		if s.store.network != nil {
+			return object{"api": s.store.network.perform(r.Steps)}, nil
+		}
 	case "model":
 		steps, err := s.model.steps(s.store, r.State, r.Calls)
 		return object{"api": object{"steps": steps}}, err

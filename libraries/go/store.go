@@ -8,29 +8,46 @@ type store struct {
 	open        opener
 	env         *Env
 	test        supervisor
+	network     *network // if it stands for a set of nodes, each of which has a store of its own
+	life        *life    // if it is the store of one node
 
 	reopening sync.RWMutex // every other call holds it for reading
 	root      connection
 	clients   registry[string, connection]
+	tokens    *registry[string, string] // of the clients whose sessions have begun; the nodes of a network share them
 	handles   registry[float64, handle]
 	messages  registry[float64, Message[stored]]
 	watches   registry[float64, watch] // they outlast a reopening, to be resumed
 }
 
 type connection struct {
-	sync.Mutex
-	methods      methods // nil while it is closed
-	namespaces   map[string]methods
-	token        string
-	wasConnected bool
+	latch
+	client     string
+	methods    methods // nil while it is closed
+	namespaces map[string]methods
 }
 
 // handle is a snapshot, cursor or transaction.
 type handle struct {
-	sync.Mutex
+	latch
 	client      string
 	methods     methods // nil once it has ended
 	hasPosition bool
+}
+
+// latch is a mutex that is held during calls of a table.
+type latch struct {
+	mutex sync.Mutex
+	last  *Future[struct{}] // on a node: resolved when the latest holder lets go
+}
+
+// hold returns what releases the latch. A verb of a node may wait for later events, so there a mutex would stop the loop.
+func (l *latch) hold(node *life) (release func()) {
+	if node != nil {
+		return node.takeTurn(&l.last)
+	}
+	l.mutex.Lock()
+	return l.mutex.Unlock
 }
 
 func (s *store) connects() bool { return s.methods["connect"] != nil }
@@ -76,7 +93,7 @@ func (s *store) callTable(c call, table methods) (any, error) {
 		}
 		kept := &handle{client: c.client, methods: made, hasPosition: verbOf(c.method) == "iterate"}
 		if old := s.handles.swap(c.handle, kept); old != nil {
-			return nil, old.release()
+			return nil, s.release(old)
 		}
 		return nil, nil
 	case Message[stored]:
@@ -91,7 +108,7 @@ func (s *store) callNumbered(c call, number float64) (any, error) {
 		return s.callWatch(c, w)
 	}
 	if h := s.handles.get(number); h != nil {
-		return h.call(c)
+		return s.callHandle(c, h)
 	}
 	message := s.messages.swap(number, nil)
 	if verb := verbOf(c.method); message == nil || (verb != "ack" && verb != "nack") {
@@ -104,9 +121,8 @@ func (s *store) callNumbered(c call, number float64) (any, error) {
 	return table.call(c.method, message.Receipt)
 }
 
-func (h *handle) call(c call) (any, error) {
-	h.Lock()
-	defer h.Unlock()
+func (s *store) callHandle(c call, h *handle) (any, error) {
+	defer h.hold(s.life)()
 	table := h.methods
 	if table != nil && c.method == "close" {
 		h.methods = nil
@@ -123,8 +139,8 @@ func (h *handle) call(c call) (any, error) {
 	return result, err
 }
 
-func (h *handle) release() error {
-	if _, err := h.call(call{method: "close"}); err != errSkipped {
+func (s *store) release(h *handle) error {
+	if _, err := s.callHandle(call{method: "close"}, h); err != errSkipped {
 		return err
 	}
 	return nil
@@ -140,11 +156,10 @@ func (s *store) tableFor(client string, namespace any) (methods, error) {
 	if s.connects() {
 		conn = s.clients.ensure(client)
 	}
-	conn.Lock()
-	defer conn.Unlock()
+	defer conn.hold(s.life)()
 	if conn.methods == nil {
-		conn.wasConnected = true
-		made, err := s.root.methods.call("connect", client, conn.token)
+		conn.client = client
+		made, err := s.root.methods.call("connect", client, *s.tokens.ensure(client))
 		if err != nil {
 			return nil, err
 		}
@@ -165,44 +180,38 @@ func (s *store) tableFor(client string, namespace any) (methods, error) {
 
 func (c *connection) start(table methods) { c.methods, c.namespaces = table, map[string]methods{} }
 
-func (c *connection) close() error {
-	c.Lock()
-	defer c.Unlock()
+func (s *store) closeConnection(c *connection) error {
+	defer c.hold(s.life)()
 	table := c.methods
 	c.methods = nil
 	if token, err := table.call("token"); err == nil && token != "" {
-		c.token = token.(string)
+		text := token.(string)
+		s.tokens.swap(c.client, &text)
 	}
 	return table.release()
 }
 
-func (c *connection) session() (token string, hasBegun bool) {
-	c.Lock()
-	defer c.Unlock()
-	return c.token, c.wasConnected || c.token != ""
-}
-
 // reconnect hands the token of giver to the next connection of client, and reports whether there is one.
 func (s *store) reconnect(client, giver string) (any, error) {
-	heir := s.clients.ensure(client)
-	if _, hasBegun := heir.session(); hasBegun && client != giver {
+	if s.tokens.get(client) != nil && client != giver {
 		return nil, errSkipped // it would lose its own session
 	}
 	if err := s.disconnect(giver); err != nil {
 		return nil, err
 	}
-	token, _ := s.clients.ensure(giver).session()
-	heir.Lock()
-	defer heir.Unlock()
-	heir.token = token
-	return token != "", nil
+	token := s.tokens.get(giver)
+	if token == nil || *token == "" {
+		return false, nil
+	}
+	s.tokens.swap(client, token)
+	return true, nil
 }
 
 func (s *store) disconnect(client string) error {
 	if !s.connects() {
 		return nil
 	}
-	return firstError(s.releaseHandles(client), s.clients.ensure(client).close())
+	return firstError(s.releaseHandles(client), s.closeConnection(s.clients.ensure(client)))
 }
 
 // releaseHandles ends the watches and handles of one client, or with "" those of all.
@@ -214,19 +223,22 @@ func (s *store) releaseHandles(client string) (err error) {
 	}
 	for _, h := range s.handles.descending() {
 		if client == "" || h.client == client {
-			err = firstError(err, h.release())
+			err = firstError(err, s.release(h))
 		}
 	}
 	return err
 }
 
 func (s *store) close() error {
+	if s.network != nil {
+		return s.network.close()
+	}
 	err := s.releaseHandles("")
 	for _, conn := range s.clients.descending() {
-		err = firstError(err, conn.close())
+		err = firstError(err, s.closeConnection(conn))
 	}
 	s.messages.clear()
-	return firstError(err, s.root.close())
+	return firstError(err, s.closeConnection(&s.root))
 }
 
 func (s *store) reopen() error {

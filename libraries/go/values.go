@@ -23,6 +23,8 @@ func (a Args) String(i int) string { return decode[string](a[i]) }
 // Int returns a number.
 func (a Args) Int(i int) int { return int(a[i].(float64)) }
 
+func (a Args) int64(i int) int64 { return int64(a[i].(float64)) }
+
 func (a Args) duration(i int) time.Duration {
 	return time.Duration(a[i].(float64) * float64(time.Millisecond))
 }

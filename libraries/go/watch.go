@@ -28,9 +28,9 @@ func (w Watcher[K, V]) After() int64 { return w.sub.after }
 
 // Notify reports the changes that came in one message.
 func (w Watcher[K, V]) Notify(changes ...Change[K, V]) {
-	w.sub.notify(mapped(changes, func(change Change[K, V]) event {
+	w.sub.notify(mapped(changes, func(change Change[K, V]) notification {
 		value, _ := valueResult(change.Value, !change.Deleted, nil)
-		return event{Key: string(change.Key), Value: value, Revision: change.Revision}
+		return notification{Key: string(change.Key), Value: value, Revision: change.Revision}
 	}))
 }
 
@@ -39,7 +39,7 @@ func (w Watcher[K, V]) End(reason error) {
 	w.sub.watch.locked(func() { w.sub.ended = reason })
 }
 
-type event struct {
+type notification struct {
 	Key      any   `json:"key"`
 	Value    any   `json:"value"`
 	Revision int64 `json:"revision,omitempty"`
@@ -55,7 +55,7 @@ type watch struct {
 
 	lock        sync.Mutex // also guards the subscriptions; never held while the store is called
 	current     *subscription
-	events      []event
+	events      []notification
 	reported    int
 	latest      map[any]any // the last value of each key
 	revision    int64
@@ -136,7 +136,7 @@ func (w *watch) close() (err error) {
 	return err
 }
 
-func (s *subscription) notify(events []event) {
+func (s *subscription) notify(events []notification) {
 	w := s.watch
 	var isLate, hasEnded bool
 	if w.locked(func() { isLate, hasEnded = s.isClosed, s.ended != nil }); hasEnded {
@@ -155,7 +155,7 @@ func (s *subscription) notify(events []event) {
 	w.record(events)
 }
 
-func (w *watch) record(events []event) {
+func (w *watch) record(events []notification) {
 	w.lock.Lock()
 	defer w.lock.Unlock()
 	if len(w.events) >= maxEvents {
@@ -177,7 +177,7 @@ func (w *watch) record(events []event) {
 func (w *watch) notifications() object {
 	w.lock.Lock()
 	defer w.lock.Unlock()
-	result := object{"first": w.reported, "events": append([]event{}, w.events[w.reported:]...)}
+	result := object{"first": w.reported, "events": append([]notification{}, w.events[w.reported:]...)}
 	w.reported = len(w.events)
 	if w.current != nil && w.current.ended != nil {
 		result["ended"] = w.current.ended.Error()

@@ -1,0 +1,277 @@
+package causalcheck
+
+// This file has the event loop of a set of nodes, as docs/spec/network-protocol.md defines it.
+
+import (
+	"fmt"
+	"runtime"
+	"sync"
+	"time"
+)
+
+// network is the state of one run. The loop holds its lock, except while the scheduler lets the user's code run.
+type network struct {
+	lock      sync.Mutex
+	env       *Env
+	test      supervisor
+	scheduler scheduler
+	nodes     []*nodeState
+	described description // the first table of node 0
+	links     [][]link
+	queue     eventQueue
+
+	clock, tick int64
+	until       condition
+	depth       int // of the message that is being received
+	traced      int // sends
+	burstAt     int64
+	burst       int // the deep sends at that time
+
+	calls    []*networkCall
+	finished []*networkCall // in the current event
+	moved    map[string]whereabouts
+	tokens   registry[string, string]
+
+	failure   error
+	isClosing bool
+	told      networkResponse
+}
+
+// condition ends a step "run" early.
+type condition struct {
+	what    string
+	subject int // a call or a node
+	left    int // sends or receipts
+}
+
+type networkResponse struct {
+	At       []int64    `json:"at"`
+	Ended    [][]any    `json:"ended"`
+	Hits     []int      `json:"hits"`
+	Now      [2]int64   `json:"now"`
+	Timers   [2]int64   `json:"timers"`
+	Depth    int        `json:"depth"`
+	Sends    [][]any    `json:"sends"`
+	Receipts [][3]int64 `json:"receipts"`
+	Failure  []any      `json:"failure,omitempty"`
+	Storm    *int       `json:"storm,omitempty"`
+}
+
+func (r *networkResponse) clearLists() {
+	r.At, r.Ended, r.Hits, r.Sends, r.Receipts = []int64{}, [][]any{}, []int{}, [][]any{}, [][3]int64{}
+}
+
+// The nodes take turns anyway. On one thread a turn costs less, and the goroutines of a bubble mostly keep their order.
+var useOneThread sync.Once
+
+// startNetwork starts the nodes of env, and returns the first error of a start.
+func startNetwork(env *Env, test supervisor, inBubble bool) (*network, error) {
+	useOneThread.Do(func() { runtime.GOMAXPROCS(1) })
+	n := &network{env: env, test: test, moved: map[string]whereabouts{}}
+	n.told.clearLists()
+	for id := 0; id < env.nodes.count; id++ {
+		n.nodes = append(n.nodes, &nodeState{id: id, kept: env.nodes.newKept()})
+		n.links = append(n.links, make([]link, env.nodes.count))
+	}
+	if n.scheduler = newLockStep(n); inBubble {
+		n.scheduler = newBubble(n)
+	}
+	n.inLoop(func() {
+		for _, node := range n.nodes {
+			if n.failure == nil {
+				n.start(node)
+			}
+		}
+	})
+	if n.failure != nil {
+		return nil, firstError(n.failure, n.close())
+	}
+	n.described = n.nodes[0].life.store.description
+	return n, nil
+}
+
+func (n *network) inLoop(work func()) {
+	n.scheduler.host(func() {
+		n.lock.Lock()
+		defer n.lock.Unlock()
+		work()
+	})
+}
+
+// close ends all lives. A panic may have left a mutex locked, so after a failure it does not wait for long.
+func (n *network) close() error {
+	closing := func() error {
+		n.inLoop(func() {
+			n.isClosing = true
+			for _, node := range n.nodes {
+				if node.life != nil {
+					node.life.close()
+				}
+			}
+		})
+		return n.scheduler.stop()
+	}
+	if n.failure == nil {
+		return closing()
+	}
+	closed := make(chan error, 1)
+	go func() { closed <- closing() }()
+	select {
+	case err := <-closed:
+		return err
+	case <-time.After(maxDyingTime):
+		return fmt.Errorf("a Close is blocked after the failure %q", n.failure)
+	}
+}
+
+func (n *network) perform(steps []Args) networkResponse {
+	n.inLoop(func() {
+		for _, step := range steps {
+			if n.isOver() {
+				break
+			}
+			n.step(step)
+		}
+	})
+	n.lock.Lock()
+	defer n.lock.Unlock()
+	told := n.told
+	told.Now = [2]int64{n.tick, n.clock}
+	n.told.clearLists()
+	return told
+}
+
+func (n *network) isOver() bool { return n.failure != nil || n.told.Storm != nil }
+
+// fail ends the run.
+func (n *network) fail(node *nodeState, err error) {
+	if n.failure == nil {
+		n.failure, n.told.Failure = err, []any{node.id, "threw", err.Error(), "", factsOf(err, nil)}
+	}
+}
+
+// settle lets the code of node run until it has nothing more to do.
+func (n *network) settle(node *nodeState) {
+	n.scheduler.settle()
+	if err := n.test.charge(nil); err != nil {
+		n.fail(node, err)
+	}
+}
+
+func (n *network) step(step Args) {
+	what := step.String(0)
+	if what == "run" {
+		n.run(n.clock+step.int64(1), condition{step.String(2), step.Int(3), step.Int(4)})
+		return
+	}
+	n.tick++
+	n.told.At = append(n.told.At, n.tick, n.clock)
+	switch node := n.nodes[step.Int(1)]; what {
+	case "call":
+		n.addCall(node, step.Int(2), callOf(step[3].([]any)))
+	case "link":
+		n.links[node.id][step.Int(2)].rule = &rule{mode: step.String(3), ms: step.int64(4), count: step.Int(5), fault: step.Int(6)}
+	case "heal":
+		n.heal(&n.links[node.id][step.Int(2)])
+	case "crash":
+		n.crash(node, step[2] == true)
+	case "start":
+		n.start(node)
+	case "pause":
+		node.isPaused = true
+	case "resume":
+		n.resume(node)
+	case "skew":
+		node.skew = step.int64(2)
+	case "connect":
+		n.connect(node, step.Int(2))
+		n.connect(n.nodes[step.Int(2)], node.id)
+	default:
+		n.fail(node, misuse("this version of the library has no step "+what))
+	}
+}
+
+func (n *network) run(end int64, until condition) {
+	for n.until = until; !n.isOver() && !n.isMet(); n.endFinished() {
+		if e := n.queue.takeDue(n.clock); e != nil {
+			n.runEvent(e)
+			n.depth = 0
+		} else if n.clock < end {
+			n.scheduler.advance(n.queue.nextDue(end))
+		} else {
+			break
+		}
+	}
+	n.until = condition{}
+}
+
+func (n *network) isMet() bool {
+	if n.until.what == "call" {
+		return n.until.subject >= len(n.calls) || n.calls[n.until.subject].hasEnded
+	}
+	return n.until.what != "" && n.until.left <= 0
+}
+
+func (n *network) runEvent(e *event) {
+	node, l := e.node, e.node.life
+	switch {
+	case e.isCancelled || (e.life != nil && !e.life.isAlive) || (e.call != nil && e.call.hasEnded):
+		return
+	case node.isPaused || (!l.isAlive && e.link != nil && node.keepsMessages):
+		node.inbox = append(node.inbox, e)
+		return
+	case e.call != nil:
+		n.beginCall(e.call)
+	case !l.isAlive:
+		return
+	case e.link != nil:
+		n.receive(e)
+	case e.connection != 0:
+		n.learnOfConnection(e)
+	default:
+		if e.period > 0 {
+			n.scheduleTimer(e, e.period)
+		}
+		n.scheduler.handle(l, e.fire)
+	}
+	n.settle(node)
+}
+
+func (n *network) scheduleTimer(timer *event, ms int64) {
+	if n.told.Timers[0] == 0 || ms < n.told.Timers[0] {
+		n.told.Timers[0] = ms
+	}
+	if ms > n.told.Timers[1] {
+		n.told.Timers[1] = ms
+	}
+	timer.due = n.clock + ms
+	n.queue.add(timer)
+	n.watchForStorm(timer.node, 0)
+}
+
+func (n *network) resume(node *nodeState) {
+	for _, e := range node.inbox {
+		if e.call != nil {
+			e.due = -1
+		}
+		n.queue.putBack(e)
+	}
+	node.isPaused, node.inbox = false, nil
+}
+
+func (n *network) crash(node *nodeState, keepsMessages bool) {
+	node.life.die()
+	inbox := node.inbox
+	node.isPaused, node.keepsMessages, node.inbox = false, keepsMessages, nil
+	for _, e := range inbox {
+		if keepsMessages && e.link != nil {
+			node.inbox = append(node.inbox, e)
+		}
+	}
+	for _, c := range n.calls {
+		if !c.hasEnded && c.node == node {
+			n.endCall(c, nil, []any{"failed", fmt.Sprintf("n%d crashed", node.id)})
+		}
+	}
+	node.life.close()
+}

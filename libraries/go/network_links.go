@@ -1,0 +1,168 @@
+package causalcheck
+
+// This file sends and receives the messages of a network.
+
+import "fmt"
+
+const (
+	maxTracedSends = 20_000
+	stormDepth     = 8
+	stormSends     = 10_000
+	stormEvents    = 1_000_000
+)
+
+type link struct {
+	rule              *rule
+	floor             int64
+	delayed           []*event
+	connection, known int
+}
+
+type rule struct {
+	mode         string
+	ms           int64
+	count, fault int
+	hasHit       bool
+}
+
+// send gets a pointer to the message.
+func (l *life) send(to int, message any) {
+	n := l.network
+	if to < 0 || to >= len(n.nodes) {
+		panic(fmt.Sprintf("Send needs the ID of a node, from 0 to %d, not %d", len(n.nodes)-1, to))
+	}
+	e := event{node: n.nodes[to], link: &n.links[l.node.id][to], peer: l.node.id, message: copyMessage(message)}
+	text := ""
+	if n.env.traces { // String methods are the user's code, so this comes before the lock
+		text = textOf(e.message)
+	}
+	defer l.enter().Unlock()
+	isLast := func() bool { return n.until == condition{"crash", l.node.id, 1} }
+	mayDie := isLast() && n.scheduler.prepareCrash()
+	if !l.isAlive {
+		return
+	}
+	n.tick++
+	e.connection, e.depth = e.link.known, n.depth+1
+	if n.env.traces && n.traced < maxTracedSends {
+		n.traced, e.sent = n.traced+1, n.tick
+		n.told.Sends = append(n.told.Sends, []any{n.tick, n.clock, e.peer, to, e.link.fault(), text})
+	}
+	n.route(&e)
+	n.watchForStorm(l.node, e.depth)
+	if (n.until.what == "send" || n.until.what == "crash") && n.until.subject == l.node.id {
+		n.until.left--
+	}
+	if mayDie {
+		l.die()
+	}
+}
+
+func copyMessage(message any) any {
+	copied, err := deepCopy(message)
+	if err != nil {
+		panic("the message " + err.Error())
+	}
+	return copied
+}
+
+func (l *link) fault() int {
+	if l.rule == nil {
+		return 0
+	}
+	return l.rule.fault
+}
+
+// route schedules a message as the rule of its link says.
+func (n *network) route(e *event) {
+	link, rule, usual := e.link, e.link.rule, n.clock+1
+	if usual < link.floor {
+		usual = link.floor
+	}
+	if rule == nil {
+		n.post(e, usual)
+		return
+	}
+	switch late := n.clock + 1 + rule.ms; rule.mode {
+	case "delay":
+		if link.floor = usual; late > usual {
+			link.floor = late
+		}
+		n.post(e, link.floor)
+	case "reorder":
+		n.post(e, late)
+	case "copy":
+		again := *e
+		again.message = copyMessage(e.message)
+		n.post(e, usual)
+		n.post(&again, late)
+	}
+	if !rule.hasHit {
+		rule.hasHit, n.told.Hits = true, append(n.told.Hits, rule.fault)
+	}
+	if rule.count--; rule.count == 0 {
+		link.rule = nil
+	}
+}
+
+func (n *network) post(e *event, due int64) {
+	e.due = due
+	if n.queue.add(e); due > n.clock+1 {
+		e.link.delayed = append(e.link.delayed, e)
+	}
+}
+
+func (n *network) watchForStorm(node *nodeState, depth int) {
+	if n.burstAt != n.clock {
+		n.burstAt, n.burst = n.clock, 0
+	}
+	if depth >= stormDepth {
+		n.burst++
+	}
+	if n.told.Storm == nil && (n.burst > stormSends || len(n.queue.events) >= stormEvents) {
+		n.told.Storm = &node.id
+	}
+}
+
+func (n *network) receive(e *event) {
+	if e.connection != e.link.connection {
+		return
+	}
+	if n.tick++; e.sent != 0 {
+		n.told.Receipts = append(n.told.Receipts, [3]int64{n.tick, n.clock, e.sent})
+	}
+	if n.depth = e.depth; e.depth > n.told.Depth {
+		n.told.Depth = e.depth
+	}
+	if n.until.what == "receipt" && n.until.subject == e.node.id {
+		n.until.left--
+	}
+	if handler := e.node.life.onMessage; handler != nil {
+		n.scheduler.handle(e.node.life, func() { handler(e.peer, e.message) })
+	}
+}
+
+func (n *network) heal(l *link) {
+	for _, e := range l.delayed {
+		if e.due > n.clock+1 {
+			sooner := *e
+			n.post(&sooner, n.clock+1)
+			e.isCancelled = true
+		}
+	}
+	l.rule, l.floor, l.delayed = nil, 0, nil
+}
+
+// connect gives the link from node to peer a new connection.
+func (n *network) connect(node *nodeState, peer int) {
+	l := &n.links[node.id][peer]
+	l.connection++
+	n.queue.add(&event{due: n.clock, node: node, life: node.life, peer: peer, connection: l.connection})
+}
+
+func (n *network) learnOfConnection(e *event) {
+	n.links[e.node.id][e.peer].known = e.connection
+	if handler := e.life.onConnect; handler != nil {
+		n.scheduler.handle(e.life, func() { handler(e.peer) })
+	}
+}

@@ -1,0 +1,142 @@
+//go:build go1.25
+
+package causalcheck
+
+import (
+	"errors"
+	"fmt"
+	"math/rand"
+	"os"
+	"runtime"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+const (
+	yieldsBeforeCrash = 100
+	timeToEnd         = time.Minute // in the bubble, for goroutines that end after a timeout
+)
+
+// bubble runs the loop and the nodes in a bubble of testing/synctest, whose clock is the network's.
+//
+// The bubble's time moves only while the loop sleeps in advance. Between requests the loop waits on a channel from outside the bubble,
+// which does not count as idle.
+type bubble struct {
+	network *network
+	loops   chan func()
+	done    chan struct{} // after each of those
+	ended   chan error
+
+	// Made inside the bubble.
+	alarm *time.Timer
+	used  chan struct{} // holds a value once the user's code has used its node
+}
+
+func init() { newBubble = startBubble }
+
+// Bubbles need the timers of Go 1.23, which an older go.mod turns off. From Go 1.24 on, rand.Seed does nothing by default.
+var setGoDebug = sync.OnceFunc(func() {
+	_ = os.Setenv("GODEBUG", strings.TrimPrefix(os.Getenv("GODEBUG")+",asynctimerchan=0,randseednop=0", ",")) // the name is valid
+})
+
+func startBubble(n *network) scheduler {
+	setGoDebug()
+	rand.Seed(int64(n.env.seed))
+	b := &bubble{network: n, loops: make(chan func()), done: make(chan struct{}), ended: make(chan error, 1)}
+	go func() {
+		defer func() { b.ended <- leakOf(recover()) }()
+		synctest.Test(n.test.t, func(*testing.T) { b.serve() })
+	}()
+	return b
+}
+
+func leakOf(panicked any) error {
+	if panicked == nil {
+		return nil
+	}
+	if !strings.HasPrefix(fmt.Sprint(panicked), "deadlock") {
+		panic(panicked)
+	}
+	return errors.New("goroutines of the nodes are left; end them in Close, or when Node.Context is done")
+}
+
+func (b *bubble) serve() {
+	time.Sleep(time.Until(time.UnixMilli(wallClockStart)))
+	b.alarm, b.used = time.NewTimer(0), make(chan struct{}, 1)
+	for loop := range b.loops {
+		loop()
+		b.done <- struct{}{}
+	}
+	time.Sleep(timeToEnd)
+}
+
+func (b *bubble) host(loop func()) {
+	b.loops <- loop
+	<-b.done
+}
+
+func (b *bubble) stop() error {
+	close(b.loops)
+	return <-b.ended
+}
+
+func (b *bubble) handle(l *life, code func()) { go l.guard(code) }
+func (b *bubble) spawn(l *life, code func())  { go l.guard(code) }
+
+func (b *bubble) settle() {
+	b.network.lock.Unlock()
+	synctest.Wait()
+	b.network.lock.Lock()
+}
+
+func (b *bubble) advance(to int64) {
+	select {
+	case <-b.used:
+	default:
+	}
+	b.alarm.Reset(time.Until(time.UnixMilli(wallClockStart + to)))
+	b.network.lock.Unlock()
+	select {
+	case <-b.alarm.C:
+	case <-b.used:
+	}
+	synctest.Wait()
+	b.network.lock.Lock()
+	b.readClock()
+}
+
+func (b *bubble) readClock() { b.network.clock = time.Now().UnixMilli() - wallClockStart }
+
+func (b *bubble) notice(*life) {
+	b.readClock()
+	select {
+	case b.used <- struct{}{}:
+	default:
+	}
+}
+
+// prepareCrash lets the other goroutines run until they block, so that none is in the middle of a write to Kept.
+// The race detector would still report the copy, so with it the node dies only when all have blocked.
+func (b *bubble) prepareCrash() bool {
+	if hasRaceDetector {
+		return false
+	}
+	b.network.lock.Unlock()
+	defer b.network.lock.Lock()
+	for range yieldsBeforeCrash {
+		runtime.Gosched()
+	}
+	return true
+}
+
+func (b *bubble) current() task { return make(task, 1) }
+func (b *bubble) unpark(t task) { t <- struct{}{} }
+
+func (b *bubble) park(own task) {
+	b.network.lock.Unlock()
+	<-own
+	b.network.lock.Lock()
+}
