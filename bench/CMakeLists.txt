@@ -66,5 +66,12 @@ else()
   _causalcheck_name_files(mutants/engine_rapidcheck.cc mutants/engine_table.cc)
 endif()
 
+# For scripts/network-benchmark.
+if(TARGET causalcheck::store_test)
+  causalcheck_add_program(NAME network_store SOURCES network/store.cc DEPS causalcheck::store_test GTest::gtest_main)
+else()
+  _causalcheck_name_files(network/store.cc)
+endif()
+
 get_directory_property(programs BUILDSYSTEM_TARGETS)
 add_custom_target(benchmarks DEPENDS ${programs})

@@ -43,6 +43,7 @@ causalcheck_add_library(
     explain/explain_calls.cc explain/explain_calls.h
     explain/call_text.cc explain/call_text.h
     explain/model_counterexample.cc explain/model_counterexample.h
+    explain/network_story.cc explain/network_story.h
     explain/wrong_read.cc explain/wrong_read.h
     explain/explain_faults.cc
     explain/whole_run.cc explain/whole_run.h

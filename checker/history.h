@@ -120,6 +120,21 @@ struct StalledMember {
   bool operator==(const StalledMember&) const = default;
 };
 
+/// Something that happened in a simulated network, other than a call.
+struct NetworkEvent {
+  enum class Kind : std::uint8_t { kSend, kReceipt, kFault, kHeal };
+  Kind kind = Kind::kSend;
+  Position at = 0;
+  double ms = 0;
+  std::uint32_t from = 0;  // the nodes of a message
+  std::uint32_t to = 0;
+  /// The position of a receipt's send, or of the fault that met a send. Otherwise 0.
+  Position cause = 0;
+  std::string text{};  // the message that is sent, or what a fault or its end does
+
+  bool operator==(const NetworkEvent&) const = default;
+};
+
 /// Something about a history that its reader could not make sense of, in a sentence for people.
 struct Doubt {
   std::string text{};
@@ -157,6 +172,8 @@ struct History {
   /// Of a run of the whole API, by start, in place of `operations` and `calls`. The first one is
   /// ApiVerb::kOpen.
   std::vector<ApiCall> api_calls{};
+  /// By position. It has the messages only if the run has failed.
+  std::vector<NetworkEvent> network_events{};
   bool operator==(const History&) const = default;
 };
 

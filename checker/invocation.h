@@ -367,7 +367,8 @@ struct ApiCall {
   std::uint64_t end = 0;  // 0: it never returned
   /// This read was made before, unrecorded, while it waited for a write to show.
   bool was_repeated = false;
-  bool outlasted_lag = false;  // that wait took as long as replicas may take to converge
+  bool outlasted_lag = false;           // that wait took as long as replicas may take to converge
+  std::optional<std::uint32_t> node{};  // of a simulated network: where it ended
   bool operator==(const ApiCall&) const = default;
 };
 

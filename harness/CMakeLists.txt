@@ -171,6 +171,8 @@ causalcheck_add_library(
     ${page_assets} report/page_assets.h
     report/timeline_svg.cc report/timeline_svg.h
     report/calls/call_picture.cc report/calls/call_picture.h
+    report/calls/canvas.h
+    report/calls/network_picture.cc report/calls/network_picture.h
     report/calls/call_table.cc report/calls/call_table.h
     report/conflict/conflict.cc report/conflict/conflict.h
     report/conflict/conflict_svg.cc report/conflict/conflict_svg.h
@@ -227,6 +229,10 @@ causalcheck_add_library(
     run/steering.cc run/steering.h
     run/store_limit.h
     run/subscriptions.cc run/subscriptions.h
+    run/run_nodes.cc
+    run/network/change_text.cc run/network/change_text.h
+    run/network/network_driver.cc run/network/network_driver.h
+    run/network/network_run.cc run/network/network_run.h
     run/record/call_groups.cc run/record/call_groups.h
     run/record/call_session.cc run/record/call_session.h
     run/record/checked_backend.cc run/record/checked_backend.h
@@ -277,6 +283,7 @@ causalcheck_add_library(
     shrink/scripts/guesses.cc shrink/scripts/guesses.h
     shrink/scripts/long_scripts.cc shrink/scripts/long_scripts.h
     shrink/scripts/random_schedule.h
+    shrink/scripts/network_scripts.cc shrink/scripts/network_scripts.h
     shrink/scripts/script_edits.cc shrink/scripts/script_edits.h
     shrink/scripts/script_shrinker.cc shrink/scripts/script_shrinker.h
     shrink/scripts/script_trials.cc shrink/scripts/script_trials.h
@@ -324,6 +331,10 @@ causalcheck_add_library(
     store/table/api_backend.cc store/table/api_backend.h
     store/table/api_watch.cc store/table/api_watch.h
     store/table/call_stack.cc store/table/call_stack.h
+    store/network_steps.h
+    store/node_context.h
+    store/nodes/node_life.cc store/nodes/node_life.h
+    store/nodes/node_network.cc store/nodes/node_network.h
     store/table/open_store.cc store/table/open_store.h
     store/table/store_error.cc store/table/store_error.h
     store/table/plain_store.cc store/table/plain_store.h
@@ -388,6 +399,7 @@ causalcheck_add_library(
     workload/survey/api_survey.cc workload/survey/api_survey.h
     workload/survey/capacity.cc workload/survey/capacity.h
     workload/survey/legal_variation.cc workload/survey/legal_variation.h
+    workload/survey/network_pace.cc workload/survey/network_pace.h
     workload/survey/store_limits.cc workload/survey/store_limits.h
     workload/survey/trials.cc workload/survey/trials.h
     workload/table/api_menu.cc workload/table/api_menu.h
@@ -403,6 +415,10 @@ causalcheck_add_library(
     workload/table/foreign_data.cc workload/table/foreign_data.h
     workload/table/leftovers.cc workload/table/leftovers.h
     workload/table/method_draws.cc workload/table/method_draws.h
+    workload/table/network/network_draws.cc workload/table/network/network_draws.h
+    workload/table/network/network_offer.cc workload/table/network/network_offer.h
+    workload/table/network/network_script.cc workload/table/network/network_script.h
+    workload/table/probing_calls.cc workload/table/probing_calls.h
     workload/table/offer.cc workload/table/offer.h
     workload/table/plain_calls.cc workload/table/plain_calls.h
     workload/table/pools.cc workload/table/pools.h

@@ -29,6 +29,8 @@ struct WatchedChange {
 };
 using WatchedChanges = std::vector<WatchedChange>;
 
+struct NodeSet;
+
 /// The whole API of a store in this process. docs/reference/tables.md lists the verbs and the
 /// contract. Its functions own the store: that is closed when the last of them is destroyed.
 struct ApiTable {
@@ -73,6 +75,8 @@ struct ApiTable {
   /// Whether the store takes its time from ApiEnvironment::now_ms, so that a test can move that
   /// clock instead of waiting. Not set: whether the store is seen to read it.
   std::optional<bool> clock{};
+  /// Nodes on a simulated network, whose own tables have the verbs. `causalcheck::nodes` sets it.
+  std::shared_ptr<const NodeSet> nodes{};
 };
 
 /// What a store is made from. It outlives the store.

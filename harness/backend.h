@@ -115,6 +115,9 @@ struct RunInfo {
   bool pairs_clients = false;
   /// The calls of a script with StoreNeed::kUnstated. Otherwise empty.
   std::vector<Invocation> calls_of_older_plan{};
+  /// Of a simulated network: the seed of its nodes, and whether it reports their messages.
+  std::uint32_t network_seed = 0;
+  bool traces_messages = false;
 };
 
 /// Who opens a session.

@@ -24,12 +24,6 @@ namespace {
 
 Attempt<void> validate_store_options(const StoreOptions& options) {
   if (options.runs == 0U) return Refusal::because(".runs has to be 1 or more");
-  for (const std::string& fault : names_of(kFaultsOfFolder)) {
-    if (options.folder || options.faults.words.find(fault) == std::string::npos) continue;
-    return Refusal::because(
-        "the fault " + fault +
-        " needs .folder = true, and a store that keeps its data in env.folder()");
-  }
   if (options.every_interleaving && !options.simulate) {
     return Refusal::because(".every_interleaving needs .simulate = true");
   }
@@ -37,6 +31,22 @@ Attempt<void> validate_store_options(const StoreOptions& options) {
   if (!options.folder && !options.disposable && !is_disposable_by_flag()) {
     return Refusal::because(
         ".simulate needs .folder or .disposable, since each run ends by killing the store");
+  }
+  return {};
+}
+
+Attempt<void> fits_options(const ApiTable& table, const StoreOptions& options) {
+  if (table.nodes && (options.folder || options.simulate || options.clock == true)) {
+    return Refusal::because(
+        "nodes cannot be combined with .folder, .simulate or .clock: the network has its own "
+        "crashes and virtual time");
+  }
+  for (const std::string& fault :
+       options.folder || table.nodes ? std::vector<std::string>() : names_of(kFaultsOfFolder)) {
+    if (options.faults.words.find(fault) == std::string::npos) continue;
+    return Refusal::because(
+        "the fault " + fault +
+        " needs .folder = true, and a store that keeps its data in env.folder()");
   }
   return {};
 }
@@ -134,6 +144,8 @@ HostedStore::HostedStore(const MakeApiTable& make, const StoreOptions& options, 
   frames_have_addresses = true;
   const MakeApiTable declared = [make, options](ApiEnvironment& env) {
     ApiTable table = make(env);
+    if (const Attempt<void> fits = fits_options(table, options); !fits)
+      throw AdapterMisuse(fits.error().text);
     table.disposable = table.disposable || options.disposable;
     if (options.clock) table.clock = options.clock;
     return table;

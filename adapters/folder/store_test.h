@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "harness/testing/gtest.h"
+#include "harness/testing/nodes.h"
 #include "harness/testing/verbs.h"
 #include "harness/workload/plan/fault_kind.h"
 
@@ -18,8 +19,9 @@
 namespace causalcheck {
 
 /// `{FaultKind::kCrash, FaultKind::kPowerLoss}`, or a value of `fuzz --faults` such as "heavy".
+/// By default nodes get all their faults, and any other store none.
 struct FaultList {
-  FaultList(const char* given = "none") : words(given) {}
+  FaultList(const char* given = "default") : words(given) {}
   FaultList(std::initializer_list<FaultKind> kinds);
   std::string words;
 };

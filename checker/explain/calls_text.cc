@@ -49,6 +49,25 @@ std::string one_below_another(const std::vector<ShownCall>& calls, bool names_cl
   return text;
 }
 
+/// Each line has its time, and each call its node.
+std::string on_network(const std::vector<ShownCall>& calls) {
+  const auto time_of = [](const ShownCall& call) {
+    return call.ms ? Datum::of_number(*call.ms).json() + " ms" : "";
+  };
+  std::size_t width = 0;
+  for (const ShownCall& call : calls) width = std::max(width, time_of(call).size());
+  std::string text;
+  std::string last_time;
+  for (const ShownCall& call : calls) {
+    const std::string time = time_of(call) == last_time ? "" : last_time = time_of(call);
+    text += std::string(2 + width - time.size(), ' ') + time +
+            (call.kind == ShownCall::Kind::kMessage ? "      " : "  ");
+    if (call.node) text += call.client + " at n" + std::to_string(*call.node) + ": ";
+    text += call.text + expectation(call) + '\n';
+  }
+  return text;
+}
+
 /// By client: where its column begins.
 using Columns = std::map<std::string, std::size_t>;
 
@@ -100,6 +119,8 @@ std::string side_by_side(const std::vector<ShownCall>& calls, const Columns& col
 }  // namespace
 
 std::string calls_text(const std::vector<ShownCall>& calls) {
+  if (std::ranges::any_of(calls, [](const ShownCall& call) { return call.ms.has_value(); }))
+    return on_network(calls);
   Columns columns;
   bool has_overlaps = false;
   for (const ShownCall& call : calls) {

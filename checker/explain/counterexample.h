@@ -12,7 +12,7 @@ namespace causalcheck {
 
 /// One line of a counterexample.
 struct ShownCall {
-  enum class Kind : std::uint8_t { kCall, kFinalRead, kFault, kGap };
+  enum class Kind : std::uint8_t { kCall, kFinalRead, kFault, kGap, kMessage };
   Kind kind = Kind::kCall;
   std::string client{};    // of a kCall
   std::string text{};      // get("k1") -> "v1"
@@ -22,6 +22,9 @@ struct ShownCall {
   bool is_involved = false;
   std::vector<OperationIndex> operations{};
   std::vector<std::string> steps{};  // of a transaction: one text for each operation
+  // On a simulated network.
+  std::optional<double> ms{};
+  std::optional<std::uint32_t> node{};  // of a call
 };
 
 /// One call happened before another. They are named by their starts.

@@ -9,6 +9,7 @@
 #include "checker/error_facts.h"
 #include "checker/explain/chain_story.h"
 #include "checker/explain/explain_calls.h"
+#include "checker/explain/network_story.h"
 #include "checker/judge/model_report.h"
 #include "checker/model/model.h"
 #include "checker/model/table_offer.h"
@@ -107,7 +108,7 @@ std::string advice_on_level(Guarantee broken) {
 /// call without an answer.
 std::set<std::size_t> calls_on_new_connections(const History& history) {
   std::set<std::size_t> calls;
-  if (history.faults.empty() || !offer_in(history).connects) return calls;
+  if (history.faults.empty() || !offer_in(history).connects || is_on_network(history)) return calls;
   std::map<ClientId, Position> failed_at;
   for (std::size_t i = 0; i < history.api_calls.size(); ++i) {
     const ApiCall& call = history.api_calls[i];
@@ -170,7 +171,9 @@ std::vector<std::string> advice_on_sessions(Guarantee broken, const model::Failu
 
 /// Of a long run: the involved calls, the faults, and the last calls before the failure.
 std::vector<ShownCall> shortened_calls(std::vector<ShownCall> calls) {
-  if (calls.size() <= kModelLinesWhole) return calls;
+  const bool is_timed =
+      std::ranges::any_of(calls, [](const ShownCall& call) { return call.ms.has_value(); });
+  if (calls.size() <= (is_timed ? 2 : 1) * kModelLinesWhole) return calls;
   std::set<std::size_t> kept;
   for (std::size_t i = 0; i < calls.size(); ++i) {
     if (calls[i].is_involved || i == 0) kept.insert(i);
@@ -243,7 +246,8 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
              is_wrong || is_its_handle ||
              (failure && (failure->involves(i) || std::ranges::count(failure->race, i) > 0))});
     // A proof links single calls.
-    const bool has_proof = failure && !(failure->chain.empty() && failure->race.empty());
+    const bool has_proof =
+        call.node || (failure && !(failure->chain.empty() && failure->race.empty()));
     if (const std::size_t end = has_proof ? i : end_of_fill(i, last, history); end > i) {
       ShownCall& fill = calls.back();
       fill.text += " ... " + invocation_text(all[end].invocation) + ": " +
@@ -251,6 +255,10 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
       fill.end = all[end].end;
       for (; i < end; ++i) fill.is_involved |= failure && failure->involves(i + 1);
     }
+  }
+  if (is_on_network(history)) {
+    add_network_faults(history, last, calls);
+    return calls;
   }
   for (const FaultWindow& fault : history.faults) {
     if (fault.start < last) calls.push_back(shown_fault(fault));
@@ -303,6 +311,15 @@ Counterexample model_counterexample(const Violation& violation, const History& h
     if (!failure->chain.empty()) add_chain_story(chain_of(*failure, history), made);
   } else if (const FaultWindow* const failed = failure_in(history)) {
     show_store_failure(*failed, history, made);
+  }
+  if (is_on_network(history)) {
+    const Position end = failure ? history.api_calls[failure->call].end : 0;
+    add_network_messages(history, end == 0 ? kNever : end, made.calls);
+    const std::vector<std::string> advice = advice_on_network(history);
+    // Of a wrong result, only the frames of an error say more.
+    if (!advice.empty() && end != 0 && history.api_calls[failure->call].reply.is_ok())
+      made.advice.clear();
+    made.advice.insert(made.advice.end(), advice.begin(), advice.end());
   }
   return made;
 }

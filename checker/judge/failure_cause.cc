@@ -111,7 +111,8 @@ std::string gist_of_error(std::string_view error) {
 std::string cause_of_failure(const FaultWindow& failure, const History& history) {
   using failure_cause::after;
   using failure_cause::before;
-  if (failure.kind == "store-hang") return {};
+  if (failure.kind == "store-hang" || failure.kind == kNoProgress || failure.kind == kMessageStorm)
+    return {};
   std::string_view message = after(
       before(before(before(failure.detail, kRaisedMark), kStackMark), "; with the options "), ": ");
   if (std::string place = failure_cause::named_place(message); !place.empty()) return place;

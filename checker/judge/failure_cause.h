@@ -28,4 +28,8 @@ inline constexpr std::string_view kRaisedMark = "; raised at: ";
 /// The words of an error without paths, quotations and numbers other than codes.
 [[nodiscard]] std::string gist_of_error(std::string_view error);
 
+/// The kinds of failure that only nodes on a simulated network have.
+inline constexpr const char* kNoProgress = "no-progress";
+inline constexpr const char* kMessageStorm = "message-storm";
+
 }  // namespace causalcheck

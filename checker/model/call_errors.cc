@@ -16,6 +16,9 @@ namespace {
 /// Whether an injected fault may account for an error of `call`. A store in a folder answers from a
 /// process that no cut has touched.
 bool has_excuse(const ApiCall& call, const History& history, const Contract& contract) {
+  if (is_on_network(history) && call.reply.facts &&
+      class_of_error(*call.reply.facts) == ErrorClass::kMistake)
+    return false;
   const bool is_own_error = contract.is_in_folder && call.reply.status == ApiReply::Status::kThrew;
   return std::ranges::any_of(history.faults, [&](const FaultWindow& fault) {
     return fault.start < end_of(call) && !(is_own_error && is_cut(fault));
@@ -55,6 +58,7 @@ bool harms_disk(const FaultWindow& fault) {
 /// Whether a fault may have given the store's code a reason to stop between `from` and `to`. The
 /// fault of a disk or a node leaves damage behind, but that of a request or a client does not.
 bool may_give_up(Position from, Position to, const History& history, bool is_in_folder) {
+  if (is_on_network(history)) return false;  // its faults are those that the contract allows
   constexpr auto kOfRequests = std::to_array<std::string_view>(
       {"delay", "drop-request", "drop-answer", "late-request", "refuse", "reset", "truncate",
        "duplicate", "throttle", "conflict", "stale-list"});
@@ -125,6 +129,11 @@ const ApiCall* first_unexplained(const History& history) {
   for (std::size_t i = 0; i < history.api_calls.size(); ++i) {
     const ApiCall& call = history.api_calls[i];
     if (!call.reply.is_unknown()) continue;
+    // The script decides how long a call may take, and a node may give up before it has a leader.
+    if (call.reply.status == ApiReply::Status::kFailed && is_on_network(history)) {
+      if (is_fatal(call)) return &call;
+      continue;
+    }
     if (is_doubtful_panic(call, history)) return &call;
     if (!may_refuse(i, history) && !has_excuse(call, history, {})) return &call;
   }

@@ -1,5 +1,6 @@
 #include "checker/model/table_offer.h"
 
+#include <algorithm>
 #include <initializer_list>
 #include <string_view>
 #include <utility>
@@ -56,7 +57,14 @@ ContractTerms::ContractTerms(const Datum& contract)
       untested(contract["untested"]),
       atomic(contract["atomic"]),
       exact_expiry(contract["exact_expiry"]),
-      has_siblings(contract["siblings"].is_true()) {
+      has_siblings(contract["siblings"].is_true()),
+      links(choice_named(contract["links"],
+                         {"datagram", "ordered", "at-least-once", "reliable", "fifo", "tcp"},
+                         Links::kDatagram)),
+      restarts(!contract["restarts"].is_false()),
+      has_endless_messages(contract["endless_messages"].is_true()) {
+  if (contract["skew_ms"].is_number()) skew_ms = contract["skew_ms"].number();
+  if (contract["failover_ms"].is_number()) failover_ms = contract["failover_ms"].number();
   if (contract["capacity"].is_number()) capacity = contract["capacity"].number();
 }
 
@@ -95,11 +103,20 @@ TableOffer::TableOffer(Datum offer)
   // Libraries that know nothing of `apart` send their guess as `owned`.
   const Datum& apart = json["apart"].is_null() ? json["owned"] : json["apart"];
   if (!apart.is_null()) is_apart = apart.is_true();
+  if (const Datum& set = json["network"]; set.is_object()) {
+    network = {static_cast<std::uint32_t>(std::clamp(set["nodes"].number(), 0.0, 1e6)),
+               set["real_time"].is_true(), set["grow_only"].is_true(), set["unrepeatable"].text()};
+  }
 }
 
 TableOffer offer_in(const History& history) {
   return history.api_calls.empty() ? TableOffer()
                                    : TableOffer(history.api_calls.front().reply.result);
+}
+
+bool is_on_network(const History& history) {
+  return !history.api_calls.empty() &&
+         history.api_calls.front().reply.result["network"].is_object();
 }
 
 }  // namespace causalcheck

@@ -16,6 +16,7 @@ struct ContractTerms {
   enum class Cursors : std::uint8_t { kWeak, kSnapshot, kLive };
   enum class Eviction : std::uint8_t { kUndeclared, kLru, kFifo };
   enum class OrderScope : std::uint8_t { kKey, kNamespace, kAll };
+  enum class Links : std::uint8_t { kDatagram, kOrdered, kAtLeastOnce, kReliable, kFifo, kTcp };
 
   ContractTerms() = default;
   explicit ContractTerms(const Datum& contract);
@@ -52,6 +53,13 @@ struct ContractTerms {
 
   bool has_siblings = false;  // it keeps concurrent values of a key, and a read shows one of them
 
+  // Of nodes on a simulated network.
+  Links links = Links::kDatagram;
+  bool restarts = true;
+  bool has_endless_messages = false;
+  double skew_ms = 1000;
+  std::optional<double> failover_ms{};
+
   [[nodiscard]] bool takes_texts() const { return values <= ValueType::kJson; }
   [[nodiscard]] bool has_step(const char* op) const { return steps.is_null() || steps.lists(op); }
   [[nodiscard]] bool has_default_keys() const { return !has_number_keys && key_families.is_null(); }
@@ -62,6 +70,15 @@ struct ContractTerms {
     return has_keys_of(other) && values == other.values && stores_null == other.stores_null;
   }
   bool operator==(const ContractTerms&) const = default;
+};
+
+/// The member `network` of an offer, parsed.
+struct NetworkOffer {
+  std::uint32_t nodes = 0;
+  bool is_real_time = false;  // the nodes are processes
+  bool is_grow_only = false;  // they keep a set of numbers, so that each key is put once
+  /// In a history: which node did not do the same in two runs of one plan. Otherwise empty.
+  std::string unrepeatable{};
 };
 
 /// What an adapter says of its table, parsed: the member `api` of docs/spec/exec-protocol.md.
@@ -105,9 +122,14 @@ struct TableOffer {
   bool is_alone = false;
   bool is_crowded = false;
   std::string veto{};
+
+  std::optional<NetworkOffer> network{};
 };
 
 /// That of the run's store. It has no verbs unless the run was a table's script.
 [[nodiscard]] TableOffer offer_in(const History& history);
+
+/// Whether that store is a set of nodes.
+[[nodiscard]] bool is_on_network(const History& history);
 
 }  // namespace causalcheck

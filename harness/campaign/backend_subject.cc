@@ -338,7 +338,7 @@ Cause BackendWorker::reduce_failure(RunResult& result) {
   const History recorded = runner().bare_history();
   const Violation first = *result.report[Guarantee::kModel].violation;
   Cause cause = find_cause(original, recorded, first, fails, *causes_);
-  if (original.long_fault) return cause;  // nothing has run
+  if (original.long_fault || is_on_network(recorded)) return cause;  // nothing has run
   if (program != nullptr) program->expect(SpeaksExec::Expected::kNoFailure);
   has_learned_ = plan_ != original;
   calls_before_ = size_of(original.script).calls;
@@ -380,7 +380,7 @@ void BackendWorker::learn_cause(Verdict verdict) {
   const bool is_known_crash = verdict != Verdict::kBreaks && has_crashed();
   const bool goes_on =
       verdict != Verdict::kHolds && options_.on_violation == OnViolation::kKeepGoing;
-  if ((!is_known_crash && !goes_on) || is_over()) return;
+  if ((!is_known_crash && !goes_on) || is_over() || is_on_network(runner().bare_history())) return;
   auto* const program = dynamic_cast<SpeaksExec*>(backend_.get());
   if (verdict == Verdict::kBreaks || is_known_crash) {
     const bool hangs = program != nullptr &&

@@ -40,6 +40,7 @@ void TablePace::note(std::size_t calls, std::chrono::nanoseconds took) {
 void TablePace::fit(std::chrono::nanoseconds elapsed, Plan& plan) const {
   if (!options_.time || !of_a_call_) return;
   if (!is_of_api(plan.script) || plan.long_fault || aim_of(plan.seed)) return;
+  if (plan.script.front().timing != NetworkTiming{}) return;  // most of its time is in its waits
   const std::chrono::nanoseconds time_left = *options_.time - elapsed;
   const std::size_t room = std::max(
       kPacedCallsLeast, static_cast<std::size_t>(std::max(time_left, kTimeOfAnyRun) / *of_a_call_));

@@ -232,7 +232,7 @@ DrawnFault FaultInjector::draw(Choices& choices, FaultSite site) {
   const FaultSet possible = possible_[static_cast<std::size_t>(site)];
   if (stopped_ || possible.empty()) return {};
   if (choices.guide() != nullptr) choices.guide()->fault_may_strike(possible);
-  const std::uint32_t number = choices.next_by(kFaultKindCount + 1, [&] {
+  const std::uint32_t number = choices.next_by(kFaultChoices, [&] {
     const std::uint64_t bits = choices.unrecorded_bits();
     if (Choices::bounded(bits, 1000) >= permille_) return 0U;
     const auto drawn = static_cast<std::uint32_t>(bits & 0xFFFFFFFFU);

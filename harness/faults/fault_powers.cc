@@ -19,6 +19,7 @@
 #include "harness/store/server_logs.h"
 #include "harness/store/simulated.h"
 #include "harness/support/text/nearest_word.h"
+#include "harness/workload/table/network/network_offer.h"
 #include "harness/workload/table/offer.h"
 
 namespace causalcheck {
@@ -31,9 +32,15 @@ constexpr FaultSet kOfStorageCalls{
     FaultKind::kLateRequest, FaultKind::kRefuse,      FaultKind::kReset,
     FaultKind::kTruncate,    FaultKind::kPartition,   FaultKind::kFlip};
 
+bool has_nodes(const FaultPowers& powers) {
+  return powers.api != nullptr && powers.api->api_offer()["network"].is_object();
+}
+
 // What a profile stands for with such a backend; none for other words.
 std::optional<FaultSet> profile_of(std::string_view word, const FaultPowers& powers) {
-  if (word == "none") return FaultSet();
+  if (word == "default" && has_nodes(powers))
+    return default_network_faults(TableOffer(powers.api->api_offer()));
+  if (word == "none" || word == "default") return FaultSet();
   if (word == "light") return kLight & can_undergo(powers);
   if (word != "heavy") return std::nullopt;
   FaultSet heavy = can_undergo(powers);
@@ -132,6 +139,9 @@ FaultPowers powers_of(Backend& backend) {
 }
 
 std::string_view lacks_for(FaultKind kind, const FaultPowers& powers) {
+  if (has_nodes(powers)) return why_not_on_network(kind, TableOffer(powers.api->api_offer()));
+  if (kFaultsOnlyOfNetworks.contains(kind))
+    return "it is not a set of nodes on a simulated network";
   if (powers.simulation != nullptr) {
     if (kind == FaultKind::kSkew || powers.simulation->storage_faults().contains(kind)) return "";
     if (kind == FaultKind::kDuplicate) return "a storage call is repeated only by its caller";

@@ -24,6 +24,7 @@
 #include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/plan_file.h"
 #include "harness/workload/plan/script_rules.h"
+#include "harness/workload/plan/split_mix.h"
 
 namespace causalcheck {
 namespace {
@@ -93,6 +94,7 @@ RunResult Runner::Parts::run(const Plan& plan, const History* recorded, Guide* g
 }
 
 RunResult Runner::Parts::run_in_turn(const Plan& plan, const History* recorded, Guide* guide) {
+  if (offer_.network) return run_traced_if_needed(plan);
   if (api_ == nullptr || !api_->needs_exclusive_runs())
     return run_undisturbed(plan, recorded, guide);
   const StoreLock turn(StoreLock::Mode::kRun, std::chrono::minutes(2), [this] {
@@ -180,14 +182,16 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   is_listed_ = recorded != nullptr || !plan.script.empty();
   had_faults_ = is_described_ = false;
   recovery_ = {};
+  judged_.reset();
   if (on_threads_) allowance_ = watchdog_allowance(plan, user_backend_, recovery_limit_);
   result.failure = drive(plan, recorded, guide);
   if (abandoned_) return result;
   if (on_threads_) consumed_ = threads_->consumed();
   if (!result.failure) result.failure = new_misuse();
   if (result.failure) return result;
-  result.report =
-      recorder_.touched_the_past() ? checker_.check_whole(recorder_.history()) : checker_.finish();
+  result.report = judged_                        ? *std::move(judged_)
+                  : recorder_.touched_the_past() ? checker_.check_whole(recorder_.history())
+                                                 : checker_.finish();
   if (!is_listed_) {
     result.calls = cascade_.take_outcomes();
     result.values = cascade_.take_values();
@@ -339,6 +343,11 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
         Kind::kBackend,
         "the script needs an adapter that offers its whole API (docs/reference/tables.md)"};
   }
+  if (const std::string_view misfit = misfit_of_network(plan, offer_.network.has_value());
+      !misfit.empty()) {
+    return RunFailure{Kind::kBackend, std::string(misfit)};
+  }
+  info_.network_seed = static_cast<std::uint32_t>(split_mix(plan.seed));
   prepare_faults(plan, recorded);
   if (simulation_ != nullptr) simulation_->prepare(plan.seed);
   try {

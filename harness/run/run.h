@@ -52,6 +52,7 @@ struct TestReach {
   bool fails_over = false;   // it has several nodes, which can undergo long faults
   bool simulated = false;    // an adapter program in lock step
   bool owns_folder = false;  // the harness can kill the store and cut its power
+  bool has_network = false;  // its nodes run on a simulated network
   bool operator==(const TestReach&) const = default;
 };
 

@@ -69,7 +69,11 @@ std::optional<std::string> Runner::Parts::drive_until_settled(const Plan& plan) 
 std::optional<std::string> Runner::Parts::drive_api(const Plan& plan) {
   record_opening(plan, *api_, recorder_);
   const bool settles = settle_in(plan.script) < plan.script.size();
-  if (auto failed = settles ? drive_until_settled(plan) : drive_script(plan)) return failed;
+  if (offer_.network) {
+    drive_network(plan);
+  } else if (auto failed = settles ? drive_until_settled(plan) : drive_script(plan)) {
+    return failed;
+  }
   if (reporter_ != nullptr && reporter_->went_down()) return std::nullopt;
   if (model::has_own_model(bare_history())) {
     Result<ApiCall> steps = model_steps(*api_, bare_history());
@@ -144,16 +148,19 @@ bool Runner::Parts::record_store_failure(const Plan& plan) {
        model::may_fault_explain_end(bare_history(), folder_ != nullptr))) {
     failure.reset();
   }
-  if (!failure && !plan.faults.empty()) failure = faults_->failure();
+  if (!failure && !plan.faults.empty() && !offer_.network) failure = faults_->failure();
   // An interrupt ends the wait for a node that may only be slow.
   if (cluster_ != nullptr && process_is_interrupted) return false;
-  if (failure) recorder_.record_failure(std::string(to_string(failure->kind)), failure->text);
+  if (failure) {
+    judged_.reset();
+    recorder_.record_failure(std::string(to_string(failure->kind)), failure->text);
+  }
   return failure.has_value();
 }
 
 // True if the run's verdict follows from what became of the store after its nodes were healed.
 bool Runner::Parts::record_failed_recovery(const Plan& plan, bool ended_well) {
-  if (!on_threads_ || plan.faults.empty()) return false;
+  if (!on_threads_ || plan.faults.empty() || offer_.network) return false;
   // A fault that found the adapter gone must not hide that it ended after an earlier restart.
   const bool found_it_gone = !faults_->not_injected().empty() && cluster_ == nullptr &&
                              reporter_ != nullptr && reporter_->went_down();

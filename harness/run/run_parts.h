@@ -114,6 +114,8 @@ class Runner::Parts {
   [[nodiscard]] Declaration declaration_of(const Plan& plan) const;
   void begin(const Plan& plan);
   void prepare_faults(const Plan& plan, const History* recorded);
+  RunResult run_traced_if_needed(const Plan& plan);
+  void drive_network(const Plan& plan);
   std::optional<std::string> drive_api(const Plan& plan);
   std::optional<std::string> drive_script(const Plan& plan);
   std::optional<std::string> drive_until_settled(const Plan& plan);
@@ -172,8 +174,11 @@ class Runner::Parts {
   bool keeps_calls_ = false;  // the explicit plan of the last run says what each call drew
   bool is_listed_ = false;    // the last run followed a script or a recording
   bool had_faults_ = false;
-  bool has_lost_stretch_ = false;  // so the run is made again, call by call
-  bool is_described_ = false;      // its history has all the calls that it will have
+  bool has_lost_stretch_ = false;   // so the run is made again, call by call
+  bool is_described_ = false;       // its history has all the calls that it will have
+  std::optional<Report> judged_{};  // of the run that is being made, if driving it took a check
+  std::uint64_t network_runs_ = 0;
+  std::string unrepeatable_{};  // which node does not repeat, once that has been seen
   RecordedRun recorded_{};
   RunInfo info_{};
   bool abandoned_ = false;

@@ -9,8 +9,8 @@
 #include "checker/model/contract.h"
 #include "harness/run/schedule/steady_runtime.h"
 #include "harness/workload/plan/script_rules.h"
-#include "harness/workload/table/argument_draws.h"
 #include "harness/workload/table/offer.h"
+#include "harness/workload/table/probing_calls.h"
 
 namespace causalcheck {
 namespace {
@@ -142,26 +142,6 @@ class SettledReads {
   std::vector<ApiCall> round_{};
   Result<void> outcome_{};
 };
-
-/// A put; or an enqueue, and the drain that takes it back; or one of the user's own operations.
-std::vector<ApiCall> probing_calls(const TableOffer& offer) {
-  ShapeDraws draws(0);
-  const Pools pools = pools_for(offer);
-  ArgumentDraws arguments(draws, offer, pools);
-  arguments.choose_keys(pools.families.front(), 1);
-  const std::vector<Invocation> methods = methods_in(offer);
-  for (const ApiVerb verb : {ApiVerb::kPut, ApiVerb::kEnqueue, ApiVerb::kOperation}) {
-    const auto found = std::ranges::find(methods, verb, &Invocation::verb);
-    if (found == methods.end()) continue;
-    const Datum given = verb == ApiVerb::kOperation
-                            ? arguments.arguments_of(offer.operations[found->way], "A")
-                            : arguments.arguments_of(verb);
-    const ApiCall write{{verb, found->way, given}};
-    if (verb != ApiVerb::kEnqueue) return {write};
-    return {write, ApiCall{{ApiVerb::kDrain}}};
-  }
-  return {};
-}
 
 }  // namespace
 

@@ -3,12 +3,16 @@
 #include <cstddef>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "checker/invocation.h"
 #include "harness/store/runtime.h"
 #include "harness/support/result.h"
 
 namespace causalcheck {
+
+struct NetworkReport;
+struct NetworkStep;
 
 /// Optional power of a Backend: its sessions take Verb::kInvoke (docs/reference/tables.md). An
 /// offer says what a store has, in the form of the `api` member of the exec protocol.
@@ -39,6 +43,13 @@ class OffersApi {
   [[nodiscard]] virtual bool needs_exclusive_runs() const { return false; }
   /// Called after each run, when nothing more is recorded. It empties such a store.
   virtual void finish_run() {}
+
+  /// Only for an offer with `network`: performs the steps, and fills in the empty `report`.
+  /// Errors: as of `make_calls`.
+  [[nodiscard]] virtual Result<void> run_network(const std::vector<NetworkStep>& /*steps*/,
+                                                 NetworkReport& /*report*/) {
+    return Error(ErrorCode::kRejected, "the store has no nodes");
+  }
 };
 
 }  // namespace causalcheck

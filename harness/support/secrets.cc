@@ -197,7 +197,8 @@ class SecretFinder {
     const std::size_t start = at_ + (has_slashes ? 3 : 1);
     std::string_view rest = slice(start, word_end(start));
     rest = rest.substr(0, rest.find("://"));
-    if (!has_slashes && (scheme == "exec" || scheme == "sync")) return std::nullopt;
+    if (!has_slashes && (scheme == "exec" || scheme == "sync" || scheme == "maelstrom"))
+      return std::nullopt;
     const std::size_t first = rest.find('@');
     if (first == std::string_view::npos) return std::nullopt;
     // A password may have an @ in it, and so may a path or a parameter.

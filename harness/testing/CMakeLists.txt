@@ -5,7 +5,9 @@ causalcheck_add_library(
   SOURCES
     backend_test.cc backend_test.h
     gtest.h
+    message_text.h
     named_backend_test.h
+    nodes.h
     plan_run.cc plan_run.h
     property_seeds.cc property_seeds.h
     rapidcheck.h

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "harness/api_store.h"
+#include "harness/store/node_context.h"
 #include "harness/testing/typed_data.h"
 
 namespace causalcheck {
@@ -46,6 +47,34 @@ Kind<std::conditional_t<std::is_pointer_v<T>, std::string, T>> one_of(
 }
 
 }  // namespace args
+
+/// The last argument of a node's verb that finishes later. It converts to a std::function, and may
+/// be copied. Only the first of its uses counts.
+class Done {
+ public:
+  explicit Done(std::function<void(ApiReply)> finish) : finish_(std::move(finish)) {}
+
+  void operator()() const { finish_({ApiReply::Status::kOk}); }
+  /// `result` is what the verb would have returned.
+  template <class Made>
+  void operator()(const Made& result) const {
+    try {
+      finish_({ApiReply::Status::kOk, typed_data::to_datum(result)});
+    } catch (const ApiRejected& refusal) {
+      reject(refusal.what());
+    } catch (const std::runtime_error& error) {  // `result` is a status that reports it
+      fail(error.what());
+    }
+  }
+
+  /// The call has certainly had no effect, and will have none.
+  void reject(const std::string& why) const { finish_({ApiReply::Status::kRejected, why}); }
+  /// The call may have had an effect, or may still have one.
+  void fail(const std::string& why) const { finish_({ApiReply::Status::kFailed, why}); }
+
+ private:
+  std::function<void(ApiReply)> finish_;
+};
 
 /// Builds an ApiTable from functions with ordinary types (docs/reference/cpp.md).
 ///
@@ -201,6 +230,10 @@ class Verbs {
 
  private:
   template <class Function, class... Given>
+  using Takes = std::disjunction<std::is_invocable<Function&, Store&, Given...>,
+                                 std::is_invocable<Function&, Given...>>;
+
+  template <class Function, class... Given>
   static decltype(auto) call(Function& function, Store& store, Given&&... given) {
     if constexpr (std::is_invocable_v<Function&, Store&, Given...>) {
       return std::invoke(function, store, std::forward<Given>(given)...);
@@ -231,7 +264,13 @@ class Verbs {
   // The result is converted while the arguments live, since it may point into them.
   template <Gives kGives, class Function, class... Given>
   static auto result_of(Function& function, Store& store, Given... given) {
-    if constexpr (std::is_void_v<decltype(call(function, store, std::move(given)...))>) {
+    if constexpr (std::conjunction_v<std::negation<Takes<Function, Given...>>,
+                                     Takes<Function, Given..., Done>>) {
+      static_assert(kGives != Gives::kTable,
+                    "a verb that opens something has to return it at once");
+      call(function, store, std::move(given)..., Done(defer_current_call()));
+      return Datum();
+    } else if constexpr (std::is_void_v<decltype(call(function, store, std::move(given)...))>) {
       static_assert(kGives == Gives::kVoid || kGives == Gives::kDataOrVoid,
                     "this verb has a result, but its function returns void. Is `return` missing?");
       call(function, store, std::move(given)...);

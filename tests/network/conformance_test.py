@@ -56,6 +56,8 @@ def drawn_steps(seed: int) -> list[Step]:
 def neutral(told: dict[str, Any]) -> dict[str, Any]:
     """Without the texts of messages and errors, which each language prints in its own way."""
     ended = [[*one[:5], *(problem[:2] if problem[0] != "threw" else problem[:1] for problem in one[5:])] for one in told.get("ended") or []]
+    # C++ skips the reconnect of a client without a session, which means the same as false.
+    ended = [[*one[:4], False] if one[5:] and one[5][0] == "skipped" else one for one in ended]
     same = {name: told.get(name) or [] for name in ("at", "hits", "now", "timers", "receipts")}
     return same | {"ended": ended, "depth": told["depth"], "storm": told.get("storm"), "failure": (told.get("failure") or [])[:2],
                    "sends": [one[:5] for one in told.get("sends") or []]}

@@ -22,7 +22,9 @@ causalcheck_add_adapter(
     lock_step/stepper.cc lock_step/stepper.h
     lock_step/storage_faults.cc lock_step/storage_faults.h
     lock_step/transcript.cc lock_step/transcript.h
+    call_frames.cc call_frames.h
     exec_api.cc exec_api.h
+    network_frames.cc network_frames.h
     folder_backend.cc folder_backend.h
     folder_cuts.cc folder_cuts.h
     folder_damage.cc folder_damage.h

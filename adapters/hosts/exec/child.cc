@@ -147,6 +147,12 @@ class Child::Process {
     std::exchange(guard_, nullptr)->wait();
     terminal_.reset();
   }
+  // The guard has to stay awake.
+  void pause(bool is_paused) const {
+    if (guard_ == nullptr) return;
+    ::kill(-guard_->id(), is_paused ? SIGSTOP : SIGCONT);
+    ::kill(guard_->id(), SIGCONT);
+  }
   [[nodiscard]] ChildProcess& program() const { return *program_; }
 
  private:
@@ -285,6 +291,8 @@ void Child::kill() {
   process_->kill();
   how_ = "was killed";
 }
+
+void Child::pause(bool is_paused) { process_->pause(is_paused); }
 
 std::string Child::end(Clock::time_point deadline) {
   if (process_ == nullptr || !how_.empty()) return how_;

@@ -57,6 +57,10 @@ class Child {
   std::string end(Clock::time_point deadline);
   /// SIGKILL to its group, before it can hear of anything: it must not get to clean up.
   void kill();
+  /// Stops its processes, or lets them go on.
+  void pause(bool is_paused);
+  /// For poll(2): it is readable if `read_line` can get more than it has buffered.
+  [[nodiscard]] int output() const { return output_; }
   /// After `end`, if it ended by itself: the signal, or else 0, and the exit code.
   [[nodiscard]] int signal() const { return signal_; }
   [[nodiscard]] std::optional<int> exit_code() const { return exit_code_; }

@@ -9,12 +9,15 @@
 #include <utility>
 #include <vector>
 
+#include "adapters/hosts/exec/call_frames.h"
+#include "adapters/hosts/exec/network_frames.h"
 #include "adapters/hosts/exec/request_writer.h"
 #include "checker/model/model.h"
 #include "checker/model/table_offer.h"
 #include "checker/visible.h"
 #include "harness/store/table/store_error.h"
 #include "harness/support/secrets.h"
+#include "harness/workload/table/network/network_offer.h"
 #include "harness/workload/table/offer.h"
 #include "harness/workload/table/revisions.h"
 #include "harness/workload/table/store_guard.h"
@@ -27,7 +30,7 @@ namespace {
 constexpr Time kStretchGrace = std::chrono::seconds(3);
 constexpr Time kExpectedHang = std::chrono::milliseconds(200);
 constexpr Time kLocatedHangLeast = std::chrono::seconds(2);
-constexpr std::size_t kApiErrorBytesMax = 500;
+
 constexpr std::uint64_t kSessionBetweenRuns = 2'000'000'000;
 
 /// 3 starts the third call, and -3 waits for it. Writes nothing if no calls overlap.
@@ -70,27 +73,18 @@ void take_order(const Datum& order, std::span<ApiCall> calls) {
   if (!order.is_null() && started != calls.size()) refuse_response("every call in its \"order\"");
 }
 
-Datum error_text(const std::string& text) {
-  const std::string line = scrub_secrets(text.substr(0, text.find('\n')));
-  return std::string(utf8_start(line, kApiErrorBytesMax));
-}
-
 void take_problems(const Datum& problems, std::span<ApiCall> calls) {
   for (const Datum& problem : problems.items()) {
-    const auto* const status = std::ranges::find(kApiStatusNames, problem.at(1).text());
     const double place = problem.at(0).is_number() ? problem.at(0).number() : -1;
-    if (status == kApiStatusNames.end() || place < 0 ||
+    if (std::ranges::count(kApiStatusNames, problem.at(1).text()) == 0 || place < 0 ||
         place >= static_cast<double>(calls.size())) {
       refuse_response("[index, status, text] for each of its \"problems\"");
     }
     ApiReply& reply = calls[static_cast<std::size_t>(place)].reply;
-    reply.status = static_cast<ApiReply::Status>(status - kApiStatusNames.begin());
-    reply.result = error_text(problem.at(2).text());
-    const auto facts = error_facts_in(problem.at(4));
-    if (!facts || !reply.is_unknown()) continue;
-    const ApiReply classified = error_reply(reply.result.text(), *facts);
-    if (reply.status == ApiReply::Status::kThrew) reply.status = classified.status;
-    reply.facts = classified.facts;
+    ApiReply told = reply_of_problem(problem, 1);
+    told.called_ms = reply.called_ms;
+    told.returned_ms = reply.returned_ms;
+    reply = std::move(told);
   }
 }
 
@@ -103,22 +97,6 @@ Error with_options(Error error, const Datum& offer,
       error.facts ? std::min(error.text.find('\n'), error.text.size()) : error.text.size(),
       "; with the options " + brief_text(chosen_options(TableOffer(offer), options)));
   return error;
-}
-
-void write_api_call(JsonWriter& out, const ApiCall& call, bool has_revisions = false) {
-  const Invocation& made = call.invocation;
-  out.open('[');
-  out.text(client_label(call.client));
-  out.text(made.method());
-  const auto returns = static_cast<char>(
-      has_revisions && made.verb == ApiVerb::kPut ? ApiResult::kValue : row_of(made.verb).result());
-  out.text({&returns, 1});
-  out.raw(made.arguments.json());
-  if (!made.on.is_null() || made.handle != 0) {
-    out.raw(made.on.json());
-    out.number(made.handle);
-  }
-  out.close(']');
 }
 
 /// Makes `calls` in a session of their own, for a program that takes no stretches.
@@ -224,6 +202,10 @@ Result<Datum> ExecApi::open_store(const RunInfo& run, const std::string& prefix,
     for (const auto& [name, choice] : *run.api_options) out.key(name).number(choice);
     out.close('}');
     out.key("prefix").text(prefix);
+    if (offer_["network"].is_object()) {
+      out.key("seed").number(run.network_seed);
+      out.key("trace").truth(run.traces_messages);
+    }
     out.close('}');
     return finish_line(out);
   });
@@ -233,6 +215,7 @@ Result<Datum> ExecApi::open_store(const RunInfo& run, const std::string& prefix,
   // The response has only what the options change.
   Datum offer = offer_;
   for (const auto& [name, value] : answer->api.members()) offer = offer.with(name, value);
+  offer = as_network_offer(offer);
   if (const Attempt<void> valid = validate_offer(offer); !valid) {
     throw AdapterMisuse(scrub_secrets(valid.error().text));
   }
@@ -284,9 +267,9 @@ Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> call
     for (const ApiCall& call : calls) {
       const ApiVerb verb = call.invocation.verb;
       if (verb == ApiVerb::kGetAt || verb == ApiVerb::kReopen) {
-        write_api_call(out, as_program_takes(call));
+        write_api_call(out, as_program_takes(call).invocation, call.client);
       } else {
-        write_api_call(out, call, has_revisions);
+        write_api_call(out, call.invocation, call.client, has_revisions);
       }
     }
     out.close(']');
@@ -390,12 +373,27 @@ Result<ApiReply> ExecApi::make_call(std::uint64_t session, ClientId client, cons
   return error;
 }
 
+Result<void> ExecApi::run_network(const std::vector<NetworkStep>& steps, NetworkReport& report) {
+  const Result<ExecFrame> answer = channel_.ask(0, call_timeout_, [&](const ExecCall& id) {
+    JsonWriter out = begin_request(id, "network");
+    write_network_steps(out, steps, guard_->offer().has_revisions);
+    return finish_line(out);
+  });
+  if (answer.has_error()) {
+    channel_.end_if_silent();
+    return answer.error();
+  }
+  report = read_network_report(answer->api);
+  return {};
+}
+
 Result<Datum> ExecApi::step_model(double state, std::span<const ApiCall> calls) {
   const Result<ExecFrame> answer = channel_.ask(0, call_timeout_, [&](const ExecCall& id) {
     JsonWriter out = begin_request(id, "model");
     out.key("state").raw(Datum::of_number(state).json());
     out.key("calls").open('[');
-    for (const ApiCall& call : guard_->as_sent(calls)) write_api_call(out, call);
+    for (const ApiCall& call : guard_->as_sent(calls))
+      write_api_call(out, call.invocation, call.client);
     out.close(']');
     return finish_line(out);
   });

@@ -22,6 +22,7 @@
 #include "harness/support/secrets.h"
 #include "harness/support/text/base64.h"
 #include "harness/support/text/slips.h"
+#include "harness/workload/table/network/network_offer.h"
 #include "harness/workload/table/offer.h"
 
 namespace causalcheck {
@@ -238,6 +239,11 @@ ExecHello hello_in_line(const JsonNode& line) {
     if (hello.nodes.size() > 1 && !hello.declared.promises.partial_replicas &&
         line["reads_nodes"].parsed() != false) {
       hello.api = with_node_reads(hello.api, hello.nodes);
+    }
+    hello.api = as_network_offer(hello.api);
+    if (hello.api["network"].is_object()) {
+      hello.declared.starts_afresh = true;
+      hello.in_turn = false;
     }
   }
   return hello;

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
+#include "adapters/hosts/exec/call_frames.h"
 #include "adapters/hosts/exec/exec_payload.h"
 #include "adapters/hosts/exec/request_writer.h"
 #include "checker/error_facts.h"
@@ -39,15 +40,6 @@ std::optional<Entry> expected_of(const json& value) {
   return entry;
 }
 
-ApiCall api_call_of(const Datum& call) {
-  std::optional<Invocation> made = invocation_of(call.at(1).text());
-  if (!made) throw std::invalid_argument("there is no method " + call.at(1).json());
-  made->arguments = call.at(3);
-  made->on = call.at(4);
-  made->handle = static_cast<std::uint32_t>(call.at(5).number());
-  return {*std::move(made), {}, client_index(call.at(0).text()).value_or(0)};
-}
-
 ExecRequest request_of(const json& line) {
   ExecRequest request;
   line.at("id").get_to(request.call.id);
@@ -57,7 +49,13 @@ ExecRequest request_of(const json& line) {
   if (request.op == "reset") {
     line.at("run").get_to(request.run);
     line.at("topics").get_to(request.topics);
-    if (line.contains("api")) line["api"].at("options").get_to(request.options.emplace());
+    if (line.contains("api")) {
+      line["api"].at("options").get_to(request.options.emplace());
+      request.network_seed = line["api"].value("seed", 0U);
+      request.traces_messages = line["api"].value("trace", false);
+    }
+  } else if (request.op == "network") {
+    request.network_steps = datum_of(line.at("steps"));
   } else if (request.op == "calls" || request.op == "model") {
     for (const json& call : line.at("calls")) request.calls.push_back(api_call_of(datum_of(call)));
     request.state = line.value("state", 0.0);
@@ -266,10 +264,8 @@ std::string calls_answer(std::uint64_t id, std::span<const ApiCall> calls) {
   for (const ApiCall& call : calls) {
     const ApiReply& reply = call.reply;
     if (!reply.is_ok()) {
-      problems.push_back(
-          Datum::of_list({Datum::of_number(static_cast<double>(results.size())),
-                          std::string(kApiStatusNames[static_cast<std::size_t>(reply.status)]),
-                          reply.result.text(), "", reply.facts ? reply.facts->json() : Datum()}));
+      problems.push_back(Datum::of_list(
+          with_problem({Datum::of_number(static_cast<double>(results.size()))}, reply)));
     }
     results.push_back(reply.is_ok() ? reply.result : Datum());
     times.insert(times.end(),

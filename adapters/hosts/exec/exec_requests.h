@@ -43,6 +43,9 @@ struct ExecRequest {
   std::optional<std::map<std::string, std::uint32_t>> options{};
   std::vector<ApiCall> calls{};
   double state = 0;
+  Datum network_steps{};
+  std::uint32_t network_seed = 0;
+  bool traces_messages = false;
   [[nodiscard]] bool writes() const;
   /// The call of a session that it asks for, if it is one. It points into this object.
   [[nodiscard]] std::optional<Call> as_call() const;

@@ -19,6 +19,7 @@
 #include <utility>
 
 #include "adapters/hosts/exec/exec_requests.h"
+#include "adapters/hosts/exec/network_frames.h"
 #include "adapters/hosts/exec/skip_answer.h"
 #include "harness/run/record/session_powers.h"
 #include "harness/run/schedule/manual_runtime.h"
@@ -194,13 +195,16 @@ class Server {
     const std::uint64_t id = request.call.id;
     RunInfo run{request.run, request.topics};
     if (api_ != nullptr) run.api_options = request.options;
+    run.network_seed = request.network_seed;
+    run.traces_messages = request.traces_messages;
     give(id, backend_.reset(run), [&] {
       return run.api_options ? api_answer(id, api_->api_offer_of_run()) : plain_answer(id);
     });
   }
 
   [[nodiscard]] bool is_of_api(const ExecRequest& request) const {
-    return api_ != nullptr && (request.op == "calls" || request.op == "model");
+    return api_ != nullptr &&
+           (request.op == "calls" || request.op == "model" || request.op == "network");
   }
 
   void serve_api(const ExecRequest& request) {
@@ -209,6 +213,12 @@ class Server {
       return give(id, api_->step_model(request.state, request.calls), [id](const Datum& steps) {
         return api_answer(id, Datum::of_object({{"steps", steps}}));
       });
+    }
+    if (request.op == "network") {
+      std::deque<Invocation> calls;
+      NetworkReport report;
+      return give(id, api_->run_network(read_network_steps(request.network_steps, calls), report),
+                  [&] { return api_answer(id, network_report_json(report)); });
     }
     std::vector<ApiCall> calls = request.calls;
     give(id, api_->make_calls(calls), [&](std::size_t made) {

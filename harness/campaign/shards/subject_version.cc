@@ -67,9 +67,11 @@ SubjectVersion subject_version(const std::string& backend) {
   const auto linked = fs::last_write_time("/proc/self/exe", error).time_since_epoch().count();
   SubjectVersion version{fmt::format("{} ({})", program_version(), program_commit()),
                          fmt::format("{}-{}", fs::file_size("/proc/self/exe", error), linked)};
-  if (!backend.starts_with("exec:") && !backend.starts_with("sync:")) return version;
+  if (!backend.starts_with("exec:") && !backend.starts_with("sync:") &&
+      !backend.starts_with("maelstrom:"))
+    return version;
   std::vector<std::string> words;
-  boost::split(words, backend.substr(backend.find(':') + 1), boost::is_any_of(" \t\n'\";&|()"));
+  boost::split(words, backend.substr(backend.find(':') + 1), boost::is_any_of(" \t\n'\";&|()?"));
   std::string sources;
   for (const std::string& word : words) {
     if (!fs::is_regular_file(word, error)) continue;

@@ -51,6 +51,8 @@ std::string joined(const std::vector<std::string>& words) {
 std::string faults_text(FaultSet can) {
   FaultSet cannot = all_faults();
   for (std::uint32_t i = 0; i < can.size(); ++i) cannot.erase(can.nth(i));
+  for (std::uint32_t i = 0; i < kFaultsOnlyOfNetworks.size(); ++i)
+    cannot.erase(kFaultsOnlyOfNetworks.nth(i));
   if (cannot.empty()) return "all";
   return cannot.size() < can.size() ? "all but " + to_string(cannot) : to_string(can);
 }

@@ -363,7 +363,7 @@ void add_fuzz_flags(CLI::App* command, FuzzArguments* a) {
       ->add_option(
           "--faults", a->faults,
           "Faults to inject: none, light, heavy, or a list; see docs/reference/faults.md. A "
-          "cluster file gets all faults of its nodes by default")
+          "cluster file or a set of nodes gets all its faults by default")
       ->type_name("PROFILE|LIST")
       ->capture_default_str()
       ->each([given = &a->faults_given](const std::string&) { *given = true; });

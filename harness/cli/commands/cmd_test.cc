@@ -81,7 +81,7 @@ FuzzArguments flags_of_test(const TestArguments& a, const TestVariables& variabl
   flags.backend = "test:" + a.name;
   if (!variables.out.empty()) flags.out = variables.out;
   if (variables.seed && flags.seeds.empty()) flags.seed = std::to_string(*variables.seed);
-  if (!variables.faults.empty() && variables.faults != flags.faults) {
+  if (!variables.faults.empty() && (variables.faults != flags.faults || !flags.faults_given)) {
     flags.faults = variables.faults;
     flags.faults_given = true;
     if (flags.faults.find("power-loss") == std::string::npos) flags.file_system.clear();

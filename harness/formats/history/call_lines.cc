@@ -60,6 +60,9 @@ RecordedStep read_recorded_step(const JsonNode& json) {
   return {};
 }
 
+/// By NetworkEvent::Kind.
+constexpr std::array<std::string_view, 4> kNetworkEventNames{"send", "receipt", "fault", "heal"};
+
 /// By FatalEnd.
 constexpr std::array<std::string_view, 3> kFatalEndNames{"no", "hang", "exit"};
 
@@ -154,6 +157,7 @@ std::string api_call_line(const ApiCall& call) {
   }
   if (call.reply.facts) json.key("facts").raw(call.reply.facts->json().json());
   if (call.reply.revision) json.key("revision").raw(Datum::of_number(*call.reply.revision).json());
+  if (call.node) json.key("node").number(*call.node);
   if (call.was_repeated) json.key("repeated").raw("true");
   if (call.outlasted_lag) json.key("outlasted_lag").raw("true");
   if (call.reply.returned_ms != 0) {
@@ -188,6 +192,8 @@ Attempt<ApiCall> parse_api_call_line(std::string_view line) {
     if (revision.is_number()) call.reply.revision = revision.number();
     if (call.reply.is_unknown())
       call.reply.facts = error_facts_in(datum_of(json["facts"].parsed()));
+    if (json["node"].parsed().is_number())
+      call.node = static_cast<std::uint32_t>(json["node"].number(0, kNodesMax - 1));
     call.was_repeated = json["repeated"].flag();
     call.outlasted_lag = json["outlasted_lag"].flag();
     call.reply.fatal = implied_fatal_end(call.reply);
@@ -224,6 +230,42 @@ Attempt<RecordedCall> parse_call_line(std::string_view line) {
   const Attempt<void> done = read_json_node(parse_json(line), read);
   if (!done) return done.error();
   return call;
+}
+
+std::string network_event_line(const NetworkEvent& event) {
+  JsonWriter json;
+  json.open('{');
+  json.key("note").text("network");
+  json.key("event").text(kNetworkEventNames.at(static_cast<std::size_t>(event.kind)));
+  json.key("at").number(event.at);
+  json.key("ms").raw(Datum::of_number(event.ms).json());
+  if (event.kind <= NetworkEvent::Kind::kReceipt) {
+    json.key("from").number(event.from);
+    json.key("to").number(event.to);
+  }
+  if (event.cause != 0) json.key("cause").number(event.cause);
+  if (!event.text.empty()) json.key("text").text(event.text);
+  json.close('}');
+  return json.take();
+}
+
+Attempt<NetworkEvent> parse_network_event_line(std::string_view line) {
+  NetworkEvent event;
+  const auto read = [&event](const JsonNode& json) {
+    event.kind = static_cast<NetworkEvent::Kind>(
+        json["event"].index_in({kNetworkEventNames.begin(), kNetworkEventNames.end()}));
+    event.at = json["at"].number(1, kNever - 1);
+    event.ms = static_cast<double>(json["ms"].number(0, UINT64_MAX));
+    if (event.kind <= NetworkEvent::Kind::kReceipt) {
+      event.from = static_cast<std::uint32_t>(json["from"].number(0, kNodesMax - 1));
+      event.to = static_cast<std::uint32_t>(json["to"].number(0, kNodesMax - 1));
+    }
+    json["cause"].read(event.cause);
+    json["text"].read(event.text);
+  };
+  const Attempt<void> done = read_json_node(parse_json(line), read);
+  if (!done) return done.error();
+  return event;
 }
 
 }  // namespace causalcheck

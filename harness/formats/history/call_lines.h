@@ -23,4 +23,7 @@ inline constexpr std::string_view kCallLineStart = R"({"note":"call",)";
 [[nodiscard]] std::string api_call_line(const ApiCall& call);
 [[nodiscard]] Attempt<ApiCall> parse_api_call_line(std::string_view line);
 
+[[nodiscard]] std::string network_event_line(const NetworkEvent& event);
+[[nodiscard]] Attempt<NetworkEvent> parse_network_event_line(std::string_view line);
+
 }  // namespace causalcheck

@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "checker/model/table_offer.h"
 #include "harness/formats/history/call_lines.h"
 #include "harness/formats/history/doubts.h"
 #include "harness/formats/history/event_clash.h"
@@ -121,6 +122,17 @@ class HistoryReader {
     return {};
   }
 
+  Attempt<void> read_network_event(std::string_view line) {
+    Attempt<NetworkEvent> event = parse_network_event_line(line);
+    if (!event) return event.error();
+    std::vector<NetworkEvent>& events = file_.history.network_events;
+    if (!events.empty() && event->at <= events.back().at) {
+      return Refusal::because("the events of a network have to be ordered by \"at\"");
+    }
+    events.push_back(*std::move(event));
+    return {};
+  }
+
   /// `what` is wrong with `line`. A first line that is wrong may belong to another kind of file.
   Refusal refusal(std::string_view line, const std::string& what) {
     Refusal refusal = input_.refusal(what);
@@ -210,6 +222,8 @@ class HistoryReader {
       case LineKind::kOther:
         if (has_call_lines_ && string(*fields, "note") == "call") return read_call(line);
         if (has_call_lines_ && string(*fields, "note") == "invoke") return read_api_call(line);
+        if (is_on_network(file_.history) && string(*fields, "note") == "network")
+          return read_network_event(line);
         if (!file_.history.api_calls.empty() && find_field(*fields, "method") != nullptr &&
             find_field(*fields, "start") != nullptr) {
           return Refusal::because(R"(looks like a call, but its "note" is not "invoke")");

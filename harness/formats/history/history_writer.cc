@@ -81,6 +81,9 @@ class Writer {
     for (std::size_t i = 0; i < history_.leaves.size(); ++i) {
       lines.push_back({history_.leaves[i].at, true, &Writer::write_leave, i});
     }
+    for (std::size_t i = 0; i < history_.network_events.size(); ++i) {
+      lines.push_back({history_.network_events[i].at, false, &Writer::write_network_event, i});
+    }
     const auto order = by_start(lines, [](const Between& line) { return line.at; });
     auto next = order.begin();
     const auto write_up_to = [&](Position position) {
@@ -186,6 +189,11 @@ class Writer {
     if (!window.detail.empty()) append_member(",\"detail\":", window.detail);
     if (window.is_failure) out_ += ",\"store_failed\":true";
     finish_line(extras_of(file_.fault_extras, index));
+  }
+
+  void write_network_event(std::size_t index) {
+    out_ += network_event_line(history_.network_events[index]);
+    out_.push_back('\n');
   }
 
   void write_leave(std::size_t index) {

@@ -4,80 +4,17 @@
 #include <map>
 #include <vector>
 
+#include "checker/model/table_offer.h"
+#include "harness/report/calls/canvas.h"
+#include "harness/report/calls/network_picture.h"
 #include "harness/report/markup.h"
 
 namespace causalcheck {
 namespace {
 
-constexpr double kMargin = 16;
-constexpr double kLineHeight = 20;
-constexpr double kGlyphWidth = 7.9;  // of a monospace font at 13 px
-constexpr std::size_t kLabelMax = 72;
-
-/// Shapes, and the size of the picture that holds them.
-class Canvas {
- public:
-  static double width_of(std::string_view label) {
-    return kGlyphWidth * static_cast<double>(std::min(label.size(), kLabelMax));
-  }
-
-  /// `y` is the middle of its line.
-  void label(double x, double y, std::string_view text, bool is_marked = false) {
-    add(body_,
-        "<text x=\"{:.0f}\" y=\"{:.0f}\" font-family=\"monospace\" class=\"{}\" fill=\"{}\"{}>{}"
-        "</text>\n",
-        x, y + 4, is_marked ? "cc-brokenfill" : "cc-ink", is_marked ? "#b00020" : "#111",
-        is_marked ? " font-weight=\"bold\"" : "",
-        markup(text.size() > kLabelMax ? shortened(text, kLabelMax - 3) : std::string(text)));
-    extend(x + width_of(text), y + kLineHeight / 2);
-  }
-
-  void box(double x, double y, double width, double height, bool is_marked, bool is_dashed) {
-    add(body_,
-        "<rect x=\"{:.0f}\" y=\"{:.0f}\" width=\"{:.0f}\" height=\"{:.0f}\" rx=\"4\" fill=\"none\" "
-        "class=\"{}\" stroke=\"{}\" stroke-width=\"{}\"{}/>\n",
-        x, y, width, height, is_marked ? "cc-broken" : "cc-node", is_marked ? "#b00020" : "#111",
-        is_marked ? 2.5 : 1.0, is_dashed ? " stroke-dasharray=\"4 3\"" : "");
-    extend(x + width, y + height);
-  }
-
-  /// From (x, from) out to `bend` and back to (x, to), where it ends in a point.
-  void arrow(double x, double from, double to, double bend, bool is_dashed) {
-    add(body_,
-        "<path d=\"M{0:.0f} {1:.0f}H{3:.0f}V{2:.0f}H{0:.0f}\" fill=\"none\" class=\"cc-broken\" "
-        "stroke=\"#b00020\" stroke-width=\"1.5\"{4}/>\n"
-        "<path d=\"M{0:.0f} {2:.0f}l9 -4v8z\" class=\"cc-brokenfill\" fill=\"#b00020\"/>\n",
-        x, from, to, bend, is_dashed ? " stroke-dasharray=\"4 3\"" : "");
-    extend(bend, std::max(from, to));
-  }
-
-  /// From (x, y) to the right, and into the left side of a box at (to_x, to_y).
-  void link(double x, double y, double to_x, double to_y, std::string_view text) {
-    add(body_,
-        "<path d=\"M{0:.0f} {1:.0f}h8V{3:.0f}H{2:.0f}\" fill=\"none\" class=\"cc-broken\" "
-        "stroke=\"#b00020\" stroke-width=\"1.5\"/>\n"
-        "<path d=\"M{2:.0f} {3:.0f}l-9 -4v8z\" class=\"cc-brokenfill\" fill=\"#b00020\"/>\n",
-        x, y, to_x, to_y);
-    label(to_x - width_of(text) - 8, to_y - kLineHeight / 2, text, true);
-  }
-
-  [[nodiscard]] std::string finish(const Counterexample& shown, SvgUse use,
-                                   std::string_view id) const {
-    return svg_head(width_ + kMargin, height_ + kMargin, use, id, shown.heading,
-                    shown.sentence + '.') +
-           body_ + "</svg>\n";
-  }
-
- private:
-  void extend(double x, double y) {
-    width_ = std::max(width_, x);
-    height_ = std::max(height_, y);
-  }
-
-  std::string body_{};
-  double width_ = 0;
-  double height_ = 0;
-};
+using pictures::Canvas;
+using pictures::kLineHeight;
+using pictures::kMargin;
 
 std::string lane_of(const ShownCall& call) {
   if (call.kind == ShownCall::Kind::kFault) return "faults";
@@ -247,7 +184,9 @@ void draw_cycle(const std::vector<ShownCall>& calls, const std::vector<Transacti
 std::string call_picture(const Counterexample& counterexample, const Violation& violation,
                          const History& history, SvgUse use, std::string_view id) {
   Canvas canvas;
-  if (violation.cycle.empty()) {
+  if (is_on_network(history)) {
+    draw_network(counterexample, history, canvas);
+  } else if (violation.cycle.empty()) {
     draw_timeline(counterexample, canvas);
   } else {
     draw_cycle(counterexample.calls, violation.cycle, history, canvas);

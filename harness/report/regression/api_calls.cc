@@ -206,6 +206,7 @@ Attempt<ApiTest> direct_test_of(const ShrinkResult& shrunk, const ServedStore& s
   const std::vector<ApiCall>& calls = shrunk.history.history.api_calls;
   if (calls.empty()) return plain_test_of(shrunk, store);
   const TableOffer offer = offer_in(shrunk.history.history);
+  if (offer.network) return needs("its simulated network");
   const std::optional<model::Failure> failure =
       model::failure_or_error(shrunk.report, shrunk.history.history);
   if (!failure) return needs("calls that fail");

@@ -39,7 +39,7 @@ void add_untested_failovers(const CampaignSummary& summary, FaultSet asked,
 }
 
 void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& all) {
-  constexpr FaultSet kNotMissed = kFaultsOfS3 | kOptInFaults;
+  constexpr FaultSet kNotMissed = kFaultsOfS3 | kOptInFaults | kFaultsOnlyOfNetworks;
   FaultSet asked;
   FaultSet unsupported;
   for (std::size_t i = 0; i < kFaultKindCount; ++i) {
@@ -49,10 +49,16 @@ void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& 
     }
   }
   // `heavy` stands for all that the backend supports.
-  if (!unsupported.empty() && (asked | unsupported | kNotMissed) == all_faults()) {
+  if (!summary.reach.has_network && !unsupported.empty() &&
+      (asked | unsupported | kNotMissed) == all_faults()) {
     all.push_back({"skipped-faults",
                    to_string(unsupported) +
                        ": this backend does not support them; name one in --faults to see why"});
+  }
+  if (summary.reach.has_network && asked.empty()) {
+    all.push_back(
+        {"network-faults",
+         "faults of the network: every message arrived at once; leave out --faults none"});
   }
   if (asked.contains(FaultKind::kPartition) && summary.reach.cuts_clients_only) {
     all.push_back({"node-partitions", "partitions between nodes: only clients were cut off"});

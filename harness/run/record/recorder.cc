@@ -35,6 +35,7 @@ void Recorder::begin(const RecordedRun& run, Checker* checker, HoldReporter* hol
   records_calls_ = run.records_calls;
   history_.calls.clear();
   history_.api_calls.clear();
+  history_.network_events.clear();
   history_.is_scripted = run.is_scripted;
   history_.clients = run.clients;
   history_.topics = run.topics;

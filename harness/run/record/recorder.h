@@ -175,6 +175,8 @@ class Recorder {
   /// Records calls of the whole API that have been made, and moves from them. Their starts and ends
   /// count from 1.
   void add_api_calls(std::span<ApiCall> calls);
+  /// Replaces the history by that of a run on a simulated network.
+  void adopt(History history);
   /// Takes back the last call of a table, which is a read that will be repeated. False if anything
   /// else was recorded since it began.
   [[nodiscard]] bool retract_api_call();

@@ -186,6 +186,21 @@ void Recorder::add_api_calls(std::span<ApiCall> calls) {
   }
 }
 
+void Recorder::adopt(History history) {
+  const auto lock = guard();
+  history_ = std::move(history);
+  events_ = 0;
+  for (const ApiCall& call : history_.api_calls) {
+    next_ = std::max({next_, call.start + 1, call.end + 1});
+    if (!row_of(call.invocation.verb).is_record() &&
+        call.reply.status != ApiReply::Status::kSkipped)
+      ++events_;
+  }
+  for (const FaultWindow& fault : history_.faults) next_ = std::max(next_, fault.start + 1);
+  if (!history_.network_events.empty())
+    next_ = std::max(next_, history_.network_events.back().at + 1);
+}
+
 bool Recorder::retract_api_call() {
   const auto lock = guard();
   const ApiCall& last = history_.api_calls.back();

@@ -11,6 +11,7 @@
 #include "harness/shrink/scripts/fewer_long_faults.h"
 #include "harness/shrink/scripts/guesses.h"
 #include "harness/shrink/scripts/long_scripts.h"
+#include "harness/shrink/scripts/network_scripts.h"
 #include "harness/shrink/scripts/script_edits.h"
 #include "harness/shrink/scripts/simpler_invocations.h"
 #include "harness/shrink/scripts/simpler_names.h"
@@ -44,6 +45,7 @@ class ScriptShrinker {
 
   /// False if the budget ran out first.
   bool run(const FailedScript& failed, const Symptom& symptom) {
+    if (offer_.network) return run_on_network();
     drop_long_faults();
     const CallScript whole = script();
     guess();
@@ -71,6 +73,28 @@ class ScriptShrinker {
 
  private:
   [[nodiscard]] const CallScript& script() const { return trials_.script(); }
+
+  bool run_on_network() {
+    if (!trials_.attempt(CallScript(script()), kRoundsOfTheWhole)) return false;
+    drop_options();
+    for (CallScript before; before != script() && !trials_.is_spent();) {
+      before = script();
+      reduce_network_script(trials_, offer_.network->nodes);
+      if (script().size() > kReadableScript) continue;
+      for (std::size_t place = script().size(); place-- > 0;) {
+        while (first_of(smaller_at(script(), place)) || first_of(plainer_at(script(), place))) {
+        }
+      }
+      while (first_of(with_merged_keys(script()))) {
+      }
+    }
+    simplify_plan();
+    shorten_values();
+    first_of(with_plain_keys(script()));
+    trials_.attempt(with_first_handles(script()));
+    trials_.measure();
+    return !trials_.is_spent();
+  }
 
   /// Accepts the first of `candidates` that fails.
   bool first_of(const std::vector<CallScript>& candidates, std::uint32_t least_rounds = 1) {
@@ -298,7 +322,11 @@ std::optional<ShrinkResult> shrink_script(const RunnerSource& runners, const Fai
   symptom.mark(failed.history, failed.report, script);
   trials.begin_with(std::move(script));
   const TableOffer offer = offer_in(failed.history);
-  if (offer.connects) trials.expect_lag();
+  if (offer.network && !offer.network->is_real_time && offer.network->unrepeatable.empty()) {
+    trials.expect_repeats();
+  } else if (offer.connects && !offer.network) {
+    trials.expect_lag();
+  }
   const std::optional<Violation>& wrong = failed.report[Guarantee::kModel].violation;
   if (cause != nullptr && wrong) *cause = trials.name_cause(failed.plan, failed.history, *wrong);
   const bool is_finished =

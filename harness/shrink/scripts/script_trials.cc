@@ -78,6 +78,7 @@ Plan ScriptTrials::plan_of(Plan base, const CallScript& script) const {
 }
 
 std::uint32_t ScriptTrials::rounds_for(const Plan& plan, const CallScript& script) const {
+  if (repeats_) return 1;
   const bool races = has_overlaps(script);
   // Three times the expected number misses once in twenty.
   const auto by_rate = static_cast<std::uint32_t>(fails_ == 0 ? 1 : std::ceil(3 * tries_ / fails_));
@@ -166,6 +167,7 @@ bool ScriptTrials::fails(const Plan& plan, Guide* guide) {
 }
 
 std::optional<Replays> ScriptTrials::try_on_threads(const Plan& plan, std::uint32_t rounds) {
+  if (repeats_) return fails(plan) ? std::optional(Replays{1, 1}) : std::nullopt;
   const Clock::time_point began = Clock::now();
   Replays replays;
   while (replays.fails < 2) {

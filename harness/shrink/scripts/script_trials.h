@@ -71,6 +71,8 @@ class ScriptTrials {
   [[nodiscard]] std::optional<ShrinkResult> result() const;
   /// Replicas lag by chance, so that even calls in sequence need the rounds of a race.
   void expect_lag() { may_lag_ = true; }
+  /// The runs are on threads, but each plan always does the same, so that one run decides.
+  void expect_repeats() { repeats_ = true; }
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -110,6 +112,7 @@ class ScriptTrials {
   std::uint64_t runs_ = 0;
   std::uint64_t runs_of_cause_ = 0;  // of those; naming it has a budget of its own
   bool may_lag_ = false;
+  bool repeats_ = false;
   bool has_no_runner_ = false;
 };
 

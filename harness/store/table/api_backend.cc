@@ -10,6 +10,7 @@
 #include "checker/model/table_offer.h"
 #include "harness/run/record/call_session.h"
 #include "harness/store/key_value/key_value_backend.h"
+#include "harness/store/nodes/node_network.h"
 #include "harness/store/offers_api.h"
 #include "harness/store/table/open_store.h"
 #include "harness/store/table/plain_store.h"
@@ -50,6 +51,7 @@ bool are_stores_apart(const MakeApiTable& make, const TableOffer& offer, bool is
 Attempt<Datum> offer_of_tables(const MakeApiTable& make, bool is_in_folder) {
   const Datum offer = with_scrubbed_options(OpenApiStore(make, {}).offer());
   if (const Attempt<void> valid = validate_offer(offer); !valid) return valid.error();
+  if (TableOffer(offer).network) return offer;
   const Datum yes = Datum::of_boolean(true);
   if (is_in_folder) return offer.with("probes", yes).with("apart", yes).with("owned", yes);
   const bool is_declared = TableOffer(offer).is_disposable || is_disposable_by_flag();
@@ -161,6 +163,13 @@ class ApiBackend final : public Backend,
     return guard_ ? guard_->make_calls(calls, send_) : send(calls);
   }
 
+  [[nodiscard]] Result<void> run_network(const std::vector<NetworkStep>& steps,
+                                         NetworkReport& report) override {
+    if (!store_ || store_->network() == nullptr) return not_open();
+    store_->network()->perform(steps, report);
+    return {};
+  }
+
   // A state is the list of the calls that lead to it.
   [[nodiscard]] Result<Datum> step_model(double state, std::span<const ApiCall> calls) override {
     if (!store_) return not_open();
@@ -198,7 +207,8 @@ class ApiBackend final : public Backend,
   OpenApiStore& open_store(const RunInfo& run) {
     store_.reset();
     store_ = std::make_unique<OpenApiStore>(
-        make_, run.api_options.value_or(std::map<std::string, std::uint32_t>()), folder_);
+        make_, run.api_options.value_or(std::map<std::string, std::uint32_t>()), folder_,
+        run.network_seed, run.traces_messages);
     return *store_;
   }
 

@@ -7,8 +7,10 @@
 #include "checker/model/table_offer.h"
 #include "harness/run/schedule/steady_runtime.h"
 #include "harness/run/store_closing.h"
+#include "harness/store/nodes/node_network.h"
 #include "harness/store/table/plain_store.h"
 #include "harness/store/table/user_code.h"
+#include "harness/workload/table/network/network_offer.h"
 
 namespace causalcheck {
 namespace {
@@ -30,9 +32,16 @@ std::vector<std::string> names_in_order(const std::map<std::string, Function>& a
 }  // namespace
 
 OpenApiStore::OpenApiStore(const MakeApiTable& make, std::map<std::string, std::uint32_t> options,
-                           std::string place)
+                           std::string place, std::uint32_t network_seed, bool traces_messages)
     : make_(make), options_(std::move(options)), place_(std::move(place)) {
-  setup_failure_ = run_user_setup([this] { table_ = std::make_shared<ApiTable>(make_(*this)); });
+  setup_failure_ = run_user_setup([&] {
+    table_ = std::make_shared<ApiTable>(make_(*this));
+    if (!table_->nodes) return;
+    network_ = std::make_unique<NodeNetwork>(table_->nodes, network_seed, traces_messages);
+    table_->reference = network_->first_store().table().reference;
+  });
+  if (setup_failure_ && network_)
+    throw AdapterMisuse("while the nodes started: " + error_in_one_line(*setup_failure_));
   if (setup_failure_)
     setup_failure_->result = "while the store was made: " + setup_failure_->result.text();
   clock_.adopt(*table_);
@@ -45,11 +54,19 @@ OpenApiStore::OpenApiStore(const MakeApiTable& make, std::map<std::string, std::
   }
 }
 
+OpenApiStore::OpenApiStore(std::shared_ptr<SessionTokens> tokens, const MakeApiTable& make)
+    : make_(make),
+      table_(std::make_shared<ApiTable>(make(*this))),
+      is_thread_safe_(true),
+      has_revisions_(table_->has_revisions),
+      tokens_(std::move(tokens)) {}
+
 // The run has its verdict, and the next one another store.
 OpenApiStore::~OpenApiStore() {
   for (const Invocation& closing : closings()) note_unreported(call(closing));
   const std::optional<ApiReply> failure = run_user_code([this] {
     watches_.clear();
+    network_.reset();
     drop_table();
   });
   if (failure) note_unreported(*failure);
@@ -74,6 +91,16 @@ const std::string& OpenApiStore::folder() {
 double OpenApiStore::now_ms() const { return clock_.read(); }
 
 Datum OpenApiStore::offer() const {
+  if (network_) {
+    Datum set = Datum::of_object({{"nodes", Datum::of_number(table_->nodes->count)}});
+    if (table_->nodes->wait_until) set = set.with("real_time", Datum::of_boolean(true));
+    if (table_->nodes->is_grow_only) set = set.with("grow_only", Datum::of_boolean(true));
+    return as_network_offer(network_->first_store()
+                                .offer()
+                                .with("options", Datum::of_object({drawn_.begin(), drawn_.end()}))
+                                .with("disposable", Datum::of_boolean(table_->disposable))
+                                .with("network", set));
+  }
   std::vector<Datum> verbs;
   for (const std::string& name : names_in_order(table_->verbs, table_->order)) {
     if (!name.starts_with("operation.") && !(name == "close" && table_->connect))
@@ -165,6 +192,22 @@ std::optional<Datum> OpenApiStore::perform(const Invocation& call, ClientId clie
   return Datum();
 }
 
+void OpenApiStore::take_late_result(const Invocation& call, ApiReply& reply) {
+  const ApiVerbRow& row = row_of(call.verb);
+  if (row.returns_nothing() && !(has_revisions_ && call.verb == ApiVerb::kPut)) reply.result = {};
+  if (row.result() == ApiResult::kBoolean && reply.result.is_number()) {
+    reply.result = Datum::of_boolean(reply.result.number() != 0);
+  }
+  if (call.handle != 0 && !reply.result.is_null()) handles_[call.handle] = {nullptr, reply.result};
+}
+
+void OpenApiStore::close_connections() {
+  const std::optional<ApiReply> failure = run_user_code([this] {
+    while (!connections_.empty()) disconnect(std::string(connections_.begin()->first));
+  });
+  if (failure) note_unreported(*failure);
+}
+
 void OpenApiStore::close(ClientId client) {
   for (const Invocation& closing : closings()) static_cast<void>(on_handle(closing, client));
   const std::lock_guard lock(mutex_);
@@ -185,7 +228,8 @@ std::shared_ptr<ApiTable> OpenApiStore::table_of(const Datum& space, ClientId cl
   if (table_->connect) {
     const std::string name = client_label(client);
     if (!connections_.contains(name)) {
-      connections_.emplace(name, std::make_shared<ApiTable>(table_->connect(name, tokens_[name])));
+      connections_.emplace(name,
+                           std::make_shared<ApiTable>(table_->connect(name, (*tokens_)[name])));
     }
     own = connections_[name];
   }
@@ -203,19 +247,19 @@ void OpenApiStore::disconnect(const std::string& client) {
   if (taken.empty()) return;
   const ApiTable& table = *taken.mapped();
   std::erase_if(namespaces_, [&table](const auto& one) { return one.first.first == &table; });
-  if (table.verbs.contains("close")) tokens_[client] = table.verbs.at("close")({});
+  if (table.verbs.contains("close")) (*tokens_)[client] = table.verbs.at("close")({});
 }
 
 std::optional<Datum> OpenApiStore::reconnect(const std::string& client, const std::string& giver) {
   const std::lock_guard lock(mutex_);
   // A client must not lose its session: to another one's token, or for want of any.
   const auto open = connections_.find(giver);
-  if ((client != giver && tokens_.contains(client)) || !tokens_.contains(giver) ||
+  if ((client != giver && tokens_->contains(client)) || !tokens_->contains(giver) ||
       (open != connections_.end() && !open->second->verbs.contains("close"))) {
     return std::nullopt;
   }
   disconnect(giver);
-  const Datum& token = tokens_[client] = tokens_[giver];
+  const Datum& token = (*tokens_)[client] = (*tokens_)[giver];
   return Datum::of_boolean(!token.is_null());
 }
 

@@ -18,12 +18,20 @@
 
 namespace causalcheck {
 
+class NodeNetwork;
+
+/// By client, for those that have had a connection: what its `close` returned.
+using SessionTokens = std::map<std::string, Datum>;
+
 /// The store of one run in this process, with its handles. Thread-safe.
 class OpenApiStore final : private ApiEnvironment {
  public:
   /// `make` outlives this object. Throws what it throws. Without `place` the folder is a new one.
   OpenApiStore(const MakeApiTable& make, std::map<std::string, std::uint32_t> options,
-               std::string place = {});
+               std::string place = {}, std::uint32_t network_seed = 0,
+               bool traces_messages = false);
+  /// The table of one node, which shares `tokens` with the others.
+  OpenApiStore(std::shared_ptr<SessionTokens> tokens, const MakeApiTable& make);
   ~OpenApiStore() override;
   OpenApiStore(const OpenApiStore&) = delete;
   OpenApiStore& operator=(const OpenApiStore&) = delete;
@@ -32,6 +40,14 @@ class OpenApiStore final : private ApiEnvironment {
   [[nodiscard]] Datum offer() const;
   [[nodiscard]] const ApiTable& table() const { return *table_; }
   [[nodiscard]] ApiReply call(const Invocation& call, ClientId client = 0);
+  /// Null unless the table is a set of nodes.
+  [[nodiscard]] NodeNetwork* network() const { return network_.get(); }
+
+  // Of the table of a node.
+  /// Treats the result that `call` has given to its callback like one that it has returned.
+  void take_late_result(const Invocation& call, ApiReply& reply);
+  /// Keeps their tokens.
+  void close_connections();
 
  private:
   struct Handle {
@@ -75,10 +91,11 @@ class OpenApiStore final : private ApiEnvironment {
   QuietMutex in_turn_{};  // held during each call of a store that is not
   QuietMutex mutex_{};    // guards the rest
   std::map<std::string, std::shared_ptr<ApiTable>> connections_{};
-  std::map<std::string, Datum> tokens_{};  // of the clients that have had a connection
+  std::shared_ptr<SessionTokens> tokens_ = std::make_shared<SessionTokens>();
   std::map<std::pair<const ApiTable*, Datum>, std::shared_ptr<ApiTable>> namespaces_{};
   std::map<double, Handle> handles_{};
   std::map<double, std::shared_ptr<ApiWatch>> watches_{};  // they outlast a reopening
+  std::unique_ptr<NodeNetwork> network_;
 };
 
 /// The function for `call` among `all`: its way, or the first one in `order` or else by name. Null

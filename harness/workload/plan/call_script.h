@@ -30,6 +30,42 @@ struct ScriptFault {
   bool operator==(const ScriptFault&) const = default;
 };
 
+/// Nodes of a simulated network, a bit for each.
+using NodeMask = std::uint16_t;
+inline constexpr std::uint32_t kNodesMax = 16;
+inline constexpr NodeMask kAllNodes = 0xFFFF;
+/// A message that is delayed for so long waits until its link is healed.
+inline constexpr std::int32_t kUntilHealedMs = 1'000'000'000;
+
+/// A change of the links or nodes of a simulated network. It names no message, so it keeps its
+/// meaning when other entries are removed.
+struct NetworkChange {
+  /// None: the links are healed, and the nodes `to` are resumed and started.
+  std::optional<FaultKind> fault{};
+  NodeMask from = kAllNodes;
+  NodeMask to = kAllNodes;  // also the victims of a fault of nodes
+  bool both_ways = false;
+  bool stays_down = false;  // after a crash, until it is healed
+  std::int32_t ms = 0;      // of a delay, or the offset of a clock
+  std::uint32_t count = 0;  // of the messages that it meets on each link; 0: all
+
+  bool operator==(const NetworkChange&) const = default;
+};
+
+/// When an entry happens on a simulated network, in virtual time.
+struct NetworkTiming {
+  enum class Trigger : std::uint8_t { kNone, kSend, kReceipt };
+  std::uint32_t after_ms = 0;  // since the entry before it
+  /// It happens earlier, once `node` has sent or received `count` messages.
+  Trigger trigger = Trigger::kNone;
+  std::uint32_t node = 0;
+  std::uint32_t count = 0;
+  /// How long the script waits for a call. It may still finish until its client's next one.
+  std::optional<std::uint32_t> wait_ms{};
+
+  bool operator==(const NetworkTiming&) const = default;
+};
+
 /// One line of a script. docs/spec/scripts.md describes the members as files have them.
 struct ScriptEntry {
   enum class Kind : std::uint8_t {
@@ -37,6 +73,7 @@ struct ScriptEntry {
     kFault,      // one of `faults`, between calls
     kLeave,      // the client leaves for good
     kFinalRead,  // of one key at every node, after all other entries
+    kNetwork,    // `change`
   };
   /// For how long a read of a table is repeated until it shows the latest write.
   enum class Await : std::uint8_t {
@@ -68,6 +105,8 @@ struct ScriptEntry {
   bool is_involved = false;     // in the failure; for the shrinker, and not saved
   std::uint32_t due_fault = 0;  // as in PlannedCall
   Await awaits = Await::kNo;
+  NetworkChange change{};
+  NetworkTiming timing{};
 
   [[nodiscard]] bool is_call() const { return kind == Kind::kCall || kind == Kind::kFinalRead; }
   [[nodiscard]] bool is(Verb which) const { return kind == Kind::kCall && verb == which; }

@@ -36,6 +36,8 @@ constexpr std::array<Row, kFaultKindCount> kRows{{
     {"upgrade", "the old version stops, and the new one goes on with its files"},
     {"disk-loss", "a node comes back with an empty disk"},
     {"membership", "a node leaves the cluster, and joins it again with an empty disk"},
+    {"loss", "a message between nodes never arrives"},
+    {"reorder", "a message between nodes arrives after later ones"},
 }};
 
 }  // namespace

@@ -40,8 +40,12 @@ enum class FaultKind : std::uint8_t {
   kUpgrade,
   kDiskLoss,
   kMembership,
+  kLoss,
+  kReorder,
 };
-inline constexpr std::size_t kFaultKindCount = 24;
+inline constexpr std::size_t kFaultKindCount = 26;
+/// A choice of a saved plan names one of the kinds before kLoss, or none.
+inline constexpr std::uint32_t kFaultChoices = static_cast<std::uint32_t>(FaultKind::kLoss) + 1;
 
 /// A set of kinds; a value.
 class FaultSet {
@@ -90,6 +94,15 @@ inline constexpr FaultSet kFaultsOfFolder{FaultKind::kCrash, FaultKind::kPowerLo
 /// The kinds that a node of a cluster meets only as long faults.
 inline constexpr FaultSet kOnlyLongFaults{FaultKind::kIoError, FaultKind::kUpgrade,
                                           FaultKind::kDiskLoss, FaultKind::kMembership};
+
+/// The kinds that only a simulated network has.
+inline constexpr FaultSet kFaultsOnlyOfNetworks{FaultKind::kLoss, FaultKind::kReorder};
+
+/// The kinds that a simulated network can have.
+inline constexpr FaultSet kFaultsOfNetworks =
+    kFaultsOnlyOfNetworks |
+    FaultSet{FaultKind::kDelay, FaultKind::kDuplicate, FaultKind::kPartition, FaultKind::kReset,
+             FaultKind::kPause, FaultKind::kCrash,     FaultKind::kSkew};
 
 /// Every kind, in the order of the enumeration.
 [[nodiscard]] FaultSet all_faults();

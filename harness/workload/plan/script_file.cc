@@ -62,6 +62,66 @@ ScriptFault read_fault(JsonMembers<>& in) {
   return fault;
 }
 
+/// By NetworkTiming::Trigger.
+constexpr std::array<const char*, 3> kTriggerMembers{"", "or_after_sends", "or_after_receipts"};
+
+void write_nodes(json& out, const char* member, NodeMask nodes) {
+  for (std::uint32_t node = 0; node < kNodesMax && nodes != kAllNodes; ++node) {
+    if ((nodes >> node & 1U) != 0) out[member].push_back(node);
+  }
+}
+
+NodeMask read_nodes(const JsonNode& in) {
+  if (!in) return kAllNodes;
+  NodeMask nodes = 0;
+  for (const JsonNode& node : in.list())
+    nodes |= static_cast<NodeMask>(1U << node.number(0, kNodesMax - 1));
+  return nodes;
+}
+
+void write_change(json& out, const NetworkChange& change) {
+  out["network"] = change.fault ? to_string(*change.fault) : "heal";
+  write_nodes(out, "from", change.from);
+  write_nodes(out, "to", change.to);
+  if (change.both_ways) out["both_ways"] = true;
+  if (change.stays_down) out["stays_down"] = true;
+  if (change.ms != 0) out["ms"] = change.ms;
+  if (change.count != 0) out["count"] = change.count;
+}
+
+NetworkChange read_change(JsonMembers<>& in) {
+  std::vector<std::string> names = names_of(kFaultsOfNetworks);
+  names.emplace_back("heal");
+  NetworkChange change{parse_fault_kind(names[in["network"].index_in(names)]),
+                       read_nodes(in["from"]), read_nodes(in["to"]), in["both_ways"].flag(),
+                       in["stays_down"].flag()};
+  if (in["ms"])
+    change.ms = static_cast<std::int32_t>(in["ms"].signed_number(-kUntilHealedMs, kUntilHealedMs));
+  in["count"].read(change.count);
+  return change;
+}
+
+void write_timing(json& out, const NetworkTiming& timing) {
+  if (timing.after_ms != 0) out["after_ms"] = timing.after_ms;
+  if (timing.wait_ms) out["wait_ms"] = *timing.wait_ms;
+  if (timing.trigger == NetworkTiming::Trigger::kNone) return;
+  out[kTriggerMembers.at(static_cast<std::size_t>(timing.trigger))] = timing.count;
+  out["node"] = timing.node;
+}
+
+NetworkTiming read_timing(JsonMembers<>& in) {
+  NetworkTiming timing;
+  in["after_ms"].read(timing.after_ms);
+  in["wait_ms"].read(timing.wait_ms);
+  for (std::size_t i = 1; i < kTriggerMembers.size(); ++i) {
+    if (!in[kTriggerMembers.at(i)]) continue;
+    timing.trigger = static_cast<NetworkTiming::Trigger>(i);
+    in[kTriggerMembers.at(i)].read(timing.count);
+    timing.node = static_cast<std::uint32_t>(in["node"].number(0, kNodesMax - 1));
+  }
+  return timing;
+}
+
 void write_arguments(json& out, const ScriptEntry& entry) {
   const VerbTakes takes = row_of(entry.verb).takes;
   for (const ScriptStep& step : entry.steps) {
@@ -189,7 +249,10 @@ json script_entry_to_json(const ScriptEntry& entry) {
     for (const ScriptStep& step : entry.steps) write_step(out, step);
     return out;
   }
-  if (entry.kind == EntryKind::kLeave) {
+  write_timing(out, entry.timing);
+  if (entry.kind == EntryKind::kNetwork) {
+    write_change(out, entry.change);
+  } else if (entry.kind == EntryKind::kLeave) {
     out["leaves"] = entry.client;
   } else if (entry.kind == EntryKind::kFault) {
     for (const ScriptFault& fault : entry.faults) write_fault(out, fault);
@@ -220,7 +283,10 @@ json script_entry_to_json(const ScriptEntry& entry) {
 
 ScriptEntry read_script_entry(JsonMembers<> json) {
   ScriptEntry entry;
-  if (json["call"] || !(json["inject"] || json["leaves"])) {
+  if (json["network"]) {
+    entry.kind = EntryKind::kNetwork;
+    entry.change = read_change(json);
+  } else if (json["call"] || !(json["inject"] || json["leaves"])) {
     read_scripted_call(json, entry);
   } else if (json["inject"]) {
     entry.kind = EntryKind::kFault;
@@ -242,6 +308,7 @@ ScriptEntry read_script_entry(JsonMembers<> json) {
     json["due_ms"].read(entry.due_ms);
     json["due_fault"].read(entry.due_fault);
     read_delays(json, entry.delays);
+    entry.timing = read_timing(json);
   }
   json.expect_no_more();
   return entry;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <set>
 #include <span>
 #include <tuple>
@@ -84,11 +85,33 @@ bool can_be_repeated(const ScriptEntry& entry) {
                                          : !entry.writes();
 }
 
+std::string problem_with_network(const ScriptEntry& entry) {
+  const NetworkTiming& timing = entry.timing;
+  if (std::max(timing.after_ms, timing.wait_ms.value_or(0)) > kNetworkWaitMsMax) {
+    return fmt::format("waits for more than {} ms", kNetworkWaitMsMax);
+  }
+  if (timing.trigger != NetworkTiming::Trigger::kNone &&
+      (timing.count == 0 || timing.node >= kNodesMax)) {
+    return R"(needs a "node", and a number of its messages from 1 on)";
+  }
+  const NetworkChange& change = entry.change;
+  if (change.fault && !kFaultsOfNetworks.contains(*change.fault)) {
+    return "has a fault that is not among those of a network: " + to_string(kFaultsOfNetworks);
+  }
+  if (change.from == 0 || change.to == 0) return "needs a node in each of its lists";
+  if (std::abs(std::int64_t{change.ms}) > kUntilHealedMs ||
+      (change.ms < 0 && change.fault != FaultKind::kSkew)) {
+    return fmt::format(R"(needs an "ms" from 0 to {})", kUntilHealedMs);
+  }
+  return {};
+}
+
 std::string problem_with_entry(const ScriptEntry& entry, const Plan& plan) {
   if (client_index(entry.client).value_or(plan.clients) >= plan.clients) {
     return fmt::format("has the client {}; clients are A, B, ... and after a restart A~2, A~3, ...",
                        causalcheck::quoted(entry.client));
   }
+  if (std::string problem = problem_with_network(entry); !problem.empty()) return problem;
   if (entry.is(Verb::kNotified)) return "cannot be scripted: subscriptions are checked at the end";
   if (entry.end < entry.start || entry.end > kSpanMax || (entry.start == 0) != (entry.end == 0)) {
     return "needs a span of two ascending numbers from 1 on";
@@ -120,7 +143,9 @@ std::string problem_with_entry(const ScriptEntry& entry, const Plan& plan) {
 
 bool is_of_api(const CallScript& script) {
   const auto call = std::ranges::find_if(script, &ScriptEntry::is_call);
-  return call != script.end() && call->is(Verb::kInvoke);
+  if (call == script.end())
+    return !script.empty() && script.front().kind == ScriptEntry::Kind::kNetwork;
+  return call->is(Verb::kInvoke);
 }
 
 bool ScriptEntry::writes() const {
@@ -133,7 +158,7 @@ ScriptSize size_of(const CallScript& script) {
   ScriptSize size;
   for (const ScriptEntry& entry : script) {
     size.calls += entry.is_call() ? 1U : 0U;
-    size.faults += entry.faults.size();
+    size.faults += entry.faults.size() + (entry.change.fault ? 1 : 0);
   }
   return size;
 }
@@ -154,6 +179,7 @@ FaultSet faults_in(const CallScript& script) {
   FaultSet kinds;
   for (const ScriptEntry& entry : script) {
     for (const ScriptFault& fault : entry.faults) kinds.insert(fault.kind);
+    if (entry.change.fault) kinds.insert(*entry.change.fault);
   }
   return kinds;
 }
@@ -212,7 +238,7 @@ PlannedCall planned_call_of(const ScriptEntry& entry) {
 std::vector<ScriptFault> faults_chosen_by(const std::vector<std::uint32_t>& choices) {
   std::vector<ScriptFault> faults;
   for (std::uint32_t at = 0, request = 0; at < choices.size(); ++request) {
-    const auto number = static_cast<std::uint32_t>(choices[at++] % (kFaultKindCount + 1));
+    const auto number = static_cast<std::uint32_t>(choices[at++] % kFaultChoices);
     if (number == 0) continue;
     const std::uint32_t how = at < choices.size() ? choices[at++] % (kHowMax + 1) : 0;
     faults.push_back({static_cast<FaultKind>(number - 1), how, request});
@@ -251,6 +277,24 @@ CallScript with_least_spans(CallScript script) {
     if (entry.sent != 0) entry.sent -= left_out;
   }
   return script;
+}
+
+std::string_view misfit_of_network(const Plan& plan, bool has_nodes) {
+  const auto is_of_network = [](const ScriptEntry& entry) {
+    return entry.kind == ScriptEntry::Kind::kNetwork || entry.timing != NetworkTiming{};
+  };
+  const auto is_of_others = [](const ScriptEntry& entry) {
+    return entry.kind != ScriptEntry::Kind::kNetwork &&
+           (!entry.is(Verb::kInvoke) || !entry.faults.empty());
+  };
+  if (!has_nodes) {
+    return std::ranges::any_of(plan.script, is_of_network)
+               ? "the script needs nodes on a simulated network (docs/reference/networks.md)"
+               : "";
+  }
+  return plan.script.empty() || plan.long_fault || std::ranges::any_of(plan.script, is_of_others)
+             ? "the plan was not made for nodes on a simulated network"
+             : "";
 }
 
 void fit_to_script(Plan& plan) {

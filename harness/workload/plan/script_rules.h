@@ -10,6 +10,10 @@
 
 namespace causalcheck {
 
+/// On a simulated network, the least time that a client waits for a call before it makes its next.
+inline constexpr std::uint32_t kCallPatienceMs = 10;
+inline constexpr std::uint32_t kNetworkWaitMsMax = 100'000'000;
+
 struct ScriptSize {
   std::uint64_t calls = 0;
   std::uint64_t faults = 0;
@@ -39,6 +43,10 @@ struct ScriptSize {
 [[nodiscard]] CallScript with_all_spans(CallScript script);
 /// The same order with the lowest numbers, and none for entries that overlap nothing.
 [[nodiscard]] CallScript with_least_spans(CallScript script);
+
+/// Why `plan` cannot run on a store that `has_nodes` on a simulated network, or on another one.
+/// Empty if it can.
+[[nodiscard]] std::string_view misfit_of_network(const Plan& plan, bool has_nodes);
 
 /// Gives `plan` the clients, topics and armed faults that its script needs.
 void fit_to_script(Plan& plan);

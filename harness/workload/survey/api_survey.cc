@@ -12,6 +12,7 @@
 #include "checker/visible.h"
 #include "harness/run/decided_calls.h"
 #include "harness/workload/plan/aim.h"
+#include "harness/workload/survey/network_pace.h"
 #include "harness/workload/table/run_kinds.h"
 
 namespace causalcheck {
@@ -94,13 +95,18 @@ ApiPlanner::Surveyed& ApiPlanner::surveyed(const Plan& like, const Options& opti
   offer.nodes = offer_.nodes;
   offer.settles = offer_.settles;
   offer.needs_cascades = offer_.needs_cascades;
+  if (offer.network)
+    offer.json = offer.json.with("network",
+                                 offer.json["network"].with("timers", {}).with("unrepeatable", {}));
   const Declaration declared = has_opened ? history->declared : Declaration{};
   const auto [place, is_new] = by_offer_.try_emplace(offer.json);
   Surveyed& store = place->second;
   if (is_new) {
     const bool is_known = usual != nullptr && usual->contract.has_types_of(offer.contract);
     store.menu = menu_of(offer, declared, is_known ? usual->pools : pools_for(offer));
-    if (has_opened) {
+    if (has_opened && offer.network) {
+      store.menu.network = measure_network(store.menu, trial_plan(like, options), trials_);
+    } else if (has_opened) {
       store.menu.pools = survey_limits(store.menu, variety_, trial_plan(like, options), trials_);
       store.capacity.emplace(store.menu, variety_, trial_plan(like, options), trials_);
     }
@@ -131,9 +137,9 @@ void ApiPlanner::note_bound(Surveyed& store) {
 void ApiPlanner::draw_script(const PlanOptions& options, Plan& plan) {
   draw_options(offer_, plan);
   Surveyed& store = surveyed(plan, plan.options);
+  if (!store.capacity) return static_cast<void>(draw_api_script(options, store.menu, plan));
   const Plan empty = plan;
   const std::size_t keys = draw_api_script(options, store.menu, plan);
-  if (!store.capacity) return;
   if (++scripts_ >= kScriptsBeforeFill) store.capacity->finish();
   if (!store.capacity->has_room_for(keys)) {
     plan = empty;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "harness/workload/table/network/network_offer.h"
 #include "harness/workload/table/offer.h"
 #include "harness/workload/table/store_access.h"
 #include "harness/workload/table/watch_draws.h"
@@ -47,6 +48,9 @@ ApiMenu menu_of(TableOffer offer, const Declaration& declared, Pools pools) {
   for (Invocation& method : methods_in(menu.offer)) {
     if (const char* const obstacle = access.obstacle_to(method)) {
       menu.pools.left_out[method.method()] = obstacle + ("; " + access.remedy());
+    } else if (menu.offer.network && !is_called_on_network(method.verb)) {
+      menu.pools.left_out[method.method()] =
+          "nodes on a simulated network do not get this call; test it on one node, as a table";
     } else {
       menu.methods.push_back(std::move(method));
     }
@@ -63,6 +67,7 @@ ApiMenu menu_of(TableOffer offer, const Declaration& declared, Pools pools) {
                    : R"(declare eviction: "lru" or "fifo", if the cache promises either)";
   }
   if (!menu.contract.sees_latest()) add_gaps_of_replicas(menu);
+  if (menu.offer.network) return menu;
   menu.methods.push_back({ApiVerb::kWait});
   if (menu.contract.is_persistent || menu.contract.is_in_folder) {
     menu.methods.push_back({ApiVerb::kReopen});

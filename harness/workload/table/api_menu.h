@@ -7,12 +7,22 @@
 
 namespace causalcheck {
 
+/// How long a set of nodes takes, in the time of its network. Each is 0 where it does not apply.
+struct NetworkPace {
+  std::uint32_t start_ms = 0;  // until the first write succeeds
+  std::uint32_t call_ms = 0;
+  std::uint32_t failover_ms = 0;  // until a node that is cut off is replaced, or a write has spread
+  std::uint32_t shortest_timer_ms = 0;
+  std::uint32_t longest_timer_ms = 0;
+};
+
 /// What runs of a store with one choice of options can draw.
 struct ApiMenu {
   TableOffer offer{};
   model::Contract contract{};
   std::vector<Invocation> methods{};  // that may be called
   Pools pools{};
+  NetworkPace network{};
 };
 
 /// The menu of a valid `offer`, for a store that is checked against `declared`.

@@ -16,6 +16,7 @@
 #include "harness/workload/table/effect_draws.h"
 #include "harness/workload/table/fault_draws.h"
 #include "harness/workload/table/method_draws.h"
+#include "harness/workload/table/network/network_script.h"
 #include "harness/workload/table/tour_draws.h"
 #include "harness/workload/table/watch_draws.h"
 
@@ -509,14 +510,20 @@ std::size_t draw_api_script(const PlanOptions& options, const ApiMenu& menu, Pla
   plan.strategy = {};
   plan.clock_offsets_ms.clear();
   plan.topics = plan.pipeline = 1;
-  ApiScriptMaker maker(options, menu, plan);
-  maker.make(kind);
+  std::size_t keys = 0;
+  if (menu.offer.network) {
+    draw_network_script(options, menu, plan);
+  } else {
+    ApiScriptMaker maker(options, menu, plan);
+    maker.make(kind);
+    keys = maker.key_count();
+  }
   if (plan.script.empty()) {
     plan.script.push_back({.verb = Verb::kInvoke, .invocation = {ApiVerb::kClose}});
   }
   plan.events = static_cast<std::uint32_t>(plan.script.size());
   plan.store = menu.contract.is_owned ? StoreNeed::kDisposable : StoreNeed::kAny;
-  return maker.key_count();
+  return keys;
 }
 
 }  // namespace causalcheck

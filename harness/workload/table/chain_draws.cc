@@ -239,7 +239,8 @@ void ChainDraws::add_final_reads(std::uint32_t clients) {
   // The first way of reading may repair or report what the others would show.
   std::rotate(methods.begin(), methods.begin() + draws_.below(methods.size()), methods.end());
   const std::vector<Datum>& keys = arguments_.keys();
-  for (ClientId client = 0; client < std::min(clients, kChainClientsMax); ++client) {
+  if (!menu_.offer.network) clients = std::min(clients, kChainClientsMax);
+  for (ClientId client = 0; client < clients; ++client) {
     for (std::size_t space = spaces_.size() == 1 ? 0 : 1; space < spaces_.size(); ++space) {
       for (const Invocation& method : methods) {
         const bool lists = (row_of(method.verb).lists() && method.verb != ApiVerb::kKeysWith) ||

@@ -10,6 +10,7 @@
 #include "checker/consistency.h"
 #include "harness/support/text/nearest_word.h"
 #include "harness/support/text/words.h"
+#include "harness/workload/table/network/network_offer.h"
 #include "harness/workload/table/pools.h"
 
 namespace causalcheck {
@@ -63,6 +64,11 @@ std::vector<ContractField> contract_fields() {
       {"duplicates", true},
       {"redelivery_ms", false, true},
       {"lag_ms", false, true},
+      {"links", false, false, {"datagram", "ordered", "at-least-once", "reliable", "fifo", "tcp"}},
+      {"restarts", true},
+      {"skew_ms", false, true},
+      {"failover_ms", false, true},
+      {"endless_messages", true},
       {"untested", false, false, {}, {}, true},
       {"watch",
        false,
@@ -163,7 +169,8 @@ Attempt<void> validate_offer(const Datum& json) {
   if (offer.contract.needs_sync && !has(ApiVerb::kSync)) {
     return Refusal::because(R"(the contract's durability is "sync", so the table needs sync)");
   }
-  return validate_contract(json["contract"]);
+  if (const Attempt<void> valid = validate_contract(json["contract"]); !valid) return valid;
+  return validate_network(offer);
 }
 
 std::vector<Invocation> methods_in(const TableOffer& offer) {

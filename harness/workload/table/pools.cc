@@ -84,6 +84,12 @@ Pools pools_for(const TableOffer& offer) {
     pools.families = {{"plain", numbers({1, 2, 3, 4, 5, 6, 7, 8})},
                       {"number", numbers({0, 1, -1, 2, 10, 9, 100, 0.5, -20, 4'294'967'296})}};
   }
+  if (offer.network) {  // it tests the protocol, and not how keys and values are encoded
+    pools.families.resize(1);
+    pools.has_empty_lists = pools.has_long_lists = pools.has_repeats = pools.has_inverted_ranges =
+        pools.puts_counters = false;
+    return pools;
+  }
   std::vector<Datum>& values = pools.unusual_values;
   if (contract.values == ValueType::kBytes) {
     values = {bytes_of(""), bytes_of("00"), bytes_of("fffe80"), bytes_of("0a000d"),

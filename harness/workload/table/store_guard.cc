@@ -26,6 +26,7 @@ bool is_keyless(ApiVerb verb) {
 StoreGuard::StoreGuard(const TableOffer& offer)
     : is_declared_(offer.is_disposable || offer.is_in_folder || is_disposable_by_flag()),
       is_in_folder_(offer.is_in_folder),
+      has_nodes_(offer.network.has_value()),
       is_apart_(offer.is_apart.value_or(offer.is_disposable || is_disposable_by_flag())),
       is_reused_(is_declared_ && !is_in_folder_ && !is_apart_) {}
 
@@ -75,6 +76,7 @@ Result<void> StoreGuard::open_with(const Open& open, const std::string& prefix) 
 }
 
 bool StoreGuard::needs_probe(const RunInfo& run) {
+  if (has_nodes_) return false;  // each run starts new ones
   if (known_->probes == 0) return true;
   if (is_ours_ && !is_in_folder_)
     return reaches_other_runs(access_.offer) && !std::exchange(known_->has_probe_failed, false);

@@ -99,6 +99,7 @@ class StoreGuard {
 
   bool is_declared_;
   const bool is_in_folder_;
+  const bool has_nodes_;
   const bool is_apart_;  // a store does not see the keys of another, as far as the adapter knows
   bool is_ours_ = false;
   bool is_reused_;

@@ -27,7 +27,8 @@ Attempt<FaultSet> kinds_asked_for(const FuzzArguments& a, Backend& backend) {
   const FaultPowers powers = powers_of(backend);
   const FailoverTraits traits =
       powers.failover == nullptr ? FailoverTraits{} : powers.failover->failover_traits();
-  const Attempt<std::vector<std::string>> names = choose_faults(a.faults, backend);
+  const Attempt<std::vector<std::string>> names =
+      choose_faults(a.faults_given ? a.faults : "default", backend);
   if (!names) return Refusal::because("--faults: " + names.error().text);
   FaultSet kinds = faults_of(*names);
   const bool has_long_faults = a.long_faults != "none";

@@ -1,0 +1,68 @@
+#include "adapters/hosts/exec/call_frames.h"
+
+#include <algorithm>
+#include <stdexcept>
+#include <utility>
+
+#include "checker/error_facts.h"
+#include "harness/backend.h"
+#include "harness/store/table/store_error.h"
+#include "harness/support/secrets.h"
+#include "harness/support/text/words.h"
+#include "harness/workload/plan/script_rules.h"
+
+namespace causalcheck {
+
+void write_api_call(JsonWriter& out, const Invocation& call, ClientId client, bool has_revisions) {
+  out.open('[');
+  out.text(client_label(client));
+  out.text(call.method());
+  const auto returns = static_cast<char>(
+      has_revisions && call.verb == ApiVerb::kPut ? ApiResult::kValue : row_of(call.verb).result());
+  out.text({&returns, 1});
+  out.raw(call.arguments.json());
+  if (!call.on.is_null() || call.handle != 0) {
+    out.raw(call.on.json());
+    out.number(call.handle);
+  }
+  out.close(']');
+}
+
+ApiCall api_call_of(const Datum& call) {
+  std::optional<Invocation> made = invocation_of(call.at(1).text());
+  if (!made) throw std::invalid_argument("there is no method " + call.at(1).json());
+  made->arguments = call.at(3);
+  made->on = call.at(4);
+  made->handle = static_cast<std::uint32_t>(call.at(5).number());
+  return {*std::move(made), {}, client_index(call.at(0).text()).value_or(0)};
+}
+
+std::vector<Datum> with_problem(std::vector<Datum> row, const ApiReply& reply) {
+  row.insert(row.end(), {std::string(kApiStatusNames[static_cast<std::size_t>(reply.status)]),
+                         reply.result.text(), "", reply.facts ? reply.facts->json() : Datum()});
+  return row;
+}
+
+ApiReply reply_of_problem(const Datum& row, std::size_t first) {
+  const auto* const status = std::ranges::find(kApiStatusNames, row.at(first).text());
+  if (status == kApiStatusNames.end()) {
+    throw AdapterMisuse(
+        "the adapter has sent a problem without a status; see docs/spec/table-protocol.md");
+  }
+  ApiReply reply{static_cast<ApiReply::Status>(status - kApiStatusNames.begin()),
+                 error_text(row.at(first + 1).text())};
+  const auto facts = error_facts_in(row.at(first + 3));
+  if (!facts || !reply.is_unknown()) return reply;
+  const ApiReply classified = error_reply(reply.result.text(), *facts);
+  if (reply.status == ApiReply::Status::kThrew) reply.status = classified.status;
+  reply.facts = classified.facts;
+  return reply;
+}
+
+Datum error_text(const std::string& text) {
+  constexpr std::size_t kApiErrorBytesMax = 500;
+  const std::string line = scrub_secrets(text.substr(0, text.find('\n')));
+  return std::string(utf8_start(line, kApiErrorBytesMax));
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,178 @@
+#include "adapters/hosts/exec/network_frames.h"
+
+#include <algorithm>
+#include <array>
+#include <stdexcept>
+#include <string_view>
+
+#include "adapters/hosts/exec/call_frames.h"
+#include "harness/backend.h"
+
+namespace causalcheck {
+namespace {
+
+// By the enumerations of NetworkStep.
+constexpr std::array<std::string_view, 10> kStepNames{
+    "run", "call", "link", "heal", "crash", "start", "pause", "resume", "skew", "connect"};
+constexpr std::array<std::string_view, 5> kUntilNames{"", "call", "send", "receipt", "crash"};
+constexpr std::array<std::string_view, 4> kModeNames{"drop", "delay", "reorder", "copy"};
+
+template <class Word, std::size_t kCount>
+Word step_word(const Datum& given, const std::array<std::string_view, kCount>& names) {
+  const auto found = std::ranges::find(names, given.text());
+  if (found == names.end())
+    throw std::invalid_argument("a step of a network has no word " + given.json());
+  return static_cast<Word>(found - names.begin());
+}
+
+template <class Number = std::uint32_t>
+Number whole_at(const Datum& list, std::size_t place) {
+  constexpr double kLargest = 4e9;
+  return static_cast<Number>(std::clamp(list.at(place).number(),
+                                        std::is_signed_v<Number> ? -kLargest : 0,
+                                        sizeof(Number) > 4 ? 1e15 : kLargest));
+}
+
+NetworkMoment moment_at(const Datum& list, std::size_t place) {
+  return {whole_at<Position>(list, place), whole_at<std::int64_t>(list, place + 1)};
+}
+
+template <class... Numbers>
+std::vector<Datum> numbers_of(Numbers... numbers) {
+  return {Datum::of_number(static_cast<double>(numbers))...};
+}
+
+void write_network_step(JsonWriter& out, const NetworkStep& step, bool has_revisions) {
+  using enum NetworkStep::Kind;
+  out.text(kStepNames.at(static_cast<std::size_t>(step.kind)));
+  if (step.kind == kRun) {
+    out.number(step.ms);
+    out.text(kUntilNames.at(static_cast<std::size_t>(step.until)));
+  }
+  out.number(step.node);
+  if (step.kind == kLink || step.kind == kHeal || step.kind == kConnect) out.number(step.peer);
+  if (step.kind == kLink) out.text(kModeNames.at(static_cast<std::size_t>(step.mode)));
+  if (step.kind == kLink || step.kind == kSkew) out.number(step.ms);
+  if (step.kind == kRun || step.kind == kCall || step.kind == kLink) out.number(step.count);
+  if (step.kind == kLink) out.number(step.fault);
+  if (step.kind == kCrash) out.truth(step.keeps_messages);
+  if (step.kind == kCall) write_api_call(out, *step.call, step.client, has_revisions);
+}
+
+NetworkStep read_network_step(const Datum& frame, std::deque<Invocation>& calls) {
+  using enum NetworkStep::Kind;
+  NetworkStep step{step_word<NetworkStep::Kind>(frame.at(0), kStepNames), whole_at(frame, 1),
+                   whole_at(frame, 2)};
+  if (step.kind == kRun) {
+    return {.node = whole_at(frame, 3),
+            .ms = whole_at<std::int64_t>(frame, 1),
+            .count = whole_at(frame, 4),
+            .until = step_word<NetworkStep::Until>(frame.at(2), kUntilNames)};
+  }
+  if (step.kind == kCall) {
+    ApiCall call = api_call_of(frame.at(3));
+    step.count = step.peer;
+    step.client = call.client;
+    step.call = &calls.emplace_back(std::move(call.invocation));
+  } else if (step.kind == kLink) {
+    step.mode = step_word<NetworkStep::Mode>(frame.at(3), kModeNames);
+    step.ms = whole_at<std::int64_t>(frame, 4);
+    step.count = whole_at(frame, 5);
+    step.fault = whole_at(frame, 6);
+  } else if (step.kind == kSkew) {
+    step.ms = whole_at<std::int64_t>(frame, 2);
+  }
+  step.keeps_messages = frame.at(2).is_true();
+  return step;
+}
+
+}  // namespace
+
+void write_network_steps(JsonWriter& out, const std::vector<NetworkStep>& steps,
+                         bool has_revisions) {
+  out.key("steps").open('[');
+  for (const NetworkStep& step : steps) {
+    out.open('[');
+    write_network_step(out, step, has_revisions);
+    out.close(']');
+  }
+  out.close(']');
+}
+
+std::vector<NetworkStep> read_network_steps(const Datum& steps, std::deque<Invocation>& calls) {
+  std::vector<NetworkStep> all;
+  for (const Datum& step : steps.items()) all.push_back(read_network_step(step, calls));
+  return all;
+}
+
+Datum network_report_json(const NetworkReport& report) {
+  std::vector<Datum> at;
+  for (const NetworkMoment& moment : report.at) {
+    for (const Datum& number : numbers_of(moment.tick, moment.ms)) at.push_back(number);
+  }
+  std::vector<Datum> ended;
+  for (const NetworkReport::Ended& one : report.ended) {
+    std::vector<Datum> row = numbers_of(one.call, one.at.tick, one.at.ms, one.node);
+    row.push_back(one.reply.is_ok() ? one.reply.result : Datum());
+    if (!one.reply.is_ok()) row.push_back(Datum::of_list(with_problem({}, one.reply)));
+    ended.push_back(Datum::of_list(std::move(row)));
+  }
+  std::vector<Datum> hits;
+  for (const std::uint32_t fault : report.hits) hits.push_back(Datum::of_number(fault));
+  std::vector<Datum> sends;
+  for (const NetworkReport::Send& send : report.sends) {
+    std::vector<Datum> row = numbers_of(send.at.tick, send.at.ms, send.from, send.to, send.fault);
+    row.emplace_back(send.text);
+    sends.push_back(Datum::of_list(std::move(row)));
+  }
+  std::vector<Datum> receipts;
+  for (const NetworkReport::Receipt& one : report.receipts) {
+    receipts.push_back(Datum::of_list(numbers_of(one.at.tick, one.at.ms, one.sent)));
+  }
+  return Datum::of_object({
+      {"at", Datum::of_list(std::move(at))},
+      {"depth", Datum::of_number(report.depth)},
+      {"ended", Datum::of_list(std::move(ended))},
+      {"failure", report.failure ? Datum::of_list(with_problem(numbers_of(report.failure->node),
+                                                               report.failure->error))
+                                 : Datum()},
+      {"hits", Datum::of_list(std::move(hits))},
+      {"now", Datum::of_list(numbers_of(report.now.tick, report.now.ms))},
+      {"receipts", Datum::of_list(std::move(receipts))},
+      {"sends", Datum::of_list(std::move(sends))},
+      {"storm", report.storm ? Datum::of_number(*report.storm) : Datum()},
+      {"timers", Datum::of_list(numbers_of(report.shortest_timer, report.longest_timer))},
+  });
+}
+
+NetworkReport read_network_report(const Datum& frame) {
+  if (frame["now"].items().size() != 2) {
+    throw AdapterMisuse(
+        R"(the adapter's response to network needs "now"; see docs/spec/network-protocol.md)");
+  }
+  NetworkReport report{.now = moment_at(frame["now"], 0),
+                       .shortest_timer = whole_at<std::int64_t>(frame["timers"], 0),
+                       .longest_timer = whole_at<std::int64_t>(frame["timers"], 1),
+                       .depth = whole_at(Datum::of_list({frame["depth"]}), 0)};
+  const Datum& at = frame["at"];
+  for (std::size_t i = 0; i + 1 < at.items().size(); i += 2) report.at.push_back(moment_at(at, i));
+  for (const Datum& row : frame["ended"].items()) {
+    report.ended.push_back({whole_at(row, 0), moment_at(row, 1), whole_at(row, 3),
+                            row.at(5).is_list() ? reply_of_problem(row.at(5), 0)
+                                                : ApiReply{ApiReply::Status::kOk, row.at(4)}});
+  }
+  const Datum& hits = frame["hits"];
+  for (std::size_t i = 0; i < hits.items().size(); ++i) report.hits.push_back(whole_at(hits, i));
+  for (const Datum& row : frame["sends"].items()) {
+    report.sends.push_back({moment_at(row, 0), whole_at(row, 2), whole_at(row, 3), whole_at(row, 4),
+                            row.at(5).text()});
+  }
+  for (const Datum& row : frame["receipts"].items())
+    report.receipts.push_back({moment_at(row, 0), whole_at<Position>(row, 2)});
+  if (const Datum& failure = frame["failure"]; failure.is_list())
+    report.failure = {whole_at(failure, 0), reply_of_problem(failure, 1)};
+  if (frame["storm"].is_number()) report.storm = whole_at(Datum::of_list({frame["storm"]}), 0);
+  return report;
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,22 @@
+#pragma once
+
+#include <deque>
+#include <vector>
+
+#include "harness/formats/json/json_writer.h"
+#include "harness/store/network_steps.h"
+
+// The request `network` and its response (docs/spec/network-protocol.md), in both directions.
+namespace causalcheck {
+
+void write_network_steps(JsonWriter& out, const std::vector<NetworkStep>& steps,
+                         bool has_revisions);
+/// The steps point into `calls`. Throws std::invalid_argument.
+[[nodiscard]] std::vector<NetworkStep> read_network_steps(const Datum& steps,
+                                                          std::deque<Invocation>& calls);
+
+[[nodiscard]] Datum network_report_json(const NetworkReport& report);
+/// Throws AdapterMisuse.
+[[nodiscard]] NetworkReport read_network_report(const Datum& frame);
+
+}  // namespace causalcheck

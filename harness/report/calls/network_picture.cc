@@ -1,0 +1,160 @@
+#include "harness/report/calls/network_picture.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+
+#include "checker/model/table_offer.h"
+#include "harness/store/network_steps.h"
+
+namespace causalcheck {
+namespace {
+
+using pictures::Canvas;
+using pictures::kLineHeight;
+using pictures::kMargin;
+
+constexpr double kFirstLane = 130;
+constexpr double kLaneGap = 290;
+constexpr double kLabelledRow = 26;
+constexpr double kPlainRow = 3;
+constexpr std::size_t kLaneLabelMax = 33;
+// A failure may follow thousands of heartbeats. The last ones are drawn.
+constexpr std::size_t kPlainArrowsMax = 200;
+
+class NetworkPicture {
+ public:
+  NetworkPicture(const Counterexample& shown, const History& history, Canvas& canvas)
+      : shown_(shown),
+        canvas_(canvas),
+        nodes_(std::clamp(offer_in(history).network->nodes, 1U, 16U)) {
+    Position until = 0;
+    for (const ShownCall& line : shown.calls) {
+      if (line.ms) lines_[line.start] = &line;
+      until = std::max({until, line.start, line.node && line.end != kNever ? line.end : 0});
+    }
+    for (const NetworkEvent& event : history.network_events) {
+      if (event.at > until + 2) break;
+      if (event.kind == NetworkEvent::Kind::kSend) sends_[event.at] = &event;
+      if (event.kind == NetworkEvent::Kind::kReceipt) receipts_.emplace(event.cause, &event);
+    }
+    leave_out_early_messages();
+    lay_out();
+  }
+
+  void draw() {
+    for (std::uint32_t node = 0; node < nodes_; ++node) {
+      canvas_.label(x_of(node) - 8, kMargin + 4, node_name(node));
+      canvas_.lane(x_of(node), kMargin + kLineHeight, bottom_, node_name(node));
+    }
+    for (const auto& [at, send] : sends_) draw_message(*send);
+    for (const ShownLink& link : shown_.links) draw_link(link);
+    double last_ms = -1;
+    for (const auto& [at, line] : lines_) {
+      if (std::exchange(last_ms, *line->ms) != *line->ms)
+        canvas_.note(kMargin, rows_[at], fmt::format("{} ms", *line->ms));
+      draw_line(*line);
+    }
+    canvas_.note(
+        kMargin, bottom_ + kLineHeight,
+        fmt::format(
+            "time runs down; a cross marks a message that does not arrive{}",
+            left_out_ == 0 ? "" : fmt::format("; {} earlier messages are left out", left_out_)));
+  }
+
+ private:
+  [[nodiscard]] static double x_of(std::uint32_t node) { return kFirstLane + kLaneGap * node; }
+
+  void leave_out_early_messages() {
+    std::size_t plain = 0;
+    for (auto send = sends_.end(); send != sends_.begin();) {
+      if (lines_.contains((--send)->first) || ++plain <= kPlainArrowsMax) continue;
+      send = sends_.erase(send);
+      ++left_out_;
+    }
+  }
+
+  void lay_out() {
+    std::map<Position, double> heights;
+    const auto need = [&heights](Position at, double height) {
+      heights[at] = std::max(heights[at], height);
+    };
+    for (const auto& [at, send] : sends_) need(at, kPlainRow);
+    for (const auto& [sent, receipt] : receipts_) {
+      if (sends_.contains(sent))
+        need(receipt->at, lines_.contains(sent) ? kLabelledRow / 2 : kPlainRow);
+    }
+    for (const auto& [at, line] : lines_) {
+      need(at, kLabelledRow + (line->expected.empty() ? 0 : kLineHeight));
+      if (line->node && line->end != kNever) need(line->end, 2 * kPlainRow);
+    }
+    double y = kMargin + 1.5 * kLineHeight;
+    for (const auto& [at, height] : heights) {
+      rows_[at] = y + std::min(height, kLabelledRow) / 2;
+      y += height;
+    }
+    bottom_ = y + kLineHeight / 2;
+  }
+
+  void draw_message(const NetworkEvent& send) {
+    const bool matters = lines_.contains(send.at);
+    const std::string title = fmt::format("{} -> {} at {} ms: {}", node_name(send.from),
+                                          node_name(send.to), send.ms, send.text);
+    const Canvas::Point from{x_of(send.from), rows_[send.at]};
+    const auto [first, last] = receipts_.equal_range(send.at);
+    for (auto receipt = first; receipt != last; ++receipt) {
+      canvas_.message(from, {x_of(send.to), rows_[receipt->second->at]}, matters, true, title);
+    }
+    if (first == last)
+      canvas_.message(from, {x_of(send.to) + (send.to > send.from ? -40 : 40), from.y + kPlainRow},
+                      matters, false, title);
+    if (!matters) return;
+    const std::string text = shortened(send.text, kLaneLabelMax);
+    canvas_.label_over(send.to < send.from ? from.x - 12 - Canvas::width_of(text) : from.x + 12,
+                       from.y - 9, text, false);
+  }
+
+  void draw_link(const ShownLink& link) {
+    const auto from = lines_.find(link.from);
+    const auto to = lines_.find(link.to);
+    if (from == lines_.end() || to == lines_.end() || !from->second->node || !to->second->node)
+      return;
+    canvas_.cause({x_of(*from->second->node), rows_[link.from]},
+                  {x_of(*to->second->node), rows_[link.to]}, to_string(link.why));
+  }
+
+  void draw_line(const ShownCall& line) {
+    const double y = rows_[line.start];
+    if (line.kind == ShownCall::Kind::kMessage) return;
+    if (!line.node) {
+      canvas_.box(kFirstLane - 30, y - 10, kLaneGap * (nodes_ - 1) + 60, 20, line.is_involved,
+                  true);
+      return canvas_.label_over(kFirstLane + 12, y, line.text, line.is_involved);
+    }
+    const double x = x_of(*line.node);
+    const double end = line.end == kNever ? bottom_ : rows_[line.end];
+    canvas_.box(x - 4, y - 5, 8, end - y + 5, line.is_involved, line.end == kNever);
+    canvas_.label_over(x + 12, y, line.client + ": " + line.text, false);
+    if (!line.expected.empty())
+      canvas_.label_over(x + 12, y + kLineHeight, "expected " + line.expected, true);
+  }
+
+  const Counterexample& shown_;
+  Canvas& canvas_;
+  const std::uint32_t nodes_;
+  std::map<Position, const ShownCall*> lines_{};
+  std::map<Position, const NetworkEvent*> sends_{};
+  std::multimap<Position, const NetworkEvent*> receipts_{};  // by their send
+  std::map<Position, double> rows_{};
+  double bottom_ = 0;
+  std::size_t left_out_ = 0;
+};
+
+}  // namespace
+
+void draw_network(const Counterexample& shown, const History& history, Canvas& canvas) {
+  NetworkPicture(shown, history, canvas).draw();
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,14 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "harness/workload/plan/call_script.h"
+
+namespace causalcheck {
+
+/// "the next message from n0 to n2 is lost". The network has so many `nodes`, and a partition
+/// `holds` their messages or loses them.
+[[nodiscard]] std::string change_text(const NetworkChange& change, std::uint32_t nodes, bool holds);
+
+}  // namespace causalcheck

@@ -1,0 +1,370 @@
+#include "harness/run/network/network_driver.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "checker/judge/failure_cause.h"
+#include "checker/model/model.h"
+#include "harness/run/network/change_text.h"
+#include "harness/run/store_closing.h"
+#include "harness/support/secrets.h"
+#include "harness/support/text/words.h"
+#include "harness/workload/plan/script_rules.h"
+#include "harness/workload/table/network/network_offer.h"
+#include "harness/workload/table/revisions.h"
+
+namespace causalcheck {
+namespace {
+
+using StepOf = NetworkStep::Kind;
+
+constexpr std::size_t kMessageTextBytesMax = 400;
+
+/// Each tick has two positions: a client gives up its last call just before it makes the next.
+Position position_at(const NetworkMoment& moment) { return 2 * moment.tick + 2; }
+
+bool acts_on_nodes(FaultKind kind) {
+  return kind == FaultKind::kCrash || kind == FaultKind::kPause || kind == FaultKind::kSkew;
+}
+
+std::string printable_message(const std::string& message) {
+  const std::string text = scrub_secrets(message);
+  std::string line;
+  for (std::string_view rest = text; !rest.empty();) {
+    if (line.size() >= kMessageTextBytesMax) return line + "...";
+    const std::size_t length = utf8_length(rest);
+    line += length == 0 ? "?" : rest.substr(0, length);
+    rest.remove_prefix(std::max<std::size_t>(length, 1));
+  }
+  return line;
+}
+
+}  // namespace
+
+NetworkDriver::NetworkDriver(OffersApi& api, History history, bool is_stepwise,
+                             std::function<void()> on_progress)
+    : api_(api),
+      history_(std::move(history)),
+      is_stepwise_(is_stepwise),
+      on_progress_(std::move(on_progress)) {
+  if (contract_.links != ContractTerms::Links::kTcp) return;
+  for (std::uint32_t a = 0; a < nodes_; ++a) {
+    for (std::uint32_t b = a + 1; b < nodes_; ++b) add({StepOf::kConnect, a, b});
+  }
+}
+
+void NetworkDriver::add(const NetworkStep& step) {
+  steps_.push_back(step);
+  if (is_stepwise_) flush();
+}
+
+void NetworkDriver::wait_for(const NetworkTiming& timing, const NetworkChange* change) {
+  using enum NetworkStep::Until;
+  NetworkStep step{.node = timing.node % nodes_, .ms = timing.after_ms, .count = timing.count};
+  if (timing.trigger != NetworkTiming::Trigger::kNone) {
+    // A crash inside a handler loses the message that the handler was given.
+    const bool kills = change != nullptr && change->fault == FaultKind::kCrash &&
+                       contract_.restarts && has(change->to, step.node) && !delivers_all(contract_);
+    step.until = timing.trigger == NetworkTiming::Trigger::kReceipt ? kReceipt
+                 : kills                                            ? kCrash
+                                                                    : kSend;
+  }
+  add(step);
+}
+
+void NetworkDriver::change(const NetworkChange& change) {
+  if (change.fault && !why_not_on_network(*change.fault, offer_).empty()) return;
+  const bool is_of_nodes = change.fault && acts_on_nodes(*change.fault);
+  changes_.push_back(
+      {.what = change,
+       .has_hit = is_of_nodes || !change.fault || change.fault == FaultKind::kReset});
+  first_steps_.emplace_back(steps_.size(), changes_.size() - 1);
+  const NodeMask was_down = down_;
+  if (!is_of_nodes) change_links(change);
+  for (std::uint32_t node = 0; node < nodes_ && (is_of_nodes || !change.fault); ++node) {
+    if (has(change.to, node)) change_node(change, node);
+  }
+  for (std::uint32_t node = 0; node < nodes_ && change.fault == FaultKind::kCrash; ++node) {
+    if (has(change.to, node) && !has(was_down, node) && !change.stays_down) start(node);
+  }
+  // It has changed nothing.
+  if (!first_steps_.empty() && first_steps_.back().first == steps_.size()) first_steps_.pop_back();
+}
+
+void NetworkDriver::change_links(const NetworkChange& change) {
+  using enum NetworkStep::Mode;
+  NetworkStep step{.kind = StepOf::kLink,
+                   .ms = change.ms,
+                   .count = change.count,
+                   .fault = static_cast<std::uint32_t>(changes_.size())};
+  step.mode = change.fault == FaultKind::kDelay       ? kDelay
+              : change.fault == FaultKind::kReorder   ? kReorder
+              : change.fault == FaultKind::kDuplicate ? kCopy
+                                                      : kDrop;
+  if (change.fault == FaultKind::kPartition &&
+      (delivers_all(contract_) || contract_.links == ContractTerms::Links::kTcp)) {
+    step.mode = kDelay;
+    step.ms = kUntilHealedMs;
+  }
+  const bool resets = change.fault == FaultKind::kReset;
+  for (step.node = 0; step.node < nodes_; ++step.node) {
+    for (step.peer = 0; step.peer < nodes_; ++step.peer) {
+      const bool is_chosen = (has(change.from, step.node) && has(change.to, step.peer)) ||
+                             ((change.both_ways || resets) && has(change.from, step.peer) &&
+                              has(change.to, step.node));
+      if (!is_chosen || step.node == step.peer) continue;
+      auto is_faulty = is_faulty_[step.node * nodes_ + step.peer];
+      if (resets) {
+        if (step.node < step.peer) add({StepOf::kConnect, step.node, step.peer});
+      } else if (change.fault) {
+        is_faulty = true;
+        add(step);
+      } else if (is_faulty) {
+        is_faulty = false;
+        add({StepOf::kHeal, step.node, step.peer});
+      }
+    }
+  }
+}
+
+void NetworkDriver::change_node(const NetworkChange& change, std::uint32_t node) {
+  const auto bit = static_cast<NodeMask>(1U << node);
+  if (change.fault == FaultKind::kSkew) {
+    const auto most = static_cast<std::int64_t>(contract_.skew_ms / 2);
+    add({.kind = StepOf::kSkew,
+         .node = node,
+         .ms = std::clamp<std::int64_t>(change.ms, -most, most)});
+  } else if (has(down_, node)) {
+    if (!change.fault) start(node);
+  } else if (change.fault == FaultKind::kCrash) {
+    down_ |= bit;
+    paused_ &= static_cast<NodeMask>(~bit);
+    add({.kind = StepOf::kCrash, .node = node, .keeps_messages = delivers_all(contract_)});
+  } else if (change.fault.has_value() != has(paused_, node)) {
+    paused_ ^= bit;
+    add({change.fault ? StepOf::kPause : StepOf::kResume, node});
+  }
+}
+
+void NetworkDriver::start(std::uint32_t node) {
+  down_ &= static_cast<NodeMask>(~(1U << node));
+  add({StepOf::kStart, node});
+  for (std::uint32_t peer = 0; peer < nodes_ && contract_.links == ContractTerms::Links::kTcp;
+       ++peer) {
+    if (peer != node && !has(down_, peer)) add({StepOf::kConnect, node, peer});
+  }
+}
+
+void NetworkDriver::call(const Invocation& call, ClientId client, std::int64_t patience_ms) {
+  await(client, kCallPatienceMs);
+  const bool reconnects = call.verb == ApiVerb::kReconnect;
+  const ClientId at_home =
+      reconnects ? client_index(call.arguments.at(0).text()).value_or(0) : client;
+  // A handle stays with the node that has made it.
+  const bool moves_on =
+      contract_.is_linearizable && !reconnects && call.handle == 0 && !call.on.is_number();
+  if (last_call_.size() <= client) last_call_.resize(client + 1);
+  last_call_[client] = calls_++;
+  add({.kind = StepOf::kCall,
+       .node = at_home % nodes_,
+       .count = moves_on ? nodes_ : 1,
+       .client = client,
+       .call = &call});
+  await(client, patience_ms);
+}
+
+void NetworkDriver::await(ClientId client, std::int64_t patience_ms) {
+  if (client >= last_call_.size() || !last_call_[client] || patience_ms == 0) return;
+  add({.node = *last_call_[client], .ms = patience_ms, .until = NetworkStep::Until::kCall});
+  if (patience_ms >= kCallPatienceMs) last_call_[client].reset();
+}
+
+void NetworkDriver::mark(ApiVerb verb, std::int64_t patience_ms) {
+  // Clients that the script has waited for in vain get another chance, now that all is healed.
+  if (!flush()) return;
+  for (const auto& [client, number] : std::map(open_)) {
+    add({.node = number, .ms = patience_ms, .until = NetworkStep::Until::kCall});
+  }
+  // Steps that change nothing, and take the ticks between which the line stands.
+  for (int i = 0; i < 2; ++i) add({StepOf::kHeal, 0, 0});
+  if (!flush()) return;
+  const NetworkMoment now = report_.now;
+  while (!open_.empty()) give_up(open_.begin()->first, {now.tick - 1, now.ms});
+  const auto ms = static_cast<double>(now.ms);
+  history_.api_calls.push_back(
+      {{verb}, {ApiReply::Status::kOk, {}, ms, ms}, 0, position_at(now) - 1, position_at(now)});
+  last_call_.clear();
+}
+
+bool NetworkDriver::flush() {
+  if (!has_failed_ && !steps_.empty()) {
+    NetworkReport report;
+    if (const Result<void> done = api_.run_network(steps_, report); done.has_error()) {
+      record_error(done.error());
+    } else {
+      report_ = std::move(report);
+      take_steps();
+      take_messages();
+      record_changes();
+      take_failure();
+    }
+    on_progress_();
+  }
+  steps_.clear();
+  first_steps_.clear();
+  return !has_failed_;
+}
+
+// The starts of calls are merged with their ends, so that an end after its client's next call is
+// ignored.
+void NetworkDriver::take_steps() {
+  auto ended = report_.ended.begin();
+  const auto take_ends_before = [&](Position tick) {
+    for (; ended != report_.ended.end() && ended->at.tick < tick; ++ended) {
+      if (ended->call >= places_.size())
+        throw AdapterMisuse("the adapter has ended a call that was not made");
+      const std::size_t place = std::exchange(places_[ended->call], kNoCall);
+      if (place == kNoCall) continue;
+      ApiCall& call = history_.api_calls[place];
+      ended->reply.called_ms = call.reply.called_ms;
+      ended->reply.returned_ms = static_cast<double>(ended->at.ms);
+      call.reply = std::move(ended->reply);
+      call.end = position_at(ended->at);
+      call.node = ended->node % nodes_;
+      if (offer_.has_revisions) take_revisions(call);
+      open_.erase(call.client);
+    }
+  };
+  auto at = report_.at.begin();
+  auto first = first_steps_.begin();
+  for (std::size_t i = 0; i < steps_.size() && at != report_.at.end(); ++i) {
+    if (steps_[i].kind == StepOf::kRun) continue;
+    take_ends_before(at->tick);
+    if (first != first_steps_.end() && first->first == i) changes_[first++->second].at = *at;
+    if (steps_[i].kind == StepOf::kCall) begin_call(steps_[i], *at);
+    ++at;
+  }
+  take_ends_before(kNever);
+}
+
+void NetworkDriver::begin_call(const NetworkStep& step, const NetworkMoment& at) {
+  give_up(step.client, at);
+  open_[step.client] = static_cast<std::uint32_t>(places_.size());
+  places_.push_back(history_.api_calls.size());
+  history_.api_calls.push_back({.invocation = *step.call,
+                                .reply = {.called_ms = static_cast<double>(at.ms)},
+                                .client = step.client,
+                                .start = position_at(at),
+                                .node = step.node});
+}
+
+void NetworkDriver::give_up(ClientId client, const NetworkMoment& at) {
+  const auto open = open_.find(client);
+  if (open == open_.end()) return;
+  ApiCall& call = history_.api_calls[std::exchange(places_[open->second], kNoCall)];
+  call.reply.result = "";
+  call.reply.returned_ms = static_cast<double>(at.ms);
+  call.end = position_at(at) - 1;
+  open_.erase(open);
+}
+
+void NetworkDriver::give_up_calls() {
+  const NetworkMoment next{report_.now.tick + 1, report_.now.ms};
+  while (!open_.empty()) give_up(open_.begin()->first, next);
+  last_call_.clear();
+}
+
+void NetworkDriver::retract_from(std::size_t place) { history_.api_calls.resize(place); }
+
+void NetworkDriver::take_messages() {
+  using enum NetworkEvent::Kind;
+  for (const NetworkReport::Send& send : report_.sends) {
+    const bool has_fault = send.fault > 0 && send.fault <= changes_.size();
+    const auto ends = ends_of_sends_[send.at.tick] = {send.from % nodes_, send.to % nodes_};
+    history_.network_events.push_back(
+        {kSend, position_at(send.at), static_cast<double>(send.at.ms), ends.first, ends.second,
+         has_fault ? position_at(changes_[send.fault - 1].at) : 0, printable_message(send.text)});
+  }
+  for (const NetworkReport::Receipt& receipt : report_.receipts) {
+    const auto [from, to] = ends_of_sends_[receipt.sent];
+    history_.network_events.push_back({kReceipt, position_at(receipt.at),
+                                       static_cast<double>(receipt.at.ms), from, to,
+                                       position_at({receipt.sent})});
+  }
+}
+
+// A fault of links counts once it has met a message.
+void NetworkDriver::record_changes() {
+  for (const std::uint32_t fault : report_.hits) {
+    if (fault > 0 && fault <= changes_.size()) changes_[fault - 1].has_hit = true;
+  }
+  const bool holds = delivers_all(contract_) || contract_.links == ContractTerms::Links::kTcp;
+  for (Change& change : changes_) {
+    if (!change.has_hit || change.at.tick == 0 || std::exchange(change.is_recorded, true)) continue;
+    const Position at = position_at(change.at);
+    const std::optional<FaultKind> kind = change.what.fault;
+    history_.network_events.push_back(
+        {.kind = kind ? NetworkEvent::Kind::kFault : NetworkEvent::Kind::kHeal,
+         .at = at,
+         .ms = static_cast<double>(change.at.ms),
+         .text = change_text(change.what, nodes_, holds)});
+    if (!kind) continue;
+    const auto later = std::ranges::upper_bound(history_.faults, at, {}, &FaultWindow::start);
+    history_.faults.insert(later, {.kind = std::string(to_string(*kind)), .start = at});
+  }
+}
+
+void NetworkDriver::take_failure() {
+  if (report_.storm) {
+    record_failure(
+        kMessageStorm,
+        "the nodes send messages without end: more and more of them, the last one from " +
+            node_name(*report_.storm));
+  } else if (const std::optional<NetworkReport::Failure>& failure = report_.failure) {
+    record_failure("store-crash", node_name(failure->node) + " failed: " +
+                                      scrub_secrets(error_in_one_line(failure->error)));
+  }
+}
+
+void NetworkDriver::record_failure(std::string kind, std::string detail) {
+  has_failed_ = true;
+  history_.faults.push_back({.kind = std::move(kind),
+                             .start = position_at(report_.now) + 2,
+                             .detail = std::move(detail),
+                             .is_failure = true});
+}
+
+// The history needs a call that shows what ended the adapter.
+void NetworkDriver::record_error(const Error& error) {
+  has_failed_ = true;
+  error_ = error;
+  give_up_calls();
+  const Position at = position_at(report_.now) + 2;
+  const Datum ms =
+      Datum::of_number(static_cast<double>(std::max<std::int64_t>(steps_.front().ms, 1)));
+  const bool has_hung = error.code == ErrorCode::kDeadline || error.fatal == FatalEnd::kHang;
+  const auto now = static_cast<double>(report_.now.ms);
+  history_.api_calls.push_back(
+      {{ApiVerb::kWait, {}, Datum::of_list({ms, Datum::of_boolean(false)})},
+       {.result = has_hung ? model::kNoReturn
+                           : printable_message(error.text.substr(0, error.text.find('\n'))),
+        .called_ms = now,
+        .returned_ms = now,
+        .fatal = has_hung ? FatalEnd::kHang : FatalEnd::kExit},
+       0,
+       at,
+       at + 1});
+}
+
+History NetworkDriver::finish() {
+  give_up_calls();
+  std::ranges::sort(history_.network_events, {}, &NetworkEvent::at);
+  Datum& offer = history_.api_calls.front().reply.result;
+  const Datum timers =
+      Datum::of_list({Datum::of_number(static_cast<double>(report_.shortest_timer)),
+                      Datum::of_number(static_cast<double>(report_.longest_timer))});
+  offer = offer.with("network", offer["network"].with("timers", timers));
+  return std::move(history_);
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,109 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "checker/history.h"
+#include "checker/model/contract.h"
+#include "harness/store/network_steps.h"
+#include "harness/store/offers_api.h"
+#include "harness/workload/plan/call_script.h"
+
+namespace causalcheck {
+
+/// Translates calls and changes of the network into the steps of a library, and its reports into a
+/// history. Steps are collected until `flush`, so that a run needs few requests.
+class NetworkDriver {
+ public:
+  /// `history` has only ApiVerb::kOpen. If `is_stepwise`, each step is a request of its own.
+  NetworkDriver(OffersApi& api, History history, bool is_stepwise,
+                std::function<void()> on_progress);
+
+  /// Lets time pass until an entry is due. `change` is the entry's, if it has one.
+  void wait_for(const NetworkTiming& timing, const NetworkChange* change = nullptr);
+  /// Leaves out a fault that the contract rules out.
+  void change(const NetworkChange& change);
+  /// Waits up to `patience_ms` for its end. Without an end by the client's next call, its outcome
+  /// is unknown. `call` is valid until the next flush.
+  void call(const Invocation& call, ClientId client, std::int64_t patience_ms);
+  /// Waits for the open call of `client`, if it has one.
+  void await(ClientId client, std::int64_t patience_ms);
+  /// Records a line of the harness, such as ApiVerb::kSettle, after it has given up all open calls.
+  void mark(ApiVerb verb, std::int64_t patience_ms);
+
+  /// Performs the steps so far. False if the run cannot go on: the nodes have failed, or there is
+  /// an `error`.
+  bool flush();
+  /// Records the calls that are still open as unknown.
+  void give_up_calls();
+  /// Completes the history, and moves from it.
+  [[nodiscard]] History finish();
+  /// Takes back the calls from this place of the history on. None of them is open.
+  void retract_from(std::size_t place);
+  void record_failure(std::string kind, std::string detail);
+
+  [[nodiscard]] History& history() { return history_; }
+  [[nodiscard]] const TableOffer& offer() const { return offer_; }
+  [[nodiscard]] const model::Contract& contract() const { return contract_; }
+  /// The last one. It has the clock, the timers and the depth.
+  [[nodiscard]] const NetworkReport& report() const { return report_; }
+  /// That of a request, if the adapter has exited or hung.
+  [[nodiscard]] const std::optional<Error>& error() const { return error_; }
+
+ private:
+  static constexpr std::size_t kNoCall = SIZE_MAX;
+
+  struct Change {
+    NetworkChange what{};
+    NetworkMoment at{};
+    bool has_hit = false;
+    bool is_recorded = false;
+  };
+
+  void add(const NetworkStep& step);
+  void change_links(const NetworkChange& change);
+  void change_node(const NetworkChange& change, std::uint32_t node);
+  void start(std::uint32_t node);
+  void take_steps();
+  void take_failure();
+  void take_messages();
+  void begin_call(const NetworkStep& step, const NetworkMoment& at);
+  void give_up(ClientId client, const NetworkMoment& at);
+  void record_changes();
+  void record_error(const Error& error);
+  [[nodiscard]] static bool has(NodeMask nodes, std::uint32_t node) {
+    return (nodes >> node & 1U) != 0;
+  }
+
+  OffersApi& api_;
+  History history_;
+  const TableOffer offer_ = offer_in(history_);
+  const model::Contract contract_ = model::contract_of(offer_, history_.declared);
+  const std::uint32_t nodes_ = offer_.network->nodes;
+  const bool is_stepwise_;
+  const std::function<void()> on_progress_;
+
+  // What has been asked for.
+  std::vector<NetworkStep> steps_{};
+  std::vector<std::pair<std::size_t, std::size_t>>
+      first_steps_{};  // of changes: the step, the change
+  std::vector<Change> changes_{};
+  std::uint32_t calls_ = 0;
+  std::vector<std::optional<std::uint32_t>> last_call_{};  // by client, while it may be open
+  NodeMask down_ = 0;
+  NodeMask paused_ = 0;
+  std::vector<bool> is_faulty_ = std::vector<bool>(std::size_t{nodes_} * nodes_);  // by link
+
+  // What has been reported.
+  NetworkReport report_{};
+  std::vector<std::size_t> places_{};  // by call: its place in the history, while it is open
+  std::map<ClientId, std::uint32_t> open_{};
+  std::map<Position, std::pair<std::uint32_t, std::uint32_t>> ends_of_sends_{};
+  std::optional<Error> error_{};
+  bool has_failed_ = false;
+};
+
+}  // namespace causalcheck

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "checker/history.h"
+#include "checker/verdict.h"
+#include "harness/store/offers_api.h"
+#include "harness/store/runtime.h"
+#include "harness/workload/plan/call_script.h"
+
+namespace causalcheck {
+
+struct NetworkRun {
+  History history{};
+  std::optional<Report> report{};  // of `history`, if it has been checked on the way
+  bool has_lost_request = false;   // the adapter exited or hung
+};
+
+struct NetworkRunOptions {
+  Time lag_max{};
+  bool is_stepwise = false;  // so that the history has all calls before an exit or a hang
+  std::function<void()> on_progress{};
+};
+
+/// Runs `script` on nodes that were just reset. `opened` has only ApiVerb::kOpen.
+///
+/// At ApiVerb::kSettle all faults end. The reads after it are repeated, with longer and longer
+/// pauses, until they finish and agree, and only their last round is recorded. Then a write has to
+/// finish at each node, and messages that answer each other have to die down.
+[[nodiscard]] NetworkRun run_on_network(const CallScript& script, OffersApi& api, History opened,
+                                        const NetworkRunOptions& options);
+
+/// The first difference between two histories of one plan, as a sentence that names a node. Empty
+/// if there is none. Messages are compared only if both have them.
+[[nodiscard]] std::string unrepeatable_node(const History& first, const History& second);
+
+}  // namespace causalcheck

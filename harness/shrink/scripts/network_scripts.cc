@@ -1,0 +1,118 @@
+#include "harness/shrink/scripts/network_scripts.h"
+
+#include <algorithm>
+#include <bit>
+#include <vector>
+
+#include "harness/shrink/scripts/drop_elements.h"
+#include "harness/shrink/scripts/guesses.h"
+#include "harness/shrink/scripts/script_edits.h"
+#include "harness/workload/plan/script_rules.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr std::size_t kEntriesTriedInPairs = 24;
+
+/// `script` without some entries, whose waits go to the next one.
+CallScript without_keeping_time(const CallScript& script, std::size_t first, std::size_t count) {
+  std::uint64_t ms = 0;
+  for (std::size_t i = first; i <= first + count && i < script.size(); ++i)
+    ms += script[i].timing.after_ms;
+  CallScript rest = without(script, first, count);
+  if (first < rest.size()) {
+    rest[first].timing.after_ms =
+        static_cast<std::uint32_t>(std::min<std::uint64_t>(ms, kNetworkWaitMsMax));
+  }
+  return rest;
+}
+
+/// 0, 1, a half, seven eighths, and the number with only its first digit.
+std::vector<std::uint32_t> shorter_times(std::uint32_t ms) {
+  std::uint32_t unit = 1;
+  while (unit <= ms / 10) unit *= 10;
+  std::vector<std::uint32_t> times{0, 1, ms / 2, ms - ms % unit, ms < 100 ? ms : ms - unit};
+  std::erase_if(times, [ms](std::uint32_t other) { return other >= ms; });
+  return times;
+}
+
+std::vector<ScriptEntry> plainer_network_entries(const ScriptEntry& entry, std::uint32_t nodes) {
+  std::vector<ScriptEntry> all;
+  const auto add = [&]() -> ScriptEntry& { return all.emplace_back(entry); };
+  if (entry.timing.trigger != NetworkTiming::Trigger::kNone) {
+    add().timing = {.wait_ms = entry.timing.wait_ms};
+    add().timing = {.after_ms = entry.timing.after_ms, .wait_ms = entry.timing.wait_ms};
+    add().timing.count = 1;
+  }
+  for (const std::uint32_t ms : shorter_times(entry.timing.after_ms)) add().timing.after_ms = ms;
+  // That of ApiVerb::kSettle says how long a correct store may need.
+  if (entry.is(Verb::kInvoke) && entry.invocation.verb != ApiVerb::kSettle &&
+      entry.invocation.verb != ApiVerb::kDrain) {
+    add().timing.wait_ms.reset();
+    add().client = client_label(client_index(entry.client).value_or(0) % nodes);
+  }
+  const NetworkChange& change = entry.change;
+  if (entry.kind == ScriptEntry::Kind::kNetwork && !change.fault) add().change = {};
+  if (!change.fault) {
+    std::erase(all, entry);
+    return all;
+  }
+  add().change.stays_down = false;
+  add().change.both_ways = false;
+  if (change.both_ways) {
+    NetworkChange& reverse = add().change;
+    reverse.both_ways = false;
+    std::swap(reverse.from, reverse.to);
+  }
+  if (change.count > 1) add().change.count = 1;
+  if (change.ms > 0 && change.fault != FaultKind::kSkew) add().change.ms = kUntilHealedMs;
+  const bool has_links = change.fault != FaultKind::kCrash && change.fault != FaultKind::kPause &&
+                         change.fault != FaultKind::kSkew;
+  for (NodeMask NetworkChange::*const side : {&NetworkChange::from, &NetworkChange::to}) {
+    const std::uint32_t mask = change.*side & ((1U << nodes) - 1);
+    for (std::uint32_t node = 0;
+         node < nodes && std::popcount(mask) > 1 && (has_links || side == &NetworkChange::to);
+         ++node) {
+      if ((mask >> node & 1U) != 0)
+        add().change.*side = static_cast<NodeMask>(mask & ~(1U << node));
+    }
+  }
+  std::erase(all, entry);
+  return all;
+}
+
+}  // namespace
+
+void reduce_network_script(ScriptTrials& trials, std::uint32_t nodes) {
+  const auto size = [&] { return trials.is_spent() ? 0 : trials.script().size(); };
+  const auto make_plainer = [&](std::size_t place) {
+    return std::ranges::any_of(plainer_network_entries(trials.script()[place], nodes),
+                               [&](const ScriptEntry& entry) {
+                                 CallScript script = trials.script();
+                                 script[place] = entry;
+                                 return trials.attempt(script);
+                               });
+  };
+  for (CallScript before; size() > 0 && before != trials.script();) {
+    before = trials.script();
+    trials.attempt(up_to_failure(before));
+    drop_stretches(size, [&](std::size_t first, std::size_t count) {
+      if (!trials.attempt(without_keeping_time(trials.script(), first, count)))
+        trials.attempt(without(trials.script(), first, count));
+    });
+    if (before != trials.script()) continue;
+    if (size() <= kEntriesTriedInPairs) {
+      drop_a_pair(size, [&](std::size_t first, std::size_t second) {
+        return trials.attempt(
+            without_keeping_time(without_keeping_time(trials.script(), second, 1), first, 1));
+      });
+    }
+    if (before != trials.script()) continue;
+    for (std::size_t place = size(); place-- > 0;) {
+      while (size() > 0 && make_plainer(place)) {
+      }
+    }
+  }
+}
+
+}  // namespace causalcheck

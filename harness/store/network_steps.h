@@ -1,0 +1,90 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "checker/history.h"
+#include "checker/invocation.h"
+
+// What the harness asks of the event loop of a set of nodes, and what that reports.
+// docs/spec/network-protocol.md defines both.
+namespace causalcheck {
+
+struct NetworkStep {
+  enum class Kind : std::uint8_t {
+    kRun,
+    kCall,
+    kLink,
+    kHeal,
+    kCrash,
+    kStart,
+    kPause,
+    kResume,
+    kSkew,
+    kConnect
+  };
+  enum class Until : std::uint8_t { kTime, kCall, kSend, kReceipt, kCrash };
+  enum class Mode : std::uint8_t { kDrop, kDelay, kReorder, kCopy };
+
+  Kind kind = Kind::kRun;
+  std::uint32_t node = 0;  // the home of a call, the start of a link, or the call of Until::kCall
+  std::uint32_t peer = 0;
+  std::int64_t ms = 0;
+  std::uint32_t count = 0;  // of messages, or the tries of a call
+  Until until = Until::kTime;
+  Mode mode = Mode::kDrop;
+  std::uint32_t fault = 0;
+  bool keeps_messages = false;
+  ClientId client = 0;
+  const Invocation* call = nullptr;  // it is valid until the step has been performed
+};
+
+struct NetworkMoment {
+  Position tick = 0;
+  std::int64_t ms = 0;
+};
+
+struct NetworkReport {
+  struct Ended {
+    std::uint32_t call = 0;
+    NetworkMoment at{};
+    std::uint32_t node = 0;
+    ApiReply reply{};
+  };
+  struct Send {
+    NetworkMoment at{};
+    std::uint32_t from = 0;
+    std::uint32_t to = 0;
+    std::uint32_t fault = 0;
+    std::string text{};
+  };
+  struct Receipt {
+    NetworkMoment at{};
+    Position sent = 0;
+  };
+  struct Failure {
+    std::uint32_t node = 0;
+    ApiReply error{};
+  };
+
+  std::vector<NetworkMoment> at{};  // of each step but Kind::kRun
+  std::vector<Ended> ended{};
+  std::vector<std::uint32_t> hits{};
+  NetworkMoment now{};
+  std::int64_t shortest_timer = 0;
+  std::int64_t longest_timer = 0;
+  std::uint32_t depth = 0;
+  std::vector<Send> sends{};
+  std::vector<Receipt> receipts{};
+  std::optional<Failure> failure{};
+  std::optional<std::uint32_t> storm{};
+};
+
+/// "n0"
+[[nodiscard]] inline std::string node_name(std::uint32_t node) {
+  return 'n' + std::to_string(node);
+}
+
+}  // namespace causalcheck

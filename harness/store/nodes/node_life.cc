@@ -1,0 +1,48 @@
+#include "harness/store/nodes/node_life.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <stdexcept>
+#include <utility>
+
+#include "harness/store/nodes/node_network.h"
+
+namespace causalcheck {
+
+void NodeLife::send(int to, std::shared_ptr<const void> message) {
+  if (to < 0 || to >= network_.set_->count) {
+    throw std::out_of_range(fmt::format("send needs the id of a node, from 0 to {}, not {}",
+                                        network_.set_->count - 1, to));
+  }
+  if (is_alive) network_.send(node, static_cast<std::uint32_t>(to), std::move(message));
+}
+
+std::function<void()> NodeLife::set_timer(std::int64_t ms, bool repeats,
+                                          std::function<void()> fire) {
+  constexpr std::int64_t kTimerMsMax = std::int64_t{1} << 31U;
+  if (!is_alive) return [] {};
+  ms = std::clamp<std::int64_t>(ms, 1, kTimerMsMax);
+  const auto timer =
+      std::make_shared<NodeTimer>(NodeTimer{this, std::move(fire), repeats ? ms : 0});
+  network_.schedule_timer(ms, timer);
+  return [weak = std::weak_ptr(timer)] {
+    if (const auto set = weak.lock()) set->is_cancelled = true;
+  };
+}
+
+void NodeLife::post(std::function<void()> work) {
+  if (is_alive)
+    network_.schedule_timer(0, std::make_shared<NodeTimer>(NodeTimer{this, std::move(work)}));
+}
+
+std::int64_t NodeLife::now_ms() const {
+  constexpr std::int64_t kWallClockStartMs = 1'767'225'600'000;
+  return kWallClockStartMs + network_.clock_ + network_.nodes_[node].skew;
+}
+
+std::int64_t NodeLife::monotonic_ms() const { return network_.clock_; }
+
+std::uint64_t NodeLife::random() { return network_.random(node); }
+
+}  // namespace causalcheck

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <any>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "harness/store/node_context.h"
+#include "harness/store/table/open_store.h"
+
+namespace causalcheck {
+
+class NodeLife;
+class NodeNetwork;
+
+struct NodeTimer {
+  NodeLife* life = nullptr;
+  std::function<void()> fire{};
+  std::int64_t period = 0;  // 0: it fires once
+  bool is_cancelled = false;
+};
+
+/// What the code of one node reaches its network through.
+class NodeLife final : public NodeContext {
+ public:
+  NodeLife(NodeNetwork& network, std::uint32_t id, std::any kept)
+      : node(id), network_(network), kept_(std::move(kept)) {}
+
+  [[nodiscard]] int id() const override { return static_cast<int>(node); }
+  [[nodiscard]] std::any& kept() override { return kept_; }
+  void send(int to, std::shared_ptr<const void> message) override;
+  void on_message(std::function<void(int, const void*)> handler) override {
+    message_handler = std::move(handler);
+  }
+  void on_connect(std::function<void(int)> handler) override {
+    connect_handler = std::move(handler);
+  }
+  std::function<void()> set_timer(std::int64_t ms, bool repeats,
+                                  std::function<void()> fire) override;
+  [[nodiscard]] std::int64_t now_ms() const override;
+  [[nodiscard]] std::int64_t monotonic_ms() const override;
+  [[nodiscard]] std::uint64_t random() override;
+  void post(std::function<void()> work) override;
+  void own(std::shared_ptr<void> object) override { owned_.push_back(std::move(object)); }
+
+  const std::uint32_t node;
+  bool is_alive = true;
+  std::function<void(int, const void*)> message_handler{};
+  std::function<void(int)> connect_handler{};
+  MakeApiTable make{};
+  std::unique_ptr<OpenApiStore> store{};
+
+ private:
+  NodeNetwork& network_;
+  std::any kept_;
+  std::vector<std::shared_ptr<void>> owned_{};
+};
+
+}  // namespace causalcheck

@@ -1,0 +1,420 @@
+#include "harness/store/nodes/node_network.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "harness/store/table/user_code.h"
+#include "harness/workload/plan/script_rules.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr std::size_t kSendsTraced = 20'000;
+constexpr std::uint32_t kStormDepth = 8;
+constexpr std::uint32_t kStormSends = 10'000;
+constexpr std::size_t kStormEvents = 1'000'000;
+
+/// While a verb of a node runs: what `defer_current_call` does.
+thread_local const std::function<std::function<void(ApiReply)>()>* defer_call = nullptr;
+
+std::uint32_t mix_bits(std::uint32_t x) {
+  x = (x ^ x >> 16U) * 0x21f0aaadU;
+  x = (x ^ x >> 15U) * 0x735a2d97U;
+  return x ^ x >> 15U;
+}
+
+std::size_t checked_node_count(const NodeSet& set) {
+  if (set.count < 2 || set.count > static_cast<int>(kNodesMax)) {
+    throw AdapterMisuse(
+        fmt::format("nodes needs a number from 2 to {}, not {}", kNodesMax, set.count));
+  }
+  return static_cast<std::size_t>(set.count);
+}
+
+}  // namespace
+
+std::function<void(ApiReply)> defer_current_call() {
+  if (defer_call == nullptr) {
+    throw AdapterMisuse("only a verb of causalcheck::nodes may take a callback for its result");
+  }
+  return (*defer_call)();
+}
+
+NodeNetwork::NodeNetwork(std::shared_ptr<const NodeSet> set, std::uint32_t seed, bool traces)
+    : set_(std::move(set)),
+      seed_(seed),
+      traces_(traces),
+      nodes_(checked_node_count(*set_)),
+      links_(nodes_.size() * nodes_.size()) {
+  try {
+    for (std::uint32_t id = 0; id < nodes_.size(); ++id) start(id);
+  } catch (...) {
+    for (NodeLife& life : lives_) close(life);
+    throw;
+  }
+}
+
+NodeNetwork::~NodeNetwork() {
+  for (NodeLife& life : lives_) close(life);
+}
+
+void NodeNetwork::perform(const std::vector<NetworkStep>& steps, NetworkReport& report) {
+  told_.at.reserve(steps.size());
+  told_.ended.reserve(steps.size() / 2);
+  for (const NetworkStep& step : steps) {
+    if (is_over()) break;
+    if (step.kind != NetworkStep::Kind::kRun) told_.at.push_back({++tick_, clock_});
+    perform(step);
+  }
+  told_.now = {tick_, clock_};
+  NetworkReport next{.shortest_timer = told_.shortest_timer,
+                     .longest_timer = told_.longest_timer,
+                     .depth = told_.depth};
+  report = std::exchange(told_, std::move(next));
+}
+
+template <class Work>
+void NodeNetwork::run_node_code(std::uint32_t node, const Work& work) {
+  std::optional<ApiReply> error = run_user_code(std::cref(work));
+  if (error && !told_.failure) told_.failure = {node, *std::move(error)};
+}
+
+void NodeNetwork::perform(const NetworkStep& step) {
+  using enum NetworkStep::Kind;
+  switch (step.kind) {
+    case kRun:
+      return run(step);
+    case kCall:
+      return call(step);
+    case kLink:
+      link(step.node, step.peer).rule = step;
+      link(step.node, step.peer).has_hit = false;
+      return;
+    case kHeal:
+      return heal(link(step.node, step.peer));
+    case kCrash:
+      return crash(step.node, step.keeps_messages);
+    case kStart:
+      return run_node_code(step.node, [&] { start(step.node); });
+    case kPause:
+      if (set_->pause) set_->pause(static_cast<int>(step.node), true);
+      nodes_[step.node].is_paused = true;
+      return;
+    case kResume:
+      if (set_->pause) set_->pause(static_cast<int>(step.node), false);
+      return resume(step.node);
+    case kSkew:
+      nodes_[step.node].skew = step.ms;
+      return;
+    case kConnect:
+      return connect(step.node, step.peer);
+  }
+}
+
+void NodeNetwork::run(const NetworkStep& step) {
+  using enum NetworkStep::Until;
+  const std::int64_t end = clock_ + step.ms;
+  const auto is_met = [this] {
+    if (until_.until == kCall) return until_.node >= calls_.size() || !calls_[until_.node].is_open;
+    return until_.until != kTime && until_.count == 0;
+  };
+  for (until_ = step; !is_over() && !is_met();) {
+    const std::int64_t next = queue_.empty() ? end : std::min(end, queue_.front().due);
+    if (set_->wait_until && next > clock_) {
+      const std::int64_t before = clock_;
+      clock_ = std::clamp(set_->wait_until(next), before, next);
+      // What it has posted happened now, and not when the wait began.
+      if (queue_.empty() || queue_.front().due > clock_) continue;
+    } else {
+      clock_ = std::max(clock_, next);
+    }
+    if (queue_.empty() || queue_.front().due > end) break;
+    std::ranges::pop_heap(queue_, std::greater<>());
+    const Turn turn = queue_.back();
+    queue_.pop_back();
+    run_event(turn);
+    depth_ = 0;
+    if (!finished_.empty()) end_finished();
+  }
+  until_.until = kTime;
+}
+
+void NodeNetwork::run_event(const Turn& turn) {
+  using enum Event::Kind;
+  Event& queued = events_[turn.event];
+  Node& node = nodes_[queued.node];
+  const bool is_cancelled =
+      queued.is_cancelled || (queued.kind == kCall && !calls_[queued.number].is_open) ||
+      (queued.kind == kTimer && (queued.timer->is_cancelled || !queued.timer->life->is_alive));
+  const bool waits =
+      node.is_paused || (!node.life->is_alive && queued.kind == kMessage && node.keeps_messages);
+  if (waits && !is_cancelled) return node.inbox.push_back(turn);
+  const Event event = std::exchange(queued, {.is_cancelled = true});
+  free_events_.push_back(turn.event);
+  if (is_cancelled) return;
+  if (!node.life->is_alive) {
+    if (event.kind == kCall)
+      end(event.number, {ApiReply::Status::kRejected, node_name(event.node) + " is down"});
+  } else if (event.kind == kMessage) {
+    receive(event);
+  } else if (event.kind == kCall) {
+    make(event.number);
+  } else {
+    if (event.timer->period > 0) schedule_timer(event.timer->period, event.timer);
+    run_node_code(event.node, event.timer->fire);
+  }
+}
+
+void NodeNetwork::receive(const Event& event) {
+  if (event.connection != link(event.number, event.node).connection) return;
+  ++tick_;
+  if (event.sent != 0) told_.receipts.push_back({{tick_, clock_}, event.sent});
+  depth_ = event.depth;
+  told_.depth = std::max(told_.depth, depth_);
+  if (until_.until == NetworkStep::Until::kReceipt && until_.node == event.node) --until_.count;
+  const auto& handler = nodes_[event.node].life->message_handler;
+  if (!handler) return;
+  run_node_code(event.node, [&] { handler(static_cast<int>(event.number), event.message.get()); });
+}
+
+void NodeNetwork::send(std::uint32_t from, std::uint32_t to, std::shared_ptr<const void> message) {
+  using enum NetworkStep::Mode;
+  Link& way = link(from, to);
+  const bool is_traced = traces_ && ++sends_ <= kSendsTraced;
+  ++tick_;
+  if (is_traced) {
+    told_.sends.push_back(
+        {{tick_, clock_}, from, to, way.rule ? way.rule->fault : 0, set_->describe(message.get())});
+  }
+  Event event{.node = to,
+              .number = from,
+              .connection = way.known,
+              .depth = depth_ + 1,
+              .sent = is_traced ? tick_ : 0,
+              .message = std::move(message)};
+  const auto post = [&](std::int64_t due, Event posted) {
+    const Turn turn = schedule(due, std::move(posted));
+    if (due > clock_ + 1) way.delayed.push_back(turn);
+  };
+  const std::int64_t usual = std::max(clock_ + 1, way.floor);
+  if (!way.rule) {
+    post(usual, std::move(event));
+  } else {
+    const NetworkStep::Mode mode = way.rule->mode;
+    const std::int64_t late = clock_ + 1 + way.rule->ms;
+    if (mode == kCopy) post(usual, event);
+    if (mode == kDelay) way.floor = std::max(usual, late);
+    if (mode != kDrop) post(mode == kDelay ? way.floor : late, std::move(event));
+    if (!std::exchange(way.has_hit, true)) told_.hits.push_back(way.rule->fault);
+    if (way.rule->count > 0 && --way.rule->count == 0) way.rule.reset();
+  }
+  watch_for_storm(from, depth_ + 1);
+  const bool kills = until_.until == NetworkStep::Until::kCrash;
+  const bool counts = kills || until_.until == NetworkStep::Until::kSend;
+  if (counts && until_.node == from && until_.count > 0 && --until_.count == 0 && kills) die(from);
+}
+
+void NodeNetwork::watch_for_storm(std::uint32_t node, std::uint32_t depth) {
+  if (std::exchange(burst_at_, clock_) != clock_) burst_ = 0;
+  const bool is_storm =
+      (depth >= kStormDepth && ++burst_ > kStormSends) || queue_.size() >= kStormEvents;
+  if (is_storm && !told_.storm) told_.storm = node;
+}
+
+void NodeNetwork::schedule_timer(std::int64_t ms, std::shared_ptr<NodeTimer> timer) {
+  if (ms > 0) {
+    told_.shortest_timer = told_.shortest_timer == 0 ? ms : std::min(told_.shortest_timer, ms);
+    told_.longest_timer = std::max(told_.longest_timer, ms);
+  }
+  const std::uint32_t node = timer->life->node;
+  schedule(clock_ + ms, {.kind = Event::Kind::kTimer, .node = node, .timer = std::move(timer)});
+  watch_for_storm(node, 0);
+}
+
+NodeNetwork::Turn NodeNetwork::schedule(std::int64_t due, Event event) {
+  if (free_events_.empty()) {
+    free_events_.push_back(static_cast<std::uint32_t>(events_.size()));
+    events_.emplace_back();
+  }
+  const Turn turn{due, ++scheduled_, free_events_.back()};
+  free_events_.pop_back();
+  events_[turn.event] = std::move(event);
+  put_in_queue(turn);
+  return turn;
+}
+
+void NodeNetwork::put_in_queue(const Turn& turn) {
+  queue_.push_back(turn);
+  std::ranges::push_heap(queue_, std::greater<>());
+}
+
+void NodeNetwork::heal(Link& link) {
+  for (const Turn& turn : std::exchange(link.delayed, {})) {
+    if (turn.due <= clock_ + 1) continue;
+    Event event = std::exchange(events_[turn.event], {.is_cancelled = true});
+    schedule(clock_ + 1, std::move(event));
+  }
+  link.rule.reset();
+  link.floor = 0;
+}
+
+void NodeNetwork::connect(std::uint32_t a, std::uint32_t b) {
+  for (const auto& [id, peer] : {std::pair(a, b), std::pair(b, a)}) {
+    NodeLife& life = *nodes_[id].life;
+    Link& way = link(id, peer);
+    life.post([&life, &way, connection = ++way.connection, other = static_cast<int>(peer)] {
+      way.known = connection;
+      if (life.connect_handler) life.connect_handler(other);
+    });
+  }
+}
+
+void NodeNetwork::start(std::uint32_t id) {
+  NodeLife& life = lives_.emplace_back(*this, id, std::exchange(nodes_[id].kept, {}));
+  nodes_[id].life = &life;
+  // The store is made outside the table, so that its failed assertions are those of the start.
+  life.make = [table = std::make_shared<ApiTable>(set_->start(life))](ApiEnvironment&) {
+    return std::move(*table);
+  };
+  life.store = std::make_unique<OpenApiStore>(tokens_, life.make);
+  resume(id);
+}
+
+void NodeNetwork::resume(std::uint32_t id) {
+  nodes_[id].is_paused = false;
+  for (Turn turn : std::exchange(nodes_[id].inbox, {})) {
+    if (events_[turn.event].kind == Event::Kind::kCall) turn.due = -1;
+    put_in_queue(turn);
+  }
+}
+
+void NodeNetwork::die(std::uint32_t id) {
+  NodeLife& life = *nodes_[id].life;
+  if (std::exchange(life.is_alive, false)) nodes_[id].kept = life.kept();
+}
+
+void NodeNetwork::crash(std::uint32_t id, bool keeps_messages) {
+  die(id);
+  Node& node = nodes_[id];
+  node.is_paused = false;
+  node.keeps_messages = keeps_messages;
+  std::erase_if(node.inbox, [&](const Turn& turn) {
+    return !keeps_messages || events_[turn.event].kind != Event::Kind::kMessage;
+  });
+  for (std::uint32_t number = 0; number < calls_.size(); ++number) {
+    if (!calls_[number].is_open || calls_[number].node != id) continue;
+    end(number, {ApiReply::Status::kFailed, node_name(id) + " crashed"});
+  }
+  close(*node.life);
+}
+
+// Its handlers and timers may be what keeps the user's objects alive.
+void NodeNetwork::close(NodeLife& life) {
+  life.is_alive = false;
+  if (life.store) life.store->close_connections();
+  life.store.reset();
+  life.message_handler = nullptr;
+  life.connect_handler = nullptr;
+  for (const Event& event : events_) {
+    if (event.timer && event.timer->life == &life) event.timer->fire = nullptr;
+  }
+}
+
+std::uint32_t NodeNetwork::moves_of(ClientId client) const {
+  const auto found = moved_.find(client);
+  return found == moved_.end() ? 0 : found->second.moves;
+}
+
+void NodeNetwork::call(const NetworkStep& step) {
+  const bool reconnects = step.call->verb == ApiVerb::kReconnect;
+  const auto moved = moved_.find(
+      reconnects ? client_index(step.call->arguments.at(0).text()).value_or(0) : step.client);
+  const std::uint32_t node = moved == moved_.end() ? step.node : moved->second.node;
+  const auto number = static_cast<std::uint32_t>(calls_.size());
+  const std::uint32_t moves = moves_of(step.client);
+  calls_.push_back({*step.call, step.client, step.count, node, moves});
+  if (!reconnects) {
+    schedule(clock_, {.kind = Event::Kind::kCall, .node = node, .number = number});
+  } else if (!is_alive(node)) {
+    end(number, {ApiReply::Status::kRejected, node_name(node) + " is down"});
+  } else {
+    make(number);
+    if (!finished_.empty() && finished_.back().second.result.is_true()) {
+      moved_[step.client] = {static_cast<std::uint32_t>((node + 1) % nodes_.size()), moves + 1};
+    }
+    end_finished();
+  }
+}
+
+void NodeNetwork::make(std::uint32_t number) {
+  const Call& made = calls_[number];
+  const NodeLife& life = *nodes_[made.node].life;
+  if (made.moves != moves_of(made.client)) {
+    return finish(number, life, {ApiReply::Status::kFailed, "its client has moved"});
+  }
+  bool is_deferred = false;
+  const auto defer = [&]() -> std::function<void(ApiReply)> {
+    is_deferred = true;
+    return [this, number, &life](ApiReply reply) {
+      if (life.is_alive && reply.is_ok())
+        life.store->take_late_result(calls_[number].invocation, reply);
+      finish(number, life, std::move(reply));
+    };
+  };
+  const std::function<std::function<void(ApiReply)>()> hook = std::cref(defer);
+  defer_call = &hook;
+  ApiReply reply = life.store->call(made.invocation, made.client);
+  defer_call = nullptr;
+  if (is_deferred && reply.is_ok()) return;
+  // An error that follows the callback must not be lost.
+  if (std::exchange(calls_[number].is_finished, false)) {
+    std::erase_if(finished_, [number](const auto& one) { return one.first == number; });
+  }
+  finish(number, life, std::move(reply));
+}
+
+void NodeNetwork::finish(std::uint32_t number, const NodeLife& life, ApiReply reply) {
+  Call& made = calls_[number];
+  if (!life.is_alive || !made.is_open || made.node != life.node ||
+      std::exchange(made.is_finished, true))
+    return;
+  finished_.emplace_back(number, std::move(reply));
+}
+
+void NodeNetwork::end_finished() {
+  std::ranges::sort(finished_, {}, &std::pair<std::uint32_t, ApiReply>::first);
+  for (auto& [number, reply] : finished_) {
+    calls_[number].is_finished = false;
+    if (is_alive(calls_[number].node)) end(number, std::move(reply));
+  }
+  finished_.clear();
+}
+
+void NodeNetwork::end(std::uint32_t number, ApiReply reply) {
+  Call& made = calls_[number];
+  if (reply.status == ApiReply::Status::kRejected && made.tries > 1) {
+    --made.tries;
+    made.node = static_cast<std::uint32_t>((made.node + 1) % nodes_.size());
+    schedule(clock_, {.kind = Event::Kind::kCall, .node = made.node, .number = number});
+    return;
+  }
+  made.is_open = false;
+  told_.ended.push_back({number, {++tick_, clock_}, made.node, std::move(reply)});
+}
+
+std::uint64_t NodeNetwork::random(std::uint32_t id) {
+  Node& node = nodes_[id];
+  if (std::exchange(node.drew_at, clock_) != clock_) node.draws = 0;
+  auto a = static_cast<std::uint32_t>(clock_);
+  std::uint32_t b = id << 24U | node.draws++;
+  a ^= mix_bits(b + seed_);
+  b ^= mix_bits(a + 0x9e3779b9U);
+  a ^= mix_bits(b + 0x3c6ef372U);
+  b ^= mix_bits(a + 0xdaa66d2bU);
+  return std::uint64_t{a} << 32U | b;
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,95 @@
+#include "harness/workload/table/network/network_offer.h"
+
+#include <fmt/format.h>
+
+#include <array>
+
+#include "harness/workload/plan/call_script.h"
+#include "harness/workload/table/store_access.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr double kNetworkTimeMsMax = 3'600'000;
+
+/// By ContractTerms::Links. All links have delays and partitions.
+constexpr std::array<FaultSet, 6> kFaultsOfLinks{{
+    {FaultKind::kLoss, FaultKind::kReorder, FaultKind::kDuplicate},
+    {FaultKind::kLoss},
+    {FaultKind::kReorder, FaultKind::kDuplicate},
+    {FaultKind::kReorder},
+    {},
+    {FaultKind::kReset},
+}};
+
+}  // namespace
+
+Datum as_network_offer(const Datum& offer) {
+  if (!offer["network"].is_object()) return offer;
+  Datum made = offer.with("stretches", "overlapping").with("owned", offer["disposable"]);
+  for (const char* const name : {"connects", "overlaps", "apart"})
+    made = made.with(name, Datum::of_boolean(true));
+  for (const char* const name : {"cascade", "clock", "probes", "in_memory"})
+    made = made.with(name, {});
+  return made.with("drains", Datum::of_boolean(false));
+}
+
+Attempt<void> validate_network(const TableOffer& offer) {
+  const ContractTerms& contract = offer.contract;
+  if (!offer.network) return {};
+  if (offer.network->nodes < 2 || offer.network->nodes > kNodesMax) {
+    return Refusal::because(fmt::format("a network has from 2 to {} nodes", kNodesMax));
+  }
+  if (!offer.is_disposable && !is_disposable_by_flag()) {
+    return Refusal::because(
+        "nodes need the option disposable: each run starts new ones, and may destroy all data that "
+        "they can reach");
+  }
+  if (contract.needs_sync || contract.ttl_ms > 0) {
+    return Refusal::because(
+        R"(nodes cannot have durability "sync" or ttl_ms in their contract; test those on one node, as a table)");
+  }
+  if (std::max({contract.skew_ms, contract.failover_ms.value_or(0), contract.lag_ms}) >
+      kNetworkTimeMsMax) {
+    return Refusal::because("skew_ms, failover_ms and lag_ms of nodes can be at most an hour");
+  }
+  return {};
+}
+
+std::string_view why_not_on_network(FaultKind kind, const TableOffer& offer) {
+  using enum FaultKind;
+  if (!kFaultsOfNetworks.contains(kind)) return "it is a set of nodes on a simulated network";
+  if (kind == kCrash) return offer.contract.restarts ? "" : "its contract has restarts: false";
+  if (kind == kSkew) {
+    if (offer.network->is_real_time) return "its nodes read the real clock";
+    return offer.contract.skew_ms >= 2 ? "" : "its contract's skew_ms allows none";
+  }
+  if (kind == kDelay || kind == kPartition || kind == kPause) return "";
+  if (kFaultsOfLinks.at(static_cast<std::size_t>(offer.contract.links)).contains(kind)) return "";
+  return kind == kReset ? R"(that needs links: "tcp" in its contract)"
+                        : "its contract's links rule that out";
+}
+
+FaultSet default_network_faults(const TableOffer& offer) {
+  FaultSet kinds;
+  for (std::uint32_t i = 0; i < kFaultsOfNetworks.size(); ++i) {
+    if (why_not_on_network(kFaultsOfNetworks.nth(i), offer).empty())
+      kinds.insert(kFaultsOfNetworks.nth(i));
+  }
+  // Few programs of Maelstrom keep anything on disk.
+  if (offer.network->is_real_time) kinds.erase(FaultKind::kCrash);
+  return kinds;
+}
+
+bool delivers_all(const ContractTerms& contract) {
+  using enum ContractTerms::Links;
+  return contract.links == kAtLeastOnce || contract.links == kReliable || contract.links == kFifo;
+}
+
+bool is_called_on_network(ApiVerb verb) {
+  const ApiGroup group = row_of(verb).group;
+  return group != ApiGroup::kExpiry && group != ApiGroup::kWatch &&
+         group != ApiGroup::kTransaction && verb != ApiVerb::kReopen;
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,29 @@
+#include "harness/workload/table/probing_calls.h"
+
+#include <algorithm>
+
+#include "harness/workload/table/argument_draws.h"
+#include "harness/workload/table/offer.h"
+
+namespace causalcheck {
+
+std::vector<ApiCall> probing_calls(const TableOffer& offer) {
+  ShapeDraws draws(0);
+  const Pools pools = pools_for(offer);
+  ArgumentDraws arguments(draws, offer, pools);
+  arguments.choose_keys(pools.families.front(), 1);
+  const std::vector<Invocation> methods = methods_in(offer);
+  for (const ApiVerb verb : {ApiVerb::kPut, ApiVerb::kEnqueue, ApiVerb::kOperation}) {
+    const auto found = std::ranges::find(methods, verb, &Invocation::verb);
+    if (found == methods.end()) continue;
+    const Datum given = verb == ApiVerb::kOperation
+                            ? arguments.arguments_of(offer.operations[found->way], "A")
+                            : arguments.arguments_of(verb);
+    const ApiCall write{{verb, found->way, given}};
+    if (verb != ApiVerb::kEnqueue) return {write};
+    return {write, ApiCall{{ApiVerb::kDrain}}};
+  }
+  return {};
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,120 @@
+// The nodes of gossip.js in C++.
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+#include "adapters/folder/folder_store.h"
+#include "harness/testing/nodes.h"
+#include "harness/testing/verbs.h"
+
+namespace {
+
+using causalcheck::Done;
+using std::chrono::milliseconds;
+
+struct Message {
+  std::string kind{};
+  std::int64_t number = 0;
+  std::string text{};
+};
+
+struct Kept {
+  std::int64_t starts = 0;
+  std::vector<std::string> log{};
+};
+
+class Gossip {
+ public:
+  explicit Gossip(causalcheck::Node<Message>& node) : node_(node), kept_(node.kept<Kept>()) {
+    ++kept_.starts;
+    be_late_after(30);
+    node.every(milliseconds(17), [this] {
+      const auto top = static_cast<int>(node_.random() >> 60U);
+      if (top < 6) node_.send(top % 3, {"tick", (node_.now() + node_.monotonic()).count() % 1000});
+    });
+    node.on_connect([this](int peer) { node_.send(peer, {"hello", std::ssize(kept_.log)}); });
+    node.on_message(std::bind_front(&Gossip::receive, this));
+  }
+
+  void put(const std::string& key, const std::string& value, const Done& done) {
+    if (key == "storm" || key == "fail") {
+      send_to_peers({key});
+      return done();
+    }
+    if (key == "n" + std::to_string(node_.id())) throw causalcheck::ApiRejected("not here");
+    const std::int64_t number = 100 * kept_.starts + std::ssize(kept_.log);
+    send_to_peers({"write", number, value});
+    kept_.log.push_back(value);
+    waiting_.emplace(number, done);
+  }
+
+  [[nodiscard]] std::string get(const std::string& /*key*/) const {
+    std::string all;
+    for (const std::string& value : kept_.log) all += (all.empty() ? "" : ",") + value;
+    return all;
+  }
+
+ private:
+  void send_to_peers(const Message& message) const {
+    for (const int peer : node_.peers()) node_.send(peer, message);
+  }
+
+  void be_late_after(std::int64_t ms) {
+    cancel_ = node_.after(milliseconds(ms), [this] { send_to_peers({"late", kept_.starts}); });
+  }
+
+  void receive(int from, const Message& message) {
+    if (message.kind == "write") {
+      node_.send(from, {"ack", message.number});
+      kept_.log.push_back(message.text);
+    } else if (message.kind == "ack") {
+      if (const auto waiting = waiting_.extract(message.number)) waiting.mapped()();
+    } else if (message.kind == "tick" && message.number % 2 == 0) {
+      cancel_();
+      be_late_after(5 + message.number % 20);
+    } else if (message.kind == "storm") {
+      send_to_peers(message);
+    } else if (message.kind == "fail") {
+      throw std::runtime_error("told to fail");
+    }
+  }
+
+  causalcheck::Node<Message>& node_;
+  Kept& kept_;
+  std::map<std::int64_t, Done> waiting_{};
+  std::function<void()> cancel_{};
+};
+
+causalcheck::ApiTable start(causalcheck::Node<Message>& node) {
+  const auto gossip = std::make_shared<Gossip>(node);
+  const auto connect = [gossip, id = node.id()](const std::string&,
+                                                const causalcheck::Datum& given) {
+    return causalcheck::verbs(gossip)
+        .put(&Gossip::put)
+        .get([token = given.text()](Gossip& own, const std::string& key) {
+          return key == "token" ? token : own.get(key);
+        })
+        .session_token([next = given.text() + std::to_string(id)] { return next; });
+  };
+  return causalcheck::verbs(gossip)
+      .put(&Gossip::put)
+      .get(&Gossip::get)
+      .connect(connect)
+      .contract("consistency", "eventual");
+}
+
+}  // namespace
+
+int main() {
+  causalcheck::serve_folder_api([](causalcheck::ApiEnvironment&) {
+    causalcheck::ApiTable table = causalcheck::nodes<Message>(3, &start);
+    table.disposable = true;
+    return table;
+  });
+}
