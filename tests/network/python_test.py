@@ -1,16 +1,70 @@
 """Nodes in Python: asyncio on the virtual clock, copies of messages, and the journey under pytest. conformance_test.py checks the trace."""
 
+import shutil
 import sys
 import textwrap
 
 from tests.network import conformance_test
 from tests.network.conformance_test import call, run
-from tests.program import ProgramTest
+from tests.program import SOURCE, ProgramTest
+from tests.runners.journey import line_after
 
 HEAD = """import asyncio, collections, dataclasses, enum, random, threading, time
 from causalcheck.api import serve
 """
 GET = call(0, "A", "get", "a")
+# The register of Attiya, Bar-Noy and Dolev. BUG plants a bug.
+QUORUM = """import asyncio, itertools, os
+from causalcheck.testing import store_test
+
+BUG = os.environ.get("BUG")
+
+class Replica:
+    def __init__(self, node):
+        self.node, self.answers = node, {}
+        node.kept["starts"] = node.kept.get("starts", 0) + 1
+        self.numbers = zip(itertools.repeat(node.kept["starts"]), itertools.count())
+        self.data = {} if BUG == "forgets" else node.kept.setdefault("data", {})
+
+    def merge(self, key, entry):
+        self.data[key] = max(self.data.get(key, entry), entry)
+        return self.data[key]
+
+    async def receive(self, sender, message):
+        kind, number, key, entry = message
+        if kind == "ask":
+            self.node.send(sender, ("answer", number, key, self.merge(key, entry)))
+        elif number in self.answers or BUG == "raises":
+            self.answers.pop(number).set_result(entry)
+
+    async def exchange(self, key, entry):
+        number = next(self.numbers)
+        answer = self.answers[number] = asyncio.Future()
+        entry = self.merge(key, entry)
+        while not answer.done():
+            for peer in self.node.peers:
+                self.node.send(peer, ("ask", number, key, entry))
+            await asyncio.wait([answer], timeout=0.05)
+        return max(entry, answer.result())
+
+    async def put(self, key, value):
+        version, _ = await self.exchange(key, (0, ""))
+        await self.exchange(key, (version + 1, value))
+
+    async def get(self, key):
+        entry = await self.exchange(key, (0, ""))
+        await self.exchange(key, entry)
+        return entry[1] or None
+
+@store_test(disposable=True)
+def test_register(env):
+    def start(node):
+        replica = Replica(node)
+        node.on_message(replica.receive)
+        return {"put": replica.put, "get": replica.get}
+
+    return env.nodes(3, start, consistency="linearizable")
+"""
 
 
 class Library(ProgramTest):
@@ -184,3 +238,22 @@ class Library(ProgramTest):
                                       ("return {}", "3, start), clock=True", "cannot be combined")):
             with self.assertRaisesRegex(AssertionError, text):
                 self.responses(body, [], f"import os; os.dup2(os.open(os.devnull, os.O_WRONLY), 2); serve(lambda env: env.nodes({arguments})")
+
+
+class UnderPytest(ProgramTest):
+    def setUp(self):
+        super().setUp()
+        self.needs(shutil.which("pytest"), "pytest")
+        self.write("test_register.py", QUORUM)
+        self.env |= {"PYTHONPATH": str(SOURCE / "libraries/python"), "PYTHONDONTWRITEBYTECODE": "1", "CAUSALCHECK_SEED": "1"}
+
+    def test_a_quorum_store_holds(self):
+        self.assertIn("holds", self.sh("pytest -s", CAUSALCHECK_RUNS="100"))
+
+    def test_a_planted_bug_breaks_and_replays(self):
+        said = self.sh("pytest", 1, BUG="forgets", CAUSALCHECK_RUNS="5000")
+        self.assertRegex(said, "(?s)breaks.*crash")
+        self.assertRegex(self.sh(line_after("Again", said), 1, BUG="forgets"), "(?s)breaks.*crash")
+
+    def test_an_exception_in_a_handler_shows_its_frames(self):
+        self.assertRegex(self.sh("pytest", 1, BUG="raises", CAUSALCHECK_RUNS="5000"), r"(?s)KeyError.*receive \(test_register.py:\d+\)")

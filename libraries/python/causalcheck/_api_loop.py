@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import concurrent.futures
 import itertools
+import types
 import weakref
 from collections import deque
 from collections.abc import Callable
@@ -84,6 +85,8 @@ class NodeLoop(asyncio.AbstractEventLoop):
         """What to wait for, if the user's code has returned something that finishes later."""
         if type(result) in _PLAIN:
             return None
+        if type(result) is types.CoroutineType:
+            return self.create_task(result)
         if isinstance(result, concurrent.futures.Future):
             return asyncio.wrap_future(result, loop=self)
         return asyncio.ensure_future(result, loop=self) if _is_awaitable(result) else None
