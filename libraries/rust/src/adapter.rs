@@ -4,8 +4,9 @@ use crate::calls::Model;
 use crate::env::fresh_name;
 use crate::error::{misuse, Result};
 use crate::json::{object, Value};
+use crate::network::Network;
 use crate::panics::error_on_panic;
-use crate::store::{Opener, Store};
+use crate::store::{Opener, Store, Tokens};
 use crate::{lock, Env, Test};
 use std::collections::BTreeSet;
 use std::os::unix::fs::DirBuilderExt;
@@ -15,7 +16,9 @@ use std::{env, fs, mem};
 
 #[derive(Default)]
 pub struct Run<'a> {
+    /// With a network, it only describes the table of node 0.
     pub store: Option<Arc<Store<'a>>>,
+    pub network: Option<Network<'a>>,
     pub model: Model,
     id: String,
     folders: Vec<PathBuf>,
@@ -48,8 +51,20 @@ impl<'a> Adapter<'a> {
         Ok(Env { folder, name, ..Env::default() })
     }
 
-    fn start_run(&mut self, env: Option<Env>) -> Result<Arc<Store<'a>>> {
-        let store = Arc::new(Store::new(self.open, env.map_or_else(|| self.temporary_env(), Ok)?)?);
+    fn open_store(&mut self, env: Env, api: &Value) -> Result<Store<'a>> {
+        let mut table = (self.open)(&env)?;
+        match table.nodes.take() {
+            None => Ok(Store::of(table.into(), self.open, env, Tokens::default())),
+            Some(_) if self.test.has_folder || self.test.has_clock => {
+                misuse("nodes cannot be combined with folder or clock: the network has its own crashes and virtual time")
+            }
+            Some(nodes) => Ok(self.run.network.insert(Network::new(nodes, self.open, env, api)?).description()),
+        }
+    }
+
+    fn start_run(&mut self, env: Option<Env>, api: &Value) -> Result<Arc<Store<'a>>> {
+        let env = env.map_or_else(|| self.temporary_env(), Ok)?;
+        let store = Arc::new(self.open_store(env, api)?);
         self.run.store = Some(Arc::clone(&store));
         let is_new = |name: &&String| self.options != Value::Null && self.options[name] == Value::Null;
         if let Some(name) = lock(&store.env.drawn).keys().find(is_new) {
@@ -59,7 +74,7 @@ impl<'a> Adapter<'a> {
     }
 
     pub fn hello(&mut self) -> Result<Value> {
-        let store = self.start_run(None)?;
+        let store = self.start_run(None, &Value::Null)?;
         let (test, table, contract) = (self.test, store.table(), &store.contract);
         self.options = Value::Object(lock(&store.env.drawn).clone());
         let api = object! {
@@ -69,7 +84,7 @@ impl<'a> Adapter<'a> {
             "overlaps": store.overlaps, "stretches": if store.overlaps { "overlapping" } else { "sequential" },
         };
         let hello = object! {
-            "protocol": 2, "api": offer(&store)?.merged(api), "in_turn": !store.overlaps, "key_separator": "-",
+            "protocol": 2, "api": self.offer(&store)?.merged(api), "in_turn": !store.overlaps, "key_separator": "-",
             "keeps": if contract["evicts"].is_true() || contract["capacity"].given().is_some() { "cache" } else { "latest" },
             "deletes": if table.has("delete") { "nothing" } else { "none" },
             "folder": test.has_folder, "closes": test.has_folder, "remounts": test.has_folder,
@@ -81,7 +96,7 @@ impl<'a> Adapter<'a> {
     }
 
     pub fn probe(&mut self) -> Result<Value> {
-        let store = self.start_run(None)?;
+        let store = self.start_run(None, &Value::Null)?;
         Ok(object! {"api": object! {"apart": !store.table().is_map() || self.is_apart(&store)?}})
     }
 
@@ -116,12 +131,17 @@ impl<'a> Adapter<'a> {
         // With a prefix the store has other data, which a moved clock could expire.
         let offset = (self.test.has_clock && api["prefix"].text().is_empty()).then(Arc::default);
         self.run.id = request["run"].text().into();
-        let store = self.start_run(Some(Env { chosen: api["options"].clone(), offset, ..env }))?;
+        let store = self.start_run(Some(Env { chosen: api["options"].clone(), offset, ..env }), api)?;
         Ok(if api.given().is_some() {
-            object! {"api": offer(&store)?, "text": self.warning.as_str()}
+            object! {"api": self.offer(&store)?, "text": self.warning.as_str()}
         } else {
             Value::Null
         })
+    }
+
+    fn offer(&self, store: &Store) -> Result<Value> {
+        let network = self.run.network.as_ref().map(|network| object! {"network": object! {"nodes": network.count()}});
+        Ok(offer(store)?.merged(network.into()))
     }
 
     /// The key of a plain request. One that is written is removed after the run, unless the next process has to find it.
@@ -135,7 +155,9 @@ impl<'a> Adapter<'a> {
 
     pub fn end_run(&mut self) {
         let run = mem::take(&mut self.run);
-        if let Some(store) = run.store {
+        if let Some(network) = run.network {
+            drop(network);
+        } else if let Some(store) = run.store {
             for key in run.written {
                 self.warn("removing a key", store.remove_key(&key));
             }

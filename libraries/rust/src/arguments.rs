@@ -1,5 +1,6 @@
 //! The types that verbs take, and how they are read from a request.
 
+use crate::answer::Attempt;
 use crate::json::{object, Value};
 use crate::Watcher;
 use std::ops::{Bound, RangeBounds, RangeInclusive};
@@ -107,6 +108,7 @@ impl From<&Param<'_>> for Value {
 pub struct Input<'a> {
     pub values: std::slice::Iter<'a, Value>,
     pub watcher: Option<Watcher>,
+    pub attempt: Option<&'a Attempt>,
 }
 
 pub trait Argument<'a> {

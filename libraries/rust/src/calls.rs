@@ -17,7 +17,7 @@ struct Outcome {
     times: [u64; 2],
 }
 
-fn encoded(store: &Store, result: Value) -> Value {
+pub fn encoded(store: &Store, result: Value) -> Value {
     match store.contract["values"].text() {
         "bytes" => result,
         _ => result.textual(),

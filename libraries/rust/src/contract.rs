@@ -19,11 +19,13 @@ macro_rules! words {
 }
 
 words! {
-    /// See docs/reference/faults.md. `Light` and `Heavy` are profiles, and stand alone. Those from `Crash` on need a folder.
+    /// See docs/reference/faults.md. `Light` and `Heavy` are profiles, and stand alone.
+    /// Those from `Crash` to `Corruption` need a folder. Nodes take `Delay`, `Crash` and those from `Reorder` on.
     Fault {
         Light "light", Heavy "heavy", Delay "delay", DropRequest "drop-request", DropAnswer "drop-answer",
         LateRequest "late-request", RestartClient "restart-client", Crash "crash", PowerLoss "power-loss", IoError "io-error",
-        Corruption "corruption"
+        Corruption "corruption", Reorder "reorder", Loss "loss", Duplicate "duplicate", Partition "partition", Reset "reset",
+        Pause "pause", Skew "skew"
     }
     /// See docs/reference/guarantees.md.
     Claim {
@@ -46,6 +48,8 @@ words! {
     Eviction { Lru "lru", Fifo "fifo" }
     /// The order in which a queue delivers.
     QueueOrder { Any "any", Fifo "fifo" }
+    /// What the links between nodes promise; see docs/reference/networks.md.
+    Links { Datagram "datagram", Ordered "ordered", AtLeastOnce "at-least-once", Reliable "reliable", Fifo "fifo", Tcp "tcp" }
 }
 
 /// What a store promises where stores legally differ. docs/reference/tables.md defines each field and its default.
@@ -96,5 +100,10 @@ impl Contract {
         lag "lag_ms": Duration,
         watch "watch": &[&str],
         untested "untested": &[&str],
+        links "links": Links,
+        restarts "restarts": bool,
+        skew "skew_ms": Duration,
+        failover "failover_ms": Duration,
+        endless_messages "endless_messages": bool,
     }
 }

@@ -28,6 +28,8 @@ errors! {
     /// The network or the machine failed. The call may still take effect.
     Unavailable,
     Skipped,
+    /// The verb has returned, and its `Answer` will finish the call.
+    Pending,
 }
 
 pub fn skipped() -> Error {
@@ -102,6 +104,29 @@ pub fn facts_of(error: &Error) -> Value {
         }
     }
     object! {"kind": "error", "types": types, "codes": codes, "stack": stack}
+}
+
+/// Why a call on a node has no result. Unlike an [`Error`], it can be stored where threads share it.
+pub struct Problem {
+    pub status: &'static str,
+    text: String,
+    facts: Value,
+}
+
+impl Problem {
+    pub fn new(status: &'static str, text: String) -> Self {
+        Self { status, text, facts: Value::Null }
+    }
+
+    pub fn of(error: &Error) -> Self {
+        let status = status_of(error);
+        Self { status, text: if status == "skipped" { String::new() } else { error.to_string() }, facts: facts_of(error) }
+    }
+
+    /// The status, the text, the place and the facts. The place is empty, because the facts have the stack.
+    pub fn into_items(self) -> [Value; 4] {
+        [self.status.into(), self.text.into(), "".into(), self.facts]
+    }
 }
 
 fn first_word(text: &str) -> Option<&str> {

@@ -145,6 +145,7 @@ impl fmt::Display for Value {
         match self {
             Self::Null => out.write_str("null"),
             Self::Bool(flag) => write!(out, "{flag}"),
+            Self::Number(number) if is_small_whole(*number) => write!(out, "{}", *number as u32),
             Self::Number(number) if number.is_finite() => write!(out, "{number}"),
             Self::Number(number) => write!(out, r#"{{"$":"{number}"}}"#),
             Self::Text(text) => Quoted(text).fmt(out),
@@ -168,6 +169,11 @@ impl fmt::Display for Value {
             }
         }
     }
+}
+
+/// Such a number is much faster to print as an integer. -0 is none.
+fn is_small_whole(number: f64) -> bool {
+    f64::from(number as u32).to_bits() == number.to_bits()
 }
 
 /// Splits `text` at the first character that a JSON string has to escape.
@@ -199,13 +205,20 @@ impl<'a> Parser<'a> {
         Some(taken)
     }
 
+    fn skip_space(&mut self) {
+        if matches!(self.0.as_bytes(), [0..=b' ', ..]) {
+            self.0 = self.0.trim_start();
+        }
+    }
+
     fn token(&mut self, token: &str) -> Option<()> {
-        self.0 = self.0.trim_start().strip_prefix(token)?;
+        self.skip_space();
+        self.0 = self.0.strip_prefix(token)?;
         Some(())
     }
 
     fn value(&mut self) -> Option<Value> {
-        self.0 = self.0.trim_start();
+        self.skip_space();
         match self.0.bytes().next()? {
             b'n' => self.token("null").map(Value::from),
             b't' => self.token("true").map(|()| true.into()),
@@ -214,7 +227,8 @@ impl<'a> Parser<'a> {
             b'[' => self.sequence("]", Self::value).map(Value::List),
             b'{' => self.object(),
             _ => {
-                let length = self.0.bytes().take_while(|byte| b"0123456789+-.eE".contains(byte)).count();
+                let length =
+                    self.0.bytes().take_while(|byte| matches!(byte, b'0'..=b'9' | b'+' | b'-' | b'.' | b'e' | b'E')).count();
                 self.take(length)?.parse().ok().map(Value::Number)
             }
         }

@@ -18,6 +18,7 @@
 //! See docs/reference/go-and-rust.md.
 
 mod adapter;
+mod answer;
 mod arguments;
 mod calls;
 mod cargo;
@@ -27,6 +28,8 @@ mod env;
 mod error;
 mod json;
 mod methods;
+mod network;
+mod node;
 mod panics;
 mod runner;
 mod serve;
@@ -34,13 +37,18 @@ mod store;
 mod table;
 mod test;
 mod watch;
+mod world;
 
+pub use answer::Answer;
 pub use arguments::{Data, Param, Range, Step, StepResult, Write};
-pub use contract::{Claim, Consistency, Contract, Cursors, Durability, Eviction, Fault, FileSystem, QueueOrder, Scope, Values};
+pub use contract::{
+    Claim, Consistency, Contract, Cursors, Durability, Eviction, Fault, FileSystem, Links, QueueOrder, Scope, Values,
+};
 pub use env::Env;
 pub use error::{Error, Rejected, Result, Unavailable};
 pub use json::Value;
-pub use table::{AnyTable, Exclusive, Shared, Table};
+pub use node::{Handled, Node, Nodes, Timer};
+pub use table::{AnyTable, Exclusive, Later, Shared, Table};
 pub use test::Test;
 pub use watch::{Change, Watcher};
 
@@ -50,7 +58,7 @@ fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())
 }
 
-/// Ignores poison: the panic that causes it ends the process, and a second one would hide its message.
+/// Ignores poison: the panic that causes it fails the test, and a second one would hide its message.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -1,8 +1,9 @@
 //! A table without its types, whose verbs are called by their names in the protocol: "get", "get.peek", "operation.lock".
 
+use crate::answer::Attempt;
 use crate::arguments::Input;
-use crate::error::{skipped, Result};
-use crate::{Value, Watcher};
+use crate::error::{skipped, Pending, Result};
+use crate::{Nodes, Value, Watcher};
 use std::collections::BTreeMap;
 
 pub type Method = Box<dyn Fn(&mut Input) -> Result<Reply> + Send + Sync>;
@@ -11,8 +12,22 @@ pub type Stop = Box<dyn FnOnce() -> Result + Send>;
 pub enum Reply {
     Value(Value),
     Table(Methods),
-    Message { value: Value, receipt: Value },
+    Message {
+        value: Value,
+        receipt: Value,
+    },
     Subscribed(Stop),
+    /// An `Answer` has the real one.
+    Later,
+}
+
+impl Reply {
+    pub fn into_value(self) -> Result<Value> {
+        match self {
+            Reply::Value(value) => Ok(value),
+            _ => Err(skipped()),
+        }
+    }
 }
 
 impl<T: Into<Value>> From<T> for Reply {
@@ -30,6 +45,8 @@ pub struct Methods {
     /// The kinds of the arguments of each operation.
     pub operations: BTreeMap<String, Value>,
     pub is_shared: bool,
+    /// With these, the rest is empty: each node has a table of its own.
+    pub nodes: Option<Nodes>,
 }
 
 pub fn verb_of(name: &str) -> &str {
@@ -67,14 +84,20 @@ impl Methods {
 
     pub fn call(&self, name: &str, arguments: &[Value], watcher: Option<Watcher>) -> Result<Reply> {
         let method = self.find(name).ok_or_else(skipped)?;
-        method(&mut Input { values: arguments.iter(), watcher })
+        method(&mut Input { values: arguments.iter(), watcher, attempt: None })
+    }
+
+    /// Makes the call of a client. With an `attempt` the verb may finish later, and the error is then `Pending`.
+    pub fn start(&self, name: &str, arguments: &[Value], attempt: Option<&Attempt>) -> Result<Reply> {
+        let method = self.find(name).ok_or_else(skipped)?;
+        match method(&mut Input { values: arguments.iter(), watcher: None, attempt })? {
+            Reply::Later => Err(Pending(String::new()).into()),
+            reply => Ok(reply),
+        }
     }
 
     pub fn value(&self, name: &str, arguments: &[Value]) -> Result<Value> {
-        match self.call(name, arguments, None)? {
-            Reply::Value(value) => Ok(value),
-            _ => Err(skipped()),
-        }
+        self.call(name, arguments, None)?.into_value()
     }
 
     pub fn open(&self, name: &str, arguments: &[Value]) -> Result<Methods> {

@@ -2,7 +2,7 @@
 
 use crate::adapter::Adapter;
 use crate::calls::answer_calls;
-use crate::error::{facts_of, status_of, Rejected, Result};
+use crate::error::{facts_of, misuse, status_of, Rejected, Result};
 use crate::json::{object, Value};
 use crate::panics::{self, charge, error_on_panic, exit_on_panic, join, unwind_on_panic, Panic};
 use crate::store::{Opener, Store};
@@ -61,6 +61,13 @@ impl<'s, 'e> Server<'s, 'e> {
     }
 
     fn store(&self) -> Result<Arc<Store<'e>>> {
+        if self.adapter.run.network.is_some() {
+            return misuse("nodes take calls only through their network; the program may be older than the library");
+        }
+        self.described_store()
+    }
+
+    fn described_store(&self) -> Result<Arc<Store<'e>>> {
         Ok(self.adapter.run.store.clone().ok_or_else(|| Rejected("the store is not open".into()))?)
     }
 
@@ -89,8 +96,12 @@ impl<'s, 'e> Server<'s, 'e> {
                 self.adapter.mounted = request["folder"].given().map(|folder| folder.text().into());
                 Ok(Value::Null)
             }
+            "network" => {
+                let network = self.adapter.run.network.as_mut().ok_or_else(|| Rejected("no nodes are running".into()))?;
+                Ok(object! {"api": network.perform(request["steps"].items())?})
+            }
             "model" => {
-                let store = self.store()?;
+                let store = self.described_store()?;
                 Ok(object! {"api": object! {"steps": self.adapter.run.model.steps(&store, request)?}})
             }
             op => {

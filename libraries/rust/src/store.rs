@@ -1,5 +1,6 @@
 //! The open store of one run, with its connections and handles. Several threads may call it.
 
+use crate::answer::Attempt;
 use crate::arguments::Decode;
 use crate::error::{misuse, skipped, Result};
 use crate::json::{object, Value};
@@ -11,6 +12,8 @@ use std::sync::{Arc, Mutex, RwLock};
 use std::time::Duration;
 
 pub type Opener<'a> = &'a (dyn Fn(&Env) -> Result<Methods> + Sync);
+/// For each client that has connected or has been given a token: its latest one. The nodes of a network share them.
+pub type Tokens = Arc<Mutex<BTreeMap<String, Option<Value>>>>;
 type Registry<K, V> = Mutex<BTreeMap<K, Arc<V>>>;
 
 pub struct Call<'a> {
@@ -20,12 +23,14 @@ pub struct Call<'a> {
     /// Null, a namespace, or the number of a handle.
     pub on: &'a Value,
     pub handle: i64,
+    /// Only on a node, where the call may finish later.
+    pub attempt: Option<&'a Attempt>,
 }
 
 impl<'a> Decode<'a> for Call<'a> {
     fn decode(call: &'a Value) -> Self {
         let (client, method) = (call.at(0).text(), call.at(1).text());
-        Call { client, method, arguments: call.at(3).items(), on: call.at(4), handle: call.at(5).int() }
+        Call { client, method, arguments: call.at(3).items(), on: call.at(4), handle: call.at(5).int(), attempt: None }
     }
 }
 
@@ -33,8 +38,6 @@ impl<'a> Decode<'a> for Call<'a> {
 struct Connection {
     namespaces: BTreeMap<String, Arc<Methods>>,
     table: Option<Arc<Methods>>,
-    token: Option<Value>,
-    was_connected: bool,
 }
 
 impl Connection {
@@ -50,11 +53,11 @@ impl Connection {
         Ok(Arc::clone(&self.namespaces[name]))
     }
 
-    fn close(&mut self) -> Result {
+    fn close(&mut self, keep_token: impl FnOnce(Value)) -> Result {
         self.namespaces.clear();
         let table = self.table.take().unwrap_or_default();
         if table.has("token") {
-            self.token = Some(table.value("token", &[])?);
+            keep_token(table.value("token", &[])?);
         }
         table.release()
     }
@@ -74,7 +77,7 @@ impl Handle {
             "next" | "prev" if !self.has_position => Err(skipped()),
             method => {
                 let table = self.table.as_ref().filter(|table| table.has(method)).ok_or_else(skipped)?;
-                let result = table.value(method, call.arguments);
+                let result = table.start(method, call.arguments, call.attempt).and_then(Reply::into_value);
                 self.has_position = matches!(result, Ok(Value::List(_)));
                 result
             }
@@ -93,6 +96,7 @@ pub struct Store<'a> {
     reopening: RwLock<()>,
     root: Mutex<Connection>,
     clients: Registry<String, Mutex<Connection>>,
+    tokens: Tokens,
     /// With the client of each.
     handles: Registry<i64, (String, Mutex<Handle>)>,
     receipts: Mutex<BTreeMap<i64, Value>>,
@@ -102,9 +106,12 @@ pub struct Store<'a> {
 
 impl<'a> Store<'a> {
     pub fn new(open: Opener<'a>, env: Env) -> Result<Self> {
-        let table = open(&env)?;
+        Ok(Self::of(open(&env)?.into(), open, env, Tokens::default()))
+    }
+
+    pub fn of(table: Arc<Methods>, open: Opener<'a>, env: Env, tokens: Tokens) -> Self {
         let connects = table.has("connect") || table.has("connectWithToken");
-        Ok(Self {
+        Self {
             env,
             contract: object! {}.merged(table.contract.clone()),
             connects,
@@ -112,12 +119,13 @@ impl<'a> Store<'a> {
             is_timed: table.has("putExpiring") || table.has("expire") || table.contract["ttl_ms"].int() > 0,
             open,
             reopening: RwLock::default(),
-            root: Mutex::new(Connection { table: Some(table.into()), ..Connection::default() }),
+            root: Mutex::new(Connection { table: Some(table), ..Connection::default() }),
             clients: Mutex::default(),
+            tokens,
             handles: Mutex::default(),
             receipts: Mutex::default(),
             watches: Mutex::default(),
-        })
+        }
     }
 
     /// It is empty after a failed reopening.
@@ -142,18 +150,31 @@ impl<'a> Store<'a> {
             "reconnect" => self.reconnect(call.client, call.arguments[0].text()).map(Value::from),
             "close" => Err(skipped()),
             "watch" | "watchPrefix" => self.add_watch(call).map(Value::from),
-            _ => self.call_table(call),
+            _ => self.keep(call, self.table_for(call.client, call.on)?.start(call.method, call.arguments, call.attempt)?),
         }
     }
 
+    /// The result of a call that was `Pending`.
+    pub fn finish(&self, call: &Call, reply: Reply) -> Result<Value> {
+        if !matches!(call.on, Value::Number(_)) {
+            return self.keep(call, reply);
+        }
+        if let Some(entry) = lock(&self.handles).get(&call.on.int()) {
+            lock(&entry.1).has_position = matches!(reply, Reply::Value(Value::List(_)));
+        }
+        reply.into_value()
+    }
+
     /// Keeps the handle or receipt that the call returns.
-    fn call_table(&self, call: &Call) -> Result<Value> {
-        let (verb, table) = (verb_of(call.method), self.table_for(call.client, call.on)?);
-        match table.call(call.method, call.arguments, None)? {
+    fn keep(&self, call: &Call, reply: Reply) -> Result<Value> {
+        let verb = verb_of(call.method);
+        match reply {
             Reply::Value(results) if verb == "transact" && results.items().len() != call.arguments[0].items().len() => {
                 misuse("transact has to return a result for each step")
             }
-            Reply::Value(Value::Bytes(_)) if verb == "dequeue" && table.has("ack") => misuse("ack needs dequeue_with_receipt"),
+            Reply::Value(Value::Bytes(_)) if verb == "dequeue" && self.table().has("ack") => {
+                misuse("ack needs dequeue_with_receipt")
+            }
             Reply::Value(value) => Ok(value),
             Reply::Table(made) if verb == "begin" && !(made.has("put") && made.has("commit")) => {
                 made.release().and(misuse("begin has to return a table with put and commit"))
@@ -167,7 +188,7 @@ impl<'a> Store<'a> {
                 lock(&self.receipts).insert(call.handle, receipt);
                 Ok(value)
             }
-            Reply::Subscribed(_) => unreachable!("watches go through add_watch"),
+            Reply::Subscribed(_) | Reply::Later => unreachable!("watches go through add_watch, and a pending call is an error"),
         }
     }
 
@@ -178,7 +199,7 @@ impl<'a> Store<'a> {
         }
         if matches!(verb_of(call.method), "ack" | "nack") {
             let receipt = lock(&self.receipts).remove(&number).ok_or_else(skipped)?;
-            return self.table_for(call.client, &Value::Null)?.value(call.method, &[receipt]);
+            return self.table_for(call.client, &Value::Null)?.start(call.method, &[receipt], call.attempt)?.into_value();
         }
         let entry = lock(&self.handles).get(&number).cloned().ok_or_else(skipped)?;
         let mut handle = lock(&entry.1);
@@ -216,9 +237,9 @@ impl<'a> Store<'a> {
         }
         self.with_connection(client, |connection| {
             if connection.table.is_none() {
-                connection.was_connected = true;
+                let token = lock(&self.tokens).entry(client.into()).or_default().clone();
                 let method = if self.table().has("connectWithToken") { "connectWithToken" } else { "connect" };
-                connection.table = Some(self.table().open(method, &[client.into(), connection.token.clone().into()])?.into());
+                connection.table = Some(self.table().open(method, &[client.into(), token.into()])?.into());
             }
             connection.table_for(namespace)
         })
@@ -226,17 +247,24 @@ impl<'a> Store<'a> {
 
     /// Hands the token of `giver` to the next connection of `client`, and returns whether there is one.
     fn reconnect(&self, client: &str, giver: &str) -> Result<bool> {
-        if client != giver && self.with_connection(client, |heir| heir.was_connected || heir.token.is_some()) {
+        if client != giver && lock(&self.tokens).contains_key(client) {
             return Err(skipped()); // it would lose its own session
         }
         self.disconnect(giver)?;
-        let token = self.with_connection(giver, |connection| connection.token.clone());
-        self.with_connection(client, |heir| heir.token.clone_from(&token));
-        Ok(token.is_some())
+        let token = lock(&self.tokens).get(giver).cloned().flatten();
+        Ok(token.map(|token| self.set_token(client, token)).is_some())
+    }
+
+    fn set_token(&self, client: &str, token: Value) {
+        lock(&self.tokens).insert(client.into(), Some(token));
+    }
+
+    fn close_connection(&self, client: &str) -> Result {
+        self.with_connection(client, |connection| connection.close(|token| self.set_token(client, token)))
     }
 
     pub fn disconnect(&self, client: &str) -> Result {
-        self.release_handles(|owner| self.connects && owner == client).and(self.with_connection(client, Connection::close))
+        self.release_handles(|owner| self.connects && owner == client).and(self.close_connection(client))
     }
 
     /// Goes on after an error, and returns the first one.
@@ -253,16 +281,17 @@ impl<'a> Store<'a> {
 
     pub fn close(&self) -> Result {
         let mut result = self.release_handles(|_| true);
-        for connection in newest_first(&self.clients) {
-            result = result.and(lock(&connection).close());
+        let clients = Vec::from_iter(lock(&self.clients).keys().rev().cloned());
+        for client in clients {
+            result = result.and(self.close_connection(&client));
         }
         lock(&self.receipts).clear();
-        result.and(lock(&self.root).close())
+        result.and(lock(&self.root).close(drop))
     }
 
     /// Makes a call that the crate itself needs.
     pub fn ask(&self, client: &str, method: &str, arguments: &[Value]) -> Result<Value> {
-        self.call(&Call { client, method, arguments, on: &Value::Null, handle: 0 })
+        self.call(&Call { client, method, arguments, on: &Value::Null, handle: 0, attempt: None })
     }
 
     /// Removes a key that the crate itself has written, by whichever verb can.

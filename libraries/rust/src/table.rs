@@ -1,8 +1,8 @@
 use crate::arguments::{Argument, Input};
-use crate::error::{skipped, Located};
+use crate::error::{misuse, skipped, Located};
 use crate::methods::{bytes, key, Methods, Reply};
 use crate::panics::frame_at;
-use crate::{lock, Contract, Data, Param, Range, Result, Step, StepResult, Value, Watcher, Write};
+use crate::{lock, Answer, Contract, Data, Param, Range, Result, Step, StepResult, Value, Watcher, Write};
 use std::marker::PhantomData;
 use std::panic::Location;
 use std::sync::{Arc, Mutex};
@@ -24,7 +24,11 @@ pub struct Table<A, D: ?Sized = [u8]> {
 pub struct Shared<S>(S);
 
 /// Verbs get `&mut S`, one at a time.
-pub struct Exclusive<S>(Mutex<Option<S>>);
+pub struct Exclusive<S>(pub(crate) Mutex<Option<S>>);
+
+/// Adds verbs that get an [`Answer`] as their last argument; see [`Table::later`].
+#[must_use]
+pub struct Later<A, D: ?Sized = [u8]>(Table<A, D>);
 
 /// A [`Table`] of any type.
 pub trait AnyTable {
@@ -57,6 +61,10 @@ impl<A: Send + Sync + 'static, D: ?Sized> Table<A, D> {
         Self { target: Arc::new(target), methods, way: String::new(), data: PhantomData }
     }
 
+    pub(crate) fn into_parts(self) -> (Arc<A>, Methods) {
+        (self.target, self.methods)
+    }
+
     #[track_caller]
     fn method(mut self, name: &str, f: impl Fn(&A, &mut Input) -> Result<Reply> + Send + Sync + 'static) -> Self {
         let (target, name, place) = (Arc::clone(&self.target), format!("{name}{}", self.way), Location::caller());
@@ -80,6 +88,12 @@ impl<A: Send + Sync + 'static, D: ?Sized> Table<A, D> {
     /// The first way of a verb is the one without a name, or else the first that is added.
     pub fn way(self, name: &str, verbs: impl FnOnce(Self) -> Self) -> Self {
         Self { way: String::new(), ..verbs(Self { way: format!(".{name}"), ..self }) }
+    }
+
+    /// Adds verbs whose calls may finish in a later handler of their [`Node`](crate::Node), as after a quorum:
+    /// `.later(|table| table.put(|replica, key, value, answer| ...))`. An error that the verb returns ends the call at once.
+    pub fn later(self, verbs: impl FnOnce(Later<A, D>) -> Later<A, D>) -> Self {
+        verbs(Later(self)).0
     }
 
     /// Makes a simple, correct implementation of the operations, and optionally of `put`, `get` and `delete`.
@@ -120,7 +134,7 @@ impl<S: Send + 'static, D: ?Sized> Table<Exclusive<S>, D> {
 }
 
 /// Defines each verb for both kinds of target. A row has the method, its name in the protocol, its type parameters,
-/// its arguments, its result, and the function that converts the result.
+/// its arguments, its result, and the function that converts the result. Without `@at_once`, [`Later`] has the verbs too.
 macro_rules! verbs {
     (@for $target:ty; $($(#[$doc:meta])* $method:ident $name:literal [$($generics:tt)*] ($($kind:ty),*) -> $result:ty, $convert:expr;)*) => {
         $(
@@ -130,7 +144,34 @@ macro_rules! verbs {
                 self.verb($name, move |target, _input| f(target, $(<$kind>::take_from(_input)),*).map($convert).map(Into::into))
             }
         )*
+    };
+    (@later $target:ty; $($(#[$doc:meta])* $method:ident $name:literal [$($generics:tt)*] ($($kind:ty),*) -> $result:ty, $convert:expr;)*) => {
+        $(
+            $(#[$doc])*
+            #[track_caller]
+            pub fn $method<$($generics)*>(self, f: impl Fn($target, $($kind,)* Answer<$result>) -> Result + Send + Sync + 'static) -> Self {
+                Self(self.0.verb($name, move |target, input| {
+                    let answer = answer_to(input, |result: $result| converted(result, $convert))?;
+                    f(target, $(<$kind>::take_from(input),)* answer).map(|()| Reply::Later)
+                }))
+            }
+        )*
 
+        /// A call of your own. Its results are compared with those of the `reference`.
+        #[track_caller]
+        pub fn operation<R: Into<Value>>(
+            mut self,
+            name: &str,
+            params: &[Param],
+            f: impl Fn($target, &[Value], Answer<R>) -> Result + Send + Sync + 'static,
+        ) -> Self {
+            self.0.methods.operations.insert(name.into(), params.iter().collect());
+            Self(self.0.verb(&format!("operation.{name}"), move |target, input| {
+                f(target, input.values.as_slice(), answer_to(input, Reply::from)?).map(|()| Reply::Later)
+            }))
+        }
+    };
+    (@operation $target:ty) => {
         /// A call of your own. Its results are compared with those of the `reference`.
         #[track_caller]
         pub fn operation<R: Into<Value>>(
@@ -143,12 +184,28 @@ macro_rules! verbs {
             self.verb(&format!("operation.{name}"), move |target, input| f(target, input.values.as_slice()).map(Reply::from))
         }
     };
-    ($($rows:tt)*) => {
+    (@at_once $($rows:tt)*) => {
         impl<S: Send + Sync + 'static, D: Data + ?Sized> Table<Shared<S>, D> {
             verbs! { @for &S; $($rows)* }
         }
         impl<S: Send + 'static, D: Data + ?Sized> Table<Exclusive<S>, D> {
             verbs! { @for &mut S; $($rows)* }
+        }
+    };
+    ($($rows:tt)*) => {
+        impl<S: Send + Sync + 'static, D: Data + ?Sized> Table<Shared<S>, D> {
+            verbs! { @for &S; $($rows)* }
+            verbs! { @operation &S }
+        }
+        impl<S: Send + 'static, D: Data + ?Sized> Table<Exclusive<S>, D> {
+            verbs! { @for &mut S; $($rows)* }
+            verbs! { @operation &mut S }
+        }
+        impl<S: Send + Sync + 'static, D: Data + ?Sized> Later<Shared<S>, D> {
+            verbs! { @later &S; $($rows)* }
+        }
+        impl<S: Send + 'static, D: Data + ?Sized> Later<Exclusive<S>, D> {
+            verbs! { @later &mut S; $($rows)* }
         }
     };
 }
@@ -209,9 +266,6 @@ verbs! {
     seek "seek" [K: AsRef<[u8]>, V: AsRef<[u8]>] (&D) -> Option<(K, V)>, |pair| pair.map(row);
     next "next" [K: AsRef<[u8]>, V: AsRef<[u8]>] () -> Option<(K, V)>, |pair| pair.map(row);
     prev "prev" [K: AsRef<[u8]>, V: AsRef<[u8]>] () -> Option<(K, V)>, |pair| pair.map(row);
-    /// Returns a function that ends the watch.
-    watch "watch" [F: FnOnce() -> Result + Send + 'static] (&D, Watcher) -> F, subscribed;
-    watch_prefix "watchPrefix" [F: FnOnce() -> Result + Send + 'static] (&D, Watcher) -> F, subscribed;
 
     sync "sync" [] () -> (), Value::from;
     /// Compacts or flushes, with no visible effect.
@@ -226,6 +280,13 @@ verbs! {
     ack "ack" [] (&D) -> (), Value::from;
     nack "nack" [] (&D) -> (), Value::from;
     length "length" [] () -> usize, Value::from;
+}
+
+verbs! {
+    @at_once
+    /// Returns a function that ends the watch.
+    watch "watch" [F: FnOnce() -> Result + Send + 'static] (&D, Watcher) -> F, subscribed;
+    watch_prefix "watchPrefix" [F: FnOnce() -> Result + Send + 'static] (&D, Watcher) -> F, subscribed;
 
     /// Returns the same verbs for a part of the store with keys of its own.
     namespace "namespace" [T: AnyTable] (&str) -> T, opened;
@@ -237,6 +298,17 @@ verbs! {
     token "token" [] () -> String, Value::from;
     /// Runs before the target is dropped.
     close "close" [] () -> (), Value::from;
+}
+
+fn answer_to<T>(input: &Input, convert: fn(T) -> Reply) -> Result<Answer<T>> {
+    match input.attempt {
+        Some(attempt) => Ok(Answer { attempt: attempt.clone(), convert }),
+        None => misuse("only the calls of a node can finish later; see Env::nodes"),
+    }
+}
+
+fn converted<T, R: Into<Reply>>(result: T, convert: impl FnOnce(T) -> R) -> Reply {
+    convert(result).into()
 }
 
 fn each<T>(convert: fn(T) -> Value) -> impl Fn(Vec<T>) -> Value {

@@ -1,0 +1,114 @@
+//! The nodes of the conformance test, as in ../../gossip.js.
+
+use causalcheck::{Answer, Consistency, Contract, Rejected, Result, Table, Test, Timer};
+use std::collections::HashMap;
+use std::time::{Duration, UNIX_EPOCH};
+
+type Node = causalcheck::Node<Gossip, Message, Kept>;
+
+#[derive(Clone, Debug)]
+enum Message {
+    Write(usize, String),
+    Ack(usize),
+    Tick(u64),
+    Late,
+    Hello,
+    Storm,
+    Fail,
+}
+
+#[derive(Clone, Default)]
+struct Kept {
+    starts: usize,
+    log: Vec<String>,
+}
+
+struct Gossip {
+    node: Node,
+    late: Timer,
+    waiting: HashMap<usize, Answer>,
+}
+
+impl Gossip {
+    fn start(mut node: Node) -> Self {
+        node.kept_mut().starts += 1;
+        let late = node.after(Duration::from_millis(30), |gossip| gossip.send_to_peers(Message::Late));
+        node.every(Duration::from_millis(17), Self::tick);
+        node.on_connect(|gossip, peer| gossip.node.send(peer, Message::Hello));
+        node.on_message(Self::receive);
+        Self { node, late, waiting: HashMap::new() }
+    }
+
+    fn send_to_peers(&self, message: Message) {
+        self.node.peers().for_each(|peer| self.node.send(peer, message.clone()));
+    }
+
+    fn tick(&mut self) -> Result {
+        let top = (self.node.random() >> 60) as usize;
+        if top < 6 {
+            let sum = self.node.now().duration_since(UNIX_EPOCH)? + self.node.monotonic();
+            self.node.send(top % 3, Message::Tick(sum.subsec_millis().into()));
+        }
+        Ok(())
+    }
+
+    fn receive(&mut self, from: usize, message: Message) -> Result {
+        match message {
+            Message::Write(number, text) => {
+                self.node.send(from, Message::Ack(number));
+                self.node.kept_mut().log.push(text);
+            }
+            Message::Ack(number) => self.waiting.remove(&number).into_iter().for_each(|answer| answer.ok(())),
+            Message::Tick(number) if number % 2 == 0 => {
+                self.late.cancel();
+                self.late = self.node.after(Duration::from_millis(5 + number % 20), |gossip| gossip.send_to_peers(Message::Late));
+            }
+            Message::Storm => self.send_to_peers(message),
+            Message::Fail => return Err("told to fail".into()),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn put(&mut self, key: &str, value: &str, answer: Answer) -> Result {
+        if key == "storm" || key == "fail" {
+            self.send_to_peers(if key == "storm" { Message::Storm } else { Message::Fail });
+            answer.ok(());
+        } else if key == format!("n{}", self.node.id()) {
+            answer.err(Rejected("not here".into()));
+        } else {
+            let number = 100 * self.node.kept().starts + self.node.kept().log.len();
+            self.send_to_peers(Message::Write(number, value.into()));
+            self.node.kept_mut().log.push(value.into());
+            self.waiting.insert(number, answer);
+        }
+        Ok(())
+    }
+}
+
+/// Its token is the ids of the nodes that the client has been at.
+struct Session {
+    node: Node,
+    token: String,
+}
+
+fn main() -> Result {
+    Test::new().disposable().serve(|env| {
+        env.nodes(3, |node| {
+            Ok(Table::exclusive(Gossip::start(node))
+                .text()
+                .contract(Contract::new().consistency(Consistency::Eventual))
+                .later(|table| table.put(Gossip::put))
+                .get(|gossip, _| Ok(Some(gossip.node.kept().log.join(","))))
+                .connect_with_token(|gossip, _, token| {
+                    Ok(Table::shared(Session { node: gossip.node.clone(), token: token.unwrap_or_default().into() })
+                        .text()
+                        .later(|table| {
+                            table.put(|own, key, value, answer| own.node.with(|gossip| gossip.put(key, value, answer)))
+                        })
+                        .get(|own, key| Ok(Some(if key == "token" { own.token.clone() } else { own.node.kept().log.join(",") })))
+                        .token(|own| Ok(format!("{}{}", own.token, own.node.id()))))
+                }))
+        })
+    })
+}

@@ -1,0 +1,64 @@
+"""Nodes in Rust: the same traces as the reference, and the stores of rust/cases under cargo's test runner."""
+
+import re
+import shlex
+import shutil
+
+from tests.compiled import ENV, built
+from tests.network import conformance_test
+from tests.program import FIND_ONLY, SOURCE, ProgramTest
+
+CASES = "tests/network/rust/cases"
+FAILED = 101
+
+
+class Rust(ProgramTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.needs(shutil.which("cargo"), "cargo")
+        self.env |= ENV | {"CAUSALCHECK_SEED": "1", "CAUSALCHECK_RUNS": "100", "CAUSALCHECK": str(self.folder / "program")}
+        self.use_flags(FIND_ONLY)
+
+    def use_flags(self, flags: str) -> None:
+        self.write("program", f'#!/bin/sh\nshift; exec causalcheck test {flags} --jobs 1 --out {self.folder}/out "$@"')
+        (self.folder / "program").chmod(0o700)
+
+    def check(self, case: str, bug: str = "") -> str:
+        command = shlex.join([built(CASES, tests=True), "--nocapture", "--test-threads=2", "--exact", case])
+        return self.sh(command, FAILED, BUG=bug, CAUSALCHECK_RUNS="3000") if bug else self.sh(command)
+
+    def test_the_traces_are_those_of_the_reference(self) -> None:
+        conformance = conformance_test.Conformance()
+        self.addCleanup(conformance.doCleanups)
+        conformance.setUp()
+        conformance.agrees([built("tests/network/rust/gossip")])
+
+    def test_a_quorum_holds(self) -> None:
+        self.assertIn("holds", self.check("quorum"))
+
+    def test_a_small_quorum_breaks_and_replays(self) -> None:
+        self.use_flags("--shrink-time 10m")
+        again = re.search(r"Again: +(.*)", self.check("quorum", "quorum"))
+        assert again
+        replay = f"cd {SOURCE / CASES}; {again[1]}"
+        self.assertIn("breaks", self.sh(replay, FAILED, BUG="quorum"))
+        self.sh(replay)
+
+    def test_a_crash_at_a_send_loses_a_later_write(self) -> None:
+        self.assertIn(" breaks: ", self.check("quorum", "early"))
+
+    def test_a_panic_in_a_handler_names_its_line(self) -> None:
+        self.assertRegex(self.check("quorum", "panic"), r"(?s) breaks: .*cannot store.*cases.rs:\d+")
+
+    def test_a_crash_does_not_excuse_a_panic_in_a_verb(self) -> None:
+        self.assertRegex(self.check("quorum", "verb"), r"(?s) breaks: .*cannot recover.*cases.rs:\d+")
+
+    def test_any_verb_may_finish_later(self) -> None:
+        for case in "handles", "queue":
+            self.assertIn("holds", self.check(case))
+            self.assertIn(" breaks: ", self.check(case, "primary"))
+
+    def test_mistakes_are_explained(self) -> None:
+        for bug, advice in {"count": "from 2 to 16, not 1", "clock": "cannot be combined", "id": "from 0 to 2, not 3",
+                            "guard": "drop the guard of kept_mut before send", "with": "with is for the verbs of other tables"}.items():
+            self.assertIn(advice, self.check("mistake", bug))
