@@ -104,13 +104,14 @@ type supervisor struct {
 	passesPanics bool
 }
 
-func (s supervisor) spawn(action func()) {
-	s.start(action, s.passesPanics, func(d *defect) {
-		select {
-		case s.defects <- d:
-		default:
-		}
-	})
+func (s supervisor) spawn(action func()) { s.start(action, s.passesPanics, s.die) }
+
+// die makes run report a defect, unless there has been one before.
+func (s supervisor) die(d *defect) {
+	select {
+	case s.defects <- d:
+	default:
+	}
 }
 
 // run returns when action does, or when any spawned goroutine meets a defect.

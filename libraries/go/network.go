@@ -124,13 +124,13 @@ func (n *network) close() error {
 	}
 }
 
-func (n *network) perform(steps []Args) networkResponse {
+func (n *network) perform(steps []any) networkResponse {
 	n.inLoop(func() {
 		for _, step := range steps {
 			if n.isOver() {
 				break
 			}
-			n.step(step)
+			n.step(step.([]any))
 		}
 	})
 	n.lock.Lock()

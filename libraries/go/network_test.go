@@ -28,7 +28,7 @@ func respond(t *testing.T, inBubble bool, steps string, start func(*testNode) St
 	if err != nil {
 		return err.Error()
 	}
-	var decoded []Args
+	var decoded []any
 	if err := json.Unmarshal([]byte(steps), &decoded); err != nil {
 		t.Fatal(err)
 	}

@@ -35,7 +35,7 @@ type request struct {
 	Delete                         bool
 	Calls                          []call
 	Order                          []int
-	Steps                          []Args
+	Steps                          any   // lists decode faster without reflection
 	CallTimeout                    int64 `json:"call_timeout_ms"`
 	State                          int
 	API                            *struct {
@@ -189,7 +189,7 @@ func (s *server) perform(client string, r *request) (object, error) {
 		return object{"api": s.store.answerCalls(r)}, nil
 	case "network":
 		if s.store.network != nil {
-			return object{"api": s.store.network.perform(r.Steps)}, nil
+			return object{"api": s.store.network.perform(r.Steps.([]any))}, nil
 		}
 	case "model":
 		steps, err := s.model.steps(s.store, r.State, r.Calls)

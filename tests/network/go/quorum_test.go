@@ -153,7 +153,7 @@ func checkQuorum(t *testing.T, options cc.Options, ask func(*replica, exchange) 
 }
 
 func TestFutures(t *testing.T) {
-	checkQuorum(t, cc.Options{Disposable: true}, (*replica).askWithFuture)
+	checkQuorum(t, cc.Options{Disposable: true, Clock: bug == "clock"}, (*replica).askWithFuture)
 }
 
 func TestChannels(t *testing.T) {
