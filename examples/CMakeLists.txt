@@ -8,3 +8,15 @@ if(TARGET causalcheck::folder)
     DEPS causalcheck::folder $<TARGET_NAME_IF_EXISTS:causalcheck::threads>)
   causalcheck_add_program(NAME example_engine SOURCES engine/main.cc DEPS causalcheck::example_engine)
 endif()
+
+# Replicas on the simulated network. The README shows the first.
+if(TARGET causalcheck::store_test)
+  causalcheck_add_program(NAME replicas_test SOURCES network/replicas/replicas_test.cc
+                          DEPS causalcheck::store_test GTest::gtest_main)
+  target_include_directories(replicas_test PRIVATE ${PROJECT_BINARY_DIR}/moved_headers/harness)
+  find_library(LIBRAFT raft)
+  if(LIBRAFT AND NOT CAUSALCHECK_SANITIZE)
+    causalcheck_add_program(NAME libraft_test SOURCES network/libraft/raft_io.cc network/libraft/raft_io.h network/libraft/raft_test.cc
+                            DEPS causalcheck::store_test GTest::gtest_main ${LIBRAFT})
+  endif()
+endif()

@@ -74,7 +74,7 @@ std::vector<std::string> advice_on(const model::Failure& failure, const History&
   }
   const bool is_gone =
       call.invocation.verb == ApiVerb::kGet && call.reply.is_ok() && call.reply.result.is_null();
-  if (is_gone && history.faults.empty() && failure.mismatch.cause &&
+  if (is_gone && history.faults.empty() && !call.node && failure.mismatch.cause &&
       history.api_calls[*failure.mismatch.cause].invocation.verb == ApiVerb::kPut &&
       !contract.is_persistent && !contract.capacity) {
     advice.emplace_back("if this store is a cache, declare its capacity, or evicts: true");

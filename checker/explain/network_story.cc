@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <iterator>
 #include <map>
 #include <set>
 #include <utility>
@@ -54,6 +55,8 @@ class MessagePicker {
       if (event.kind == NetworkEvent::Kind::kSend) sends_.push_back(&event);
       if (event.kind == NetworkEvent::Kind::kReceipt) receipts_[event.cause].push_back(&event);
       if (event.kind <= NetworkEvent::Kind::kReceipt) last_before_[event.at] = &event;
+      if (event.kind == NetworkEvent::Kind::kFault && event.text.ends_with("lost"))
+        losses_.insert(event.at);
     }
   }
 
@@ -92,6 +95,34 @@ class MessagePicker {
     }
   }
 
+  /// What the node of a call has heard last before it answered.
+  void pick_for_answer(const ApiCall& call) {
+    const auto last = std::make_reverse_iterator(last_before_.lower_bound(call.end));
+    for (auto event = last; event != last_before_.rend() && event->first > call.start; ++event) {
+      if (event->second->kind != NetworkEvent::Kind::kReceipt || event->second->to != call.node)
+        continue;
+      return pick_at(event->second->cause);
+    }
+  }
+
+  /// Those that arrive late or twice, the last ones first: a stale message is a common cause.
+  void pick_late(std::size_t count) {
+    for (auto event = last_before_.rbegin(); event != last_before_.rend() && count > 0; ++event) {
+      const NetworkEvent& receipt = *event->second;
+      const auto send = last_before_.find(receipt.cause);
+      if (receipt.kind != NetworkEvent::Kind::kReceipt || send == last_before_.end() ||
+          receipt.ms <= send->second->ms + 1 || picked_.contains(receipt.cause))
+        continue;
+      pick(*send->second);
+      --count;
+    }
+  }
+
+  void pick_all_if_few() {
+    if (sends_.size() > kMessagesShownMax) return;
+    for (const NetworkEvent* const send : sends_) pick(*send);
+  }
+
   void pick_last_receipts(std::size_t count) {
     for (auto event = last_before_.rbegin(); event != last_before_.rend() && count > 0; ++event) {
       if (event->second->kind != NetworkEvent::Kind::kReceipt) continue;
@@ -109,9 +140,10 @@ class MessagePicker {
                       ? send->text
                       : std::string(utf8_start(send->text, kMessageBytesShown)) + "...");
       const bool is_prompt = arrives_promptly(*send);
-      const char* const fate = is_prompt          ? ""
-                               : receipts.empty() ? "   (does not arrive)"
-                                                  : "   (arrives later)";
+      const char* const fate = is_prompt                       ? ""
+                               : !receipts.empty()             ? "   (arrives later)"
+                               : losses_.contains(send->cause) ? "   (lost)"
+                                                               : "   (has not arrived)";
       calls.push_back({.kind = ShownCall::Kind::kMessage,
                        .text = link + text + fate,
                        .start = at,
@@ -147,6 +179,7 @@ class MessagePicker {
   std::vector<const NetworkEvent*> sends_{};
   std::map<Position, std::vector<const NetworkEvent*>> receipts_{};  // by their send
   std::map<Position, const NetworkEvent*> last_before_{};            // sends and receipts
+  std::set<Position> losses_{};  // the faults that drop messages
   std::map<Position, const NetworkEvent*> picked_{};
 };
 
@@ -175,15 +208,26 @@ void add_network_faults(const History& history, Position until, std::vector<Show
   }
   // Nothing was wrong with the network before its first fault.
   const auto first = std::ranges::find(calls, ShownCall::Kind::kFault, &ShownCall::kind);
-  if (first != calls.end() && !first->text.starts_with("fault: ") && !first->is_involved)
+  if (first != calls.end() && !first->text.starts_with("fault: ") &&
+      first->text.ends_with(" end") && !first->is_involved)
     calls.erase(first);
 }
 
 void add_network_messages(const History& history, Position until, std::vector<ShownCall>& calls) {
+  // No call was running when the process ended or hung, so the history has a wait in its place.
+  for (ShownCall& line : calls) {
+    const ApiCall* const call = call_that_starts_at(line.start, history);
+    if (call == nullptr || call->invocation.verb != ApiVerb::kWait ||
+        call->reply.fatal == FatalEnd::kNone)
+      continue;
+    line.text = call->reply.fatal == FatalEnd::kHang ? "the code of a node never returns"
+                                                     : "the code of a node ends the process";
+  }
   MessagePicker picker(history, until);
-  if (const FaultWindow* const failure = failure_in(history);
-      failure != nullptr && failure->kind != kNoProgress) {
-    picker.pick_last_receipts(failure->kind == kMessageStorm ? kLastMessagesOfAStorm : 1);
+  const FaultWindow* const failure = failure_in(history);
+  const bool is_storm = failure != nullptr && failure->kind == kMessageStorm;
+  if (failure != nullptr && failure->kind != kNoProgress) {
+    picker.pick_last_receipts(is_storm ? kLastMessagesOfAStorm : 2);
   }
   std::set<std::uint32_t> readers;
   for (const ShownCall& line : calls) {
@@ -198,12 +242,15 @@ void add_network_messages(const History& history, Position until, std::vector<Sh
           call->reply.status != ApiReply::Status::kRejected) {
         picker.pick_for_write(*call, readers);
       }
+      if (call != nullptr && is_involved && call->reply.is_ok()) picker.pick_for_answer(*call);
     }
     for (const ShownCall& line : calls) {
       if (is_involved && line.kind == ShownCall::Kind::kFault && line.text.starts_with("fault: "))
         picker.pick_for_fault(line);
     }
+    if (is_involved) picker.pick_late(2);
   }
+  if (!is_storm) picker.pick_all_if_few();
   picker.add_lines(calls);
 }
 
@@ -225,7 +272,8 @@ std::vector<std::string> advice_on_network(const History& history) {
   }
   if (has("crash") && declared["restarts"].is_null() && !offer.network->is_real_time) {
     advice.emplace_back(
-        "only `kept` survives a crash; if nodes need not recover, declare restarts: false");
+        "a node has restarted, and only `kept` survives that "
+        "(docs/reference/networks.md#the-contract)");
   }
   if (has("skew") && declared["skew_ms"].is_null())
     advice.emplace_back("if the store needs closer clocks, declare skew_ms");

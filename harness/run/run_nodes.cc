@@ -58,7 +58,7 @@ RunResult Runner::Parts::run_traced_if_needed(const Plan& plan) {
   }
   if (unrepeatable_.empty() || recorder_.history().api_calls.empty()) return result;
   result.coverage.left_out["exact replay"] =
-      visible(unrepeatable_) + "; take time and random numbers from the node";
+      visible(unrepeatable_) + "; see docs/reference/networks.md#replay";
   History noted = recorder_.history();
   Datum& offer = noted.api_calls.front().reply.result;
   offer = offer.with("network", offer["network"].with("unrepeatable", unrepeatable_));

@@ -3,13 +3,14 @@
 causalcheck_add_program(NAME manual_test
   SOURCES manual_page.h manual_test.cc
   DEPS causalcheck::harness GTest::gtest)
-target_compile_definitions(manual_test PRIVATE CAUSALCHECK_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+target_compile_definitions(manual_test PRIVATE CAUSALCHECK_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
+                                               CAUSALCHECK_BUILD_DIR="${PROJECT_BINARY_DIR}")
 find_program(PYTHON_PROGRAM python3)
 find_program(NODE_PROGRAM node)
 if(PYTHON_PROGRAM AND NODE_PROGRAM)
   set(any_language README docs/reference/older-adapters docs/reference/tables docs/reference/guarantees
                    docs/guide/start docs/guide/table docs/guide/consistency docs/guide/failures docs/guide/races
-                   docs/guide/crashes docs/guide/clusters docs/guide/ci docs/spec/table-protocol)
+                   docs/guide/networks docs/guide/crashes docs/guide/clusters docs/guide/ci docs/spec/table-protocol)
 else()
   causalcheck_leave_out_test(manual_README "pages that need python3 and node; scripts/setup ci installs them")
 endif()
@@ -34,6 +35,9 @@ if(NOT CAUSALCHECK_SANITIZE)
     set_tests_properties(manual_${name} PROPERTIES TIMEOUT 900 SKIP_RETURN_CODE 77
       ENVIRONMENT_MODIFICATION "PATH=path_list_prepend:$<TARGET_FILE_DIR:causalcheck>")
   endforeach()
+  if(TEST manual_README)
+    causalcheck_tests_need(manual_README TARGETS manual_test causalcheck replicas_test)
+  endif()
   add_test(NAME manual_README_servers COMMAND manual_test ${PROJECT_SOURCE_DIR}/README.md --gtest_filter=*ServersGet*)
   causalcheck_tests_need(manual_README_servers TARGETS manual_test causalcheck)
   set_tests_properties(manual_README_servers PROPERTIES TIMEOUT 900

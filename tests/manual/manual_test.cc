@@ -62,7 +62,8 @@ std::vector<std::string> lines_of(const std::string& text) {
 }
 
 bool starts_test_runner(const std::string& command) {
-  return std::regex_search(command, std::regex("(^| )(node --test|pytest)( |$)"));
+  return std::regex_search(
+      command, std::regex("(^| )(node --test|pytest|build/release/examples/\\w+_test)( |$)"));
 }
 
 /// Test runners indent and mark the lines of a message, each version in its own way.
@@ -91,9 +92,13 @@ class Manual : public testing::TestWithParam<std::string> {
   Ran run(const std::string& typed) {
     // As in a clone, where the program is one that was built there.
     static const std::regex kProgram("build/release/causalcheck|scripts/fuzz");
+    static const std::regex kExamples("build/release/examples/");
+    if (typed.starts_with("scripts/build ")) return {};  // the test needs that target
     const std::string command = std::regex_replace(
-        typed, kProgram,
-        typed.find("scripts/fuzz") == std::string::npos ? "causalcheck" : "causalcheck fuzz");
+        std::regex_replace(
+            typed, kProgram,
+            typed.find("scripts/fuzz") == std::string::npos ? "causalcheck" : "causalcheck fuzz"),
+        kExamples, "'" CAUSALCHECK_BUILD_DIR "'/examples/");
     std::ofstream(folder_ / ".command") << exports_ << command << '\n';
     return run_in_shell("cd '" + here() + "' && unset GITHUB_ACTIONS && { . '" +
                         (folder_ / ".command") + "' ; } 2>&1 ; code=$? ; pwd > '" +

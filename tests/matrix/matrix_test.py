@@ -28,17 +28,18 @@ PROGRAMS = {"node": ["node", str(HERE / "store.js")], "python": ["python3", str(
 TOOLS = {"go": "go", "rust": "cargo"}  # these stores are built by the test
 VERBS, *FAULTS = subprocess.check_output(PROGRAMS["c++"], text=True).splitlines()
 ROWS = [*VERBS.split(), "option", "way", "namespace"]
-HOSTS = ("table", "concurrent", "connect", "shared", "folder", "cluster", "lock-step", "plain", "simulate")
+HOSTS = ("table", "concurrent", "connect", "shared", "folder", "cluster", "lock-step", "plain", "simulate", "network")
 SCHEDULERS = {"every-interleaving": "--every-interleaving --program=wr,r", "turns": "--env CAUSALCHECK_THREADS=turns"}
 LEVELS = ("eventual", "session", "causal", "linearizable")
 # No stronger claim may lose a bug. Where reads may be stale, at least a write that does nothing has to be found.
 STRONG = ("table/+causal", "table/+linearizable", "table/+snapshot-isolation", "table/+serializable", "concurrent/+strict-serializable",
           "connect/linearizable", "connect/eventual+linearizable")
-WEAK = ("table/eventual", "connect/eventual", "connect/session", "connect/causal", "connect/session+strict-serializable")
+WEAK = ("table/eventual", "connect/eventual", "connect/session", "connect/causal", "connect/session+strict-serializable",
+        "network/causal")
 WRITES = ("put", "delete", "remove", "take", "putIf", "putIfAbsent", "getOrPut", "increment", "append", "putExpiring", "expire", "putMany",
           "deleteMany", "batch", "transact", "clear", "deleteRange", "deletePrefix", "commit", "enqueue")
 COLUMNS = [*(f"{host}/none" for host in HOSTS), *FAULTS, *STRONG, *WEAK,
-           "table/heavy", "connect/light", "cluster/crash", "folder/turns",
+           "table/heavy", "network/heavy", "connect/light", "cluster/crash", "folder/turns",
            "lock-step/light", "folder/every-interleaving", "simulate/every-interleaving"]
 NOT_IN_CPP = ("connect", "cluster", "lock-step", "plain", "simulate")
 
@@ -68,6 +69,8 @@ class Cell(NamedTuple):
         host, fault = self.column.split("/")
         if (self.column in WEAK and self.row not in WRITES) or (self.language == "rust" and fault.startswith(LEVELS)):
             return False
+        if host == "network":  # tests/network shows that the other languages do the same
+            return self.language == "node"
         if self.language in TOOLS:
             return host in ("table", "concurrent", "connect", "shared", "folder", "cluster") and fault not in SCHEDULERS
         return self.language != "c++" or not self.column.startswith(NOT_IN_CPP)
@@ -117,7 +120,7 @@ class Matrix(ProgramTest):
         program = shlex.join([*self.program(cell.language), host, cell.row, *offered])
         level = claim = ""
         if cell.column in STRONG + WEAK:
-            (level, _, claim), fault = fault.partition("+"), "none"
+            (level, _, claim), fault = fault.partition("+"), "heavy" if host == "network" else "none"
         for name, word in ("MATRIX_LEVEL", level), ("MATRIX_CLAIM", claim):
             program = f"{name}={word} {program}" if word else program
         if cell.language == "c++" and host != "folder":

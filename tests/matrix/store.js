@@ -144,7 +144,24 @@ function make(environment) {
           contract: {...(consistency && {consistency}), persistent, duplicates: false, watch: ['complete'], ...(!verbs.enqueue && {lag_ms: 20})}};
 }
 
-if (host === 'plain') require('../../libraries/node').serve(() => make());
+/** Three nodes in front of one store. A call that is no part of a handle waits for a peer's response, so that it meets the faults. */
+function onNetwork(environment) {
+  const {contract, namespace, operations, ...verbs} = make(environment);
+  return environment.nodes(3, (node) => {
+    const waiting = new Map();
+    node.onMessage((from, {ask, answer}) => (ask ? node.send(from, {answer: ask}) : waiting.get(answer)?.()));
+    const later = (call) => (typeof call !== 'function' ? each(call) : (...given) => new Promise((resolve) => {
+      const ask = node.random();
+      waiting.set(ask, () => waiting.delete(ask) && resolve(call(...given)));
+      node.send(node.peers[0], {ask});
+    }));
+    const each = (table) => Object.fromEntries(Object.entries(table).map(([name, call]) => [name, name.startsWith('watch') ? call : later(call)]));
+    return {...each(verbs), ...(operations && {operations}), ...(namespace && {namespace: (space) => each(namespace(space))})};
+  }, {consistency: 'linearizable', ...contract});
+}
+
+if (host === 'network') require('../../libraries/node/api').serve(onNetwork, {disposable: true});
+else if (host === 'plain') require('../../libraries/node').serve(() => make());
 else if (host === 'simulate') require('../../libraries/node/simulation').simulate(() => make());
 else require('../../libraries/node/api').serve(make, {...(claim && {claims: [claim]}),
                                                      clock: host !== 'lock-step', simulate: host === 'lock-step',

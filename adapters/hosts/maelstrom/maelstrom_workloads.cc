@@ -74,8 +74,8 @@ void add_register_verbs(const std::shared_ptr<NodeProgram>& program, ApiTable& t
     return request(*program,
                    {{"type", "cas"},
                     {"key", whole_number(given[0])},
-                    {"from", whole_number(given[1])},
-                    {"to", whole_number(given[2])}},
+                    {"from", whole_number(given[2])},
+                    {"to", whole_number(given[1])}},
                    [](const json& response) -> std::optional<Datum> {
                      if (!is_error(response)) return Datum::of_boolean(true);
                      const bool differs = is_error(response, maelstrom_error::kKeyDoesNotExist) ||

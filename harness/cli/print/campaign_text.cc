@@ -237,9 +237,10 @@ std::string on_fibers(const CampaignSummary& s) {
 std::string statistics_lines(const CampaignSummary& s, bool threads) {
   const Counts& c = s.counts;
   const std::string switches =
-      threads ? "clients on threads, one write each at a time, "
-              : fmt::format("{} switches inside operations ({:.1f} a run), ",
-                            grouped(s.switches_inside), per_run(s.switches_inside, s));
+      s.reach.has_network ? "nodes on a simulated network, "
+      : threads           ? "clients on threads, one write each at a time, "
+                          : fmt::format("{} switches inside operations ({:.1f} a run), ",
+                                        grouped(s.switches_inside), per_run(s.switches_inside, s));
   std::string text = fmt::format(
       "\n  ordering constraints {} program order (P1), {} write before read (P2), {} observed "
       "order (P3)\n"
@@ -252,6 +253,7 @@ std::string statistics_lines(const CampaignSummary& s, bool threads) {
       grouped(c.reads_nothing), grouped(c.repeats), grouped(c.skipped), grouped(c.duplicates),
       grouped(c.info), grouped(c.fail));
   text += method_lines(s) + call_error_lines(s) + holds_text(s.holds);
+  if (s.reach.has_network) return text;
   text += threads ? latency_lines(s) + std::string(kOnThreads) : on_fibers(s);
   return text;
 }

@@ -69,15 +69,16 @@ void NetworkDriver::wait_for(const NetworkTiming& timing, const NetworkChange* c
                  : kills                                            ? kCrash
                                                                     : kSend;
   }
+  waits_for_crash_ = step.until == kCrash;
   add(step);
 }
 
 void NetworkDriver::change(const NetworkChange& change) {
   if (change.fault && !why_not_on_network(*change.fault, offer_).empty()) return;
   const bool is_of_nodes = change.fault && acts_on_nodes(*change.fault);
-  changes_.push_back(
-      {.what = change,
-       .has_hit = is_of_nodes || !change.fault || change.fault == FaultKind::kReset});
+  changes_.push_back({.what = change,
+                      .has_hit = is_of_nodes || !change.fault || change.fault == FaultKind::kReset,
+                      .is_at_send = std::exchange(waits_for_crash_, false)});
   first_steps_.emplace_back(steps_.size(), changes_.size() - 1);
   const NodeMask was_down = down_;
   if (!is_of_nodes) change_links(change);
@@ -303,11 +304,17 @@ void NetworkDriver::record_changes() {
     if (!change.has_hit || change.at.tick == 0 || std::exchange(change.is_recorded, true)) continue;
     const Position at = position_at(change.at);
     const std::optional<FaultKind> kind = change.what.fault;
+    const bool cuts_handler =
+        change.is_at_send && std::ranges::any_of(report_.sends, [&](const auto& send) {
+          return send.at.tick + 1 == change.at.tick && send.at.ms == change.at.ms &&
+                 has(change.what.to, send.from);
+        });
     history_.network_events.push_back(
         {.kind = kind ? NetworkEvent::Kind::kFault : NetworkEvent::Kind::kHeal,
          .at = at,
          .ms = static_cast<double>(change.at.ms),
-         .text = change_text(change.what, nodes_, holds)});
+         .text = change_text(change.what, nodes_, holds) +
+                 (cuts_handler ? ", right after that send" : "")});
     if (!kind) continue;
     const auto later = std::ranges::upper_bound(history_.faults, at, {}, &FaultWindow::start);
     history_.faults.insert(later, {.kind = std::string(to_string(*kind)), .start = at});
@@ -321,6 +328,10 @@ void NetworkDriver::take_failure() {
         "the nodes send messages without end: more and more of them, the last one from " +
             node_name(*report_.storm));
   } else if (const std::optional<NetworkReport::Failure>& failure = report_.failure) {
+    history_.network_events.push_back({.kind = NetworkEvent::Kind::kHeal,
+                                       .at = position_at(report_.now) + 1,
+                                       .ms = static_cast<double>(report_.now.ms),
+                                       .text = node_name(failure->node) + " fails"});
     record_failure("store-crash", node_name(failure->node) + " failed: " +
                                       scrub_secrets(error_in_one_line(failure->error)));
   }

@@ -61,6 +61,7 @@ class NetworkDriver {
     NetworkMoment at{};
     bool has_hit = false;
     bool is_recorded = false;
+    bool is_at_send = false;  // a crash that may come in the middle of a handler
   };
 
   void add(const NetworkStep& step);
@@ -93,6 +94,7 @@ class NetworkDriver {
   std::vector<Change> changes_{};
   std::uint32_t calls_ = 0;
   std::vector<std::optional<std::uint32_t>> last_call_{};  // by client, while it may be open
+  bool waits_for_crash_ = false;
   NodeMask down_ = 0;
   NodeMask paused_ = 0;
   std::vector<bool> is_faulty_ = std::vector<bool>(std::size_t{nodes_} * nodes_);  // by link

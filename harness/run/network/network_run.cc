@@ -98,13 +98,18 @@ class NetworkScript {
     if (!driver_.flush()) return;
     for (const std::int64_t began = now();;) {
       const std::int64_t spent = now() - began;
+      // Each operation that is given up doubles the work of the checker.
+      const bool is_own = entry.invocation.verb == ApiVerb::kOperation;
       driver_.call(entry.invocation, client_of(entry),
-                   std::max<std::int64_t>(2 * kCallPatienceMs, spent / 2));
+                   std::max<std::int64_t>(2 * kCallPatienceMs, is_own ? 4 * spent : spent / 2));
       if (!driver_.flush()) return;
       ApiCall& call = calls().back();
       const bool is_missing =
           call.invocation.verb == ApiVerb::kGet && driver_.contract().is_absent(call.reply.result);
       if (call.reply.is_ok() && !is_missing) return;
+      const bool is_storm =
+          driver_.report().depth > kEndlessDepth && !driver_.contract().has_endless_messages;
+      if (is_storm) return;  // the end of the run tells whether it goes on
       if (now() - began >= patience_of(entry)) {
         call.outlasted_lag = call.reply.is_ok();
         return;
@@ -266,21 +271,24 @@ class NetworkScript {
   void check_depth() {
     constexpr std::int64_t kWatchMs = 40;
     if (driver_.contract().has_endless_messages) return;
-    for (std::uint32_t before = kWatchedDepth; driver_.report().depth > before;) {
-      before = driver_.report().depth;
-      if (before > kEndlessDepth) {
+    // A long chain that a fault has caused may have ended since.
+    const std::uint32_t limit = driver_.report().depth + kEndlessDepth;
+    while (driver_.report().depth > watched_depth_) {
+      const std::uint32_t before = watched_depth_ = driver_.report().depth;
+      if (before > limit) {
         return driver_.record_failure(
             kMessageStorm,
             fmt::format("the nodes send messages without end: each of {} in a row caused the next",
                         grouped(kEndlessDepth)));
       }
-      wait(std::max<std::int64_t>(kWatchMs, before / 2));
+      wait(std::clamp<std::int64_t>(before / 2, kWatchMs, kEndlessDepth / 4));
       if (!driver_.flush()) return;
     }
   }
 
   NetworkDriver driver_;
   const std::int64_t lag_ms_;
+  std::uint32_t watched_depth_ = kWatchedDepth;
   std::int64_t first_pause_ = 0;
   std::int64_t limit_ms_ = 0;
   std::optional<Report> report_{};
@@ -305,8 +313,10 @@ std::string unrepeatable_node(const History& first, const History& second) {
   const auto [send, other_send] = std::ranges::mismatch(sends, others);
   const auto [call, other_call] = std::ranges::mismatch(std::span(first.api_calls).subspan(1),
                                                         std::span(second.api_calls).subspan(1));
-  const bool calls_differ =
-      call != std::span(first.api_calls).end() && other_call != std::span(second.api_calls).end();
+  // The steps of a reference come last, and a later run already knows some of them.
+  const bool calls_differ = call != std::span(first.api_calls).end() &&
+                            other_call != std::span(second.api_calls).end() &&
+                            call->invocation.verb != ApiVerb::kModel;
   const NetworkEvent* earlier = send == sends.end() ? nullptr : &*send;
   if (other_send != others.end() && (earlier == nullptr || other_send->ms < earlier->ms))
     earlier = &*other_send;

@@ -66,6 +66,22 @@ describe('a failure of a key-value store', () => {
     assert.doesNotMatch(await browser.run('return document.body.innerText'), /\b0 (operations|events)/);
   });
 
+  test('of nodes has a lane for each, an arrow for each message, and the chain over them', async () => {
+    const store = fileURLToPath(new URL('../../../tests/network/overtaking.js', import.meta.url));
+    const { violations } = JSON.parse(causalcheck('fuzz', `exec:node ${store}`, '--seed', '1', '--jobs', '1', '--runs', '3000', '--shrink-time', '10m', '--json'));
+    const { label } = await legiblePicture('network', 'time runs down', `${violations[0].artifact}/shrunk`);
+    const parts = (name) => browser.run(`return [...document.querySelectorAll('svg [data-${name}]')].map((part) =>
+      ({ name: part.dataset.${name}, ...part.getBoundingClientRect().toJSON() }))`);
+    const [lanes, messages, causes] = [await parts('lane'), await parts('message'), await parts('cause')];
+    assert.deepEqual(lanes.map(({ name }) => name), ['n0', 'n1', 'n2']);
+    const isAtLane = (x) => lanes.some((lane) => Math.abs(lane.left - x) < 12);
+    assert.ok(messages.length >= 3 && messages.every(({ left, right }) => isAtLane(left) || isAtLane(right)));
+    assert.ok(messages.some(({ left, right }) => isAtLane(left) !== isAtLane(right)), 'no message is held back');
+    assert.ok(causes.some(({ name, width }) => name === 'P2' && width > 100));
+    assert.ok(label('fault: ').top < label('expected ').top);
+    assert.match(label('<b>').text, /<b>/);
+  });
+
   test('is not needed for the timeline of a table', async () => {
     fuzz('none', '--runs', '1', '--events', '12', '--history', 'holds.jsonl');
     const { boxes } = await legiblePicture('holds', 'The last calls', 'holds.jsonl');

@@ -16,6 +16,7 @@
 #include "harness/faults/file_system_choice.h"
 #include "harness/faults/long_fault_options.h"
 #include "harness/run/schedule/steady_runtime.h"
+#include "harness/store/offers_api.h"
 #include "harness/store/owns_cluster.h"
 #include "harness/store/owns_folder.h"
 #include "harness/workload/plan/long_fault.h"
@@ -75,6 +76,10 @@ Attempt<void> use_faults(const FuzzArguments& a, Backend& backend, CampaignOptio
   const Attempt<FaultSet> kinds = kinds_asked_for(a, backend);
   if (!kinds) return kinds.error();
   options.plan.faults = names_of(*kinds);
+  const OffersApi* const api = powers_of(backend).api;
+  if (kinds->empty() && api != nullptr && api->api_offer()["network"].is_object()) {
+    options.subject_flags += " --faults none";  // which is not the default there
+  }
   if (!a.file_system.empty()) {
     const Attempt<FileSystem> model =
         choose_file_system(a.file_system, options.plan.faults, backend);

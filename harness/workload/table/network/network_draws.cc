@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <deque>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -12,10 +14,13 @@ namespace causalcheck {
 namespace {
 
 // The long waits of a run end when its shortest timer has fired about so often.
-constexpr std::uint64_t kTimerFiringsOfARun = 4000;
+constexpr std::array<std::uint32_t, 4> kTimerFiringsOfARun{400, 400, 1000, 3000};
 constexpr std::uint32_t kRealTimeFailoversOfARun = 4;
 // A store without timers may still look at its clock.
 constexpr std::array<std::uint32_t, 4> kWaitsWithoutTimers{10, 100, 1000, 20'000};
+
+/// Which links a fault takes: mostly one from its victim, mostly all of its victim, or any.
+enum class Links : std::uint8_t { kFromVictim, kOfVictim, kAny };
 
 class NetworkDraws {
  public:
@@ -34,12 +39,19 @@ class NetworkDraws {
     const std::size_t settle = settle_in(calls);
     script_.reserve(2 * calls.size());
     // Most runs begin once there is a leader. The others disturb its election.
-    if (pace_.start_ms > 0 && !draws_.one_in(6))
+    if (pace_.start_ms > 0 && !draws_.one_in(4))
       gap_ = pace_.start_ms + draws_.below(pace_.start_ms);
-    for (std::size_t i = 0; i < settle; ++i) {
-      if (calls[i].invocation.verb == ApiVerb::kWait) continue;
-      if (!kinds_.empty() && draws_.one_in(calls_per_change_)) add_changes();
-      add_call(std::move(calls[i]));
+    for (ScriptEntry& call : std::span(calls).first(settle)) {
+      if (call.invocation.verb != ApiVerb::kWait) calls_.push_back(&call);
+    }
+    const bool fails_over = pace_.failover_ms > kCallPatienceMs + 2 * pace_.call_ms;
+    const std::uint32_t lot = kinds_.empty() ? 8 : draws_.below(8);
+    if (lot < (fails_over ? 4U : 1U)) {
+      add_failovers();
+    } else if (lot < (fails_over ? 6U : 4U)) {
+      add_episodes();
+    } else {
+      add_mixture();
     }
     for (std::size_t i = settle; i < calls.size(); ++i) script_.push_back(std::move(calls[i]));
     script_[script_.size() - (calls.size() - settle)].timing = {.after_ms = gap_,
@@ -48,6 +60,69 @@ class NetworkDraws {
   }
 
  private:
+  /// Faults pile up, and end in any order.
+  void add_mixture() {
+    while (!calls_.empty()) {
+      if (!kinds_.empty() && draws_.one_in(calls_per_change_)) add_changes();
+      add_calls(1);
+    }
+  }
+
+  /// One or two faults at a time, which begin at a write and mostly meet its messages. The rest of
+  /// the network works, so an effect can reach a node before its cause.
+  void add_episodes() {
+    const std::uint32_t length = draws_.one_of<3>({6, 12, 24});
+    hurries_ = draws_.one_in(4);
+    while (!calls_.empty()) {
+      while (!calls_.empty() && !calls_.front()->writes()) add_calls(1);
+      if (calls_.empty()) return;
+      const FaultKind kind = draws_.pick(kinds_);
+      const std::uint32_t writer = home_of(*calls_.front());
+      victim_ = draws_.one_in(4) ? draws_.below(nodes_) : writer;
+      const bool cuts_write = draws_.one_in(kind == FaultKind::kCrash ? 2 : 4);
+      if (cuts_write) add_calls(1);
+      add_fault(kind, Links::kFromVictim, cuts_write);
+      add_calls(draws_.between(1, length / 2));
+      if (draws_.one_in(3)) add_fault(draws_.pick(kinds_), Links::kAny, false);
+      add_calls(draws_.between(1, length / 2));
+      add_change({}, false);
+      gap_ = draws_.one_in(4) ? long_wait() : draws_.below(4);
+      add_calls(draws_.below(length / 2));
+    }
+  }
+
+  /// A fault moves from node to node, and lasts for an election each time. Calls are few, since
+  /// each that succeeds repairs what the changes of leader have left behind.
+  void add_failovers() {
+    const std::uint32_t calls_max = draws_.one_of<3>({1, 2, 4});
+    const bool restarts = std::ranges::count(kinds_, FaultKind::kCrash) > 0 && draws_.one_in(2);
+    const bool cuts = std::ranges::count(kinds_, FaultKind::kPartition) > 0;
+    for (std::uint32_t left = draws_.one_of<3>({4, 8, 12}); left > 0 && time_left_ > 0; --left) {
+      if (faults_since_heal_ > 0) add_change({}, false);
+      victim_ = (victim_ + 1 + draws_.below(nodes_ - 1)) % nodes_;
+      const FaultKind kind =
+          cuts && !draws_.one_in(3) ? FaultKind::kPartition : draws_.pick(kinds_);
+      add_fault(kind, Links::kOfVictim, draws_.one_in(6));
+      add_calls(draws_.between(0, calls_max));
+      if (restarts && draws_.one_in(2)) {
+        victim_ = draws_.below(nodes_);
+        add_change({FaultKind::kCrash, kAllNodes, bit_of(victim_)}, true);
+      }
+      gap_ = draws_.one_in(6) ? long_wait()
+                              : spend(pace_.failover_ms + draws_.below(pace_.failover_ms + 1));
+      if (draws_.one_in(2)) add_calls(draws_.between(1, calls_max));
+    }
+    add_calls(draws_.below(2 * calls_max));
+    std::erase_if(calls_,
+                  [](const ScriptEntry* call) { return call->invocation.verb != ApiVerb::kDrain; });
+    add_calls(calls_.size());
+  }
+
+  void add_calls(std::size_t count) {
+    for (; count > 0 && !calls_.empty(); --count, calls_.pop_front())
+      add_call(std::move(*calls_.front()));
+  }
+
   void add_call(ScriptEntry call) {
     const Invocation& made = call.invocation;
     const bool needs_result =
@@ -78,7 +153,14 @@ class NetworkDraws {
           draws_.below(faults_since_heal_ + faults_per_heal_) < faults_since_heal_) {
         add_heal();
       } else {
-        add_fault(draws_.pick(kinds_));
+        const FaultKind kind = draws_.pick(kinds_);
+        const bool is_aimed = draws_.one_in(kind == FaultKind::kCrash ? 2 : 4);
+        victim();
+        if (is_aimed && follows_write() && draws_.one_in(2)) victim_ = home_of(script_.back());
+        add_fault(kind, Links::kAny, is_aimed);
+        const bool may_depose = kind == FaultKind::kPartition || kind == FaultKind::kPause ||
+                                kind == FaultKind::kCrash || kind == FaultKind::kDelay;
+        if (may_depose && draws_.one_in(2)) gap_ = long_wait();
       }
     } while (draws_.one_in(3));
   }
@@ -96,20 +178,20 @@ class NetworkDraws {
     gap_ = draws_.one_in(3) ? long_wait() : draws_.below(4);
   }
 
-  void add_fault(FaultKind kind) {
+  void add_fault(FaultKind kind, Links links, bool is_aimed) {
     using enum FaultKind;
-    const std::uint32_t node = victim();
+    const std::uint32_t node = victim_;
     NetworkChange change{kind, kAllNodes, bit_of(node)};
     if (kind == kCrash) {
       if (draws_.one_in(6)) change.to = draws_.one_in(2) ? kAllNodes : some_nodes();
-      change.stays_down = draws_.one_in(4);
+      change.stays_down = draws_.one_in(links == Links::kOfVictim ? 2 : 4);
     } else if (kind == kSkew) {
       const auto most = static_cast<std::uint32_t>(menu_.contract.skew_ms / 2);
       const auto offset =
           static_cast<std::int32_t>(draws_.one_in(2) ? most : draws_.between(1, most));
       change.ms = draws_.one_in(2) ? offset : -offset;
     } else if (kind != kPause) {
-      choose_links(node, change);
+      choose_links(node, links, change);
     }
     if (kind == kDelay || kind == kReorder || kind == kDuplicate) {
       change.ms = draws_.one_in(2)
@@ -122,16 +204,21 @@ class NetworkDraws {
     }
     const bool lasts = kind != kSkew && kind != kReset && (kind != kCrash || change.stays_down);
     faults_since_heal_ += lasts ? 1 : 0;
-    add_change(change, kind != kSkew && draws_.one_in(kind == kCrash ? 2 : 4));
-    const bool may_depose =
-        kind == kPartition || kind == kPause || kind == kCrash || kind == kDelay;
-    if (may_depose && draws_.one_in(2)) gap_ = long_wait();
+    add_change(change, is_aimed && kind != kSkew);
   }
 
-  void choose_links(std::uint32_t node, NetworkChange& change) {
+  void choose_links(std::uint32_t node, Links links, NetworkChange& change) {
     const NodeMask one = bit_of(node);
     const NodeMask other = bit_of((node + 1 + draws_.below(nodes_ - 1)) % nodes_);
     const bool is_partition = change.fault == FaultKind::kPartition;
+    if (links == Links::kFromVictim) {
+      change.from = one;
+      change.to = draws_.one_in(5) ? all_but(one) : other;
+      change.both_ways = draws_.one_in(6);
+      // Where calls wait for responses, those matter as much.
+      if (pace_.call_ms > 0 && draws_.one_in(2)) std::swap(change.from, change.to);
+      return;
+    }
     change.from = nodes_ > 3 && draws_.one_in(3) ? some_nodes() : one;
     change.to =
         draws_.one_in(is_partition ? 4 : 2) && change.from == one ? other : all_but(change.from);
@@ -147,12 +234,17 @@ class NetworkDraws {
       entry.timing = {.trigger = draws_.one_in(2) ? kSend : kReceipt,
                       .node = victim_,
                       .count = draws_.one_of<4>({1, 1, 2, 3})};
-      const bool follows_call =
-          !script_.empty() && script_.back().writes() && script_.back().invocation.handle == 0;
-      if (follows_call && gap_ < kCallPatienceMs) script_.back().timing.wait_ms = 0;
+      if (follows_write() && gap_ < kCallPatienceMs) script_.back().timing.wait_ms = 0;
       gap_ = std::max(gap_, kCallPatienceMs + (draws_.one_in(2) ? long_wait() : pace_.call_ms));
     }
     add(std::move(entry));
+  }
+
+  [[nodiscard]] bool follows_write() const {
+    return !script_.empty() && script_.back().writes() && script_.back().invocation.handle == 0;
+  }
+  [[nodiscard]] std::uint32_t home_of(const ScriptEntry& call) const {
+    return client_index(call.client).value_or(0) % nodes_;
   }
 
   std::uint32_t victim() {
@@ -182,19 +274,20 @@ class NetworkDraws {
     return base / 2 + draws_.below(base + base / 2);
   }
 
-  std::uint32_t long_wait() {
-    const auto wait =
-        static_cast<std::uint32_t>(std::min<std::uint64_t>(wait_of_timers(), time_left_));
+  std::uint32_t long_wait() { return spend(wait_of_timers()); }
+
+  std::uint32_t spend(std::uint32_t ms) {
+    const auto wait = static_cast<std::uint32_t>(std::min<std::uint64_t>(ms, time_left_));
     time_left_ -= wait;
     return std::min(wait, kNetworkWaitMsMax);
   }
 
-  [[nodiscard]] std::uint64_t time_of_a_run() const {
+  [[nodiscard]] std::uint64_t time_of_a_run() {
     if (menu_.offer.network->is_real_time)
       return kRealTimeFailoversOfARun * std::uint64_t{pace_.failover_ms} + 200;
     if (pace_.shortest_timer_ms == 0) return UINT32_MAX;
-    return std::max(kTimerFiringsOfARun * pace_.shortest_timer_ms,
-                    16 * std::uint64_t{pace_.failover_ms});
+    return std::max(std::uint64_t{draws_.one_of(kTimerFiringsOfARun)} * pace_.shortest_timer_ms,
+                    24 * std::uint64_t{pace_.failover_ms});
   }
 
   ShapeDraws& draws_;
@@ -204,13 +297,15 @@ class NetworkDraws {
   const std::uint32_t calls_per_change_ = draws_.one_of<4>({2, 3, 5, 10});
   const std::uint32_t faults_per_heal_ = draws_.one_of<3>({1, 2, 5});
   const std::uint32_t calls_per_long_wait_ = draws_.one_of<4>({4, 12, 40, 40});
-  const std::uint32_t overlaps_of_eight_ = draws_.one_of<4>({0, 0, 1, 4});
-  const bool hurries_ = draws_.one_in(2);
+  const std::uint32_t overlaps_of_eight_ = pace_.call_ms > 0 ? draws_.one_of<4>({0, 1, 4, 7})
+                                                             : draws_.one_of<4>({0, 0, 1, 4});
+  bool hurries_ = draws_.one_in(2);
   std::uint32_t victim_ = draws_.below(nodes_);
   std::uint64_t time_left_ = time_of_a_run();
   std::vector<FaultKind> kinds_{};  // each as often as its weight
   std::uint32_t faults_since_heal_ = 0;
-  std::uint32_t gap_ = 0;  // before the next entry
+  std::uint32_t gap_ = 0;             // before the next entry
+  std::deque<ScriptEntry*> calls_{};  // that are still to be added
   CallScript script_{};
 };
 

@@ -26,10 +26,8 @@ class NetworkCalls {
 
   void make() {
     const std::uint32_t nodes = menu_.offer.network->nodes;
-    const bool is_fixed = options_.variety && !options_.variety->events;
-    layout_.length = std::clamp<std::size_t>(
-        is_fixed ? options_.events : options_.events * draws_.one_of<4>({1, 2, 4, 6}) / 8, 4,
-        kScriptEntriesMax / 16);
+    layout_.length = std::clamp<std::size_t>(options_.events * draws_.one_of<4>({1, 2, 4, 6}) / 8,
+                                             4, kScriptEntriesMax / 16);
     layout_.has_several_clients = true;
     // A client whose call hangs at a node that is cut off has to give it up before its next one.
     const bool has_spare_clients = menu_.contract.sees_latest() || draws_.one_in(4);
@@ -100,7 +98,7 @@ class NetworkCalls {
 
   void make_chain_run() {
     choose_spaces();
-    choose_keys(draws_.one_of<4>({2, 2, 3, 5}));
+    choose_keys(draws_.one_of<4>({2, 3, 5, 8}));
     chains().add_chains(layout_.length);
     add_final_reads();
   }

@@ -1,4 +1,4 @@
-//! The nodes of ../../../rust_test.py. The variable BUG plants a bug.
+//! The nodes of ../../../rust_nodes_test.py. The variable BUG plants a bug.
 
 use causalcheck::{Answer, Consistency, Contract, Fault, Links, Node, Param, QueueOrder, Rejected, Result, Table, Test, Value};
 use std::collections::{BTreeMap, VecDeque};

@@ -1,11 +1,11 @@
-"""Nodes in Python: asyncio on the virtual clock, copies of messages, and the journey under pytest. conformance_test.py checks the trace."""
+"""Nodes in Python: asyncio on the virtual clock, copies of messages, and the journey under pytest. event_loops_test.py checks the trace."""
 
 import shutil
 import sys
 import textwrap
 
-from tests.network import conformance_test
-from tests.network.conformance_test import call, run
+from tests.network import event_loops_test
+from tests.network.event_loops_test import call, run
 from tests.program import SOURCE, ProgramTest
 from tests.runners.journey import line_after
 
@@ -74,7 +74,7 @@ class Library(ProgramTest):
         start = f"def start(node):\n{textwrap.indent(textwrap.dedent(body), '    ')}\n"
         self.write("nodes.py", f"{HEAD}{start}{tail or 'serve(lambda env: env.nodes(3, start), disposable=True)'}\n")
         python = [sys.executable, "-B", "-X", "pycache_prefix="]  # it need not compile asyncio for each test
-        return conformance_test.Conformance.responses(self, [*python, str(self.folder / "nodes.py")], runs)
+        return event_loops_test.Conformance.responses(self, [*python, str(self.folder / "nodes.py")], runs)
 
     def told(self, body, *steps):
         return self.responses(body, [[list(steps or (GET, run(9000)))]])[0]

@@ -5,7 +5,7 @@ import shlex
 import shutil
 
 from tests.compiled import ENV, built
-from tests.network import conformance_test
+from tests.network import event_loops_test
 from tests.program import FIND_ONLY, SOURCE, ProgramTest
 
 CASES = "tests/network/rust/cases"
@@ -28,7 +28,7 @@ class Rust(ProgramTest):
         return self.sh(command, FAILED, BUG=bug, CAUSALCHECK_RUNS="3000") if bug else self.sh(command)
 
     def test_the_traces_are_those_of_the_reference(self) -> None:
-        conformance = conformance_test.Conformance()
+        conformance = event_loops_test.Conformance()
         self.addCleanup(conformance.doCleanups)
         conformance.setUp()
         conformance.agrees([built("tests/network/rust/gossip")])

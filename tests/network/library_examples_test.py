@@ -1,4 +1,4 @@
-"""The libraries of examples/network hold if they are used correctly, and break if they are not. go_test.py has go-raft."""
+"""The libraries of examples/network hold if they are used correctly, and break if they are not. go_nodes_test.py has go-raft."""
 
 import os
 import re

@@ -8,7 +8,7 @@ import shutil
 import subprocess
 
 from tests.compiled import BUILD, ENV, built
-from tests.network import conformance_test
+from tests.network import event_loops_test
 from tests.program import FIND_ONLY, SOURCE, UNTIMED, ProgramTest
 
 STORES = "tests/network/go"
@@ -41,7 +41,7 @@ class GoTest(ProgramTest):
         return self.sh(command, 1, CAUSALCHECK_RUNS="5000", **env)
 
     def agrees(self, *program: str) -> None:
-        conformance = conformance_test.Conformance()
+        conformance = event_loops_test.Conformance()
         self.addCleanup(conformance.doCleanups)
         conformance.setUp()
         conformance.agrees(list(program))

@@ -1,0 +1,82 @@
+"""Nodes on a simulated network, from the command line: what holds, what breaks, and how that is told."""
+
+import json
+import shlex
+import shutil
+
+from tests.program import FIND_ONLY, SOURCE, UNTIMED, ProgramTest
+
+HERE = SOURCE / "tests/network"
+OVERTAKING = shlex.quote(f"exec:node {HERE}/overtaking.js")
+
+
+def replicas(kind, bug="none", **contract):
+    return shlex.quote(f"exec:node {HERE}/replicas.js {kind} {bug} {shlex.quote(json.dumps(contract))}")
+
+
+class Nodes(ProgramTest):
+    def setUp(self):
+        super().setUp()
+        self.needs(shutil.which("node"), "node")
+
+    def fuzz(self, store, code, flags=""):
+        """A campaign that is to break ends at its failure."""
+        budget = "--runs 3000" if code == 1 else "--runs 40"
+        return self.sh(f"causalcheck fuzz {store} --jobs 1 --seed 1 {budget} {flags or FIND_ONLY}", code)
+
+    def test_each_kind_of_store_holds_and_breaks(self):
+        for kind, bug in ("map", "applies-twice"), ("queue", "applies-twice"), ("lock", "forgets"), ("log", "ignores-token"):
+            with self.subTest(kind):
+                said = self.fuzz(replicas(kind), 0)
+                self.assertRegex(said, r"faults +delay, duplicate, partition, pause, crash, skew, loss, reorder\n")
+                self.assertNotIn("does not repeat", said)
+                self.fuzz(replicas(kind, bug), 1)
+
+    def test_the_contract_limits_the_faults(self):
+        for links, faults in {"ordered": "delay, partition, pause, loss", "tcp": "delay, reset, partition, pause",
+                              "at-least-once": "delay, duplicate, partition, pause, reorder",
+                              "reliable": "delay, partition, pause, reorder", "fifo": "delay, partition, pause"}.items():
+            with self.subTest(links):
+                self.assertRegex(self.fuzz(replicas("map", "forgets", links=links, restarts=False, skew_ms=0), 0), f"faults +{faults}\n")
+
+    def test_a_fault_that_cannot_apply_is_refused(self):
+        self.assertIn("its contract's links rule that out", self.fuzz(OVERTAKING, 3, "--faults loss"))
+        self.assertIn("it is a set of nodes", self.fuzz(OVERTAKING, 3, "--faults power-loss"))
+        self.assertIn("--every-interleaving", self.sh(f"causalcheck fuzz {OVERTAKING} --every-interleaving", 3))
+
+    def test_a_wrong_table_is_refused(self):
+        self.assertIn("nodes need the option disposable", self.fuzz(replicas("map", "precious"), 4))
+        self.assertIn("it takes datagram, ordered", self.fuzz(replicas("map", links="udp"), 4))
+
+    def test_a_campaign_without_faults_is_repeated_without_them(self):
+        said = self.fuzz(OVERTAKING, 0, "--faults none")
+        self.assertRegex(said, r"Again: .* --faults none")
+
+    def test_a_failure_shows_the_message_that_was_overtaken(self):
+        said = self.fuzz(OVERTAKING, 1, UNTIMED)
+        self.assertRegex(said, r"fault: messages from n\d to n\d are")
+        self.assertRegex(said, r"n\d -> n\d  \[ '<b>', '\w', 'v1', [\d.]+ \]   \((has not arrived|arrives later)\)")
+        self.assertIn("P2 send before receive", said)
+        self.assertRegex(said, r"shrunk from \d+ calls to [4-6] and 1 fault\n")
+        self.sh("for n in 1 2; do causalcheck replay causalcheck-out/*/shrunk --history $n.jsonl && exit 9; done; cmp 1.jsonl 2.jsonl")
+        self.assertIn("(has not arrived)", self.sh("causalcheck check 1.jsonl", 1).replace("(arrives later)", "(has not arrived)"))
+
+    def test_a_handler_that_fails_breaks_the_test(self):
+        said = self.fuzz(replicas("map", "throws"), 1)
+        self.assertRegex(said, r"n\d failed: Error: a second response")
+        self.assertRegex(said, r"at onMessage \(.*replicas.js:\d+\)")
+        self.assertIn("the code of a node ends the process", self.fuzz(replicas("map", "exits"), 1))
+
+    def test_a_handler_that_never_returns_does_not_hold(self):
+        said = self.fuzz(replicas("map", "spins"), 2, f"{FIND_ONLY} --call-timeout 1s --stall-timeout 2s")
+        self.assertIn("the code of a node never returns", said)
+
+    def test_calls_have_to_finish_after_the_faults(self):
+        self.assertRegex(self.fuzz(replicas("map", "gives-up"), 1), r"after the last fault has ended, .* at n\d does not finish")
+
+    def test_a_storm_of_messages_breaks_the_test(self):
+        self.assertIn("each of 2,000 in a row caused the next", self.fuzz(replicas("map", "echoes"), 1))
+        self.assertIn("more and more of them", self.fuzz(replicas("map", "multiplies"), 1))
+
+    def test_a_node_that_does_not_repeat_is_named(self):
+        self.assertRegex(self.fuzz(replicas("map", "unrepeatable"), 0), r"not tested +exact replay: n\d does not repeat: at \d+ ms it sent")
