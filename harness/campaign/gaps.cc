@@ -8,6 +8,7 @@
 #include <set>
 
 #include "checker/visible.h"
+#include "harness/faults/fault_powers.h"
 #include "harness/support/text/shell_word.h"
 #include "harness/support/text/words.h"
 
@@ -51,7 +52,8 @@ std::string why_undecided(const Coverage& coverage, const std::string& method) {
 
 /// A promise that the store does not make is worth a hint, but is no gap.
 bool is_only_a_hint(const std::string& what) {
-  return what == "which keys are evicted" || what == "order, gaps and duplicates of notifications";
+  return what == "which keys are evicted" ||
+         what == "order, gaps and duplicates of notifications" || what == kDeathsInCalls;
 }
 
 void add_by_reason(const char* id, const std::map<std::string, std::string>& reasons,

@@ -13,6 +13,7 @@
 #include "harness/faults/long_fault_driver.h"
 #include "harness/faults/wire/wire_fault.h"
 #include "harness/store/owns_folder.h"
+#include "harness/store/simulated.h"
 #include "harness/workload/plan/guide.h"
 #include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/script_rules.h"
@@ -95,6 +96,7 @@ Attempt<void> FaultInjector::begin(const Plan& plan, std::function<void()> on_se
   calls_.clear();
   noted_.clear();
   reaches_all_ = plan.records_calls;
+  inside_calls_ = faults_inside_calls(plan);
   open_windows_.clear();
   node_windows_.clear();
   healed_at_.reset();
@@ -125,12 +127,23 @@ Attempt<void> FaultInjector::begin_long_fault(const Plan& plan) {
     if (const auto fits = LongFaultDriver::check(fault, powers_.failover); !fits) return fits;
   }
   long_fault_ = std::make_unique<LongFaultDriver>(plan, *powers_.failover, checked_.nodes(),
-                                                  *threads_, recorder_, interrupt_, [this] {
+                                                  scheduler_, recorder_, interrupt_, [this] {
                                                     if (!problem_)
                                                       problem_ = long_fault_->problem();
                                                     if (settled()) on_settled_();
                                                   });
   return {};
+}
+
+FaultSet FaultInjector::faults_inside_calls(const Plan& plan) const {
+  if (powers_.simulation == nullptr || (plan.choices && !plan.interrupts_calls)) return {};
+  FaultSet kinds = powers_.simulation->storage_faults() & armed_ & kFaultsInsideCalls;
+  if (kinds.contains(FaultKind::kRestartClient) &&
+      (!is_of_api(plan.script) ||
+       !lacks_for_death_in_call(powers_, recorder_.history().declared).empty())) {
+    kinds.erase(FaultKind::kRestartClient);
+  }
+  return kinds;
 }
 
 bool FaultInjector::settled() const {
@@ -247,6 +260,10 @@ DrawnFault FaultInjector::draw(Choices& choices, FaultSite site) {
 }
 
 DrawnFault FaultInjector::draw_for_storage(FaultSet possible) {
+  for (std::uint32_t i = 0; i < kFaultsInsideCalls.size(); ++i) {
+    const FaultKind kind = kFaultsInsideCalls.nth(i);
+    if (!inside_calls_.contains(kind)) possible.erase(kind);
+  }
   possible_[static_cast<std::size_t>(FaultSite::kStorage)] = possible & armed_;
   return draw(scheduler_.choices_of(0, ChoiceUse::kFaults), FaultSite::kStorage);
 }

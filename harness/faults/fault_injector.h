@@ -129,6 +129,8 @@ class FaultInjector final : public LinkFaults {
 
   /// The fault of a storage call that `possible` can strike. Never waits.
   [[nodiscard]] DrawnFault draw_for_storage(FaultSet possible);
+  /// Whether storage calls of this run can meet kFaultsInsideCalls; see Plan::interrupts_calls.
+  [[nodiscard]] bool interrupts_calls() const { return !inside_calls_.empty(); }
   [[nodiscard]] bool stopped() const { return stopped_; }
   /// The last reads wait for each late request from the first of these to the second.
   void late_request_sent() { ++late_open_; }
@@ -195,6 +197,7 @@ class FaultInjector final : public LinkFaults {
   [[nodiscard]] Position current_call() { return fiber_call().start; }
   [[nodiscard]] Attempt<void> begin_long_fault(const Plan& plan);
   [[nodiscard]] Time during_long_fault(Time deadline) const;
+  [[nodiscard]] FaultSet faults_inside_calls(const Plan& plan) const;
   void mask_sites();
   [[nodiscard]] DrawnFault draw(const FaultedClient& client, FaultSite site);
   [[nodiscard]] DrawnFault draw(Choices& choices, FaultSite site);
@@ -265,6 +268,7 @@ class FaultInjector final : public LinkFaults {
   std::deque<FiberCall> calls_{};  // by fiber
   std::map<Position, PlannedCall> noted_{};
   bool reaches_all_ = false;
+  FaultSet inside_calls_{};  // those of kFaultsInsideCalls that storage calls can meet
   bool is_scripted_ = false;
   bool scripts_offline_ = false;  // otherwise only the clients of a cascade go offline
   std::vector<ClientWindow> open_windows_{};

@@ -39,6 +39,8 @@ std::optional<FaultSet> profile_of(std::string_view word, const FaultPowers& pow
   FaultSet heavy = can_undergo(powers);
   heavy.erase(FaultKind::kStaleList);  // S3 has not done that since 2020
   heavy.erase(FaultKind::kCorruption);
+  // S3 applies a request once. Only a client library or a proxy that retries it doubles it.
+  if (powers.simulation != nullptr) heavy.erase(FaultKind::kDuplicate);
   return heavy;
 }
 
@@ -124,17 +126,18 @@ FaultPowers powers_of(Backend& backend) {
   if (auto* lends = dynamic_cast<LendsFaultPowers*>(&backend)) powers = lends->fault_powers(powers);
   powers.declared = backend.declare();
   if (powers.declared.execution != Execution::kThreads) powers.proxied = nullptr;
-  if (powers.failover != nullptr &&
-      (powers.declared.execution != Execution::kThreads || backend.nodes().size() < 2)) {
+  const bool has_timers =
+      powers.declared.execution == Execution::kThreads || powers.simulation != nullptr;
+  if (powers.failover != nullptr && (!has_timers || backend.nodes().size() < 2)) {
     powers.failover = nullptr;
   }
   return powers;
 }
 
 std::string_view lacks_for(FaultKind kind, const FaultPowers& powers) {
-  if (powers.simulation != nullptr) {
+  if (powers.simulation != nullptr && !kFaultsInsideCalls.contains(kind)) {
     if (kind == FaultKind::kSkew || powers.simulation->storage_faults().contains(kind)) return "";
-    if (kind == FaultKind::kDuplicate) return "a storage call is repeated only by its caller";
+    if (kind == FaultKind::kDuplicate) return "in a simulation it needs a SimulatedS3";
     if (kOfStorageCalls.contains(kind)) return "it has no storage call to inject this into";
   }
   if (kind == FaultKind::kRestartClient && powers.api != nullptr &&
@@ -174,6 +177,16 @@ std::string_view lacks_for(FaultKind kind, const FaultPowers& powers) {
     default:
       return "";
   }
+}
+
+// The client comes back under its name but without its state, so it could lose a session guarantee
+// that a new client does not have. Linearizability makes no such difference between clients.
+std::string_view lacks_for_death_in_call(const FaultPowers& powers, const Declaration& checked) {
+  if (powers.api == nullptr) return "it needs a table";
+  const TableOffer offer(powers.api->api_offer_of_run());
+  if (!offer.connects) return "all clients share one object; give the table a connect method";
+  if (!is_claimed(checked, Guarantee::kRealTime)) return "it needs a linearizable store";
+  return offer.contract.needs_sync ? "the store may lose writes that were not synced" : "";
 }
 
 FaultSet can_undergo(const FaultPowers& powers) {

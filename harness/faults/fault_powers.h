@@ -21,6 +21,13 @@ namespace causalcheck {
 /// What `kind` needs of a backend that this one lacks; empty when nothing.
 [[nodiscard]] std::string_view lacks_for(FaultKind kind, const FaultPowers& powers);
 
+/// Its name among the things that were not tested.
+inline constexpr const char* kDeathsInCalls = "clients that die between two requests";
+/// What a client of a simulation needs to die inside a call, in a run that is checked against
+/// `checked`; empty when nothing.
+[[nodiscard]] std::string_view lacks_for_death_in_call(const FaultPowers& powers,
+                                                       const Declaration& checked);
+
 /// The kinds that `words` asks for of `backend`: "none", "light", "heavy", or names with commas
 /// between them. Of a profile what the backend cannot undergo is left out.
 /// Errors: a word that is none of these; a named kind that the backend cannot undergo.

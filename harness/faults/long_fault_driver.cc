@@ -19,6 +19,7 @@ using OutageTarget = LongFault::Target;
 
 constexpr Time kOutageWorkLimit = std::chrono::minutes(3);
 constexpr Time kPhasePollInterval = std::chrono::milliseconds(2);
+constexpr int kPollsOfAFailover = 128;
 constexpr Time kLeaderPollInterval = std::chrono::milliseconds(50);
 constexpr Time kShortestCallLimit = std::chrono::milliseconds(200);
 constexpr std::size_t kLeaderShownMax = 200;
@@ -87,7 +88,7 @@ Attempt<void> LongFaultDriver::check(const LongFault& fault, const FailsOver* po
 }
 
 LongFaultDriver::LongFaultDriver(const Plan& plan, FailsOver& power, std::vector<std::string> nodes,
-                                 ThreadsScheduler& scheduler, Recorder& recorder,
+                                 Scheduler& scheduler, Recorder& recorder,
                                  const std::atomic<bool>* interrupt, std::function<void()> on_over)
     : faults_(long_faults_of(plan)),
       in_sequence_(faults_.front().in_sequence),
@@ -233,7 +234,7 @@ Result<LongFaultDriver::Leader> LongFaultDriver::ask_for_leader(std::optional<Ti
                                            runtime_.now() + kOutageWorkLimit});
     return wait ? power_.leader_within(*wait) : power_.leader();
   }();
-  scheduler_.note_progress();
+  note_progress();
   if (name.has_error() && name.error().code == ErrorCode::kDeadline) return name.error();
   if (name.has_error()) return Leader();
   const auto found = std::ranges::find(nodes_, *name);
@@ -253,7 +254,7 @@ void LongFaultDriver::change_nodes(const Outage& outage, bool begins) {
     const OperationScope away(scheduler_, call);
     return begins ? power_.begin_outage(outage) : power_.end_outage(outage);
   }();
-  scheduler_.note_progress();
+  note_progress();
   if (done.has_value() || problem_) return;
   problem_ = fmt::format(fmt::runtime(begins ? "{1} of node '{0}' failed: {2}"
                                              : "node '{0}' did not recover from {1}: {2}"),
@@ -264,8 +265,12 @@ void LongFaultDriver::change_nodes(const Outage& outage, bool begins) {
 void LongFaultDriver::sleep_through(Time length) {
   for (const Time until = runtime_.now() + length; runtime_.now() < until && !is_interrupted();) {
     runtime_.sleep_until(std::min<Time>(until, runtime_.now() + kShortestCallLimit));
-    scheduler_.note_progress();
+    note_progress();
   }
+}
+
+void LongFaultDriver::note_progress() {
+  if (threads_ != nullptr) threads_->note_progress();
 }
 
 // The events that are left are shared among the faults that are left, by their lengths.
@@ -290,7 +295,11 @@ void LongFaultDriver::trigger() {
 
 template <class Done>
 void LongFaultDriver::wait_until(Runtime& runtime, const Done& done) {
-  while (!is_over() && !done()) runtime.sleep_until(runtime.now() + kPhasePollInterval);
+  // In a simulation each poll is a choice of the plan, so a long failover must not mean more polls.
+  const Time interval = threads_ != nullptr
+                            ? kPhasePollInterval
+                            : std::max(kPhasePollInterval, traits_.failover / kPollsOfAFailover);
+  while (!is_over() && !done()) runtime.sleep_until(runtime.now() + interval);
 }
 
 bool LongFaultDriver::pace(Runtime& runtime) {

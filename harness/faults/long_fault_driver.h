@@ -24,7 +24,8 @@ namespace causalcheck {
 [[nodiscard]] Outage outage_of(const LongFault& fault, const std::vector<std::string>& nodes,
                                std::size_t leader, bool cuts_links);
 
-/// Carries out the long faults of one run on threads, and paces the clients around them.
+/// Carries out the long faults of one run, and paces the clients around them. Its times are real on
+/// threads, and virtual in a simulation.
 ///
 /// A fiber of its own finds the leader and then waits to be triggered: by the count of events, or
 /// in a replay by the first call that was recorded after the trigger. A few more events pass at
@@ -44,8 +45,8 @@ class LongFaultDriver {
 
   /// `plan` has long faults that passed `check`. `on_over` is called in a fiber after the last.
   LongFaultDriver(const Plan& plan, FailsOver& power, std::vector<std::string> nodes,
-                  ThreadsScheduler& scheduler, Recorder& recorder,
-                  const std::atomic<bool>* interrupt, std::function<void()> on_over);
+                  Scheduler& scheduler, Recorder& recorder, const std::atomic<bool>* interrupt,
+                  std::function<void()> on_over);
 
   /// Waits until a client of the cascade may make its next call. False once a sequence of faults is
   /// over, which ends the run.
@@ -105,6 +106,7 @@ class LongFaultDriver {
   [[nodiscard]] Result<Leader> ask_for_leader(std::optional<Time> wait);
   void change_nodes(const Outage& outage, bool begins);
   void sleep_through(Time length);
+  void note_progress();
   void trigger();
   [[nodiscard]] bool is_interrupted() const { return interrupt_ != nullptr && *interrupt_; }
   template <class Done>
@@ -117,7 +119,8 @@ class LongFaultDriver {
   FailsOver& power_;
   const FailoverTraits traits_;
   const std::vector<std::string> nodes_;
-  ThreadsScheduler& scheduler_;
+  Scheduler& scheduler_;
+  ThreadsScheduler* const threads_ = dynamic_cast<ThreadsScheduler*>(&scheduler_);  // or null
   Runtime& runtime_;
   Recorder& recorder_;
   const std::atomic<bool>* const interrupt_;  // or null

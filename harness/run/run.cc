@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "checker/model/table_offer.h"
+#include "harness/faults/fault_powers.h"
 #include "harness/faults/long_fault_driver.h"
 #include "harness/run/api_run.h"
 #include "harness/run/checked_in.h"
@@ -19,6 +20,7 @@
 #include "harness/run/schedule/loop/event_loop.h"
 #include "harness/run/schedule/steady_runtime.h"
 #include "harness/run/schedule/watchdog.h"
+#include "harness/store/simulated.h"
 #include "harness/support/files/store_lock.h"
 #include "harness/workload/plan/guide.h"
 #include "harness/workload/plan/long_fault.h"
@@ -254,6 +256,12 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
     result.faults = count_faults(recorder_.history(), faults_of(plan.faults));
   }
   count_decided(bare_history(), offer_, result);
+  if (simulation_ != nullptr && (simulation_->storage_faults() & faults_of(plan.faults))
+                                    .contains(FaultKind::kRestartClient)) {
+    const std::string_view lacks =
+        lacks_for_death_in_call(powers_of(user_backend_), recorded_.declared);
+    if (!lacks.empty()) result.coverage.left_out[kDeathsInCalls] = lacks;
+  }
   if (had_faults_ && faults_->long_fault() != nullptr) {
     result.long_faults = faults_->long_fault()->tally();
     result.faults[static_cast<std::size_t>(FaultKind::kIoError)].hit -=

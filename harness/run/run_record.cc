@@ -45,13 +45,14 @@ std::vector<PlannedCall> planned_calls(const LastRun& run, const Plan& plan, boo
 Plan with_calls(const LastRun& run, Plan plan, bool with_draws) {
   if (run.recorder != nullptr && plan.script.empty()) {
     plan.calls = planned_calls(run, plan, with_draws);
-    if (run.threads != nullptr && run.faults != nullptr && run.faults->long_fault() != nullptr) {
+    if (with_draws && run.faults != nullptr && run.faults->long_fault() != nullptr) {
       run.faults->long_fault()->note_times(plan);
     }
   }
   if (plan.choices) return plan;
   const PowerUse use = power_use(plan);
   plan.choices = run.consumed;
+  plan.interrupts_calls = run.faults != nullptr && run.faults->interrupts_calls();
   if (!plan.script.empty()) return plan;
   Workload& workload = plan.workload;
   if (run.could.write_conditionally) workload.conditional_permille = use.conditional_permille;

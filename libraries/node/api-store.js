@@ -304,6 +304,14 @@ class OpenStore {
     return closed;
   }
 
+  /** Forgets the connection of a client that has died, and closes nothing. @param {string} client */
+  abandon(client) {
+    for (const byClient of [this.#connections, this.#closing, this.#tokens]) byClient.delete(client);
+    for (const name of this.#namespaces.keys()) if (name.startsWith(`${client} `)) this.#namespaces.delete(name);
+    for (const [number, watch] of this.#watches) if (watch.client === client) this.#watches.delete(number);
+    for (const [number, opener] of this.#openers) if (opener === client) this.#handles.delete(number);
+  }
+
   /** @param {string} client @param {any} opened a table, or the promise of one */
   async #closeConnection(client, opened) {
     for (const watch of this.#watches.values()) if (watch.client === client) await watch.close();

@@ -289,6 +289,11 @@ class ApiAdapter {
     return stray ? JSON.stringify({id: request.id, outcome: 'info', ...errorFields(stray.error, stray.kind)}) : line;
   }
 
+  /** @param {string} client who has died */
+  abandon(client) {
+    this.#store?.abandon(client.split('~')[0]);
+  }
+
   /** The line that answers `request`. @param {any} request */
   async answer(request) {
     if (this.#plain && !['hello', 'reset', 'shutdown', 'unmount', 'mount'].includes(request.op)) return this.#answerPlainly(request);
@@ -309,7 +314,8 @@ function serveSimulated(adapter, link) {
   const {serveInLockStep} = require('./simulation-steps.js');
   Object.assign(clock.real, {now: () => Date.now(), setTimeout, clearTimeout});
   const answer = (/** @type {unknown} */ request) => adapter.answer(request);
-  serveInLockStep(async () => ({isTable: true, answer, store: {close: () => answer({op: 'shutdown'})}}), false, link);
+  const abandon = (/** @type {string} */ client) => adapter.abandon(client);
+  serveInLockStep(async () => ({isTable: true, answer, abandon, store: {close: () => answer({op: 'shutdown'})}}), false, link);
 }
 
 /** @param {(environment: import('./api').Environment) => any} make @param {Options} options @param {TestLink} [link] */

@@ -474,7 +474,7 @@ class SimulatedS3 {
     const {versioning = false, pageSize, minPartSize = PART_BYTES_MIN, endpoint = ENDPOINT} = options;
     this.endpoint = endpoint;
     this.#buckets = new Buckets(versioning, pageSize, minPartSize, endpoint);
-    for (const fault of ['truncate', 'throttle', 'conflict', 'stale-list']) faults.add(fault);
+    for (const fault of ['truncate', 'throttle', 'conflict', 'stale-list', 'duplicate', 'pause', 'restart-client']) faults.add(fault);
   }
 
   /** @param {import('./simulation').S3Request} request */
@@ -495,6 +495,7 @@ class SimulatedS3 {
       const isLong = 'x-amz-copy-source' in headers || operationOf(request) === 'CompleteMultipartUpload';
       if (fault === 'throttle') return failure(isLong && may('errors with 200') ? 200 : 503, 'SlowDown');
       if (fault === 'conflict') return failure(409, conditions.length > 0 ? 'ConditionalRequestConflict' : 'OperationAborted');
+      if (fault === 'duplicate') this.#buckets.answer(request, false);
       const response = this.#buckets.answer(request, fault === 'stale-list');
       if (fault !== 'truncate') return response;
       // The SDK verifies a checksum through a pipe that passes no error on, so the cut would show as a hang.

@@ -33,6 +33,7 @@ const TICKS_TO_GIVE_UP_ON_IDLE = 12;
 const REAL_WAIT_MS = 2000;  // for a storage call that waits for a socket,
 const REAL_WAIT_BESIDE_TIMERS_MS = 50;  // or perhaps for a virtual timer
 const FREE_PASSES = 1000;
+/** @type {import('./simulation-world.js').Owner} */
 const NOBODY = {client: '', request: 0};
 
 const state = {
@@ -44,6 +45,11 @@ const state = {
   /** @type {Map<number, (opening: Opening) => void>} */
   gates: new Map(),
   lastGate: 0,
+  /** @type {Map<string, {isOver: boolean}>} by client; one that has died gets a new life */
+  lives: new Map(),
+  /** @type {(client: string) => void} */
+  onDeath: () => {},
+  hasDeadClient: false,  // in this run
   effects: 0,  // under way
   requests: 0,  // open
   /** What keeps the event loop from ever being empty. */
@@ -101,6 +107,21 @@ function stopAt(gate) {
   return new Promise((open) => state.gates.set(gate.id, open));
 }
 
+/** @returns {Promise<never>} */
+const never = () => new Promise(() => {});
+
+/** No storage call of the client's connection returns any more, so that it cannot clean up. @param {string} client */
+function die(client) {
+  Object.assign(state.lives.get(client) ?? {}, {isOver: true});
+  state.lives.delete(client);
+  state.hasDeadClient = true;
+  state.onDeath(client);
+  return never();
+}
+
+/** Whether `request` neither opens nor closes a connection or the store. @param {{op: string, calls?: string[][]}} request */
+const isCall = ({op, calls = []}) => !['open', 'close'].includes(op) && !calls.some(([, method]) => /^(reopen|reconnect)\b/.test(method));
+
 /** @param {StorageCall} call @param {number} id @param {string} [fault] @returns {Promise<{value?: any, error?: unknown}>} */
 async function takeEffect(call, id, fault) {
   const gates = state.gates;
@@ -111,7 +132,7 @@ async function takeEffect(call, id, fault) {
   } catch (error) {
     outcome = {error};
   }
-  if (gates !== state.gates) return new Promise(() => {});  // its run is over
+  if (gates !== state.gates) return never();  // its run is over
   --state.effects;
   if (state.tracing) {
     const text = 'error' in outcome ? `throws ${shown(outcome.error)}` : (call.told ?? shown)(outcome.value);
@@ -126,14 +147,17 @@ async function throughGates(call) {
     --state.freePasses;
     return call.effect();
   }
+  const {client, request, inCall, life} = owner.getStore() ?? NOBODY;
+  if (life?.isOver) return never();
   const id = ++state.lastGate;
-  const {client, request} = owner.getStore() ?? NOBODY;
   const {kind, key, text, s3} = call;
   const traced = state.tracing ? {detail: call.detail(), where: call.where ?? callSite()} : undefined;
-  const {fault, through} = await stopAt({id, request, client, kind, key, text, s3, ...traced});
+  const {fault, through} = await stopAt({id, request, client, kind, key, text, s3, in_call: s3 && inCall, ...traced});
+  if (fault === 'restart-client') return die(client);
   if (fault === 'late-request') stopAt({id}).then(() => takeEffect(call, id));
   if (fault === 'late-request' || fault === 'refuse' || fault === 'drop-request') throw call.error(fault);
   const outcome = await takeEffect(call, id, fault);
+  if (life?.isOver) return never();
   if (!through) await stopAt({id});
   if (fault === 'drop-answer' || fault === 'reset') throw call.error(fault);
   if ('error' in outcome) throw outcome.error;
@@ -288,7 +312,8 @@ function noteError(what, error, isFatal) {
   if (isFatal && !state.hasBegun) state.crashAtStart ||= text;
   if (state.freePasses > 0) return;
   (state.report.notes ??= []).push(text);
-  if (isFatal && !state.report.crash) Object.assign(state.report, {crash: text, stack: stackOf(error)});
+  // The timers of a dead client still fire.
+  if (isFatal && !state.hasDeadClient && !state.report.crash) Object.assign(state.report, {crash: text, stack: stackOf(error)});
 }
 
 /** Whether the program has a listener of its own. @param {string} event */
@@ -340,6 +365,7 @@ class Runs {
     this.#pipe = new Pipe(link);
     this.makeAdapter = makeAdapter;
     this.isolated = isolated;
+    state.onDeath = (client) => this.#adapter.abandon(client);
   }
 
   *serve() {
@@ -406,6 +432,8 @@ class Runs {
     resetWorld(seed);
     const report = {gates: [], warnings: state.report.warnings, crash: state.crashAtStart || undefined};
     state.hasBegun = true;
+    state.lives.clear();
+    state.hasDeadClient = false;
     state.variation = vary ? seed : '';
     Object.assign(state, {gates: new Map(), lastGate: 0, effects: 0, requests: 0, freePasses: 0, tracing: trace, responses: '', report});
   }
@@ -436,7 +464,8 @@ class Runs {
       console.error(error);
       return JSON.stringify({id: request.id, outcome: 'info', text: String(error)});
     };
-    owner.run({client, request: request.id}, () => {
+    if (!state.lives.has(client)) state.lives.set(client, {isOver: false});
+    owner.run({client, request: request.id, inCall: isCall(request), life: state.lives.get(client)}, () => {
       if (request.op !== 'reset') return this.#adapter.answer(request).then(respond);
       return this.#makeStore().then((adapter) => adapter.answer(request), fail).then(respond);
     });

@@ -10,7 +10,7 @@ const {promisify} = require('node:util');
 const zlib = require('node:zlib');
 const {FileTimes} = require('./simulation-files.js');
 
-/** @typedef {{client: string, request: number}} Owner */
+/** @typedef {{client: string, request: number, inCall?: boolean, life?: {isOver: boolean}}} Owner `life` is that of the client's process */
 /** @typedef {(...args: any[]) => any} Method */
 
 /** @type {AsyncLocalStorage<Owner>} for whom the running code works */

@@ -49,7 +49,14 @@ void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& 
     }
   }
   // `heavy` stands for all that the backend supports.
-  if (!unsupported.empty() && (asked | unsupported | kNotMissed) == all_faults()) {
+  constexpr FaultSet kDoubled{FaultKind::kDuplicate};
+  const FaultSet not_missed = summary.reach.simulated ? kNotMissed | kDoubled : kNotMissed;
+  const bool is_heavy = (asked | unsupported | not_missed) == all_faults();
+  if (is_heavy && ((asked | unsupported) & kDoubled).empty()) {
+    all.push_back({"doubled-requests",
+                   "requests that a client library or a proxy repeats: add duplicate to --faults"});
+  }
+  if (is_heavy && !unsupported.empty()) {
     all.push_back({"skipped-faults",
                    to_string(unsupported) +
                        ": this backend does not support them; name one in --faults to see why"});

@@ -78,6 +78,9 @@ class FaultSet {
 inline constexpr FaultSet kFaultsOfS3{FaultKind::kThrottle, FaultKind::kConflict,
                                       FaultKind::kStaleList};
 
+/// The kinds that can also hit a client of the simulated S3 inside a call, between two requests.
+inline constexpr FaultSet kFaultsInsideCalls{FaultKind::kPause, FaultKind::kRestartClient};
+
 /// The kinds that a store gets only if its user has prepared for them, or asks for them by name.
 inline constexpr FaultSet kOptInFaults{FaultKind::kCorruption, FaultKind::kUpgrade,
                                        FaultKind::kDiskLoss, FaultKind::kMembership};

@@ -164,6 +164,9 @@ struct Plan {
   std::map<std::string, std::uint32_t> options{};
   std::vector<LongFault> later_faults{};  // those that follow `long_fault`
   StoreNeed store = StoreNeed::kAny;
+  /// Its `choices` also pause or kill clients between the storage calls of a simulation. A plan
+  /// without choices always may; plans that were saved without it keep their histories.
+  bool interrupts_calls = false;
   bool operator==(const Plan&) const = default;
 };
 

@@ -140,6 +140,7 @@ Json shape_to_json(const Plan& plan) {
     json["later_faults"].push_back(long_fault_to_json(fault));
   }
   if (plan.records_calls && plan.script.empty()) json["records_calls"] = true;
+  if (plan.interrupts_calls) json["interrupts_calls"] = true;
   if (!plan.script.empty()) {
     for (const ScriptEntry& entry : plan.script)
       json["script"].push_back(script_entry_to_json(entry));
@@ -242,6 +243,7 @@ void read_members(JsonMembers<> json, LoadedPlan& loaded) {
   }
   json["environment"].read(plan.environment);
   plan.records_calls = json["records_calls"].flag();
+  plan.interrupts_calls = json["interrupts_calls"].flag();
   json["tries"].read(plan.tries);
   json["options"].read(plan.options);
   if (const JsonNode script = json["script"]) {

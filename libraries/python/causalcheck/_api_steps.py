@@ -53,6 +53,11 @@ class TableRuns(Runs):
         self.adapter = self.table
         return self.table
 
+    def die(self, client: str) -> None:
+        super().die(client)
+        if self.table.open_store:
+            self.table.open_store.abandon(client.partition("~")[0])
+
     def end_run(self) -> Generator[None, None, None]:
         self.adapter = None
         yield from super().end_run()

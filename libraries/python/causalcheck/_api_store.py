@@ -191,6 +191,7 @@ class OpenStore:
         self.namespaces: dict[tuple[str, str], Table] = {}
         self.handles: dict[int, _Handle] = {}
         self.watches: dict[int, Watch] = {}  # by handle; they outlast a reopening, to be resumed
+        self.abandoned: list[object] = []  # what dead clients had; a finalizer must not clean up for them
 
     def awaited(self, result: Any) -> Any:
         if result is None or type(result) in (str, bool, int, list, dict):
@@ -379,6 +380,14 @@ class OpenStore:
             token = self.close_of(connection)
             if token is not None:
                 self.tokens[client] = token
+
+    def abandon(self, client: str) -> None:
+        """Forgets the connection of a client that has died, and closes nothing."""
+        self.abandoned.append((self.connections.pop(client, None), self.namespaces, self.watches, self.handles))
+        self.tokens.pop(client, None)
+        self.namespaces = {name: table for name, table in self.namespaces.items() if name[0] != client}
+        self.watches = {number: watch for number, watch in self.watches.items() if watch.client != client}
+        self.handles = {number: handle for number, handle in self.handles.items() if self.openers.get(number) != client}
 
     def close(self) -> None:
         for watch in self.watches.values():

@@ -621,7 +621,8 @@ class SimulatedS3:
     ) -> None:
         self.endpoint = endpoint or self.endpoint
         self._buckets = _Buckets(versioning, page_size, min_part_size, self.endpoint)
-        faults.extend(name for name in ("truncate", "throttle", "conflict", "stale-list") if name not in faults)
+        own = ("truncate", "throttle", "conflict", "stale-list", "duplicate", "pause", "restart-client")
+        faults.extend(name for name in own if name not in faults)
 
     def respond(self, method: str, url: str, headers: Mapping[str, str] | None = None, body: bytes = b"") -> S3Response:
         """Answers at once, without gates or faults."""
@@ -677,6 +678,8 @@ class SimulatedS3:
                 return _failure(200 if is_long and _may("errors with 200") else 503, "SlowDown")
             if fault == "conflict":
                 return _failure(409, "ConditionalRequestConflict" if conditions else "OperationAborted")
+            if fault == "duplicate":
+                self._buckets.answer(request)
             response = self._buckets.answer(request, fault == "stale-list")
             if fault == "truncate":
                 raise error(fault)

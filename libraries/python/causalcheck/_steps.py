@@ -77,6 +77,11 @@ async def _resolved(value: Any) -> Any:
     return await value if inspect.isawaitable(value) else value
 
 
+def _is_call(request: _Json) -> bool:
+    methods = (call[1].partition(".")[0] for call in request.get("calls", ()))
+    return request["op"] not in ("open", "close") and not {"reopen", "reconnect"}.intersection(methods)
+
+
 class _TurnCaller(_Caller):
     """The adapter runs in a Worker, which waits while the loop runs the store's coroutines."""
 
@@ -109,6 +114,10 @@ class Runs:
         self.gates: dict[int, asyncio.Future[_Json]] = {}
         self.tasks: set[asyncio.Task[Any]] = set()  # the loop keeps only weak references
         self.last_gate = 0
+        self.requests_of: dict[str, set[int]] = {}  # by client, since it last died
+        self.calls: set[int] = set()  # the requests that neither open nor close a connection or the store
+        self.dead: set[int] = set()  # the requests of clients that have died since
+        self.frozen: list[asyncio.Future[Any]] = []  # what those wait for; a collected coroutine would run its `finally`
         self.effects = 0  # under way
         self.requests = 0  # open
         self.free_passes = 100 * _FREE_PASSES  # outside a run, so many storage calls may still pass without a gate
@@ -253,7 +262,7 @@ class Runs:
         self.loop.is_debugged = line["debug"]
         self.responses = io.StringIO()
         self.report = {"gates": [], "warnings": self.report.get("warnings")}
-        self.gates = {}
+        self.gates, self.requests_of, self.calls, self.dead, self.frozen = {}, {}, set(), set(), []
         self.last_gate = self.effects = self.requests = self.free_passes = 0
         self.tracing = line["trace"]
         self.variation = line["seed"] if line.get("vary") else ""
@@ -267,6 +276,9 @@ class Runs:
         elif "request" in line:
             client = line.get("client", "")
             self.loop.skews_ms[client] = line.get("skew_ms", 0)
+            self.requests_of.setdefault(client, set()).add(line["request"]["id"])
+            if _is_call(line["request"]):
+                self.calls.add(line["request"]["id"])
             token = owner.set((client, line["request"]["id"]))
             self.spawn(self.answer(line["request"]))
             owner.reset(token)
@@ -328,15 +340,22 @@ class Runs:
         if self.free_passes:
             self.free_passes -= 1
             return self.spawn(self.take_effect(call, 0, None))
-        self.last_gate += 1
         client, request = owner.get()
+        result = self.loop.create_future()
+        if request in self.dead:
+            self.frozen.append(result)
+            return result
+        self.last_gate += 1
         gate = {"id": self.last_gate, "request": request, "client": client, "kind": call.kind, "key": call.key}
-        gate.update(text=call.text, s3=call.s3)
+        gate.update(text=call.text, s3=call.s3, in_call=request in self.calls)
         if self.tracing:
             gate.update(detail=call.detail(), where=_call_site())
-        result = self.loop.create_future()
         self.spawn(self.pass_gates(call, self.last_gate, self.stop_at(gate), result))
         return result
+
+    def die(self, client: str) -> None:
+        """No storage call of the client's connection returns any more, so that it cannot clean up."""
+        self.dead |= self.requests_of.pop(client)
 
     async def take_effect(self, call: StorageCall, number: int, fault: str | None) -> Any:
         self.effects += 1
@@ -359,6 +378,11 @@ class Runs:
         opening = await first
         fault = opening.get("fault")
         self.has_faults = self.has_faults or fault is not None
+        client, request = owner.get()
+        if fault == "restart-client":
+            self.frozen.append(result)
+            self.die(client)
+            return
         if fault in ("refuse", "drop-request", "late-request"):
             if not result.done():
                 result.set_exception(call.error(fault))
@@ -370,6 +394,9 @@ class Runs:
             value = await self.take_effect(call, number, fault)
         except Exception as raised:
             error = raised
+        if request in self.dead:
+            self.frozen.append(result)
+            return
         if fault != "late-request" and not opening.get("through"):
             await self.stop_at({"id": number})
         if result.done():

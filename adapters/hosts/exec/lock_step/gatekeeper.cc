@@ -18,6 +18,7 @@ constexpr std::size_t kStrandsMax = 32;
 constexpr std::uint32_t kFirstStrandIndex = 16;
 // By run: the chance that a client waits for the next timer after a call.
 constexpr std::array<std::uint32_t, 4> kPausePermilles{10, 10, 100, 300};
+constexpr std::uint32_t kAwaitsResumptionPermille = 200;
 constexpr Time kLongestTimerPause = std::chrono::minutes(10);
 constexpr Time kShortestMakingWay = std::chrono::microseconds(20);
 
@@ -54,6 +55,11 @@ void Gatekeeper::await(std::uint64_t request, Time wait) {
 }
 
 void Gatekeeper::between_calls() {
+  // Calls take milliseconds, so all would be over before a paused client could do harm.
+  const std::optional<Time> resumes = faults_.end_of_pause(now());
+  if (resumes && scheduler_.choices_of(0).chance(kAwaitsResumptionPermille)) {
+    return runtime_.sleep_until(*resumes - offset_ + hello_.step);
+  }
   const Time timer = program_.timer();
   if (timer > now() + kLongestTimerPause || !scheduler_.choices_of(0).chance(pause_permille_)) {
     return;
@@ -155,7 +161,7 @@ void Gatekeeper::take_turn(Lane& lane) {
 
 void Gatekeeper::open(Lane& lane, Gate& gate) {
   if (!gate.fate) {
-    gate.fate = faults_.draw(gate.report, now());
+    gate.fate = faults_.draw(gate.report, lane.request != 0, now());
     gate.held_until = now() + gate.fate->first_hold;
     if (gate.held_until > now()) return;
   }

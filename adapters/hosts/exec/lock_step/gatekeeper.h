@@ -32,7 +32,7 @@ class Gatekeeper {
   [[nodiscard]] Time before_request();
   /// After it has sent `request`: returns once that is over, or when `wait` has passed.
   void await(std::uint64_t request, Time wait);
-  /// Sometimes sleeps until the program's next timer has fired.
+  /// Sometimes sleeps until the program's next timer has fired, or a paused client has gone on.
   void between_calls();
   [[nodiscard]] FiberId fiber() const { return scheduler_.current(); }
   void sleep_for(Time time) { runtime_.sleep_until(scheduler_.now() + time); }

@@ -16,6 +16,9 @@ constexpr const char* kSameRunId = "run";
 constexpr const char* kKeepsData =
     "the store still has the data of the run before, so runs get keys of their own and may not "
     "replay exactly. Make all state anew inside the function that makes the store";
+constexpr const char* kWaitsForDeadClient =
+    "a call never returned after a client had died. If connections share a lock or a queue in "
+    "memory, leave out the fault restart-client, which takes each for a process of its own";
 // Whether data outlives a reset is looked at after the first few runs, and now and then.
 constexpr std::uint64_t kFirstResetsProbed = 3;
 constexpr std::uint64_t kProbeOneIn = 256;
@@ -30,7 +33,7 @@ LockStepBackend::LockStepBackend(ExecChannel& link, std::unique_ptr<ExecChannel>
     : ExecBackend(std::move(channel), hello),
       link_(link),
       declared_(*hello.lock_step),
-      faults_(declared_),
+      faults_(declared_, hello.failover),
       program_(link, declared_, faults_) {
   start_.debug = adapter_is_debugged;
   link_.carry_by(this);
@@ -252,7 +255,11 @@ Result<ExecFrame> LockStepBackend::carry(const ExecCall& call, const std::string
 Error LockStepBackend::unanswered(const std::string& line, const Caller& caller, Time wait) {
   // A receive may wait for a message that nobody sends.
   const bool may_wait = line.find(R"("op":"receive")") != std::string::npos;
-  if (may_wait || !program_.gates().empty() || program_.timer() != Time::max()) {
+  // So may a call to a node that is down or cut off.
+  const bool is_stuck = !may_wait && !faults_.had_long_fault_within(wait) &&
+                        program_.gates().empty() && program_.timer() == Time::max();
+  if (is_stuck && program_.has_dead_client()) program_.warn(kWaitsForDeadClient);
+  if (!is_stuck || program_.has_dead_client()) {
     return Error(ErrorCode::kDeadline,
                  fmt::format("no response within {} ms of virtual time (--call-timeout)",
                              wait / std::chrono::milliseconds(1)));

@@ -37,6 +37,7 @@ GateReport gate_of(const JsonNode& node) {
     if (name == "detail") member.read(gate.detail);
     if (name == "where") member.read(gate.where);
     if (name == "s3") gate.is_s3 = member.flag();
+    if (name == "in_call") gate.is_in_call = member.flag();
     if (name == "kind") {
       static const std::vector<std::string> kKinds{"read", "write", "list"};
       gate.kind = static_cast<GateReport::Kind>(1 + member.index_in(kKinds));

@@ -41,6 +41,7 @@ struct GateReport {
   std::string strand{};  // whose it is outside a request; by default the client's
   Kind kind = Kind::kPlain;
   bool is_s3 = false;
+  bool is_in_call = false;  // its request neither opens nor closes a connection or the store
   std::optional<std::string> key{};
   std::string text{};
   std::string detail{};

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <utility>
 
 #include "harness/formats/json/json_text.h"
@@ -17,7 +18,8 @@ constexpr std::size_t kWarningBytesMax = 500;
 
 /// Whether a call that `fault` strikes ends at its first gate.
 bool has_no_effect(std::optional<FaultKind> fault) {
-  return fault == FaultKind::kRefuse || fault == FaultKind::kDropRequest;
+  return fault == FaultKind::kRefuse || fault == FaultKind::kDropRequest ||
+         fault == FaultKind::kRestartClient;
 }
 
 }  // namespace
@@ -31,6 +33,8 @@ void Stepper::begin_run(const RunStart& start, std::string run) {
   between_gates_.clear();
   effects_.clear();
   requests_.clear();
+  dead_requests_.clear();
+  has_dead_client_ = false;
   ended_.reset();
   lost_.clear();
   crash_.clear();
@@ -90,6 +94,7 @@ void Stepper::open(std::uint64_t id, bool through, Time time) {
     between_gates_.emplace(id, std::move(gate));
     return step(line);
   }
+  if (fate.fault == FaultKind::kRestartClient) end_client(gate.report.client);
   step(line);
   faults_.finish(fate);
 }
@@ -120,6 +125,7 @@ void Stepper::step(const std::string& line) {
 Attempt<void> Stepper::take_response(const std::string& line) {
   Attempt<ExecFrame> frame = parse_frame(line);
   if (!frame) return frame.error();
+  if (dead_requests_.erase(frame->id.value_or(0)) > 0) return {};
   const auto found = requests_.find(frame->id.value_or(0));
   if (found == requests_.end() || found->second.response) {
     return Refusal::because("expected the response to an open request, or a line with \"gates\"");
@@ -175,6 +181,28 @@ void Stepper::add_gate(GateReport report) {
   if (!gate.is_second) return;
   gate.held_until = now_ + gate.fate->second_hold;
   if (gate.fate->fault == FaultKind::kLateRequest) gate.report.request = 0;
+}
+
+// The client's open requests fail, and its gates never open. A late request has left it already.
+void Stepper::end_client(const std::string& client) {
+  has_dead_client_ = true;
+  for (auto& [id, request] : requests_) {
+    if (request.client != client || request.response) continue;
+    request.response = Error(ErrorCode::kConnectionLost, "the client died");
+    dead_requests_.insert(id);
+  }
+  const auto ends = [&](Gate& gate) {
+    const bool is_late = gate.is_second && gate.fate->fault == FaultKind::kLateRequest;
+    if (gate.report.client != client || is_late) return false;
+    if (gate.fate) faults_.finish(*gate.fate);
+    return true;
+  };
+  for (auto gate = gates_.begin(); gate != gates_.end();) {
+    gate = ends(*gate) ? gates_.erase(gate) : std::next(gate);
+  }
+  for (auto call = between_gates_.begin(); call != between_gates_.end();) {
+    call = ends(call->second) ? between_gates_.erase(call) : std::next(call);
+  }
 }
 
 void Stepper::end(Error error) {

@@ -63,6 +63,8 @@ class Stepper {
   /// which case a later response is ignored.
   [[nodiscard]] std::optional<Result<ExecFrame>> take(std::uint64_t request);
 
+  /// Whether a client has died inside a call in this run.
+  [[nodiscard]] bool has_dead_client() const { return has_dead_client_; }
   /// Why the program lost control in this run; empty if it did not.
   [[nodiscard]] const std::string& lost() const { return lost_; }
   /// The first error of this run that nothing in the store caught; empty if there was none.
@@ -84,6 +86,7 @@ class Stepper {
   [[nodiscard]] Attempt<void> take_response(const std::string& line);
   void take_report(StepReport report);
   void add_gate(GateReport report);
+  void end_client(const std::string& client);
   void end(Error error);
 
   ExecChannel& channel_;
@@ -97,6 +100,8 @@ class Stepper {
   std::map<std::uint64_t, std::size_t> effects_{};  // their steps, if the run is traced
   bool traces_ = false;
   std::map<std::uint64_t, Request> requests_{};
+  std::set<std::uint64_t> dead_requests_{};  // whose clients died; a response is ignored
+  bool has_dead_client_ = false;
   std::optional<Error> ended_{};
   std::string lost_{};
   std::string crash_{};

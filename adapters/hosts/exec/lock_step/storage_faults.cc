@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <array>
 #include <chrono>
 #include <utility>
 
@@ -10,6 +11,9 @@ namespace {
 
 // Long enough for most timeouts of a client library, and short of the deadline of a call.
 constexpr Time kVeryLate = std::chrono::seconds(3);
+// The length of a lease is not known. Half of these outlast the usual deadline of a call, after
+// which a script goes on, so that they need no overlapping calls.
+constexpr std::array<int, 8> kPausesMs{250, 1000, 4000, 8000, 16'000, 16'000, 32'000, 32'000};
 
 std::string held_for(Time time) {
   return fmt::format("{:g} ms", std::chrono::duration<double, std::milli>(time).count());
@@ -43,16 +47,34 @@ Time StorageFaults::length(std::uint32_t parameter) const {
   return hello_.step * (1U << (parameter & 7U));
 }
 
-FaultSet StorageFaults::possible_at(const GateReport& gate) const {
+// harness/shrink/scripts/random_schedule.h relies on the meaning of the bits.
+Time StorageFaults::length_of_pause(std::uint32_t parameter) const {
+  if (failover_ && (parameter & 8U) != 0) return 2 * *failover_;
+  return std::chrono::milliseconds(kPausesMs[parameter & 7U]);
+}
+
+std::optional<Time> StorageFaults::end_of_pause(Time now) const {
+  for (const auto& [client, outage] : outages_) {
+    if (outage.kind == FaultKind::kPause && outage.until > now) return outage.until;
+  }
+  return std::nullopt;
+}
+
+FaultSet StorageFaults::possible_at(const GateReport& gate, bool is_awaited) const {
   FaultSet possible = hello_.faults;
+  // A session that does not open in time would end the run.
+  if (is_awaited && !gate.is_in_call) possible.erase(FaultKind::kPause);
+  if (!is_awaited || !gate.is_in_call) possible.erase(FaultKind::kRestartClient);
   if (gate.kind != GateReport::Kind::kWrite) {
+    possible.erase(FaultKind::kDuplicate);
     possible.erase(FaultKind::kLateRequest);
     possible.erase(FaultKind::kConflict);
   }
   if (gate.kind != GateReport::Kind::kList) possible.erase(FaultKind::kStaleList);
   if (gate.is_s3) return possible;
-  possible.erase(FaultKind::kTruncate);
-  for (std::uint32_t i = 0; i < kFaultsOfS3.size(); ++i) possible.erase(kFaultsOfS3.nth(i));
+  const FaultSet of_s3 =
+      kFaultsOfS3 | kFaultsInsideCalls | FaultSet{FaultKind::kTruncate, FaultKind::kDuplicate};
+  for (std::uint32_t i = 0; i < of_s3.size(); ++i) possible.erase(of_s3.nth(i));
   return possible;
 }
 
@@ -85,12 +107,24 @@ StorageFate StorageFaults::fate_by(const DrawnFault& fault) const {
       return {.fault = fault.kind, .told = "409: no effect"};
     case FaultKind::kStaleList:
       return {.fault = fault.kind, .told = "stale listing"};
+    case FaultKind::kDuplicate:
+      return {.fault = fault.kind, .told = "applied twice: this is the second response"};
+    case FaultKind::kRestartClient:
+      return {.fault = fault.kind, .told = "not sent: the client dies"};
     default:
       return {};
   }
 }
 
-StorageFate StorageFaults::fate_in(const Outage& outage, Time now) {
+StorageFate StorageFaults::fate_in(const Outage& outage, const GateReport& gate, Time now) {
+  if (outage.kind == FaultKind::kPause) {
+    // A client that has given up the paused call has to be able to connect again.
+    if (gate.request > outage.last_request) return {};
+    injector_->late_request_sent();
+    return {.first_hold = outage.until - now,
+            .delays_last_reads = true,
+            .told = "sent after a pause of " + held_for(outage.until - outage.from)};
+  }
   if (outage.kind == FaultKind::kFlip) {
     if ((now - outage.from) / outage.period % 2 == 1) return {};
     return {.fault = FaultKind::kRefuse, .told = "link down: no effect"};
@@ -104,7 +138,7 @@ StorageFate StorageFaults::fate_in(const Outage& outage, Time now) {
       .fault = FaultKind::kDropRequest, .first_hold = outage.period, .told = "cut off: no effect"};
 }
 
-StorageFate StorageFaults::draw(const GateReport& gate, Time now) {
+StorageFate StorageFaults::draw(const GateReport& gate, bool is_awaited, Time now) {
   if (injector_ == nullptr) return {};
   std::erase_if(outages_, [&](const auto& entry) {
     const bool is_over = entry.second.until <= now || injector_->stopped();
@@ -113,16 +147,24 @@ StorageFate StorageFaults::draw(const GateReport& gate, Time now) {
   });
   if (gate.kind == GateReport::Kind::kPlain) return {};
   if (const auto outage = outages_.find(gate.client); outage != outages_.end()) {
-    return fate_in(outage->second, now);
+    return fate_in(outage->second, gate, now);
   }
-  const DrawnFault fault = injector_->draw_for_storage(possible_at(gate));
+  const DrawnFault fault = injector_->draw_for_storage(possible_at(gate, is_awaited));
   if (!fault.kind) return {};
   const std::size_t window = open_window(*fault.kind, gate.client);
   if (fault.kind == FaultKind::kPartition || fault.kind == FaultKind::kFlip) {
     const Time lasts = 2 * length(fault.parameter >> 1U);
     const bool loses_responses = (fault.parameter >> 4U) % 3 == 1;
     const Outage outage{*fault.kind, loses_responses, now, now + 2 * lasts, lasts / 2, window};
-    return fate_in(outages_[gate.client] = outage, now);
+    return fate_in(outages_[gate.client] = outage, gate, now);
+  }
+  if (fault.kind == FaultKind::kPause) {
+    const Outage outage{.kind = FaultKind::kPause,
+                        .from = now,
+                        .until = now + length_of_pause(fault.parameter),
+                        .window = window,
+                        .last_request = gate.request};
+    return fate_in(outages_[gate.client] = outage, gate, now);
   }
   StorageFate fate = fate_by(fault);
   fate.window = window;

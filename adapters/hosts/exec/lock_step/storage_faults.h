@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -25,7 +26,9 @@ struct StorageFate {
 /// lengths are counted here, in steps of the program.
 class StorageFaults {
  public:
-  explicit StorageFaults(const LockStepHello& hello) : hello_(hello) {}
+  /// `failover` is what the program declares as such. Some pauses are made to outlast it.
+  StorageFaults(const LockStepHello& hello, std::optional<Time> failover)
+      : hello_(hello), failover_(failover) {}
 
   /// `injector` is null in a run without faults.
   void begin(FaultInjector* injector);
@@ -35,14 +38,24 @@ class StorageFaults {
     return injector_ != nullptr && injector_->arms(kind);
   }
 
-  [[nodiscard]] StorageFate draw(const GateReport& gate, Time now);
+  /// Whether a long fault of the nodes was in effect within the last `time`.
+  [[nodiscard]] bool had_long_fault_within(Time time) const {
+    return injector_ != nullptr && injector_->long_fault() != nullptr &&
+           injector_->explains_outage(time);
+  }
+
+  /// When a client that is paused at `now` goes on; none if there is no such client.
+  [[nodiscard]] std::optional<Time> end_of_pause(Time now) const;
+
+  /// `is_awaited`: the request that `gate` works for is still open.
+  [[nodiscard]] StorageFate draw(const GateReport& gate, bool is_awaited, Time now);
   /// The call has taken effect.
   void land(StorageFate& fate);
   /// The call has passed its last gate, or never will.
   void finish(StorageFate& fate);
 
  private:
-  /// A client's link to its storage is cut, or flaps.
+  /// A client's link to its storage is cut or flaps, or the client is paused.
   struct Outage {
     FaultKind kind = FaultKind::kPartition;
     bool loses_responses = false;
@@ -50,16 +63,19 @@ class StorageFaults {
     Time until{};
     Time period{};
     std::size_t window = 0;
+    std::uint64_t last_request = 0;  // whose storage calls a pause holds
   };
 
   [[nodiscard]] Time length(std::uint32_t parameter) const;
-  [[nodiscard]] FaultSet possible_at(const GateReport& gate) const;
+  [[nodiscard]] Time length_of_pause(std::uint32_t parameter) const;
+  [[nodiscard]] FaultSet possible_at(const GateReport& gate, bool is_awaited) const;
   [[nodiscard]] StorageFate fate_by(const DrawnFault& fault) const;
-  [[nodiscard]] static StorageFate fate_in(const Outage& outage, Time now);
+  [[nodiscard]] StorageFate fate_in(const Outage& outage, const GateReport& gate, Time now);
   std::size_t open_window(FaultKind kind, const std::string& client);
   void close_window(std::size_t window);
 
   const LockStepHello hello_;
+  const std::optional<Time> failover_;
   FaultInjector* injector_ = nullptr;
   std::map<std::string, Outage> outages_{};  // by client
   std::set<std::size_t> open_{};

@@ -86,7 +86,7 @@ Attempt<void> use_faults(const FuzzArguments& a, Backend& backend, CampaignOptio
   // So few events are not shared among several faults.
   constexpr std::uint32_t kEventsOfOneFault = 200;
   if (a.events_given && a.events <= kEventsOfOneFault) options.plan.long_faults.in_sequence = false;
-  if (long_faults->one_in != 1) return {};
+  if (long_faults->one_in != 1 || powers_of(backend).simulation != nullptr) return {};
   // The usual times would be one or two runs.
   if (a.time.empty() && options.time && options.max_time) {
     if (a.max_time.empty()) options.max_time = std::chrono::minutes(5);
