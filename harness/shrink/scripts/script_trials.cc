@@ -21,6 +21,7 @@ constexpr std::uint32_t kRunsOfARareRace = 500;
 constexpr std::uint32_t kSchedulesLeast = 3;
 constexpr std::uint32_t kSchedulesOfARace = 30;
 constexpr std::uint32_t kSchedulesMax = 150;
+constexpr std::uint32_t kLateSites = 32;
 // No candidate begins another round after this share of the time.
 constexpr double kShareOfOneCandidate = 0.05;
 // A saved race gets extra tries as long as all of them take about this time.
@@ -54,6 +55,8 @@ ScriptTrials::ScriptTrials(RunnerSource runners, const Plan& failing, bool on_th
   base_.strategy = {};
   base_.tries = 0;
   if (!on_threads) base_.choices.emplace();
+  // A random schedule injects its faults early, and would miss one that came late in a long run.
+  if (failing.interrupts_calls) first_choices_ = failing.choices;
 }
 
 Plan ScriptTrials::plan_of(Plan base, const CallScript& script) const {
@@ -82,7 +85,8 @@ std::uint32_t ScriptTrials::rounds_for(const Plan& plan, const CallScript& scrip
   // Three times the expected number misses once in twenty.
   const auto by_rate = static_cast<std::uint32_t>(fails_ == 0 ? 1 : std::ceil(3 * tries_ / fails_));
   if (!on_threads_) {
-    const bool draws_faults = (faults_of(plan.faults) | faults_in(script)) != faults_in(script);
+    const bool draws_faults =
+        plan.interrupts_calls || (faults_of(plan.faults) | faults_in(script)) != faults_in(script);
     const bool is_lucky = races || (draws_faults && script.size() < kCallsForARace);
     return std::clamp(2 * by_rate, is_lucky ? kSchedulesOfARace : kSchedulesLeast,
                       is_lucky || !has_overlaps(script_) ? kSchedulesMax : kSchedulesLeast);
@@ -181,14 +185,35 @@ std::optional<Replays> ScriptTrials::try_on_threads(const Plan& plan, std::uint3
   return replays;
 }
 
+// The fault that a script needs mostly comes shortly before its end, and stays there when earlier
+// calls are deleted. So the last place that worked is tried first, and then each from the end.
+bool ScriptTrials::fails_by_late_fault(const Plan& plan, Clock::time_point began) {
+  RandomSchedule calm(draws_);
+  calm.aim_at(UINT32_MAX, 0);
+  if (fails(plan, &calm)) return true;
+  for (std::uint32_t round = 0; round <= std::min(calm.sites(), kLateSites); ++round) {
+    const std::uint32_t from_end = round == 0 ? late_site_ : round;
+    if (from_end == 0 || from_end > calm.sites()) continue;
+    if (round > 0 && Clock::now() - began > kShareOfOneCandidate * options_.time) break;
+    RandomSchedule schedule(draws_);
+    schedule.aim_at(calm.sites() - from_end, calm.calls());
+    if (!fails(plan, &schedule)) continue;
+    late_site_ = from_end;
+    return true;
+  }
+  return false;
+}
+
 std::optional<Replays> ScriptTrials::try_schedules(Plan plan, std::uint32_t rounds) {
   const Clock::time_point began = Clock::now();
   if (fails(plan)) return Replays{1, 1};
-  if (best_ && best_->plan.choices != plan.choices) {
-    plan.choices = best_->plan.choices;
-    if (fails(plan)) return Replays{1, static_cast<std::uint32_t>(tries_ / fails_)};
+  if (const auto& known = best_ ? best_->plan.choices : first_choices_;
+      known && known != plan.choices) {
+    plan.choices = known;
+    if (fails(plan)) return Replays{1, best_ ? static_cast<std::uint32_t>(tries_ / fails_) : 1};
   }
   plan.choices.reset();
+  if (plan.interrupts_calls && fails_by_late_fault(plan, began)) return Replays{1, 1};
   for (std::uint32_t round = 2; round <= rounds && !must_stop(); ++round) {
     if (round > 2 && Clock::now() - began > kShareOfOneCandidate * options_.time) break;
     RandomSchedule schedule(draws_);

@@ -88,6 +88,7 @@ class ScriptTrials {
   /// Runs `plan` once. If it fails, its evidence is in `last_`.
   bool fails(const Plan& plan, Guide* guide = nullptr);
   std::optional<Replays> try_on_threads(const Plan& plan, std::uint32_t rounds);
+  bool fails_by_late_fault(const Plan& plan, Clock::time_point began);
   std::optional<Replays> try_schedules(Plan plan, std::uint32_t rounds);
   void accept(const Plan& base, const CallScript& script, Replays replays);
 
@@ -99,6 +100,8 @@ class ScriptTrials {
   const std::uint64_t calls_before_;
   Plan base_;  // without a script
   CallScript script_{};
+  std::optional<std::vector<std::uint32_t>> first_choices_{};  // tried until there is a `best_`
+  std::uint32_t late_site_ = 0;  // of the last aimed fault that worked, counted from the end
   Choices draws_;
   std::optional<ShrinkResult> best_{};
   ShrinkResult last_{};
