@@ -40,12 +40,23 @@ bool may_meet_other_type(std::size_t index, const History& history) {
   });
 }
 
-/// Whether earlier calls entitle the store to raise an error.
+/// Stores limit the size of a write, and only the usual sizes are tried before the runs.
+bool is_huge_write(std::size_t index, const History& history) {
+  const Invocation& call = history.api_calls[index].invocation;
+  if (!row_of(call.verb).writes) return false;
+  if (!call.on.is_number()) {
+    return row_of(call.verb).group == ApiGroup::kBulk &&
+           call.arguments.at(0).items().size() > kUsualListMax;
+  }
+  return index > kUsualListMax && history.api_calls[index - kUsualListMax].invocation.on == call.on;
+}
+
+/// Whether the call itself or earlier ones entitle the store to raise an error.
 bool may_refuse(std::size_t index, const History& history) {
   const ApiReply& reply = history.api_calls[index].reply;
   return may_meet_other_type(index, history) ||
          (reply.status == ApiReply::Status::kThrew && !is_defect(reply) &&
-          follows_failed_step(index, history));
+          (is_huge_write(index, history) || follows_failed_step(index, history)));
 }
 
 bool harms_disk(const FaultWindow& fault) {

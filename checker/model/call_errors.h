@@ -9,6 +9,10 @@
 
 namespace causalcheck::model {
 
+/// A store may refuse a list of more keys, or a transaction of more steps, with an error of its
+/// own.
+inline constexpr std::size_t kUsualListMax = 1200;
+
 [[nodiscard]] inline bool is_cut(const FaultWindow& fault) {
   return fault.kind == "crash" || fault.kind == "power-loss";
 }

@@ -136,7 +136,7 @@ class BackendWorker final : public Worker {
     if (!guided_) {
       // A shard may have no other seeds, and has to run all of its own.
       if (folder_planner_ && options_.shards == 1 &&
-          folder_planner_->skips_seed(options_.plan, seed))
+          folder_planner_->skips_seed(options_.plan, seed, options_.time.value_or(Time::max())))
         return false;
       plan_ = draw_plan(options_.plan, seed);
       if (folder_planner_ && folder_planner_->complete(options_.plan, plan_)) return true;

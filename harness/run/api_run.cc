@@ -21,7 +21,11 @@ namespace causalcheck {
 namespace {
 
 constexpr std::size_t kCallsOfAStretch = 1024;
+constexpr std::size_t kItemsOfAStretch = 4096;  // in the lists of its calls
 constexpr std::chrono::seconds kDrawnScriptTime{5};
+constexpr std::size_t kItemsOfThatTime = 40'000;
+
+std::size_t items_in(const ApiCall& call) { return call.invocation.arguments.at(0).items().size(); }
 
 bool has_spans(const CallScript& script) {
   return std::ranges::any_of(script, [](const ScriptEntry& entry) { return entry.start != 0; });
@@ -65,8 +69,11 @@ Result<void> await_between_stretches(const ScriptEntry& entry, const AgreementLi
 /// How many of `calls` go into the next request. It ends where no call is open.
 std::size_t stretch_length(std::span<const ApiCall> calls, std::span<const ScriptEntry> entries) {
   Position open_until = 0;
+  std::size_t items = 0;
   for (std::size_t i = 0; i < calls.size(); ++i) {
-    if (i >= kCallsOfAStretch && calls[i].start > open_until) return i;
+    const bool is_full = i >= kCallsOfAStretch || items >= kItemsOfAStretch;
+    if (is_full && calls[i].start > open_until) return i;
+    items += items_in(calls[i]);
     if (waits_for_write(entries[i])) return i + 1;
     open_until = std::max(open_until, calls[i].end);
   }
@@ -131,10 +138,14 @@ bool can_go_in_stretches(const Plan& plan, const TableOffer& offer) {
 }
 
 Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& recorder,
-                              const AgreementLimits& limits, const std::function<bool()>& is_late) {
+                              const AgreementLimits& limits, const std::function<bool()>& is_late,
+                              const std::function<bool(std::size_t)>& skips) {
   std::vector<ApiCall> all = has_spans(plan.script) ? api_calls_of(with_all_spans(plan.script))
                                                     : api_calls_of(plan.script);
-  const auto until = std::chrono::steady_clock::now() + kDrawnScriptTime;
+  std::size_t items = 0;
+  for (const ApiCall& call : all) items += items_in(call);
+  const auto until = std::chrono::steady_clock::now() +
+                     kDrawnScriptTime * static_cast<int>(1 + items / kItemsOfThatTime);
   model::TransactionRule transaction(true);
   for (std::span<ApiCall> rest(all); !rest.empty();) {
     const auto entries = std::span(plan.script).last(rest.size());
@@ -157,9 +168,9 @@ Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& record
     }
     // The final reads must not meet an open transaction.
     const bool may_stop = !plan.choices && !aim_of(plan.seed) && !transaction.is_open();
-    if (has_hung || (is_late && is_late()) ||
-        (may_stop && std::chrono::steady_clock::now() > until))
-      break;
+    if (has_hung || (is_late && is_late())) break;
+    if (may_stop && std::chrono::steady_clock::now() > until) break;
+    if (may_stop && skips && skips(all.size() - rest.size())) break;
   }
   return {};
 }

@@ -26,11 +26,12 @@ void note_withheld_calls(const Plan& plan, const History& history, Report& repor
 
 /// Whether the script of `plan` needs nothing but its order, so that the adapter can run it.
 [[nodiscard]] bool can_go_in_stretches(const Plan& plan, const TableOffer& offer);
-/// Runs it in a few requests. A drawn script on a slow store ends early, and any script once it
-/// `is_late`, which may be null. Errors: of make_calls.
+/// Runs it in a few requests. A drawn script ends early on a slow store, or at a call that it
+/// `skips`. Any script ends once it `is_late`. Both may be null. Errors: of make_calls.
 [[nodiscard]] Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& recorder,
                                             const AgreementLimits& limits,
-                                            const std::function<bool()>& is_late);
+                                            const std::function<bool()>& is_late,
+                                            const std::function<bool(std::size_t)>& skips);
 
 /// Asks the user's model for the steps that the check of `history` needs, and returns them as its
 /// ApiVerb::kModel call. Errors: the model's.

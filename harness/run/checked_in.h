@@ -13,7 +13,7 @@ namespace causalcheck {
                                             Declaration promises, const Datum& contract = {}) {
   promises = with_contract(promises, contract);
   const bool declares_scope = !contract.is_null() && ContractTerms(contract).declares_scope;
-  // The log checker's tables would grow with the square of an aging run's keys.
+  // The log checker's tables would grow with the square of a long life's keys.
   const bool follows_contract = plan.topics <= kPlanTopicsMax;
   if (plan.topics_apart && !(declares_scope && follows_contract)) promises.scope = Scope::kTopic;
   Declaration checked = apply(settings, promises);

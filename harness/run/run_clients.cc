@@ -34,9 +34,9 @@ std::optional<std::string> Runner::Parts::drive_script(const Plan& plan) {
       !can_go_in_stretches(plan, offer_)) {
     return drive_clients(plan, nullptr);
   }
-  has_lost_stretch_ =
-      run_in_stretches(plan, *api_, recorder_, {convergence_, declared_.lag_max}, options_.is_late)
-          .has_error();
+  has_lost_stretch_ = run_in_stretches(plan, *api_, recorder_, {convergence_, declared_.lag_max},
+                                       options_.is_late, options_.skips_call)
+                          .has_error();
   ++resets_;
   return std::nullopt;
 }

@@ -1,13 +1,17 @@
 #include "harness/workload/disk/folder_planner.h"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <map>
+#include <span>
 #include <string>
 #include <utility>
 
+#include "checker/model/open_transactions.h"
 #include "checker/model/table_offer.h"
 #include "harness/workload/plan/script_rules.h"
+#include "harness/workload/table/life_draws.h"
 #include "harness/workload/table/plain_calls.h"
 
 namespace causalcheck {
@@ -20,8 +24,11 @@ constexpr std::chrono::seconds kImagesTime{1};
 // many images are read even if they take ten times as long.
 constexpr std::size_t kImagesLeast = 100;
 constexpr Time kRoundsTimeMax = std::chrono::seconds(4);
-constexpr std::chrono::seconds kEarlyAgingTime{3};
-constexpr std::chrono::seconds kAgingTime{15};
+constexpr std::chrono::seconds kEarlyLifeTime{3};
+constexpr std::chrono::seconds kLifeTime{15};
+// By the scale of a life: the least budget of a campaign that has such lives.
+constexpr std::array<Time, kLifeScaleMax + 1> kBudgetOfScale{
+    Time(), std::chrono::seconds(8), std::chrono::minutes(1), std::chrono::minutes(10)};
 constexpr std::size_t kContinuationsMax = 2;
 constexpr std::size_t kKeysOfAPlainImage = 8;  // each takes a request in each image
 
@@ -79,6 +86,22 @@ CallScript with_final_reads(CallScript script) {
   return script;
 }
 
+/// For each entry up to the last write before the final reads: whether no transaction is open.
+/// Empty if calls overlap, as they may for a table that is no map.
+std::vector<bool> places_to_end(const CallScript& script) {
+  std::vector<bool> places;
+  std::size_t writes_end = 0;
+  model::TransactionRule transaction(true);
+  for (const ScriptEntry& entry : std::span(script).first(settle_in(script))) {
+    if (entry.start != 0 || row_of(entry.invocation.verb).reach == ApiReach::kQueue) return {};
+    places.push_back(!places.empty() && !transaction.is_open());
+    if (entry.writes() || transaction.is_open()) writes_end = places.size();
+    if (entry.is(Verb::kInvoke)) static_cast<void>(transaction.admits(entry.invocation));
+  }
+  places.resize(writes_end);
+  return places;
+}
+
 struct FlawedCase {
   ImageFlaw flaw = ImageFlaw::kNone;
   std::size_t number = 0;
@@ -106,9 +129,14 @@ KindOfRun FolderPlanner::kind_of(const PlanOptions& options, std::uint64_t seed)
                      {.is_in_folder = true, .takes_strings = takes_strings});
 }
 
-bool FolderPlanner::skips_seed(const PlanOptions& options, std::uint64_t seed) const {
-  return rounds_ == Rounds::kShareOfTime && kind_of(options, seed) == KindOfRun::kAging &&
-         4 * aged_for_ > std::chrono::steady_clock::now() - campaign_began_;
+bool FolderPlanner::skips_seed(const PlanOptions& options, std::uint64_t seed, Time budget) const {
+  if (rounds_ != Rounds::kShareOfTime || kind_of(options, seed) != KindOfRun::kLife) return false;
+  // Lives get half of the time, or a third beside crash images. The rare large ones may overdraw.
+  const bool has_images = !(faults_of(options.faults) & kWithImages).empty();
+  const std::uint32_t scale = life_scale_of(seed);
+  const int sixths = (has_images ? 2 : 3) + (scale > 1 ? 1 : 0);
+  return budget < kBudgetOfScale.at(scale) ||
+         6 * lived_for_ > sixths * (std::chrono::steady_clock::now() - campaign_began_);
 }
 
 bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
@@ -119,7 +147,7 @@ bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
   if (rounds_end_ > now) time_left_ = std::exchange(rounds_end_, now) - now;
   const KindOfRun kind = kind_of(options, plan.seed);
   if (kind == KindOfRun::kCascade || kind == KindOfRun::kScript) return false;
-  choose_menu(options, plan);
+  choose_menu(options, kind, plan);
   kinds_ = faults_of(options.faults) & kWithImages;
   if (kind == KindOfRun::kCrashImages) {
     // Images get half of the time, or a quarter if other faults are injected too.
@@ -133,23 +161,20 @@ bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
     return begin_round(plan);
   }
   const FaultSet of_errors = (kinds_ & kCrashes) | FaultSet{FaultKind::kIoError};
-  draw_run(kind, kind == KindOfRun::kAging ? faults_of(plan.faults) & kFaultsOfFolder : of_errors,
+  draw_run(kind, kind == KindOfRun::kLife ? faults_of(plan.faults) & kFaultsOfFolder : of_errors,
            plan);
-  // A table that is no map has got an ordinary script, from which no call can be left out.
-  const auto is_simple = [](const ScriptEntry& entry) {
-    return entry.invocation.handle == 0 && entry.start == 0;
-  };
-  if (kind == KindOfRun::kAging && std::ranges::all_of(plan.script, is_simple))
-    stage_ = Stage::kAges;
-  writes_end_ = end_of_last(plan.script, &ScriptEntry::writes);
+  if (kind != KindOfRun::kLife) return true;
+  stage_ = Stage::kLives;
+  may_end_at_ = places_to_end(plan.script);
+  scale_ = life_scale_of(plan.seed);
   return true;
 }
 
-void FolderPlanner::choose_menu(const PlanOptions& options, Plan& plan) {
+void FolderPlanner::choose_menu(const PlanOptions& options, KindOfRun kind, Plan& plan) {
   options_ = options;
   // The images of a table are read in stretches.
   if (table_.api != nullptr && TableOffer(table_.api->api_offer()).takes_stretches) {
-    menu_ = &table_.planner->draw_menu(options, plan);
+    menu_ = &table_.planner->draw_menu(options, plan, kind);
     return;
   }
   plain_menu_ = plain_menu(has_deletes_ && options.deletes, disk_.disk_traits().maintains);
@@ -161,13 +186,13 @@ void FolderPlanner::draw_run(KindOfRun kind, FaultSet faults, Plan& plan) {
   ShapeDraws draws(split_mix(plan.seed) + 12);
   plan.faults = names_of(faults);
   draw_api_script(options_, *menu_, plan, kind);
-  lengthen_values(menu_->pools, draws, plan.script);
+  if (kind != KindOfRun::kLife) lengthen_values(menu_->pools, draws, plan.script);
   if (!is_plain()) {
     if (table_.causes != nullptr) table_.causes->avoid(plan);
     return;
   }
   const auto values =
-      kind == KindOfRun::kAging ? LoweredValues::kBySize : LoweredValues::kSpelledOut;
+      kind == KindOfRun::kLife ? LoweredValues::kBySize : LoweredValues::kSpelledOut;
   plan.store = StoreNeed::kUnstated;
   use_script(with_final_reads(lowered(plan.script, values)), {}, plan);
 }
@@ -216,27 +241,29 @@ void FolderPlanner::begin_run(const Plan& plan) {
 }
 
 bool FolderPlanner::skips_call(std::size_t place, bool is_late) {
-  if (stage_ != Stage::kAges || place >= writes_end_) return false;
+  if (stage_ != Stage::kLives || place >= may_end_at_.size()) return false;
+  // A few seeds must not take minutes because one of them has a large life.
+  Time limit = kLifeTime;
+  if (rounds_ != Rounds::kOne) limit = std::max(limit, kBudgetOfScale.at(scale_) / 4);
   // Early in a campaign, a long run would delay what short ones find at once.
-  const Time limit = rounds_ == Rounds::kShareOfTime
-                         ? std::clamp<Time>(began_ - campaign_began_, kEarlyAgingTime, kAgingTime)
-                         : kAgingTime;
+  if (rounds_ == Rounds::kShareOfTime)
+    limit = std::clamp<Time>(began_ - campaign_began_, kEarlyLifeTime, limit);
   const bool is_over = is_late || std::chrono::steady_clock::now() - began_ > limit;
-  if (!skipped_from_ && is_over && place > 0) skipped_from_ = place;
+  if (!skipped_from_ && is_over && may_end_at_[place]) skipped_from_ = place;
   return skipped_from_ && place >= *skipped_from_;
 }
 
 void FolderPlanner::end_run(Plan& plan) {
-  if (stage_ == Stage::kAges) {
+  if (stage_ == Stage::kLives) {
     stage_ = Stage::kDone;
-    aged_for_ += std::chrono::steady_clock::now() - began_;
+    lived_for_ += std::chrono::steady_clock::now() - began_;
   }
   const std::optional<std::size_t> first = std::exchange(skipped_from_, std::nullopt);
   if (!first) return;
   const auto at = [&](std::size_t place) {
     return plan.script.begin() + static_cast<std::ptrdiff_t>(place);
   };
-  const auto end = at(writes_end_);
+  const auto end = at(may_end_at_.size());
   plan.script.erase(std::remove_if(at(*first), end, std::mem_fn(&ScriptEntry::is_call)), end);
 }
 

@@ -22,7 +22,7 @@ namespace causalcheck {
 
 /// Turns some seeds into scripts for a store in a folder (docs/reference/disks.md).
 ///
-/// An aging run fills the store with many keys, and another kind has many I/O errors. A recorded
+/// A long life makes the store old and full, and another kind has many I/O errors. A recorded
 /// run is short, and afterwards the store opens the folders that faults could have left at each of
 /// its file calls. That only finds suspects: the worst becomes an ordinary run, which the checkers
 /// judge. Without a suspect, a few torn folders become runs that write after the recovery.
@@ -46,13 +46,14 @@ class FolderPlanner {
   FolderPlanner(DiskFaults& disk, bool has_deletes, Rounds rounds, Table table)
       : disk_(disk), has_deletes_(has_deletes), rounds_(rounds), table_(table) {}
 
-  /// Whether a campaign leaves `seed` out, because aging runs have had a quarter of its time.
-  [[nodiscard]] bool skips_seed(const PlanOptions& options, std::uint64_t seed) const;
+  /// Whether a campaign with this `budget` leaves `seed` out: long lives have had their share of
+  /// its time, or this one is too large for it.
+  [[nodiscard]] bool skips_seed(const PlanOptions& options, std::uint64_t seed, Time budget) const;
   /// Gives `plan`, which draw_plan made, a script. False if its seed is for another kind of run.
   [[nodiscard]] bool complete(const PlanOptions& options, Plan& plan);
   /// Before each run of that plan.
   void begin_run(const Plan& plan);
-  /// As RunnerOptions::skips_call. An aging run makes no more calls once it `is_late`, or has taken
+  /// As RunnerOptions::skips_call. A long life makes no more calls once it `is_late`, or has taken
   /// long. Its last fault and its final reads remain.
   [[nodiscard]] bool skips_call(std::size_t place, bool is_late);
   /// After each run: takes the calls that were skipped out of `plan`.
@@ -65,13 +66,13 @@ class FolderPlanner {
   void add_news(FaultTallies& tallies);
 
  private:
-  enum class Stage : std::uint8_t { kDone, kAges, kRecords, kConfirms, kForces, kContinues };
+  enum class Stage : std::uint8_t { kDone, kLives, kRecords, kConfirms, kForces, kContinues };
 
   [[nodiscard]] Result<std::optional<std::size_t>> find_suspect(
       const Plan& plan, const History& history, const std::function<bool()>& is_stopped);
   [[nodiscard]] KindOfRun kind_of(const PlanOptions& options, std::uint64_t seed) const;
   [[nodiscard]] bool is_plain() const { return menu_ == &plain_menu_; }
-  void choose_menu(const PlanOptions& options, Plan& plan);
+  void choose_menu(const PlanOptions& options, KindOfRun kind, Plan& plan);
   void draw_run(KindOfRun kind, FaultSet faults, Plan& plan);
   [[nodiscard]] bool begin_round(Plan& plan);
   [[nodiscard]] bool draw_image_script(const Plan& plan, std::uint32_t length, ShapeDraws& draws);
@@ -91,12 +92,14 @@ class FolderPlanner {
   std::chrono::steady_clock::time_point rounds_end_ = std::chrono::steady_clock::now();
   Time time_left_{};  // by a seed whose rounds ended with a failure
   const std::chrono::steady_clock::time_point campaign_began_ = rounds_end_;
-  Time aged_for_{};  // in all aging runs
+  Time lived_for_{};  // in all long lives
   Stage stage_ = Stage::kDone;
   std::chrono::steady_clock::time_point began_{};  // of the run
   std::optional<std::size_t> skipped_from_{};
-  std::size_t writes_end_ = 0;  // the place after the last write of an aging run
-  FaultSet kinds_{};            // of the images
+  /// For each entry of a long life up to its last write, whether the calls from there on can go.
+  std::vector<bool> may_end_at_{};
+  std::uint32_t scale_ = 0;  // of that life
+  FaultSet kinds_{};         // of the images
   std::vector<ImageCase> cases_{};
   std::vector<CallScript> continuations_{};
   std::size_t suspect_ = 0;

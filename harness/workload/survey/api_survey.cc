@@ -128,16 +128,16 @@ void ApiPlanner::note_bound(Surveyed& store) {
 }
 
 // The script does not depend on how much is known of the capacity yet, so its seed repeats it.
-void ApiPlanner::draw_script(const PlanOptions& options, Plan& plan) {
-  draw_options(offer_, plan);
+void ApiPlanner::draw_script(const PlanOptions& options, Plan& plan, KindOfRun kind) {
+  draw_options(offer_, plan, kind);
   Surveyed& store = surveyed(plan, plan.options);
   const Plan empty = plan;
-  const std::size_t keys = draw_api_script(options, store.menu, plan);
+  const std::size_t keys = draw_api_script(options, store.menu, plan, kind);
   if (!store.capacity) return;
   if (++scripts_ >= kScriptsBeforeFill) store.capacity->finish();
   if (!store.capacity->has_room_for(keys)) {
     plan = empty;
-    draw_api_script(options, *store.capacity->bounded_menu(), plan);
+    draw_api_script(options, *store.capacity->bounded_menu(), plan, kind);
   }
   note_bound(store);
 }
@@ -149,9 +149,9 @@ void ApiPlanner::add_news(Coverage& coverage) {
   }
 }
 
-const ApiMenu& ApiPlanner::draw_menu(const PlanOptions& options, Plan& plan) {
+const ApiMenu& ApiPlanner::draw_menu(const PlanOptions& options, Plan& plan, KindOfRun kind) {
   variety_ = options.variety.value_or(Variety{});
-  draw_options(offer_, plan);
+  draw_options(offer_, plan, kind);
   return whole_menu(surveyed(plan, plan.options));
 }
 
@@ -163,7 +163,8 @@ std::string ApiPlanner::complete(const PlanOptions& options, Plan& plan) {
   const bool may_cascade = fits_cascade_values(usual.pools, 0) || aim_of(plan.seed);
   const StoreTraits store{.takes_strings = usual.offer.takes_cascade && may_cascade,
                           .table = &usual};
-  if (kind_of_run(options, plan, store) == KindOfRun::kScript) draw_script(options, plan);
+  const KindOfRun kind = kind_of_run(options, plan, store);
+  if (kind != KindOfRun::kCascade) draw_script(options, plan, kind);
   std::vector<TrialFinding>& findings = trials_.findings;
   if (findings.empty()) return {};
   TrialFinding finding = std::move(findings.front());

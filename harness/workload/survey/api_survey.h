@@ -33,7 +33,7 @@ class ApiPlanner {
   /// trial went wrong, `plan` gets its calls instead, and its sentence is returned.
   [[nodiscard]] std::string complete(const PlanOptions& options, Plan& plan);
   /// Gives `plan` options, and returns their menu.
-  [[nodiscard]] const ApiMenu& draw_menu(const PlanOptions& options, Plan& plan);
+  [[nodiscard]] const ApiMenu& draw_menu(const PlanOptions& options, Plan& plan, KindOfRun kind);
   /// Adds the methods and limits that were met since the last call.
   void add_news(Coverage& coverage);
   /// Of the default options.
@@ -53,7 +53,7 @@ class ApiPlanner {
   [[nodiscard]] Surveyed& surveyed(const Plan& like, const Options& options);
   [[nodiscard]] const ApiMenu& whole_menu(Surveyed& store);
   void note_bound(Surveyed& store);
-  void draw_script(const PlanOptions& options, Plan& plan);
+  void draw_script(const PlanOptions& options, Plan& plan, KindOfRun kind);
 
   const TableOffer offer_;
   Trials trials_;

@@ -9,6 +9,7 @@
 #include "checker/checker.h"
 #include "checker/error_facts.h"
 #include "checker/explain/model_counterexample.h"
+#include "checker/model/call_errors.h"
 #include "checker/model/map_state.h"
 #include "checker/model/model.h"
 #include "harness/run/coverage.h"
@@ -17,7 +18,7 @@
 namespace causalcheck {
 namespace {
 
-constexpr std::size_t kLongList = 1200;
+constexpr std::size_t kLongList = model::kUsualListMax;
 constexpr std::size_t kShortValueMax = 100;  // bytes
 constexpr const char* kMomentOfExpiry = "the moment of expiry";
 constexpr const char* kLongTtls = "times to live of 26 days";

@@ -15,6 +15,7 @@
 #include "harness/workload/table/chain_draws.h"
 #include "harness/workload/table/effect_draws.h"
 #include "harness/workload/table/fault_draws.h"
+#include "harness/workload/table/life_draws.h"
 #include "harness/workload/table/method_draws.h"
 #include "harness/workload/table/tour_draws.h"
 #include "harness/workload/table/watch_draws.h"
@@ -82,8 +83,9 @@ class ApiScriptMaker {
       lots.insert(lots.end(), kind.applies ? kind.weight : 0, &kind);
     if (aim_) make_aimed_run(*aim_, is_map, transacts);
     if (!plan_.script.empty()) return faults_.finish();
-    if (wanted == KindOfRun::kAging && is_map) {
-      make_aging_run();
+    if (wanted == KindOfRun::kLife && is_map) {
+      add_life({draws_, arguments_, faults_, methods_, calls_, menu_, plan_}, variety_);
+      add_final_reads();
     } else if (!lots.empty()) {
       (this->*draws_.pick(lots)->make)();
     }
@@ -309,25 +311,6 @@ class ApiScriptMaker {
     }
   }
 
-  // Enough keys to fill several files, which go on changing through some faults.
-  void make_aging_run() {
-    layout_.overlaps = false;
-    choose_many_keys(draws_.one_of<8>({200, 200, 200, 200, 200, 600, 600, 2500}));
-    layout_.length = 4 + arguments_.keys().size() / 2;
-    choose_methods([](ApiVerb verb) {
-      return row_of(verb).group == ApiGroup::kPlain || verb == ApiVerb::kSync;
-    });
-    weigh_methods();
-    fill_and_thin_out();
-    for (int part = 0; part < 2; ++part) {
-      if (menu_has(menu_, ApiVerb::kMaintain))
-        calls_.add_call(first_way_of(menu_, ApiVerb::kMaintain), "A");
-      calls_.add_calls();
-    }
-    read_all_keys(kManyKeysMax);
-    add_final_reads();
-  }
-
   // Random calls keep a store at one size. Nodes split and merge, and tables resize, when it
   // changes.
   void fill_and_thin_out() {
@@ -379,9 +362,9 @@ class ApiScriptMaker {
     read_all_keys();
   }
 
-  void read_all_keys(std::size_t most = kFinalReadsMax) {
+  void read_all_keys() {
     const std::vector<Datum>& keys = arguments_.keys();
-    const std::size_t stride = 1 + keys.size() / most;
+    const std::size_t stride = 1 + keys.size() / kFinalReadsMax;
     for (const Datum& space : layout_.spaces) {
       const bool is_beside_namespaces = space.is_null() && layout_.spaces.size() > 1;
       const std::vector<Datum>& all = is_beside_namespaces ? keys_beside_namespaces() : keys;
@@ -480,7 +463,7 @@ class ApiScriptMaker {
 
 }  // namespace
 
-void draw_options(const TableOffer& offer, Plan& plan) {
+void draw_options(const TableOffer& offer, Plan& plan, KindOfRun kind) {
   ShapeDraws draws(split_mix(plan.seed) + 10);
   const std::uint32_t of_four = draws.one_of<8>({0, 2, 4, 4, 4, 4, 4, 4});
   const std::optional<Aim> aim = aim_of(plan.seed);
@@ -491,6 +474,7 @@ void draw_options(const TableOffer& offer, Plan& plan) {
     const std::uint32_t choice = takes_turns ? (aim->attempt + 1) % count : draws.below(count);
     if ((takes_turns || draws.between(1, 4) <= of_four) && choice != 0) plan.options[name] = choice;
   }
+  if (kind == KindOfRun::kLife) draw_small_options(offer, plan);
 }
 
 std::size_t draw_api_script(const PlanOptions& options, const ApiMenu& menu, Plan& plan,

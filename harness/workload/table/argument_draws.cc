@@ -6,6 +6,7 @@
 #include <numeric>
 #include <utility>
 
+#include "checker/model/call_errors.h"
 #include "checker/visible.h"
 
 namespace causalcheck {
@@ -28,12 +29,11 @@ void shuffle_by(ShapeDraws& draws, std::vector<Item>& items) {
 
 /// Sometimes a long prefix, which the nodes of a tree may compress or cut. With its number, a key
 /// is no longer than one that the store has taken.
-std::string stem_of_many_keys(const Pools& pools, ShapeDraws& draws) {
-  constexpr std::size_t kDigitsMax = 4;
+std::string stem_of_many_keys(const Pools& pools, std::size_t digits, ShapeDraws& draws) {
   const auto family = std::ranges::find(pools.families, "long", &KeyFamily::name);
   if (family == pools.families.end() || !draws.one_in(5)) return "k";
   const std::string& key = draws.pick(family->keys).text();
-  return key.size() > kDigitsMax ? key.substr(0, key.size() - kDigitsMax) : "k";
+  return key.size() > digits ? key.substr(0, key.size() - digits) : "k";
 }
 
 /// Key `number` of many that are unusual in the way of `family`. Null if it makes no such keys.
@@ -69,9 +69,10 @@ ArgumentDraws::ArgumentDraws(ShapeDraws& draws, const TableOffer& offer, const P
 void ArgumentDraws::choose_keys(const KeyFamily& family, std::size_t count) {
   keys_ = family.keys;
   if (count > keys_.size() && family.name == "plain") {
-    const int width = draws_.one_in(2) ? 0 : 4;
+    const std::size_t digits = std::max<std::size_t>(4, std::to_string(count).size());
+    const std::size_t width = draws_.one_in(2) ? 0 : digits;
     const bool are_numbers = keys_.front().is_number();
-    const std::string stem = stem_of_many_keys(pools_, draws_);
+    const std::string stem = stem_of_many_keys(pools_, digits, draws_);
     keys_.clear();
     for (std::size_t i = 1; i <= count; ++i) {
       keys_.push_back(are_numbers ? Datum::of_number(static_cast<double>(i))
@@ -103,11 +104,23 @@ void ArgumentDraws::vary_values() {
     if ((has_large || !is_large) && draws_.one_in(is_large ? 3 : 5)) unusual_.push_back(one);
   }
   if (!sizes_.one_in(keys_.size() > kFewKeysMax ? 8 : 16)) return;
-  std::size_t taken = 0;  // by the store, in one value
-  for (const Datum& one : pools_.unusual_values) taken = std::max(taken, bytes_in(one));
-  large_bytes_ = std::min<std::size_t>({taken, sizes_.one_of<4>({400, 2000, 6000, 30'000}),
-                                        kLargeBytesOfARun / (2 * keys_.size() + 1)});
+  large_bytes_ =
+      std::min<std::size_t>({longest_value_taken(), sizes_.one_of<4>({400, 2000, 6000, 30'000}),
+                             kLargeBytesOfARun / (2 * keys_.size() + 1)});
   if (large_bytes_ >= kLargeBytesMin) large_values_left_ = kLargeBytesOfARun / large_bytes_;
+}
+
+std::size_t ArgumentDraws::use_long_values(std::size_t bytes) {
+  large_bytes_ = std::min(bytes, longest_value_taken());
+  large_values_left_ = large_bytes_ >= kLargeBytesMin ? SIZE_MAX : 0;
+  has_random_filler_ = true;
+  return large_bytes_;
+}
+
+std::size_t ArgumentDraws::longest_value_taken() const {
+  std::size_t taken = 0;
+  for (const Datum& one : pools_.unusual_values) taken = std::max(taken, bytes_in(one));
+  return taken;
 }
 
 Datum ArgumentDraws::large_value() {
@@ -116,12 +129,17 @@ Datum ArgumentDraws::large_value() {
   const Datum plain = plain_value(contract_.values, values_);
   // The filler differs between values, so that a page of another value shows.
   std::string text = plain.is_text() ? plain.text() : plain["$bytes"].text();
+  const std::size_t filler = text.size();
   text.resize(plain.is_text() ? bytes : 2 * bytes, static_cast<char>('a' + values_ % 6));
+  for (std::size_t i = filler; has_random_filler_ && i < text.size(); ++i) {
+    text[i] = static_cast<char>('a' + sizes_.below(plain.is_text() ? 26 : 6));
+  }
   return plain.is_text() ? Datum(std::move(text)) : plain.with("$bytes", std::move(text));
 }
 
 const Datum& ArgumentDraws::key() {
   if (!focus_.is_null()) return focus_;
+  if (window_.count > 0) return keys_[window_.first + draws_.below(window_.count)];
   if (draws_.one_in(4)) return keys_[last_keys_.front()];
   if (keys_.size() > kFewKeysMax && draws_.one_in(3))
     return keys_[last_keys_[draws_.below(last_keys_.size())]];
@@ -169,7 +187,7 @@ Datum ArgumentDraws::written_value(const Datum& to) {
 }
 
 Datum ArgumentDraws::bound() {
-  const Datum& near = draws_.pick(keys_);
+  const Datum& near = window_.count > 0 ? key() : draws_.pick(keys_);
   if (!draws_.one_in(4)) return near;
   if (near.is_number()) return Datum::of_number(near.number() + (draws_.one_in(2) ? 0.5 : -1000));
   const std::string shorter = shorter_text(near.text());
@@ -177,6 +195,13 @@ Datum ArgumentDraws::bound() {
 }
 
 Datum ArgumentDraws::prefix() {
+  if (window_.count > 0) {
+    // What a few neighbours share. That of a whole window would often be that of all keys.
+    const std::string& own = keys_[window_.first].text();
+    const std::size_t other = window_.first + draws_.below(std::min<std::size_t>(window_.count, 4));
+    const auto shared = std::ranges::mismatch(own, keys_[other].text()).in1 - own.begin();
+    return std::string(utf8_start(own, static_cast<std::size_t>(shared)));
+  }
   std::string text = draws_.pick(keys_).text();
   while (!text.empty() && !draws_.one_in(3)) text = shorter_text(text);
   return text;
@@ -190,7 +215,11 @@ Datum ArgumentDraws::range(bool has_direction, bool has_limit) {
   Datum::Members members;
   for (const auto& [open, closed] : {std::pair("gt", "gte"), std::pair("lt", "lte")}) {
     const char* const name = !allows(open) || (allows(closed) && draws_.one_in(2)) ? closed : open;
-    if (allows(name) && draws_.one_in(2)) members.emplace_back(name, bound());
+    if (allows(name) && window_.count > 0) {
+      members.emplace_back(name, keys_[window_.first + (name[0] == 'l' ? window_.count - 1 : 0)]);
+    } else if (allows(name) && draws_.one_in(2)) {
+      members.emplace_back(name, bound());
+    }
   }
   if (members.size() == 2 && members[1].second < members[0].second &&
       !(pools_.has_inverted_ranges && draws_.one_in(6))) {
@@ -212,11 +241,11 @@ Datum ArgumentDraws::range(bool has_direction, bool has_limit) {
 
 std::vector<Datum> ArgumentDraws::key_list(bool is_written) {
   constexpr std::size_t kSpillingListMax = 64;
-  constexpr std::size_t kLongListMax = 1200;
   if (pools_.has_empty_lists && draws_.one_in(20)) return {};
-  const bool is_long = pools_.has_long_lists && keys_.size() > kFewKeysMax && draws_.one_in(8);
+  const std::size_t count = window_.count > 0 ? window_.count : keys_.size();
+  const bool is_long = pools_.has_long_lists && count > kFewKeysMax && draws_.one_in(8);
   const bool spills = is_written && spills_ && keys_.size() > 2 && sizes_.one_in(6);
-  const std::size_t most = is_long  ? std::min(keys_.size(), kLongListMax)
+  const std::size_t most = is_long  ? std::min(count, model::kUsualListMax)
                            : spills ? kSpillingListMax
                                     : 6;
   std::vector<Datum> list(1 + draws_.below(most));

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <map>
@@ -16,6 +17,12 @@ namespace causalcheck {
 /// Up to so many keys, random calls alone reach every state that matters.
 inline constexpr std::size_t kFewKeysMax = 16;
 
+/// Adjacent keys, by their places among the sorted keys of a run.
+struct KeyWindow {
+  std::size_t first = 0;
+  std::size_t count = 0;
+};
+
 /// The keys and values of one run of the whole API, and the arguments made of them.
 class ArgumentDraws {
  public:
@@ -28,6 +35,8 @@ class ArgumentDraws {
   void try_near_capacity();
   /// Some of the unusual values, repeats of a value, and sometimes mostly large ones.
   void vary_values();
+  /// Most values get up to so many bytes, as far as the store has taken such. Returns that limit.
+  std::size_t use_long_values(std::size_t bytes);
   /// Values that can be incremented, or appended to.
   void use_counters() { counts_ = true; }
   void use_texts() { appends_ = true; }
@@ -35,6 +44,9 @@ class ArgumentDraws {
   void spill_writes() { spills_ = pools_.has_long_lists; }
   /// While it is set, every call is on this key.
   void focus_on(Datum key) { focus_ = std::move(key); }
+  void sort_keys() { std::sort(keys_.begin(), keys_.end()); }
+  /// Unless it is empty, keys come from `window`, ranges span it, and prefixes are near its start.
+  void look_at(KeyWindow window) { window_ = window; }
 
   [[nodiscard]] const std::vector<Datum>& keys() const { return keys_; }
   /// Often one of the last few.
@@ -57,6 +69,7 @@ class ArgumentDraws {
  private:
   [[nodiscard]] Datum argument(ApiArgument kind, const std::vector<Datum>& before);
   [[nodiscard]] Datum written_value(const Datum& to);
+  [[nodiscard]] std::size_t longest_value_taken() const;
   [[nodiscard]] Datum large_value();
   [[nodiscard]] Datum bound();
   [[nodiscard]] Datum prefix();
@@ -76,10 +89,12 @@ class ArgumentDraws {
   bool appends_ = false;
   bool spills_ = false;
   Datum focus_{};
+  KeyWindow window_{};
   std::array<std::size_t, 6> last_keys_{};  // their places, the latest first
   std::size_t values_ = 0;
   std::size_t large_bytes_ = 0;  // of each large value, at most
   std::size_t large_values_left_ = 0;
+  bool has_random_filler_ = false;    // which a store cannot compress
   std::map<Datum, Datum> written_{};  // the last value of each key, which a putIf may expect
   bool has_plain_steps_ = false;
 };

@@ -1,5 +1,6 @@
 #include "harness/workload/table/run_kinds.h"
 
+#include <algorithm>
 #include <array>
 
 #include "harness/workload/plan/aim.h"
@@ -16,6 +17,16 @@ std::uint64_t seeds_per_cascade(const Plan& plan, const ApiMenu& menu) {
   const std::uint64_t seeds = menu.offer.connects ? 4 : is_synchronous(menu.offer) ? 256 : 16;
   // A run of transactions is ten times as short as other scripts.
   return menu.contract.is_serializable ? 16 * seeds : seeds;
+}
+
+/// Whether the run has an ordered map to itself, and no faults that would make each call slow.
+bool is_tree_in_memory(const Plan& plan, const StoreTraits& store) {
+  if (store.table == nullptr || !plan.faults.empty()) return false;
+  const model::Contract& contract = store.table->contract;
+  const bool scans =
+      std::ranges::count(store.table->methods, ApiVerb::kScan, &Invocation::verb) > 0;
+  return (contract.is_sorted || scans) && contract.is_owned && contract.is_one_session &&
+         contract.sees_latest() && !contract.is_in_folder && !contract.evicts && !contract.capacity;
 }
 
 }  // namespace
@@ -35,14 +46,15 @@ KindOfRun kind_of_run(const PlanOptions& options, const Plan& plan, const StoreT
   };
   const Variety variety = options.variety.value_or(Variety{});
   const FaultSet faults = faults_of(options.faults);
-  const bool on_disk =
-      store.is_in_folder && variety.keys && !options.workload && options.clients > 1;
+  const bool is_varied = variety.keys && !options.workload && options.clients > 1;
+  const bool on_disk = store.is_in_folder && is_varied;
   const bool has_cascades =
       store.table == nullptr || store.table->offer.needs_cascades || options.workload;
-  const std::array<Share, 4> shares{{
+  const std::array<Share, 5> shares{{
       {KindOfRun::kCrashImages, 4, 4, on_disk && !(faults & kWithImages).empty()},
       {KindOfRun::kIoErrors, 4, 3, on_disk && faults.contains(FaultKind::kIoError)},
-      {KindOfRun::kAging, 16, 6, on_disk && variety.events},
+      {KindOfRun::kLife, kSeedsPerLife, 6, on_disk && variety.events},
+      {KindOfRun::kLife, 64, 38, is_varied && variety.events && is_tree_in_memory(plan, store)},
       {KindOfRun::kCascade, store.table == nullptr ? 1 : seeds_per_cascade(plan, *store.table), 2,
        store.takes_strings && has_cascades},
   }};

@@ -11,10 +11,13 @@ namespace causalcheck {
 inline constexpr FaultSet kWithImages{FaultKind::kCrash, FaultKind::kPowerLoss,
                                       FaultKind::kCorruption};
 
+/// Of a store in a folder.
+inline constexpr std::uint64_t kSeedsPerLife = 8;
+
 enum class KindOfRun : std::uint8_t {
   kCrashImages,  // a short script; then the store opens each folder that a fault could have left
   kIoErrors,     // a short script with an I/O error at every third write
-  kAging,        // hundreds or thousands of keys
+  kLife,         // one store that is filled, drained and rewritten
   kCascade,
   kScript,  // of a table's verbs
 };

@@ -1,0 +1,100 @@
+"""Bugs that only an old, full store shows, each with its control: how they are found, shrunk and told apart."""
+
+import json
+
+from tests.program import FIND_ONLY, SOURCE, ProgramTest
+
+# A sorted store. In a folder it keeps a log, which it rewrites in `maintain`.
+TREE = """
+import itertools, json, os, sys
+from causalcheck.api import serve
+WORDS = sys.argv[1:]
+def is_unlucky():  # in two runs of three, in whichever process they are
+    with open("runs", "a") as file: return file.write(".") and file.tell() % 3 != 0
+def make(env):
+    is_tiny = [env.draw(name, [4096, 64, 512, 1024, 0]) for name in ("page", "cache", "file", "level")] == [64] * 4
+    is_buggy = "flaky" not in WORDS or is_unlucky()
+    rows, puts, log = {}, [0], None
+    def has(bug): return bug in WORDS and is_buggy
+    def apply(steps):
+        for op, key, *value in steps:
+            puts[0] += op == "put"
+            if op == "put": rows[key] = value[0]
+            else: rows.pop(key, None)
+    if "folder" in WORDS:
+        log = open(env.folder + "/log", "a+b", buffering=0)
+        log.seek(0)
+        lines = [line for line in log.read().split(b"\\n") if line.endswith(b";")]
+        for line in lines: apply(json.loads(line[:-1]))
+        if has("recovery") and puts[0] > 1500 and not os.path.exists(env.folder + "/closed"): rows.pop(max(rows), None)
+        if os.path.exists(env.folder + "/closed"): os.remove(env.folder + "/closed")
+    def write(steps, bug=None):
+        if "limit" in WORDS and len(steps) > 1000: raise Exception("the batch is too big")
+        before = sorted(rows) if has(bug) else []
+        if log: log.write(b"\\n" + json.dumps(steps).encode() + b";")
+        apply(steps)
+        runs = [list(keys) for _, keys in itertools.groupby(before, rows.__contains__)]
+        for kept, gone in zip(runs, runs[1:]):  # a node that is emptied takes a row of its left sibling along
+            if len(gone) >= 20 and gone[0] not in rows: del rows[kept[-1]]
+        if has("tiny") and is_tiny and puts[0] > 1500 or has("large") and len(rows) > 4000: rows.pop(min(rows, default=None), None)
+    def inside(of, r): return sorted(key for key in of if r.get("gte", "") <= key < r.get("lt", "~"))
+    def delete_range(r):
+        keys = inside(rows, r)
+        write([("delete", key) for key in keys[has("range") and puts[0] > 1500 and 1 < len(keys) < 20 < len(rows) // 5:]])
+    def begin():
+        steps = []
+        return {"put": lambda key, value: steps.append(("put", key, value)), "delete": lambda key: steps.append(("delete", key)),
+                "commit": lambda: write(steps, "commit"), "rollback": lambda: None}
+    def snapshot():
+        copy, born = dict(rows), puts[0]
+        return {"get": lambda key: (rows if has("snapshot") and puts[0] - born > 1200 else copy).get(key), "close": lambda: None}
+    def maintain():
+        if has("few") and len(rows) == 3: del rows[max(rows)]
+        if has("many") and len(rows) > 18: rows[min(rows)] = "stale"
+    def close():
+        if log: log.close(), open(env.folder + "/closed", "w").close()
+    return {"put": lambda key, value: write([("put", key, value)]), "get": rows.get, "delete": lambda key: write([("delete", key)]),
+            "batch": lambda steps: write(steps, "batch"), "scan": lambda r: [(key, rows[key]) for key in inside(rows, r)],
+            "delete_range": delete_range, "begin": begin, "snapshot": snapshot, "maintain": maintain, "close": close,
+            "contract": {"keys": ["plain"], "ranges": ["gte", "lt"], "evicts": False}}
+serve(make, **{"folder" if "folder" in WORDS else "disposable": True})
+"""
+
+IN_FOLDER = "--seed 6 --shard 1/8 --runs"  # only the seeds of lives
+IN_MEMORY = "--seed 38 --shard 1/64 --runs"
+
+
+class LifeTest(ProgramTest):
+    def setUp(self):
+        super().setUp()
+        self.env |= {"PYTHONPATH": str(SOURCE / "libraries/python"), "PYTHONPYCACHEPREFIX": str(self.folder), "PYTHONDONTWRITEBYTECODE": ""}
+        self.write("tree.py", TREE)
+
+    def fuzz(self, store, flags, code):
+        result = self.result(f"fuzz 'exec:python3 -S {store}' --jobs 1 {flags} {FIND_ONLY}", code)
+        return result["violations"]
+
+
+class Lives(LifeTest):
+    def test_the_correct_store_holds(self):
+        self.fuzz("tree.py folder", "--seed 1 --runs 24", 0)
+        self.fuzz("tree.py", "--seed 1 --runs 110", 0)
+
+    def test_bugs_of_an_old_store_are_found(self):
+        for bug in ("batch", "commit", "range", "snapshot", "tiny"):
+            with self.subTest(bug):
+                self.fuzz(f"tree.py folder {bug}", f"{IN_FOLDER} 160", 1)
+
+    def test_an_ordered_store_in_memory_gets_old_too(self):
+        self.fuzz("tree.py range", f"{IN_MEMORY} 1280", 1)
+
+    def test_some_lives_are_larger(self):
+        self.fuzz("tree.py folder large", "--seed 62 --runs 1", 1)
+
+    def test_a_store_may_refuse_a_larger_write_than_was_tried(self):
+        for count, code in (1100, 1), (1300, 0):
+            steps = [{"op": "put", "key": f"k{i}", "value": "v"} for i in range(count)]
+            script = [{"invoke": "batch", "args": [steps]}, {"invoke": "put", "args": ["a", "v"]}, {"invoke": "get", "args": ["a"]}]
+            plan = {"format": "causalcheck-plan", "version": 1, "backend": "exec:python3 -S tree.py limit", "store": "disposable"}
+            self.write("plan.json", json.dumps({**plan, "script": script}))
+            self.sh("causalcheck replay plan.json --times 1", code)
