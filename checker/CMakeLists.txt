@@ -115,7 +115,7 @@ causalcheck_add_library(
     model/call_errors.cc model/call_errors.h model/error_class.cc model/error_class.h
     model/check_eviction.cc model/check_map.cc model/check_queue.cc model/models.h
     model/check_watches.cc model/watch_changes.cc model/watch_changes.h
-    model/accesses.cc model/accesses.h
+    model/accesses.cc model/accesses.h model/damaged_appends.cc
     model/table_offer.cc model/table_offer.h
     model/final_reads.cc model/lost_updates.cc model/session_order.cc model/replicas.cc model/replicas.h
     model/replaced_versions.cc model/replaced_versions.h model/version_index.cc model/version_index.h

@@ -76,6 +76,7 @@ Result check_damaged_map(const History& history, const Contract& contract) {
   lossy.is_serializable = lossy.is_strictly_serializable = false;
   Result result = check_map(intact, contract);
   result.add(check_map(history, lossy));
+  if (contract.is_one_session) result.add(check_damaged_appends(history, lossy));
   return result;
 }
 

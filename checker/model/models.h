@@ -7,6 +7,7 @@ namespace causalcheck::model {
 
 /// The models. Each passes over the calls that are not its own.
 [[nodiscard]] Result check_map(const History& history, Contract contract);
+[[nodiscard]] Result check_damaged_appends(const History& history, const Contract& contract);
 [[nodiscard]] Result check_eviction(const History& history, const Contract& contract);
 [[nodiscard]] Result check_queue(const History& history, const Contract& contract);
 [[nodiscard]] Result check_watches(const History& history, const Contract& contract);

@@ -1,6 +1,7 @@
 #include "checker/model/replicas.h"
 
 #include <algorithm>
+#include <span>
 
 #include "checker/model/models.h"
 #include "checker/model/table_offer.h"
@@ -63,7 +64,11 @@ std::map<Guarantee, Result> check_replicas(const History& history) {
     return call.invocation.verb == ApiVerb::kGetAt;
   });
   const bool is_exact = contract.sees_latest() && !leaves_doubt(history, contract);
-  if (is_exact && !reads_nodes) return results;
+  // Writes go on in a damaged store, so its final reads need not agree.
+  const bool writes_on =
+      std::ranges::any_of(std::span(history.api_calls).subspan(settle_in(history)),
+                          [](const ApiCall& call) { return row_of(call.invocation.verb).writes; });
+  if (is_exact && (!reads_nodes || writes_on)) return results;
   const Accesses accesses = project(history, contract);
   const auto claims = [&](Guarantee id) { return is_claimed(history.declared, id); };
   if (is_exact) {
@@ -80,6 +85,7 @@ std::map<Guarantee, Result> check_replicas(const History& history) {
   if (claims(kNoLostUpdates)) {
     results[kNoLostUpdates] = check_lost_updates(history, contract, accesses);
   }
+  if (writes_on) return results;
   // Without replicas the final reads are not repeated, and a write may land between two of them.
   const bool may_change =
       contract.sees_latest() && !reads_nodes &&

@@ -60,6 +60,25 @@ def make(env):
 serve(make, **{"folder" if "folder" in WORDS else "disposable": True})
 """
 
+# A file for each key, with a checksum. The verb that the argument names does not verify it.
+FILES = """
+import os, sys, zlib
+from causalcheck.api import serve
+def make(env):
+    def load(key, verb):
+        if not os.path.exists(f"{env.folder}/{key}"): return None
+        with open(f"{env.folder}/{key}", "rb") as file: data = file.read()
+        if verb != sys.argv[1] and zlib.crc32(b"." + data[4:]).to_bytes(4, "big") != data[:4]: raise ValueError("damaged")
+        return data[4:].decode(errors="replace")
+    def put(key, value):
+        with open(f"{env.folder}/{key}", "wb") as file: file.write(zlib.crc32(b"." + value.encode()).to_bytes(4, "big") + value.encode())
+    def maintain():
+        for key in os.listdir(env.folder): put(key, load(key, "maintain"))
+    return {"put": put, "get": lambda key: load(key, "get"), "append": lambda key, text: put(key, (load(key, "append") or "") + text),
+            "maintain": maintain, "close": lambda: None, "contract": {"keys": ["plain"]}}
+serve(make, folder=True)
+"""
+
 IN_FOLDER = "--seed 6 --shard 1/8 --runs"  # only the seeds of lives
 IN_MEMORY = "--seed 38 --shard 1/64 --runs"
 
@@ -69,6 +88,7 @@ class LifeTest(ProgramTest):
         super().setUp()
         self.env |= {"PYTHONPATH": str(SOURCE / "libraries/python"), "PYTHONPYCACHEPREFIX": str(self.folder), "PYTHONDONTWRITEBYTECODE": ""}
         self.write("tree.py", TREE)
+        self.write("files.py", FILES)
 
     def fuzz(self, store, flags, code):
         result = self.result(f"fuzz 'exec:python3 -S {store}' --jobs 1 {flags} {FIND_ONLY}", code)
@@ -98,3 +118,16 @@ class Lives(LifeTest):
             plan = {"format": "causalcheck-plan", "version": 1, "backend": "exec:python3 -S tree.py limit", "store": "disposable"}
             self.write("plan.json", json.dumps({**plan, "script": script}))
             self.sh("causalcheck replay plan.json --times 1", code)
+
+
+class Faults(LifeTest):
+    def test_an_old_store_crashes(self):
+        self.fuzz("tree.py folder", "--faults crash --seed 5 --runs 2", 0)
+        self.fuzz("tree.py folder recovery", f"--faults crash {IN_FOLDER} 160", 1)
+
+    def test_writes_and_maintenance_meet_a_damaged_file(self):
+        flags = "--faults corruption --seed 1 --shard 1/2 --events 12 --runs"  # no seeds with images, which are only read
+        self.fuzz("files.py none", f"{flags} 16", 0)
+        for verb in ("append", "maintain"):
+            with self.subTest(verb):
+                self.assertEqual(self.fuzz(f"files.py {verb}", f"{flags} 400", 1)[0]["guarantee"], "model")

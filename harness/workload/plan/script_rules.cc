@@ -84,6 +84,17 @@ bool can_be_repeated(const ScriptEntry& entry) {
                                          : !entry.writes();
 }
 
+/// The calls that meet a damaged file are made once, so they may write.
+bool follows_damage(const CallScript& script, std::size_t settle) {
+  const auto damages = [](const ScriptFault& one) { return one.kind == FaultKind::kCorruption; };
+  return settle > 0 && std::ranges::any_of(script[settle - 1].faults, damages);
+}
+
+bool is_plain_write(const ScriptEntry& entry) {
+  return entry.is(Verb::kInvoke) && entry.faults.empty() &&
+         row_of(entry.invocation.verb).names_keys();
+}
+
 std::string problem_with_entry(const ScriptEntry& entry, const Plan& plan) {
   if (client_index(entry.client).value_or(plan.clients) >= plan.clients) {
     return fmt::format("has the client {}; clients are A, B, ... and after a restart A~2, A~3, ...",
@@ -284,7 +295,10 @@ Attempt<void> validate_script(const Plan& plan) {
       problem = fmt::format("puts {} to {} again; a read could not tell which put it shows",
                             causalcheck::quoted(*step.value), shown(step.key));
     }
-    if (i > settle && !can_be_repeated(entry)) problem = "follows settle, and is not a plain read";
+    if (i > settle && !can_be_repeated(entry) &&
+        !(follows_damage(plan.script, settle) && is_plain_write(entry))) {
+      problem = "follows settle, and is not a plain read";
+    }
     const bool needs_client =
         entry.kind == ScriptEntry::Kind::kCall || entry.kind == ScriptEntry::Kind::kLeave;
     if (needs_client && gone.contains(entry.client)) problem = "comes after its client has left";

@@ -13,6 +13,7 @@
 #include "harness/workload/table/arguments.h"
 #include "harness/workload/table/call_draws.h"
 #include "harness/workload/table/chain_draws.h"
+#include "harness/workload/table/damage_draws.h"
 #include "harness/workload/table/effect_draws.h"
 #include "harness/workload/table/fault_draws.h"
 #include "harness/workload/table/life_draws.h"
@@ -84,7 +85,7 @@ class ApiScriptMaker {
     if (aim_) make_aimed_run(*aim_, is_map, transacts);
     if (!plan_.script.empty()) return faults_.finish();
     if (wanted == KindOfRun::kLife && is_map) {
-      add_life({draws_, arguments_, faults_, methods_, calls_, menu_, plan_}, variety_);
+      add_life(parts(), variety_);
       add_final_reads();
     } else if (!lots.empty()) {
       (this->*draws_.pick(lots)->make)();
@@ -112,6 +113,9 @@ class ApiScriptMaker {
            (faults_of(options_.faults) & kWithImages).empty();
   }
   [[nodiscard]] bool has_text_keys() const { return !menu_.contract.has_number_keys; }
+  [[nodiscard]] ScriptDraws parts() {
+    return {draws_, arguments_, faults_, methods_, calls_, menu_, plan_};
+  }
   [[nodiscard]] ChainDraws chains() {
     return {draws_, arguments_, faults_, menu_, plan_, layout_.spaces};
   }
@@ -237,9 +241,11 @@ class ApiScriptMaker {
     if (!menu_.offer.settles) return;
     const bool may_differ = !menu_.contract.sees_latest() || reads_nodes(menu_, plan_);
     const bool compares = may_differ && draws_.one_in(4);
-    if (faults_.add_corruption() || faults_.has_long_faults() || compares) {
+    const bool is_damaged = faults_.add_corruption();
+    if (is_damaged || faults_.has_long_faults() || compares) {
       chains().add_final_reads(has_replicas() ? plan_.clients : 1);
     }
+    if (is_damaged) add_writes_after_damage(parts());
   }
 
   void make_map_run() {

@@ -39,7 +39,7 @@ class FaultDraws {
   void after_transaction(std::size_t first);
   /// A crash or power loss before the last reads.
   void add_last_cut();
-  /// Damages a file, if the plan has armed that. Only the reads after ApiVerb::kSettle meet it.
+  /// Damages a file, if the plan has armed that. Only the calls after ApiVerb::kSettle meet it.
   [[nodiscard]] bool add_corruption();
   /// Spreads the calls over the long faults, and disarms the kinds that the script lacks.
   void finish();
