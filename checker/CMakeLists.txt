@@ -5,7 +5,7 @@ causalcheck_add_library(
     explain/annotate.cc annotate.h
     judge/checker.cc checker.h
     client_steps.h
-    call_failure.h
+    call_failure.h cause_marks.h
     claims.cc claims.h
     consistency.cc consistency.h
     datum.cc datum.h

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "checker/call_failure.h"
+#include "checker/cause_marks.h"
 
 namespace causalcheck {
 
@@ -135,6 +136,12 @@ std::string fingerprint(const Violation& violation) {
 }
 
 bool has_fingerprint(const Violation& violation, std::string_view digits) {
+  // A bug of small stores may show in a large one, in a form that cannot be reduced.
+  std::string_view cause = violation.cause;
+  if (cause.ends_with(kWithManyKeys)) {
+    cause.remove_suffix(kWithManyKeys.size());
+    if (fingerprint({to_string(violation.guarantee), cause}) == digits) return true;
+  }
   return fingerprint(violation) == digits || kind_fingerprint(violation) == digits;
 }
 

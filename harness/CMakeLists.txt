@@ -276,6 +276,7 @@ causalcheck_add_library(
     shrink/scripts/fewer_long_faults.cc shrink/scripts/fewer_long_faults.h
     shrink/scripts/guesses.cc shrink/scripts/guesses.h
     shrink/scripts/long_scripts.cc shrink/scripts/long_scripts.h
+    shrink/scripts/phases.cc shrink/scripts/phases.h
     shrink/scripts/random_schedule.h
     shrink/scripts/script_edits.cc shrink/scripts/script_edits.h
     shrink/scripts/script_shrinker.cc shrink/scripts/script_shrinker.h

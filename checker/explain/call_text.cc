@@ -14,16 +14,19 @@ std::string handle_name(double handle) { return '#' + Datum::of_number(handle).j
 /// [put("a", "v1"), get("b")]
 std::string steps_text(const Datum& steps) {
   constexpr std::size_t kStepsShown = 8;
+  constexpr std::size_t kStepsOfALongList = 2;  // and its last one
+  const std::size_t count = steps.items().size();
   std::string text;
-  for (std::size_t i = 0; i < std::min(steps.items().size(), kStepsShown); ++i) {
+  for (std::size_t i = 0; i < count; ++i) {
+    if (count > kStepsShown && i == kStepsOfALongList) {
+      text += ", ... " + std::to_string(count - i - 1) + " more";
+      i = count - 1;
+    }
     const Datum& step = steps.at(i);
     const bool has_value = step["op"] == "put" || step["op"] == "append";
     text += (i == 0 ? "" : ", ") + visible(step["op"].text()) + '(' +
             brief_text(step[step["op"] == "scan" ? "range" : "key"]) +
             (has_value ? ", " + brief_text(step["value"]) : "") + ')';
-  }
-  if (steps.items().size() > kStepsShown) {
-    text += ", and " + std::to_string(steps.items().size() - kStepsShown) + " more";
   }
   return '[' + text + ']';
 }

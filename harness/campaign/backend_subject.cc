@@ -387,7 +387,7 @@ void BackendWorker::learn_cause(Verdict verdict) {
                        std::ranges::any_of(runner().bare_history().api_calls, model::has_hung);
     if (hangs) program->expect(kHang);
     // A crash must not turn into another bug, which runs would then avoid without a report.
-    causes_->learn(plan_, [&, was_crash = has_crashed()](const Plan& plan) {
+    causes_->learn(plan_, plan_.script, [&, was_crash = has_crashed()](const Plan& plan) {
       return !is_over() && trial(plan).report.verdict == Verdict::kBreaks &&
              has_crashed() == was_crash;
     });
@@ -397,7 +397,7 @@ void BackendWorker::learn_cause(Verdict verdict) {
   const ApiCall* const failed = model::first_unexplained(runner().bare_history());
   if (program == nullptr || failed == nullptr || !model::is_fatal(*failed)) return;
   program->expect(model::has_hung(*failed) ? kHang : kError);
-  causes_->learn(plan_,
+  causes_->learn(plan_, plan_.script,
                  [this](const Plan& plan) { return !is_over() && !trial(plan).errors.empty(); });
   program->expect(kNoFailure);
 }
@@ -537,10 +537,10 @@ Result<std::unique_ptr<Worker>> BackendSubject::make_worker(const CampaignOption
 
 std::unique_ptr<Worker> BackendSubject::worker_on(const CampaignOptions& options,
                                                   std::unique_ptr<Backend> backend) {
-  const bool tells_apart =
-      options.on_violation == OnViolation::kKeepGoing || !options.known_file.empty();
-  if (causes_ == nullptr && tells_apart) {
-    causes_ = std::make_shared<KnownCauses>();
+  using enum KnownCauses::Avoids;
+  const bool goes_on = options.on_violation == OnViolation::kKeepGoing;
+  if (causes_ == nullptr && (goes_on || !options.known_file.empty())) {
+    causes_ = std::make_shared<KnownCauses>(goes_on ? kForAWhile : kAlways);
   }
   return std::make_unique<BackendWorker>(options, guided_, std::move(backend), causes_);
 }

@@ -2,7 +2,7 @@
 
 import json
 
-from tests.program import FIND_ONLY, SOURCE, ProgramTest
+from tests.program import FIND_ONLY, SOURCE, UNTIMED, ProgramTest
 
 # A sorted store. In a folder it keeps a log, which it rewrites in `maintain`.
 TREE = """
@@ -91,7 +91,8 @@ class LifeTest(ProgramTest):
         self.write("files.py", FILES)
 
     def fuzz(self, store, flags, code):
-        result = self.result(f"fuzz 'exec:python3 -S {store}' --jobs 1 {flags} {FIND_ONLY}", code)
+        how = "--confirm-time 0" if UNTIMED in flags else FIND_ONLY
+        result = self.result(f"fuzz 'exec:python3 -S {store}' --jobs 1 {flags} {how}", code)
         return result["violations"]
 
 
@@ -131,3 +132,31 @@ class Faults(LifeTest):
         for verb in ("append", "maintain"):
             with self.subTest(verb):
                 self.assertEqual(self.fuzz(f"files.py {verb}", f"{flags} 400", 1)[0]["guarantee"], "model")
+
+
+class LongFailures(LifeTest):
+    def shrunk(self, words):
+        (found,) = self.fuzz(f"tree.py {words}", f"{IN_MEMORY} 1280 {UNTIMED} --shrink-runs 400", 1)
+        calls = found["counterexample"].split("\n\n")[1].splitlines()
+        self.assertLessEqual(max(map(len, calls)), 120, calls)
+        return found["shrunk"]["calls"], calls
+
+    def test_a_life_shrinks_to_a_count_of_puts(self):
+        count, calls = self.shrunk("snapshot")
+        self.assertEqual(count, 1203, calls)
+        self.assertLessEqual(len(calls), 4, calls)
+
+    def test_so_does_one_that_fails_in_two_replays_of_three(self):
+        count, calls = self.shrunk("batch flaky")
+        self.assertLess(count, 40, calls)
+
+    def test_a_cause_does_not_hide_another_of_its_verb(self):
+        found = self.fuzz("tree.py few many", "--seed 1 --runs 200 --keep-going", 1)
+        self.assertEqual(["stale" in one["counterexample"] for one in found].count(True), 1)
+        self.assertEqual(len(found), 2)
+
+    def test_the_fingerprint_of_a_small_store_accepts_a_large_one(self):
+        (found,) = self.fuzz("tree.py few", "--seed 1 --runs 200 --keep-going", 1)
+        self.write("known", f"{found['fingerprint']} 2999-01-01 compaction\n")
+        self.fuzz("tree.py many", "--seed 1 --runs 40 --known known", 0)
+        self.fuzz("tree.py many", "--seed 1 --runs 40", 1)

@@ -79,10 +79,14 @@ Attempt<KnownFailure> parse_line(std::string_view line, std::string_view today) 
 
 /// The line that names the cause of `violation` or its whole kind; one in force, if there is one.
 auto line_for(const Violation& violation, std::vector<KnownFailure>& known) {
-  const auto of_cause =
-      std::ranges::find(known, fingerprint(violation), &KnownFailure::fingerprint);
   const auto of_kind =
       std::ranges::find(known, kind_fingerprint(violation), &KnownFailure::fingerprint);
+  auto of_cause = std::ranges::find(known, fingerprint(violation), &KnownFailure::fingerprint);
+  if (of_cause == known.end() && of_kind == known.end()) {  // the same cause with few keys
+    of_cause = std::ranges::find_if(known, [&violation](const KnownFailure& one) {
+      return has_fingerprint(violation, one.fingerprint);
+    });
+  }
   return of_kind == known.end() || (of_cause != known.end() && !of_cause->is_over) ? of_cause
                                                                                    : of_kind;
 }

@@ -2,17 +2,22 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cmath>
 #include <set>
 #include <span>
 #include <utility>
 
+#include "checker/cause_marks.h"
 #include "checker/judge/failure_cause.h"
 #include "checker/model/model.h"
 #include "harness/shrink/scripts/drop_elements.h"
+#include "harness/shrink/scripts/long_scripts.h"
+#include "harness/shrink/scripts/phases.h"
 #include "harness/shrink/scripts/script_edits.h"
 #include "harness/shrink/scripts/simpler_invocations.h"
 #include "harness/shrink/scripts/simpler_names.h"
 #include "harness/workload/plan/script_rules.h"
+#include "harness/workload/table/argument_draws.h"
 #include "harness/workload/table/arguments.h"
 
 namespace causalcheck {
@@ -76,6 +81,26 @@ Plan in_sequence_up_to(std::size_t last, Plan plan, const History& history) {
   return plan;
 }
 
+/// `script` with the first or the second `half` of the list of a call, or with half of its limit.
+std::vector<CallScript> with_shorter_call(const CallScript& script, std::size_t place, int half) {
+  const Invocation& call = script[place].invocation;
+  const std::vector<Datum>& items = call.arguments.at(0).items();
+  const double limit = call.arguments.at(0)["limit"].number();
+  Datum shorter;
+  if (row_of(call.verb).group == ApiGroup::kBulk && items.size() > 1) {
+    const auto middle = items.begin() + std::ssize(items) / 2;
+    shorter = Datum::of_list(half == 0 ? std::vector(items.begin(), middle)
+                                       : std::vector(middle, items.end()));
+  } else if (is_range(row_of(call.verb).argument()) && limit > 1 && half == 0) {
+    shorter = call.arguments.at(0).with("limit", Datum::of_number(std::floor(limit / 2)));
+  } else {
+    return {};
+  }
+  std::vector<CallScript> one{script};
+  one.front()[place].invocation.arguments = Datum::of_list({shorter});
+  return one;
+}
+
 /// Such a plan with fewer calls, with gets in place of its last read, and with plain keys and
 /// values, as far as it still `fails`.
 Plan plainest_failure(Plan plan, const std::function<bool(const Plan&)>& fails) {
@@ -99,10 +124,13 @@ Plan plainest_failure(Plan plan, const std::function<bool(const Plan&)>& fails) 
     for (std::size_t before = 0; before != size();) {
       before = size();
       drop_stretches(size, [&](std::size_t first, std::size_t count) {
+        if (is_sliver_of_fill(plan.script, first, count)) return;
         try_first({without(plan.script, first, count)});
       });
     }
   };
+  shrink_by_phases(plan.script,
+                   [&](const CallScript& one) { return size() > 0 && try_first({one}); });
   drop_calls();
   try_first(without_transactions(plan.script));
   if (!try_first(with_gets_after_writes(plan.script))) {
@@ -110,6 +138,17 @@ Plan plainest_failure(Plan plan, const std::function<bool(const Plan&)>& fails) 
   }
   trials = std::min(trials, kTrialsMax / 2);
   drop_calls();
+  // A limit or a long list may be all that keeps many keys in the script.
+  if (keys_written_in(plan.script) > kFewKeysMax) {
+    trials = std::min(trials, kTrialsMax / 2);
+    for (std::size_t place = size(); place-- > 0;) {
+      while (place < size() && try_first(with_shorter_call(plan.script, place, 0))) {
+      }
+      while (place < size() && try_first(with_shorter_call(plan.script, place, 1))) {
+      }
+    }
+    drop_calls();
+  }
   try_first(with_plain_keys(plan.script));
   try_first(with_plain_values(plan.script));
   return plan;
@@ -152,9 +191,12 @@ Cause find_cause(const Plan& plan, const History& history, const Violation& wron
     plainest = candidate;
     return true;
   };
-  const std::optional<std::string> features =
-      causes.learn(plainest_failure(plainest, fails), fails);
+  std::optional<std::string> features =
+      causes.learn(plainest_failure(plainest, fails), plan.script, fails);
   if (!features) return unreduced;
+  // One method may have a bug in small stores, and another in large ones.
+  if (!features->empty() && keys_written_in(plainest.script) > kFewKeysMax)
+    *features += kWithManyKeys;
   Cause cause = cause_shown_by(*last, *features);
   cause.plan = std::move(plainest);
   return cause;

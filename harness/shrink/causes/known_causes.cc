@@ -3,9 +3,13 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <set>
 #include <utility>
 
+#include "harness/shrink/scripts/phases.h"
+#include "harness/shrink/scripts/simpler_invocations.h"
 #include "harness/workload/plan/split_mix.h"
+#include "harness/workload/table/argument_draws.h"
 #include "harness/workload/table/arguments.h"
 #include "harness/workload/table/pools.h"
 
@@ -13,6 +17,10 @@ namespace causalcheck {
 namespace {
 
 constexpr std::chrono::seconds kLearningTime{10};
+// Each failure takes as long to reduce as dozens of runs.
+constexpr std::uint32_t kFirstPause = 8;
+constexpr std::uint32_t kPauseGrowth = 4;
+constexpr std::uint32_t kPauseMax = 512;
 
 using FeatureKind = ScriptFeature::Kind;
 using Features = std::set<ScriptFeature>;
@@ -142,29 +150,6 @@ std::vector<ScriptFeature> without_reads(const std::vector<ScriptFeature>& cause
   return rest.empty() ? cause : rest;
 }
 
-/// Puts and deletes that do about what `call` does, or else the first way of its verb.
-std::vector<Invocation> as_plain_calls(const Invocation& call) {
-  const ApiVerbRow& row = row_of(call.verb);
-  std::vector<Invocation> calls;
-  const auto add = [&](ApiVerb verb, std::vector<Datum> arguments) {
-    calls.push_back({verb, {}, Datum::of_list(std::move(arguments)), call.on});
-  };
-  const Datum& first = call.arguments.at(0);
-  if (row.takes_key_and_value()) add(ApiVerb::kPut, {first, call.arguments.at(1)});
-  if (row.takes_only_key() && row.writes) add(ApiVerb::kDelete, {first});
-  const bool takes_steps = has_steps(row.argument());
-  for (const Datum& item : first.items()) {
-    if (row.takes(ApiArgument::kPairs)) add(ApiVerb::kPut, item.items());
-    if (row.takes(ApiArgument::kKeys) && row.writes) add(ApiVerb::kDelete, {item});
-    if (takes_steps && item["op"] == "put") add(ApiVerb::kPut, {item["key"], item["value"]});
-    if (takes_steps && item["op"] == "delete") add(ApiVerb::kDelete, {item["key"]});
-  }
-  if (!calls.empty() || (first.is_list() && row.writes)) return calls;
-  calls.push_back(call);
-  if (call.verb != ApiVerb::kOperation) calls.back().way.clear();
-  return calls;
-}
-
 /// `plan` with the calls that have `feature` replaced by plain ones with the same effect.
 Plan with_plain_calls(Plan plan, const ScriptFeature& feature) {
   for (ScriptEntry& entry : std::exchange(plan.script, {})) {
@@ -188,11 +173,17 @@ std::string features_text(const Features& features) {
   return text;
 }
 
+std::size_t size_class_of(const CallScript& script) {
+  const std::size_t keys = keys_written_in(script);
+  return keys <= kFewKeysMax ? 0 : keys <= kKeysOfAShortRun ? 1 : 2;
+}
+
 }  // namespace
 
-std::optional<std::string> KnownCauses::learn(Plan failing,
+std::optional<std::string> KnownCauses::learn(Plan failing, const CallScript& drawn,
                                               const std::function<bool(const Plan&)>& fails) {
   const auto until = std::chrono::steady_clock::now() + kLearningTime;
+  const std::size_t size = size_class_of(drawn);
   std::size_t number = 0;
   const auto take = [&](Plan plainer) {
     const bool is_taken = !plainer.script.empty() && plainer != failing && fails(plainer);
@@ -213,18 +204,25 @@ std::optional<std::string> KnownCauses::learn(Plan failing,
   if (needed.empty()) return std::string();
   const std::vector<ScriptFeature> cause(needed.begin(), needed.end());
   const std::vector<ScriptFeature> rest = without_reads(cause);
-  const bool shows_in_other_reads = std::ranges::any_of(
-      causes_, [&](const auto& known) { return known != cause && without_reads(known) == rest; });
-  causes_.insert(shows_in_other_reads ? rest : cause);
+  const bool shows_in_other_reads = std::ranges::any_of(causes_, [&](const auto& known) {
+    return known.first != cause && without_reads(known.first) == rest;
+  });
+  Pause& pause = causes_[shows_in_other_reads ? rest : cause].at(size);
+  pause.left = pause.length = std::clamp(kPauseGrowth * pause.length, kFirstPause, kPauseMax);
   return features_text(needed);
 }
 
-void KnownCauses::avoid(Plan& plan) const {
+void KnownCauses::avoid(Plan& plan) {
   const std::lock_guard lock(mutex_);
   std::uint64_t bits = plan.seed;
-  Features features = causes_.empty() ? Features() : features_of(plan);
-  for (const std::vector<ScriptFeature>& cause : causes_) {
+  if (causes_.empty()) return;
+  Features features = features_of(plan);
+  const std::size_t size = size_class_of(plan.script);
+  for (auto& [cause, pauses] : causes_) {
+    std::uint32_t& left = pauses.at(size).left;
     if (!std::ranges::includes(features, cause)) continue;
+    if (left == 0 && avoids_ == Avoids::kForAWhile) continue;
+    if (left > 0) --left;
     const std::vector<ScriptFeature> likely = without_reads(cause);
     bits = split_mix(bits);
     Plan plainer = without_feature(plan, likely[bits % likely.size()]);

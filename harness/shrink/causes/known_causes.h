@@ -1,11 +1,12 @@
 #pragma once
 
+#include <array>
 #include <compare>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <mutex>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -28,18 +29,37 @@ struct ScriptFeature {
 
 /// What the failures of a campaign need, so that its later runs can meet other ones. A cause is a
 /// set of features of a script: methods, options, members of ranges, and unusual keys and values.
+///
 /// Thread-safe.
 class KnownCauses {
  public:
+  enum class Avoids : std::uint8_t {
+    kAlways,
+    /// Only in runs of the size in which the cause has shown, and for longer each time. Leaving a
+    /// method out for good would hide its other bugs.
+    kForAWhile,
+  };
+  explicit KnownCauses(Avoids avoids = Avoids::kAlways) : avoids_(avoids) {}
+
   /// Takes features out of `failing` for as long as it `fails`, and notes those that remain.
   /// Returns them in words that are the same for similar keys and values; none if time ran out.
-  std::optional<std::string> learn(Plan failing, const std::function<bool(const Plan&)>& fails);
-  /// Takes one feature of each known cause out of `plan`, if that has them all.
-  void avoid(Plan& plan) const;
+  /// `drawn` is the script from which `failing` was reduced.
+  std::optional<std::string> learn(Plan failing, const CallScript& drawn,
+                                   const std::function<bool(const Plan&)>& fails);
+  /// Takes one feature of each avoided cause out of `plan`, if that has them all.
+  void avoid(Plan& plan);
 
  private:
-  mutable std::mutex mutex_{};
-  std::set<std::vector<ScriptFeature>> causes_{};
+  /// How many runs avoid a cause, of those with all its features.
+  struct Pause {
+    std::uint32_t length = 0;
+    std::uint32_t left = 0;
+  };
+  using PauseBySize = std::array<Pause, 3>;  // of runs with few keys, with more, and of lives
+
+  const Avoids avoids_;
+  std::mutex mutex_{};
+  std::map<std::vector<ScriptFeature>, PauseBySize> causes_{};
 };
 
 }  // namespace causalcheck

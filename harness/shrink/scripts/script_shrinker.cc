@@ -11,6 +11,7 @@
 #include "harness/shrink/scripts/fewer_long_faults.h"
 #include "harness/shrink/scripts/guesses.h"
 #include "harness/shrink/scripts/long_scripts.h"
+#include "harness/shrink/scripts/phases.h"
 #include "harness/shrink/scripts/script_edits.h"
 #include "harness/shrink/scripts/simpler_invocations.h"
 #include "harness/shrink/scripts/simpler_names.h"
@@ -56,7 +57,12 @@ class ScriptShrinker {
       if (!trials_.attempt_rare(up_to_failure(whole), 0.5) && !trials_.attempt_rare(whole, 1))
         return false;
     }
-    shrink_long_script(script(), [this](const CallScript& one) { return trials_.attempt(one); });
+    const auto attempt = [this](const CallScript& one) { return trials_.attempt(one); };
+    if (keys_written_in(script()) > kKeysOfAShortRun && !has_overlaps(script())) {
+      attempt(up_to_failure(script()));
+      shrink_by_phases(script(), attempt);
+    }
+    shrink_long_script(script(), attempt);
     // A large race resists deletion. Its core may not, once delays have made it certain.
     reduce(0.5);
     if (script().size() > kSmallScript && !trials_.is_steady()) guess_with_delays();

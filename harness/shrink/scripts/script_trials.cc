@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "harness/shrink/scripts/phases.h"
 #include "harness/shrink/scripts/random_schedule.h"
 #include "harness/shrink/scripts/script_edits.h"
 #include "harness/workload/plan/plan_file.h"
@@ -23,6 +24,7 @@ constexpr std::uint32_t kSchedulesOfARace = 30;
 constexpr std::uint32_t kSchedulesMax = 150;
 // No candidate begins another round after this share of the time.
 constexpr double kShareOfOneCandidate = 0.05;
+constexpr double kShareOfTheWhole = 0.5;
 // A saved race gets extra tries as long as all of them take about this time.
 constexpr std::chrono::duration<double> kTimeOfAReplay{5};
 // A rate is known well enough after so many failures, runs or seconds.
@@ -143,13 +145,17 @@ std::optional<Cause> ScriptTrials::name_cause(const Plan& plan, const History& h
   KnownCauses causes;
   Cause cause = find_cause(plan, history, wrong, try_plan, causes);
   began_ = Clock::now();
-  if (is_cut_short) return std::nullopt;
-  if (cause.plan && cause.plan->script.size() <= script_.size()) {
+  // What a long life has lost so far is worth keeping. It may have gained calls, too, since its
+  // bulk writes are spelled out.
+  const bool is_life = keys_written_in(script_) > kKeysOfAShortRun;
+  if (is_cut_short && !is_life) return std::nullopt;
+  if (cause.plan && (is_life || cause.plan->script.size() <= script_.size())) {
     Plan base = base_;
     base.options = cause.plan->options;
     base.faults.clear();
     attempt(base, cause.plan->script);
   }
+  if (is_cut_short) return std::nullopt;
   return cause;
 }
 
@@ -167,11 +173,14 @@ bool ScriptTrials::fails(const Plan& plan, Guide* guide) {
 
 std::optional<Replays> ScriptTrials::try_on_threads(const Plan& plan, std::uint32_t rounds) {
   const Clock::time_point began = Clock::now();
+  // Nothing can be shrunk unless the whole run fails again, so a long one gets its rounds too.
+  const bool is_whole = !best_ && size_of(plan.script).calls == calls_before_;
   Replays replays;
   while (replays.fails < 2) {
     // What has failed once is worth three times the effort.
     const std::uint32_t effort = replays.fails == 0 ? 1 : 3;
-    const bool is_late = Clock::now() - began > effort * kShareOfOneCandidate * options_.time;
+    const double share = is_whole ? kShareOfTheWhole : kShareOfOneCandidate;
+    const bool is_late = Clock::now() - began > effort * share * options_.time;
     if (replays.tries >= effort * rounds || (is_late && replays.tries >= effort) || must_stop()) {
       return std::nullopt;
     }

@@ -80,6 +80,28 @@ std::vector<Invocation> plainer_invocations(const Invocation& call) {
   return all;
 }
 
+std::vector<Invocation> as_plain_calls(const Invocation& call) {
+  const ApiVerbRow& row = row_of(call.verb);
+  std::vector<Invocation> calls;
+  const auto add = [&](ApiVerb verb, std::vector<Datum> arguments) {
+    calls.push_back({verb, {}, Datum::of_list(std::move(arguments)), call.on});
+  };
+  const Datum& first = call.arguments.at(0);
+  if (row.takes_key_and_value()) add(ApiVerb::kPut, {first, call.arguments.at(1)});
+  if (row.takes_only_key() && row.writes) add(ApiVerb::kDelete, {first});
+  const bool takes_steps = has_steps(row.argument());
+  for (const Datum& item : first.items()) {
+    if (row.takes(ApiArgument::kPairs)) add(ApiVerb::kPut, item.items());
+    if (row.takes(ApiArgument::kKeys) && row.writes) add(ApiVerb::kDelete, {item});
+    if (takes_steps && item["op"] == "put") add(ApiVerb::kPut, {item["key"], item["value"]});
+    if (takes_steps && item["op"] == "delete") add(ApiVerb::kDelete, {item["key"]});
+  }
+  if (!calls.empty() || (first.is_list() && row.writes)) return calls;
+  calls.push_back(call);
+  if (call.verb != ApiVerb::kOperation) calls.back().way.clear();
+  return calls;
+}
+
 std::vector<CallScript> with_smaller_numbers(const CallScript& script, const TableOffer& offer) {
   std::vector<CallScript> all;
   for (std::size_t place = 0; place < script.size(); ++place) {

@@ -13,6 +13,8 @@ namespace causalcheck {
 [[nodiscard]] std::vector<Invocation> smaller_invocations(const Invocation& call);
 /// `call` as a plainer verb, outside its namespace, or with smaller numbers.
 [[nodiscard]] std::vector<Invocation> plainer_invocations(const Invocation& call);
+/// Puts and deletes that do about what `call` does, or else the first way of its verb.
+[[nodiscard]] std::vector<Invocation> as_plain_calls(const Invocation& call);
 
 /// `script` with the steps of all committed transactions, then of each, as calls of the store.
 [[nodiscard]] std::vector<CallScript> without_transactions(const CallScript& script);
