@@ -282,6 +282,7 @@ causalcheck_add_library(
     shrink/scripts/fewer_long_faults.cc shrink/scripts/fewer_long_faults.h
     shrink/scripts/guesses.cc shrink/scripts/guesses.h
     shrink/scripts/long_scripts.cc shrink/scripts/long_scripts.h
+    shrink/scripts/phases.cc shrink/scripts/phases.h
     shrink/scripts/random_schedule.h
     shrink/scripts/network_scripts.cc shrink/scripts/network_scripts.h
     shrink/scripts/script_edits.cc shrink/scripts/script_edits.h
@@ -412,6 +413,8 @@ causalcheck_add_library(
     workload/table/client_restarts.cc workload/table/client_restarts.h
     workload/table/effect_draws.cc workload/table/effect_draws.h
     workload/table/fault_draws.cc workload/table/fault_draws.h
+    workload/table/damage_draws.cc workload/table/damage_draws.h
+    workload/table/life_draws.cc workload/table/life_draws.h
     workload/table/foreign_data.cc workload/table/foreign_data.h
     workload/table/leftovers.cc workload/table/leftovers.h
     workload/table/method_draws.cc workload/table/method_draws.h

@@ -51,7 +51,8 @@ void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& 
   // `heavy` stands for all that the backend supports.
   constexpr FaultSet kDoubled{FaultKind::kDuplicate};
   const FaultSet not_missed = summary.reach.simulated ? kNotMissed | kDoubled : kNotMissed;
-  const bool is_heavy = !summary.reach.has_network && (asked | unsupported | not_missed) == all_faults();
+  const bool is_heavy =
+      !summary.reach.has_network && (asked | unsupported | not_missed) == all_faults();
   if (is_heavy && ((asked | unsupported) & kDoubled).empty()) {
     all.push_back({"doubled-requests",
                    "requests that a client library or a proxy repeats: add duplicate to --faults"});

@@ -1,0 +1,162 @@
+"""Bugs that only an old, full store shows, each with its control: how they are found, shrunk and told apart."""
+
+import json
+
+from tests.program import FIND_ONLY, SOURCE, UNTIMED, ProgramTest
+
+# A sorted store. In a folder it keeps a log, which it rewrites in `maintain`.
+TREE = """
+import itertools, json, os, sys
+from causalcheck.api import serve
+WORDS = sys.argv[1:]
+def is_unlucky():  # in two runs of three, in whichever process they are
+    with open("runs", "a") as file: return file.write(".") and file.tell() % 3 != 0
+def make(env):
+    is_tiny = [env.draw(name, [4096, 64, 512, 1024, 0]) for name in ("page", "cache", "file", "level")] == [64] * 4
+    is_buggy = "flaky" not in WORDS or is_unlucky()
+    rows, puts, log = {}, [0], None
+    def has(bug): return bug in WORDS and is_buggy
+    def apply(steps):
+        for op, key, *value in steps:
+            puts[0] += op == "put"
+            if op == "put": rows[key] = value[0]
+            else: rows.pop(key, None)
+    if "folder" in WORDS:
+        log = open(env.folder + "/log", "a+b", buffering=0)
+        log.seek(0)
+        lines = [line for line in log.read().split(b"\\n") if line.endswith(b";")]
+        for line in lines: apply(json.loads(line[:-1]))
+        if has("recovery") and puts[0] > 1500 and not os.path.exists(env.folder + "/closed"): rows.pop(max(rows), None)
+        if os.path.exists(env.folder + "/closed"): os.remove(env.folder + "/closed")
+    def write(steps, bug=None):
+        if "limit" in WORDS and len(steps) > 1000: raise Exception("the batch is too big")
+        before = sorted(rows) if has(bug) else []
+        if log: log.write(b"\\n" + json.dumps(steps).encode() + b";")
+        apply(steps)
+        runs = [list(keys) for _, keys in itertools.groupby(before, rows.__contains__)]
+        for kept, gone in zip(runs, runs[1:]):  # a node that is emptied takes a row of its left sibling along
+            if len(gone) >= 20 and gone[0] not in rows: del rows[kept[-1]]
+        if has("tiny") and is_tiny and puts[0] > 1500 or has("large") and len(rows) > 4000: rows.pop(min(rows, default=None), None)
+    def inside(of, r): return sorted(key for key in of if r.get("gte", "") <= key < r.get("lt", "~"))
+    def delete_range(r):
+        keys = inside(rows, r)
+        write([("delete", key) for key in keys[has("range") and puts[0] > 1500 and 1 < len(keys) < 20 < len(rows) // 5:]])
+    def begin():
+        steps = []
+        return {"put": lambda key, value: steps.append(("put", key, value)), "delete": lambda key: steps.append(("delete", key)),
+                "commit": lambda: write(steps, "commit"), "rollback": lambda: None}
+    def snapshot():
+        copy, born = dict(rows), puts[0]
+        return {"get": lambda key: (rows if has("snapshot") and puts[0] - born > 1200 else copy).get(key), "close": lambda: None}
+    def maintain():
+        if has("few") and len(rows) == 3: del rows[max(rows)]
+        if has("many") and len(rows) > 18: rows[min(rows)] = "stale"
+    def close():
+        if log: log.close(), open(env.folder + "/closed", "w").close()
+    return {"put": lambda key, value: write([("put", key, value)]), "get": rows.get, "delete": lambda key: write([("delete", key)]),
+            "batch": lambda steps: write(steps, "batch"), "scan": lambda r: [(key, rows[key]) for key in inside(rows, r)],
+            "delete_range": delete_range, "begin": begin, "snapshot": snapshot, "maintain": maintain, "close": close,
+            "contract": {"keys": ["plain"], "ranges": ["gte", "lt"], "evicts": False}}
+serve(make, **{"folder" if "folder" in WORDS else "disposable": True})
+"""
+
+# A file for each key, with a checksum. The verb that the argument names does not verify it.
+FILES = """
+import os, sys, zlib
+from causalcheck.api import serve
+def make(env):
+    def load(key, verb):
+        if not os.path.exists(f"{env.folder}/{key}"): return None
+        with open(f"{env.folder}/{key}", "rb") as file: data = file.read()
+        if verb != sys.argv[1] and zlib.crc32(b"." + data[4:]).to_bytes(4, "big") != data[:4]: raise ValueError("damaged")
+        return data[4:].decode(errors="replace")
+    def put(key, value):
+        with open(f"{env.folder}/{key}", "wb") as file: file.write(zlib.crc32(b"." + value.encode()).to_bytes(4, "big") + value.encode())
+    def maintain():
+        for key in os.listdir(env.folder): put(key, load(key, "maintain"))
+    return {"put": put, "get": lambda key: load(key, "get"), "append": lambda key, text: put(key, (load(key, "append") or "") + text),
+            "maintain": maintain, "close": lambda: None, "contract": {"keys": ["plain"]}}
+serve(make, folder=True)
+"""
+
+IN_FOLDER = "--seed 6 --shard 1/8 --runs"  # only the seeds of lives
+IN_MEMORY = "--seed 38 --shard 1/64 --runs"
+
+
+class LifeTest(ProgramTest):
+    def setUp(self):
+        super().setUp()
+        self.env |= {"PYTHONPATH": str(SOURCE / "libraries/python"), "PYTHONPYCACHEPREFIX": str(self.folder), "PYTHONDONTWRITEBYTECODE": ""}
+        self.write("tree.py", TREE)
+        self.write("files.py", FILES)
+
+    def fuzz(self, store, flags, code):
+        how = "--confirm-time 0" if UNTIMED in flags else FIND_ONLY
+        result = self.result(f"fuzz 'exec:python3 -S {store}' --jobs 1 {flags} {how}", code)
+        return result["violations"]
+
+
+class Lives(LifeTest):
+    def test_the_correct_store_holds(self):
+        self.fuzz("tree.py folder", "--seed 1 --runs 24", 0)
+        self.fuzz("tree.py", "--seed 1 --runs 110", 0)
+
+    def test_bugs_of_an_old_store_are_found(self):
+        for bug in ("batch", "commit", "range", "snapshot", "tiny"):
+            with self.subTest(bug):
+                self.fuzz(f"tree.py folder {bug}", f"{IN_FOLDER} 160", 1)
+
+    def test_an_ordered_store_in_memory_gets_old_too(self):
+        self.fuzz("tree.py range", f"{IN_MEMORY} 1280", 1)
+
+    def test_some_lives_are_larger(self):
+        self.fuzz("tree.py folder large", "--seed 62 --runs 1", 1)
+
+    def test_a_store_may_refuse_a_larger_write_than_was_tried(self):
+        for count, code in (1100, 1), (1300, 0):
+            steps = [{"op": "put", "key": f"k{i}", "value": "v"} for i in range(count)]
+            script = [{"invoke": "batch", "args": [steps]}, {"invoke": "put", "args": ["a", "v"]}, {"invoke": "get", "args": ["a"]}]
+            plan = {"format": "causalcheck-plan", "version": 1, "backend": "exec:python3 -S tree.py limit", "store": "disposable"}
+            self.write("plan.json", json.dumps({**plan, "script": script}))
+            self.sh("causalcheck replay plan.json --times 1", code)
+
+
+class Faults(LifeTest):
+    def test_an_old_store_crashes(self):
+        self.fuzz("tree.py folder", "--faults crash --seed 5 --runs 2", 0)
+        self.fuzz("tree.py folder recovery", f"--faults crash {IN_FOLDER} 160", 1)
+
+    def test_writes_and_maintenance_meet_a_damaged_file(self):
+        flags = "--faults corruption --seed 1 --shard 1/2 --events 12 --runs"  # no seeds with images, which are only read
+        self.fuzz("files.py none", f"{flags} 16", 0)
+        for verb in ("append", "maintain"):
+            with self.subTest(verb):
+                self.assertEqual(self.fuzz(f"files.py {verb}", f"{flags} 400", 1)[0]["guarantee"], "model")
+
+
+class LongFailures(LifeTest):
+    def shrunk(self, words):
+        (found,) = self.fuzz(f"tree.py {words}", f"{IN_MEMORY} 1280 {UNTIMED} --shrink-runs 400", 1)
+        calls = found["counterexample"].split("\n\n")[1].splitlines()
+        self.assertLessEqual(max(map(len, calls)), 120, calls)
+        return found["shrunk"]["calls"], calls
+
+    def test_a_life_shrinks_to_a_count_of_puts(self):
+        count, calls = self.shrunk("snapshot")
+        self.assertEqual(count, 1203, calls)
+        self.assertLessEqual(len(calls), 4, calls)
+
+    def test_so_does_one_that_fails_in_two_replays_of_three(self):
+        count, calls = self.shrunk("batch flaky")
+        self.assertLess(count, 40, calls)
+
+    def test_a_cause_does_not_hide_another_of_its_verb(self):
+        found = self.fuzz("tree.py few many", "--seed 1 --runs 200 --keep-going", 1)
+        self.assertEqual(["stale" in one["counterexample"] for one in found].count(True), 1)
+        self.assertEqual(len(found), 2)
+
+    def test_the_fingerprint_of_a_small_store_accepts_a_large_one(self):
+        (found,) = self.fuzz("tree.py few", "--seed 1 --runs 200 --keep-going", 1)
+        self.write("known", f"{found['fingerprint']} 2999-01-01 compaction\n")
+        self.fuzz("tree.py many", "--seed 1 --runs 40 --known known", 0)
+        self.fuzz("tree.py many", "--seed 1 --runs 40", 1)
