@@ -72,6 +72,10 @@ BackendTestOptions backend_options_of(const StoreOptions& options) {
       .every_interleaving = options.every_interleaving,
       .limits = options.limits,
       .file_system = options.file_system};
+  // As on the command line, the length of runs varies unless it is given. Long lives need that.
+  if (!options.every_interleaving && options.events == StoreOptions().events) {
+    made.vary = "keys,sizes,values,bursts,events";
+  }
   made.limits.strict = made.limits.strict || options.strict;
   made.limits.untested.insert(made.limits.untested.end(), options.untested.begin(),
                               options.untested.end());

@@ -54,12 +54,33 @@ bool is_huge_write(std::size_t index, const History& history) {
   return index > kUsualListMax && history.api_calls[index - kUsualListMax].invocation.on == call.on;
 }
 
+/// A long life may fill a store of fixed size. Engines say so as MDB_MAP_FULL, MapFullError or
+/// "database or disk is full".
+bool has_filled_store(std::size_t index, const History& history) {
+  constexpr std::size_t kItemsOfShortRuns = 500;
+  const ApiReply& reply = history.api_calls[index].reply;
+  std::string said = reply.result.text();
+  if (reply.facts) {
+    for (const Datum& code : reply.facts->codes) said += ' ' + code.text();
+  }
+  const auto says = [&said](const char* word) { return said.find(word) != std::string::npos; };
+  if (!says("_FULL") && !says("Full") && !says(" full")) return false;
+  std::size_t items = 0;
+  for (std::size_t i = 0; i <= index && items <= kItemsOfShortRuns; ++i) {
+    const Invocation& call = history.api_calls[i].invocation;
+    if (row_of(call.verb).writes)
+      items += std::max<std::size_t>(call.arguments.at(0).items().size(), 1);
+  }
+  return items > kItemsOfShortRuns;
+}
+
 /// Whether the call itself or earlier ones entitle the store to raise an error.
 bool may_refuse(std::size_t index, const History& history) {
   const ApiReply& reply = history.api_calls[index].reply;
   return may_meet_other_type(index, history) ||
          (reply.status == ApiReply::Status::kThrew && !is_defect(reply) &&
-          (is_huge_write(index, history) || follows_failed_step(index, history)));
+          (is_huge_write(index, history) || has_filled_store(index, history) ||
+           follows_failed_step(index, history)));
 }
 
 bool harms_disk(const FaultWindow& fault) {

@@ -30,6 +30,8 @@ def make(env):
         if os.path.exists(env.folder + "/closed"): os.remove(env.folder + "/closed")
     def write(steps, bug=None):
         if "limit" in WORDS and len(steps) > 1000: raise Exception("the batch is too big")
+        if "fills" in WORDS and puts[0] > 900: raise Exception("MDB_MAP_FULL: Environment mapsize limit reached")
+        if "splits" in WORDS and puts[0] > 900: raise Exception("the page cannot be split")
         before = sorted(rows) if has(bug) else []
         if log: log.write(b"\\n" + json.dumps(steps).encode() + b";")
         apply(steps)
@@ -97,6 +99,9 @@ class LifeTest(ProgramTest):
 
 
 class Lives(LifeTest):
+    def test_a_store_of_fixed_size_may_say_that_it_is_full(self):
+        self.assertEqual(self.fuzz("tree.py fills", f"{IN_MEMORY} 3", 0), [])
+        self.fuzz("tree.py splits", f"{IN_MEMORY} 3", 1)
     def test_the_correct_store_holds(self):
         self.fuzz("tree.py folder", "--seed 1 --runs 24", 0)
         self.fuzz("tree.py", "--seed 1 --runs 110", 0)
