@@ -47,6 +47,18 @@ std::string written_word(const Invocation& call) {
   return value.is_number() ? value.json() : value.text();
 }
 
+/// No call was running when the process ended or hung, so the history has a wait in its place.
+void name_failed_code(const History& history, std::vector<ShownCall>& calls) {
+  for (ShownCall& line : calls) {
+    const ApiCall* const call = call_that_starts_at(line.start, history);
+    if (call == nullptr || call->invocation.verb != ApiVerb::kWait ||
+        call->reply.fatal == FatalEnd::kNone)
+      continue;
+    line.text = call->reply.fatal == FatalEnd::kHang ? "the code of a node never returns"
+                                                     : "the code of a node ends the process";
+  }
+}
+
 class MessagePicker {
  public:
   MessagePicker(const History& history, Position until) {
@@ -206,6 +218,7 @@ void add_network_faults(const History& history, Position until, std::vector<Show
       line->text += ", returns at " + Datum::of_number(call->reply.returned_ms).json() + " ms";
     }
   }
+  name_failed_code(history, calls);
   // Nothing was wrong with the network before its first fault.
   const auto first = std::ranges::find(calls, ShownCall::Kind::kFault, &ShownCall::kind);
   if (first != calls.end() && !first->text.starts_with("fault: ") &&
@@ -214,15 +227,7 @@ void add_network_faults(const History& history, Position until, std::vector<Show
 }
 
 void add_network_messages(const History& history, Position until, std::vector<ShownCall>& calls) {
-  // No call was running when the process ended or hung, so the history has a wait in its place.
-  for (ShownCall& line : calls) {
-    const ApiCall* const call = call_that_starts_at(line.start, history);
-    if (call == nullptr || call->invocation.verb != ApiVerb::kWait ||
-        call->reply.fatal == FatalEnd::kNone)
-      continue;
-    line.text = call->reply.fatal == FatalEnd::kHang ? "the code of a node never returns"
-                                                     : "the code of a node ends the process";
-  }
+  name_failed_code(history, calls);
   MessagePicker picker(history, until);
   const FaultWindow* const failure = failure_in(history);
   const bool is_storm = failure != nullptr && failure->kind == kMessageStorm;

@@ -4,6 +4,8 @@
 #include <array>
 #include <sstream>
 
+#include "checker/model/table_offer.h"
+
 namespace causalcheck {
 namespace failure_cause {
 namespace {
@@ -124,7 +126,8 @@ std::string cause_of_failure(const FaultWindow& failure, const History& history)
     message = before(message, ": ");
   const bool says_little = !report.empty() || after(message, ": ").empty();
   if (where.empty() && failure.kind != "store-crash") where = " in recovery";
-  if (where.empty() && says_little) where = " in " + failure_cause::unanswered_method(history);
+  if (where.empty() && says_little && !is_on_network(history))
+    where = " in " + failure_cause::unanswered_method(history);
   return message.empty() ? std::string() : gist_of_error(report.empty() ? message : report) + where;
 }
 

@@ -148,7 +148,12 @@ std::optional<UnknownReason> first_unknown_reason(const CampaignSummary& summary
     if (tally.hit == 0) (tally.runs_armed > 0 ? idle : unarmed).push_back(name);
   }
   if (!idle.empty()) {
-    return unknown(kFaults, "asked for, and never hit an operation in any run: " + listed(idle));
+    const char* const advice =
+        summary.reach.has_network
+            ? "; if the nodes send each other no messages, name only faults of nodes"
+            : "";
+    return unknown(kFaults,
+                   "asked for, and never hit an operation in any run: " + listed(idle) + advice);
   }
   if (!unarmed.empty()) {
     const char* const advice =

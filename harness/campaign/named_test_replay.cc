@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "checker/explain/counterexample.h"
+#include "checker/model/table_offer.h"
 #include "harness/campaign/named_test.h"
 #include "harness/campaign/replay/debugging.h"
 #include "harness/campaign/replay/recorded.h"
@@ -84,6 +85,10 @@ TestOutcome replay_until_failure(WatchedRunner& watched, const CampaignOptions& 
     outcome.verdict = broke ? Verdict::kBreaks : Verdict::kUnknown;
     outcome.message = failure_text(run.report, runner.history());
     if (outcome.message.empty()) outcome.message = run.errors.front().method + " failed\n";
+    if (is_on_network(runner.history()) &&
+        to_jsonl(runner.history_file(recorded.plan)) == recorded.history) {
+      outcome.message += "  identical history, byte for byte\n";
+    }
     failed = std::move(run.report);
     return outcome;
   }

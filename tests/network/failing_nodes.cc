@@ -94,6 +94,6 @@ CAUSALCHECK_STORE(Nodes, AreInAFolder, {.folder = true}) {
 
 TEST(MessageText, HasEachField) {
   EXPECT_EQ(message_text(Nested{Write{"k", "v", 3}, {}, {{"a", {1, 2}}}, std::chrono::seconds(1)}),
-            "");
+            R"(Nested{Write{"k", "v", 3}, none, [{"a", [1, 2]}], 1000, Opaque})");
   EXPECT_EQ(message_text(std::variant<Printable, Write>()), "mine");
 }

@@ -17,7 +17,7 @@ class Maelstrom(ProgramTest):
                 self.assertRegex(self.fuzz("none", workload, 0), r"faults +delay, duplicate, partition, pause, loss, reorder\n")
 
     def test_a_node_can_use_a_service(self):
-        self.fuzz("service", "lin-kv", 0)
+        self.fuzz("service", "lin-kv", 0, "--faults pause")
 
     def test_planted_bugs_break(self):
         self.assertIn("breaks: ", self.fuzz("reads-locally", "lin-kv", 1))

@@ -58,8 +58,8 @@ class Nodes(ProgramTest):
         self.assertRegex(said, r"n\d -> n\d  \[ '<b>', '\w', 'v1', [\d.]+ \]   \((has not arrived|arrives later)\)")
         self.assertIn("P2 send before receive", said)
         self.assertRegex(said, r"shrunk from \d+ calls to [4-6] and 1 fault\n")
-        self.sh("for n in 1 2; do causalcheck replay causalcheck-out/*/shrunk --history $n.jsonl && exit 9; done; cmp 1.jsonl 2.jsonl")
-        self.assertIn("(has not arrived)", self.sh("causalcheck check 1.jsonl", 1).replace("(arrives later)", "(has not arrived)"))
+        self.assertIn("identical history, byte for byte (30 of 30)", self.sh("causalcheck replay causalcheck-out/*/shrunk --times 30", 1))
+        self.assertRegex(self.sh("causalcheck explain causalcheck-out/*/shrunk/history.jsonl", 1), "has not arrived|arrives later")
 
     def test_a_handler_that_fails_breaks_the_test(self):
         said = self.fuzz(replicas("map", "throws"), 1)

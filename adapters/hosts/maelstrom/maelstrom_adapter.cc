@@ -61,9 +61,13 @@ Result<std::unique_ptr<Backend>> make_maelstrom_backend(const BackendUrl& url) {
     settings.contract =
         settings.contract.with("failover_ms", Datum::of_number(static_cast<double>(failover_ms)));
   }
-  return api_backend_here(
-      [settings](ApiEnvironment& environment) { return make_nodes(settings, environment); },
-      {.is_in_folder = false, .lag_max = std::chrono::milliseconds(lag_ms)});
+  try {
+    return api_backend_here(
+        [settings](ApiEnvironment& environment) { return make_nodes(settings, environment); },
+        {.is_in_folder = false, .lag_max = std::chrono::milliseconds(lag_ms)});
+  } catch (const AdapterMisuse& misuse) {
+    return Error(ErrorCode::kUnavailable, std::string("maelstrom: ") + misuse.what());
+  }
 }
 
 }  // namespace

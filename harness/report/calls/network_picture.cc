@@ -50,6 +50,7 @@ class NetworkPicture {
     }
     for (const auto& [at, send] : sends_) draw_message(*send);
     for (const ShownLink& link : shown_.links) draw_link(link);
+    for (const auto& [at, send] : sends_) label_message(*send);
     double last_ms = -1;
     for (const auto& [at, line] : lines_) {
       if (std::exchange(last_ms, *line->ms) != *line->ms)
@@ -59,7 +60,7 @@ class NetworkPicture {
     canvas_.note(
         kMargin, bottom_ + kLineHeight,
         fmt::format(
-            "time runs down; a cross marks a message that does not arrive{}",
+            "time runs down; a cross marks a message that has not arrived{}",
             left_out_ == 0 ? "" : fmt::format("; {} earlier messages are left out", left_out_)));
   }
 
@@ -109,7 +110,11 @@ class NetworkPicture {
     if (first == last)
       canvas_.message(from, {x_of(send.to) + (send.to > send.from ? -40 : 40), from.y + kPlainRow},
                       matters, false, title);
-    if (!matters) return;
+  }
+
+  void label_message(const NetworkEvent& send) {
+    if (!lines_.contains(send.at)) return;
+    const Canvas::Point from{x_of(send.from), rows_[send.at]};
     const std::string text = shortened(send.text, kLaneLabelMax);
     canvas_.label_over(send.to < send.from ? from.x - 12 - Canvas::width_of(text) : from.x + 12,
                        from.y - 9, text, false);
@@ -120,7 +125,10 @@ class NetworkPicture {
     const auto to = lines_.find(link.to);
     if (from == lines_.end() || to == lines_.end() || !from->second->node || !to->second->node)
       return;
-    canvas_.cause({x_of(*from->second->node), rows_[link.from]},
+    // From the end of the first call, so that it stays clear of that call's messages.
+    const Position end = from->second->end;
+    const bool changes_lane = from->second->node != to->second->node && end < link.to;
+    canvas_.cause({x_of(*from->second->node), rows_[changes_lane ? end : link.from]},
                   {x_of(*to->second->node), rows_[link.to]}, to_string(link.why));
   }
 

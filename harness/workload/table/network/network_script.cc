@@ -173,6 +173,8 @@ void draw_network_script(const PlanOptions& options, const ApiMenu& menu, Plan& 
   constexpr std::uint32_t kRunsPerCalmRun = 16;
   ShapeDraws draws(split_mix(plan.seed) + 12);
   FaultSet armed = faults_of(std::exchange(plan.faults, {}));
+  // A campaign in real time has too few runs to leave faults out of any.
+  if (!aim_of(plan.seed) && menu.offer.network->is_real_time) armed = faults_of(options.faults);
   // Errors and wrong results that need no fault are the easiest to understand.
   if (!aim_of(plan.seed) && draws.one_in(kRunsPerCalmRun)) armed = {};
   NetworkCalls(options, menu, draws, plan).make();
