@@ -4,6 +4,7 @@
 #include <array>
 #include <charconv>
 #include <cmath>
+#include <span>
 
 #include "checker/visible.h"
 
@@ -127,10 +128,22 @@ bool Datum::lists(std::string_view word) const {
 }
 
 Datum Datum::with(std::string_view name, Datum value) const {
-  Members all = members();
-  std::erase_if(all, [name](const auto& member) { return member.first == name; });
-  if (!value.is_null()) all.emplace_back(name, std::move(value));
-  return of_object(std::move(all));
+  const std::span<const Datum> old =
+      is_object() && parts_ ? std::span(*parts_) : std::span<const Datum>();
+  std::vector<Datum> parts;
+  parts.reserve(old.size() + 2);
+  std::size_t at = 0;
+  while (at < old.size() && old[at].text_ < name) at += 2;
+  parts.insert(parts.end(), old.begin(), old.begin() + static_cast<std::ptrdiff_t>(at));
+  while (at < old.size() && old[at].text_ == name) at += 2;
+  if (!value.is_null()) {
+    parts.emplace_back(std::string(name));
+    parts.push_back(std::move(value));
+  }
+  parts.insert(parts.end(), old.begin() + static_cast<std::ptrdiff_t>(at), old.end());
+  Datum made = of_list(std::move(parts));
+  made.kind_ = Kind::kObject;
+  return made;
 }
 
 int Datum::compare(const Datum& other) const {

@@ -286,8 +286,8 @@ std::vector<std::string> advice_on_network(const History& history) {
     advice.emplace_back("if the nodes do that on purpose, declare endless_messages: true");
   if (has(kNoProgress)) {
     advice.emplace_back(
-        "a node that cannot serve a call has to reject it; if the nodes only need longer, declare "
-        "lag_ms");
+        "a node has to reject a call that it cannot serve, and can wait only for its own timers; "
+        "if it only needs longer, declare lag_ms");
   }
   return advice;
 }

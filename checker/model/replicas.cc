@@ -66,6 +66,7 @@ std::map<Guarantee, Result> check_replicas(const History& history) {
   const bool is_exact = contract.sees_latest() && !leaves_doubt(history, contract);
   // Writes go on in a damaged store, so its final reads need not agree.
   const bool writes_on =
+      std::ranges::count(history.faults, "corruption", &FaultWindow::kind) > 0 &&
       std::ranges::any_of(std::span(history.api_calls).subspan(settle_in(history)),
                           [](const ApiCall& call) { return row_of(call.invocation.verb).writes; });
   if (is_exact && (!reads_nodes || writes_on)) return results;

@@ -43,6 +43,8 @@ class SessionOrder {
 
   Result check() && {
     std::vector<std::pair<Position, std::size_t>> events;
+    events.reserve(2 * calls_.size());
+    entries_.reserve(4 * calls_.size());
     for (std::size_t i = 1; i < calls_.size(); ++i) {
       events.emplace_back(calls_[i].start, i);
       if (calls_[i].reply.is_ok()) events.emplace_back(calls_[i].end, i);

@@ -4,7 +4,7 @@ const crypto = require('node:crypto');
 const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
-const {inspect} = require('node:util');
+const {inspect, types} = require('node:util');
 /** @type {any} Its private members have no declarations. */
 const base = require('./causalcheck.js');
 const clock = require('./api-clock.js');
@@ -215,7 +215,8 @@ class ApiAdapter {
   async #probe() {
     const store = await this.#open({}, ''), {table} = store;
     const apart = await this.#areStoresApart(store);
-    const synchronous = Boolean(table.get) && await answersAtOnce(store) && !table.operations && !table.enqueue;
+    const synchronous = Boolean(table.get) && await answersAtOnce(store) && !table.operations && !table.enqueue
+      && !types.isAsyncFunction(table.transact);  // its calls overlap, so the model alone shows no isolation
     strays.takeSoft();
     await this.#close(store);
     this.#removeFolders();

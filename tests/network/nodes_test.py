@@ -32,6 +32,15 @@ class Nodes(ProgramTest):
                 self.assertNotIn("does not repeat", said)
                 self.fuzz(replicas(kind, bug), 1)
 
+    def test_a_queue_has_to_deliver_again_what_was_not_acknowledged(self):
+        self.fuzz(replicas("jobs"), 0)
+        for bug in "never-redelivers", "drops-nacked":
+            self.assertIn("never came again", self.fuzz(replicas("jobs", bug), 1))
+
+    def test_replicas_get_time_to_converge_also_if_the_final_reads_are_transactions(self):
+        self.assertRegex(self.sh(f"causalcheck fuzz {replicas('counters')} --jobs 1 --seed 1 --runs 400"), "checked .*convergence")
+        self.fuzz(replicas("counters", "never-gossips"), 1)
+
     def test_the_contract_limits_the_faults(self):
         for links, faults in {"ordered": "delay, partition, pause, loss", "tcp": "delay, reset, partition, pause",
                               "at-least-once": "delay, duplicate, partition, pause, reorder",

@@ -54,6 +54,44 @@ const STORES = {
     ...forwarded(node, {enqueue(data, value) { (data.queue ??= []).push(value); }, dequeue: (data) => data.queue?.shift()}),
     contract: {consistency: 'linearizable', queue: 'fifo', duplicates: false},
   }),
+  // Only node 0 serves. A message without an ack comes again after 100 ms.
+  jobs(node) {
+    const waiting = node.kept.waiting ??= [], taken = node.kept.taken ??= new Map();
+    const giveBack = (value) => taken.delete(value) && waiting.push(value);
+    node.every(30, () => node.send(node.peers[0], 'alive'));
+    node.every(30, () => taken.forEach((due, value) => due <= node.monotonic() && bug !== 'never-redelivers' && giveBack(value)));
+    const verbs = {
+      enqueue: (value) => waiting.push(value),
+      dequeue: () => waiting.splice(0, 1).map((value) => (taken.set(value, node.monotonic() + 100), {value}))[0],
+      ack: ({value}) => taken.delete(value),
+      nack: ({value}) => (bug === 'drops-nacked' ? taken.delete(value) : giveBack(value)),
+    };
+    const refuse = () => { throw new Rejected('ask node 0'); };
+    return {...Object.fromEntries(Object.entries(verbs).map(([name, verb]) => [name, node.id === 0 ? verb : refuse])),
+            contract: {consistency: 'linearizable', redelivery_ms: 100}};
+  },
+  // Each node has a register and a count of its own for each key, and gossips them slowly. A put starts a new count.
+  counters(node) {
+    const rows = node.kept.rows ??= new Map();
+    const row = (key) => rows.get(key) ?? {stamp: 0, base: null, counts: [[0, 0], [0, 0], [0, 0]]};
+    const get = (key) => row(key).counts.reduce((sum, [times, part]) => (times > 0 ? sum + part : sum), row(key).base);
+    const put = (key, base) => void rows.set(key, {...row(), stamp: Math.floor(row(key).stamp) + 1 + node.id / 4, base});
+    node.every(200, () => node.peers.forEach((peer) => node.send(peer, bug === 'never-gossips' ? [] : [...rows])));
+    node.onMessage((from, theirs) => theirs.forEach(([key, other]) => {
+      const own = row(key), counts = own.counts.map((count, i) => (other.counts[i][0] > count[0] ? other.counts[i] : count));
+      if (other.stamp >= own.stamp) rows.set(key, other.stamp > own.stamp ? other : {...own, counts});
+    }));
+    return {
+      put, get,
+      increment(key, amount) {
+        const [times, part] = rows.set(key, row(key)).get(key).counts[node.id];
+        row(key).counts[node.id] = [times + 1, part + amount];
+        return get(key);
+      },
+      transact: (steps) => steps.map(({op, key, value}) => (op === 'get' ? get(key) : put(key, value))),
+      contract: {consistency: 'eventual', values: 'number', steps: ['get', 'put']},
+    };
+  },
   lock(node) {
     const lock = {tryLock: (data, key, client) => (data[key] ??= client) === client, unlock: (data, key, client) => data[key] === client && delete data[key]};
     const calls = forwarded(node, lock);
@@ -88,4 +126,4 @@ const STORES = {
   },
 };
 
-serve((env) => env.nodes(3, STORES[kind], JSON.parse(contract)), {disposable: bug !== 'precious'});
+serve((env) => env.nodes(3, STORES[kind], JSON.parse(contract)), {disposable: bug !== 'precious', ...(kind === 'counters' && {claims: ['no-lost-updates']})});

@@ -1,10 +1,8 @@
 #include "harness/run/network/network_driver.h"
 
 #include <algorithm>
-#include <memory>
 #include <utility>
 
-#include "checker/error_facts.h"
 #include "checker/judge/failure_cause.h"
 #include "checker/model/model.h"
 #include "harness/run/network/change_text.h"
@@ -39,17 +37,6 @@ std::string printable_message(const std::string& message) {
     rest.remove_prefix(std::max<std::size_t>(length, 1));
   }
   return line;
-}
-
-/// Without our own frames, which differ between a campaign and a replay.
-std::string error_of_node(ApiReply error) {
-  if (error.facts) {
-    ErrorFacts facts = *error.facts;
-    std::erase_if(facts.stack,
-                  [](const std::string& frame) { return frame.starts_with("causalcheck::"); });
-    error.facts = std::make_shared<const ErrorFacts>(std::move(facts));
-  }
-  return scrub_secrets(error_in_one_line(error));
 }
 
 }  // namespace
@@ -345,8 +332,8 @@ void NetworkDriver::take_failure() {
                                        .at = position_at(report_.now) + 1,
                                        .ms = static_cast<double>(report_.now.ms),
                                        .text = node_name(failure->node) + " fails"});
-    record_failure("store-crash",
-                   node_name(failure->node) + " failed: " + error_of_node(failure->error));
+    record_failure("store-crash", node_name(failure->node) + " failed: " +
+                                      scrub_secrets(error_in_one_line(failure->error)));
   }
 }
 

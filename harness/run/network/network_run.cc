@@ -7,10 +7,12 @@
 #include <span>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 #include "checker/explain/call_text.h"
 #include "checker/judge/failure_cause.h"
 #include "checker/judge/model_report.h"
+#include "checker/model/map_state.h"
 #include "checker/model/model.h"
 #include "harness/run/network/network_driver.h"
 #include "harness/support/text/words.h"
@@ -118,18 +120,35 @@ class NetworkScript {
     }
   }
 
+  /// The recorded wait tells the checker that messages without an ack have to come again.
+  void await_redelivery(std::int64_t patience_ms) {
+    const model::Contract& contract = driver_.contract();
+    if (contract.redelivery_ms == 0) return;
+    driver_.mark(ApiVerb::kWait, patience_ms);
+    if (!driver_.flush()) return;
+    const double ms = 2 * (contract.redelivery_ms + model::kExpirySlackMs) + contract.skew_ms;
+    calls().back().invocation.arguments =
+        Datum::of_list({Datum::of_number(ms), Datum::of_boolean(false)});
+    // A store may look for such messages only now and then.
+    const auto least = static_cast<std::int64_t>(ms);
+    wait(least + std::min(driver_.report().longest_timer, 30 * least));
+  }
+
   /// Heals the network first, since a queue that is cut off would seem to have lost its messages.
   void drain(ClientId client, std::int64_t patience_ms) {
     driver_.change({});
     if (!driver_.flush()) return;
-    wait(2 * patience_ms + static_cast<std::int64_t>(driver_.contract().redelivery_ms));
+    wait(2 * patience_ms);
+    await_redelivery(patience_ms);
     driver_.mark(ApiVerb::kSettle, patience_ms);
     if (!driver_.flush()) return;
     // The line stands for all the calls that are retracted behind it.
     const std::size_t line = calls().size() - 1;
     ApiCall whole{{ApiVerb::kDrain}, {}, client, 1, 2};
-    const Result<std::size_t> made = send_or_drain(
-        {&whole, 1}, driver_.offer(), [&](std::span<ApiCall> one) -> Result<std::size_t> {
+    TableOffer offer = driver_.offer();
+    offer.takes_drain = false;
+    const Result<std::size_t> made =
+        send_or_drain({&whole, 1}, offer, [&](std::span<ApiCall> one) -> Result<std::size_t> {
           const Invocation& call = one.front().invocation;
           if (call.verb == ApiVerb::kWait) {
             wait(static_cast<std::int64_t>(call.arguments.at(0).number()));
@@ -178,28 +197,43 @@ class NetworkScript {
   /// Calls `round(patience, is_last)` until it returns true.
   template <class Round>
   void repeat_rounds(const Round& round) {
+    constexpr std::int64_t kLimitsOfRest = 4;
     const std::int64_t began = now();
+    has_finished_.clear();
+    was_served_ = false;
     for (std::int64_t pause = first_pause_;; pause += pause / 2) {
       const std::size_t first = calls().size();
       const bool is_last = now() - began >= limit_ms_;
+      // The calls that earlier rounds have given up may be what starves the others.
+      if (is_last && std::ranges::count(has_finished_, false) > 0 &&
+          !driver_.offer().network->is_real_time) {
+        wait(kLimitsOfRest * limit_ms_);
+      }
       if (round(2 * pause, is_last) || is_last || !driver_.flush()) return;
       driver_.retract_from(first);
       wait(pause);
     }
   }
 
-  /// Whether each call from `first` on has finished, and not all were refused. In the last round,
-  /// anything else is a failure.
+  [[nodiscard]] static bool is_refused(const ApiCall& call) {
+    // An operation of the user's may be refused for its arguments.
+    return call.reply.status == ApiReply::Status::kRejected &&
+           call.invocation.verb != ApiVerb::kOperation;
+  }
+
+  /// Whether each call from `first` on has finished in some round, and not all were refused. In the
+  /// last round, anything else is a failure.
   bool have_finished(std::size_t first, bool is_last) {
     driver_.give_up_calls();
     const auto round = std::span(calls()).subspan(first);
-    auto stuck = std::ranges::find_if_not(round, &has_finished);
-    const auto is_refused = [](const ApiCall& call) {
-      // An operation of the user's may be refused for its arguments.
-      return call.reply.status == ApiReply::Status::kRejected &&
-             call.invocation.verb != ApiVerb::kOperation;
-    };
-    if (stuck == round.end() && std::ranges::all_of(round, is_refused)) stuck = round.begin();
+    has_finished_.resize(round.size());
+    for (std::size_t i = 0; i < round.size(); ++i) {
+      if (!has_finished(round[i])) continue;
+      has_finished_[i] = true;
+      was_served_ = was_served_ || !is_refused(round[i]);
+    }
+    auto stuck = round.begin() + (std::ranges::find(has_finished_, false) - has_finished_.begin());
+    if (stuck == round.end() && !was_served_) stuck = round.begin();
     if (stuck == round.end()) return true;
     if (!is_last) return false;
     const std::string outcome = stuck->reply.result.text().empty() && !is_refused(*stuck)
@@ -231,7 +265,8 @@ class NetworkScript {
     return report.verdict == Verdict::kBreaks &&
            std::ranges::all_of(all_violations(report), [](const Violation* one) {
              return one->guarantee == Guarantee::kConvergence ||
-                    one->guarantee == Guarantee::kNoLostWrites;
+                    one->guarantee == Guarantee::kNoLostWrites ||
+                    one->guarantee == Guarantee::kNoLostUpdates;
            });
   }
 
@@ -245,6 +280,10 @@ class NetworkScript {
       for (const ScriptEntry& read : reads)
         driver_.call(read.invocation, client_of(read), patience_ms);
       if (!driver_.flush() || !have_finished(first, is_last)) return false;
+      const auto round = std::span(calls()).subspan(first);
+      if (!is_last &&
+          (!std::ranges::all_of(round, &has_finished) || std::ranges::all_of(round, &is_refused)))
+        return false;
       if (may_lag && !is_last && ++rounds != kRoundsUnchecked && !seem_to_agree(first) &&
           !driver_.contract().evicts)
         return false;
@@ -289,6 +328,8 @@ class NetworkScript {
   NetworkDriver driver_;
   const std::int64_t lag_ms_;
   std::uint32_t watched_depth_ = kWatchedDepth;
+  std::vector<bool> has_finished_{};  // in some round, by the place of a call in its round
+  bool was_served_ = false;
   std::int64_t first_pause_ = 0;
   std::int64_t limit_ms_ = 0;
   std::optional<Report> report_{};

@@ -141,6 +141,8 @@ std::vector<std::string> CallStack::user_frames() const {
     if (place.function == nullptr) continue;
     const std::string_view name = place.function;
     if (name.find("11causalcheck12OpenApiStore") != std::string_view::npos ||
+        name.find("11causalcheck11NodeNetwork3run") != std::string_view::npos ||
+        name.find("11causalcheck11NodeNetwork7perform") != std::string_view::npos ||
         frames.size() == ErrorFacts::kFramesMax) {
       break;
     }

@@ -15,6 +15,7 @@ namespace {
 
 // The long waits of a run end when its shortest timer has fired about so often.
 constexpr std::array<std::uint32_t, 4> kTimerFiringsOfARun{400, 400, 1000, 3000};
+constexpr std::uint64_t kTimerFiringsMax = 10'000;  // unless a failover takes longer
 constexpr std::uint32_t kRealTimeFailoversOfARun = 4;
 // A store without timers may still look at its clock.
 constexpr std::array<std::uint32_t, 4> kWaitsWithoutTimers{10, 100, 1000, 20'000};
@@ -132,6 +133,10 @@ class NetworkDraws {
     call.start = call.end = 0;
     call.awaits = ScriptEntry::Await::kNo;
     call.timing.wait_ms = overlaps ? 0 : kCallPatienceMs + 2 * pace_.call_ms;
+    // The next calls come right behind a write that had to wait for a timeout, such as a lease.
+    if (is_patient_ && !overlaps && faults_since_heal_ > 0 && call.writes() && draws_.one_in(2)) {
+      call.timing.wait_ms = *call.timing.wait_ms + 2 * spend(pace_.failover_ms);
+    }
     if (made.verb == ApiVerb::kDrain)
       call.timing.wait_ms = kCallPatienceMs + 2 * (pace_.call_ms + pace_.failover_ms);
     add(std::move(call));
@@ -286,8 +291,10 @@ class NetworkDraws {
     if (menu_.offer.network->is_real_time)
       return kRealTimeFailoversOfARun * std::uint64_t{pace_.failover_ms} + 200;
     if (pace_.shortest_timer_ms == 0) return UINT32_MAX;
-    return std::max(std::uint64_t{draws_.one_of(kTimerFiringsOfARun)} * pace_.shortest_timer_ms,
-                    24 * std::uint64_t{pace_.failover_ms});
+    const std::uint64_t tick = pace_.shortest_timer_ms;
+    const std::uint64_t failover = pace_.failover_ms;
+    return std::max(draws_.one_of(kTimerFiringsOfARun) * tick,
+                    std::clamp(kTimerFiringsMax * tick, 2 * failover, 24 * failover));
   }
 
   ShapeDraws& draws_;
@@ -299,6 +306,7 @@ class NetworkDraws {
   const std::uint32_t calls_per_long_wait_ = draws_.one_of<4>({4, 12, 40, 40});
   const std::uint32_t overlaps_of_eight_ = pace_.call_ms > 0 ? draws_.one_of<4>({0, 1, 4, 7})
                                                              : draws_.one_of<4>({0, 0, 1, 4});
+  const bool is_patient_ = draws_.one_in(4);
   bool hurries_ = draws_.one_in(2);
   std::uint32_t victim_ = draws_.below(nodes_);
   std::uint64_t time_left_ = time_of_a_run();
