@@ -219,11 +219,18 @@ void add_network_faults(const History& history, Position until, std::vector<Show
     }
   }
   name_failed_code(history, calls);
-  // Nothing was wrong with the network before its first fault.
-  const auto first = std::ranges::find(calls, ShownCall::Kind::kFault, &ShownCall::kind);
-  if (first != calls.end() && !first->text.starts_with("fault: ") &&
-      first->text.ends_with(" end") && !first->is_involved)
-    calls.erase(first);
+  // The end of faults that have met no message says nothing.
+  bool has_fault = false;
+  std::vector<ShownCall> kept;
+  for (ShownCall& line : calls) {
+    const bool is_note = line.kind == ShownCall::Kind::kFault && !line.is_involved;
+    if (is_note && !has_fault && line.text.ends_with(" end") && !line.text.starts_with("fault: "))
+      continue;
+    if (line.kind == ShownCall::Kind::kFault && line.text.starts_with("fault: ")) has_fault = true;
+    if (line.text == "all faults end") has_fault = false;
+    kept.push_back(std::move(line));
+  }
+  calls = std::move(kept);
 }
 
 void add_network_messages(const History& history, Position until, std::vector<ShownCall>& calls) {

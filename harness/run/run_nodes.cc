@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "checker/visible.h"
 #include "harness/run/network/network_run.h"
 #include "harness/run/run_parts.h"
 

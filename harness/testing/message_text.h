@@ -3,6 +3,7 @@
 #include <boost/core/demangle.hpp>
 #include <chrono>
 #include <cstddef>
+#include <cstdlib>
 #include <ostream>
 #include <ranges>
 #include <sstream>
@@ -27,11 +28,12 @@ namespace message_fields {
 
 inline constexpr std::size_t kFieldsMax = 16;
 
-/// Converts to any type but the bases of `Whole`. Only used in unevaluated code.
+/// Converts to any type but the bases of `Whole`. It is never called, but constexpr
+/// constructors such as that of std::optional need a body.
 template <class Whole, std::size_t kPlace>
 struct AnyField {
   template <class Field>
-  requires(!std::is_base_of_v<Field, Whole>) operator Field() const;
+  requires(!std::is_base_of_v<Field, Whole>) operator Field() const { std::abort(); }
 };
 
 template <class Whole>

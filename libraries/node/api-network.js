@@ -76,7 +76,7 @@ class Network {
   }
 
   /** Starts the nodes. Throws what they throw. @param {{seed?: number, trace?: boolean}} run */
-  async begin({seed = 0, trace = false}) {
+  async startNodes({seed = 0, trace = false}) {
     this.seed = seed;
     this.#traces = trace;
     await this.#withGlobals(async () => {

@@ -167,11 +167,11 @@ class ApiAdapter {
     if (this.isInFolder || this.isSimulated || clock.isInstalled()) {
       throw new TypeError('nodes cannot be combined with folder, simulate or clock: the network has its own crashes and virtual time');
     }
-    const {table} = await network.begin(run);
+    const {table} = await network.startNodes(run);
     return Object.assign(network, {offer: {...offerOf(table), network: {nodes: network.nodes.length}}});
   }
 
-  /** Returns the fields of a warning if that fails: the next run has another store. @param {OpenStore} [store] */
+  /** Returns the fields of a warning if that fails: the next run has another store. @param {OpenStore | Network} [store] */
   async #close(store) {
     try {
       await store?.close();

@@ -83,6 +83,7 @@ TEST_P(Conformance, Check) {
   const auto& [spec, check] = GetParam();
   Examined& examined = examiners().of(spec);
   ASSERT_TRUE(examined.begun.has_value()) << examined.begun.error().text;
+  if (spec.starts_with("maelstrom:")) GTEST_SKIP() << "nodes run only scripts; see maelstrom_test";
   const CheckResult result = examined.examiner.run(check);
   if (result.outcome == CheckOutcome::kSkipped) GTEST_SKIP() << result.came;
   EXPECT_EQ(result.outcome, CheckOutcome::kPassed)

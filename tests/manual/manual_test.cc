@@ -93,7 +93,7 @@ class Manual : public testing::TestWithParam<std::string> {
     // As in a clone, where the program is one that was built there.
     static const std::regex kProgram("build/release/causalcheck|scripts/fuzz");
     static const std::regex kExamples("build/release/examples/");
-    if (typed.starts_with("scripts/build ")) return {};  // the test needs that target
+    if (typed.starts_with("scripts/build ")) return {0};  // the test needs that target
     const std::string command = std::regex_replace(
         std::regex_replace(
             typed, kProgram,

@@ -49,7 +49,7 @@ def serve_register(request):
     else:
         registers[key] = body["value" if kind == "write" else "to"]
         # A write that reports an error and takes effect is legal only with an indefinite code.
-        code = {"definite-error": 11, "indefinite-error": 1000}.get(BUG) if kind == "write" and body["msg_id"] % 3 == 0 else None
+        code = {"definite-error": 11, "indefinite-error": 1000}.get(BUG) if kind == "write" and body["value"] % 3 == 0 else None
         reply(request, **({"type": "error", "code": code} if code else {}))
 
 

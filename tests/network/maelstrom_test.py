@@ -16,6 +16,10 @@ class Maelstrom(ProgramTest):
             with self.subTest(workload):
                 self.assertRegex(self.fuzz("none", workload, 0), r"faults +delay, duplicate, partition, pause, loss, reorder\n")
 
+    def test_doctor_tries_each_verb(self):
+        said = self.sh(f"causalcheck doctor 'maelstrom:python3 -S {SOURCE}/tests/network/maelstrom_node.py?workload=lin-kv&failover_ms=20'")
+        self.assertRegex(said, r"whole-api +passed\n +verbs +get, put, putIf")
+
     def test_a_node_can_use_a_service(self):
         self.fuzz("service", "lin-kv", 0, "--faults pause")
 
@@ -25,7 +29,7 @@ class Maelstrom(ProgramTest):
             self.assertRegex(self.fuzz("sends-once", workload + "&lag_ms=300", 1), "(convergence|no-lost-writes) breaks: ")
 
     def test_only_a_definite_error_rules_out_an_effect(self):
-        self.fuzz("indefinite-error", "lin-kv", 0, "--faults delay")
+        self.fuzz("indefinite-error", "lin-kv", 0, f"--faults delay {FIND_ONLY}")
         self.fuzz("definite-error", "lin-kv", 1)
 
     def test_nodes_restart_only_on_request(self):

@@ -1,5 +1,7 @@
 #include "adapters/hosts/maelstrom/maelstrom_services.h"
 
+#include <nlohmann/json.hpp>
+
 namespace causalcheck {
 namespace {
 
@@ -9,22 +11,22 @@ json error_body(int code, const std::string& text) {
   return {{"type", "error"}, {"code", code}, {"text", text}};
 }
 
-json answer_of_store(std::map<json, json>& store, const json& request) {
+json answer_of_store(std::map<std::string, std::string>& store, const json& request) {
   const json& type = request.at("type");
-  const auto found = store.find(request.at("key"));
+  const auto found = store.find(request.at("key").dump());
   const bool is_missing = found == store.end();
   if (type == "write") {
-    store[request.at("key")] = request.at("value");
+    store[request.at("key").dump()] = request.at("value").dump();
     return {{"type", "write_ok"}};
   }
   if (is_missing && (type == "read" || !request.value("create_if_not_exists", false))) {
     return error_body(maelstrom_error::kKeyDoesNotExist, "no such key");
   }
-  if (type == "read") return {{"type", "read_ok"}, {"value", found->second}};
-  if (!is_missing && found->second != request.at("from")) {
-    return error_body(maelstrom_error::kPreconditionFailed, "the value is " + found->second.dump());
+  if (type == "read") return {{"type", "read_ok"}, {"value", json::parse(found->second)}};
+  if (!is_missing && json::parse(found->second) != request.at("from")) {
+    return error_body(maelstrom_error::kPreconditionFailed, "the value is " + found->second);
   }
-  store[request.at("key")] = request.at("to");
+  store[request.at("key").dump()] = request.at("to").dump();
   return {{"type", "cas_ok"}};
 }
 

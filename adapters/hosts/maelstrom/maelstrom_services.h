@@ -2,7 +2,7 @@
 
 #include <cstdint>
 #include <map>
-#include <nlohmann/json.hpp>
+#include <nlohmann/json_fwd.hpp>
 #include <string>
 
 namespace causalcheck {
@@ -24,7 +24,7 @@ class MaelstromServices {
   [[nodiscard]] nlohmann::json answer(const std::string& name, const nlohmann::json& request);
 
  private:
-  std::map<std::string, std::map<nlohmann::json, nlohmann::json>> stores_{};
+  std::map<std::string, std::map<std::string, std::string>> stores_{};  // keys and values as JSON
   std::int64_t timestamps_ = 0;
 };
 

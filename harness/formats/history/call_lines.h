@@ -3,6 +3,7 @@
 #include <string>
 #include <string_view>
 
+#include "checker/history.h"
 #include "checker/invocation.h"
 #include "checker/recorded_call.h"
 #include "harness/support/refusal.h"

@@ -5,6 +5,7 @@
 
 #include "checker/judge/failure_cause.h"
 #include "checker/model/model.h"
+#include "checker/visible.h"
 #include "harness/run/network/change_text.h"
 #include "harness/run/store_closing.h"
 #include "harness/support/secrets.h"

@@ -75,21 +75,26 @@ class NetworkDraws {
     const std::uint32_t length = draws_.one_of<3>({6, 12, 24});
     hurries_ = draws_.one_in(4);
     while (!calls_.empty()) {
-      while (!calls_.empty() && !calls_.front()->writes()) add_calls(1);
-      if (calls_.empty()) return;
-      const FaultKind kind = draws_.pick(kinds_);
-      const std::uint32_t writer = home_of(*calls_.front());
-      victim_ = draws_.one_in(4) ? draws_.below(nodes_) : writer;
-      const bool cuts_write = draws_.one_in(kind == FaultKind::kCrash ? 2 : 4);
-      if (cuts_write) add_calls(1);
-      add_fault(kind, Links::kFromVictim, cuts_write);
-      add_calls(draws_.between(1, length / 2));
-      if (draws_.one_in(3)) add_fault(draws_.pick(kinds_), Links::kAny, false);
-      add_calls(draws_.between(1, length / 2));
+      add_fault_at_next_write(Links::kFromVictim);
+      if (draws_.one_in(2)) add_calls(draws_.between(1, length / 2));
+      // A quorum hides any single fault.
+      if (draws_.one_in(pace_.call_ms > 0 ? 2 : 4)) add_fault_at_next_write(Links::kAny);
+      add_calls(draws_.between(length / 4, length));
       add_change({}, false);
       gap_ = draws_.one_in(4) ? long_wait() : draws_.below(4);
       add_calls(draws_.below(length / 2));
     }
+  }
+
+  void add_fault_at_next_write(Links links) {
+    while (!calls_.empty() && !calls_.front()->writes()) add_calls(1);
+    if (calls_.empty()) return;
+    const FaultKind kind = draws_.pick(kinds_);
+    const bool hits_any = links == Links::kAny || draws_.one_in(4);
+    victim_ = hits_any ? draws_.below(nodes_) : home_of(*calls_.front());
+    const bool cuts_write = kind == FaultKind::kCrash ? !draws_.one_in(3) : draws_.one_in(4);
+    if (cuts_write) add_calls(1);
+    add_fault(kind, links, cuts_write);
   }
 
   /// A fault moves from node to node, and lasts for an election each time. Calls are few, since
