@@ -84,7 +84,7 @@ class Nodes(ProgramTest):
         self.assertRegex(self.fuzz(replicas("map", "gives-up"), 1), r"after the last fault has ended, .* at n\d does not finish")
 
     def test_a_storm_of_messages_breaks_the_test(self):
-        self.assertIn("each of 2,000 in a row caused the next", self.fuzz(replicas("map", "echoes"), 1))
+        self.assertIn("each of 2,000 in a row caused the next", self.fuzz(replicas("map", "echoes"), 1, f"--faults none {FIND_ONLY}"))
         self.assertIn("more and more of them", self.fuzz(replicas("map", "multiplies"), 1))
 
     def test_a_node_that_does_not_repeat_is_named(self):

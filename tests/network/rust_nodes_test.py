@@ -1,5 +1,6 @@
 """Nodes in Rust: the same traces as the reference, and the stores of rust/cases under cargo's test runner."""
 
+import json
 import re
 import shlex
 import shutil
@@ -45,7 +46,14 @@ class Rust(ProgramTest):
         self.sh(replay)
 
     def test_a_crash_at_a_send_loses_a_later_write(self) -> None:
-        self.assertIn(" breaks: ", self.check("quorum", "early"))
+        script = [{"network": "delay", "from": [0], "to": [2], "ms": 1000}, {"invoke": "put", "args": ["a", "v1"], "wait_ms": 0},
+                  {"network": "crash", "to": [1], "node": 1, "or_after_sends": 3, "after_ms": 20},  # its acknowledgement of the write
+                  {"network": "pause", "to": [0], "after_ms": 5}, {"invoke": "get", "args": ["a"], "client": "B"}]
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": "test:cases::quorum",
+                                            "store": "disposable", "script": script}))
+        self.env["CAUSALCHECK_REPLAY"] = str(self.folder / "plan.json")
+        self.assertIn("n1 crashes and restarts, right after that send", self.check("quorum", "early"))
+        self.assertIn("passes now", self.check("quorum"))
 
     def test_a_panic_in_a_handler_names_its_line(self) -> None:
         self.assertRegex(self.check("quorum", "panic"), r"(?s) breaks: .*cannot store.*cases.rs:\d+")

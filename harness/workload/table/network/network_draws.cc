@@ -243,7 +243,8 @@ class NetworkDraws {
       using enum NetworkTiming::Trigger;
       entry.timing = {.trigger = draws_.one_in(2) ? kSend : kReceipt,
                       .node = victim_,
-                      .count = draws_.one_of<4>({1, 1, 2, 3})};
+                      .count = draws_.one_in(4) ? draws_.between(1, 4 * nodes_)
+                                                : draws_.one_of<4>({1, 1, 2, 3})};
       if (follows_write() && gap_ < kCallPatienceMs) script_.back().timing.wait_ms = 0;
       gap_ = std::max(gap_, kCallPatienceMs + (draws_.one_in(2) ? long_wait() : pace_.call_ms));
     }
