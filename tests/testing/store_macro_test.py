@@ -114,7 +114,7 @@ class Scripts(SuiteTest):
         self.assertIn("breaks != breaks", self.gtest("Scripts.OfAPlan", 1, BUG="size"))
 
     def test_only_the_users_generators_reach_these_bugs(self) -> None:
-        for bug, smallest in (("long-value", r'put\("user/0", ".{2,4}"\)'), ("large-amount", r'increment\("user/0", 256\)')):
+        for bug, smallest in (("long-value", r'put\("user/0", "(.|<U\+\w+>){2,4}"\)'), ("large-amount", r'increment\("user/0", 256\)')):
             with self.subTest(bug):
                 self.gtest("Scripts.Drawn", 0, 30, BUG=bug)
                 self.assertRegex(self.gtest("Scripts.Generated", 1, BUG=bug), smallest)

@@ -5,6 +5,7 @@
 #include <numbers>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "checker/explain/counterexample.h"
 #include "harness/report/conflict/conflict_svg.h"
@@ -76,6 +77,7 @@ class Canvas {
         "fill=\"#fff\" opacity=\"0.85\"/>\n",
         x - 2, y - 8, width_of(text) + 4);
     label(x, y, text, is_marked);
+    labels_.push_back({{x, y}, x + width_of(text)});
   }
 
   void note(double x, double y, std::string_view text) {
@@ -124,8 +126,28 @@ class Canvas {
         markup(rule), from.x - 4, from.y, bend.x, bend.y, end.x, end.y);
     point(bend, end, "cc-brokenfill", "#b00020", 11);
     body_ += "</g>\n";
-    label_over((from.x + 2 * bend.x + end.x) / 4 - 24,
-               (from.y + 2 * bend.y + end.y) / 4 + (from.x == to.x ? 0 : 10), rule, true);
+    curves_.push_back({from, bend, end, std::string(rule)});
+  }
+
+  /// Call it after all other labels: each rule goes where its arrow has room beside it.
+  void label_causes() {
+    for (const auto& [from, bend, end, rule] : curves_) {
+      for (const double t : {0.5, 0.35, 0.65, 0.2, 0.8, 0.1, 0.9}) {
+        const auto along = [t](double a, double b, double c) {
+          return std::lerp(std::lerp(a, b, t), std::lerp(b, c, t), t);
+        };
+        const Point place{
+            along(from.x, bend.x, end.x) - 24,
+            along(from.y, bend.y, end.y) + (bend.x < std::min(from.x, end.x) ? 0 : 10)};
+        const auto covers = [place, right = place.x + width_of(rule)](const Label& other) {
+          return std::abs(other.start.y - place.y) < 16 && other.start.x < right + 2 &&
+                 place.x < other.right + 2;
+        };
+        if (std::ranges::any_of(labels_, covers)) continue;
+        label_over(place.x, place.y, rule, true);
+        break;
+      }
+    }
   }
 
   [[nodiscard]] std::string finish(const Counterexample& shown, SvgUse use,
@@ -136,6 +158,17 @@ class Canvas {
   }
 
  private:
+  struct Curve {
+    Point from{};
+    Point bend{};
+    Point end{};
+    std::string rule{};
+  };
+  struct Label {
+    Point start{};
+    double right = 0;
+  };
+
   /// The head of an arrow that ends at `to`.
   void point(Point from, Point to, std::string_view style, std::string_view colour, double length) {
     add(body_,
@@ -150,6 +183,8 @@ class Canvas {
     height_ = std::max(height_, y);
   }
 
+  std::vector<Curve> curves_{};
+  std::vector<Label> labels_{};  // of `label_over`
   std::string body_{};
   double width_ = 0;
   double height_ = 0;

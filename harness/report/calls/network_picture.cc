@@ -57,6 +57,7 @@ class NetworkPicture {
         canvas_.note(kMargin, rows_[at], fmt::format("{} ms", *line->ms));
       draw_line(*line);
     }
+    canvas_.label_causes();
     canvas_.note(
         kMargin, bottom_ + kLineHeight,
         fmt::format(
