@@ -1,4 +1,4 @@
-"""Shows without CausalCheck what docs/results/bugs.md says against SQLite, LevelDB and LMDB: python3 engines.py."""
+"""Shows without CausalCheck what docs/results/bugs.md says against SQLite, LevelDB, LMDB and tdb: python3 engines.py."""
 
 import contextlib
 import ctypes
@@ -138,6 +138,21 @@ def lmdb_with_half_of_its_first_write(folder: pathlib.Path) -> object:
     return use_lmdb(folder, puts=True)
 
 
+def tdb_with_a_part_of_its_first_write(folder: pathlib.Path) -> object:
+    library = ctypes.CDLL("libtdb.so.1", use_errno=True)
+    library.tdb_open.restype = c_void_p
+
+    def open_and_close() -> None:
+        if not (db := library.tdb_open(bytes(folder / "db"), 0, 0, os.O_RDWR | os.O_CREAT, 0o600)):
+            raise OSError(f"tdb_open: {os.strerror(ctypes.get_errno())}")
+        library.tdb_close(c_void_p(db))
+
+    open_and_close()
+    os.truncate(folder / "db", 512)  # only the first sector reached the disk
+    open_and_close()
+    return "an empty database"
+
+
 def show(case: Callable[[pathlib.Path], object]) -> None:
     """In a child process, since the engine may crash."""
     print(case.__name__.replace("_", " "), end=": ", flush=True)
@@ -153,5 +168,6 @@ def show(case: Callable[[pathlib.Path], object]) -> None:
 
 
 for one in (sqlite_with_a_flipped_bit, leveldb_with_a_flipped_bit, leveldb_with_a_put_after_a_full_disk,
-            leveldb_with_a_manifest_that_ends_in_zeros, lmdb_with_a_flipped_bit, lmdb_with_a_truncated_file, lmdb_with_half_of_its_first_write):
+            leveldb_with_a_manifest_that_ends_in_zeros, lmdb_with_a_flipped_bit, lmdb_with_a_truncated_file, lmdb_with_half_of_its_first_write,
+            tdb_with_a_part_of_its_first_write):
     show(one)

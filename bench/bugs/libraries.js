@@ -8,6 +8,14 @@ const {inspect, isDeepStrictEqual} = require('node:util');
 
 const load = createRequire(`${process.env.PACKAGES}/`);
 
+/** An empty collection of baerly-storage with an index of the field `status`, and the storage below it. */
+async function baerly() {
+  const {Db, MemoryStorage} = await import(`${process.env.PACKAGES}/node_modules/@gusto/baerly-storage/dist/index.js`);
+  const storage = new MemoryStorage();
+  const config = {collections: {rows: {indexes: [{name: 'by_status', on: 'status'}]}}};
+  return {storage, rows: () => Db.create({storage, app: 'a', tenant: 't', config}).collection('rows')};
+}
+
 /** @type {Record<string, () => Promise<{expected: unknown, got: unknown}>>} */
 const BUGS = {
   async 'rxdb'() {
@@ -66,6 +74,40 @@ const BUGS = {
     await sleep(200);
     performance.now = now;
     return {expected: undefined, got: cache.get('short')};
+  },
+  async '@gusto/baerly-storage, index'() {
+    const {storage, rows} = await baerly();
+    await rows().insert({_id: 'a', status: 'open'});
+    const remove = storage.delete.bind(storage);
+    storage.delete = async (/** @type {unknown[]} */ ...request) => {  // a slow request, which another client's update overtakes
+      storage.delete = remove;
+      await rows().update('a', {status: 'open'});
+      return remove(...request);
+    };
+    await rows().update('a', {status: 'closed'});
+    const {status} = await rows().get('a');
+    return {expected: {status, found: 1}, got: {status, found: (await rows().where({status}).all()).length}};
+  },
+  async '@gusto/baerly-storage, inserts that succeed'() {
+    const {rows} = await baerly();
+    await rows().insert({_id: 'other'});
+    const inserts = await Promise.allSettled([1, 2].map((value) => rows().insert({_id: 'a', value})));
+    return {expected: 1, got: inserts.filter(({status}) => status === 'fulfilled').length};
+  },
+  async '@gusto/baerly-storage, conditional updates that succeed'() {
+    const {rows} = await baerly();
+    await rows().insert({_id: 'a', value: 0});
+    const [first, second] = await Promise.all([1, 2].map((value) => rows().where({value: 0}).update({value})));
+    return {expected: 1, got: first.modified + second.modified};
+  },
+  async '@automerge/automerge'() {
+    const automerge = load('@automerge/automerge');
+    /** @typedef {{k?: number}} Doc */
+    const a = automerge.change(automerge.init('aa'), (/** @type {Doc} */ doc) => { doc.k = 1; });
+    const c = automerge.change(automerge.init('cc'), (/** @type {Doc} */ doc) => { doc.k = 2; });
+    const b = automerge.change(automerge.merge(automerge.init('bb'), c), (/** @type {Doc} */ doc) => { delete doc.k; });
+    const merged = automerge.merge(c, automerge.merge(b, a));
+    return {expected: automerge.load(automerge.save(merged)).k, got: merged.k};
   },
 };
 
