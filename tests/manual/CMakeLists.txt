@@ -18,7 +18,7 @@ endif()
 if(NOT CAUSALCHECK_SANITIZE)
   foreach(page IN ITEMS docs/reference/stores docs/reference/install docs/spec/json
                         docs/reference/unknown docs/reference/simulation docs/reference/campaigns
-                        docs/reference/failures docs/reference/sync-engines
+                        docs/reference/failures docs/reference/sync-engines docs/results/examples
                         ${any_language} docs/guide/sync-engines)
     string(REGEX REPLACE "[-/]" "_" name ${page})
     set(wrapper "")
