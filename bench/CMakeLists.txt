@@ -73,5 +73,24 @@ else()
   _causalcheck_name_files(network/store.cc)
 endif()
 
+# For scripts/engine-benchmark.
+set(engine_sources
+  engines/btree.cc engines/counters.h engines/engine.cc engines/engine.h engines/lmdb.cc engines/lsm.cc
+  engines/lsm_files.h engines/rocksdb.cc engines/striped.cc)
+set(loop_sources engines/loops.h engines/loops_main.cc engines/model_loop.cc engines/stress_loop.cc)
+if(TARGET causalcheck::store_test AND TARGET RocksDB::rocksdb-shared AND TARGET LMDB::lmdb)
+  add_library(bench_engines STATIC ${engine_sources})
+  target_link_libraries(bench_engines PRIVATE RocksDB::rocksdb-shared LMDB::lmdb)
+  _causalcheck_common(bench_engines)
+  _causalcheck_name_files(${engine_sources})
+  causalcheck_add_program(NAME engine_loops SOURCES ${loop_sources} DEPS bench_engines Threads::Threads)
+  causalcheck_add_program(NAME engine_tables
+    SOURCES engines/tables.cc
+    DEPS bench_engines causalcheck::store_test GTest::gtest_main)
+  add_custom_target(engine_programs DEPENDS engine_loops engine_tables)
+else()
+  _causalcheck_name_files(${engine_sources} ${loop_sources} engines/tables.cc)
+endif()
+
 get_directory_property(programs BUILDSYSTEM_TARGETS)
 add_custom_target(benchmarks DEPENDS ${programs})
