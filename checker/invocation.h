@@ -299,6 +299,9 @@ constexpr bool returns_notifications(ApiVerb verb) {
 /// store it is a plain reopening.
 inline constexpr const char* kInNewProcess = "inNewProcess";
 
+/// The way of ApiVerb::kClose that closes the store itself while other calls may be under way.
+inline constexpr const char* kWhileBusy = "whileBusy";
+
 /// One call of a run of the whole API.
 struct Invocation {
   ApiVerb verb = ApiVerb::kGet;
@@ -312,6 +315,9 @@ struct Invocation {
   [[nodiscard]] std::string method() const;
   [[nodiscard]] bool reopens_in_new_process() const {
     return verb == ApiVerb::kReopen && way == kInNewProcess;
+  }
+  [[nodiscard]] bool closes_while_busy() const {
+    return verb == ApiVerb::kClose && way == kWhileBusy;
   }
   bool operator==(const Invocation&) const = default;
 };
@@ -369,6 +375,8 @@ struct ApiCall {
   bool was_repeated = false;
   bool outlasted_lag = false;           // that wait took as long as replicas may take to converge
   std::optional<std::uint32_t> node{};  // of a simulated network: where it ended
+  /// Only in a request: each client makes its calls as fast as it can, whatever the others do.
+  bool is_in_burst = false;
   bool operator==(const ApiCall&) const = default;
 };
 

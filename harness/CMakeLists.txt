@@ -174,6 +174,7 @@ causalcheck_add_library(
     report/calls/canvas.h
     report/calls/network_picture.cc report/calls/network_picture.h
     report/calls/call_table.cc report/calls/call_table.h
+    report/calls/power_loss_table.cc report/calls/power_loss_table.h
     report/conflict/conflict.cc report/conflict/conflict.h
     report/conflict/conflict_svg.cc report/conflict/conflict_svg.h
     report/conflict/conflict_text.cc report/conflict/conflict_text.h
@@ -201,6 +202,7 @@ causalcheck_add_library(
 
     run/agreement.cc run/agreement.h
     run/api_run.cc run/api_run.h
+    run/burst.cc run/burst.h
     run/backend_calls.cc run/backend_calls.h
     run/call_errors.h
     run/call_monitor.cc run/call_monitor.h
@@ -283,6 +285,7 @@ causalcheck_add_library(
     shrink/scripts/guesses.cc shrink/scripts/guesses.h
     shrink/scripts/long_scripts.cc shrink/scripts/long_scripts.h
     shrink/scripts/phases.cc shrink/scripts/phases.h
+    shrink/scripts/burst_scripts.cc shrink/scripts/burst_scripts.h
     shrink/scripts/random_schedule.h
     shrink/scripts/network_scripts.cc shrink/scripts/network_scripts.h
     shrink/scripts/script_edits.cc shrink/scripts/script_edits.h
@@ -337,6 +340,8 @@ causalcheck_add_library(
     store/nodes/node_life.cc store/nodes/node_life.h
     store/nodes/node_network.cc store/nodes/node_network.h
     store/table/open_store.cc store/table/open_store.h
+    store/table/burst_threads.cc store/table/burst_threads.h
+    store/table/kept_results.cc store/table/kept_results.h
     store/table/store_error.cc store/table/store_error.h
     store/table/plain_store.cc store/table/plain_store.h
     store/table/quiet_mutex.h
@@ -347,6 +352,7 @@ causalcheck_add_library(
 
     support/refusal.h
     support/result.cc support/result.h
+    support/scope_end.h
     support/secrets.cc support/secrets.h
     support/version.cc support/version.h
     support/files/byte_input.cc support/files/byte_input.h
@@ -415,6 +421,7 @@ causalcheck_add_library(
     workload/table/fault_draws.cc workload/table/fault_draws.h
     workload/table/damage_draws.cc workload/table/damage_draws.h
     workload/table/life_draws.cc workload/table/life_draws.h
+    workload/table/burst_draws.cc workload/table/burst_draws.h
     workload/table/foreign_data.cc workload/table/foreign_data.h
     workload/table/leftovers.cc workload/table/leftovers.h
     workload/table/method_draws.cc workload/table/method_draws.h

@@ -79,6 +79,11 @@ struct ApiTable {
   std::shared_ptr<const NodeSet> nodes{};
 };
 
+/// With `stable_results` in the contract, a verb passes a function that reads its result again.
+/// `causalcheck::verbs` does that for each result that is returned by value.
+[[nodiscard]] bool is_result_kept();
+void keep_current_result(std::function<Datum()> read);
+
 /// What a store is made from. It outlives the store.
 class ApiEnvironment {
  public:

@@ -11,6 +11,7 @@
 #include "checker/explain/explain_calls.h"
 #include "checker/explain/network_story.h"
 #include "checker/judge/model_report.h"
+#include "checker/model/call_errors.h"
 #include "checker/model/model.h"
 #include "checker/model/table_offer.h"
 #include "checker/visible.h"
@@ -65,6 +66,11 @@ std::vector<std::string> advice_on(const model::Failure& failure, const History&
   const ContractTerms contract = offer_in(history).contract;
   const ApiVerbRow& row = row_of(call.invocation.verb);
   std::vector<std::string> advice;
+  if (call.reply.is_ok() && model::meets_closed_store(failure.call, history)) {
+    return {
+        "under concurrent_close, a call that meets a closed store has to work or to raise an "
+        "error"};
+  }
   if (call.reply.result["timed_out"].is_true() && contract.lag_ms == 0 &&
       (failure.of_watch == "complete" || failure.of_watch == "latest")) {
     advice.emplace_back("if notifications may take longer than that, declare lag_ms");
@@ -205,6 +211,17 @@ std::size_t end_of_fill(std::size_t first, Position until, const History& histor
   return end - first < kFillCallsMin ? first : end - 1;
 }
 
+/// The calls of the race of `failure`. In a burst, hundreds overlap one after another, and the last
+/// ones that began before `until` stand for them.
+std::set<std::size_t> racing_calls(const model::Failure& failure, Position until,
+                                   const History& history) {
+  std::set<std::size_t> calls(failure.race.begin(), failure.race.end());
+  if (calls.size() <= kModelLinesWhole) return calls;
+  std::erase_if(calls, [&](std::size_t i) { return history.api_calls[i].start > until; });
+  while (calls.size() > kModelLinesKept) calls.erase(calls.begin());
+  return calls;
+}
+
 std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
                                    const History& history) {
   const std::vector<ApiCall>& all = history.api_calls;
@@ -215,6 +232,8 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
   const bool stores_null = offer_in(history).contract.stores_null;
   const std::set<std::size_t> reconnects =
       failure ? reconnects_inside(*failure, history) : std::set<std::size_t>();
+  const std::set<std::size_t> race =
+      failure ? racing_calls(*failure, last, history) : std::set<std::size_t>();
   std::vector<ShownCall> calls;
   if (const Datum& options = all.front().invocation.arguments.at(0); !options.members().empty()) {
     calls.push_back({.kind = ShownCall::Kind::kGap, .text = "options: " + brief_text(options)});
@@ -243,8 +262,7 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
          .start = call.start,
          .end = call.end == 0 ? kNever : call.end,
          .is_involved =
-             is_wrong || is_its_handle ||
-             (failure && (failure->involves(i) || std::ranges::count(failure->race, i) > 0))});
+             is_wrong || is_its_handle || race.contains(i) || (failure && failure->involves(i))});
     // A proof links single calls.
     const bool has_proof =
         call.node || (failure && !(failure->chain.empty() && failure->race.empty()));

@@ -78,6 +78,8 @@ bool has_filled_store(std::size_t index, const History& history) {
 bool may_refuse(std::size_t index, const History& history) {
   const ApiReply& reply = history.api_calls[index].reply;
   return may_meet_other_type(index, history) ||
+         (reply.fatal == FatalEnd::kNone && !is_defect(reply) &&
+          meets_closed_store(index, history)) ||
          (reply.status == ApiReply::Status::kThrew && !is_defect(reply) &&
           (is_huge_write(index, history) || has_filled_store(index, history) ||
            follows_failed_step(index, history)));
@@ -130,6 +132,19 @@ bool is_doubtful_panic(const ApiCall& call, const History& history) {
 }
 
 }  // namespace
+
+bool meets_closed_store(std::size_t index, const History& history) {
+  const ApiCall& call = history.api_calls[index];
+  if (call.invocation.verb == ApiVerb::kReopen || call.invocation.closes_while_busy()) return false;
+  bool is_closed = false;
+  for (const ApiCall& other : history.api_calls) {
+    if (other.start > end_of(call)) break;
+    if (other.reply.status == ApiReply::Status::kSkipped) continue;
+    is_closed = other.invocation.closes_while_busy() ||
+                (is_closed && other.invocation.verb != ApiVerb::kReopen);
+  }
+  return is_closed;
+}
 
 std::optional<Failure> first_broken_call(const History& history, const Contract& contract) {
   std::vector<bool> overlapped;

@@ -25,4 +25,8 @@ inline constexpr std::size_t kUsualListMax = 1200;
 /// Whether an injected fault may have made a correct program give up after its last answer.
 [[nodiscard]] bool may_fault_explain_end(const History& history, bool is_in_folder);
 
+/// Whether the store was closed before the call at `index` had ended, and has not been opened
+/// since.
+[[nodiscard]] bool meets_closed_store(std::size_t index, const History& history);
+
 }  // namespace causalcheck::model

@@ -47,7 +47,8 @@ void complete_decided(const History& history, Result& result) {
     } else if (row.opens_handle()) {
       result.decided[i] = read_handles.contains(call.handle);
     } else if (row.reach == ApiReach::kNothing || call.verb == ApiVerb::kResume) {
-      result.decided[i] = is_read_later || call.verb == ApiVerb::kInvariant;
+      result.decided[i] =
+          is_read_later || call.verb == ApiVerb::kInvariant || call.closes_while_busy();
     } else if (result.decided[i]) {
       is_read_later = true;
       if (call.on.is_number()) read_handles.insert(call.on.number());

@@ -62,7 +62,9 @@ ContractTerms::ContractTerms(const Datum& contract)
                          {"datagram", "ordered", "at-least-once", "reliable", "fifo", "tcp"},
                          Links::kDatagram)),
       restarts(!contract["restarts"].is_false()),
-      has_endless_messages(contract["endless_messages"].is_true()) {
+      has_endless_messages(contract["endless_messages"].is_true()),
+      has_concurrent_close(contract["concurrent_close"].is_true()),
+      has_stable_results(contract["stable_results"].is_true()) {
   if (contract["skew_ms"].is_number()) skew_ms = contract["skew_ms"].number();
   if (contract["failover_ms"].is_number()) failover_ms = contract["failover_ms"].number();
   if (contract["capacity"].is_number()) capacity = contract["capacity"].number();
@@ -99,7 +101,8 @@ TableOffer::TableOffer(Datum offer)
       is_owned(json["owned"].is_true()),
       is_alone(json["alone"].is_true()),
       is_crowded(json["crowded"].is_true()),
-      veto(json["veto"].text()) {
+      veto(json["veto"].text()),
+      takes_bursts(json["bursts"].is_true()) {
   // Libraries that know nothing of `apart` send their guess as `owned`.
   const Datum& apart = json["apart"].is_null() ? json["owned"] : json["apart"];
   if (!apart.is_null()) is_apart = apart.is_true();

@@ -60,6 +60,9 @@ struct ContractTerms {
   double skew_ms = 1000;
   std::optional<double> failover_ms{};
 
+  bool has_concurrent_close = false;  // calls may overlap and follow `close`
+  bool has_stable_results = false;    // the library checks that none changes afterwards
+
   [[nodiscard]] bool takes_texts() const { return values <= ValueType::kJson; }
   [[nodiscard]] bool has_step(const char* op) const { return steps.is_null() || steps.lists(op); }
   [[nodiscard]] bool has_default_keys() const { return !has_number_keys && key_families.is_null(); }
@@ -124,6 +127,14 @@ struct TableOffer {
   std::string veto{};
 
   std::optional<NetworkOffer> network{};
+
+  bool takes_bursts = false;  // only in OffersApi::api_offer
+
+  /// Whether one object of the store can be called in tight loops.
+  [[nodiscard]] bool can_burst() const {
+    return takes_bursts && overlaps && !is_synchronous && !connects && !network &&
+           contract.ttl_ms == 0;
+  }
 };
 
 /// That of the run's store. It has no verbs unless the run was a table's script.

@@ -116,7 +116,8 @@ std::string calls_section(const Report& report, const History& history) {
 }  // namespace
 
 Artifact make_artifact(const Plan& plan, const HistoryFile& history, const Report& report,
-                       Grounding grounding, std::string_view commands, std::string fault_timeline) {
+                       Grounding grounding, std::string_view commands, std::string fault_timeline,
+                       Datum power_losses) {
   const std::string made_by = to_string(run_facts(plan.backend, commands));
   const std::string explanation = explain(report, history.history) +
                                   calls_section(report, history.history) +
@@ -130,7 +131,7 @@ Artifact make_artifact(const Plan& plan, const HistoryFile& history, const Repor
   artifact.page = html_report({artifact_name(plan.backend, plan.seed),
                                lines_of(commands),
                                grounding,
-                               {{kRecordedRunName, &history, &report}},
+                               {{kRecordedRunName, &history, &report, std::move(power_losses)}},
                                made_by,
                                std::move(fault_timeline)});
   return artifact;

@@ -59,7 +59,8 @@ inline constexpr const char* kRunFactsFile = "run.json";
 /// judged with `grounding`.
 [[nodiscard]] Artifact make_artifact(const Plan& plan, const HistoryFile& history,
                                      const Report& report, Grounding grounding,
-                                     std::string_view commands, std::string fault_timeline = {});
+                                     std::string_view commands, std::string fault_timeline = {},
+                                     Datum power_losses = {});
 
 /// "memory-8157": a file name, whatever `backend` is.
 [[nodiscard]] std::string artifact_name(std::string_view backend, std::uint64_t seed);

@@ -502,12 +502,13 @@ Attempt<SavedRun> BackendWorker::save_unknown(const std::string& out, const std:
 Attempt<SavedRun> BackendWorker::write_run(const std::string& out, const Plan& plan,
                                            const Report& report, const std::string& command,
                                            const std::vector<SimulatedStep>& steps) {
+  const OwnsFolder* const store = powers_of(*backend_).folder;
   const FaultTimeline* const faults = runner().fault_timeline();
   const std::string timeline = faults == nullptr ? "" : timeline_svg(*faults);
   const auto make = [&](const std::string& folder) {
     return make_artifact(plan, runner().history_file(plan_), report, options_.grounding,
                          fmt::format("{}\n{}\n", again_command(options_, folder), command),
-                         timeline);
+                         timeline, store == nullptr ? Datum() : store->power_losses());
   };
   const auto add = [&](const std::string& folder) {
     std::vector<std::string> problems;
@@ -521,7 +522,7 @@ Attempt<SavedRun> BackendWorker::write_run(const std::string& out, const Plan& p
     if (const auto* owner = powers_of(*backend_).servers; owner != nullptr) {
       note(write_server_logs(folder, owner->server_logs()));
     }
-    if (const auto* store = powers_of(*backend_).folder) note(store->save_folders(folder));
+    if (store != nullptr) note(store->save_folders(folder));
     return problems;
   };
   return save_run(out, artifact_name(options_.plan.backend, plan_.seed), make, add);

@@ -22,6 +22,7 @@
 #include "harness/campaign/replay/watched_runner.h"
 #include "harness/campaign/run_facts.h"
 #include "harness/formats/history/history_file.h"
+#include "harness/report/calls/power_loss_table.h"
 #include "harness/report/html_report.h"
 #include "harness/report/regression/regression.h"
 #include "harness/report/summary/step_text.h"
@@ -91,8 +92,9 @@ Attempt<void> show_both(const CampaignOptions& options, const FoundViolation& fo
   HtmlReport page{artifact_name(options.plan.backend, found.seed),
                   lines_of(commands),
                   options.grounding,
-                  {{shrunk_run_name(found.shrunk_replays), &shrunk.history, &shrunk.report},
-                   {kRecordedRunName, &*recorded, &report}},
+                  {{shrunk_run_name(found.shrunk_replays), &shrunk.history, &shrunk.report,
+                    power_losses_in(found.folder + '/' + kFolder)},
+                   {kRecordedRunName, &*recorded, &report, power_losses_in(found.folder)}},
                   to_string(run_facts(options.plan.backend, found.command))};
   if (const auto timeline = read_file(found.folder + kTimelineFile))
     page.fault_timeline = *timeline;
@@ -389,9 +391,10 @@ Attempt<Confirmed> confirm(const CampaignOptions& options, const FoundViolation&
   if (found.is_error) doubt(kUnexplainedError, shrunk.report);
   Confirmed made{std::move(shrunk)};
   if (!found.folder.empty()) {
-    made.folder = write_artifact(found.folder, kFolder,
-                                 make_artifact(made.shrunk.plan, made.shrunk.history,
-                                               made.shrunk.report, options.grounding, commands));
+    made.folder = write_artifact(
+        found.folder, kFolder,
+        make_artifact(made.shrunk.plan, made.shrunk.history, made.shrunk.report, options.grounding,
+                      commands, {}, power_losses_in(found.folder + '/' + kFolder)));
   }
   if (!options.tries_again || options.stopped()) return made;
   Attempt<FreshReplays> fresh =

@@ -16,6 +16,7 @@ Aim aim_at_method(const std::string& method) {
   if (method == kNamespaceMethod) return {kNamespaces};
   const ApiVerb verb = verb_of_method(method);
   if (verb == ApiVerb::kIncrement) return {kCounters};
+  if (verb == ApiVerb::kClose) return {kRaces};
   if (verb == ApiVerb::kOperation) return {kOperations};
   if (opens_watch(verb)) return {kWatches};
   return {row_of(verb).reach == ApiReach::kQueue ? kQueue : kMap};

@@ -4,8 +4,10 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <set>
+#include <span>
 
 #include "checker/visible.h"
 #include "harness/faults/fault_powers.h"
@@ -85,7 +87,11 @@ std::vector<std::string> undecided_methods(const Coverage& coverage) {
   std::vector<std::string> methods;
   for (const auto& [method, results] : results_by_method(coverage)) {
     if (results > 0 || coverage.left_out.contains(method)) continue;
-    if (!is_of_library(verb_of_method(method))) methods.push_back(method);
+    const bool closes = invocation_of(method).value_or(Invocation{}).closes_while_busy();
+    if (closes ? !coverage.left_out.contains("concurrent_close")
+               : !is_of_library(verb_of_method(method))) {
+      methods.push_back(method);
+    }
   }
   return methods;
 }
@@ -111,6 +117,37 @@ void add_undecided(const Coverage& coverage, std::vector<Untested>& all) {
   add_by_reason("never-called", uncalled, all);
   add_by_reason("never-decided", undecided, all);
   add_by_reason("left-out", coverage.left_out, all);
+}
+
+void add_unmet_pairs(const Coverage& coverage, std::vector<Untested>& all) {
+  constexpr std::size_t kGroupsMax = 3;
+  constexpr std::size_t kVerbsMax = 6;
+  std::set<std::string> verbs;
+  for (const auto& [method, decided] : coverage.decided) {
+    const std::optional<Invocation> call = invocation_of(method);
+    if (decided == 0 || !call) continue;
+    const ApiVerbRow& row = row_of(call->verb);
+    if (row.is_listed || call->verb == ApiVerb::kOperation) verbs.emplace(row.name);
+  }
+  std::map<std::vector<std::string>, std::vector<std::string>> faults_by_verbs;
+  for (const auto& [fault, met] : coverage.decided_after_fault) {
+    std::vector<std::string> unmet;
+    std::ranges::copy_if(verbs, std::back_inserter(unmet),
+                         [&met = met](const std::string& verb) { return !met.contains(verb); });
+    if (!unmet.empty()) faults_by_verbs[unmet].push_back(fault);
+  }
+  std::vector<std::string> groups;
+  std::size_t left_out = 0;
+  for (const auto& [unmet, faults] : faults_by_verbs) {
+    const std::size_t shown = groups.size() < kGroupsMax ? std::min(unmet.size(), kVerbsMax) : 0;
+    left_out += (unmet.size() - shown) * faults.size();
+    if (shown == 0) continue;
+    groups.push_back(fmt::format("{} after {}", fmt::join(std::span(unmet).first(shown), ", "),
+                                 fmt::join(faults, " or ")));
+  }
+  if (groups.empty()) return;
+  if (left_out > 0) groups.push_back(fmt::format("{} more, which --json has", left_out));
+  all.push_back({"never-met", fmt::format("pairs of verb and fault: {}", fmt::join(groups, "; "))});
 }
 
 std::string why_never_worked(const CampaignSummary& summary) {

@@ -37,4 +37,7 @@ void add_undecided(const Coverage& coverage, std::vector<Untested>& all);
 /// is not strict, or all gaps are declared.
 [[nodiscard]] std::string why_not_strict(const CampaignSummary& summary);
 
+/// Names the verbs of a table that had results to check, but none after one of the faults that hit.
+void add_unmet_pairs(const Coverage& coverage, std::vector<Untested>& all);
+
 }  // namespace causalcheck

@@ -83,6 +83,8 @@ Skeleton python_skeleton(const Names& names, StoreKind kind, const OwnPlace& pla
       {"causalcheck/_api_host.py", std::string(kPythonApiHost)},
       {"causalcheck/_api_loop.py", std::string(kPythonApiLoop)},
       {"causalcheck/_api_copy.py", std::string(kPythonApiCopy)},
+      {"causalcheck/_api_kept.py", std::string(kPythonApiKept)},
+      {"causalcheck/_api_burst.py", std::string(kPythonApiBurst)},
       {"causalcheck/_api_watch.py", std::string(kPythonApiWatch)}};
   skeleton.next_steps = put_into_path(place) + "causalcheck doctor 'exec:python3 " + program +
                         "'\n" + "causalcheck fuzz 'exec:python3 " + program + "' --time 10s\n" +
@@ -102,6 +104,7 @@ Skeleton node_skeleton(const Names& names, StoreKind kind, const OwnPlace& place
                     {"api.d.ts", std::string(kNodeApiTypes)},
                     {"api-clock.js", std::string(kNodeApiClock)},
                     {"api-errors.js", std::string(kNodeApiErrors)},
+                    {"api-kept.js", std::string(kNodeApiKept)},
                     {"api-model.js", std::string(kNodeApiModel)},
                     {"api-network.js", std::string(kNodeApiNetwork)},
                     {"api-node.js", std::string(kNodeApiNode)},

@@ -101,10 +101,12 @@ int run(int argc, const char* const* argv) {
   set_help_style(program);
   program.require_subcommand(1);
   program.footer(
-      "Start here:\n"
-      "  causalcheck fuzz memory --time 5s      fuzz the in-memory backend\n"
-      "  causalcheck fuzz sqlite --runs 20      fuzz a real SQLite database\n"
-      "  causalcheck fuzz --help                list all flags\n\n"
+      "Start here, in your own project:\n"
+      "  causalcheck new-adapter NAME --kind test    write a test of your store\n\n"
+      "Or try a built-in store:\n"
+      "  causalcheck fuzz memory --time 5s           fuzz the in-memory backend\n"
+      "  causalcheck fuzz sqlite --runs 20           fuzz a real SQLite database\n"
+      "  causalcheck fuzz --help                     list all flags\n\n"
       "Exit codes: 0 holds, 1 breaks, 2 unknown, 3 bad arguments, 4 the backend could not be "
       "started or its adapter misused the interface, 5 internal error, 130 interrupted by "
       "Ctrl-C, 143 by SIGTERM. An interrupted run that had already found a violation exits "

@@ -86,8 +86,8 @@ class DiskFaults {
   [[nodiscard]] virtual Result<void> upgrade(Runtime& runtime) = 0;
 
   /// The next run records the folders that faults of these `kinds` could leave. Its calls must not
-  /// overlap.
-  virtual void record_images(FaultSet kinds, std::uint64_t seed) = 0;
+  /// overlap. If `after_calls` is not 0, it begins once so many have returned.
+  virtual void record_images(FaultSet kinds, std::uint64_t seed, std::size_t after_calls) = 0;
   /// After that run. They are valid until the next recording.
   [[nodiscard]] virtual std::vector<ImageCase> finish_recording() = 0;
   /// After a run of plain calls, `reads` are gets. Errors: the harness failed, and not the store.

@@ -13,6 +13,7 @@ struct ReportedRun {
   std::string name{};  // "shrunk", "as recorded"; tells runs of one page apart
   const HistoryFile* file = nullptr;
   const Report* report = nullptr;
+  Datum power_losses{};  // as OwnsFolder has them
 };
 
 /// The JSON that a page draws its runs from (docs/reference/failures.md, "The data block"): tables,

@@ -12,6 +12,7 @@
 #include "checker/timeline.h"
 #include "harness/report/calls/call_picture.h"
 #include "harness/report/calls/call_table.h"
+#include "harness/report/calls/power_loss_table.h"
 #include "harness/report/conflict/conflict.h"
 #include "harness/report/conflict/conflict_svg.h"
 #include "harness/report/conflict/conflict_text.h"
@@ -78,6 +79,7 @@ class ReportPage {
           "run</h2>\n<figure>\n{}</figure>\n</section>\n",
           report_.fault_timeline);
     }
+    out_ += power_loss_tables(report_.runs);
     guarantees();
     if (is_table()) {
       out_ += call_tables(report_.runs);

@@ -9,6 +9,7 @@
 #include "checker/model/model.h"
 #include "checker/model/open_transactions.h"
 #include "harness/run/awaited_read.h"
+#include "harness/run/burst.h"
 #include "harness/run/inconclusive.h"
 #include "harness/run/schedule/steady_runtime.h"
 #include "harness/run/settled_reads.h"
@@ -24,6 +25,9 @@ constexpr std::size_t kCallsOfAStretch = 1024;
 constexpr std::size_t kItemsOfAStretch = 4096;  // in the lists of its calls
 constexpr std::chrono::seconds kDrawnScriptTime{5};
 constexpr std::size_t kItemsOfThatTime = 40'000;
+// A slow store makes fewer rounds of a burst.
+constexpr std::chrono::milliseconds kDrawnBurstTime{100};
+constexpr std::chrono::seconds kSavedBurstTime{2};
 
 std::size_t items_in(const ApiCall& call) { return call.invocation.arguments.at(0).items().size(); }
 
@@ -72,7 +76,7 @@ std::size_t stretch_length(std::span<const ApiCall> calls, std::span<const Scrip
   std::size_t items = 0;
   for (std::size_t i = 0; i < calls.size(); ++i) {
     const bool is_full = i >= kCallsOfAStretch || items >= kItemsOfAStretch;
-    if (is_full && calls[i].start > open_until) return i;
+    if ((is_full && calls[i].start > open_until) || entries[i].burst != 0) return i;
     items += items_in(calls[i]);
     if (waits_for_write(entries[i])) return i + 1;
     open_until = std::max(open_until, calls[i].end);
@@ -149,6 +153,13 @@ Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& record
   model::TransactionRule transaction(true);
   for (std::span<ApiCall> rest(all); !rest.empty();) {
     const auto entries = std::span(plan.script).last(rest.size());
+    if (entries.front().burst != 0) {
+      const std::span burst(entries.begin(), std::ranges::find(entries, 0U, &ScriptEntry::burst));
+      if (!run_burst(burst, api, recorder, plan.choices ? kSavedBurstTime : Time(kDrawnBurstTime)))
+        break;
+      rest = rest.subspan(burst.size());
+      continue;
+    }
     const Result<std::size_t> made = api.make_calls(rest.first(stretch_length(rest, entries)));
     if (made.has_error()) return made.error();
     bool has_hung =

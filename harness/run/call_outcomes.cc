@@ -51,6 +51,9 @@ void Coverage::merge(const Coverage& other) {
   left_out.insert(other.left_out.begin(), other.left_out.end());
   for (const auto& [method, calls] : other.decided) decided[method] += calls;
   for (const auto& [choice, calls] : other.decided_by_option) decided_by_option[choice] += calls;
+  for (const auto& [fault, verbs] : other.decided_after_fault) {
+    for (const auto& [verb, calls] : verbs) decided_after_fault[fault][verb] += calls;
+  }
   for (const auto& [method, errors] : other.api_errors) api_errors[method].merge(errors);
   for (const auto& [level, runs] : other.levels) levels[level] += runs;
   broken_levels.insert(other.broken_levels.begin(), other.broken_levels.end());

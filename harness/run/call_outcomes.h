@@ -91,6 +91,8 @@ struct Coverage {
   /// that leads to its counterexample.
   std::map<std::string, std::uint64_t> levels{};
   std::map<std::string, std::string> broken_levels{};
+  /// By fault and then by verb: the decided calls of a table that ended after such a fault began.
+  std::map<std::string, std::map<std::string, std::uint64_t>> decided_after_fault{};
 
   void offer(CallType type) { offered_calls |= 1U << static_cast<unsigned>(type); }
   [[nodiscard]] bool offers(CallType type) const {

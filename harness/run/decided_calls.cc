@@ -30,6 +30,22 @@ std::uint32_t decided_after(Position start, const History& history, const Report
   return count;
 }
 
+void count_verbs_after(const FaultWindow& fault, const History& history, RunResult& result) {
+  std::map<ApiVerb, std::uint64_t> counts;
+  for (std::size_t i = 0; i < history.api_calls.size(); ++i) {
+    const ApiCall& call = history.api_calls[i];
+    const ApiVerbRow& row = row_of(call.invocation.verb);
+    const bool is_of_handle = call.invocation.on.is_number() && row.is_on_map();
+    if (call.end > fault.start && is_decided_in(result.report, i) && !is_of_handle &&
+        !row.is_of_harness()) {
+      ++counts[call.invocation.verb];
+    }
+  }
+  for (const auto& [verb, count] : counts) {
+    result.coverage.decided_after_fault[fault.kind][std::string(row_of(verb).name)] += count;
+  }
+}
+
 void count_by_fault(const History& history, RunResult& result) {
   FaultSet counted;
   for (const FaultWindow& window : history.faults) {
@@ -38,6 +54,7 @@ void count_by_fault(const History& history, RunResult& result) {
     counted.insert(*kind);
     FaultCount& count = result.faults[static_cast<std::size_t>(*kind)];
     count.decided = decided_after(window.start, history, result.report);
+    count_verbs_after(window, history, result);
     // A store may answer damaged files by refusing to open, and that is its result.
     const bool needs_result = !history.api_calls.empty() && *kind != FaultKind::kCorruption &&
                               result.report.verdict != Verdict::kBreaks;
@@ -167,6 +184,9 @@ std::string missing_call(const Plan& plan, const History& history) {
 void add_offer(const TableOffer& offer, Coverage& coverage) {
   for (const Invocation& method : methods_in(offer)) coverage.decided.try_emplace(method.method());
   if (offer.has_namespaces) coverage.decided.try_emplace(kNamespaceMethod);
+  if (offer.contract.has_concurrent_close && offer.can_burst()) {
+    coverage.decided.try_emplace(Invocation{ApiVerb::kClose, kWhileBusy}.method());
+  }
   if (offer.contract.is_persistent) coverage.decided.try_emplace("reopen");
   for (const auto& [name, choices] : offer.options.members()) {
     for (const Datum& choice : choices.items()) {

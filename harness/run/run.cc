@@ -347,13 +347,17 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
   info_.api_options = is_of_api(plan.script) ? std::optional(plan.options) : std::nullopt;
   info_.calls_of_older_plan = calls_of_older(plan);
   if (info_.api_options && api_ == nullptr) {
-    return RunFailure{
-        Kind::kBackend,
-        "the script needs an adapter that offers its whole API (docs/reference/tables.md)"};
+    return RunFailure{Kind::kBackend,
+                      "the script needs an adapter that is a table (docs/reference/tables.md)"};
   }
   if (const std::string_view misfit = misfit_of_network(plan, offer_.network.has_value());
       !misfit.empty()) {
     return RunFailure{Kind::kBackend, std::string(misfit)};
+  }
+  if (calls_in_bursts(plan.script) > 0 && (simulation_ != nullptr || !offer_.can_burst())) {
+    return RunFailure{Kind::kBackend,
+                      "the script has a burst, which needs a table whose calls overlap on real "
+                      "threads (docs/reference/tables.md#contention)"};
   }
   info_.network_seed = static_cast<std::uint32_t>(split_mix(plan.seed));
   prepare_faults(plan, recorded);

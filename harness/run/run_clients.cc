@@ -30,8 +30,9 @@ std::optional<std::string> Runner::Parts::drive_script(const Plan& plan) {
   // One client that fills a store would take seconds in lock step, and race with nobody.
   constexpr std::size_t kCallsOfAFill = 4000;
   const bool is_fill = plan.clients == 1 && plan.script.size() > kCallsOfAFill;
-  if (has_lost_stretch_ || (simulation_ != nullptr && !is_fill) ||
-      !can_go_in_stretches(plan, offer_)) {
+  // Call by call, a burst would be none.
+  const bool repeats = has_lost_stretch_ && calls_in_bursts(plan.script) == 0;
+  if (repeats || (simulation_ != nullptr && !is_fill) || !can_go_in_stretches(plan, offer_)) {
     return drive_clients(plan, nullptr);
   }
   has_lost_stretch_ = run_in_stretches(plan, *api_, recorder_, {convergence_, declared_.lag_max},

@@ -26,8 +26,9 @@ class OffersApi {
 
   /// Makes a stretch of `calls` without sessions, in the order of their starts and ends, and fills
   /// in their replies and the order that came about, counted from 1. Returns how many it made: it
-  /// may stop early where no call is open. Only for an offer with `stretches`. Errors: the adapter
-  /// exited or hung, so that nothing is known of any call.
+  /// may stop early where no call is open. Only for an offer with `stretches`. The calls of
+  /// a burst start in any order and all count as made; the start of one that was left out is 0.
+  /// Errors: the adapter exited or hung, so that nothing is known of any call.
   [[nodiscard]] virtual Result<std::size_t> make_calls(std::span<ApiCall> calls) = 0;
 
   /// Takes the user's model from `state` through `calls`, and returns a list of [next state,

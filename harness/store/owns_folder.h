@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "checker/datum.h"
 #include "harness/store/has_blind_spots.h"
 #include "harness/store/runtime.h"
 #include "harness/support/refusal.h"
@@ -11,6 +12,9 @@
 namespace causalcheck {
 
 class DiskFaults;
+
+/// In an artifact: OwnsFolder::power_losses.
+inline constexpr const char* kPowerLossesFile = "/power-losses.json";
 
 /// Optional power: a backend that runs a store in a process of its own, on a folder that it made.
 /// A crash or a power loss of such a store is called a cut. One cut is made at a time.
@@ -33,6 +37,8 @@ class OwnsFolder : public HasBlindSpots {
   [[nodiscard]] virtual const std::string& why_no_power_loss() const = 0;
   /// Writes the folder as each cut of the last run left it into the directory `artifact`.
   [[nodiscard]] virtual Attempt<void> save_folders(const std::string& artifact) const = 0;
+  /// A list with the file calls before each power loss of the last run, and what it left of them.
+  [[nodiscard]] virtual Datum power_losses() const { return {}; }
   /// Null where the store's threads take turns.
   [[nodiscard]] virtual DiskFaults* disk_faults() { return nullptr; }
   /// Whether the last run cut the power of a folder that no call has ever changed.

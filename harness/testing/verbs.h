@@ -7,6 +7,7 @@
 #include <initializer_list>
 #include <memory>
 #include <optional>
+#include <ranges>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -154,6 +155,8 @@ class Verbs {
   CAUSALCHECK_VERB(commit, "commit", kVoid)
   CAUSALCHECK_VERB(rollback, "rollback", kVoid)
   CAUSALCHECK_VERB(session_token, "close", kDataOrVoid)
+  // Of a store, before it is destroyed.
+  CAUSALCHECK_VERB(close, "close", kVoid)
 #undef CAUSALCHECK_VERB
 
   /// Also takes `bool get(key, Value* found)`.
@@ -245,6 +248,19 @@ class Verbs {
     }
   }
 
+  /// Whether a result of this type can be kept and read again, and may point into the store.
+  template <class Made>
+  static constexpr bool may_change_later() {
+    if constexpr (std::is_reference_v<Made> || std::is_const_v<Made>) {
+      return false;
+    } else {
+      return std::is_move_constructible_v<Made> && !std::is_arithmetic_v<Made> &&
+             !std::is_same_v<Made, std::string> &&
+             !std::is_same_v<Made, std::optional<std::string>> &&
+             (!std::ranges::range<Made> || std::ranges::forward_range<Made>);
+    }
+  }
+
   template <Gives kGives, class Made>
   static auto converted(Made&& result) {
     if constexpr (kGives == Gives::kTable) {
@@ -257,6 +273,13 @@ class Verbs {
       const Datum truth = typed_data::to_datum(result);
       return truth.is_number() ? Datum::of_boolean(truth.number() != 0) : truth;
     } else {
+      if constexpr (may_change_later<Made>()) {
+        if (is_result_kept()) {
+          const auto kept = std::make_shared<Made>(std::forward<Made>(result));
+          keep_current_result([kept] { return typed_data::to_datum(*kept); });
+          return typed_data::to_datum(*kept);
+        }
+      }
       return typed_data::to_datum(result);
     }
   }

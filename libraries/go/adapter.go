@@ -135,7 +135,7 @@ func (a *adapter) describe() (_ object, err error) {
 	api["cascade"] = a.store.isMap() && contract.TTLMillis == 0 && contract.Durability != "sync"
 	api["overlaps"], api["stretches"] = a.overlaps(), "sequential"
 	if a.overlaps() {
-		api["stretches"] = "overlapping"
+		api["stretches"], api["bursts"] = "overlapping", true
 	}
 	hello := object{
 		"protocol": 2, "api": api, "in_turn": !a.overlaps(), "key_separator": "-", "keeps": "latest", "deletes": "nothing",

@@ -30,6 +30,9 @@ type reply struct {
 func (s *store) timedCall(c call) reply {
 	called := s.env.Now().UnixMilli()
 	result, err := s.call(c)
+	if err == nil && s.contract.StableResults {
+		err = s.env.kept.check()
+	}
 	if err = s.test.charge(err); err != nil {
 		result = nil
 	}
@@ -43,8 +46,14 @@ func (s *store) answerCalls(r *request) object {
 		limit = time.Second
 	}
 	until := time.Now().Add(limit)
-	if r.Order != nil {
-		replies, order := s.overlap(r.Calls, r.Order, until)
+	if r.Order != nil || r.Burst {
+		var replies []reply
+		var order []int
+		if r.Burst {
+			replies, order = s.burst(r.Calls, until)
+		} else {
+			replies, order = s.overlap(r.Calls, r.Order, until)
+		}
 		answer := s.report(r.Calls, replies)
 		answer["order"] = order
 		return answer

@@ -17,6 +17,9 @@ type Contract struct {
 	Persistent  bool     `json:"persistent,omitempty"`
 	Durability  string   `json:"durability,omitempty"` // write or sync
 
+	ConcurrentClose bool `json:"concurrent_close,omitempty"` // calls may overlap and follow Close, and then fail or work
+	StableResults   bool `json:"stable_results,omitempty"`   // a returned string or slice never changes afterwards
+
 	Evicts         *bool    `json:"evicts"`
 	Capacity       int      `json:"capacity,omitempty"`
 	Eviction       string   `json:"eviction,omitempty"` // lru or fifo

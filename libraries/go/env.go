@@ -16,6 +16,7 @@ type Env struct {
 	drawn      object // the choices of each option
 	movesClock bool
 	offset     atomic.Int64 // of the clock, as a Duration
+	kept       keptResults  // they outlast a reopening
 
 	nodes  *nodeSet // set by Nodes
 	seed   uint32

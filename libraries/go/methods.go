@@ -240,6 +240,10 @@ func erased[K, V Data](open func(*Env) (Table[K, V], error)) opener {
 		for name, operation := range table.Operations {
 			operations[name] = mapped(operation.Params, func(param Param) any { return param.kind })
 		}
-		return description{table.methods(), table.Contract, operations, table.ConnectWithToken != nil, table}, err
+		called := table
+		if table.Contract.StableResults {
+			called = table.keeping(&env.kept)
+		}
+		return description{called.methods(), table.Contract, operations, table.ConnectWithToken != nil, table}, err
 	}
 }

@@ -32,7 +32,7 @@ type request struct {
 	ID, Session                    uint64
 	Op, Run, Client, Topic, Folder string
 	Payload                        any
-	Delete                         bool
+	Delete, Burst                  bool
 	Calls                          []call
 	Order                          []int
 	Steps                          any   // lists decode faster without reflection

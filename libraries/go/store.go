@@ -1,6 +1,9 @@
 package causalcheck
 
-import "sync"
+import (
+	"sync"
+	"sync/atomic"
+)
 
 // store is the open store of one run, with its connections and handles. Its methods may be called concurrently.
 type store struct {
@@ -13,6 +16,7 @@ type store struct {
 
 	reopening sync.RWMutex // every other call holds it for reading
 	root      connection
+	isClosed  atomic.Bool // by closeWhileBusy
 	clients   registry[string, connection]
 	tokens    *registry[string, string] // of the clients whose sessions have begun; the nodes of a network share them
 	handles   registry[float64, handle]
@@ -68,7 +72,7 @@ func (s *store) call(c call) (any, error) {
 	case "reconnect":
 		return s.reconnect(c.client, c.args.String(0))
 	case "close":
-		return nil, errSkipped
+		return nil, s.closeWhileBusy(c.method)
 	}
 	table, err := s.tableFor(c.client, c.on)
 	if err != nil {
@@ -78,6 +82,14 @@ func (s *store) call(c call) (any, error) {
 		return nil, s.addWatch(c, table)
 	}
 	return s.callTable(c, table)
+}
+
+// closeWhileBusy calls only the store's own Close, and leaves the rest to the next reopening.
+func (s *store) closeWhileBusy(method string) error {
+	if method != "close.whileBusy" || !s.contract.ConcurrentClose || s.root.methods["close"] == nil || s.isClosed.Swap(true) {
+		return errSkipped
+	}
+	return s.root.methods.release()
 }
 
 // callTable keeps the handle or message that the call returns.
@@ -238,6 +250,9 @@ func (s *store) close() error {
 		err = firstError(err, s.closeConnection(conn))
 	}
 	s.messages.clear()
+	if s.isClosed.Swap(false) {
+		s.root.methods = nil
+	}
 	return firstError(err, s.closeConnection(&s.root))
 }
 

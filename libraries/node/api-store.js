@@ -2,6 +2,7 @@
 'use strict';
 const clock = require('./api-clock.js');
 const {problemOf, strays} = require('./api-errors.js');
+const {KeptResults} = require('./api-kept.js');
 const {AdapterError, Encoder, withBytes} = require('./api-values.js');
 const {Watch} = require('./api-watch.js');
 
@@ -71,6 +72,9 @@ class OpenStore {
   #openers = new Map();
   /** @type {Map<number, Watch>} by handle; they outlast a reopening, to be resumed */
   #watches = new Map();
+  /** @type {KeptResults | undefined} */
+  #kept;
+  #isClosed = false;
 
   /**
    * @param {Table} table @param {() => Promise<Table>} open makes it again @param {string} prefix of the keys, unless it is disposable
@@ -83,6 +87,7 @@ class OpenStore {
     this.prefix = prefix;
     this.contract = table.contract ?? {};
     this.encoder = new Encoder(this.contract);
+    if (this.contract.stable_results) this.#kept = new KeptResults();
     this.isTimed = Boolean(table.putExpiring || table.expire || this.contract.ttl_ms);
   }
 
@@ -133,9 +138,16 @@ class OpenStore {
     if (method === 'getAt') return this.#callTable(this.table, method, returns, args);
     if (returns === 'h') this.#openers.set(Number(handle), client);
     if (method === 'reopen') return this.reopen().then(() => null);
+    if (method === 'close.whileBusy') return this.#closeWhileBusy();
     const table = this.tableFor(client, on);
     if (isPromise(table)) return table.then((own) => this.#callTable(own, method, returns, args, handle));
     return this.#callTable(table, method, returns, args, handle);
+  }
+
+  #closeWhileBusy() {
+    if (!this.contract.concurrent_close || !this.table.close || this.#isClosed) return SKIPPED;
+    this.#isClosed = true;
+    return after(this.table.close(), () => null);
   }
 
   /** @param {Table} table @param {string} method @param {string} returns @param {any[]} args @param {number} [handle] */
@@ -158,6 +170,10 @@ class OpenStore {
     } else if (table.ack && method.startsWith('dequeue') && result !== undefined && result !== null) {
       if (handle) this.#handles.set(handle, {target: result, isMessage: true});
       return this.#valueOf(result);
+    }
+    // An iterator cannot be read twice.
+    if (this.#kept && (returns === 'v' ? Object(result) === result : 'lt'.includes(returns) && Array.isArray(result))) {
+      this.#kept.keep(method, () => this.encoder.result(method, returns, result, args));
     }
     return this.encoder.result(method, returns, result, args);
   }
@@ -206,12 +222,13 @@ class OpenStore {
   }
 
   /**
-   * Makes the calls of one request. `order` has 3 to start the third one, and -3 to wait for it.
+   * Makes the calls of one request. `order` has 3 to start the third one, and -3 to wait for it. In a burst each client has a loop.
    * @param {Call[]} calls @param {number[] | undefined} order @param {number} timeoutMs
    */
-  async stretch(calls, order, timeoutMs) {
+  async stretch(calls, order, timeoutMs, isBurst = false) {
     /** @type {{results: unknown[], problems: unknown[][], times?: number[], order?: number[]}} */
-    const told = {results: [], problems: [], times: this.isTimed ? [] : undefined, order: order && []};
+    const told = {results: isBurst ? calls.map(() => null) : [], problems: [], times: this.isTimed && !isBurst ? [] : undefined,
+                  order: order || isBurst ? [] : undefined};
     /** @type {Map<number, Promise<void>>} */
     const open = new Map();
     const {results, times} = told;
@@ -220,7 +237,9 @@ class OpenStore {
     const finish = (i, result, problem = result === SKIPPED ? ['skipped', ''] : undefined) => {
       if (isOver) return;
       const stray = result === SKIPPED ? undefined : strays.take();
+      const changed = problem || stray ? undefined : this.#kept?.check();
       if (stray) told.problems.push([i, ...problemOf(stray.error, stray.kind)]);
+      else if (changed) told.problems.push([i, ...problemOf(changed)]);
       else if (problem) told.problems.push([i, ...problem]);
       else results[i] = result;
       if (times) times[2 * i + 1] = clock.now() + 1;
@@ -237,7 +256,7 @@ class OpenStore {
       result.then(end, (error) => end(null, problemOf(error)));
     });
     const start = (/** @type {number} */ i) => {
-      results.push(null);
+      results[i] = null;
       times?.push(clock.now(), 0);
       told.order?.push(i + 1);
       try {
@@ -257,10 +276,18 @@ class OpenStore {
         if (open.size === 0 && (at % 16 === 0 || lastNews > until) && clock.real.now() > until) break;
       }
     };
+    const loop = async (/** @type {string} */ client) => {
+      for (let i = 0; i < calls.length && !isOver; ++i) {
+        if (calls[i][0] !== client) continue;
+        start(i);
+        await open.get(i);
+        if (clock.real.now() > until || told.problems.some(([at, status]) => at === i && status !== 'rejected' && status !== 'skipped')) break;
+      }
+    };
     ++strays.stretches;
-    const running = run();
+    const running = isBurst ? Promise.all([...new Set(calls.map(([client]) => client))].map(loop)).then(() => {}) : run();
     if (timeoutMs === Infinity) await running;
-    else if (open.size > 0) await Promise.race([running, this.#silence(() => lastNews + timeoutMs, running)]);
+    else if (open.size > 0 || isBurst) await Promise.race([running, this.#silence(() => lastNews + timeoutMs, running)]);
     isOver = true;
     await clock.turn();  // an error that a call has deferred shows now, and not in a later request
     --strays.stretches;
@@ -335,7 +362,9 @@ class OpenStore {
     this.#namespaces.clear();
     const {table} = this;
     this.table = {};
-    await table.close?.();
+    const wasClosed = this.#isClosed;
+    this.#isClosed = false;
+    if (!wasClosed) await table.close?.();
   }
 
   async reopen() {

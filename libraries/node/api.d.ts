@@ -47,6 +47,10 @@ export interface Contract {
   scope?: 'key' | 'namespace' | 'all';
   /** Concurrent values of a key are all kept, so one may show again when another is replaced. */
   siblings?: boolean;
+  /** Calls may overlap and follow `close`. They then fail with an error, or have their usual result. */
+  concurrent_close?: boolean;
+  /** A returned buffer, array or object never changes afterwards. */
+  stable_results?: boolean;
   /** What the links between `nodes` promise. By default messages may be late, lost, reordered and duplicated. */
   links?: 'datagram' | 'ordered' | 'at-least-once' | 'reliable' | 'fifo' | 'tcp';
   /** False: `nodes` cannot recover from a crash. */

@@ -237,7 +237,7 @@ class ApiAdapter {
     return {...hello, near_misses: undefined, ...(this.isInFolder && {folder: true, closes: true, remounts: true}),
             served_by: {...base._servedBy('api', table), helpers},
             api: {...offer, options: this.#options, disposable, owned: disposable, probes: true, overlaps: true, cascade,
-                  clock: clock.isInstalled(), stretches: 'overlapping', drains: false, reads_nodes: true}};
+                  clock: clock.isInstalled(), stretches: 'overlapping', bursts: true, drains: false, reads_nodes: true}};
   }
 
   #removeFolders() {
@@ -283,7 +283,7 @@ class ApiAdapter {
     if (!store) throw new Error('the store is not open');
     switch (request.op) {
       case 'calls': {
-        const api = await store.stretch(request.calls, request.order, this.isSimulated ? Infinity : request.call_timeout_ms);
+        const api = await store.stretch(request.calls, request.order, this.isSimulated ? Infinity : request.call_timeout_ms, request.burst);
         return {api: this.isSimulated ? {...api, times: api.times?.map((ms) => ms + HISTORY_AHEAD_MS)} : api};
       }
       case 'network':

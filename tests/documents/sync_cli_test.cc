@@ -26,7 +26,7 @@ class SyncCommands : public testing::Test {
 };
 
 TEST_F(SyncCommands, APlantedBugIsKnownToTheSelfTestByItsName) {
-  // All of them are hunted by the test of docs/reference/sync-engines.md.
+  // All of them are hunted by the test of docs/results/examples.md.
   expect("selftest --only push-twice --starts 3 --runs 10 --json", 0, "\"passes\": true");
 }
 

@@ -170,6 +170,34 @@ class Matrix(ProgramTest):
         self.assertLessEqual({line[3] for line in NOT_BREAKING}, {"breaks", "named", "refused"})
 
 
+class AfterTheFault(Matrix):
+    """The cells above may break before their fault has hit. What follows a fault is the same in all languages, so one stands for them."""
+
+    test_no_control_breaks = test_the_list_excuses_no_silent_cell = None
+
+    def cells(self) -> list[Cell]:
+        columns = [column for column in FAULTS if column.startswith(("folder/", "table/"))]
+        cells = [cell for cell in chosen_cells(("python",), (*columns,)) if cell.column in columns and cell.expected() == "breaks"]
+        return cells if "MATRIX_CELLS" in os.environ else [*{cell.column: cell for cell in reversed(cells)}.values()]
+
+    def test_each_cell_breaks_or_is_listed(self) -> None:
+        """The verb is wrong only in a process that has found the files of an earlier one."""
+        for cell in (cell for cell in self.cells() if cell.column.startswith("folder/")):
+            with self.subTest(" ".join(cell)):
+                command = self.command(cell, [cell.row], 600).removeprefix("causalcheck ").replace("--out ''", "--out out")
+                self.env["MATRIX_AFTER_RESTART"] = "1"
+                history = self.read(self.result(command, 1)["violations"][0]["artifact"] + "/history.jsonl")
+                self.assertIn(f'"{cell.column.split("/")[1]}"', history.partition("\n")[2])
+
+    def test_each_verb_is_decided_after_each_fault_of_a_request(self) -> None:
+        """A store cannot tell that such a fault has hit. A decided result is one that the checker could have rejected."""
+        for cell in (cell for cell in self.cells() if cell.column.startswith("table/")):
+            with self.subTest(" ".join(cell)):
+                command = self.command(cell._replace(row="none"), [cell.row], 60).removeprefix("causalcheck ")
+                verbs = self.result(command)["decided"]["after_faults"][cell.column.split("/")[1]]
+                self.assertIn({"way": "has", "option": "has", "namespace": "get"}.get(cell.row, cell.row), verbs)
+
+
 class GoAndRust(Matrix):
     """Their sample has every row in each language, and the columns in which a library has work of its own."""
 

@@ -13,9 +13,12 @@ import time
 import types
 
 HOST, WRONG, *ROWS = (re.sub("[A-Z]", lambda found: "_" + found[0].lower(), word) for word in sys.argv[1:])
+PLANTED = WRONG
 LEVEL, CLAIM = os.environ.get("MATRIX_LEVEL"), os.environ.get("MATRIX_CLAIM")
 BOUNDS = {"gt": operator.gt, "gte": operator.ge, "lt": operator.lt, "lte": operator.le}
 NEVER = 1e18
+AFTER_RESTART = "MATRIX_AFTER_RESTART" in os.environ
+RESTARTED = {}  # by folder: whether another process has written it
 
 
 def new_state():
@@ -201,6 +204,10 @@ def transaction_on(get, put_many):
 
 
 def make(env=None):
+    global WRONG
+    if AFTER_RESTART:
+        RESTARTED[env.folder] = "state" in os.listdir(env.folder) and RESTARTED.get(env.folder, True)
+        WRONG = PLANTED if RESTARTED[env.folder] else "none"
     state, lock, known = new_state(), threading.RLock(), verbs_of(new_state())
     persistent = HOST == "folder" or "reopen" in ROWS
     save = keep_in_nodes(state) if HOST == "cluster" else keep_in(env.folder, state) if env and persistent else lambda: None

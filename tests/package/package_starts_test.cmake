@@ -27,4 +27,4 @@ endif()
 must(${CMAKE_COMMAND} -E env "PATH=${WORK}/prefix/bin:$ENV{PATH}" CMAKE_PREFIX_PATH=${WORK}/prefix
      CMAKE_GENERATOR=${GENERATOR} CXX=${COMPILER} "CXXFLAGS=${FLAGS}"
      ${MANUAL_TEST} --installed ${SOURCE}/../../docs/reference/older-adapters.md
-     ${SOURCE}/../../docs/reference/library.md)
+     ${SOURCE}/../../docs/reference/library.md ${SOURCE}/../../docs/guide/start.md)

@@ -9,7 +9,7 @@
 namespace causalcheck {
 
 inline constexpr SettingHelp kApiSetting{
-    "api", "off|on", "test the whole API, with synced writes, in a folder that meets disk faults"};
+    "api", "off|on", "test all its verbs, with synced writes, in a folder that meets disk faults"};
 
 /// The backend of `url`, which has api=on: the stores of `make` in a child of this program. In that
 /// child it serves them and never returns. Errors: kRejected for an address or another setting.

@@ -5,6 +5,7 @@ causalcheck_add_library(
     block_map.cc block_map.h
     boot_state.cc boot_state.h
     disk_model.cc disk_model.h
+    disk_log.cc
     disk_node.h
     disk_scan.cc
     file_call.cc file_call.h

@@ -57,9 +57,13 @@ class DiskModel::Rebuilder {
     }
   }
 
-  FolderImage image() {
+  FolderImage image(bool notes_paths) {
     paths_[model_.root_.get()];
     add_below(*model_.root_, "");
+    if (notes_paths) {
+      model_.last_paths_.clear();
+      for (const auto& [node, path] : paths_) model_.last_paths_[node->number] = path;
+    }
     return std::move(image_);
   }
 
@@ -173,6 +177,8 @@ DiskModel::DiskModel(const std::string& folder, std::string hidden_prefix)
   scan();
   may_change_anything_ = false;
   sync_everything();
+  log_.clear();
+  logged_ = 0;
   struct stat status {};
   if (::fstat(root_->file.get(), &status) == 0) began_ = status.st_ctim.tv_sec;
 }
@@ -315,6 +321,8 @@ void DiskModel::expect_allocation(pid_t thread, const NodePointer& file, std::ui
 void DiskModel::expect_write(pid_t thread, const NodePointer& file, FileWrite write) {
   file->blocks.write(write.offset, write.length);
   file->unsynced.expect(thread, write);
+  log({write.sync == SyncKind::kNone ? LoggedCall::Kind::kWrite : LoggedCall::Kind::kSyncedWrite,
+       file, file->name, write.offset, write.length});
   if (write.sync == SyncKind::kNone) return;
   // Concurrent writes move each other, and one could be mistaken for another with the same bytes.
   for (SyncedWrite& other : synced_writes_) {
@@ -352,6 +360,7 @@ void DiskModel::sync_range(Node& file, std::uint64_t offset, std::uint64_t lengt
 }
 
 void DiskModel::sync(Node& node, SyncKind kind) {
+  log({LoggedCall::Kind::kSync, nodes_[{node.device, node.inode}], node.name});
   const std::uint64_t before = node.synced.size();
   const bool changes_unseen = !node.was_named || mapped_.contains({node.device, node.inode});
   if (S_ISREG(node.type) && !node.unsynced.sync(node.file.get(), changes_unseen, node.synced)) {
@@ -453,11 +462,11 @@ FolderImage DiskModel::after(const PowerCut& cut, std::vector<std::string>& loss
   settle_writes(std::nullopt);
   check_outsiders();
   inspected_.clear();
-  return alternative(cut, losses);
+  return Rebuilder(*this, cut, losses).image(true);
 }
 
 FolderImage DiskModel::alternative(const PowerCut& cut, std::vector<std::string>& losses) {
-  return Rebuilder(*this, cut, losses).image();
+  return Rebuilder(*this, cut, losses).image(false);
 }
 
 FolderImage DiskModel::current() {

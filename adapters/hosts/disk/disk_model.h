@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -17,6 +18,7 @@
 #include "adapters/hosts/disk/file_write.h"
 #include "adapters/hosts/disk/folder_image.h"
 #include "adapters/hosts/disk/power_cut.h"
+#include "checker/datum.h"
 #include "harness/support/files/file_descriptor.h"
 
 namespace causalcheck {
@@ -91,6 +93,11 @@ class DiskModel {
   /// The folder with everything that was written, and was not dropped.
   [[nodiscard]] FolderImage current();
 
+  /// Right after `after` or `current`: the last writes, syncs and changes of names, and what `left`
+  /// has of each, as docs/reference/disks.md#the-page-of-a-power-loss describes them. `losses` are
+  /// those of `left`, in words.
+  [[nodiscard]] Datum account_of(const FolderImage& left, std::string_view losses) const;
+
   /// Why this model may be wrong; empty if nothing is known against it.
   [[nodiscard]] const std::string& blind_spot() const { return blind_spot_; }
   void note_blind_spot(std::string why);
@@ -122,7 +129,19 @@ class DiskModel {
     NodePointer file{};
     FileWrite write{};
   };
+  struct LoggedCall {
+    enum class Kind : std::uint8_t { kWrite, kSyncedWrite, kSync, kChange };
+    Kind kind = Kind::kWrite;
+    std::weak_ptr<Node> node{};  // a strong one would keep a removed file
+    std::string name{};          // of the node at that time; of a kChange its text
+    std::uint64_t offset = 0;
+    std::uint64_t length = 0;
+  };
   class Rebuilder;
+
+  void log(LoggedCall call);
+  [[nodiscard]] const char* fate_of(const LoggedCall& write, bool is_synced,
+                                    const FolderImage& left) const;
 
   [[nodiscard]] NodePointer open_node(int directory, const std::string& name, int flags);
   void list(const NodePointer& directory, const std::string& prefix, Listing& listing);
@@ -159,6 +178,9 @@ class DiskModel {
   std::set<std::pair<dev_t, ino_t>> mapped_{};
   std::map<std::uint64_t, FolderImage::Item> inspected_{};  // by node, for `alternative`
   std::string blind_spot_{};
+  std::deque<LoggedCall> log_{};
+  std::uint64_t logged_ = 0;                           // also those that the log has dropped
+  std::map<std::uint64_t, std::string> last_paths_{};  // by node, in the last image
 };
 
 }  // namespace causalcheck

@@ -203,6 +203,7 @@ void DiskModel::record(Change change) {
   for (const NodePointer& file : files_) {
     if (file->size != file->synced.size()) change.sizes[file->number] = file->size;
   }
+  log({.kind = LoggedCall::Kind::kChange, .name = change.text});
   changes_.push_back(std::move(change));
 }
 

@@ -1,6 +1,7 @@
 #include "adapters/hosts/disk/watched_folder.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 
@@ -195,7 +196,7 @@ bool WatchedFolder::hold_synchronous_write(std::chrono::nanoseconds limit) {
   return impl_->is_frozen;
 }
 
-Result<std::string> WatchedFolder::lose_power(const PowerCut& cut) {
+Result<std::string> WatchedFolder::lose_power(const PowerCut& cut, Datum* account) {
   if (impl_->listener == nullptr) return Error(ErrorCode::kUnavailable, impl_->why_unwatched);
   std::unique_lock lock(impl_->mutex);
   if (impl_->processes.can_be_interrupted()) {
@@ -211,6 +212,9 @@ Result<std::string> WatchedFolder::lose_power(const PowerCut& cut) {
     impl_->blind_spot = "a power loss could not be simulated: " + unseen;
     impl_->start_over();
     return "not simulated: " + unseen;
+  }
+  if (account != nullptr) {
+    *account = impl_->disk->account_of(left, fmt::format("{}", fmt::join(losses, ", ")));
   }
   impl_->boot.reboot();
   if (!losses.empty()) {

@@ -11,6 +11,7 @@
 #include "adapters/hosts/disk/folder_image.h"
 #include "adapters/hosts/disk/io_errors.h"
 #include "adapters/hosts/disk/power_cut.h"
+#include "checker/datum.h"
 #include "harness/support/result.h"
 
 namespace causalcheck {
@@ -113,7 +114,8 @@ class WatchedFolder {
 
   /// Rebuilds the folder as `cut` leaves it, and says what was lost: "rename to CURRENT undone,
   /// last 212 bytes of 000003.log dropped". With a blind spot nothing is lost.
-  [[nodiscard]] Result<std::string> lose_power(const PowerCut& cut);
+  /// `account`, if given, gets DiskModel::account_of.
+  [[nodiscard]] Result<std::string> lose_power(const PowerCut& cut, Datum* account = nullptr);
   /// Keeps everything that was written, as after a kill -9 or a clean shutdown. Only what a failed
   /// sync has dropped is lost, as if the page cache had let go of it.
   [[nodiscard]] Result<void> keep_everything();

@@ -65,4 +65,21 @@ Datum error_text(const std::string& text) {
   return std::string(utf8_start(line, kApiErrorBytesMax));
 }
 
+Datum order_of(std::span<const ApiCall> calls) {
+  const auto overlaps = [](const ApiCall& a, const ApiCall& b) { return b.start < a.end; };
+  const bool is_burst = !calls.empty() && calls.front().is_in_burst;
+  if (!is_burst && std::ranges::adjacent_find(calls, overlaps) == calls.end()) return {};
+  std::vector<std::pair<Position, double>> events;
+  for (std::size_t i = 0; i < calls.size(); ++i) {
+    if (calls[i].start == 0) continue;
+    events.emplace_back(calls[i].start, static_cast<double>(i + 1));
+    events.emplace_back(calls[i].end, -static_cast<double>(i + 1));
+  }
+  std::ranges::sort(events);
+  std::vector<Datum> order;
+  order.reserve(events.size());
+  for (const auto& [position, event] : events) order.push_back(Datum::of_number(event));
+  return Datum::of_list(std::move(order));
+}
+
 }  // namespace causalcheck

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -23,5 +24,9 @@ void write_api_call(JsonWriter& out, const Invocation& call, ClientId client,
 
 /// The start of the first line of `text`, without secrets.
 [[nodiscard]] Datum error_text(const std::string& text);
+
+/// The `order` of a request or response with `calls`: 3 starts the third one, and -3 ends it. Null
+/// if they follow each other, and are no burst.
+[[nodiscard]] Datum order_of(std::span<const ApiCall> calls);
 
 }  // namespace causalcheck

@@ -33,27 +33,14 @@ constexpr Time kLocatedHangLeast = std::chrono::seconds(2);
 
 constexpr std::uint64_t kSessionBetweenRuns = 2'000'000'000;
 
-/// 3 starts the third call, and -3 waits for it. Writes nothing if no calls overlap.
-void write_order(JsonWriter& out, std::span<const ApiCall> calls) {
-  const auto overlaps = [](const ApiCall& a, const ApiCall& b) { return b.start < a.end; };
-  if (std::ranges::adjacent_find(calls, overlaps) == calls.end()) return;
-  std::vector<std::pair<Position, std::int64_t>> events;
-  for (std::size_t i = 0; i < calls.size(); ++i) {
-    events.emplace_back(calls[i].start, static_cast<std::int64_t>(i + 1));
-    events.emplace_back(calls[i].end, -static_cast<std::int64_t>(i + 1));
-  }
-  std::ranges::sort(events);
-  out.key("order").open('[');
-  for (const auto& [position, event] : events) out.number(event);
-  out.close(']');
-}
-
 [[noreturn]] void refuse_response(std::string_view what) {
   throw AdapterMisuse(fmt::format(
       "the adapter's response to calls needs {}; see docs/spec/exec-protocol.md", what));
 }
 
 void take_order(const Datum& order, std::span<ApiCall> calls) {
+  const bool is_burst = calls.front().is_in_burst;
+  if (is_burst && order.items().empty()) refuse_response("the \"order\" of a burst");
   for (std::size_t i = 0; i < calls.size(); ++i) {
     calls[i].start = order.is_null() ? 2 * i + 1 : 0;
     calls[i].end = order.is_null() ? 2 * i + 2 : 0;
@@ -63,14 +50,20 @@ void take_order(const Datum& order, std::span<ApiCall> calls) {
   for (const Datum& event : order.items()) {
     const double number = std::abs(event.number());
     const bool starts = event.number() > 0;
-    if (starts ? number != static_cast<double>(++started) || started > calls.size()
-               : number < 1 || number > static_cast<double>(started)) {
+    ApiCall* const call = number >= 1 && number <= static_cast<double>(calls.size())
+                              ? &calls[static_cast<std::size_t>(number) - 1]
+                              : nullptr;
+    if (call == nullptr || starts != (call->start == 0) ||
+        (starts && !is_burst && call != &calls[started++])) {
       refuse_response("an \"order\" that starts the calls one by one, and ends them later");
     }
-    ApiCall& call = calls[static_cast<std::size_t>(number) - 1];
-    (starts ? call.start : call.end) = ++position;
+    (starts ? call->start : call->end) = ++position;
   }
-  if (!order.is_null() && started != calls.size()) refuse_response("every call in its \"order\"");
+  if (!order.is_null() && !is_burst && started != calls.size())
+    refuse_response("every call in its \"order\"");
+  for (ApiCall& call : calls) {
+    if (call.start == 0) call.reply = {ApiReply::Status::kSkipped};
+  }
 }
 
 void take_problems(const Datum& problems, std::span<ApiCall> calls) {
@@ -273,13 +266,20 @@ Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> call
       }
     }
     out.close(']');
-    write_order(out, calls);
+    if (calls.front().is_in_burst) {
+      out.key("burst").truth(true);
+    } else if (const Datum order = order_of(calls); !order.is_null()) {
+      out.key("order").raw(order.json());
+    }
     return finish_line(out);
   });
   if (answer.has_error()) return answer.error();
   const std::vector<Datum>& results = answer->api["results"].items();
   if (results.empty() || results.size() > calls.size()) {
     refuse_response("\"results\" for one or more of them");
+  }
+  if (calls.front().is_in_burst && results.size() != calls.size()) {
+    refuse_response("\"results\" for all calls of a burst");
   }
   calls = calls.first(results.size());
   const Datum& times = answer->api["times"];
@@ -296,7 +296,7 @@ Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> call
   take_order(answer->api["order"], calls);
   for (ApiCall& call : calls) {
     if (has_revisions) take_revisions(call);
-    if (call.end != 0) continue;
+    if (call.end != 0 || call.start == 0) continue;
     call.reply.status = ApiReply::Status::kFailed;
     call.reply.result = model::kNoReturn;
     call.reply.fatal = FatalEnd::kHang;
@@ -339,13 +339,15 @@ Result<std::size_t> ExecApi::make_calls(std::span<ApiCall> calls) {
   const auto began = std::chrono::steady_clock::now();
   Result<std::size_t> made =
       send_guarded(0, calls, call_timeout_ + std::min(call_timeout_, kStretchGrace));
-  has_lost_stretch_ = made.has_error();
+  const bool is_burst = calls.front().is_in_burst;
+  has_lost_stretch_ = made.has_error() && !is_burst;
   if (made.has_value()) {
     longest_stretch_ = std::max<Time>(longest_stretch_, std::chrono::steady_clock::now() - began);
     return made;
   }
   channel_.end_if_silent();
   has_silent_stretch_ = channel_.hung();
+  if (is_burst && channel_.hung()) return Error(ErrorCode::kDeadline, model::kNoReturn);
   return made;
 }
 

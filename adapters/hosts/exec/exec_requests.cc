@@ -58,6 +58,8 @@ ExecRequest request_of(const json& line) {
     request.network_steps = datum_of(line.at("steps"));
   } else if (request.op == "calls" || request.op == "model") {
     for (const json& call : line.at("calls")) request.calls.push_back(api_call_of(datum_of(call)));
+    const bool is_burst = line.value("burst", false);
+    for (ApiCall& call : request.calls) call.is_in_burst = is_burst;
     request.state = line.value("state", 0.0);
   } else if (request.op == "open") {
     line.at("client").get_to(request.client);
@@ -271,7 +273,8 @@ std::string calls_answer(std::uint64_t id, std::span<const ApiCall> calls) {
     times.insert(times.end(),
                  {Datum::of_number(reply.called_ms), Datum::of_number(reply.returned_ms)});
   }
-  return api_answer(id, Datum::of_object({{"problems", Datum::of_list(std::move(problems))},
+  return api_answer(id, Datum::of_object({{"order", order_of(calls)},
+                                          {"problems", Datum::of_list(std::move(problems))},
                                           {"results", Datum::of_list(std::move(results))},
                                           {"times", Datum::of_list(std::move(times))}}));
 }

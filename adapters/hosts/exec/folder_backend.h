@@ -79,8 +79,8 @@ class FolderBackend final : public ExecBackend, public FolderDamage, public Take
   [[nodiscard]] bool end_call(bool has_failed) override;
   [[nodiscard]] bool runs_old_version() const override { return runs_old_version_; }
   [[nodiscard]] Result<void> upgrade(Runtime& runtime) override;
-  void record_images(FaultSet kinds, std::uint64_t seed) override {
-    next_recording_ = {kinds, seed};
+  void record_images(FaultSet kinds, std::uint64_t seed, std::size_t after_calls) override {
+    next_recording_ = {kinds, seed, after_calls};
   }
   [[nodiscard]] std::vector<ImageCase> finish_recording() override;
   [[nodiscard]] Result<ImageReading> read_image(std::size_t image, std::span<const ApiCall> reads,
@@ -105,7 +105,7 @@ class FolderBackend final : public ExecBackend, public FolderDamage, public Take
   FaultSet faults_{};  // of this run, like the rest
   bool runs_old_version_ = false;
   std::atomic<std::uint64_t> calls_{0};
-  std::optional<std::pair<FaultSet, std::uint64_t>> next_recording_{};
+  std::optional<ImageRecording> next_recording_{};
   std::optional<LeftFolder> next_forced_{};
   std::unique_ptr<ImageRecorder> recorder_{};
   std::unique_ptr<ImageReader> reader_{};

@@ -14,8 +14,10 @@
 #include "harness/run/record/session_powers.h"
 #include "harness/run/schedule/backoff.h"
 #include "harness/store/simulated.h"
+#include "harness/support/files/files.h"
 #include "harness/support/files/folders.h"
 #include "harness/support/files/temporary_folder.h"
+#include "harness/support/scope_end.h"
 
 namespace causalcheck {
 namespace {
@@ -71,19 +73,6 @@ KillPoint draw_kill_point(Runtime& runtime, std::uint32_t calls) {
   const std::uint32_t choice = runtime.choose(2 * calls);
   return {.calls = choice % calls, .tears = choice >= calls};
 }
-
-/// Runs `action` when it goes out of scope.
-template <class Action>
-class AtScopeEnd {
- public:
-  explicit AtScopeEnd(Action action) : action_(std::move(action)) {}
-  ~AtScopeEnd() { action_(); }
-  AtScopeEnd(const AtScopeEnd&) = delete;
-  AtScopeEnd& operator=(const AtScopeEnd&) = delete;
-
- private:
-  Action action_;
-};
 
 }  // namespace
 
@@ -364,7 +353,13 @@ Result<void> FolderCuts::blame_crash(bool excuses_abort) {
 Result<void> FolderCuts::damage_folder(FaultKind kind, Runtime& runtime) {
   uses_folder_ = uses_folder_ || folder_->writes() > writes_when_opened_;
   if (!uses_folder_ && untouched_) uses_folder_ = !folder_->image().has_data_of(*untouched_);
+  Datum account;
   if (std::optional<LeftFolder> left = take_forced()) {
+    folder_->with_model([&](DiskModel& disk) {
+      if (kind != FaultKind::kPowerLoss) return;
+      static_cast<void>(disk.current());
+      account = disk.account_of(left->image, left->text);
+    });
     Result<void> done = folder_->keep_everything();
     if (done.has_value()) done = folder_->replace(left->image, true);
     if (done.has_error()) return done;
@@ -376,12 +371,13 @@ Result<void> FolderCuts::damage_folder(FaultKind kind, Runtime& runtime) {
     has_lost_power_ = true;
     const FileSystem model = current_run_.power_loss.value_or(FileSystem::kJournal);
     const Result<std::string> losses =
-        folder_->lose_power(draw_power_cut(choices_of(runtime), model));
+        folder_->lose_power(draw_power_cut(choices_of(runtime), model), &account);
     if (losses.has_error()) return losses.error();
     last_cut_ += ": " + *losses;
   }
   const bool is_strict = current_run_.power_loss == FileSystem::kPosix && kind != FaultKind::kCrash;
   keep_folder(is_strict ? ", strict POSIX" : "");
+  kept_.back().account = std::move(account);
   return {};
 }
 
@@ -463,6 +459,14 @@ ServerLog FolderCuts::log_of_run() const {
   return log;
 }
 
+Datum FolderCuts::power_losses() const {
+  std::vector<Datum> losses;
+  for (const KeptFolder& kept : kept_) {
+    if (!kept.account.is_null()) losses.push_back(kept.account.with("cut", kept.name));
+  }
+  return Datum::of_list(std::move(losses));
+}
+
 Attempt<void> FolderCuts::save_folders(const std::string& artifact) const {
   const std::string place = artifact + "/folders";
   std::error_code ignored;
@@ -473,7 +477,9 @@ Attempt<void> FolderCuts::save_folders(const std::string& artifact) const {
     const Result<void> written = kept.image.export_to(path);
     if (written.has_error()) return Refusal::because(written.error().text);
   }
-  return {};
+  const Datum losses = power_losses();
+  if (losses.items().empty()) return {};
+  return write_file_atomically(artifact + kPowerLossesFile, losses.json() + '\n');
 }
 
 }  // namespace causalcheck

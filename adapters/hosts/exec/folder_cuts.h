@@ -60,6 +60,7 @@ class FolderCuts : public PowerLosable, public OwnsFolder {
     return has_lost_power_ && !uses_folder_;
   }
   [[nodiscard]] const std::string& why_no_power_loss() const override { return no_power_loss_; }
+  [[nodiscard]] Datum power_losses() const override;
   [[nodiscard]] Attempt<void> save_folders(const std::string& artifact) const override;
 
  protected:
@@ -135,6 +136,7 @@ class FolderCuts : public PowerLosable, public OwnsFolder {
   struct KeptFolder {
     std::string name{};
     FolderImage image{};
+    Datum account{};  // of a power loss
   };
 
   [[nodiscard]] bool is_down() const { return has_lost_control() || why_down().has_value(); }

@@ -42,8 +42,8 @@ void FolderBackend::begin_disk_faults(const RunInfo& run) {
     return;
   }
   has_whole_recording_ = true;
-  recorder_ = std::make_unique<ImageRecorder>(
-      recording->first, run.power_loss.value_or(FileSystem::kJournal), recording->second);
+  recorder_ =
+      std::make_unique<ImageRecorder>(*recording, run.power_loss.value_or(FileSystem::kJournal));
   folder.observe(
       [this](DiskModel& disk, const std::string& call) { recorder_->at_file_call(disk, call); });
 }

@@ -42,7 +42,7 @@ Choose ImageRecorder::choices_for(ImageCase& fault) {
 
 void ImageRecorder::add_cuts(DiskModel& disk, std::optional<std::uint32_t> file_calls,
                              const std::string& text) {
-  if (is_full()) return;
+  if (is_full() || (after_calls_ > 0 && calls_ <= after_calls_)) return;
   const ImageCase aimed{calls_, is_in_call_, FaultKind::kCrash,
                         choices_to_aim(file_calls, calls_ == 0)};
   if (kinds_.contains(FaultKind::kCrash)) add(aimed, text, disk.current());

@@ -14,12 +14,19 @@
 
 namespace causalcheck {
 
+/// As DiskFaults::record_images takes it.
+struct ImageRecording {
+  FaultSet kinds{};
+  std::uint64_t seed = 0;
+  std::size_t after_calls = 0;
+};
+
 /// Collects the folders that faults could leave at each file call of one run. It is used while no
 /// watched call is let through.
 class ImageRecorder {
  public:
-  ImageRecorder(FaultSet kinds, FileSystem model, std::uint64_t seed)
-      : kinds_(kinds), model_(model), draws_(seed) {}
+  ImageRecorder(const ImageRecording& asked, FileSystem model)
+      : kinds_(asked.kinds), model_(model), after_calls_(asked.after_calls), draws_(asked.seed) {}
 
   void begin_call();
   void end_call(DiskModel& disk);
@@ -43,6 +50,7 @@ class ImageRecorder {
 
   const FaultSet kinds_;
   const FileSystem model_;
+  const std::size_t after_calls_;
   ShapeDraws draws_;
   std::size_t calls_ = 0;
   bool is_in_call_ = true;        // the first open is one

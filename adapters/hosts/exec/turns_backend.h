@@ -74,7 +74,7 @@ class TurnsBackend final : public LockStepBackend, public FolderDamage {
   [[nodiscard]] bool give_up_reuse() override { return false; }
   [[nodiscard]] bool runs_old_version() const override { return false; }
   [[nodiscard]] Result<void> upgrade(Runtime&) override { return needs_plain_threads(); }
-  void record_images(FaultSet, std::uint64_t) override {}
+  void record_images(FaultSet, std::uint64_t, std::size_t) override {}
   [[nodiscard]] std::vector<ImageCase> finish_recording() override { return {}; }
   [[nodiscard]] Result<ImageReading> read_image(std::size_t, std::span<const ApiCall>,
                                                 bool) override {

@@ -19,6 +19,7 @@
 #include "harness/campaign/replay/steady.h"
 #include "harness/campaign/run_facts.h"
 #include "harness/formats/history/history_file.h"
+#include "harness/report/calls/power_loss_table.h"
 #include "harness/support/files/files.h"
 #include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/long_fault.h"
@@ -77,7 +78,7 @@ Attempt<void> tell_anew(const CampaignOptions& options, const FoundViolation& fo
   if (!recorded) return recorded.error();
   const Artifact artifact =
       make_artifact(found.plan, *recorded, check(recorded->history, options.grounding),
-                    options.grounding, found.command + '\n');
+                    options.grounding, found.command + '\n', {}, power_losses_in(found.folder));
   for (const auto& [file, bytes] :
        {std::pair(kReportFile, &artifact.report), std::pair(kPageFile, &artifact.page)}) {
     const Attempt<void> written = write_file_atomically(found.folder + '/' + file, *bytes);

@@ -326,7 +326,7 @@ void add_fuzz_flags(CLI::App* command, FuzzArguments* a) {
   command
       ->add_option("--jobs", a->jobs,
                    "Number of parallel runs, each on its own backend. A store in a folder gets one "
-                   "for each idle processor, unless the runs are counted")
+                   "for each idle processor, unless --runs is given")
       ->capture_default_str()
       ->each([given = &a->jobs_given](const std::string&) { *given = true; });
   command
@@ -336,7 +336,7 @@ void add_fuzz_flags(CLI::App* command, FuzzArguments* a) {
   command->add_flag("--resume", a->resume,
                     "Save a checkpoint in --out, and resume from it if it exists");
   command->add_flag("--keep-going", a->keep_going,
-                    "Do not stop at the first violation; runs of a whole API then avoid its cause");
+                    "Do not stop at the first violation; runs of a table then avoid its cause");
   group("Workload and faults");
   command->add_option("--clients", a->clients, "Number of concurrent clients")
       ->capture_default_str();
@@ -353,7 +353,8 @@ void add_fuzz_flags(CLI::App* command, FuzzArguments* a) {
       ->add_option(
           "--vary", a->vary,
           "What varies between runs: all, none, or a list of keys, sizes, values, "
-          "bursts and events. The default for exec: is all that no flag fixes, otherwise none")
+          "bursts and events. By default, exec: varies everything that no other flag sets, "
+          "and other backends vary nothing")
       ->type_name("LIST");
   command
       ->add_option("--pipeline", a->pipeline,
@@ -455,6 +456,8 @@ void add_fuzz(CLI::App& program, Action& action) {
       ->type_name("BACKEND");
   add_fuzz_flags(command, a.get());
   command->footer(
+      "  causalcheck fuzz 'exec:node adapter.js'            your own store\n"
+      "  causalcheck fuzz cluster:nodes.json --time 10m     your own servers\n"
       "  causalcheck fuzz memory                            ten seconds, random seeds\n"
       "  causalcheck fuzz sqlite --runs 200 --jobs 2        a real database file\n"
       "  causalcheck fuzz 'fs:/tmp/store?reads=feed' --time 10m --keep-going\n"

@@ -15,6 +15,7 @@
 #include "harness/cli/output.h"
 #include "harness/cli/run_files.h"
 #include "harness/formats/history/history_file.h"
+#include "harness/report/calls/power_loss_table.h"
 #include "harness/report/html_report.h"
 #include "harness/report/keys/keyed_page.h"
 #include "harness/support/files/files.h"
@@ -134,7 +135,10 @@ ExitCode run_report(const ReportArguments& a) {
     HtmlReport html;
     html.title = title_of(a.path);
     html.grounding = judging->grounding;
-    for (const JudgedRun& run : *runs) html.runs.push_back({run.name, &run.own, &run.report});
+    for (const JudgedRun& run : *runs) {
+      const std::string folder = (fs::path(".") / run.path).parent_path().string();
+      html.runs.push_back({run.name, &run.own, &run.report, power_losses_in(folder)});
+    }
     if (const auto facts = read_run_facts(fs::path(first.path).parent_path().string())) {
       html.made_by = to_string(*facts);
     }

@@ -6,10 +6,12 @@
 #include <string_view>
 #include <utility>
 
+#include "checker/error_facts.h"
 #include "checker/judge/failure_cause.h"
 #include "checker/model/replicas.h"
 #include "harness/store/reports_crashes.h"
 #include "harness/support/secrets.h"
+#include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/arguments.h"
 #include "harness/workload/table/offer.h"
 #include "harness/workload/table/store_access.h"
@@ -23,6 +25,9 @@ std::string_view obstacle_in(const ApiCall& call, const TableOffer& offer) {
   const ApiVerb verb = call.invocation.verb;
   if (verb == ApiVerb::kWait) return "the clock that CausalCheck moves";
   if (verb == ApiVerb::kReconnect) return "session tokens";
+  if (call.invocation.closes_while_busy()) return "a close beside other calls";
+  if (offer.contract.has_stable_results && is_defect(call.reply))
+    return "a check of earlier results";
   if (call.was_repeated) return "a read that waits for a write";
   if (opens_watch(verb)) return "a check of notifications";
   if (verb == ApiVerb::kDrain || (verb == ApiVerb::kDequeue && offer.has_acks)) {
@@ -38,6 +43,8 @@ std::string_view obstacle_to_direct_test(const ShrinkResult& shrunk, const Serve
   if (!history.faults.empty() && !is_fatal_crash(history))
     return "a process of its own, whose end and output are watched";
   if (shrunk.plan.script.empty()) return "its schedule";
+  if (calls_in_bursts(shrunk.plan.script) > 0)
+    return "calls in tight loops, and a check of them all";
   const bool has_secret = std::ranges::any_of(
       store.arguments, [](const std::string& word) { return scrub_secrets(word) != word; });
   if (store.given.empty() || has_secret ||

@@ -130,7 +130,7 @@ void add_untested_workload(const CampaignSummary& summary, std::vector<Untested>
   if (coverage.expiring_writes > 0) {
     all.push_back({"early-expiry",
                    "values that expire too early or too late: a time to live was 2 ms or an hour; "
-                   "serve the store's whole API with a clock (docs/reference/tables.md)"});
+                   "serve the store as a table with a clock (docs/reference/tables.md)"});
   }
   if (coverage.keys_alive > 0) {
     all.push_back({"more-keys", fmt::format("more than {}: no run had more with a value at once",

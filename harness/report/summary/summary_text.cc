@@ -6,6 +6,7 @@
 #include <chrono>
 
 #include "harness/campaign/campaign.h"
+#include "harness/campaign/gaps.h"
 #include "harness/campaign/levels/level_ladder.h"
 #include "harness/report/summary/coverage_text.h"
 #include "harness/run/record/shaped_value.h"
@@ -138,6 +139,7 @@ std::vector<Untested> not_tested(const CampaignSummary& summary) {
   add_untested_faults(summary, all);
   add_refused_values(summary.values, all);
   add_untested_workload(summary, all);
+  add_unmet_pairs(summary.coverage, all);
   if (summary.overlaps_inside == 0) {
     all.push_back({"overlapping-calls",
                    summary.reach.simulated

@@ -3,11 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
 
 #include "checker/explain.h"
+#include "checker/explain/call_text.h"
 #include "checker/explain/explain_calls.h"
 #include "checker/explain/whole_run.h"
 #include "checker/timeline.h"
@@ -81,12 +83,36 @@ bool may_be_caused_by_turns(const Plan& plan, const History& history) {
          (history.faults.empty() && std::ranges::any_of(history.operations, is_error));
 }
 
+/// Says what the clients repeat in the last burst of `script`, if it has one.
+void add_loops(const CallScript& script, std::vector<std::string>& notes) {
+  constexpr std::size_t kCallsShownMax = 5;
+  const auto is_repeated = [](const ScriptEntry& entry) { return entry.burst != 0; };
+  std::map<std::string, std::vector<const ScriptEntry*>> loops;
+  for (auto entry = std::find_if(script.rbegin(), script.rend(), is_repeated);
+       entry != script.rend() && is_repeated(*entry); ++entry) {
+    loops[entry->client].push_back(&*entry);
+  }
+  for (auto& [client, entries] : loops) {
+    std::ranges::reverse(entries);
+    std::string calls;
+    for (std::size_t i = 0; i < std::min(entries.size(), kCallsShownMax); ++i) {
+      calls += (i == 0 ? "" : ", ") + invocation_text(entries[i]->invocation);
+    }
+    if (entries.size() > kCallsShownMax)
+      calls += fmt::format(" and {} more", entries.size() - kCallsShownMax);
+    const std::uint32_t rounds = entries.front()->burst;
+    notes.push_back(fmt::format("in a burst, {} calls {}{}", client, calls,
+                                rounds == 1 ? "" : fmt::format(", {} times over", rounds)));
+  }
+}
+
 }  // namespace
 
 std::vector<std::string> workload_notes(const Plan& plan, const History& history,
                                         const Report& report) {
   const std::vector<const Violation*> violations = by_cause(report);
   std::vector<std::string> notes;
+  add_loops(plan.script, notes);
   if (violations.empty()) return notes;
   const Violation& cause = *violations.front();
   const std::set<MessageId> involved = messages_involved(cause, history);

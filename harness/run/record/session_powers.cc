@@ -119,7 +119,7 @@ Result<Reply> perform_by_method(Session& session, const SessionPowers& powers, c
     case Verb::kMaintain:
       return reply_from(powers.methods->maintain(deadline));
     case Verb::kInvoke:
-      return Error(ErrorCode::kUnavailable, "not sent: this store does not offer its whole API");
+      return Error(ErrorCode::kUnavailable, "not sent: this store is not served as a table");
     case Verb::kReopen:
       break;
   }

@@ -64,6 +64,8 @@ bool relies_on_difference(const Invocation& call, const TableOffer& was, const T
     case ApiVerb::kTransact:
       return differs(&ContractTerms::steps) || differs(&ContractTerms::ranges) ||
              differs(&ContractTerms::values);
+    case ApiVerb::kClose:
+      return call.closes_while_busy() && differs(&ContractTerms::has_concurrent_close);
     case ApiVerb::kReopen:
       return differs(&ContractTerms::is_persistent);
     default:

@@ -47,7 +47,7 @@ CallScript in_sequence(CallScript script) {
 }
 
 CallScript as_they_stand(CallScript script) {
-  for (ScriptEntry& entry : script) entry.start = entry.end = 0;
+  for (ScriptEntry& entry : script) entry.start = entry.end = entry.burst = 0;
   return with_all_spans(std::move(script));
 }
 

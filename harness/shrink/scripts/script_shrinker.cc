@@ -6,6 +6,7 @@
 
 #include "checker/model/table_offer.h"
 #include "harness/run/recorded_script.h"
+#include "harness/shrink/scripts/burst_scripts.h"
 #include "harness/shrink/scripts/delayed_scripts.h"
 #include "harness/shrink/scripts/drop_elements.h"
 #include "harness/shrink/scripts/fewer_long_faults.h"
@@ -33,6 +34,9 @@ constexpr std::uint32_t kRoundsOfTheWhole = 10;
 // A script with delays replaces one without if it fails so often in a row.
 constexpr std::uint32_t kSteadyRuns = 8;
 constexpr double kShareForSteadying = 0.2;
+// The calls of a burst while it is shrunk, and the most that a saved one gets to fail every time.
+constexpr std::uint64_t kCallsOfATriedBurst = 4000;
+constexpr std::uint64_t kCallsOfASavedBurstMax = 32'000;
 
 class ScriptShrinker {
  public:
@@ -47,6 +51,7 @@ class ScriptShrinker {
   /// False if the budget ran out first.
   bool run(const FailedScript& failed, const Symptom& symptom) {
     if (offer_.network) return run_on_network();
+    if (calls_in_bursts(script()) > 0) return run_on_burst();
     drop_long_faults();
     const CallScript whole = script();
     guess();
@@ -55,6 +60,7 @@ class ScriptShrinker {
     drop_options();
     if (!trials_.has_failed()) guess_with_delays();
     if (!trials_.has_failed() && !trials_.attempt(whole, kRoundsOfTheWhole)) {
+      if (try_as_burst(racing_guesses(whole))) return run_on_burst();
       if (!failed.may_be_rare) return false;
       if (!trials_.attempt_rare(up_to_failure(whole), 0.5) && !trials_.attempt_rare(whole, 1))
         return false;
@@ -74,11 +80,49 @@ class ScriptShrinker {
     if (!trials_.is_steady()) reduce();
     const bool is_finished = !trials_.is_spent();
     if (!trials_.is_steady()) make_frequent();
+    if (!trials_.is_steady() && try_as_burst({script()})) return run_on_burst();
     return is_finished;
   }
 
  private:
   [[nodiscard]] const CallScript& script() const { return trials_.script(); }
+
+  bool try_as_burst(const std::vector<CallScript>& races) {
+    if (!on_threads_ || !offer_.can_burst()) return false;
+    return std::ranges::any_of(races, [this](const CallScript& race) {
+      return std::ranges::any_of(as_bursts(race), [this](const CallScript& form) {
+        return trials_.attempt_steady(with_longer_bursts(form, kCallsOfATriedBurst), 2);
+      });
+    });
+  }
+
+  // Each entry that goes takes its calls along, so those that stay get more rounds.
+  bool run_on_burst() {
+    const auto lengthen = [this](std::uint64_t calls, std::uint32_t rounds) {
+      return trials_.attempt(with_longer_bursts(script(), calls), rounds);
+    };
+    lengthen(kCallsOfATriedBurst, kRoundsOfTheWhole);
+    if (!trials_.has_failed() && !trials_.attempt(CallScript(script()), kRoundsOfTheWhole) &&
+        !lengthen(kCallsOfASavedBurstMax, kRoundsOfTheWhole)) {
+      return false;
+    }
+    trials_.attempt(in_sequence(script()));
+    drop_options();
+    drop_clients();
+    lengthen(kCallsOfATriedBurst, 1);
+    reduce(0.6);
+    if (script().size() <= kReadableScript) simplify();
+    const bool is_finished = !trials_.is_spent();
+    trials_.measure();
+    // A machine with other work lets fewer calls meet, so even a steady burst gets longer.
+    for (std::uint64_t calls = 2 * kCallsOfATriedBurst; calls <= kCallsOfASavedBurstMax;
+         calls *= 2) {
+      const CallScript longer = with_longer_bursts(script(), calls);
+      if (longer != script() && trials_.attempt_anyway(longer)) trials_.measure();
+      if (trials_.is_steady()) break;
+    }
+    return is_finished;
+  }
 
   bool run_on_network() {
     if (!trials_.attempt(CallScript(script()), kRoundsOfTheWhole)) return false;
@@ -327,7 +371,8 @@ std::optional<ShrinkResult> shrink_script(const RunnerSource& runners, const Fai
   CallScript script = with_all_spans(plan.script);
   symptom.mark(failed.history, failed.report, script);
   trials.begin_with(std::move(script));
-  const TableOffer offer = offer_in(failed.history);
+  TableOffer offer = offer_in(failed.history);
+  offer.takes_bursts = first->api != nullptr && TableOffer(first->api->api_offer()).can_burst();
   if (offer.network && !offer.network->is_real_time && offer.network->unrepeatable.empty()) {
     trials.expect_repeats();
   } else if (offer.connects && !offer.network) {

@@ -19,6 +19,9 @@ constexpr std::uint32_t kRaceRoundsLeast = 4;
 constexpr std::uint32_t kRaceRoundsMax = 48;
 constexpr std::uint32_t kRoundsOfFrequentRace = 16;
 constexpr std::uint32_t kRunsOfARareRace = 500;
+// Each run of a burst has hundreds of races.
+constexpr std::uint32_t kBurstRoundsLeast = 2;
+constexpr std::uint32_t kBurstRoundsMax = 12;
 constexpr std::uint32_t kSchedulesLeast = 3;
 constexpr std::uint32_t kSchedulesOfARace = 30;
 constexpr std::uint32_t kSchedulesMax = 150;
@@ -94,6 +97,7 @@ std::uint32_t ScriptTrials::rounds_for(const Plan& plan, const CallScript& scrip
     return std::clamp(2 * by_rate, is_lucky ? kSchedulesOfARace : kSchedulesLeast,
                       is_lucky || !has_overlaps(script_) ? kSchedulesMax : kSchedulesLeast);
   }
+  if (calls_in_bursts(script) > 0) return std::clamp(by_rate, kBurstRoundsLeast, kBurstRoundsMax);
   if (!races && !may_lag_)
     return is_steady() || has_overlaps(script_) ? 1 : std::min(by_rate, kRaceRoundsMax);
   const auto by_size = static_cast<std::uint32_t>(kCallsForARace / script.size());
@@ -262,6 +266,16 @@ bool ScriptTrials::attempt_steady(const CallScript& script, std::uint32_t times)
   return true;
 }
 
+bool ScriptTrials::attempt_anyway(const CallScript& script) {
+  const Plan plan = plan_of(base_, script);
+  for (std::uint32_t tries = 1; tries <= kRaceRoundsLeast && validate(plan); ++tries) {
+    if (!fails(plan)) continue;
+    accept(base_, script, {1, tries});
+    return true;
+  }
+  return false;
+}
+
 bool ScriptTrials::attempt_rare(const CallScript& script, double share) {
   const Plan plan = plan_of(base_, script);
   if (!on_threads_ || !has_overlaps(script) || !validate(plan)) return false;
@@ -290,7 +304,7 @@ void ScriptTrials::accept(const Plan& base, const CallScript& script, Replays re
 void ScriptTrials::measure() {
   if (!best_ || !on_threads_) return;
   const Clock::time_point until = Clock::now() + kTimeToMeasure;
-  const bool races = has_overlaps(script_);
+  const bool races = has_overlaps(script_) || calls_in_bursts(script_) > 0;
   while (best_->fails < (races ? 2 : 1) * kFailuresToMeasure && best_->tries < kRunsToMeasure &&
          Clock::now() < until) {
     const bool has_failed_again = fails(best_->plan);

@@ -49,6 +49,8 @@ class ScriptTrials {
   bool attempt(const Plan& base, const CallScript& script, std::uint32_t least_rounds = 1);
   /// Accepts `script` if it fails `times` in a row.
   bool attempt_steady(const CallScript& script, std::uint32_t times);
+  /// Accepts `script` if it fails in one of a few runs, even if the time is used.
+  bool attempt_anyway(const CallScript& script);
   /// Accepts `script` if it fails at all in many runs, before `share` of the time is used.
   bool attempt_rare(const CallScript& script, double share);
   /// The cause of `wrong`, which `history` of `plan` has shown. Its runs have a budget of their

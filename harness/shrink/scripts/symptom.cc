@@ -160,6 +160,8 @@ bool Symptom::is_possible_in(const CallScript& script) const {
 
 void Symptom::mark(const History& history, const Report& report, CallScript& script) const {
   for (ScriptEntry& entry : script) entry.is_involved = false;
+  // An entry of a burst stands for many calls, so it is not known which ones matter.
+  if (calls_in_bursts(script) > 0) return static_cast<void>(script.back().is_involved = true);
   if (!history.api_calls.empty()) return mark_api_calls(history, report, script);
   std::set<OperationIndex> involved;
   const Violation* const violation = violation_in(report);

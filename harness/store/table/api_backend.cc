@@ -220,6 +220,10 @@ class ApiBackend final : public Backend,
   }
 
   Result<std::size_t> send(std::span<ApiCall> calls) {
+    if (!calls.empty() && calls.front().is_in_burst) {
+      store_->burst(calls);
+      return calls.size();
+    }
     const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(1);
     std::size_t made = 0;
     for (ApiCall& call : calls) {

@@ -8,6 +8,7 @@
 #include "harness/run/schedule/steady_runtime.h"
 #include "harness/run/store_closing.h"
 #include "harness/store/nodes/node_network.h"
+#include "harness/store/table/burst_threads.h"
 #include "harness/store/table/plain_store.h"
 #include "harness/store/table/user_code.h"
 #include "harness/workload/table/network/network_offer.h"
@@ -48,6 +49,8 @@ OpenApiStore::OpenApiStore(const MakeApiTable& make, std::map<std::string, std::
   is_thread_safe_ = table_->is_thread_safe;
   has_revisions_ = table_->has_revisions && table_->connect != nullptr;
   const ContractTerms contract(table_->contract);
+  has_concurrent_close_ = contract.has_concurrent_close;
+  if (contract.has_stable_results) kept_.emplace();
   if (!table_->watches.empty() &&
       (contract.has_number_keys || contract.values != ValueType::kText)) {
     throw AdapterMisuse("the watches of a table need keys and values that are text");
@@ -103,8 +106,7 @@ Datum OpenApiStore::offer() const {
   }
   std::vector<Datum> verbs;
   for (const std::string& name : names_in_order(table_->verbs, table_->order)) {
-    if (!name.starts_with("operation.") && !(name == "close" && table_->connect))
-      verbs.emplace_back(name);
+    if (!name.starts_with("operation.") && name != "close") verbs.emplace_back(name);
   }
   for (const std::string& name : names_in_order(table_->opens, table_->order)) {
     if (name != "namespace") verbs.emplace_back(name);
@@ -129,6 +131,7 @@ Datum OpenApiStore::offer() const {
       {"disposable", Datum::of_boolean(table_->disposable)},
       {"clock", Datum::of_boolean(table_->clock.value_or(true))},
       {"stretches", "sequential"},
+      {"bursts", Datum::of_boolean(true)},
   });
   const bool is_queue = function_for(table_->verbs, {ApiVerb::kDequeue}) != nullptr;
   return is_queue ? offer.with("drains", Datum::of_boolean(false)) : offer;
@@ -147,8 +150,12 @@ ApiReply OpenApiStore::call(const Invocation& call, ClientId client) {
     if (closes) close(client);
     result = closes ? Datum() : perform(call, client);
   };
+  std::optional<ApiReply> failure = kept_
+                                        ? run_user_code([&] { kept_->during(call.method(), work); })
+                                        : run_user_code(std::cref(work));
+  if (kept_ && !failure && result && !closes) failure = kept_->check();
   ApiReply reply{ApiReply::Status::kSkipped};
-  if (std::optional<ApiReply> failure = run_user_code(std::cref(work))) {
+  if (failure) {
     reply = *std::move(failure);
   } else if (result) {
     reply.status = ApiReply::Status::kOk;
@@ -163,8 +170,34 @@ ApiReply OpenApiStore::call(const Invocation& call, ClientId client) {
   return reply;
 }
 
+// The functions are looked up first, and no lock of ours is taken, since both would keep the calls
+// apart.
+void OpenApiStore::burst(std::span<ApiCall> calls) {
+  std::vector<const std::function<Datum(const ApiTable::Arguments&)>*> functions;
+  functions.reserve(calls.size());
+  for (const ApiCall& one : calls) {
+    const bool is_direct = one.invocation.verb != ApiVerb::kClose && !setup_failure_;
+    functions.push_back(is_direct ? function_for(table_->verbs, one.invocation, table_->order)
+                                  : nullptr);
+  }
+  run_on_threads(calls, [&](std::size_t place) {
+    const Invocation& made = calls[place].invocation;
+    if (functions[place] == nullptr || !is_thread_safe_) return call(made, calls[place].client);
+    ApiReply reply{ApiReply::Status::kOk};
+    const auto work = [&] { reply.result = (*functions[place])(made.arguments.items()); };
+    if (std::optional<ApiReply> failure = run_user_code(std::cref(work))) return *failure;
+    if (row_of(made.verb).returns_nothing()) reply.result = {};
+    return reply;
+  });
+}
+
 std::optional<Datum> OpenApiStore::perform(const Invocation& call, ClientId client) {
   if (call.on.is_number()) return on_handle(call, client);
+  if (call.verb == ApiVerb::kClose) {
+    const bool has_closed =
+        call.closes_while_busy() && has_concurrent_close_ && call_own_close(*table_);
+    return has_closed ? std::optional(Datum()) : std::nullopt;
+  }
   if (call.verb == ApiVerb::kWait) {
     return clock_.wait(call.arguments.at(0).number()) ? std::optional(Datum()) : std::nullopt;
   }
@@ -189,6 +222,7 @@ std::optional<Datum> OpenApiStore::perform(const Invocation& call, ClientId clie
   while (!connections_.empty()) disconnect(std::string(connections_.begin()->first));
   drop_table();
   table_ = std::make_shared<ApiTable>(make_(*this));
+  is_closed_ = false;
   return Datum();
 }
 
@@ -219,7 +253,16 @@ void OpenApiStore::drop_table() {
   handles_.clear();
   namespaces_.clear();
   connections_.clear();
-  table_ = std::make_shared<ApiTable>();
+  const std::shared_ptr<ApiTable> table = std::exchange(table_, std::make_shared<ApiTable>());
+  if (table != nullptr) call_own_close(*table);
+}
+
+bool OpenApiStore::call_own_close(const ApiTable& table) {
+  // With `connect`, the function of that name returns a session token.
+  if (table.connect || !table.verbs.contains("close")) return false;
+  if (is_closed_.exchange(true)) return false;
+  table.verbs.at("close")({});
+  return true;
 }
 
 std::shared_ptr<ApiTable> OpenApiStore::table_of(const Datum& space, ClientId client) {

@@ -12,6 +12,7 @@
 
 #include "checker/invocation.h"
 #include "harness/store/table/api_watch.h"
+#include "harness/store/table/kept_results.h"
 #include "harness/store/table/quiet_mutex.h"
 #include "harness/store/table/store_clock.h"
 #include "harness/support/files/temporary_folder.h"
@@ -40,6 +41,8 @@ class OpenApiStore final : private ApiEnvironment {
   [[nodiscard]] Datum offer() const;
   [[nodiscard]] const ApiTable& table() const { return *table_; }
   [[nodiscard]] ApiReply call(const Invocation& call, ClientId client = 0);
+  /// Makes the calls of a burst, and fills in their replies and spans. No other call is open.
+  void burst(std::span<ApiCall> calls);
   /// Null unless the table is a set of nodes.
   [[nodiscard]] NodeNetwork* network() const { return network_.get(); }
 
@@ -72,6 +75,8 @@ class OpenApiStore final : private ApiEnvironment {
   /// Destroys the store and all that it has opened.
   void close(ClientId client);
   void drop_table();
+  /// Calls the store's own `close`, if it has one that has not been called. False otherwise.
+  bool call_own_close(const ApiTable& table);
   [[nodiscard]] std::optional<Datum> on_watch(ApiWatch& watch, const Invocation& call,
                                               ClientId client);
   /// The calls that end the open watches and transactions.
@@ -88,6 +93,9 @@ class OpenApiStore final : private ApiEnvironment {
   std::shared_ptr<ApiTable> table_{};
   bool is_thread_safe_ = false;
   bool has_revisions_ = false;
+  bool has_concurrent_close_ = false;
+  std::atomic<bool> is_closed_{false};
+  std::optional<KeptResults> kept_{};
   QuietMutex in_turn_{};  // held during each call of a store that is not
   QuietMutex mutex_{};    // guards the rest
   std::map<std::string, std::shared_ptr<ApiTable>> connections_{};

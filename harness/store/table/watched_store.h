@@ -21,7 +21,7 @@
 namespace causalcheck {
 
 inline constexpr SettingHelp kWatchesSetting{
-    "watches", "off|on", "test the whole API of plain keys, with every notification of watches"};
+    "watches", "off|on", "test it as a table of verbs, with every notification of watches"};
 
 /// One client's connection to a server. Errors: kRejected and kUnavailable mean that a call had no
 /// effect.

@@ -30,6 +30,9 @@ constexpr std::chrono::seconds kLifeTime{15};
 constexpr std::array<Time, kLifeScaleMax + 1> kBudgetOfScale{
     Time(), std::chrono::seconds(8), std::chrono::minutes(1), std::chrono::minutes(10)};
 constexpr std::size_t kContinuationsMax = 2;
+// The first round of one in so many seeds takes its images from an old store.
+constexpr std::uint64_t kSeedsPerOldStore = 12;
+constexpr std::size_t kKeysOfAnOldStore = 500;
 constexpr std::size_t kKeysOfAPlainImage = 8;  // each takes a request in each image
 
 /// The numbers of the cases of each image, in a random order of the images.
@@ -47,6 +50,10 @@ std::vector<std::vector<std::size_t>> cases_by_image(const std::vector<ImageCase
     std::swap(images[left - 1], images[draws.below(left)]);
   }
   return images;
+}
+
+bool has_old_store(const PlanOptions& options, std::uint64_t seed) {
+  return seed % kSeedsPerOldStore == 8 && options.variety.value_or(Variety{}).events;
 }
 
 /// Makes `plan` one that runs `script`, and arms `faults`.
@@ -130,7 +137,12 @@ KindOfRun FolderPlanner::kind_of(const PlanOptions& options, std::uint64_t seed)
 }
 
 bool FolderPlanner::skips_seed(const PlanOptions& options, std::uint64_t seed, Time budget) const {
-  if (rounds_ != Rounds::kShareOfTime || kind_of(options, seed) != KindOfRun::kLife) return false;
+  if (rounds_ != Rounds::kShareOfTime) return false;
+  const KindOfRun kind = kind_of(options, seed);
+  // Aging cannot end early, so a slow store needs a long campaign for it.
+  if (kind == KindOfRun::kCrashImages && has_old_store(options, seed))
+    return recorded_call_ * static_cast<int>(kAgingCallsMax) > budget / 2;
+  if (kind != KindOfRun::kLife) return false;
   // Lives get half of the time, or a third beside crash images. The rare large ones may overdraw.
   const bool has_images = !(faults_of(options.faults) & kWithImages).empty();
   const std::uint32_t scale = life_scale_of(seed);
@@ -174,7 +186,8 @@ void FolderPlanner::choose_menu(const PlanOptions& options, KindOfRun kind, Plan
   options_ = options;
   // The images of a table are read in stretches.
   if (table_.api != nullptr && TableOffer(table_.api->api_offer()).takes_stretches) {
-    menu_ = &table_.planner->draw_menu(options, plan, kind);
+    const bool is_old = kind == KindOfRun::kCrashImages && has_old_store(options, plan.seed);
+    menu_ = &table_.planner->draw_menu(options, plan, is_old ? KindOfRun::kLife : kind);
     return;
   }
   plain_menu_ = plain_menu(has_deletes_ && options.deletes, disk_.disk_traits().maintains);
@@ -216,12 +229,29 @@ bool FolderPlanner::draw_image_script(const Plan& plan, std::uint32_t length, Sh
   return false;
 }
 
+bool FolderPlanner::draw_old_store(const Plan& plan, ShapeDraws& draws) {
+  if (round_ > 0 || is_plain() || !has_old_store(options_, plan.seed) ||
+      !menu_has(*menu_, ApiVerb::kPut) || !menu_has(*menu_, ApiVerb::kGet)) {
+    return false;
+  }
+  ApiMenu smaller = *menu_;
+  smaller.pools.keys_max = std::min(smaller.pools.keys_max, kKeysOfAnOldStore);
+  // A life that expects faults makes few calls, with long lists.
+  Plan life{.seed = draws.below(UINT32_MAX), .clients = 1};
+  life.faults = names_of({FaultKind::kCrash});
+  life.options = plan.options;
+  draw_api_script(options_, smaller, life, KindOfRun::kLife);
+  if (table_.causes != nullptr) table_.causes->avoid(life);
+  script_ = image_script_of_life(life.script, smaller, draws.one_of<3>({4, 10, 24}), draws);
+  return !script_.reads.empty() && life.options == plan.options;
+}
+
 bool FolderPlanner::begin_round(Plan& plan) {
   ShapeDraws draws(split_mix(plan.seed) + 12 + (round_ << 8U));
   const std::uint32_t length =
       std::clamp(options_.events * draws.one_of<3>({1, 2, 4}) / 5, 2U, 200U);
   FaultSet armed = kinds_;
-  if (!draw_image_script(plan, length, draws)) return false;
+  if (!draw_old_store(plan, draws) && !draw_image_script(plan, length, draws)) return false;
   if (is_plain()) {
     script_ = lowered(script_);
   } else {
@@ -236,7 +266,8 @@ bool FolderPlanner::begin_round(Plan& plan) {
 
 void FolderPlanner::begin_run(const Plan& plan) {
   began_ = std::chrono::steady_clock::now();
-  if (stage_ == Stage::kRecords) disk_.record_images(kinds_of_round(), plan.seed + (round_ << 32U));
+  if (stage_ == Stage::kRecords)
+    disk_.record_images(kinds_of_round(), plan.seed + (round_ << 32U), script_.aging_calls);
   if (stage_ == Stage::kForces) disk_.force_image(suspect_);
 }
 
@@ -254,6 +285,12 @@ bool FolderPlanner::skips_call(std::size_t place, bool is_late) {
 }
 
 void FolderPlanner::end_run(Plan& plan) {
+  if (stage_ == Stage::kRecords) {
+    // Starting the store and taking the images count too, so the least of all runs is the best
+    // guess.
+    const Time each = (std::chrono::steady_clock::now() - began_) / std::ssize(plan.script);
+    recorded_call_ = recorded_call_ == Time() ? each : std::min(recorded_call_, each);
+  }
   if (stage_ == Stage::kLives) {
     stage_ = Stage::kDone;
     lived_for_ += std::chrono::steady_clock::now() - began_;

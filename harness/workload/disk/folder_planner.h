@@ -76,6 +76,7 @@ class FolderPlanner {
   void draw_run(KindOfRun kind, FaultSet faults, Plan& plan);
   [[nodiscard]] bool begin_round(Plan& plan);
   [[nodiscard]] bool draw_image_script(const Plan& plan, std::uint32_t length, ShapeDraws& draws);
+  [[nodiscard]] bool draw_old_store(const Plan& plan, ShapeDraws& draws);
   [[nodiscard]] FaultSet kinds_of_round() const;
   [[nodiscard]] bool take_next_run(Plan& plan);
 
@@ -92,7 +93,8 @@ class FolderPlanner {
   std::chrono::steady_clock::time_point rounds_end_ = std::chrono::steady_clock::now();
   Time time_left_{};  // by a seed whose rounds ended with a failure
   const std::chrono::steady_clock::time_point campaign_began_ = rounds_end_;
-  Time lived_for_{};  // in all long lives
+  Time lived_for_{};      // in all long lives
+  Time recorded_call_{};  // how long a call of a recorded run takes
   Stage stage_ = Stage::kDone;
   std::chrono::steady_clock::time_point began_{};  // of the run
   std::optional<std::size_t> skipped_from_{};

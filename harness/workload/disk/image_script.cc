@@ -51,12 +51,15 @@ void add_reads_of_map(const ApiMenu& menu, ShapeDraws& draws, ImageScript& scrip
   const auto put = std::ranges::find(menu.methods, ApiVerb::kPut, &Invocation::verb);
   if (get == menu.methods.end() || put == menu.methods.end()) return;
   std::set<std::pair<Datum, Datum>> keys;
-  for (const ScriptEntry& entry : script.calls) {
-    const Invocation& call = entry.invocation;
+  std::set<std::pair<Datum, Datum>> recent;  // those of the calls that get images
+  for (std::size_t i = 0; i < script.calls.size(); ++i) {
+    const Invocation& call = script.calls[i].invocation;
     if (!row_of(call.verb).names_keys()) continue;
     const Datum space = call.on.is_text() ? call.on : Datum();
-    static_cast<void>(
-        with_keys(call, [&](const Datum& key) { return keys.emplace(space, key).first->second; }));
+    static_cast<void>(with_keys(call, [&](const Datum& key) {
+      if (i >= script.aging_calls) recent.emplace(space, key);
+      return keys.emplace(space, key).first->second;
+    }));
   }
   if (keys.empty()) return;
   const auto& [last_space, last_key] = *keys.rbegin();
@@ -69,12 +72,17 @@ void add_reads_of_map(const ApiMenu& menu, ShapeDraws& draws, ImageScript& scrip
     listings.push_back(std::move(method));
   }
   script.reads.push_back(entry_calling({ApiVerb::kSettle}));
-  if (!listings.empty() && draws.one_in(2)) {
+  if (!listings.empty() && (script.aging_calls > 0 || draws.one_in(2))) {
     script.reads.push_back(entry_calling(draws.pick(listings)));
   }
-  std::size_t left = keys.size();
-  for (const auto& [space, key] : keys) {
-    if (--left % (1 + keys.size() / kKeysOfAnImageMax) != 0) continue;
+  std::set<std::pair<Datum, Datum>> read;
+  for (const auto* const all : {&keys, &recent}) {
+    std::size_t left = all->size();
+    for (const auto& one : *all) {
+      if (--left % (1 + all->size() / kKeysOfAnImageMax) == 0) read.insert(one);
+    }
+  }
+  for (const auto& [space, key] : read) {
     script.reads.push_back(entry_calling({get->verb, get->way, Datum::of_list({key}), space}));
   }
   const Datum value = plain_value(menu.contract.values, kValueOfLaterWrite);
@@ -189,6 +197,33 @@ ImageScript image_script_of(const CallScript& drawn, const ApiMenu& menu, std::s
     lengthen_values(menu.pools, draws, script.calls);
     add_reads_of_map(menu, draws, script);
   }
+  return script;
+}
+
+ImageScript image_script_of_life(const CallScript& life, const ApiMenu& menu, std::size_t length,
+                                 ShapeDraws& draws) {
+  ImageScript script;
+  std::vector<std::size_t> ends;  // at which no transaction is open
+  std::vector<std::size_t> after_upkeep;
+  for (const ScriptEntry& entry : std::span(life).first(settle_in(life))) {
+    const Invocation& call = entry.invocation;
+    if (!entry.is(Verb::kInvoke) || !may_change_files(call.verb)) continue;
+    if (script.calls.size() == kAgingCallsMax) break;
+    script.calls.push_back(entry_calling(call));
+    const bool is_open =
+        call.verb == ApiVerb::kBegin || (call.on.is_number() && !ends_transaction(call.verb));
+    if (!is_open) ends.push_back(script.calls.size());
+    if (call.verb == ApiVerb::kMaintain) after_upkeep.push_back(script.calls.size());
+  }
+  const auto is_early = [&](std::size_t end) {
+    return end <= std::max(length, script.calls.size() / 2);
+  };
+  std::erase_if(ends, is_early);
+  std::erase_if(after_upkeep, is_early);
+  if (ends.empty()) return {};
+  script.calls.resize(draws.pick(after_upkeep.empty() || draws.one_in(2) ? ends : after_upkeep));
+  script.aging_calls = script.calls.size() - length;
+  add_reads_of_map(menu, draws, script);
   return script;
 }
 

@@ -10,12 +10,17 @@
 
 namespace causalcheck {
 
+/// Each is a request, and the images are judged with all of them.
+inline constexpr std::size_t kAgingCallsMax = 800;
+
 /// The script of a run whose crash images are opened.
 struct ImageScript {
   CallScript calls{};  // one after another
   CallScript reads{};  // what is asked of each image
   /// A write of a new value that `reads` would show, for after a recovery.
   std::optional<ScriptEntry> later_write{};
+  /// So many of `calls` only make the store old. No images are taken of those.
+  std::size_t aging_calls = 0;
 
   [[nodiscard]] CallScript whole() const;
   /// The calls up to `fault`, that fault, and the reads.
@@ -37,5 +42,10 @@ void lengthen_values(const Pools& pools, ShapeDraws& draws, CallScript& script);
 /// no faults. Some values are made long enough to span sectors.
 [[nodiscard]] ImageScript image_script_of(const CallScript& drawn, const ApiMenu& menu,
                                           std::size_t length, ShapeDraws& draws);
+
+/// The same for a long life: its calls up to some point after the fill, of which only the last
+/// `length` get images. It has no calls if the life has too few.
+[[nodiscard]] ImageScript image_script_of_life(const CallScript& life, const ApiMenu& menu,
+                                               std::size_t length, ShapeDraws& draws);
 
 }  // namespace causalcheck

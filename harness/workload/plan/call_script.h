@@ -107,6 +107,9 @@ struct ScriptEntry {
   Await awaits = Await::kNo;
   NetworkChange change{};
   NetworkTiming timing{};
+  /// Neighbours that have this are a burst: each client goes through its own entries in a tight
+  /// loop, and makes this one in so many rounds.
+  std::uint32_t burst = 0;
 
   [[nodiscard]] bool is_call() const { return kind == Kind::kCall || kind == Kind::kFinalRead; }
   [[nodiscard]] bool is(Verb which) const { return kind == Kind::kCall && verb == which; }

@@ -274,6 +274,7 @@ json script_entry_to_json(const ScriptEntry& entry) {
   }
   if (entry.start != 0) out["span"] = {entry.start, entry.end};
   if (entry.sent != 0) out["sent"] = entry.sent;
+  if (entry.burst != 0) out["burst"] = entry.burst;
   if (!entry.draws.empty()) out["draws"] = entry.draws;
   if (entry.due_ms != 0) out["due_ms"] = entry.due_ms;
   if (entry.due_fault != 0) out["due_fault"] = entry.due_fault;
@@ -304,6 +305,7 @@ ScriptEntry read_script_entry(JsonMembers<> json) {
     entry.start = span[0];
     entry.end = span[1];
     json["sent"].read(entry.sent);
+    json["burst"].read(entry.burst);
     json["draws"].read(entry.draws);
     json["due_ms"].read(entry.due_ms);
     json["due_fault"].read(entry.due_fault);

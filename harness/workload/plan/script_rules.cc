@@ -117,6 +117,20 @@ bool is_plain_write(const ScriptEntry& entry) {
          row_of(entry.invocation.verb).names_keys();
 }
 
+/// The adapter runs a script with a burst by itself, so no entry may need the harness.
+std::string problem_beside_burst(const ScriptEntry& entry, const Plan& plan) {
+  const bool is_plain = entry.is(Verb::kInvoke) && plan.faults.empty() && entry.start == 0 &&
+                        entry.sent == 0 && !entry.reconnects && !entry.is_unanswered &&
+                        entry.delays == CallDelays{} && entry.awaits == ScriptEntry::Await::kNo &&
+                        entry.client.find('~') == std::string::npos;
+  if (!is_plain) {
+    return "is in a script with a burst, which can have only a table's calls, without faults, "
+           "spans, waits or delays";
+  }
+  if (entry.burst == 0 || can_be_in_burst(entry.invocation)) return {};
+  return "cannot be in a burst, since it needs a handle, a namespace, the clock or a model";
+}
+
 std::string problem_with_entry(const ScriptEntry& entry, const Plan& plan) {
   if (client_index(entry.client).value_or(plan.clients) >= plan.clients) {
     return fmt::format("has the client {}; clients are A, B, ... and after a restart A~2, A~3, ...",
@@ -163,6 +177,20 @@ bool ScriptEntry::writes() const {
   if (is(Verb::kInvoke)) return row_of(invocation.verb).writes;
   return std::ranges::any_of(
       steps, [](const ScriptStep& step) { return step.action != StepAction::kGet; });
+}
+
+bool can_be_in_burst(const Invocation& call) {
+  const ApiVerbRow& row = row_of(call.verb);
+  if (!call.on.is_null() || call.handle != 0 || row.group == ApiGroup::kExpiry) return false;
+  return row.is_on_map() || call.closes_while_busy() || call.verb == ApiVerb::kMaintain ||
+         call.verb == ApiVerb::kSync || call.verb == ApiVerb::kEnqueue ||
+         call.verb == ApiVerb::kDequeue || call.verb == ApiVerb::kLength;
+}
+
+std::uint64_t calls_in_bursts(const CallScript& script) {
+  std::uint64_t calls = 0;
+  for (const ScriptEntry& entry : script) calls += entry.burst;
+  return calls;
 }
 
 ScriptSize size_of(const CallScript& script) {
@@ -328,12 +356,18 @@ Attempt<void> validate_script(const Plan& plan) {
   if (plan.script.size() > kScriptEntriesMax) {
     return Refusal::because(fmt::format("a script has at most {} entries", kScriptEntriesMax));
   }
+  const std::uint64_t repeated = calls_in_bursts(plan.script);
+  if (repeated > kBurstCallsMax) {
+    return Refusal::because(
+        fmt::format("the bursts of a script make at most {} calls", kBurstCallsMax));
+  }
   std::set<std::pair<std::string_view, std::string_view>> values;
   std::set<std::string_view> gone;
   const std::size_t settle = settle_in(plan.script);
   for (std::size_t i = 0; i < plan.script.size(); ++i) {
     const ScriptEntry& entry = plan.script[i];
     std::string problem = problem_with_entry(entry, plan);
+    if (problem.empty() && repeated > 0) problem = problem_beside_burst(entry, plan);
     for (const ScriptStep& step : entry.steps) {
       if (!step.value || values.emplace(step.key, *step.value).second) continue;
       problem = fmt::format("puts {} to {} again; a read could not tell which put it shows",

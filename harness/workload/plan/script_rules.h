@@ -14,6 +14,14 @@ namespace causalcheck {
 inline constexpr std::uint32_t kCallPatienceMs = 10;
 inline constexpr std::uint32_t kNetworkWaitMsMax = 100'000'000;
 
+/// Of all bursts of a script together.
+inline constexpr std::uint64_t kBurstCallsMax = 100'000;
+
+/// Whether a client can repeat `call` in a burst. It then needs no handle and no clock.
+[[nodiscard]] bool can_be_in_burst(const Invocation& call);
+/// How many calls the bursts of `script` make.
+[[nodiscard]] std::uint64_t calls_in_bursts(const CallScript& script);
+
 struct ScriptSize {
   std::uint64_t calls = 0;
   std::uint64_t faults = 0;

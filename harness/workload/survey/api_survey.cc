@@ -94,6 +94,8 @@ ApiPlanner::Surveyed& ApiPlanner::surveyed(const Plan& like, const Options& opti
   TableOffer offer = has_opened ? offer_in(*history) : offer_;
   offer.nodes = offer_.nodes;
   offer.settles = offer_.settles;
+  offer.takes_bursts = offer_.takes_bursts;
+
   offer.needs_cascades = offer_.needs_cascades;
   if (offer.network)
     offer.json = offer.json.with("network",

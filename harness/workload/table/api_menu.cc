@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "harness/workload/table/burst_draws.h"
 #include "harness/workload/table/network/network_offer.h"
 #include "harness/workload/table/offer.h"
 #include "harness/workload/table/store_access.h"
@@ -68,6 +69,11 @@ ApiMenu menu_of(TableOffer offer, const Declaration& declared, Pools pools) {
   }
   if (!menu.contract.sees_latest()) add_gaps_of_replicas(menu);
   if (menu.offer.network) return menu;
+  if (menu.contract.has_concurrent_close && !has_closing_bursts(menu)) {
+    menu.pools.left_out["concurrent_close"] =
+        "that needs a disposable map whose calls overlap on real threads, without connect or "
+        "ttl_ms";
+  }
   menu.methods.push_back({ApiVerb::kWait});
   if (menu.contract.is_persistent || menu.contract.is_in_folder) {
     menu.methods.push_back({ApiVerb::kReopen});

@@ -11,6 +11,7 @@
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/argument_draws.h"
 #include "harness/workload/table/arguments.h"
+#include "harness/workload/table/burst_draws.h"
 #include "harness/workload/table/call_draws.h"
 #include "harness/workload/table/chain_draws.h"
 #include "harness/workload/table/damage_draws.h"
@@ -88,6 +89,8 @@ class ApiScriptMaker {
     if (wanted == KindOfRun::kLife && is_map) {
       add_life(parts(), variety_);
       add_final_reads();
+    } else if (wanted == KindOfRun::kBurst && has_bursts(menu_) && can_overlap()) {
+      add_bursts(parts());
     } else if (!lots.empty()) {
       (this->*draws_.pick(lots)->make)();
     }
@@ -169,7 +172,11 @@ class ApiScriptMaker {
       if (transacts && can_overlap()) make_transaction_run();
       return;
     }
-    if (aim.goal == kRaces) return;
+    if (aim.goal == kRaces) {
+      const bool closes = has_closing_bursts(menu_) && can_overlap() && plan_.faults.empty();
+      if (closes && aim.attempt % 2 == 0) add_closing_bursts(parts());
+      return;
+    }
     methods_.take_turns();
     arguments_.choose_keys(menu_.pools.families.front(),
                            variety_.keys ? kAimedKeys : options_.topics);
@@ -481,7 +488,7 @@ void draw_options(const TableOffer& offer, Plan& plan, KindOfRun kind) {
     const std::uint32_t choice = takes_turns ? (aim->attempt + 1) % count : draws.below(count);
     if ((takes_turns || draws.between(1, 4) <= of_four) && choice != 0) plan.options[name] = choice;
   }
-  if (kind == KindOfRun::kLife) draw_small_options(offer, plan);
+  if (kind == KindOfRun::kLife || kind == KindOfRun::kBurst) draw_small_options(offer, plan);
 }
 
 std::size_t draw_api_script(const PlanOptions& options, const ApiMenu& menu, Plan& plan,
@@ -496,6 +503,7 @@ std::size_t draw_api_script(const PlanOptions& options, const ApiMenu& menu, Pla
   if (needs_calm && kind == KindOfRun::kScript && !aim_of(plan.seed) &&
       ShapeDraws(plan.seed).one_in(4))
     plan.faults.clear();
+  if (kind == KindOfRun::kBurst) plan.faults.clear();
   plan.workload = {};
   plan.strategy = {};
   plan.clock_offsets_ms.clear();

@@ -54,6 +54,8 @@ std::vector<ContractField> contract_fields() {
       {"durability", false, false, {"write", "sync"}},
       {"isolated", true},
       {"siblings", true},
+      {"concurrent_close", true},
+      {"stable_results", true},
       {"evicts", true},
       {"capacity", false, true},
       {"eviction", false, false, {"lru", "fifo"}},

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "harness/workload/plan/aim.h"
+#include "harness/workload/table/burst_draws.h"
 
 namespace causalcheck {
 namespace {
@@ -50,11 +51,14 @@ KindOfRun kind_of_run(const PlanOptions& options, const Plan& plan, const StoreT
   const bool on_disk = store.is_in_folder && is_varied;
   const bool has_cascades =
       store.table == nullptr || store.table->offer.needs_cascades || options.workload;
-  const std::array<Share, 5> shares{{
+  const bool contends = is_varied && variety.events && !plan.long_fault && store.table != nullptr &&
+                        has_bursts(*store.table);
+  const std::array<Share, 6> shares{{
       {KindOfRun::kCrashImages, 4, 4, on_disk && !(faults & kWithImages).empty()},
       {KindOfRun::kIoErrors, 4, 3, on_disk && faults.contains(FaultKind::kIoError)},
       {KindOfRun::kLife, kSeedsPerLife, 6, on_disk && variety.events},
       {KindOfRun::kLife, 64, 38, is_varied && variety.events && is_tree_in_memory(plan, store)},
+      {KindOfRun::kBurst, faults.empty() ? 8U : 16U, 5, contends},
       {KindOfRun::kCascade, store.table == nullptr ? 1 : seeds_per_cascade(plan, *store.table), 2,
        store.takes_strings && has_cascades},
   }};

@@ -18,6 +18,7 @@ enum class KindOfRun : std::uint8_t {
   kCrashImages,  // a short script; then the store opens each folder that a fault could have left
   kIoErrors,     // a short script with an I/O error at every third write
   kLife,         // one store that is filled, drained and rewritten
+  kBurst,        // clients repeat conflicting calls in tight loops
   kCascade,
   kScript,  // of a table's verbs
 };

@@ -12,7 +12,9 @@ from types import SimpleNamespace
 from typing import Any, TypeVar, cast
 
 from . import _Caller, _connect_arguments, _gathered, _is_awaitable, _Json
+from ._api_burst import Problem, burst
 from ._api_errors import AdapterError, Outcomes, problem_of, take_unhandled, unhandled
+from ._api_kept import KeptResults
 from ._api_watch import Watch
 
 Table = Mapping[str, Any]
@@ -215,6 +217,8 @@ class OpenStore:
         self.handles: dict[int, _Handle] = {}
         self.watches: dict[int, Watch] = {}  # by handle; they outlast a reopening, to be resumed
         self.abandoned: list[object] = []  # what dead clients had; a finalizer must not clean up for them
+        self.kept = KeptResults() if self.contract.get("stable_results") else None
+        self.is_closed = False
 
     def awaited(self, result: Any) -> Any:
         if result is None or type(result) in (str, bool, int, list, dict):
@@ -276,8 +280,17 @@ class OpenStore:
             await self.close()
             self.table = await self.settled(self.open_table())
             return None
+        if method == "close.whileBusy":
+            return await self.close_while_busy()
         table = await self.table_for(client, on)
         return SKIPPED if method == "close" else await self.call_table(table, method, returns, arguments, handle)
+
+    async def close_while_busy(self) -> object:
+        if not self.contract.get("concurrent_close") or not self.table.get("close") or self.is_closed:
+            return SKIPPED
+        self.is_closed = True
+        await self.close_of(self.table)
+        return None
 
     async def call_table(self, table: Any, method: str, returns: str, arguments: list[Any], handle: int = 0) -> Any:
         function = function_of(table, method)
@@ -300,6 +313,9 @@ class OpenStore:
         elif result is not None and method.startswith("dequeue") and table.get("ack"):
             self.handles[handle] = _Handle(result, is_message=True)
             result = self.value_of(result)
+        # An iterator cannot be read twice, and a view of a dict is meant to change.
+        if self.kept and returns in "vlt" and isinstance(result, (list, tuple, dict, bytearray, memoryview)):
+            self.kept.keep(method, lambda: self.encoder.result(method, returns, result, arguments))
         return self.encoder.result(method, returns, result, arguments)
 
     @staticmethod
@@ -363,25 +379,34 @@ class OpenStore:
             return None
         return await self.subscribe(watch) if method == "resume" and watch.revision is not None else SKIPPED
 
-    def stretch(self, calls: list[list[Any]], timeout_ms: float = math.inf) -> _Json:
-        """Makes the calls of one request, one after another."""
+    def outcome_of(self, call: list[Any]) -> tuple[Any, Problem]:
+        """The result of a call, or None and its problem."""
+        try:
+            result = blocking(self.call(*call))
+            problem: Problem = ("skipped", "") if result is SKIPPED else ()
+            if self.kept and not problem:
+                self.kept.check()
+        except Outcomes.caught as error:
+            result, problem = None, problem_of(error)
+        if unhandled and result is not SKIPPED and (stray := take_unhandled()):
+            problem = problem_of(stray, "unhandled")
+        return None if problem else result, problem
+
+    def stretch(self, calls: list[list[Any]], timeout_ms: float = math.inf, is_burst: bool = False) -> _Json:
+        """Makes the calls of one request, one after another unless they are a burst."""
+        until = real_time() + min(_STRETCH_S, timeout_ms / 1000)
+        if is_burst:
+            return burst(calls, self.outcome_of, lambda: real_time() > until)
         results: list[Any] = []
         problems: list[Any] = []
         times: list[int] = []
-        until = real_time() + min(_STRETCH_S, timeout_ms / 1000)
         for i, call in enumerate(calls):
             if self.is_timed:
                 times.append(Clock.stamp_ms())
-            try:
-                result = blocking(self.call(*call))
-                problem: tuple[object, ...] = ("skipped", "") if result is SKIPPED else ()
-            except Outcomes.caught as error:
-                result, problem = None, problem_of(error)
-            if unhandled and result is not SKIPPED and (stray := take_unhandled()):
-                problem = problem_of(stray, "unhandled")
+            result, problem = self.outcome_of(call)
             if problem:
                 problems.append([i, *problem])
-            results.append(None if problem else result)
+            results.append(result)
             if self.is_timed:
                 times.append(Clock.stamp_ms() + 1)
             if real_time() > until:
@@ -426,4 +451,6 @@ class OpenStore:
             await self.disconnect(client)
         self.namespaces = {}
         table, self.table = self.table, {}
-        await self.close_of(table)
+        was_closed, self.is_closed = self.is_closed, False
+        if not was_closed:
+            await self.close_of(table)

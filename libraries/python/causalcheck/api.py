@@ -241,7 +241,7 @@ class _ApiAdapter(_Adapter):
         overlaps = self.is_simulated or not self.hello["in_turn"] or bool(self.hello.get("process_per_client"))
         offer.update(options=self.options, disposable=self.is_disposable, owned=self.is_disposable, probes=True,
                      overlaps=overlaps, cascade=_takes_cascade(store), clock=Clock.is_installed, stretches="sequential", drains=False,
-                     reads_nodes=True)
+                     reads_nodes=True, bursts=True)
         if self.network:
             offer.update(overlaps=True, stretches="overlapping")
         served_by = _served_as("api", offer["connects"], self.call.is_driven or any(map(_is_async_function, store.table.values())))
@@ -326,7 +326,7 @@ class _ApiAdapter(_Adapter):
             ends = method == "reopen" or not request["session"] or (method == "reconnect" and session.client == arguments[0])
             if ends and number in self.threads and number != request["session"]:
                 self.threads[number].submit(self.disconnect, session).result()
-        return {"api": store.stretch(request["calls"], request["call_timeout_ms"])}
+        return {"api": store.stretch(request["calls"], request["call_timeout_ms"], request.get("burst", False))}
 
     def reset(self, request: _Json) -> _Json:
         super().perform(request, "")

@@ -82,6 +82,7 @@ impl<'a> Adapter<'a> {
             "disposable": test.is_disposable, "owned": test.is_disposable,
             "cascade": table.is_map() && contract["ttl_ms"].int() == 0 && contract["durability"].text() != "sync",
             "overlaps": store.overlaps, "stretches": if store.overlaps { "overlapping" } else { "sequential" },
+            "bursts": true,
         };
         let hello = object! {
             "protocol": 2, "api": self.offer(&store)?.merged(api), "in_turn": !store.overlaps, "key_separator": "-",

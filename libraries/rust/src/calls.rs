@@ -35,6 +35,10 @@ fn timed_call(store: &Store, call: &Call) -> Outcome {
 pub fn answer_calls(store: &Store, request: &Value) -> Value {
     let (calls, order) = (Vec::<Call>::decode(&request["calls"]), Vec::<i64>::decode(&request["order"]));
     let until = Instant::now() + Duration::decode(&request["call_timeout_ms"]).min(Duration::from_secs(1));
+    if request["burst"].is_true() {
+        let (outcomes, order) = burst(store, &calls, until);
+        return object! {"order": Value::from_iter(order)}.merged(report(store, outcomes));
+    }
     if order.is_empty() {
         let in_time = calls.iter().enumerate().take_while(|(i, _)| *i == 0 || Instant::now() < until);
         return report(store, in_time.map(|(_, call)| timed_call(store, call)).collect());
@@ -71,6 +75,46 @@ fn overlap(store: &Store, calls: &[Call], order: &[i64], until: Instant) -> Vec<
         }
         outcomes.into_values().collect()
     })
+}
+
+/// Makes the calls of a burst, with a thread for each client. Returns an outcome for each call, and the order in which those that
+/// were made began and ended.
+fn burst(store: &Store, calls: &[Call], until: Instant) -> (Vec<Outcome>, Vec<i64>) {
+    // A client that is so many calls ahead of the list yields, but only a few times: it should also meet the middle of a long call.
+    const LEAD_MAX: i64 = 8;
+    const YIELDS_MAX: usize = 16;
+    let mut loops = BTreeMap::<&str, Vec<usize>>::new();
+    for (i, call) in calls.iter().enumerate() {
+        loops.entry(call.client).or_default().push(i);
+    }
+    let (absent, events) = (AtomicI64::new(loops.len() as i64), AtomicI64::new(0));
+    let work = |own: &[usize]| {
+        absent.fetch_sub(1, SeqCst);
+        while absent.load(SeqCst) > 0 {
+            thread::yield_now();
+        }
+        let mut made = Vec::with_capacity(own.len());
+        for &i in own {
+            (0..YIELDS_MAX).take_while(|_| i as i64 > events.load(SeqCst) / 2 + LEAD_MAX).for_each(|_| thread::yield_now());
+            let (start, outcome, end) = (events.fetch_add(1, SeqCst), timed_call(store, &calls[i]), events.fetch_add(1, SeqCst));
+            let is_unknown = matches!(outcome.result, Err(("threw" | "failed", ..)));
+            made.push((i, start, outcome, end));
+            if is_unknown || Instant::now() > until {
+                break;
+            }
+        }
+        made
+    };
+    let made: Vec<_> = thread::scope(|scope| {
+        let threads: Vec<_> = loops.values().map(|own| scope.spawn(|| work(own))).collect();
+        threads.into_iter().flat_map(join).collect()
+    });
+    let mut outcomes: Vec<_> = calls.iter().map(|_| Outcome { result: Ok(Value::Null), times: [0, 0] }).collect();
+    let mut order = vec![0; 2 * made.len()];
+    for (i, start, outcome, end) in made {
+        (order[start as usize], order[end as usize], outcomes[i]) = (i as i64 + 1, -(i as i64) - 1, outcome);
+    }
+    (outcomes, order)
 }
 
 fn report(store: &Store, outcomes: Vec<Outcome>) -> Value {

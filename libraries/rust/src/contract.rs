@@ -86,6 +86,7 @@ impl Contract {
         all_atomic "atomic": bool,
         isolated "isolated": bool,
         persistent "persistent": bool,
+        concurrent_close "concurrent_close": bool,
         durability "durability": Durability,
         evicts "evicts": bool,
         capacity "capacity": usize,

@@ -8,6 +8,7 @@ use crate::methods::{verb_of, Methods, Reply};
 use crate::watch::Watch;
 use crate::{lock, Env};
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use std::sync::{Arc, Mutex, RwLock};
 use std::time::Duration;
 
@@ -95,6 +96,8 @@ pub struct Store<'a> {
     /// Every call but `reopen` holds it for reading.
     reopening: RwLock<()>,
     root: Mutex<Connection>,
+    /// By `close_while_busy`.
+    is_closed: AtomicBool,
     clients: Registry<String, Mutex<Connection>>,
     tokens: Tokens,
     /// With the client of each.
@@ -120,6 +123,7 @@ impl<'a> Store<'a> {
             open,
             reopening: RwLock::default(),
             root: Mutex::new(Connection { table: Some(table), ..Connection::default() }),
+            is_closed: AtomicBool::new(false),
             clients: Mutex::default(),
             tokens,
             handles: Mutex::default(),
@@ -148,10 +152,20 @@ impl<'a> Store<'a> {
                 Ok(Value::Null)
             }
             "reconnect" => self.reconnect(call.client, call.arguments[0].text()).map(Value::from),
-            "close" => Err(skipped()),
+            "close" => self.close_while_busy(call.method).map(Value::from),
             "watch" | "watchPrefix" => self.add_watch(call).map(Value::from),
             _ => self.keep(call, self.table_for(call.client, call.on)?.start(call.method, call.arguments, call.attempt)?),
         }
+    }
+
+    /// Calls only the store's own `close`, and leaves the rest to the next reopening.
+    fn close_while_busy(&self, method: &str) -> Result {
+        let table = self.table();
+        let is_wanted = method == "close.whileBusy" && self.contract["concurrent_close"].is_true() && table.has("close");
+        if !is_wanted || self.is_closed.swap(true, SeqCst) {
+            return Err(skipped());
+        }
+        table.release()
     }
 
     /// The result of a call that was `Pending`.
@@ -286,6 +300,9 @@ impl<'a> Store<'a> {
             result = result.and(self.close_connection(&client));
         }
         lock(&self.receipts).clear();
+        if self.is_closed.swap(false, SeqCst) {
+            lock(&self.root).table = None;
+        }
         result.and(lock(&self.root).close(drop))
     }
 

@@ -45,7 +45,8 @@ void add_search_options(CLI::App& fuzz, FuzzArguments& a) {
   CLI::Option* program =
       fuzz.add_option("--program", a.program,
                       "Check only this program. In wr,w client A writes then reads, and B writes. "
-                      "With a table, new:put,delete races two of its methods")
+                      "With a table, new:put,delete races put and delete on a new store, and "
+                      "written:put,delete does so after a write")
           ->type_name("CALLS");
   fuzz.add_option("--surprises", a.scope.surprises,
                   "Maximum number of faults, pauses and non-default random choices per run")

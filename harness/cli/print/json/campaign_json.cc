@@ -242,7 +242,9 @@ ordered_json campaign_members(const CampaignOptions& options, const CampaignResu
   }
   json["calls"] = calls_json(s.calls);
   if (!s.coverage.decided.empty()) {
-    json["decided"] = {{"methods", s.coverage.decided}, {"options", s.coverage.decided_by_option}};
+    json["decided"] = {{"methods", s.coverage.decided},
+                       {"options", s.coverage.decided_by_option},
+                       {"after_faults", s.coverage.decided_after_fault}};
   }
   if (const LevelsFound found = levels_found(s.coverage); !s.coverage.levels.empty()) {
     json["consistency"] = {{"scope", found.claims_each_key ? "key" : "all"},

@@ -49,6 +49,11 @@ Attempt<void> validate_network(const TableOffer& offer) {
     return Refusal::because(
         R"(nodes cannot have durability "sync" or ttl_ms in their contract; test those on one node, as a table)");
   }
+  if (contract.has_concurrent_close || contract.has_stable_results) {
+    return Refusal::because(
+        "nodes cannot have concurrent_close or stable_results in their contract; test those on one "
+        "node, as a table");
+  }
   if (std::max({contract.skew_ms, contract.failover_ms.value_or(0), contract.lag_ms}) >
       kNetworkTimeMsMax) {
     return Refusal::because("skew_ms, failover_ms and lag_ms of nodes can be at most an hour");

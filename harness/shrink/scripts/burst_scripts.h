@@ -1,0 +1,18 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "harness/workload/plan/call_script.h"
+
+namespace causalcheck {
+
+/// `script`, whose calls overlap, with its race repeated in tight loops. The first form repeats the
+/// calls before the race too, which may set it up. Empty if a call cannot be repeated.
+[[nodiscard]] std::vector<CallScript> as_bursts(const CallScript& script);
+
+/// `script` with so many rounds that its bursts make about `calls` calls, and never fewer than now.
+/// A burst that closes the store is left as it is.
+[[nodiscard]] CallScript with_longer_bursts(CallScript script, std::uint64_t calls);
+
+}  // namespace causalcheck

@@ -1,0 +1,53 @@
+"""The results of a store whose contract has stable_results."""
+
+from __future__ import annotations
+
+import json
+import threading
+from collections import deque
+from collections.abc import Callable
+from dataclasses import dataclass
+
+# A result is read again after each of the next few calls, and then at doubling ages.
+_AGES = frozenset({1, 2, 3, 4, 8, 16, 32, 64})
+_TEXT_MAX = 80
+
+
+@dataclass
+class _Kept:
+    method: str
+    read: Callable[[], object]
+    was: object
+    age: int = 0
+
+
+def _brief(result: object) -> str:
+    text = json.dumps(result)
+    return text if len(text) <= _TEXT_MAX else text[:_TEXT_MAX] + "..."
+
+
+class KeptResults:
+    def __init__(self) -> None:
+        self.kept: deque[_Kept] = deque()
+        self.lock = threading.Lock()
+
+    def keep(self, method: str, read: Callable[[], object]) -> None:
+        """`read` returns the result as the protocol has it."""
+        one = _Kept(method, read, read())
+        with self.lock:
+            self.kept.append(one)
+
+    def check(self) -> None:
+        """After each call. Raises AssertionError if an earlier result has changed."""
+        with self.lock:
+            while self.kept and self.kept[0].age > max(_AGES):
+                self.kept.popleft()
+            for one in self.kept:
+                one.age += 1
+                try:
+                    now = one.read() if one.age - 1 in _AGES else one.was
+                except ValueError as error:  # a memoryview that has been released
+                    now = str(error)
+                if now != one.was:
+                    self.kept.clear()
+                    raise AssertionError(f"an earlier result of {one.method} has changed from {_brief(one.was)} to {_brief(now)}")

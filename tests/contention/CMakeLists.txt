@@ -1,0 +1,11 @@
+_causalcheck_name_files(store.cc)
+if(CAUSALCHECK_SANITIZE)
+  return()
+endif()
+
+add_executable(contention_store store.cc)
+target_link_libraries(contention_store PRIVATE causalcheck::folder)
+_causalcheck_test_options(contention_store)
+causalcheck_add_python_test(contention/contention_test.py)
+causalcheck_tests_need(contention_test TARGETS contention_store)
+set_property(TEST contention_test PROPERTY ENVIRONMENT "CONTENTION_STORE=$<TARGET_FILE:contention_store>")

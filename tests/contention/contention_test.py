@@ -1,0 +1,123 @@
+"""Bursts, `concurrent_close` and `stable_results`, in each language.
+
+The stores beside this file take the name of a bug:
+  loses-update       every 400th increment of a store lets go of its lock for 5 ms. Short runs never make so many
+  exits, deadlocks   an increment that comes meanwhile ends the process, or never returns
+  reads-after-close  a closed store finds no keys, and raises no error
+  reuses-buffer      get returns the same buffer each time
+"""
+
+import json
+import os
+import shlex
+import shutil
+
+from tests.compiled import built
+from tests.program import FIND_ONLY, SOURCE, ProgramTest
+
+HERE = SOURCE / "tests/contention"
+
+
+def call(client, verb, *args, **more):
+    return {"invoke": verb, "client": client, "args": list(args), **more}
+
+
+class Language(ProgramTest):
+    def setUp(self):
+        super().setUp()
+        self.env["PYTHONPATH"] = str(SOURCE / "libraries/python")
+
+    def program(self):
+        return ["python3", str(HERE / "store.py")]
+
+    def backend(self, bug):
+        return "exec:" + shlex.join([*self.program(), bug])
+
+    def fuzz(self, bug, flags, code):
+        return self.result(f"fuzz {shlex.quote(self.backend(bug))} --seed 1 --jobs 1 --claim linearizable {flags}", code)
+
+    def replay(self, bug, script, code, flags=""):
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": self.backend(bug), "script": script}))
+        return self.sh(f"causalcheck replay plan.json {flags}", code)
+
+
+class Python(Language):
+    def test_the_control_holds_and_meets_all_three(self):
+        result = self.fuzz("none", "--runs 120", 0)
+        self.assertGreater(result["decided"]["methods"]["close.whileBusy"], 0)
+        self.assertGreater(result["decided"]["methods"]["get"], 2000)
+        self.assertNotIn("undecided", [one["id"] for one in result["not_tested"]])
+
+    def test_a_burst_finds_a_rare_race_and_is_kept_as_a_burst(self):
+        found = self.fuzz("loses-update", "--runs 2000 --shrink-time 2m --shrink-runs 200", 1)["violations"][0]
+        script = json.loads(self.read(f"{found['shrunk']['artifact']}/plan.json"))["script"]
+        self.assertGreater(sum(entry.get("burst", 0) for entry in script), 400, script)
+        self.assertLessEqual(len(script), 8, script)
+        self.assertRegex(found["notes"][0], r"^in a burst, [A-D] calls .* times over$")
+        said = self.sh(f"causalcheck replay {found['shrunk']['artifact']}", 1)
+        self.assertLess(len(said.splitlines()), 50, said)
+
+    def test_a_wrong_result_of_a_closed_store_breaks(self):
+        found = self.fuzz("reads-after-close", "--runs 400", 1)["violations"][0]
+        script = json.loads(self.read(f"{found['shrunk']['artifact']}/plan.json"))["script"]
+        self.assertCountEqual([entry["invoke"] for entry in script], ["put", "close.whileBusy", "get"])
+
+    def test_a_result_that_changes_breaks(self):
+        found = self.fuzz("reuses-buffer", "--runs 100", 1)["violations"][0]
+        self.assertIn("an earlier result of get has changed from", self.sh(f"causalcheck replay {found['shrunk']['artifact']}", 1))
+
+    def test_neither_is_demanded_without_its_word(self):
+        self.env["UNDECLARED"] = "1"
+        self.fuzz("reads-after-close", "--runs 50", 0)
+        self.replay("reuses-buffer", [call("A", "put", "a", "v1"), call("A", "put", "b", "v2"), call("A", "get", "a"), call("A", "get", "b")], 0)
+
+
+class Node(Python):
+    def program(self):
+        self.needs(shutil.which("node"), "node")
+        return ["node", str(HERE / "store.js")]
+
+
+class Cpp(Python):
+    def program(self):
+        return [os.environ["CONTENTION_STORE"]]
+
+
+class Go(Python):
+    def program(self):
+        self.needs(shutil.which("go"), "go")
+        return [built("tests/contention/go")]
+
+
+class Rust(Python):
+    def program(self):
+        self.needs(shutil.which("cargo"), "cargo")
+        return [built("tests/contention/rust")]
+
+    test_a_result_that_changes_breaks = None  # its results are owned
+
+
+class Scripts(Language):
+    LOOPS = (call("A", "increment", "a", 1, burst=400), call("B", "increment", "a", 1, burst=400))
+
+    def test_an_exit_in_a_burst_breaks(self):
+        self.assertIn("the run breaks", self.replay("exits", self.LOOPS, 1))
+
+    def test_a_deadlock_in_a_burst_is_a_hang(self):
+        self.assertIn("did not return", self.replay("deadlocks", self.LOOPS, 2, "--call-timeout 1s --times 1"))
+
+    def test_each_round_writes_new_values(self):
+        script = [call("A", "put", "a", "v1", burst=50), call("A", "close.whileBusy"), call("A", "get", "a")]
+        self.assertIn('returned nothing instead of "v100048"', self.replay("reads-after-close", script, 1))
+
+    def test_what_a_burst_cannot_do_is_refused(self):
+        for script, why in (([call("A", "snapshot", handle=1, burst=2)], "cannot be in a burst"),
+                            ([*self.LOOPS, {"inject": "pause"}], "without faults"),
+                            ([call("A", "get", "a", burst=100_001)], "at most 100000 calls")):
+            with self.subTest(why):
+                self.assertIn(why, self.replay("none", script, 3))
+
+    def test_a_store_that_cannot_be_closed_while_busy_says_so(self):
+        self.write("store.py", (HERE / "store.py").read_text().replace("threads=True", "threads=False"))
+        said = self.sh(f"causalcheck fuzz 'exec:python3 store.py none' --seed 1 --runs 20 {FIND_ONLY}")
+        self.assertRegex(said, "not tested +concurrent_close: that needs a disposable map whose calls overlap")
