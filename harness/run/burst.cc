@@ -61,8 +61,8 @@ std::vector<ApiCall> loop_of(std::vector<const ScriptEntry*> own, ValueRenewal& 
   return calls;
 }
 
-/// Nothing is known of a request that had no response. The first call of each client stands for
-/// the one in which the store ended.
+/// Nothing is known of a request that had no response. One call of each client stands for the one
+/// in which the store ended: its close, or else its first.
 std::vector<ApiCall> calls_lost_to(const Error& error, std::span<const ApiCall> sent) {
   const bool has_hung = error.fatal == FatalEnd::kHang || error.code == ErrorCode::kDeadline;
   const ApiReply reply{.result = has_hung ? std::string(model::kNoReturn)
@@ -70,8 +70,12 @@ std::vector<ApiCall> calls_lost_to(const Error& error, std::span<const ApiCall> 
                        .fatal = has_hung ? FatalEnd::kHang : FatalEnd::kExit};
   std::vector<ApiCall> calls;
   for (const ApiCall& call : sent) {
-    if (std::ranges::count(calls, call.client, &ApiCall::client) > 0) continue;
-    calls.push_back({call.invocation, reply, call.client, calls.size() + 1});
+    const auto own = std::ranges::find(calls, call.client, &ApiCall::client);
+    if (own == calls.end()) {
+      calls.push_back({call.invocation, reply, call.client, calls.size() + 1});
+    } else if (call.invocation.closes_while_busy()) {
+      own->invocation = call.invocation;
+    }
   }
   for (ApiCall& call : calls) call.end = call.start + calls.size();
   return calls;

@@ -149,6 +149,10 @@ bool Runner::Parts::record_store_failure(const Plan& plan) {
        model::may_fault_explain_end(bare_history(), folder_ != nullptr))) {
     failure.reset();
   }
+  // Without a fault, a table that outlasts the timeout leaves the run without a verdict.
+  if (failure && failure->may_be_slow && info_.api_options && bare_history().faults.empty()) {
+    failure.reset();
+  }
   if (!failure && !plan.faults.empty() && !offer_.network) failure = faults_->failure();
   // An interrupt ends the wait for a node that may only be slow.
   if (cluster_ != nullptr && process_is_interrupted) return false;

@@ -14,6 +14,8 @@ struct StoreFailure {
   std::string text{};  // one line: "the store did not open again: torn record"
   /// The program may have given up because of an injected fault, which the backend cannot see.
   bool may_follow_fault = false;
+  /// Of a hang: only a timeout has passed, and no deadlock is proven.
+  bool may_be_slow = false;
 };
 
 /// As histories name it.

@@ -222,7 +222,12 @@ class Verbs {
   /// Sets a field of the contract: `.contract("sorted", true).contract("atomic", {"batch"})`.
   template <class T = std::initializer_list<const char*>>
   Verbs& contract(const std::string& field, T value) {
-    table_.contract = table_.contract.with(field, typed_data::to_datum(value));
+    const Datum given = typed_data::to_datum(value);
+    if (std::is_same_v<Value, std::string> && field == "values" && given == "bytes") {
+      throw AdapterMisuse(
+          "values that are bytes need causalcheck::verbs<std::string, causalcheck::ByteString>");
+    }
+    table_.contract = table_.contract.with(field, given);
     return *this;
   }
   /// Lets calls overlap.

@@ -98,7 +98,7 @@ class Rust(Python):
 
 
 class Scripts(Language):
-    LOOPS = (call("A", "increment", "a", 1, burst=400), call("B", "increment", "a", 1, burst=400))
+    LOOPS = (call("A", "increment", "a", 1, burst=4000), call("B", "increment", "a", 1, burst=4000))
 
     def test_an_exit_in_a_burst_breaks(self):
         self.assertIn("the run breaks", self.replay("exits", self.LOOPS, 1))

@@ -51,6 +51,9 @@ def make(env):
         copy, born = dict(rows), puts[0]
         return {"get": lambda key: (rows if has("snapshot") and puts[0] - born > 1200 else copy).get(key), "close": lambda: None}
     def maintain():
+        if has("rewrite") and puts[0] > 800:  # a crash in between leaves an empty log
+            log.truncate(0)
+            log.write(b"\\n" + json.dumps([("put", *row) for row in rows.items()]).encode() + b";")
         if has("few") and len(rows) == 3: del rows[max(rows)]
         if has("many") and len(rows) > 18: rows[min(rows)] = "stale"
     def close():
@@ -130,6 +133,38 @@ class Faults(LifeTest):
     def test_an_old_store_crashes(self):
         self.fuzz("tree.py folder", "--faults crash --seed 5 --runs 2", 0)
         self.fuzz("tree.py folder recovery", f"--faults crash {IN_FOLDER} 160", 1)
+
+    def test_images_are_taken_of_an_old_store(self):
+        seeds = "--faults crash --shard 1/12 --seed"  # short runs with images have the seeds 4, 12, 16 and so on
+        for store, chosen in ("tree.py folder rewrite", "4 --runs 25"), ("tree.py folder", "8 --runs 13"):
+            self.sh(f"causalcheck fuzz 'exec:python3 -S {store}' --jobs 1 {seeds} {chosen} --json >result || [ $? = 2 ]")  # no run is cut
+            result = json.loads(self.read("result"))
+            self.assertEqual(result["violations"], [])
+            self.assertGreater(result["faults"]["crash"]["images"], 0)
+        self.fuzz("tree.py folder rewrite", f"{seeds} 8 --runs 240", 1)
+
+    def test_verbs_that_never_met_a_fault_are_named(self):
+        result = self.result(f"fuzz 'exec:python3 -S tree.py folder' --faults crash --seed 1 --runs 3 --events 8 {FIND_ONLY}")
+        met = result["decided"]["after_faults"]["crash"]
+        unmet = [verb for verb in ("batch", "begin", "delete", "deleteRange", "get", "maintain", "put", "scan", "snapshot") if verb not in met]
+        self.assertGreater(met["get"], 0)
+        line = next(one["text"] for one in result["not_tested"] if one["id"] == "never-met")
+        self.assertIn(f": {', '.join(unmet[:6])} after crash", line)
+
+    def test_the_page_of_a_power_loss_shows_the_lost_writes(self):
+        found = self.fuzz("tree.py folder", f"--faults power-loss --seed 1 --runs 20 {UNTIMED}", 1)[0]  # it never syncs
+        for folder in found["artifact"], found["shrunk"]["artifact"]:
+            calls = json.loads(self.read(f"{folder}/power-losses.json"))[-1]["calls"]
+            self.assertLessEqual({call["fate"] for call in calls if call["call"] == "write"} - {"kept"}, {"lost", "torn", "file-lost"})
+            self.assertRegex(self.read(f"{folder}/report.html"), r'(?s)<th scope="col">log</th>.*<td>write \d+ bytes at 0: .*<strong>')
+        self.assertIn('<section id="disk"', self.sh(f"causalcheck report {found['artifact']} --output -", 1))
+
+    def test_a_call_that_may_only_be_slow_is_no_violation(self):
+        self.write("slow.py", "import time\nfrom causalcheck.api import serve\n"
+                              "serve(lambda env: {'put': lambda *_: time.sleep(60), 'get': {}.get}, folder=True)")
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": "exec:python3 slow.py",
+                                            "script": [{"invoke": "put", "args": ["a", "v1"]}]}))
+        self.assertIn("did not return", self.sh("causalcheck replay plan.json --call-timeout 1s --times 1", 2))
 
     def test_writes_and_maintenance_meet_a_damaged_file(self):
         flags = "--faults corruption --seed 1 --shard 1/2 --events 12 --runs"  # no seeds with images, which are only read

@@ -176,7 +176,8 @@ class AfterTheFault(Matrix):
     test_no_control_breaks = test_the_list_excuses_no_silent_cell = None
 
     def cells(self) -> list[Cell]:
-        columns = [column for column in FAULTS if column.startswith(("folder/", "table/"))]
+        # After corruption a store may lose any write, so an empty one is not wrong.
+        columns = [column for column in FAULTS if column.startswith(("folder/", "table/")) and column != "folder/corruption"]
         cells = [cell for cell in chosen_cells(("python",), (*columns,)) if cell.column in columns and cell.expected() == "breaks"]
         return cells if "MATRIX_CELLS" in os.environ else [*{cell.column: cell for cell in reversed(cells)}.values()]
 

@@ -39,8 +39,9 @@ struct ChildEnd {
   bool hung = false;
   int signal = 0;  // where it ended by itself, like `code`
   std::optional<int> code{};
-  std::string cause{};        // its assertion, panic or sanitizer report, if known
-  bool lacked_space = false;  // the disk of temporary folders was full
+  std::string cause{};         // its assertion, panic or sanitizer report, if known
+  bool lacked_space = false;   // the disk of temporary folders was full
+  bool is_deadlocked = false;  // it hung, and none of its threads could ever have gone on
 
   /// Whether a user, a full disk or the kernel's out-of-memory killer ended the process.
   [[nodiscard]] bool is_from_outside() const;

@@ -10,6 +10,11 @@
 #include "harness/support/secrets.h"
 
 namespace causalcheck {
+namespace {
+
+constexpr std::string_view kDeadlocked = "deadlocked";
+
+}  // namespace
 
 bool ChildEnd::is_from_outside() const {
   constexpr int kShellSignalBase = 128;
@@ -76,6 +81,7 @@ ChildEnd ExecChannel::end_of_child() const {
                 hung_, child_->signal(),     child_->exit_code()};
   if (!was_killed_ && !hung_) made.cause = crash_text_in(child_->errors_file());
   made.lacked_space = lacked_space_;
+  made.is_deadlocked = hung_ && how_.starts_with(kDeadlocked);
   return made;
 }
 
@@ -123,8 +129,8 @@ void ExecChannel::end_if_stuck() {
   const std::string request = overdue_ ? overdue_->request : shown_request(*open);
   child_->kill();
   hung_ = true;
-  note_end("deadlocked: every thread waits without a time limit, and this request is open: " +
-           request);
+  note_end(std::string(kDeadlocked) +
+           ": every thread waits without a time limit, and this request is open: " + request);
 }
 
 }  // namespace causalcheck

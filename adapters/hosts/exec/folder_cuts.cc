@@ -48,7 +48,11 @@ constexpr std::size_t kEarlierLogBytesMax = 1U << 20U;
 /// The failure of a store whose process ended so. None if the store is not to blame.
 std::optional<StoreFailure> failure_at(const ChildEnd& end, const ExecChannel& process) {
   if (end.was_killed || end.is_from_outside()) return std::nullopt;
-  if (end.hung) return StoreFailure{StoreFailure::Kind::kHang, "the store " + end.how};
+  if (end.hung) {
+    return StoreFailure{.kind = StoreFailure::Kind::kHang,
+                        .text = "the store " + end.how,
+                        .may_be_slow = !end.is_deadlocked};
+  }
   if (end.signal == 0 && !end.code) return std::nullopt;
   return StoreFailure{StoreFailure::Kind::kCrash, process.crash_line(end)};
 }

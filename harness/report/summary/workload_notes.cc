@@ -100,6 +100,11 @@ void add_loops(const CallScript& script, std::vector<std::string>& notes) {
     }
     if (entries.size() > kCallsShownMax)
       calls += fmt::format(" and {} more", entries.size() - kCallsShownMax);
+    const auto closes = [](const ScriptEntry* one) { return one->invocation.closes_while_busy(); };
+    if (entries.size() > kCallsShownMax &&
+        std::any_of(entries.begin() + kCallsShownMax, entries.end(), closes)) {
+      calls += ", one of which closes the store";
+    }
     const std::uint32_t rounds = entries.front()->burst;
     notes.push_back(fmt::format("in a burst, {} calls {}{}", client, calls,
                                 rounds == 1 ? "" : fmt::format(", {} times over", rounds)));

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 import threading
+import time
 from collections.abc import Callable
 from typing import Any
 
@@ -13,6 +14,9 @@ Problem = tuple[object, ...]
 
 # By default a thread keeps the interpreter for 5 ms, which is longer than most bursts.
 _SWITCH_INTERVAL_S = 1e-6
+# A client that is so many calls ahead of the list yields, but only a few times: it should also meet the middle of a long call.
+_LEAD_MAX = 32
+_YIELDS_MAX = 4
 
 
 def burst(calls: list[list[Any]], make: Callable[[list[Any]], tuple[Any, Problem]], is_late: Callable[[], bool]) -> _Json:
@@ -28,6 +32,9 @@ def burst(calls: list[list[Any]], make: Callable[[list[Any]], tuple[Any, Problem
     def work(own: list[int]) -> None:
         all_ready.wait()
         for i in own:
+            for _ in range(_YIELDS_MAX):
+                if i > len(order) // 2 + _LEAD_MAX:
+                    time.sleep(0)
             order.append(i + 1)
             results[i], problem = make(calls[i])
             order.append(-i - 1)

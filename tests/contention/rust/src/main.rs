@@ -19,7 +19,7 @@ struct Store {
 }
 
 impl Store {
-    fn locked(&self) -> Result<MutexGuard<State>> {
+    fn locked(&self) -> Result<MutexGuard<'_, State>> {
         let state = self.state.lock().unwrap();
         if state.is_closed && self.bug != "reads-after-close" {
             return Err("closed".into());
