@@ -1,6 +1,7 @@
 #include "harness/cli/interrupt.h"
 
 #include <array>
+#include <chrono>
 #include <csignal>
 
 #include "harness/run/interrupted.h"
@@ -12,14 +13,22 @@ constexpr std::array<int, 3> kSignals{SIGINT, SIGTERM, SIGHUP};
 
 // A signal handler can reach nothing else.
 std::atomic<int> first_signal{0};
+std::atomic<std::chrono::steady_clock::time_point> first_signal_at{
+    std::chrono::steady_clock::time_point::max()};
 std::atomic<bool> is_run_by_test{false};
 static_assert(std::atomic<bool>::is_always_lock_free && std::atomic<int>::is_always_lock_free);
 
 void on_signal(int number) {
-  first_signal.store(number);
+  // `timeout` sends its signal twice at once: to the process, and to its group.
+  constexpr std::chrono::milliseconds kSameInterrupt{300};
+  const auto now = std::chrono::steady_clock::now();
   process_is_interrupted.store(true);
-  if (is_run_by_test) return;
-  for (const int one : kSignals) std::signal(one, SIG_DFL);
+  if (int none = 0; first_signal.compare_exchange_strong(none, number)) {
+    first_signal_at = now;
+  } else if (!is_run_by_test && now - kSameInterrupt > first_signal_at.load()) {
+    std::signal(number, SIG_DFL);
+    std::raise(number);
+  }
 }
 
 }  // namespace

@@ -153,10 +153,20 @@ class Survey : TrialScript {
         what, refused.start == 0 ? refused.reply.result.text() : failed_call_text(refused));
   }
 
+  /// Whether a new store takes the call that `refused` has rejected. It was then only busy or full.
+  bool is_passing_refusal(const ApiCall& refused) {
+    if (refused.reply.status != ApiReply::Status::kRejected || trials_.is_late()) return false;
+    begin();
+    add(refused.invocation, refused.invocation.arguments.items());
+    const History* const history = run();
+    return history != nullptr && history->api_calls.size() > 1 &&
+           history->api_calls[1].reply.is_ok();
+  }
+
   // A store that fails on it's but takes it''s has no limit: it pastes text into SQL. This shows
   // even where the error has no telling type or code.
   bool is_refused_put(const ApiCall& put) {
-    if (!is_refused(put)) return false;
+    if (!is_refused(put) || is_passing_refusal(put)) return false;
     const Datum escaped = with_doubled_quotes(put.invocation.arguments);
     if (put.reply.status != ApiReply::Status::kThrew || escaped == put.invocation.arguments)
       return true;
@@ -198,7 +208,9 @@ class Survey : TrialScript {
       const bool is_stored = gets[i].reply.result == puts[i].invocation.arguments.at(1);
       if (!is_stored && is_refused_put(puts[i])) {
         refused.push_back(&puts[i]);
-      } else if (gets[i].reply.status == ApiReply::Status::kRejected || is_untried(gets[i])) {
+      } else if ((gets[i].reply.status == ApiReply::Status::kRejected &&
+                  !is_passing_refusal(gets[i])) ||
+                 is_untried(gets[i])) {
         refused.push_back(&gets[i]);
       }
     }
@@ -290,7 +302,7 @@ class Survey : TrialScript {
     if (!(pools_.*flag)) return;
     const std::size_t place = add(method, {std::move(argument)});
     judges_.emplace_back([this, place, flag, what](const ApiCall* calls) {
-      if (!is_refused(calls[place])) return;
+      if (!is_refused(calls[place]) || is_passing_refusal(calls[place])) return;
       pools_.*flag = false;
       leave_out(what, calls[place]);
     });

@@ -2,12 +2,61 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "harness/workload/table/arguments.h"
 #include "harness/workload/table/offer.h"
 
 namespace causalcheck {
+namespace {
+
+constexpr int kTriesOfARemoval = 6;
+
+/// Removes `keys`, each with its namespace. A busy store may refuse a call, and take it the next
+/// time. Returns the keys that it has refused every time. Errors: of `send`.
+Result<std::vector<std::pair<Datum, Datum>>> remove_each(std::vector<std::pair<Datum, Datum>> keys,
+                                                         const StoreAccess& store,
+                                                         const SendCalls& send) {
+  for (int tries = 0; tries < kTriesOfARemoval && !keys.empty(); ++tries) {
+    std::vector<Invocation> calls;
+    for (const auto& [space, key] : keys) {
+      std::optional<Invocation> call = store.removal_of(key);
+      if (!call) return std::vector<std::pair<Datum, Datum>>();
+      calls.emplace_back(*std::move(call)).on = space;
+    }
+    const Result<std::vector<ApiCall>> made = send_all(calls, send);
+    if (made.has_error()) return made.error();
+    std::vector<std::pair<Datum, Datum>> refused;
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+      if ((*made)[i].reply.status >= ApiReply::Status::kRejected) refused.push_back(keys[i]);
+    }
+    // The store takes no such keys.
+    if (tries > 1 && refused.size() == keys.size()) break;
+    keys = std::move(refused);
+  }
+  return keys;
+}
+
+/// Errors: one of `keys` has a value, or those of `send`.
+Result<void> expect_no_values(const std::vector<std::pair<Datum, Datum>>& keys,
+                              const StoreAccess& store, const SendCalls& send) {
+  std::vector<Invocation> reads;
+  for (const auto& [space, key] : keys) {
+    if (auto call = store.call_of(ApiVerb::kGet, {key})) reads.emplace_back(*call).on = space;
+  }
+  const Result<std::vector<ApiCall>> made = send_all(reads, send);
+  if (made.has_error()) return made.error();
+  for (const ApiCall& read : *made) {
+    if (!read.reply.is_ok() || read.reply.result.is_null() || read.reply.result["$"] == "undefined")
+      continue;
+    return Error(ErrorCode::kRejected,
+                 "the store refuses to delete " + brief_text(read.invocation.arguments.at(0)));
+  }
+  return {};
+}
+
+}  // namespace
 
 bool reaches_other_runs(const TableOffer& offer) {
   const StoreAccess prefixed{.offer = offer};
@@ -58,13 +107,14 @@ Result<void> Leftovers::remove(const StoreAccess& store, const SendCalls& send) 
     if (call) calls.emplace_back(*std::move(call)).on = place;
   };
   if (!noted.transaction_.is_null()) add_in(noted.transaction_, Invocation{ApiVerb::kRollback});
-  for (const auto& [space, key] : noted.keys_) add_in(space, store.removal_of(key));
-  if (store.is_owned) {
-    for (const Datum& message : noted.messages_) add_in(message, Invocation{ApiVerb::kAck});
-    for (const Datum& space : noted.spaces_) {
-      if (!store.removal_of("")) add_in(space, store.call_of(ApiVerb::kClear));
-      if (noted.has_queue_) add_in(space, Invocation{ApiVerb::kDrain});
-    }
+  if (const auto ended = send_all(std::exchange(calls, {}), send); !ended) return ended.error();
+  const auto refused = remove_each({noted.keys_.begin(), noted.keys_.end()}, store, send);
+  if (refused.has_error()) return refused.error();
+  if (!store.is_owned) return expect_no_values(*refused, store, send);
+  for (const Datum& message : noted.messages_) add_in(message, Invocation{ApiVerb::kAck});
+  for (const Datum& space : noted.spaces_) {
+    if (!store.removal_of("")) add_in(space, store.call_of(ApiVerb::kClear));
+    if (noted.has_queue_) add_in(space, Invocation{ApiVerb::kDrain});
   }
   const Result<std::vector<ApiCall>> made = send_all(calls, send);
   return made.has_error() ? Result<void>(made.error()) : Result<void>();

@@ -1,0 +1,71 @@
+"""A store that is the user's gets its keys back out, also when it is busy or the campaign is ended."""
+
+import json
+import signal
+
+from tests.program import FIND_ONLY, SOURCE, ProgramTest
+
+# A file for each key. The argument says what is unusual about it.
+STORE = """
+import itertools, os, sys
+from causalcheck import Rejected, api
+how, calls = sys.argv[1], itertools.count(1)
+def path(key): return "rows/" + key.encode().hex()
+def put(key, value):
+    if len(key.encode()) > 120: raise Rejected("the key is too long")
+    if how == "busy-puts" and next(calls) % 10 == 0: raise Rejected("busy")
+    with open(path(key), "w", newline="") as file: file.write(value)
+def get(key):
+    if os.path.exists(path(key)):
+        with open(path(key), newline="") as file: return file.read()
+def delete(key):
+    if how == "never-deletes" or how == "busy-deletes" and next(calls) % 3 == 0: raise Rejected("busy")
+    if os.path.exists(path(key)): os.remove(path(key))
+def transact(steps): return [{"put": put, "get": get, "delete": delete}[op](*rest) for op, *rest in steps]
+def make(env):
+    global calls
+    calls = itertools.count(1)
+    return {"put": put, "get": get, **({"transact": transact} if how == "transact" else {"delete": delete}), "contract": {"evicts": False}}
+api.serve(make)
+"""
+
+
+class Leftovers(ProgramTest):
+    def setUp(self):
+        super().setUp()
+        self.env["PYTHONPATH"] = str(SOURCE / "libraries/python")
+        self.write("store.py", STORE)
+        (self.folder / "rows").mkdir()
+
+    def fuzz(self, how, flags="--vary none"):
+        return self.sh(f"causalcheck fuzz 'exec:python3 store.py {how}' --seed 1 --runs 6 --jobs 1 {flags} {FIND_ONLY} || [ $? = 2 ]")
+
+    def rows(self):
+        return [bytes.fromhex(row.name).decode() for row in (self.folder / "rows").iterdir()]
+
+    def test_a_refused_delete_is_repeated(self):
+        self.assertNotIn("may stay", self.fuzz("busy-deletes"))
+        self.assertEqual(self.rows(), [])
+
+    def test_keys_that_stay_are_named(self):
+        self.assertRegex(self.fuzz("never-deletes"), "keys of the test may stay in the store.*refuses to delete")
+
+    def test_a_transaction_can_delete_them(self):
+        self.fuzz("transact")
+        self.assertEqual(self.rows(), [])
+
+    def test_a_passing_refusal_is_no_limit(self):
+        said = self.fuzz("busy-puts", "--vary keys,values")
+        self.assertIn("the key is too long", said)
+        self.assertNotIn("refused: busy", said)
+
+    def test_a_signal_that_comes_twice_at_once_counts_once(self):
+        campaign = self.start("causalcheck fuzz 'exec:python3 store.py plain' --time 10m --jobs 1 --vary none --json")
+        self.wait_until(lambda: any("causalcheck" not in key for key in self.rows()))
+        campaign.send_signal(signal.SIGSTOP)  # so that both are there when it goes on
+        for number in signal.SIGTERM, signal.SIGINT, signal.SIGCONT:
+            campaign.send_signal(number)
+        campaign.wait()
+        said = self.read("said")
+        self.assertIn("interrupted by", json.JSONDecoder().raw_decode(said[said.index("{"):])[0]["why"])
+        self.assertEqual(self.rows(), [])
