@@ -57,7 +57,7 @@ TestReplayBudget replay_budget(const Runner& runner, const Recorded& recorded,
 }
 
 /// Replays until a run fails, and leaves its report in `failed`. The message has the failure or the
-/// doubt, and nothing after a pass.
+/// doubt, and nothing after a pass. Then the warning has ReplayPass::difference.
 TestOutcome replay_until_failure(WatchedRunner& watched, const CampaignOptions& campaign,
                                  const Recorded& recorded, TestReplayBudget budget,
                                  Report& failed) {
@@ -93,8 +93,14 @@ TestOutcome replay_until_failure(WatchedRunner& watched, const CampaignOptions& 
     return outcome;
   }
   const std::string problem = pass.problem();
-  if (problem.empty()) outcome.verdict = Verdict::kHolds;
-  if (!problem.empty()) outcome.message = problem + '\n';
+  const std::string difference =
+      pass.difference(recorded.plan, recorded.entry ? recorded.entry->sentence : "");
+  if (problem.empty()) {
+    outcome.verdict = Verdict::kHolds;
+    outcome.warning = difference;
+  } else {
+    outcome.message = problem + (difference.empty() ? "" : "; " + difference) + '\n';
+  }
   return outcome;
 }
 
@@ -190,7 +196,7 @@ TestOutcome replay_for_test(const NamedTest& test, const CampaignOptions& campai
   }
   const Attempt<std::string> lost_options = fit_saved_options(*recorded, **backend);
   if (!lost_options) return {.message = no_verdict + lost_options.error().text + '\n'};
-  const std::string difference =
+  std::string difference =
       lost_options->empty() ? build_difference(recorded->plan, campaign) : *lost_options;
   CampaignOptions options = campaign;
   if (is_debugged) {
@@ -204,6 +210,9 @@ TestOutcome replay_for_test(const NamedTest& test, const CampaignOptions& campai
   TestOutcome outcome = replay_until_failure(
       *runner, options, *recorded,
       runs_once ? TestReplayBudget{} : replay_budget(runner->runner(), *recorded, then), failed);
+  if (std::string lacking = std::exchange(outcome.warning, {}); difference.empty()) {
+    difference = std::move(lacking);
+  }
   if (outcome.verdict == Verdict::kBreaks && !campaign.known_file.empty() && !is_debugged) {
     const History history = runner->runner().history();
     CorpusEntry entry{

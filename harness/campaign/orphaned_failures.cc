@@ -124,7 +124,9 @@ std::string test_of_folder(const fs::path& folder) {
   for (const std::string& name : {backend, backend.substr(backend.find(':') + 1)}) {
     if (test_folder_name(name) == folder.filename()) return name;
   }
-  return "";
+  // It has been moved. In Go and C++ a folder has the very name of its test.
+  const std::string first = backend.substr(backend.find(':') + 1);
+  return test_folder_name(first) == first ? folder.filename().string() : "";
 }
 
 }  // namespace

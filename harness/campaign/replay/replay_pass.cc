@@ -5,6 +5,9 @@
 #include <map>
 #include <vector>
 
+#include "checker/model/call_errors.h"
+#include "harness/workload/plan/script_rules.h"
+
 namespace causalcheck {
 namespace {
 
@@ -22,6 +25,8 @@ std::vector<ReplayedCall> replayed_calls(const History& history) {
     const bool is_skipped = call.reply.status == ApiReply::Status::kSkipped;
     // A cursor that now ends at the right row is not moved further.
     if (is_skipped && call.invocation.on.is_number()) continue;
+    const auto index = static_cast<std::size_t>(&call - history.api_calls.data());
+    if (!call.reply.is_ok() && !is_skipped && model::meets_closed_store(index, history)) continue;
     calls.push_back({call.invocation.method(), {}, call.start, call.end == 0 ? kNever : call.end});
     if (!call.reply.is_ok()) calls.back().error = is_skipped ? "skipped" : call.reply.result.text();
   }
@@ -67,6 +72,13 @@ std::string new_failure_in(const History& now, const History* then) {
 
 void ReplayPass::add(const RunResult& run, const History& history) {
   if (!unanswered_.empty()) unanswered_ = new_failure_in(history, recorded_);
+  offer_ = offer_in(history);
+  calls_ += run.report.counts.operations;
+  overlaps_ += run.report.counts.overlaps;
+  has_closed_ = has_closed_ || std::ranges::any_of(history.api_calls, [](const ApiCall& call) {
+                  return call.invocation.closes_while_busy() &&
+                         call.reply.status != ApiReply::Status::kSkipped;
+                });
   if (run.report.verdict == Verdict::kBreaks) went_wrong_ = "it failed again";
   if (went_wrong_) return;
   const auto error = std::ranges::find_if(history.calls, &RecordedCall::is_unexplained);
@@ -78,5 +90,24 @@ void ReplayPass::add(const RunResult& run, const History& history) {
 }
 
 std::string ReplayPass::problem() const { return went_wrong_.value_or(unanswered_); }
+
+std::string ReplayPass::difference(const Plan& plan, std::string_view sentence) const {
+  constexpr std::uint64_t kCallsForAnOverlap = 100;
+  if (offer_.json.is_null()) return {};
+  const auto has = [&plan](const auto& fits) { return std::ranges::any_of(plan.script, fits); };
+  if (!has_closed_ &&
+      has([](const ScriptEntry& one) { return one.invocation.closes_while_busy(); }))
+    return "it needs close in the table, and concurrent_close in the contract";
+  const bool had_stable_results =
+      recorded_ != nullptr ? offer_in(*recorded_).contract.has_stable_results
+                           : sentence.find("an earlier result of ") != std::string_view::npos;
+  if (had_stable_results && !offer_.contract.has_stable_results)
+    return "it failed with stable_results, which the contract no longer has";
+  if (!offer_.overlaps && has([](const ScriptEntry& one) { return one.start != 0; }))
+    return "its calls overlapped, and this table lets none overlap";
+  if (calls_in_bursts(plan.script) > 0 && overlaps_ * kCallsForAnOverlap < calls_)
+    return "hardly any calls of its burst overlapped, which needs two free cores";
+  return {};
+}
 
 }  // namespace causalcheck
