@@ -3,7 +3,7 @@
 import json
 from typing import Any
 
-from tests.program import FIND_ONLY, ProgramTest
+from tests.program import FIND_ONLY, UNTIMED, ProgramTest
 
 # A key-value store. Its first argument names a bug or a habit, and the second one is added to hello.
 STORE = """
@@ -70,8 +70,10 @@ class Workload(ProgramTest):
                             ("falsy", "keys,sizes,bursts"), ("latin-1", "keys,sizes,bursts"),
                             ("first-line", "keys,sizes,bursts"), ("backlog", "keys,sizes,values")):
             with self.subTest(how):
-                found = self.fuzz(how, "--runs 400", 1)["violations"][0]
-                self.sh(f"causalcheck replay {found['artifact']}", 1)
+                # Only the shrunk run has no overlapping calls. A read that comes a moment earlier changes the count of unread writes.
+                shrinks = how == "backlog"
+                found = self.fuzz(how, "--runs 400" + shrinks * f" --shrink-runs 400 {UNTIMED}", 1)["violations"][0]
+                self.sh(f"causalcheck replay {(found['shrunk'] if shrinks else found)['artifact']}", 1)
                 self.fuzz(how, f"--runs 10 --vary {others}")
 
     def test_shrinking_keeps_only_the_value_that_matters(self) -> None:
