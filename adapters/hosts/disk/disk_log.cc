@@ -26,12 +26,13 @@ void DiskModel::log(LoggedCall call) {
 const char* DiskModel::fate_of(const LoggedCall& write, bool is_synced,
                                const FolderImage& left) const {
   const NodePointer file = write.node.lock();
-  if (file == nullptr || std::ranges::count(files_, file) == 0) return "removed";
+  if (file == nullptr) return "removed";
   const auto path = last_paths_.find(file->number);
   const auto item = path == last_paths_.end()
                         ? left.items.end()
                         : std::ranges::find(left.items, path->second, &FolderImage::Item::path);
-  if (item == left.items.end()) return "file-lost";
+  if (item == left.items.end())
+    return std::ranges::count(files_, file) > 0 ? "file-lost" : "removed";
   if (is_synced && !file->unsynced.has_dropped()) return "synced";
   const FileImage& written = inspected_.at(file->number).content;
   bool has_lost = false;
@@ -46,15 +47,17 @@ const char* DiskModel::fate_of(const LoggedCall& write, bool is_synced,
   return has_kept ? "torn" : "lost";
 }
 
-Datum DiskModel::account_of(const FolderImage& left, std::string_view losses) const {
+Datum DiskModel::account_of(const FolderImage& left, std::string_view losses, bool is_own) const {
   using Kind = LoggedCall::Kind;
   const auto number = [](std::uint64_t n) { return Datum::of_number(static_cast<double>(n)); };
   std::vector<Datum> calls;
   std::set<const Node*> synced;
   std::set<std::string> undone;
+  // In the image of another run, only its name tells which file is which.
+  const bool knows_files = is_own || losses.find(" undone") == std::string_view::npos;
   for (auto call = log_.rbegin(); call != log_.rend(); ++call) {
     const NodePointer node = call->node.lock();
-    const Datum file = node == nullptr ? call->name : node->name;
+    const Datum file = call->name;
     if (call->kind == Kind::kChange) {
       // Changes are undone from the last one on, and several may have one text.
       const bool is_undone = losses.find(call->name + " undone") != std::string_view::npos &&
@@ -66,11 +69,12 @@ Datum DiskModel::account_of(const FolderImage& left, std::string_view losses) co
       calls.push_back(Datum::of_object({{"call", "sync"}, {"file", file}}));
     } else {
       const bool is_synced = call->kind == Kind::kSyncedWrite || synced.contains(node.get());
-      calls.push_back(Datum::of_object({{"call", "write"},
-                                        {"file", file},
-                                        {"offset", number(call->offset)},
-                                        {"bytes", number(call->length)},
-                                        {"fate", fate_of(*call, is_synced, left)}}));
+      calls.push_back(
+          Datum::of_object({{"call", "write"},
+                            {"file", file},
+                            {"offset", number(call->offset)},
+                            {"bytes", number(call->length)},
+                            {"fate", knows_files ? fate_of(*call, is_synced, left) : "unknown"}}));
     }
   }
   std::ranges::reverse(calls);

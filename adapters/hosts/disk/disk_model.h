@@ -95,8 +95,9 @@ class DiskModel {
 
   /// Right after `after` or `current`: the last writes, syncs and changes of names, and what `left`
   /// has of each, as docs/reference/disks.md#the-page-of-a-power-loss describes them. `losses` are
-  /// those of `left`, in words.
-  [[nodiscard]] Datum account_of(const FolderImage& left, std::string_view losses) const;
+  /// those of `left`, in words. It `is_own` if `after` has made it.
+  [[nodiscard]] Datum account_of(const FolderImage& left, std::string_view losses,
+                                 bool is_own) const;
 
   /// Why this model may be wrong; empty if nothing is known against it.
   [[nodiscard]] const std::string& blind_spot() const { return blind_spot_; }

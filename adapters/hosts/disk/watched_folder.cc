@@ -214,7 +214,7 @@ Result<std::string> WatchedFolder::lose_power(const PowerCut& cut, Datum* accoun
     return "not simulated: " + unseen;
   }
   if (account != nullptr) {
-    *account = impl_->disk->account_of(left, fmt::format("{}", fmt::join(losses, ", ")));
+    *account = impl_->disk->account_of(left, fmt::format("{}", fmt::join(losses, ", ")), true);
   }
   impl_->boot.reboot();
   if (!losses.empty()) {

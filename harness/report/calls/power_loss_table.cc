@@ -19,12 +19,13 @@ struct Fate {
   std::string_view words{};
   bool is_loss = false;
 };
-constexpr std::array<Fate, 5> kFates{{
+constexpr std::array<Fate, 6> kFates{{
     {"kept", "not synced, but kept"},
     {"lost", "lost", true},
     {"torn", "partly lost", true},
     {"file-lost", "lost with the name of its file", true},
     {"removed", "the store removed the file later"},
+    {"unknown", "see the saved folder"},
 }};
 
 Fate fate_of(const Datum& call) {
