@@ -73,7 +73,8 @@ std::vector<std::string> advice_on(const model::Failure& failure, const History&
   }
   if (call.reply.result["timed_out"].is_true() && contract.lag_ms == 0 &&
       (failure.of_watch == "complete" || failure.of_watch == "latest")) {
-    advice.emplace_back("if notifications may take longer than that, declare lag_ms");
+    advice.emplace_back(
+        "if notifications may take longer than that, declare lag_ms in the contract");
   }
   if (!failure.race.empty() && contract.atomic.is_null() && row.name != "transact") {
     advice.emplace_back("if these calls are not meant to be atomic, declare atomic: false");
@@ -89,6 +90,10 @@ std::vector<std::string> advice_on(const model::Failure& failure, const History&
     if (call.reply.facts) advice = frame_lines(call.reply.facts->stack);
     if (!is_defect(call.reply))
       advice.emplace_back("if the store may refuse this call, let the adapter throw Rejected");
+    if (!is_defect(call.reply) && row.names_keys() && !offer_in(history).is_owned) {
+      advice.emplace_back(
+          "the store is not disposable, so it got each key behind a prefix of 29 bytes");
+    }
   } else if (row.reach == ApiReach::kKey && has_unusual_text(call.invocation.arguments.at(0))) {
     advice.emplace_back("if the store does not support such keys, declare keys: [\"plain\"]");
   }
@@ -261,8 +266,8 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
          .expected = is_wrong && failure->race.empty() ? failure->mismatch.expected : "",
          .start = call.start,
          .end = call.end == 0 ? kNever : call.end,
-         .is_involved =
-             is_wrong || is_its_handle || race.contains(i) || (failure && failure->involves(i))});
+         .is_involved = is_wrong || is_its_handle || race.contains(i) ||
+                        call.invocation.closes_while_busy() || (failure && failure->involves(i))});
     // A proof links single calls.
     const bool has_proof =
         call.node || (failure && !(failure->chain.empty() && failure->race.empty()));

@@ -44,8 +44,9 @@ bool is_of_library(ApiVerb verb) {
 }
 
 std::string why_undecided(const Coverage& coverage, const std::string& method) {
-  if (count_of_method(coverage.api_calls, method) == 0) return "offered, but no call succeeded";
   const ApiVerb verb = verb_of_method(method);
+  if (verb == ApiVerb::kClose) return "not called; concurrent_close needs close in the table";
+  if (count_of_method(coverage.api_calls, method) == 0) return "offered, but no call succeeded";
   if (opens_watch(verb)) return "opened, but no notification came";
   if (row_of(verb).opens_handle()) return "opened, but no read of it had a result to check";
   if (verb == ApiVerb::kAck) return "only duplicates: false in the contract would show a lost ack";

@@ -82,8 +82,8 @@ bool is_assignment(std::string_view word) {
 std::vector<std::string> identity_of(std::string_view backend) {
   // An entry of an earlier version may hold a password.
   const std::string masked = mask_secrets(backend);
-  if (!masked.starts_with("exec:") && !masked.starts_with("sync:")) return {masked};
   const std::size_t command = masked.find(':') + 1;
+  if (command == 0 || !takes_command(masked.substr(0, command - 1))) return {masked};
   std::vector<std::string> parts{masked.substr(0, command)};
   bool is_program = true;
   for (const std::string& word : command_words(masked.substr(command))) {

@@ -32,10 +32,6 @@ constexpr FaultSet kOfStorageCalls{
     FaultKind::kLateRequest, FaultKind::kRefuse,      FaultKind::kReset,
     FaultKind::kTruncate,    FaultKind::kPartition,   FaultKind::kFlip};
 
-bool has_nodes(const FaultPowers& powers) {
-  return powers.api != nullptr && powers.api->api_offer()["network"].is_object();
-}
-
 // What a profile stands for with such a backend; none for other words.
 std::optional<FaultSet> profile_of(std::string_view word, const FaultPowers& powers) {
   if (word == "default" && has_nodes(powers))
@@ -219,6 +215,10 @@ Attempt<std::vector<std::string>> choose_faults(std::string_view words, Backend&
     if (comma == std::string_view::npos) return names_of(kinds);
     words.remove_prefix(comma + 1);
   }
+}
+
+bool has_nodes(const FaultPowers& powers) {
+  return powers.api != nullptr && powers.api->api_offer()["network"].is_object();
 }
 
 }  // namespace causalcheck

@@ -34,4 +34,7 @@ inline constexpr const char* kDeathsInCalls = "clients that die between two requ
 [[nodiscard]] Attempt<std::vector<std::string>> choose_faults(std::string_view words,
                                                               Backend& backend);
 
+/// Whether the backend is a set of nodes on a simulated network.
+[[nodiscard]] bool has_nodes(const FaultPowers& powers);
+
 }  // namespace causalcheck

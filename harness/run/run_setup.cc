@@ -7,7 +7,6 @@
 
 #include "harness/faults/fails_over.h"
 #include "harness/faults/fault_powers.h"
-#include "harness/store/offers_api.h"
 #include "harness/store/speaks_exec.h"
 #include "harness/workload/plan/long_fault.h"
 
@@ -31,7 +30,7 @@ TestReach reach_of(Backend& backend) {
   reach.cuts_clients_only = powers.partition == nullptr && powers.links == nullptr;
   reach.faults_above_adapter = powers.store == nullptr && powers.links == nullptr &&
                                powers.proxied == nullptr && powers.simulation == nullptr;
-  reach.has_network = powers.api != nullptr && powers.api->api_offer()["network"].is_object();
+  reach.has_network = has_nodes(powers);
   if (reach.has_network) reach.cuts_clients_only = reach.faults_above_adapter = false;
   reach.owns_folder = powers.folder != nullptr;
   reach.simulated = powers.simulation != nullptr;

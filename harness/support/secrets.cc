@@ -197,8 +197,7 @@ class SecretFinder {
     const std::size_t start = at_ + (has_slashes ? 3 : 1);
     std::string_view rest = slice(start, word_end(start));
     rest = rest.substr(0, rest.find("://"));
-    if (!has_slashes && (scheme == "exec" || scheme == "sync" || scheme == "maelstrom"))
-      return std::nullopt;
+    if (!has_slashes && takes_command(scheme)) return std::nullopt;
     const std::size_t first = rest.find('@');
     if (first == std::string_view::npos) return std::nullopt;
     // A password may have an @ in it, and so may a path or a parameter.
@@ -532,6 +531,10 @@ std::string scrub_secrets(std::string_view text) {
     if (result.find(secret) != std::string::npos) boost::replace_all(result, secret, "***");
   }
   return with_stars(result, SecretSource::kOutput);
+}
+
+bool takes_command(std::string_view scheme) {
+  return scheme == "exec" || scheme == "sync" || scheme == "maelstrom";
 }
 
 }  // namespace causalcheck

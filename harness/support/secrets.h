@@ -42,4 +42,7 @@ void learn_secrets(std::string_view script);
 /// its environment, and for whatever looks like one.
 [[nodiscard]] std::string scrub_secrets(std::string_view text);
 
+/// Whether a backend of this scheme, such as "exec", has a shell command for its address.
+[[nodiscard]] bool takes_command(std::string_view scheme);
+
 }  // namespace causalcheck

@@ -71,3 +71,12 @@ func (c Contract) watchesAre(promise string) bool {
 	}
 	return false
 }
+
+func (c Contract) hasStep(op Op) bool {
+	for _, given := range c.Steps {
+		if given == op {
+			return true
+		}
+	}
+	return c.Steps == nil
+}

@@ -277,7 +277,11 @@ func (s *store) do(client, verb string, args ...any) (any, error) {
 // removeKey removes a key that the package itself has written, by whichever verb can.
 func (s *store) removeKey(key string) error {
 	steps := []any{object{"op": "delete", "key": key}}
-	for _, way := range []Args{{"delete", key}, {"remove", key}, {"take", key}, {"deleteMany", []any{key}}, {"batch", steps}} {
+	ways := []Args{{"delete", key}, {"remove", key}, {"take", key}, {"deleteMany", []any{key}}, {"batch", steps}}
+	if s.contract.hasStep(OpDelete) {
+		ways = append(ways, Args{"transact", steps})
+	}
+	for _, way := range ways {
 		if _, err := s.do("A", way.String(0), way[1]); err != errSkipped {
 			return err
 		}

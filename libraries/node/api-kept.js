@@ -14,9 +14,9 @@ class KeptResults {
   /** @type {{method: string, read: () => unknown, was: string, age: number}[]} */
   #kept = [];
 
-  /** @param {string} method @param {() => unknown} read returns the result as the protocol has it */
-  keep(method, read) {
-    this.#kept.push({method, read, was: JSON.stringify(read()), age: 0});
+  /** @param {string} method @param {unknown} result as the protocol has it @param {() => unknown} read encodes it again */
+  keep(method, result, read) {
+    this.#kept.push({method, read, was: JSON.stringify(result), age: 0});
   }
 
   /** After each call. Returns an error if an earlier result has changed. */

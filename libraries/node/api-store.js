@@ -171,11 +171,24 @@ class OpenStore {
       if (handle) this.#handles.set(handle, {target: result, isMessage: true});
       return this.#valueOf(result);
     }
-    // An iterator cannot be read twice.
-    if (this.#kept && (returns === 'v' ? Object(result) === result : 'lt'.includes(returns) && Array.isArray(result))) {
-      this.#kept.keep(method, () => this.encoder.result(method, returns, result, args));
-    }
+    if (this.#kept && 'vlt'.includes(returns) && Object(result) === result) return this.#keep(this.#kept, method, returns, result, args);
     return this.encoder.result(method, returns, result, args);
+  }
+
+  /**
+   * An iterator cannot be read twice, so its items are kept.
+   * @param {KeptResults} kept @param {string} method @param {string} returns @param {any} result @param {any[]} args
+   */
+  #keep(kept, method, returns, result, args) {
+    /** @type {unknown[]} */
+    const items = [];
+    return after(this.encoder.result(method, returns, result, args, items), (encoded) => {
+      const held = returns === 'l' && !Array.isArray(result) ? items : result;
+      if (returns !== 't' || result.every?.((/** @type {any} */ one) => !one?.next)) {
+        kept.keep(method, encoded, () => this.encoder.result(method, returns, held, args));
+      }
+      return encoded;
+    });
   }
 
   /** @param {any} message */

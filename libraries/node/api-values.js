@@ -51,8 +51,9 @@ class Encoder {
   /**
    * The result of a call, or a promise of it.
    * @param {string} method @param {string} returns as the request has it @param {any} result @param {any[]} args
+   * @param {unknown[]} [items] gets those of a list or an iterator
    */
-  result(method, returns, result, args) {
+  result(method, returns, result, args, items) {
     switch (returns) {
       case 'v':
         return method === 'next' || method === 'prev' || method === 'seek' ? this.row(result) : this.value(result);
@@ -62,7 +63,7 @@ class Encoder {
       case 'f':
         return result !== false;
       case 'l':
-        return this.#list(method, result);
+        return this.#list(method, result, items);
       case 't':
         return args[0].map((/** @type {{op: string}} */ {op}, /** @type {number} */ i) => {
           if (op !== 'get' && op !== 'scan') return null;
@@ -74,12 +75,13 @@ class Encoder {
     }
   }
 
-  /** @param {string} method @param {any} items @returns {unknown[] | Promise<unknown[]>} */
-  #list(method, items) {
+  /** @param {string} method @param {any} items @param {unknown[]} [taken] @returns {unknown[] | Promise<unknown[]>} */
+  #list(method, items, taken) {
     const hasValues = /^(getMany|hasMany|values)/.test(method);
     /** @type {unknown[]} */
     const all = [];
     const add = (/** @type {unknown} */ item) => {
+      taken?.push(item);
       if (all.push(hasValues ? this.value(item) : this.row(item)) > ITEMS_MAX) throw new RangeError('the listing does not end');
     };
     if (typeof items === 'object' && items?.[Symbol.iterator]) {

@@ -74,7 +74,9 @@ function plainStoreOf(table) {
 /** Removes a key that the library has written, by whichever verb can. @param {Table} table @param {unknown} key */
 function removeKey(table, key) {
   const steps = [{op: 'delete', key}];
-  const found = Object.entries({delete: key, remove: key, take: key, deleteMany: [key], batch: steps}).find(([verb]) => table[verb]);
+  const transact = (table.contract?.steps?.includes('delete') ?? true) && steps;
+  const found = Object.entries({delete: key, remove: key, take: key, deleteMany: [key], batch: steps, transact})
+    .find(([verb, argument]) => table[verb] && argument !== false);
   return found && functionOf(table, found[0]).call(table, found[1]);
 }
 

@@ -5,6 +5,7 @@ The stores beside this file take the name of a bug:
   exits, deadlocks   an increment that comes meanwhile ends the process, or never returns
   reads-after-close  a closed store finds no keys, and raises no error
   reuses-buffer      get returns the same buffer each time
+  reuses-row         the generator of entries yields the same buffer each time
 """
 
 import json
@@ -14,6 +15,7 @@ import shutil
 
 from tests.compiled import built
 from tests.program import FIND_ONLY, SOURCE, ProgramTest
+from tests.runners.journey import line_after
 
 HERE = SOURCE / "tests/contention"
 
@@ -95,6 +97,59 @@ class Rust(Python):
         return [built("tests/contention/rust")]
 
     test_a_result_that_changes_breaks = None  # its results are owned
+
+
+class Generators(Language):
+    def test_a_row_that_changes_breaks(self):
+        script = [call("A", "put", "a", "v1"), call("A", "put", "b", "v2"), call("A", "entries"), call("A", "get", "a")]
+        for program in self.program(), Node.program(self):
+            with self.subTest(program[0]):
+                self.program = lambda program=program: program
+                self.replay("none", script, 0)
+                self.assertIn("an earlier result of entries has changed", self.replay("reuses-row", script, 1))
+
+
+class Maintenance(Language):
+    def test_a_write_that_only_memory_keeps_shows_after_a_reopening(self):
+        self.write("store.py", """
+import json, os, sys, threading, time
+from causalcheck import api
+def make(env):
+    path, lock, puts = env.folder + "/rows", threading.Lock(), [0]
+    rows = json.load(open(path)) if os.path.exists(path) else {}
+    log = dict(rows)
+    def put(key, value):
+        with lock: rows[key] = log[key] = value; puts[0] += 1
+    def maintain():
+        with lock: copy, before = dict(rows), puts[0]
+        time.sleep(0.003)
+        with lock:  # few short runs have so many puts in so short a time
+            if sys.argv[1] == "drops" and puts[0] > before + 8: log.clear(); log.update(copy)
+    def close():
+        with open(path, "w") as file: json.dump(log, file)
+    return {"put": put, "get": rows.get, "maintain": maintain, "close": close, "contract": {"persistent": True}}
+api.serve(make, threads=True, disposable=True)
+""")
+        bursts = f"--seed 5 --shard 1/8 --jobs 1 {FIND_ONLY} --runs"
+        self.result(f"fuzz 'exec:python3 store.py keeps' {bursts} 160")
+        self.result(f"fuzz 'exec:python3 store.py drops' {bursts} 4000", 1)
+
+
+class KeptFailures(Language):
+    """A kept failure that can no longer show its bug must not print `passes now`."""
+
+    def test_a_missing_promise_is_named(self):
+        self.needs(shutil.which("pytest"), "pytest")
+        store = (HERE / "store.py").read_text().replace("BUG = sys.argv[1]", 'BUG = os.environ["BUG"]').partition("api.serve")[0]
+        for bug, why in ("reuses-buffer", "it failed with stable_results"), ("reads-after-close", "concurrent_close in the contract"):
+            with self.subTest(bug):
+                self.write("test_it.py", store + "from causalcheck.testing import store_test\n"
+                           "@store_test(threads=True, disposable=True, runs=400)\ndef test_it(env): return make(env)\n")
+                self.sh(line_after("Keep", self.sh("rm -rf causalcheck-*; pytest -s", 1, BUG=bug)))
+                said = self.sh("pytest -s || true", BUG=bug, UNDECLARED="1", CAUSALCHECK_RUNS="30")
+                self.assertIn(why, said)
+                self.assertNotIn("passes now", said)
+                self.assertIn("passes now", self.sh("pytest -s", BUG="none", CAUSALCHECK_RUNS="30"))
 
 
 class Scripts(Language):

@@ -11,7 +11,7 @@ BUG = sys.argv[1]
 
 
 def make(env):
-    data, lock, buffer = {}, threading.Lock(), bytearray()
+    data, lock, buffers = {}, threading.Lock(), {}
     increments, inside, is_closed = 0, 0, False
 
     def locked(verb):
@@ -28,8 +28,16 @@ def make(env):
             return None
         if BUG != "reuses-buffer":
             return bytearray(data[key], "utf-8")
+        buffer = buffers.setdefault(threading.get_ident(), bytearray())
         buffer[:] = data[key].encode()
         return buffer
+
+    def entries():
+        row = bytearray()
+        for key, value in locked(lambda: list(data.items()))():
+            row = row if BUG == "reuses-row" else bytearray()
+            row[:] = value.encode()
+            yield key, row
 
     def increment(key, amount):
         nonlocal increments, inside
@@ -54,7 +62,7 @@ def make(env):
             is_closed = True
 
     return {"put": locked(data.__setitem__), "get": locked(get), "delete": locked(lambda key: data.pop(key, None)),
-            "increment": locked(increment), "close": close,
+            "increment": locked(increment), "entries": entries, "close": close,
             "contract": {"concurrent_close": "UNDECLARED" not in os.environ, "stable_results": "UNDECLARED" not in os.environ}}
 
 

@@ -159,6 +159,25 @@ class Faults(LifeTest):
             self.assertRegex(self.read(f"{folder}/report.html"), r'(?s)<th scope="col">log</th>.*<td>write \d+ bytes at 0: .*<strong>')
         self.assertIn('<section id="disk"', self.sh(f"causalcheck report {found['artifact']} --output -", 1))
 
+    def test_it_tells_two_files_of_one_name_apart(self):
+        self.write("renames.py", """
+import json, os
+from causalcheck.api import serve
+def make(env):
+    rows = json.load(open(env.folder + "/row")) if os.path.exists(env.folder + "/row") else {}
+    def put(key, value):
+        rows[key] = value
+        with open(env.folder + "/new", "w") as file: json.dump(rows, file); file.flush(); os.fsync(file.fileno())
+        os.rename(env.folder + "/new", env.folder + "/row")
+    return {"put": put, "get": rows.get}
+serve(make, folder=True)
+""")
+        found = self.fuzz("renames.py", "--faults power-loss --vary none --seed 1 --runs 60", 1)[0]
+        calls = json.loads(self.read(f"{found['artifact']}/power-losses.json"))[0]["calls"]
+        writes = [(call["file"], call["fate"]) for call in calls if call["call"] == "write"]
+        self.assertGreater(len(writes), 1)
+        self.assertLessEqual(set(writes), {("new", "synced"), ("new", "removed")})
+
     def test_a_call_that_may_only_be_slow_is_no_violation(self):
         self.write("slow.py", "import time\nfrom causalcheck.api import serve\n"
                               "serve(lambda env: {'put': lambda *_: time.sleep(60), 'get': {}.get}, folder=True)")

@@ -83,6 +83,24 @@ class Nodes(ProgramTest):
     def test_calls_have_to_finish_after_the_faults(self):
         self.assertRegex(self.fuzz(replicas("map", "gives-up"), 1), r"after the last fault has ended, .* at n\d does not finish")
 
+    def test_so_do_other_verbs_and_their_probes_lose_no_write(self):
+        self.write("hangs.js", """
+          require(process.argv[2]).serve((env) => env.nodes(3, (node) => {
+            const restarted = Boolean(node.kept.rows), rows = node.kept.rows ??= new Map();
+            const apply = (row) => rows.get(row.key)?.at >= row.at || rows.set(row.key, row);
+            const put = (key, value) => void apply({key, value, at: Math.floor(rows.get(key)?.at ?? 0) + 1 + node.id / 4});
+            node.onMessage((from, all) => all.forEach(apply));
+            node.every(2000, () => node.peers.forEach((peer) => node.send(peer, [...rows.values()])));
+            return {put, delete: (key) => put(key), get: (key) => rows.get(key)?.value,
+                    ...(restarted && process.argv[3] && {[process.argv[3]]: () => new Promise(() => {})})};
+          }, {consistency: 'eventual'}), {disposable: true});""")
+        store = f"exec:node hangs.js {SOURCE}/libraries/node/api.js"
+        self.fuzz(shlex.quote(store), 0, f"--faults crash {FIND_ONLY}")
+        for verb in "delete", "put":
+            said = self.sh(f"causalcheck fuzz '{store} {verb}' --seed 1 --runs 30 --faults crash --keep-going {FIND_ONLY}", 1)
+            self.assertRegex(said, rf"has ended, {verb}\(.* does not finish")
+            self.assertNotIn("no-lost-writes breaks", said)
+
     def test_a_storm_of_messages_breaks_the_test(self):
         self.assertIn("each of 2,000 in a row caused the next", self.fuzz(replicas("map", "echoes"), 1, f"--faults none {FIND_ONLY}"))
         self.assertIn("more and more of them", self.fuzz(replicas("map", "multiplies"), 1))

@@ -362,7 +362,7 @@ Result<void> FolderCuts::damage_folder(FaultKind kind, Runtime& runtime) {
     folder_->with_model([&](DiskModel& disk) {
       if (kind != FaultKind::kPowerLoss) return;
       static_cast<void>(disk.current());
-      account = disk.account_of(left->image, left->text);
+      account = disk.account_of(left->image, left->text, false);
     });
     Result<void> done = folder_->keep_everything();
     if (done.has_value()) done = folder_->replace(left->image, true);

@@ -10,6 +10,7 @@
 #include <set>
 
 #include "harness/support/files/files.h"
+#include "harness/support/secrets.h"
 #include "harness/support/text/hex_hash.h"
 #include "harness/support/version.h"
 
@@ -67,9 +68,7 @@ SubjectVersion subject_version(const std::string& backend) {
   const auto linked = fs::last_write_time("/proc/self/exe", error).time_since_epoch().count();
   SubjectVersion version{fmt::format("{} ({})", program_version(), program_commit()),
                          fmt::format("{}-{}", fs::file_size("/proc/self/exe", error), linked)};
-  if (!backend.starts_with("exec:") && !backend.starts_with("sync:") &&
-      !backend.starts_with("maelstrom:"))
-    return version;
+  if (!takes_command(backend.substr(0, backend.find(':')))) return version;
   std::vector<std::string> words;
   boost::split(words, backend.substr(backend.find(':') + 1), boost::is_any_of(" \t\n'\";&|()?"));
   std::string sources;

@@ -33,6 +33,11 @@ ClientId client_of(const ScriptEntry& entry) { return client_index(entry.client)
 
 bool has_finished(const ApiCall& call) { return !call.reply.is_unknown(); }
 
+/// Whether it never had an answer, not even an error.
+bool is_silent(const ApiCall& call) {
+  return call.reply.is_unknown() && call.reply.result.text().empty();
+}
+
 class NetworkScript {
  public:
   NetworkScript(OffersApi& api, History opened, const NetworkRunOptions& options)
@@ -294,16 +299,48 @@ class NetworkScript {
     });
   }
 
+  /// One call of each other method of a map that has been left without an answer.
+  std::vector<Invocation> unanswered_methods() {
+    std::vector<Invocation> methods;
+    for (const ApiCall& call : calls()) {
+      const Invocation& made = call.invocation;
+      const bool is_other = row_of(made.verb).is_on_map() && made.on.is_null() &&
+                            made.verb != ApiVerb::kPut && made.verb != ApiVerb::kGet;
+      const auto is_alike = [&made](const Invocation& one) {
+        return one.method() == made.method();
+      };
+      if (is_other && is_silent(call) && std::ranges::none_of(methods, is_alike)) {
+        methods.push_back(made);
+      }
+    }
+    return methods;
+  }
+
   // No later read could show these writes, so they are recorded only if they fail.
   void write_everywhere() {
-    const Invocation write = probing_calls(driver_.offer()).front().invocation;
+    std::vector<Invocation> probes = unanswered_methods();
+    probes.insert(probes.begin(), probing_calls(driver_.offer()).front().invocation);
+    const ClientId nodes = driver_.offer().network->nodes;
     repeat_rounds([&](std::int64_t patience_ms, bool is_last) {
       const std::size_t first = calls().size();
-      for (ClientId client = 0; client < driver_.offer().network->nodes; ++client)
-        driver_.call(write, client, patience_ms);
-      if (!driver_.flush() || !have_finished(first, is_last)) return false;
-      driver_.retract_from(first);
-      return true;
+      for (const Invocation& probe : probes) {
+        for (ClientId client = 0; client < nodes; ++client)
+          driver_.call(probe, client, patience_ms);
+      }
+      if (!driver_.flush()) return false;
+      driver_.give_up_calls();
+      // The other methods may fail for their arguments, so any answer will do.
+      has_finished_.resize(calls().size() - first);
+      for (std::size_t i = nodes; i < has_finished_.size(); ++i) {
+        if (!is_silent(calls()[first + i])) has_finished_[i] = true;
+      }
+      const bool has_passed = have_finished(first, is_last);
+      const auto is_hidden = [has_passed](const ApiCall& call) {
+        return has_passed || call.reply.is_ok();
+      };
+      const auto round = calls().begin() + static_cast<std::ptrdiff_t>(first);
+      calls().erase(std::remove_if(round, calls().end(), is_hidden), calls().end());
+      return has_passed;
     });
   }
 

@@ -11,7 +11,7 @@ namespace burst {
 namespace {
 
 constexpr std::uint32_t kClientsMax = 4;
-constexpr std::size_t kFinalReadsMax = 64;
+
 // With these, a burst that closes the store fits into one request.
 constexpr std::uint32_t kCallsBesideAClose = 120;
 constexpr std::size_t kClosesOfARun = 4;
@@ -41,6 +41,10 @@ class Bursts : ScriptDraws {
       put_keys(0, key_count());
       add_hot_loops();
     }
+    read_keys();
+    // A race may leave the memory right, and the files wrong.
+    if (!menu_has(menu, ApiVerb::kReopen)) return;
+    add_call({ApiVerb::kReopen}, 0, {});
     read_keys();
   }
 
@@ -124,9 +128,7 @@ class Bursts : ScriptDraws {
   }
 
   void read_keys() {
-    for (std::size_t i = 0; i < key_count(); i += 1 + key_count() / kFinalReadsMax) {
-      add_call(first_way_of(menu, ApiVerb::kGet), 0, {arguments.keys()[i]});
-    }
+    for (const Datum& key : arguments.keys()) add_call(first_way_of(menu, ApiVerb::kGet), 0, {key});
     for (const Invocation* const method : methods.used()) {
       if (row_of(method->verb).group == ApiGroup::kStoreRead) add_drawn_call(*method, 0);
     }
@@ -212,7 +214,10 @@ class Bursts : ScriptDraws {
     for (std::size_t i = 0; i < key_count(); i += stride) put_keys(i, i + 1);
     const std::size_t first = plan.script.size();
     const std::vector<std::size_t> places = arguments.sweep();
-    const ClientId writers = draws.between(1, 2);
+    // Maintenance has to keep the writes that come while it works.
+    const bool maintains = menu_has(menu, ApiVerb::kMaintain) && draws.one_in(2);
+    const ClientId readers_end = maintains ? clients_ - 1 : clients_;
+    const ClientId writers = std::min(draws.between(1, 2), readers_end);
     const bool shrinks = menu_has(menu, ApiVerb::kDelete) && draws.one_in(2);
     for (const ApiVerb verb : {ApiVerb::kPut, ApiVerb::kDelete}) {
       for (const std::size_t place : places) {
@@ -224,9 +229,12 @@ class Bursts : ScriptDraws {
         add_drawn_call(first_way_of(menu, verb), client);
       }
     }
-    if (methods.uses(ApiVerb::kMaintain)) add_drawn_call(first_way_of(menu, ApiVerb::kMaintain), 0);
     repeat_since(first, shrinks ? calls_of_each_ / (2 * key_count()) : 1);
-    for (ClientId client = writers; client < clients_; ++client) {
+    if (maintains) {
+      add_drawn_call(first_way_of(menu, ApiVerb::kMaintain), readers_end);
+      repeat_since(plan.script.size() - 1, draws.one_of<3>({1, 2, 6}));
+    }
+    for (ClientId client = writers; client < readers_end; ++client) {
       const std::size_t own = plan.script.size();
       for (std::size_t i = 0; i < key_count(); i += stride) {
         arguments.focus_on(arguments.keys()[i]);

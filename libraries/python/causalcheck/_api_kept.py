@@ -31,11 +31,10 @@ class KeptResults:
         self.kept: deque[_Kept] = deque()
         self.lock = threading.Lock()
 
-    def keep(self, method: str, read: Callable[[], object]) -> None:
-        """`read` returns the result as the protocol has it."""
-        one = _Kept(method, read, read())
+    def keep(self, method: str, result: object, read: Callable[[], object]) -> None:
+        """`result` is as the protocol has it, and `read` encodes it again."""
         with self.lock:
-            self.kept.append(one)
+            self.kept.append(_Kept(method, read, result))
 
     def check(self) -> None:
         """After each call. Raises AssertionError if an earlier result has changed."""

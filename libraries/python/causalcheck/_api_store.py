@@ -313,10 +313,23 @@ class OpenStore:
         elif result is not None and method.startswith("dequeue") and table.get("ack"):
             self.handles[handle] = _Handle(result, is_message=True)
             result = self.value_of(result)
-        # An iterator cannot be read twice, and a view of a dict is meant to change.
-        if self.kept and returns in "vlt" and isinstance(result, (list, tuple, dict, bytearray, memoryview)):
-            self.kept.keep(method, lambda: self.encoder.result(method, returns, result, arguments))
+        if self.kept and returns in "vlt":
+            return self.keep(self.kept, method, returns, result, arguments)
         return self.encoder.result(method, returns, result, arguments)
+
+    def keep(self, kept: KeptResults, method: str, returns: str, result: Any, arguments: list[Any]) -> Any:
+        """An iterator cannot be read twice, and a view of a dict is meant to change. So their items are kept."""
+        held = result
+        if returns == "l" and isinstance(result, Iterable) and not isinstance(result, (list, tuple, str, bytes)):
+            result, again = itertools.tee(result.items() if isinstance(result, Mapping) else result)
+            encoded = self.encoder.result(method, returns, result, arguments)
+            held = list(again)
+        else:
+            encoded = self.encoder.result(method, returns, result, arguments)
+        has_iterator = returns == "t" and isinstance(held, (list, tuple)) and any(isinstance(one, Iterator) for one in held)
+        if isinstance(held, (list, tuple, dict, bytearray, memoryview)) and not has_iterator:
+            kept.keep(method, encoded, lambda: self.encoder.result(method, returns, held, arguments))
+        return encoded
 
     @staticmethod
     def value_of(message: Any) -> Any:

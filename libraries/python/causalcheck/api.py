@@ -142,6 +142,8 @@ def _plain_store_of(store: OpenStore, table: Table) -> object:
 def _remove_key(store: OpenStore, table: Table, key: object) -> None:
     """Removes a key that the library has written, by whichever verb can."""
     arguments = {"delete": key, "remove": key, "take": key, "delete_many": [key], "batch": [("delete", key)]}
+    if "delete" in (store.contract.get("steps") or ["delete"]):
+        arguments["transact"] = [("delete", key)]
     verb = next((verb for verb in arguments if table.get(verb)), None)
     if verb:
         store.awaited(function_of(table, verb)(arguments[verb]))

@@ -313,10 +313,13 @@ impl<'a> Store<'a> {
 
     /// Removes a key that the crate itself has written, by whichever verb can.
     pub fn remove_key(&self, key: &str) -> Result {
-        let verb = ["delete", "remove", "take", "deleteMany", "batch"].into_iter().find(|verb| self.table().has(verb));
+        let steps = &self.contract["steps"];
+        let transacts = steps.given().is_none() || steps.items().iter().any(|step| step.text() == "delete");
+        let mut verbs = ["delete", "remove", "take", "deleteMany", "batch"].into_iter().chain(transacts.then_some("transact"));
+        let verb = verbs.find(|verb| self.table().has(verb));
         let argument = match verb {
             Some("deleteMany") => Value::from_iter([key]),
-            Some("batch") => Value::from_iter([object! {"op": "delete", "key": key}]),
+            Some("batch" | "transact") => Value::from_iter([object! {"op": "delete", "key": key}]),
             _ => key.into(),
         };
         verb.map_or(Ok(()), |verb| self.ask("A", verb, &[argument]).map(drop))

@@ -76,8 +76,7 @@ Attempt<void> use_faults(const FuzzArguments& a, Backend& backend, CampaignOptio
   const Attempt<FaultSet> kinds = kinds_asked_for(a, backend);
   if (!kinds) return kinds.error();
   options.plan.faults = names_of(*kinds);
-  const OffersApi* const api = powers_of(backend).api;
-  if (kinds->empty() && api != nullptr && api->api_offer()["network"].is_object()) {
+  if (kinds->empty() && has_nodes(powers_of(backend))) {
     options.subject_flags += " --faults none";  // which is not the default there
   }
   if (!a.file_system.empty()) {

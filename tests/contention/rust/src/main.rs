@@ -45,8 +45,8 @@ fn main() -> Result {
     Test::new().disposable().serve(|_| {
         Ok(Table::shared(Store { bug: env::args().nth(1).unwrap_or_default(), state: Mutex::default() })
             .text()
-            .put(|store, key, value| Ok(drop(store.locked()?.data.insert(key.into(), value.into()))))
-            .delete(|store, key| Ok(drop(store.locked()?.data.remove(key))))
+            .put(|store, key, value| store.locked().map(|mut state| drop(state.data.insert(key.into(), value.into()))))
+            .delete(|store, key| store.locked().map(|mut state| drop(state.data.remove(key))))
             .get(|store, key| store.locked().map(|state| state.data.get(key).filter(|_| !state.is_closed).cloned()))
             .increment(Store::increment)
             .close(|store| store.locked().map(|mut state| state.is_closed = true))
