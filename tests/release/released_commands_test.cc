@@ -173,6 +173,7 @@ void expect_documented(const std::set<std::string>& members) {
     }
     if (name == "*" || name == "[]") continue;
     if (kOfIds.contains(place.substr(place.rfind('/') + 1))) continue;
+    if (place.starts_with("/decided/after_faults")) continue;  // faults, and then verbs
     EXPECT_TRUE(documented.contains(name)) << "docs/spec/json.md does not name " << member;
   }
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -51,6 +52,24 @@ std::vector<CallScript> as_bursts(const CallScript& script) {
     }
   }
   return forms;
+}
+
+CallScript as_one_race(const CallScript& script) {
+  const auto repeats = [](const ScriptEntry& entry) { return entry.burst > 0; };
+  const auto first =
+      static_cast<std::size_t>(std::ranges::find_if(script, repeats) - script.begin());
+  const auto count = static_cast<std::uint32_t>(std::ranges::count_if(script, repeats));
+  if (count < 2) return {};
+  CallScript race = as_they_stand(script);
+  const auto start = race[first].start;
+  std::set<std::string> clients;
+  for (std::uint32_t i = 0; i < count; ++i) {
+    ScriptEntry& entry = race[first + i];
+    if (!repeats(script[first + i]) || !clients.insert(entry.client).second) return {};
+    entry.start = start + i;
+    entry.end = start + count + i;
+  }
+  return race;
 }
 
 CallScript with_longer_bursts(CallScript script, std::uint64_t calls) {

@@ -37,6 +37,8 @@ constexpr double kShareForSteadying = 0.2;
 // The calls of a burst while it is shrunk, and the most that a saved one gets to fail every time.
 constexpr std::uint64_t kCallsOfATriedBurst = 4000;
 constexpr std::uint64_t kCallsOfASavedBurstMax = 32'000;
+// A single race replaces a burst only if it fails so often in a row.
+constexpr std::uint32_t kRunsToDropABurst = 20;
 
 class ScriptShrinker {
  public:
@@ -113,6 +115,8 @@ class ScriptShrinker {
     reduce(0.6);
     if (script().size() <= kReadableScript) simplify();
     const bool is_finished = !trials_.is_spent();
+    const CallScript race = as_one_race(script());
+    if (!race.empty() && trials_.attempt_steady(race, kRunsToDropABurst)) return is_finished;
     trials_.measure();
     // A machine with other work lets fewer calls meet, so even a steady burst gets longer.
     for (std::uint64_t calls = 2 * kCallsOfATriedBurst; calls <= kCallsOfASavedBurstMax;
